@@ -1,6 +1,7 @@
 #include "client-app/submit/inf-job-field.h"
 
 #include "client-app/submit/inf-size-text.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -237,6 +238,20 @@ describe_range (const InfTaskParameter *parameter)
                           least);
 }
 
+/* Accepts "1,000,000" only as the apps show it, so that "1,5" is not taken for 15. */
+static char *
+ungroup_digits (const char *text)
+{
+  g_autoptr (GString) digits = g_string_new (NULL);
+
+  for (const char *c = text; *c; c++)
+    if (g_ascii_isdigit (*c) || *c == '-')
+      g_string_append_c (digits, *c);
+  g_autofree char *grouped = inf_ui_format_integer (digits->str);
+
+  return g_strdup (g_str_equal (grouped, text) ? digits->str : text);
+}
+
 /**
  * inf_job_field_parse_parameter:
  * @text: not empty
@@ -263,8 +278,14 @@ inf_job_field_parse_parameter (const InfTaskParameter *parameter, const char *te
         return g_strdup_printf ("%" G_GUINT64_FORMAT, size_bytes);
     }
   else if (g_str_equal (parameter->type, "integer"))
-    is_valid
-        = g_ascii_string_to_signed (text, 10, parameter->minimum, parameter->maximum, NULL, NULL);
+    {
+      g_autofree char *digits = ungroup_digits (text);
+
+      is_valid = g_ascii_string_to_signed (digits, 10, parameter->minimum, parameter->maximum, NULL,
+                                           NULL);
+      if (is_valid)
+        return g_steal_pointer (&digits);
+    }
   if (is_valid)
     return g_strdup (text);
   *ret_error = describe_range (parameter);

@@ -174,9 +174,13 @@ test_invalid_fields_are_marked (InfClientFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (row, "Enter a whole number"));
   g_assert_true (inf_gui_test_shows (fixture->root, "The job is not ready"));
   g_assert_false (can_run (fixture));
-  type (fixture, "Random Integers", "12");
+  type (fixture, "Random Integers", "1,5");
+  g_assert_true (gtk_widget_has_css_class (row, "error"));
+  type (fixture, "Random Integers", "5,000,000");
   g_assert_false (gtk_widget_has_css_class (row, "error"));
   INF_GUI_WAIT (can_run (fixture));
+  g_assert_nonnull (
+      strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"), "'5000000'"));
 }
 
 static void
