@@ -10,7 +10,7 @@
  * InfUsage:
  *
  * This node's resource use and earnings: the newest sample as fields, and the history as series. A
- * page starts it only while it is mapped, because infinityd measures only for subscribers.
+ * page starts it only while it is needed, because infinityd measures only for subscribers.
  */
 struct _InfUsage
 {

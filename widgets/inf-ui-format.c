@@ -145,6 +145,9 @@ inf_ui_format_duration (gint64 duration_us)
                             (int)(seconds / 60));
   if (seconds < 3600)
     return g_strdup_printf (_ ("%d min %d s"), (int)(seconds / 60), (int)(seconds % 60));
+  if (seconds < 86400 && seconds / 60 % 60 == 0)
+    return g_strdup_printf (ngettext ("%u hour", "%u hours", (gulong)(seconds / 3600)),
+                            (guint)(seconds / 3600));
   if (seconds < 86400)
     return g_strdup_printf (_ ("%d h %d min"), (int)(seconds / 3600), (int)(seconds / 60 % 60));
   return g_strdup_printf (_ ("%d d %d h"), (int)(seconds / 86400), (int)(seconds / 3600 % 24));

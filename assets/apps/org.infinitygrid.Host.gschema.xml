@@ -2,7 +2,7 @@
 <schemalist gettext-domain="infinity">
   <schema id="org.infinitygrid.Host" path="/org/infinitygrid/Host/">
     <key name="window-width" type="i">
-      <default>860</default>
+      <default>1000</default>
       <summary>Window width</summary>
     </key>
     <key name="window-height" type="i">

@@ -61,19 +61,9 @@ on_start_sharing (InfHostOverview *self)
 }
 
 static void
-inf_host_overview_map (GtkWidget *widget)
+start_usage (InfHostOverview *self)
 {
-  InfHostOverview *self = INF_HOST_OVERVIEW (widget);
-
-  GTK_WIDGET_CLASS (inf_host_overview_parent_class)->map (widget);
   inf_usage_start (self->usage, inf_host_model_get_service (self->model));
-}
-
-static void
-inf_host_overview_unmap (GtkWidget *widget)
-{
-  inf_usage_stop (INF_HOST_OVERVIEW (widget)->usage);
-  GTK_WIDGET_CLASS (inf_host_overview_parent_class)->unmap (widget);
 }
 
 static void
@@ -100,8 +90,6 @@ inf_host_overview_class_init (InfHostOverviewClass *klass)
   g_object_class_install_property (object_class, 1,
                                    g_param_spec_object ("model", NULL, NULL, INF_TYPE_HOST_MODEL,
                                                         G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
-  widget_class->map = inf_host_overview_map;
-  widget_class->unmap = inf_host_overview_unmap;
   g_type_ensure (INF_TYPE_ACTIVE_JOBS);
   g_type_ensure (INF_TYPE_PEER_GRAPH);
   g_type_ensure (INF_TYPE_USAGE);
@@ -136,6 +124,12 @@ inf_host_overview_init (InfHostOverview *self)
 void
 inf_host_overview_set_model (InfHostOverview *self, InfHostModel *model, InfPeerList *peers)
 {
+  GtkWidget *pages = gtk_widget_get_parent (GTK_WIDGET (self));
+
+  /* Sample while any page is visible, or each visit to another one leaves a gap in the plots. */
+  g_signal_connect_object (pages, "map", G_CALLBACK (start_usage), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (pages, "unmap", G_CALLBACK (inf_usage_stop), self->usage,
+                           G_CONNECT_SWAPPED);
   self->model = g_object_ref (model);
   g_object_notify (G_OBJECT (self), "model");
   inf_active_jobs_set_model (self->jobs, model, inf_host_model_get_leases (model));

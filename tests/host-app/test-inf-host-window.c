@@ -2,6 +2,7 @@
 #include "tests/host-app/inf-host-fixture.h"
 #include "tests/host-app/inf-host-scenario.h"
 #include "widgets/plot/inf-plot.h"
+#include "widgets/app/inf-sidebar.h"
 
 static void
 test_status_and_reason (InfHostFixture *fixture, gconstpointer data)
@@ -144,8 +145,10 @@ test_respond_to_request (InfHostFixture *fixture, gconstpointer data)
   inf_host_fixture_open (fixture);
   inf_host_scenario_ask (fixture->node);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash wants to run lattice"));
-  g_assert_true (inf_gui_test_shows (fixture->root,
-                                     "4 slots for up to 1 h 0 min, earning up to 3,600 credits"));
+  g_assert_true (
+      inf_gui_test_shows (fixture->root, "4 slots for up to 1 hour, earning up to 3,600 credits"));
+  g_assert_true (
+      inf_gui_test_shows (inf_gui_test_find (fixture->root, INF_TYPE_SIDEBAR, NULL), "1"));
   inf_host_fixture_shoot (fixture, "request");
   inf_gui_test_click (fixture->root, "_Accept");
   INF_GUI_WAIT (
@@ -253,6 +256,9 @@ test_plots_update_while_visible (InfHostFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (fixture->root, "of 16.0"));
   inf_desktop_node_forget_calls (fixture->node);
   inf_main_window_show_page (INF_MAIN_WINDOW (fixture->window), "sharing");
+  inf_gui_test_settle (fixture->root);
+  g_assert_false (inf_host_fixture_was_called (fixture, "Resources1.Unsubscribe"));
+  gtk_widget_set_visible (fixture->root, FALSE);
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Resources1.Unsubscribe"));
 }
 

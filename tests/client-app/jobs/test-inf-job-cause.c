@@ -67,7 +67,7 @@ test_exits (void)
          "The program was terminated by signal 9.");
   check ("{'code': <'bad-data'>, 'status': <65>}", "The program rejected its input.");
   check ("{'code': <'time-limit'>, 'us': <@t 3600000000>}",
-         "The job reached its time limit of 1 h 0 min.");
+         "The job reached its time limit of 1 hour.");
 }
 
 static void
