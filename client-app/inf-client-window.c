@@ -34,6 +34,13 @@ on_narrow (InfClientWindow *self)
 }
 
 static void
+on_page_activated (InfClientWindow *self, const char *page)
+{
+  if (g_str_equal (page, "jobs"))
+    gtk_widget_activate_action (GTK_WIDGET (self->jobs), "jobs.back", NULL);
+}
+
+static void
 do_show_job (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   inf_client_window_show_job (user_data, g_variant_get_string (parameter, NULL));
@@ -149,6 +156,7 @@ inf_client_window_init (InfClientWindow *self)
   g_action_map_add_action_entries (G_ACTION_MAP (self), conditional_actions,
                                    G_N_ELEMENTS (conditional_actions), self);
   g_signal_connect (self, "notify::narrow", G_CALLBACK (on_narrow), NULL);
+  g_signal_connect (self, "page-activated", G_CALLBACK (on_page_activated), NULL);
 }
 
 /**

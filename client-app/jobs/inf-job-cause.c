@@ -395,3 +395,10 @@ inf_job_cause_describe (GVariant *cause)
 {
   return cause ? describe_cause (cause, 0) : NULL;
 }
+
+/* Like inf_job_cause_describe(), but leaves out the cause's `detail`. */
+char *
+inf_job_cause_summarize (GVariant *cause)
+{
+  return describe_code (cause, get_text (cause, "code"), 0);
+}

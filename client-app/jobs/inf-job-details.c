@@ -1,5 +1,6 @@
 #include "client-app/jobs/inf-job-details.h"
 
+#include "client-app/jobs/inf-job-cause.h"
 #include "common/inf-error.h"
 #include "widgets/inf-ui-format.h"
 
@@ -68,6 +69,17 @@ get_job (InfItem *details)
   return INF_JOB_DETAILS (details)->job;
 }
 
+/* Returns (transfer none) the text @key of a failed job's cause, or "". */
+static const char *
+get_cause_text (InfJobItem *job, const char *key)
+{
+  const char *text = "";
+
+  if (inf_job_item_has_state (job, "failed"))
+    g_variant_lookup (inf_item_get (job, "cause"), key, "&s", &text);
+  return text;
+}
+
 /* Returns the one action to offer for a job that has ended. */
 static Remedy
 find_remedy (InfJobItem *job)
@@ -81,6 +93,8 @@ find_remedy (InfJobItem *job)
       failure, "job.retry-save",
       N_ ("The output files are not lost. Free some disk space, then press Save Result.")
     };
+  if (g_str_equal (get_cause_text (job, "code"), "host-stopped"))
+    return (Remedy){ failure, "job.run-again", NULL };
   if (inf_job_item_has_state (job, "failed"))
     inf_error_code_parse (inf_item_get_string (job, "failure"), &failure);
   for (guint i = 0; i < G_N_ELEMENTS (remedies); i++)
@@ -131,6 +145,15 @@ derive_headline (InfItem *details)
   return g_variant_new_take_string (inf_ui_format_percent (fraction * 100));
 }
 
+/* Returns (transfer full) (nullable) why a job failed, without the details. */
+static char *
+summarize_failure (InfJobItem *job)
+{
+  return inf_job_item_has_state (job, "failed")
+             ? inf_job_cause_summarize (inf_item_get (job, "cause"))
+             : NULL;
+}
+
 /* An answer takes the place of the summary. */
 static GVariant *
 derive_message (InfItem *details)
@@ -139,7 +162,9 @@ derive_message (InfItem *details)
 
   if (inf_job_item_has_state (job, "done") && *inf_item_get_string (job, "answer"))
     return g_variant_new_string ("");
-  return g_variant_new_take_string (inf_job_item_format_reason (job));
+  char *failure = summarize_failure (job);
+
+  return g_variant_new_take_string (failure ? failure : inf_job_item_format_reason (job));
 }
 
 static GVariant *
@@ -235,12 +260,22 @@ derive_answer_classes (InfItem *details)
   return g_variant_new_strv (&(const char *){ is_long ? "long-answer" : "answer" }, 1);
 }
 
+/* The details of a failure, and what to do about it. */
 static GVariant *
 derive_advice (InfItem *details)
 {
-  const char *advice = find_remedy (get_job (details)).advice;
+  InfJobItem *job = get_job (details);
+  const char *advice = find_remedy (job).advice;
+  g_autofree char *failure = summarize_failure (job);
+  const char *detail = failure ? get_cause_text (job, "detail") : "";
+  GString *text = g_string_new (NULL);
 
-  return g_variant_new_string (advice ? _ (advice) : "");
+  if (*detail)
+    /* Translators: %s is the error from a host or program */
+    g_string_printf (text, _ ("Details: %s"), detail);
+  if (advice)
+    g_string_append_printf (text, "%s%s", text->len ? "\n" : "", _ (advice));
+  return g_variant_new_take_string (g_string_free (text, FALSE));
 }
 
 static GVariant *

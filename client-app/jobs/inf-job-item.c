@@ -33,7 +33,7 @@ typedef struct
 static const State states[] = {
   { "done", N_ ("Finished"), "emblem-ok-symbolic", "success" },
   { "failed", N_ ("Failed"), "dialog-error-symbolic", "error" },
-  { "cancelled", N_ ("Cancelled"), "infinity-stopped-symbolic", "dim-label" },
+  { "cancelled", N_ ("Cancelled"), "process-stop-symbolic", "dim-label" },
   { "incomplete", N_ ("Incomplete"), "dialog-warning-symbolic", "warning" }, /* a removed job */
   { "queued", N_ ("Waiting"), "infinity-paused-symbolic", "dim-label" },
   { "planning", N_ ("Reserving Nodes"), "infinity-running-symbolic", "accent" },

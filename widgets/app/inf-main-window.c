@@ -182,6 +182,13 @@ close_folded_sidebar (InfMainWindow *self)
 }
 
 static void
+on_sidebar_activated (InfMainWindow *self)
+{
+  close_folded_sidebar (self);
+  g_signal_emit_by_name (self, "page-activated", inf_main_window_get_page (self));
+}
+
+static void
 on_serious_warning (InfMainWindow *self)
 {
   InfMainWindowPrivate *private = get_private (self);
@@ -514,9 +521,13 @@ inf_main_window_class_init (InfMainWindowClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, dismiss_banner);
   gtk_widget_class_bind_template_callback (widget_class, on_connect_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_serious_warning);
-  gtk_widget_class_bind_template_callback (widget_class, close_folded_sidebar);
+  gtk_widget_class_bind_template_callback (widget_class, on_sidebar_activated);
   gtk_widget_class_bind_template_callback (widget_class, on_narrow);
   gtk_widget_class_bind_template_callback (widget_class, on_sidebar_revealed);
+
+  /* The user clicked the named page in the sidebar, even if it was already visible. */
+  g_signal_new ("page-activated", INF_TYPE_MAIN_WINDOW, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_STRING);
 }
 
 static void

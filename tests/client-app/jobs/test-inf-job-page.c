@@ -3,6 +3,7 @@
 #include "client-app/jobs/inf-live-file-group.h"
 #include "client-app/jobs/inf-node-card.h"
 #include "widgets/inf-progress-bar.h"
+#include "widgets/app/inf-sidebar.h"
 
 #define RUNNING "job5running23456723456723456"
 
@@ -108,6 +109,31 @@ test_failed_job_shows_reason_and_advice (InfClientFixture *fixture, gconstpointe
   inf_client_fixture_shoot (fixture, "job-failed");
   inf_gui_test_click (fixture->root, "_Edit Job");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.GetSpec ('job3failed"));
+}
+
+static void
+test_job_stopped_by_owner (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  inf_jobs_scenario_tell (
+      fixture->node, RUNNING,
+      "{'state': <'failed'>, 'failure': <'JobFailed'>, 'cause': <{'code': <'host-stopped'>,"
+      " 'host': <'elm'>, 'detail': <'the owner stopped it'>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "elm stopped the job."));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Details: the owner stopped it"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "job. Details"));
+  g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Run Again"));
+}
+
+static void
+test_sidebar_returns_to_list (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  GtkWidget *sidebar = inf_gui_test_find (fixture->root, INF_TYPE_SIDEBAR, NULL);
+  GtkListBox *list = GTK_LIST_BOX (adw_bin_get_child (ADW_BIN (sidebar)));
+
+  gtk_widget_activate (GTK_WIDGET (gtk_list_box_get_selected_row (list)));
+  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "All Jobs"));
 }
 
 static void
@@ -302,6 +328,8 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/failed-job-shows-reason-and-advice",
                    test_failed_job_shows_reason_and_advice);
   INF_CLIENT_TEST ("/job-page/cancelled-job", test_cancelled_job);
+  INF_CLIENT_TEST ("/job-page/stopped-by-owner", test_job_stopped_by_owner);
+  INF_CLIENT_TEST ("/job-page/sidebar-returns-to-list", test_sidebar_returns_to_list);
   INF_CLIENT_TEST ("/job-page/unknown-job", test_unknown_job);
   INF_CLIENT_TEST ("/job-page/cancel-confirmation-and-back", test_cancel_confirmation_and_back);
   INF_CLIENT_TEST ("/job-page/shows-notice", test_shows_notice);
