@@ -198,7 +198,7 @@ def run_apps(lab, build, out):
     show(f"Started a grid of {len(lab.hosts)} virtual nodes: {', '.join(lab.hosts)}\n"
          f"Infinity Client runs on {SUBMITTER}, and Infinity Host on {SHOWN_HOST}. Press Run in the client.\n"
          f"The numbers 1 to {INTEGERS:,} are in {numbers}\n"
-         f"For a shell on a node: {lab.infinity} lab exec --name {lab.name} ash -- bash\n"
+         f"For a shell on a node: ./dev run infinity lab exec --name {lab.name} ash -- bash\n"
          "Close both windows to stop the demo.")
     commands = [lab.program(SHOWN_HOST, os.path.join(build, "host-app", "infinity-host")),
                 lab.program(SUBMITTER, os.path.join(build, "client-app", "infinity-client"))]
