@@ -86,7 +86,8 @@ def watch_a_running_job(lab, client, host, steps):
         host.wait_shows("Running 1 Job")
     with steps.step("the owner stops the job, and the client names the owner"):
         host.press("Stop")
-        client.wait("the cause", lambda: any("owner" in text and "elm" in text and "stopped" in text for text in client.texts()))
+        client.wait_shows("elm stopped the job")
+        client.wait_shows("the owner stopped it")
     with steps.step("a job that costs more than the balance cannot run"):
         for node in ("ash", "fir", "yew"):
             lab.on(node, "host", "set", "--price", "500000")
