@@ -11,7 +11,7 @@ DOCS = os.path.dirname(os.path.realpath(__file__))
 sys.path.insert(0, os.path.join(DOCS, "..", "tests", "client-app"))
 from demo_apps import enter_session, open_apps, run  # noqa: E402  (the path comes first)
 
-INTEGERS = 8_000_000_000  # enough for minutes of work
+INTEGERS = 4_000_000_000 * os.cpu_count()  # about a minute of work
 PLOT_S = 25  # the time for the plots to fill
 REDRAW_S = 1
 
