@@ -556,6 +556,9 @@ inf_service_close (InfService *self)
 {
   g_clear_handle_id (&self->retry_id, g_source_remove);
   g_clear_object (&self->socket_monitor);
+  /* Closing would discard calls that are not written yet. */
+  if (self->connection)
+    g_dbus_connection_flush_sync (self->connection, NULL, NULL);
   drop_connection (self);
   set_state (self, INF_SERVICE_CONNECTING, NULL);
 }

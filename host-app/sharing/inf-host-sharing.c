@@ -283,6 +283,14 @@ inf_host_sharing_map (GtkWidget *widget)
     inf_dbus_node1_call_list_peers (node, NULL, on_peers, g_object_ref (self));
 }
 
+/* The app may be quitting. */
+static void
+inf_host_sharing_unmap (GtkWidget *widget)
+{
+  inf_policy_editor_flush (INF_HOST_SHARING (widget)->editor);
+  GTK_WIDGET_CLASS (inf_host_sharing_parent_class)->unmap (widget);
+}
+
 static void
 inf_host_sharing_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
 {
@@ -309,6 +317,7 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
                                    g_param_spec_object ("model", NULL, NULL, INF_TYPE_HOST_MODEL,
                                                         G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
   widget_class->map = inf_host_sharing_map;
+  widget_class->unmap = inf_host_sharing_unmap;
   gtk_widget_class_install_action (widget_class, "sharing.disallow", "s", on_disallow);
   g_type_ensure (INF_TYPE_POLICY_EDITOR);
   gtk_widget_class_set_template_from_resource (widget_class,

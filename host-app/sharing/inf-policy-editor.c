@@ -292,3 +292,13 @@ inf_policy_editor_set_model (InfPolicyEditor *self, InfHostModel *model)
   g_signal_connect_object (model, "changed", G_CALLBACK (load), self, G_CONNECT_SWAPPED);
   load (self);
 }
+
+/* Saves pending edits now, instead of after the delay. */
+void
+inf_policy_editor_flush (InfPolicyEditor *self)
+{
+  if (!self->save_id)
+    return;
+  g_source_remove (self->save_id);
+  save (self);
+}

@@ -7,3 +7,4 @@
 G_DECLARE_FINAL_TYPE (InfPolicyEditor, inf_policy_editor, INF, POLICY_EDITOR, GObject)
 
 void inf_policy_editor_set_model (InfPolicyEditor *self, InfHostModel *model);
+void inf_policy_editor_flush (InfPolicyEditor *self);

@@ -322,6 +322,17 @@ test_rules_are_shown_and_set (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
+test_edit_is_saved_on_quitting (InfHostFixture *fixture, gconstpointer data)
+{
+  inf_host_scenario_ready (fixture->node);
+  inf_host_fixture_open_page (fixture, "sharing");
+  gtk_range_set_value (find_control (fixture, "Cores", GTK_TYPE_SCALE), 2);
+  gtk_widget_set_visible (fixture->root, FALSE);
+  inf_service_close (fixture->service);
+  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.SetPolicy ({'slots': <uint32 2>},)"));
+}
+
+static void
 test_defaults_are_real_amounts (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
@@ -429,6 +440,7 @@ main (int argc, char **argv)
   ADD ("plots-update-while-visible", test_plots_update_while_visible);
   ADD ("search-jobs", test_search_jobs);
   ADD ("rules-are-shown-and-set", test_rules_are_shown_and_set);
+  ADD ("edit-is-saved-on-quitting", test_edit_is_saved_on_quitting);
   ADD ("defaults-are-real-amounts", test_defaults_are_real_amounts);
   ADD ("traffic-is-limited", test_traffic_is_limited);
   ADD ("internet-access", test_internet_access);
