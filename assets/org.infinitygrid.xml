@@ -575,7 +575,8 @@
     <!-- Returns what Submit would do now, without spending or reserving anything:
            possible b            whether the job could start now
            reason s, cause a{sv}
-                                 why it could not, as for a job
+                                 why it could not, as for a job. A possible plan has a cause if its
+                                 hosts were last seen busy, so that the job may wait or be refused
            hosts a(sut)          the name, slots and price of each host
            price t               the price of all hosts together, per second
            worst-case t          the maximum cost

@@ -98,6 +98,7 @@ describe_unusable (GVariant *cause)
   static const Phrase phrases[] = {
     /* Translators: this and the next phrases follow the name of an unusable node */
     { "failed-before", N_ ("already refused or failed this job") },
+    { "declined", N_ ("is unavailable because its owner declined the job") },
     { "excluded", N_ ("is excluded") },
     { "unknown-host", N_ ("is not in the grid") },
     { "offline", N_ ("is unreachable") },

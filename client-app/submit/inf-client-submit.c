@@ -43,9 +43,10 @@ struct _InfClientSubmit
   InfClientModel *model;
   GSettings *settings;
   InfPlanner *planner;
-  GCancellable *loading; /* NULL while infinityd is not running */
-  GVariant *pending;     /* a specification to load once the tasks are known */
-  InfCopyOp *submitting; /* NULL unless a job is being submitted */
+  GCancellable *loading;      /* NULL while infinityd is not running */
+  GVariant *pending;          /* a specification to load once the tasks are known */
+  InfCopyOp *submitting;      /* NULL unless a job is being submitted */
+  gboolean runs_when_planned; /* Run was pressed while the plan was outdated */
 };
 
 G_DEFINE_FINAL_TYPE (InfClientSubmit, inf_client_submit, ADW_TYPE_BIN)
@@ -59,6 +60,7 @@ has_tasks (InfClientSubmit *self)
 static void
 update_planner (InfClientSubmit *self)
 {
+  self->runs_when_planned = FALSE;
   if (self->planner)
     inf_planner_set_active (self->planner,
                             gtk_widget_get_mapped (GTK_WIDGET (self)) && !self->submitting);
@@ -68,6 +70,11 @@ static void
 on_plan_changed (InfClientSubmit *self)
 {
   g_signal_emit_by_name (self, "changed");
+  if (self->runs_when_planned && !inf_item_get_boolean (self->plan, "is-outdated"))
+    {
+      self->runs_when_planned = FALSE;
+      inf_client_submit_run (self);
+    }
 }
 
 static GtkWidget *
@@ -90,6 +97,7 @@ on_draft_edited (InfClientSubmit *self)
 
   if (!self->planner)
     return;
+  self->runs_when_planned = FALSE;
   inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft));
   if (!problem)
     return;
@@ -467,11 +475,14 @@ on_copy_progress (InfCopyOp *copy, InfClientSubmit *self)
     inf_plan_summary_set_message (self->plan, _ ("Copying input files"), amount, _ ("Cancel"));
 }
 
-/* Submits the job if it can run, and then opens its page. */
+/* Submits the job if it can run, and then opens its page. After an edit, waits for the new plan. */
 void
 inf_client_submit_run (InfClientSubmit *self)
 {
   if (!inf_client_submit_can_run (self) || !inf_client_model_is_up (self->model))
+    return;
+  self->runs_when_planned = inf_item_get_boolean (self->plan, "is-outdated");
+  if (self->runs_when_planned)
     return;
   g_autofree char *text = inf_job_file_format (inf_job_draft_get_spec (self->draft), "/");
   g_settings_set_string (self->settings, LAST_JOB, text);

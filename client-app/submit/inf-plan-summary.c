@@ -26,8 +26,9 @@ static const InfItemField fields[] = {
   { "warning", "s" },      { "button", "s" }, /* the label of a button that helps, or "" */
   { "button-field", "s" },                    /* the field of the draft that it sets, or "" */
   { "button-value", "s" }, { "can-run", "b" },
-  { "nodes", "u", "1" }, /* how many the job asks for or gets */
-  { "available", "s" },  /* what the grid has free */
+  { "nodes", "u", "1" },  /* how many the job asks for or gets */
+  { "is-outdated", "b" }, /* the job was edited, and is being planned again */
+  { "available", "s" },   /* what the grid has free */
 };
 
 static void
@@ -46,7 +47,7 @@ create_message (const char *title, const char *detail, const char *button)
 {
   g_autoptr (GVariant) message = g_variant_ref_sink (
       g_variant_new_parsed ("{'title': <%s>, 'detail': <%s>, 'warning': <''>, 'button': <%s>,"
-                            " 'button-field': <''>, 'can-run': <false>}",
+                            " 'button-field': <''>, 'can-run': <false>, 'is-outdated': <false>}",
                             title, detail, button));
 
   return g_variant_dict_new (message);
@@ -196,6 +197,8 @@ describe_impossible (GVariant *plan, GVariant *spec)
                                                 : _ ("The job cannot run now"),
                                           translated ? translated : reason, "");
   g_variant_dict_insert (changes, "can-run", "b", waits);
+  g_variant_dict_insert_value (changes, "warning",
+                               g_variant_new_take_string (describe_warnings (plan)));
   g_variant_dict_insert (changes, "nodes", "u", MAX (n_nodes, 1));
   if (!waits)
     set_button (changes, g_strdup (_ ("Queue Job")), "wait-for-hosts", INF_JOB_FIELD_SWITCH,
@@ -210,11 +213,13 @@ void
 inf_plan_summary_set_plan (InfPlanSummary *self, GVariant *plan, GVariant *spec)
 {
   g_autoptr (GVariant) hosts = g_variant_lookup_value (plan, "hosts", G_VARIANT_TYPE ("a(sut)"));
+  g_autoptr (GVariant) cause = g_variant_lookup_value (plan, "cause", G_VARIANT_TYPE_VARDICT);
   g_autoptr (GVariantDict) changes = NULL;
+  gboolean is_blocked = cause && g_variant_n_children (cause) > 0;
   gboolean is_possible = FALSE;
 
   g_variant_lookup (plan, "possible", "b", &is_possible);
-  if (is_possible && hosts && g_variant_n_children (hosts) > 0)
+  if (is_possible && !is_blocked && hosts && g_variant_n_children (hosts) > 0)
     {
       g_autofree char *title = describe_hosts (hosts);
       g_autofree char *cost = describe_cost (plan, hosts);

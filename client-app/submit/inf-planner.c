@@ -343,14 +343,18 @@ inf_planner_set_active (InfPlanner *self, gboolean is_active)
   follow_node (self);
 }
 
-/* @request is from inf_job_draft_get_spec(), or %NULL. The job cannot run until it is planned. */
+/* @request is from inf_job_draft_get_spec(), or %NULL. The summary is outdated until it is planned.
+ */
 void
 inf_planner_set_request (InfPlanner *self, GVariant *request)
 {
   cancel_round (self);
   replace (&self->request, request);
   replace (&self->spec, request ? create_first_trial (self) : NULL);
-  inf_item_set (self->summary, "can-run", g_variant_new_boolean (FALSE));
+  if (request)
+    inf_item_set (self->summary, "is-outdated", g_variant_new_boolean (TRUE));
+  else
+    inf_item_set (self->summary, "can-run", g_variant_new_boolean (FALSE));
   schedule_round (self, request ? EDIT_INTERVAL_MS : 0);
 }
 

@@ -168,6 +168,8 @@ refused (InfJobTransition *transition, InfJobHost *host, InfError code, const ch
     host->is_lost = TRUE;
   host->is_ready = TRUE;
   inf_job_exclude (job, &host->peer_id);
+  if (code == INF_ERROR_DECLINED)
+    g_ptr_array_add (job->decliners, inf_peer_id_copy (&host->peer_id));
 }
 
 static void

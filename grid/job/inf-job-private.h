@@ -36,6 +36,7 @@ struct _InfJob
   GPtrArray *hosts;
   GPtrArray *past_hosts;
   GPtrArray *excluded;
+  GPtrArray *decliners; /* the excluded hosts whose owners declined the job; not saved */
 
   InfJobOutcome outcome;
   InfError error_code;

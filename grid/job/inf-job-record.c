@@ -54,6 +54,7 @@ inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobS
   job->hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
   job->past_hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
   job->excluded = g_ptr_array_new_with_free_func (g_free);
+  job->decliners = g_ptr_array_new_with_free_func (g_free);
   return job;
 }
 
@@ -75,6 +76,7 @@ inf_job_unref (InfJob *job)
   g_ptr_array_unref (job->hosts);
   g_ptr_array_unref (job->past_hosts);
   g_ptr_array_unref (job->excluded);
+  g_ptr_array_unref (job->decliners);
   g_free (job->reason);
   g_free (job->save_error);
   g_free (job->problem);
@@ -331,6 +333,13 @@ GPtrArray *
 inf_job_get_excluded (const InfJob *job)
 {
   return job->excluded;
+}
+
+/* Returns whether @peer_id is excluded because its owner declined the job. */
+gboolean
+inf_job_is_declined_by (const InfJob *job, const InfPeerId *peer_id)
+{
+  return g_ptr_array_find_with_equal_func (job->decliners, peer_id, inf_peer_id_equal, NULL);
 }
 
 /**

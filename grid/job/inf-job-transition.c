@@ -163,6 +163,7 @@ inf_job_transition_queue (InfJobTransition *transition, InfError code, const cha
 
   archive_hosts (job);
   g_ptr_array_set_size (job->excluded, 0);
+  g_ptr_array_set_size (job->decliners, 0);
   job->refusals = 0;
   job->outcome = INF_JOB_OUTCOME_NONE;
   inf_job_set_reason (job, code, text, cause);

@@ -82,6 +82,7 @@ GPtrArray *inf_job_list_last_hosts (const InfJob *job);
 InfJobHost *inf_job_get_host (const InfJob *job, const InfPeerId *peer_id);
 void inf_job_set_paid (InfJob *job, guint round, const InfPeerId *peer_id, guint64 ucredits);
 GPtrArray *inf_job_get_excluded (const InfJob *job);
+gboolean inf_job_is_declined_by (const InfJob *job, const InfPeerId *peer_id);
 gboolean inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id);
 
 const char *inf_job_get_reason (const InfJob *job);

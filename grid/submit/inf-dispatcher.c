@@ -212,7 +212,8 @@ track_refusers (InfDispatcher *self, Entry *entry)
       entry->refused_until_us = self->last_pass_us + entry->refusal_pause_us;
     }
   for (guint i = 0; i < excluded->len; i++)
-    g_hash_table_add (*refusers, inf_peer_id_copy (excluded->pdata[i]));
+    g_hash_table_insert (*refusers, inf_peer_id_copy (excluded->pdata[i]),
+                         GINT_TO_POINTER (inf_job_is_declined_by (entry->job, excluded->pdata[i])));
   entry->scheduled.waits_for_refusers
       = entry->scheduled.can_wait && entry->refusal_pause_us <= MAX_RACE_PAUSE_US;
   if (*refusers)
@@ -340,34 +341,49 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
   g_signal_connect (runner, "hosts-unreachable", G_CALLBACK (on_hosts_unreachable), dispatcher);
 }
 
+/* Places @spec at the end of the queue, without starting any job. */
+static InfPlan *
+plan_next_job (InfDispatcher *self, const InfJobSpec *spec, gboolean can_wait)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+  InfScheduleJob job = { .can_wait = can_wait };
+
+  inf_job_planner_init (&planner, self->context);
+  g_autoptr (InfSchedule) schedule = begin_schedule (self, &planner);
+  for (guint i = 0; i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+
+      if (inf_job_runner_wants_hosts (entry->runner))
+        inf_plan_unref (
+            place_job (self, &planner, schedule, &entry->scheduled, inf_job_get_spec (entry->job)));
+    }
+  return place_job (self, &planner, schedule, &job, spec);
+}
+
 /**
  * inf_dispatcher_plan:
  *
  * Chooses hosts for @spec without reserving them. A job that is added next gets the same hosts,
  * unless hosts come or go, or their prices or free slots change.
  *
- * Returns: (transfer full): the plan. If the job would have to wait, it ignores the other jobs
+ * Returns: (transfer full): the plan. If other jobs are in the way, it ignores them, because gossip
+ *   may be out of date. It is then possible, but has a cause that says why the job would wait
  */
 InfPlan *
 inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec)
 {
-  g_auto (InfJobPlanner) planner = { 0 };
-  InfScheduleJob job = { 0 };
-
-  inf_job_planner_init (&planner, dispatcher->context);
   inf_host_metrics_freeze (dispatcher->metrics, g_get_monotonic_time ());
-  g_autoptr (InfSchedule) schedule = begin_schedule (dispatcher, &planner);
-  for (guint i = 0; i < dispatcher->entries->len; i++)
-    {
-      Entry *entry = dispatcher->entries->pdata[i];
+  g_autoptr (InfPlan) strict = plan_next_job (dispatcher, spec, TRUE);
+  if (inf_plan_is_possible (strict))
+    return g_steal_pointer (&strict);
 
-      if (inf_job_runner_wants_hosts (entry->runner))
-        inf_plan_unref (place_job (dispatcher, &planner, schedule, &entry->scheduled,
-                                   inf_job_get_spec (entry->job)));
-    }
-  g_autoptr (InfPlan) plan = place_job (dispatcher, &planner, schedule, &job, spec);
-  return inf_plan_is_possible (plan) ? g_steal_pointer (&plan)
-                                     : inf_job_planner_plan (dispatcher->context, spec);
+  g_autoptr (InfPlan) hopeful = plan_next_job (dispatcher, spec, FALSE);
+  InfPlan *plan = inf_plan_is_possible (hopeful) ? g_steal_pointer (&hopeful)
+                                                 : inf_job_planner_plan (dispatcher->context, spec);
+  if (inf_plan_is_possible (plan))
+    plan->cause = g_variant_ref (strict->cause);
+  return plan;
 }
 
 /**

@@ -161,6 +161,8 @@ find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
   if (request->excluded && g_strv_contains (request->excluded, candidate->name))
     return mismatch_of (g_strdup ("excluded"), cause_of ("excluded"));
+  if (candidate->has_declined)
+    return mismatch_of (g_strdup ("the owner declined the job"), cause_of ("declined"));
   if (candidate->exclusion)
     return mismatch_of (g_strdup (candidate->exclusion), cause_of ("failed-before"));
   if (candidate->unreachable)

@@ -22,6 +22,7 @@
  * @release_order: from inf_protocols_compare(): 0 if the Infinity releases are compatible, negative
  *   if the node's release is too old, positive if the submitter's is
  * @exclusion: (nullable): why this job must avoid the node, such as an earlier failure
+ * @has_declined: whether the node's owner declined this job
  * @unreachable: (nullable): the name of another host of this job that the node cannot reach
  * @memory_bytes: the memory available to jobs; 0 if unknown, which skips the check
  * @load_milli: the load average times 1000
@@ -47,6 +48,7 @@ typedef struct
   gboolean asks_owner;
   int release_order;
   const char *exclusion;
+  gboolean has_declined;
   const char *unreachable;
   guint slots_total;
   guint slots_free;
@@ -141,7 +143,8 @@ typedef struct
  * @is_underfunded: whether @funded_us is less than the time limit
  * @code: the error code, if the plan is impossible
  * @reason: (nullable): why the plan is impossible and what would help, or %NULL if it is possible
- * @cause: (nullable): the machine-readable reason; see inf_job_get_cause()
+ * @cause: (nullable): the machine-readable reason; see inf_job_get_cause(). A possible plan has one
+ *   only if it comes from inf_dispatcher_plan()
  */
 typedef struct
 {

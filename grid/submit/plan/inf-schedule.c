@@ -223,7 +223,10 @@ view_host (const Host *host, const InfScheduleJob *job, Slots which, gint64 time
     }
   if (job->refusers && g_hash_table_contains (job->refusers, &view.id)
       && !(which == SLOTS_ALL && job->waits_for_refusers))
-    view.exclusion = "refused or failed this job earlier";
+    {
+      view.exclusion = "refused or failed this job earlier";
+      view.has_declined = g_hash_table_lookup (job->refusers, &view.id) != NULL;
+    }
   return view;
 }
 

@@ -9,8 +9,8 @@ typedef struct _InfSchedule InfSchedule;
  * @request: the job's requirements, with the credit balance from before this scheduler run
  * @expected_us: the estimated running time
  * @can_wait: whether the job stays queued if it cannot start
- * @refusers: (nullable) (element-type InfPeerId): the set of hosts that recently refused the job,
- *   and are avoided for now
+ * @refusers: (nullable) (element-type InfPeerId gboolean): the hosts that recently refused the job
+ *   and are avoided for now, each with whether its owner declined
  * @waits_for_refusers: whether those hosts were probably just full, so that the job keeps its
  *   position on their waitlists
  */

@@ -1,5 +1,6 @@
 #include "client-app/submit/inf-client-submit.h"
 #include "client-app/submit/inf-form-row.h"
+#include "libinfinity/inf-item.h"
 #include "tests/client-app/inf-client-fixture.h"
 
 #include <glib/gstdio.h>
@@ -49,12 +50,16 @@ expand (InfClientFixture *fixture)
   inf_gui_test_settle (fixture->root);
 }
 
+/* Returns whether Run would submit the job at once. */
 static gboolean
 can_run (InfClientFixture *fixture)
 {
   GtkWidget *button = inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Run");
 
-  return button && gtk_widget_is_sensitive (button);
+  return button && gtk_widget_is_sensitive (button)
+         && !inf_item_get_boolean (gtk_widget_get_template_child (GTK_WIDGET (get_page (fixture)),
+                                                                  INF_TYPE_CLIENT_SUBMIT, "plan"),
+                                   "is-outdated");
 }
 
 /* Returns: (transfer full): an existing file in the state directory of the node */
@@ -129,6 +134,25 @@ test_copying_shows_progress_and_can_be_cancelled (InfClientFixture *fixture, gco
   inf_desktop_node_cancel_held (fixture->node, "Jobs1.Submit");
   INF_GUI_WAIT (can_run (fixture));
   g_assert_false (inf_gui_test_shows (fixture->root, "Copying input files"));
+}
+
+static void
+test_typed_number_counts_at_once (InfClientFixture *fixture, gconstpointer data)
+{
+  inf_desktop_node_fail (fixture->node, "Jobs1.Submit", "the disk is full");
+  open_ready (fixture);
+  GtkWidget *row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Number of Nodes");
+  GtkWidget *spin = inf_gui_test_find (row, GTK_TYPE_SPIN_BUTTON, NULL);
+
+  gtk_widget_grab_focus (spin);
+  gtk_editable_select_region (GTK_EDITABLE (spin), 0, -1);
+  g_signal_emit_by_name (gtk_editable_get_delegate (GTK_EDITABLE (spin)), "backspace");
+  g_signal_emit_by_name (gtk_editable_get_delegate (GTK_EDITABLE (spin)), "insert-at-cursor", "2");
+  gtk_widget_activate_action (fixture->root, "win.run", NULL);
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
+  g_assert_true (has_planned (fixture, "'nodes': <uint32 2>"));
+  g_assert_nonnull (
+      strstr (inf_desktop_node_find_call (fixture->node, "Jobs1.Submit"), "'nodes': <uint32 2>"));
 }
 
 static void
@@ -494,6 +518,7 @@ main (int argc, char **argv)
   ADD ("defaults-run-with-one-click", test_defaults_run_with_one_click);
   ADD ("copying-shows-progress-and-can-be-cancelled",
        test_copying_shows_progress_and_can_be_cancelled);
+  ADD ("typed-number-counts-at-once", test_typed_number_counts_at_once);
   ADD ("submit-error", test_submit_error);
   ADD ("form-matches-task", test_form_matches_task);
   ADD ("invalid-fields-are-marked", test_invalid_fields_are_marked);

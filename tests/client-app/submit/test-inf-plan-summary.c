@@ -31,6 +31,20 @@ test_hosts_and_cost (void)
 }
 
 static void
+test_busy_hosts_are_not_named (void)
+{
+  const char *plan = "{'possible': <true>, 'hosts': <[('elm', @u 2, @t 0)]>,"
+                     " 'cause': <{'code': <'behind-earlier-jobs'>}>}";
+  g_autoptr (InfPlanSummary) refused = summarize (plan, FALSE);
+  g_autoptr (InfPlanSummary) queued = summarize (plan, TRUE);
+
+  assert_text (refused, "title", "The job cannot run now");
+  assert_text (refused, "button", "Queue Job");
+  assert_text (queued, "title", "The job will be queued until it can run");
+  g_assert_true (inf_item_get_boolean (queued, "can-run"));
+}
+
+static void
 test_many_hosts_are_counted (void)
 {
   g_autoptr (InfPlanSummary) summary
@@ -100,5 +114,6 @@ main (int argc, char **argv)
   g_test_add_func ("/plan-summary/warnings", test_warnings);
   g_test_add_func ("/plan-summary/advice-becomes-a-button", test_advice_becomes_a_button);
   g_test_add_func ("/plan-summary/waiting-job-can-be-submitted", test_waiting_job_can_be_submitted);
+  g_test_add_func ("/plan-summary/busy-hosts-are-not-named", test_busy_hosts_are_not_named);
   return g_test_run ();
 }

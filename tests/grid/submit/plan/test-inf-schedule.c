@@ -126,7 +126,7 @@ test_a_refused_job_keeps_its_turn (void)
   g_autoptr (GHashTable) refusers = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   InfScheduleJob *job = job_of (1, 2, 1);
 
-  g_hash_table_add (refusers, ELM);
+  g_hash_table_insert (refusers, ELM, GINT_TO_POINTER (FALSE));
   job->refusers = refusers;
   job->waits_for_refusers = TRUE;
   inf_schedule_add_lease (schedule, ASH, 2, 0, MINUTE);
