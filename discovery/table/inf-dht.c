@@ -11,6 +11,8 @@
 
 #define VOTE_TIMEOUT_MS 3000
 #define WRITE_AGAIN_S 1
+#define REOPEN_TIMEOUT_US (10 * G_USEC_PER_SEC)
+#define REOPEN_INTERVAL_US (20 * 1000)
 
 static const char tables[]
     = "CREATE TABLE rows (name TEXT PRIMARY KEY, row BLOB NOT NULL) STRICT, WITHOUT ROWID;";
@@ -512,14 +514,39 @@ start_afresh (Store *store, const char *reason, GError **error)
          && (store->db = inf_db_open (store->path, &schema, error));
 }
 
+/* After a quick reconnect, the stopped DHT may still be reading the file, so retry until it has
+ * closed it. Runs in a thread. */
+static InfDb *
+open_when_free (const char *path, GCancellable *cancellable, GError **error)
+{
+  gint64 deadline_us = g_get_monotonic_time () + REOPEN_TIMEOUT_US;
+
+  while (!g_cancellable_set_error_if_cancelled (cancellable, error))
+    {
+      g_autoptr (GError) local_error = NULL;
+      InfDb *db = inf_db_open (path, &schema, &local_error);
+
+      if (db)
+        return db;
+      if (!g_error_matches (local_error, INF_ERROR, INF_ERROR_DENIED)
+          || g_get_monotonic_time () > deadline_us)
+        {
+          g_propagate_error (error, g_steal_pointer (&local_error));
+          return NULL;
+        }
+      g_usleep (REOPEN_INTERVAL_US);
+    }
+  return NULL;
+}
+
 static gboolean
-read_rows (Store *store, GError **error)
+read_rows (Store *store, GCancellable *cancellable, GError **error)
 {
   g_autoptr (GError) damage = NULL;
   g_autoptr (InfDbStatement) statement = NULL;
   gboolean has_row;
 
-  store->db = inf_db_open (store->path, &schema, error);
+  store->db = open_when_free (store->path, cancellable, error);
   if (!store->db)
     return FALSE;
   statement = inf_db_prepare (store->db, "SELECT name, row FROM rows", error);
@@ -546,7 +573,7 @@ read_store (GTask *task, gpointer source, gpointer task_data, GCancellable *canc
 {
   GError *error = NULL;
 
-  if (read_rows (task_data, &error))
+  if (read_rows (task_data, cancellable, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -643,7 +670,7 @@ inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership, cons
                                         save_row, on_key_changed, dht);
   store->empty_replica = inf_dht_replica_new (inf_dht_get_self (dht), &dht->founder, draw_number (),
                                               save_row, on_key_changed, dht);
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_store_read, inf_dht_ref (dht));
+  g_autoptr (GTask) task = g_task_new (NULL, dht->cancellable, on_store_read, inf_dht_ref (dht));
   g_task_set_task_data (task, store, store_free);
   g_task_run_in_thread (task, read_store);
 

@@ -382,6 +382,20 @@ test_an_unknown_option_is_an_error (NodeFixture *fixture, gconstpointer data)
       INF_ERROR_INVALID);
 }
 
+/* A disconnect can interrupt the DHT while a thread is still reading its database. If the next
+ * DHT then cannot open it, the node logs a warning, which fails the test. */
+static void
+test_dht_survives_quick_reconnects (NodeFixture *fixture, gconstpointer data)
+{
+  node_fixture_must (fixture, "Node1.CreateGrid",
+                     g_variant_new ("(ss@a{sv})", "wood", "oak", NO_OPTIONS));
+  for (int i = 0; i < 30; i++)
+    {
+      node_fixture_must (fixture, "Node1.Disconnect", g_variant_new ("(s)", "stop"));
+      node_fixture_must (fixture, "Node1.Connect", NULL);
+    }
+}
+
 int
 main (int argc, char **argv)
 {
@@ -397,6 +411,7 @@ main (int argc, char **argv)
   ADD ("name-is-the-default-node-name", test_name_is_the_default_node_name);
   ADD ("a-sealed-node-starts-locked", test_a_sealed_node_starts_locked);
   ADD ("signing-out-locks", test_signing_out_locks);
+  ADD ("dht-survives-quick-reconnects", test_dht_survives_quick_reconnects);
   ADD ("lock-needs-a-passphrase", test_lock_needs_a_passphrase);
   ADD ("wrong-passphrases-cause-a-lockout", test_wrong_passphrases_cause_a_lockout);
   ADD ("correct-passphrase-resets-failures", test_correct_passphrase_resets_failures);
