@@ -73,7 +73,7 @@ test_starts_and_stops (Fixture *fixture, gconstpointer data)
   first = inf_cli_run (fixture->dir, "credits", NULL);
   g_assert_cmpstr (first->err->str, ==, "");
   g_assert_cmpint (first->status, ==, 0);
-  inf_cli_assert_contains (first->out->str, "1000.5");
+  inf_cli_assert_contains (first->out->str, "1,000.5");
   /* The daemon runs in its own session, without a terminal, in the root directory. */
   g_assert_true (g_file_get_contents (about_path, &about, NULL, NULL));
   g_assert_cmpstr (about, ==, "1 0 /");
