@@ -69,7 +69,7 @@ def app_rows(rounds, build_dir):
     with desktop.node(client_node, "--ready") as environment:
         yield from desktop.start_rows(os.path.join(build_dir, "client-app", "infinity-client"), environment, rounds)
     with desktop.node(client_node, "--busy") as environment, desktop.shown(build_dir, "Client", environment) as app:
-        yield app.cpu_row("showing the credits plot while a job runs", "<= 2", "show-page", "credits")
+        yield app.cpu_row("showing the Credits page while a job runs", "<= 2", "show-page", "credits")
         yield app.cpu_row("showing a running job", "<= 2", "show-job", RUNNING)
         yield from app.hidden_rows("one job running", "<= 0.1")
 
