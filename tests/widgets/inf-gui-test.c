@@ -5,10 +5,31 @@
 
 #include <glib/gstdio.h>
 #include <locale.h>
+#include <stdio.h>
 
 #define NARROW_WIDTH 360
 #define NARROW_HEIGHT 720
 #define LARGE_TEXT_DPI (1.5 * 96 * 1024)
+
+/* GTK 4.8's file chooser sometimes draws one of its buttons before allocating it, and warns. That
+ * does not fail a test. The same warning about any other widget does. */
+static GLogWriterOutput
+write_log (GLogLevelFlags level, const GLogField *fields, gsize n_fields, gpointer user_data)
+{
+  for (gsize i = 0; i < n_fields; i++)
+    {
+      void *button;
+
+      if (g_str_equal (fields[i].key, "MESSAGE") && fields[i].length < 0
+          && sscanf (fields[i].value, "Trying to snapshot GtkButton %p", &button) == 1
+          && GTK_IS_FILE_CHOOSER (gtk_widget_get_root (button)))
+        {
+          g_printerr ("In GTK's file chooser: %s\n", (const char *)fields[i].value);
+          return G_LOG_WRITER_HANDLED;
+        }
+    }
+  return g_log_writer_default (level, fields, n_fields, user_data);
+}
 
 /**
  * inf_gui_test_init:
@@ -20,6 +41,7 @@ inf_gui_test_init (int *argc, char ***argv)
 {
   g_setenv ("LC_ALL", "C.UTF-8", FALSE);
   gtk_test_init (argc, argv, NULL);
+  g_log_set_writer_func (write_log, NULL, NULL);
   setlocale (LC_ALL, "C.UTF-8");
   adw_init ();
   inf_widgets_init ();
