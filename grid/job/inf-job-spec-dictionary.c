@@ -39,6 +39,13 @@
  *                              INFINITY_SEPARATE_FOLDERS=1, for programs that don't use MPI-IO
  *   internet           s       the internet hosts to reach: "*", a list of names, or "" for none;
  *                              default: "*" for built-in tasks that need it
+ *   working-dir        s       the job's absolute working directory
+ *   home-dir           s       the job's absolute HOME
+ *   cpus-per-rank      u       slots and threads for each rank
+ *   no-software        b       use the hosts' software instead of sending the submitter's
+ *   with               as      package names and absolute paths to send as well
+ *   image              s       the absolute path of a container image
+ *   software-env       as      NAME=VALUE: PATH and the other variables that activate software
  *   needs-stdin        b       only in the spec of an existing job that read standard input; a
  *                              spec with this key cannot be submitted */
 typedef struct
@@ -64,7 +71,10 @@ static const Key keys[] = {
   { "commands", "a(usas)" }, { "hosts", "as" },
   { "exclude", "as" },       { "checkpoint-files", "as" },
   { "put", "as" },           { "separate-folders", "b" },
-  { "all-slots", "b" },
+  { "all-slots", "b" },      { "working-dir", "s" },
+  { "home-dir", "s" },       { "cpus-per-rank", "u" },
+  { "no-software", "b" },    { "with", "as" },
+  { "image", "s" },          { "software-env", "as" },
 };
 
 /**
@@ -237,6 +247,20 @@ inf_job_spec_write_options (const InfJobSpec *spec, GVariantDict *dict)
     g_variant_dict_insert (dict, "checkpoint-files", "^as", spec->checkpoint_files);
   if (spec->puts[0])
     g_variant_dict_insert (dict, "put", "^as", spec->puts);
+  if (spec->working_dir)
+    g_variant_dict_insert (dict, "working-dir", "s", spec->working_dir);
+  if (spec->home_dir)
+    g_variant_dict_insert (dict, "home-dir", "s", spec->home_dir);
+  if (spec->cpus_per_rank > 0)
+    g_variant_dict_insert (dict, "cpus-per-rank", "u", spec->cpus_per_rank);
+  if (spec->no_software)
+    g_variant_dict_insert (dict, "no-software", "b", TRUE);
+  if (spec->with[0])
+    g_variant_dict_insert (dict, "with", "^as", spec->with);
+  if (spec->image)
+    g_variant_dict_insert (dict, "image", "s", spec->image);
+  if (spec->software_env[0])
+    g_variant_dict_insert (dict, "software-env", "^as", spec->software_env);
 }
 
 /* Reads the options that inf_job_spec_write_options() writes. Does not validate them. */
@@ -255,6 +279,13 @@ inf_job_spec_read_options (InfJobSpec *spec, GVariant *dictionary)
   g_variant_lookup (dictionary, "separate-folders", "b", &spec->separate_folders);
   g_variant_lookup (dictionary, "all-slots", "b", &spec->all_slots);
   g_variant_lookup (dictionary, "ranks", "u", &spec->ranks);
+  g_variant_lookup (dictionary, "working-dir", "s", &spec->working_dir);
+  g_variant_lookup (dictionary, "home-dir", "s", &spec->home_dir);
+  g_variant_lookup (dictionary, "cpus-per-rank", "u", &spec->cpus_per_rank);
+  g_variant_lookup (dictionary, "no-software", "b", &spec->no_software);
+  g_variant_lookup (dictionary, "image", "s", &spec->image);
+  inf_job_spec_read_strv (dictionary, "with", &spec->with);
+  inf_job_spec_read_strv (dictionary, "software-env", &spec->software_env);
   inf_job_spec_read_strv (dictionary, "hosts", &spec->hosts);
   inf_job_spec_read_strv (dictionary, "exclude", &spec->excluded);
   inf_job_spec_read_strv (dictionary, "checkpoint-files", &spec->checkpoint_files);

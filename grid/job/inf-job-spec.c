@@ -101,6 +101,8 @@ inf_job_spec_new (InfProgramKind kind, const char *program)
   spec->excluded = g_new0 (char *, 1);
   spec->checkpoint_files = g_new0 (char *, 1);
   spec->puts = g_new0 (char *, 1);
+  spec->with = g_new0 (char *, 1);
+  spec->software_env = g_new0 (char *, 1);
   spec->nodes = 1;
   spec->slots = 1;
   spec->time_limit_us = INF_JOB_SPEC_DEFAULT_TIME_US;
@@ -132,6 +134,11 @@ inf_job_spec_unref (InfJobSpec *spec)
   g_free (spec->name);
   g_free (spec->to);
   g_free (spec->internet);
+  g_free (spec->working_dir);
+  g_free (spec->home_dir);
+  g_strfreev (spec->with);
+  g_free (spec->image);
+  g_strfreev (spec->software_env);
   g_free (spec);
 }
 

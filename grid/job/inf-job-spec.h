@@ -113,6 +113,15 @@ typedef struct
  * @separate_folders: whether each host has its own /job instead of a shared folder
  * @internet: (nullable): the internet hosts that the job needs to reach (see
  *   common/inf-name-list.c); %NULL for none
+ * @working_dir: (nullable): the submitter's absolute working directory, which is also the job's;
+ *   %NULL if the client has none
+ * @home_dir: (nullable): the submitter's absolute home directory, which is the job's `HOME`
+ * @cpus_per_rank: the slots that each rank gets, and its thread count; 0 if the user didn't say
+ * @no_software: whether the job uses the hosts' software instead of the submitter's
+ * @with: (array zero-terminated=1): package names and absolute paths to add to the job's software
+ * @image: (nullable): the absolute path of a container image to use as the job's root
+ * @software_env: (array zero-terminated=1): NAME=VALUE entries that activate the submitter's
+ *   software, such as `PATH`; @env overrides them
  * @needs_stdin: whether the job must fail if its standard input, which is not stored, is lost
  *
  * The description of a job. Once a job refers to it, only @object may change.
@@ -145,6 +154,13 @@ typedef struct
   gboolean wait_for_hosts;
   gboolean separate_folders;
   char *internet;
+  char *working_dir;
+  char *home_dir;
+  guint cpus_per_rank;
+  gboolean no_software;
+  char **with;
+  char *image;
+  char **software_env;
   gboolean needs_stdin;
 
   /*< private >*/

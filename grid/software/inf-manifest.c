@@ -1,0 +1,432 @@
+#include "grid/software/inf-manifest.h"
+
+#include "common/inf-error.h"
+#include "common/inf-wire.h"
+
+#include <limits.h>
+#include <string.h>
+
+/* Architecture, release, mount points, names and records. The names are each entry's path, followed
+ * by its target if it is a link, all terminated by NUL. The records are an array of Record. Two
+ * flat arrays decode much faster than one GVariant per entry. */
+#define MANIFEST_TYPE "(ssaayayay)"
+#define MAX_LABEL_BYTES 64
+#define MAX_LINKS_FOLLOWED 40
+
+typedef struct __attribute__ ((packed))
+{
+  guint8 kind;
+  guint8 is_executable;
+  guint32 mtime_unix_s_le;
+  guint64 size_bytes_le;
+  guint8 sha256[INF_SHA256_SIZE_BYTES];
+} Record;
+
+InfManifest *
+inf_manifest_new (const char *arch, const char *release)
+{
+  InfManifest *manifest = g_new0 (InfManifest, 1);
+
+  g_atomic_ref_count_init (&manifest->ref_count);
+  manifest->entries = g_array_new (FALSE, FALSE, sizeof (InfManifestEntry));
+  manifest->arch = g_strdup (arch);
+  manifest->release = g_strdup (release);
+  manifest->mount_points = g_ptr_array_new ();
+  manifest->strings = g_string_chunk_new (64 * 1024);
+  return manifest;
+}
+
+InfManifest *
+inf_manifest_ref (InfManifest *manifest)
+{
+  g_atomic_ref_count_inc (&manifest->ref_count);
+  return manifest;
+}
+
+void
+inf_manifest_unref (InfManifest *manifest)
+{
+  if (!manifest || !g_atomic_ref_count_dec (&manifest->ref_count))
+    return;
+  g_array_unref (manifest->entries);
+  g_free (manifest->arch);
+  g_free (manifest->release);
+  g_ptr_array_unref (manifest->mount_points);
+  g_string_chunk_free (manifest->strings);
+  g_free (manifest);
+}
+
+/**
+ * inf_manifest_add:
+ * @entry: copied, with its strings. Fields that don't apply to its kind are ignored
+ *
+ * Entries may be added in any order and more than once. Parent directories may be left out.
+ */
+void
+inf_manifest_add (InfManifest *manifest, const InfManifestEntry *entry)
+{
+  InfManifestEntry copy = { .kind = entry->kind };
+
+  if (entry->kind == INF_MANIFEST_FILE)
+    copy = *entry;
+  copy.is_executable = !!copy.is_executable;
+  copy.path = g_string_chunk_insert (manifest->strings, entry->path);
+  copy.target = entry->kind == INF_MANIFEST_LINK
+                    ? g_string_chunk_insert (manifest->strings, entry->target)
+                    : NULL;
+  g_array_append_val (manifest->entries, copy);
+}
+
+void
+inf_manifest_add_mount_point (InfManifest *manifest, const char *path)
+{
+  g_ptr_array_add (manifest->mount_points, g_string_chunk_insert (manifest->strings, path));
+}
+
+/* Returns: whether @path is absolute and canonical, is not "/", and is within the limits */
+gboolean
+inf_manifest_path_is_valid (const char *path)
+{
+  guint depth = 0;
+
+  if (*path != '/' || strlen (path) >= PATH_MAX)
+    return FALSE;
+  while (*path)
+    {
+      const char *name = path + 1;
+      gsize length = strcspn (name, "/");
+
+      if (length > NAME_MAX || (length <= 2 && strspn (name, ".") == length)
+          || ++depth > INF_MANIFEST_MAX_DEPTH)
+        return FALSE;
+      path = name + length;
+    }
+  return TRUE;
+}
+
+static int
+compare_entries (gconstpointer a, gconstpointer b)
+{
+  return strcmp (((const InfManifestEntry *)a)->path, ((const InfManifestEntry *)b)->path);
+}
+
+static int
+compare_paths (gconstpointer a, gconstpointer b)
+{
+  return strcmp (*(const char *const *)a, *(const char *const *)b);
+}
+
+/**
+ * inf_manifest_lookup:
+ * @manifest: a finished manifest
+ *
+ * Returns: (transfer none) (nullable): the entry whose path is exactly @path
+ */
+const InfManifestEntry *
+inf_manifest_lookup (const InfManifest *manifest, const char *path)
+{
+  const InfManifestEntry key = { .path = path };
+
+  if (manifest->entries->len == 0)
+    return NULL;
+  return bsearch (&key, manifest->entries->data, manifest->entries->len, sizeof key,
+                  compare_entries);
+}
+
+/**
+ * inf_manifest_resolve:
+ * @manifest: a finished manifest
+ * @path: an absolute path
+ *
+ * Follows symbolic links as the kernel would if the environment were the root directory.
+ *
+ * Returns: (transfer none) (nullable): the file or directory that @path names
+ */
+const InfManifestEntry *
+inf_manifest_resolve (const InfManifest *manifest, const char *path)
+{
+  g_autoptr (GString) resolved = g_string_new (NULL);
+  g_autofree char *pending = g_strdup (path);
+  guint n_links = 0;
+
+  for (const char *rest = pending; *(rest += strspn (rest, "/"));)
+    {
+      const char *name = rest;
+      gsize length = strcspn (name, "/"), parent_length = resolved->len;
+
+      rest += length;
+      if (length <= 2 && strspn (name, ".") == length)
+        {
+          if (length == 2 && resolved->len > 0)
+            g_string_truncate (resolved, (gsize)(strrchr (resolved->str, '/') - resolved->str));
+          continue;
+        }
+      g_string_append_len (g_string_append_c (resolved, '/'), name, (gssize)length);
+      const InfManifestEntry *entry = inf_manifest_lookup (manifest, resolved->str);
+      if (!entry || (entry->kind == INF_MANIFEST_FILE && *rest))
+        return NULL;
+      if (entry->kind != INF_MANIFEST_LINK)
+        continue;
+      if (++n_links > MAX_LINKS_FOLLOWED)
+        return NULL;
+      g_string_truncate (resolved, *entry->target == '/' ? 0 : parent_length);
+      char *expanded = g_strconcat (entry->target, rest, NULL);
+      g_free (pending);
+      rest = pending = expanded;
+    }
+  return inf_manifest_lookup (manifest, resolved->str);
+}
+
+static gboolean
+refuse (GError **error, const char *path, const char *problem)
+{
+  g_autofree char *escaped = g_strescape (path, NULL);
+
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid software environment: '%.200s' %s",
+               escaped, problem);
+  return FALSE;
+}
+
+static gboolean
+refuse_size (GError **error)
+{
+  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+               "the software environment is too large: the limits are %u files, 1 TiB, and %u "
+               "separate directories or files outside packages",
+               INF_MANIFEST_MAX_ENTRIES, INF_MANIFEST_MAX_MOUNT_POINTS);
+  return FALSE;
+}
+
+static gboolean
+is_label (const char *text)
+{
+  gsize length = strspn (text, G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "._-");
+
+  return !text[length] && length <= MAX_LABEL_BYTES;
+}
+
+/* Checks the invariants that hosts rely on, and sets the total size. No entry is below a link, so
+ * creating the entries in order never follows one. */
+static gboolean
+validate (InfManifest *manifest, GError **error)
+{
+  const InfManifestEntry *entries = (const InfManifestEntry *)manifest->entries->data;
+  g_autoptr (GString) parent = g_string_new (NULL);
+  guint64 total_bytes = 0;
+
+  if (!*manifest->arch || !is_label (manifest->arch))
+    return refuse (error, manifest->arch, "is not an architecture");
+  if (!is_label (manifest->release))
+    return refuse (error, manifest->release, "is not a release");
+  if (manifest->entries->len > INF_MANIFEST_MAX_ENTRIES
+      || manifest->mount_points->len > INF_MANIFEST_MAX_MOUNT_POINTS)
+    return refuse_size (error);
+  for (guint i = 0; i < manifest->entries->len; i++)
+    {
+      const InfManifestEntry *entry = &entries[i];
+
+      if (!inf_manifest_path_is_valid (entry->path))
+        return refuse (error, entry->path, "is not a valid path");
+      if (i > 0 && compare_entries (entry - 1, entry) >= 0)
+        return refuse (error, entry->path, "is out of order or appears twice");
+      if (entry->target && (!*entry->target || strlen (entry->target) >= PATH_MAX))
+        return refuse (error, entry->path, "is a link with an invalid target");
+      if (entry->size_bytes > INF_MANIFEST_MAX_CONTENT_BYTES - total_bytes)
+        return refuse_size (error);
+      total_bytes += entry->size_bytes;
+    }
+  for (guint i = 0; i < manifest->entries->len; i++)
+    {
+      const char *path = entries[i].path;
+      gsize length = (gsize)(strrchr (path, '/') - path);
+
+      if (length == 0 || (length == parent->len && memcmp (path, parent->str, length) == 0))
+        continue;
+      g_string_append_len (g_string_truncate (parent, 0), path, (gssize)length);
+      const InfManifestEntry *found = inf_manifest_lookup (manifest, parent->str);
+      if (!found || found->kind != INF_MANIFEST_DIRECTORY)
+        return refuse (error, path, "is not in a directory");
+    }
+  for (guint i = 0; i < manifest->mount_points->len; i++)
+    if (!inf_manifest_lookup (manifest, manifest->mount_points->pdata[i]))
+      return refuse (error, manifest->mount_points->pdata[i], "is a mount point without an entry");
+  manifest->content_bytes = total_bytes;
+  return TRUE;
+}
+
+/* Keeps the first entry for each path, and adds the missing parents. */
+static void
+complete_entries (InfManifest *manifest)
+{
+  g_autoptr (GHashTable) paths = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (GString) parent = g_string_new (NULL);
+  GArray *entries = manifest->entries;
+  guint n_kept = 0;
+
+  for (guint i = 0; i < entries->len; i++)
+    if (g_hash_table_add (paths, (gpointer)g_array_index (entries, InfManifestEntry, i).path))
+      g_array_index (entries, InfManifestEntry, n_kept++)
+          = g_array_index (entries, InfManifestEntry, i);
+  g_array_set_size (entries, n_kept);
+  /* The loop also visits the parents that it appends. */
+  for (guint i = 0; i < entries->len; i++)
+    {
+      const char *path = g_array_index (entries, InfManifestEntry, i).path;
+      const char *slash = strrchr (path, '/');
+
+      if (!slash || slash == path)
+        continue;
+      g_string_append_len (g_string_truncate (parent, 0), path, slash - path);
+      if (g_hash_table_contains (paths, parent->str))
+        continue;
+      inf_manifest_add (manifest,
+                        &(InfManifestEntry){ .path = parent->str, .kind = INF_MANIFEST_DIRECTORY });
+      g_hash_table_add (paths,
+                        (gpointer)g_array_index (entries, InfManifestEntry, entries->len - 1).path);
+    }
+}
+
+/**
+ * inf_manifest_finish:
+ * @error: #INF_ERROR_INVALID, for example if an entry is below a link; #INF_ERROR_TOO_LARGE
+ *
+ * Brings the manifest into its canonical form, so that equal trees have equal encodings. If a path
+ * was added more than once, the first entry is used.
+ */
+gboolean
+inf_manifest_finish (InfManifest *manifest, GError **error)
+{
+  GPtrArray *points = manifest->mount_points;
+
+  complete_entries (manifest);
+  g_array_sort (manifest->entries, compare_entries);
+  g_ptr_array_sort (points, compare_paths);
+  for (guint i = points->len; i > 1; i--)
+    if (g_str_equal (points->pdata[i - 1], points->pdata[i - 2]))
+      g_ptr_array_remove_index (points, i - 1);
+  return validate (manifest, error);
+}
+
+/**
+ * inf_manifest_dup_local_release:
+ *
+ * Returns: (transfer full): this machine's release for #InfManifest, or "" if it is unknown
+ */
+char *
+inf_manifest_dup_local_release (void)
+{
+  g_autofree char *id = g_get_os_info (G_OS_INFO_KEY_ID);
+  g_autofree char *version = g_get_os_info (G_OS_INFO_KEY_VERSION_ID);
+  g_autofree char *release = id && version ? g_strconcat (id, "-", version, NULL) : NULL;
+
+  return g_strdup (release && is_label (release) ? release : "");
+}
+
+/**
+ * inf_manifest_encode:
+ * @manifest: a finished manifest
+ *
+ * Returns: (transfer full): the bytes whose hash names the environment
+ */
+GBytes *
+inf_manifest_encode (const InfManifest *manifest)
+{
+  g_autoptr (GByteArray) names = g_byte_array_new ();
+  g_autofree Record *records = g_new (Record, manifest->entries->len);
+
+  for (guint i = 0; i < manifest->entries->len; i++)
+    {
+      const InfManifestEntry *entry = &g_array_index (manifest->entries, InfManifestEntry, i);
+
+      g_byte_array_append (names, (const guint8 *)entry->path, (guint)strlen (entry->path) + 1);
+      if (entry->target)
+        g_byte_array_append (names, (const guint8 *)entry->target,
+                             (guint)strlen (entry->target) + 1);
+      records[i]
+          = (Record){ (guint8)entry->kind, (guint8)entry->is_executable,
+                      GUINT32_TO_LE (entry->mtime_unix_s), GUINT64_TO_LE (entry->size_bytes) };
+      memcpy (records[i].sha256, entry->sha256, sizeof entry->sha256);
+    }
+  return inf_wire_encode (
+      INF_KIND_MANIFEST,
+      g_variant_new (
+          "(ss@aay@ay@ay)", manifest->arch, manifest->release,
+          g_variant_new_bytestring_array ((const char *const *)manifest->mount_points->pdata,
+                                          manifest->mount_points->len),
+          inf_wire_variant_from_data (names->data, names->len),
+          inf_wire_variant_from_data (records, manifest->entries->len * sizeof *records)));
+}
+
+/* Returns: (nullable): the NUL-terminated string at *@next, which is moved past it */
+static const char *
+read_name (const char **next, const char *end)
+{
+  const char *name = *next;
+  const char *terminator = name < end ? memchr (name, '\0', (gsize)(end - name)) : NULL;
+
+  if (!terminator)
+    return NULL;
+  *next = terminator + 1;
+  return name;
+}
+
+static gboolean
+decode_entries (InfManifest *manifest, GVariant *names_value, GVariant *records_value)
+{
+  gsize names_bytes, records_bytes;
+  const char *next = g_variant_get_fixed_array (names_value, &names_bytes, 1);
+  const Record *records = g_variant_get_fixed_array (records_value, &records_bytes, 1);
+  const char *end = next ? next + names_bytes : NULL;
+
+  if (records_bytes % sizeof *records || records_bytes / sizeof *records > INF_MANIFEST_MAX_ENTRIES)
+    return FALSE;
+  for (gsize i = 0; i < records_bytes / sizeof *records; i++)
+    {
+      InfManifestEntry entry = {
+        .path = read_name (&next, end),
+        .kind = records[i].kind,
+        .is_executable = records[i].is_executable,
+        .mtime_unix_s = GUINT32_FROM_LE (records[i].mtime_unix_s_le),
+        .size_bytes = GUINT64_FROM_LE (records[i].size_bytes_le),
+      };
+
+      if (!entry.path || records[i].kind > INF_MANIFEST_LINK
+          || (entry.kind == INF_MANIFEST_LINK && !(entry.target = read_name (&next, end))))
+        return FALSE;
+      memcpy (entry.sha256, records[i].sha256, sizeof entry.sha256);
+      inf_manifest_add (manifest, &entry);
+    }
+  return next == end;
+}
+
+/**
+ * inf_manifest_decode:
+ * @bytes: untrusted
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
+ *
+ * Returns: (transfer full) (nullable): a finished manifest
+ */
+InfManifest *
+inf_manifest_decode (GBytes *bytes, GError **error)
+{
+  g_autoptr (GVariant) value = inf_wire_decode (
+      bytes, INF_KIND_MANIFEST, G_VARIANT_TYPE (MANIFEST_TYPE), INF_MANIFEST_MAX_SIZE_BYTES, error);
+  g_autoptr (GVariant) points = NULL, names = NULL, records = NULL;
+  const char *arch, *release;
+
+  if (!value)
+    return NULL;
+  g_variant_get (value, "(&s&s@aay@ay@ay)", &arch, &release, &points, &names, &records);
+  g_autoptr (InfManifest) manifest = inf_manifest_new (arch, release);
+  if (g_variant_n_children (points) > INF_MANIFEST_MAX_MOUNT_POINTS
+      || !decode_entries (manifest, names, records))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "the manifest of the software environment is malformed");
+      return NULL;
+    }
+  g_autofree const char **paths = g_variant_get_bytestring_array (points, NULL);
+  for (const char **path = paths; *path; path++)
+    inf_manifest_add_mount_point (manifest, *path);
+  return validate (manifest, error) ? g_steal_pointer (&manifest) : NULL;
+}

@@ -1,0 +1,64 @@
+#pragma once
+
+#include "grid/software/inf-manifest.h"
+
+typedef enum
+{
+  INF_SOFTWARE_PART_PACKAGE,
+  INF_SOFTWARE_PART_CONDA,
+  INF_SOFTWARE_PART_VENV,
+  INF_SOFTWARE_PART_DIRECTORY,
+  INF_SOFTWARE_PART_FILE,
+  INF_SOFTWARE_PART_IMAGE,
+} InfSoftwarePartKind;
+
+/**
+ * InfSoftwarePart:
+ * @name: a package's name, or an absolute path
+ * @version: a package's version; otherwise empty
+ *
+ * One origin of an environment's files, as shown to the user.
+ */
+typedef struct
+{
+  InfSoftwarePartKind kind;
+  char *name;
+  char *version;
+  guint n_files;
+  guint64 size_bytes;
+} InfSoftwarePart;
+
+/**
+ * InfSoftware:
+ * @manifest: the finished manifest
+ * @parts: (element-type InfSoftwarePart): where the files come from
+ * @content_dir: (nullable): for an image, the directory that holds each file under its SHA-256 in
+ *   hexadecimal. %NULL if each file is at its own path
+ * @env: (array zero-terminated=1): NAME=VALUE entries that activate the environment in the job
+ * @launcher: (nullable): the absolute path of Open MPI's `mpiexec` in the environment
+ * @warnings: (array zero-terminated=1): one-line warnings for the user
+ *
+ * The submitter's view of a job's software environment. Hosts get only @manifest.
+ */
+typedef struct
+{
+  InfManifest *manifest;
+  GPtrArray *parts;
+  char *content_dir;
+  char **env;
+  char *launcher;
+  char **warnings;
+
+  /*< private >*/
+  gatomicrefcount ref_count;
+} InfSoftware;
+
+InfSoftware *inf_software_new (InfManifest *manifest);
+InfSoftware *inf_software_ref (InfSoftware *software);
+void inf_software_unref (InfSoftware *software);
+
+InfSoftwarePart *inf_software_add_part (InfSoftware *software, InfSoftwarePartKind kind,
+                                        const char *name, const char *version);
+char *inf_software_dup_source (const InfSoftware *software, const InfManifestEntry *entry);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftware, inf_software_unref)
