@@ -44,6 +44,7 @@ cli_src = files(
   'inf-progress.c',
   'inf-quantity.c',
   'job/inf-run-input.c',
+  'job/inf-software-request.c',
   'inf-signal-trap.c',
   'inf-suggestion.c',
   'inf-table.c',

@@ -1,4 +1,5 @@
 common_lib = static_library('inf-common',
+  'inf-activation.c',
   'inf-autostart.c',
   'inf-base32.c',
   'inf-batch-script.c',

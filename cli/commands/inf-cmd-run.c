@@ -42,16 +42,15 @@ find_task (InfClient *client, const char *program, GVariant **ret_task, GError *
   return TRUE;
 }
 
-/* A name without a slash refers to a program on the hosts. Prints a hint if the user may have
- * meant a local executable of that name. */
+/* A name without a slash refers to an installed program. Prints a hint if the user may have meant
+ * an executable of that name in the current directory. */
 static void
 hint_at_file (const char *program)
 {
   if (g_file_test (program, G_FILE_TEST_IS_REGULAR)
       && g_file_test (program, G_FILE_TEST_IS_EXECUTABLE))
-    inf_terminal_message (
-        "Using the hosts' installed '%s'. To send the local file instead, write './%s'.", program,
-        program);
+    inf_terminal_message ("Using the installed '%s'. To run the local file instead, write './%s'.",
+                          program, program);
 }
 
 /* Warns if an argument names a local file. Cluster users expect a shared file system, but files
@@ -84,8 +83,7 @@ refuse_batch_job (GVariant *spec, GError **error)
 }
 
 /* Rejects a Slurm batch script that is named without a slash or lacks execute permission, as
- * sbatch allows. Otherwise "submit job.sh" would wait for a host that has a program of that name
- * installed. */
+ * sbatch allows. Otherwise "submit job.sh" would only report that PATH has no such program. */
 static gboolean
 refuse_batch_file (const char *program, GError **error)
 {
@@ -128,15 +126,19 @@ build_file_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, 
       return NULL;
     }
   g_autoptr (GVariant) file_spec = inf_job_paths_read_file (arguments[0], error);
-  g_autoptr (GVariant) spec = file_spec ? inf_job_request_override (&opt, file_spec, error) : NULL;
+  if (!file_spec)
+    return NULL;
+  g_variant_lookup (file_spec, "program", "&s", &program);
+  g_variant_lookup (file_spec, "kind", "&s", &kind);
+  if (!strchr (program, '/') && g_str_equal (kind, "builtin")
+      && (!(*ret_client = inf_client_connect (error))
+          || !find_task (*ret_client, program, ret_task, error)))
+    return NULL;
+  g_autoptr (GVariant) spec = inf_job_request_override (&opt, file_spec, *ret_task != NULL, error);
   if (!spec || !refuse_batch_job (spec, error)
       || !inf_job_review_confirm (arguments[0], spec, &opt, inf_list_options.is_quiet, error))
     return NULL;
-  g_variant_lookup (spec, "program", "&s", &program);
-  g_variant_lookup (spec, "kind", "&s", &kind);
-  *ret_client = inf_client_connect (error);
-  if (!*ret_client
-      || (g_str_equal (kind, "builtin") && !find_task (*ret_client, program, ret_task, error)))
+  if (!*ret_client && !(*ret_client = inf_client_connect (error)))
     return NULL;
   return g_steal_pointer (&spec);
 }
@@ -459,6 +461,13 @@ run_submit (char **arguments, GError **error)
         0,          G_OPTION_ARG_STRING,                                                           \
         &opt.slots, "Lease N slots on each host, or 'all' (default: 1, or as many as -n needs)",   \
         "N" },                                                                                     \
+      { "cpus-per-rank",                                                                           \
+        'c',                                                                                       \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING,                                                                       \
+        &opt.cpus_per_rank,                                                                        \
+        "Give each rank N slots and set OMP_NUM_THREADS; also --cpus-per-task (default: 1)",       \
+        "N" },                                                                                     \
       { "host",                                                                                    \
         0,                                                                                         \
         0,                                                                                         \
@@ -582,6 +591,27 @@ run_submit (char **arguments, GError **error)
         &opt.env,                                                                                  \
         "Set an environment variable; may be repeated (default: VALUE is its current value)",      \
         "NAME[=VALUE]" },                                                                          \
+      { "with",                                                                                    \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_FILENAME_ARRAY,                                                               \
+        &opt.with,                                                                                 \
+        "Also send an installed package or a folder of software; may be repeated (default: none)", \
+        "PACKAGE|DIR" },                                                                           \
+      { "image",                                                                                   \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_FILENAME,                                                                     \
+        &opt.image,                                                                                \
+        "Run in an image from 'docker save', or a root file system in a tar file (default: none)", \
+        "FILE" },                                                                                  \
+      { "no-software",                                                                             \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_NONE,                                                                         \
+        &opt.no_software,                                                                          \
+        "Use the software that is installed on the hosts, instead of sending yours",               \
+        NULL },                                                                                    \
       { "separate-folders",                                                                        \
         0,                                                                                         \
         0,                                                                                         \
@@ -622,12 +652,10 @@ static const GOptionEntry submit_options[] = {
 };
 
 #define PROGRAM_DETAILS                                                                            \
-  "PROGRAM is the path of your MPI program, a built-in task (see 'infinity tasks'), or the name "  \
-  "of "                                                                                            \
-  "a program installed on the hosts. Arguments after PROGRAM are passed to it "                    \
-  "unchanged, except that "                                                                        \
-  "the FILE argument of a built-in task names a local file, which is "                             \
-  "sent with the job.\n"                                                                           \
+  "PROGRAM is a path, a built-in task (see 'infinity tasks'), or a name in your PATH. Its "        \
+  "packages and libraries, and your active conda environment or venv, are sent with it. "          \
+  "Arguments after PROGRAM are passed to it unchanged, except that the FILE argument of a "        \
+  "built-in task names a local file, which is sent with the job.\n"                                \
   "\n"                                                                                             \
   "Ranks are placed on as few hosts as possible. Without -n, there is one rank per "               \
   "slot. "                                                                                         \

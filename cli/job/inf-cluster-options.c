@@ -8,6 +8,7 @@ const InfForeignOption inf_cluster_options[] = {
   { "np ntasks", .equivalent = "ranks" },
   { "H", .equivalent = "host" },
   { "machinefile", .equivalent = "hostfile" },
+  { "cpus-per-task cpus-per-proc", .equivalent = "cpus-per-rank" },
   { "gmca", .equivalent = "mca" },
   { "oversubscribe overcommit O use-hwthread-cpus",
     .advice
@@ -23,9 +24,6 @@ const InfForeignOption inf_cluster_options[] = {
     .advice = "place ranks with -N HOSTS --slots RANKS_PER_HOST, or --host NAME:SLOTS,…" },
   { "bind-to bind-to-core bind-to-socket cpu-bind cpu_bind cpu-set cpu-list report-bindings hint",
     .advice = "ranks are not bound to cores; remove the option" },
-  { "c cpus-per-task cpus-per-proc cpus-per-rank",
-    .advice
-    = "for T threads in one rank per host, use -n HOSTS -N HOSTS --slots T -x OMP_NUM_THREADS=T" },
   { "w nodelist hosts", .advice = "use --host NAME,…" },
   { "F f nodefile default-hostfile", .advice = "use --hostfile FILE" },
   { "nolocal", .advice = "use --exclude with this node's name" },

@@ -4,6 +4,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/job/inf-cluster-options.h"
 #include "cli/job/inf-host-list.h"
+#include "cli/job/inf-software-request.h"
 #include "common/inf-error.h"
 #include "cli/inf-exit.h"
 
@@ -21,21 +22,40 @@
 
 /* Options of `infinity run`. If one follows the name of a task that has no such option, the user
  * meant to put it before the task. */
-static const char *const misplaced_options[] = { "--nodes",      "--slots",
-                                                 "--to",         "--name",
-                                                 "--time-limit", "--memory",
-                                                 "--max-price",  "--retries",
-                                                 "--wait",       "--output",
-                                                 "--internet",   "--allow-domains",
-                                                 "--env",        "--force",
-                                                 "--ranks",      "--host",
-                                                 "--exclude",    "--checkpoint-files",
-                                                 "--put",        "--separate-folders",
-                                                 "-n",           "-np",
-                                                 "-N",           "--ntasks",
-                                                 "-host",        "--hostfile",
-                                                 "--time",       "--mem",
-                                                 "--mca",        "-x" };
+static const char *const misplaced_options[] = { "--nodes",
+                                                 "--slots",
+                                                 "--to",
+                                                 "--name",
+                                                 "--time-limit",
+                                                 "--memory",
+                                                 "--max-price",
+                                                 "--retries",
+                                                 "--wait",
+                                                 "--output",
+                                                 "--internet",
+                                                 "--allow-domains",
+                                                 "--env",
+                                                 "--force",
+                                                 "--ranks",
+                                                 "--host",
+                                                 "--exclude",
+                                                 "--checkpoint-files",
+                                                 "--put",
+                                                 "--separate-folders",
+                                                 "-n",
+                                                 "-np",
+                                                 "-N",
+                                                 "--ntasks",
+                                                 "-host",
+                                                 "--hostfile",
+                                                 "--time",
+                                                 "--mem",
+                                                 "--mca",
+                                                 "-x",
+                                                 "--with",
+                                                 "--image",
+                                                 "--no-software",
+                                                 "--cpus-per-rank" };
 
 typedef struct
 {
@@ -309,15 +329,20 @@ inf_job_request_is_help (GVariant *task, char **arguments)
              || g_strv_contains ((const char *const *)arguments, "-h"));
 }
 
+/* Returns the absolute path of @program. If @keeps_name, a name without '/' is returned as it is,
+ * because it refers to a built-in task, or to a program of the hosts or the image. */
 static char *
-find_program (const char *program, GError **error)
+find_program (const char *program, gboolean keeps_name, GError **error)
 {
   g_autofree char *absolute = NULL;
   g_autoptr (GError) problem = NULL;
 
-  if (!strchr (program, '/'))
+  if (strchr (program, '/'))
+    absolute = g_canonicalize_filename (program, NULL);
+  else if (keeps_name)
     return g_strdup (program);
-  absolute = g_canonicalize_filename (program, NULL);
+  else if (!(absolute = inf_software_request_find_program (program, error)))
+    return NULL;
   if (check_file (absolute, R_OK | X_OK, &problem))
     return g_steal_pointer (&absolute);
   if (problem->code == G_FILE_ERROR_ACCES && access (absolute, R_OK) == 0)
@@ -449,6 +474,9 @@ put_limits (GVariantDict *spec, const InfJobOptions *options, GError **error)
       g_variant_dict_insert (spec, "ranks", "u", ranks);
     }
   if (options->nodes && !put_positive (spec, "nodes", options->nodes, error))
+    return FALSE;
+  if (options->cpus_per_rank
+      && !put_positive (spec, "cpus-per-rank", options->cpus_per_rank, error))
     return FALSE;
   if (options->ranks || options->slots)
     g_variant_dict_remove (spec, "all-slots");
@@ -680,6 +708,30 @@ take_arguments (const char *program, GVariant *task, gboolean is_literal, char *
   return g_variant_new_strv ((const char *const *)args->pdata, args->len);
 }
 
+static gboolean
+uses_local_software (GVariantDict *spec)
+{
+  gboolean no_software = FALSE;
+
+  g_variant_dict_lookup (spec, "no-software", "b", &no_software);
+  return !no_software && !g_variant_dict_contains (spec, "image");
+}
+
+/* Like find_program(), for a program after the job's @first. */
+static char *
+find_further_program (GVariantDict *spec, const char *first, const char *written, GError **error)
+{
+  if (g_str_equal (written, first))
+    return g_strdup (first);
+  if (strchr (written, '/') || uses_local_software (spec))
+    return find_program (written, FALSE, error);
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+               "with --no-software or --image, a program after ':' must be given as a path; for "
+               "an installed program, write '/usr/bin/env %s'",
+               written);
+  return NULL;
+}
+
 /* Parses the additional programs in @words, each of the form ": -n N PROGRAM ARGUMENT…". */
 static gboolean
 put_commands (GVariantDict *spec, const char *first, GVariant *task, char **words, Inputs *inputs,
@@ -701,16 +753,9 @@ put_commands (GVariantDict *spec, const char *first, GVariant *task, char **word
                                "':' as an argument, write '--' before the program");
           return FALSE;
         }
-      if (!parse_ranks (words[2], &ranks, error) || !(program = find_program (words[3], error)))
+      if (!parse_ranks (words[2], &ranks, error)
+          || !(program = find_further_program (spec, first, words[3], error)))
         return FALSE;
-      if (!strchr (program, '/') && !g_str_equal (program, first))
-        {
-          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                       "a program after ':' must be given as a path; for a program installed on "
-                       "the hosts, write '/usr/bin/env %s'",
-                       program);
-          return FALSE;
-        }
       words += 4;
       GVariant *args = take_arguments (program, g_str_equal (program, first) ? task : NULL, FALSE,
                                        &words, inputs, error);
@@ -740,8 +785,11 @@ inf_job_request_build (const InfJobOptions *options, GVariant *task, char **argu
   char **rest = arguments + 1;
   g_auto (Inputs) inputs
       = { g_ptr_array_new_with_free_func (g_free), g_ptr_array_new_with_free_func (g_free) };
-  g_autofree char *program = find_program (arguments[0], error);
 
+  if (!inf_software_request_put (&spec, options, task != NULL, error))
+    return NULL;
+  g_autofree char *program
+      = find_program (arguments[0], task || !uses_local_software (&spec), error);
   if (!program)
     return NULL;
   for (guint i = 0; options->inputs && options->inputs[i]; i++)
@@ -761,37 +809,53 @@ inf_job_request_build (const InfJobOptions *options, GVariant *task, char **argu
   return g_variant_ref_sink (g_variant_dict_end (&spec));
 }
 
+/* Checks the programs of a job file, and replaces their names by their paths. */
 static gboolean
-check_programs (GVariant *spec, GError **error)
+resolve_programs (GVariantDict *spec, gboolean is_task, GError **error)
 {
+  g_auto (GVariantBuilder) resolved = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
   g_autoptr (GVariantIter) commands = NULL;
-  const char *program = "";
+  const char *written = "", *kind = "own";
+  GVariant *args;
+  guint32 ranks;
 
-  g_variant_lookup (spec, "program", "&s", &program);
-  g_variant_lookup (spec, "commands", "a(usas)", &commands);
-  do
+  g_variant_dict_lookup (spec, "program", "&s", &written);
+  g_variant_dict_lookup (spec, "kind", "&s", &kind);
+  g_autofree char *first = find_program (
+      written, is_task || !g_str_equal (kind, "own") || !uses_local_software (spec), error);
+  if (!first)
+    return FALSE;
+  g_variant_dict_insert (spec, "program", "s", first);
+  if (!g_variant_dict_lookup (spec, "commands", "a(usas)", &commands))
+    return TRUE;
+  while (g_variant_iter_next (commands, "(u&s@as)", &ranks, &written, &args))
     {
-      g_autofree char *found = find_program (program, error);
+      g_autoptr (GVariant) owned = args;
+      g_autofree char *program = find_further_program (spec, first, written, error);
 
-      if (!found)
+      if (!program)
         return FALSE;
+      g_variant_builder_add (&resolved, "(us@as)", ranks, program, owned);
     }
-  while (commands && g_variant_iter_next (commands, "(u&sas)", NULL, &program, NULL));
+  g_variant_dict_insert (spec, "commands", "a(usas)", &resolved);
   return TRUE;
 }
 
 /**
  * inf_job_request_override:
  * @file_spec: the specification from a job file
+ * @is_task: whether its program is a built-in task
  * @error: as for inf_job_request_build()
  *
  * Applies @options to @file_spec and checks its paths. An option replaces the file's value, except
- * that --input and --env replace only the input or variable of the same name.
+ * that --input and --env replace only the input or variable of the same name, and --with adds to
+ * the list.
  *
  * Returns: (transfer full) (nullable): the specification for Jobs1.Plan and Jobs1.Submit
  */
 GVariant *
-inf_job_request_override (const InfJobOptions *options, GVariant *file_spec, GError **error)
+inf_job_request_override (const InfJobOptions *options, GVariant *file_spec, gboolean is_task,
+                          GError **error)
 {
   g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (file_spec);
   g_auto (Inputs) inputs
@@ -800,7 +864,8 @@ inf_job_request_override (const InfJobOptions *options, GVariant *file_spec, GEr
   const char *name, *path;
   guint index;
 
-  if (!check_programs (file_spec, error))
+  if (!inf_software_request_put (&spec, options, is_task, error)
+      || !resolve_programs (&spec, is_task, error))
     return NULL;
   for (guint i = 0; options->inputs && options->inputs[i]; i++)
     if (!add_input (&inputs, options->inputs[i], error))

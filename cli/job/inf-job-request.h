@@ -25,6 +25,10 @@
  * @memory: (nullable): `--memory`, as written
  * @max_price: (nullable): `--max-price`, as written
  * @env: (nullable) (array zero-terminated=1): `--env`, as written
+ * @cpus_per_rank: (nullable): `--cpus-per-rank`, as written
+ * @with: (nullable) (array zero-terminated=1): `--with`, as written
+ * @image: (nullable): `--image`, as written
+ * @no_software: `--no-software`
  * @separate_folders: `--separate-folders`
  * @internet: `--internet`
  * @allowed_domains: (nullable): `--allow-domains`, as written
@@ -56,6 +60,10 @@ typedef struct
   char *memory;
   char *max_price;
   char **env;
+  char *cpus_per_rank;
+  char **with;
+  char *image;
+  gboolean no_software;
   gboolean separate_folders;
   gboolean internet;
   char *allowed_domains;
@@ -67,5 +75,5 @@ gboolean inf_job_request_is_help (GVariant *task, char **arguments);
 GVariant *inf_job_request_build (const InfJobOptions *options, GVariant *task, char **arguments,
                                  GError **error);
 GVariant *inf_job_request_override (const InfJobOptions *options, GVariant *file_spec,
-                                    GError **error);
+                                    gboolean is_task, GError **error);
 char *inf_job_request_split_input (const char *text, const char **ret_name);

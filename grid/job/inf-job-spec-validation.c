@@ -10,6 +10,7 @@
 
 /* Validation of job specs. The limits are documented in docs/reference/job-file.md. */
 
+#define MAX_WITH 256
 #define MAX_PUTS 16
 #define MAX_PUT_BYTES 1024
 /* The smallest memory limit that a job may request. With less, the sandbox may be killed as it
@@ -96,16 +97,16 @@ validate_args (const InfJobSpec *spec, char **args, GError **error)
 }
 
 static gboolean
-validate_env (const InfJobSpec *spec, GError **error)
+validate_env (char **env, GError **error)
 {
-  if (g_strv_length (spec->env) > INF_JOB_SPEC_MAX_ENV)
+  if (g_strv_length (env) > INF_JOB_SPEC_MAX_ENV)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "too many environment variables: %u (limit: %d)", g_strv_length (spec->env),
+                   "too many environment variables: %u (limit: %d)", g_strv_length (env),
                    INF_JOB_SPEC_MAX_ENV);
       return FALSE;
     }
-  for (char **variable = spec->env; *variable; variable++)
+  for (char **variable = env; *variable; variable++)
     if (!inf_environment_is_variable (*variable))
       {
         g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
@@ -333,6 +334,61 @@ validate_memory (guint64 size_bytes, GError **error)
   return FALSE;
 }
 
+static gboolean
+is_absolute_path (const char *text)
+{
+  return g_path_is_absolute (text) && strlen (text) < 4096;
+}
+
+static const char *
+find_software_conflict (const InfJobSpec *spec)
+{
+  if (spec->no_software && (spec->image || spec->with[0]))
+    return "--no-software cannot be combined with --with or --image, which send software";
+  if (spec->image && spec->with[0])
+    return "--with cannot add to an image; send the files with --input, or rebuild the image";
+  if (spec->image && spec->kind == INF_PROGRAM_BUILTIN)
+    return "a built-in task cannot run in an image; remove --image";
+  if ((spec->no_software || spec->image) && spec->software_env[0])
+    return "software-env cannot be combined with no-software or image; use env instead";
+  return NULL;
+}
+
+static gboolean
+validate_software (const InfJobSpec *spec, GError **error)
+{
+  const char *conflict = find_software_conflict (spec);
+  g_autofree char *variables = g_strjoinv (" ", spec->software_env);
+
+  if (conflict)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, conflict);
+      return FALSE;
+    }
+  if (spec->image && !is_absolute_path (spec->image))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "image '%s' is not an absolute path",
+                   spec->image);
+      return FALSE;
+    }
+  for (char **item = spec->with; *item; item++)
+    if (!is_absolute_path (*item)
+        && !g_regex_match_simple ("^[a-z0-9][a-z0-9+.-]{1,200}(:[a-z0-9-]{1,32})?$", *item,
+                                  G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY, 0))
+      {
+        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                     "invalid --with value '%s': expected a Debian package or a path", *item);
+        return FALSE;
+      }
+  return validate_number ("the number of --with values", g_strv_length (spec->with), 0, MAX_WITH,
+                          error)
+         && validate_env (spec->software_env, error)
+         && validate_number ("the size in bytes of PATH and similar variables", strlen (variables),
+                             0, INF_JOB_SPEC_MAX_ARGS_BYTES, error)
+         && validate_number ("the number of CPUs per rank", spec->cpus_per_rank, 0,
+                             INF_JOB_SPEC_MAX_SLOTS, error);
+}
+
 /**
  * inf_job_spec_validate:
  * @spec: the untrusted job description to check
@@ -373,8 +429,9 @@ inf_job_spec_validate (const InfJobSpec *spec, GError **error)
       return FALSE;
     }
   return validate_program (spec->kind, spec->program, error)
-         && validate_args (spec, spec->args, error) && validate_env (spec, error)
-         && validate_inputs (spec, error) && validate_patterns (spec->outputs, error)
+         && validate_args (spec, spec->args, error) && validate_env (spec->env, error)
+         && validate_software (spec, error) && validate_inputs (spec, error)
+         && validate_patterns (spec->outputs, error)
          && validate_patterns (spec->checkpoint_files, error) && validate_puts (spec->puts, error)
          && validate_commands (spec, error) && validate_ranks (spec, error)
          && validate_names (spec->hosts, error) && validate_names (spec->excluded, error)
