@@ -45,13 +45,14 @@ class Lab:
     """A context manager for a lab of `n_hosts` hosts with no programs running.
 
     `directory` is a temporary directory with the same path in every host. With `outside`
-    (NAME=ADDRESS), an extra, last host simulates the internet."""
+    (NAME=ADDRESS), an extra, last host simulates the internet. With `bare`, all hosts except the
+    first have a minimal Debian."""
 
-    def __init__(self, build_dir, n_hosts=5, name=None, outside=None):
+    def __init__(self, build_dir, n_hosts=5, name=None, outside=None, bare=False):
         self.infinity = os.path.join(os.path.abspath(build_dir), "cli", "infinity")
         self.name = name or f"bench-{os.getpid()}"
         self.n_hosts = n_hosts
-        self._outside = ["--outside", outside] if outside else []
+        self._options = (["--outside", outside] if outside else []) + (["--bare"] if bare else [])
 
     def __enter__(self):
         for number in (signal.SIGTERM, signal.SIGINT):
@@ -60,7 +61,7 @@ class Lab:
         self.directory = self._temporary.name
         try:
             run([self.infinity, "lab", "start", "--name", self.name, "--hosts", str(self.n_hosts),
-                 "--share", self.directory, *self._outside])
+                 "--share", self.directory, *self._options])
             status = json.loads(run([self.infinity, "lab", "status", "--name", self.name, "--json"]))
             self.hosts = [host["name"] for host in status]
             self.addresses = {host["name"]: host["address"] for host in status}

@@ -2,6 +2,9 @@
 
 #include <glib.h>
 
+/* The directory, in a lab's directory, that holds the /usr and /etc of its bare hosts. */
+#define INF_LAB_BARE_DIR "bare"
+
 /* A file in each host's directory, with one line for each crash of its node. */
 #define INF_LAB_CRASHES_FILE "crashes"
 

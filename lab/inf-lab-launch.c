@@ -80,6 +80,7 @@ inf_lab_launch (const char *name, const InfLabConfig *config, GPid *ret_pid, GEr
   g_ptr_array_add (argv, (char *)name);
   g_ptr_array_add (argv, n_hosts);
   g_ptr_array_add (argv, (char *)(config->keep ? "keep" : "owned"));
+  g_ptr_array_add (argv, (char *)(config->bare ? "bare" : "full"));
   for (guint i = 0; share[i]; i++)
     g_ptr_array_add (argv, share[i]);
   g_ptr_array_add (argv, (char *)"--");

@@ -14,6 +14,8 @@ typedef struct _InfLab InfLab;
  * @n_hosts: the number of simulated machines, 1 to %INF_LAB_MAX_HOSTS
  * @keep: whether the lab keeps running after this process exits. Otherwise the lab stops when the
  *   #InfLab is freed or this process exits or is killed.
+ * @bare: whether every host except the first has a minimal Debian instead of this machine's
+ * software
  * @share: (nullable): paths that stay visible in the hosts although they are below a private
  *   directory such as /tmp or /run. The running program's tree, `$INFINITY_TEST_ROOT`, the parent
  *   of `$G_TEST_SRCDIR` and the working directory are always visible.
@@ -26,6 +28,7 @@ typedef struct
   const char *name;
   guint n_hosts;
   gboolean keep;
+  gboolean bare;
   const char *const *share;
   const char *const *outside;
 } InfLabConfig;

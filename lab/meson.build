@@ -44,4 +44,7 @@ lab_host = executable('infinity-lab-host',
   install: true,
   install_dir: libexec_dir)
 
-lab_programs = [lab_supervisor, lab_host]
+lab_bare = import('fs').copyfile('infinity-lab-bare',
+  install: true, install_dir: libexec_dir, install_mode: 'rwxr-xr-x')
+
+lab_programs = [lab_supervisor, lab_host, lab_bare]

@@ -11,6 +11,7 @@
 
 static char *opt_name;
 static int opt_hosts = 5;
+static gboolean opt_bare;
 static char **opt_share;
 static char **opt_outside;
 
@@ -45,6 +46,7 @@ run_start (char **arguments, GError **error)
   InfLabConfig config = { .name = get_lab_name (),
                           .n_hosts = (guint)MAX (opt_hosts, 0),
                           .keep = TRUE,
+                          .bare = opt_bare,
                           .share = (const char *const *)opt_share,
                           .outside = (const char *const *)opt_outside };
 
@@ -304,6 +306,8 @@ run_stop (char **arguments, GError **error)
 static const GOptionEntry start_options[] = {
   NAME_ENTRY,
   { "hosts", 0, 0, G_OPTION_ARG_INT, &opt_hosts, "Number of hosts (default: 5)", "N" },
+  { "bare", 0, 0, G_OPTION_ARG_NONE, &opt_bare,
+    "Give every host except the first a minimal Debian, without Open MPI", NULL },
   { "share", 0, 0, G_OPTION_ARG_FILENAME_ARRAY, &opt_share,
     "Share a directory under /tmp or /run with the hosts; may be repeated (default: none)", "DIR" },
   { "outside", 0, 0, G_OPTION_ARG_STRING_ARRAY, &opt_outside,

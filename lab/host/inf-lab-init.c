@@ -70,14 +70,14 @@ static gboolean
 set_up_host (Init *init, GVariant *config, GError **error)
 {
   guint32 index, router;
-  const char *dir, *etc_hosts;
+  const char *dir, *etc_hosts, *bare_dir;
   g_autofree const char **share = NULL;
   g_autofree const char **outside = NULL;
   g_autofree char *address = NULL;
   g_autofree char *crashes = NULL;
 
-  g_variant_get (config, "(u&s&s&s^a&su^a&s)", &index, &init->name, &dir, &etc_hosts, &share,
-                 &router, &outside);
+  g_variant_get (config, "(u&s&s&s&s^a&su^a&s)", &index, &init->name, &dir, &etc_hosts, &bare_dir,
+                 &share, &router, &outside);
   init->name = g_strdup (init->name);
   /* Open the crash log now, because the host's mounts will hide its directory. */
   crashes = g_build_filename (dir, INF_LAB_CRASHES_FILE, NULL);
@@ -91,8 +91,8 @@ set_up_host (Init *init, GVariant *config, GError **error)
   address = inf_lab_names_address (index);
   if (sethostname (init->name, strlen (init->name)) < 0)
     g_warning ("sethostname: %s", g_strerror (errno));
-  return inf_lab_mounts_set_up (dir, etc_hosts, share, error) && inf_lab_link_up ("lo", error)
-         && inf_lab_link_configure ("eth0", address, error)
+  return inf_lab_mounts_set_up (dir, etc_hosts, *bare_dir ? bare_dir : NULL, share, error)
+         && inf_lab_link_up ("lo", error) && inf_lab_link_configure ("eth0", address, error)
          && (router == 0 || connect_outside (index, router, outside, error));
 }
 

@@ -3,9 +3,9 @@
 #include <glib.h>
 
 /* The configuration that the lab's supervisor sends to a host's init process: host number, name,
- * directory, the file for /etc/hosts, shared paths, the gateway's host number (0 for none), and
- * the `NAME=ADDRESS` pairs that simulate the internet. */
-#define INF_LAB_INIT_CONFIG_TYPE "(usssasuas)"
+ * directory, the file for /etc/hosts, the files of a bare host (or ""), shared paths, the gateway's
+ * host number (0 for none), and the `NAME=ADDRESS` pairs that simulate the internet. */
+#define INF_LAB_INIT_CONFIG_TYPE "(ussssasuas)"
 /* The init process's reply to its configuration: whether the host is up, and an error message if
  * not. */
 #define INF_LAB_INIT_READY_TYPE "(bs)"

@@ -141,6 +141,21 @@ mount_fuse (const char *host_dir)
 }
 
 static gboolean
+mount_bare_system (const char *bare_dir, GError **error)
+{
+  static const char *const paths[] = { "/usr", "/etc", "/var/lib/dpkg" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
+    {
+      g_autofree char *from = g_strconcat (bare_dir, paths[i], NULL);
+
+      if (!bind (from, paths[i], error))
+        return FALSE;
+    }
+  return TRUE;
+}
+
+static gboolean
 is_private_dir (const char *path)
 {
   for (guint i = 0; i < G_N_ELEMENTS (private_dirs); i++)
@@ -169,8 +184,9 @@ mount_share (const char *path, int fd, GError **error)
   struct stat wanted, found;
   char from[64];
 
-  if (is_private_dir (path) || fstat (fd, &wanted) < 0
-      || !(S_ISDIR (wanted.st_mode) || S_ISSOCK (wanted.st_mode)))
+  /* Sharing the prefix of an installed Infinity would give a bare host this machine's software. */
+  if (g_str_equal (path, "/usr") || g_str_equal (path, "/usr/local") || is_private_dir (path)
+      || fstat (fd, &wanted) < 0 || !(S_ISDIR (wanted.st_mode) || S_ISSOCK (wanted.st_mode)))
     return TRUE;
   if (stat (path, &found) == 0 && found.st_dev == wanted.st_dev && found.st_ino == wanted.st_ino)
     return TRUE;
@@ -217,14 +233,15 @@ mount_all (const char *host_dir, const char *etc_hosts, GError **error)
  * inf_lab_mounts_set_up:
  * @host_dir: contains `home`, `tmp`, `var-tmp`, `stage` and `hostname`
  * @etc_hosts: the file to mount at /etc/hosts
+ * @bare_dir: (nullable): holds a minimal Debian to mount over this machine's software
  * @share: (array zero-terminated=1): absolute paths of directories and sockets that stay visible
  *
  * Mounts a private /proc, /sys, /tmp, /var/tmp, /run, /dev/shm and /home/owner in the calling
  * process's mount namespace. Everything else is shared with the real machine.
  */
 gboolean
-inf_lab_mounts_set_up (const char *host_dir, const char *etc_hosts, const char *const *share,
-                       GError **error)
+inf_lab_mounts_set_up (const char *host_dir, const char *etc_hosts, const char *bare_dir,
+                       const char *const *share, GError **error)
 {
   g_autofree int *fds = g_new (int, g_strv_length ((char **)share) + 1);
   gboolean mounted;
@@ -233,7 +250,8 @@ inf_lab_mounts_set_up (const char *host_dir, const char *etc_hosts, const char *
     return fail_errno (error, "/ as private");
   for (guint i = 0; share[i]; i++)
     fds[i] = open (share[i], O_PATH | O_CLOEXEC);
-  mounted = mount_all (host_dir, etc_hosts, error) && mount_shares (share, fds, error);
+  mounted = (!bare_dir || mount_bare_system (bare_dir, error))
+            && mount_all (host_dir, etc_hosts, error) && mount_shares (share, fds, error);
   for (guint i = 0; share[i]; i++)
     if (fds[i] >= 0)
       close (fds[i]);

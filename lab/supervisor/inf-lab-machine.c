@@ -131,10 +131,14 @@ inf_lab_machine_configure (InfLabMachine *machine, const char *lab_dir, const ch
                            guint router, const char *const *outside, GError **error)
 {
   g_autofree char *etc_hosts = g_build_filename (lab_dir, "etc-hosts", NULL);
+  g_autofree char *bare_dir = g_build_filename (lab_dir, INF_LAB_BARE_DIR, NULL);
+  /* The first host keeps this machine's software, so that it has programs to submit. */
+  gboolean is_bare = machine->index > 1 && g_file_test (bare_dir, G_FILE_TEST_IS_DIR);
 
   return inf_lab_message_send (machine->init_fd,
-                               g_variant_new ("(usss^asu^as)", machine->index, machine->name,
-                                              machine->dir, etc_hosts, share, router, outside),
+                               g_variant_new ("(ussss^asu^as)", machine->index, machine->name,
+                                              machine->dir, etc_hosts, is_bare ? bare_dir : "",
+                                              share, router, outside),
                                NULL, 0, error);
 }
 

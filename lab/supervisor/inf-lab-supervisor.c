@@ -1,9 +1,11 @@
 #include "lab/supervisor/inf-lab-supervisor.h"
 
 #include "common/inf-error.h"
+#include "config.h"
 #include "lab/inf-lab-dirs.h"
 #include "lab/supervisor/inf-lab-cluster.h"
 #include "lab/inf-lab-message.h"
+#include "lab/inf-lab-programs.h"
 #include "lab/supervisor/inf-lab-namespace.h"
 
 #include <errno.h>
@@ -54,16 +56,43 @@ block_signals (Supervisor *supervisor)
   return supervisor->signal_fd >= 0;
 }
 
+/* Creates the files of the bare hosts in the lab's directory. */
 static gboolean
-start_lab (Supervisor *supervisor, const char *name, guint n_hosts, const char *const *share,
-           const char *const *outside, GError **error)
+make_bare_system (const char *lab_dir, GError **error)
+{
+  static const char *const programs[]
+      = { "infinity", "infinityd", "infinity-sandbox", "infinity-folder", "infinity-lab-host" };
+  g_autoptr (GPtrArray) argv = g_ptr_array_new_null_terminated (0, g_free, TRUE);
+  g_autofree char *messages = NULL;
+  int wait_status;
+
+  g_ptr_array_add (argv, inf_lab_programs_find ("infinity-lab-bare"));
+  g_ptr_array_add (argv, g_build_filename (lab_dir, INF_LAB_BARE_DIR, NULL));
+  g_ptr_array_add (argv, g_strdup (INF_LIBEXEC_DIR));
+  g_ptr_array_add (argv, g_strdup (INF_DATA_DIR));
+  for (guint i = 0; i < G_N_ELEMENTS (programs); i++)
+    g_ptr_array_add (argv, inf_lab_programs_find (programs[i]));
+  if (!g_spawn_sync (NULL, (char **)argv->pdata, NULL, G_SPAWN_DEFAULT, NULL, NULL, NULL, &messages,
+                     &wait_status, error))
+    return FALSE;
+  if (wait_status == 0)
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot create a minimal Debian: %s",
+               g_strstrip (messages));
+  return FALSE;
+}
+
+static gboolean
+start_lab (Supervisor *supervisor, const char *name, guint n_hosts, gboolean bare,
+           const char *const *share, const char *const *outside, GError **error)
 {
   g_autofree char *control = NULL;
 
   supervisor->dir = inf_lab_dirs_lab (name);
   control = g_build_filename (supervisor->dir, "control", NULL);
   supervisor->lock_fd = inf_lab_dirs_claim (supervisor->dir, error);
-  if (supervisor->lock_fd < 0 || !inf_lab_namespace_enter (error))
+  if (supervisor->lock_fd < 0 || (bare && !make_bare_system (supervisor->dir, error))
+      || !inf_lab_namespace_enter (error))
     return FALSE;
   supervisor->machines = inf_lab_cluster_new (supervisor->dir, n_hosts, share, outside, error);
   if (!supervisor->machines)
@@ -218,6 +247,7 @@ report_start (int owner_fd, const GError *failure)
 /**
  * inf_lab_supervisor_run:
  * @keep: whether the lab keeps running after the process that started it exits
+ * @bare: see #InfLabConfig
  * @share: (array zero-terminated=1): paths that stay visible in the hosts
  * @outside: (array zero-terminated=1): `NAME=ADDRESS` pairs served by the last host; may be empty
  * @owner_fd: a socket to the process that started the lab, which receives the startup report
@@ -227,8 +257,8 @@ report_start (int owner_fd, const GError *failure)
  * Returns: the exit status
  */
 int
-inf_lab_supervisor_run (const char *name, guint n_hosts, gboolean keep, const char *const *share,
-                        const char *const *outside, int owner_fd)
+inf_lab_supervisor_run (const char *name, guint n_hosts, gboolean keep, gboolean bare,
+                        const char *const *share, const char *const *outside, int owner_fd)
 {
   Supervisor supervisor = { .lock_fd = -1, .owner_fd = owner_fd, .control_fd = -1, .watch_fd = -1 };
   g_autoptr (GError) error = NULL;
@@ -239,7 +269,7 @@ inf_lab_supervisor_run (const char *name, guint n_hosts, gboolean keep, const ch
   setsid ();
   fcntl (owner_fd, F_SETFD, FD_CLOEXEC);
   started = block_signals (&supervisor)
-            && start_lab (&supervisor, name, n_hosts, share, outside, &error);
+            && start_lab (&supervisor, name, n_hosts, bare, share, outside, &error);
   if (!started && supervisor.lock_fd >= 0)
     stop_lab (&supervisor);
   if (!report_start (owner_fd, error) && started)

@@ -11,5 +11,5 @@
 /* The startup report to the process that started the lab: success, error code and error message. */
 #define INF_LAB_SUPERVISOR_READY_TYPE "(bis)"
 
-int inf_lab_supervisor_run (const char *name, guint n_hosts, gboolean keep,
+int inf_lab_supervisor_run (const char *name, guint n_hosts, gboolean keep, gboolean bare,
                             const char *const *share, const char *const *outside, int owner_fd);

@@ -3,14 +3,14 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Usage: infinity-lab-supervisor NAME HOSTS keep|owned [SHARED-PATH…] -- [NAME=ADDRESS…]
+/* Usage: infinity-lab-supervisor NAME HOSTS keep|owned bare|full [SHARED-PATH…] -- [NAME=ADDRESS…]
  *
  * The lab library starts this program with a socket on descriptor 3 for the startup report. */
 int
 main (int argc, char **argv)
 {
   guint64 n_hosts;
-  int end = 4;
+  int end = 5;
 
   if (argc == 2 && strcmp (argv[1], "--version") == 0)
     {
@@ -26,6 +26,6 @@ main (int argc, char **argv)
     }
   argv[end] = NULL;
   return inf_lab_supervisor_run (argv[1], (guint)n_hosts, strcmp (argv[3], "keep") == 0,
-                                 (const char *const *)argv + 4, (const char *const *)argv + end + 1,
-                                 3);
+                                 strcmp (argv[4], "bare") == 0, (const char *const *)argv + 5,
+                                 (const char *const *)argv + end + 1, 3);
 }
