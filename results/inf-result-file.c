@@ -128,7 +128,7 @@ copy_verified (int from_fd, int to_fd, const char *path, const guint8 *sha256, g
 
 /* Writes and verifies the content under a temporary name, which the caller renames on success. */
 static gboolean
-put_file (const InfManifestOutput *output, int from_fd, int parent, const char *temporary,
+put_file (const InfResultManifestOutput *output, int from_fd, int parent, const char *temporary,
           InfCopy *copy, GError **error)
 {
   int fd = openat (parent, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
@@ -147,7 +147,7 @@ put_file (const InfManifestOutput *output, int from_fd, int parent, const char *
  * @from_fd, and @copy (nullable) receives the progress. Does not sync; call
  * inf_result_file_sync() afterwards for all outputs. */
 gboolean
-inf_result_file_put (const InfManifestOutput *output, int from_fd, int dir_fd, InfCopy *copy,
+inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir_fd, InfCopy *copy,
                      GError **error)
 {
   static gint counter = 0;
@@ -199,7 +199,7 @@ inf_result_file_set_directory_time (int dir_fd, const char *path, gint64 mtime_u
 
 /* Checks that the link or directory @output exists unchanged under @dir_fd. */
 InfResultCheck
-inf_result_file_check_special (const InfManifestOutput *output, int dir_fd)
+inf_result_file_check_special (const InfResultManifestOutput *output, int dir_fd)
 {
   gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
   g_autofree char *path = g_strconcat (output->path, is_directory ? "/" : NULL, NULL);
@@ -220,8 +220,8 @@ inf_result_file_check_special (const InfManifestOutput *output, int dir_fd)
   return g_str_equal (target, output->target) ? INF_RESULT_VERIFIED : INF_RESULT_CHANGED;
 }
 
-/* Syncs @outputs (of InfManifestOutput) under @dir_fd to disk. Each fsync() waits for the disk,
- * so a single syncfs() is used if there are many files. */
+/* Syncs @outputs (of InfResultManifestOutput) under @dir_fd to disk. Each fsync() waits for the
+ * disk, so a single syncfs() is used if there are many files. */
 gboolean
 inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error)
 {
@@ -237,7 +237,7 @@ inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error)
     }
   for (guint i = 0; i < outputs->len && ok; i++)
     {
-      const InfManifestOutput *output = outputs->pdata[i];
+      const InfResultManifestOutput *output = outputs->pdata[i];
       if (output->kind != INF_LISTED_FILE)
         continue;
       int fd = inf_result_file_open (dir_fd, output->path, error);

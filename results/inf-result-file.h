@@ -10,10 +10,10 @@
 
 int inf_result_file_open (int dir_fd, const char *path, GError **error);
 gboolean inf_result_file_stat (int dir_fd, const char *path, struct stat *ret_status);
-gboolean inf_result_file_put (const InfManifestOutput *output, int from_fd, int dir_fd,
+gboolean inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir_fd,
                               InfCopy *copy, GError **error);
 void inf_result_file_set_directory_time (int dir_fd, const char *path, gint64 mtime_unix_ns);
-InfResultCheck inf_result_file_check_special (const InfManifestOutput *output, int dir_fd);
+InfResultCheck inf_result_file_check_special (const InfResultManifestOutput *output, int dir_fd);
 gboolean inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error);
 gboolean inf_result_file_move (int from_fd, int to_fd, const char *path, GError **error);
 gboolean inf_result_file_remove_tree (int dir_fd, const char *name, GError **error);

@@ -29,14 +29,15 @@ append_names (GString *text, const GPtrArray *names)
  *
  * Appends a message about the job's files that could not be copied back from the hosts. */
 void
-inf_result_notice_add_missing (GString *notice, const InfManifest *manifest, gboolean has_lost_data)
+inf_result_notice_add_missing (GString *notice, const InfResultManifest *manifest,
+                               gboolean has_lost_data)
 {
   g_autoptr (GPtrArray) temporary = g_ptr_array_new ();
   guint64 n_others = manifest->n_missing;
 
   for (guint i = 0; i < manifest->missing->len; i++)
     {
-      char *path = ((InfManifestMissing *)manifest->missing->pdata[i])->path;
+      char *path = ((InfResultManifestMissing *)manifest->missing->pdata[i])->path;
 
       /* Only files outside the job's folder have an absolute path. */
       if (*path != '/')
@@ -62,11 +63,11 @@ inf_result_notice_add_missing (GString *notice, const InfManifest *manifest, gbo
 }
 
 static gboolean
-has_match (const InfManifest *manifest, const char *pattern)
+has_match (const InfResultManifest *manifest, const char *pattern)
 {
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
-      const InfManifestOutput *output = manifest->outputs->pdata[i];
+      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
 
       if (output->kind != INF_LISTED_DIRECTORY
           && inf_job_pattern_matches (pattern, inf_result_path_get_job_path (output->path)))
@@ -77,7 +78,7 @@ has_match (const InfManifest *manifest, const char *pattern)
 
 /* Reports the output patterns that match no file. */
 void
-inf_result_notice_add_patterns (GString *notice, const InfManifest *manifest)
+inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manifest)
 {
   g_autoptr (GPtrArray) unmatched = g_ptr_array_new_with_free_func (g_free);
   gboolean has_outputs = manifest->outputs->len > 0;

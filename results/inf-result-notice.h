@@ -1,13 +1,13 @@
 #pragma once
 
 #include "results/inf-export-report.h"
-#include "results/inf-manifest.h"
+#include "results/inf-result-manifest.h"
 
 /* A notice warns the submitter about anything unexpected in a result. It has one message per
  * line and no final newline. Each function appends nothing if there is nothing to report. */
 
 void inf_result_notice_add (GString *notice, const char *format, ...) G_GNUC_PRINTF (2, 3);
-void inf_result_notice_add_missing (GString *notice, const InfManifest *manifest,
+void inf_result_notice_add_missing (GString *notice, const InfResultManifest *manifest,
                                     gboolean has_lost_data);
-void inf_result_notice_add_patterns (GString *notice, const InfManifest *manifest);
+void inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manifest);
 void inf_result_notice_add_export (GString *notice, const InfExportReport *report);

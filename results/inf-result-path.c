@@ -27,16 +27,17 @@ is_reserved (const char *path)
 /* Returns whether there is no output at or under @path, and none of its parents is a file or
  * link. */
 static gboolean
-is_free (const InfManifest *manifest, const char *path)
+is_free (const InfResultManifest *manifest, const char *path)
 {
   g_autofree char *above = g_strdup (path);
 
-  if (inf_manifest_find_output (manifest, path) || inf_manifest_has_below (manifest, path))
+  if (inf_result_manifest_find_output (manifest, path)
+      || inf_result_manifest_has_below (manifest, path))
     return FALSE;
   for (char *slash = strrchr (above, '/'); slash; slash = strrchr (above, '/'))
     {
       *slash = '\0';
-      const InfManifestOutput *output = inf_manifest_find_output (manifest, above);
+      const InfResultManifestOutput *output = inf_result_manifest_find_output (manifest, above);
       if (output && output->kind != INF_LISTED_DIRECTORY)
         return FALSE;
     }
@@ -44,7 +45,7 @@ is_free (const InfManifest *manifest, const char *path)
 }
 
 static char *
-path_in_host_folder (const InfManifestHost *host, gboolean has_id, const char *path)
+path_in_host_folder (const InfResultManifestHost *host, gboolean has_id, const char *path)
 {
   const char *name = inf_job_name_is_safe (host->name) ? host->name : "host";
   g_autofree char *short_id = inf_peer_id_to_short (&host->peer_id);
@@ -65,7 +66,8 @@ path_in_host_folder (const InfManifestHost *host, gboolean has_id, const char *p
  * Returns: (transfer full): the path in the result's folder, which the caller must validate
  */
 char *
-inf_result_path_choose (const InfManifest *manifest, const InfManifestHost *host, const char *path)
+inf_result_path_choose (const InfResultManifest *manifest, const InfResultManifestHost *host,
+                        const char *path)
 {
   if (!is_reserved (path) && is_free (manifest, path))
     return g_strdup (path);
@@ -89,23 +91,24 @@ resolve_link (const InfListedFile *file)
 /* Returns whether @path is an output of @host, has outputs inside it, or leads through a link of
  * @host. */
 static gboolean
-leads_to_output (const InfManifest *manifest, const InfManifestHost *host, const char *path)
+leads_to_output (const InfResultManifest *manifest, const InfResultManifestHost *host,
+                 const char *path)
 {
   g_autofree char *above = g_strdup (path);
 
   for (char *end = above + strlen (above); end; end = strrchr (above, '/'))
     {
       *end = '\0';
-      const InfManifestOutput *output = inf_manifest_find_output (manifest, above);
+      const InfResultManifestOutput *output = inf_result_manifest_find_output (manifest, above);
       if (output)
         return inf_peer_id_equal (&output->host, &host->peer_id);
     }
-  return inf_manifest_has_below (manifest, path);
+  return inf_result_manifest_has_below (manifest, path);
 }
 
 /* Returns: (transfer full): the path in the result of the file that was at @path on @host */
 static char *
-locate (const InfManifest *manifest, const InfManifestHost *host, const char *path)
+locate (const InfResultManifest *manifest, const InfResultManifestHost *host, const char *path)
 {
   for (int has_id = TRUE; *path && has_id >= FALSE; has_id--)
     {
@@ -149,7 +152,7 @@ make_relative (const char *link_path, const char *path)
  * Returns: (transfer full): the target for the link in the result, which the caller must validate
  */
 char *
-inf_result_path_retarget (const InfManifest *manifest, const InfManifestHost *host,
+inf_result_path_retarget (const InfResultManifest *manifest, const InfResultManifestHost *host,
                           const InfListedFile *link, const char *link_path)
 {
   g_autofree char *job_path = resolve_link (link);

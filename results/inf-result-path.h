@@ -1,6 +1,6 @@
 #pragma once
 
-#include "results/inf-manifest.h"
+#include "results/inf-result-manifest.h"
 
 #include <glib.h>
 
@@ -8,9 +8,10 @@
  * a folder named with this prefix and the host's name. */
 #define INF_RESULT_PATH_PREFIX "from-"
 
-char *inf_result_path_choose (const InfManifest *manifest, const InfManifestHost *host,
+char *inf_result_path_choose (const InfResultManifest *manifest, const InfResultManifestHost *host,
                               const char *path);
-char *inf_result_path_retarget (const InfManifest *manifest, const InfManifestHost *host,
-                                const InfListedFile *link, const char *link_path);
+char *inf_result_path_retarget (const InfResultManifest *manifest,
+                                const InfResultManifestHost *host, const InfListedFile *link,
+                                const char *link_path);
 GPtrArray *inf_result_path_order_links_last (const InfFileList *list);
 const char *inf_result_path_get_job_path (const char *path);

@@ -34,7 +34,7 @@ static const struct
 typedef struct
 {
   struct archive *archive;
-  const InfManifest *manifest;
+  const InfResultManifest *manifest;
   InfCopy *copy; /* receives progress; may be NULL */
   int from_fd;   /* the result's folder */
   int to_fd;     /* the archive file */
@@ -79,7 +79,7 @@ set_archive_error (Archiving *archiving, GError **error)
 }
 
 static gboolean
-begin_output (Archiving *archiving, const InfManifestOutput *output, GError **error)
+begin_output (Archiving *archiving, const InfResultManifestOutput *output, GError **error)
 {
   static const mode_t types[] = {
     [INF_LISTED_FILE] = AE_IFREG,
@@ -108,7 +108,7 @@ begin_output (Archiving *archiving, const InfManifestOutput *output, GError **er
 static gboolean
 begin_entry (Archiving *archiving, const char *path, guint64 size_bytes, GError **error)
 {
-  const InfManifestOutput own
+  const InfResultManifestOutput own
       = { .path = (char *)path,
           .size_bytes = size_bytes,
           .mtime_unix_ns
@@ -128,7 +128,7 @@ write_data (Archiving *archiving, const void *data, gsize size_bytes, GError **e
 /* Hashes the file while writing it to the archive. Never writes more than the size in the
  * manifest. */
 static gboolean
-write_content (Archiving *archiving, int fd, const InfManifestOutput *output, GError **error)
+write_content (Archiving *archiving, int fd, const InfResultManifestOutput *output, GError **error)
 {
   g_autoptr (InfSha256) hash = inf_sha256_new ();
   g_autofree guint8 *buffer = g_malloc (BUFFER_SIZE_BYTES);
@@ -170,11 +170,11 @@ add_parents (Archiving *archiving, const char *path, const char *previous, GErro
   for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
     {
       g_autofree char *parent = g_strndup (path, (gsize)(slash - path));
-      InfManifestOutput directory = { .path = parent, .kind = INF_LISTED_DIRECTORY };
+      InfResultManifestOutput directory = { .path = parent, .kind = INF_LISTED_DIRECTORY };
       struct stat info;
 
       if (strncmp (path, previous, strlen (parent) + 1) == 0
-          || inf_manifest_find_output (archiving->manifest, parent)
+          || inf_result_manifest_find_output (archiving->manifest, parent)
           || fstatat (archiving->from_fd, parent, &info, AT_SYMLINK_NOFOLLOW) != 0)
         continue;
       directory.mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
@@ -193,7 +193,7 @@ add_outputs (Archiving *archiving, GError **error)
 
   for (guint i = 0; ok && i < outputs->len; i++)
     {
-      const InfManifestOutput *output = outputs->pdata[i];
+      const InfResultManifestOutput *output = outputs->pdata[i];
       if (!add_parents (archiving, output->path, previous, error))
         return FALSE;
       previous = output->path;
@@ -334,7 +334,7 @@ expect (Archiving *archiving)
 
   for (guint i = 0; i < archiving->manifest->outputs->len; i++)
     {
-      const InfManifestOutput *output = archiving->manifest->outputs->pdata[i];
+      const InfResultManifestOutput *output = archiving->manifest->outputs->pdata[i];
       total_bytes += output->size_bytes;
     }
   if (fstatat (archiving->from_fd, INF_RESULTS_LOG, &log, AT_SYMLINK_NOFOLLOW) == 0)
@@ -381,7 +381,7 @@ inf_results_archive (InfResults *results, const char *name, const char *file, In
                      GError **error)
 {
   Archiving archiving = { .copy = copy, .from_fd = -1, .to_fd = -1 };
-  g_autoptr (InfManifest) manifest = NULL;
+  g_autoptr (InfResultManifest) manifest = NULL;
   g_autoptr (GBytes) json = NULL;
   gboolean ok = FALSE;
   guint kind;

@@ -21,19 +21,19 @@
  * to the manifest. */
 typedef struct
 {
-  InfManifestOutput output;
+  InfResultManifestOutput output;
   const char *result_path;
-  gboolean is_selected;             /* the user named it or its directory */
-  gboolean is_requested;            /* the user named this very file */
-  struct stat existing;             /* file at the destination; st_mode is 0 if none */
-  const InfManifestInput *replaced; /* input file that this output replaces, or NULL */
+  gboolean is_selected;                   /* the user named it or its directory */
+  gboolean is_requested;                  /* the user named this very file */
+  struct stat existing;                   /* file at the destination; st_mode is 0 if none */
+  const InfResultManifestInput *replaced; /* input file that this output replaces, or NULL */
   gboolean loses_execute;
   gboolean needs_time; /* the content is identical, so only the mtime is updated */
 } Item;
 
 typedef struct
 {
-  InfManifest *manifest;
+  InfResultManifest *manifest;
   int from_fd;
   int to_fd;
   gboolean is_new; /* this export created the destination directory */
@@ -72,7 +72,7 @@ has_content (Export *export, const Item *item, const guint8 *sha256, guint64 siz
 static gboolean
 is_identical (Export *export, const Item *item)
 {
-  const InfManifestOutput *output = &item->output;
+  const InfResultManifestOutput *output = &item->output;
 
   return output->kind == INF_LISTED_FILE
              ? has_content (export, item, output->sha256, output->size_bytes)
@@ -91,7 +91,7 @@ has_script_name (const char *path)
 
 /* Whether the job was a command such as "bash PATH" or "python3 -u PATH". */
 static gboolean
-is_interpreted (const InfManifest *manifest, const char *path)
+is_interpreted (const InfResultManifest *manifest, const char *path)
 {
   char **argument = manifest->args;
 
@@ -132,7 +132,8 @@ is_program (Export *export, const Item *item)
 static gboolean
 may_overwrite (Export *export, Item *item, gboolean is_named)
 {
-  const InfManifestInput *input = inf_manifest_find_input (export->manifest, item->output.path);
+  const InfResultManifestInput *input
+      = inf_result_manifest_find_input (export->manifest, item->output.path);
   gboolean is_forced_by_name = export->force && is_named;
 
   /* Keep an existing .pyc file without reporting a conflict, because Python recreates stale
@@ -155,7 +156,7 @@ may_overwrite (Export *export, Item *item, gboolean is_named)
 static gboolean
 decide (Export *export, Item *item)
 {
-  InfManifestOutput *output = &item->output;
+  InfResultManifestOutput *output = &item->output;
   char **patterns = export->manifest->output_patterns;
   const char *job_path = inf_result_path_get_job_path (item->result_path);
   gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
@@ -189,8 +190,8 @@ decide (Export *export, Item *item)
 }
 
 static gboolean
-copy_file (const InfManifestOutput *output, int from_dir_fd, const char *from_path, int to_dir_fd,
-           InfCopy *copy, GError **error)
+copy_file (const InfResultManifestOutput *output, int from_dir_fd, const char *from_path,
+           int to_dir_fd, InfCopy *copy, GError **error)
 {
   if (output->kind != INF_LISTED_FILE)
     return inf_result_file_put (output, -1, to_dir_fd, copy, error);
@@ -229,7 +230,7 @@ back_up_inputs (Export *export, GPtrArray *items, GError **error)
 
       if (!item->replaced)
         continue;
-      InfManifestOutput *backup = g_new0 (InfManifestOutput, 1);
+      InfResultManifestOutput *backup = g_new0 (InfResultManifestOutput, 1);
       backup->path = g_build_filename (INF_RESULTS_BACKUP, item->output.path, NULL);
       backup->size_bytes = item->replaced->size_bytes;
       backup->mtime_unix_ns = inf_file_time_from_timespec (&item->existing.st_mtim);
@@ -264,7 +265,7 @@ has_changed (Export *export, const Item *item)
 static void
 move_into_place (Export *export, Item *item, int staging_fd)
 {
-  const InfManifestOutput *output = &item->output;
+  const InfResultManifestOutput *output = &item->output;
   gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
   g_autoptr (GError) error = NULL;
 
@@ -370,11 +371,11 @@ write_items (Export *export, GPtrArray *items, GError **error)
 static void
 restore_name (GPtrArray *items, const char *name)
 {
-  InfManifestOutput *found = NULL;
+  InfResultManifestOutput *found = NULL;
 
   for (guint i = 0; i < items->len; i++)
     {
-      InfManifestOutput *output = items->pdata[i];
+      InfResultManifestOutput *output = items->pdata[i];
 
       if (output->kind != INF_LISTED_FILE
           || !g_str_equal (inf_result_path_get_job_path (output->path), name))
@@ -389,13 +390,13 @@ restore_name (GPtrArray *items, const char *name)
 
 /* Returns: (transfer full) (element-type Item): one for each output */
 static GPtrArray *
-list_items (const InfManifest *manifest)
+list_items (const InfResultManifest *manifest)
 {
   GPtrArray *items = g_ptr_array_new_with_free_func (g_free);
 
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
-      const InfManifestOutput *output = manifest->outputs->pdata[i];
+      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
       const Item item = { .output = *output, .result_path = output->path };
 
       g_ptr_array_add (items, g_memdup2 (&item, sizeof item));
@@ -543,7 +544,7 @@ inf_results_export (InfResults *results, const char *name, const char *const *ou
     return NULL;
   g_autofree char *folder = inf_results_get_path (results, name);
   g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, NULL);
-  g_autoptr (InfManifest) manifest = inf_results_load_from (from_fd, NULL, error);
+  g_autoptr (InfResultManifest) manifest = inf_results_load_from (from_fd, NULL, error);
   g_autoptr (InfExportReport) report = inf_export_report_new (name, to_dir, backup);
   Export export = { .manifest = manifest,
                     .from_fd = from_fd,

@@ -3,4 +3,4 @@
 #include "results/inf-results.h"
 
 int inf_results_open_folder (InfResults *results, const char *name, GError **error);
-InfManifest *inf_results_load_from (int dir_fd, GBytes **ret_json, GError **error);
+InfResultManifest *inf_results_load_from (int dir_fd, GBytes **ret_json, GError **error);

@@ -142,7 +142,7 @@ inf_results_prepare (InfResults *results, const char *name, GError **error)
 }
 
 static gboolean
-is_same (const InfManifestOutput *output, const InfListedFile *file, const char *target)
+is_same (const InfResultManifestOutput *output, const InfListedFile *file, const char *target)
 {
   return output->kind == file->kind && output->size_bytes == file->object.size_bytes
          && memcmp (output->sha256, file->object.sha256, sizeof output->sha256) == 0
@@ -152,8 +152,8 @@ is_same (const InfManifestOutput *output, const InfListedFile *file, const char 
 /* Returns: (transfer full) (nullable): the target that the symbolic link @file needs when stored
  *   at @result_path, or %NULL if @file is not a link */
 static char *
-dup_target (const InfManifest *manifest, const InfManifestHost *host, const InfListedFile *file,
-            const char *result_path)
+dup_target (const InfResultManifest *manifest, const InfResultManifestHost *host,
+            const InfListedFile *file, const char *result_path)
 {
   return file->target ? inf_result_path_retarget (manifest, host, file, result_path) : NULL;
 }
@@ -161,13 +161,15 @@ dup_target (const InfManifest *manifest, const InfManifestHost *host, const InfL
 /* Returns whether the result already has an identical output from an earlier host. Directories
  * with the same path on several hosts are merged. */
 static gboolean
-has_already (const InfManifest *manifest, const InfManifestHost *host, const InfListedFile *file)
+has_already (const InfResultManifest *manifest, const InfResultManifestHost *host,
+             const InfListedFile *file)
 {
-  const InfManifestOutput *output = inf_manifest_find_output (manifest, file->path);
+  const InfResultManifestOutput *output = inf_result_manifest_find_output (manifest, file->path);
   g_autofree char *target = dup_target (manifest, host, file, file->path);
 
   return (output && is_same (output, file, target))
-         || (file->kind == INF_LISTED_DIRECTORY && inf_manifest_has_below (manifest, file->path));
+         || (file->kind == INF_LISTED_DIRECTORY
+             && inf_result_manifest_has_below (manifest, file->path));
 }
 
 /**
@@ -185,8 +187,9 @@ has_already (const InfManifest *manifest, const InfManifestHost *host, const Inf
  * outputs in the order of inf_result_path_order_links_last(), so that links follow their targets.
  */
 gboolean
-inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
-                 const InfManifestHost *host, const InfListedFile *file, int fd, GError **error)
+inf_results_add (InfResults *results, const char *name, InfResultManifest *manifest,
+                 const InfResultManifestHost *host, const InfListedFile *file, int fd,
+                 GError **error)
 {
   if (has_already (manifest, host, file))
     return TRUE;
@@ -199,7 +202,7 @@ inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
                    file->path, host->name);
       return FALSE;
     }
-  InfManifestOutput output = {
+  InfResultManifestOutput output = {
     .path = result_path,
     .kind = file->kind,
     .size_bytes = file->object.size_bytes,
@@ -218,8 +221,8 @@ inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
       g_prefix_error (error, "output from %s: ", host->name);
       return FALSE;
     }
-  InfManifestOutput *added = inf_manifest_add_output (manifest, result_path, &host->peer_id,
-                                                      output.sha256, output.size_bytes);
+  InfResultManifestOutput *added = inf_result_manifest_add_output (
+      manifest, result_path, &host->peer_id, output.sha256, output.size_bytes);
   added->kind = output.kind;
   added->mtime_unix_ns = output.mtime_unix_ns;
   added->is_executable = output.is_executable;
@@ -271,11 +274,11 @@ write_file (const char *folder, const char *name, const char *text, GError **err
  * Syncs the outputs to disk and then writes the manifest, which completes the result.
  */
 gboolean
-inf_results_finish (InfResults *results, const char *name, const InfManifest *manifest,
+inf_results_finish (InfResults *results, const char *name, const InfResultManifest *manifest,
                     GError **error)
 {
   g_autofree char *folder = inf_results_get_path (results, name);
-  g_autofree char *json = inf_manifest_to_json (manifest);
+  g_autofree char *json = inf_result_manifest_to_json (manifest);
   guint8 sha256[INF_SHA256_SIZE_BYTES];
 
   if (!check_name (name, error))
@@ -365,16 +368,16 @@ check_manifest_hash (int dir_fd, GBytes *json, GError **error)
   return FALSE;
 }
 
-InfManifest *
+InfResultManifest *
 inf_results_load_from (int dir_fd, GBytes **ret_json, GError **error)
 {
   g_autoptr (GBytes) json = read_file (dir_fd, INF_RESULTS_MANIFEST, error);
-  InfManifest *manifest;
+  InfResultManifest *manifest;
 
   if (!json || !check_manifest_hash (dir_fd, json, error))
     return NULL;
-  manifest = inf_manifest_from_json (g_bytes_get_data (json, NULL), (gssize)g_bytes_get_size (json),
-                                     error);
+  manifest = inf_result_manifest_from_json (g_bytes_get_data (json, NULL),
+                                            (gssize)g_bytes_get_size (json), error);
   if (manifest && ret_json)
     *ret_json = g_steal_pointer (&json);
   return manifest;
@@ -386,14 +389,14 @@ inf_results_load_from (int dir_fd, GBytes **ret_json, GError **error)
  *
  * Returns: (transfer full) (nullable): the manifest of job @name
  */
-InfManifest *
+InfResultManifest *
 inf_results_load (InfResults *results, const char *name, GError **error)
 {
   int dir_fd = inf_results_open_folder (results, name, error);
 
   if (dir_fd < 0)
     return NULL;
-  InfManifest *manifest = inf_results_load_from (dir_fd, NULL, error);
+  InfResultManifest *manifest = inf_results_load_from (dir_fd, NULL, error);
   close (dir_fd);
   if (!manifest)
     g_prefix_error (error, "result '%s': ", name);
@@ -401,7 +404,7 @@ inf_results_load (InfResults *results, const char *name, GError **error)
 }
 
 static InfResultCheck
-check_output (int dir_fd, const InfManifestOutput *output)
+check_output (int dir_fd, const InfResultManifestOutput *output)
 {
   guint8 sha256[INF_SHA256_SIZE_BYTES];
   guint64 size_bytes;
@@ -431,7 +434,7 @@ GPtrArray *
 inf_results_verify (InfResults *results, const char *name, GError **error)
 {
   int dir_fd = inf_results_open_folder (results, name, error);
-  g_autoptr (InfManifest) manifest
+  g_autoptr (InfResultManifest) manifest
       = dir_fd >= 0 ? inf_results_load_from (dir_fd, NULL, error) : NULL;
   GPtrArray *files = NULL;
 
@@ -439,7 +442,7 @@ inf_results_verify (InfResults *results, const char *name, GError **error)
     files = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_result_file_free);
   for (guint i = 0; manifest && i < manifest->outputs->len; i++)
     {
-      const InfManifestOutput *output = manifest->outputs->pdata[i];
+      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
       InfResultFile *file = g_new0 (InfResultFile, 1);
       file->path = g_strdup (output->path);
       file->size_bytes = output->size_bytes;
@@ -520,7 +523,7 @@ int
 inf_results_open_output (InfResults *results, const char *name, const char *path,
                          guint64 *ret_size_bytes, GError **error)
 {
-  g_autoptr (InfManifest) manifest = inf_results_load (results, name, error);
+  g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, error);
   gboolean is_output = FALSE;
   struct stat status;
 
@@ -528,7 +531,8 @@ inf_results_open_output (InfResults *results, const char *name, const char *path
     return -1;
   for (guint i = 0; i < manifest->outputs->len; i++)
     is_output
-        = is_output || g_str_equal (((InfManifestOutput *)manifest->outputs->pdata[i])->path, path);
+        = is_output
+          || g_str_equal (((InfResultManifestOutput *)manifest->outputs->pdata[i])->path, path);
   if (!is_output)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "result '%s' has no file '%s'", name,

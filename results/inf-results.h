@@ -2,7 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "results/inf-export-report.h"
-#include "results/inf-manifest.h"
+#include "results/inf-result-manifest.h"
 
 #include <glib.h>
 
@@ -45,18 +45,18 @@ void inf_results_unref (InfResults *results);
 
 char *inf_results_get_path (InfResults *results, const char *name);
 char *inf_results_prepare (InfResults *results, const char *name, GError **error);
-gboolean inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
-                          const InfManifestHost *host, const InfListedFile *file, int fd,
+gboolean inf_results_add (InfResults *results, const char *name, InfResultManifest *manifest,
+                          const InfResultManifestHost *host, const InfListedFile *file, int fd,
                           GError **error);
 gboolean inf_results_add_log (InfResults *results, const char *name, const char *path,
                               GError **error);
 void inf_results_set_parent_times (InfResults *results, const char *name,
                                    const InfFileList *outputs);
-gboolean inf_results_finish (InfResults *results, const char *name, const InfManifest *manifest,
-                             GError **error);
+gboolean inf_results_finish (InfResults *results, const char *name,
+                             const InfResultManifest *manifest, GError **error);
 
 GStrv inf_results_list (InfResults *results, GError **error);
-InfManifest *inf_results_load (InfResults *results, const char *name, GError **error);
+InfResultManifest *inf_results_load (InfResults *results, const char *name, GError **error);
 GPtrArray *inf_results_verify (InfResults *results, const char *name, GError **error);
 int inf_results_open_output (InfResults *results, const char *name, const char *path,
                              guint64 *ret_size_bytes, GError **error);

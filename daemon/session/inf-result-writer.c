@@ -221,10 +221,10 @@ take_outputs (InfJob *job, const InfJobHost *host, InfFileList *outputs, GBytes 
   return TRUE;
 }
 
-static InfManifest *
+static InfResultManifest *
 describe_job (InfJob *job)
 {
-  InfManifest *manifest = inf_manifest_new ();
+  InfResultManifest *manifest = inf_result_manifest_new ();
   InfJobSpec *spec = inf_job_get_spec (job);
   InfJobState state = inf_job_get_end_state (job);
 
@@ -256,7 +256,7 @@ typedef struct
 {
   InfResults *results;
   InfStore *store;
-  InfManifest *manifest;
+  InfResultManifest *manifest;
   GBytes *inputs;     /* encoded list of the input files; NULL if it was lost */
   GPtrArray *parts;   /* of InfJobPart: each host's output, last attempt */
   GPtrArray *earlier; /* of InfJobPart: output of earlier attempts, added last */
@@ -277,7 +277,7 @@ writing_free (gpointer data)
 {
   Writing *writing = data;
 
-  inf_manifest_free (writing->manifest);
+  inf_result_manifest_free (writing->manifest);
   g_clear_pointer (&writing->inputs, g_bytes_unref);
   g_ptr_array_unref (writing->parts);
   g_ptr_array_unref (writing->earlier);
@@ -294,7 +294,7 @@ writing_free (gpointer data)
 }
 
 static gboolean
-add_output (Writing *writing, const InfManifestHost *host, const InfListedFile *file,
+add_output (Writing *writing, const InfResultManifestHost *host, const InfListedFile *file,
             GError **error)
 {
   InfObjectId id;
@@ -317,10 +317,10 @@ add_output (Writing *writing, const InfManifestHost *host, const InfListedFile *
 
 /* Adds the output files of one host to the result, and appends their #InfFileList to @lists. */
 static gboolean
-add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *part,
+add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPart *part,
              GPtrArray *lists, GError **error)
 {
-  InfManifest *manifest = writing->manifest;
+  InfResultManifest *manifest = writing->manifest;
   g_autoptr (InfFileList) downloaded = inf_file_list_decode (part->outputs, error);
 
   if (!downloaded)
@@ -330,8 +330,8 @@ add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *pa
   for (guint i = 0; i < outputs->missing->len; i++)
     {
       const InfMissingFile *file = outputs->missing->pdata[i];
-      inf_manifest_add_missing (manifest, file->path, &host->peer_id,
-                                inf_missing_reason_to_text (file->reason));
+      inf_result_manifest_add_missing (manifest, file->path, &host->peer_id,
+                                       inf_missing_reason_to_text (file->reason));
     }
   manifest->n_missing += outputs->n_missing - outputs->missing->len;
   inf_file_list_note_removals (outputs, part->round, writing->rounds);
@@ -343,9 +343,9 @@ add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *pa
       if (GPOINTER_TO_UINT (g_hash_table_lookup (writing->rounds, file->path)) > part->round)
         continue;
       g_hash_table_insert (writing->rounds, g_strdup (file->path), GUINT_TO_POINTER (part->round));
-      if (manifest->outputs->len >= INF_MANIFEST_MAX_OUTPUTS)
-        inf_manifest_add_missing (manifest, file->path, &host->peer_id,
-                                  inf_missing_reason_to_text (INF_MISSING_MANY));
+      if (manifest->outputs->len >= INF_RESULT_MANIFEST_MAX_OUTPUTS)
+        inf_result_manifest_add_missing (manifest, file->path, &host->peer_id,
+                                         inf_missing_reason_to_text (INF_MISSING_MANY));
       else if (!add_output (writing, host, file, error))
         return FALSE;
     }
@@ -356,12 +356,12 @@ add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *pa
 static gboolean
 is_written (Writing *writing)
 {
-  g_autoptr (InfManifest) found
+  g_autoptr (InfResultManifest) found
       = inf_results_load (writing->results, writing->manifest->job_name, NULL);
 
   if (!found || !g_str_equal (found->job_id, writing->manifest->job_id))
     return FALSE;
-  inf_manifest_free (writing->manifest);
+  inf_result_manifest_free (writing->manifest);
   writing->manifest = g_steal_pointer (&found);
   return TRUE;
 }
@@ -380,8 +380,8 @@ add_inputs (Writing *writing)
       const InfListedFile *file = inputs->files->pdata[i];
 
       if (file->kind == INF_LISTED_FILE)
-        inf_manifest_add_input (writing->manifest, file->path, file->object.sha256,
-                                file->object.size_bytes);
+        inf_result_manifest_add_input (writing->manifest, file->path, file->object.sha256,
+                                       file->object.size_bytes);
     }
 }
 
@@ -436,7 +436,7 @@ has_lost_data (const Writing *writing)
 static gboolean
 fill_result (Writing *writing, GError **error)
 {
-  InfManifest *manifest = writing->manifest;
+  InfResultManifest *manifest = writing->manifest;
   guint n_last = manifest->hosts->len - writing->earlier->len;
   g_autoptr (GPtrArray) lists
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_file_list_unref);
@@ -444,7 +444,7 @@ fill_result (Writing *writing, GError **error)
   add_inputs (writing);
   for (guint i = 0; i < manifest->hosts->len; i++)
     {
-      const InfManifestHost *host = manifest->hosts->pdata[i];
+      const InfResultManifestHost *host = manifest->hosts->pdata[i];
       const InfJobPart *part = i < n_last ? part_of (writing->parts, &host->peer_id)
                                           : writing->earlier->pdata[i - n_last];
       if (part && !add_outputs (writing, host, part, lists, error))
@@ -627,8 +627,8 @@ describe_hosts (InfJob *job, Writing *writing)
     {
       const InfJobHost *host = hosts->pdata[i];
       const InfJobPart *part = part_of (writing->parts, &host->peer_id);
-      InfManifestHost *entry
-          = inf_manifest_add_host (writing->manifest, &host->peer_id, host->name);
+      InfResultManifestHost *entry
+          = inf_result_manifest_add_host (writing->manifest, &host->peer_id, host->name);
       entry->slots = host->slots;
       entry->spent_ucredits = host->spent_ucredits;
       entry->statement = part ? g_bytes_ref (part->statement) : NULL;
@@ -636,11 +636,12 @@ describe_hosts (InfJob *job, Writing *writing)
 }
 
 static void
-describe_earlier_host (InfJob *job, const InfJobPart *part, InfManifest *manifest)
+describe_earlier_host (InfJob *job, const InfJobPart *part, InfResultManifest *manifest)
 {
   const InfJobHost *host = inf_job_part_find_host (part, inf_job_get_past_hosts (job));
   g_autofree char *id = inf_peer_id_to_short (&part->host);
-  InfManifestHost *entry = inf_manifest_add_host (manifest, &part->host, host ? host->name : id);
+  InfResultManifestHost *entry
+      = inf_result_manifest_add_host (manifest, &part->host, host ? host->name : id);
 
   entry->slots = host ? host->slots : 0;
   entry->spent_ucredits = host ? host->spent_ucredits : 0;

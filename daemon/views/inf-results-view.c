@@ -3,11 +3,11 @@
 #include "results/inf-result-notice.h"
 
 static char *
-name_host (const InfManifest *manifest, const InfPeerId *peer_id)
+name_host (const InfResultManifest *manifest, const InfPeerId *peer_id)
 {
   for (guint i = 0; i < manifest->hosts->len; i++)
     {
-      const InfManifestHost *host = manifest->hosts->pdata[i];
+      const InfResultManifestHost *host = manifest->hosts->pdata[i];
       if (inf_peer_id_equal (&host->peer_id, peer_id))
         return g_strdup (host->name);
     }
@@ -15,14 +15,14 @@ name_host (const InfManifest *manifest, const InfPeerId *peer_id)
 }
 
 static GVariant *
-describe_missing (const InfManifest *manifest)
+describe_missing (const InfResultManifest *manifest)
 {
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(sss)"));
   for (guint i = 0; i < manifest->missing->len; i++)
     {
-      const InfManifestMissing *missing = manifest->missing->pdata[i];
+      const InfResultManifestMissing *missing = manifest->missing->pdata[i];
       g_autofree char *host = name_host (manifest, &missing->host);
       g_variant_builder_add (&builder, "(sss)", missing->path, missing->reason, host);
     }
@@ -31,14 +31,14 @@ describe_missing (const InfManifest *manifest)
 
 /* Lists files and symbolic links, but not directories. */
 static GVariant *
-describe_outputs (const InfManifest *manifest)
+describe_outputs (const InfResultManifest *manifest)
 {
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(stss)"));
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
-      const InfManifestOutput *output = manifest->outputs->pdata[i];
+      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
       gboolean is_file = output->kind == INF_LISTED_FILE;
       g_autofree char *hex = is_file ? inf_sha256_to_hex (output->sha256) : g_strdup ("");
       g_autofree char *host = name_host (manifest, &output->host);
@@ -49,7 +49,7 @@ describe_outputs (const InfManifest *manifest)
 }
 
 static GVariant *
-describe_manifest (InfNode *node, const InfManifest *manifest)
+describe_manifest (InfNode *node, const InfResultManifest *manifest)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *path = inf_results_get_path (inf_node_get_results (node), manifest->job_name);
@@ -88,7 +88,7 @@ inf_view_list_results (InfNode *node, guint limit, GError **error)
   for (guint i = 0; names[i] && i < limit; i++)
     {
       g_autoptr (GError) skipped = NULL;
-      g_autoptr (InfManifest) manifest = inf_results_load (results, names[i], &skipped);
+      g_autoptr (InfResultManifest) manifest = inf_results_load (results, names[i], &skipped);
       if (manifest)
         g_variant_builder_add_value (&builder, describe_manifest (node, manifest));
       else
@@ -106,7 +106,8 @@ inf_view_list_results (InfNode *node, guint limit, GError **error)
 GVariant *
 inf_view_describe_result (InfNode *node, const char *name, GError **error)
 {
-  g_autoptr (InfManifest) manifest = inf_results_load (inf_node_get_results (node), name, error);
+  g_autoptr (InfResultManifest) manifest
+      = inf_results_load (inf_node_get_results (node), name, error);
 
   return manifest ? describe_manifest (node, manifest) : NULL;
 }

@@ -24,7 +24,8 @@ typedef struct
 } Fixture;
 
 static void
-add (Fixture *f, InfManifest *manifest, InfManifestHost *host, const char *path, const char *text)
+add (Fixture *f, InfResultManifest *manifest, InfResultManifestHost *host, const char *path,
+     const char *text)
 {
   g_autoptr (GError) error = NULL;
   InfListedFile file = { .path = (char *)path, .object.size_bytes = strlen (text) };
@@ -42,7 +43,7 @@ add (Fixture *f, InfManifest *manifest, InfManifestHost *host, const char *path,
 static void
 set_up (Fixture *f, gconstpointer data)
 {
-  g_autoptr (InfManifest) manifest = inf_manifest_new ();
+  g_autoptr (InfResultManifest) manifest = inf_result_manifest_new ();
   g_autofree char *folder = NULL, *log = NULL;
   g_autoptr (GError) error = NULL;
 
@@ -55,7 +56,8 @@ set_up (Fixture *f, gconstpointer data)
   manifest->state = g_strdup ("done");
   manifest->program = g_strdup ("taskadd");
   manifest->ended_unix_us = 1700000000000000;
-  InfManifestHost *oak = inf_manifest_add_host (manifest, &(InfPeerId){ { 1 } }, "oak");
+  InfResultManifestHost *oak
+      = inf_result_manifest_add_host (manifest, &(InfPeerId){ { 1 } }, "oak");
   folder = inf_results_prepare (f->results, "job-1", &error);
   g_assert_no_error (error);
   add (f, manifest, oak, "product.txt", f->long_text);

@@ -16,8 +16,8 @@ typedef struct
 {
   char *dir;
   InfResults *results;
-  InfManifest *manifest;
-  InfManifestHost *host;
+  InfResultManifest *manifest;
+  InfResultManifestHost *host;
   InfExportReport *report; /* of the last export */
 } Fixture;
 
@@ -28,12 +28,12 @@ set_up (Fixture *f, gconstpointer data)
   g_assert_no_errno (g_chdir (f->dir));
   g_assert_no_errno (g_mkdir ("to", 0700));
   f->results = inf_results_new (f->dir);
-  f->manifest = inf_manifest_new ();
+  f->manifest = inf_result_manifest_new ();
   f->manifest->job_id = g_strdup ("abcdefgh");
   f->manifest->job_name = g_strdup ("job");
   f->manifest->state = g_strdup ("done");
   f->manifest->program = g_strdup ("solver");
-  f->host = inf_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
+  f->host = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
   g_free (inf_results_prepare (f->results, "job", NULL));
 }
 
@@ -43,7 +43,7 @@ tear_down (Fixture *f, gconstpointer data)
   g_assert_no_errno (g_chdir ("/"));
   g_assert_true (inf_tree_remove (f->dir, NULL));
   inf_export_report_free (f->report);
-  inf_manifest_free (f->manifest);
+  inf_result_manifest_free (f->manifest);
   inf_results_unref (f->results);
   g_free (f->dir);
 }
@@ -86,7 +86,7 @@ add_changed_input (Fixture *f, const char *path, const char *content, int mode)
   guint8 sha256[INF_SHA256_SIZE_BYTES];
 
   inf_sha256_of_data (content, strlen (content), sha256);
-  inf_manifest_add_input (f->manifest, path, sha256, strlen (content));
+  inf_result_manifest_add_input (f->manifest, path, sha256, strlen (content));
   write_local (path, content, mode);
   add_output (f, path, 0644);
 }

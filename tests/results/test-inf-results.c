@@ -13,8 +13,8 @@ typedef struct
 {
   char *dir;
   InfResults *results;
-  InfManifest *manifest;
-  InfManifestHost *oak, *ash;
+  InfResultManifest *manifest;
+  InfResultManifestHost *oak, *ash;
 } Fixture;
 
 static void
@@ -24,15 +24,15 @@ set_up (Fixture *f, gconstpointer data)
 
   f->dir = g_dir_make_tmp ("inf-results-XXXXXX", NULL);
   f->results = inf_results_new (f->dir);
-  f->manifest = inf_manifest_new ();
+  f->manifest = inf_result_manifest_new ();
   f->manifest->job_id = g_strdup ("abcdefgh");
   f->manifest->job_name = g_strdup ("job-1");
   f->manifest->state = g_strdup ("done");
   f->manifest->program = g_strdup ("taskadd");
   f->manifest->submitted_unix_us = 1700000000000000;
   f->manifest->spent_ucredits = 12;
-  f->oak = inf_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
-  f->ash = inf_manifest_add_host (f->manifest, &(InfPeerId){ { 2 } }, "ash");
+  f->oak = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
+  f->ash = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 2 } }, "ash");
   g_autofree char *path = inf_results_prepare (f->results, "job-1", &error);
   g_assert_no_error (error);
 }
@@ -59,7 +59,7 @@ tear_down (Fixture *f, gconstpointer data)
 {
   remove_all (f->dir);
   inf_results_unref (f->results);
-  inf_manifest_free (f->manifest);
+  inf_result_manifest_free (f->manifest);
   g_free (f->dir);
 }
 
@@ -75,7 +75,7 @@ memory_file (const char *content)
 
 /* Adds @content as an output whose listed hash and size are those of @stated. */
 static gboolean
-add_stated (Fixture *f, InfManifestHost *host, const char *path, const char *content,
+add_stated (Fixture *f, InfResultManifestHost *host, const char *path, const char *content,
             const char *stated, GError **error)
 {
   InfListedFile file = { .path = (char *)path, .object.size_bytes = strlen (stated) };
@@ -88,7 +88,7 @@ add_stated (Fixture *f, InfManifestHost *host, const char *path, const char *con
 }
 
 static void
-add (Fixture *f, InfManifestHost *host, const char *path, const char *content)
+add (Fixture *f, InfResultManifestHost *host, const char *path, const char *content)
 {
   g_autoptr (GError) error = NULL;
 
@@ -97,7 +97,7 @@ add (Fixture *f, InfManifestHost *host, const char *path, const char *content)
 }
 
 static void
-add_link (Fixture *f, InfManifestHost *host, const char *path, const char *target)
+add_link (Fixture *f, InfResultManifestHost *host, const char *path, const char *target)
 {
   const InfListedFile file
       = { .path = (char *)path, .kind = INF_LISTED_LINK, .target = (char *)target };
@@ -108,7 +108,7 @@ add_link (Fixture *f, InfManifestHost *host, const char *path, const char *targe
 }
 
 static void
-add_directory (Fixture *f, InfManifestHost *host, const char *path)
+add_directory (Fixture *f, InfResultManifestHost *host, const char *path)
 {
   const InfListedFile file = { .path = (char *)path, .kind = INF_LISTED_DIRECTORY };
   g_autoptr (GError) error = NULL;
@@ -172,12 +172,13 @@ test_records_outputs_and_hosts (Fixture *f, gconstpointer data)
   finish (f);
   assert_content (f, "job-1/sum.txt", "42\n");
   assert_content (f, "job-1/logs/rank 1.txt", "hello");
-  g_autoptr (InfManifest) loaded = inf_results_load (f->results, "job-1", &error);
+  g_autoptr (InfResultManifest) loaded = inf_results_load (f->results, "job-1", &error);
   g_assert_no_error (error);
-  g_autofree char *one = inf_manifest_to_json (f->manifest);
-  g_autofree char *two = inf_manifest_to_json (loaded);
+  g_autofree char *one = inf_result_manifest_to_json (f->manifest);
+  g_autofree char *two = inf_result_manifest_to_json (loaded);
   g_assert_cmpstr (one, ==, two);
-  const InfManifestOutput *output = inf_manifest_find_output (loaded, "logs/rank 1.txt");
+  const InfResultManifestOutput *output
+      = inf_result_manifest_find_output (loaded, "logs/rank 1.txt");
   g_assert_true (inf_peer_id_equal (&output->host, &f->ash->peer_id));
 }
 
@@ -219,7 +220,8 @@ test_first_host_wins_and_others_are_kept_apart (Fixture *f, gconstpointer data)
 static void
 test_hosts_of_one_name_are_kept_apart (Fixture *f, gconstpointer data)
 {
-  InfManifestHost *twin = inf_manifest_add_host (f->manifest, &(InfPeerId){ { 3 } }, "ash");
+  InfResultManifestHost *twin
+      = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 3 } }, "ash");
 
   add (f, f->oak, "out.txt", "1");
   add (f, f->ash, "out.txt", "2");
@@ -290,10 +292,10 @@ test_keeps_links_and_empty_directories (Fixture *f, gconstpointer data)
   add_directory (f, f->oak, "empty");
   add_link (f, f->ash, "runs/latest", "1");
   add_directory (f, f->ash, "runs");
-  inf_manifest_add_missing (f->manifest, "socket", &f->oak->peer_id, "no file");
+  inf_result_manifest_add_missing (f->manifest, "socket", &f->oak->peer_id, "no file");
   finish (f);
   assert_checks (f, "empty verified, runs/1/.state verified, runs/latest verified, ");
-  g_autoptr (InfManifest) loaded = inf_results_load (f->results, "job-1", &error);
+  g_autoptr (InfResultManifest) loaded = inf_results_load (f->results, "job-1", &error);
   g_assert_no_error (error);
   g_assert_cmpuint (loaded->n_missing, ==, 1);
 
@@ -335,7 +337,7 @@ test_notices_a_changed_manifest (Fixture *f, gconstpointer data)
   char *found = strstr (text, "\"done\"");
   memcpy (found, "\"dond\"", 6);
   g_assert_true (g_file_set_contents (path, text, -1, NULL));
-  g_autoptr (InfManifest) loaded = inf_results_load (f->results, "job-1", &error);
+  g_autoptr (InfResultManifest) loaded = inf_results_load (f->results, "job-1", &error);
   g_assert_null (loaded);
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
 }
@@ -444,7 +446,7 @@ static void
 test_strange_names_are_refused (Fixture *f, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfManifest) manifest = inf_results_load (f->results, "../job-1", &error);
+  g_autoptr (InfResultManifest) manifest = inf_results_load (f->results, "../job-1", &error);
 
   g_assert_null (manifest);
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);

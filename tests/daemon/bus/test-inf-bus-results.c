@@ -13,10 +13,11 @@ static void
 make_result (NodeFixture *fixture, const char *name)
 {
   InfResults *results = inf_node_get_results (fixture->node);
-  g_autoptr (InfManifest) manifest = inf_manifest_new ();
+  g_autoptr (InfResultManifest) manifest = inf_result_manifest_new ();
   g_autofree char *folder = inf_results_prepare (results, name, NULL);
   g_autoptr (GError) error = NULL;
-  InfManifestHost *oak = inf_manifest_add_host (manifest, &(InfPeerId){ { 1 } }, "oak");
+  InfResultManifestHost *oak
+      = inf_result_manifest_add_host (manifest, &(InfPeerId){ { 1 } }, "oak");
 
   g_assert_nonnull (folder);
   manifest->job_id = g_strdup ("abcdefgh");

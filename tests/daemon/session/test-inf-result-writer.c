@@ -116,7 +116,8 @@ assert_result (Fixture *f, InfJob *job)
 {
   g_autofree char *folder = inf_results_get_path (f->results, inf_job_get_name (job));
   g_autofree char *path = g_build_filename (folder, "sum.txt", NULL);
-  g_autoptr (InfManifest) manifest = inf_results_load (f->results, inf_job_get_name (job), NULL);
+  g_autoptr (InfResultManifest) manifest
+      = inf_results_load (f->results, inf_job_get_name (job), NULL);
   g_autofree char *text = NULL;
 
   g_assert_nonnull (manifest);

@@ -1,4 +1,4 @@
-#include "results/inf-manifest.h"
+#include "results/inf-result-manifest.h"
 
 #include "common/inf-error.h"
 #include "grid/job/inf-job-name.h"
@@ -39,7 +39,7 @@ add_strings (JsonBuilder *json, const char *name, char **values)
 }
 
 static void
-add_job (JsonBuilder *json, const InfManifest *manifest)
+add_job (JsonBuilder *json, const InfResultManifest *manifest)
 {
   add_string (json, "job", manifest->job_id);
   add_string (json, "name", manifest->job_name);
@@ -60,13 +60,13 @@ add_job (JsonBuilder *json, const InfManifest *manifest)
 }
 
 static void
-add_hosts (JsonBuilder *json, const InfManifest *manifest)
+add_hosts (JsonBuilder *json, const InfResultManifest *manifest)
 {
   json_builder_set_member_name (json, "hosts");
   json_builder_begin_array (json);
   for (guint i = 0; i < manifest->hosts->len; i++)
     {
-      const InfManifestHost *host = manifest->hosts->pdata[i];
+      const InfResultManifestHost *host = manifest->hosts->pdata[i];
       g_autofree char *id = inf_peer_id_to_text (&host->peer_id);
       gsize size = 0;
       const guint8 *data = host->statement ? g_bytes_get_data (host->statement, &size) : NULL;
@@ -83,13 +83,13 @@ add_hosts (JsonBuilder *json, const InfManifest *manifest)
 }
 
 static void
-add_inputs (JsonBuilder *json, const InfManifest *manifest)
+add_inputs (JsonBuilder *json, const InfResultManifest *manifest)
 {
   json_builder_set_member_name (json, "inputs");
   json_builder_begin_array (json);
   for (guint i = 0; i < manifest->inputs->len; i++)
     {
-      const InfManifestInput *input = manifest->inputs->pdata[i];
+      const InfResultManifestInput *input = manifest->inputs->pdata[i];
       g_autofree char *sha256 = inf_sha256_to_hex (input->sha256);
       json_builder_begin_object (json);
       add_string (json, "path", input->path);
@@ -108,7 +108,7 @@ add_true (JsonBuilder *json, const char *name)
 }
 
 static void
-add_content (JsonBuilder *json, const InfManifestOutput *output)
+add_content (JsonBuilder *json, const InfResultManifestOutput *output)
 {
   g_autofree char *sha256 = inf_sha256_to_hex (output->sha256);
 
@@ -126,13 +126,13 @@ add_content (JsonBuilder *json, const InfManifestOutput *output)
 }
 
 static void
-add_outputs (JsonBuilder *json, const InfManifest *manifest)
+add_outputs (JsonBuilder *json, const InfResultManifest *manifest)
 {
   json_builder_set_member_name (json, "outputs");
   json_builder_begin_array (json);
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
-      const InfManifestOutput *output = manifest->outputs->pdata[i];
+      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
       g_autofree char *id = inf_peer_id_to_text (&output->host);
       json_builder_begin_object (json);
       add_string (json, "path", output->path);
@@ -145,14 +145,14 @@ add_outputs (JsonBuilder *json, const InfManifest *manifest)
 }
 
 static void
-add_missing (JsonBuilder *json, const InfManifest *manifest)
+add_missing (JsonBuilder *json, const InfResultManifest *manifest)
 {
   add_number (json, "missing-count", (gint64)manifest->n_missing);
   json_builder_set_member_name (json, "missing");
   json_builder_begin_array (json);
   for (guint i = 0; i < manifest->missing->len; i++)
     {
-      const InfManifestMissing *missing = manifest->missing->pdata[i];
+      const InfResultManifestMissing *missing = manifest->missing->pdata[i];
       g_autofree char *id = inf_peer_id_to_text (&missing->host);
       json_builder_begin_object (json);
       add_string (json, "path", missing->path);
@@ -164,12 +164,12 @@ add_missing (JsonBuilder *json, const InfManifest *manifest)
 }
 
 /**
- * inf_manifest_to_json:
+ * inf_result_manifest_to_json:
  *
  * Returns: (transfer full): indented JSON with a final newline
  */
 char *
-inf_manifest_to_json (const InfManifest *manifest)
+inf_result_manifest_to_json (const InfResultManifest *manifest)
 {
   g_autoptr (JsonBuilder) json = json_builder_new ();
   g_autoptr (JsonNode) root = NULL;
@@ -303,7 +303,7 @@ get_strings (Reader *reader, const char *name, char ***values)
 }
 
 static gboolean
-read_job (Reader *reader, InfManifest *manifest)
+read_job (Reader *reader, InfResultManifest *manifest)
 {
   gint64 format, nodes, slots, spent;
 
@@ -332,7 +332,7 @@ read_job (Reader *reader, InfManifest *manifest)
 }
 
 static gboolean
-read_host (Reader *reader, InfManifest *manifest)
+read_host (Reader *reader, InfResultManifest *manifest)
 {
   InfPeerId id;
   g_autofree char *name = NULL, *statement = NULL;
@@ -343,7 +343,7 @@ read_host (Reader *reader, InfManifest *manifest)
       || !get_number (reader, "spent-ucredits", G_MAXINT64, &spent)
       || !get_string_or_null (reader, "statement", &statement))
     return FALSE;
-  InfManifestHost *host = inf_manifest_add_host (manifest, &id, name);
+  InfResultManifestHost *host = inf_result_manifest_add_host (manifest, &id, name);
   host->slots = (guint)slots;
   host->spent_ucredits = (guint64)spent;
   if (statement)
@@ -356,7 +356,7 @@ read_host (Reader *reader, InfManifest *manifest)
 }
 
 static gboolean
-read_input (Reader *reader, InfManifest *manifest)
+read_input (Reader *reader, InfResultManifest *manifest)
 {
   g_autofree char *path = NULL, *hex = NULL;
   guint8 sha256[INF_SHA256_SIZE_BYTES];
@@ -365,7 +365,7 @@ read_input (Reader *reader, InfManifest *manifest)
   if (!get_string (reader, "path", &path) || !get_string (reader, "sha256", &hex)
       || !get_number (reader, "size-bytes", G_MAXINT64, &size_bytes))
     return FALSE;
-  if (!inf_job_path_is_safe (path) || inf_manifest_find_input (manifest, path)
+  if (!inf_job_path_is_safe (path) || inf_result_manifest_find_input (manifest, path)
       || !inf_sha256_from_hex (hex, sha256))
     {
       g_set_error_literal (
@@ -373,7 +373,7 @@ read_input (Reader *reader, InfManifest *manifest)
           "invalid manifest: an input is listed twice, or has an invalid path or hash");
       return FALSE;
     }
-  inf_manifest_add_input (manifest, path, sha256, (guint64)size_bytes);
+  inf_result_manifest_add_input (manifest, path, sha256, (guint64)size_bytes);
   return TRUE;
 }
 
@@ -384,7 +384,7 @@ has_member (Reader *reader, const char *name)
 }
 
 static gboolean
-read_content (Reader *reader, InfManifestOutput *output)
+read_content (Reader *reader, InfResultManifestOutput *output)
 {
   g_autofree char *hex = NULL;
   gint64 size_bytes;
@@ -411,7 +411,7 @@ read_content (Reader *reader, InfManifestOutput *output)
 }
 
 static gboolean
-read_output (Reader *reader, InfManifest *manifest)
+read_output (Reader *reader, InfResultManifest *manifest)
 {
   static const guint8 unknown[INF_SHA256_SIZE_BYTES];
   g_autofree char *path = NULL;
@@ -419,8 +419,8 @@ read_output (Reader *reader, InfManifest *manifest)
 
   if (!get_string (reader, "path", &path) || !get_peer (reader, "host", &host))
     return FALSE;
-  if (inf_job_path_is_safe (path) && !inf_manifest_find_output (manifest, path)
-      && read_content (reader, inf_manifest_add_output (manifest, path, &host, unknown, 0)))
+  if (inf_job_path_is_safe (path) && !inf_result_manifest_find_output (manifest, path)
+      && read_content (reader, inf_result_manifest_add_output (manifest, path, &host, unknown, 0)))
     return TRUE;
   if (!*reader->error)
     g_set_error_literal (
@@ -430,7 +430,7 @@ read_output (Reader *reader, InfManifest *manifest)
 }
 
 static gboolean
-read_missing (Reader *reader, InfManifest *manifest)
+read_missing (Reader *reader, InfResultManifest *manifest)
 {
   g_autofree char *path = NULL, *reason = NULL;
   InfPeerId host;
@@ -438,13 +438,13 @@ read_missing (Reader *reader, InfManifest *manifest)
   if (!get_string (reader, "path", &path) || !get_string (reader, "reason", &reason)
       || !get_peer (reader, "host", &host))
     return FALSE;
-  inf_manifest_add_missing (manifest, path, &host, reason);
+  inf_result_manifest_add_missing (manifest, path, &host, reason);
   return TRUE;
 }
 
 static gboolean
 read_objects (Reader *reader, const char *name, guint max, const char *where,
-              gboolean (*read_one) (Reader *, InfManifest *), InfManifest *manifest)
+              gboolean (*read_one) (Reader *, InfResultManifest *), InfResultManifest *manifest)
 {
   JsonArray *array = get_array (reader, name, max);
 
@@ -468,12 +468,12 @@ read_objects (Reader *reader, const char *name, guint max, const char *where,
 }
 
 static gboolean
-read_all_missing (Reader *reader, InfManifest *manifest)
+read_all_missing (Reader *reader, InfResultManifest *manifest)
 {
   gint64 n_missing;
 
   if (!get_number (reader, "missing-count", G_MAXINT64, &n_missing)
-      || !read_objects (reader, "missing", INF_MANIFEST_MAX_MISSING, "a missing-file entry",
+      || !read_objects (reader, "missing", INF_RESULT_MANIFEST_MAX_MISSING, "a missing-file entry",
                         read_missing, manifest))
     return FALSE;
   manifest->n_missing = MAX (manifest->n_missing, (guint64)n_missing);
@@ -481,18 +481,18 @@ read_all_missing (Reader *reader, InfManifest *manifest)
 }
 
 /**
- * inf_manifest_from_json:
+ * inf_result_manifest_from_json:
  * @text: untrusted
  * @size_bytes: the length of @text, or -1 if it is NUL-terminated
  * @error: #INF_ERROR_CORRUPT or #INF_ERROR_TOO_LARGE
  *
  * Returns: (transfer full) (nullable): the manifest; its paths are safe to append to a directory
  */
-InfManifest *
-inf_manifest_from_json (const char *text, gssize size_bytes, GError **error)
+InfResultManifest *
+inf_result_manifest_from_json (const char *text, gssize size_bytes, GError **error)
 {
   g_autoptr (JsonParser) parser = json_parser_new_immutable ();
-  g_autoptr (InfManifest) manifest = inf_manifest_new ();
+  g_autoptr (InfResultManifest) manifest = inf_result_manifest_new ();
   g_autoptr (GError) local = NULL;
   Reader reader = { .where = "the top level", .error = &local };
   JsonNode *root;
@@ -509,8 +509,8 @@ inf_manifest_from_json (const char *text, gssize size_bytes, GError **error)
       && read_objects (&reader, "hosts", MAX_HOSTS, "a host entry", read_host, manifest)
       && read_objects (&reader, "inputs", INF_FILE_LIST_MAX_FILES, "an input entry", read_input,
                        manifest)
-      && read_objects (&reader, "outputs", INF_MANIFEST_MAX_OUTPUTS, "an output entry", read_output,
-                       manifest)
+      && read_objects (&reader, "outputs", INF_RESULT_MANIFEST_MAX_OUTPUTS, "an output entry",
+                       read_output, manifest)
       && (!has_member (&reader, "missing") || read_all_missing (&reader, manifest)))
     return g_steal_pointer (&manifest);
   g_propagate_error (error, g_steal_pointer (&local));

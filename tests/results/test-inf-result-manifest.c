@@ -1,12 +1,12 @@
 #include "common/inf-error.h"
-#include "results/inf-manifest.h"
+#include "results/inf-result-manifest.h"
 
 #include <string.h>
 
-static InfManifest *
+static InfResultManifest *
 sample (void)
 {
-  InfManifest *manifest = inf_manifest_new ();
+  InfResultManifest *manifest = inf_result_manifest_new ();
   const guint8 sha256[32] = { 1, 2, 3 };
   InfPeerId oak = { { 9 } };
 
@@ -19,58 +19,59 @@ sample (void)
   manifest->args = g_strsplit ("--seed 7", " ", -1);
   manifest->nodes = 4;
   manifest->spent_ucredits = G_MAXINT64;
-  inf_manifest_add_host (manifest, &oak, "oak")->slots = 2;
+  inf_result_manifest_add_host (manifest, &oak, "oak")->slots = 2;
   manifest->program_path = g_strdup ("a.out");
-  inf_manifest_add_input (manifest, "mesh/z", (const guint8[32]){ 0xff }, 7);
-  inf_manifest_add_input (manifest, "in", sha256, 1);
-  inf_manifest_add_output (manifest, "b", &oak, sha256, 5);
-  inf_manifest_add_output (manifest, "a", &oak, sha256, 0);
+  inf_result_manifest_add_input (manifest, "mesh/z", (const guint8[32]){ 0xff }, 7);
+  inf_result_manifest_add_input (manifest, "in", sha256, 1);
+  inf_result_manifest_add_output (manifest, "b", &oak, sha256, 5);
+  inf_result_manifest_add_output (manifest, "a", &oak, sha256, 0);
   return manifest;
 }
 
 static void
 test_round_trip (void)
 {
-  g_autoptr (InfManifest) manifest = sample ();
-  g_autofree char *json = inf_manifest_to_json (manifest);
+  g_autoptr (InfResultManifest) manifest = sample ();
+  g_autofree char *json = inf_result_manifest_to_json (manifest);
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfManifest) copy = inf_manifest_from_json (json, -1, &error);
+  g_autoptr (InfResultManifest) copy = inf_result_manifest_from_json (json, -1, &error);
 
   g_assert_no_error (error);
-  g_autofree char *again = inf_manifest_to_json (copy);
+  g_autofree char *again = inf_result_manifest_to_json (copy);
   g_assert_cmpstr (json, ==, again);
   g_assert_cmpstr (copy->reason, ==, manifest->reason);
   g_assert_cmpuint (copy->spent_ucredits, ==, G_MAXINT64);
-  g_assert_cmpstr (((InfManifestOutput *)copy->outputs->pdata[0])->path, ==, "a");
+  g_assert_cmpstr (((InfResultManifestOutput *)copy->outputs->pdata[0])->path, ==, "a");
   g_assert_cmpstr (copy->program_path, ==, "a.out");
-  g_assert_cmpuint (inf_manifest_find_input (copy, "mesh/z")->sha256[0], ==, 0xff);
-  g_assert_cmpuint (inf_manifest_find_input (copy, "in")->size_bytes, ==, 1);
-  g_assert_null (inf_manifest_find_input (copy, "a"));
+  g_assert_cmpuint (inf_result_manifest_find_input (copy, "mesh/z")->sha256[0], ==, 0xff);
+  g_assert_cmpuint (inf_result_manifest_find_input (copy, "in")->size_bytes, ==, 1);
+  g_assert_null (inf_result_manifest_find_input (copy, "a"));
 }
 
 static void
 test_adding_a_path_again_replaces_it (void)
 {
-  g_autoptr (InfManifest) manifest = sample ();
+  g_autoptr (InfResultManifest) manifest = sample ();
   const guint8 sha256[32] = { 7 };
 
-  inf_manifest_add_output (manifest, "b", &(InfPeerId){ { 1 } }, sha256, 6);
+  inf_result_manifest_add_output (manifest, "b", &(InfPeerId){ { 1 } }, sha256, 6);
   g_assert_cmpuint (manifest->outputs->len, ==, 2);
-  g_assert_cmpuint (inf_manifest_find_output (manifest, "b")->size_bytes, ==, 6);
-  g_assert_null (inf_manifest_find_output (manifest, "c"));
+  g_assert_cmpuint (inf_result_manifest_find_output (manifest, "b")->size_bytes, ==, 6);
+  g_assert_null (inf_result_manifest_find_output (manifest, "c"));
 }
 
 static void
 assert_refused (const char *from, const char *to)
 {
-  g_autoptr (InfManifest) manifest = sample ();
-  g_autofree char *json = inf_manifest_to_json (manifest);
+  g_autoptr (InfResultManifest) manifest = sample ();
+  g_autofree char *json = inf_result_manifest_to_json (manifest);
   g_autoptr (GString) text = g_string_new (json);
   g_autoptr (GError) error = NULL;
 
   if (!g_string_replace (text, from, to, 1))
     g_error ("the sample has no %s", from);
-  g_autoptr (InfManifest) damaged = inf_manifest_from_json (text->str, (gssize)text->len, &error);
+  g_autoptr (InfResultManifest) damaged
+      = inf_result_manifest_from_json (text->str, (gssize)text->len, &error);
   g_assert_null (damaged);
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
 }
@@ -101,7 +102,7 @@ test_refuses_no_text_at_all (void)
   for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
     {
       g_autoptr (GError) error = NULL;
-      g_autoptr (InfManifest) manifest = inf_manifest_from_json (texts[i], -1, &error);
+      g_autoptr (InfResultManifest) manifest = inf_result_manifest_from_json (texts[i], -1, &error);
       g_assert_null (manifest);
       g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
     }

@@ -6,11 +6,11 @@
 
 #include <glib.h>
 
-#define INF_MANIFEST_MAX_OUTPUTS INF_FILE_LIST_MAX_FILES
-#define INF_MANIFEST_MAX_MISSING INF_FILE_LIST_MAX_MISSING
+#define INF_RESULT_MANIFEST_MAX_OUTPUTS INF_FILE_LIST_MAX_FILES
+#define INF_RESULT_MANIFEST_MAX_MISSING INF_FILE_LIST_MAX_MISSING
 
 /**
- * InfManifestHost:
+ * InfResultManifestHost:
  * @slots: the number of slots that the host provided
  * @spent_ucredits: the amount paid to the host, in millionths of a credit
  * @statement: (nullable): the host's signed list of outputs, kept as evidence
@@ -22,10 +22,10 @@ typedef struct
   guint slots;
   guint64 spent_ucredits;
   GBytes *statement;
-} InfManifestHost;
+} InfResultManifestHost;
 
 /**
- * InfManifestInput:
+ * InfResultManifestInput:
  * @path: relative to the job's folder
  * @sha256: the hash of the submitted content
  *
@@ -36,10 +36,10 @@ typedef struct
   char *path;
   guint8 sha256[INF_SHA256_SIZE_BYTES];
   guint64 size_bytes;
-} InfManifestInput;
+} InfResultManifestInput;
 
 /**
- * InfManifestOutput:
+ * InfResultManifestOutput:
  * @path: relative to the result's folder
  * @host: the host that produced the output and reported its hash and size
  * @sha256: the expected hash of a regular file
@@ -56,10 +56,10 @@ typedef struct
   gboolean is_executable;
   char *target;
   gint64 mtime_unix_ns;
-} InfManifestOutput;
+} InfResultManifestOutput;
 
 /**
- * InfManifestMissing:
+ * InfResultManifestMissing:
  * @path: relative to the job's folder
  * @host: the host that had the file
  * @reason: why the file was not retrieved, for display
@@ -71,10 +71,10 @@ typedef struct
   char *path;
   InfPeerId host;
   char *reason;
-} InfManifestMissing;
+} InfResultManifestMissing;
 
 /**
- * InfManifest:
+ * InfResultManifest:
  * @job_name: also the name of the result's folder
  * @state: the final state: "done", "failed" or "cancelled"
  * @reason: (nullable): why the job failed or was cancelled
@@ -88,11 +88,11 @@ typedef struct
  * @slots: slots per host
  * @started_unix_us: 0 if the program never started
  * @spent_ucredits: the total of all attempts
- * @hosts: (element-type InfManifestHost): the host of rank 0 comes first
- * @inputs: (element-type InfManifestInput): sorted by path; excludes the program
- * @outputs: (element-type InfManifestOutput): sorted by path
- * @missing: (element-type InfManifestMissing): files that could not be retrieved, up to
- *   %INF_MANIFEST_MAX_MISSING
+ * @hosts: (element-type InfResultManifestHost): the host of rank 0 comes first
+ * @inputs: (element-type InfResultManifestInput): sorted by path; excludes the program
+ * @outputs: (element-type InfResultManifestOutput): sorted by path
+ * @missing: (element-type InfResultManifestMissing): files that could not be retrieved, up to
+ *   %INF_RESULT_MANIFEST_MAX_MISSING
  * @n_missing: the total number of such files
  *
  * Describes a finished job, its output files and the hosts that produced them.
@@ -120,25 +120,29 @@ typedef struct
   GPtrArray *outputs;
   GPtrArray *missing;
   guint64 n_missing;
-} InfManifest;
+} InfResultManifest;
 
-InfManifest *inf_manifest_new (void);
-void inf_manifest_free (InfManifest *manifest);
+InfResultManifest *inf_result_manifest_new (void);
+void inf_result_manifest_free (InfResultManifest *manifest);
 
-InfManifestHost *inf_manifest_add_host (InfManifest *manifest, const InfPeerId *peer_id,
-                                        const char *name);
-void inf_manifest_add_input (InfManifest *manifest, const char *path, const guint8 sha256[32],
-                             guint64 size_bytes);
-const InfManifestInput *inf_manifest_find_input (const InfManifest *manifest, const char *path);
-InfManifestOutput *inf_manifest_add_output (InfManifest *manifest, const char *path,
-                                            const InfPeerId *host, const guint8 sha256[32],
-                                            guint64 size_bytes);
-const InfManifestOutput *inf_manifest_find_output (const InfManifest *manifest, const char *path);
-gboolean inf_manifest_has_below (const InfManifest *manifest, const char *path);
-void inf_manifest_add_missing (InfManifest *manifest, const char *path, const InfPeerId *host,
-                               const char *reason);
+InfResultManifestHost *inf_result_manifest_add_host (InfResultManifest *manifest,
+                                                     const InfPeerId *peer_id, const char *name);
+void inf_result_manifest_add_input (InfResultManifest *manifest, const char *path,
+                                    const guint8 sha256[32], guint64 size_bytes);
+const InfResultManifestInput *inf_result_manifest_find_input (const InfResultManifest *manifest,
+                                                              const char *path);
+InfResultManifestOutput *inf_result_manifest_add_output (InfResultManifest *manifest,
+                                                         const char *path, const InfPeerId *host,
+                                                         const guint8 sha256[32],
+                                                         guint64 size_bytes);
+const InfResultManifestOutput *inf_result_manifest_find_output (const InfResultManifest *manifest,
+                                                                const char *path);
+gboolean inf_result_manifest_has_below (const InfResultManifest *manifest, const char *path);
+void inf_result_manifest_add_missing (InfResultManifest *manifest, const char *path,
+                                      const InfPeerId *host, const char *reason);
 
-char *inf_manifest_to_json (const InfManifest *manifest);
-InfManifest *inf_manifest_from_json (const char *text, gssize size_bytes, GError **error);
+char *inf_result_manifest_to_json (const InfResultManifest *manifest);
+InfResultManifest *inf_result_manifest_from_json (const char *text, gssize size_bytes,
+                                                  GError **error);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfManifest, inf_manifest_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultManifest, inf_result_manifest_free)

@@ -1,11 +1,11 @@
-#include "results/inf-manifest.h"
+#include "results/inf-result-manifest.h"
 
 #include <string.h>
 
 static void
 host_free (gpointer data)
 {
-  InfManifestHost *host = data;
+  InfResultManifestHost *host = data;
 
   g_free (host->name);
   g_clear_pointer (&host->statement, g_bytes_unref);
@@ -15,7 +15,7 @@ host_free (gpointer data)
 static void
 input_free (gpointer data)
 {
-  InfManifestInput *input = data;
+  InfResultManifestInput *input = data;
 
   g_free (input->path);
   g_free (input);
@@ -24,7 +24,7 @@ input_free (gpointer data)
 static void
 output_free (gpointer data)
 {
-  InfManifestOutput *output = data;
+  InfResultManifestOutput *output = data;
 
   g_free (output->path);
   g_free (output->target);
@@ -34,17 +34,17 @@ output_free (gpointer data)
 static void
 missing_free (gpointer data)
 {
-  InfManifestMissing *missing = data;
+  InfResultManifestMissing *missing = data;
 
   g_free (missing->path);
   g_free (missing->reason);
   g_free (missing);
 }
 
-InfManifest *
-inf_manifest_new (void)
+InfResultManifest *
+inf_result_manifest_new (void)
 {
-  InfManifest *manifest = g_new0 (InfManifest, 1);
+  InfResultManifest *manifest = g_new0 (InfResultManifest, 1);
 
   manifest->output_patterns = g_new0 (char *, 1);
   manifest->args = g_new0 (char *, 1);
@@ -56,7 +56,7 @@ inf_manifest_new (void)
 }
 
 void
-inf_manifest_free (InfManifest *manifest)
+inf_result_manifest_free (InfResultManifest *manifest)
 {
   if (!manifest)
     return;
@@ -78,14 +78,15 @@ inf_manifest_free (InfManifest *manifest)
 }
 
 /**
- * inf_manifest_add_host:
+ * inf_result_manifest_add_host:
  *
  * Returns: (transfer none): the new entry, for the caller to complete
  */
-InfManifestHost *
-inf_manifest_add_host (InfManifest *manifest, const InfPeerId *peer_id, const char *name)
+InfResultManifestHost *
+inf_result_manifest_add_host (InfResultManifest *manifest, const InfPeerId *peer_id,
+                              const char *name)
 {
-  InfManifestHost *host = g_new0 (InfManifestHost, 1);
+  InfResultManifestHost *host = g_new0 (InfResultManifestHost, 1);
 
   host->peer_id = *peer_id;
   host->name = g_strdup (name);
@@ -93,8 +94,8 @@ inf_manifest_add_host (InfManifest *manifest, const InfPeerId *peer_id, const ch
   return host;
 }
 
-G_STATIC_ASSERT (G_STRUCT_OFFSET (InfManifestInput, path) == 0);
-G_STATIC_ASSERT (G_STRUCT_OFFSET (InfManifestOutput, path) == 0);
+G_STATIC_ASSERT (G_STRUCT_OFFSET (InfResultManifestInput, path) == 0);
+G_STATIC_ASSERT (G_STRUCT_OFFSET (InfResultManifestOutput, path) == 0);
 
 /* Binary search in the inputs or outputs. Returns the index of @path, or where to insert it. */
 static guint
@@ -121,18 +122,18 @@ find_index (const GPtrArray *files, const char *path, gboolean *ret_exists)
 }
 
 /**
- * inf_manifest_add_input:
+ * inf_result_manifest_add_input:
  * @path: relative to the job's folder
  *
  * Keeps the inputs sorted. An input with the same path is replaced.
  */
 void
-inf_manifest_add_input (InfManifest *manifest, const char *path, const guint8 sha256[32],
-                        guint64 size_bytes)
+inf_result_manifest_add_input (InfResultManifest *manifest, const char *path,
+                               const guint8 sha256[32], guint64 size_bytes)
 {
   gboolean exists;
   guint index = find_index (manifest->inputs, path, &exists);
-  InfManifestInput *input = g_new0 (InfManifestInput, 1);
+  InfResultManifestInput *input = g_new0 (InfResultManifestInput, 1);
 
   input->path = g_strdup (path);
   memcpy (input->sha256, sha256, sizeof input->sha256);
@@ -143,13 +144,13 @@ inf_manifest_add_input (InfManifest *manifest, const char *path, const guint8 sh
 }
 
 /**
- * inf_manifest_find_input:
+ * inf_result_manifest_find_input:
  * @path: relative to the job's folder
  *
  * Returns: (transfer none) (nullable): the input with that path
  */
-const InfManifestInput *
-inf_manifest_find_input (const InfManifest *manifest, const char *path)
+const InfResultManifestInput *
+inf_result_manifest_find_input (const InfResultManifest *manifest, const char *path)
 {
   gboolean exists;
   guint index = find_index (manifest->inputs, path, &exists);
@@ -158,13 +159,13 @@ inf_manifest_find_input (const InfManifest *manifest, const char *path)
 }
 
 /**
- * inf_manifest_find_output:
+ * inf_result_manifest_find_output:
  * @path: relative to the result's folder
  *
  * Returns: (transfer none) (nullable): the output with that path
  */
-const InfManifestOutput *
-inf_manifest_find_output (const InfManifest *manifest, const char *path)
+const InfResultManifestOutput *
+inf_result_manifest_find_output (const InfResultManifest *manifest, const char *path)
 {
   gboolean exists;
   guint index = find_index (manifest->outputs, path, &exists);
@@ -173,24 +174,25 @@ inf_manifest_find_output (const InfManifest *manifest, const char *path)
 }
 
 /**
- * inf_manifest_has_below:
+ * inf_result_manifest_has_below:
  * @path: relative to the result's folder
  *
  * Returns: whether any output is inside the directory @path
  */
 gboolean
-inf_manifest_has_below (const InfManifest *manifest, const char *path)
+inf_result_manifest_has_below (const InfResultManifest *manifest, const char *path)
 {
   g_autofree char *first = g_strconcat (path, "/", NULL);
   gboolean exists;
   guint index = find_index (manifest->outputs, first, &exists);
 
   return index < manifest->outputs->len
-         && g_str_has_prefix (((InfManifestOutput *)manifest->outputs->pdata[index])->path, first);
+         && g_str_has_prefix (((InfResultManifestOutput *)manifest->outputs->pdata[index])->path,
+                              first);
 }
 
 /**
- * inf_manifest_add_output:
+ * inf_result_manifest_add_output:
  * @path: relative to the result's folder
  *
  * Adds an output and keeps the list sorted. An output with the same path is replaced.
@@ -198,19 +200,19 @@ inf_manifest_has_below (const InfManifest *manifest, const char *path)
  * Returns: (transfer none): the entry; a new entry describes a regular file until the caller
  *   changes its kind
  */
-InfManifestOutput *
-inf_manifest_add_output (InfManifest *manifest, const char *path, const InfPeerId *host,
-                         const guint8 sha256[32], guint64 size_bytes)
+InfResultManifestOutput *
+inf_result_manifest_add_output (InfResultManifest *manifest, const char *path,
+                                const InfPeerId *host, const guint8 sha256[32], guint64 size_bytes)
 {
   gboolean exists;
   guint index = find_index (manifest->outputs, path, &exists);
-  InfManifestOutput *output;
+  InfResultManifestOutput *output;
 
   if (exists)
     output = manifest->outputs->pdata[index];
   else
     {
-      output = g_new0 (InfManifestOutput, 1);
+      output = g_new0 (InfResultManifestOutput, 1);
       output->path = g_strdup (path);
       g_ptr_array_insert (manifest->outputs, (int)index, output);
     }
@@ -221,20 +223,20 @@ inf_manifest_add_output (InfManifest *manifest, const char *path, const InfPeerI
 }
 
 /**
- * inf_manifest_add_missing:
+ * inf_result_manifest_add_missing:
  * @path: relative to the job's folder
  * @reason: why the file was not retrieved, for display
  *
  * Records an output file that could not be copied back from @host.
  */
 void
-inf_manifest_add_missing (InfManifest *manifest, const char *path, const InfPeerId *host,
-                          const char *reason)
+inf_result_manifest_add_missing (InfResultManifest *manifest, const char *path,
+                                 const InfPeerId *host, const char *reason)
 {
   manifest->n_missing++;
-  if (manifest->missing->len >= INF_MANIFEST_MAX_MISSING)
+  if (manifest->missing->len >= INF_RESULT_MANIFEST_MAX_MISSING)
     return;
-  InfManifestMissing *missing = g_new0 (InfManifestMissing, 1);
+  InfResultManifestMissing *missing = g_new0 (InfResultManifestMissing, 1);
   missing->path = g_strdup (path);
   missing->host = *host;
   missing->reason = g_strdup (reason);
