@@ -128,6 +128,15 @@ endforeach
 test('grid-usage-trixie', system_programs['inf-usage'], args: ['-m', 'slow'], suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)
 
+# Software that travels to bare hosts. The second test needs large packages.
+software_test = find_program('test-software.py')
+test('grid-software', software_test,
+  args: [meson.project_build_root(), 'hosts_are_bare', 'libraries', 'shell_script', 'venv', 'paths', 'cache'],
+  suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs)
+test('grid-software-large', software_test,
+  args: [meson.project_build_root(), 'lammps', 'fortran_with_lapack', 'python_with_numpy', 'r_with_rmpi', 'conda', 'images'],
+  suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
+
 # LAMMPS, HPCC, MrBayes and other real programs, if they are installed.
 test('grid-programs', find_program('test-programs.py'), args: meson.project_build_root(), suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs)

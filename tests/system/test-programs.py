@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs real cluster programs on two hosts of a lab.
+"""Runs real cluster programs on two bare hosts of a lab.
 
 Each program runs under mpirun in one copy of its folder and under `infinity run --input .` in
 another. The results must match.
@@ -7,48 +7,13 @@ another. The results must match.
 usage: test-programs.py BUILD-DIR [NAME…]"""
 
 import os
-import pathlib
-import re
 import shutil
 import sys
 
 sys.dont_write_bytecode = True
-BENCH = pathlib.Path(__file__).resolve().parents[2] / "bench"
-sys.path.insert(0, str(BENCH))
-from lab_grid import SUBMITTER, LabGrid
+from program_cases import BENCH, MPI4PY, run_cases
 
 MRBAYES = "/usr/lib/mrbayes-mpi/mb-mpi"
-
-
-class Case:
-    """A folder with a program's input files, and the lab that runs it."""
-
-    def __init__(self, lab, name):
-        self.lab = lab
-        self.folder = pathlib.Path(lab.directory, name)
-        self.folder.mkdir()
-
-    def write(self, name, text):
-        path = self.folder / name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text, encoding="utf-8")
-        if text.startswith("#!"):
-            path.chmod(0o755)
-
-    def type(self, line, folder=None):
-        return self.lab.on(SUBMITTER, "sh", "-ec", f"cd {folder or self.folder}; {line}")
-
-    def compare(self, command, pattern, options="", then="true"):
-        """Runs the command and `then` both ways. `pattern` must find the same, non-empty
-        matches."""
-        reference = shutil.copytree(self.folder, f"{self.folder}-mpirun", symlinks=True)
-        expected = self.type("ulimit -s $(ulimit -Hs); OMP_NUM_THREADS=1 mpirun --allow-run-as-root --oversubscribe "
-                             f"{command}; {then}", reference)
-        printed = self.type(f"{self.lab.infinity} run --input . --to . {options} {command}; {then}")
-        found = sorted(re.findall(pattern, printed, re.MULTILINE))
-        if not found or found != sorted(re.findall(pattern, expected, re.MULTILINE)):
-            sys.exit(f"mpirun:\n{expected}\ninfinity run:\n{printed}")
-        return found
 
 
 def lammps(case):
@@ -184,7 +149,6 @@ def r(case):
 
 
 # The file that each test needs, and the Debian package that provides it.
-MPI4PY = ("/usr/lib/python3/dist-packages/mpi4py", "python3-mpi4py")
 NEEDS = {
     lammps: ("/usr/bin/lmp", "lammps"),
     hpcc: ("/usr/bin/hpcc", "hpcc"),
@@ -200,20 +164,5 @@ NEEDS = {
     r: ("/usr/bin/Rscript", "r-base-core"),
 }
 
-
-def main():
-    tests = [test for test in NEEDS if test.__name__ in sys.argv[2:] or not sys.argv[2:]]
-    os.environ["PATH"] = "/usr/bin:/usr/sbin"  # the python3 that has mpi4py, as in a job
-    print(f"1..{len(tests)}")
-    with LabGrid(sys.argv[1], n_hosts=3, policy=["--slots", "2", "--offers", "lmp,hpcc,python3,java,Rscript"]) as lab:
-        for number, test in enumerate(tests, 1):
-            path, package = NEEDS[test]
-            if os.path.exists(path):
-                test(Case(lab, test.__name__))
-                print(f"ok {number} {test.__name__}", flush=True)
-            else:
-                print(f"ok {number} {test.__name__} # SKIP needs the package {package}")
-
-
 if __name__ == "__main__":
-    main()
+    run_cases(NEEDS)

@@ -1,0 +1,74 @@
+"""Runs test cases that compare mpirun on the submitter with `infinity run` on two bare hosts."""
+
+import os
+import pathlib
+import platform
+import re
+import shutil
+import sys
+import tempfile
+
+BENCH = pathlib.Path(__file__).resolve().parents[2] / "bench"
+sys.path.insert(0, str(BENCH))
+from lab_grid import SUBMITTER, LabGrid, run
+
+MICROMAMBA = shutil.which("micromamba") or ""
+MPI4PY = ("/usr/lib/python3/dist-packages/mpi4py", "python3-mpi4py")
+
+
+class Case:
+    """A folder with a program's input files, and the lab that runs it."""
+
+    def __init__(self, lab, name):
+        self.lab = lab
+        self.folder = pathlib.Path(lab.directory, name)
+        self.folder.mkdir()
+
+    def write(self, name, text):
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text, encoding="utf-8")
+        if text.startswith("#!"):
+            path.chmod(0o755)
+
+    def type(self, line, folder=None):
+        return self.lab.on(SUBMITTER, "sh", "-ec", f"cd {folder or self.folder}; {line}")
+
+    def compare(self, command, pattern, options="", first="true", then="true"):
+        """Runs `first`, the command and `then` both ways. `pattern` must find the same, non-empty
+        matches."""
+        reference = shutil.copytree(self.folder, tempfile.mkdtemp(dir=self.folder.parent), symlinks=True,
+                                    dirs_exist_ok=True)
+        expected = self.type(f"{first}; ulimit -s $(ulimit -Hs); OMP_NUM_THREADS=1 mpirun --allow-run-as-root --oversubscribe "
+                             f"{command}; {then}", reference)
+        printed = self.type(f"{first}; {self.lab.infinity} run --input . --to . {options} {command}; {then}")
+        found = sorted(re.findall(pattern, printed, re.MULTILINE))
+        if not found or found != sorted(re.findall(pattern, expected, re.MULTILINE)):
+            sys.exit(f"mpirun:\n{expected}\ninfinity run:\n{printed}")
+        return found
+
+
+def create_conda_environment(prefix, *packages):
+    run([MICROMAMBA, "create", "--yes", "--prefix", str(prefix), "--channel", "conda-forge", *packages])
+
+
+def create_root_file_system(path, package):
+    """Writes a tar file with a minimal Debian of this machine's release and the package."""
+    release = platform.freedesktop_os_release()["VERSION_CODENAME"]
+    run(["mmdebstrap", "--variant=apt", f"--include={package}", release, str(path)])
+
+
+def run_cases(needs):
+    """Runs the cases named on the command line, or all, and prints TAP. `needs` maps each case to
+    the file without which it is skipped, and the package that provides the file."""
+    cases = [case for case in needs if case.__name__ in sys.argv[2:] or not sys.argv[2:]]
+    os.environ["PATH"] = "/usr/bin:/usr/sbin"  # Debian's python3, which has mpi4py
+    print(f"1..{len(sys.argv[2:]) or len(cases)}")
+    with LabGrid(sys.argv[1], n_hosts=3, bare=True, policy=["--slots", "2"]) as lab:
+        for number, case in enumerate(cases, 1):
+            path, package = needs[case]
+            if os.path.exists(path):
+                case(Case(lab, case.__name__))
+                print(f"ok {number} {case.__name__}", flush=True)
+            else:
+                print(f"ok {number} {case.__name__} # SKIP needs the package {package}")

@@ -1,0 +1,188 @@
+#!/usr/bin/env python3
+"""Checks that a job's software travels with it to hosts that have only a minimal Debian.
+
+Each case must give the same result under `infinity run` as under mpirun on the submitter.
+
+usage: test-software.py BUILD-DIR [NAME…]"""
+
+import json
+import os
+import re
+import shutil
+import sys
+
+sys.dont_write_bytecode = True
+from program_cases import BENCH, MICROMAMBA, MPI4PY, create_conda_environment, create_root_file_system, run, run_cases
+
+SOLVER = """#include <mpi.h>
+#include <stdio.h>
+int scale (int value);
+int main (int argc, char **argv) {
+  int rank, sum;
+  MPI_Init (&argc, &argv);
+  MPI_Comm_rank (MPI_COMM_WORLD, &rank);
+  rank = scale (rank);
+  MPI_Allreduce (&rank, &sum, 1, MPI_INT, MPI_SUM, MPI_COMM_WORLD);
+  printf ("sum %d\\n", sum);
+  return MPI_Finalize ();
+}
+"""
+
+SIMULATION = """import sys
+import numpy
+from mpi4py import MPI
+total = MPI.COMM_WORLD.reduce(numpy.linalg.det(numpy.eye(2) * MPI.COMM_WORLD.rank))
+if MPI.COMM_WORLD.rank == 0:
+    print("result", round(total), numpy.__version__, MPI.get_vendor(), sys.prefix)
+"""
+
+
+def libraries(case):
+    """A library in the home directory, found in each of the loader's ways."""
+    case.write("solver.c", SOLVER)
+    case.write("scale.c", "int scale (int value) { return 7 * value; }\n")
+    case.type("mkdir -p ~/opt/lib ~/opt/bin; echo secret >~/opt/lib/notes.txt; "
+              "cc -shared -fPIC -Wl,-soname,libscale.so.1 -o ~/opt/lib/libscale.so.1.0 scale.c; "
+              "ln -sf libscale.so.1.0 ~/opt/lib/libscale.so.1; "
+              "mpicc -o solver solver.c ~/opt/lib/libscale.so.1; "
+              "mpicc -o ~/opt/bin/solver solver.c ~/opt/lib/libscale.so.1 -Wl,-rpath,'$ORIGIN/../lib'; "
+              "ln -s ~/opt/bin/solver linked")
+    expected = ["42"] * 4
+    assert case.compare("-n 4 ./solver", r"sum (\d+)", first="export LD_LIBRARY_PATH=~/opt/lib") == expected
+    assert case.compare("-n 4 ./linked", r"sum (\d+)") == expected
+    assert case.compare("-n 4 solver", r"sum (\d+)", first="PATH=~/opt/bin:$PATH") == expected
+
+
+def shell_script(case):
+    case.write("count.sh", "#!/bin/sh -e\necho $OMPI_COMM_WORLD_RANK | awk '{print $1 * 3}' |\n"
+               "  python3 -c 'import decimal; print(\"value\", decimal.Decimal(input()) + 1)'\n")
+    assert case.compare("-n 4 ./count.sh", r"value (\d+)") == ["1", "10", "4", "7"]
+
+
+def venv(case):
+    """The environment is inside the input."""
+    case.type("python3 -m venv --without-pip env; cd env/lib/*/site-packages; echo 'VERSION = 17' >model.py")
+    case.write("main.py", "import model, sys\nprint('version', model.VERSION, sys.prefix)\n")
+    found = case.compare("-n 4 python3 main.py", r"version .*", first=f". {case.folder}/env/bin/activate")
+    assert found == [f"version 17 {case.folder}/env"] * 4
+
+
+def paths(case):
+    """The job has the submitter's paths, but not its private files or variables."""
+    data = case.folder.parent / "data"
+    data.mkdir()
+    (data / "x").write_text("outside\n", encoding="utf-8")
+    case.write("in.txt", "inside\n")
+    printed = case.type(f"echo private >~/private; API_TOKEN=private {case.lab.infinity} run -n 1 --input . --input ../data "
+                        "sh -c 'pwd; echo $HOME $API_TOKEN; cat $PWD/in.txt ../data/x; ls -A ~'")
+    assert printed.split() == [str(case.folder), "/home/owner", "inside", "outside"], printed
+
+
+def hosts_are_bare(case):
+    for host in case.lab.hosts[1:]:
+        assert case.lab.on(host, "sh", "-c", "command -v mpiexec python3 cc; ls /usr/lib/*/libmpi* || true") == ""
+    assert "Open MPI" in case.type(f"! {case.lab.infinity} run --no-software -n 4 /bin/sh -c true 2>&1")
+
+
+def lammps(case):
+    shutil.copy(BENCH / "in.melt", case.folder)
+    assert len(case.compare("-n 4 lmp -in in.melt", r"^ +\d+(?: +-?[\d.]+){5} *$", then="grep -q 'on 4 procs' log.lammps")) == 6
+    # LAMMPS finds this potential among its data files.
+    case.write("in.copper", "units metal\nlattice fcc 3.615\nregion box block 0 4 0 4 0 4\ncreate_box 1 box\n"
+               "create_atoms 1 box\npair_style eam\npair_coeff 1 1 Cu_u3.eam\nrun 0\nprint \"energy $(pe:%.3f)\"\n")
+    case.compare("-n 4 lmp -in in.copper", r"^energy -[\d.]+", first="export LAMMPS_POTENTIALS=/usr/share/lammps/potentials")
+
+
+def fortran_with_lapack(case):
+    case.write("solver.f90", """program solver
+  use mpi
+  integer :: status, rank, pivots(2)
+  real(8) :: a(2, 2) = reshape([2, 1, 1, 3], [2, 2]), b(2)
+  call mpi_init(status)
+  call mpi_comm_rank(mpi_comm_world, rank, status)
+  b = [5 * rank, 0]
+  call dgesv(2, 1, a, 2, pivots, b, 2, status)
+  call mpi_allreduce(mpi_in_place, b, 2, mpi_real8, mpi_sum, mpi_comm_world, status)
+  print *, 'solution', nint(b)
+  call mpi_finalize(status)
+end program
+""")
+    case.type("mpif90 -o solver solver.f90 -llapack")
+    assert case.compare("-n 4 ./solver", r"solution +(\d+) +(-\d+)") == [("18", "-6")] * 4
+
+
+def python_with_numpy(case):
+    case.write("sim.py", SIMULATION)
+    assert case.compare("-n 4 python3 sim.py", r"result .*")[0].startswith("result 14 ")
+    case.type("python3 -m venv --without-pip --system-site-packages ~/sim-env")
+    assert case.compare("-n 4 python3 sim.py", r"result .*", first=". ~/sim-env/bin/activate")[0].endswith("sim-env")
+
+
+def r_with_rmpi(case):
+    case.write("fit.R", """library(Rmpi)
+set.seed(mpi.comm.rank(0)); x <- 1:50; y <- 2 * x + rnorm(50)
+slope <- mpi.allreduce(unname(coef(lm(y ~ x))[2]), type = 2, op = "sum", comm = 0)
+cat(sprintf("slope %.6f\\n", slope))
+mpi.quit()
+""")
+    assert len(case.compare("-n 4 Rscript fit.R", r"slope [\d.]+")) == 4
+
+
+def conda(case):
+    """The environment has its own Python, numpy and Open MPI 5."""
+    prefix = case.folder.parent / "conda-env"
+    create_conda_environment(prefix, "python=3.12", "openmpi>=5", "mpi4py", "numpy")
+    case.write("sim.py", SIMULATION)
+    found = case.compare("-n 4 python3 sim.py", r"result .*", first=f"export CONDA_PREFIX={prefix} PATH={prefix}/bin:$PATH")
+    assert re.fullmatch(rf"result 14 \S+ \('Open MPI', \(5, .*\) {prefix}", found[0]), found
+
+
+def images(case):
+    """An image of this release with Open MPI, as a root file system and as podman saves it."""
+    images_dir = case.folder.parent / "images"
+    images_dir.mkdir()
+    create_root_file_system(images_dir / "root.tar", "openmpi-bin")
+    podman = ["podman", "--root", f"{images_dir}/storage", "--runroot", f"{images_dir}/run", "--storage-driver", "vfs"]
+    run([*podman, "import", "--change", "ENV GREETING=hello", f"{images_dir}/root.tar", "base"])
+    for form in ("docker-archive", "oci-archive"):
+        run([*podman, "save", "--format", form, "-o", f"{images_dir}/{form}.tar", "base"])
+    run([*podman, "rmi", "base"])
+    case.write("solver.c", SOLVER + "int scale (int value) { return 7 * value; }\n")
+    case.type("mpicc -o solver solver.c")
+    for name in ("root", "docker-archive", "oci-archive"):
+        option = f"--image {images_dir}/{name}.tar"
+        assert case.compare("-n 4 ./solver", r"sum (\d+)", options=option) == ["42"] * 4
+        printed = case.type(f"{case.lab.infinity} run {option} -n 1 sh -c 'command -v apt-get; echo $GREETING'")
+        assert printed.split() == ["/usr/bin/apt-get"] + (["hello"] if name != "root" else []), printed
+
+
+def cache(case):
+    """Hosts list what the earlier cases left in their caches, and can clear it."""
+    case.type(f"{case.lab.infinity} run -N 2 sh -c true")
+    for host in case.lab.hosts[1:]:
+        assert json.loads(case.lab.on(host, case.lab.infinity, "cache", "--json"))
+        case.lab.on(host, case.lab.infinity, "cache", "clear")
+        assert not json.loads(case.lab.on(host, case.lab.infinity, "cache", "--json"))
+
+
+# The file that each case needs, and the package that provides it.
+MPICC = ("/usr/bin/mpicc", "libopenmpi-dev")
+PYTHON = ("/usr/bin/python3", "python3")
+SHELL = ("/bin/sh", "dash")
+NEEDS = {
+    hosts_are_bare: SHELL,
+    libraries: MPICC,
+    shell_script: PYTHON,
+    venv: PYTHON,
+    paths: SHELL,
+    lammps: ("/usr/share/lammps/potentials/Cu_u3.eam", "lammps"),
+    fortran_with_lapack: (f"/usr/lib/{os.uname().machine}-linux-gnu/liblapack.so", "liblapack-dev"),
+    python_with_numpy: MPI4PY,
+    r_with_rmpi: ("/usr/lib/R/site-library/Rmpi", "r-cran-rmpi"),
+    conda: (MICROMAMBA, "micromamba"),
+    images: ("/usr/bin/podman", "podman"),
+    cache: SHELL,
+}
+
+if __name__ == "__main__":
+    run_cases(NEEDS)
