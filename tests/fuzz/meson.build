@@ -56,6 +56,7 @@ fuzz_targets = {
   'robots': tasks_fetch_dep,
   'sandbox-message': grid_sandbox_dep,
   'shell-script': common_dep,
+  'software-manifest': grid_software_dep,
   'table': table_dep,
   'task-form': grid_job_dep,
   'tcp-syn': grid_sandbox_dep,

@@ -1,6 +1,7 @@
 subdir('ledger')
 subdir('internet')
 subdir('job')
+subdir('software')
 subdir('lease')
 subdir('folder')
 subdir('sandbox')

@@ -54,26 +54,24 @@ test_file_transfer (void)
 }
 
 static void
-compute (Grid *grid, const char *submitter)
-{
-  grid_write_integers (grid, submitter, "numbers.txt", N_INTEGERS, 1);
-  grid_must (grid, submitter, "run", "--nodes", "2", "--to", "/tmp/out", "taskadd", "--input",
-             "/tmp/numbers.txt", NULL);
-  grid_check_result (grid, submitter, "sum", "numbers.txt", "out/sum.txt");
-}
-
-static void
-test_jobs_need_matching_open_mpi (void)
+test_one_job_on_both_releases (void)
 {
   g_autoptr (Grid) grid = start_mixed ();
 
-  compute (grid, "oak");
-  compute (grid, "ash");
-  grid_refused (grid, 125, "not enough hosts: 2 of 3 available (ash: has Open MPI 5.0.", "oak",
-                "run", "--nodes", "3", "taskadd", "--generate", "10", NULL);
-  grid_refused (grid, 125, "not enough hosts: 2 of 3 available (elm: has Open MPI 4.1.", "fir",
-                "run", "--nodes", "3", "taskadd", "--generate", "10", NULL);
+  grid_write_integers (grid, "oak", "numbers.txt", N_INTEGERS, 1);
+  grid_must (grid, "oak", "run", "--nodes", "3", "--host", "ash,elm,fir", "--to", "/tmp/out",
+             "taskadd", "--input", "/tmp/numbers.txt", NULL);
+  grid_check_result (grid, "oak", "sum", "numbers.txt", "out/sum.txt");
   grid_await_no_job_processes (grid);
+}
+
+static void
+test_hosts_software_must_match (void)
+{
+  g_autoptr (Grid) grid = start_mixed ();
+
+  grid_refused (grid, 125, "not enough hosts: 2 of 3 available (ash: has Open MPI 5.0.", "oak",
+                "run", "--no-software", "--nodes", "3", "taskadd", "--generate", "10", NULL);
 }
 
 static gboolean
@@ -92,7 +90,7 @@ have_heads_crossed (gpointer grid)
   return has_head (grid, "ash", "elm") && has_head (grid, "oak", "fir");
 }
 
-/* Jobs and payments stay within one release, but every node can read the signed account heads. */
+/* Nodes of each release can read the signed account heads of the other. */
 static void
 test_credits (void)
 {
@@ -129,7 +127,8 @@ add_tests (void)
   g_test_add_func ("/mixed-releases/file-transfer", test_file_transfer);
   g_test_add_func ("/mixed-releases/chat", test_chat);
   g_test_add_func ("/mixed-releases/credits", test_credits);
-  g_test_add_func ("/mixed-releases/jobs-need-matching-open-mpi", test_jobs_need_matching_open_mpi);
+  g_test_add_func ("/mixed-releases/one-job", test_one_job_on_both_releases);
+  g_test_add_func ("/mixed-releases/hosts-software-must-match", test_hosts_software_must_match);
 }
 
 int

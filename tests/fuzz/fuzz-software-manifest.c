@@ -1,0 +1,20 @@
+#include "grid/software/inf-manifest.h"
+
+int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
+
+/* In any accepted manifest, each entry is reached without following a link. */
+int
+LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
+{
+  g_autoptr (GBytes) bytes = g_bytes_new (data, size_bytes);
+  g_autoptr (InfManifest) manifest = inf_manifest_decode (bytes, NULL);
+
+  for (guint i = 0; manifest && i < manifest->entries->len; i++)
+    {
+      const InfManifestEntry *entry = &g_array_index (manifest->entries, InfManifestEntry, i);
+      const InfManifestEntry *resolved = inf_manifest_resolve (manifest, entry->path);
+
+      g_assert_true (entry->kind == INF_MANIFEST_LINK || resolved == entry);
+    }
+  return 0;
+}

@@ -1,0 +1,5 @@
+foreach name : ['inf-manifest']
+  test(name,
+    executable('test-' + name, 'test-' + name + '.c', dependencies: grid_software_dep),
+    suite: 'unit', protocol: 'tap', env: test_env)
+endforeach
