@@ -524,6 +524,8 @@
       spent t           the cost so far
       host-spent a(st)  the cost per host name, over all attempts
       worst-case t      the maximum cost of all past and possible attempts; 0 until it is planned
+      software a{sv}    the software that is sent with the job, unless it uses the hosts' own:
+                        description s, arch s, files u, size-bytes t, warnings as
       submitted-unix x  when it was submitted
       started-unix x    when the program started, or 0
       finished-unix x   when the job finished, or 0

@@ -141,6 +141,8 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_variant_dict_insert_value (&dict, "host-spent", inf_job_describe_spent (job));
   g_variant_dict_insert (&dict, "spent", "t", inf_job_get_spent_ucredits (job));
   g_variant_dict_insert (&dict, "price", "t", inf_job_get_price_ucredits (job));
+  if (inf_job_get_spec (job)->software)
+    g_variant_dict_insert_value (&dict, "software", inf_job_get_spec (job)->software);
   g_variant_dict_insert (&dict, "worst-case", "t", inf_job_get_worst_case_ucredits (job));
   g_variant_dict_insert (&dict, "submitted-unix", "x", inf_job_get_submitted_unix_us (job));
   g_variant_dict_insert (&dict, "started-unix", "x",

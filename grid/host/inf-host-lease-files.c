@@ -181,7 +181,7 @@ fetch (Staging *staging)
   const InfLeasePrepare *prepare = &self->prepare;
   GArray *objects = staging->objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
 
-  if (prepare->program_kind != INF_PROGRAM_INSTALLED)
+  if (inf_job_object_is_known (&prepare->program))
     add_object (objects, self->staged, &prepare->program);
   for (guint i = 0; i < prepare->files->files->len; i++)
     {

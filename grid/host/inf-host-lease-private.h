@@ -5,6 +5,7 @@
 #include "grid/host/inf-lease-log.h"
 #include "grid/host/pay/inf-meter-host.h"
 #include "grid/internet/inf-proxy.h"
+#include "grid/software/inf-manifest.h"
 
 struct _InfHostLease
 {
@@ -31,6 +32,9 @@ struct _InfHostLease
 
   InfLeasePrepare prepare; /* the job's program, files and nodes */
   InfLeaseDir *dir;
+  /* The job's software environment, from READY until the lease stops; NULL if it has none. */
+  struct _InfCachedSoftware *software;
+  InfManifest *manifest;
   guint64 disk_bytes;        /* current or expected disk usage */
   InfStorePins *staged;      /* keeps the inputs in the store during download */
   InfStorePins *collected;   /* keeps the output files in the store, or NULL */

@@ -139,7 +139,15 @@ inf_job_spec_unref (InfJobSpec *spec)
   g_strfreev (spec->with);
   g_free (spec->image);
   g_strfreev (spec->software_env);
+  g_clear_pointer (&spec->software, g_variant_unref);
   g_free (spec);
+}
+
+/* Returns: whether the job runs with the hosts' own software, instead of a software environment */
+gboolean
+inf_job_spec_uses_host_software (const InfJobSpec *spec)
+{
+  return spec->no_software || (spec->kind == INF_PROGRAM_INSTALLED && !spec->image);
 }
 
 /**
@@ -326,6 +334,8 @@ inf_job_spec_to_variant (const InfJobSpec *spec)
   if (spec->env[0])
     g_variant_dict_insert (&more, "env", "^as", spec->env);
   inf_job_spec_write_options (spec, &more);
+  if (spec->software)
+    g_variant_dict_insert_value (&more, "software", spec->software);
   if (spec->needs_stdin)
     g_variant_dict_insert (&more, "needs-stdin", "b", TRUE);
   g_variant_builder_init (&inputs, G_VARIANT_TYPE ("a(ssayt)"));
@@ -429,6 +439,7 @@ inf_job_spec_from_variant (GVariant *value, GError **error)
                  &spec->slots, &spec->memory_bytes, &spec->time_limit_us, &spec->max_price_ucredits,
                  &spec->retries, &spec->wait_for_hosts, &internet, &more);
   inf_job_spec_read_options (spec, more);
+  spec->software = g_variant_lookup_value (more, "software", G_VARIANT_TYPE_VARDICT);
   g_variant_lookup (more, "needs-stdin", "b", &spec->needs_stdin);
   inf_job_spec_read_strv (more, "env", &spec->env);
   spec->kind = (InfProgramKind)kind;

@@ -122,9 +122,11 @@ typedef struct
  * @image: (nullable): the absolute path of a container image to use as the job's root
  * @software_env: (array zero-terminated=1): NAME=VALUE entries that activate the submitter's
  *   software, such as `PATH`; @env overrides them
+ * @software: (nullable): the result of inf_software_summarize(); set at submission if the job has a
+ *   software environment
  * @needs_stdin: whether the job must fail if its standard input, which is not stored, is lost
  *
- * The description of a job. Once a job refers to it, only @object may change.
+ * The description of a job. Once a job refers to it, only @object and @software may change.
  */
 typedef struct
 {
@@ -161,6 +163,7 @@ typedef struct
   char **with;
   char *image;
   char **software_env;
+  GVariant *software;
   gboolean needs_stdin;
 
   /*< private >*/
@@ -175,6 +178,7 @@ char *inf_job_spec_base_name (const InfJobSpec *spec);
 char *inf_job_spec_program_name (const InfJobSpec *spec);
 char *inf_job_spec_find_job_path (const InfJobSpec *spec, const char *program);
 guint inf_job_spec_count_ranks (const InfJobSpec *spec);
+gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
 gboolean inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path);
 gboolean inf_job_pattern_matches (const char *pattern, const char *path);
 gboolean inf_job_spec_wants_output (const InfJobSpec *spec, const char *path);

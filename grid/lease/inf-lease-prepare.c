@@ -3,9 +3,10 @@
 #include "grid/job/inf-job-name.h"
 #include "grid/job/inf-job-text.h"
 #include "grid/lease/inf-message-private.h"
+#include "grid/software/inf-manifest.h"
 
 #define PARTICIPANT_TYPE "(uayasu)"
-#define PREPARE_TYPE "(ayaya" PARTICIPANT_TYPE "u(ysaytx)" INF_FILE_LIST_FIELD_TYPE "ttb)"
+#define PREPARE_TYPE "(ayaya" PARTICIPANT_TYPE "u(ysaytx)" INF_FILE_LIST_FIELD_TYPE "aytttb)"
 #define PREPARED_TYPE "(sas)"
 #define PREPARE_MAX_SIZE_BYTES (512 * 1024)
 #define PREPARED_MAX_SIZE_BYTES (64 * 1024)
@@ -74,13 +75,14 @@ inf_lease_prepare_encode (const InfLeasePrepare *prepare)
                              one->slots);
     }
   GVariant *body = g_variant_new (
-      "(@ay@aya" PARTICIPANT_TYPE "u(ys@aytx)@" INF_FILE_LIST_FIELD_TYPE "ttb)",
+      "(@ay@aya" PARTICIPANT_TYPE "u(ys@aytx)@" INF_FILE_LIST_FIELD_TYPE "@aytttb)",
       inf_wire_variant_from_data (prepare->lease_id, sizeof prepare->lease_id),
       inf_wire_variant_from_data (prepare->job_id, sizeof prepare->job_id), &participants,
       prepare->own_index, (guint8)prepare->program_kind, prepare->program_name,
       digest_of (&prepare->program), prepare->program.size_bytes, prepare->program_mtime_unix_ns,
       inf_file_list_to_field (prepare->files, &prepare->list, prepare->list_content_bytes),
-      prepare->memory_bytes, prepare->time_limit_us, prepare->shares_folder);
+      digest_of (&prepare->manifest), prepare->manifest.size_bytes, prepare->memory_bytes,
+      prepare->time_limit_us, prepare->shares_folder);
   return inf_wire_encode (INF_KIND_LEASE_PREPARE, body);
 }
 
@@ -161,6 +163,8 @@ read_program (GVariant *value, InfLeasePrepare *prepare, GError **error)
   prepare->program_kind = (InfProgramKind)kind;
   if (!read_object (digest, size_bytes, &prepare->program, error))
     return FALSE;
+  if (kind == INF_PROGRAM_OWN && inf_job_object_is_known (&prepare->manifest))
+    return TRUE;
   if (inf_job_object_is_known (&prepare->program) == (kind == INF_PROGRAM_INSTALLED))
     return inf_message_invalid (error, "program must be either installed or identified by a hash");
   return TRUE;
@@ -170,15 +174,18 @@ static gboolean
 read_prepare (GVariant *body, InfLeasePrepare *prepare, GError **error)
 {
   g_autoptr (GVariant) lease_id = NULL, job_id = NULL, participants = NULL;
-  g_autoptr (GVariant) program = NULL, inputs = NULL;
+  g_autoptr (GVariant) program = NULL, inputs = NULL, manifest = NULL;
+  guint64 manifest_bytes;
 
-  g_variant_get (body, "(@ay@ay@a" PARTICIPANT_TYPE "u@(ysaytx)@" INF_FILE_LIST_FIELD_TYPE "ttb)",
-                 &lease_id, &job_id, &participants, &prepare->own_index, &program, &inputs,
-                 &prepare->memory_bytes, &prepare->time_limit_us, &prepare->shares_folder);
+  g_variant_get (
+      body, "(@ay@ay@a" PARTICIPANT_TYPE "u@(ysaytx)@" INF_FILE_LIST_FIELD_TYPE "@aytttb)",
+      &lease_id, &job_id, &participants, &prepare->own_index, &program, &inputs, &manifest,
+      &manifest_bytes, &prepare->memory_bytes, &prepare->time_limit_us, &prepare->shares_folder);
   if (!inf_message_get_fixed (lease_id, prepare->lease_id, sizeof prepare->lease_id, "lease id",
                               error)
       || !inf_message_get_fixed (job_id, prepare->job_id, sizeof prepare->job_id, "job id", error)
       || !read_participants (participants, prepare, error)
+      || !read_object (manifest, manifest_bytes, &prepare->manifest, error)
       || !read_program (program, prepare, error))
     return FALSE;
   inf_file_list_unref (prepare->files);
@@ -186,6 +193,8 @@ read_prepare (GVariant *body, InfLeasePrepare *prepare, GError **error)
       = inf_file_list_from_field (inputs, &prepare->list, &prepare->list_content_bytes, error);
   if (!prepare->files)
     return FALSE;
+  if (manifest_bytes > INF_MANIFEST_MAX_SIZE_BYTES)
+    return inf_message_invalid (error, "manifest of the software environment is too large");
   if (prepare->own_index < 2 || prepare->own_index > prepare->participants->len)
     return inf_message_invalid (error, "receiver is not one of the job's hosts");
   if (prepare->memory_bytes > G_MAXINT64 || prepare->time_limit_us == 0

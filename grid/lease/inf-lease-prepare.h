@@ -39,12 +39,15 @@ typedef struct
  *   @program
  * @program_name: the name of an installed or built-in program, or the path in /job of a user's
  *   program
- * @program: the program's content; all zero for an installed program
+ * @program: the program's content; all zero for an installed program, or one that is part of the
+ *   software environment
  * @program_mtime_unix_ns: the modification time of a user's program
  * @files: the input files to put in /job; empty if @list is set
  * @list: the stored object that holds the file list if it is too large for the message; otherwise
  *   all zero
  * @list_content_bytes: the total size of the files in @list
+ * @manifest: the stored object that holds the manifest of the job's software environment; all zero
+ *   if the job uses the host's software
  * @memory_bytes: the limit for the whole lease; 0 uses the host's limit
  * @time_limit_us: how long the program may run
  * @shares_folder: whether all hosts share the first host's /job
@@ -64,6 +67,7 @@ typedef struct
   InfFileList *files;
   InfJobObject list;
   guint64 list_content_bytes;
+  InfJobObject manifest;
   guint64 memory_bytes;
   guint64 time_limit_us;
   gboolean shares_folder;

@@ -3,6 +3,35 @@
 #include <string.h>
 #include <unistd.h>
 
+static gboolean
+put_bytes (InfStore *store, InfStorePins *pins, GBytes *bytes, InfJobObject *ret_object,
+           GError **error)
+{
+  InfObjectId id;
+
+  if (!inf_store_add_bytes (store, bytes, &id, error))
+    return FALSE;
+  inf_store_pins_take (pins, &id);
+  memcpy (ret_object->sha256, id.bytes, sizeof id.bytes);
+  ret_object->size_bytes = g_bytes_get_size (bytes);
+  return TRUE;
+}
+
+static GBytes *
+map_object (InfStore *store, const InfJobObject *object, GError **error)
+{
+  InfObjectId id;
+  guint64 size_bytes;
+
+  memcpy (id.bytes, object->sha256, sizeof id.bytes);
+  int fd = inf_store_open_object (store, &id, &size_bytes, error);
+  if (fd < 0)
+    return NULL;
+  g_autoptr (GMappedFile) file = g_mapped_file_new_from_fd (fd, FALSE, error);
+  close (fd);
+  return file ? g_mapped_file_get_bytes (file) : NULL;
+}
+
 /**
  * inf_stored_list_put:
  * @ret_object: (out): the hash and size of the stored list; unchanged on failure
@@ -14,14 +43,8 @@ inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
                      InfJobObject *ret_object, GError **error)
 {
   g_autoptr (GBytes) bytes = inf_file_list_encode (list);
-  InfObjectId id;
 
-  if (!inf_store_add_bytes (store, bytes, &id, error))
-    return FALSE;
-  inf_store_pins_take (pins, &id);
-  memcpy (ret_object->sha256, id.bytes, sizeof id.bytes);
-  ret_object->size_bytes = g_bytes_get_size (bytes);
-  return TRUE;
+  return put_bytes (store, pins, bytes, ret_object, error);
 }
 
 /**
@@ -34,15 +57,26 @@ inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
 InfFileList *
 inf_stored_list_get (InfStore *store, const InfJobObject *object, GError **error)
 {
-  InfObjectId id;
-  guint64 size_bytes;
+  g_autoptr (GBytes) bytes = map_object (store, object, error);
 
-  memcpy (id.bytes, object->sha256, sizeof id.bytes);
-  int fd = inf_store_open_object (store, &id, &size_bytes, error);
-  if (fd < 0)
-    return NULL;
-  g_autoptr (GMappedFile) file = g_mapped_file_new_from_fd (fd, FALSE, error);
-  close (fd);
-  g_autoptr (GBytes) bytes = file ? g_mapped_file_get_bytes (file) : NULL;
   return bytes ? inf_file_list_decode (bytes, error) : NULL;
+}
+
+/* Like inf_stored_list_put(), for the list of files of a software environment. */
+gboolean
+inf_stored_manifest_put (InfStore *store, InfStorePins *pins, const InfManifest *manifest,
+                         InfJobObject *ret_object, GError **error)
+{
+  g_autoptr (GBytes) bytes = inf_manifest_encode (manifest);
+
+  return put_bytes (store, pins, bytes, ret_object, error);
+}
+
+/* Like inf_stored_list_get(), with the errors of inf_manifest_decode(). */
+InfManifest *
+inf_stored_manifest_get (InfStore *store, const InfJobObject *object, GError **error)
+{
+  g_autoptr (GBytes) bytes = map_object (store, object, error);
+
+  return bytes ? inf_manifest_decode (bytes, error) : NULL;
 }

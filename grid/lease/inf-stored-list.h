@@ -2,6 +2,7 @@
 
 #include "discovery/files/inf-store-pins.h"
 #include "grid/job/inf-file-list.h"
+#include "grid/software/inf-manifest.h"
 
 /* A file list that is too large for a message is stored and transferred as an object. These
  * functions block. */
@@ -9,3 +10,7 @@
 gboolean inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
                               InfJobObject *ret_object, GError **error);
 InfFileList *inf_stored_list_get (InfStore *store, const InfJobObject *object, GError **error);
+
+gboolean inf_stored_manifest_put (InfStore *store, InfStorePins *pins, const InfManifest *manifest,
+                                  InfJobObject *ret_object, GError **error);
+InfManifest *inf_stored_manifest_get (InfStore *store, const InfJobObject *object, GError **error);

@@ -10,8 +10,8 @@ grid_lease_lib = static_library('inf-grid-lease',
   'inf-stored-list.c',
   'inf-voucher.c',
   c_pch: gio_pch,
-  dependencies: [grid_job_dep, files_dep])
+  dependencies: [grid_software_dep, files_dep])
 
 grid_lease_dep = declare_dependency(
   link_with: grid_lease_lib,
-  dependencies: [grid_job_dep, files_dep])
+  dependencies: [grid_software_dep, files_dep])

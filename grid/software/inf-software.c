@@ -1,5 +1,7 @@
 #include "grid/software/inf-software.h"
 
+#define MAX_SUMMARY_WARNINGS 16
+
 static void
 part_free (gpointer data)
 {
@@ -80,4 +82,120 @@ inf_software_dup_source (const InfSoftware *software, const InfManifestEntry *en
   for (guint i = 0; i < sizeof entry->sha256; i++)
     g_string_append_printf (path, "%02x", entry->sha256[i]);
   return g_string_free (path, FALSE);
+}
+
+/* Returns: (transfer full): a phrase such as "conda environment /opt/sim, 85 packages" */
+static char *
+describe (const InfSoftware *software)
+{
+  static const struct
+  {
+    InfSoftwarePartKind kind;
+    const char *singular;
+    const char *plural;
+  } labels[] = {
+    { INF_SOFTWARE_PART_IMAGE, "image", "images" },
+    { INF_SOFTWARE_PART_CONDA, "conda environment", "conda environments" },
+    { INF_SOFTWARE_PART_VENV, "virtual environment", "virtual environments" },
+    { INF_SOFTWARE_PART_PACKAGE, "package", "packages" },
+    { INF_SOFTWARE_PART_DIRECTORY, "directory", "directories" },
+    { INF_SOFTWARE_PART_FILE, "file", "other files" },
+  };
+  g_autoptr (GString) text = g_string_new (NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (labels); i++)
+    {
+      const char *separator = text->len > 0 ? ", " : "", *name = NULL;
+      guint n = 0;
+
+      for (guint k = 0; k < software->parts->len; k++)
+        {
+          const InfSoftwarePart *part = software->parts->pdata[k];
+
+          if (part->kind == labels[i].kind && n++ == 0)
+            name = part->name;
+        }
+      if (n == 1)
+        g_string_append_printf (text, "%s%s %s", separator, labels[i].singular, name);
+      else if (n > 1)
+        g_string_append_printf (text, "%s%u %s", separator, n, labels[i].plural);
+    }
+  return g_utf8_make_valid (text->str, -1);
+}
+
+/**
+ * inf_software_summarize:
+ *
+ * Returns: (transfer floating): an `a{sv}` with "description" (s), "arch" (s), "files" (u),
+ *   "size-bytes" (t) and "warnings" (as)
+ */
+GVariant *
+inf_software_summarize (const InfSoftware *software)
+{
+  const InfManifest *manifest = software->manifest;
+  GVariantBuilder warnings = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_STRING_ARRAY);
+  g_autofree char *description = describe (software);
+  guint n_files = 0;
+
+  for (guint i = 0; i < manifest->entries->len; i++)
+    n_files += g_array_index (manifest->entries, InfManifestEntry, i).kind == INF_MANIFEST_FILE;
+  for (guint i = 0; i < MAX_SUMMARY_WARNINGS && software->warnings[i]; i++)
+    g_variant_builder_add_value (
+        &warnings, g_variant_new_take_string (g_utf8_make_valid (software->warnings[i], -1)));
+  return g_variant_new_parsed ("{'description': <%s>, 'arch': <%s>, 'files': <%u>, "
+                               "'size-bytes': <%t>, 'warnings': <%@as>}",
+                               description, manifest->arch, n_files, manifest->content_bytes,
+                               g_variant_builder_end (&warnings));
+}
+
+/* Returns: (transfer floating): everything but the manifest, as %INF_SOFTWARE_TYPE */
+GVariant *
+inf_software_to_variant (const InfSoftware *software)
+{
+  GVariantBuilder parts = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(yayayut)"));
+
+  for (guint i = 0; i < software->parts->len; i++)
+    {
+      const InfSoftwarePart *part = software->parts->pdata[i];
+
+      g_variant_builder_add (&parts, "(y^ay^ayut)", (guint8)part->kind, part->name, part->version,
+                             part->n_files, part->size_bytes);
+    }
+  return g_variant_new ("(a(yayayut)^ay^aay^ay^aay)", &parts,
+                        software->content_dir ? software->content_dir : "", software->env,
+                        software->launcher ? software->launcher : "", software->warnings);
+}
+
+/**
+ * inf_software_from_variant:
+ * @value: from inf_software_to_variant()
+ *
+ * Returns: (transfer full): the environment
+ */
+InfSoftware *
+inf_software_from_variant (GVariant *value, InfManifest *manifest)
+{
+  InfSoftware *software = inf_software_new (manifest);
+  g_autoptr (GVariantIter) parts = NULL;
+  const char *content_dir, *launcher, *name, *version;
+  guint64 size_bytes;
+  guint n_files;
+  guint8 kind;
+
+  g_strfreev (software->env);
+  g_strfreev (software->warnings);
+  g_variant_get (value, "(a(yayayut)^&ay^aay^&ay^aay)", &parts, &content_dir, &software->env,
+                 &launcher, &software->warnings);
+  software->content_dir = *content_dir ? g_strdup (content_dir) : NULL;
+  software->launcher = *launcher ? g_strdup (launcher) : NULL;
+  while (
+      g_variant_iter_next (parts, "(y^&ay^&ayut)", &kind, &name, &version, &n_files, &size_bytes))
+    {
+      InfSoftwarePart *part
+          = inf_software_add_part (software, MIN (kind, INF_SOFTWARE_PART_IMAGE), name, version);
+
+      part->n_files = n_files;
+      part->size_bytes = size_bytes;
+    }
+  return software;
 }

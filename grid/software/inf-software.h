@@ -2,6 +2,10 @@
 
 #include "grid/software/inf-manifest.h"
 
+/* An #InfSoftware without its manifest: the parts (kind, name, version, files, size), the content
+ * directory, the variables, the launcher and the warnings. */
+#define INF_SOFTWARE_TYPE "(a(yayayut)ayaayayaay)"
+
 typedef enum
 {
   INF_SOFTWARE_PART_PACKAGE,
@@ -60,5 +64,9 @@ void inf_software_unref (InfSoftware *software);
 InfSoftwarePart *inf_software_add_part (InfSoftware *software, InfSoftwarePartKind kind,
                                         const char *name, const char *version);
 char *inf_software_dup_source (const InfSoftware *software, const InfManifestEntry *entry);
+
+GVariant *inf_software_summarize (const InfSoftware *software);
+GVariant *inf_software_to_variant (const InfSoftware *software);
+InfSoftware *inf_software_from_variant (GVariant *value, InfManifest *manifest);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftware, inf_software_unref)

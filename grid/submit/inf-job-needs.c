@@ -16,12 +16,14 @@ typedef struct
 {
   GStrvBuilder *libraries;
   gboolean needs_mpi;
+  InfSoftware *software;
 } Needs;
 
 static void
 needs_free (Needs *needs)
 {
   g_strv_builder_unref (needs->libraries);
+  inf_software_unref (needs->software);
   g_free (needs);
 }
 
@@ -55,10 +57,10 @@ read_executable (const char *path)
   return executable;
 }
 
-/* Rejects a script whose "#!" line cannot work on any host. The sandbox only contains programs
- * below /usr and /job. */
+/* Rejects a script whose "#!" line cannot work on any host. Without a software environment, the
+ * sandbox only contains programs below /usr and the job's own files. */
 static gboolean
-check_script (const char *path, const char *stored, GError **error)
+check_script (const char *path, const char *stored, gboolean has_software, GError **error)
 {
   int fd = stored ? open (stored, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
   char line[256] = "", interpreter[256];
@@ -71,13 +73,13 @@ check_script (const char *path, const char *stored, GError **error)
   if (is_script && line[strcspn (line, "\r\n")] == '\r')
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                  "'%s' has Windows line endings; convert it with dos2unix", path);
-  else if (is_script
+  else if (is_script && !has_software
            && !g_regex_match_simple ("^(/(usr|s?bin|lib\\w*|job|etc/alternatives)/|[^/])",
                                      interpreter, 0, 0))
-    g_set_error (
-        error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-        "'%s' needs the interpreter '%s', but jobs can only use host programs installed under /usr",
-        path, interpreter);
+    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                 "'%s' needs the interpreter '%s', but with --no-software, jobs can only use host "
+                 "programs installed under /usr",
+                 path, interpreter);
   else
     return TRUE;
   return FALSE;
@@ -91,8 +93,8 @@ is_mpich_library (const char *library)
 }
 
 /* @path: the program's name, for error messages
- * @stored: (nullable): the path of the program's copy in the store; %NULL for a built-in or
- *   installed program
+ * @stored: (nullable): the path of the program's content; %NULL for a built-in or installed
+ *   program
  *
  * Adds the requirements of one program to @needs. */
 static gboolean
@@ -105,7 +107,7 @@ add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *
                               || g_environ_getenv (spec->env, "LD_PRELOAD");
 
   needs->needs_mpi |= !program || !program->is_self_contained || overrides_loader;
-  if (native && native->machine != program->machine)
+  if (native && !spec->image && native->machine != program->machine)
     {
       g_set_error (
           error, INF_ERROR, INF_ERROR_UNSUPPORTED,
@@ -113,7 +115,8 @@ add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *
           path);
       return FALSE;
     }
-  for (guint i = 0; program && !overrides_loader && i < program->libraries->len; i++)
+  for (guint i = 0;
+       program && (needs->software || !overrides_loader) && i < program->libraries->len; i++)
     {
       if (is_mpich_library (program->libraries->pdata[i]))
         {
@@ -123,10 +126,23 @@ add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *
                        path);
           return FALSE;
         }
-      if (!program->has_own_path)
+      if (!program->has_own_path && !needs->software)
         g_strv_builder_add (needs->libraries, program->libraries->pdata[i]);
     }
-  return program || check_script (path, stored, error);
+  return program || check_script (path, stored, needs->software != NULL, error);
+}
+
+/* Returns: (transfer full) (nullable): the local file that has the content of a program */
+static char *
+find_content (InfStore *store, const InfJobObject *object, const InfSoftware *software,
+              const char *path)
+{
+  if (inf_job_object_is_known (object))
+    return inf_store_get_path (store, (const InfObjectId *)object->sha256);
+  const InfManifestEntry *entry
+      = software && *path == '/' ? inf_manifest_resolve (software->manifest, path) : NULL;
+  return entry && entry->kind == INF_MANIFEST_FILE ? inf_software_dup_source (software, entry)
+                                                   : NULL;
 }
 
 static void
@@ -137,18 +153,18 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   g_autoptr (Needs) needs = g_new0 (Needs, 1);
   GError *error = NULL;
   g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (query->snapshot, &error);
-  gboolean is_compatible = snapshot != NULL;
+  gboolean is_compatible
+      = snapshot && inf_job_snapshot_load_software (snapshot, query->store, &error);
 
+  if (is_compatible)
+    needs->software = g_steal_pointer (&snapshot->software);
   needs->libraries = g_strv_builder_new ();
   for (guint i = 0; is_compatible && i <= spec->commands->len && i < snapshot->programs->len; i++)
     {
       const InfJobObject *object = &g_array_index (snapshot->programs, InfJobObject, i);
       const char *path
           = i == 0 ? spec->program : ((InfJobCommand *)spec->commands->pdata[i - 1])->program;
-      g_autofree char *stored
-          = inf_job_object_is_known (object)
-                ? inf_store_get_path (query->store, (const InfObjectId *)object->sha256)
-                : NULL;
+      g_autofree char *stored = find_content (query->store, object, needs->software, path);
 
       is_compatible = add_needs (spec, path, stored, needs, &error);
     }
@@ -180,17 +196,21 @@ inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
 /**
  * inf_job_needs_find_finish:
  * @ret_needs_mpi: (out): whether a program may use MPI
+ * @ret_software: (out) (transfer full) (nullable): the job's software environment
  * @error: #INF_ERROR_UNSUPPORTED for a program that no host can run
  *
- * Returns: (transfer full) (nullable): the shared libraries that hosts must have
+ * Returns: (transfer full) (nullable): the shared libraries that hosts must have; none if the job
+ * has a software environment
  */
 char **
-inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi, GError **error)
+inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi,
+                           InfSoftware **ret_software, GError **error)
 {
   g_autoptr (Needs) needs = g_task_propagate_pointer (G_TASK (result), error);
 
   if (!needs)
     return NULL;
   *ret_needs_mpi = needs->needs_mpi;
+  *ret_software = g_steal_pointer (&needs->software);
   return g_strv_builder_end (needs->libraries);
 }

@@ -2,9 +2,11 @@
 
 #include "discovery/files/inf-store.h"
 #include "grid/job/inf-job-spec.h"
+#include "grid/software/inf-software.h"
 
 #include <gio/gio.h>
 
 void inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
                                GAsyncReadyCallback callback, gpointer user_data);
-char **inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi, GError **error);
+char **inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi,
+                                  InfSoftware **ret_software, GError **error);

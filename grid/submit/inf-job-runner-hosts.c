@@ -389,11 +389,15 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
   InfJobRunner *self = call->runner;
   GPtrArray *hosts = inf_job_get_hosts (self->job);
   g_autoptr (GError) error = NULL;
-  g_auto (GStrv) libraries = inf_job_needs_find_finish (result, &self->needs_mpi, &error);
+  g_autoptr (InfSoftware) software = NULL;
+  g_auto (GStrv) libraries
+      = inf_job_needs_find_finish (result, &self->needs_mpi, &software, &error);
 
   if (call->round == inf_job_get_round (self->job)
       && inf_job_get_state (self->job) == INF_JOB_LEASING)
     {
+      inf_software_unref (self->software);
+      self->software = g_steal_pointer (&software);
       for (guint i = 0; libraries && i < hosts->len; i++)
         lease_one (self, call->round, hosts->pdata[i], libraries);
       if (!libraries)
@@ -478,6 +482,7 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
   prepare.files = self->staged->files;
   prepare.list = self->staged->list;
   prepare.list_content_bytes = inf_file_list_count_bytes (self->staged->files);
+  prepare.manifest = self->staged->manifest;
   prepare.memory_bytes = spec->memory_bytes;
   prepare.time_limit_us = spec->time_limit_us;
   prepare.shares_folder = !spec->separate_folders && inf_job_get_hosts (self->job)->len > 1;

@@ -35,6 +35,7 @@ struct _InfJobRunner
   InfCopy *hashing; /* progress of local hashing, or NULL */
   guint hashing_timer;
   guint64 hashed_bytes;
+  InfSoftware *software;   /* NULL until leasing starts, or if the job has none */
   InfStagedFiles *staged;  /* the files for hosts to download; NULL until hashed */
   GPtrArray *participants; /* InfLeaseParticipant: this node, then the hosts */
   gboolean needs_mpi;

@@ -36,6 +36,7 @@ begin_round (InfJobRunner *self)
   inf_job_runner_forget_hashing (self);
   g_hash_table_remove_all (self->clients);
   g_clear_pointer (&self->staged, inf_staged_files_free);
+  g_clear_pointer (&self->software, inf_software_unref);
   g_clear_pointer (&self->participants, g_ptr_array_unref);
 }
 
@@ -170,6 +171,21 @@ inf_job_runner_get_job (InfJobRunner *runner)
 {
   follow_clock (runner);
   return runner->job;
+}
+
+/**
+ * inf_job_runner_get_software:
+ *
+ * A queued job does not hold its software environment in memory. It is loaded before the first
+ * lease request of each attempt.
+ *
+ * Returns: (transfer none) (nullable): the environment of the current attempt, or %NULL if the job
+ *   uses the hosts' software
+ */
+InfSoftware *
+inf_job_runner_get_software (InfJobRunner *runner)
+{
+  return runner->software;
 }
 
 /* Returns: how long the unfinished job has been in its current state */

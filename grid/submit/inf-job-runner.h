@@ -4,6 +4,7 @@
 #include "grid/inf-job-context.h"
 #include "grid/job/inf-job.h"
 #include "grid/lease/inf-lease-outputs.h"
+#include "grid/software/inf-software.h"
 #include "grid/submit/inf-job-stdin.h"
 #include "grid/submit/plan/inf-plan.h"
 
@@ -61,6 +62,7 @@ InfJobRunner *inf_job_runner_new (InfJobContext *context, InfJob *job,
 void inf_job_runner_take_stdin (InfJobRunner *runner, InfJobStdin *in);
 
 InfJob *inf_job_runner_get_job (InfJobRunner *runner);
+InfSoftware *inf_job_runner_get_software (InfJobRunner *runner);
 gint64 inf_job_runner_get_time_in_state_us (InfJobRunner *runner);
 guint64 inf_job_runner_get_log_size_bytes (InfJobRunner *runner);
 char *inf_job_runner_dup_log_path (const InfJobContext *context, const InfJob *job);

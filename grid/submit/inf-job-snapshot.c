@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
 #include "common/inf-wire.h"
+#include "grid/lease/inf-stored-list.h"
 #include "grid/submit/inf-input-scan.h"
 
 #include <errno.h>
@@ -12,8 +13,10 @@
 #include <unistd.h>
 
 /* The GVariant type of a saved snapshot: the encoded file list, the programs (sha256, size), the
- * first program's modification time, and the large files (path in /job, local path). */
-#define SNAPSHOT_TYPE "(aya(ayt)xa(say))"
+ * first program's modification time, the large files (path in /job, local path), and the software
+ * environment (the manifest's sha256 and size, the other fields). */
+#define SOFTWARE_TYPE "(ayt" INF_SOFTWARE_TYPE ")"
+#define SNAPSHOT_TYPE "(aya(ayt)xa(say)m" SOFTWARE_TYPE ")"
 
 static InfJobSnapshot *
 snapshot_new (InfFileList *files)
@@ -34,6 +37,8 @@ inf_job_snapshot_free (InfJobSnapshot *snapshot)
   inf_file_list_unref (snapshot->files);
   g_array_unref (snapshot->programs);
   g_hash_table_unref (snapshot->large_files);
+  inf_software_unref (snapshot->software);
+  g_clear_pointer (&snapshot->software_fields, g_variant_unref);
   g_free (snapshot);
 }
 
@@ -187,14 +192,62 @@ inf_job_snapshot_take (const InfJobSpec *spec, InfStore *store, InfStorePins *pi
 }
 
 /**
+ * inf_job_snapshot_set_software:
+ * @pins: keeps the manifest in the store
+ * @error: an error from the store
+ *
+ * Sets or replaces the job's software environment. Blocks until its manifest is on disk.
+ */
+gboolean
+inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software, InfStore *store,
+                               InfStorePins *pins, GError **error)
+{
+  InfJobObject manifest;
+
+  if (!inf_stored_manifest_put (store, pins, software->manifest, &manifest, error)
+      || !inf_store_sync (store, get_id (&manifest), error))
+    return FALSE;
+  inf_software_ref (software);
+  inf_software_unref (snapshot->software);
+  g_clear_pointer (&snapshot->software_fields, g_variant_unref);
+  snapshot->manifest = manifest;
+  snapshot->software = software;
+  snapshot->software_fields = g_variant_ref_sink (inf_software_to_variant (software));
+  return TRUE;
+}
+
+/**
+ * inf_job_snapshot_load_software:
+ * @error: an error from the store or from inf_manifest_decode()
+ *
+ * Sets the `software` field of a decoded snapshot, if the job has a software environment. Blocks.
+ */
+gboolean
+inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GError **error)
+{
+  if (snapshot->software || !snapshot->software_fields)
+    return TRUE;
+  g_autoptr (InfManifest) manifest = inf_stored_manifest_get (store, &snapshot->manifest, error);
+  if (!manifest)
+    {
+      g_prefix_error (error, "cannot read the list of the job's software: ");
+      return FALSE;
+    }
+  snapshot->software = inf_software_from_variant (snapshot->software_fields, manifest);
+  return TRUE;
+}
+
+/**
  * inf_job_snapshot_pin:
  *
- * Adds the snapshot's programs and input files to @pins, so that the store keeps them. Large files,
- * which have not been copied yet, are left out.
+ * Adds the snapshot's programs, input files and manifest to @pins, so that the store keeps them.
+ * Large files, which have not been copied yet, are left out.
  */
 void
 inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins)
 {
+  if (inf_job_object_is_known (&snapshot->manifest))
+    inf_store_pins_add (pins, get_id (&snapshot->manifest));
   for (guint i = 0; i < snapshot->programs->len; i++)
     {
       const InfJobObject *program = &g_array_index (snapshot->programs, InfJobObject, i);
@@ -249,6 +302,18 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *sto
   return TRUE;
 }
 
+static GVariant *
+encode_software (const InfJobSnapshot *snapshot)
+{
+  const InfJobObject *manifest = &snapshot->manifest;
+
+  if (!snapshot->software_fields)
+    return NULL;
+  return g_variant_new ("(@ayt*)",
+                        inf_wire_variant_from_data (manifest->sha256, sizeof manifest->sha256),
+                        manifest->size_bytes, snapshot->software_fields);
+}
+
 /* Returns: (transfer full): the snapshot for this node's job store; it contains local paths */
 GBytes *
 inf_job_snapshot_encode (const InfJobSnapshot *snapshot)
@@ -269,9 +334,9 @@ inf_job_snapshot_encode (const InfJobSnapshot *snapshot)
   g_hash_table_iter_init (&iter, snapshot->large_files);
   while (g_hash_table_iter_next (&iter, &path, &source))
     g_variant_builder_add (&large_files, "(s^ay)", path, source);
-  g_autoptr (GVariant) value = g_variant_ref_sink (
-      g_variant_new ("(@aya(ayt)xa(say))", inf_wire_variant_from_bytes (files), &programs,
-                     snapshot->program_mtime_unix_ns, &large_files));
+  g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_new (
+      "(@aya(ayt)xa(say)m@" SOFTWARE_TYPE ")", inf_wire_variant_from_bytes (files), &programs,
+      snapshot->program_mtime_unix_ns, &large_files, encode_software (snapshot)));
   return g_variant_get_data_as_bytes (value);
 }
 
@@ -294,6 +359,21 @@ decode_programs (GVariant *programs, InfJobSnapshot *snapshot)
   return snapshot->programs->len > 0;
 }
 
+static gboolean
+decode_software (GVariant *software, InfJobSnapshot *snapshot)
+{
+  g_autoptr (GVariant) digest = NULL;
+  gsize length;
+
+  g_variant_get (software, "(@ayt*)", &digest, &snapshot->manifest.size_bytes,
+                 &snapshot->software_fields);
+  const void *data = g_variant_get_fixed_array (digest, &length, 1);
+  if (length != sizeof snapshot->manifest.sha256)
+    return FALSE;
+  memcpy (snapshot->manifest.sha256, data, length);
+  return TRUE;
+}
+
 /**
  * inf_job_snapshot_decode:
  * @bytes: from inf_job_snapshot_encode(), possibly damaged
@@ -306,16 +386,18 @@ inf_job_snapshot_decode (GBytes *bytes, GError **error)
 {
   g_autoptr (GVariant) value = g_variant_ref_sink (
       g_variant_new_from_bytes (G_VARIANT_TYPE (SNAPSHOT_TYPE), bytes, FALSE));
-  g_autoptr (GVariant) list = NULL, programs = NULL;
+  g_autoptr (GVariant) list = NULL, programs = NULL, software = NULL;
   g_autoptr (GVariantIter) large_files = NULL;
   gint64 mtime_unix_ns;
   char *path, *source;
 
-  g_variant_get (value, "(@ay@a(ayt)xa(say))", &list, &programs, &mtime_unix_ns, &large_files);
+  g_variant_get (value, "(@ay@a(ayt)xa(say)m*)", &list, &programs, &mtime_unix_ns, &large_files,
+                 &software);
   g_autoptr (GBytes) encoded = inf_wire_bytes_from_variant (list);
   g_autoptr (InfFileList) files = inf_file_list_decode (encoded, NULL);
   g_autoptr (InfJobSnapshot) snapshot = files ? snapshot_new (files) : NULL;
-  if (!snapshot || !decode_programs (programs, snapshot))
+  if (!snapshot || !decode_programs (programs, snapshot)
+      || (software && !decode_software (software, snapshot)))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
                            "the list of the job's inputs is damaged; submit the job again");

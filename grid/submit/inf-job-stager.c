@@ -151,6 +151,7 @@ hash_all (Hashing *hashing, GError **error)
     return FALSE;
   staged->files = inf_file_list_ref (snapshot->files);
   staged->program_mtime_unix_ns = snapshot->program_mtime_unix_ns;
+  staged->manifest = snapshot->manifest;
   if (hashing->earlier && !apply_earlier_attempts (hashing, error))
     return FALSE;
   return inf_file_list_fits_message (staged->files)

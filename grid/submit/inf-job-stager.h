@@ -12,6 +12,7 @@
  * @files: the contents of /job, except the first program
  * @list: the stored form of @files if it is too large for a message, otherwise all zero
  * @program_mtime_unix_ns: the modification time of the user's program
+ * @manifest: the manifest of the job's software environment, or all zero
  */
 typedef struct
 {
@@ -19,6 +20,7 @@ typedef struct
   InfFileList *files;
   InfJobObject list;
   gint64 program_mtime_unix_ns;
+  InfJobObject manifest;
 } InfStagedFiles;
 
 void inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot,

@@ -80,6 +80,25 @@ inf_job_planner_clear (InfJobPlanner *planner)
   g_clear_pointer (&planner->peers, g_ptr_array_unref);
 }
 
+/* Returns: (nullable): the installed program that hosts must offer */
+static const char *
+get_required_program (const InfJobSpec *spec)
+{
+  return spec->kind == INF_PROGRAM_INSTALLED && !spec->image ? spec->program : NULL;
+}
+
+/* Returns: (nullable): the architecture that hosts must have. An image's is unknown until the image
+ *   has been read */
+static const char *
+get_required_arch (const InfJobSpec *spec, const InfPeerInfo *self)
+{
+  const char *arch;
+
+  if (spec->software && g_variant_lookup (spec->software, "arch", "&s", &arch))
+    return arch;
+  return spec->kind == INF_PROGRAM_INSTALLED || spec->image ? NULL : self->arch;
+}
+
 /**
  * inf_job_planner_make_request:
  *
@@ -88,8 +107,6 @@ inf_job_planner_clear (InfJobPlanner *planner)
 InfPlanRequest
 inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec)
 {
-  gboolean installed = spec->kind == INF_PROGRAM_INSTALLED;
-
   return (InfPlanRequest){
     .nodes = spec->nodes,
     .slots_per_node = spec->slots,
@@ -101,9 +118,9 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .time_limit_us = (gint64)spec->time_limit_us,
     .max_price_ucredits = spec->max_price_ucredits,
     .balance_ucredits = planner->balance_ucredits,
-    .program = installed ? spec->program : NULL,
-    .arch = installed ? NULL : planner->self->arch,
-    .open_mpi_series = planner->series,
+    .program = get_required_program (spec),
+    .arch = get_required_arch (spec, planner->self),
+    .open_mpi_series = inf_job_spec_uses_host_software (spec) ? planner->series : NULL,
     .internet = spec->internet,
     .shares_folder = !spec->separate_folders,
     .launch_blocked_reason = launch_blocked_reason (planner->context, planner->self),
@@ -140,16 +157,16 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
   const InfJobSpec *spec = inf_job_get_spec ((InfJob *)job);
   g_autoptr (InfPeerInfo) self
       = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
-  gboolean installed = spec->kind == INF_PROGRAM_INSTALLED;
 
   memcpy (request->job_id, inf_job_get_id (job), sizeof request->job_id);
   request->slots = host->slots;
   request->memory_bytes = spec->memory_bytes;
   request->max_price_ucredits = host->price_ucredits;
   request->duration_us = MIN ((gint64)spec->time_limit_us, INF_LEASE_MAX_DURATION_US);
-  request->program = installed ? g_strdup (spec->program) : NULL;
-  request->arch = installed ? NULL : g_strdup (self->arch);
-  request->open_mpi_series = open_mpi_series (self->open_mpi_version);
+  request->program = g_strdup (get_required_program (spec));
+  request->arch = g_strdup (get_required_arch (spec, self));
+  if (inf_job_spec_uses_host_software (spec))
+    request->open_mpi_series = open_mpi_series (self->open_mpi_version);
   request->internet = g_strdup (spec->internet);
 }
 

@@ -773,6 +773,7 @@ inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
          && are_same_names (one->hosts, other->hosts)
          && are_same_names (one->excluded, other->excluded)
          && g_strcmp0 (one->program, other->program) == 0 && g_strcmp0 (one->arch, other->arch) == 0
+         && g_strcmp0 (one->open_mpi_series, other->open_mpi_series) == 0
          && g_strcmp0 (one->internet, other->internet) == 0
          && one->shares_folder == other->shares_folder;
 }
