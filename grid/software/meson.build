@@ -1,6 +1,13 @@
 grid_software_deps = [grid_job_dep, archive_dep, json_dep]
 
 grid_software_lib = static_library('inf-grid-software',
+  'detect/inf-python-imports.c',
+  'detect/inf-script-scan.c',
+  'detect/inf-script-scan-perl.c',
+  'detect/inf-script-scan-python.c',
+  'detect/inf-script-scan-r.c',
+  'detect/inf-script-scan-shell.c',
+  'detect/inf-source-cache.c',
   'inf-manifest.c',
   'inf-software.c',
   c_pch: gio_pch,

@@ -1,0 +1,84 @@
+#pragma once
+
+#include "grid/software/detect/inf-script-scan.h"
+#include "grid/software/detect/inf-source-cache.h"
+
+/**
+ * InfScan:
+ * @paths: (element-type filename): the result so far
+ * @visited: keys of the work that is done, which also ends cycles
+ * @interpreters: (element-type InfScanInterpreter): each interpreter that the command starts
+ * @depth: how many commands enclose the current one
+ */
+typedef struct
+{
+  const InfJobSpec *spec;
+  InfCopy *copy;
+  GPtrArray *paths;
+  GHashTable *visited;
+  GPtrArray *interpreters;
+  guint depth;
+  guint n_steps;
+  guint64 read_bytes;
+} InfScan;
+
+/**
+ * InfScanContext:
+ * @env: the environment that a command would start with
+ * @dir: its absolute working directory
+ * @stdin_path: (nullable): the file that contains its standard input, perhaps as a here-document
+ */
+typedef struct
+{
+  char **env;
+  char *dir;
+  const char *stdin_path;
+} InfScanContext;
+
+typedef void (*InfScanLanguageFunc) (InfScan *scan, const InfScanContext *context,
+                                     const char *interpreter, const char *const *args);
+/* Scans an installed module. Returns: (transfer full) (nullable): its path, also if the module
+ * isn't installed software and was therefore left out */
+typedef char *(*InfScanModuleFunc) (InfScan *scan, const InfScanContext *context,
+                                    const char *interpreter, const char *name);
+
+gboolean inf_scan_step (InfScan *scan);
+gboolean inf_scan_visit (InfScan *scan, const char *scope, const char *key);
+void inf_scan_add (InfScan *scan, const char *path);
+char *inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *name);
+char **inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser);
+gboolean inf_scan_is_input (const InfScan *scan, const char *path);
+void inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv);
+
+gboolean inf_scan_is_packaged (const char *path);
+gboolean inf_scan_is_below (const char *path, const char *dir);
+char *inf_scan_dup_real_path (const char *path);
+char *inf_scan_dup_prefix (const char *program);
+gboolean inf_scan_is_conda (const char *prefix);
+void inf_scan_add_matches (GPtrArray *paths, const char *pattern);
+
+void inf_scan_context_copy (InfScanContext *copy, const InfScanContext *context);
+void inf_scan_context_clear (InfScanContext *context);
+void inf_scan_context_assign (InfScanContext *context, const char *assignment);
+void inf_scan_context_list_dirs (const InfScanContext *context, const char *variable,
+                                 GPtrArray *dirs);
+char *inf_scan_context_find_command (const InfScanContext *context, const char *name);
+
+void inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interpreter,
+                     const char *const *args);
+void inf_scan_python (InfScan *scan, const InfScanContext *context, const char *interpreter,
+                      const char *const *args);
+void inf_scan_r (InfScan *scan, const InfScanContext *context, const char *interpreter,
+                 const char *const *args);
+void inf_scan_perl (InfScan *scan, const InfScanContext *context, const char *interpreter,
+                    const char *const *args);
+
+char *inf_scan_python_module (InfScan *scan, const InfScanContext *context, const char *interpreter,
+                              const char *name);
+char *inf_scan_r_package (InfScan *scan, const InfScanContext *context, const char *interpreter,
+                          const char *name);
+char *inf_scan_perl_module (InfScan *scan, const InfScanContext *context, const char *interpreter,
+                            const char *name);
+char *inf_scan_find_system_library (const char *name);
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfScanContext, inf_scan_context_clear)

@@ -1,0 +1,319 @@
+#include "common/inf-environment.h"
+#include "common/inf-shell-lexer.h"
+#include "grid/software/detect/inf-script-scan-private.h"
+
+#include <string.h>
+
+/* Scans every command of a shell script, in every branch. It tracks assignments and `cd`, so that
+ * `$PYTHON "$HERE/sim.py"` resolves. Expansions with an unknown value stay as they are, and so
+ * match no file. */
+
+#define MAX_WORD_BYTES 8192
+#define MAX_WORDS 256
+#define MAX_SOURCE_DEPTH 8
+
+typedef struct
+{
+  InfScan *scan;
+  InfScanContext context;
+  const char *path;        /* $0; NULL for `sh -c` */
+  const char *const *args; /* $@ */
+  guint source_depth;
+} Shell;
+
+/* Words that can precede a command. */
+static const char *const prefixes[] = {
+  "if", "then", "elif", "else", "while", "until", "do", "!", "{", "exec", "eval", "command", NULL,
+};
+
+/* Built-in commands that are also programs, and the keywords whose arguments aren't commands. */
+static const char *const builtins[] = {
+  "[", "test", "echo", "printf", "true", "false", "pwd", "kill", "for", "case", "select", NULL,
+};
+
+static const char *const declarations[] = { "export", "local", "readonly", "declare", NULL };
+
+static void scan_file (Shell *shell, const char *path);
+
+/* @expression: the text of an expansion without its "$" and braces
+ * Returns: (transfer full) (nullable) */
+static char *
+evaluate (const Shell *shell, const char *expression)
+{
+  gsize length = 0;
+
+  while (g_ascii_isalnum (expression[length]) || expression[length] == '_')
+    length++;
+  g_autofree char *name = g_strndup (expression, length);
+  const char *rest = expression + length;
+  const char *value = g_environ_getenv (shell->context.env, name);
+
+  if (length == 1 && g_ascii_isdigit (*name))
+    {
+      guint index = (guint)(*name - '0');
+
+      if (index == 0)
+        value = shell->path;
+      else if (index <= g_strv_length ((char **)shell->args))
+        value = shell->args[index - 1];
+    }
+  else if (g_str_equal (name, "PWD"))
+    value = shell->context.dir;
+  else if (g_str_equal (name, "SLURM_SUBMIT_DIR"))
+    value = shell->scan->spec->working_dir;
+
+  if (!*rest)
+    return g_strdup (value);
+  if (g_str_equal (rest, "%/*") && value)
+    return g_path_get_dirname (value);
+  rest += *rest == ':';
+  return *rest == '-' || *rest == '=' ? g_strdup (value ? value : rest + 1) : NULL;
+}
+
+/* Returns: (transfer full) (nullable): the output of `$(pwd)`, and of the many spellings of "the
+ *   script's directory" */
+static char *
+substitute (const Shell *shell, const char *command)
+{
+  if (shell->path && strstr (command, "dirname")
+      && (strstr (command, "$0") || strstr (command, "BASH_SOURCE")))
+    return g_path_get_dirname (shell->path);
+  return g_str_equal (command, "pwd") ? g_strdup (shell->context.dir) : NULL;
+}
+
+/* Returns: the character after the expansion that starts with the "$" at @at */
+static const char *
+skip_expansion (const char *at)
+{
+  char open = *++at, close = open == '(' ? ')' : '}';
+
+  if (open != '(' && open != '{')
+    {
+      while (g_ascii_isalnum (*at) || *at == '_')
+        at++;
+      return at;
+    }
+  for (int depth = 0; *at;)
+    {
+      depth += (*at == open) - (*at == close);
+      at++;
+      if (depth == 0)
+        break;
+    }
+  return at;
+}
+
+static char *
+expand (const Shell *shell, const InfShellWord *word)
+{
+  const char *home = g_environ_getenv (shell->context.env, "HOME");
+  GString *result = g_string_new (NULL);
+
+  if (word->source[0] == '\'')
+    return g_string_free (g_string_append (result, word->text), FALSE);
+  for (const char *at = word->text; *at && result->len < MAX_WORD_BYTES;)
+    if (at[0] == '~' && at[1] == '/' && home && (at == word->text || strchr ("=:", at[-1])))
+      {
+        g_string_append (result, home);
+        at++;
+      }
+    else if (*at == '$')
+      {
+        const char *end = skip_expansion (at);
+        gsize n_brackets = (at[1] == '(' || at[1] == '{') && end - at >= 3;
+        g_autofree char *inner
+            = g_strndup (at + 1 + n_brackets, (gsize)(end - at) - 1 - 2 * n_brackets);
+        g_autofree char *value = at[1] == '(' ? substitute (shell, inner) : evaluate (shell, inner);
+
+        g_string_append_len (result, value ? value : at, value ? -1 : end - at);
+        at = end;
+      }
+    else
+      g_string_append_c (result, *at++);
+  return g_string_free (g_string_truncate (result, MAX_WORD_BYTES), FALSE);
+}
+
+/* @ret_stdin_path: (out) (nullable): the file after "<"
+ * Returns: (transfer full): the expanded words, without redirections */
+static char **
+expand_words (const Shell *shell, const InfShellWord *words, guint n_words, char **ret_stdin_path)
+{
+  g_autoptr (GPtrArray) argv = g_ptr_array_new ();
+
+  for (guint i = 0; i < n_words && argv->len < MAX_WORDS; i++)
+    {
+      const char *source = words[i].source;
+      const char *redirection = source + strspn (source, "0123456789&");
+      g_autofree char *text = expand (shell, &words[i]);
+
+      if (*redirection == '<' || *redirection == '>')
+        {
+          gboolean is_separate = !redirection[strspn (redirection, "<>")] && i + 1 < n_words;
+          g_autofree char *next = is_separate ? expand (shell, &words[++i]) : NULL;
+
+          if (*source == '<' && !*ret_stdin_path)
+            *ret_stdin_path = g_canonicalize_filename (next ? next : text + 1, shell->context.dir);
+        }
+      else if (g_str_equal (text, "$@") || g_str_equal (text, "${@}") || g_str_equal (text, "$*"))
+        for (const char *const *arg = shell->args; *arg; arg++)
+          g_ptr_array_add (argv, g_strdup (*arg));
+      else if (*source == '$' && strchr (text, ' '))
+        {
+          g_auto (GStrv) fields = g_strsplit (text, " ", MAX_WORDS);
+
+          for (char **field = fields; *field; field++)
+            if (**field)
+              g_ptr_array_add (argv, g_strdup (*field));
+        }
+      else
+        g_ptr_array_add (argv, g_steal_pointer (&text));
+    }
+  g_ptr_array_add (argv, NULL);
+  return (char **)g_ptr_array_free (g_steal_pointer (&argv), FALSE);
+}
+
+static void
+change_directory (Shell *shell, const char *name)
+{
+  g_autofree char *dir = g_canonicalize_filename (name, shell->context.dir);
+
+  if (g_file_test (dir, G_FILE_TEST_IS_DIR))
+    {
+      g_free (shell->context.dir);
+      shell->context.dir = g_steal_pointer (&dir);
+    }
+}
+
+static void
+source_file (Shell *shell, const char *name)
+{
+  g_autofree char *path = inf_scan_add_script (shell->scan, &shell->context, name);
+  g_autofree char *venv_config = g_canonicalize_filename ("../../pyvenv.cfg", path);
+
+  /* A venv's script also defines `deactivate`, whose assignments must not take effect. */
+  if (g_str_has_suffix (path, "/bin/activate") && g_file_test (venv_config, G_FILE_TEST_EXISTS))
+    {
+      g_autofree char *bin = g_path_get_dirname (path);
+      g_autofree char *python = g_build_filename (bin, "python", NULL);
+      g_autofree char *assignment = g_strdup_printf ("PATH=%s:%.*s", bin, MAX_WORD_BYTES,
+                                                     g_environ_getenv (shell->context.env, "PATH"));
+
+      inf_scan_context_assign (&shell->context, assignment);
+      inf_scan_add (shell->scan, python);
+    }
+  else if (shell->source_depth < MAX_SOURCE_DEPTH)
+    {
+      shell->source_depth++;
+      scan_file (shell, path);
+      shell->source_depth--;
+    }
+}
+
+static void
+scan_simple_command (Shell *shell, char **assignments, char **argv, const char *stdin_path)
+{
+  g_auto (InfScanContext) context = { 0 };
+
+  inf_scan_context_copy (&context, &shell->context);
+  context.stdin_path = stdin_path ? stdin_path : shell->path;
+  for (char **assignment = assignments; assignment < argv; assignment++)
+    inf_scan_context_assign (&context, *assignment);
+  inf_scan_command (shell->scan, &context, (const char *const *)argv);
+
+  /* `time` is a keyword in bash, and a script behaves differently if `which` finds nothing. */
+  if (g_str_equal (*argv, "time") || g_str_equal (*argv, "which") || g_str_equal (*argv, "type"))
+    {
+      do
+        argv++;
+      while (*argv && **argv == '-');
+      inf_scan_command (shell->scan, &context, (const char *const *)argv);
+    }
+}
+
+static void
+on_command (const InfShellWord *words, guint n_words, gpointer user_data)
+{
+  Shell *shell = user_data;
+  g_autofree char *stdin_path = NULL;
+
+  if (!inf_scan_step (shell->scan))
+    return;
+  g_auto (GStrv) expanded = expand_words (shell, words, n_words, &stdin_path);
+  char **first = expanded;
+
+  if (*first && first[1] && g_str_equal (*first, "function"))
+    first += 2;
+  while (*first && (g_strv_contains (prefixes, *first) || **first == '-'))
+    first++;
+  char **argv = first;
+  while (*argv && inf_environment_is_variable (*argv))
+    argv++;
+
+  if (!*argv || g_strv_contains (declarations, *argv))
+    {
+      for (; *first; first++)
+        if (inf_environment_is_variable (*first))
+          inf_scan_context_assign (&shell->context, *first);
+    }
+  else if (g_str_equal (*argv, "cd") && argv[1])
+    change_directory (shell, argv[1]);
+  else if ((g_str_equal (*argv, ".") || g_str_equal (*argv, "source")) && argv[1])
+    source_file (shell, argv[1]);
+  else if (!g_strv_contains (builtins, *argv))
+    scan_simple_command (shell, first, argv, stdin_path);
+}
+
+static void
+on_comment (const char *line, gpointer user_data)
+{
+}
+
+static const InfShellFuncs funcs = { on_command, on_comment };
+
+static void
+scan_file (Shell *shell, const char *path)
+{
+  g_autofree char *args = g_strjoinv ("\n", (char **)shell->args);
+  g_autofree char *key = g_compute_checksum_for_string (G_CHECKSUM_SHA256, args, -1);
+
+  if (!inf_scan_visit (shell->scan, path, key))
+    return;
+  g_autofree char *text = inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES);
+  if (!text)
+    return;
+  shell->scan->read_bytes += strlen (text);
+  inf_shell_lex (text, &funcs, shell);
+}
+
+void
+inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interpreter,
+                const char *const *args)
+{
+  gboolean has_command = FALSE;
+  Shell shell = { .scan = scan };
+
+  for (; *args && (**args == '-' || **args == '+'); args++)
+    if ((*args)[1] != '-')
+      {
+        has_command |= strchr (*args, 'c') != NULL;
+        args += strpbrk (*args, "oO") && args[1];
+      }
+  if (!*args)
+    return;
+
+  inf_scan_context_copy (&shell.context, context);
+  if (has_command)
+    {
+      shell.args = args[1] ? args + 2 : args + 1;
+      inf_shell_lex (*args, &funcs, &shell);
+    }
+  else
+    {
+      g_autofree char *path = inf_scan_add_script (scan, context, *args);
+
+      shell.path = path;
+      shell.args = args + 1;
+      scan_file (&shell, path);
+    }
+  inf_scan_context_clear (&shell.context);
+}

@@ -1,0 +1,574 @@
+#include "common/inf-environment.h"
+#include "grid/software/detect/inf-script-scan-private.h"
+
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+/* Finds the software that a command uses by reading its scripts. It never runs anything, so it
+ * misses names that a script computes. The job then fails on the host, and is retried with the
+ * missing software. The same happens when a scan reaches one of its limits. */
+
+#define MAX_DEPTH 16
+#define MAX_STEPS 200000
+#define MAX_READ_BYTES (256 * 1024 * 1024)
+#define MAX_INTERPRETERS 16
+#define MAX_VARIABLES 512
+#define MAX_SEARCH_DIRS 128
+#define MAX_SHEBANG_BYTES 256 /* BINPRM_BUF_SIZE in Linux */
+#define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
+
+typedef struct
+{
+  const char *pattern; /* of the interpreter's file name */
+  InfScanLanguageFunc scan;
+  InfScanModuleFunc scan_module;
+  InfMissingKind module_kind;
+  const char *default_command;
+} Language;
+
+typedef struct
+{
+  const Language *language;
+  char *path;
+  InfScanContext context;
+} InfScanInterpreter;
+
+static const Language languages[] = {
+  { "^(|ba|da|k|mk|z)sh$", inf_scan_shell, NULL, INF_MISSING_COMMAND, "sh" },
+  { "^python[0-9.]*$", inf_scan_python, inf_scan_python_module, INF_MISSING_PYTHON_MODULE,
+    "python3" },
+  { "^(R|Rscript)$", inf_scan_r, inf_scan_r_package, INF_MISSING_R_PACKAGE, "R" },
+  { "^perl[0-9.]*$", inf_scan_perl, inf_scan_perl_module, INF_MISSING_PERL_MODULE, "perl" },
+};
+
+/* Programs that run the command in their arguments. */
+static const char *const wrappers[] = {
+  "env",     "time",    "timeout", "nice",   "ionice", "nohup",    "stdbuf", "setsid",
+  "taskset", "numactl", "chrt",    "flock",  "xargs",  "parallel", "strace", "valgrind",
+  "mpirun",  "mpiexec", "orterun", "oshrun", "srun",   "xvfb-run", NULL,
+};
+
+/* Returns: %FALSE if the scan must stop, because it is cancelled or has reached a limit */
+gboolean
+inf_scan_step (InfScan *scan)
+{
+  if (scan->n_steps >= MAX_STEPS || scan->read_bytes > MAX_READ_BYTES)
+    return FALSE;
+  scan->n_steps++;
+  return inf_copy_advance (scan->copy, 0, NULL);
+}
+
+/* Returns: whether @key is new in @scope, and the scan may continue */
+gboolean
+inf_scan_visit (InfScan *scan, const char *scope, const char *key)
+{
+  return g_hash_table_add (scan->visited, g_strconcat (scope, "\n", key, NULL))
+         && inf_scan_step (scan);
+}
+
+/* Adds @path to the result if it exists. */
+void
+inf_scan_add (InfScan *scan, const char *path)
+{
+  if (inf_scan_visit (scan, "result", path) && g_file_test (path, G_FILE_TEST_EXISTS))
+    g_ptr_array_add (scan->paths, g_strdup (path));
+}
+
+/* Returns: (transfer full): the absolute path of a script that an interpreter runs. The user's own
+ *   scripts are inputs, so it is added to the result only if it is part of a package. */
+char *
+inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *name)
+{
+  char *path = g_canonicalize_filename (name, context->dir);
+
+  if (inf_scan_is_packaged (path) && g_file_test (path, G_FILE_TEST_IS_REGULAR))
+    inf_scan_add (scan, path);
+  return path;
+}
+
+char **
+inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser)
+{
+  return inf_scan_step (scan) ? inf_source_parse (path, parser, &scan->read_bytes)
+                              : g_new0 (char *, 1);
+}
+
+/* Returns: whether @path is @dir or inside it */
+gboolean
+inf_scan_is_below (const char *path, const char *dir)
+{
+  return dir && g_str_has_prefix (path, dir) && (!path[strlen (dir)] || path[strlen (dir)] == '/');
+}
+
+gboolean
+inf_scan_is_input (const InfScan *scan, const char *path)
+{
+  for (guint i = 0; i < scan->spec->inputs->len; i++)
+    if (inf_scan_is_below (path, ((InfJobInput *)scan->spec->inputs->pdata[i])->path))
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns: whether @path is in dpkg's part of the file system, where one file is enough to select
+ *   a whole package */
+gboolean
+inf_scan_is_packaged (const char *path)
+{
+  return (inf_scan_is_below (path, "/usr") || inf_scan_is_below (path, "/bin")
+          || inf_scan_is_below (path, "/sbin") || inf_scan_is_below (path, "/lib"))
+         && !inf_scan_is_below (path, "/usr/local") && access ("/var/lib/dpkg/status", F_OK) == 0;
+}
+
+/* Returns: (transfer full): @path without symbolic links, or unchanged if it doesn't exist */
+char *
+inf_scan_dup_real_path (const char *path)
+{
+  char *real = realpath (path, NULL);
+
+  return real ? real : g_strdup (path);
+}
+
+/* Returns: (transfer full): PREFIX for PREFIX/bin/program */
+char *
+inf_scan_dup_prefix (const char *program)
+{
+  return g_canonicalize_filename ("../..", program);
+}
+
+gboolean
+inf_scan_is_conda (const char *prefix)
+{
+  g_autofree char *records = g_build_filename (prefix, "conda-meta", NULL);
+
+  return g_file_test (records, G_FILE_TEST_IS_DIR);
+}
+
+/* Appends the paths that match the shell pattern, in sorted order. */
+void
+inf_scan_add_matches (GPtrArray *paths, const char *pattern)
+{
+  glob_t matches = { 0 };
+
+  if (glob (pattern, 0, NULL, &matches) == 0)
+    for (gsize i = 0; i < matches.gl_pathc; i++)
+      g_ptr_array_add (paths, g_strdup (matches.gl_pathv[i]));
+  globfree (&matches);
+}
+
+/* Returns: (transfer full) (nullable): the library in the loader's default directories */
+char *
+inf_scan_find_system_library (const char *name)
+{
+  g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
+
+  struct utsname machine;
+  uname (&machine);
+  g_autofree char *multiarch = g_strdup_printf ("/usr/lib/%s-linux-gnu", machine.machine);
+  inf_scan_add_matches (dirs, multiarch);
+  inf_scan_add_matches (dirs, "/usr/lib/*-linux-gnu*");
+  g_ptr_array_add (dirs, g_strdup ("/usr/lib"));
+  g_ptr_array_add (dirs, g_strdup ("/usr/local/lib"));
+  for (guint i = 0; i < dirs->len; i++)
+    {
+      g_autofree char *path = g_build_filename (dirs->pdata[i], name, NULL);
+
+      if (g_file_test (path, G_FILE_TEST_IS_REGULAR))
+        return g_steal_pointer (&path);
+    }
+  return NULL;
+}
+
+void
+inf_scan_context_copy (InfScanContext *copy, const InfScanContext *context)
+{
+  *copy
+      = (InfScanContext){ g_strdupv (context->env), g_strdup (context->dir), context->stdin_path };
+}
+
+void
+inf_scan_context_clear (InfScanContext *context)
+{
+  g_clear_pointer (&context->env, g_strfreev);
+  g_clear_pointer (&context->dir, g_free);
+}
+
+/* @assignment: NAME=VALUE */
+void
+inf_scan_context_assign (InfScanContext *context, const char *assignment)
+{
+  g_auto (GStrv) parts = g_strsplit (assignment, "=", 2);
+
+  if (parts[0] && parts[1]
+      && (g_strv_length (context->env) < MAX_VARIABLES
+          || g_environ_getenv (context->env, parts[0])))
+    context->env = g_environ_setenv (context->env, parts[0], parts[1], TRUE);
+}
+
+/* Appends the directories of a search path such as PATH to @dirs, as absolute paths. */
+void
+inf_scan_context_list_dirs (const InfScanContext *context, const char *variable, GPtrArray *dirs)
+{
+  const char *value = g_environ_getenv (context->env, variable);
+  g_auto (GStrv) names = g_strsplit (value ? value : "", ":", MAX_SEARCH_DIRS);
+
+  for (char **name = names; *name; name++)
+    g_ptr_array_add (dirs, g_canonicalize_filename (*name, context->dir));
+}
+
+static gboolean
+is_executable_file (const char *path)
+{
+  return g_file_test (path, G_FILE_TEST_IS_REGULAR) && access (path, X_OK) == 0;
+}
+
+/* Returns: (transfer full) (nullable): the file that execvp() would run; links are not followed */
+char *
+inf_scan_context_find_command (const InfScanContext *context, const char *name)
+{
+  g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
+
+  if (strchr (name, '/'))
+    g_ptr_array_add (dirs, g_strdup (context->dir));
+  else
+    inf_scan_context_list_dirs (context, "PATH", dirs);
+  for (guint i = 0; i < dirs->len; i++)
+    {
+      g_autofree char *path = g_canonicalize_filename (name, dirs->pdata[i]);
+
+      if (is_executable_file (path))
+        return g_steal_pointer (&path);
+    }
+  return NULL;
+}
+
+static void
+interpreter_free (gpointer data)
+{
+  InfScanInterpreter *interpreter = data;
+
+  inf_scan_context_clear (&interpreter->context);
+  g_free (interpreter->path);
+  g_free (interpreter);
+}
+
+static void
+add_interpreter (InfScan *scan, const Language *language, const InfScanContext *context,
+                 const char *path)
+{
+  if (scan->interpreters->len >= MAX_INTERPRETERS || !inf_scan_visit (scan, "interpreter", path))
+    return;
+
+  InfScanInterpreter *interpreter = g_new0 (InfScanInterpreter, 1);
+  interpreter->language = language;
+  interpreter->path = g_strdup (path);
+  inf_scan_context_copy (&interpreter->context, context);
+  interpreter->context.stdin_path = NULL;
+  g_ptr_array_add (scan->interpreters, interpreter);
+}
+
+static const Language *
+find_language (const char *name)
+{
+  for (gsize i = 0; i < G_N_ELEMENTS (languages); i++)
+    if (g_regex_match_simple (languages[i].pattern, name, G_REGEX_RAW, 0))
+      return &languages[i];
+  return NULL;
+}
+
+/* Scans the command made of @words, which is split like a shell would, followed by @args. */
+static void
+scan_split_command (InfScan *scan, const InfScanContext *context, const char *words,
+                    const char *script, const char *const *args)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  g_auto (GStrv) first = NULL;
+
+  if (!g_shell_parse_argv (words, NULL, &first, NULL))
+    return;
+  g_strv_builder_addv (builder, (const char **)first);
+  if (script)
+    g_strv_builder_add (builder, script);
+  g_strv_builder_addv (builder, (const char **)args);
+
+  g_auto (GStrv) argv = g_strv_builder_end (builder);
+  inf_scan_command (scan, context, (const char *const *)argv);
+}
+
+/* Each wrapper has its own options, so the command is taken to start at the first argument that
+ * names an executable. */
+static void
+scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, const char *const *args)
+{
+  g_auto (InfScanContext) context = { 0 };
+
+  inf_scan_context_copy (&context, outer);
+  for (; *args && inf_scan_step (scan); args++)
+    {
+      g_autofree char *path = NULL;
+
+      if (g_str_equal (name, "env") && g_str_has_prefix (*args, "-S"))
+        {
+          gboolean is_separate = !(*args)[2] && args[1];
+          g_autofree char *words = g_strconcat ("env ", is_separate ? args[1] : *args + 2, NULL);
+
+          scan_split_command (scan, &context, words, NULL, args + 1 + is_separate);
+          return;
+        }
+      if (inf_environment_is_variable (*args))
+        inf_scan_context_assign (&context, *args);
+      else if (**args != '-' && (path = inf_scan_context_find_command (&context, *args)))
+        {
+          inf_scan_command (scan, &context, args);
+          return;
+        }
+    }
+}
+
+static gboolean
+is_users_script (const InfScan *scan, const char *name, const char *path)
+{
+  if (inf_scan_is_packaged (path))
+    return FALSE;
+  if (inf_scan_is_input (scan, path))
+    return TRUE;
+  return strchr (name, '/')
+         && (inf_scan_is_below (path, scan->spec->working_dir)
+             || inf_scan_is_below (path, scan->spec->home_dir));
+}
+
+static void
+scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
+                 const char *const *argv)
+{
+  g_autofree char *head = inf_source_read (path, MAX_SHEBANG_BYTES);
+  g_autofree char *name = g_path_get_basename (path);
+  const Language *language = find_language (name);
+  gboolean is_binary = !head || g_str_has_prefix (head, "\177ELF");
+
+  if (is_binary || !is_users_script (scan, argv[0], path))
+    inf_scan_add (scan, path);
+  if (g_str_has_suffix (name, ".openmpi"))
+    *strrchr (name, '.') = '\0';
+
+  /* R itself is a shell script, whose commands are covered by R's package or prefix. */
+  if (language && (is_binary || language->scan == inf_scan_r))
+    {
+      add_interpreter (scan, language, context, path);
+      language->scan (scan, context, path, argv + 1);
+    }
+  else if (g_strv_contains (wrappers, name))
+    scan_wrapper (scan, context, name, argv + 1);
+  else if (g_str_equal (name, "find"))
+    {
+      for (const char *const *arg = argv; *arg; arg++)
+        if (g_str_has_prefix (*arg, "-exec") && arg[1])
+          inf_scan_command (scan, context, arg + 1);
+    }
+  else if (!is_binary)
+    {
+      /* Shells and execvp() run a file without a "#!" line with /bin/sh. */
+      head[strcspn (head, "\r\n")] = '\0';
+      scan_split_command (scan, context, g_str_has_prefix (head, "#!") ? head + 2 : "/bin/sh", path,
+                          argv + 1);
+    }
+}
+
+void
+inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv)
+{
+  if (!argv[0] || scan->depth >= MAX_DEPTH || !inf_scan_step (scan))
+    return;
+  g_autofree char *path = inf_scan_context_find_command (context, argv[0]);
+  if (!path)
+    return;
+  scan->depth++;
+  scan_executable (scan, context, path, argv);
+  scan->depth--;
+}
+
+static void
+scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec, InfCopy *copy)
+{
+  *scan = (InfScan){
+    .spec = spec,
+    .copy = copy,
+    .paths = g_ptr_array_new_with_free_func (g_free),
+    .visited = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+    .interpreters = g_ptr_array_new_with_free_func (interpreter_free),
+  };
+  context->dir = g_strdup (spec->working_dir ? spec->working_dir : "/job");
+  context->env = g_environ_setenv (NULL, "PATH", DEFAULT_PATH, TRUE);
+  if (spec->home_dir)
+    context->env = g_environ_setenv (context->env, "HOME", spec->home_dir, TRUE);
+  for (char **entry = spec->software_env; entry && *entry; entry++)
+    inf_scan_context_assign (context, *entry);
+  for (char **entry = spec->env; entry && *entry; entry++)
+    inf_scan_context_assign (context, *entry);
+}
+
+static GPtrArray *
+scan_finish (InfScan *scan, GError **error)
+{
+  g_autoptr (GPtrArray) paths = scan->paths;
+
+  g_hash_table_unref (scan->visited);
+  g_ptr_array_unref (scan->interpreters);
+  return inf_copy_advance (scan->copy, 0, error) ? g_steal_pointer (&paths) : NULL;
+}
+
+static void
+scan_program (InfScan *scan, const InfScanContext *context, const char *program,
+              const char *const *args)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  g_strv_builder_add (builder, program);
+  if (args)
+    g_strv_builder_addv (builder, (const char **)args);
+
+  g_auto (GStrv) argv = g_strv_builder_end (builder);
+  /* The caller knows about the program itself. */
+  inf_scan_visit (scan, "result", program);
+  inf_scan_command (scan, context, (const char *const *)argv);
+}
+
+/**
+ * inf_script_scan:
+ * @spec: gives the environment variables, the working directory and the inputs
+ * @program: an absolute path
+ * @args: (nullable): the arguments, without argv[0]
+ * @copy: (nullable): cancels the scan
+ * @error: #INF_ERROR_CANCELLED
+ *
+ * Lists the interpreters, commands and modules that a command uses, transitively. A Debian package
+ * is represented by some of its files; other modules are listed as whole directories. @program and
+ * the user's own scripts and modules are not listed. Blocks, and is thread-safe.
+ *
+ * Returns: (transfer full) (element-type filename): absolute paths, which may be symbolic links
+ */
+GPtrArray *
+inf_script_scan (const InfJobSpec *spec, const char *program, const char *const *args,
+                 InfCopy *copy, GError **error)
+{
+  g_auto (InfScanContext) context = { 0 };
+  InfScan scan;
+
+  scan_init (&scan, &context, spec, copy);
+  scan_program (&scan, &context, program, args);
+  return scan_finish (&scan, error);
+}
+
+static char *
+scan_missing_command (InfScan *scan, const InfScanContext *context, const char *name)
+{
+  char *path = inf_scan_context_find_command (context, name);
+
+  if (path && inf_scan_is_packaged (path))
+    inf_scan_command (scan, context, (const char *const[]){ path, NULL });
+  return path;
+}
+
+static char *
+scan_missing_library (InfScan *scan, const InfScanContext *context, const char *name)
+{
+  g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
+
+  inf_scan_context_list_dirs (context, "LD_LIBRARY_PATH", dirs);
+  for (guint i = 0; i < dirs->len; i++)
+    {
+      g_autofree char *path = g_build_filename (dirs->pdata[i], name, NULL);
+      g_autofree char *magic = inf_source_read (path, 4);
+
+      if (g_strcmp0 (magic, "\177ELF") != 0)
+        continue;
+      /* An empty entry in LD_LIBRARY_PATH is usually an accident, and not an environment. */
+      if (!g_str_equal (dirs->pdata[i], context->dir))
+        inf_scan_add (scan, path);
+      return g_steal_pointer (&path);
+    }
+
+  char *path = inf_scan_find_system_library (name);
+  if (path && inf_scan_is_packaged (path))
+    inf_scan_add (scan, path);
+  return path;
+}
+
+static char *
+scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMissing *missing)
+{
+  const Language *language = languages;
+  gboolean has_interpreter = FALSE;
+
+  while (language->module_kind != missing->kind)
+    language++;
+  for (guint i = 0; i < scan->interpreters->len; i++)
+    {
+      const InfScanInterpreter *used = scan->interpreters->pdata[i];
+
+      if (used->language != language)
+        continue;
+      has_interpreter = TRUE;
+      char *path = language->scan_module (scan, &used->context, used->path, missing->name);
+      if (path)
+        return path;
+    }
+  if (has_interpreter)
+    return NULL;
+
+  /* A compiled program can embed an interpreter, or start one. */
+  g_autofree char *command = inf_scan_context_find_command (context, language->default_command);
+  g_autofree char *system = g_build_filename ("/usr/bin", language->default_command, NULL);
+  char *path = command ? language->scan_module (scan, context, command, missing->name) : NULL;
+  return path ? path : language->scan_module (scan, context, system, missing->name);
+}
+
+/**
+ * inf_script_scan_missing:
+ * @missing: untrusted
+ * @ret_path: (out) (nullable): where this machine has @missing, or %NULL if it doesn't
+ * @error: #INF_ERROR_CANCELLED
+ *
+ * Searches for @missing the way the job would on this machine. Blocks, and is thread-safe.
+ *
+ * Returns: (transfer full) (element-type filename): like inf_script_scan(), for @missing and what
+ * it uses. Empty unless it is in a package's directory, an installed module, or a library in
+ *   `LD_LIBRARY_PATH`: a host must not be able to request the user's own files
+ */
+GPtrArray *
+inf_script_scan_missing (const InfJobSpec *spec, const InfMissing *missing, char **ret_path,
+                         InfCopy *copy, GError **error)
+{
+  g_auto (InfScanContext) context = { 0 };
+  g_autofree char *path = NULL;
+  InfScan scan;
+
+  scan_init (&scan, &context, spec, copy);
+  if (missing->kind == INF_MISSING_COMMAND)
+    path = scan_missing_command (&scan, &context, missing->name);
+  else if (missing->kind == INF_MISSING_LIBRARY)
+    path = scan_missing_library (&scan, &context, missing->name);
+  else
+    {
+      /* Only to find out which interpreters the job starts, and with which variables. */
+      scan_program (&scan, &context, spec->program, (const char *const *)spec->args);
+      for (guint i = 0; i < spec->commands->len; i++)
+        {
+          const InfJobCommand *command = spec->commands->pdata[i];
+
+          scan_program (&scan, &context, command->program, (const char *const *)command->args);
+        }
+      g_ptr_array_set_size (scan.paths, 0);
+      g_hash_table_remove_all (scan.visited);
+      scan.n_steps = 0;
+      scan.read_bytes = 0;
+      path = scan_missing_module (&scan, &context, missing);
+    }
+
+  GPtrArray *paths = scan_finish (&scan, error);
+  if (paths)
+    *ret_path = g_steal_pointer (&path);
+  return paths;
+}

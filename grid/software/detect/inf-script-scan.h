@@ -1,0 +1,10 @@
+#pragma once
+
+#include "common/inf-copy.h"
+#include "grid/job/inf-job-spec.h"
+#include "grid/job/inf-missing.h"
+
+GPtrArray *inf_script_scan (const InfJobSpec *spec, const char *program, const char *const *args,
+                            InfCopy *copy, GError **error);
+GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfMissing *missing,
+                                    char **ret_path, InfCopy *copy, GError **error);
