@@ -151,6 +151,13 @@ make_temporary_path (InfStore *store)
   return g_build_filename (store->tmp_dir, name, NULL);
 }
 
+/* Returns: the space that the node keeps free on a disk of @disk_bytes */
+guint64
+inf_store_get_reserved_bytes (guint64 disk_bytes)
+{
+  return MIN (RESERVED_BYTES, disk_bytes / RESERVED_DIVISOR);
+}
+
 /**
  * inf_store_has_space:
  * @size_bytes: the file's length
@@ -170,7 +177,7 @@ inf_store_has_space (InfStore *store, guint64 size_bytes, guint64 data_bytes, GE
     return TRUE;
   guint64 free_bytes = (guint64)disk.f_bavail * disk.f_frsize;
   guint64 disk_bytes = (guint64)disk.f_blocks * disk.f_frsize;
-  guint64 reserved_bytes = MIN (RESERVED_BYTES, disk_bytes / RESERVED_DIVISOR);
+  guint64 reserved_bytes = inf_store_get_reserved_bytes (disk_bytes);
   gboolean fits
       = data_bytes == 0 || (data_bytes <= free_bytes && reserved_bytes <= free_bytes - data_bytes);
   if (size_bytes <= disk_bytes && fits)

@@ -80,6 +80,7 @@ void inf_store_sweep (InfStore *store);
 #define INF_STORE_RESUME_SUFFIX ".note"
 char *inf_store_get_partial_path (InfStore *store, const InfObject *object);
 void inf_store_mark_unverified (InfStore *store, const InfObjectId *id);
+guint64 inf_store_get_reserved_bytes (guint64 disk_bytes);
 gboolean inf_store_has_space (InfStore *store, guint64 size_bytes, guint64 data_bytes,
                               GError **error);
 int inf_store_create_temporary (InfStore *store, char **ret_path, GError **error);

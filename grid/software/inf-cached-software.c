@@ -1,0 +1,705 @@
+/* Fills one entry of the cache: finds its content, receives the rest, and builds its tree. */
+
+#include "grid/software/inf-software-cache-private.h"
+
+#include "common/inf-error.h"
+#include "common/inf-tree.h"
+#include "grid/software/inf-content-file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glib/gstdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define DIRENT_BYTES 16
+#define MAX_INLINE_LINK_BYTES 59 /* in an ext4 inode */
+#define CANCEL_CHECK_US (100 * G_TIME_SPAN_MILLISECOND)
+
+typedef enum
+{
+  NEED_MISSING,
+  NEED_UNPROVEN,
+  NEED_MET,
+} NeedState;
+
+/* One distinct content of the tree. */
+typedef struct
+{
+  InfContent *content;
+  guint index; /* the first entry of the tree with this content */
+  int state;   /* a NeedState; atomic */
+} Need;
+
+struct _InfCachedSoftware
+{
+  InfSoftwareCache *cache;
+  InfCacheEntry *entry;
+  InfManifest *manifest;
+  InfTreePlan plan;
+  guint64 space_bytes;
+  char *tree;
+  gboolean was_complete;
+  /* Both are empty if the entry was complete, and don't change after opening. */
+  GPtrArray *needs;         /* by index */
+  GHashTable *needs_by_key; /* InfContentKey → Need */
+};
+
+static const InfManifestEntry *
+get_file (InfCachedSoftware *software, guint index)
+{
+  return &g_array_index (software->manifest->entries, InfManifestEntry, index);
+}
+
+static gboolean
+has_content (const InfManifestEntry *file)
+{
+  return file->kind == INF_MANIFEST_FILE && file->size_bytes > 0;
+}
+
+static Need *
+find_need (InfCachedSoftware *software, const InfManifestEntry *file)
+{
+  InfContentKey key = inf_content_key_of (file);
+
+  return has_content (file) ? g_hash_table_lookup (software->needs_by_key, &key) : NULL;
+}
+
+static gboolean
+can_link (const InfContent *content, const InfManifestEntry *file)
+{
+  return content->is_executable == file->is_executable
+         && content->mtime_unix_s == file->mtime_unix_s;
+}
+
+static gboolean
+is_owned (InfCachedSoftware *software, const InfContent *content)
+{
+  return content->state == INF_CONTENT_PRESENT
+         && g_slist_find (content->owners, software->entry->owner);
+}
+
+/* The name covers the plan, so a change in the host's /usr leads to another entry. */
+static char *
+dup_entry_name (InfCachedSoftware *software, const guint8 *id, const InfPeerId *submitter)
+{
+  g_autoptr (InfSha256) hash = inf_sha256_new ();
+  guint8 digest[INF_SHA256_SIZE_BYTES];
+
+  inf_sha256_update (hash, id, INF_SHA256_SIZE_BYTES);
+  inf_sha256_update (hash, submitter->bytes, sizeof submitter->bytes);
+  inf_sha256_update (hash, &software->plan.is_layer, sizeof software->plan.is_layer);
+  inf_sha256_update (hash, software->plan.is_included, software->manifest->entries->len);
+  inf_sha256_finish (hash, digest);
+  return inf_sha256_to_hex (digest);
+}
+
+/* Returns: the size of the inode that the tree needs for @file, unless that is a hard link */
+static guint64
+get_inode_size (const InfManifestEntry *file)
+{
+  if (file->kind == INF_MANIFEST_LINK)
+    return strlen (file->target) > MAX_INLINE_LINK_BYTES ? strlen (file->target) : 0;
+  return file->kind == INF_MANIFEST_DIRECTORY ? 1 : file->size_bytes;
+}
+
+/* Lists the needs, and sets the entry's contents and the size of its tree. Needs the lock. */
+static void
+plan_entry (InfCachedSoftware *software)
+{
+  InfCacheEntry *entry = software->entry;
+  guint64 tree_bytes = inf_content_file_get_disk_bytes (1);
+
+  /* The new list includes the old one, which lacks absent content after a restart. */
+  for (guint i = 0; i < entry->contents->len; i++)
+    ((InfContent *)entry->contents->pdata[i])->n_entries--;
+  g_ptr_array_set_size (entry->contents, 0);
+  entry->n_files = entry->n_tree_inodes = 0;
+  for (guint i = 0; i < software->manifest->entries->len; i++)
+    {
+      const InfManifestEntry *file = get_file (software, i);
+
+      if (!software->plan.is_included[i])
+        continue;
+      Need *need = find_need (software, file);
+      if (!need && has_content (file))
+        {
+          need = g_new0 (Need, 1);
+          need->content = inf_software_cache_ensure_content (software->cache, file);
+          need->content->n_entries++;
+          need->index = i;
+          need->state = is_owned (software, need->content) ? NEED_MET : NEED_MISSING;
+          g_ptr_array_add (entry->contents, need->content);
+          g_ptr_array_add (software->needs, need);
+          g_hash_table_insert (software->needs_by_key, &need->content->key, need);
+        }
+      entry->n_files += file->kind == INF_MANIFEST_FILE ? 1 : 0;
+      /* The blocks of a large directory can be half empty. */
+      tree_bytes += 2 * (DIRENT_BYTES + strlen (strrchr (file->path, '/')));
+      if (need && can_link (need->content, file))
+        continue;
+      tree_bytes += inf_content_file_get_disk_bytes (get_inode_size (file));
+      entry->n_tree_inodes++;
+    }
+  if (entry->state == INF_CACHE_ENTRY_INCOMPLETE)
+    entry->tree_bytes = tree_bytes;
+  entry->is_layer = software->plan.is_layer;
+}
+
+/* Reserves the space of an incomplete entry and saves it. Needs the lock. */
+static gboolean
+reserve_entry (InfCachedSoftware *software, GError **error)
+{
+  InfSoftwareCache *cache = software->cache;
+  InfCacheEntry *entry = software->entry;
+  g_autoptr (GBytes) manifest = inf_manifest_encode (software->manifest);
+  g_autofree char *path = g_build_filename (entry->dir, "manifest", NULL);
+
+  plan_entry (software);
+  entry->record_bytes
+      = inf_content_file_get_disk_bytes (1)
+        + inf_content_file_get_disk_bytes (g_bytes_get_size (manifest))
+        + inf_content_file_get_disk_bytes ((entry->contents->len + 4) * sizeof (InfContentKey));
+  if (g_mkdir_with_parents (cache->entries_dir, 0700) != 0)
+    return inf_content_file_set_error (error, errno);
+  if (!inf_software_cache_make_space (cache, software->space_bytes, error))
+    return FALSE;
+  if (g_mkdir_with_parents (entry->dir, 0700) != 0
+      || g_mkdir_with_parents (cache->content_dir, 0700) != 0
+      || g_mkdir_with_parents (cache->tmp_dir, 0700) != 0
+      || !g_file_set_contents_full (path, g_bytes_get_data (manifest, NULL),
+                                    (gssize)g_bytes_get_size (manifest), G_FILE_SET_CONTENTS_NONE,
+                                    0600, NULL))
+    return inf_content_file_set_error (error, errno);
+  return inf_software_cache_save_entry (entry, error);
+}
+
+static gboolean
+pin_entry (InfCachedSoftware *software, const guint8 *id, const InfPeerId *submitter,
+           GError **error)
+{
+  InfSoftwareCache *cache = software->cache;
+  g_autofree char *name = dup_entry_name (software, id, submitter);
+  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  InfCacheEntry *entry = g_hash_table_lookup (cache->entries, name);
+  gboolean is_new = !entry;
+
+  if (is_new)
+    entry = inf_software_cache_add_entry (cache, name, id, submitter);
+  g_atomic_int_inc (&entry->n_pins);
+  software->entry = entry;
+  software->tree = g_build_filename (entry->dir, "tree", NULL);
+  entry->used_unix_us = g_get_real_time ();
+  if (entry->state >= INF_CACHE_ENTRY_BUILT && !g_file_test (software->tree, G_FILE_TEST_IS_DIR))
+    entry->state = INF_CACHE_ENTRY_INCOMPLETE;
+  if (entry->state >= INF_CACHE_ENTRY_BUILT)
+    {
+      g_autofree char *manifest = g_build_filename (entry->dir, "manifest", NULL);
+
+      utimensat (AT_FDCWD, manifest, NULL, 0);
+      software->was_complete = TRUE;
+      return cache->used_bytes <= software->space_bytes
+             || inf_software_cache_make_space (cache, software->space_bytes, error);
+    }
+  if (reserve_entry (software, error))
+    return TRUE;
+  software->entry = NULL;
+  g_atomic_int_add (&entry->n_pins, -1);
+  if (is_new)
+    inf_software_cache_remove_entry (cache, entry);
+  inf_software_cache_count (cache);
+  return FALSE;
+}
+
+static gboolean
+set_attributes (int fd, gboolean is_executable, guint32 mtime_unix_s, GError **error)
+{
+  const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, { .tv_sec = mtime_unix_s } };
+
+  return (fchmod (fd, is_executable ? 0755 : 0644) == 0 && futimens (fd, times) == 0)
+         || inf_content_file_set_error (error, errno);
+}
+
+static gboolean
+copy_verified (const InfManifestEntry *file, InfSoftwareReadFunc read, gpointer data, int to_fd,
+               InfCopy *copy, GError **error)
+{
+  guint8 sha256[INF_SHA256_SIZE_BYTES];
+
+  if (!inf_content_file_copy (read, data, to_fd, file->size_bytes, sha256, copy, error))
+    return FALSE;
+  if (memcmp (sha256, file->sha256, sizeof sha256) == 0)
+    return TRUE;
+  g_autofree char *escaped = g_strescape (file->path, NULL);
+  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
+               "'%.200s' does not match its hash in the software environment", escaped);
+  return FALSE;
+}
+
+/* Reads and verifies the content of @need, which proves that the submitter has it. Stores it if the
+ * cache lacks it. */
+static gboolean
+receive (InfCachedSoftware *software, Need *need, InfSoftwareReadFunc read, gpointer data,
+         InfCopy *copy, GError **error)
+{
+  InfSoftwareCache *cache = software->cache;
+  InfContent *content = need->content;
+  g_autofree char *temporary = g_strconcat (cache->tmp_dir, "/XXXXXX", NULL);
+  g_autofree char *path = inf_software_cache_dup_content_path (cache, content);
+  int fd = -1;
+
+  g_mutex_lock (&cache->lock);
+  gboolean is_present = content->state == INF_CONTENT_PRESENT;
+  g_mutex_unlock (&cache->lock);
+  if (!is_present && (fd = g_mkstemp_full (temporary, O_WRONLY | O_CLOEXEC, 0600)) < 0)
+    return inf_content_file_set_error (error, errno);
+  gboolean is_ok
+      = copy_verified (get_file (software, need->index), read, data, fd, copy, error)
+        && (fd < 0 || set_attributes (fd, content->is_executable, content->mtime_unix_s, error));
+  if (fd >= 0 && close (fd) != 0 && is_ok)
+    is_ok = inf_content_file_set_error (error, errno);
+
+  g_mutex_lock (&cache->lock);
+  gboolean is_stored = is_ok && fd >= 0 && content->state != INF_CONTENT_PRESENT;
+  if (is_stored && g_rename (temporary, path) != 0)
+    is_stored = is_ok = inf_content_file_set_error (error, errno);
+  if (is_stored)
+    content->state = INF_CONTENT_PRESENT;
+  if (is_ok)
+    {
+      inf_content_add_owner (content, software->entry->owner);
+      g_atomic_int_set (&need->state, NEED_MET);
+    }
+  g_mutex_unlock (&cache->lock);
+  if (fd >= 0 && !is_stored)
+    g_unlink (temporary);
+  return is_ok;
+}
+
+/* Checks whether the cache really has the content of an unmet need. */
+static gboolean
+find_in_cache (InfCachedSoftware *software, Need *need, InfCopy *copy, GError **error)
+{
+  InfSoftwareCache *cache = software->cache;
+  InfContent *content = need->content;
+
+  g_mutex_lock (&cache->lock);
+  InfContentState state = content->state;
+  g_mutex_unlock (&cache->lock);
+  if (state == INF_CONTENT_ABSENT)
+    return TRUE;
+
+  g_autofree char *path = inf_software_cache_dup_content_path (cache, content);
+  int fd = open (path, O_RDONLY | O_CLOEXEC);
+  gboolean is_intact
+      = fd >= 0
+        && (state == INF_CONTENT_PRESENT
+            || copy_verified (get_file (software, need->index), inf_content_file_read_fd,
+                              GINT_TO_POINTER (fd), -1, copy, NULL));
+  if (fd >= 0)
+    close (fd);
+  if (!inf_copy_advance (copy, 0, error))
+    return FALSE;
+
+  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  if (content->state == state)
+    {
+      content->state = is_intact ? INF_CONTENT_PRESENT : INF_CONTENT_ABSENT;
+      if (!is_intact)
+        g_unlink (path);
+    }
+  if (content->state == INF_CONTENT_PRESENT)
+    need->state = is_owned (software, content) ? NEED_MET : NEED_UNPROVEN;
+  return TRUE;
+}
+
+/* Meets as many needs as possible without a download. */
+static gboolean
+find_locally (InfCachedSoftware *software, InfCopy *copy, GError **error)
+{
+  for (guint i = 0; i < software->needs->len; i++)
+    {
+      Need *need = software->needs->pdata[i];
+
+      if (need->state != NEED_MET && !find_in_cache (software, need, copy, error))
+        return FALSE;
+    }
+  /* This includes the files that a layer leaves out, because a venv may contain a copy of one. */
+  for (guint i = 0; software->needs->len > 0 && i < software->manifest->entries->len; i++)
+    {
+      Need *need = find_need (software, get_file (software, i));
+      g_autoptr (GError) local_error = NULL;
+      int fd;
+
+      if (!need || need->state == NEED_MET
+          || (fd = inf_host_usr_open (software->cache->usr, get_file (software, i))) < 0)
+        continue;
+      receive (software, need, inf_content_file_read_fd, GINT_TO_POINTER (fd), copy, &local_error);
+      close (fd);
+      if (local_error && !g_error_matches (local_error, INF_ERROR, INF_ERROR_CORRUPT))
+        {
+          g_propagate_error (error, g_steal_pointer (&local_error));
+          return FALSE;
+        }
+    }
+  return TRUE;
+}
+
+/**
+ * inf_software_cache_open:
+ * @id: the hash of the encoded @manifest, which the caller has verified
+ * @can_overlay: whether sandboxes can use overlayfs
+ * @space_bytes: the disk space that the whole cache may use
+ * @copy: (nullable): for cancellation
+ * @error: #INF_ERROR_TOO_LARGE, #INF_ERROR_CANCELLED or #INF_ERROR_FAILED
+ *
+ * Pins the entry for @manifest, complete or not, and reserves its space, evicting other entries as
+ * needed. Copies the files that the entry needs from the host's /usr. Add the missing files, have
+ * the submitter prove the unproven ones, and then call inf_cached_software_commit().
+ *
+ * Returns: (transfer full) (nullable): the pin, which keeps @cache alive
+ */
+InfCachedSoftware *
+inf_software_cache_open (InfSoftwareCache *cache, const guint8 id[INF_SHA256_SIZE_BYTES],
+                         InfManifest *manifest, const InfPeerId *submitter, gboolean can_overlay,
+                         guint64 space_bytes, InfCopy *copy, GError **error)
+{
+  g_autoptr (InfCachedSoftware) software = g_new0 (InfCachedSoftware, 1);
+
+  software->cache = inf_software_cache_ref (cache);
+  software->manifest = inf_manifest_ref (manifest);
+  software->space_bytes = space_bytes;
+  software->needs = g_ptr_array_new_with_free_func (g_free);
+  software->needs_by_key = g_hash_table_new (inf_content_key_hash, inf_content_key_equal);
+  if (!inf_host_usr_plan (cache->usr, manifest, can_overlay, &software->plan, copy, error)
+      || !pin_entry (software, id, submitter, error) || !find_locally (software, copy, error))
+    return NULL;
+  return g_steal_pointer (&software);
+}
+
+/* Unpins the entry. Its verified content stays in the cache even if it is incomplete. */
+void
+inf_cached_software_free (InfCachedSoftware *software)
+{
+  if (!software)
+    return;
+  g_hash_table_unref (software->needs_by_key);
+  g_ptr_array_unref (software->needs);
+  if (software->entry)
+    g_atomic_int_add (&software->entry->n_pins, -1);
+  inf_software_cache_unref (software->cache);
+  inf_manifest_unref (software->manifest);
+  g_free (software->plan.is_included);
+  g_free (software->tree);
+  g_free (software);
+}
+
+static GArray *
+list_needs (InfCachedSoftware *software, NeedState state)
+{
+  GArray *indexes = g_array_new (FALSE, FALSE, sizeof (guint));
+
+  for (guint i = 0; i < software->needs->len; i++)
+    {
+      Need *need = software->needs->pdata[i];
+
+      if (g_atomic_int_get (&need->state) == (int)state)
+        g_array_append_val (indexes, need->index);
+    }
+  return indexes;
+}
+
+/**
+ * inf_cached_software_list_missing:
+ *
+ * Doesn't block.
+ *
+ * Returns: (transfer full) (element-type guint): the ascending indexes of the manifest entries that
+ *   have yet to be added, one for each distinct content. Empty files are never missing
+ */
+GArray *
+inf_cached_software_list_missing (InfCachedSoftware *software)
+{
+  return list_needs (software, NEED_MISSING);
+}
+
+/**
+ * inf_cached_software_list_unproven:
+ *
+ * Lists the cached content that the submitter is not known to have. It may be another submitter's
+ * private file, so don't commit or share it until the submitter has proven that it has it too.
+ * Adding the content is one such proof. Doesn't block.
+ *
+ * Returns: (transfer full) (element-type guint): as for inf_cached_software_list_missing()
+ */
+GArray *
+inf_cached_software_list_unproven (InfCachedSoftware *software)
+{
+  return list_needs (software, NEED_UNPROVEN);
+}
+
+static void
+set_missing_error (GError **error, guint index)
+{
+  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+               "file %u of the software environment is not in the cache", index);
+}
+
+/**
+ * inf_cached_software_add:
+ * @index: a manifest entry; untrusted
+ * @read: called until it has supplied exactly the size of the file
+ * @error: #INF_ERROR_CORRUPT for a wrong hash; #INF_ERROR_TOO_LARGE for a full disk;
+ *   #INF_ERROR_INVALID if @index is not a file; or an error of @read
+ *
+ * Receives one file. A file that is not needed is verified and discarded.
+ */
+gboolean
+inf_cached_software_add (InfCachedSoftware *software, guint index, InfSoftwareReadFunc read,
+                         gpointer data, GError **error)
+{
+  if (index >= software->manifest->entries->len
+      || get_file (software, index)->kind != INF_MANIFEST_FILE)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "entry %u of the software environment is not a file", index);
+      return FALSE;
+    }
+  Need *need = find_need (software, get_file (software, index));
+  return need ? receive (software, need, read, data, NULL, error)
+              : copy_verified (get_file (software, index), read, data, -1, NULL, error);
+}
+
+/**
+ * inf_cached_software_open_content:
+ * @index: a manifest entry; untrusted
+ * @error: #INF_ERROR_NOT_FOUND
+ *
+ * Opens a file that is not missing, even an unproven one. A file that a layer leaves out is opened
+ * in the host's /usr.
+ *
+ * Returns: (transfer full): a read-only descriptor, or -1
+ */
+int
+inf_cached_software_open_content (InfCachedSoftware *software, guint index, GError **error)
+{
+  int fd = -1;
+
+  if (index < software->manifest->entries->len && has_content (get_file (software, index)))
+    {
+      const InfManifestEntry *file = get_file (software, index);
+      Need *need = find_need (software, file);
+      g_autofree char *path = NULL;
+
+      if (!software->plan.is_included[index])
+        fd = inf_host_usr_open (software->cache->usr, file);
+      else if (!need) /* The tree is complete, and no entry of a manifest is below a link. */
+        path = g_strconcat (software->tree, file->path, NULL);
+      else if (g_atomic_int_get (&need->state) != NEED_MISSING)
+        path = inf_software_cache_dup_content_path (software->cache, need->content);
+      if (path)
+        fd = open (path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    }
+  if (fd < 0)
+    set_missing_error (error, index);
+  return fd;
+}
+
+/* Creates @file as a copy of @source_fd, which is -1 for an empty file. */
+static gboolean
+create_file (int tree_fd, const InfManifestEntry *file, int source_fd, InfCopy *copy,
+             GError **error)
+{
+  int fd = openat (tree_fd, file->path + 1, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+  if (fd < 0)
+    return inf_content_file_set_error (error, errno);
+  gboolean is_ok = inf_content_file_copy (inf_content_file_read_fd, GINT_TO_POINTER (source_fd), fd,
+                                          file->size_bytes, NULL, copy, error)
+                   && set_attributes (fd, file->is_executable, file->mtime_unix_s, error);
+  if (close (fd) != 0 && is_ok)
+    return inf_content_file_set_error (error, errno);
+  return is_ok;
+}
+
+static gboolean
+reserve_copy (InfCachedSoftware *software, const InfManifestEntry *file, GError **error)
+{
+  InfSoftwareCache *cache = software->cache;
+  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+  guint64 disk_bytes = inf_content_file_get_disk_bytes (file->size_bytes);
+  InfFreeSpace space = inf_free_space_measure (cache->entries_dir);
+
+  software->entry->tree_bytes += disk_bytes;
+  cache->used_bytes += disk_bytes;
+  if (space.n_bytes < (gint64)disk_bytes || space.n_inodes < 1)
+    return inf_content_file_set_error (error, ENOSPC);
+  return cache->used_bytes <= software->space_bytes
+         || inf_software_cache_make_space (cache, software->space_bytes, error);
+}
+
+/* The content was removed from outside. Makes the next attempt download it. */
+static gboolean
+forget_content (InfCachedSoftware *software, Need *need, GError **error)
+{
+  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (software->cache);
+
+  for (guint i = 0; i < software->needs->len; i++)
+    {
+      InfContent *content = ((Need *)software->needs->pdata[i])->content;
+      g_autofree char *path = inf_software_cache_dup_content_path (software->cache, content);
+
+      if (!g_file_test (path, G_FILE_TEST_EXISTS))
+        content->state = INF_CONTENT_ABSENT;
+    }
+  set_missing_error (error, need->index);
+  return FALSE;
+}
+
+static gboolean
+place_file (InfCachedSoftware *software, int tree_fd, const InfManifestEntry *file, InfCopy *copy,
+            GError **error)
+{
+  Need *need = find_need (software, file);
+
+  if (!need)
+    return create_file (tree_fd, file, -1, copy, error);
+  g_autofree char *source = inf_software_cache_dup_content_path (software->cache, need->content);
+  if (can_link (need->content, file))
+    {
+      if (linkat (AT_FDCWD, source, tree_fd, file->path + 1, 0) == 0)
+        return TRUE;
+      if (errno == ENOENT)
+        return forget_content (software, need, error);
+      /* The file has too many links, or the file system supports none. */
+      if (errno != EMLINK && errno != EPERM)
+        return inf_content_file_set_error (error, errno);
+      if (!reserve_copy (software, file, error))
+        return FALSE;
+    }
+  int fd = open (source, O_RDONLY | O_CLOEXEC);
+  if (fd < 0)
+    return forget_content (software, need, error);
+  gboolean is_ok = create_file (tree_fd, file, fd, copy, error);
+  close (fd);
+  return is_ok;
+}
+
+/* Every entry is created exclusively and after its parent directory, so no link is followed. */
+static gboolean
+fill_tree (InfCachedSoftware *software, int tree_fd, InfCopy *copy, GError **error)
+{
+  if (fchmod (tree_fd, 0755) != 0)
+    return inf_content_file_set_error (error, errno);
+  for (guint i = 0; i < software->manifest->entries->len; i++)
+    {
+      const InfManifestEntry *file = get_file (software, i);
+      const char *path = file->path + 1;
+
+      if (!software->plan.is_included[i])
+        continue;
+      if (!inf_copy_advance (copy, 0, error))
+        return FALSE;
+      if (file->kind == INF_MANIFEST_FILE && !place_file (software, tree_fd, file, copy, error))
+        return FALSE;
+      if ((file->kind == INF_MANIFEST_LINK && symlinkat (file->target, tree_fd, path) != 0)
+          || (file->kind == INF_MANIFEST_DIRECTORY
+              && (mkdirat (tree_fd, path, 0755) != 0 || fchmodat (tree_fd, path, 0755, 0) != 0)))
+        return inf_content_file_set_error (error, errno);
+    }
+  return TRUE;
+}
+
+static gboolean
+build_tree (InfCachedSoftware *software, InfCopy *copy, GError **error)
+{
+  g_autofree char *temporary = g_strconcat (software->cache->tmp_dir, "/XXXXXX", NULL);
+
+  if (!g_mkdtemp (temporary))
+    return inf_content_file_set_error (error, errno);
+  int fd = open (temporary, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  gboolean is_ok
+      = fd >= 0 ? fill_tree (software, fd, copy, error) : inf_content_file_set_error (error, errno);
+  if (fd >= 0)
+    close (fd);
+  if (is_ok && g_rename (temporary, software->tree) != 0)
+    is_ok = inf_content_file_set_error (error, errno);
+  if (!is_ok)
+    inf_tree_remove (temporary, NULL);
+  return is_ok;
+}
+
+/**
+ * inf_cached_software_commit:
+ * @copy: (nullable): for cancellation
+ * @error: #INF_ERROR_NOT_FOUND if a file is missing; #INF_ERROR_TOO_LARGE for a full disk;
+ *   #INF_ERROR_CANCELLED; #INF_ERROR_FAILED
+ *
+ * Builds the tree atomically, unless it exists. The unproven content now counts as the submitter's.
+ */
+gboolean
+inf_cached_software_commit (InfCachedSoftware *software, InfCopy *copy, GError **error)
+{
+  InfSoftwareCache *cache = software->cache;
+  InfCacheEntry *entry = software->entry;
+  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
+
+  while (entry->state == INF_CACHE_ENTRY_BUILDING)
+    {
+      if (!inf_copy_advance (copy, 0, error))
+        return FALSE;
+      g_cond_wait_until (&cache->has_changed, &cache->lock,
+                         g_get_monotonic_time () + CANCEL_CHECK_US);
+    }
+  if (entry->state != INF_CACHE_ENTRY_INCOMPLETE)
+    return TRUE;
+  for (guint i = 0; i < software->needs->len; i++)
+    {
+      Need *need = software->needs->pdata[i];
+
+      /* Content that another submitter has added in the meantime was never challenged. */
+      if (g_atomic_int_get (&need->state) == NEED_MISSING && !is_owned (software, need->content))
+        {
+          set_missing_error (error, need->index);
+          return FALSE;
+        }
+    }
+  if (software->was_complete)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                           "the software environment was removed from the cache");
+      return FALSE;
+    }
+
+  entry->state = INF_CACHE_ENTRY_BUILDING;
+  g_mutex_unlock (&cache->lock);
+  gboolean is_built = build_tree (software, copy, error);
+  g_mutex_lock (&cache->lock);
+  entry->state = INF_CACHE_ENTRY_INCOMPLETE;
+  if (is_built)
+    inf_software_cache_finish_entry (cache, entry);
+  g_cond_broadcast (&cache->has_changed);
+  return is_built;
+}
+
+/* Returns: (transfer none): the root directory, which exists after inf_cached_software_commit() */
+const char *
+inf_cached_software_get_tree (InfCachedSoftware *software)
+{
+  return software->tree;
+}
+
+/* Returns: whether the tree leaves out the files that the host's /usr has */
+gboolean
+inf_cached_software_is_layer (InfCachedSoftware *software)
+{
+  return software->plan.is_layer;
+}
+
+/* Returns: whether the layer must be laid over /usr. If not, its usr/ has only module directories
+ * that the host has too. */
+gboolean
+inf_cached_software_overlays_usr (InfCachedSoftware *software)
+{
+  return software->plan.overlays_usr;
+}

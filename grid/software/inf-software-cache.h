@@ -1,0 +1,77 @@
+#pragma once
+
+#include "common/inf-copy.h"
+#include "discovery/identity/inf-peer-id.h"
+#include "grid/software/inf-manifest.h"
+
+/**
+ * InfSoftwareCache:
+ *
+ * A host's cache of software environments: files by content, and one tree for each environment and
+ * submitter. All functions are thread-safe. They block unless their documentation says otherwise.
+ */
+typedef struct _InfSoftwareCache InfSoftwareCache;
+
+/**
+ * InfCachedSoftware:
+ *
+ * One lease's use of a cache entry. The entry is not evicted while this exists.
+ */
+typedef struct _InfCachedSoftware InfCachedSoftware;
+
+/* Fills all of @buffer, or fails. */
+typedef gboolean (*InfSoftwareReadFunc) (void *buffer, gsize size_bytes, gpointer data,
+                                         GError **error);
+
+/**
+ * InfSoftwareCacheItem:
+ * @id: the hash of the manifest
+ * @n_files: the number of files in the tree
+ * @size_bytes: the disk space of the entry, including content that it shares with others
+ */
+typedef struct
+{
+  guint8 id[INF_SHA256_SIZE_BYTES];
+  InfPeerId submitter;
+  gboolean is_layer;
+  gboolean is_complete;
+  gboolean is_in_use;
+  guint n_files;
+  guint64 size_bytes;
+  gint64 used_unix_us;
+} InfSoftwareCacheItem;
+
+InfSoftwareCache *inf_software_cache_new (const char *dir, GError **error);
+InfSoftwareCache *inf_software_cache_new_for_system (const char *dir, const char *usr_dir,
+                                                     const char *release, GError **error);
+InfSoftwareCache *inf_software_cache_ref (InfSoftwareCache *cache);
+void inf_software_cache_unref (InfSoftwareCache *cache);
+
+InfManifest *inf_software_cache_lookup_manifest (InfSoftwareCache *cache,
+                                                 const guint8 id[INF_SHA256_SIZE_BYTES],
+                                                 const InfPeerId *submitter);
+InfCachedSoftware *inf_software_cache_open (InfSoftwareCache *cache,
+                                            const guint8 id[INF_SHA256_SIZE_BYTES],
+                                            InfManifest *manifest, const InfPeerId *submitter,
+                                            gboolean can_overlay, guint64 space_bytes,
+                                            InfCopy *copy, GError **error);
+guint64 inf_software_cache_get_used_bytes (InfSoftwareCache *cache);
+guint64 inf_software_cache_trim (InfSoftwareCache *cache, guint64 space_bytes);
+GArray *inf_software_cache_list (InfSoftwareCache *cache);
+void inf_software_cache_sync (InfSoftwareCache *cache);
+
+GArray *inf_cached_software_list_missing (InfCachedSoftware *software);
+GArray *inf_cached_software_list_unproven (InfCachedSoftware *software);
+gboolean inf_cached_software_add (InfCachedSoftware *software, guint index,
+                                  InfSoftwareReadFunc read, gpointer data, GError **error);
+int inf_cached_software_open_content (InfCachedSoftware *software, guint index, GError **error);
+gboolean inf_cached_software_commit (InfCachedSoftware *software, InfCopy *copy, GError **error);
+
+/* These don't block. */
+const char *inf_cached_software_get_tree (InfCachedSoftware *software);
+gboolean inf_cached_software_is_layer (InfCachedSoftware *software);
+gboolean inf_cached_software_overlays_usr (InfCachedSoftware *software);
+void inf_cached_software_free (InfCachedSoftware *software);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftwareCache, inf_software_cache_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCachedSoftware, inf_cached_software_free)
