@@ -392,7 +392,7 @@ log_missing_capabilities (const InfSandboxReport *report)
 static void
 probe (InfNode *self)
 {
-  self->report = inf_sandbox_probe ();
+  self->report = inf_sandbox_probe (self->state_dir);
   inf_open_mpi_probe (self->report);
   log_missing_capabilities (self->report);
   g_clear_pointer (&self->blocked_reason, g_free);

@@ -13,6 +13,7 @@
  * quickly, because they keep deleted files on disk. */
 
 #define MAX_PINS 128
+#define KEPT_FRACTION 16
 #define PIN_US G_USEC_PER_SEC
 /* The granularity of file timestamps, on file systems with and without fractional seconds. Two
  * changes within this time may get the same ctime. */
@@ -132,15 +133,18 @@ drop_identity (InfFolderNodes *self, Node *node)
 
 /* Drops a FUSE node that is not in use, to make space in a full table. The client's kernel
  * forgets nodes only under memory pressure. Dropping a closed file is safe, because the kernel
- * looks the file up before each use and accepts a new id. */
+ * looks the file up before each use and accepts a new id.
+ *
+ * A new id would detach a mount, however. A sandbox mounts files before its first command starts,
+ * so they are among the oldest nodes, which are kept. */
 static gboolean
 drop_if_unused (gpointer id, gpointer value, gpointer user_data)
 {
   InfFolderNodes *self = user_data;
   Node *node = value;
 
-  if (S_ISDIR (node->identity.type) || node->pin_fd >= 0
-      || inf_folder_handles_find_any (self->handles, node->id))
+  if (S_ISDIR (node->identity.type) || node->id <= self->max_nodes / KEPT_FRACTION
+      || node->pin_fd >= 0 || inf_folder_handles_find_any (self->handles, node->id))
     return FALSE;
   drop_identity (self, node);
   return TRUE;

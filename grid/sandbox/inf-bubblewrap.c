@@ -3,35 +3,6 @@
 #include "grid/sandbox/inf-sandbox-config-private.h"
 #include "grid/sandbox/helper/inf-staging.h"
 
-#include <fcntl.h>
-#include <glib/gstdio.h>
-#include <sys/stat.h>
-#include <glob.h>
-#include <unistd.h>
-
-/* The lowest descriptor for files passed to bubblewrap. It is above the descriptors of the
- * standard streams and the seccomp filter. */
-#define FIRST_FILE_FD 10
-
-/* The files in /etc that the dynamic loader and the C library read. */
-static const char *const etc_paths[] = {
-  "/etc/alternatives", "/etc/ld.so.cache", "/etc/ld.so.conf", "/etc/ld.so.conf.d", "/etc/localtime",
-};
-
-/* Language and library settings that Debian moves to /etc. Exposing everything that /usr links
- * to would leak secrets, such as TLS private keys, /etc/environment and Maven passwords. */
-#define SETTINGS_GLOB                                                                              \
-  "/etc/{java-*,R,python3*,perl,octave*,julia,"                                                    \
-  "matplotlibrc,fonts,locale.alias,protocols,services,timezone}"
-
-/* These files often hold tokens and passwords, so they are hidden regardless of their
- * permissions. */
-static const char *const secret_names[] = { "Renviron.site", "jmxremote.password", "CPAN", NULL };
-
-/* hwloc needs these paths to find cores and memory. The rest of /sys would reveal the host's
- * network. */
-static const char *const sys_paths[] = { "/sys/devices/system", "/sys/kernel/mm" };
-
 static void
 add_args (GPtrArray *argv, const char *first, ...)
 {
@@ -41,32 +12,6 @@ add_args (GPtrArray *argv, const char *first, ...)
   for (const char *word = first; word; word = va_arg (args, const char *))
     g_ptr_array_add (argv, g_strdup (word));
   va_end (args);
-}
-
-/* Makes @from available read-only at @to in the sandbox. Bubblewrap rereads the whole mount
- * table for every mount, so regular files are copied instead of mounted. */
-static void
-add_read_only (GPtrArray *argv, GArray *fds, const char *from, const char *to)
-{
-  struct stat info;
-
-  if (stat (from, &info) != 0)
-    return;
-  /* Bubblewrap cannot copy a file into /usr, which is already mounted read-only, so files there
-   * are always bind-mounted. */
-  gboolean is_copied = S_ISREG (info.st_mode) && !g_str_has_prefix (to, "/usr/");
-  int fd = is_copied ? open (from, O_RDONLY | O_CLOEXEC) : -1;
-  int high_fd = fd >= 0 ? fcntl (fd, F_DUPFD, FIRST_FILE_FD) : -1;
-  if (fd >= 0)
-    close (fd);
-  if (high_fd < 0)
-    {
-      add_args (argv, "--ro-bind", from, to, NULL);
-      return;
-    }
-  g_autofree char *number = g_strdup_printf ("%d", high_fd);
-  g_array_append_val (fds, high_fd);
-  add_args (argv, "--perms", info.st_mode & S_IXOTH ? "0755" : "0644", "--file", number, to, NULL);
 }
 
 /* With a merged /usr, /lib is a link to usr/lib. On older systems it is a directory. */
@@ -84,57 +29,6 @@ add_system_dir (GPtrArray *argv, const char *path)
     add_args (argv, "--ro-bind", path, path, NULL);
 }
 
-static gboolean
-is_public (const struct stat *info)
-{
-  mode_t needed = S_ISDIR (info->st_mode) ? S_IROTH | S_IXOTH : S_IROTH;
-
-  return (info->st_mode & needed) == needed;
-}
-
-/* Hides files that are not world-readable, because a job may run with the owner's uid. */
-static void
-hide_secrets (GPtrArray *argv, const char *path)
-{
-  g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
-  const char *name;
-  struct stat info;
-
-  while (dir && (name = g_dir_read_name (dir)))
-    {
-      g_autofree char *child = g_build_filename (path, name, NULL);
-
-      if (lstat (child, &info) != 0 || S_ISLNK (info.st_mode))
-        continue;
-      gboolean is_secret = !is_public (&info) || g_strv_contains (secret_names, name);
-      if (is_secret && S_ISDIR (info.st_mode))
-        add_args (argv, "--tmpfs", child, "--remount-ro", child, NULL);
-      else if (is_secret)
-        add_args (argv, "--ro-bind", INF_STAGING_DIR "/empty", child, NULL);
-      else if (S_ISDIR (info.st_mode))
-        hide_secrets (argv, child);
-    }
-}
-
-static void
-add_settings (GPtrArray *argv, GArray *fds)
-{
-  glob_t found = { 0 };
-  struct stat info;
-
-  glob (SETTINGS_GLOB, GLOB_BRACE, NULL, &found);
-  for (gsize i = 0; i < found.gl_pathc; i++)
-    {
-      const char *path = found.gl_pathv[i];
-
-      if (stat (path, &info) != 0 || !is_public (&info))
-        continue;
-      add_read_only (argv, fds, path, path);
-      hide_secrets (argv, path);
-    }
-  globfree (&found);
-}
-
 static void
 add_programs (GPtrArray *argv)
 {
@@ -146,53 +40,6 @@ add_programs (GPtrArray *argv)
 }
 
 static void
-add_system (GPtrArray *argv, GArray *fds, InfSandboxConfig *config)
-{
-  const char *files[] = { "passwd", "group", "nsswitch.conf", "hosts" };
-
-  add_programs (argv);
-  for (guint i = 0; i < G_N_ELEMENTS (etc_paths); i++)
-    add_read_only (argv, fds, etc_paths[i], etc_paths[i]);
-  for (guint i = 0; i < G_N_ELEMENTS (files); i++)
-    {
-      g_autofree char *from = g_strdup_printf (INF_STAGING_DIR "/etc/%s", files[i]);
-      g_autofree char *to = g_strdup_printf ("/etc/%s", files[i]);
-      add_read_only (argv, fds, from, to);
-    }
-  for (guint i = 0; i < G_N_ELEMENTS (sys_paths); i++)
-    add_args (argv, "--ro-bind-try", sys_paths[i], sys_paths[i], NULL);
-  add_args (argv, "--proc", "/proc", "--dev", "/dev", NULL);
-  add_args (argv, "--bind", INF_STAGING_DIR "/shm", "/dev/shm", NULL);
-  add_args (argv, "--bind", INF_STAGING_DIR "/tmp", "/tmp", NULL);
-  /* The sandbox that runs mpiexec does not need the language settings in /etc, and every mount
-   * slows down startup. */
-  if (!*config->agent_dir)
-    add_settings (argv, fds);
-}
-
-static void
-add_binds (GPtrArray *argv, GArray *fds, InfSandboxConfig *config)
-{
-  add_args (argv, "--bind",
-            inf_sandbox_config_mounts_folder (config) ? INF_STAGING_SHARED : INF_STAGING_JOB,
-            INF_SANDBOX_JOB_DIR, NULL);
-  if (*config->agent_dir)
-    add_args (argv, "--ro-bind", INF_STAGING_DIR "/agent", INF_SANDBOX_AGENT_DIR, NULL);
-  for (guint i = 0; i < config->binds->len; i++)
-    {
-      InfSandboxBind *bind = g_ptr_array_index (config->binds, i);
-      g_autofree char *from = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i);
-      add_args (argv, "--ro-bind", from, bind->sandbox_path, NULL);
-    }
-  for (guint i = 0; i < config->files->len; i++)
-    {
-      InfSandboxBind *file = g_ptr_array_index (config->files, i);
-      g_autofree char *from = g_strdup_printf (INF_STAGING_DIR "/file-%u", i);
-      add_read_only (argv, fds, from, file->sandbox_path);
-    }
-}
-
-static void
 add_variable (GPtrArray *argv, const char *name, const char *value)
 {
   add_args (argv, "--setenv", name, value, NULL);
@@ -201,13 +48,14 @@ add_variable (GPtrArray *argv, const char *name, const char *value)
 static void
 add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
 {
+  const char *scratch_dir = inf_sandbox_config_get_scratch_dir (config);
+  g_autofree char *cache_dir = g_build_filename (scratch_dir, ".cache", NULL);
+
   add_args (argv, "--clearenv", NULL);
   add_variable (argv, "PATH", "/usr/local/bin:/usr/bin:/bin:" INF_SANDBOX_BIN_DIR);
-  /* Use the job directory as HOME, so that files written to the home directory are shared
-   * between hosts and become part of the job's output. */
-  add_variable (argv, "HOME", INF_SANDBOX_JOB_DIR);
-  add_variable (argv, "XDG_CACHE_HOME", "/tmp/.cache");
-  add_variable (argv, "TMPDIR", "/tmp");
+  add_variable (argv, "HOME", config->home);
+  add_variable (argv, "XDG_CACHE_HOME", cache_dir);
+  add_variable (argv, "TMPDIR", scratch_dir);
   add_variable (argv, "USER", "job");
   add_variable (argv, "LANG", "C.UTF-8");
 #ifdef __SANITIZE_ADDRESS__ /* LeakSanitizer needs ptrace, which seccomp blocks. */
@@ -245,8 +93,6 @@ add_isolation (GPtrArray *argv, InfSandboxConfig *config, int seccomp_fd)
  * @cwd: the working directory inside the sandbox
  * @env: (array zero-terminated=1): NAME=VALUE pairs that override the sandbox's environment
  * @command: (array zero-terminated=1): the program and its arguments
- * @fds: (element-type int): receives descriptors that bubblewrap must inherit; the caller closes
- *   them
  *
  * Builds a bubblewrap command line that creates user, PID, mount, IPC and UTS namespaces and
  * inherits the caller's network namespace. The environment is passed as arguments, so that a job's
@@ -256,18 +102,19 @@ add_isolation (GPtrArray *argv, InfSandboxConfig *config, int seccomp_fd)
  */
 char **
 inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, int seccomp_fd,
-                     const char *const *env, const char *const *command, GArray *fds)
+                     const char *const *env, const char *const *command)
 {
   g_autoptr (GPtrArray) argv = g_ptr_array_new ();
 
   add_isolation (argv, config, seccomp_fd);
-  add_system (argv, fds, config);
-  add_binds (argv, fds, config);
+  /* Bubblewrap follows links when it creates a mount point, so it may only use these paths, which
+   * neither the job nor its software controls. */
+  add_args (argv, "--bind", INF_STAGING_ROOT, "/", "--proc", "/proc", "--dev", "/dev", "--bind",
+            INF_STAGING_ROOT "/dev/shm", "/dev/shm", NULL);
   add_env (argv, config, env);
-  /* Make these read-only. A job could otherwise fill memory by writing to / or /dev, and raise
+  /* Make these read-only. A job could otherwise fill memory by writing to /dev, and raise
    * its priority through /proc. */
-  add_args (argv, "--remount-ro", "/dev", "--remount-ro", "/proc", "--remount-ro", "/", "--chdir",
-            cwd, "--", NULL);
+  add_args (argv, "--remount-ro", "/dev", "--remount-ro", "/proc", "--chdir", cwd, "--", NULL);
   for (; *command; command++)
     add_args (argv, *command, NULL);
   g_ptr_array_add (argv, NULL);

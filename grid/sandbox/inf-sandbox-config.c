@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
+#include "grid/software/inf-manifest.h"
 
 #include <arpa/inet.h>
 #include <string.h>
@@ -71,7 +72,8 @@ bind_free (gpointer data)
 
 /**
  * inf_sandbox_config_new:
- * @job_dir: the absolute path to mount as /job, the only host directory that the job can write to
+ * @job_dir: the absolute path of the only host directory that the job can write to. It is
+ *   mounted at /job, unless there are shared paths
  * @own_index: this sandbox's number in the job's virtual network
  *
  * Returns: (transfer full): a configuration that lists no other sandboxes and has no memory limit
@@ -90,6 +92,10 @@ inf_sandbox_config_new (const char *job_dir, guint own_index)
   config->files = g_ptr_array_new_with_free_func (bind_free);
   config->agent_dir = g_strdup ("");
   config->folder_program = g_strdup ("");
+  config->software_tree = g_strdup ("");
+  config->software_mounts = g_ptr_array_new_with_free_func (g_free);
+  config->shared_paths = g_ptr_array_new_with_free_func (g_free);
+  config->home = g_strdup (INF_SANDBOX_JOB_DIR);
   config->limits.lowest_priority = TRUE;
   return config;
 }
@@ -107,6 +113,10 @@ inf_sandbox_config_free (InfSandboxConfig *config)
   g_ptr_array_unref (config->files);
   g_free (config->agent_dir);
   g_free (config->folder_program);
+  g_free (config->software_tree);
+  g_ptr_array_unref (config->software_mounts);
+  g_ptr_array_unref (config->shared_paths);
+  g_free (config->home);
   g_free (config);
 }
 
@@ -273,6 +283,103 @@ inf_sandbox_config_add_file (InfSandboxConfig *config, const char *sandbox_path,
   add_pair (config->files, text, sandbox_path);
 }
 
+/**
+ * inf_sandbox_config_set_software:
+ * @tree: the root directory of a cache entry on this machine. Its contents are untrusted, and must
+ *   be world-readable
+ * @is_layer: whether @tree relies on the host's /usr; otherwise it is the whole root
+ * @overlays_usr: whether a layer has files in /usr besides those in the host's module directories
+ *
+ * Gives the job a software environment in place of the host's software.
+ */
+void
+inf_sandbox_config_set_software (InfSandboxConfig *config, const char *tree, gboolean is_layer,
+                                 gboolean overlays_usr)
+{
+  g_free (config->software_tree);
+  config->software_tree = g_strdup (tree);
+  config->is_layer = is_layer;
+  config->overlays_usr = overlays_usr;
+}
+
+/**
+ * inf_sandbox_config_add_software_mount:
+ * @path: a mount point of the environment's manifest
+ *
+ * Keeps the software at @path visible, read-only, if a shared path or /tmp covers it. This may
+ * create placeholders in the job directory; see inf-placeholder.h.
+ */
+void
+inf_sandbox_config_add_software_mount (InfSandboxConfig *config, const char *path)
+{
+  g_ptr_array_add (config->software_mounts, g_strdup (path));
+}
+
+/**
+ * inf_sandbox_config_add_shared_path:
+ * @path: an absolute, normalized path other than "/". The sandbox fails if it is in /proc, /sys,
+ *   /infinity or /dev, except below /dev/shm
+ *
+ * Shows JOB_DIR/@path at @path, writable. It can be a directory, file or link. If it is missing, it
+ * is created as a placeholder directory.
+ */
+void
+inf_sandbox_config_add_shared_path (InfSandboxConfig *config, const char *path)
+{
+  g_ptr_array_add (config->shared_paths, g_strdup (path));
+}
+
+/* Sets $HOME and the home directory in /etc/passwd. The default is /job. */
+void
+inf_sandbox_config_set_home (InfSandboxConfig *config, const char *path)
+{
+  g_free (config->home);
+  config->home = g_strdup (path);
+}
+
+/* Returns the job's $TMPDIR, which is never shared with other hosts. */
+const char *
+inf_sandbox_config_get_scratch_dir (InfSandboxConfig *config)
+{
+  return g_ptr_array_find_with_equal_func (config->shared_paths, "/tmp", g_str_equal, NULL)
+             ? "/infinity/tmp"
+             : "/tmp";
+}
+
+/* Returns a floating reference. */
+static GVariant *
+write_paths (GPtrArray *paths)
+{
+  return g_variant_new_bytestring_array ((const char *const *)paths->pdata, paths->len);
+}
+
+/* Returns a floating reference. */
+static GVariant *
+write_root (InfSandboxConfig *config)
+{
+  return g_variant_new ("(^aybb@aay@aay^ay)", config->software_tree, config->is_layer,
+                        config->overlays_usr, write_paths (config->software_mounts),
+                        write_paths (config->shared_paths), config->home);
+}
+
+static void
+read_root (InfSandboxConfig *config, GVariant *root)
+{
+  g_autofree const char **mounts = NULL;
+  g_autofree const char **shared = NULL;
+  gboolean is_layer, overlays_usr;
+  const char *tree, *home;
+
+  g_variant_get (root, "(^&aybb^a&ay^a&ay^&ay)", &tree, &is_layer, &overlays_usr, &mounts, &shared,
+                 &home);
+  inf_sandbox_config_set_software (config, tree, is_layer, overlays_usr);
+  for (const char **path = mounts; *path; path++)
+    inf_sandbox_config_add_software_mount (config, *path);
+  for (const char **path = shared; *path; path++)
+    inf_sandbox_config_add_shared_path (config, *path);
+  inf_sandbox_config_set_home (config, home);
+}
+
 /* Returns a floating reference. */
 static GVariant *
 write_pairs (GPtrArray *array)
@@ -307,18 +414,32 @@ inf_sandbox_config_to_variant (InfSandboxConfig *config)
   g_hash_table_iter_init (&iter, config->names);
   while (g_hash_table_iter_next (&iter, &index, &name))
     g_variant_builder_add (&names, "{us}", GPOINTER_TO_UINT (index), name);
-  return g_variant_new ("(suaua{us}@a(ss)@a(ss)@a(ss)(ttutb)s(sb))", config->job_dir,
+  return g_variant_new ("(suaua{us}@a(ss)@a(ss)@a(ss)(ttutb)s(sb)@r)", config->job_dir,
                         config->own_index, &participants, &names, write_pairs (config->binds),
                         write_pairs (config->env), write_pairs (config->files),
                         limits->memory_bytes, limits->scratch_bytes, limits->n_processes,
                         limits->file_bytes, limits->lowest_priority, config->agent_dir,
-                        config->folder_program, config->has_one_slot);
+                        config->folder_program, config->has_one_slot, write_root (config));
 }
 
 static gboolean
 is_inside (const char *sandbox_path)
 {
   return g_path_is_absolute (sandbox_path) && !strstr (sandbox_path, "..");
+}
+
+static gboolean
+check_paths (GPtrArray *paths, GError **error)
+{
+  for (guint i = 0; i < paths->len; i++)
+    if (!inf_manifest_path_is_valid (paths->pdata[i]))
+      {
+        g_autofree char *name = g_filename_display_name (paths->pdata[i]);
+
+        g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not a valid mount point", name);
+        return FALSE;
+      }
+  return TRUE;
 }
 
 static gboolean
@@ -369,7 +490,7 @@ check_config (InfSandboxConfig *config, GError **error)
           each->sandbox_path);
       return FALSE;
     }
-  return TRUE;
+  return check_paths (config->software_mounts, error) && check_paths (config->shared_paths, error);
 }
 
 static void
@@ -397,15 +518,16 @@ inf_sandbox_config_from_variant (GVariant *variant, GError **error)
   g_autoptr (GVariantIter) binds = NULL;
   g_autoptr (GVariantIter) env = NULL;
   g_autoptr (GVariantIter) files = NULL;
+  g_autoptr (GVariant) root = NULL;
   const char *job_dir, *agent_dir, *folder_program, *name;
   gboolean has_one_slot;
   InfSandboxLimits limits;
   guint own_index, index;
 
-  g_variant_get (variant, "(&suaua{us}a(ss)a(ss)a(ss)(ttutb)&s(&sb))", &job_dir, &own_index,
+  g_variant_get (variant, "(&suaua{us}a(ss)a(ss)a(ss)(ttutb)&s(&sb)@r)", &job_dir, &own_index,
                  &participants, &names, &binds, &env, &files, &limits.memory_bytes,
                  &limits.scratch_bytes, &limits.n_processes, &limits.file_bytes,
-                 &limits.lowest_priority, &agent_dir, &folder_program, &has_one_slot);
+                 &limits.lowest_priority, &agent_dir, &folder_program, &has_one_slot, &root);
   config = inf_sandbox_config_new (job_dir, own_index);
   while (g_variant_iter_next (participants, "u", &index))
     {
@@ -419,6 +541,7 @@ inf_sandbox_config_from_variant (GVariant *variant, GError **error)
     }
   while (g_variant_iter_next (names, "{u&s}", &index, &name))
     inf_sandbox_config_set_name (config, index, name);
+  read_root (config, root);
   read_pairs (binds, config->binds);
   read_pairs (env, config->env);
   read_pairs (files, config->files);

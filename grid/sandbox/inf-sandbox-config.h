@@ -60,6 +60,12 @@ void inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one
 void inf_sandbox_config_add_file (InfSandboxConfig *config, const char *sandbox_path,
                                   const char *text);
 
+void inf_sandbox_config_set_software (InfSandboxConfig *config, const char *tree, gboolean is_layer,
+                                      gboolean overlays_usr);
+void inf_sandbox_config_add_software_mount (InfSandboxConfig *config, const char *path);
+void inf_sandbox_config_add_shared_path (InfSandboxConfig *config, const char *path);
+void inf_sandbox_config_set_home (InfSandboxConfig *config, const char *path);
+
 GVariant *inf_sandbox_config_to_variant (InfSandboxConfig *config);
 InfSandboxConfig *inf_sandbox_config_from_variant (GVariant *variant, GError **error);
 

@@ -155,16 +155,17 @@ find_folder_remedy (void)
 }
 
 static gboolean
-probe_helper (InfSandboxReport *report)
+probe_helper (InfSandboxReport *report, const char *layer_dir)
 {
   g_autofree char *helper = inf_paths_helper ("infinity-sandbox");
-  const char *argv[] = { helper, "--self-test", NULL };
+  const char *argv[] = { helper, "--self-test", layer_dir, NULL };
   g_autoptr (GError) error = NULL;
   g_autofree char *output = capture_output (argv, &error);
   g_autofree char *namespaces = NULL;
   g_autofree char *network = NULL;
   g_autofree char *cgroups = NULL;
   g_autofree char *folder = NULL;
+  g_autofree char *overlay = NULL;
   g_autofree char *remedy = inf_namespaces_remedy ();
   const char *printed = output ? output : "";
   gboolean has_namespaces = inf_sandbox_probe_parse_line (printed, "user-namespaces", &namespaces);
@@ -181,6 +182,10 @@ probe_helper (InfSandboxReport *report)
   add_finding (report, "shared-folder", report->can_share_folder, FALSE,
                error ? error->message : folder, PURPOSE_FOLDER,
                has_namespaces ? find_folder_remedy () : remedy);
+  /* This is not a capability to show, because jobs run equally well without it. */
+  report->can_overlay = inf_sandbox_probe_parse_line (printed, "overlay", &overlay);
+  if (has_namespaces && !report->can_overlay)
+    g_message ("software environments will use more disk space: %s", overlay);
   return has_namespaces && has_network;
 }
 
@@ -275,6 +280,7 @@ probe_bubblewrap (InfSandboxReport *report, gboolean helper_works)
 
 /**
  * inf_sandbox_probe:
+ * @state_dir: a writable directory on the file system of the software cache
  *
  * Tests this machine's sandbox support by creating a real sandbox, instead of reading system
  * settings. The result is not cached. Blocks for a few tenths of a second, and at most 30 s.
@@ -282,10 +288,17 @@ probe_bubblewrap (InfSandboxReport *report, gboolean helper_works)
  * Returns: (transfer full): the test results
  */
 InfSandboxReport *
-inf_sandbox_probe (void)
+inf_sandbox_probe (const char *state_dir)
 {
   InfSandboxReport *report = inf_sandbox_report_new ();
+  g_autofree char *layer_dir = g_build_filename (state_dir, "overlay-probe-XXXXXX", NULL);
+  gboolean has_layer_dir = g_mkdtemp (layer_dir) != NULL;
 
-  probe_bubblewrap (report, probe_helper (report));
+  /* The uid of a lease must be able to read it, whatever the umask is. */
+  if (has_layer_dir)
+    g_chmod (layer_dir, 0755);
+  probe_bubblewrap (report, probe_helper (report, layer_dir));
+  if (has_layer_dir)
+    g_rmdir (layer_dir);
   return report;
 }

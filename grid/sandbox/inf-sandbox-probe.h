@@ -29,6 +29,7 @@ typedef struct
  * @capabilities: (element-type InfSandboxCapability): the result of each test
  * @can_sandbox: whether this machine can run untrusted jobs
  * @can_share_folder: whether it can mount another host's /job
+ * @can_overlay: whether it can lay a software environment over its /usr
  * @open_mpi_version: for example "4.1.4", or "" if not installed; see inf_open_mpi_probe()
  */
 typedef struct
@@ -36,10 +37,11 @@ typedef struct
   GPtrArray *capabilities;
   gboolean can_sandbox;
   gboolean can_share_folder;
+  gboolean can_overlay;
   char *open_mpi_version;
 } InfSandboxReport;
 
-InfSandboxReport *inf_sandbox_probe (void);
+InfSandboxReport *inf_sandbox_probe (const char *state_dir);
 InfSandboxReport *inf_sandbox_report_new (void);
 void inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolean works,
                              gboolean needed, const char *found, const char *purpose,

@@ -18,6 +18,7 @@
 
 #define START_TIMEOUT_S 20
 #define STOP_STEP_S 3
+#define ENVELOPE_BYTES 16 /* an upper bound for the header of a message */
 
 G_DEFINE_FINAL_TYPE (InfSandbox, inf_sandbox, G_TYPE_OBJECT)
 
@@ -498,6 +499,13 @@ inf_sandbox_start_async (InfSandbox *self, GCancellable *cancellable, GAsyncRead
       return;
     }
   bind_agent (self);
+  g_autoptr (GVariant) config = g_variant_ref_sink (inf_sandbox_config_to_variant (self->config));
+  if (g_variant_get_size (config) > INF_SANDBOX_MAX_MESSAGE_BYTES - ENVELOPE_BYTES)
+    {
+      g_task_return_new_error (task, INF_ERROR, INF_ERROR_TOO_LARGE,
+                               "the job has too many inputs or mount points");
+      return;
+    }
   if (!spawn (self, &error))
     {
       g_task_return_error (task, g_steal_pointer (&error));
@@ -516,8 +524,7 @@ inf_sandbox_start_async (InfSandbox *self, GCancellable *cancellable, GAsyncRead
   GWeakRef *weak = g_new0 (GWeakRef, 1);
   g_weak_ref_init (weak, self);
   g_subprocess_wait_async (self->supervisor, NULL, on_supervisor_exited, weak);
-  inf_sandbox_send (self, inf_sandbox_message_new (INF_SANDBOX_CONFIGURE,
-                                                   inf_sandbox_config_to_variant (self->config)));
+  inf_sandbox_send (self, inf_sandbox_message_new (INF_SANDBOX_CONFIGURE, config));
 }
 
 gboolean

@@ -11,28 +11,33 @@ grid_sandbox_lib = static_library('inf-grid-sandbox',
   'inf-tcp-syn.c',
   include_directories: root_inc,
   c_pch: gio_pch,
-  dependencies: common_dep)
+  dependencies: [common_dep, grid_software_dep])
 
 grid_sandbox_dep = declare_dependency(
   link_with: grid_sandbox_lib,
   include_directories: root_inc,
-  dependencies: common_dep)
+  dependencies: [common_dep, grid_software_dep])
 
 # Code that changes user or mounts file systems is not linked into the daemon.
 grid_sandbox_helper_lib = static_library('inf-grid-sandbox-helper',
   'helper/inf-cgroup.c',
   'helper/inf-job-network.c',
   'helper/inf-lease-uid.c',
+  'helper/inf-mount-tree.c',
   'helper/inf-namespaces.c',
   'helper/inf-netlink.c',
+  'helper/inf-path-fd.c',
   'helper/inf-proxy-socket.c',
   'helper/inf-sandbox-command.c',
   'helper/inf-sandbox-helper.c',
+  'helper/inf-sandbox-root.c',
   'helper/inf-scratch.c',
   'helper/inf-systemd-scope.c',
   'helper/inf-seccomp.c',
   'helper/inf-self-test.c',
+  'helper/inf-shared-paths.c',
   'helper/inf-staging.c',
+  'helper/inf-system-tree.c',
   include_directories: root_inc,
   c_pch: gio_pch,
   dependencies: [common_dep, grid_folder_dep, seccomp_dep, systemd_dep])

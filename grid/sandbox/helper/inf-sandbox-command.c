@@ -21,6 +21,8 @@
 #define MAX_FILES 4096
 /* The descriptor from which bubblewrap reads the seccomp filter. */
 #define SECCOMP_FD 3
+/* The exit status for a failure of Infinity itself. */
+#define EXIT_NO_ROOT 125
 
 static void
 limit (int resource, guint64 value)
@@ -93,16 +95,23 @@ install_fds (const int fds[3], int seccomp_fd)
 }
 
 static void G_GNUC_NORETURN
-run_child (InfSandboxConfig *config, char **argv, const int fds[3], int seccomp_fd)
+run_child (InfSandboxConfig *config, InfSandboxRoot *root, char **argv, const int fds[3],
+           int seccomp_fd)
 {
   char path[] = "PATH=/usr/local/bin:/usr/bin:/bin";
   char *env[] = { path, NULL };
+  g_autoptr (GError) error = NULL;
   sigset_t none;
 
   prctl (PR_SET_PDEATHSIG, SIGKILL);
   sigemptyset (&none);
   sigprocmask (SIG_SETMASK, &none, NULL);
   signal (SIGPIPE, SIG_DFL);
+  if (root && !inf_sandbox_root_wait (root, &error))
+    {
+      dprintf (fds[2], "infinity-sandbox: %s\n", error->message);
+      _exit (EXIT_NO_ROOT);
+    }
   install_fds (fds, seccomp_fd);
   raise_oom_score ();
   if (config->limits.lowest_priority)
@@ -113,8 +122,10 @@ run_child (InfSandboxConfig *config, char **argv, const int fds[3], int seccomp_
   _exit (127);
 }
 
+/* @root is NULL for the shared folder process, which has its own. */
 static pid_t
-start_bubblewrap (InfSandboxConfig *config, char **argv, const int fds[3], GError **error)
+start_bubblewrap (InfSandboxConfig *config, InfSandboxRoot *root, char **argv, const int fds[3],
+                  GError **error)
 {
   int seccomp_fd = open (INF_STAGING_SECCOMP, O_RDONLY | O_CLOEXEC);
   if (seccomp_fd < 0)
@@ -125,7 +136,7 @@ start_bubblewrap (InfSandboxConfig *config, char **argv, const int fds[3], GErro
     }
   pid_t pid = fork ();
   if (pid == 0)
-    run_child (config, argv, fds, seccomp_fd);
+    run_child (config, root, argv, fds, seccomp_fd);
   if (pid < 0)
     g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "cannot start a command: %s",
                  g_strerror (errno));
@@ -152,8 +163,8 @@ check_request (const char *const *argv, const char *cwd, GError **error)
  * Returns: the pid of the bubblewrap process that runs the command, or -1 on failure
  */
 pid_t
-inf_sandbox_command_start (InfSandboxConfig *config, GVariant *request, const int fds[3],
-                           GError **error)
+inf_sandbox_command_start (InfSandboxConfig *config, InfSandboxRoot *root, GVariant *request,
+                           const int fds[3], GError **error)
 {
   g_autofree const char **command = NULL;
   g_autofree const char **extra_env = NULL;
@@ -163,12 +174,8 @@ inf_sandbox_command_start (InfSandboxConfig *config, GVariant *request, const in
   g_variant_get (request, "(u^a&s^a&s&s)", &id, &command, &extra_env, &cwd);
   if (!check_request (command, cwd, error))
     return -1;
-  g_autoptr (GArray) file_fds = g_array_new (FALSE, FALSE, sizeof (int));
-  g_auto (GStrv) argv = inf_bubblewrap_argv (config, cwd, SECCOMP_FD, extra_env, command, file_fds);
-  pid_t pid = start_bubblewrap (config, argv, fds, error);
-  for (guint i = 0; i < file_fds->len; i++)
-    close (g_array_index (file_fds, int, i));
-  return pid;
+  g_auto (GStrv) argv = inf_bubblewrap_argv (config, cwd, SECCOMP_FD, extra_env, command);
+  return start_bubblewrap (config, root, argv, fds, error);
 }
 
 /**
@@ -189,9 +196,9 @@ inf_sandbox_command_start_folder (InfSandboxConfig *config, int fd, GError **err
   g_auto (InfFolderFd) null_fd = open ("/dev/null", O_RDWR | O_CLOEXEC);
 
   if (inf_sandbox_config_mounts_folder (config))
-    return start_bubblewrap (config, argv, (int[]){ owned_fd, null_fd, null_fd }, error);
+    return start_bubblewrap (config, NULL, argv, (int[]){ owned_fd, null_fd, null_fd }, error);
   g_auto (InfFolderFd) inputs_fd = inf_folder_inputs_survey (INF_STAGING_JOB, error);
   if (inputs_fd < 0)
     return -1;
-  return start_bubblewrap (config, argv, (int[]){ owned_fd, inputs_fd, null_fd }, error);
+  return start_bubblewrap (config, NULL, argv, (int[]){ owned_fd, inputs_fd, null_fd }, error);
 }

@@ -63,6 +63,7 @@ enum
 typedef struct
 {
   const InfHelperSetup *setup;
+  InfSandboxRoot *root;
   InfJobNetwork network;
   GHashTable *commands;   /* running commands: pid → request id + 1 */
   GHashTable *connecting; /* sockets that are connecting: descriptor → request id */
@@ -141,7 +142,9 @@ send_plain (Helper *helper, InfSandboxMessageKind kind, GVariant *body)
 static void
 end_with_reason (Helper *helper, const char *reason)
 {
-  send_plain (helper, INF_SANDBOX_FAILED, g_variant_new ("(s)", reason));
+  g_autofree char *valid = g_utf8_make_valid (reason, -1); /* It may contain a path. */
+
+  send_plain (helper, INF_SANDBOX_FAILED, g_variant_new ("(s)", valid));
   helper->ended = TRUE;
 }
 
@@ -232,7 +235,8 @@ handle_exec (Helper *helper, InfSandboxMessage *message)
 
   g_variant_get_child (message->body, 0, "u", &id);
   if (message->n_fds == 3)
-    pid = inf_sandbox_command_start (helper->setup->config, message->body, message->fds, &error);
+    pid = inf_sandbox_command_start (helper->setup->config, helper->root, message->body,
+                                     message->fds, &error);
   else
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID,
                          "a command needs three standard streams");
@@ -587,7 +591,9 @@ set_up (Helper *helper, GError **error)
       if (folder_fd < 0)
         return FALSE;
     }
-  if (!inf_namespaces_drop_capabilities (0, error) || !watch_everything (helper, error))
+  helper->root = inf_sandbox_root_new (config, error);
+  if (!helper->root || !inf_namespaces_drop_capabilities (0, error)
+      || !watch_everything (helper, error))
     return FALSE;
   if (folder_fd >= 0)
     helper->folder_pid = inf_sandbox_command_start_folder (config, folder_fd, error);
@@ -618,7 +624,8 @@ inf_sandbox_helper_run (const InfHelperSetup *setup)
     }
   send_fd (&helper, INF_SANDBOX_READY, g_variant_new ("()"), helper.proxy_fd);
   serve (&helper);
-  g_auto (GStrv) discarded = inf_scratch_list_files ();
+  g_auto (GStrv) discarded
+      = inf_scratch_list_files (inf_sandbox_config_get_scratch_dir (setup->config));
   if (discarded[0])
     send_plain (&helper, INF_SANDBOX_DISCARDED, g_variant_new ("(^as)", discarded));
   return 0;

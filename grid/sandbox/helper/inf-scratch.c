@@ -1,5 +1,6 @@
 #include "grid/sandbox/helper/inf-scratch.h"
 
+#include "grid/folder/inf-placeholder.h"
 #include "grid/sandbox/helper/inf-staging.h"
 
 #include <dirent.h>
@@ -36,6 +37,8 @@ typedef struct
 static gboolean
 is_ignored (const char *path)
 {
+  if (g_str_has_prefix (path, "/infinity/"))
+    path += strlen ("/infinity");
   for (guint i = 0; i < G_N_ELEMENTS (ignored); i++)
     if (fnmatch (ignored[i], path, 0) == 0)
       return TRUE;
@@ -56,6 +59,7 @@ scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
   int fd = openat (parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   DIR *stream = fd >= 0 && strlen (path) < MAX_PATH_BYTES ? fdopendir (fd) : NULL;
   struct dirent *entry;
+  struct stat info;
 
   if (!stream)
     {
@@ -75,7 +79,9 @@ scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
       /* tmpfs always sets d_type. */
       if (entry->d_type == DT_DIR)
         scan_directory (scan, fd, entry->d_name, child);
-      else if (entry->d_type == DT_REG)
+      else if (entry->d_type == DT_REG
+               && (fstatat (fd, entry->d_name, &info, AT_SYMLINK_NOFOLLOW) < 0
+                   || !inf_is_placeholder (&info)))
         add_path (scan, child);
     }
   closedir (stream);
@@ -83,6 +89,7 @@ scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
 
 /**
  * inf_scratch_list_files:
+ * @scratch_dir: the job's $TMPDIR, which ends in "/tmp"
  *
  * Lists the regular files in the job's `/tmp` and `/dev/shm`, which vanish with the sandbox. A
  * directory that cannot be read is listed in place of its files.
@@ -90,11 +97,11 @@ scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
  * Returns: (transfer full): the first 50, as absolute paths inside the sandbox, in valid UTF-8
  */
 GStrv
-inf_scratch_list_files (void)
+inf_scratch_list_files (const char *scratch_dir)
 {
   Scan scan = { .paths = g_ptr_array_new () };
 
-  scan_directory (&scan, AT_FDCWD, INF_STAGING_DIR "/tmp", "/tmp");
+  scan_directory (&scan, AT_FDCWD, INF_STAGING_DIR "/tmp", scratch_dir);
   scan_directory (&scan, AT_FDCWD, INF_STAGING_DIR "/shm", "/dev/shm");
   g_ptr_array_add (scan.paths, NULL);
   return (GStrv)g_ptr_array_free (scan.paths, FALSE);

@@ -2,4 +2,4 @@
 
 #include <glib.h>
 
-GStrv inf_scratch_list_files (void);
+GStrv inf_scratch_list_files (const char *scratch_dir);

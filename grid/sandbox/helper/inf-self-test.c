@@ -7,10 +7,12 @@
 #include "grid/sandbox/helper/inf-lease-uid.h"
 #include "grid/sandbox/helper/inf-namespaces.h"
 #include "grid/sandbox/helper/inf-staging.h"
+#include "grid/sandbox/helper/inf-system-tree.h"
 #include "grid/sandbox/inf-sandbox-config.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -122,6 +124,16 @@ try_folder (char **ret_found, GError **error)
   return enter_as_a_lease_would (error) && inf_folder_mount (INF_STAGING_DIR, error) >= 0;
 }
 
+/* The layer is the working directory, which stays accessible in new namespaces and under a uid that
+ * cannot enter its parents. */
+static gboolean
+try_overlay (char **ret_found, GError **error)
+{
+  *ret_found = g_strdup ("unprivileged overlay mounts on /usr");
+  return enter_as_a_lease_would (error)
+         && inf_system_tree_overlay_usr (open (".", O_PATH), INF_STAGING_DIR, error);
+}
+
 static void
 run_step (const char *name, Step step)
 {
@@ -143,15 +155,20 @@ run_step (const char *name, Step step)
 
 /**
  * inf_self_test_run:
+ * @layer_dir: a world-readable directory to test overlay mounts with
  *
  * Returns: the exit status of `infinity-sandbox --self-test`
  */
 int
-inf_self_test_run (void)
+inf_self_test_run (const char *layer_dir)
 {
   run_step ("user-namespaces", try_namespaces);
   run_step ("job-network", try_network);
   run_step ("cgroups", try_cgroup);
   run_step ("shared-folder", try_folder);
+  if (chdir (layer_dir) == 0)
+    run_step ("overlay", try_overlay);
+  else
+    printf ("overlay\tno\tcannot use the software cache: %s\n", g_strerror (errno));
   return 0;
 }

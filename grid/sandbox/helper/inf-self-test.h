@@ -2,4 +2,4 @@
 
 #include <glib.h>
 
-int inf_self_test_run (void);
+int inf_self_test_run (const char *layer_dir);

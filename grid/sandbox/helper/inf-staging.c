@@ -18,6 +18,9 @@
  *   /tmp/agent       the agent server's directory (launcher only)
  *   /tmp/folder      infinity-folder, if /job is shared
  *   /tmp/shared      the mount point for the first host's job directory
+ *   /tmp/system      the cache entry, if any; see inf-system-tree.c
+ *   /tmp/usr         the mount point for the overlay of a layer and the host's /usr
+ *   /tmp/root        the mount point for the job's root; see inf-sandbox-root.c
  *   /tmp/bind-N      the N-th read-only bind mount
  *   /tmp/etc         passwd, group, hosts, nsswitch.conf
  *   /tmp/file-N      the N-th generated file
@@ -39,7 +42,7 @@ static const char *const scratch_dirs[] = { INF_STAGING_DIR "/tmp", INF_STAGING_
 typedef struct
 {
   InfSandboxConfig *config;
-  GArray *fds; /* job dir, agent dir, infinity-folder, binds; -1 if unused */
+  GArray *fds; /* job dir, agent dir, infinity-folder, software, binds; -1 if unused */
 } Sources;
 
 static int
@@ -78,7 +81,8 @@ open_sources (Sources *staging, GError **error)
 
   if (!add_source (staging, config->job_dir, error)
       || !add_source (staging, config->agent_dir, error)
-      || !add_source (staging, config->folder_program, error))
+      || !add_source (staging, config->folder_program, error)
+      || !add_source (staging, config->software_tree, error))
     return FALSE;
   for (guint i = 0; i < config->binds->len; i++)
     {
@@ -157,6 +161,9 @@ write_files (Sources *staging, GError **error)
 {
   GPtrArray *files = staging->config->files;
   g_autofree char *hosts = hosts_text (staging->config);
+  /* The file's format cannot represent these characters. */
+  const char *home = strpbrk (staging->config->home, ":\n") ? "/" : staging->config->home;
+  g_autofree char *passwd = g_strdup_printf ("job:x:1000:1000:job:%s:/bin/bash\n", home);
 
   for (guint i = 0; i < files->len; i++)
     {
@@ -166,13 +173,12 @@ write_files (Sources *staging, GError **error)
     }
   if (mkdir (INF_STAGING_DIR "/etc", 0755) < 0)
     return fail_with_errno (error, "cannot create", INF_STAGING_DIR "/etc");
-  return write_text (INF_STAGING_DIR "/etc/passwd",
-                     "job:x:1000:1000:job:" INF_SANDBOX_JOB_DIR ":/bin/bash\n", error)
+  return write_text (INF_STAGING_DIR "/etc/passwd", passwd, error)
          && write_text (INF_STAGING_DIR "/etc/group", "job:x:1000:\n", error)
          && write_text (INF_STAGING_DIR "/etc/nsswitch.conf",
                         "passwd: files\ngroup: files\nhosts: files\n", error)
          && write_text (INF_STAGING_DIR "/etc/hosts", hosts, error)
-         && write_text (INF_STAGING_DIR "/empty", "", error);
+         && write_text (INF_STAGING_EMPTY, "", error);
 }
 
 static gboolean
@@ -190,6 +196,9 @@ write_filter (gboolean memory_is_accounted, GError **error)
 static gboolean
 bind_sources (Sources *staging, GError **error)
 {
+  const char *dirs[]
+      = { INF_STAGING_SHARED, INF_STAGING_SYSTEM, INF_STAGING_USR, INF_STAGING_ROOT };
+
   if (!mount_one (g_array_index (staging->fds, int, 0), INF_STAGING_JOB, error))
     return FALSE;
   if (*staging->config->agent_dir
@@ -198,11 +207,15 @@ bind_sources (Sources *staging, GError **error)
   if (*staging->config->folder_program
       && !mount_one (g_array_index (staging->fds, int, 2), INF_STAGING_FOLDER_PROGRAM, error))
     return FALSE;
-  if (mkdir (INF_STAGING_SHARED, 0755) < 0)
-    return fail_with_errno (error, "cannot create", INF_STAGING_SHARED);
-  for (guint i = 3; i < staging->fds->len; i++)
+  if (*staging->config->software_tree
+      && !mount_one (g_array_index (staging->fds, int, 3), INF_STAGING_SYSTEM, error))
+    return FALSE;
+  for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
+    if (mkdir (dirs[i], 0755) < 0 && errno != EEXIST)
+      return fail_with_errno (error, "cannot create", dirs[i]);
+  for (guint i = 4; i < staging->fds->len; i++)
     {
-      g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i - 3);
+      g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i - 4);
       if (!mount_one (g_array_index (staging->fds, int, i), target, error))
         return FALSE;
     }

@@ -6,6 +6,10 @@
 #define INF_STAGING_SECCOMP INF_STAGING_DIR "/seccomp"
 #define INF_STAGING_JOB INF_STAGING_DIR "/job"
 #define INF_STAGING_SHARED INF_STAGING_DIR "/shared"
+#define INF_STAGING_SYSTEM INF_STAGING_DIR "/system"
+#define INF_STAGING_USR INF_STAGING_DIR "/usr"
+#define INF_STAGING_ROOT INF_STAGING_DIR "/root"
+#define INF_STAGING_EMPTY INF_STAGING_DIR "/empty"
 #define INF_STAGING_FOLDER_PROGRAM INF_STAGING_DIR "/folder"
 
 guint64 inf_staging_count_scratch_bytes (void);

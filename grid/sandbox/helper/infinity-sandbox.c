@@ -8,8 +8,8 @@
  * The supervisor kills the helper when infinityd dies or sends SIGTERM. Once the supervisor has
  * exited, no process of the sandbox remains.
  *
- * `infinity-sandbox --self-test` prints which features work on this machine, for
- * inf_sandbox_probe().
+ * `infinity-sandbox --self-test DIR` prints which features work on this machine, for
+ * inf_sandbox_probe(). DIR is an empty directory on the file system of the software cache.
  *
  * Exit status: 0 after a stop, 1 if the sandbox could not be created, 2 for a usage error. */
 
@@ -257,13 +257,13 @@ main (int argc, char **argv)
   sigset_t signals;
 
   closefrom (STDERR_FILENO + 1);
-  if (argc == 2 && g_str_equal (argv[1], "--self-test"))
-    return inf_self_test_run ();
+  if (argc == 3 && g_str_equal (argv[1], "--self-test"))
+    return inf_self_test_run (argv[2]);
   supervisor.control_fd = fcntl (STDIN_FILENO, F_DUPFD_CLOEXEC, 10);
   if (argc != 1 || supervisor.control_fd < 0)
     {
       g_printerr (
-          "usage: infinity-sandbox [--self-test]\n"
+          "usage: infinity-sandbox [--self-test DIR]\n"
           "This program is started by infinityd, with a control socket on standard input.\n");
       return 2;
     }
