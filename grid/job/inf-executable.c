@@ -95,7 +95,7 @@ read_imports (InfExecutable *self, int fd, guint64 offset, guint64 size_bytes)
 
 static void
 read_dynamic (InfExecutable *self, int fd, guint64 offset, const Elf64_Phdr *segments,
-              gsize n_segments)
+              gsize n_segments, gboolean reads_imports)
 {
   Elf64_Dyn entries[MAX_ENTRIES];
   gsize n_entries = read_items (fd, offset, entries, sizeof *entries, MAX_ENTRIES);
@@ -118,22 +118,22 @@ read_dynamic (InfExecutable *self, int fd, guint64 offset, const Elf64_Phdr *seg
       if (!is_path && entries[i].d_tag != DT_NEEDED)
         continue;
       text[read_items (fd, strings + entries[i].d_un.d_val, text, 1, MAX_STRING_BYTES)] = '\0';
+      char **search_path = entries[i].d_tag == DT_RPATH ? &self->rpath : &self->runpath;
+      if (!is_path)
+        g_ptr_array_add (self->needed, g_strdup (text));
+      else if (!*search_path)
+        *search_path = g_strdup (text);
       if (is_path)
         self->has_own_path = self->has_own_path || is_visible_in_sandbox (text);
       else if (inf_library_name_is_plain (text))
         g_ptr_array_add (self->libraries, g_strdup (text));
     }
-  read_imports (self, fd, strings, strings_bytes);
+  if (reads_imports)
+    read_imports (self, fd, strings, strings_bytes);
 }
 
-/**
- * inf_executable_read:
- *
- * Returns: (transfer full) (nullable): the program's requirements, or %NULL if @fd is not a 64-bit
- *   ELF file in native byte order (a script, for example)
- */
-InfExecutable *
-inf_executable_read (int fd)
+static InfExecutable *
+read_file (int fd, gboolean reads_imports)
 {
   Elf64_Ehdr header;
   Elf64_Phdr segments[MAX_SEGMENTS];
@@ -147,11 +147,38 @@ inf_executable_read (int fd)
   gsize n_segments = read_items (fd, header.e_phoff, segments, sizeof *segments,
                                  MIN (header.e_phnum, MAX_SEGMENTS));
   self->machine = header.e_machine;
+  self->needed = g_ptr_array_new_with_free_func (g_free);
   self->libraries = g_ptr_array_new_with_free_func (g_free);
   for (gsize i = 0; i < n_segments; i++)
     if (segments[i].p_type == PT_DYNAMIC)
-      read_dynamic (self, fd, segments[i].p_offset, segments, n_segments);
+      read_dynamic (self, fd, segments[i].p_offset, segments, n_segments, reads_imports);
+    else if (segments[i].p_type == PT_INTERP && !self->interpreter)
+      {
+        char text[MAX_STRING_BYTES];
+
+        self->interpreter = g_strndup (text, read_items (fd, segments[i].p_offset, text, 1,
+                                                         MIN (segments[i].p_filesz, sizeof text)));
+      }
   return self;
+}
+
+/**
+ * inf_executable_read:
+ *
+ * Returns: (transfer full) (nullable): the program's requirements, or %NULL if @fd is not a 64-bit
+ *   ELF file in native byte order (a script, for example)
+ */
+InfExecutable *
+inf_executable_read (int fd)
+{
+  return read_file (fd, TRUE);
+}
+
+/* Like inf_executable_read(), but faster: it leaves @is_self_contained and @uses_mpi_io unset. */
+InfExecutable *
+inf_executable_read_links (int fd)
+{
+  return read_file (fd, FALSE);
 }
 
 void
@@ -160,5 +187,9 @@ inf_executable_free (InfExecutable *self)
   if (!self)
     return;
   g_ptr_array_unref (self->libraries);
+  g_ptr_array_unref (self->needed);
+  g_free (self->interpreter);
+  g_free (self->rpath);
+  g_free (self->runpath);
   g_free (self);
 }

@@ -7,6 +7,10 @@
  * @machine: the ELF machine type (e_machine)
  * @libraries: (element-type utf8): the required shared libraries whose names pass
  *   inf_library_name_is_plain()
+ * @needed: (element-type filename): all required shared libraries, unchecked
+ * @interpreter: (nullable): the path of its dynamic loader
+ * @rpath: (nullable): its RPATH
+ * @runpath: (nullable): its RUNPATH
  * @has_own_path: whether its RPATH or RUNPATH includes a directory that is visible in the sandbox
  * @is_self_contained: whether it cannot use MPI: it links only the C and C++ runtime libraries, and
  *   imports nothing that loads code or starts processes
@@ -18,12 +22,17 @@ typedef struct
 {
   guint machine;
   GPtrArray *libraries;
+  GPtrArray *needed;
+  char *interpreter;
+  char *rpath;
+  char *runpath;
   gboolean has_own_path;
   gboolean is_self_contained;
   gboolean uses_mpi_io;
 } InfExecutable;
 
 InfExecutable *inf_executable_read (int fd);
+InfExecutable *inf_executable_read_links (int fd);
 void inf_executable_free (InfExecutable *self);
 
 gboolean inf_library_name_is_plain (const char *name);

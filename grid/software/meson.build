@@ -1,5 +1,9 @@
 grid_software_deps = [grid_job_dep, archive_dep, json_dep]
 
+# Debian's name for the architecture in library paths, such as x86_64-linux-gnu.
+multiarch = run_command(meson.get_compiler('c').cmd_array(), '-print-multiarch',
+  check: false).stdout().strip()
+
 grid_software_lib = static_library('inf-grid-software',
   'detect/inf-python-imports.c',
   'detect/inf-script-scan.c',
@@ -11,10 +15,21 @@ grid_software_lib = static_library('inf-grid-software',
   'inf-cached-software.c',
   'inf-content-file.c',
   'inf-host-usr.c',
+  'detect/inf-closure.c',
+  'detect/inf-dpkg.c',
+  'detect/inf-file-tree.c',
+  'detect/inf-hash-cache.c',
+  'detect/inf-job-places.c',
+  'detect/inf-loader.c',
+  'detect/inf-mpi-installation.c',
+  'detect/inf-package-set.c',
+  'detect/inf-prefix.c',
+  'detect/inf-software-finder.c',
   'inf-manifest.c',
   'inf-module-dirs.c',
   'inf-software-cache.c',
   'inf-software.c',
+  c_args: '-DINF_MULTIARCH="@0@"'.format(multiarch),
   c_pch: gio_pch,
   dependencies: grid_software_deps)
 

@@ -1,0 +1,516 @@
+#include "grid/software/detect/inf-closure.h"
+
+#include "common/inf-error.h"
+#include "grid/software/detect/inf-mpi-installation.h"
+#include "grid/software/detect/inf-package-set.h"
+#include "grid/software/detect/inf-prefix.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#define MAX_WARNINGS 10
+
+/* A directory whose contents have yet to be included. */
+typedef struct
+{
+  InfPrefix prefix;
+  InfSoftwarePart *part;
+} Pending;
+
+struct _InfClosure
+{
+  const InfDpkg *dpkg;
+  InfFileTree *tree;
+  InfLoader *loader;
+  InfJobPlaces *places;
+  InfSoftware *software;
+  InfCopy *progress;
+  InfPackageSet *packages;
+  GHashTable *claimed; /* each InfFile whose origin has been decided */
+  GHashTable *queued;  /* the top of each Pending -> its InfSoftwarePart */
+  GArray *pending;
+  InfFile *open_mpi;
+  InfFile *mpich;
+  GError *error; /* the first one */
+};
+
+/* All arguments must outlive the closure. Parts and warnings are added to @software. */
+InfClosure *
+inf_closure_new (const InfDpkg *dpkg, InfFileTree *tree, InfLoader *loader, InfJobPlaces *places,
+                 InfSoftware *software, InfCopy *progress)
+{
+  InfClosure *self = g_new (InfClosure, 1);
+
+  *self = (InfClosure){ dpkg, tree, loader, places, software, progress };
+  self->packages = inf_package_set_new (dpkg, tree, software);
+  self->claimed = g_hash_table_new (NULL, NULL);
+  self->queued = g_hash_table_new (NULL, NULL);
+  self->pending = g_array_new (FALSE, FALSE, sizeof (Pending));
+  return self;
+}
+
+void
+inf_closure_free (InfClosure *self)
+{
+  if (!self)
+    return;
+  inf_package_set_free (self->packages);
+  g_hash_table_unref (self->claimed);
+  g_hash_table_unref (self->queued);
+  g_array_unref (self->pending);
+  g_clear_error (&self->error);
+  g_free (self);
+}
+
+static void G_GNUC_PRINTF (2, 3) warn (InfClosure *self, const char *format, ...)
+{
+  char ***warnings = &self->software->warnings;
+  guint n = g_strv_length (*warnings);
+  va_list args;
+
+  va_start (args, format);
+  g_autofree char *raw = g_strdup_vprintf (format, args);
+  va_end (args);
+  g_autofree char *text = g_strdelimit (g_utf8_make_valid (raw, -1), "\n\r\033", '?');
+  if (n >= MAX_WARNINGS || g_strv_contains ((const char *const *)*warnings, text))
+    return;
+  *warnings = g_renew (char *, *warnings, n + 2);
+  (*warnings)[n] = g_steal_pointer (&text);
+  (*warnings)[n + 1] = NULL;
+}
+
+static gboolean
+is_started (InfUse use)
+{
+  return use == INF_USE_PROGRAM || use == INF_USE_TASK;
+}
+
+static gboolean
+should_stop (InfClosure *self)
+{
+  return self->error || !inf_copy_advance (self->progress, 0, &self->error);
+}
+
+static InfSoftwarePart *
+add_part (InfClosure *self, InfSoftwarePartKind kind, const InfFile *file)
+{
+  g_autofree char *name = g_filename_display_name (file->path);
+
+  return inf_software_add_part (self->software, kind, name, NULL);
+}
+
+/* Prefixes are read last, so that the libraries that the job is known to load are found first. */
+static void
+queue_prefix (InfClosure *self, const InfPrefix *prefix)
+{
+  if (g_hash_table_contains (self->queued, prefix->top))
+    return;
+  Pending pending = { *prefix, add_part (self, prefix->kind, prefix->top) };
+  g_hash_table_insert (self->queued, prefix->top, pending.part);
+  g_array_append_val (self->pending, pending);
+}
+
+static gboolean
+is_queued (InfClosure *self, const InfFile *file)
+{
+  for (const InfFile *dir = file; dir; dir = dir->parent)
+    {
+      const InfSoftwarePart *part = g_hash_table_lookup (self->queued, dir);
+
+      if (part && part->kind == INF_SOFTWARE_PART_DIRECTORY)
+        return TRUE;
+    }
+  return FALSE;
+}
+
+static gboolean
+may_send (InfClosure *self, const InfFile *file)
+{
+  if (inf_file_is_below_path (file, "/etc") || !inf_manifest_path_is_valid (file->path))
+    return inf_system_file_is_shareable (file) && inf_manifest_path_is_valid (file->path);
+  if (file->is_public || file->target || access (file->path, R_OK) == 0)
+    return TRUE;
+  warn (self, "'%s' is not sent, because you cannot read it", file->path);
+  return FALSE;
+}
+
+/* Returns: whether a package owns @file */
+static gboolean
+claim_for_package (InfClosure *self, InfFile *file, InfUse use)
+{
+  gboolean is_command = use != INF_USE_SUPPORT && (file->mode & 0111) && !file->target
+                        && (use != INF_USE_COMMAND || g_str_has_suffix (file->parent->name, "bin"));
+
+  /* Infinity's own package would bring the daemon and all its libraries. */
+  if (use == INF_USE_TASK)
+    return FALSE;
+  if (file->part && !is_command)
+    return file->part->kind == INF_SOFTWARE_PART_PACKAGE;
+  const InfPackage *owner = inf_dpkg_find_owner (self->dpkg, file->path);
+  if (!owner)
+    return FALSE;
+  InfSoftwarePart *part = inf_package_set_add (self->packages, owner);
+  if (is_command)
+    inf_package_set_add_companions (self->packages, owner);
+  /* The package is sent without its documentation, unless the job uses it. */
+  if (inf_system_file_is_shareable (file))
+    inf_file_tree_include (self->tree, file, part);
+  else
+    warn (self, "'%s' is not sent, because it is a private file of the system", file->path);
+  return TRUE;
+}
+
+/* Returns: whether @file is in a prefix */
+static gboolean
+claim_for_prefix (InfClosure *self, InfFile *file)
+{
+  InfPrefix prefix;
+
+  if (!inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix))
+    return is_queued (self, file);
+  queue_prefix (self, &prefix);
+  return TRUE;
+}
+
+static void
+add_companions (InfClosure *self, InfFile *file)
+{
+  g_autoptr (GPtrArray) paths = inf_list_companion_files (self->tree, file);
+
+  for (guint i = 0; i < paths->len; i++)
+    {
+      g_autofree char *path = g_canonicalize_filename (paths->pdata[i], NULL);
+
+      inf_closure_add_path (self, path, INF_USE_SUPPORT);
+    }
+}
+
+/* A program in /opt/NAME/bin has /opt/NAME to itself, and usually reads its data from there. */
+static gboolean
+claim_for_opt (InfClosure *self, InfFile *file)
+{
+  InfFile *top = file->parent->parent;
+
+  if (!g_str_equal (file->parent->name, "bin") || !g_str_has_prefix (top->path, "/opt/")
+      || inf_job_places_is_above_user_dir (self->places, top)
+      || inf_file_is_inside (top, self->places->home)
+      || inf_file_is_inside (top, self->places->working_dir))
+    return FALSE;
+  queue_prefix (self, &(InfPrefix){ top, INF_SOFTWARE_PART_DIRECTORY });
+  return TRUE;
+}
+
+/* Includes a regular file or a link: with its package, with its prefix, or by itself. */
+static void
+claim (InfClosure *self, InfFile *file, InfUse use)
+{
+  gboolean is_new = g_hash_table_add (self->claimed, file);
+
+  if ((!is_new && use == INF_USE_SUPPORT) || claim_for_package (self, file, use) || file->part
+      || claim_for_prefix (self, file) || inf_job_places_is_input (self->places, file))
+    return;
+  if (!file->target && (use == INF_USE_PROGRAM || use == INF_USE_COMMAND)
+      && claim_for_opt (self, file))
+    return;
+  if (is_started (use))
+    g_hash_table_add (self->places->inputs, file);
+  else if (may_send (self, file))
+    inf_file_tree_include (self->tree, file, add_part (self, INF_SOFTWARE_PART_FILE, file));
+  add_companions (self, file);
+}
+
+static void
+claim_steps (InfClosure *self, GPtrArray *steps)
+{
+  for (guint i = 0; i < steps->len; i++)
+    {
+      InfFile *step = steps->pdata[i];
+
+      if (step->target)
+        claim (self, step, INF_USE_SUPPORT);
+      else if (!step->part && inf_file_is_below_path (step, "/usr"))
+        inf_file_tree_include (self->tree, step, add_part (self, INF_SOFTWARE_PART_FILE, step));
+    }
+}
+
+static void
+report_missing (InfClosure *self, const char *path, GPtrArray *missing, InfUse use)
+{
+  g_ptr_array_add (missing, NULL);
+  g_autofree char *names = g_strjoinv (", ", (char **)missing->pdata);
+  g_autofree char *raw = g_strdup_printf (
+      "'%s' needs %s, which cannot be found on this machine; install the missing libraries or add "
+      "their directory to LD_LIBRARY_PATH",
+      path, names);
+  g_autofree char *text = g_utf8_make_valid (raw, -1);
+
+  /* A script may set LD_LIBRARY_PATH itself, or never run the command. */
+  if (!is_started (use))
+    warn (self, "%s", text);
+  else if (!self->error)
+    g_set_error_literal (&self->error, INF_ERROR, INF_ERROR_NOT_FOUND, text);
+}
+
+static void
+add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
+{
+  const InfExecutable *elf = inf_loader_read (self->loader, file);
+  gboolean is_used = is_started (use) || use == INF_USE_COMMAND;
+
+  if (!elf)
+    return;
+  g_autoptr (GPtrArray) missing = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+  g_autoptr (GPtrArray) paths
+      = inf_loader_list_libraries (self->loader, file, path, is_used && elf->interpreter, missing);
+  for (guint i = 0; i < paths->len; i++)
+    {
+      const char *name = strrchr (paths->pdata[i], '/') + 1;
+      InfFile *library
+          = inf_file_tree_resolve (self->tree, self->places->working_dir, paths->pdata[i], steps);
+
+      claim (self, library, INF_USE_SUPPORT);
+      if (is_used && !self->open_mpi && inf_library_is_open_mpi (name))
+        self->open_mpi = library;
+      if (is_used && !self->mpich && inf_library_is_mpich (name))
+        self->mpich = library;
+    }
+  claim_steps (self, steps);
+  /* A module may rely on libraries that its interpreter has loaded. */
+  if (missing->len > 0 && (is_started (use) || (is_used && elf->interpreter)))
+    report_missing (self, path, missing, use);
+}
+
+static gboolean
+may_be_elf (const InfFile *file)
+{
+  const char *extension = strrchr (file->name, '.');
+
+  return S_ISREG (file->mode)
+         && (strstr (file->name, ".so")
+             || ((file->mode & 0111) && (!extension || !g_str_equal (extension, ".py"))));
+}
+
+/* Adds the libraries of the modules in a directory that is included in another way. */
+static void
+add_libraries_below (InfClosure *self, InfFile *dir)
+{
+  g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, dir);
+
+  for (guint i = 0; i < children->len && !should_stop (self); i++)
+    {
+      InfFile *child = children->pdata[i];
+
+      if (S_ISDIR (child->mode))
+        add_libraries_below (self, child);
+      else if (S_ISREG (child->mode) && strstr (child->name, ".so"))
+        add_libraries (self, child, child->path, INF_USE_COMMAND);
+    }
+}
+
+/* Adds the packages that have files in @dir, and the files there that no package owns. */
+static void
+add_package_dir (InfClosure *self, InfFile *dir, InfUse use)
+{
+  g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, dir);
+
+  for (guint i = 0; i < children->len && !should_stop (self); i++)
+    {
+      InfFile *child = children->pdata[i];
+
+      if (!inf_system_file_is_shareable (child) || g_str_equal (child->name, "__pycache__"))
+        continue;
+      if (S_ISDIR (child->mode))
+        inf_closure_add_path (self, child->path, use == INF_USE_NAMED ? use : INF_USE_SUPPORT);
+      else
+        claim (self, child, INF_USE_SUPPORT);
+    }
+}
+
+static void
+add_dir (InfClosure *self, InfFile *dir, InfUse use)
+{
+  if (use != INF_USE_NAMED && inf_job_places_is_above_user_dir (self->places, dir))
+    return;
+  if (use == INF_USE_COMMAND)
+    add_libraries_below (self, dir);
+  if ((!g_hash_table_add (self->claimed, dir) && use != INF_USE_NAMED)
+      || claim_for_prefix (self, dir))
+    return;
+  /* Packages list /opt, /home and /usr/local, but have no files there. */
+  if (inf_file_is_below_path (dir, "/usr") && !inf_file_is_below_path (dir, "/usr/local")
+      && inf_dpkg_find_owner (self->dpkg, dir->path))
+    add_package_dir (self, dir, use);
+  else if (use == INF_USE_NAMED || !inf_job_places_is_input (self->places, dir))
+    {
+      queue_prefix (self, &(InfPrefix){ dir, INF_SOFTWARE_PART_DIRECTORY });
+      if (use == INF_USE_COMMAND)
+        add_companions (self, dir);
+    }
+}
+
+/**
+ * inf_closure_add_path:
+ * @path: an absolute path
+ *
+ * Adds a file or a directory, the links that lead to it, and the libraries that it needs. Errors
+ * are reported by inf_closure_finish().
+ *
+ * Returns: (transfer none) (nullable): the file or directory, or %NULL if there is none
+ */
+InfFile *
+inf_closure_add_path (InfClosure *self, const char *path, InfUse use)
+{
+  g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+  InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, steps);
+
+  if (!file || !file->parent || should_stop (self))
+    return file;
+  if (S_ISDIR (file->mode))
+    add_dir (self, file, use);
+  else
+    {
+      claim (self, file, use);
+      add_libraries (self, file, path, use);
+    }
+  claim_steps (self, steps);
+  return file;
+}
+
+/* Returns: whether the package is installed */
+gboolean
+inf_closure_add_package (InfClosure *self, const char *name, InfUse use)
+{
+  const InfPackage *package = inf_dpkg_lookup (self->dpkg, name);
+
+  if (package)
+    inf_package_set_add (self->packages, package);
+  if (package && use == INF_USE_NAMED)
+    inf_package_set_add_companions (self->packages, package);
+  return package != NULL;
+}
+
+/* Adds the conda environment or venv at the nullable @path, if there is one. */
+void
+inf_closure_add_environment (InfClosure *self, const char *path)
+{
+  InfFile *dir = path ? inf_file_tree_resolve (self->tree, NULL, path, NULL) : NULL;
+  InfPrefix prefix;
+
+  if (dir && inf_prefix_recognize (self->tree, dir, self->places->user_dirs, &prefix))
+    inf_closure_add_path (self, path, INF_USE_NAMED);
+}
+
+static void
+include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *links)
+{
+  g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, dir);
+
+  inf_file_tree_include (self->tree, dir, pending->part);
+  for (guint i = 0; i < children->len; i++)
+    {
+      InfFile *child = children->pdata[i];
+
+      if (inf_prefix_omits (&pending->prefix, child) || !may_send (self, child))
+        continue;
+      if (S_ISDIR (child->mode))
+        {
+          if (should_stop (self))
+            return;
+          include_dir (self, pending, child, links);
+          continue;
+        }
+      /* It may have been included by itself before its directory was. */
+      if (child->part && child->part->kind == INF_SOFTWARE_PART_FILE)
+        child->part = pending->part;
+      inf_file_tree_include (self->tree, child, pending->part);
+      if (child->target)
+        g_ptr_array_add (links, child);
+      else if (may_be_elf (child))
+        add_libraries (self, child, child->path, INF_USE_SUPPORT);
+    }
+}
+
+/* A link may lead out of its prefix to a program, a library or a public file, but not to the user's
+ * other files. Returns: whether the job can use the link */
+static gboolean
+follow_link (InfClosure *self, InfFile *link)
+{
+  g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+  InfFile *file = inf_file_tree_resolve (self->tree, link->parent, link->name, steps);
+
+  if (!file)
+    return TRUE;
+  if (file->part || is_queued (self, file) || inf_job_places_is_input (self->places, file))
+    claim_steps (self, steps);
+  else if (inf_loader_read (self->loader, file)
+           || (S_ISREG (file->mode) && inf_system_file_is_shareable (file)
+               && !inf_file_is_inside (file, self->places->home)))
+    inf_closure_add_path (self, link->path, INF_USE_SUPPORT);
+  else
+    return FALSE;
+  return TRUE;
+}
+
+static void
+include_prefix (InfClosure *self, const Pending *pending, GPtrArray *links)
+{
+  g_autofree char *interpreter = inf_prefix_dup_base_interpreter (&pending->prefix);
+
+  if (may_send (self, pending->prefix.top))
+    include_dir (self, pending, pending->prefix.top, links);
+  if (interpreter)
+    inf_closure_add_path (self, interpreter, INF_USE_COMMAND);
+}
+
+/**
+ * inf_closure_finish:
+ * @error: #INF_ERROR_NOT_FOUND if a program lacks a library; #INF_ERROR_CANCELLED
+ *
+ * Includes the rest of what the added paths need.
+ */
+gboolean
+inf_closure_finish (InfClosure *self, GError **error)
+{
+  g_autoptr (GPtrArray) links = g_ptr_array_new ();
+
+  /* Each of the two kinds of work can add more of the other. */
+  for (guint n_prefixes = 0, n_links = 0; !should_stop (self);)
+    if (n_prefixes < self->pending->len)
+      {
+        Pending pending = g_array_index (self->pending, Pending, n_prefixes++);
+
+        include_prefix (self, &pending, links);
+      }
+    else if (n_links < links->len)
+      {
+        InfFile *link = links->pdata[n_links++];
+
+        if (!follow_link (self, link))
+          warn (self,
+                "the target of the link '%s' is not sent; if the job needs it, add it with "
+                "--with",
+                link->path);
+      }
+    else
+      {
+        inf_package_set_add_generated_files (self->packages);
+        return TRUE;
+      }
+  g_propagate_error (error, g_steal_pointer (&self->error));
+  return FALSE;
+}
+
+/* Returns: (transfer none) (nullable): the first Open MPI library that the job is known to load */
+InfFile *
+inf_closure_get_open_mpi (InfClosure *self)
+{
+  return self->open_mpi;
+}
+
+/* Returns: (transfer none) (nullable): likewise for MPICH */
+InfFile *
+inf_closure_get_mpich (InfClosure *self)
+{
+  return self->mpich;
+}

@@ -1,0 +1,47 @@
+#pragma once
+
+#include "common/inf-copy.h"
+#include "grid/software/detect/inf-dpkg.h"
+#include "grid/software/detect/inf-job-places.h"
+#include "grid/software/detect/inf-loader.h"
+
+/**
+ * InfUse:
+ * @INF_USE_PROGRAM: the job starts it. If it is loose, it travels with the inputs
+ * @INF_USE_TASK: likewise, for a built-in task, which needs nothing else of its installation
+ * @INF_USE_COMMAND: a script runs or imports it
+ * @INF_USE_NAMED: the user asked for it
+ * @INF_USE_SUPPORT: other software needs it
+ *
+ * The reason for adding a path.
+ */
+typedef enum
+{
+  INF_USE_PROGRAM,
+  INF_USE_TASK,
+  INF_USE_COMMAND,
+  INF_USE_NAMED,
+  INF_USE_SUPPORT,
+} InfUse;
+
+/**
+ * InfClosure:
+ *
+ * Turns paths into the packages, prefixes and loose files that they need, and includes those in an
+ * #InfFileTree.
+ */
+typedef struct _InfClosure InfClosure;
+
+InfClosure *inf_closure_new (const InfDpkg *dpkg, InfFileTree *tree, InfLoader *loader,
+                             InfJobPlaces *places, InfSoftware *software, InfCopy *progress);
+void inf_closure_free (InfClosure *self);
+
+gboolean inf_closure_add_package (InfClosure *self, const char *name, InfUse use);
+InfFile *inf_closure_add_path (InfClosure *self, const char *path, InfUse use);
+void inf_closure_add_environment (InfClosure *self, const char *path);
+gboolean inf_closure_finish (InfClosure *self, GError **error);
+
+InfFile *inf_closure_get_open_mpi (InfClosure *self);
+InfFile *inf_closure_get_mpich (InfClosure *self);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfClosure, inf_closure_free)

@@ -1,0 +1,473 @@
+#include "grid/software/detect/inf-dpkg.h"
+
+#include <stdint.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <wchar.h>
+
+/* Reads the database directly, because each `dpkg-query --search` takes longer than a whole
+ * submission may. The index has four bytes per installed file: a hash of its path. A match is
+ * confirmed in the package's file list. */
+
+#define NAME_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "+-._"
+
+typedef struct
+{
+  const char *moved_to;
+  const char *package; /* ":" if the administrator made the diversion */
+} Diversion;
+
+struct _InfDpkg
+{
+  char *admin_dir;
+  char *stamp;
+  const char *native_arch;
+  GStringChunk *strings;
+  GPtrArray *packages;
+  GHashTable *providers;  /* a real or virtual name -> GPtrArray of InfPackage */
+  GHashTable *diversions; /* the original path -> Diversion */
+  GPtrArray *alternatives;
+  GArray *hashes; /* of wchar_t, so that wmemchr() can search them; grouped by package */
+};
+
+static char *
+read_admin_file (const InfDpkg *self, const char *name)
+{
+  g_autofree char *path = g_build_filename (self->admin_dir, name, NULL);
+  char *text = NULL;
+
+  g_file_get_contents (path, &text, NULL, NULL);
+  return text;
+}
+
+/* Returns: (transfer full): a text that changes whenever the database does */
+static char *
+read_stamp (const char *admin_dir)
+{
+  static const char *const names[] = { "status", "info", "diversions", "alternatives" };
+  GString *stamp = g_string_new (NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (names); i++)
+    {
+      g_autofree char *path = g_build_filename (admin_dir, names[i], NULL);
+      struct stat info = { 0 };
+
+      stat (path, &info);
+      g_string_append_printf (stamp, "%ju %jd %jd.%ld,", (uintmax_t)info.st_ino,
+                              (intmax_t)info.st_size, (intmax_t)info.st_ctim.tv_sec,
+                              info.st_ctim.tv_nsec);
+    }
+  return g_string_free (stamp, FALSE);
+}
+
+/* Returns: (nullable): the next name in a field such as "a (>= 1) | b:any, c" */
+static char *
+next_name (const char **relations)
+{
+  const char *name = *relations + strspn (*relations, ",| \t");
+  gsize length = strspn (name, NAME_CHARACTERS);
+
+  *relations = name + strcspn (name, ",|");
+  return *name ? g_strndup (name, length) : NULL;
+}
+
+static void
+add_provider (InfDpkg *self, const char *name, InfPackage *package)
+{
+  GPtrArray *providers = g_hash_table_lookup (self->providers, name);
+
+  if (!providers)
+    g_hash_table_insert (self->providers, g_string_chunk_insert (self->strings, name),
+                         providers = g_ptr_array_sized_new (1));
+  g_ptr_array_add (providers, package);
+}
+
+/* Returns: (transfer full): the value of a one-line field, or "". @key is like "\nDepends: ". */
+static char *
+dup_field (const char *paragraph, const char *key)
+{
+  const char *value = strstr (paragraph, key);
+
+  value = value                                   ? value + strlen (key)
+          : g_str_has_prefix (paragraph, key + 1) ? paragraph + strlen (key + 1)
+                                                  : "";
+  return g_strndup (value, strcspn (value, "\n"));
+}
+
+static char *
+store_field (InfDpkg *self, const char *paragraph, const char *key)
+{
+  g_autofree char *value = dup_field (paragraph, key);
+
+  return g_string_chunk_insert (self->strings, value);
+}
+
+static void
+parse_package (InfDpkg *self, const char *paragraph)
+{
+  g_autofree char *status = dup_field (paragraph, "\nStatus: ");
+
+  /* All other states have their files in place, such as "triggers-pending" while apt runs. */
+  if (!*status || g_str_has_suffix (status, " not-installed")
+      || g_str_has_suffix (status, " config-files"))
+    return;
+
+  g_autofree char *early = dup_field (paragraph, "\nPre-Depends: ");
+  g_autofree char *late = dup_field (paragraph, "\nDepends: ");
+  g_autofree char *depends = g_strconcat (early, ",", late, NULL);
+  g_autofree char *provides = dup_field (paragraph, "\nProvides: ");
+  char *source = store_field (self, paragraph, "\nSource: ");
+  InfPackage *package = g_new0 (InfPackage, 1);
+
+  source[strcspn (source, " ")] = '\0';
+  package->name = store_field (self, paragraph, "\nPackage: ");
+  package->version = store_field (self, paragraph, "\nVersion: ");
+  package->arch = store_field (self, paragraph, "\nArchitecture: ");
+  package->multi_arch = store_field (self, paragraph, "\nMulti-Arch: ");
+  package->recommends = store_field (self, paragraph, "\nRecommends: ");
+  package->depends = g_string_chunk_insert (self->strings, depends);
+  package->source = *source ? source : package->name;
+  g_ptr_array_add (self->packages, package);
+  add_provider (self, package->name, package);
+  const char *rest = provides;
+  for (char *name; (name = next_name (&rest)); g_free (name))
+    add_provider (self, name, package);
+  if (g_str_equal (package->name, "dpkg"))
+    self->native_arch = package->arch;
+}
+
+/* With a merged /usr, dpkg may know /usr/bin/sed as /bin/sed, so both have the same key. */
+static const char *
+get_key (const char *path)
+{
+  return strncmp (path, "/usr/", 5) == 0 ? path + 4 : path;
+}
+
+static wchar_t
+hash_key (const char *key, gsize length)
+{
+  const guint64 multiplier = 0x9e3779b97f4a7c15u;
+  guint64 hash = length, word;
+
+  for (; length >= sizeof word; key += sizeof word, length -= sizeof word)
+    {
+      memcpy (&word, key, sizeof word);
+      hash = (hash ^ word ^ hash >> 29) * multiplier;
+    }
+  word = 0;
+  memcpy (&word, key, length);
+  return (wchar_t)((hash ^ word ^ hash >> 29) * multiplier >> 33);
+}
+
+static void
+index_files (InfDpkg *self, InfPackage *package)
+{
+  g_autofree char *list = inf_dpkg_read_file_list (self, package);
+
+  for (const char *line = list, *end; (end = strchr (line, '\n')); line = end + 1)
+    {
+      const char *key = get_key (line);
+      wchar_t hash = hash_key (key, (gsize)(end - key));
+
+      g_array_append_val (self->hashes, hash);
+    }
+  package->end_of_hashes = self->hashes->len;
+}
+
+/* The file has three lines per diversion: the original path, the new path and the package. */
+static void
+read_diversions (InfDpkg *self)
+{
+  g_autofree char *text = read_admin_file (self, "diversions");
+  g_auto (GStrv) lines = g_strsplit (text ? text : "", "\n", -1);
+
+  for (char **line = lines; line[0] && line[1] && line[2]; line += 3)
+    {
+      Diversion *diversion = g_new (Diversion, 1);
+
+      diversion->moved_to = g_string_chunk_insert (self->strings, line[1]);
+      diversion->package = g_string_chunk_insert (self->strings, line[2]);
+      g_hash_table_insert (self->diversions, g_string_chunk_insert (self->strings, line[0]),
+                           diversion);
+    }
+}
+
+/* Each file starts with the mode, the main link, and the name and link of each follower. */
+static void
+read_alternatives (InfDpkg *self)
+{
+  g_autofree char *path = g_build_filename (self->admin_dir, "alternatives", NULL);
+  g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
+
+  for (const char *name; dir && (name = g_dir_read_name (dir));)
+    {
+      g_autofree char *relative = g_build_filename ("alternatives", name, NULL);
+      g_autofree char *text = read_admin_file (self, relative);
+
+      for (char *rest = text, *line; (line = strsep (&rest, "\n")) && *line;)
+        if (*line == '/')
+          g_ptr_array_add (self->alternatives, g_string_chunk_insert (self->strings, line));
+    }
+}
+
+/**
+ * inf_dpkg_read:
+ * @admin_dir: usually /var/lib/dpkg
+ *
+ * Returns: (transfer full): the index. It is empty on a system without dpkg
+ */
+InfDpkg *
+inf_dpkg_read (const char *admin_dir)
+{
+  InfDpkg *self = g_atomic_rc_box_new0 (InfDpkg);
+
+  self->admin_dir = g_strdup (admin_dir);
+  self->stamp = read_stamp (admin_dir);
+  self->native_arch = "all";
+  self->strings = g_string_chunk_new (64 * 1024);
+  self->packages = g_ptr_array_new_with_free_func (g_free);
+  self->providers
+      = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, (GDestroyNotify)g_ptr_array_unref);
+  self->diversions = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, g_free);
+  self->alternatives = g_ptr_array_new ();
+  self->hashes = g_array_new (FALSE, FALSE, sizeof (wchar_t));
+
+  g_autofree char *status = read_admin_file (self, "status");
+  for (char *paragraph = status, *end; paragraph; paragraph = end ? end + 2 : NULL)
+    {
+      if ((end = strstr (paragraph, "\n\n")))
+        *end = '\0';
+      parse_package (self, paragraph);
+    }
+  for (guint i = 0; i < self->packages->len; i++)
+    index_files (self, self->packages->pdata[i]);
+  read_diversions (self);
+  read_alternatives (self);
+  return self;
+}
+
+InfDpkg *
+inf_dpkg_ref (InfDpkg *self)
+{
+  return g_atomic_rc_box_acquire (self);
+}
+
+static void
+clear (gpointer data)
+{
+  InfDpkg *self = data;
+
+  g_free (self->admin_dir);
+  g_free (self->stamp);
+  g_string_chunk_free (self->strings);
+  g_ptr_array_unref (self->packages);
+  g_hash_table_unref (self->providers);
+  g_hash_table_unref (self->diversions);
+  g_ptr_array_unref (self->alternatives);
+  g_array_unref (self->hashes);
+}
+
+void
+inf_dpkg_unref (InfDpkg *self)
+{
+  if (self)
+    g_atomic_rc_box_release_full (self, clear);
+}
+
+/* Returns: whether the database is unchanged since it was read */
+gboolean
+inf_dpkg_is_current (const InfDpkg *self)
+{
+  g_autofree char *stamp = read_stamp (self->admin_dir);
+
+  return g_str_equal (stamp, self->stamp);
+}
+
+/**
+ * inf_dpkg_lookup:
+ * @name: NAME or NAME:ARCH
+ *
+ * Returns: (transfer none) (nullable): the package of that name, preferably of the native
+ *   architecture, or else a package that provides the name
+ */
+const InfPackage *
+inf_dpkg_lookup (const InfDpkg *self, const char *name)
+{
+  const char *colon = strchr (name, ':');
+  g_autofree char *plain = g_strndup (name, strcspn (name, ":"));
+  GPtrArray *providers = g_hash_table_lookup (self->providers, plain);
+  const InfPackage *best = NULL;
+  int best_score = -1;
+
+  for (guint i = 0; providers && i < providers->len; i++)
+    {
+      const InfPackage *package = providers->pdata[i];
+      int score
+          = 2 * g_str_equal (package->name, plain) + g_str_equal (package->arch, self->native_arch);
+
+      if (score > best_score && (!colon || g_str_equal (package->arch, colon + 1)))
+        {
+          best = package;
+          best_score = score;
+        }
+    }
+  return best;
+}
+
+static gboolean
+is_same_file (const char *a, const char *b)
+{
+  struct stat first, second;
+
+  return g_str_equal (a, b)
+         || (lstat (a, &first) == 0 && lstat (b, &second) == 0 && first.st_dev == second.st_dev
+             && first.st_ino == second.st_ino);
+}
+
+/* Returns: whether @package lists a path with @key, and that file is installed at @path */
+static gboolean
+installs (const InfDpkg *self, const InfPackage *package, const char *key, const char *path)
+{
+  g_autofree char *list = inf_dpkg_read_file_list (self, package);
+
+  for (char *rest = list, *line; (line = strsep (&rest, "\n"));)
+    if (g_str_equal (get_key (line), key))
+      {
+        const Diversion *diversion = g_hash_table_lookup (self->diversions, line);
+        gboolean is_moved = diversion && !g_str_equal (diversion->package, package->name);
+
+        if (is_same_file (is_moved ? diversion->moved_to : line, path))
+          return TRUE;
+      }
+  return FALSE;
+}
+
+static const InfPackage *
+search (const InfDpkg *self, const char *listed_path, const char *path)
+{
+  const char *key = get_key (listed_path);
+  const wchar_t *hashes = (const wchar_t *)self->hashes->data;
+  wchar_t hash = hash_key (key, strlen (key));
+  guint start = 0;
+
+  for (guint i = 0; i < self->packages->len; i++)
+    {
+      const InfPackage *package = self->packages->pdata[i];
+      guint end = package->end_of_hashes;
+
+      if (end > start && wmemchr (hashes + start, hash, end - start)
+          && installs (self, package, key, path))
+        return package;
+      start = end;
+    }
+  return NULL;
+}
+
+/**
+ * inf_dpkg_find_owner:
+ * @path: an absolute path whose directories are not symbolic links
+ *
+ * Returns: (transfer none) (nullable): the package that installed @path; for a directory, one of
+ *   the packages
+ */
+const InfPackage *
+inf_dpkg_find_owner (const InfDpkg *self, const char *path)
+{
+  const InfPackage *owner = search (self, path, path);
+  GHashTableIter iter;
+  gpointer original, diversion;
+
+  g_hash_table_iter_init (&iter, self->diversions);
+  while (!owner && g_hash_table_iter_next (&iter, &original, &diversion))
+    if (g_str_equal (get_key (((Diversion *)diversion)->moved_to), get_key (path)))
+      owner = search (self, original, path);
+  return owner;
+}
+
+/**
+ * inf_dpkg_find_diverter:
+ * @path: a line of a package's file list
+ * @ret_moved_to: (out) (transfer none) (nullable): where other packages' versions of @path are
+ *   installed, or %NULL if it is not diverted
+ *
+ * Returns: (transfer none) (nullable): the package that has replaced @path with its own version
+ */
+const InfPackage *
+inf_dpkg_find_diverter (const InfDpkg *self, const char *path, const char **ret_moved_to)
+{
+  const Diversion *diversion = g_hash_table_lookup (self->diversions, path);
+
+  *ret_moved_to = diversion ? diversion->moved_to : NULL;
+  return diversion ? inf_dpkg_lookup (self, diversion->package) : NULL;
+}
+
+static const char *
+get_effective_arch (const InfDpkg *self, const InfPackage *package)
+{
+  return g_str_equal (package->arch, "all") ? self->native_arch : package->arch;
+}
+
+/**
+ * inf_dpkg_list_related:
+ * @relations: the @depends or @recommends of @package
+ *
+ * Lists every installed choice and provider, because update-alternatives may point to any of them.
+ *
+ * Returns: (transfer container) (element-type InfPackage): the packages that satisfy @relations
+ */
+GPtrArray *
+inf_dpkg_list_related (const InfDpkg *self, const InfPackage *package, const char *relations)
+{
+  GPtrArray *related = g_ptr_array_new ();
+
+  for (char *name; (name = next_name (&relations)); g_free (name))
+    {
+      GPtrArray *providers = g_hash_table_lookup (self->providers, name);
+
+      for (guint i = 0; providers && i < providers->len; i++)
+        {
+          InfPackage *other = providers->pdata[i];
+
+          if (g_str_equal (get_effective_arch (self, other), get_effective_arch (self, package))
+              || g_str_equal (other->multi_arch, "foreign")
+              || g_str_equal (other->multi_arch, "allowed"))
+            g_ptr_array_add (related, other);
+        }
+    }
+  return related;
+}
+
+/* Returns: (transfer container) (element-type InfPackage): the "-data" packages of its source */
+GPtrArray *
+inf_dpkg_list_data_packages (const InfDpkg *self, const InfPackage *package)
+{
+  GPtrArray *related = g_ptr_array_new ();
+
+  for (guint i = 0; i < self->packages->len; i++)
+    {
+      InfPackage *other = self->packages->pdata[i];
+
+      if (g_str_equal (other->source, package->source) && g_str_has_suffix (other->name, "-data"))
+        g_ptr_array_add (related, other);
+    }
+  return related;
+}
+
+/* Returns: (transfer full): the paths of the package's files and directories, one per line */
+char *
+inf_dpkg_read_file_list (const InfDpkg *self, const InfPackage *package)
+{
+  gboolean has_arch = g_str_equal (package->multi_arch, "same");
+  g_autofree char *name = g_strconcat ("info/", package->name, has_arch ? ":" : "",
+                                       has_arch ? package->arch : "", ".list", NULL);
+  char *list = read_admin_file (self, name);
+
+  return list ? list : g_strdup ("");
+}
+
+/* Returns: (transfer none) (element-type filename): the links that update-alternatives manages */
+const GPtrArray *
+inf_dpkg_get_alternatives (const InfDpkg *self)
+{
+  return self->alternatives;
+}

@@ -1,0 +1,72 @@
+#pragma once
+
+#include "grid/software/inf-software.h"
+
+#include <sys/stat.h>
+
+/**
+ * InfFileVersion:
+ *
+ * Identifies a file's content without reading it. Users can set the mtime, but not the ctime.
+ */
+typedef struct
+{
+  guint64 device;
+  guint64 inode;
+  guint64 size_bytes;
+  gint64 mtime_unix_ns;
+  gint64 ctime_unix_ns;
+} InfFileVersion;
+
+/**
+ * InfFile:
+ * @parent: (nullable): its directory; %NULL for "/"
+ * @path: its absolute path, without links in the directories; "" for "/"
+ * @name: the last component of @path
+ * @target: (nullable): the target of a symbolic link
+ * @mode: as in `struct stat`
+ * @is_public: whether every user can read it
+ * @part: (nullable): the part of the environment that includes it; %NULL if it is not sent
+ * @sha256: a regular file's hash, once inf_hash_cache_hash() has set it
+ *
+ * A file, directory or symbolic link on this machine.
+ */
+typedef struct _InfFile InfFile;
+struct _InfFile
+{
+  InfFile *parent;
+  const char *path;
+  const char *name;
+  const char *target;
+  mode_t mode;
+  gboolean is_public;
+  InfFileVersion version;
+  InfSoftwarePart *part;
+  guint8 sha256[INF_SHA256_SIZE_BYTES];
+};
+
+/**
+ * InfFileTree:
+ *
+ * The local files that one search has examined, and the selection of them that is sent. It owns
+ * each #InfFile, and calls lstat() only once for each path.
+ */
+typedef struct _InfFileTree InfFileTree;
+
+InfFileTree *inf_file_tree_new (void);
+void inf_file_tree_free (InfFileTree *self);
+
+InfFile *inf_file_tree_get_child (InfFileTree *self, InfFile *dir, const char *name);
+InfFile *inf_file_tree_lookup (InfFileTree *self, InfFile *dir, const char *path, GPtrArray *steps);
+InfFile *inf_file_tree_resolve (InfFileTree *self, InfFile *dir, const char *path,
+                                GPtrArray *steps);
+GPtrArray *inf_file_tree_list (InfFileTree *self, InfFile *dir);
+
+void inf_file_tree_include (InfFileTree *self, InfFile *file, InfSoftwarePart *part);
+GPtrArray *inf_file_tree_get_included (InfFileTree *self);
+
+gboolean inf_file_is_inside (const InfFile *file, const InfFile *top);
+gboolean inf_file_is_below_path (const InfFile *file, const char *path);
+InfFileVersion inf_file_version_from_stat (const struct stat *info);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFileTree, inf_file_tree_free)

@@ -1,0 +1,269 @@
+#include "grid/software/detect/inf-package-set.h"
+
+#include <string.h>
+
+struct _InfPackageSet
+{
+  const InfDpkg *dpkg;
+  InfFileTree *tree;
+  InfSoftware *software;
+  GHashTable *parts; /* InfPackage -> InfSoftwarePart */
+};
+
+/* Dependencies that no job uses. Most serve only to install a package. Open MPI reaches other hosts
+ * without ssh, and hwloc's plugins only detect GPUs, at the cost of X11 and ICU. */
+static const char *const unused_packages[] = {
+  "adduser",
+  "base-passwd",
+  "debconf",
+  "dpkg",
+  "init-system-helpers",
+  "install-info",
+  "passwd",
+  "libhwloc-plugins",
+  "openssh-client",
+  "systemd",
+  "ucf",
+  "udev",
+  "usrmerge",
+  NULL,
+};
+
+/* Directories in /usr/share that only people and desktops read. */
+static const char *const unused_dirs[] = {
+  "applications/", "bash-completion/", "bug/",    "doc/", "doc-base/", "gtk-doc/", "help/",
+  "info/",         "lintian/",         "locale/", "man/", "menu/",     "zsh/",
+};
+
+/* Files and directories in /etc that often hold passwords or tokens although everyone can read
+ * them, or that describe this machine. */
+static const char *const private_names[] = {
+  "CPAN",      "Renviron.site", "apt",      "curlrc", "environment", "environment.d",
+  "gitconfig", "group",         "hostname", "hosts",  "machine-id",  "jmxremote.password",
+  "mtab",      "npmrc",         "odbc.ini", "passwd", "pip.conf",    "private",
+  "profile.d", "resolv.conf",   "security", "ssh",    "wgetrc",      "settings.xml",
+  NULL,
+};
+
+/* Returns: whether a file that belongs to the system, and not to the user, may be sent */
+gboolean
+inf_system_file_is_shareable (const InfFile *file)
+{
+  if (!file->is_public || inf_file_is_below_path (file, "/proc")
+      || inf_file_is_below_path (file, "/sys") || inf_file_is_below_path (file, "/dev")
+      || inf_file_is_below_path (file, "/run"))
+    return FALSE;
+  /* Java needs its own "security" directory. */
+  if (inf_file_is_below_path (file, "/etc"))
+    for (const InfFile *each = file; each; each = each->parent)
+      if (g_strv_contains (private_names, each->name)
+          && !(g_str_equal (each->name, "security") && g_str_has_prefix (each->path, "/etc/java")))
+        return FALSE;
+  return TRUE;
+}
+
+static gboolean
+is_unused_path (const char *path)
+{
+  if (!g_str_has_prefix (path, "/usr/share/"))
+    return FALSE;
+  path += strlen ("/usr/share/");
+  for (guint i = 0; i < G_N_ELEMENTS (unused_dirs); i++)
+    if (*path == *unused_dirs[i] && g_str_has_prefix (path, unused_dirs[i]))
+      return TRUE;
+  return FALSE;
+}
+
+/* All arguments must outlive the set. Each package becomes a part of @software. */
+InfPackageSet *
+inf_package_set_new (const InfDpkg *dpkg, InfFileTree *tree, InfSoftware *software)
+{
+  InfPackageSet *self = g_new (InfPackageSet, 1);
+
+  *self = (InfPackageSet){ dpkg, tree, software, g_hash_table_new (NULL, NULL) };
+  return self;
+}
+
+void
+inf_package_set_free (InfPackageSet *self)
+{
+  if (!self)
+    return;
+  g_hash_table_unref (self->parts);
+  g_free (self);
+}
+
+/* Includes @file and the @steps that lead to it, if all may be sent. */
+static void
+include (InfPackageSet *self, InfFile *file, GPtrArray *steps, InfSoftwarePart *part)
+{
+  if (!inf_system_file_is_shareable (file))
+    return;
+  for (guint i = 0; i < steps->len; i++)
+    if (!inf_system_file_is_shareable (steps->pdata[i]))
+      return;
+  for (guint i = 0; i < steps->len; i++)
+    inf_file_tree_include (self->tree, steps->pdata[i], part);
+  inf_file_tree_include (self->tree, file, part);
+}
+
+static void
+add_listed_path (InfPackageSet *self, const char *path, GPtrArray *steps, InfSoftwarePart *part)
+{
+  g_ptr_array_set_size (steps, 0);
+  InfFile *file = inf_file_tree_lookup (self->tree, NULL, path, steps);
+
+  /* The sandbox has its own /tmp, /home, /var and so on. */
+  if (file
+      && (S_ISREG (file->mode) || inf_file_is_below_path (file, "/usr")
+          || (file->target && !inf_file_is_below_path (file, "/var"))))
+    include (self, file, steps, part);
+}
+
+/**
+ * inf_package_set_add:
+ *
+ * Includes the files of @package and of all that it depends on.
+ *
+ * Returns: (transfer none): the part that stands for @package
+ */
+InfSoftwarePart *
+inf_package_set_add (InfPackageSet *self, const InfPackage *package)
+{
+  InfSoftwarePart *part = g_hash_table_lookup (self->parts, package);
+
+  if (part)
+    return part;
+  part = inf_software_add_part (self->software, INF_SOFTWARE_PART_PACKAGE, package->name,
+                                package->version);
+  g_hash_table_insert (self->parts, (gpointer)package, part);
+
+  g_autoptr (GPtrArray) needed = inf_dpkg_list_related (self->dpkg, package, package->depends);
+  g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+  char *list = inf_dpkg_read_file_list (self->dpkg, package);
+  for (char *rest = list, *path; (path = strsep (&rest, "\n"));)
+    {
+      const char *moved_to;
+
+      if (*path != '/' || is_unused_path (path))
+        continue;
+      const InfPackage *diverter = inf_dpkg_find_diverter (self->dpkg, path, &moved_to);
+      add_listed_path (self, path, steps, part);
+      if (moved_to)
+        add_listed_path (self, moved_to, steps, part);
+      if (diverter)
+        g_ptr_array_add (needed, (gpointer)diverter);
+    }
+  g_free (list);
+
+  for (guint i = 0; i < needed->len; i++)
+    if (!g_strv_contains (unused_packages, ((const InfPackage *)needed->pdata[i])->name))
+      inf_package_set_add (self, needed->pdata[i]);
+  return part;
+}
+
+/* Adds the installed packages that usually go with the package of a program: its data, and what it
+ * recommends, apart from documentation and development files. */
+void
+inf_package_set_add_companions (InfPackageSet *self, const InfPackage *package)
+{
+  g_autoptr (GPtrArray) others = inf_dpkg_list_related (self->dpkg, package, package->recommends);
+
+  g_ptr_array_extend_and_steal (others, inf_dpkg_list_data_packages (self->dpkg, package));
+  for (guint i = 0; i < others->len; i++)
+    {
+      const InfPackage *other = others->pdata[i];
+
+      if (!strstr (other->name, "-doc") && !g_str_has_suffix (other->name, "-dev")
+          && !g_str_equal (other->name, "bash-completion")
+          && !g_strv_contains (unused_packages, other->name))
+        inf_package_set_add (self, other);
+    }
+}
+
+/* Includes the links from @path to its target if the target is sent anyway. */
+static void
+add_alias (InfPackageSet *self, InfFile *dir, const char *path)
+{
+  g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+  InfFile *file = inf_file_tree_resolve (self->tree, dir, path, steps);
+
+  if (file && file->part && file->part->kind == INF_SOFTWARE_PART_PACKAGE)
+    include (self, file, steps, file->part);
+}
+
+/* For libfoo.so.1.2, ldconfig makes libfoo.so.1. Some programs load libfoo.so, which is in a
+ * development package that they don't depend on. */
+static void
+add_library_aliases (InfPackageSet *self, InfFile *library)
+{
+  g_autofree char *name = g_strdup (library->name);
+
+  while (strstr (name, ".so."))
+    {
+      *strrchr (name, '.') = '\0';
+      add_alias (self, library->parent, name);
+    }
+}
+
+/* Packages link to settings and data that their installation scripts write. */
+static void
+add_link_target (InfPackageSet *self, InfFile *link)
+{
+  g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+  InfFile *file = inf_file_tree_resolve (self->tree, link->parent, link->name, steps);
+
+  if (file
+      && (file->part
+          || (S_ISREG (file->mode)
+              && (inf_file_is_below_path (file, "/etc")
+                  || inf_file_is_below_path (file, "/var/lib")))))
+    include (self, file, steps, link->part);
+}
+
+/* Without byte code, Python compiles each module on every start of every rank. */
+static void
+add_byte_code (InfPackageSet *self, InfFile *dir)
+{
+  InfFile *cache = inf_file_tree_get_child (self->tree, dir, "__pycache__");
+
+  if (!cache || !S_ISDIR (cache->mode))
+    return;
+  g_autoptr (GPtrArray) files = inf_file_tree_list (self->tree, cache);
+  for (guint i = 0; i < files->len; i++)
+    {
+      InfFile *file = files->pdata[i];
+      g_autofree char *name
+          = g_strdup_printf ("%.*s.py", (int)strcspn (file->name, "."), file->name);
+      InfFile *source = inf_file_tree_get_child (self->tree, dir, name);
+
+      if (source && source->part && S_ISREG (file->mode) && inf_system_file_is_shareable (file))
+        inf_file_tree_include (self->tree, file, source->part);
+    }
+}
+
+/* Includes the files that belong with the packages but are in no package's list. Call it last. */
+void
+inf_package_set_add_generated_files (InfPackageSet *self)
+{
+  const GPtrArray *alternatives = inf_dpkg_get_alternatives (self->dpkg);
+  GPtrArray *files = inf_file_tree_get_included (self->tree);
+  g_autoptr (GHashTable) python_dirs = g_hash_table_new (NULL, NULL);
+
+  for (guint i = 0; i < alternatives->len; i++)
+    if (!is_unused_path (alternatives->pdata[i]))
+      add_alias (self, NULL, alternatives->pdata[i]);
+  for (guint i = 0; i < files->len; i++)
+    {
+      InfFile *file = files->pdata[i];
+
+      if (file->part->kind != INF_SOFTWARE_PART_PACKAGE)
+        continue;
+      if (file->target)
+        add_link_target (self, file);
+      if (strstr (file->name, ".so."))
+        add_library_aliases (self, file);
+      else if (g_str_has_suffix (file->name, ".py") && g_hash_table_add (python_dirs, file->parent))
+        add_byte_code (self, file->parent);
+    }
+}

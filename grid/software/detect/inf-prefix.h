@@ -1,0 +1,27 @@
+#pragma once
+
+#include "grid/software/detect/inf-file-tree.h"
+
+/**
+ * InfPrefix:
+ * @top: its directory
+ * @kind: %INF_SOFTWARE_PART_CONDA, %INF_SOFTWARE_PART_VENV or %INF_SOFTWARE_PART_DIRECTORY
+ * @is_mixed: whether @top may also hold files that are not software
+ *
+ * A directory of software that is sent as a whole.
+ */
+typedef struct
+{
+  InfFile *top;
+  InfSoftwarePartKind kind;
+  gboolean is_mixed;
+} InfPrefix;
+
+gboolean inf_prefix_recognize (InfFileTree *tree, InfFile *dir, const GPtrArray *user_dirs,
+                               InfPrefix *ret_prefix);
+gboolean inf_prefix_find (InfFileTree *tree, InfFile *file, const GPtrArray *user_dirs,
+                          InfPrefix *ret_prefix);
+gboolean inf_prefix_omits (const InfPrefix *prefix, const InfFile *file);
+char *inf_prefix_dup_base_interpreter (const InfPrefix *prefix);
+
+GPtrArray *inf_list_companion_files (InfFileTree *tree, InfFile *file);

@@ -1,0 +1,421 @@
+#include "grid/software/detect/inf-software-finder.h"
+
+#include "common/inf-error.h"
+#include "grid/software/detect/inf-closure.h"
+#include "grid/software/detect/inf-hash-cache.h"
+#include "grid/software/detect/inf-mpi-installation.h"
+
+#include <elf.h>
+#include <fcntl.h>
+#include <malloc.h>
+#include <string.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#define TRIM_ABOVE_ENTRIES 5000
+
+struct _InfSoftwareFinder
+{
+  char *cache_dir;
+  char *admin_dir;
+  GMutex lock;   /* guards @dpkg */
+  InfDpkg *dpkg; /* NULL until the first search */
+};
+
+/* One call of inf_software_finder_find(). */
+typedef struct
+{
+  const InfJobSpec *spec;
+  char **env;
+  InfFileTree *tree;
+  InfLoader *loader;
+  InfClosure *closure;
+  InfSoftware *software;
+  InfCopy *progress;
+} Search;
+
+/* Debian packages may use these without depending on them, and so does system(). */
+static const char *const base_packages[] = {
+  "dash",      "bash", "coreutils", "sed",      "grep",     "awk",
+  "findutils", "gzip", "tar",       "hostname", "libc-bin", "diffutils",
+};
+
+/* The same for systems without dpkg. */
+static const char base_commands[]
+    = "sh bash env awk sed grep find xargs gzip tar hostname basename cat chmod cp cut date "
+      "dirname "
+      "echo expr false head id ln ls mkdir mktemp mv nproc printf pwd readlink realpath rm rmdir "
+      "seq sleep sort tail tee test touch tr true uname uniq wc which";
+
+static const char *const base_paths[] = {
+  "/bin/sh",
+  "/bin/bash",
+  "/etc/ld.so.cache",
+};
+
+/* The C library loads the first to cancel a thread. */
+static const char *const paths_without_dpkg[] = {
+  "/usr/lib/" INF_MULTIARCH "/libgcc_s.so.1",
+  "/usr/lib64/libgcc_s.so.1",
+  "/usr/lib/locale/C.utf8",
+};
+
+/**
+ * inf_software_finder_new:
+ * @cache_dir: where to save hashes and unpacked images; created when it is needed
+ *
+ * Does no I/O. Like dpkg's own tools, the finder honors `DPKG_ADMINDIR`.
+ */
+InfSoftwareFinder *
+inf_software_finder_new (const char *cache_dir)
+{
+  InfSoftwareFinder *self = g_atomic_rc_box_new0 (InfSoftwareFinder);
+  const char *admin_dir = g_getenv ("DPKG_ADMINDIR");
+
+  self->cache_dir = g_strdup (cache_dir);
+  self->admin_dir = g_strdup (admin_dir ? admin_dir : "/var/lib/dpkg");
+  g_mutex_init (&self->lock);
+  return self;
+}
+
+InfSoftwareFinder *
+inf_software_finder_ref (InfSoftwareFinder *self)
+{
+  return g_atomic_rc_box_acquire (self);
+}
+
+static void
+clear (gpointer data)
+{
+  InfSoftwareFinder *self = data;
+
+  g_free (self->cache_dir);
+  g_free (self->admin_dir);
+  g_mutex_clear (&self->lock);
+  inf_dpkg_unref (self->dpkg);
+}
+
+void
+inf_software_finder_unref (InfSoftwareFinder *self)
+{
+  if (self)
+    g_atomic_rc_box_release_full (self, clear);
+}
+
+static InfDpkg *
+ref_current_dpkg (InfSoftwareFinder *self)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
+
+  if (!self->dpkg || !inf_dpkg_is_current (self->dpkg))
+    {
+      inf_dpkg_unref (self->dpkg);
+      self->dpkg = inf_dpkg_read (self->admin_dir);
+    }
+  return inf_dpkg_ref (self->dpkg);
+}
+
+static void
+add_base (Search *search, const InfDpkg *dpkg)
+{
+  if (inf_dpkg_lookup (dpkg, "coreutils"))
+    for (guint i = 0; i < G_N_ELEMENTS (base_packages); i++)
+      inf_closure_add_package (search->closure, base_packages[i], INF_USE_SUPPORT);
+  else
+    {
+      g_auto (GStrv) names = g_strsplit (base_commands, " ", -1);
+
+      for (char **name = names; *name; name++)
+        {
+          g_autofree char *path = g_build_filename ("/usr/bin", *name, NULL);
+
+          inf_closure_add_path (search->closure, path, INF_USE_SUPPORT);
+        }
+      for (guint i = 0; i < G_N_ELEMENTS (paths_without_dpkg); i++)
+        inf_closure_add_path (search->closure, paths_without_dpkg[i], INF_USE_SUPPORT);
+    }
+  for (guint i = 0; i < G_N_ELEMENTS (base_paths); i++)
+    inf_closure_add_path (search->closure, base_paths[i], INF_USE_SUPPORT);
+}
+
+static void
+add_certificates (Search *search)
+{
+  inf_closure_add_path (search->closure, "/etc/ssl/certs/ca-certificates.crt", INF_USE_SUPPORT);
+  inf_closure_add_path (search->closure, "/usr/lib/ssl/cert.pem", INF_USE_SUPPORT);
+}
+
+/* Returns: whether the program neither loads code nor starts processes */
+static gboolean
+is_self_contained (const char *path)
+{
+  int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+  if (fd < 0)
+    return FALSE;
+  g_autoptr (InfExecutable) program = inf_executable_read (fd);
+  close (fd);
+  return program && program->is_self_contained;
+}
+
+/* Returns: (nullable): the name that `uname -m` gives the ELF machine type of a 64-bit program */
+static const char *
+get_arch_name (guint machine)
+{
+  switch (machine)
+    {
+    case EM_X86_64:
+      return "x86_64";
+    case EM_AARCH64:
+      return "aarch64";
+    case EM_PPC64:
+      return G_BYTE_ORDER == G_LITTLE_ENDIAN ? "ppc64le" : "ppc64";
+    case EM_RISCV:
+      return "riscv64";
+    case EM_S390:
+      return "s390x";
+    default:
+      return NULL;
+    }
+}
+
+/* Returns: (transfer full) (nullable): the programs' architecture; for scripts, this machine's */
+static char *
+find_arch (Search *search, const char *const *programs, GError **error)
+{
+  const char *arch = NULL;
+  struct utsname local;
+
+  for (const char *const *path = programs; *path; path++)
+    {
+      InfFile *file = inf_file_tree_resolve (search->tree, NULL, *path, NULL);
+      const InfExecutable *elf = inf_loader_read (search->loader, file);
+      const char *name = elf ? get_arch_name (elf->machine) : NULL;
+
+      if (!file || !S_ISREG (file->mode))
+        {
+          g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "cannot find the program '%s'",
+                       *path);
+          return NULL;
+        }
+      if (name && arch && !g_str_equal (name, arch))
+        {
+          g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                       "'%s' was built for %s, but the job's first program for %s", *path, name,
+                       arch);
+          return NULL;
+        }
+      arch = name ? name : arch;
+    }
+  uname (&local);
+  return g_strdup (arch ? arch : local.machine);
+}
+
+static gboolean
+add_named (Search *search, const char *name, GError **error)
+{
+  if (!g_path_is_absolute (name))
+    {
+      if (inf_closure_add_package (search->closure, name, INF_USE_NAMED))
+        return TRUE;
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                   "cannot add '%s' to the job's software: no such package is installed on this "
+                   "machine; for a directory, write './%s'",
+                   name, name);
+      return FALSE;
+    }
+  InfFile *file = inf_closure_add_path (search->closure, name, INF_USE_NAMED);
+  if (file && file->parent)
+    return TRUE;
+  g_set_error (error, INF_ERROR, file ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
+               "cannot add '%s' to the job's software: %s", name,
+               file ? "it is the root directory" : "no such file or directory");
+  return FALSE;
+}
+
+static gboolean
+is_one_process (const InfJobSpec *spec)
+{
+  return inf_job_spec_count_ranks (spec) == 1 && !spec->all_slots;
+}
+
+/* A launcher starts only its own library's ranks as one job. With any other, each process would
+ * silently run as rank 0 of 1. */
+static gboolean
+add_launcher (Search *search, GError **error)
+{
+  InfFile *library = inf_closure_get_open_mpi (search->closure);
+  InfFile *mpich = inf_closure_get_mpich (search->closure);
+
+  if (mpich && !library && !is_one_process (search->spec))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                   "the program uses '%s', which is not Open MPI; rebuild it with Open MPI",
+                   mpich->path);
+      return FALSE;
+    }
+  char *launcher
+      = library ? inf_find_launcher_of_library (search->tree, search->loader, library) : NULL;
+  if (!launcher)
+    launcher = inf_find_launcher_in_path (search->tree, search->loader,
+                                          g_environ_getenv (search->env, "PATH"));
+  if (!launcher && (library || !is_one_process (search->spec)))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                           "cannot find Open MPI's mpiexec on this machine; install the package "
+                           "openmpi-bin, or use the hosts' software with --no-software");
+      return FALSE;
+    }
+  if (launcher)
+    inf_closure_add_path (search->closure, launcher, INF_USE_SUPPORT);
+  search->software->launcher = launcher;
+  return TRUE;
+}
+
+static gboolean
+add_all (Search *search, const char *const *programs, const char *const *extra, GError **error)
+{
+  const InfJobSpec *spec = search->spec;
+  gboolean runs_other_code = g_environ_getenv (search->env, "LD_PRELOAD") != NULL;
+
+  for (char **name = spec->with; name && *name; name++)
+    if (!add_named (search, *name, error))
+      return FALSE;
+  for (guint i = 0; programs[i]; i++)
+    {
+      inf_closure_add_path (search->closure, programs[i],
+                            i == 0 && spec->kind == INF_PROGRAM_BUILTIN ? INF_USE_TASK
+                                                                        : INF_USE_PROGRAM);
+      runs_other_code = runs_other_code || !is_self_contained (programs[i]);
+    }
+  /* These were remembered from earlier jobs, so they may have been uninstalled since. */
+  for (const char *const *name = extra; name && *name; name++)
+    if (g_path_is_absolute (*name))
+      inf_closure_add_path (search->closure, *name, INF_USE_COMMAND);
+    else
+      inf_closure_add_package (search->closure, *name, INF_USE_SUPPORT);
+  if (runs_other_code && spec->kind != INF_PROGRAM_BUILTIN)
+    {
+      inf_closure_add_environment (search->closure, g_environ_getenv (search->env, "VIRTUAL_ENV"));
+      inf_closure_add_environment (search->closure, g_environ_getenv (search->env, "CONDA_PREFIX"));
+    }
+  if (spec->internet)
+    add_certificates (search);
+  /* A host starts no launcher for a single process that cannot use MPI. */
+  gboolean needs_launcher = runs_other_code || !is_one_process (spec)
+                            || g_environ_getenv (spec->env, "LD_LIBRARY_PATH");
+  return (!needs_launcher || add_launcher (search, error))
+         && inf_closure_finish (search->closure, error);
+}
+
+static char **
+dup_job_env (const InfJobSpec *spec)
+{
+  char **env = spec->software_env ? g_strdupv (spec->software_env) : g_new0 (char *, 1);
+
+  for (char **entry = spec->env; entry && *entry; entry++)
+    {
+      g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
+
+      if (pair[0] && pair[1])
+        env = g_environ_setenv (env, pair[0], pair[1], TRUE);
+    }
+  return env;
+}
+
+static void
+remove_empty_parts (InfSoftware *software)
+{
+  for (guint i = software->parts->len; i > 0; i--)
+    if (((InfSoftwarePart *)software->parts->pdata[i - 1])->n_files == 0)
+      g_ptr_array_remove_index (software->parts, i - 1);
+}
+
+static InfSoftware *
+find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *const *programs,
+                const char *const *extra, InfCopy *progress, GError **error)
+{
+  g_auto (GStrv) env = dup_job_env (spec);
+  g_autoptr (InfFileTree) tree = inf_file_tree_new ();
+  g_autoptr (InfJobPlaces) places = inf_job_places_new (tree, spec);
+  g_autoptr (InfLoader) loader
+      = inf_loader_new (tree, places->working_dir, g_environ_getenv (env, "LD_LIBRARY_PATH"),
+                        g_environ_getenv (env, "LD_PRELOAD"));
+  Search search = { spec, env, tree, loader, .progress = progress };
+  g_autofree char *arch = find_arch (&search, programs, error);
+
+  if (!arch)
+    return NULL;
+  g_autofree char *release = inf_manifest_dup_local_release ();
+  g_autofree char *hashes_path = g_build_filename (self->cache_dir, "hashes", NULL);
+  g_autoptr (InfManifest) manifest = inf_manifest_new (arch, release);
+  g_autoptr (InfSoftware) software = inf_software_new (manifest);
+  g_autoptr (InfDpkg) dpkg = ref_current_dpkg (self);
+  g_autoptr (InfClosure) closure = inf_closure_new (dpkg, tree, loader, places, software, progress);
+
+  search.software = software;
+  search.closure = closure;
+  add_base (&search, dpkg);
+  if (!add_all (&search, programs, extra, error)
+      || !inf_hash_cache_hash (hashes_path, inf_file_tree_get_included (tree), g_get_real_time (),
+                               progress, error))
+    return NULL;
+  inf_job_places_fill_manifest (places, tree, manifest);
+  if (!inf_manifest_finish (manifest, error))
+    return NULL;
+  remove_empty_parts (software);
+  if (spec->software_env)
+    {
+      g_strfreev (software->env);
+      software->env = inf_job_places_filter_env (places, tree, manifest, spec->software_env);
+    }
+  return g_steal_pointer (&software);
+}
+
+/**
+ * inf_software_finder_find:
+ * @programs: (array zero-terminated=1): the absolute paths of the job's programs, starting with
+ *   the one that `spec->program` names
+ * @extra: (array zero-terminated=1) (nullable): package names and absolute paths to add besides
+ *   `spec->with`. Those that don't exist are ignored
+ * @progress: (nullable): counts the bytes that are hashed, and can cancel the search
+ * @error: #INF_ERROR_NOT_FOUND if a program, a library, Open MPI or an entry of `spec->with` is
+ *   missing; #INF_ERROR_UNSUPPORTED; #INF_ERROR_TOO_LARGE; #INF_ERROR_CANCELLED
+ *
+ * Never runs the job's programs. A program that is in no package or prefix is not in the manifest,
+ * and neither are loose files inside the job's inputs.
+ *
+ * Returns: (transfer full) (nullable): the job's software environment
+ */
+InfSoftware *
+inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
+                          const char *const *programs, const char *const *extra, InfCopy *progress,
+                          GError **error)
+{
+  InfSoftware *software = find_installed (self, spec, programs, extra, progress, error);
+
+  /* A search allocates many small blocks, which glibc would keep. */
+  if (!software || software->manifest->entries->len > TRIM_ABOVE_ENTRIES)
+    malloc_trim (0);
+  return software;
+}
+
+/**
+ * inf_software_finder_dup_owner:
+ * @path: an absolute path. A link that no package owns is followed
+ *
+ * Returns: (transfer full) (nullable): the name of the installed package that owns @path
+ */
+char *
+inf_software_finder_dup_owner (InfSoftwareFinder *self, const char *path)
+{
+  g_autoptr (InfDpkg) dpkg = ref_current_dpkg (self);
+  g_autoptr (InfFileTree) tree = inf_file_tree_new ();
+  InfFile *files[] = { inf_file_tree_lookup (tree, NULL, path, NULL),
+                       inf_file_tree_resolve (tree, NULL, path, NULL) };
+  const InfPackage *owner = NULL;
+
+  for (guint i = 0; !owner && i < G_N_ELEMENTS (files); i++)
+    owner = files[i] ? inf_dpkg_find_owner (dpkg, files[i]->path) : NULL;
+  return owner ? g_strdup (owner->name) : NULL;
+}

@@ -1,0 +1,24 @@
+#pragma once
+
+#include "common/inf-copy.h"
+#include "grid/job/inf-job-spec.h"
+#include "grid/software/inf-software.h"
+
+/**
+ * InfSoftwareFinder:
+ *
+ * Finds the software that jobs need on this machine. A node has one. Its functions block, and may
+ * be called from several threads at once.
+ */
+typedef struct _InfSoftwareFinder InfSoftwareFinder;
+
+InfSoftwareFinder *inf_software_finder_new (const char *cache_dir);
+InfSoftwareFinder *inf_software_finder_ref (InfSoftwareFinder *self);
+void inf_software_finder_unref (InfSoftwareFinder *self);
+
+InfSoftware *inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
+                                       const char *const *programs, const char *const *extra,
+                                       InfCopy *progress, GError **error);
+char *inf_software_finder_dup_owner (InfSoftwareFinder *self, const char *path);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftwareFinder, inf_software_finder_unref)
