@@ -14,6 +14,12 @@ foreach name : ['sandbox-mpi', 'sandbox-containment', 'sandbox-lifetime']
     suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
 endforeach
 
+test('sandbox-root',
+  executable('test-sandbox-root', 'test-sandbox-root.c',
+    link_with: test_job_lib, dependencies: grid_mpi_dep),
+  depends: [infinity_sandbox, infinity_folder],
+  suite: ['mpi', 'root', 'fuse', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
+
 foreach name : ['inf-process-tree', 'inf-sandbox-message', 'inf-sandbox-probe', 'inf-tcp-syn']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_sandbox_helper_dep),

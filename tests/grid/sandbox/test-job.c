@@ -177,18 +177,25 @@ on_far_connected (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 on_wanted (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_data)
 {
-  TestJob *job = user_data;
+  GPtrArray *sandboxes = user_data;
 
-  if (syn->peer_index > job->sandboxes->len)
+  if (syn->peer_index > sandboxes->len)
     {
       inf_sandbox_refuse (sandbox, syn);
       return;
     }
   Wanted *wanted = g_new (Wanted, 1);
   *wanted = (Wanted){ sandbox, *syn, -1 };
-  inf_sandbox_connect_async (g_ptr_array_index (job->sandboxes, syn->peer_index - 1),
+  inf_sandbox_connect_async (g_ptr_array_index (sandboxes, syn->peer_index - 1),
                              inf_sandbox_get_index (sandbox), syn->own_port, syn->peer_port, NULL,
                              on_far_connected, wanted);
+}
+
+/* Relays the connections that start in @sandbox to @sandboxes, which are ordered by index. */
+void
+test_relay_connections (InfSandbox *sandbox, GPtrArray *sandboxes)
+{
+  inf_sandbox_set_connect_func (sandbox, on_wanted, sandboxes, NULL);
 }
 
 /* Agents */
@@ -283,7 +290,7 @@ make_sandbox (TestJob *job, guint index, const InfSandboxLimits *limits)
   if (index == INF_SANDBOX_LAUNCHER_INDEX)
     inf_sandbox_config_set_agent_dir (config, inf_agent_server_get_dir (job->agents));
   InfSandbox *sandbox = inf_sandbox_new (config);
-  inf_sandbox_set_connect_func (sandbox, on_wanted, job, NULL);
+  test_relay_connections (sandbox, job->sandboxes);
   return sandbox;
 }
 

@@ -30,6 +30,7 @@ int test_run_end (TestRun *run, char **ret_output);
 gboolean test_run_is_over (TestRun *run);
 void test_run_kill (TestRun *run);
 
+void test_relay_connections (InfSandbox *sandbox, GPtrArray *sandboxes);
 void test_remove_tree (const char *path);
 
 typedef gboolean (*TestCondition) (gpointer data);
