@@ -585,7 +585,7 @@
            time-limit-us t       the job's time limit
            funded-us x           how long the balance would last; present only if that is less
                                  than the time limit
-           separate-folders b    whether several hosts would each have their own /job; false for
+           separate-folders b    whether several hosts would each have their own folder; false for
                                  tasks -->
     <method name="Plan">
       <arg name="spec" type="a{sv}" direction="in"/>
@@ -668,7 +668,7 @@
       <arg name="offset" type="t" direction="in"/>
       <arg name="pieces" type="a(bay)" direction="out"/>
     </method>
-    <!-- Lists the files in /job of a running job: name, size in bytes and host. Returns at most
+    <!-- Lists the files of a running job: name, size in bytes and host. Returns at most
          20,000 per host. -->
     <method name="ListFiles">
       <arg name="job" type="s" direction="in"/>
@@ -742,6 +742,7 @@
                               the result's replaced-inputs/
            not-executable as  copied without the execute permission
            withheld as        hidden files and symbolic links that were not copied
+           outside as         outputs outside the working directory, which were not copied
            conflicts as       not copied because a different file exists
            protected as       not copied because a different program or script exists
            blocked as         not copied because a link, directory or file is in the way

@@ -1,6 +1,7 @@
 #include "common/inf-batch-script.h"
 
 #include "common/inf-error.h"
+#include "common/inf-job-folder.h"
 #include "common/inf-shell-lexer.h"
 
 #include <fcntl.h>
@@ -75,6 +76,7 @@ static const struct
 typedef struct
 {
   GVariant *inputs; /* the job's inputs, a(ss) of name and path, or NULL */
+  const char *working_dir;
   const char *local_dir;
   const char *file; /* script being scanned; NULL for the command line */
   guint n_scripts;
@@ -338,20 +340,20 @@ scan_file (Scan *scan, const char *path)
   scan->file = outer;
 }
 
-/* @name: the path of a script, as the job would see it in /job
+/* @name: the path of a script, as the job would see it
  *
  * Finds the local file for @name among the job's inputs, and scans it. */
 static void
 scan_input (Scan *scan, const char *name)
 {
-  g_autofree char *in_job = g_canonicalize_filename (name, "/job");
+  g_autofree char *in_job = g_canonicalize_filename (name, scan->working_dir);
 
   for (gsize i = scan->inputs ? g_variant_n_children (scan->inputs) : 0; i-- > 0;)
     {
       const char *input_name, *input_path;
 
       g_variant_get_child (scan->inputs, i, "(&s&s)", &input_name, &input_path);
-      g_autofree char *place = g_canonicalize_filename (input_name, "/job");
+      g_autofree char *place = g_canonicalize_filename (input_name, scan->working_dir);
       if (!g_str_has_prefix (in_job, place) || !strchr ("/", in_job[strlen (place)]))
         continue;
       g_autofree char *path = g_strconcat (input_path, in_job + strlen (place), NULL);
@@ -509,6 +511,8 @@ inf_batch_script_check_job (GVariant *spec, const char *local_dir, GError **erro
   g_autofree const char **args = NULL;
   const char *program = "", **further_args;
 
+  if (!g_variant_lookup (spec, "working-dir", "&s", &scan.working_dir))
+    scan.working_dir = INF_JOB_FOLDER_DEFAULT_DIR;
   scan.inputs = g_variant_lookup_value (spec, "inputs", G_VARIANT_TYPE ("a(ss)"));
   g_variant_lookup (spec, "program", "&s", &program);
   g_variant_lookup (spec, "args", "^a&s", &args);

@@ -1,6 +1,7 @@
 #include "common/inf-job-file.h"
 
 #include "common/inf-error.h"
+#include "common/inf-job-folder.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -58,6 +59,7 @@ static const Entry entries[] = {
   { "WaitForHosts", "wait-for-hosts", BOOLEAN, 0 },
   { "SeparateFolders", "separate-folders", BOOLEAN, 0 },
   { "Internet", "internet", TEXT, 0 },
+  { "WorkingDirectory", "working-dir", PATH, 0 },
 };
 
 static gboolean G_GNUC_PRINTF (2, 3) refuse (GError **error, const char *format, ...)
@@ -198,8 +200,8 @@ check_keys (GKeyFile *file, const char *group, const char *const *known, GError 
 }
 
 static gboolean
-read_input (GKeyFile *file, const char *group, const char *folder, GVariantBuilder *inputs,
-            GError **error)
+read_input (GKeyFile *file, const char *group, const char *folder, const char *working_dir,
+            GVariantBuilder *inputs, GError **error)
 {
   static const char *const keys[] = { "Path", "Name", NULL };
   g_autofree char *path = g_key_file_get_string (file, group, "Path", NULL);
@@ -214,7 +216,7 @@ read_input (GKeyFile *file, const char *group, const char *folder, GVariantBuild
     return refuse (error, _ ("“%s” has an invalid name."), group);
   absolute = g_canonicalize_filename (path, folder);
   if (!name)
-    name = g_path_get_basename (absolute);
+    name = inf_job_folder_name_input (working_dir, absolute);
   g_variant_builder_add (inputs, "(ss)", name, absolute);
   return TRUE;
 }
@@ -248,7 +250,9 @@ read_groups (GKeyFile *file, const char *folder, GVariantDict *spec, GError **er
   gboolean has_commands = FALSE;
   gsize n_groups = 0;
   g_auto (GStrv) groups = g_key_file_get_groups (file, &n_groups);
+  const char *working_dir = folder;
 
+  g_variant_dict_lookup (spec, "working-dir", "&s", &working_dir);
   if (n_groups > MAX_INPUTS + 1)
     return refuse (error, _ ("A job file can list at most %d inputs."), MAX_INPUTS);
   for (char **group = groups; *group; group++)
@@ -264,7 +268,7 @@ read_groups (GKeyFile *file, const char *folder, GVariantDict *spec, GError **er
         }
       if (!g_str_has_prefix (*group, INPUT_GROUP))
         return refuse (error, _ ("Unknown entry “%s” in a version %d job file."), *group, VERSION);
-      if (!read_input (file, *group, folder, &inputs, error))
+      if (!read_input (file, *group, folder, working_dir, &inputs, error))
         return FALSE;
     }
   if (has_commands)
@@ -338,6 +342,8 @@ make_relative (const char *path, const char *folder)
 {
   gsize length = strlen (folder);
 
+  if (g_str_equal (path, folder))
+    return g_strdup ("./");
   if (length > 1 && g_str_has_prefix (path, folder) && path[length] == '/' && path[length + 1])
     return g_strconcat (".", path + length, NULL);
   return g_strdup (path);
@@ -401,11 +407,14 @@ write_inputs (GKeyFile *file, GVariant *spec, const char *folder)
     {
       g_autofree char *group = g_strdup_printf (INPUT_GROUP "%" G_GSIZE_FORMAT, i + 1);
       g_autofree char *relative = NULL;
-      const char *name, *path;
+      const char *name, *path, *working_dir;
 
       g_variant_get_child (inputs, i, "(&s&s)", &name, &path);
       relative = make_relative (path, folder);
-      set_text (file, group, "Name", name);
+      /* An absolute name would not follow the input when the folder is moved. */
+      if (!g_str_equal (name, path) || !g_variant_lookup (spec, "working-dir", "&s", &working_dir)
+          || inf_path_get_below (path, working_dir))
+        set_text (file, group, "Name", name);
       set_text (file, group, "Path", relative);
     }
 }

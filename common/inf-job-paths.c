@@ -31,7 +31,8 @@ get_folder (const char *path)
 /**
  * inf_job_paths_read_file:
  *
- * Returns: (transfer full) (nullable): the specification in the job file @path
+ * Returns: (transfer full) (nullable): the specification in the job file @path. Its working
+ *   directory is the file's folder, unless the file names another
  */
 GVariant *
 inf_job_paths_read_file (const char *path, GError **error)
@@ -42,7 +43,7 @@ inf_job_paths_read_file (const char *path, GError **error)
   FILE *file = fopen (path, "re");
   gsize size_bytes = file ? fread (data, 1, INF_JOB_FILE_MAX_BYTES + 1, file) : 0;
   int saved = errno;
-  GVariant *spec = NULL;
+  g_autoptr (GVariant) spec = NULL;
 
   if (!file || ferror (file))
     g_set_error_literal (error, G_FILE_ERROR, g_file_error_from_errno (saved), g_strerror (saved));
@@ -54,8 +55,14 @@ inf_job_paths_read_file (const char *path, GError **error)
   if (file)
     fclose (file);
   if (!spec)
-    g_prefix_error (error, "cannot read job file '%s': ", path);
-  return spec;
+    {
+      g_prefix_error (error, "cannot read job file '%s': ", path);
+      return NULL;
+    }
+  g_auto (GVariantDict) complete = G_VARIANT_DICT_INIT (spec);
+  if (!g_variant_dict_contains (&complete, "working-dir"))
+    g_variant_dict_insert (&complete, "working-dir", "s", folder);
+  return g_variant_ref_sink (g_variant_dict_end (&complete));
 }
 
 /* Follows the symbolic links in the part of the absolute @path that exists. */

@@ -32,7 +32,8 @@ inf_export_report_free (InfExportReport *report)
 /**
  * inf_export_report_is_complete:
  *
- * Returns: whether the destination has all outputs, apart from those withheld for safety
+ * Returns: whether the destination has all outputs, apart from those withheld for safety or
+ *   outside the working directory
  */
 gboolean
 inf_export_report_is_complete (const InfExportReport *report)
@@ -52,7 +53,8 @@ GVariant *
 inf_export_report_to_variant (const InfExportReport *report)
 {
   static const char *const keys[INF_EXPORT_N_NOTES]
-      = { "replaced", "not-executable", "withheld", "conflicts", "protected", "blocked", "failed" };
+      = { "replaced",  "not-executable", "withheld", "outside",
+          "conflicts", "protected",      "blocked",  "failed" };
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autoptr (GString) notice = g_string_new (NULL);
 

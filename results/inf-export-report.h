@@ -9,6 +9,7 @@
  * @INF_EXPORT_NOT_EXECUTABLE: the output was copied without its execute permission
  * @INF_EXPORT_WITHHELD: the output was not copied, because it is hidden, a symbolic link or named
  *   like a command-line option
+ * @INF_EXPORT_OUTSIDE: the output was not copied, because it is outside the working directory
  * @INF_EXPORT_CONFLICT: the output was not copied, because a different file exists
  * @INF_EXPORT_PROTECTED: the output was not copied, because a different program or script exists
  * @INF_EXPORT_BLOCKED: the output was not copied, because a link, directory or file is in its path
@@ -22,6 +23,7 @@ typedef enum
   INF_EXPORT_REPLACED,
   INF_EXPORT_NOT_EXECUTABLE,
   INF_EXPORT_WITHHELD,
+  INF_EXPORT_OUTSIDE,
   INF_EXPORT_CONFLICT,
   INF_EXPORT_PROTECTED,
   INF_EXPORT_BLOCKED,

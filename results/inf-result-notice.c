@@ -1,10 +1,12 @@
 #include "results/inf-result-notice.h"
 
+#include "common/inf-job-folder.h"
 #include "results/inf-result-path.h"
 
 #include <string.h>
 
 #define MAX_LISTED 20
+#define MAX_LISTED_OUTSIDE 3
 
 void
 inf_result_notice_add (GString *notice, const char *format, ...)
@@ -60,6 +62,36 @@ inf_result_notice_add_missing (GString *notice, const InfResultManifest *manifes
         "%s: %" G_GUINT64_FORMAT
         " of the job's files could not be retrieved; run 'infinity results %s' for details.",
         has_lost_data ? "Error" : "Warning", n_others, manifest->job_name);
+}
+
+/* Names a few of @paths, the outputs outside the working directory. */
+static void
+add_outside (GString *notice, const char *name, const GPtrArray *paths)
+{
+  inf_result_notice_add (notice, "Files written outside the working directory are in the result: ");
+  for (guint i = 0; i < MIN (paths->len, MAX_LISTED_OUTSIDE); i++)
+    g_string_append_printf (notice, "%s%s", i > 0 ? ", " : "", (char *)paths->pdata[i]);
+  if (paths->len > MAX_LISTED_OUTSIDE)
+    g_string_append_printf (notice, " and %u more", paths->len - MAX_LISTED_OUTSIDE);
+  g_string_append_printf (notice, ". To list them, run: infinity results %s", name);
+}
+
+/* Reports the outputs that the job wrote outside its working directory. */
+void
+inf_result_notice_add_outside (GString *notice, const InfResultManifest *manifest)
+{
+  g_autoptr (GPtrArray) paths = g_ptr_array_new ();
+
+  for (guint i = 0; i < manifest->outputs->len; i++)
+    {
+      const InfResultManifestOutput *output = manifest->outputs->pdata[i];
+
+      if (output->kind != INF_LISTED_DIRECTORY
+          && inf_job_path_is_outside (inf_result_path_get_job_path (output->path)))
+        g_ptr_array_add (paths, output->path);
+    }
+  if (paths->len > 0)
+    add_outside (notice, manifest->job_name, paths);
 }
 
 static gboolean
@@ -208,7 +240,9 @@ inf_result_notice_add_export (GString *notice, const InfExportReport *report)
     {
       const GPtrArray *paths = report->paths[note];
 
-      if (paths->len == 0)
+      if (paths->len > 0 && note == INF_EXPORT_OUTSIDE)
+        add_outside (notice, report->name, paths);
+      if (paths->len == 0 || note == INF_EXPORT_OUTSIDE)
         continue;
       inf_result_notice_add (notice, "%s %s: ", headings[note], report->directory);
       append_names (notice, paths);

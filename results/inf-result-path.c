@@ -1,5 +1,6 @@
 #include "results/inf-result-path.h"
 
+#include "common/inf-job-folder.h"
 #include "grid/job/inf-job-name.h"
 #include "results/inf-results.h"
 
@@ -58,7 +59,7 @@ path_in_host_folder (const InfResultManifestHost *host, gboolean has_id, const c
  * inf_result_path_choose:
  * @manifest: the outputs added so far
  * @host: the host that produced the file
- * @path: relative to /job
+ * @path: a job path
  *
  * Chooses @path itself if it is free, and otherwise a path in the host's own folder. That folder's
  * name includes the short peer id if two hosts have the same name.
@@ -77,13 +78,11 @@ inf_result_path_choose (const InfResultManifest *manifest, const InfResultManife
   return path_in_host_folder (host, TRUE, path);
 }
 
-/* Returns: (transfer full): the path that the link @file points to, relative to /job; "" for /job
- */
+/* Returns: (transfer full): the job path that the link @file points to */
 static char *
 resolve_link (const InfListedFile *file)
 {
-  g_autofree char *joined = g_strconcat ("/", file->path, "/../", file->target, NULL);
-  g_autofree char *absolute = g_canonicalize_filename (joined, NULL);
+  g_autofree char *absolute = inf_link_get_destination (file->path, file->target);
 
   return g_strdup (absolute + 1);
 }
@@ -120,26 +119,6 @@ locate (const InfResultManifest *manifest, const InfResultManifestHost *host, co
   return g_strdup (path);
 }
 
-/* Returns: (transfer full): the shortest target for a link at @link_path that points to @path */
-static char *
-make_relative (const char *link_path, const char *path)
-{
-  g_auto (GStrv) from = g_strsplit (link_path, "/", -1);
-  g_auto (GStrv) to = g_strsplit (path, "/", -1);
-  GString *target = g_string_new (NULL);
-  guint n_common = 0;
-
-  while (from[n_common + 1] && g_strcmp0 (from[n_common], to[n_common]) == 0)
-    n_common++;
-  for (guint i = n_common; from[i + 1]; i++)
-    g_string_append (target, "../");
-  for (guint i = n_common; to[i]; i++)
-    g_string_append_printf (target, "%s/", to[i]);
-  if (target->len == 0)
-    g_string_append (target, "./");
-  return g_string_free (g_string_truncate (target, target->len - 1), FALSE);
-}
-
 /**
  * inf_result_path_retarget:
  * @manifest: the outputs added so far; must already include the output of @host that @link points
@@ -160,7 +139,7 @@ inf_result_path_retarget (const InfResultManifest *manifest, const InfResultMani
 
   if (g_str_equal (link_path, link->path) && g_str_equal (result_path, job_path))
     return g_strdup (link->target);
-  return make_relative (link_path, result_path);
+  return inf_path_make_relative (link_path, result_path);
 }
 
 /* Moves the symbolic link @link from @pending to @ordered. If its target leads through another
@@ -211,7 +190,7 @@ inf_result_path_order_links_last (const InfFileList *list)
  * inf_result_path_get_job_path:
  * @path: a result of inf_result_path_choose()
  *
- * Returns: (transfer none): the suffix of @path that was the file's path in /job
+ * Returns: (transfer none): the suffix of @path that was the file's job path
  */
 const char *
 inf_result_path_get_job_path (const char *path)

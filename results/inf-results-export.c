@@ -1,6 +1,7 @@
 #include "results/inf-results-private.h"
 
 #include "common/inf-error.h"
+#include "common/inf-job-folder.h"
 #include "common/inf-sparse.h"
 #include "grid/job/inf-output-filter.h"
 #include "results/inf-result-file.h"
@@ -102,8 +103,12 @@ is_interpreted (const InfResultManifest *manifest, const char *path)
                                 "php|python|Rscript|ruby)[\\d.]*$",
                                 manifest->program, 0, 0))
     return FALSE;
-  g_autofree char *script = g_canonicalize_filename (*argument, "/job");
-  return g_str_has_prefix (script, "/job/") && g_str_equal (script + strlen ("/job/"), path);
+  /* The argument may be absolute, and the manifest has only job paths. */
+  g_autofree char *script = g_canonicalize_filename (*argument, "/");
+  g_autofree char *suffix = g_strconcat ("/", path, NULL);
+  return **argument == '/' || g_str_has_prefix (*argument, "../")
+             ? g_str_has_suffix (script, suffix)
+             : g_str_equal (script, suffix);
 }
 
 static gboolean
@@ -162,6 +167,13 @@ decide (Export *export, Item *item)
   gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
   gboolean is_named = item->is_requested || inf_output_filter_names_exactly (patterns, job_path);
   gboolean is_trusted = export->is_new || is_named;
+
+  if (inf_job_path_is_outside (job_path) && !item->is_selected)
+    {
+      if (!is_directory)
+        note (export, item, INF_EXPORT_OUTSIDE);
+      return FALSE;
+    }
   gboolean is_reachable = inf_result_file_stat (export->to_fd, output->path, &item->existing);
   mode_t mode = item->existing.st_mode;
 

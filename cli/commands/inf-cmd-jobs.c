@@ -326,8 +326,7 @@ run_get (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
   InfDBusJobs1 *jobs = open_jobs (&client, error);
-  g_autofree char *inside = g_canonicalize_filename (arguments[1], "/job");
-  const char *path = g_str_has_prefix (inside, "/job/") ? inside + strlen ("/job/") : arguments[1];
+  const char *path = arguments[1];
   guint64 offset = 0;
   gsize size = 1;
 

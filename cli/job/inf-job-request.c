@@ -7,9 +7,11 @@
 #include "cli/job/inf-software-request.h"
 #include "common/inf-error.h"
 #include "cli/inf-exit.h"
+#include "common/inf-job-folder.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -61,6 +63,7 @@ typedef struct
 {
   GPtrArray *names;
   GPtrArray *paths;
+  char *top; /* the local directory that is the job's working directory; NULL for a built-in task */
 } Inputs;
 
 static void
@@ -68,9 +71,30 @@ inputs_clear (Inputs *inputs)
 {
   g_clear_pointer (&inputs->names, g_ptr_array_unref);
   g_clear_pointer (&inputs->paths, g_ptr_array_unref);
+  g_clear_pointer (&inputs->top, g_free);
 }
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Inputs, inputs_clear)
+
+/* Returns the current directory without symbolic links, unlike the shell's name for it. */
+static char *
+dup_real_current_dir (void)
+{
+  char *real = realpath (".", NULL);
+
+  return real ? real : g_get_current_dir ();
+}
+
+/* Resolves @path as the kernel would: ".." is the parent of the real current directory. */
+static char *
+make_absolute (const char *path)
+{
+  g_autofree char *real_dir = dup_real_current_dir (), *shell_dir = g_get_current_dir ();
+  g_autofree char *absolute = g_canonicalize_filename (path, real_dir);
+  const char *below = inf_path_get_below (absolute, shell_dir);
+
+  return below ? g_build_filename (real_dir, below, NULL) : g_steal_pointer (&absolute);
+}
 
 /* Arguments are valid UTF-8, as D-Bus requires, but the working directory may not be. */
 static gboolean
@@ -134,14 +158,16 @@ check_folder (const char *path, GError **error)
   return FALSE;
 }
 
-/* Adds @path to the files that are sent to the hosts. There it is called @staged_name, or keeps
- * its base name if @staged_name is NULL. Returns that name, which belongs to @inputs, or NULL on
- * error. */
+/* Adds @path to the files that are sent to the hosts. There it is called @staged_name. If that is
+ * NULL, it keeps its path, or only its base name for a built-in task. Returns the name, which
+ * belongs to @inputs, or NULL on error. */
 static const char *
 stage (Inputs *inputs, const char *path, const char *staged_name, GError **error)
 {
-  g_autofree char *absolute = g_canonicalize_filename (path, NULL);
-  g_autofree char *name = staged_name ? g_strdup (staged_name) : g_path_get_basename (absolute);
+  g_autofree char *absolute = make_absolute (path);
+  g_autofree char *name = staged_name   ? g_strdup (staged_name)
+                          : inputs->top ? inf_job_folder_name_input (inputs->top, absolute)
+                                        : g_path_get_basename (absolute);
   guint index;
 
   if (g_ptr_array_find_with_equal_func (inputs->names, name, g_str_equal, &index))
@@ -175,7 +201,7 @@ check_input (const char *absolute, GError **error)
 /**
  * inf_job_request_split_input:
  * @text: the FILE[=NAME] argument of --input; "." means the contents of the current directory
- * @ret_name: (out) (optional): the name on the hosts, or %NULL for the base name
+ * @ret_name: (out) (optional): the name on the hosts, or %NULL for the default
  *
  * Returns: (transfer full): the absolute path of FILE
  */
@@ -187,7 +213,7 @@ inf_job_request_split_input (const char *text, const char **ret_name)
 
   if (ret_name)
     *ret_name = equals ? equals + 1 : g_str_equal (path, ".") ? "." : NULL;
-  return g_canonicalize_filename (path, NULL);
+  return make_absolute (path);
 }
 
 static gboolean
@@ -338,7 +364,7 @@ find_program (const char *program, gboolean keeps_name, GError **error)
   g_autoptr (GError) problem = NULL;
 
   if (strchr (program, '/'))
-    absolute = g_canonicalize_filename (program, NULL);
+    absolute = make_absolute (program);
   else if (keeps_name)
     return g_strdup (program);
   else if (!(absolute = inf_software_request_find_program (program, error)))
@@ -669,7 +695,7 @@ put_other_options (GVariantDict *spec, const InfJobOptions *options, GError **er
     g_variant_dict_insert (spec, "name", "s", options->name);
   if (options->to)
     {
-      g_autofree char *directory = g_canonicalize_filename (options->to, NULL);
+      g_autofree char *directory = make_absolute (options->to);
       if (!check_encoding (directory, error))
         return FALSE;
       g_variant_dict_insert (spec, "to", "s", directory);
@@ -767,6 +793,23 @@ put_commands (GVariantDict *spec, const char *first, GVariant *task, char **word
   return TRUE;
 }
 
+/* Starts the job in the local directory @dir. The shell's $PWD may lead there through symbolic
+ * links; passing it on makes infinityd recreate them. */
+static void
+put_working_dir (GVariantDict *spec, const char *dir)
+{
+  g_autofree char *real_dir = dup_real_current_dir (), *shell_dir = g_get_current_dir ();
+  g_auto (GStrv) env = NULL;
+
+  inf_job_folder_put_dirs (spec, dir);
+  if (!g_str_equal (dir, real_dir) || g_str_equal (dir, shell_dir)
+      || !inf_job_folder_can_cover (dir) || !inf_job_folder_can_hold (shell_dir))
+    return;
+  g_variant_dict_lookup (spec, "env", "^as", &env);
+  env = g_environ_setenv (env, "PWD", shell_dir, FALSE);
+  g_variant_dict_insert (spec, "env", "^as", env);
+}
+
 /**
  * inf_job_request_build:
  * @task: (nullable): the task from Jobs1.ListTasks, if the program is a built-in task
@@ -784,7 +827,8 @@ inf_job_request_build (const InfJobOptions *options, GVariant *task, char **argu
   g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (NULL);
   char **rest = arguments + 1;
   g_auto (Inputs) inputs
-      = { g_ptr_array_new_with_free_func (g_free), g_ptr_array_new_with_free_func (g_free) };
+      = { g_ptr_array_new_with_free_func (g_free), g_ptr_array_new_with_free_func (g_free),
+          task ? NULL : dup_real_current_dir () };
 
   if (!inf_software_request_put (&spec, options, task != NULL, error))
     return NULL;
@@ -804,6 +848,8 @@ inf_job_request_build (const InfJobOptions *options, GVariant *task, char **argu
       || (*rest && !put_commands (&spec, program, task, rest, &inputs, error)))
     return NULL;
   put_inputs (&spec, &inputs);
+  if (inputs.top)
+    put_working_dir (&spec, inputs.top);
   if (!put_other_options (&spec, options, error))
     return NULL;
   return g_variant_ref_sink (g_variant_dict_end (&spec));
@@ -859,11 +905,14 @@ inf_job_request_override (const InfJobOptions *options, GVariant *file_spec, gbo
 {
   g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (file_spec);
   g_auto (Inputs) inputs
-      = { g_ptr_array_new_with_free_func (g_free), g_ptr_array_new_with_free_func (g_free) };
+      = { g_ptr_array_new_with_free_func (g_free), g_ptr_array_new_with_free_func (g_free), NULL };
   g_autoptr (GVariantIter) listed = NULL;
   const char *name, *path;
   guint index;
 
+  if (!is_task)
+    g_variant_dict_lookup (&spec, "working-dir", "s", &inputs.top);
+  g_variant_dict_remove (&spec, "working-dir");
   if (!inf_software_request_put (&spec, options, is_task, error)
       || !resolve_programs (&spec, is_task, error))
     return NULL;
@@ -886,5 +935,7 @@ inf_job_request_override (const InfJobOptions *options, GVariant *file_spec, gbo
   if (!put_limits (&spec, options, error) || !put_env (&spec, options->env, options->mca, error)
       || !put_other_options (&spec, options, error))
     return NULL;
+  if (inputs.top)
+    put_working_dir (&spec, inputs.top);
   return g_variant_ref_sink (g_variant_dict_end (&spec));
 }

@@ -81,6 +81,8 @@ format_report (GVariant *report)
     { "failed", N_ ("These files could not be written:") },
     { "withheld", N_ ("For safety, hidden files, links, and names such as “-rf” are not saved to "
                       "an existing folder. These files remain in the result:") },
+    { "outside", N_ ("These files were written outside the working folder, and remain in the "
+                     "result:") },
     { "not-executable", N_ ("These files were saved without execute permission:") },
     { "replaced", N_ ("The job modified these input files. The originals are in the result’s "
                       "“replaced-inputs” folder:") },

@@ -45,7 +45,7 @@ derive_description (InfItem *self)
 }
 
 static const InfItemField fields[] = {
-  { "name", "s" }, /* below /job */
+  { "name", "s" }, /* the path in the job */
   { "path", "s" },       { "checked", "b" },     { "error", "s" },
   { "size", "x", "-1" }, { "lines", "x", "-1" }, { "description", "s", NULL, derive_description },
 };

@@ -2,6 +2,7 @@
 
 #include "client-app/submit/inf-job-field.h"
 #include "common/inf-host-slots.h"
+#include "common/inf-job-folder.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -245,6 +246,8 @@ build_spec (InfJobDraft *self)
       if (value)
         g_variant_dict_insert_value (&spec, settings[i].key, value);
     }
+  if (!task)
+    inf_job_folder_put_dirs (&spec, inf_job_draft_get (self, "working-dir"));
   if (*inf_job_draft_get (self, "commands") && get_number (self, "ranks") == 0)
     add_error (self, "ranks", g_strdup (_ ("Enter the number of processes.")));
   g_variant_dict_lookup (&spec, "hosts", "^as", &hosts);
@@ -496,14 +499,19 @@ inf_job_draft_get_inputs (InfJobDraft *self)
   return G_LIST_MODEL (self->inputs);
 }
 
-/* @path is absolute, and in UTF-8. A built-in task reads one file, so @path replaces it. */
+/* @path is absolute, and in UTF-8. A built-in task reads one file, so @path replaces it. The job
+ * starts in the folder that contains the first input. */
 void
 inf_job_draft_add_input (InfJobDraft *self, const char *path)
 {
-  g_autofree char *name = g_path_get_basename (path);
+  g_autofree char *folder = g_path_get_dirname (path);
 
   if (inf_job_draft_get_task (self))
     remove_all_inputs (self);
+  if (count_inputs (self) == 0)
+    set_value (self, "working-dir", folder);
+  const char *working_dir = inf_job_draft_get (self, "working-dir");
+  g_autofree char *name = inf_job_folder_name_input (*working_dir ? working_dir : folder, path);
   if (!find_input (self, "path", path))
     append_input (self, name, path);
   connect_input (self);
@@ -628,6 +636,8 @@ inf_job_draft_load (InfJobDraft *self, GVariant *spec)
       if (*text)
         set_value (self, settings[i].key, text);
     }
+  if (g_variant_lookup (spec, "working-dir", "&s", &path))
+    set_value (self, "working-dir", path);
   g_variant_lookup (spec, "inputs", "a(ss)", &inputs);
   while (inputs && g_variant_iter_next (inputs, "(&s&s)", &name, &path))
     append_input (self, name, path);

@@ -236,8 +236,6 @@ describe_job (InfJob *job)
   manifest->program = g_strdup (spec->program);
   if (inf_job_object_is_known (&spec->object))
     manifest->program_sha256 = inf_sha256_to_hex (spec->object.sha256);
-  if (spec->kind == INF_PROGRAM_OWN)
-    manifest->program_path = inf_job_spec_program_name (spec);
   g_strfreev (manifest->args);
   manifest->args = g_strdupv (spec->args);
   g_strfreev (manifest->output_patterns);
@@ -375,6 +373,8 @@ add_inputs (Writing *writing)
       = writing->inputs ? inf_job_snapshot_decode (writing->inputs, NULL) : NULL;
   const InfFileList *inputs = snapshot ? snapshot->files : NULL;
 
+  if (snapshot && *snapshot->program_path)
+    writing->manifest->program_path = g_strdup (snapshot->program_path);
   for (guint i = 0; inputs && i < inputs->files->len; i++)
     {
       const InfListedFile *file = inputs->files->pdata[i];
@@ -530,6 +530,8 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
       inf_result_notice_add_patterns (writing->notice, writing->manifest);
       if (writing->to)
         copy_outputs (writing);
+      else
+        inf_result_notice_add_outside (writing->notice, writing->manifest);
     }
   else
     g_prefix_error (&error, "cannot save the result of %s: ", writing->manifest->job_name);

@@ -167,7 +167,7 @@ inf_host_lease_count_files (const InfLeasePrepare *prepare)
                            ? prepare->list_content_bytes
                            : inf_file_list_count_bytes (prepare->files);
 
-  if (prepare->program_kind != INF_PROGRAM_INSTALLED
+  if (inf_job_object_is_known (&prepare->program)
       && !g_uint64_checked_add (&size_bytes, size_bytes, prepare->program.size_bytes))
     return G_MAXUINT64;
   return size_bytes;
@@ -444,6 +444,7 @@ inf_host_lease_outputs (InfHostLease *lease, InfLinkCall *call)
 typedef struct
 {
   char *job_path;
+  char *working_dir;
   char *path;
   guint64 offset;
 } Browse;
@@ -454,6 +455,7 @@ browse_free (gpointer data)
   Browse *browse = data;
 
   g_free (browse->job_path);
+  g_free (browse->working_dir);
   g_free (browse->path);
   g_free (browse);
 }
@@ -464,8 +466,9 @@ browse_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
   const Browse *browse = task_data;
   GError *error = NULL;
   GBytes *found = *browse->path
-                      ? inf_live_files_read (browse->job_path, browse->path, browse->offset, &error)
-                      : inf_live_files_list (browse->job_path, &error);
+                      ? inf_live_files_read (browse->job_path, browse->working_dir, browse->path,
+                                             browse->offset, &error)
+                      : inf_live_files_list (browse->job_path, browse->working_dir, &error);
 
   if (found)
     g_task_return_pointer (task, found, (GDestroyNotify)g_bytes_unref);
@@ -488,8 +491,8 @@ on_browsed (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_browse:
- * @call: (transfer full): the request, which is answered with a listing of /job or with part of a
- *   file
+ * @call: (transfer full): the request, which is answered with a list of the job's files or with
+ *   part of one
  */
 void
 inf_host_lease_browse (InfHostLease *lease, InfLinkCall *call, const InfLeaseBrowse *browse)
@@ -503,6 +506,7 @@ inf_host_lease_browse (InfHostLease *lease, InfLinkCall *call, const InfLeaseBro
     }
   Browse *copy = g_new0 (Browse, 1);
   copy->job_path = g_strdup (inf_lease_dir_get_job_path (lease->dir));
+  copy->working_dir = g_strdup (lease->prepare.working_dir);
   copy->path = g_strdup (browse->path);
   copy->offset = browse->offset;
   task = g_task_new (NULL, NULL, on_browsed, call);

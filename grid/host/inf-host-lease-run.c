@@ -159,6 +159,9 @@ make_sandbox (InfHostLease *self)
       if (info && participant->index != INF_SANDBOX_LAUNCHER_INDEX)
         inf_sandbox_config_set_name (config, participant->index, info->name);
     }
+  for (char **path = prepare->shared_paths; *path; path++)
+    inf_sandbox_config_add_shared_path (config, *path);
+  inf_sandbox_config_set_home (config, prepare->home_dir);
   if (prepare->program_kind == INF_PROGRAM_BUILTIN)
     {
       g_autofree char *inside = g_build_filename ("/app", prepare->program_name, NULL);
@@ -410,8 +413,8 @@ start_daemon (InfHostLease *self, char **argv, InfLinkIncoming *incoming, GError
   exec->channel = inf_link_incoming_accept (incoming, &splice);
   g_ptr_array_add (self->channels, g_object_ref (exec->channel));
   g_signal_connect (exec->channel, "closed", G_CALLBACK (on_channel_closed), self);
-  inf_sandbox_exec_async (self->sandbox, (const char *const *)argv, NULL, INF_SANDBOX_JOB_DIR, fds,
-                          NULL, on_daemon_ended, exec);
+  inf_sandbox_exec_async (self->sandbox, (const char *const *)argv, NULL, self->prepare.working_dir,
+                          fds, NULL, on_daemon_ended, exec);
   for (guint i = 0; i < 3; i++)
     close (fds[i]);
   return TRUE;

@@ -1,9 +1,11 @@
 #include "grid/host/inf-lease-dir.h"
 
 #include "common/inf-error.h"
+#include "common/inf-job-folder.h"
 #include "common/inf-sparse.h"
 #include "common/inf-tree.h"
 #include "discovery/files/inf-chunk-list.h"
+#include "grid/folder/inf-placeholder.h"
 #include "grid/job/inf-job-name.h"
 #include "grid/lease/inf-stored-list.h"
 
@@ -18,7 +20,7 @@
 
 /* The layout of a lease's directory:
  *
- *   PATH/job/          mounted as /job: inputs, outputs and the user's own program
+ *   PATH/job/          the job folder, which mirrors "/": inputs, outputs and the user's program
  *   PATH/program/NAME  a built-in task, mounted read-only at /app/NAME
  *   PATH/log           a FIFO for the job's output, see inf-host-lease-log.c
  *
@@ -35,13 +37,24 @@ typedef struct
 {
   const InfListedFile *file;
   gint64 mtime_unix_ns; /* modification time, as rounded by this file system */
+  char *target;         /* a link's target on disk */
 } Staged;
+
+static void
+staged_free (gpointer data)
+{
+  g_free (((Staged *)data)->target);
+  g_free (data);
+}
 
 struct _InfLeaseDir
 {
   char *path;
   char *job_path;
-  char *program_path;   /* NULL until copied, or if the program is installed */
+  char *working_dir;
+  char **shared_paths;
+  GHashTable *made;     /* the sandbox paths of directories that are not inputs or outputs */
+  char *program_path;   /* NULL until copied, or if the program is not sent */
   InfFileList *files;   /* the job's input files; NULL until copied */
   InfFileList *program; /* the user's own program, if any */
   GHashTable *staged;   /* path → Staged, for the inputs and the program */
@@ -69,8 +82,11 @@ inf_lease_dir_new (const char *path, GError **error)
   InfLeaseDir *dir = g_new0 (InfLeaseDir, 1);
   dir->path = g_strdup (path);
   dir->job_path = g_steal_pointer (&job_path);
+  dir->working_dir = g_strdup (INF_JOB_FOLDER_DEFAULT_DIR);
+  dir->shared_paths = g_new0 (char *, 1);
   dir->program = inf_file_list_new ();
-  dir->staged = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, g_free);
+  dir->staged = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, staged_free);
+  dir->made = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   return dir;
 }
 
@@ -86,6 +102,9 @@ inf_lease_dir_free (InfLeaseDir *dir)
   g_hash_table_unref (dir->staged);
   inf_file_list_unref (dir->files);
   inf_file_list_unref (dir->program);
+  g_hash_table_unref (dir->made);
+  g_strfreev (dir->shared_paths);
+  g_free (dir->working_dir);
   g_free (dir->program_path);
   g_free (dir->job_path);
   g_free (dir->path);
@@ -107,8 +126,8 @@ inf_lease_dir_get_job_path (const InfLeaseDir *dir)
 /**
  * inf_lease_dir_get_program_path:
  *
- * Returns: (transfer none) (nullable): the path of the staged program, or %NULL for an installed
- *   program
+ * Returns: (transfer none) (nullable): the path of the staged program, or %NULL if the program is
+ *   installed or part of the job's software
  */
 const char *
 inf_lease_dir_get_program_path (const InfLeaseDir *dir)
@@ -161,18 +180,53 @@ set_place_error (const InfListedFile *file, GError **error)
   return FALSE;
 }
 
+/* Returns: (transfer full): the path on this host of the file with the job path @job_path */
+static char *
+locate (const InfLeaseDir *dir, const char *job_path)
+{
+  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
+
+  return g_strconcat (dir->job_path, place, NULL);
+}
+
+static gboolean
+is_shared (const InfLeaseDir *dir, const char *place)
+{
+  for (char **path = dir->shared_paths; *path; path++)
+    if (inf_path_get_below (place, *path))
+      return TRUE;
+  return FALSE;
+}
+
+/* A second name for a file would defeat the file list's check that no entry is below a link. */
+static gboolean
+check_canonical (const InfLeaseDir *dir, const char *job_path, GError **error)
+{
+  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
+  g_autofree char *canonical = inf_job_path_from_absolute (dir->working_dir, place);
+
+  if (place[1] && g_str_equal (canonical, job_path))
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid input path '%s'", job_path);
+  return FALSE;
+}
+
 /* Creates one input file, directory or link in the job directory. No path can lead through a
  * symbolic link, because the job is not running yet and links are created last. */
 static gboolean
 place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCopy *copy,
             GError **error)
 {
-  g_autofree char *path = g_build_filename (dir->job_path, file->path, NULL);
+  g_autofree char *path = locate (dir, file->path);
   g_autofree char *parent = g_path_get_dirname (path);
+  g_autofree char *target
+      = file->target ? inf_link_target_from_list (dir->working_dir, file) : NULL;
   struct stat info;
 
+  if (!check_canonical (dir, file->path, error))
+    return FALSE;
   if (g_mkdir_with_parents (file->kind == INF_LISTED_DIRECTORY ? path : parent, 0755) != 0
-      || (file->kind == INF_LISTED_LINK && symlink (file->target, path) != 0))
+      || (file->kind == INF_LISTED_LINK && symlink (target, path) != 0))
     return set_place_error (file, error);
   if (file->kind == INF_LISTED_FILE
       && !place_object (store, &file->object, path, file->mode | 0400, copy, error))
@@ -180,7 +234,8 @@ place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCop
   /* Each path has its own inode, so files with the same content can have different times. */
   if (!inf_file_time_set (AT_FDCWD, path, file->mtime_unix_ns) || lstat (path, &info) != 0)
     return set_place_error (file, error);
-  const Staged staged = { file, inf_file_time_from_timespec (&info.st_mtim) };
+  const Staged staged
+      = { file, inf_file_time_from_timespec (&info.st_mtim), g_steal_pointer (&target) };
   g_hash_table_insert (dir->staged, file->path, g_memdup2 (&staged, sizeof staged));
   return TRUE;
 }
@@ -196,7 +251,7 @@ set_parent_times (InfLeaseDir *dir)
   g_hash_table_iter_init (&iter, dir->files->parent_times);
   while (g_hash_table_iter_next (&iter, &parent, &mtime_unix_ns))
     {
-      g_autofree char *path = g_build_filename (dir->job_path, parent, NULL);
+      g_autofree char *path = locate (dir, parent);
       const Staged *staged = g_hash_table_lookup (dir->staged, parent);
 
       /* A checkpoint file may have replaced the directory. */
@@ -224,13 +279,13 @@ place_program (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare
 {
   gboolean is_own = prepare->program_kind == INF_PROGRAM_OWN;
   g_autofree char *path
-      = is_own ? g_build_filename (dir->job_path, prepare->program_name, NULL)
+      = is_own ? locate (dir, prepare->program_path)
                : g_build_filename (dir->path, "program", prepare->program_name, NULL);
 
   if (is_own)
     {
       InfListedFile *file
-          = inf_file_list_add (dir->program, prepare->program_name, INF_LISTED_FILE);
+          = inf_file_list_add (dir->program, prepare->program_path, INF_LISTED_FILE);
       file->mode = 0755;
       file->object = prepare->program;
       file->mtime_unix_ns = prepare->program_mtime_unix_ns;
@@ -243,6 +298,48 @@ place_program (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare
   return TRUE;
 }
 
+/* Creates a directory at @place in the sandbox, unless an input file is there. */
+static gboolean
+make_directory (InfLeaseDir *dir, const char *place, GError **error)
+{
+  g_autofree char *path = g_strconcat (dir->job_path, place, NULL);
+
+  if (g_file_test (path, G_FILE_TEST_EXISTS))
+    return TRUE;
+  g_hash_table_add (dir->made, g_strdup (place));
+  if (g_mkdir_with_parents (path, 0755) == 0)
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", place,
+               g_strerror (errno));
+  return FALSE;
+}
+
+/* Returns whether HOME is one of the links among the inputs, or is outside the job folder. */
+static gboolean
+is_home_elsewhere (const InfLeaseDir *dir, const char *home_dir)
+{
+  g_autofree char *job_path = inf_job_path_from_absolute (dir->working_dir, home_dir);
+
+  for (guint i = 0; i < dir->files->files->len; i++)
+    {
+      const InfListedFile *file = dir->files->files->pdata[i];
+
+      if (file->kind == INF_LISTED_LINK && inf_path_get_below (job_path, file->path))
+        return TRUE;
+    }
+  return !is_shared (dir, home_dir);
+}
+
+/* Runs before the links are created, so that no shared path can be a link or lead through one. */
+static gboolean
+make_shared_paths (InfLeaseDir *dir, const char *home_dir, GError **error)
+{
+  for (char **path = dir->shared_paths; *path; path++)
+    if (!make_directory (dir, *path, error))
+      return FALSE;
+  return !home_dir || is_home_elsewhere (dir, home_dir) || make_directory (dir, home_dir, error);
+}
+
 /**
  * inf_lease_dir_fill:
  * @dir: a new directory
@@ -250,9 +347,10 @@ place_program (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare
  *   path that it has in the job; large files that nothing else uses are moved out of @store instead
  *   of copied
  * @copy: (nullable): receives progress updates
- * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_FAILED
+ * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_FAILED
  *
- * Puts the program and the input files into @dir.
+ * Puts the program and the input files into @dir, and creates the working directory, the home
+ * directory and the shared paths.
  */
 gboolean
 inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare,
@@ -260,9 +358,15 @@ inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *pr
 {
   inf_file_list_unref (dir->files);
   dir->files = inf_file_list_ref (prepare->files);
-  if ((prepare->program_kind != INF_PROGRAM_INSTALLED
-       && !place_program (dir, store, prepare, copy, error))
+  g_free (dir->working_dir);
+  dir->working_dir = g_strdup (prepare->working_dir);
+  g_strfreev (dir->shared_paths);
+  dir->shared_paths = g_strdupv (prepare->shared_paths);
+  if (!make_directory (dir, dir->working_dir, error)
+      || (inf_job_object_is_known (&prepare->program)
+          && !place_program (dir, store, prepare, copy, error))
       || !place_files (dir, store, FALSE, copy, error)
+      || !make_shared_paths (dir, prepare->home_dir, error)
       || !place_files (dir, store, TRUE, copy, error))
     return FALSE;
   set_parent_times (dir);
@@ -281,7 +385,7 @@ typedef struct
   gboolean is_incomplete; /* some entries were not examined */
 } Walk;
 
-static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const char *path,
+static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const char *place,
                              GError **error);
 
 /* Returns whether @file is an unchanged input, which does not count as an output. A new
@@ -292,7 +396,6 @@ is_as_staged (const InfLeaseDir *dir, const InfListedFile *file)
   const Staged *staged = g_hash_table_lookup (dir->staged, file->path);
 
   return staged && staged->file->kind == file->kind && staged->mtime_unix_ns == file->mtime_unix_ns
-         && g_strcmp0 (staged->file->target, file->target) == 0
          && memcmp (staged->file->object.sha256, file->object.sha256, sizeof file->object.sha256)
                 == 0;
 }
@@ -352,19 +455,26 @@ collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const 
 }
 
 static void
-collect_link (Walk *walk, int dir_fd, const char *name, const char *path, const struct stat *info)
+collect_link (Walk *walk, int dir_fd, const char *name, const char *place, const char *path,
+              const struct stat *info)
 {
+  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+  InfListedFile file = { .path = (char *)path,
+                         .kind = INF_LISTED_LINK,
+                         .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
   char target[PATH_MAX];
   gssize length = readlinkat (dir_fd, name, target, sizeof target - 1);
 
   target[MAX (length, 0)] = '\0';
-  g_autofree char *resolved = length > 0 ? inf_link_target_resolve (path, target) : NULL;
-  const InfListedFile file = { .path = (char *)path,
-                               .kind = INF_LISTED_LINK,
-                               .target = resolved,
-                               .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
-  if (resolved)
-    list_file (walk, &file);
+  if (is_as_staged (walk->dir, &file) && g_str_equal (staged->target, target))
+    return;
+  g_autofree char *destination = inf_link_get_destination (place, target);
+  g_autofree char *listed = length > 0 && is_shared (walk->dir, destination)
+                                ? inf_link_target_to_list (walk->dir->working_dir, place, target)
+                                : NULL;
+  file.target = listed;
+  if (listed)
+    inf_file_list_add_copy (walk->files, &file);
   else
     inf_file_list_add_missing (walk->files, path, INF_MISSING_OUTSIDE);
 }
@@ -387,23 +497,28 @@ examine_entry (Walk *walk, int dir_fd, const char *name, const char *path, struc
 static gboolean
 collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GError **error)
 {
-  g_autofree char *path = *prefix ? g_strconcat (prefix, "/", name, NULL) : g_strdup (name);
+  g_autofree char *place = g_strconcat (prefix, "/", name, NULL);
+  g_autofree char *path = inf_job_path_from_absolute (walk->dir->working_dir, place);
   InfMissingReason reason = INF_MISSING_SPECIAL;
   struct stat info;
 
+  if (inf_path_get_below (walk->dir->working_dir, place))
+    return collect_dir (walk, dir_fd, name, place, error);
   if (!inf_job_path_is_safe (path))
     reason = inf_job_path_is_safe (name) ? INF_MISSING_DEEP : INF_MISSING_NAME;
   else if (walk->files->files->len >= INF_FILE_LIST_MAX_FILES)
     reason = INF_MISSING_MANY;
   else if (!examine_entry (walk, dir_fd, name, path, &info))
     reason = INF_MISSING_UNREADABLE;
+  else if (!S_ISDIR (info.st_mode) && inf_is_placeholder (&info))
+    return TRUE;
   else if (S_ISREG (info.st_mode))
     return collect_file (walk, dir_fd, name, path, &info, error);
   else if (S_ISDIR (info.st_mode))
-    return collect_dir (walk, dir_fd, name, path, error);
+    return collect_dir (walk, dir_fd, name, place, error);
   else if (S_ISLNK (info.st_mode))
     {
-      collect_link (walk, dir_fd, name, path, &info);
+      collect_link (walk, dir_fd, name, place, path, &info);
       return TRUE;
     }
   walk->is_incomplete |= reason == INF_MISSING_MANY || reason == INF_MISSING_UNREADABLE;
@@ -417,10 +532,12 @@ is_entry (const struct dirent *entry)
   return !g_str_equal (entry->d_name, ".") && !g_str_equal (entry->d_name, "..");
 }
 
-/* @path is "" for the job directory itself. */
+/* @place is the directory's path in the sandbox, or "" for the job folder itself. */
 static gboolean
-collect_dir (Walk *walk, int parent_fd, const char *name, const char *path, GError **error)
+collect_dir (Walk *walk, int parent_fd, const char *name, const char *place, GError **error)
 {
+  g_autofree char *path = inf_job_path_from_absolute (walk->dir->working_dir, *place ? place : "/");
+  gboolean holds_working_dir = inf_path_get_below (walk->dir->working_dir, place) != NULL;
   int fd = open_entry (parent_fd, name);
   struct stat info;
   DIR *stream = fd >= 0 && fstat (fd, &info) == 0 ? fdopendir (fd) : NULL;
@@ -432,22 +549,25 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *path, GErr
       if (fd >= 0)
         close (fd);
       walk->is_incomplete = TRUE;
-      inf_file_list_add_missing (walk->files, path, INF_MISSING_UNREADABLE);
+      inf_file_list_add_missing (walk->files, *path ? path : ".", INF_MISSING_UNREADABLE);
       return TRUE;
     }
   while (collected && (entry = readdir (stream)))
     if (is_entry (entry))
       {
         is_empty = FALSE;
-        collected = collect_entry (walk, dirfd (stream), entry->d_name, path, error);
+        collected = collect_entry (walk, dirfd (stream), entry->d_name, place, error);
       }
   closedir (stream);
   const InfListedFile self = { .path = (char *)path,
                                .kind = INF_LISTED_DIRECTORY,
                                .mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim) };
-  if (is_empty && *path)
+  if (holds_working_dir || inf_is_placeholder (&info)
+      || (is_empty && g_hash_table_contains (walk->dir->made, place)))
+    return collected;
+  if (is_empty)
     list_file (walk, &self);
-  else if (*path && g_hash_table_size (walk->files->parent_times) < INF_FILE_LIST_MAX_FILES)
+  else if (g_hash_table_size (walk->files->parent_times) < INF_FILE_LIST_MAX_FILES)
     inf_file_list_set_parent_time (walk->files, path, self.mtime_unix_ns);
   return collected;
 }

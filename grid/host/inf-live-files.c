@@ -1,6 +1,8 @@
 #include "grid/host/inf-live-files.h"
 
 #include "common/inf-error.h"
+#include "common/inf-job-folder.h"
+#include "grid/folder/inf-placeholder.h"
 #include "grid/job/inf-job-name.h"
 #include "grid/lease/inf-lease-control.h"
 
@@ -24,16 +26,16 @@ open_below (int dir_fd, const char *path, int flags)
 {
   const struct open_how how = {
     .flags = (guint64)(O_RDONLY | O_CLOEXEC | O_NONBLOCK | flags),
-    .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS,
+    .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS,
   };
 
   return (int)syscall (SYS_openat2, dir_fd, path, &how, sizeof how);
 }
 
 static int
-open_top (const char *job_path, GError **error)
+open_top (const char *folder, GError **error)
 {
-  int fd = open (job_path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+  int fd = open (folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
 
   if (fd < 0)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
@@ -41,9 +43,10 @@ open_top (const char *job_path, GError **error)
   return fd;
 }
 
-/* Takes ownership of @fd. */
+/* Takes ownership of @fd, the directory at @prefix in the sandbox. */
 static void
-list_directory (InfFileList *files, int fd, const char *prefix, gsize *space_bytes)
+list_directory (InfFileList *files, const char *working_dir, int fd, const char *prefix,
+                gsize *space_bytes)
 {
   DIR *stream = fdopendir (fd);
   struct dirent *entry;
@@ -55,24 +58,24 @@ list_directory (InfFileList *files, int fd, const char *prefix, gsize *space_byt
     }
   while ((entry = readdir (stream)))
     {
-      g_autofree char *path
-          = *prefix ? g_strconcat (prefix, "/", entry->d_name, NULL) : g_strdup (entry->d_name);
+      g_autofree char *place = g_strconcat (prefix, "/", entry->d_name, NULL);
+      g_autofree char *path = inf_job_path_from_absolute (working_dir, place);
       gsize size = strlen (path) + 64;
       struct stat info;
 
       if (g_str_equal (entry->d_name, ".") || g_str_equal (entry->d_name, "..")
           || fstatat (dirfd (stream), entry->d_name, &info, AT_SYMLINK_NOFOLLOW) != 0)
         continue;
-      if (!inf_job_path_is_safe (path) || size > *space_bytes)
+      if ((*path ? !inf_job_path_is_safe (path) : !S_ISDIR (info.st_mode)) || size > *space_bytes)
         inf_file_list_add_missing (files, path, INF_MISSING_MANY);
       else if (S_ISDIR (info.st_mode))
         {
           int below = openat (dirfd (stream), entry->d_name,
                               O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
           if (below >= 0)
-            list_directory (files, below, path, space_bytes);
+            list_directory (files, working_dir, below, place, space_bytes);
         }
-      else if (S_ISREG (info.st_mode))
+      else if (S_ISREG (info.st_mode) && !inf_is_placeholder (&info))
         {
           inf_file_list_add (files, path, INF_LISTED_FILE)->object.size_bytes
               = (guint64)info.st_size;
@@ -90,36 +93,38 @@ list_directory (InfFileList *files, int fd, const char *prefix, gsize *space_byt
  *   #InfFileList without hashes
  */
 GBytes *
-inf_live_files_list (const char *job_path, GError **error)
+inf_live_files_list (const char *folder, const char *working_dir, GError **error)
 {
   g_autoptr (InfFileList) files = inf_file_list_new ();
   gsize space_bytes = MAX_LIST_BYTES;
-  int fd = open_top (job_path, error);
+  int fd = open_top (folder, error);
 
   if (fd < 0)
     return NULL;
-  list_directory (files, fd, "", &space_bytes);
+  list_directory (files, working_dir, fd, "", &space_bytes);
   return inf_file_list_encode (files);
 }
 
 /**
  * inf_live_files_read:
- * @path: relative to @job_path
+ * @path: a job path
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): up to %INF_LEASE_BROWSE_MAX_BYTES; empty at the end of the
  *   file
  */
 GBytes *
-inf_live_files_read (const char *job_path, const char *path, guint64 offset, GError **error)
+inf_live_files_read (const char *folder, const char *working_dir, const char *path, guint64 offset,
+                     GError **error)
 {
   g_autofree char *data = g_malloc (INF_LEASE_BROWSE_MAX_BYTES);
-  int dir_fd = open_top (job_path, error);
+  int dir_fd = open_top (folder, error);
   struct stat info;
 
   if (dir_fd < 0)
     return NULL;
-  int fd = open_below (dir_fd, path, 0);
+  g_autofree char *place = inf_job_path_to_absolute (working_dir, path);
+  int fd = open_below (dir_fd, place, 0);
   gboolean is_file = fd >= 0 && fstat (fd, &info) == 0 && S_ISREG (info.st_mode);
   gssize n = is_file ? pread (fd, data, INF_LEASE_BROWSE_MAX_BYTES, (off_t)offset) : 0;
 

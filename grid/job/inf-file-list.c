@@ -1,6 +1,7 @@
 #include "grid/job/inf-file-list.h"
 
 #include "common/inf-error.h"
+#include "common/inf-job-folder.h"
 #include "common/inf-wire.h"
 #include "grid/job/inf-job-name.h"
 #include "grid/job/inf-job-text.h"
@@ -18,7 +19,6 @@
 #define LIST_TYPE "(a" FILE_TYPE "a" PARENT_TYPE "a" MISSING_TYPE "tas)"
 
 #define NS_PER_S 1000000000
-#define JOB_DIR "/job"
 #define MAX_MISSING_PATH_BYTES 1024
 /* The most bytes that one encoded list entry takes, not counting its strings. */
 #define ENTRY_OVERHEAD_BYTES 128
@@ -76,7 +76,7 @@ inf_file_list_unref (InfFileList *list)
 
 /**
  * inf_file_list_add:
- * @path: relative to /job
+ * @path: a job path
  *
  * Returns: (transfer none): the new entry, for the caller to fill in
  */
@@ -163,7 +163,7 @@ inf_file_time_set (int dir_fd, const char *path, gint64 mtime_unix_ns)
 /**
  * inf_file_list_add_missing:
  *
- * Records that @path was left out. The path is relative to /job and need not be valid UTF-8.
+ * Records that @path was left out. The job path need not be valid UTF-8.
  */
 void
 inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason reason)
@@ -237,37 +237,87 @@ inf_link_target_is_safe (const char *path, const char *target)
   return g_str_equal (target, ".") || inf_job_path_is_safe (target);
 }
 
-/**
- * inf_link_target_resolve:
- * @path: the link's path, relative to /job
- * @target: its target as seen in the sandbox
- *
- * Returns: (transfer full) (nullable): an equivalent relative target that stays valid when the
- *   folder is copied elsewhere, or %NULL if the link may point outside /job
- */
+/* Returns: (transfer full): @target without empty and "." components */
 char *
-inf_link_target_resolve (const char *path, const char *target)
+inf_link_target_clean (const char *target)
 {
-  g_autoptr (GString) resolved = g_string_new (NULL);
-  g_auto (GStrv) names = NULL;
+  GString *clean = g_string_new (*target == '/' ? "/" : "");
+  g_auto (GStrv) names = g_strsplit (target, "/", -1);
 
-  if (g_str_equal (target, JOB_DIR) || g_str_has_prefix (target, JOB_DIR "/"))
-    {
-      for (const char *c = path; *c; c++)
-        if (*c == '/')
-          g_string_append (resolved, "../");
-      target += strlen (JOB_DIR);
-    }
-  else if (*target == '/')
-    return NULL;
-  names = g_strsplit (target, "/", -1);
   for (char **name = names; *name; name++)
     if (**name && !g_str_equal (*name, "."))
-      g_string_append_printf (resolved, "%s/", *name);
-  if (resolved->len == 0)
-    g_string_append (resolved, "./");
-  g_string_truncate (resolved, resolved->len - 1);
-  return inf_link_target_is_safe (path, resolved->str) ? g_strdup (resolved->str) : NULL;
+      g_string_append_printf (clean, "%s/", *name);
+  if (clean->len == 0)
+    g_string_append (clean, "./");
+  return g_string_free (g_string_truncate (clean, MAX (clean->len - 1, 1)), FALSE);
+}
+
+/**
+ * inf_link_get_destination:
+ * @path: the path of a link, either absolute or relative to the top of a folder
+ *
+ * Returns: (transfer full): the path that @target names, starting with "/"
+ */
+char *
+inf_link_get_destination (const char *path, const char *target)
+{
+  g_autofree char *dir = g_build_filename ("/", path, "..", NULL);
+  g_autofree char *clean = inf_link_target_clean (target);
+
+  return g_canonicalize_filename (clean, dir);
+}
+
+/* Returns: (transfer full): a target that leads from the link at @path to @destination, both
+ *   relative to the same folder. The job's own spelling, @preferred, is kept if it does that. */
+static char *
+choose_target (const char *path, const char *destination, const char *preferred)
+{
+  g_autofree char *reached = inf_link_get_destination (path, preferred);
+
+  if (inf_link_target_is_safe (path, preferred) && g_str_equal (reached + 1, destination))
+    return g_strdup (preferred);
+  return inf_path_make_relative (path, destination);
+}
+
+/**
+ * inf_link_target_to_list:
+ * @path: the link's absolute path in the sandbox
+ * @target: its untrusted target there
+ *
+ * Returns: (transfer full) (nullable): the target for a file list, which leads from the link's job
+ *   path to that of its destination; %NULL if there is no such target
+ */
+char *
+inf_link_target_to_list (const char *working_dir, const char *path, const char *target)
+{
+  g_autofree char *clean = inf_link_target_clean (target);
+
+  if (*clean == '/' ? !inf_job_path_is_safe (clean + 1)
+                    : !inf_link_target_is_safe (path + 1, clean))
+    return NULL;
+  g_autofree char *destination = inf_link_get_destination (path, clean);
+  g_autofree char *from = inf_job_path_from_absolute (working_dir, path);
+  g_autofree char *to = inf_job_path_from_absolute (working_dir, destination);
+  if (!*from)
+    return NULL;
+  g_autofree char *listed = choose_target (from, to, clean);
+  return inf_link_target_is_safe (from, listed) ? g_steal_pointer (&listed) : NULL;
+}
+
+/**
+ * inf_link_target_from_list:
+ * @link: a link in a valid file list
+ *
+ * Returns: (transfer full): the link's relative target in the sandbox
+ */
+char *
+inf_link_target_from_list (const char *working_dir, const InfListedFile *link)
+{
+  g_autofree char *destination = inf_link_get_destination (link->path, link->target);
+  g_autofree char *from = inf_job_path_to_absolute (working_dir, link->path);
+  g_autofree char *to = inf_job_path_to_absolute (working_dir, destination + 1);
+
+  return choose_target (from + 1, to + 1, link->target);
 }
 
 /**

@@ -37,9 +37,9 @@ typedef enum
 
 /**
  * InfListedFile:
- * @path: relative to /job, with '/' between components
+ * @path: a job path; see common/inf-job-folder.h
  * @mode: a regular file's permissions, 0 to 0777
- * @target: (nullable): a link's target, relative to the link's directory
+ * @target: (nullable): a link's target, relative to the directory of @path
  * @object: the hash and size of a regular file
  * @mtime_unix_ns: the modification time, 0 to %INF_FILE_TIME_MAX_UNIX_NS
  */
@@ -56,7 +56,7 @@ typedef struct
 /**
  * InfMissingReason:
  *
- * The reason why a file was left out of a list. The file's path is relative to /job, except for
+ * The reason why a file was left out of a list. The file's path is a job path, except for
  * %INF_MISSING_TEMPORARY, where it is absolute.
  */
 typedef enum
@@ -120,7 +120,10 @@ struct timespec inf_file_time_to_timespec (gint64 unix_ns);
 gboolean inf_file_time_set (int dir_fd, const char *path, gint64 mtime_unix_ns);
 
 gboolean inf_link_target_is_safe (const char *path, const char *target);
-char *inf_link_target_resolve (const char *path, const char *target);
+char *inf_link_target_clean (const char *target);
+char *inf_link_get_destination (const char *path, const char *target);
+char *inf_link_target_to_list (const char *working_dir, const char *path, const char *target);
+char *inf_link_target_from_list (const char *working_dir, const InfListedFile *link);
 
 guint64 inf_file_list_count_bytes (const InfFileList *list);
 gboolean inf_file_list_fits_message (const InfFileList *list);

@@ -17,7 +17,7 @@
  *                              name of a task, installed for any other name
  *   args               as
  *   env                as      NAME=VALUE
- *   inputs             a(ss)   (name below /job, absolute path)
+ *   inputs             a(ss)   (path in the job, absolute local path)
  *   outputs            as      patterns
  *   name               s
  *   to                 s       an absolute directory for a copy of the outputs
@@ -35,7 +35,7 @@
  *   max-price-ucredits t
  *   retries            u
  *   wait-for-hosts     b
- *   separate-folders   b       a /job for each host; default: true for built-in tasks and, if
+ *   separate-folders   b       a folder for each host; default: true for built-in tasks and, if
  *                              INFINITY_SEPARATE_FOLDERS=1, for programs that don't use MPI-IO
  *   internet           s       the internet hosts to reach: "*", a list of names, or "" for none;
  *                              default: "*" for built-in tasks that need it
@@ -357,8 +357,8 @@ connect_task_inputs (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **err
       InfTaskSource source = inf_task_arguments_find_source (task, spec->args);
       gboolean is_top = g_str_equal (input->name, INF_JOB_INPUT_TOP);
 
-      /* If a folder's contents are placed directly in /job, the argument may name any file in
-       * it. */
+      /* If a folder's contents are placed in the working directory, the argument may name any
+       * file in it. */
       if (is_top ? source == INF_TASK_SOURCE_FILE : is_input_used (spec, input))
         continue;
       if (is_top || source != INF_TASK_SOURCE_MISSING)
@@ -373,6 +373,21 @@ connect_task_inputs (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **err
       spec->args = inf_task_arguments_add_input (task, old_args, input->name);
     }
   return TRUE;
+}
+
+/* Converts each of @entries to a job path. With @has_key, they have the form KEY=PATH. */
+static void
+convert_paths (const InfJobSpec *spec, char **entries, gboolean has_key)
+{
+  for (; *entries; entries++)
+    {
+      const char *equals = has_key ? strchr (*entries, '=') : NULL;
+      g_autofree char *old = *entries;
+      int key_length = equals ? (int)(equals + 1 - old) : 0;
+      g_autofree char *job_path = inf_job_spec_to_job_path (spec, old + key_length);
+
+      *entries = g_strdup_printf ("%.*s%s", key_length, old, job_path);
+    }
 }
 
 /**
@@ -438,7 +453,11 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalog *tasks,
   if (!read_internet (spec, dictionary, tasks, error) || !inf_job_spec_validate (spec, error)
       || (kind == INF_PROGRAM_BUILTIN && !connect_task_inputs (spec, tasks, error)))
     return NULL;
-  return g_steal_pointer (&spec);
+  convert_paths (spec, spec->outputs, FALSE);
+  convert_paths (spec, spec->checkpoint_files, FALSE);
+  convert_paths (spec, spec->puts, TRUE);
+  /* A job path can be longer than the path that it was made from. */
+  return inf_job_spec_validate (spec, error) ? g_steal_pointer (&spec) : NULL;
 }
 
 /**

@@ -3,6 +3,7 @@
 #include "common/inf-environment.h"
 #include "common/inf-error.h"
 #include "common/inf-host-slots.h"
+#include "common/inf-job-folder.h"
 #include "common/inf-name-list.h"
 #include "grid/job/inf-job-name.h"
 
@@ -119,10 +120,13 @@ validate_env (char **env, GError **error)
 static gboolean
 validate_input (const InfJobInput *input, GHashTable *names, GError **error)
 {
-  if (!inf_job_path_is_safe (input->name) && !g_str_equal (input->name, INF_JOB_INPUT_TOP))
+  if (*input->name == '/'
+          ? !inf_job_folder_can_hold (input->name)
+          : !inf_job_path_is_safe (input->name) && !g_str_equal (input->name, INF_JOB_INPUT_TOP))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "invalid input name '%s': expected a printable relative path inside /job",
+                   "invalid input name '%s': expected a printable path without '..', outside "
+                   "/proc, /dev, /sys and /infinity",
                    input->name);
       return FALSE;
     }
@@ -136,31 +140,21 @@ validate_input (const InfJobInput *input, GHashTable *names, GError **error)
   if (!g_hash_table_add (names, input->name))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "two inputs are named '%s'; rename one, because both would be copied to /job",
-                   input->name);
+                   "two inputs are named '%s'; rename one of them", input->name);
       return FALSE;
     }
   return TRUE;
 }
 
-/* The user's program is also copied to /job, so no input may have its name. */
 static gboolean
-validate_program_name (const InfJobSpec *spec, GError **error)
+validate_dir (const char *label, const char *dir, GError **error)
 {
-  g_autofree char *program = inf_job_spec_program_name (spec);
-
-  for (guint i = 0; i < spec->inputs->len; i++)
-    {
-      const InfJobInput *input = spec->inputs->pdata[i];
-      if (!g_str_equal (input->name, program) || g_str_equal (input->path, spec->program))
-        continue;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "an input and the program are both named '%s'; rename one, because both would "
-                   "be copied to /job",
-                   program);
-      return FALSE;
-    }
-  return TRUE;
+  if (!dir || (inf_job_folder_can_cover (dir) && inf_job_path_is_safe (dir + 1)))
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+               "invalid %s '%s': expected a printable absolute path that is not a system directory",
+               label, dir);
+  return FALSE;
 }
 
 static gboolean
@@ -178,7 +172,8 @@ validate_inputs (const InfJobSpec *spec, GError **error)
   for (guint i = 0; i < spec->inputs->len; i++)
     if (!validate_input (spec->inputs->pdata[i], names, error))
       return FALSE;
-  return spec->kind != INF_PROGRAM_OWN || validate_program_name (spec, error);
+  return validate_dir ("working directory", spec->working_dir, error)
+         && validate_dir ("home directory", spec->home_dir, error);
 }
 
 static gboolean

@@ -1,9 +1,11 @@
 #include "grid/job/inf-job-spec.h"
 
 #include "common/inf-error.h"
+#include "common/inf-job-folder.h"
 #include "common/inf-wire.h"
 #include "grid/job/inf-job-name.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static const char *const kind_texts[] = { "builtin", "own", "installed" };
@@ -43,7 +45,7 @@ inf_job_object_is_known (const InfJobObject *object)
 
 /**
  * inf_job_input_new:
- * @name: the destination, relative to /job
+ * @name: the destination; see #InfJobInput
  * @path: (nullable): the path on the submitter
  *
  * Returns: (transfer full): a new input
@@ -152,7 +154,7 @@ inf_job_spec_uses_host_software (const InfJobSpec *spec)
 
 /**
  * inf_job_spec_add_input:
- * @name: the destination, relative to /job
+ * @name: the destination; see #InfJobInput
  * @path: (nullable): the path on the submitter
  *
  * Returns: (transfer none): the new input
@@ -193,52 +195,88 @@ inf_job_spec_base_name (const InfJobSpec *spec)
   return make_safe (base, INF_JOB_NAME_MAX_BYTES / 2);
 }
 
-/* Returns: (transfer full) (nullable): where the submitter's file @path appears below /job, or
- *   %NULL if the file is not part of @input */
-static char *
-find_in_input (const InfJobInput *input, const char *path)
+/* Returns: (transfer none): the absolute path of the directory that the job starts in */
+const char *
+inf_job_spec_get_working_dir (const InfJobSpec *spec)
 {
-  gsize length = input->path ? strlen (input->path) : 0;
+  return spec->working_dir ? spec->working_dir : INF_JOB_FOLDER_DEFAULT_DIR;
+}
 
-  if (length == 0)
-    return NULL;
-  if (g_str_equal (path, input->path))
-    return g_strdup (input->name);
-  if (!g_str_has_prefix (path, input->path) || path[length] != '/')
-    return NULL;
-  return g_str_equal (input->name, INF_JOB_INPUT_TOP)
-             ? g_strdup (path + length + 1)
-             : g_strconcat (input->name, path + length, NULL);
+/* @index: 0 for the first program, and up to the number of commands for the additional ones */
+const char *
+inf_job_spec_get_program (const InfJobSpec *spec, guint index)
+{
+  return index == 0 ? spec->program
+                    : ((const InfJobCommand *)spec->commands->pdata[index - 1])->program;
 }
 
 /**
- * inf_job_spec_find_job_path:
+ * inf_job_spec_dup_sandbox_path:
  * @spec: a valid job description
  * @program: one of the job's programs
  *
- * Returns: (transfer full): the program's relative path on the hosts. A program inside an input
- *   folder keeps its position there, so that it finds the files next to it
+ * A program has the same path as on the submitter. One inside a renamed input moves with that
+ * input, so that it finds the files next to it.
+ *
+ * Returns: (transfer full): the absolute path by which the job starts @program, or the plain name
+ *   of an installed program
  */
 char *
-inf_job_spec_find_job_path (const InfJobSpec *spec, const char *program)
+inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program)
 {
-  g_autofree char *name = g_path_get_basename (program);
+  const char *working_dir = inf_job_spec_get_working_dir (spec);
+  g_autofree char *name = g_path_get_basename (program), *dir = g_path_get_dirname (program);
 
+  if (!g_path_is_absolute (program))
+    return spec->kind == INF_PROGRAM_INSTALLED ? g_strdup (program)
+                                               : g_build_filename ("/app", program, NULL);
   for (guint i = 0; i < spec->inputs->len; i++)
     {
-      char *job_path = find_in_input (spec->inputs->pdata[i], program);
-      if (job_path && inf_job_path_is_safe (job_path))
-        return job_path;
-      g_free (job_path);
+      const InfJobInput *input = spec->inputs->pdata[i];
+      const char *below = input->path ? inf_path_get_below (program, input->path) : NULL;
+      g_autofree char *moved = below ? g_build_filename (input->name, below, NULL) : NULL;
+
+      if (moved)
+        return g_canonicalize_filename (moved, working_dir);
     }
-  return make_safe (name, INF_JOB_NAME_MAX_BYTES);
+  /* The hosts' own /usr is read-only, so nothing can be added to it. */
+  if (!inf_job_folder_can_hold (program)
+      || (spec->no_software && g_regex_match_simple ("^/(usr|s?bin|lib\\w*|etc)(/|$)", dir, 0, 0)
+          && !inf_path_get_below (program, working_dir)))
+    return g_build_filename (working_dir, name, NULL);
+  return g_strdup (program);
 }
 
-/* Returns: (transfer full): the first program's relative path on the hosts */
-char *
-inf_job_spec_program_name (const InfJobSpec *spec)
+/* Returns: (transfer full) (nullable): @path with its prefix @alias replaced by the real path */
+static char *
+resolve_alias (const char *path, const char *alias)
 {
-  return inf_job_spec_find_job_path (spec, spec->program);
+  const char *below = alias && *alias == '/' ? inf_path_get_below (path, alias) : NULL;
+  g_autofree char *real = below ? realpath (alias, NULL) : NULL;
+
+  return real && g_utf8_validate (real, -1, NULL) ? g_build_filename (real, below, NULL) : NULL;
+}
+
+/**
+ * inf_job_spec_to_job_path:
+ * @text: a path or pattern from the user: a job path, an absolute path, or one with ".."
+ *
+ * Returns: (transfer full): the job path or pattern for @text
+ */
+char *
+inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text)
+{
+  const char *working_dir = inf_job_spec_get_working_dir (spec);
+
+  if (*text != '/' && !strstr (text, "../") && !g_str_equal (text, ".."))
+    return g_strdup (text);
+  g_autofree char *path = g_canonicalize_filename (text, working_dir);
+  g_autofree char *real = NULL;
+  if (!inf_path_get_below (path, working_dir)
+      && !(real = resolve_alias (path, g_environ_getenv (spec->env, "PWD"))))
+    real = resolve_alias (path, spec->home_dir);
+  g_autofree char *job_path = inf_job_path_from_absolute (working_dir, real ? real : path);
+  return g_strdup (*job_path ? job_path : ".");
 }
 
 /**
@@ -262,7 +300,7 @@ inf_job_spec_count_ranks (const InfJobSpec *spec)
  * inf_job_pattern_matches:
  * @pattern: may contain `?` and `*`, which also matches '/'. A leading "./" and a trailing "/" are
  *   ignored
- * @path: relative to /job
+ * @path: a job path
  *
  * Returns: whether @pattern matches @path or one of its parent directories
  */
@@ -289,7 +327,7 @@ matches_any (char **patterns, const char *path)
 
 /**
  * inf_job_spec_is_checkpoint_file:
- * @path: relative to /job
+ * @path: a job path
  *
  * Returns: whether the file at @path is passed from one attempt to the next
  */
@@ -301,7 +339,7 @@ inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path)
 
 /**
  * inf_job_spec_wants_output:
- * @path: relative to /job
+ * @path: a job path
  *
  * Returns: whether the file at @path should be downloaded
  */

@@ -14,7 +14,7 @@
 #define INF_JOB_SPEC_MAX_ARGS_BYTES 65536 /* arguments and environment together */
 #define INF_JOB_SPEC_MAX_ENV 256
 #define INF_JOB_SPEC_MAX_INPUTS 1000
-/* The input name that places a directory's contents directly in /job. */
+/* The input name that places a directory's contents in the working directory. */
 #define INF_JOB_INPUT_TOP "."
 #define INF_JOB_SPEC_MAX_OUTPUTS 64
 #define INF_JOB_SPEC_MAX_NODES 250
@@ -52,7 +52,8 @@ typedef struct
 
 /**
  * InfJobInput:
- * @name: the destination, relative to /job; for a directory it may be %INF_JOB_INPUT_TOP
+ * @name: the destination, either absolute or relative to the working directory; for a directory it
+ *   may be %INF_JOB_INPUT_TOP
  * @path: the absolute path of the file or directory on the submitter
  * @object: unused, but still part of the stored format
  */
@@ -85,8 +86,8 @@ typedef struct
  * @object: the program's hash and size, once known; zero for %INF_PROGRAM_INSTALLED
  * @args: (array zero-terminated=1): the arguments, without argv[0]
  * @env: (array zero-terminated=1): NAME=VALUE entries added to the environment of every rank
- * @inputs: (element-type InfJobInput): files to place in /job before the program starts
- * @outputs: (array zero-terminated=1): patterns ('*', '?') of the paths below /job to download;
+ * @inputs: (element-type InfJobInput): files to send before the program starts
+ * @outputs: (array zero-terminated=1): patterns ('*', '?') of the job paths to download;
  *   empty for all output files
  * @name: (nullable): the job name that the user chose
  * @to: (nullable): an absolute directory that receives a copy of the output files
@@ -110,7 +111,7 @@ typedef struct
  * @max_price_ucredits: the maximum price per host and second; 0 for no limit
  * @retries: how many times to retry after a host or network failure
  * @wait_for_hosts: whether to queue the job, instead of failing it, when there are not enough hosts
- * @separate_folders: whether each host has its own /job instead of a shared folder
+ * @separate_folders: whether each host has its own job folder instead of a shared one
  * @internet: (nullable): the internet hosts that the job needs to reach (see
  *   common/inf-name-list.c); %NULL for none
  * @working_dir: (nullable): the submitter's absolute working directory, which is also the job's;
@@ -175,8 +176,10 @@ InfJobSpec *inf_job_spec_ref (InfJobSpec *spec);
 void inf_job_spec_unref (InfJobSpec *spec);
 
 char *inf_job_spec_base_name (const InfJobSpec *spec);
-char *inf_job_spec_program_name (const InfJobSpec *spec);
-char *inf_job_spec_find_job_path (const InfJobSpec *spec, const char *program);
+const char *inf_job_spec_get_working_dir (const InfJobSpec *spec);
+const char *inf_job_spec_get_program (const InfJobSpec *spec, guint index);
+char *inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program);
+char *inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text);
 guint inf_job_spec_count_ranks (const InfJobSpec *spec);
 gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
 gboolean inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path);

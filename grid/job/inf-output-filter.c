@@ -1,17 +1,19 @@
 #include "grid/job/inf-output-filter.h"
 
+#include "common/inf-job-folder.h"
+
 #include <string.h>
 
-/* Cache directories that programs create in their home directory, which is the job's folder. */
+/* Cache directories that programs create in their home directory. */
 static const char *const home_caches[] = { ".cache", ".ccache", ".nv", NULL };
 
-typedef gboolean (*NeedsNaming) (const char *component, guint depth);
+typedef gboolean (*NeedsNaming) (const char *component, gboolean may_be_in_home);
 
 /* Returns whether a path component is hidden or looks like a command-line option: "rm *" would
  * treat a file named "-rf" as an option. Negative numbers such as "-1.5.dat" or "-1e-05" are
  * allowed, because simulations use such names and no program accepts them as options. */
 static gboolean
-is_risky (const char *component, guint depth)
+is_risky (const char *component, gboolean may_be_in_home)
 {
   if (component[0] != '-')
     return component[0] == '.';
@@ -20,10 +22,10 @@ is_risky (const char *component, guint depth)
 }
 
 static gboolean
-is_cache (const char *component, guint depth)
+is_cache (const char *component, gboolean may_be_in_home)
 {
   return g_str_equal (component, "__pycache__")
-         || (depth == 0 && g_strv_contains (home_caches, component));
+         || (may_be_in_home && g_strv_contains (home_caches, component));
 }
 
 /* Returns whether some component of @pattern matches @component and starts with the same
@@ -46,7 +48,7 @@ names_components (char **patterns, const char *path, NeedsNaming needs_naming)
 
   for (guint i = 0; components[i]; i++)
     {
-      gboolean is_named = !needs_naming (components[i], i);
+      gboolean is_named = !needs_naming (components[i], i == 0 || inf_job_path_is_outside (path));
 
       for (char **pattern = patterns; *pattern && !is_named; pattern++)
         is_named

@@ -3,7 +3,7 @@
 #include "grid/job/inf-file-list.h"
 
 /* Decides which files of a job belong to its result. This runs on the submitter, because a host
- * can list anything. All paths are relative to /job; inf_job_pattern_matches() describes patterns.
+ * can list anything. All paths are job paths; inf_job_pattern_matches() describes patterns.
  */
 
 gboolean inf_output_filter_names_risky (char **patterns, const char *path);

@@ -1,12 +1,13 @@
 #include "grid/lease/inf-lease-prepare.h"
 
+#include "common/inf-job-folder.h"
 #include "grid/job/inf-job-name.h"
 #include "grid/job/inf-job-text.h"
 #include "grid/lease/inf-message-private.h"
 #include "grid/software/inf-manifest.h"
 
 #define PARTICIPANT_TYPE "(uayasu)"
-#define PREPARE_TYPE "(ayaya" PARTICIPANT_TYPE "u(ysaytx)" INF_FILE_LIST_FIELD_TYPE "aytttb)"
+#define PREPARE_TYPE "(ayaya" PARTICIPANT_TYPE "u(yssaytx)(ssas)" INF_FILE_LIST_FIELD_TYPE "aytttb)"
 #define PREPARED_TYPE "(sas)"
 #define PREPARE_MAX_SIZE_BYTES (512 * 1024)
 #define PREPARED_MAX_SIZE_BYTES (64 * 1024)
@@ -45,6 +46,8 @@ inf_lease_prepare_init (InfLeasePrepare *prepare)
   prepare->participants
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_lease_participant_free);
   prepare->files = inf_file_list_new ();
+  prepare->working_dir = g_strdup (INF_JOB_FOLDER_DEFAULT_DIR);
+  prepare->shared_paths = g_strsplit (INF_JOB_FOLDER_DEFAULT_DIR, ":", 1);
 }
 
 void
@@ -53,6 +56,10 @@ inf_lease_prepare_clear (InfLeasePrepare *prepare)
   g_clear_pointer (&prepare->participants, g_ptr_array_unref);
   g_clear_pointer (&prepare->files, inf_file_list_unref);
   g_clear_pointer (&prepare->program_name, g_free);
+  g_clear_pointer (&prepare->program_path, g_free);
+  g_clear_pointer (&prepare->working_dir, g_free);
+  g_clear_pointer (&prepare->home_dir, g_free);
+  g_clear_pointer (&prepare->shared_paths, g_strfreev);
 }
 
 static GVariant *
@@ -75,11 +82,13 @@ inf_lease_prepare_encode (const InfLeasePrepare *prepare)
                              one->slots);
     }
   GVariant *body = g_variant_new (
-      "(@ay@aya" PARTICIPANT_TYPE "u(ys@aytx)@" INF_FILE_LIST_FIELD_TYPE "@aytttb)",
+      "(@ay@aya" PARTICIPANT_TYPE "u(yss@aytx)(ss^as)@" INF_FILE_LIST_FIELD_TYPE "@aytttb)",
       inf_wire_variant_from_data (prepare->lease_id, sizeof prepare->lease_id),
       inf_wire_variant_from_data (prepare->job_id, sizeof prepare->job_id), &participants,
       prepare->own_index, (guint8)prepare->program_kind, prepare->program_name,
-      digest_of (&prepare->program), prepare->program.size_bytes, prepare->program_mtime_unix_ns,
+      prepare->program_path ? prepare->program_path : "", digest_of (&prepare->program),
+      prepare->program.size_bytes, prepare->program_mtime_unix_ns, prepare->working_dir,
+      prepare->home_dir ? prepare->home_dir : prepare->working_dir, prepare->shared_paths,
       inf_file_list_to_field (prepare->files, &prepare->list, prepare->list_content_bytes),
       digest_of (&prepare->manifest), prepare->manifest.size_bytes, prepare->memory_bytes,
       prepare->time_limit_us, prepare->shares_folder);
@@ -153,40 +162,65 @@ read_program (GVariant *value, InfLeasePrepare *prepare, GError **error)
   gint64 mtime_unix_ns;
   guint8 kind;
 
-  g_variant_get (value, "(ys@aytx)", &kind, &prepare->program_name, &digest, &size_bytes,
-                 &mtime_unix_ns);
+  g_variant_get (value, "(yss@aytx)", &kind, &prepare->program_name, &prepare->program_path,
+                 &digest, &size_bytes, &mtime_unix_ns);
   prepare->program_mtime_unix_ns = inf_file_time_clamp (mtime_unix_ns);
-  if (kind > INF_PROGRAM_INSTALLED
-      || !(kind == INF_PROGRAM_OWN ? inf_job_path_is_safe (prepare->program_name)
-                                   : inf_job_name_is_safe (prepare->program_name)))
+  if (kind > INF_PROGRAM_INSTALLED || !inf_job_name_is_safe (prepare->program_name)
+      || (*prepare->program_path
+          && (kind != INF_PROGRAM_OWN || !inf_job_path_is_safe (prepare->program_path))))
     return inf_message_invalid (error, "invalid program kind or name");
   prepare->program_kind = (InfProgramKind)kind;
   if (!read_object (digest, size_bytes, &prepare->program, error))
     return FALSE;
   if (kind == INF_PROGRAM_OWN && inf_job_object_is_known (&prepare->manifest))
     return TRUE;
-  if (inf_job_object_is_known (&prepare->program) == (kind == INF_PROGRAM_INSTALLED))
+  if (inf_job_object_is_known (&prepare->program)
+      != (kind == INF_PROGRAM_BUILTIN || *prepare->program_path))
     return inf_message_invalid (error, "program must be either installed or identified by a hash");
   return TRUE;
+}
+
+static gboolean
+read_paths (GVariant *value, InfLeasePrepare *prepare, GError **error)
+{
+  gboolean is_working_dir_shared = FALSE;
+
+  g_free (prepare->working_dir);
+  g_strfreev (prepare->shared_paths);
+  g_variant_get (value, "(ss^as)", &prepare->working_dir, &prepare->home_dir,
+                 &prepare->shared_paths);
+  if (!inf_job_folder_can_cover (prepare->working_dir)
+      || !inf_job_folder_can_cover (prepare->home_dir))
+    return inf_message_invalid (error, "invalid working or home directory");
+  if (g_strv_length (prepare->shared_paths) > INF_JOB_FOLDER_MAX_SHARED_PATHS)
+    return inf_message_invalid (error, "too many shared paths");
+  for (char **path = prepare->shared_paths; *path; path++)
+    {
+      if (!inf_job_folder_can_hold (*path))
+        return inf_message_invalid (error, "invalid shared path");
+      is_working_dir_shared |= inf_path_get_below (prepare->working_dir, *path) != NULL;
+    }
+  return is_working_dir_shared
+         || inf_message_invalid (error, "the working directory is not in a shared path");
 }
 
 static gboolean
 read_prepare (GVariant *body, InfLeasePrepare *prepare, GError **error)
 {
   g_autoptr (GVariant) lease_id = NULL, job_id = NULL, participants = NULL;
-  g_autoptr (GVariant) program = NULL, inputs = NULL, manifest = NULL;
+  g_autoptr (GVariant) program = NULL, paths = NULL, inputs = NULL, manifest = NULL;
   guint64 manifest_bytes;
 
   g_variant_get (
-      body, "(@ay@ay@a" PARTICIPANT_TYPE "u@(ysaytx)@" INF_FILE_LIST_FIELD_TYPE "@aytttb)",
-      &lease_id, &job_id, &participants, &prepare->own_index, &program, &inputs, &manifest,
+      body, "(@ay@ay@a" PARTICIPANT_TYPE "u@(yssaytx)@(ssas)@" INF_FILE_LIST_FIELD_TYPE "@aytttb)",
+      &lease_id, &job_id, &participants, &prepare->own_index, &program, &paths, &inputs, &manifest,
       &manifest_bytes, &prepare->memory_bytes, &prepare->time_limit_us, &prepare->shares_folder);
   if (!inf_message_get_fixed (lease_id, prepare->lease_id, sizeof prepare->lease_id, "lease id",
                               error)
       || !inf_message_get_fixed (job_id, prepare->job_id, sizeof prepare->job_id, "job id", error)
       || !read_participants (participants, prepare, error)
       || !read_object (manifest, manifest_bytes, &prepare->manifest, error)
-      || !read_program (program, prepare, error))
+      || !read_program (program, prepare, error) || !read_paths (paths, prepare, error))
     return FALSE;
   inf_file_list_unref (prepare->files);
   prepare->files

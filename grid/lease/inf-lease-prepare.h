@@ -37,12 +37,15 @@ typedef struct
  * @own_index: the receiver's index
  * @program_kind: installed programs are looked up by name; other programs are downloaded as
  *   @program
- * @program_name: the name of an installed or built-in program, or the path in /job of a user's
- *   program
- * @program: the program's content; all zero for an installed program, or one that is part of the
- *   software environment
+ * @program_name: the program's file name
+ * @program_path: (nullable): the job path of a user's program; %NULL or "" if the program is not in
+ *   the job folder
+ * @program: the program's content; all zero if it is installed or part of the job's software
  * @program_mtime_unix_ns: the modification time of a user's program
- * @files: the input files to put in /job; empty if @list is set
+ * @working_dir: the absolute path of the directory that the job starts in
+ * @home_dir: (nullable): the job's `HOME`. Decoding sets it to @working_dir if there is none
+ * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
+ * @files: the input files to put in the job folder; empty if @list is set
  * @list: the stored object that holds the file list if it is too large for the message; otherwise
  *   all zero
  * @list_content_bytes: the total size of the files in @list
@@ -50,7 +53,7 @@ typedef struct
  *   if the job uses the host's software
  * @memory_bytes: the limit for the whole lease; 0 uses the host's limit
  * @time_limit_us: how long the program may run
- * @shares_folder: whether all hosts share the first host's /job
+ * @shares_folder: whether all hosts share the first host's job folder
  *
  * The body of `lease.prepare`, which describes the job and makes the host download its files.
  */
@@ -62,8 +65,12 @@ typedef struct
   guint own_index;
   InfProgramKind program_kind;
   char *program_name;
+  char *program_path;
   InfJobObject program;
   gint64 program_mtime_unix_ns;
+  char *working_dir;
+  char *home_dir;
+  char **shared_paths;
   InfFileList *files;
   InfJobObject list;
   guint64 list_content_bytes;

@@ -106,7 +106,7 @@ add_shell (GPtrArray *argv, const InfLaunchCommand *commands, guint n_commands)
 /* Adds what is one program to mpiexec. */
 static void
 add_commands (GPtrArray *argv, const InfLaunchCommand *commands, guint n_commands,
-              const char *const *env)
+              const char *working_dir, const char *const *env)
 {
   guint n_ranks = 0;
 
@@ -114,7 +114,7 @@ add_commands (GPtrArray *argv, const InfLaunchCommand *commands, guint n_command
     n_ranks += commands[i].n_ranks;
   g_autofree char *number = g_strdup_printf ("%u", n_ranks);
   add_words (argv, "-np", number);
-  add_words (argv, "--wdir", INF_SANDBOX_JOB_DIR);
+  add_words (argv, "--wdir", working_dir ? working_dir : INF_SANDBOX_JOB_DIR);
   for (; env && *env; env++)
     add_words (argv, "-x", *env);
   if (n_commands > 1 || (commands[0].args && g_strv_contains (commands[0].args, ":")))
@@ -180,7 +180,7 @@ inf_launch_argv (const InfLaunch *launch, GError **error)
     {
       if (i > 0)
         add_words (argv, ":", NULL);
-      add_commands (argv, commands + i, n_together, launch->env);
+      add_commands (argv, commands + i, n_together, launch->working_dir, launch->env);
     }
   g_ptr_array_add (argv, NULL);
   return (char **)g_ptr_array_free (g_steal_pointer (&argv), FALSE);

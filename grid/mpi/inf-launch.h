@@ -37,6 +37,7 @@ typedef struct
  * @env: (nullable) (array zero-terminated=1): NAME=VALUE, set for every rank
  * @further: (array length=n_further): programs whose ranks follow
  * @n_further: their number
+ * @working_dir: (nullable): an absolute path in the sandbox; the default is /job
  * @mpi: (nullable): whose mpiexec it is; needed with @further
  */
 typedef struct
@@ -49,6 +50,7 @@ typedef struct
   const char *const *env;
   const InfLaunchCommand *further;
   guint n_further;
+  const char *working_dir;
   const InfOpenMpi *mpi;
 } InfLaunch;
 

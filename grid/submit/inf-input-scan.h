@@ -2,13 +2,17 @@
 
 #include "common/inf-copy.h"
 #include "grid/job/inf-file-list.h"
+#include "grid/software/inf-manifest.h"
 
 /**
  * InfInputScan:
- * @files: everything that belongs in /job, except the first program. Regular files have a size, but
- *   no hash yet
- * @sources: (element-type utf8 filename): the path of a regular file in /job → its local path
- * @skipped: (element-type utf8): the paths in /job of filtered entries and dangling links, those
+ * @files: everything that belongs in the job folder, except the first program. Regular files have a
+ *   size, but no hash yet
+ * @sources: (element-type utf8 filename): the job path of a regular file → its local path
+ * @program_paths: (element-type utf8): the job path of the first program, then those of the spec's
+ *   commands; "" for a program that is not in the job folder
+ * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
+ * @skipped: (element-type utf8): the job paths of filtered entries and dangling links, those
  *   nearest to the top first. A directory ends with "/"
  *
  * The result of walking a job's inputs.
@@ -17,10 +21,13 @@ typedef struct
 {
   InfFileList *files;
   GHashTable *sources;
+  GPtrArray *program_paths;
+  char **shared_paths;
   GPtrArray *skipped;
 } InfInputScan;
 
-InfInputScan *inf_input_scan_run (const InfJobSpec *spec, InfCopy *copy, GError **error);
+InfInputScan *inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest,
+                                  InfCopy *copy, GError **error);
 void inf_input_scan_free (InfInputScan *scan);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInputScan, inf_input_scan_free)

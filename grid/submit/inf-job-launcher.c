@@ -106,24 +106,12 @@ make_env (InfJob *job)
   return g_strv_builder_end (builder);
 }
 
-/* Returns the program's path in a host's sandbox. The user's program is in /job with its inputs. */
-static char *
-find_on_hosts (const InfJobSpec *spec, const char *program)
-{
-  g_autofree char *location = inf_job_spec_find_job_path (spec, program);
-
-  if (g_path_is_absolute (program))
-    return g_build_filename (INF_SANDBOX_JOB_DIR, location, NULL);
-  return spec->kind == INF_PROGRAM_INSTALLED ? g_strdup (program)
-                                             : g_build_filename ("/app", location, NULL);
-}
-
 static char *
 write_lone_command (InfJob *job)
 {
   const InfJobSpec *spec = inf_job_get_spec (job);
   g_auto (GStrv) env = make_env (job);
-  g_autofree char *program = find_on_hosts (spec, spec->program);
+  g_autofree char *program = inf_job_spec_dup_sandbox_path (spec, spec->program);
   InfLaunch launch = { .program = program,
                        .args = (const char *const *)spec->args,
                        .env = (const char *const *)env };
@@ -261,7 +249,7 @@ launch_argv (InfJobLauncher *self, GError **error)
   GPtrArray *hosts = inf_job_get_hosts (self->job);
   g_autofree InfLaunchHost *launch_hosts = g_new0 (InfLaunchHost, hosts->len);
   g_auto (GStrv) env = make_env (self->job);
-  g_autofree char *program = find_on_hosts (spec, spec->program);
+  g_autofree char *program = inf_job_spec_dup_sandbox_path (spec, spec->program);
   g_auto (GStrv) paths = g_new0 (char *, spec->commands->len + 1);
   InfLaunchCommand further[INF_JOB_SPEC_MAX_COMMANDS];
 
@@ -280,7 +268,7 @@ launch_argv (InfJobLauncher *self, GError **error)
   for (guint i = 0; i < spec->commands->len; i++)
     {
       const InfJobCommand *command = spec->commands->pdata[i];
-      paths[i] = find_on_hosts (spec, command->program);
+      paths[i] = inf_job_spec_dup_sandbox_path (spec, command->program);
       further[i]
           = (InfLaunchCommand){ command->ranks, paths[i], (const char *const *)command->args };
     }
@@ -291,6 +279,7 @@ launch_argv (InfJobLauncher *self, GError **error)
     .program = program,
     .args = (const char *const *)spec->args,
     .env = (const char *const *)env,
+    .working_dir = inf_job_spec_get_working_dir (spec),
     .further = further,
     .n_further = spec->commands->len,
     .mpi = self->mpi,

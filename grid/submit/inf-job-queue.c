@@ -500,7 +500,7 @@ take_snapshot_in_thread (GTask *task, gpointer source, gpointer task_data,
   g_autoptr (InfJobSnapshot) snapshot = NULL;
 
   if (inf_batch_script_check_job (dictionary, NULL, &error))
-    snapshot = inf_job_snapshot_take (submission->spec, context->store, submission->pins,
+    snapshot = inf_job_snapshot_take (submission->spec, NULL, context->store, submission->pins,
                                       INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy,
                                       &submission->skipped, &error);
   if (!snapshot)

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 
-/* Lists and reads the files in /job on the hosts while the program is running. */
+/* Lists and reads the job's files on the hosts while the program is running. */
 
 /* A request to the hosts, and its results so far. */
 typedef struct
@@ -36,7 +36,8 @@ file_request_new (InfJobRunner *self, const char *host, const char *path, guint6
   FileRequest *request = g_new0 (FileRequest, 1);
 
   request->host = g_strdup (inf_job_get_spec (self->job)->separate_folders ? host : "");
-  request->path = g_strdup (path);
+  request->path = inf_job_spec_to_job_path (inf_job_get_spec (self->job),
+                                            g_str_has_prefix (path, "./") ? path + 2 : path);
   request->offset = offset;
   g_variant_builder_init (&request->files, G_VARIANT_TYPE ("a(sts)"));
   g_task_set_task_data (task, request, file_request_free);
@@ -44,7 +45,7 @@ file_request_new (InfJobRunner *self, const char *host, const char *path, guint6
 }
 
 /* Returns: (nullable): the client for @host, or %NULL if it has no lease, is lost, or mounts
- *   /job from another host */
+ *   the folder of another host */
 static InfLeaseClient *
 find_client (InfJobRunner *self, const InfJobHost *host)
 {
@@ -114,7 +115,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 /**
  * inf_job_runner_list_files_async:
  *
- * Lists the files in /job on all hosts.
+ * Lists the job's files on all hosts.
  */
 void
 inf_job_runner_list_files_async (InfJobRunner *runner, GAsyncReadyCallback callback,
@@ -190,7 +191,7 @@ try_next_host (GTask *task)
 /**
  * inf_job_runner_read_file_async:
  * @host: a host's name, or "" for the first host that has the file
- * @path: relative to /job
+ * @path: as for inf_job_spec_to_job_path()
  *
  * Reads one chunk of a file, starting at @offset.
  */

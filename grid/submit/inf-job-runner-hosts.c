@@ -472,11 +472,15 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
   memset (&prepare, 0, sizeof prepare);
   memcpy (prepare.lease_id, host->lease_id, sizeof prepare.lease_id);
   memcpy (prepare.job_id, inf_job_get_id (self->job), sizeof prepare.job_id);
-  g_autofree char *name = inf_job_spec_program_name (spec);
+  g_autofree char *name = g_path_get_basename (spec->program);
   prepare.participants = self->participants;
   prepare.own_index = host->index;
   prepare.program_kind = spec->kind;
   prepare.program_name = name;
+  prepare.program_path = self->staged->program_path;
+  prepare.working_dir = (char *)inf_job_spec_get_working_dir (spec);
+  prepare.home_dir = spec->home_dir;
+  prepare.shared_paths = self->staged->shared_paths;
   prepare.program = spec->object;
   prepare.program_mtime_unix_ns = self->staged->program_mtime_unix_ns;
   prepare.files = self->staged->files;

@@ -13,10 +13,10 @@
 #include <unistd.h>
 
 /* The GVariant type of a saved snapshot: the encoded file list, the programs (sha256, size), the
- * first program's modification time, the large files (path in /job, local path), and the software
- * environment (the manifest's sha256 and size, the other fields). */
+ * first program's modification time and job path, the shared paths, the large files (job path,
+ * local path), and the software environment (the manifest's sha256 and size, the other fields). */
 #define SOFTWARE_TYPE "(ayt" INF_SOFTWARE_TYPE ")"
-#define SNAPSHOT_TYPE "(aya(ayt)xa(say)m" SOFTWARE_TYPE ")"
+#define SNAPSHOT_TYPE "(aya(ayt)xsasa(say)m" SOFTWARE_TYPE ")"
 
 static InfJobSnapshot *
 snapshot_new (InfFileList *files)
@@ -36,6 +36,8 @@ inf_job_snapshot_free (InfJobSnapshot *snapshot)
     return;
   inf_file_list_unref (snapshot->files);
   g_array_unref (snapshot->programs);
+  g_free (snapshot->program_path);
+  g_strfreev (snapshot->shared_paths);
   g_hash_table_unref (snapshot->large_files);
   inf_software_unref (snapshot->software);
   g_clear_pointer (&snapshot->software_fields, g_variant_unref);
@@ -85,68 +87,44 @@ read_file (const char *source, InfStore *store, InfStorePins *pins, InfCopy *cop
   return TRUE;
 }
 
-static const InfListedFile *
-find_file (const InfFileList *list, const char *path)
-{
-  for (guint i = 0; i < list->files->len; i++)
-    if (g_str_equal (((const InfListedFile *)list->files->pdata[i])->path, path))
-      return list->files->pdata[i];
-  return NULL;
-}
-
-/* Adds the program at @path to the snapshot. Call this after the inputs are read, because the
- * job's additional programs are among the inputs. */
+/* Copies the programs that belong in the job folder. */
 static gboolean
-add_program (InfJobSnapshot *snapshot, const InfJobSpec *spec, const char *path, InfStore *store,
-             InfStorePins *pins, InfCopy *copy, GError **error)
+add_programs (InfJobSnapshot *snapshot, const InfInputScan *scan, InfStore *store,
+              InfStorePins *pins, InfCopy *copy, GError **error)
 {
-  gboolean is_first = g_str_equal (path, spec->program);
-  InfListedFile program = { 0 };
-
-  if ((!is_first || spec->kind == INF_PROGRAM_OWN)
-      && !read_file (path, store, pins, copy, &program, error))
-    return FALSE;
-  g_array_append_val (snapshot->programs, program.object);
-  if (is_first)
+  for (guint i = 0; i < scan->program_paths->len; i++)
     {
-      snapshot->program_mtime_unix_ns = program.mtime_unix_ns;
-      return TRUE;
-    }
-  g_autofree char *job_path = inf_job_spec_find_job_path (spec, path);
-  const InfListedFile *listed = find_file (snapshot->files, job_path);
-  if (listed
-      && (listed->kind == INF_LISTED_LINK
-          || inf_object_id_equal (get_id (&listed->object), get_id (&program.object))))
-    return TRUE;
-  g_set_error (
-      error, INF_ERROR, INF_ERROR_INVALID,
-      "'%s' and another file would both be copied to '%s' in the job folder; rename one of them",
-      path, job_path);
-  return FALSE;
-}
+      const char *source = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[i]);
+      InfListedFile program = { 0 };
 
-static const char *
-get_program_path (const InfJobSpec *spec, guint index)
-{
-  return index == 0 ? spec->program
-                    : ((const InfJobCommand *)spec->commands->pdata[index - 1])->program;
+      if (source && !read_file (source, store, pins, copy, &program, error))
+        return FALSE;
+      g_array_append_val (snapshot->programs, program.object);
+      if (i == 0)
+        snapshot->program_mtime_unix_ns = program.mtime_unix_ns;
+    }
+  return TRUE;
 }
 
 static void
-expect_bytes (const InfJobSpec *spec, const InfFileList *files, InfCopy *copy)
+expect_bytes (const InfInputScan *scan, InfCopy *copy)
 {
   struct stat info;
 
-  inf_copy_expect (copy, inf_file_list_count_bytes (files));
-  for (guint i = 0; i <= spec->commands->len; i++)
-    if (g_path_is_absolute (get_program_path (spec, i))
-        && stat (get_program_path (spec, i), &info) == 0)
-      inf_copy_expect (copy, (guint64)info.st_size);
+  inf_copy_expect (copy, inf_file_list_count_bytes (scan->files));
+  for (guint i = 0; i < scan->program_paths->len; i++)
+    {
+      const char *source = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[i]);
+
+      if (source && stat (source, &info) == 0)
+        inf_copy_expect (copy, (guint64)info.st_size);
+    }
 }
 
 /**
  * inf_job_snapshot_take:
  * @spec: a valid job description
+ * @manifest: (nullable): the job's software, whose files are left out
  * @pins: keeps the copies in the store; it gains entries even on failure
  * @max_copy_bytes: the size of the largest input that is copied; programs are always copied
  * @copy: (nullable): reports progress, and can cancel the operation
@@ -159,16 +137,18 @@ expect_bytes (const InfJobSpec *spec, const InfFileList *files, InfCopy *copy)
  * Returns: (transfer full) (nullable): the snapshot
  */
 InfJobSnapshot *
-inf_job_snapshot_take (const InfJobSpec *spec, InfStore *store, InfStorePins *pins,
-                       guint64 max_copy_bytes, InfCopy *copy, GPtrArray **ret_skipped,
-                       GError **error)
+inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest, InfStore *store,
+                       InfStorePins *pins, guint64 max_copy_bytes, InfCopy *copy,
+                       GPtrArray **ret_skipped, GError **error)
 {
-  g_autoptr (InfInputScan) scan = inf_input_scan_run (spec, copy, error);
+  g_autoptr (InfInputScan) scan = inf_input_scan_run (spec, manifest, copy, error);
 
   if (!scan)
     return NULL;
   g_autoptr (InfJobSnapshot) snapshot = snapshot_new (scan->files);
-  expect_bytes (spec, scan->files, copy);
+  snapshot->program_path = g_strdup (scan->program_paths->pdata[0]);
+  snapshot->shared_paths = g_strdupv (scan->shared_paths);
+  expect_bytes (scan, copy);
   for (guint i = 0; i < scan->files->files->len; i++)
     {
       InfListedFile *file = scan->files->files->pdata[i];
@@ -182,10 +162,8 @@ inf_job_snapshot_take (const InfJobSpec *spec, InfStore *store, InfStorePins *pi
       if (is_large)
         g_hash_table_insert (snapshot->large_files, g_strdup (file->path), g_strdup (source));
     }
-  for (guint i = 0; i <= spec->commands->len; i++)
-    if (!add_program (snapshot, spec, get_program_path (spec, i), store, pins, copy, error))
-      return NULL;
-  if (!inf_store_pins_sync (pins, error) || !inf_copy_advance (copy, 0, error))
+  if (!add_programs (snapshot, scan, store, pins, copy, error) || !inf_store_pins_sync (pins, error)
+      || !inf_copy_advance (copy, 0, error))
     return NULL;
   *ret_skipped = g_ptr_array_ref (scan->skipped);
   return g_steal_pointer (&snapshot);
@@ -335,8 +313,9 @@ inf_job_snapshot_encode (const InfJobSnapshot *snapshot)
   while (g_hash_table_iter_next (&iter, &path, &source))
     g_variant_builder_add (&large_files, "(s^ay)", path, source);
   g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_new (
-      "(@aya(ayt)xa(say)m@" SOFTWARE_TYPE ")", inf_wire_variant_from_bytes (files), &programs,
-      snapshot->program_mtime_unix_ns, &large_files, encode_software (snapshot)));
+      "(@aya(ayt)xs^asa(say)m@" SOFTWARE_TYPE ")", inf_wire_variant_from_bytes (files), &programs,
+      snapshot->program_mtime_unix_ns, snapshot->program_path, snapshot->shared_paths, &large_files,
+      encode_software (snapshot)));
   return g_variant_get_data_as_bytes (value);
 }
 
@@ -388,11 +367,13 @@ inf_job_snapshot_decode (GBytes *bytes, GError **error)
       g_variant_new_from_bytes (G_VARIANT_TYPE (SNAPSHOT_TYPE), bytes, FALSE));
   g_autoptr (GVariant) list = NULL, programs = NULL, software = NULL;
   g_autoptr (GVariantIter) large_files = NULL;
+  g_autofree char **shared_paths = NULL;
+  const char *program_path;
   gint64 mtime_unix_ns;
   char *path, *source;
 
-  g_variant_get (value, "(@ay@a(ayt)xa(say)m*)", &list, &programs, &mtime_unix_ns, &large_files,
-                 &software);
+  g_variant_get (value, "(@ay@a(ayt)x&s^a&sa(say)m*)", &list, &programs, &mtime_unix_ns,
+                 &program_path, &shared_paths, &large_files, &software);
   g_autoptr (GBytes) encoded = inf_wire_bytes_from_variant (list);
   g_autoptr (InfFileList) files = inf_file_list_decode (encoded, NULL);
   g_autoptr (InfJobSnapshot) snapshot = files ? snapshot_new (files) : NULL;
@@ -404,6 +385,8 @@ inf_job_snapshot_decode (GBytes *bytes, GError **error)
       return NULL;
     }
   snapshot->program_mtime_unix_ns = mtime_unix_ns;
+  snapshot->program_path = g_strdup (program_path);
+  snapshot->shared_paths = g_strdupv (shared_paths);
   while (g_variant_iter_next (large_files, "(s^ay)", &path, &source))
     g_hash_table_insert (snapshot->large_files, path, source);
   return g_steal_pointer (&snapshot);

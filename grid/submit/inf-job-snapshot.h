@@ -11,11 +11,13 @@
 
 /**
  * InfJobSnapshot:
- * @files: the contents of /job, except the first program
+ * @files: the contents of the job folder, except the first program
  * @programs: (element-type InfJobObject): the first program, then those of the spec's commands. All
- *   zero for a built-in or installed program
+ *   zero for a program that is built in, installed or part of the software
  * @program_mtime_unix_ns: the modification time of the first program, if it is the user's own
- * @large_files: (element-type utf8 filename): the path in /job → the local path, for each of @files
+ * @program_path: the job path of the first program, or "" if it is not in the job folder
+ * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
+ * @large_files: (element-type utf8 filename): the job path → the local path, for each of @files
  *   that was hashed but not copied
  * @manifest: the encoded manifest of the job's software environment; all zero if it has none
  * @software: (nullable): the environment. A decoded snapshot has it only after
@@ -29,6 +31,8 @@ typedef struct
   InfFileList *files;
   GArray *programs;
   gint64 program_mtime_unix_ns;
+  char *program_path;
+  char **shared_paths;
   GHashTable *large_files;
   InfJobObject manifest;
   InfSoftware *software;
@@ -37,9 +41,9 @@ typedef struct
   GVariant *software_fields;
 } InfJobSnapshot;
 
-InfJobSnapshot *inf_job_snapshot_take (const InfJobSpec *spec, InfStore *store, InfStorePins *pins,
-                                       guint64 max_copy_bytes, InfCopy *copy,
-                                       GPtrArray **ret_skipped, GError **error);
+InfJobSnapshot *inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
+                                       InfStore *store, InfStorePins *pins, guint64 max_copy_bytes,
+                                       InfCopy *copy, GPtrArray **ret_skipped, GError **error);
 void inf_job_snapshot_free (InfJobSnapshot *snapshot);
 
 gboolean inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software,

@@ -29,6 +29,8 @@ inf_staged_files_free (InfStagedFiles *staged)
     return;
   inf_store_pins_free (staged->pins);
   inf_file_list_unref (staged->files);
+  g_free (staged->program_path);
+  g_strfreev (staged->shared_paths);
   g_free (staged);
 }
 
@@ -67,8 +69,6 @@ add_checkpoint_files (Hashing *hashing, const InfFileList *outputs)
 {
   InfFileList *files = hashing->staged->files;
   g_autoptr (GHashTable) entries = g_hash_table_new (g_str_hash, g_str_equal);
-  g_autofree char *program
-      = hashing->spec->kind == INF_PROGRAM_OWN ? inf_job_spec_program_name (hashing->spec) : NULL;
 
   for (guint i = 0; i < files->files->len; i++)
     g_hash_table_insert (entries, ((InfListedFile *)files->files->pdata[i])->path,
@@ -79,7 +79,7 @@ add_checkpoint_files (Hashing *hashing, const InfFileList *outputs)
       InfListedFile *file = g_hash_table_lookup (entries, left->path);
 
       if (!inf_job_spec_is_checkpoint_file (hashing->spec, left->path)
-          || g_strcmp0 (left->path, program) == 0)
+          || g_str_equal (left->path, hashing->staged->program_path))
         continue;
       if (!file)
         file = inf_file_list_add (files, left->path, left->kind);
@@ -152,6 +152,8 @@ hash_all (Hashing *hashing, GError **error)
   staged->files = inf_file_list_ref (snapshot->files);
   staged->program_mtime_unix_ns = snapshot->program_mtime_unix_ns;
   staged->manifest = snapshot->manifest;
+  staged->program_path = g_strdup (snapshot->program_path);
+  staged->shared_paths = g_strdupv (snapshot->shared_paths);
   if (hashing->earlier && !apply_earlier_attempts (hashing, error))
     return FALSE;
   return inf_file_list_fits_message (staged->files)

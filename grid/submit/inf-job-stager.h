@@ -9,9 +9,11 @@
 /**
  * InfStagedFiles:
  * @pins: keeps all the files in the store
- * @files: the contents of /job, except the first program
+ * @files: the contents of the job folder, except the first program
  * @list: the stored form of @files if it is too large for a message, otherwise all zero
  * @program_mtime_unix_ns: the modification time of the user's program
+ * @program_path: the job path of the first program, or "" if it is not in the job folder
+ * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
  * @manifest: the manifest of the job's software environment, or all zero
  */
 typedef struct
@@ -21,6 +23,8 @@ typedef struct
   InfJobObject list;
   gint64 program_mtime_unix_ns;
   InfJobObject manifest;
+  char *program_path;
+  char **shared_paths;
 } InfStagedFiles;
 
 void inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot,

@@ -28,7 +28,8 @@ test_reads_all_keys (void)
       " 'to': <'/home/me/work/out'>, 'nodes': <@u 3>,"
       " 'slots': <@u 2>, 'retries': <@u 1>, 'memory-bytes': <@t 4096>,"
       " 'time-limit-us': <@t 60000000>, 'max-price-ucredits': <@t 500>,"
-      " 'wait-for-hosts': <true>, 'internet': <'*'>, 'inputs': <[('n.txt', '/home/me/data/n.txt'),"
+      " 'wait-for-hosts': <true>, 'internet': <'*'>, 'inputs': <"
+      "[('/home/me/data/n.txt', '/home/me/data/n.txt'),"
       " ('other', '/tmp/x')]>}"));
   GVariantIter iter;
   const char *key;

@@ -161,10 +161,68 @@ test_skipped_inputs_are_reported (void)
   grid_assert_prints (grid,
                       "mkdir .git; touch .git/config .env a.o a.c; echo '*.o' >.infinityignore;"
                       "infinity run --input . /bin/ls -A1 >/tmp/sent; cat /tmp/sent",
-                      "*Skipped .env, .git/, a.o (*\n.infinityignore\na.c\nls\n");
+                      "*Skipped .env, .git/, a.o (*\n.infinityignore\na.c\n");
   grid_assert_prints (grid, "infinity submit --input . --input .env /bin/true",
                       "*Skipped .git/, a.o (*");
   g_assert_cmpint (grid_wait (grid, "oak", "true-1"), ==, 0);
+}
+
+/* Runs on two hosts, so that one of them mounts the folder where that is possible. */
+static void
+test_paths_are_the_submitters (void)
+{
+  grid_write_script (grid, "where", "echo $(pwd -P) $HOME $0 $(cat \"$1\" ../data/x \"$2\")");
+  grid_assert_prints (grid,
+                      "mkdir 'my case' data far; echo 1 >'my case/in'; echo 2 >data/x;"
+                      "echo 3 >far/y; ln -s 'my case' short; top=$PWD; cd short;"
+                      "set -- ../where \"$PWD/in\" $top/far/y;"
+                      "infinity run -q -N 2 -i in -i ../data -i $top/far/y \"$@\" | uniq -c |"
+                      "sed \"s|$top|@|g; s|$HOME|~|; s/^ *//\"",
+                      "2 @/my case ~ @/where 1 2 3\n");
+  grid_assert_prints (grid, "cd /tmp; infinity run -q -N 2 /bin/sh -c 'pwd -P' | uniq", "/tmp\n");
+  grid_assert_prints (grid, "cd /; infinity run -q /bin/sh -c 'pwd -P'", "*/job\n");
+}
+
+static void
+test_outside_outputs_stay_in_the_result (void)
+{
+  grid_write_script (grid, "spread",
+                     "mkdir ~/results ~/.cache; echo 1 >~/results/e; echo 2 >~/.cache/x\n"
+                     "echo 3 >>../data/x; echo 4 >here");
+  grid_assert_prints (grid,
+                      "mkdir case data; touch data/x; cd case;"
+                      "infinity run -q -i ../data --to . ../spread; echo $? $(ls; cat ../data/x)",
+                      "Files written outside the working directory are in the result: *\n0 here\n");
+  g_autoptr (JsonNode) job = grid_job (grid, "oak", "spread-1");
+  g_autofree char *script
+      = g_strdup_printf ("out='%s/outside-workdir'; cat $out$HOME/results/e $out$PWD/data/x;"
+                         "ls -A $out$HOME; ls ~/results 2>&-",
+                         grid_text (job, "result"));
+  grid_assert_prints (grid, script, "1\n3\nresults\n");
+}
+
+static void
+test_a_checkpoint_may_be_outside (void)
+{
+  grid_write_script (
+      grid, "resume",
+      "[ -e ~/state ] && { (cat last; ls ../data) >seen; exit; }\n"
+      "echo 7 >~/state; ln -s ~/state last; rm ../data/old; echo up; exec sleep 1000");
+  grid_assert_prints (grid,
+                      "mkdir case data; touch data/old data/kept; cd case;"
+                      "infinity submit -q -N 1 --host elm,ash -i ../data --to . --checkpoint-files "
+                      "~/state --checkpoint-files last --checkpoint-files ../data ../resume",
+                      "*");
+  grid_poll_log (grid, "oak", "resume-1", "up\n");
+  grid_assert_prints (grid, "infinity job get resume-1 ~/state; infinity job get resume-1 ./last",
+                      "7\n7\n");
+  g_autoptr (JsonNode) job = grid_job (grid, "oak", "resume-1");
+  JsonArray *hosts = json_object_get_array_member (json_node_get_object (job), "hosts");
+  const char *host = json_array_get_string_element (hosts, 0);
+  grid_must (grid, host, "host", "pause", "--stop", NULL);
+  g_assert_cmpint (grid_wait (grid, "oak", "resume-1"), ==, 0);
+  grid_assert_prints (grid, "cat case/seen", "7\nkept\n");
+  grid_must (grid, host, "host", "resume", NULL);
 }
 
 static void
@@ -179,6 +237,9 @@ add_tests (void)
   g_test_add_func ("/inputs/output-times", test_outputs_keep_their_times);
   g_test_add_func ("/inputs/output-links", test_links_keep_their_targets);
   g_test_add_func ("/inputs/skipped", test_skipped_inputs_are_reported);
+  g_test_add_func ("/inputs/paths", test_paths_are_the_submitters);
+  g_test_add_func ("/inputs/outside-outputs", test_outside_outputs_stay_in_the_result);
+  g_test_add_func ("/inputs/outside-checkpoint", test_a_checkpoint_may_be_outside);
   g_test_add_func ("/inputs/retry", test_a_retry_has_the_same_inputs_and_checkpoint_times);
 }
 

@@ -1,5 +1,6 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
+#include "grid/folder/inf-placeholder.h"
 #include "grid/host/inf-lease-dir.h"
 
 #include <errno.h>
@@ -35,6 +36,9 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->dir = inf_lease_dir_new (fixture->lease_path, &error);
   g_assert_no_error (error);
   inf_lease_outputs_init (&fixture->outputs);
+  g_auto (InfLeasePrepare) prepare = { 0 };
+  inf_lease_prepare_init (&prepare);
+  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, NULL));
 }
 
 static void
@@ -56,7 +60,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 static char *
 in_job (Fixture *fixture, const char *name)
 {
-  return g_build_filename (inf_lease_dir_get_job_path (fixture->dir), name, NULL);
+  return g_build_filename (inf_lease_dir_get_job_path (fixture->dir), "job", name, NULL);
 }
 
 static void
@@ -294,7 +298,7 @@ test_an_input_is_an_output_only_when_it_changed (Fixture *fixture, gconstpointer
 
   inf_lease_prepare_init (&prepare);
   prepare.program_kind = INF_PROGRAM_OWN;
-  prepare.program_name = g_strdup ("bin/solver");
+  prepare.program_path = g_strdup ("bin/solver");
   prepare.program = store_text (fixture, "#!/bin/sh");
   inf_file_list_add (prepare.files, "system/mesh", INF_LISTED_FILE)->object
       = store_text (fixture, "1 2 3");
@@ -321,6 +325,70 @@ test_an_input_is_an_output_only_when_it_changed (Fixture *fixture, gconstpointer
   assert_missing (fixture, 0, 0);
 }
 
+/* The working directory is /job, HOME is /home/me, and /data is shared as well. */
+static void
+init_with_home (InfLeasePrepare *prepare)
+{
+  inf_lease_prepare_init (prepare);
+  prepare->home_dir = g_strdup ("/home/me");
+  g_strfreev (prepare->shared_paths);
+  prepare->shared_paths = g_strsplit ("/job:/home/me:/data", ":", -1);
+}
+
+static void
+test_the_folder_mirrors_the_root (Fixture *fixture, gconstpointer data)
+{
+  g_auto (InfLeasePrepare) prepare = { 0 };
+  g_autofree char *input = in_job (fixture, "mesh"), *link = in_job (fixture, "latest");
+  g_autofree char *text = NULL;
+
+  init_with_home (&prepare);
+  inf_file_list_add (prepare.files, "outside-workdir/data/x", INF_LISTED_FILE)->object
+      = store_text (fixture, "1");
+  inf_file_list_add (prepare.files, "mesh", INF_LISTED_LINK)->target
+      = g_strdup ("outside-workdir/data/x");
+  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, NULL));
+  g_assert_true (g_file_get_contents (input, &text, NULL, NULL));
+  g_assert_cmpstr (text, ==, "1");
+  g_autofree char *mount_point = in_job (fixture, "lib/libx.so");
+  write_in_job (fixture, "lib/libx.so", "");
+  inf_file_time_set (AT_FDCWD, mount_point, (gint64)INF_PLACEHOLDER_MTIME_UNIX_S * 1000000000);
+  g_assert_true (collect (fixture, NULL));
+  g_assert_cmpuint (fixture->outputs.files->files->len, ==, 0);
+
+  write_in_job (fixture, "../home/me/energy", "2");
+  write_in_job (fixture, "outside-workdir/home/me/energy", "33");
+  g_assert_cmpint (symlink ("/home/me/energy", link), ==, 0);
+  g_autofree char *removed = in_job (fixture, "../data/x");
+  g_assert_cmpint (g_unlink (removed), ==, 0);
+  g_assert_true (collect (fixture, NULL));
+  g_assert_cmpuint (find_output (fixture, "outside-workdir/home/me/energy")->object.size_bytes, ==,
+                    1);
+  g_assert_nonnull (find_output (fixture, "outside-workdir/job/outside-workdir/home/me/energy"));
+  g_assert_cmpstr (find_output (fixture, "latest")->target, ==, "outside-workdir/home/me/energy");
+  g_assert_cmpstr (fixture->outputs.files->removed->pdata[0], ==, "outside-workdir/data/x");
+}
+
+static void
+test_hostile_paths_are_refused (Fixture *fixture, gconstpointer data)
+{
+  static const char *const links[] = {
+    "outside-workdir/job/alias", /* a second name for "alias" */
+    "outside-workdir/home",      /* the parent of a shared path */
+    "outside-workdir/data",
+    "outside-workdir",
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (links); i++)
+    {
+      g_auto (InfLeasePrepare) prepare = { 0 };
+
+      init_with_home (&prepare);
+      inf_file_list_add (prepare.files, links[i], INF_LISTED_LINK)->target = g_strdup (".");
+      g_assert_false (inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, NULL));
+    }
+}
+
 static void
 test_missing_object_is_reported (Fixture *fixture, gconstpointer data)
 {
@@ -329,7 +397,8 @@ test_missing_object_is_reported (Fixture *fixture, gconstpointer data)
 
   inf_lease_prepare_init (&prepare);
   prepare.program_kind = INF_PROGRAM_OWN;
-  prepare.program_name = g_strdup ("prog");
+  prepare.program_path = g_strdup ("prog");
+  prepare.program.sha256[0] = 1;
   g_assert_false (inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
   g_assert_null (inf_lease_dir_get_program_path (fixture->dir));
@@ -352,7 +421,7 @@ test_large_data_moves_and_programs_are_copied (Fixture *fixture, gconstpointer d
 
   inf_lease_prepare_init (&prepare);
   prepare.program_kind = INF_PROGRAM_OWN;
-  prepare.program_name = g_strdup ("solver");
+  prepare.program_path = g_strdup ("solver");
   prepare.program = store_text (fixture, text);
   InfListedFile *tool = inf_file_list_add (prepare.files, "tool", INF_LISTED_FILE);
   tool->object = store_text (fixture, text + 1);
@@ -386,6 +455,8 @@ main (int argc, char **argv)
     { "an-input-is-an-output-only-when-it-changed",
       test_an_input_is_an_output_only_when_it_changed },
     { "large-data-moves-and-programs-are-copied", test_large_data_moves_and_programs_are_copied },
+    { "the-folder-mirrors-the-root", test_the_folder_mirrors_the_root },
+    { "hostile-paths-are-refused", test_hostile_paths_are_refused },
     { "missing-object-is-reported", test_missing_object_is_reported },
   };
 

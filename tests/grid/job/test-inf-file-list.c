@@ -112,19 +112,21 @@ test_links_stay_in_their_folder (void)
     { "d/e/link", "/job/a", "../../a" },
     { "d/link", "/job", ".." },
     { "link", "/job", "." },
-    { "link", "/etc/passwd", NULL },
-    { "link", "../a", NULL },
-    { "d/link", "../../a", NULL },
+    { "link", "/home/a", "outside-workdir/home/a" },
+    { "link", "../a", "outside-workdir/a" },
+    { "d/link", "../../jobs/a", "../outside-workdir/jobs/a" },
+    { "link", "outside-workdir/a", "outside-workdir/job/outside-workdir/a" },
+    { "link", "../../a", NULL },
     { "link", "a/../../b", NULL },
-    { "link", "..", NULL },
-    { "link", "/jobs/a", NULL },
+    { "link", "/job/a/../b", NULL },
     /* b may itself be a link */
     { "d/link", "../b/../c", NULL },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
-      g_autofree char *resolved = inf_link_target_resolve (cases[i].path, cases[i].target);
+      g_autofree char *place = g_strconcat ("/job/", cases[i].path, NULL);
+      g_autofree char *resolved = inf_link_target_to_list ("/job", place, cases[i].target);
       g_autoptr (InfFileList) list = inf_file_list_new ();
       g_assert_cmpstr (resolved, ==, cases[i].resolved);
       add_link (list, cases[i].path, resolved ? resolved : "../../../x");

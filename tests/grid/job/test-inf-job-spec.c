@@ -93,8 +93,8 @@ test_error_messages (void)
                   "../a");
   assert_refused ("{'program': <'taskadd'>, 'inputs': <[('a', '/b'), ('a', '/c')]>}",
                   INF_ERROR_INVALID, "two inputs");
-  assert_refused ("{'program': <'/x/a'>, 'inputs': <[('a', '/b')]>}", INF_ERROR_INVALID,
-                  "the program are both named");
+  assert_refused ("{'program': <'/x/a'>, 'inputs': <[('/proc/a', '/b')]>}", INF_ERROR_INVALID,
+                  "'/proc/a'");
 }
 
 static void
@@ -155,13 +155,21 @@ test_base_name_is_safe (void)
 }
 
 static void
+assert_sandbox_path (const InfJobSpec *spec, const char *expected)
+{
+  g_autofree char *path = inf_job_spec_dup_sandbox_path (spec, spec->program);
+
+  g_assert_cmpstr (path, ==, expected);
+}
+
+static void
 test_program_keeps_its_name (void)
 {
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/opt/my prog.bin");
+  g_autoptr (InfJobSpec) in_proc = inf_job_spec_new (INF_PROGRAM_OWN, "/proc/1/root/a.out");
 
-  spec->name = g_strdup ("numbers.txt");
-  g_autofree char *name = inf_job_spec_program_name (spec);
-  g_assert_cmpstr (name, ==, "my-prog.bin");
+  assert_sandbox_path (spec, "/opt/my prog.bin");
+  assert_sandbox_path (in_proc, "/job/a.out");
 }
 
 static void
@@ -171,12 +179,40 @@ test_program_keeps_its_path_in_an_input (void)
 
   inf_job_spec_add_input (spec, "casebook", "/home/me/case/b");
   inf_job_spec_add_input (spec, "case", "/home/me/case");
-  g_autofree char *in_folder = inf_job_spec_program_name (spec);
-  g_assert_cmpstr (in_folder, ==, "case/bin/my solver");
+  assert_sandbox_path (spec, "/job/case/bin/my solver");
   g_ptr_array_set_size (spec->inputs, 1);
   inf_job_spec_add_input (spec, INF_JOB_INPUT_TOP, "/home/me/case");
-  g_autofree char *at_top = inf_job_spec_program_name (spec);
-  g_assert_cmpstr (at_top, ==, "bin/my solver");
+  spec->working_dir = g_strdup ("/scratch");
+  assert_sandbox_path (spec, "/scratch/bin/my solver");
+  g_assert_true (inf_job_spec_validate (spec, NULL));
+}
+
+static void
+test_patterns_become_job_paths (void)
+{
+  g_autoptr (InfJobSpec) spec
+      = parse ("{'program': <'/w/a/solve'>, 'working-dir': <'/w/a'>, 'put': <['user/k=/w/a/sum']>,"
+               " 'outputs': <['/w/a/*.txt']>, 'checkpoint-files': <['../state']>}",
+               NULL);
+
+  g_assert_cmpstr (spec->outputs[0], ==, "*.txt");
+  g_assert_cmpstr (spec->puts[0], ==, "user/k=sum");
+  g_assert_true (inf_job_spec_is_checkpoint_file (spec, "outside-workdir/w/state/1"));
+}
+
+static void
+test_system_directories_are_refused (void)
+{
+  static const char *const dirs[]
+      = { "/", "/usr", "/usr/lib/x", "/etc", "/proc/1", "/infinity", "/a/../b", "/a/", "a" };
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/w/solve");
+
+  for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
+    {
+      spec->working_dir = (char *)dirs[i];
+      g_assert_false (inf_job_spec_validate (spec, NULL));
+    }
+  spec->working_dir = g_strdup ("/usr/share/lammps/my examples");
   g_assert_true (inf_job_spec_validate (spec, NULL));
 }
 
@@ -256,5 +292,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job-spec/wanted-outputs", test_wanted_outputs_are_patterns);
   g_test_add_func ("/job-spec/task-inputs", test_task_inputs_are_used_or_refused);
   g_test_add_func ("/job-spec/host-slots-and-memory", test_host_slots_and_memory);
+  g_test_add_func ("/job/spec/patterns-become-job-paths", test_patterns_become_job_paths);
+  g_test_add_func ("/job/spec/system-directories", test_system_directories_are_refused);
   return g_test_run ();
 }

@@ -23,6 +23,7 @@ fill_prepare (InfLeasePrepare *prepare)
   prepare->own_index = 3;
   prepare->program_kind = INF_PROGRAM_OWN;
   prepare->program_name = g_strdup ("a.out");
+  prepare->program_path = g_strdup ("bin/a.out");
   memset (prepare->program.sha256, 9, sizeof prepare->program.sha256);
   prepare->program.size_bytes = 12345;
   memset (input->object.sha256, 10, sizeof input->object.sha256);
@@ -111,6 +112,20 @@ damage_program (InfLeasePrepare *prepare)
 }
 
 static void
+damage_working_dir (InfLeasePrepare *prepare)
+{
+  g_free (prepare->working_dir);
+  prepare->working_dir = g_strdup ("/job/../..");
+}
+
+static void
+damage_shared_path (InfLeasePrepare *prepare)
+{
+  g_strfreev (prepare->shared_paths);
+  prepare->shared_paths = g_strsplit ("/job:/infinity/bin", ":", -1);
+}
+
+static void
 damage_content (InfLeasePrepare *prepare)
 {
   memset (prepare->program.sha256, 0, sizeof prepare->program.sha256);
@@ -147,8 +162,9 @@ static void
 test_prepare_rejects_inconsistent_fields (void)
 {
   static const Damage damages[]
-      = { damage_index,   damage_far_index, damage_order, damage_slots, damage_program,
-          damage_content, damage_input,     damage_clash, damage_limit, damage_launcher_only };
+      = { damage_index,   damage_far_index,     damage_order,       damage_slots,
+          damage_program, damage_content,       damage_input,       damage_clash,
+          damage_limit,   damage_launcher_only, damage_working_dir, damage_shared_path };
 
   for (guint i = 0; i < G_N_ELEMENTS (damages); i++)
     {

@@ -1,4 +1,5 @@
 #include "common/inf-error.h"
+#include "common/inf-job-folder.h"
 #include "common/inf-tree.h"
 #include "grid/submit/inf-job-snapshot.h"
 #include "grid/submit/inf-job-stager.h"
@@ -16,6 +17,7 @@ typedef struct
   InfStorePins *pins;
   InfCopy *copy;
   InfJobSpec *spec;
+  InfManifest *manifest;
   GPtrArray *skipped;
 } Fixture;
 
@@ -62,6 +64,7 @@ tear_down (Fixture *fixture, gconstpointer data)
   while (!is_store_empty (fixture))
     g_thread_yield ();
   g_clear_pointer (&fixture->skipped, g_ptr_array_unref);
+  g_clear_pointer (&fixture->manifest, inf_manifest_unref);
   inf_job_spec_unref (fixture->spec);
   inf_copy_unref (fixture->copy);
   inf_store_unref (fixture->store);
@@ -83,8 +86,8 @@ static GBytes *
 take (Fixture *fixture, GError **error)
 {
   g_autoptr (InfJobSnapshot) snapshot
-      = inf_job_snapshot_take (fixture->spec, fixture->store, fixture->pins, MAX_COPY_BYTES,
-                               fixture->copy, &fixture->skipped, error);
+      = inf_job_snapshot_take (fixture->spec, fixture->manifest, fixture->store, fixture->pins,
+                               MAX_COPY_BYTES, fixture->copy, &fixture->skipped, error);
 
   return snapshot ? inf_job_snapshot_encode (snapshot) : NULL;
 }
@@ -312,6 +315,137 @@ test_a_file_cannot_replace_a_directory (Fixture *fixture, gconstpointer data)
   assert_refused (fixture, INF_ERROR_INVALID, "'d' is a directory");
 }
 
+/* Makes "case" the working directory, and @home the home directory. */
+static void
+use_real_paths (Fixture *fixture, const char *home)
+{
+  fixture->spec->working_dir = g_build_filename (fixture->dir, "case", NULL);
+  fixture->spec->home_dir = g_build_filename (fixture->dir, home, NULL);
+}
+
+static void
+add_in_place (Fixture *fixture, const char *relative)
+{
+  g_autofree char *path = g_canonicalize_filename (relative, fixture->dir);
+  g_autofree char *name = inf_job_folder_name_input (fixture->spec->working_dir, path);
+
+  inf_job_spec_add_input (fixture->spec, name, path);
+}
+
+static void
+set_program (Fixture *fixture, const char *relative)
+{
+  g_free (fixture->spec->program);
+  fixture->spec->program = g_canonicalize_filename (relative, fixture->dir);
+}
+
+/* @expected: "PROGRAM | FILE… | SHARED PATH…". "@" stands for the fixture's directory, and "+" for
+ *   its job path */
+static void
+assert_layout (Fixture *fixture, const char *expected)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) bytes = take (fixture, &error);
+  g_autofree char *outside = g_strconcat (INF_JOB_FOLDER_OUTSIDE, fixture->dir, NULL);
+
+  g_assert_no_error (error);
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (bytes, NULL);
+  g_autoptr (GString) text = g_string_new (snapshot->program_path);
+  g_string_append (text, " |");
+  for (guint i = 0; i < snapshot->files->files->len; i++)
+    {
+      const InfListedFile *file = snapshot->files->files->pdata[i];
+      g_autofree char *target
+          = file->target ? inf_link_target_from_list (fixture->spec->working_dir, file) : NULL;
+
+      g_string_append_printf (text, " %s%s%s", file->path, target ? "->" : "", target ?: "");
+    }
+  g_string_append (text, " |");
+  for (char **path = snapshot->shared_paths; *path; path++)
+    g_string_append_printf (text, " %s", *path);
+  g_string_replace (text, outside, "+", 0);
+  g_string_replace (text, fixture->dir, "@", 0);
+  g_assert_cmpstr (text->str, ==, expected);
+  g_assert_cmpint (inf_job_object_is_known (&g_array_index (snapshot->programs, InfJobObject, 0)),
+                   ==, *snapshot->program_path != '\0');
+}
+
+static void
+test_inputs_keep_their_paths (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "mkdir home data far case/sub; touch case/sub/in data/x far/y far/unnamed");
+  use_real_paths (fixture, "home");
+  add_in_place (fixture, "case/sub/in");
+  add_in_place (fixture, "data");
+  add_in_place (fixture, "far/y");
+  assert_layout (fixture, "solve | +/data/x +/far/y sub/in | @/case @/data @/far @/home");
+}
+
+static void
+test_an_input_may_contain_the_working_dir (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "mkdir -p top/case/outside-workdir; cd top;"
+                  "touch x case/in case/outside-workdir/y; ln -s case/in link; ln -s ../x case/up");
+  fixture->spec->working_dir = g_build_filename (fixture->dir, "top", "case", NULL);
+  add_in_place (fixture, "top");
+  assert_layout (fixture, "+/case/solve | in +/top/case/outside-workdir/y +/top/link->case/in "
+                          "+/top/x up->../x | @/case @/top");
+}
+
+static void
+test_a_linked_program_is_at_its_real_path (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "mkdir -p opt/bin; touch opt/bin/real; ln -s $PWD/opt/bin/real case/link");
+  use_real_paths (fixture, "");
+  set_program (fixture, "case/link");
+  add_in_place (fixture, "case");
+  assert_layout (fixture, "+/opt/bin/real | link->../opt/bin/real solve | @");
+}
+
+static void
+test_linked_directories_have_both_names (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *shell_dir = g_build_filename (fixture->dir, "users", "me", "project", NULL);
+
+  shell (fixture, "mkdir users disk; ln -s ../disk users/me; ln -s ../case disk/project;"
+                  "touch disk/x");
+  use_real_paths (fixture, "users/me");
+  fixture->spec->env = g_environ_setenv (fixture->spec->env, "PWD", shell_dir, TRUE);
+  add_in_place (fixture, "users/me/x");
+  assert_layout (fixture, "solve | +/disk +/disk/project->../case +/disk/x +/users/me->../disk | "
+                          "@/case @/disk @/users");
+}
+
+static void
+test_software_is_not_sent_twice (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *venv = g_build_filename (fixture->dir, "case", "venv", NULL);
+  g_autofree char *link = g_build_filename (venv, "python", NULL);
+
+  shell (fixture, "mkdir home case/venv; ln -s /bin/sh case/venv/python; touch case/venv/junk");
+  fixture->manifest = inf_manifest_new ("x86_64", "");
+  inf_manifest_add (fixture->manifest, &(InfManifestEntry){ .path = "/usr/bin/python3" });
+  inf_manifest_add (
+      fixture->manifest,
+      &(InfManifestEntry){ .path = link, .target = "/usr/bin/python3", .kind = INF_MANIFEST_LINK });
+  inf_manifest_add_mount_point (fixture->manifest, venv);
+  g_assert_true (inf_manifest_finish (fixture->manifest, NULL));
+  use_real_paths (fixture, "home");
+  set_program (fixture, "case/venv/python");
+  add_in_place (fixture, "case");
+  add_in_place (fixture, "case/venv");
+  assert_layout (fixture, " | solve | @/case @/home");
+}
+
+static void
+test_an_input_cannot_replace_the_program (Fixture *fixture, gconstpointer data)
+{
+  shell (fixture, "touch other");
+  use_real_paths (fixture, "home");
+  add_input (fixture, "solve", "other");
+  assert_refused (fixture, INF_ERROR_INVALID, "would both be copied");
+}
+
 static void
 test_copying_can_be_cancelled (Fixture *fixture, gconstpointer data)
 {
@@ -347,6 +481,12 @@ main (int argc, char **argv)
   ADD ("unreadable-ignore-file", test_an_unreadable_ignore_file_is_an_error);
   ADD ("missing-input", test_a_missing_input_is_an_error);
   ADD ("file-and-directory", test_a_file_cannot_replace_a_directory);
+  ADD ("paths", test_inputs_keep_their_paths);
+  ADD ("working-dir-in-an-input", test_an_input_may_contain_the_working_dir);
+  ADD ("linked-program", test_a_linked_program_is_at_its_real_path);
+  ADD ("linked-directories", test_linked_directories_have_both_names);
+  ADD ("software", test_software_is_not_sent_twice);
+  ADD ("input-and-program", test_an_input_cannot_replace_the_program);
   ADD ("cancel", test_copying_can_be_cancelled);
   ADD ("damage", test_damage_is_an_error);
   return g_test_run ();
