@@ -89,7 +89,8 @@ add_missing_capabilities (GPtrArray *warnings, InfDBusNode1 *node)
       {
         /* Translators: %s is a program or a feature of the system, such as "bubblewrap" */
         g_autofree char *title = g_strdup_printf (_ ("Missing requirement: %s"), name);
-        gboolean is_optional = g_str_equal (name, "cgroups") || g_str_equal (name, "shared-folder");
+        gboolean is_optional = g_str_equal (name, "cgroups") || g_str_equal (name, "shared-folder")
+                               || g_str_equal (name, "open-mpi");
 
         /* infinityd sends each purpose in English, and marks it for translation. */
         g_ptr_array_add (warnings,

@@ -10,6 +10,7 @@
 #define MEMBERS_INTERVAL_S 10
 #define PROXY_URL "http://" INF_SANDBOX_PROXY_ADDRESS ":" G_STRINGIFY (INF_SANDBOX_PROXY_PORT)
 #define CERTIFICATES "/etc/ssl/certs"
+#define CERTIFICATE_BUNDLE CERTIFICATES "/ca-certificates.crt"
 #define CONNECTIONS_PER_SLOT 128
 #define MAX_CONNECTIONS 2048
 /* The maximum number of proxy requests that are recorded in the node's log. The limit keeps a
@@ -107,7 +108,9 @@ inf_host_lease_make_sandbox (InfHostLease *lease, InfSandboxConfig *config)
   /* 10.77.0.1 is the sandbox that runs mpiexec and gives the job access to the DHT. List it
    * separately, because some programs ignore CIDR ranges. */
   inf_sandbox_config_set_env (config, "no_proxy", "localhost,127.0.0.1,10.77.0.1,10.77.0.0/16");
-  if (g_file_test (CERTIFICATES, G_FILE_TEST_IS_DIR))
+  /* A bare host has no certificates, so a software environment usually brings its own. */
+  if (!(lease->manifest && inf_manifest_resolve (lease->manifest, CERTIFICATE_BUNDLE))
+      && g_file_test (CERTIFICATES, G_FILE_TEST_IS_DIR))
     inf_sandbox_config_add_bind (config, CERTIFICATES, CERTIFICATES);
   inf_sandbox_set_proxy_func (sandbox, on_proxy_socket, lease);
   update_members (lease);

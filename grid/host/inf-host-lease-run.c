@@ -4,6 +4,7 @@
 #include "grid/mpi/inf-daemon-command.h"
 #include "grid/mpi/inf-launcher-stub.h"
 #include "grid/mpi/inf-lone-command.h"
+#include "grid/software/inf-software-cache.h"
 
 #include <fcntl.h>
 #include <glib-unix.h>
@@ -134,6 +135,16 @@ limits_of (InfHostLease *self)
   return (InfSandboxLimits){ .memory_bytes = memory, .lowest_priority = TRUE };
 }
 
+static void
+add_software (InfHostLease *self, InfSandboxConfig *config)
+{
+  inf_sandbox_config_set_software (config, inf_cached_software_get_tree (self->software),
+                                   inf_cached_software_is_layer (self->software),
+                                   inf_cached_software_overlays_usr (self->software));
+  for (guint i = 0; i < self->manifest->mount_points->len; i++)
+    inf_sandbox_config_add_software_mount (config, self->manifest->mount_points->pdata[i]);
+}
+
 static InfSandbox *
 make_sandbox (InfHostLease *self)
 {
@@ -192,6 +203,8 @@ make_sandbox (InfHostLease *self)
   inf_open_mpi_configure (inf_open_mpi_find (self->open_mpi_version), config,
                           log ? log : "/dev/null");
   inf_launcher_stub_install (config, self->open_mpi_version);
+  if (self->software)
+    add_software (self, config);
   inf_sandbox_config_set_limits (config, &limits);
   return inf_host_lease_make_sandbox (self, config);
 }

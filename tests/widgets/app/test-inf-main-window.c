@@ -200,8 +200,8 @@ test_warnings (Fixture *fixture, gconstpointer data)
   g_assert_false (inf_gui_test_shows (dialog, "cannot reach"));
   g_assert_false (inf_gui_test_shows (fixture->window, "Details"));
 
-  inf_desktop_node_set (fixture->node, "Node1.Capabilities", "[('open-mpi', false, '', '', '')]");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "Missing requirement: open-mpi"));
+  inf_desktop_node_set (fixture->node, "Node1.Capabilities", "[('bubblewrap', false, '', '', '')]");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "Missing requirement: bubblewrap"));
   inf_desktop_node_set (fixture->node, "Node1.StateDetail", "{'reason': <'no-response'>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "No other node responds"));
   inf_desktop_node_set (fixture->node, "Node1.StateDetail",
