@@ -13,6 +13,7 @@ data_dir = prefix / get_option('datadir') / 'infinity'
 glib_dep = dependency('glib-2.0', version: '>= 2.74')
 gio_dep = dependency('gio-unix-2.0', version: '>= 2.74')
 archive_dep = dependency('libarchive')
+zstd_dep = dependency('libzstd')
 json_dep = dependency('json-glib-1.0')
 ssh_dep = dependency('libssh', version: '>= 0.10')
 sodium_dep = dependency('libsodium')

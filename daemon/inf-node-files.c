@@ -35,6 +35,12 @@ inf_node_get_store (InfNode *node)
   return node->store;
 }
 
+InfSoftwareCache *
+inf_node_get_software_cache (InfNode *node)
+{
+  return node->software_cache;
+}
+
 InfOwnerFiles *
 inf_node_get_owner_files (InfNode *node)
 {

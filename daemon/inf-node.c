@@ -49,6 +49,7 @@ inf_node_finalize (GObject *object)
   g_clear_pointer (&self->result_writer, inf_result_writer_free);
   g_clear_pointer (&self->results, inf_results_unref);
   g_clear_pointer (&self->tasks, inf_task_catalog_free);
+  g_clear_pointer (&self->software_cache, inf_software_cache_unref);
   g_clear_pointer (&self->job_store, inf_job_store_unref);
   g_clear_pointer (&self->ledger, inf_ledger_close);
   g_clear_pointer (&self->store, inf_store_unref);
@@ -129,6 +130,7 @@ in_state_dir (InfNode *self, const char *name)
 static gboolean
 open_stores (InfNode *self, GError **error)
 {
+  g_autofree char *software = g_build_filename (self->state_dir, "software", NULL);
   g_autofree char *objects = in_state_dir (self, "objects");
   g_autofree char *jobs = in_state_dir (self, "jobs.db");
   g_autofree char *results = in_state_dir (self, "results");
@@ -137,6 +139,7 @@ open_stores (InfNode *self, GError **error)
   if (!inf_settings_load (&self->settings, self->state_dir, error)
       || !(self->identity = inf_identity_load (self->state_dir, error))
       || !(self->store = inf_store_new (objects, error))
+      || !(self->software_cache = inf_software_cache_new (software, error))
       || !(self->job_store = inf_job_store_open (jobs, error))
       || !(self->resources = inf_usage_monitor_new (self->state_dir, error)))
     return FALSE;
@@ -304,6 +307,7 @@ inf_node_open_session (InfNode *self, GError **error)
     .store = self->store,
     .ledger = self->ledger,
     .job_store = self->job_store,
+    .software_cache = self->software_cache,
     .result_writer = self->result_writer,
     .owner_files = self->owner_files,
     .traffic = self->traffic,

@@ -199,7 +199,8 @@ inf_capacity_apply (InfCapacity *capacity, const InfSettings *settings,
   fill_allowed (capacity);
   apply_policy (capacity);
   inf_host_service_set_machine (capacity->host, capacity->machine->arch, capacity->open_mpi_version,
-                                (const char *const *)capacity->offers, blocked_reason);
+                                (const char *const *)capacity->offers, report->can_overlay,
+                                blocked_reason);
   publish (capacity);
   publish_soon (capacity);
 }

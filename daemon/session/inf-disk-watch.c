@@ -16,19 +16,23 @@
 
 struct _InfDiskWatch
 {
-  InfHostService *host; /* borrowed */
+  InfHostService *host;    /* borrowed */
+  InfSoftwareCache *cache; /* borrowed */
   guint64 limit_bytes;
   guint timer;
   GCancellable *cancellable;
   gboolean is_scanning;
 };
 
-/* One measurement of the directories of all leases. */
+/* One measurement of the directories of all leases. The software cache gets the space that they
+ * leave. */
 typedef struct
 {
   GPtrArray *leases;
   GPtrArray *paths;
   GArray *sizes;
+  InfSoftwareCache *cache;
+  guint64 limit_bytes;
 } Scan;
 
 static void
@@ -39,6 +43,7 @@ scan_free (gpointer data)
   g_ptr_array_unref (scan->leases);
   g_ptr_array_unref (scan->paths);
   g_array_unref (scan->sizes);
+  inf_software_cache_unref (scan->cache);
   g_free (scan);
 }
 
@@ -88,12 +93,16 @@ static void
 scan_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
   Scan *scan = task_data;
+  guint64 space_bytes = scan->limit_bytes;
 
   for (guint i = 0; i < scan->paths->len; i++)
     {
       guint64 size = inf_disk_usage_of (scan->paths->pdata[i]);
       g_array_append_val (scan->sizes, size);
+      space_bytes -= MIN (size, space_bytes);
     }
+  if (inf_software_cache_get_used_bytes (scan->cache) > space_bytes)
+    inf_software_cache_trim (scan->cache, space_bytes);
   g_task_return_boolean (task, TRUE);
 }
 
@@ -103,12 +112,12 @@ on_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /* Ends the largest running job if all jobs together exceed the disk limit. The files of finished
- * jobs count toward the total until they are downloaded. */
+ * jobs count toward the total until they are downloaded, and so does software that is in use. */
 static void
 end_largest (InfDiskWatch *self, const Scan *scan)
 {
   InfHostLease *largest = NULL;
-  guint64 total = 0;
+  guint64 total = inf_software_cache_get_used_bytes (scan->cache);
 
   for (guint i = 0; i < scan->sizes->len; i++)
     {
@@ -136,8 +145,10 @@ on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!g_task_propagate_boolean (G_TASK (result), NULL))
     return;
   self->is_scanning = FALSE;
-  if (self->limit_bytes > 0)
-    end_largest (self, g_task_get_task_data (G_TASK (result)));
+  const Scan *scan = g_task_get_task_data (G_TASK (result));
+  /* If the limit has changed, the cache was trimmed for the wrong one. */
+  if (self->limit_bytes == scan->limit_bytes)
+    end_largest (self, scan);
 }
 
 static gboolean
@@ -148,9 +159,12 @@ on_timer (gpointer user_data)
   g_autoptr (GTask) task = NULL;
   Scan *scan;
 
-  if (self->is_scanning || leases->len == 0)
+  if (self->is_scanning
+      || (leases->len == 0 && inf_software_cache_get_used_bytes (self->cache) <= self->limit_bytes))
     return G_SOURCE_CONTINUE;
   scan = g_new0 (Scan, 1);
+  scan->cache = inf_software_cache_ref (self->cache);
+  scan->limit_bytes = self->limit_bytes;
   scan->leases = g_ptr_array_new_with_free_func (g_object_unref);
   scan->paths = g_ptr_array_new_with_free_func (g_free);
   scan->sizes = g_array_new (FALSE, FALSE, sizeof (guint64));
@@ -171,16 +185,17 @@ on_timer (gpointer user_data)
 
 /**
  * inf_disk_watch_new:
- * @host: must outlive the watch
+ * @host: must outlive the watch, as must @cache
  *
  * Returns: (transfer full): a watch without a limit
  */
 InfDiskWatch *
-inf_disk_watch_new (InfHostService *host)
+inf_disk_watch_new (InfHostService *host, InfSoftwareCache *cache)
 {
   InfDiskWatch *watch = g_new0 (InfDiskWatch, 1);
 
   watch->host = host;
+  watch->cache = cache;
   watch->cancellable = g_cancellable_new ();
   return watch;
 }
@@ -203,6 +218,9 @@ inf_disk_watch_free (InfDiskWatch *watch)
 void
 inf_disk_watch_set_limit (InfDiskWatch *watch, guint64 limit_bytes)
 {
+  /* The size of the cache is unknown until it is first used, so the timer cannot do this. */
+  if (limit_bytes > 0 && limit_bytes != watch->limit_bytes)
+    inf_host_service_trim_software (watch->host, limit_bytes);
   watch->limit_bytes = limit_bytes;
   if (limit_bytes > 0 && watch->timer == 0)
     watch->timer = g_timeout_add_seconds (INTERVAL_S, on_timer, watch);

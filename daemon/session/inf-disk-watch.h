@@ -11,7 +11,7 @@
  */
 typedef struct _InfDiskWatch InfDiskWatch;
 
-InfDiskWatch *inf_disk_watch_new (InfHostService *host);
+InfDiskWatch *inf_disk_watch_new (InfHostService *host, InfSoftwareCache *cache);
 void inf_disk_watch_free (InfDiskWatch *watch);
 void inf_disk_watch_set_limit (InfDiskWatch *watch, guint64 limit_bytes);
 

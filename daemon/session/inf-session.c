@@ -344,6 +344,7 @@ start_context (gpointer owner, GError **error)
     .net = net,
     .ledger = self->parts.ledger,
     .job_store = self->parts.job_store,
+    .software_cache = self->parts.software_cache,
     .blocked_reason = self->parts.blocked_reason,
   };
 
@@ -422,7 +423,8 @@ static gpointer
 start_disk_watch (gpointer owner, GError **error)
 {
   InfSession *self = owner;
-  InfDiskWatch *watch = inf_disk_watch_new (inf_session_get_host_service (self));
+  InfDiskWatch *watch
+      = inf_disk_watch_new (inf_session_get_host_service (self), self->parts.software_cache);
 
   inf_disk_watch_set_limit (watch, self->parts.settings->disk_bytes);
   return watch;

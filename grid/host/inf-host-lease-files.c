@@ -8,7 +8,7 @@
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* Stages a lease's input files, collects its output files and removes its directory.
+/* Stages a lease's software and input files, collects its output files and removes its directory.
  *
  * Each worker task holds a reference to the lease and drops it in the main thread, so that the
  * lease is never finalized in a worker thread. */
@@ -18,6 +18,7 @@ typedef struct
   InfHostLease *lease;
   InfLinkCall *call;
   InfFiles *files;
+  gint64 inputs_began_us;
   GArray *objects; /* InfObject of each file to download; NULL until known */
   InfCopy *copy;   /* progress of the copy to the job directory, or NULL */
 } Staging;
@@ -126,7 +127,7 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
         .submitter = inf_endpoint_get_peer_id (staging->lease->submitter),
         .objects = staging->objects,
         .fetched_bytes = staging->lease->progress.size_bytes,
-        .took_us = g_get_monotonic_time () - staging->lease->staging_began_us,
+        .took_us = g_get_monotonic_time () - staging->inputs_began_us,
       };
 
       g_signal_emit_by_name (staging->lease, "inputs-fetched", &inputs);
@@ -261,6 +262,39 @@ fetch_list (Staging *staging)
                          self->cancellable, on_progress, staging, on_list_fetched, staging);
 }
 
+static void
+on_software_ready (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Staging *staging = user_data;
+  InfHostLease *self = staging->lease;
+  g_autoptr (InfCachedSoftware) software = NULL;
+  g_autoptr (InfManifest) manifest = NULL;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_software_download_run_finish (INF_SOFTWARE_DOWNLOAD (source), result, &manifest,
+                                         &software, &error))
+    {
+      g_clear_object (&self->download);
+      staging_failed (staging, error);
+      return;
+    }
+  if (is_cancelled (staging))
+    {
+      staging_cancelled (staging);
+      return;
+    }
+  self->software = g_steal_pointer (&software);
+  self->manifest = g_steal_pointer (&manifest);
+  staging->inputs_began_us = g_get_monotonic_time ();
+  /* Other hosts may lack all of the software, and this one has to wait for them. */
+  inf_meter_host_expect (self->meter, staging->inputs_began_us,
+                         self->disk_bytes + (self->manifest ? self->manifest->content_bytes : 0));
+  if (inf_job_object_is_known (&self->prepare.list))
+    fetch_list (staging);
+  else
+    fetch (staging);
+}
+
 /* Checks that the job's list of nodes (participants) names the same submitter and host as the
  * lease. Whether the other nodes belong to the grid is checked later, before connecting to them. */
 static gboolean
@@ -298,10 +332,12 @@ make_dir (InfHostLease *self, GError **error)
 /**
  * inf_host_lease_prepare:
  * @call: (transfer full): the `lease.prepare` request, answered once the program and all input
- *   files are in the job directory
+ *   files are in the job directory, and the software is in the cache
+ * @leader: (nullable): see inf_software_download_run_async()
  */
 void
-inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
+inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call, const InfSoftwareLimits *limits,
+                        InfSoftwareDownload *leader)
 {
   g_autoptr (GError) error = NULL;
   InfLeasePrepare prepare;
@@ -333,10 +369,9 @@ inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
   lease->disk_bytes = inf_host_lease_count_files (&lease->prepare);
   inf_meter_host_expect (lease->meter, lease->staging_began_us, lease->disk_bytes);
   inf_host_lease_arm_timer (lease);
-  if (inf_job_object_is_known (&lease->prepare.list))
-    fetch_list (staging);
-  else
-    fetch (staging);
+  lease->download
+      = inf_software_download_new (lease->context, lease->submitter, &lease->prepare, limits);
+  inf_software_download_run_async (lease->download, leader, on_software_ready, staging);
 }
 
 typedef struct
@@ -522,10 +557,14 @@ inf_host_lease_browse (InfHostLease *lease, InfLinkCall *call, const InfLeaseBro
 void
 inf_host_lease_report_progress (InfHostLease *lease, InfLinkCall *call)
 {
+  InfFetchProgress progress = lease->progress;
+
+  if (lease->download && inf_software_download_is_running (lease->download))
+    inf_software_download_get_progress (lease->download, &progress);
   InfLeaseProgress progress_reply = {
-    .done_bytes = lease->progress.got_bytes,
-    .size_bytes = lease->progress.size_bytes,
-    .rate = lease->progress.rate,
+    .done_bytes = progress.got_bytes,
+    .size_bytes = progress.size_bytes,
+    .rate = progress.rate,
   };
 
   /* If this host is not downloading inputs, a progress request means that other nodes are

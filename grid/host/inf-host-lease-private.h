@@ -33,18 +33,19 @@ struct _InfHostLease
   InfLeasePrepare prepare; /* the job's program, files and nodes */
   InfLeaseDir *dir;
   /* The job's software environment, from READY until the lease stops; NULL if it has none. */
-  struct _InfCachedSoftware *software;
+  InfCachedSoftware *software;
   InfManifest *manifest;
-  guint64 disk_bytes;        /* current or expected disk usage */
-  InfStorePins *staged;      /* keeps the inputs in the store during download */
-  InfStorePins *collected;   /* keeps the output files in the store, or NULL */
-  guint n_collecting;        /* threads that are hashing output files */
-  gint64 offered_us;         /* monotonic time of the stop or the last output listing */
-  InfFetchProgress progress; /* input download progress; all zero when idle */
-  InfCopy *copying;          /* (nullable) (unowned): file copy progress */
-  guint64 reported_bytes;    /* bytes transferred at the last progress check */
-  gint64 staging_began_us;   /* monotonic time when the input download began */
-  gint64 staged_us;          /* time taken to get the inputs; 0 until done */
+  InfSoftwareDownload *download; /* from STAGING until the check, or NULL */
+  guint64 disk_bytes;            /* current or expected disk usage */
+  InfStorePins *staged;          /* keeps the inputs in the store during download */
+  InfStorePins *collected;       /* keeps the output files in the store, or NULL */
+  guint n_collecting;            /* threads that are hashing output files */
+  gint64 offered_us;             /* monotonic time of the stop or the last output listing */
+  InfFetchProgress progress;     /* input download progress; all zero when idle */
+  InfCopy *copying;              /* (nullable) (unowned): file copy progress */
+  guint64 reported_bytes;        /* bytes transferred at the last progress check */
+  gint64 staging_began_us;       /* monotonic time when the input download began */
+  gint64 staged_us;              /* time taken to get the inputs; 0 until done */
   InfSandbox *sandbox;
   InfLeaseLog *log; /* the job's output; NULL until opened */
   int log_fd;       /* FIFO that receives the job's output, or -1 */

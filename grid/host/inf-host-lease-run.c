@@ -273,6 +273,8 @@ start_check (InfHostLease *lease, InfLinkCall *call)
       inf_host_lease_refuse (call, INF_ERROR_UNSUPPORTED, "Open MPI is not installed on this host");
       return;
     }
+  /* All of the job's hosts have their software now, so none needs this host's packs. */
+  g_clear_object (&lease->download);
   g_autoptr (InfSandbox) sandbox = make_sandbox (lease);
   if (find_participants (lease, &error) && inf_host_lease_open_claim (lease, &error))
     lease->net_member

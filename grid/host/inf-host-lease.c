@@ -27,6 +27,14 @@ enum
 static guint signals[N_SIGNALS];
 
 static void
+release_software (InfHostLease *self)
+{
+  g_clear_object (&self->download);
+  g_clear_pointer (&self->software, inf_cached_software_free);
+  g_clear_pointer (&self->manifest, inf_manifest_unref);
+}
+
+static void
 inf_host_lease_finalize (GObject *object)
 {
   InfHostLease *self = INF_HOST_LEASE (object);
@@ -42,6 +50,7 @@ inf_host_lease_finalize (GObject *object)
   g_clear_object (&self->sandbox);
   inf_host_lease_close_log (self);
   g_clear_pointer (&self->log, inf_lease_log_free);
+  release_software (self);
   inf_host_lease_drop_files (self);
   inf_lease_prepare_clear (&self->prepare);
   g_ptr_array_unref (self->channels);
@@ -238,7 +247,8 @@ inf_host_lease_dup_job_path (InfHostLease *lease)
 guint64
 inf_host_lease_get_disk_bytes (InfHostLease *lease)
 {
-  return lease->disk_bytes;
+  return lease->disk_bytes
+         + (lease->download ? inf_software_download_get_disk_bytes (lease->download) : 0);
 }
 
 /* Records the lease's measured disk usage. The value is ignored until the input files are in
@@ -355,6 +365,7 @@ finish_stop (InfHostLease *self)
 
   self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
   self->is_stopping = FALSE;
+  release_software (self);
   if (self->state < INF_HOST_LEASE_STOPPED)
     self->offered_us = g_get_monotonic_time ();
   inf_meter_host_finish (self->meter, g_get_monotonic_time ());
@@ -401,6 +412,8 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
   inf_meter_host_stop_clock (lease->meter, g_get_monotonic_time ());
   inf_host_lease_accrue (lease);
   g_cancellable_cancel (lease->cancellable);
+  if (lease->download)
+    inf_software_download_cancel (lease->download);
   g_clear_pointer (&lease->net_member, inf_job_net_member_leave);
   g_clear_slist (&lease->holds, (GDestroyNotify)inf_link_hold_release);
   inf_host_lease_close_internet (lease);

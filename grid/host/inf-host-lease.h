@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/host/inf-software-download.h"
 #include "grid/inf-job-context.h"
 #include "grid/internet/inf-internet-policy.h"
 #include "grid/lease/inf-job-messages.h"
@@ -10,7 +11,7 @@
 /**
  * InfHostLeaseState:
  * @INF_HOST_LEASE_SIGNED: slots are reserved, but no files have arrived
- * @INF_HOST_LEASE_STAGING: input files are being downloaded
+ * @INF_HOST_LEASE_STAGING: the software and the input files are being downloaded
  * @INF_HOST_LEASE_READY: the files are in place; `lease.check` then starts the sandbox
  * @INF_HOST_LEASE_RUNNING: the Open MPI daemon has been started
  * @INF_HOST_LEASE_STOPPED: all processes have ended; the submitter can fetch the outputs and the
@@ -76,7 +77,8 @@ GBytes *inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_
 
 void inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint notice_s,
                                     GAsyncReadyCallback callback, gpointer user_data);
-void inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call);
+void inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call,
+                             const InfSoftwareLimits *limits, InfSoftwareDownload *leader);
 void inf_host_lease_check (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncoming *incoming);
 void inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher);

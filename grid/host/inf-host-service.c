@@ -31,6 +31,8 @@ struct _InfHostService
   char *open_mpi_version;
   char **offers;
   char *blocked_reason; /* NULL if jobs can be sandboxed */
+  gboolean can_overlay;
+  gboolean is_trimming; /* a thread is evicting software */
   gboolean is_draining;
   gboolean is_removal_pending;
   InfLeaseApprovalFunc approve; /* NULL if no approval is needed */
@@ -187,7 +189,9 @@ count_disk_bytes (InfHostService *self)
 static guint64
 get_cache_limit (InfHostService *self)
 {
-  guint64 limit_bytes = self->policy.disk_bytes, used_bytes = count_disk_bytes (self);
+  guint64 limit_bytes = self->policy.disk_bytes,
+          used_bytes = count_disk_bytes (self)
+                       + inf_software_cache_get_used_bytes (self->context->software_cache);
   struct statvfs disk;
 
   if (statvfs (self->context->state_dir, &disk) != 0)
@@ -221,6 +225,43 @@ on_inputs_fetched (InfHostLease *lease, const InfFetchedInputs *inputs, gpointer
 
   inf_input_cache_offer (self->cache, inputs, get_cache_limit (self), g_get_monotonic_time ());
   review_cache (self);
+}
+
+typedef struct
+{
+  InfHostService *service;
+  guint64 space_bytes;
+} Trim;
+
+static void
+trim_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  const Trim *trim = task_data;
+
+  inf_software_cache_trim (trim->service->context->software_cache, trim->space_bytes);
+  g_task_return_boolean (task, TRUE);
+}
+
+static void
+on_trimmed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Trim *trim = user_data;
+
+  trim->service->is_trimming = FALSE;
+  g_object_unref (trim->service);
+}
+
+/* Runs inf_software_cache_trim() in a thread, unless it is running already. */
+void
+inf_host_service_trim_software (InfHostService *service, guint64 space_bytes)
+{
+  if (service->is_trimming)
+    return;
+  Trim *trim = g_memdup2 (&(Trim){ g_object_ref (service), space_bytes }, sizeof *trim);
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_trimmed, trim);
+  service->is_trimming = TRUE;
+  g_task_set_task_data (task, trim, NULL);
+  g_task_run_in_thread (task, trim_in_thread);
 }
 
 static InfHostState
@@ -370,8 +411,8 @@ serve_request (InfHostService *self, InfLinkCall *call, gboolean can_wait)
   if (missing)
     {
       inf_host_lease_refuse (call, INF_ERROR_REFUSED,
-                             "the program needs %s, which this host lacks; send it with --input "
-                             "and --env LD_LIBRARY_PATH=/job",
+                             "the program needs %s, which this host lacks; run it without "
+                             "--no-software",
                              missing);
       return;
     }
@@ -447,6 +488,22 @@ has_space_for (InfHostService *self, const InfLeasePrepare *prepare, GError **er
   return FALSE;
 }
 
+/* Returns: (transfer none) (nullable): another lease's download of the same software */
+static InfSoftwareDownload *
+find_leader (InfHostService *self, InfHostLease *lease, const InfLeasePrepare *prepare)
+{
+  GHashTableIter iter;
+  InfHostLease *other;
+
+  g_hash_table_iter_init (&iter, self->leases);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&other))
+    if (other->download
+        && inf_software_download_is_leading (
+            other->download, inf_endpoint_get_peer_id (lease->submitter), &prepare->manifest))
+      return other->download;
+  return NULL;
+}
+
 static void
 on_prepare (InfLinkCall *call, gpointer user_data)
 {
@@ -462,10 +519,21 @@ on_prepare (InfLinkCall *call, gpointer user_data)
   InfHostLease *lease = find_for (self, call, prepare.lease_id);
   if (!lease)
     return;
-  if (has_space_for (self, &prepare, &error))
-    inf_host_lease_prepare (lease, call);
-  else
-    inf_link_call_return_error (call, error);
+  if (!has_space_for (self, &prepare, &error))
+    {
+      inf_link_call_return_error (call, error);
+      return;
+    }
+  guint64 input_bytes = inf_host_lease_count_files (&prepare);
+  const InfSoftwareLimits limits = {
+    .can_overlay = self->can_overlay,
+    .space_bytes = self->policy.disk_bytes == 0
+                       ? G_MAXUINT64
+                       : self->policy.disk_bytes - count_disk_bytes (self) - input_bytes,
+    .input_bytes = input_bytes,
+    .memory_bytes = inf_lease_get_terms (lease->lease)->memory_bytes,
+  };
+  inf_host_lease_prepare (lease, call, &limits, find_leader (self, lease, &prepare));
 }
 
 static void
@@ -564,6 +632,9 @@ on_status (InfLinkCall *call, gpointer user_data)
   if (!lease)
     return;
   inf_host_lease_set_status (lease, &status);
+  /* Evict unused software before a running job fills the disk. */
+  if (!inf_store_has_space (self->context->store, 0, 1, NULL))
+    inf_host_service_trim_software (self, G_MAXUINT64);
   if (self->report_usage)
     self->report_usage (lease, call, self->report_usage_data);
   else
@@ -811,7 +882,7 @@ inf_host_service_set_policy (InfHostService *service, const InfHostPolicy *polic
 void
 inf_host_service_set_machine (InfHostService *service, const char *arch,
                               const char *open_mpi_version, const char *const *offers,
-                              const char *blocked_reason)
+                              gboolean can_overlay, const char *blocked_reason)
 {
   g_free (service->arch);
   service->arch = g_strdup (arch);
@@ -819,6 +890,7 @@ inf_host_service_set_machine (InfHostService *service, const char *arch,
   service->open_mpi_version = g_strdup (open_mpi_version);
   g_strfreev (service->offers);
   service->offers = g_strdupv ((char **)offers);
+  service->can_overlay = can_overlay;
   g_free (service->blocked_reason);
   service->blocked_reason = g_strdup (blocked_reason);
 }

@@ -23,7 +23,7 @@ InfHostService *inf_host_service_new (InfJobContext *context);
 void inf_host_service_set_policy (InfHostService *service, const InfHostPolicy *policy);
 void inf_host_service_set_machine (InfHostService *service, const char *arch,
                                    const char *open_mpi_version, const char *const *offers,
-                                   const char *blocked_reason);
+                                   gboolean can_overlay, const char *blocked_reason);
 /**
  * InfLeaseApprovalFunc:
  * @call: if the callback returns %FALSE, it takes ownership and must later refuse the call or pass
@@ -50,6 +50,7 @@ typedef void (*InfLeaseUsageFunc) (InfHostLease *lease, InfLinkCall *call, gpoin
 void inf_host_service_set_usage_func (InfHostService *service, InfLeaseUsageFunc func,
                                       gpointer user_data);
 void inf_host_service_set_draining (InfHostService *service, gboolean is_draining);
+void inf_host_service_trim_software (InfHostService *service, guint64 space_bytes);
 
 guint inf_host_service_get_slots_used (InfHostService *service);
 GPtrArray *inf_host_service_list (InfHostService *service);

@@ -134,6 +134,13 @@ step_failed (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *
   if (event->type == INF_JOB_EVENT_CHECK_FAILED && event->flag
       && transition->job->refusals++ < MAX_FREE_ROUNDS)
     inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, event->code, text, cause);
+  /* Nor does a host that has no space for the job's software. */
+  else if (event->type == INF_JOB_EVENT_STAGE_FAILED && host && event->code == INF_ERROR_REFUSED
+           && transition->job->refusals++ < MAX_FREE_ROUNDS)
+    {
+      inf_job_exclude (transition->job, &host->peer_id);
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, event->code, text, cause);
+    }
   else if (host)
     inf_job_transition_fail (transition, host, event->code, text, cause);
   else

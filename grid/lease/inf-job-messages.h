@@ -38,11 +38,14 @@
 #define INF_METHOD_JOB_STATUS "job.status" /* InfLeaseStatus → InfLeaseUsage */
 #define INF_METHOD_HOST_PING "host.ping"   /* host to host; no payload */
 
+/* Sent from a host to the submitter. */
+#define INF_METHOD_SOFTWARE_FILES "software.files" /* InfSoftwareRequest → InfJobObject */
+
 /* How long a submitter waits for the reply to lease.check. The host's pings time out sooner, so
  * that it can report which participant is unreachable. */
 #define INF_LEASE_CHECK_TIMEOUT_MS 25000
 
-/* Message kinds for inf_wire_encode(). This module uses 100 to 129 and 230 to 239. */
+/* Message kinds for inf_wire_encode(). This module uses 100 to 129, 141 to 149 and 230 to 239. */
 #define INF_KIND_LEASE_PREPARE 100
 #define INF_KIND_LEASE_PREPARED 101
 #define INF_KIND_LEASE_PAY 102
@@ -63,6 +66,8 @@
 #define INF_KIND_LEASE_BROWSE 118
 #define INF_KIND_LEASE_NOTICE 119
 #define INF_KIND_LEASE_CHECKED 120
+#define INF_KIND_SOFTWARE_REQUEST 141
+#define INF_KIND_SOFTWARE_REPLY 142
 #define INF_KIND_SLOT_RESERVATION 230
 #define INF_KIND_SLOT_OFFER 231
 #define INF_KIND_LEASE_STATUS 232

@@ -5,7 +5,7 @@
 #include <glib/gi18n.h>
 #include <string.h>
 
-#define WHY N_ ("starts the processes of a job and passes messages between them")
+#define WHY N_ ("runs MPI jobs that are submitted here, jobs with --no-software, and chat")
 
 static const InfOpenMpi *const all[] = { &inf_open_mpi_4, &inf_open_mpi_5 };
 
@@ -103,7 +103,7 @@ inf_open_mpi_probe (InfSandboxReport *report)
   char *version = find_version (&error);
   g_autofree char *found = g_strdup_printf ("Open MPI %s", version ? version : "");
 
-  inf_sandbox_report_add (report, "open-mpi", version != NULL, TRUE,
+  inf_sandbox_report_add (report, "open-mpi", version != NULL, FALSE,
                           version ? found : error->message, WHY, "sudo apt install openmpi-bin");
   g_free (report->open_mpi_version);
   report->open_mpi_version = version ? version : g_strdup ("");

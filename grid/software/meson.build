@@ -1,4 +1,4 @@
-grid_software_deps = [grid_job_dep, archive_dep, json_dep]
+grid_software_deps = [grid_job_dep, archive_dep, json_dep, zstd_dep]
 
 # Debian's name for the architecture in library paths, such as x86_64-linux-gnu.
 multiarch = run_command(meson.get_compiler('c').cmd_array(), '-print-multiarch',
@@ -26,6 +26,7 @@ grid_software_lib = static_library('inf-grid-software',
   'detect/inf-prefix.c',
   'detect/inf-software-finder.c',
   'inf-manifest.c',
+  'inf-pack.c',
   'inf-module-dirs.c',
   'inf-software-cache.c',
   'inf-software.c',

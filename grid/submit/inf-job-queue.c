@@ -83,6 +83,42 @@ inf_job_queue_init (InfJobQueue *self)
   self->deliver_wait_s = DELIVER_RETRY_MIN_S;
 }
 
+/* Returns: (transfer none) (nullable): the runner of the active job @job_id */
+static InfJobRunner *
+find_active (InfJobQueue *self, const guint8 *job_id)
+{
+  GHashTableIter iter;
+  gpointer runner;
+
+  g_hash_table_iter_init (&iter, self->runners);
+  while (g_hash_table_iter_next (&iter, NULL, &runner))
+    if (memcmp (inf_job_get_id (inf_job_runner_get_job (runner)), job_id, INF_JOB_ID_SIZE_BYTES)
+        == 0)
+      return runner;
+  return NULL;
+}
+
+static void
+on_software_requested (InfLinkCall *call, gpointer user_data)
+{
+  g_auto (InfSoftwareRequest) request = { 0 };
+  g_autoptr (GError) error = NULL;
+  g_autoptr (InfJobQueue) self = g_weak_ref_get (user_data);
+
+  if (inf_software_request_decode (&request, inf_link_call_get_request (call), &error))
+    inf_job_runner_serve_software (self ? find_active (self, request.job_id) : NULL, call,
+                                   &request);
+  else
+    inf_link_call_return_error (call, error);
+}
+
+static void
+weak_ref_free (gpointer ref)
+{
+  g_weak_ref_clear (ref);
+  g_free (ref);
+}
+
 /**
  * inf_job_queue_new:
  * @result_store: the callbacks that save the jobs' output files; the queue keeps a copy of this
@@ -98,6 +134,10 @@ inf_job_queue_new (InfJobContext *context, const InfJobResultStore *result_store
   self->context = inf_job_context_ref (context);
   self->result_store = *result_store;
   self->dispatcher = inf_dispatcher_new (context);
+  GWeakRef *ref = g_new0 (GWeakRef, 1);
+  g_weak_ref_init (ref, self);
+  inf_links_add_method (context->links, INF_METHOD_SOFTWARE_FILES, INF_LINK_METHOD_MEMBERS,
+                        on_software_requested, ref, weak_ref_free);
   return self;
 }
 
@@ -227,20 +267,6 @@ start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType t
   inf_job_runner_begin (runner, type);
 }
 
-static gboolean
-is_job_active (InfJobQueue *self, const guint8 *job_id)
-{
-  GHashTableIter iter;
-  gpointer runner;
-
-  g_hash_table_iter_init (&iter, self->runners);
-  while (g_hash_table_iter_next (&iter, NULL, &runner))
-    if (memcmp (inf_job_get_id (inf_job_runner_get_job (runner)), job_id, INF_JOB_ID_SIZE_BYTES)
-        == 0)
-      return TRUE;
-  return FALSE;
-}
-
 /* Closes credit reservations (escrows) that belong to a finished or unknown job. They can remain
  * after a power failure or file damage, because the ledger and the job store are separate files. */
 static void
@@ -255,7 +281,7 @@ settle_orphaned_escrows (InfJobQueue *self)
       g_autoptr (GError) error = NULL;
       guint64 paid_ucredits;
 
-      if (!lease || is_job_active (self, held->job_id))
+      if (!lease || find_active (self, held->job_id))
         continue;
       g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (&held->host, (const char *[]){ NULL });
       g_autoptr (InfLeaseClient) client

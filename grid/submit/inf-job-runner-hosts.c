@@ -468,6 +468,8 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
   InfLeasePrepare prepare;
 
   inf_store_pins_grant (self->staged->pins, &host->peer_id);
+  if (self->upload)
+    inf_software_upload_add_host (self->upload, &host->peer_id);
   /* All fields are borrowed, so this struct must not be cleared. */
   memset (&prepare, 0, sizeof prepare);
   memcpy (prepare.lease_id, host->lease_id, sizeof prepare.lease_id);
@@ -492,6 +494,65 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
   prepare.shares_folder = !spec->separate_folders && inf_job_get_hosts (self->job)->len > 1;
   inf_lease_client_prepare_async (client, &prepare, self->cancellable, on_staged,
                                   inf_job_call_new (self, round, &host->peer_id));
+}
+
+/* No host is at fault, and another attempt would fail in the same way. */
+static void
+on_upload_failed (InfSoftwareUpload *upload, const GError *error, gpointer user_data)
+{
+  InfJobRunner *self = user_data;
+  const InfJobEvent event = {
+    .type = INF_JOB_EVENT_STAGE_FAILED,
+    .round = inf_job_get_round (self->job),
+    .code = inf_job_event_code_for (error),
+    .text = error->message,
+  };
+
+  if (upload == self->upload)
+    inf_job_runner_handle (self, &event);
+}
+
+static void
+start_upload (InfJobRunner *self)
+{
+  inf_job_runner_watch_hashing (self, inf_copy_new ());
+  self->upload = inf_software_upload_new (self->context->store, self->software, self->hashing);
+  g_signal_connect_object (self->upload, "failed", G_CALLBACK (on_upload_failed), self, 0);
+}
+
+static void
+on_software_served (GObject *source, GAsyncResult *result, gpointer call)
+{
+  g_autoptr (GError) error = NULL;
+  InfJobObject object;
+
+  if (!inf_software_upload_serve_finish (result, &object, &error))
+    {
+      inf_link_call_return_error (call, error);
+      return;
+    }
+  g_autoptr (GBytes) reply = inf_software_reply_encode (&object);
+  inf_link_call_return (call, reply);
+}
+
+/**
+ * inf_job_runner_serve_software:
+ * @runner: (nullable): the active job that @request names
+ * @call: (transfer full): a `software.files` call from any peer
+ */
+void
+inf_job_runner_serve_software (InfJobRunner *runner, InfLinkCall *call,
+                               const InfSoftwareRequest *request)
+{
+  if (runner && runner->upload)
+    {
+      inf_software_upload_serve_async (runner->upload, inf_link_call_get_peer_id (call), request,
+                                       on_software_served, call);
+      return;
+    }
+  g_autoptr (GError) error
+      = g_error_new_literal (INF_ERROR, INF_ERROR_NOT_FOUND, "the job is not sending its software");
+  inf_link_call_return_error (call, error);
 }
 
 static gboolean
@@ -536,6 +597,8 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
       InfJobEvent event = { .type = INF_JOB_EVENT_STAGE_FAILED, .round = call->round };
 
       self->staged = g_steal_pointer (&staged);
+      if (self->staged && self->software)
+        start_upload (self);
       for (guint i = 0; self->staged && i < hosts->len; i++)
         stage_one (self, call->round, hosts->pdata[i]);
       if (!self->staged)

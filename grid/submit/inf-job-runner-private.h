@@ -4,6 +4,7 @@
 #include "grid/submit/inf-job-runner.h"
 #include "grid/submit/inf-job-stager.h"
 #include "grid/submit/inf-lease-client.h"
+#include "grid/submit/inf-software-upload.h"
 #include "grid/submit/plan/inf-plan.h"
 
 struct _InfJobRunner
@@ -32,12 +33,13 @@ struct _InfJobRunner
   InfPlan *plan;
   GHashTable *clients; /* InfPeerId → InfLeaseClient */
   GCancellable *cancellable;
-  InfCopy *hashing; /* progress of local hashing, or NULL */
+  InfCopy *hashing; /* progress of local hashing or packing, or NULL */
   guint hashing_timer;
   guint64 hashed_bytes;
-  InfSoftware *software;   /* NULL until leasing starts, or if the job has none */
-  InfStagedFiles *staged;  /* the files for hosts to download; NULL until hashed */
-  GPtrArray *participants; /* InfLeaseParticipant: this node, then the hosts */
+  InfSoftware *software;     /* NULL until leasing starts, or if the job has none */
+  InfSoftwareUpload *upload; /* exists while hosts are staging @software */
+  InfStagedFiles *staged;    /* the files for hosts to download; NULL until hashed */
+  GPtrArray *participants;   /* InfLeaseParticipant: this node, then the hosts */
   gboolean needs_mpi;
 };
 

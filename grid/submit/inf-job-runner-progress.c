@@ -22,6 +22,19 @@ report_progress (InfJobRunner *self, const char *text)
 }
 
 static gboolean
+has_host_progress (InfJobRunner *self)
+{
+  GHashTableIter iter;
+  gpointer client;
+
+  g_hash_table_iter_init (&iter, self->clients);
+  while (g_hash_table_iter_next (&iter, NULL, &client))
+    if (inf_lease_client_get_progress (client)->size_bytes > 0)
+      return TRUE;
+  return FALSE;
+}
+
+static gboolean
 on_hashing_timer (gpointer user_data)
 {
   InfJobRunner *self = user_data;
@@ -32,16 +45,21 @@ on_hashing_timer (gpointer user_data)
     return G_SOURCE_CONTINUE;
   self->hashed_bytes = done_bytes;
   g_autofree char *done = g_format_size (done_bytes);
-  g_autofree char *text = g_strdup_printf ("reading files: %s", done);
-  report_progress (self, text);
+  g_autofree char *text
+      = g_strdup_printf ("%s: %s", self->upload ? "packing software" : "reading files", done);
+  if (self->upload && has_host_progress (self))
+    inf_job_runner_report_progress (self);
+  else
+    report_progress (self, text);
   return G_SOURCE_CONTINUE;
 }
 
 /**
  * inf_job_runner_watch_hashing:
- * @copy: (transfer full): the progress of the hashing thread
+ * @copy: (transfer full): the progress of the threads that read files
  *
- * Reports the progress of hashing the input files until inf_job_runner_forget_hashing() is called.
+ * Reports the progress of hashing the input files or packing the software, until
+ * inf_job_runner_forget_hashing() is called.
  */
 void
 inf_job_runner_watch_hashing (InfJobRunner *runner, InfCopy *copy)
@@ -52,6 +70,7 @@ inf_job_runner_watch_hashing (InfJobRunner *runner, InfCopy *copy)
   runner->hashing_timer = g_timeout_add_seconds (HASHING_INTERVAL_S, on_hashing_timer, runner);
 }
 
+/* Stops hashing and packing, and removes the packs. */
 void
 inf_job_runner_forget_hashing (InfJobRunner *runner)
 {
@@ -59,6 +78,7 @@ inf_job_runner_forget_hashing (InfJobRunner *runner)
   if (runner->hashing)
     inf_copy_cancel (runner->hashing);
   g_clear_pointer (&runner->hashing, inf_copy_unref);
+  g_clear_object (&runner->upload);
 }
 
 /* Reports the combined transfer progress of all hosts. */

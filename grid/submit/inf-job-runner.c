@@ -494,6 +494,8 @@ inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
   if (runner->waiting_actions->len > 0 || is_worth_storing (event->type))
     store_and_act (runner);
   InfJobState after = inf_job_get_state (runner->job);
+  if (after != INF_JOB_STAGING)
+    inf_job_runner_forget_hashing (runner);
   if (after != INF_JOB_QUEUED)
     inf_job_runner_watch_disk (runner);
   inf_job_runner_watch_hosts (runner);

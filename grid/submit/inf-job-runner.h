@@ -4,6 +4,7 @@
 #include "grid/inf-job-context.h"
 #include "grid/job/inf-job.h"
 #include "grid/lease/inf-lease-outputs.h"
+#include "grid/lease/inf-software-request.h"
 #include "grid/software/inf-software.h"
 #include "grid/submit/inf-job-stdin.h"
 #include "grid/submit/plan/inf-plan.h"
@@ -74,6 +75,9 @@ void inf_job_runner_read_file_async (InfJobRunner *runner, const char *host, con
                                      guint64 offset, GAsyncReadyCallback callback,
                                      gpointer user_data);
 GBytes *inf_job_runner_read_file_finish (GAsyncResult *result, GError **error);
+
+void inf_job_runner_serve_software (InfJobRunner *runner, InfLinkCall *call,
+                                    const InfSoftwareRequest *request);
 
 gboolean inf_job_runner_tolerates_outage (InfJobRunner *runner);
 gboolean inf_job_runner_wants_hosts (InfJobRunner *runner);

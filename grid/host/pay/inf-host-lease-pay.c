@@ -71,6 +71,14 @@ expiry_us (InfHostLease *self)
 void
 inf_host_lease_note_progress (InfHostLease *lease)
 {
+  InfFetchProgress software;
+
+  /* Transfers of software have their own timeouts, and its size extends the total wait. */
+  if (lease->state == INF_HOST_LEASE_STAGING && lease->download
+      && inf_software_download_is_running (lease->download))
+    inf_meter_host_expect (lease->meter, g_get_monotonic_time (),
+                           lease->disk_bytes
+                               + inf_software_download_get_progress (lease->download, &software));
   if (lease->state == INF_HOST_LEASE_STAGING
       && (lease->copying || lease->progress.got_bytes != lease->reported_bytes))
     inf_meter_host_note_progress (lease->meter, g_get_monotonic_time ());

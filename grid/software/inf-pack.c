@@ -1,0 +1,339 @@
+#include "grid/software/inf-pack.h"
+
+#include "common/inf-error.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <zstd.h>
+
+#define BUFFER_BYTES (128 * 1024)
+#define GROUP_BYTES (32 * 1024 * 1024)
+#define COMPRESSION_LEVEL 1
+/* Limits the memory that a hostile pack can make the reader allocate to 4 MiB. */
+#define MAX_WINDOW_LOG 22
+
+static const InfManifestEntry *
+get_entry (const InfManifest *manifest, const GArray *indexes, guint position)
+{
+  return &g_array_index (manifest->entries, InfManifestEntry,
+                         g_array_index (indexes, guint32, position));
+}
+
+/**
+ * inf_pack_split:
+ * @indexes: ascending
+ *
+ * Divides files among packs. The manifest is cut into groups that depend on nothing else, and a
+ * pack ends where a group ends. So hosts that lack nearly the same files share most packs.
+ *
+ * Returns: (transfer full) (element-type GArray): the indexes of each pack
+ */
+GPtrArray *
+inf_pack_split (const InfManifest *manifest, const GArray *indexes)
+{
+  GPtrArray *packs = g_ptr_array_new_with_free_func ((GDestroyNotify)g_array_unref);
+  guint64 group_bytes = 0, pack_bytes = 0;
+  GArray *pack = NULL;
+
+  for (guint32 index = 0, next = 0; next < indexes->len && index < manifest->entries->len; index++)
+    {
+      guint64 size_bytes = g_array_index (manifest->entries, InfManifestEntry, index).size_bytes;
+
+      if (index == g_array_index (indexes, guint32, next))
+        {
+          if (!pack || pack->len == INF_PACK_MAX_FILES)
+            {
+              pack = g_array_new (FALSE, FALSE, sizeof (guint32));
+              g_ptr_array_add (packs, pack);
+              pack_bytes = 0;
+            }
+          g_array_append_val (pack, index);
+          pack_bytes += size_bytes;
+          next++;
+        }
+      group_bytes += size_bytes;
+      if (group_bytes < GROUP_BYTES)
+        continue;
+      group_bytes = 0;
+      if (pack_bytes >= INF_PACK_MIN_CONTENT_BYTES)
+        pack = NULL;
+    }
+  return packs;
+}
+
+/* Returns: the total size of the files, in bytes */
+guint64
+inf_pack_count_content (const InfManifest *manifest, const GArray *indexes)
+{
+  guint64 size_bytes = 0;
+
+  for (guint i = 0; i < indexes->len; i++)
+    size_bytes += get_entry (manifest, indexes, i)->size_bytes;
+  return size_bytes;
+}
+
+/* Returns: the size of a pack whose content cannot be compressed at all */
+guint64
+inf_pack_get_max_size (guint64 content_bytes)
+{
+  return content_bytes + content_bytes / 128 + 1024;
+}
+
+typedef gboolean (*ConsumeFunc) (gpointer consumer, const void *data, gsize size_bytes,
+                                 GError **error);
+
+static gboolean
+refuse_source (const InfManifestEntry *entry, int error_number, GError **error)
+{
+  g_autofree char *name = g_filename_display_name (entry->path);
+
+  if (error_number == 0 || error_number == ENOENT)
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "'%s' is part of the job's software, but it %s after the job was submitted; "
+                 "submit the job again",
+                 name, error_number ? "was removed" : "changed");
+  else
+    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot read '%s' for the job: %s", name,
+                 g_strerror (error_number));
+  return FALSE;
+}
+
+static gboolean
+read_verified (int fd, const InfManifestEntry *entry, guint8 *buffer, ConsumeFunc consume,
+               gpointer consumer, InfCopy *copy, GError **error)
+{
+  g_autoptr (InfSha256) hash = inf_sha256_new ();
+  guint8 digest[INF_SHA256_SIZE_BYTES];
+  struct stat info;
+
+  if (fstat (fd, &info) != 0)
+    return refuse_source (entry, errno, error);
+  if (!S_ISREG (info.st_mode) || (guint64)info.st_size != entry->size_bytes)
+    return refuse_source (entry, 0, error);
+  for (guint64 left_bytes = entry->size_bytes; left_bytes > 0;)
+    {
+      gssize n = TEMP_FAILURE_RETRY (read (fd, buffer, MIN (left_bytes, BUFFER_BYTES)));
+
+      if (n <= 0)
+        return refuse_source (entry, n < 0 ? errno : 0, error);
+      inf_sha256_update (hash, buffer, (gsize)n);
+      if (!consume (consumer, buffer, (gsize)n, error)
+          || !inf_copy_advance (copy, (guint64)n, error))
+        return FALSE;
+      left_bytes -= (guint64)n;
+    }
+  inf_sha256_finish (hash, digest);
+  return memcmp (digest, entry->sha256, sizeof digest) == 0 || refuse_source (entry, 0, error);
+}
+
+/* Passes the contents of the files to @consume, whose result is valid only on success. */
+static gboolean
+read_sources (const InfSoftware *software, const GArray *indexes, ConsumeFunc consume,
+              gpointer consumer, InfCopy *copy, GError **error)
+{
+  g_autofree guint8 *buffer = g_malloc (BUFFER_BYTES);
+
+  for (guint i = 0; i < indexes->len; i++)
+    {
+      const InfManifestEntry *entry = get_entry (software->manifest, indexes, i);
+      g_autofree char *source = inf_software_dup_source (software, entry);
+      int fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+
+      if (fd < 0)
+        return refuse_source (entry, errno, error);
+      gboolean is_read = read_verified (fd, entry, buffer, consume, consumer, copy, error);
+      close (fd);
+      if (!is_read)
+        return FALSE;
+    }
+  return TRUE;
+}
+
+typedef struct
+{
+  ZSTD_CCtx *context;
+  int fd;
+  guint8 buffer[BUFFER_BYTES];
+} Writer;
+
+static gboolean
+write_all (int fd, const guint8 *data, gsize size_bytes, GError **error)
+{
+  for (gsize done_bytes = 0; done_bytes < size_bytes;)
+    {
+      gssize n = TEMP_FAILURE_RETRY (write (fd, data + done_bytes, size_bytes - done_bytes));
+
+      if (n < 0)
+        {
+          g_set_error (error, INF_ERROR,
+                       errno == ENOSPC || errno == EDQUOT ? INF_ERROR_TOO_LARGE : INF_ERROR_FAILED,
+                       "cannot pack the job's software: %s", g_strerror (errno));
+          return FALSE;
+        }
+      done_bytes += (gsize)n;
+    }
+  return TRUE;
+}
+
+/* @data: (nullable): %NULL ends the frame */
+static gboolean
+compress (gpointer consumer, const void *data, gsize size_bytes, GError **error)
+{
+  Writer *writer = consumer;
+  ZSTD_inBuffer in = { data, size_bytes, 0 };
+  gsize result;
+
+  do
+    {
+      ZSTD_outBuffer out = { writer->buffer, sizeof writer->buffer, 0 };
+
+      result
+          = ZSTD_compressStream2 (writer->context, &out, &in, data ? ZSTD_e_continue : ZSTD_e_end);
+      if (ZSTD_isError (result))
+        {
+          g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot pack the job's software: %s",
+                       ZSTD_getErrorName (result));
+          return FALSE;
+        }
+      if (!write_all (writer->fd, writer->buffer, out.pos, error))
+        return FALSE;
+    }
+  while (data ? in.pos < in.size : result > 0);
+  return TRUE;
+}
+
+/**
+ * inf_pack_write:
+ * @fd: receives the pack. After a failure it may hold the content of a changed file, so discard it
+ * @copy: (nullable): advances by the bytes of content, and can cancel the operation
+ * @error: #INF_ERROR_INVALID if a file differs from the manifest; #INF_ERROR_TOO_LARGE if the disk
+ *   is full; #INF_ERROR_CANCELLED; #INF_ERROR_FAILED
+ *
+ * Reads files from their sources, verifies and compresses them. Blocks.
+ */
+gboolean
+inf_pack_write (const InfSoftware *software, const GArray *indexes, int fd, InfCopy *copy,
+                GError **error)
+{
+  g_autofree Writer *writer = g_new (Writer, 1);
+
+  writer->fd = fd;
+  writer->context = ZSTD_createCCtx ();
+  if (!writer->context)
+    g_error ("cannot allocate a compression context");
+  ZSTD_CCtx_setParameter (writer->context, ZSTD_c_compressionLevel, COMPRESSION_LEVEL);
+  gboolean is_written = read_sources (software, indexes, compress, writer, copy, error)
+                        && compress (writer, NULL, 0, error);
+  ZSTD_freeCCtx (writer->context);
+  return is_written;
+}
+
+static gboolean
+update_hash (gpointer hash, const void *data, gsize size_bytes, GError **error)
+{
+  inf_sha256_update (hash, data, size_bytes);
+  return TRUE;
+}
+
+/**
+ * inf_proof_compute:
+ * @ret_proof: (out): the SHA-256 of @nonce, followed by the contents of the files
+ * @error: as for inf_pack_write()
+ *
+ * Proves to a host that this node has the files, and not just their hashes. Blocks.
+ */
+gboolean
+inf_proof_compute (const InfSoftware *software, const GArray *indexes,
+                   const guint8 nonce[INF_PROOF_NONCE_BYTES], InfCopy *copy,
+                   guint8 ret_proof[INF_SHA256_SIZE_BYTES], GError **error)
+{
+  g_autoptr (InfSha256) hash = inf_sha256_new ();
+
+  inf_sha256_update (hash, nonce, INF_PROOF_NONCE_BYTES);
+  if (!read_sources (software, indexes, update_hash, hash, copy, error))
+    return FALSE;
+  inf_sha256_finish (hash, ret_proof);
+  return TRUE;
+}
+
+struct _InfPackReader
+{
+  ZSTD_DCtx *context;
+  int fd;
+  InfCopy *copy;
+  ZSTD_inBuffer in;
+  guint8 buffer[BUFFER_BYTES];
+};
+
+/**
+ * inf_pack_reader_new:
+ * @fd: (transfer full): an untrusted pack
+ * @copy: (nullable): advances by the bytes of content, and can cancel reading
+ *
+ * Returns: (transfer full): a reader, which decompresses only as much as is read from it
+ */
+InfPackReader *
+inf_pack_reader_new (int fd, InfCopy *copy)
+{
+  InfPackReader *reader = g_new0 (InfPackReader, 1);
+
+  reader->context = ZSTD_createDCtx ();
+  if (!reader->context)
+    g_error ("cannot allocate a decompression context");
+  ZSTD_DCtx_setParameter (reader->context, ZSTD_d_windowLogMax, MAX_WINDOW_LOG);
+  reader->fd = fd;
+  reader->copy = copy ? inf_copy_ref (copy) : NULL;
+  reader->in.src = reader->buffer;
+  return reader;
+}
+
+void
+inf_pack_reader_free (InfPackReader *reader)
+{
+  ZSTD_freeDCtx (reader->context);
+  close (reader->fd);
+  inf_copy_unref (reader->copy);
+  g_free (reader);
+}
+
+/**
+ * inf_pack_reader_read:
+ * @error: #INF_ERROR_CORRUPT, #INF_ERROR_CANCELLED or #INF_ERROR_FAILED
+ *
+ * Reads exactly @size_bytes of content, which the caller must verify. Blocks.
+ */
+gboolean
+inf_pack_reader_read (InfPackReader *reader, void *buffer, gsize size_bytes, GError **error)
+{
+  ZSTD_outBuffer out = { buffer, size_bytes, 0 };
+
+  while (out.pos < out.size)
+    {
+      gsize before = out.pos;
+      gsize result = ZSTD_decompressStream (reader->context, &out, &reader->in);
+
+      if (ZSTD_isError (result))
+        {
+          g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "cannot unpack the job's software: %s",
+                       ZSTD_getErrorName (result));
+          return FALSE;
+        }
+      if (!inf_copy_advance (reader->copy, out.pos - before, error))
+        return FALSE;
+      if (out.pos > before || reader->in.pos < reader->in.size)
+        continue;
+      gssize n = TEMP_FAILURE_RETRY (read (reader->fd, reader->buffer, sizeof reader->buffer));
+      if (n <= 0)
+        {
+          g_set_error (error, INF_ERROR, n < 0 ? INF_ERROR_FAILED : INF_ERROR_CORRUPT,
+                       "cannot unpack the job's software: %s",
+                       n < 0 ? g_strerror (errno) : "the data is incomplete");
+          return FALSE;
+        }
+      reader->in = (ZSTD_inBuffer){ reader->buffer, (gsize)n, 0 };
+    }
+  return TRUE;
+}
