@@ -35,6 +35,12 @@ inf_node_get_store (InfNode *node)
   return node->store;
 }
 
+InfSoftwareFinder *
+inf_node_get_software_finder (InfNode *node)
+{
+  return node->software_finder;
+}
+
 InfSoftwareCache *
 inf_node_get_software_cache (InfNode *node)
 {

@@ -21,6 +21,7 @@ struct _InfNode
   InfMembership *membership; /* NULL while locked or not in a grid */
   InfLedger *ledger;         /* this node's credit ledger for the current grid */
   InfJobStore *job_store;
+  InfSoftwareFinder *software_finder;
   InfSoftwareCache *software_cache;
   InfTaskCatalog *tasks;
   InfSharedFolders *folders;

@@ -50,6 +50,7 @@ inf_node_finalize (GObject *object)
   g_clear_pointer (&self->results, inf_results_unref);
   g_clear_pointer (&self->tasks, inf_task_catalog_free);
   g_clear_pointer (&self->software_cache, inf_software_cache_unref);
+  g_clear_pointer (&self->software_finder, inf_software_finder_unref);
   g_clear_pointer (&self->job_store, inf_job_store_unref);
   g_clear_pointer (&self->ledger, inf_ledger_close);
   g_clear_pointer (&self->store, inf_store_unref);
@@ -131,6 +132,7 @@ static gboolean
 open_stores (InfNode *self, GError **error)
 {
   g_autofree char *software = g_build_filename (self->state_dir, "software", NULL);
+  g_autofree char *local = g_build_filename (self->state_dir, "local-software", NULL);
   g_autofree char *objects = in_state_dir (self, "objects");
   g_autofree char *jobs = in_state_dir (self, "jobs.db");
   g_autofree char *results = in_state_dir (self, "results");
@@ -147,6 +149,7 @@ open_stores (InfNode *self, GError **error)
   g_signal_connect_object (self->identity, "opened", G_CALLBACK (on_identity_opened), self, 0);
   self->results = inf_results_new (results);
   self->tasks = inf_task_catalog_load (tasks);
+  self->software_finder = inf_software_finder_new (local);
   /* Create the result writer first, so that it protects the stored files that it still needs.
    * inf_node_init_files() removes unused files from the store. */
   self->result_writer = inf_result_writer_new (self->results, self->store, self->job_store);
@@ -307,6 +310,7 @@ inf_node_open_session (InfNode *self, GError **error)
     .store = self->store,
     .ledger = self->ledger,
     .job_store = self->job_store,
+    .software_finder = self->software_finder,
     .software_cache = self->software_cache,
     .result_writer = self->result_writer,
     .owner_files = self->owner_files,

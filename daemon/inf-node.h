@@ -89,6 +89,7 @@ InfJobContext *inf_node_get_context (InfNode *node);
 InfResults *inf_node_get_results (InfNode *node);
 const InfTaskCatalog *inf_node_get_tasks (InfNode *node);
 InfStore *inf_node_get_store (InfNode *node);
+InfSoftwareFinder *inf_node_get_software_finder (InfNode *node);
 InfSoftwareCache *inf_node_get_software_cache (InfNode *node);
 InfSharedFolders *inf_node_get_folders (InfNode *node);
 InfOwnerFiles *inf_node_get_owner_files (InfNode *node);

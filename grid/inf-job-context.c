@@ -24,6 +24,7 @@ inf_job_context_new (const InfJobContext *parts)
     .net = inf_job_net_ref (parts->net),
     .ledger = inf_ledger_ref (parts->ledger),
     .job_store = inf_job_store_ref (parts->job_store),
+    .software_finder = inf_software_finder_ref (parts->software_finder),
     .software_cache = inf_software_cache_ref (parts->software_cache),
     .blocked_reason = g_strdup (parts->blocked_reason),
   };
@@ -45,6 +46,7 @@ clear (gpointer data)
 
   g_free ((char *)context->blocked_reason);
   inf_software_cache_unref (context->software_cache);
+  inf_software_finder_unref (context->software_finder);
   inf_job_store_unref (context->job_store);
   inf_ledger_unref (context->ledger);
   inf_job_net_unref (context->net);

@@ -8,6 +8,7 @@
 #include "grid/job/inf-job-store.h"
 #include "grid/ledger/inf-ledger.h"
 #include "grid/net/inf-job-net.h"
+#include "grid/software/detect/inf-software-finder.h"
 #include "grid/software/inf-software-cache.h"
 
 /**
@@ -17,6 +18,7 @@
  * @net: the job networks that this node takes part in
  * @ledger: the node's account
  * @job_store: the jobs submitted from this node
+ * @software_finder: finds the software of the jobs that this node submits
  * @software_cache: the software environments of the jobs that this node hosts
  * @blocked_reason: (nullable): why this machine cannot run a sandbox, and so cannot host or launch
  *   jobs
@@ -36,6 +38,7 @@ typedef struct
   InfJobNet *net;
   InfLedger *ledger;
   InfJobStore *job_store;
+  InfSoftwareFinder *software_finder;
   InfSoftwareCache *software_cache;
   const char *blocked_reason;
 } InfJobContext;

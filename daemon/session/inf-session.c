@@ -344,6 +344,7 @@ start_context (gpointer owner, GError **error)
     .net = net,
     .ledger = self->parts.ledger,
     .job_store = self->parts.job_store,
+    .software_finder = self->parts.software_finder,
     .software_cache = self->parts.software_cache,
     .blocked_reason = self->parts.blocked_reason,
   };

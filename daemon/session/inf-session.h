@@ -51,6 +51,7 @@ typedef struct
   InfStore *store;
   InfLedger *ledger;
   InfJobStore *job_store;
+  InfSoftwareFinder *software_finder;
   InfSoftwareCache *software_cache;
   InfResultWriter *result_writer;
   InfOwnerFiles *owner_files;

@@ -9,6 +9,7 @@
 #include "grid/submit/inf-dispatcher.h"
 #include "grid/submit/inf-job-log.h"
 #include "grid/submit/inf-job-snapshot.h"
+#include "grid/submit/inf-job-software.h"
 #include "grid/submit/inf-lease-client.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
@@ -514,29 +515,48 @@ submission_free (gpointer data)
   g_free (submission);
 }
 
+static gboolean
+take_snapshot (Submission *submission, GError **error)
+{
+  const InfJobContext *context = submission->context;
+  InfJobSpec *spec = submission->spec;
+  g_autoptr (GVariant) dictionary = g_variant_ref_sink (inf_job_spec_to_dictionary (spec));
+  g_autoptr (InfSoftware) software = NULL;
+
+  if (!inf_batch_script_check_job (dictionary, NULL, error))
+    return FALSE;
+  if (!inf_job_spec_uses_host_software (spec))
+    {
+      software
+          = inf_job_software_find (context->software_finder, spec, NULL, submission->copy, error);
+      if (!software)
+        return FALSE;
+    }
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_take (
+      spec, software ? software->manifest : NULL, context->store, submission->pins,
+      INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy, &submission->skipped, error);
+  if (!snapshot
+      || (software
+          && !inf_job_snapshot_set_software (snapshot, software, context->store, submission->pins,
+                                             error)))
+    return FALSE;
+  spec->object = g_array_index (snapshot->programs, InfJobObject, 0);
+  g_clear_pointer (&spec->software, g_variant_unref);
+  spec->software = software ? g_variant_ref_sink (inf_software_summarize (software)) : NULL;
+  submission->snapshot = inf_job_snapshot_encode (snapshot);
+  return TRUE;
+}
+
 static void
 take_snapshot_in_thread (GTask *task, gpointer source, gpointer task_data,
                          GCancellable *cancellable)
 {
-  Submission *submission = task_data;
-  const InfJobContext *context = submission->context;
   GError *error = NULL;
-  g_autoptr (GVariant) dictionary
-      = g_variant_ref_sink (inf_job_spec_to_dictionary (submission->spec));
-  g_autoptr (InfJobSnapshot) snapshot = NULL;
 
-  if (inf_batch_script_check_job (dictionary, NULL, &error))
-    snapshot = inf_job_snapshot_take (submission->spec, NULL, context->store, submission->pins,
-                                      INF_JOB_SNAPSHOT_MAX_COPY_BYTES, submission->copy,
-                                      &submission->skipped, &error);
-  if (!snapshot)
-    {
-      g_task_return_error (task, error);
-      return;
-    }
-  submission->spec->object = g_array_index (snapshot->programs, InfJobObject, 0);
-  submission->snapshot = inf_job_snapshot_encode (snapshot);
-  g_task_return_boolean (task, TRUE);
+  if (take_snapshot (task_data, &error))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
 }
 
 static gboolean
@@ -606,7 +626,8 @@ inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec)
  * @in: (nullable) (transfer full): the standard input of rank 0
  * @copy: reports the progress of copying the files, and can cancel it
  *
- * Copies the programs and inputs to the store in a thread, then queues the job.
+ * Finds the job's software and copies its programs and inputs to the store in a thread, then queues
+ * the job.
  */
 void
 inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in, InfCopy *copy,
@@ -636,8 +657,8 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
  * inf_job_queue_submit_finish:
  * @ret_skipped: (out) (transfer full) (element-type utf8): the inputs that were left out, as in
  *   #InfInputScan
- * @error: #INF_ERROR_INVALID, #INF_ERROR_REFUSED, or an error from inf_job_snapshot_take() or the
- *   job store
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_REFUSED, or an error from inf_job_software_find(),
+ *   inf_job_snapshot_take() or the job store
  *
  * Returns: (transfer full) (nullable): the submitted job
  */

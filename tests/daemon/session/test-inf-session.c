@@ -42,6 +42,8 @@ make_parts (Fixture *fixture)
   g_autofree char *ledger = in_dir (fixture, "ledger.db");
   g_autofree char *files = in_dir (fixture, "files");
   g_autofree char *results = in_dir (fixture, "results");
+  g_autofree char *software = in_dir (fixture, "software");
+  g_autofree char *local_software = in_dir (fixture, "local-software");
 
   parts->state_dir = fixture->dir;
   parts->keypair = inf_keypair_generate ();
@@ -53,6 +55,8 @@ make_parts (Fixture *fixture)
   parts->store = inf_store_new (objects, NULL);
   parts->ledger = inf_ledger_open (ledger, parts->keypair, NULL);
   parts->job_store = inf_job_store_open (jobs, NULL);
+  parts->software_finder = inf_software_finder_new (local_software);
+  parts->software_cache = inf_software_cache_new (software, NULL);
   fixture->results = inf_results_new (results);
   parts->result_writer = inf_result_writer_new (fixture->results, parts->store, parts->job_store);
   parts->owner_files = inf_owner_files_new (files, parts->store);
@@ -95,6 +99,8 @@ disconnect_and_lock (Fixture *fixture)
   g_clear_pointer (&parts->owner_files, inf_owner_files_free);
   g_clear_pointer (&parts->result_writer, inf_result_writer_free);
   g_clear_pointer (&fixture->results, inf_results_unref);
+  g_clear_pointer (&parts->software_cache, inf_software_cache_unref);
+  g_clear_pointer (&parts->software_finder, inf_software_finder_unref);
   g_clear_pointer (&parts->job_store, inf_job_store_unref);
   g_clear_pointer (&parts->ledger, inf_ledger_close);
   g_clear_pointer (&parts->store, inf_store_unref);

@@ -1,0 +1,33 @@
+#include "grid/submit/inf-job-software.h"
+
+#include "common/inf-paths.h"
+
+/**
+ * inf_job_software_find:
+ * @spec: a valid job for which inf_job_spec_uses_host_software() is false
+ *
+ * Calls inf_software_finder_find() with the job's programs. Blocks.
+ *
+ * Returns: (transfer full) (nullable): the job's software environment
+ */
+InfSoftware *
+inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const char *const *extra,
+                       InfCopy *copy, GError **error)
+{
+  g_autoptr (GPtrArray) programs = g_ptr_array_new ();
+  g_autofree char *task
+      = spec->kind == INF_PROGRAM_BUILTIN ? inf_paths_helper (spec->program) : NULL;
+
+  if (spec->kind != INF_PROGRAM_INSTALLED)
+    g_ptr_array_add (programs, task ? task : spec->program);
+  for (guint i = 0; i < spec->commands->len; i++)
+    {
+      const InfJobCommand *command = spec->commands->pdata[i];
+
+      if (g_path_is_absolute (command->program))
+        g_ptr_array_add (programs, command->program);
+    }
+  g_ptr_array_add (programs, NULL);
+  return inf_software_finder_find (finder, spec, (const char *const *)programs->pdata, extra, copy,
+                                   error);
+}

@@ -1,0 +1,6 @@
+#pragma once
+
+#include "grid/software/detect/inf-software-finder.h"
+
+InfSoftware *inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec,
+                                    const char *const *extra, InfCopy *copy, GError **error);
