@@ -29,6 +29,7 @@ struct _InfClosure
   GHashTable *claimed; /* each InfFile whose origin has been decided */
   GHashTable *queued;  /* the top of each Pending -> its InfSoftwarePart */
   GArray *pending;
+  GHashTable *passed_dirs; /* each InfFile that a path leaves through ".." */
   InfFile *open_mpi;
   InfFile *mpich;
   GError *error; /* the first one */
@@ -45,6 +46,7 @@ inf_closure_new (const InfDpkg *dpkg, InfFileTree *tree, InfLoader *loader, InfJ
   self->packages = inf_package_set_new (dpkg, tree, software);
   self->claimed = g_hash_table_new (NULL, NULL);
   self->queued = g_hash_table_new (NULL, NULL);
+  self->passed_dirs = g_hash_table_new (NULL, NULL);
   self->pending = g_array_new (FALSE, FALSE, sizeof (Pending));
   return self;
 }
@@ -58,6 +60,7 @@ inf_closure_free (InfClosure *self)
   g_hash_table_unref (self->claimed);
   g_hash_table_unref (self->queued);
   g_array_unref (self->pending);
+  g_hash_table_unref (self->passed_dirs);
   g_clear_error (&self->error);
   g_free (self);
 }
@@ -126,8 +129,10 @@ is_queued (InfClosure *self, const InfFile *file)
 static gboolean
 may_send (InfClosure *self, const InfFile *file)
 {
-  if (inf_file_is_below_path (file, "/etc") || !inf_manifest_path_is_valid (file->path))
-    return inf_system_file_is_shareable (file) && inf_manifest_path_is_valid (file->path);
+  if (inf_file_is_virtual (file))
+    return FALSE;
+  if (inf_file_is_below_path (file, "/etc"))
+    return inf_system_file_is_shareable (file);
   if (file->is_public || file->target || access (file->path, R_OK) == 0)
     return TRUE;
   warn (self, "'%s' is not sent, because you cannot read it", file->path);
@@ -207,30 +212,47 @@ claim (InfClosure *self, InfFile *file, InfUse use)
   gboolean is_new = g_hash_table_add (self->claimed, file);
 
   if ((!is_new && use == INF_USE_SUPPORT) || claim_for_package (self, file, use) || file->part
-      || claim_for_prefix (self, file) || inf_job_places_is_input (self->places, file))
+      || claim_for_prefix (self, file))
     return;
-  if (!file->target && (use == INF_USE_PROGRAM || use == INF_USE_COMMAND)
-      && claim_for_opt (self, file))
-    return;
-  if (is_started (use))
-    g_hash_table_add (self->places->inputs, file);
-  else if (may_send (self, file))
-    inf_file_tree_include (self->tree, file, add_part (self, INF_SOFTWARE_PART_FILE, file));
-  add_companions (self, file);
+  if (!inf_job_places_is_input (self->places, file))
+    {
+      if (!file->target && (use == INF_USE_PROGRAM || use == INF_USE_COMMAND)
+          && claim_for_opt (self, file))
+        return;
+      if (is_started (use))
+        g_hash_table_add (self->places->inputs, file);
+      else if (may_send (self, file))
+        inf_file_tree_include (self->tree, file, add_part (self, INF_SOFTWARE_PART_FILE, file));
+    }
+  if (!file->target)
+    add_companions (self, file);
 }
 
+/* Includes the @steps that lead to @file, which has been claimed. */
 static void
-claim_steps (InfClosure *self, GPtrArray *steps)
+claim_steps (InfClosure *self, GPtrArray *steps, InfFile *file, InfUse use)
 {
+  gboolean is_packaged = file->part && file->part->kind == INF_SOFTWARE_PART_PACKAGE;
+  /* The links to a loose program travel with it. */
+  gboolean is_input = is_started (use) && inf_job_places_is_input (self->places, file);
+
   for (guint i = 0; i < steps->len; i++)
     {
       InfFile *step = steps->pdata[i];
 
-      if (step->target)
-        claim (self, step, INF_USE_SUPPORT);
-      else if (!step->part && inf_file_is_below_path (step, "/usr"))
-        inf_file_tree_include (self->tree, step, add_part (self, INF_SOFTWARE_PART_FILE, step));
+      if (!step->target)
+        {
+          g_hash_table_add (self->passed_dirs, step);
+          continue;
+        }
+      claim (self, step, is_input ? use : INF_USE_SUPPORT);
+      /* To the user, the links that update-alternatives makes belong to the package. */
+      if (is_packaged && step->part && step->part->kind == INF_SOFTWARE_PART_FILE
+          && (inf_file_is_below_path (step, "/etc") || inf_file_is_below_path (step, "/usr"))
+          && !inf_file_is_below_path (step, "/usr/local"))
+        step->part = file->part;
     }
+  g_ptr_array_set_size (steps, 0);
 }
 
 static void
@@ -270,12 +292,12 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
           = inf_file_tree_resolve (self->tree, self->places->working_dir, paths->pdata[i], steps);
 
       claim (self, library, INF_USE_SUPPORT);
+      claim_steps (self, steps, library, INF_USE_SUPPORT);
       if (is_used && !self->open_mpi && inf_library_is_open_mpi (name))
         self->open_mpi = library;
       if (is_used && !self->mpich && inf_library_is_mpich (name))
         self->mpich = library;
     }
-  claim_steps (self, steps);
   /* A module may rely on libraries that its interpreter has loaded. */
   if (missing->len > 0 && (is_started (use) || (is_used && elf->interpreter)))
     report_missing (self, path, missing, use);
@@ -332,7 +354,8 @@ add_dir (InfClosure *self, InfFile *dir, InfUse use)
 {
   if (use != INF_USE_NAMED && inf_job_places_is_above_user_dir (self->places, dir))
     return;
-  if (use == INF_USE_COMMAND)
+  if (use == INF_USE_COMMAND
+      || (use == INF_USE_SUPPORT && inf_job_places_is_input (self->places, dir)))
     add_libraries_below (self, dir);
   if ((!g_hash_table_add (self->claimed, dir) && use != INF_USE_NAMED)
       || claim_for_prefix (self, dir))
@@ -343,9 +366,10 @@ add_dir (InfClosure *self, InfFile *dir, InfUse use)
     add_package_dir (self, dir, use);
   else if (use == INF_USE_NAMED || !inf_job_places_is_input (self->places, dir))
     {
-      queue_prefix (self, &(InfPrefix){ dir, INF_SOFTWARE_PART_DIRECTORY });
       if (use == INF_USE_COMMAND)
         add_companions (self, dir);
+      if (!is_queued (self, dir))
+        queue_prefix (self, &(InfPrefix){ dir, INF_SOFTWARE_PART_DIRECTORY });
     }
 }
 
@@ -373,7 +397,7 @@ inf_closure_add_path (InfClosure *self, const char *path, InfUse use)
       claim (self, file, use);
       add_libraries (self, file, path, use);
     }
-  claim_steps (self, steps);
+  claim_steps (self, steps, file, use);
   return file;
 }
 
@@ -442,7 +466,7 @@ follow_link (InfClosure *self, InfFile *link)
   if (!file)
     return TRUE;
   if (file->part || is_queued (self, file) || inf_job_places_is_input (self->places, file))
-    claim_steps (self, steps);
+    claim_steps (self, steps, file, INF_USE_SUPPORT);
   else if (inf_loader_read (self->loader, file)
            || (S_ISREG (file->mode) && inf_system_file_is_shareable (file)
                && !inf_file_is_inside (file, self->places->home)))
@@ -461,6 +485,30 @@ include_prefix (InfClosure *self, const Pending *pending, GPtrArray *links)
     include_dir (self, pending, pending->prefix.top, links);
   if (interpreter)
     inf_closure_add_path (self, interpreter, INF_USE_COMMAND);
+}
+
+/* A path such as "bin/../lib" works only if "bin" exists, even if nothing in it is sent. */
+static void
+include_passed_dirs (InfClosure *self)
+{
+  GPtrArray *files = inf_file_tree_get_included (self->tree);
+  g_autoptr (GPtrArray) empty = g_ptr_array_new ();
+  GHashTableIter iter;
+  gpointer dir;
+
+  g_hash_table_iter_init (&iter, self->passed_dirs);
+  while (g_hash_table_iter_next (&iter, &dir, NULL))
+    {
+      gboolean exists = ((InfFile *)dir)->part || inf_job_places_has_dir (self->places, dir);
+
+      for (guint i = 0; !exists && i < files->len; i++)
+        exists = inf_file_is_inside (files->pdata[i], dir);
+      if (!exists)
+        g_ptr_array_add (empty, dir);
+    }
+  for (guint i = 0; i < empty->len; i++)
+    inf_file_tree_include (self->tree, empty->pdata[i],
+                           add_part (self, INF_SOFTWARE_PART_DIRECTORY, empty->pdata[i]));
 }
 
 /**
@@ -495,6 +543,7 @@ inf_closure_finish (InfClosure *self, GError **error)
     else
       {
         inf_package_set_add_generated_files (self->packages);
+        include_passed_dirs (self);
         return TRUE;
       }
   g_propagate_error (error, g_steal_pointer (&self->error));

@@ -213,3 +213,11 @@ inf_file_is_below_path (const InfFile *file, const char *path)
   return strncmp (file->path, path, length) == 0
          && (file->path[length] == '/' || !file->path[length]);
 }
+
+/* Returns: whether @file is in one of the kernel's file systems, which each sandbox has itself */
+gboolean
+inf_file_is_virtual (const InfFile *file)
+{
+  return inf_file_is_below_path (file, "/proc") || inf_file_is_below_path (file, "/sys")
+         || (inf_file_is_below_path (file, "/dev") && !g_str_has_prefix (file->path, "/dev/shm/"));
+}

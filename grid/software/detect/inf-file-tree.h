@@ -67,6 +67,7 @@ GPtrArray *inf_file_tree_get_included (InfFileTree *self);
 
 gboolean inf_file_is_inside (const InfFile *file, const InfFile *top);
 gboolean inf_file_is_below_path (const InfFile *file, const char *path);
+gboolean inf_file_is_virtual (const InfFile *file);
 InfFileVersion inf_file_version_from_stat (const struct stat *info);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFileTree, inf_file_tree_free)

@@ -52,16 +52,25 @@ inf_job_places_is_above_user_dir (const InfJobPlaces *self, const InfFile *dir)
   return inf_file_is_inside (self->home, dir) || inf_file_is_inside (self->working_dir, dir);
 }
 
-/* A mount point is read-only and hides what is below it, so a directory can be one only if the job
- * neither writes there nor needs files in it that the manifest lacks. */
+/* Returns: whether the job's folder provides @dir, because it is an input or leads to one */
+gboolean
+inf_job_places_has_dir (const InfJobPlaces *self, const InfFile *dir)
+{
+  GHashTableIter iter;
+  gpointer input;
+
+  for (g_hash_table_iter_init (&iter, self->inputs); g_hash_table_iter_next (&iter, &input, NULL);)
+    if (inf_file_is_inside (input, dir))
+      return TRUE;
+  return inf_job_places_is_input (self, dir) || inf_job_places_is_above_user_dir (self, dir);
+}
+
+/* A mount point is read-only. If the job writes in a directory, its entries are mounted instead. */
 static gboolean
 can_be_mount_point (const InfJobPlaces *self, const InfFile *file)
 {
-  if (!file->part || file->part->kind == INF_SOFTWARE_PART_PACKAGE)
-    return FALSE;
-  return !S_ISDIR (file->mode)
-         || (file->part->kind != INF_SOFTWARE_PART_FILE
-             && !inf_job_places_is_above_user_dir (self, file));
+  return file->part && file->part->kind != INF_SOFTWARE_PART_PACKAGE
+         && !inf_job_places_is_above_user_dir (self, file);
 }
 
 static gboolean
@@ -119,16 +128,10 @@ find_visible_path (const InfJobPlaces *self, InfFileTree *tree, const InfManifes
     return path;
 
   InfFile *dir = resolve (tree, path);
-  GHashTableIter iter;
-  gpointer input;
-
   if (!dir)
     return NULL;
-  if (inf_job_places_is_input (self, dir) || inf_file_is_inside (dir, self->working_dir))
+  if (inf_job_places_has_dir (self, dir) || inf_file_is_inside (dir, self->working_dir))
     return path;
-  for (g_hash_table_iter_init (&iter, self->inputs); g_hash_table_iter_next (&iter, &input, NULL);)
-    if (inf_file_is_inside (input, dir))
-      return path;
   return inf_manifest_lookup (manifest, dir->path) ? dir->path : NULL;
 }
 

@@ -24,6 +24,7 @@ InfJobPlaces *inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec);
 void inf_job_places_free (InfJobPlaces *self);
 
 gboolean inf_job_places_is_input (const InfJobPlaces *self, const InfFile *file);
+gboolean inf_job_places_has_dir (const InfJobPlaces *self, const InfFile *dir);
 gboolean inf_job_places_is_above_user_dir (const InfJobPlaces *self, const InfFile *dir);
 
 void inf_job_places_fill_manifest (const InfJobPlaces *self, InfFileTree *tree,

@@ -49,9 +49,7 @@ static const char *const private_names[] = {
 gboolean
 inf_system_file_is_shareable (const InfFile *file)
 {
-  if (!file->is_public || inf_file_is_below_path (file, "/proc")
-      || inf_file_is_below_path (file, "/sys") || inf_file_is_below_path (file, "/dev")
-      || inf_file_is_below_path (file, "/run"))
+  if (!file->is_public || inf_file_is_virtual (file) || inf_file_is_below_path (file, "/run"))
     return FALSE;
   /* Java needs its own "security" directory. */
   if (inf_file_is_below_path (file, "/etc"))

@@ -21,9 +21,10 @@ static const struct
   const char *name_start;
   const char *paths;
 } companions[] = {
-  { "libopen-pal.so", "openmpi ../share/openmpi ../etc/openmpi-mca-params.conf ../bin/ompi_info" },
-  { "libopen-rte.so", "../bin/orted ../bin/orterun ../bin/mpirun ../bin/mpiexec" },
-  { "libpmix.so", "pmix ../share/pmix ../etc/pmix-mca-params.conf" },
+  { "libopen-pal.so", "openmpi ../share/openmpi ../../share/openmpi "
+                      "../etc/openmpi-mca-params.conf ../bin/ompi_info" },
+  { "libopen-rte.so", "../bin/orted ../../bin/orted ../bin/orterun ../bin/mpirun ../bin/mpiexec" },
+  { "libpmix.so", "pmix pmix2 ../share/pmix ../etc/pmix-mca-params.conf" },
   { "libprrte.so", "prte ../share/prte ../etc/prte-mca-params.conf ../etc/prte.conf ../bin/prte "
                    "../bin/prted ../bin/prterun" },
   { "mpirun", "mpiexec prterun" },
@@ -182,10 +183,15 @@ inf_list_companion_files (InfFileTree *tree, InfFile *file)
   if (S_ISDIR (file->mode) && is_r_package (tree, file))
     {
       g_autoptr (GPtrArray) siblings = inf_file_tree_list (tree, file->parent);
+      g_autoptr (GPtrArray) packages = g_ptr_array_new_with_free_func (g_free);
 
       for (guint i = 0; i < siblings->len; i++)
         if (is_r_package (tree, siblings->pdata[i]))
-          g_ptr_array_add (paths, g_strdup (((InfFile *)siblings->pdata[i])->path));
+          g_ptr_array_add (packages, g_strdup (((InfFile *)siblings->pdata[i])->path));
+      /* One directory is quicker to mount, but it must hold nothing else. */
+      if (packages->len == siblings->len)
+        g_ptr_array_add (paths, g_strdup (file->parent->path));
+      g_ptr_array_extend_and_steal (paths, g_steal_pointer (&packages));
     }
   return paths;
 }

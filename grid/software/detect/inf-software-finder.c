@@ -4,8 +4,10 @@
 #include "grid/software/detect/inf-closure.h"
 #include "grid/software/detect/inf-hash-cache.h"
 #include "grid/software/detect/inf-mpi-installation.h"
+#include "grid/software/detect/inf-script-scan.h"
 
 #include <elf.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <malloc.h>
 #include <string.h>
@@ -158,57 +160,47 @@ is_self_contained (const char *path)
   return program && program->is_self_contained;
 }
 
-/* Returns: (nullable): the name that `uname -m` gives the ELF machine type of a 64-bit program */
-static const char *
-get_arch_name (guint machine)
+static gboolean
+has_elf_magic (const char *path)
 {
-  switch (machine)
-    {
-    case EM_X86_64:
-      return "x86_64";
-    case EM_AARCH64:
-      return "aarch64";
-    case EM_PPC64:
-      return G_BYTE_ORDER == G_LITTLE_ENDIAN ? "ppc64le" : "ppc64";
-    case EM_RISCV:
-      return "riscv64";
-    case EM_S390:
-      return "s390x";
-    default:
-      return NULL;
-    }
+  char magic[SELFMAG];
+  int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+  if (fd < 0)
+    return FALSE;
+  gboolean is_read = read (fd, magic, sizeof magic) == sizeof magic;
+  close (fd);
+  return is_read && memcmp (magic, ELFMAG, SELFMAG) == 0;
 }
 
-/* Returns: (transfer full) (nullable): the programs' architecture; for scripts, this machine's */
-static char *
-find_arch (Search *search, const char *const *programs, GError **error)
+/* The shell and the launcher are this machine's, so the programs must have its architecture. */
+static gboolean
+check_programs (Search *search, const char *const *programs, GError **error)
 {
-  const char *arch = NULL;
-  struct utsname local;
+  const InfExecutable *shell = inf_loader_read (
+      search->loader, inf_file_tree_resolve (search->tree, NULL, "/bin/sh", NULL));
 
   for (const char *const *path = programs; *path; path++)
     {
       InfFile *file = inf_file_tree_resolve (search->tree, NULL, *path, NULL);
       const InfExecutable *elf = inf_loader_read (search->loader, file);
-      const char *name = elf ? get_arch_name (elf->machine) : NULL;
 
       if (!file || !S_ISREG (file->mode))
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "cannot find the program '%s'",
-                       *path);
-          return NULL;
+          g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "cannot read '%s': %s", *path,
+                       g_strerror (file ? EISDIR : ENOENT));
+          return FALSE;
         }
-      if (name && arch && !g_str_equal (name, arch))
+      if (shell && (elf ? elf->machine != shell->machine : has_elf_magic (file->path)))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                       "'%s' was built for %s, but the job's first program for %s", *path, name,
-                       arch);
-          return NULL;
+                       "'%s' was built for a different processor architecture; rebuild it on this "
+                       "machine",
+                       *path);
+          return FALSE;
         }
-      arch = name ? name : arch;
     }
-  uname (&local);
-  return g_strdup (arch ? arch : local.machine);
+  return TRUE;
 }
 
 static gboolean
@@ -224,13 +216,46 @@ add_named (Search *search, const char *name, GError **error)
                    name, name);
       return FALSE;
     }
-  InfFile *file = inf_closure_add_path (search->closure, name, INF_USE_NAMED);
-  if (file && file->parent)
-    return TRUE;
-  g_set_error (error, INF_ERROR, file ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
-               "cannot add '%s' to the job's software: %s", name,
-               file ? "it is the root directory" : "no such file or directory");
-  return FALSE;
+  const InfFile *file = inf_file_tree_resolve (search->tree, NULL, name, NULL);
+  if (!file || !file->parent || inf_file_is_virtual (file))
+    {
+      g_set_error (error, INF_ERROR, file ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
+                   "cannot add '%s' to the job's software: %s", name,
+                   file ? "each host has its own" : g_strerror (ENOENT));
+      return FALSE;
+    }
+  inf_closure_add_path (search->closure, name, INF_USE_NAMED);
+  return TRUE;
+}
+
+static gboolean
+add_script (Search *search, const char *program, char **args, GError **error)
+{
+  g_autoptr (GPtrArray) paths
+      = inf_script_scan (search->spec, program, (const char *const *)args, search->progress, error);
+
+  for (guint i = 0; paths && i < paths->len; i++)
+    inf_closure_add_path (search->closure, paths->pdata[i], INF_USE_COMMAND);
+  return paths != NULL;
+}
+
+static gboolean
+add_scripts (Search *search, const char *first_program, GError **error)
+{
+  const InfJobSpec *spec = search->spec;
+
+  if (first_program && !add_script (search, first_program, spec->args, error))
+    return FALSE;
+  for (guint i = 0; i < spec->commands->len; i++)
+    {
+      const InfJobCommand *command = spec->commands->pdata[i];
+      const char *program
+          = g_str_equal (command->program, spec->program) ? first_program : command->program;
+
+      if (program && !add_script (search, program, command->args, error))
+        return FALSE;
+    }
+  return TRUE;
 }
 
 static gboolean
@@ -288,6 +313,8 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
                                                                         : INF_USE_PROGRAM);
       runs_other_code = runs_other_code || !is_self_contained (programs[i]);
     }
+  if (runs_other_code && !add_scripts (search, programs[0], error))
+    return FALSE;
   /* These were remembered from earlier jobs, so they may have been uninstalled since. */
   for (const char *const *name = extra; name && *name; name++)
     if (g_path_is_absolute (*name))
@@ -342,13 +369,14 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
       = inf_loader_new (tree, places->working_dir, g_environ_getenv (env, "LD_LIBRARY_PATH"),
                         g_environ_getenv (env, "LD_PRELOAD"));
   Search search = { spec, env, tree, loader, .progress = progress };
-  g_autofree char *arch = find_arch (&search, programs, error);
+  struct utsname machine;
 
-  if (!arch)
+  if (!check_programs (&search, programs, error))
     return NULL;
+  uname (&machine);
   g_autofree char *release = inf_manifest_dup_local_release ();
   g_autofree char *hashes_path = g_build_filename (self->cache_dir, "hashes", NULL);
-  g_autoptr (InfManifest) manifest = inf_manifest_new (arch, release);
+  g_autoptr (InfManifest) manifest = inf_manifest_new (machine.machine, release);
   g_autoptr (InfSoftware) software = inf_software_new (manifest);
   g_autoptr (InfDpkg) dpkg = ref_current_dpkg (self);
   g_autoptr (InfClosure) closure = inf_closure_new (dpkg, tree, loader, places, software, progress);
