@@ -34,11 +34,27 @@ test_only_closed_files_are_evicted (void)
   inf_folder_handles_free (handles);
 }
 
+/* A mount on such a file would be detached if its id changed. */
+static void
+test_oldest_files_are_kept (void)
+{
+  InfFolderHandles *handles = inf_folder_handles_new ();
+  InfFolderNodes *nodes = inf_folder_nodes_new (-1, handles, 64);
+  guint64 oldest = add_node (nodes, 1, S_IFREG);
+
+  for (guint64 inode = 2; inode < 200; inode++)
+    g_assert_cmpuint (add_node (nodes, inode, S_IFREG), !=, 0);
+  g_assert_cmpuint (add_node (nodes, 1, S_IFREG), ==, oldest);
+  inf_folder_nodes_free (nodes);
+  inf_folder_handles_free (handles);
+}
+
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/folder-nodes/only-closed-files-are-evicted",
                    test_only_closed_files_are_evicted);
+  g_test_add_func ("/folder-nodes/oldest-files-are-kept", test_oldest_files_are_kept);
   return g_test_run ();
 }
