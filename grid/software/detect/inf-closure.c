@@ -152,7 +152,10 @@ claim_for_package (InfClosure *self, InfFile *file, InfUse use)
   if (file->part && !is_command)
     return file->part->kind == INF_SOFTWARE_PART_PACKAGE;
   const InfPackage *owner = inf_dpkg_find_owner (self->dpkg, file->path);
-  if (!owner)
+  /* A link such as libmpi.so works without the headers and compilers of its package. */
+  if (!owner
+      || (file->target && g_str_has_suffix (file->name, ".so")
+          && g_str_has_suffix (owner->name, "-dev")))
     return FALSE;
   InfSoftwarePart *part = inf_package_set_add (self->packages, owner);
   if (is_command)
@@ -205,6 +208,14 @@ claim_for_opt (InfClosure *self, InfFile *file)
   return TRUE;
 }
 
+/* The job's folder cannot add files to /usr, where a system without dpkg has all its programs. */
+static gboolean
+is_installed_program (InfClosure *self, const InfFile *file, InfUse use)
+{
+  return use == INF_USE_PROGRAM && inf_file_is_below_path (file, "/usr")
+         && file->parent != self->places->working_dir;
+}
+
 /* Includes a regular file or a link: with its package, with its prefix, or by itself. */
 static void
 claim (InfClosure *self, InfFile *file, InfUse use)
@@ -219,7 +230,7 @@ claim (InfClosure *self, InfFile *file, InfUse use)
       if (!file->target && (use == INF_USE_PROGRAM || use == INF_USE_COMMAND)
           && claim_for_opt (self, file))
         return;
-      if (is_started (use))
+      if (is_started (use) && !is_installed_program (self, file, use))
         g_hash_table_add (self->places->inputs, file);
       else if (may_send (self, file))
         inf_file_tree_include (self->tree, file, add_part (self, INF_SOFTWARE_PART_FILE, file));
@@ -252,7 +263,6 @@ claim_steps (InfClosure *self, GPtrArray *steps, InfFile *file, InfUse use)
           && !inf_file_is_below_path (step, "/usr/local"))
         step->part = file->part;
     }
-  g_ptr_array_set_size (steps, 0);
 }
 
 static void
@@ -273,6 +283,17 @@ report_missing (InfClosure *self, const char *path, GPtrArray *missing, InfUse u
     g_set_error_literal (&self->error, INF_ERROR, INF_ERROR_NOT_FOUND, text);
 }
 
+/* Open MPI's optional plugins link these large libraries, but jobs have no access to GPUs. */
+static gboolean
+is_gpu_toolkit (const InfFile *library)
+{
+  return g_str_has_prefix (library->path, "/usr/")
+         && (g_str_has_prefix (library->name, "libcudart.")
+             || g_str_has_prefix (library->name, "libcuda.")
+             || g_str_has_prefix (library->name, "libnccl.")
+             || g_str_has_prefix (library->name, "libnvidia-"));
+}
+
 static void
 add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
 {
@@ -282,15 +303,17 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
   if (!elf)
     return;
   g_autoptr (GPtrArray) missing = g_ptr_array_new_with_free_func (g_free);
-  g_autoptr (GPtrArray) steps = g_ptr_array_new ();
   g_autoptr (GPtrArray) paths
       = inf_loader_list_libraries (self->loader, file, path, is_used && elf->interpreter, missing);
   for (guint i = 0; i < paths->len; i++)
     {
+      g_autoptr (GPtrArray) steps = g_ptr_array_new ();
       const char *name = strrchr (paths->pdata[i], '/') + 1;
       InfFile *library
           = inf_file_tree_resolve (self->tree, self->places->working_dir, paths->pdata[i], steps);
 
+      if (use == INF_USE_SUPPORT && is_gpu_toolkit (library))
+        continue;
       claim (self, library, INF_USE_SUPPORT);
       claim_steps (self, steps, library, INF_USE_SUPPORT);
       if (is_used && !self->open_mpi && inf_library_is_open_mpi (name))
@@ -412,6 +435,17 @@ inf_closure_add_package (InfClosure *self, const char *name, InfUse use)
   if (package && use == INF_USE_NAMED)
     inf_package_set_add_companions (self->packages, package);
   return package != NULL;
+}
+
+/* Adds a file that a package's scripts write. It counts as part of that package, if installed. */
+void
+inf_closure_add_generated_file (InfClosure *self, const char *path, const char *package_name)
+{
+  const InfPackage *package = inf_dpkg_lookup (self->dpkg, package_name);
+  InfFile *file = inf_closure_add_path (self, path, INF_USE_SUPPORT);
+
+  if (package && file && file->part)
+    file->part = inf_package_set_add (self->packages, package);
 }
 
 /* Adds the conda environment or venv at the nullable @path, if there is one. */

@@ -19,6 +19,8 @@ static const char *const unused_packages[] = {
   "dpkg",
   "init-system-helpers",
   "install-info",
+  "mailcap",
+  "mime-support",
   "passwd",
   "libhwloc-plugins",
   "openssh-client",
@@ -118,6 +120,16 @@ add_listed_path (InfPackageSet *self, const char *path, GPtrArray *steps, InfSof
     include (self, file, steps, part);
 }
 
+static gboolean
+is_used_dependency (const InfPackage *package, const InfPackage *dependency)
+{
+  /* A library with Fortran module files depends on the compiler that can read them. */
+  if (g_str_has_prefix (dependency->name, "gfortran") && g_str_has_prefix (package->name, "lib")
+      && !g_str_has_suffix (package->name, "-dev"))
+    return FALSE;
+  return !g_strv_contains (unused_packages, dependency->name);
+}
+
 /**
  * inf_package_set_add:
  *
@@ -155,7 +167,7 @@ inf_package_set_add (InfPackageSet *self, const InfPackage *package)
   g_free (list);
 
   for (guint i = 0; i < needed->len; i++)
-    if (!g_strv_contains (unused_packages, ((const InfPackage *)needed->pdata[i])->name))
+    if (is_used_dependency (package, needed->pdata[i]))
       inf_package_set_add (self, needed->pdata[i]);
   return part;
 }
@@ -173,8 +185,7 @@ inf_package_set_add_companions (InfPackageSet *self, const InfPackage *package)
       const InfPackage *other = others->pdata[i];
 
       if (!strstr (other->name, "-doc") && !g_str_has_suffix (other->name, "-dev")
-          && !g_str_equal (other->name, "bash-completion")
-          && !g_strv_contains (unused_packages, other->name))
+          && !g_str_equal (other->name, "bash-completion") && is_used_dependency (package, other))
         inf_package_set_add (self, other);
     }
 }

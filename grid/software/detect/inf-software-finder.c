@@ -52,7 +52,6 @@ static const char base_commands[]
 static const char *const base_paths[] = {
   "/bin/sh",
   "/bin/bash",
-  "/etc/ld.so.cache",
 };
 
 /* The C library loads the first to cancel a thread. */
@@ -138,12 +137,14 @@ add_base (Search *search, const InfDpkg *dpkg)
     }
   for (guint i = 0; i < G_N_ELEMENTS (base_paths); i++)
     inf_closure_add_path (search->closure, base_paths[i], INF_USE_SUPPORT);
+  inf_closure_add_generated_file (search->closure, "/etc/ld.so.cache", "libc-bin");
 }
 
 static void
 add_certificates (Search *search)
 {
-  inf_closure_add_path (search->closure, "/etc/ssl/certs/ca-certificates.crt", INF_USE_SUPPORT);
+  inf_closure_add_generated_file (search->closure, "/etc/ssl/certs/ca-certificates.crt",
+                                  "ca-certificates");
   inf_closure_add_path (search->closure, "/usr/lib/ssl/cert.pem", INF_USE_SUPPORT);
 }
 

@@ -3,3 +3,9 @@ foreach name : ['inf-manifest']
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_software_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
+
+foreach name : ['inf-hash-cache', 'inf-software-finder']
+  test(name,
+    executable('test-' + name, 'detect/test-' + name + '.c', dependencies: grid_software_dep),
+    suite: 'unit', protocol: 'tap', env: test_env)
+endforeach

@@ -1,0 +1,425 @@
+#include "grid/software/detect/inf-software-finder.h"
+
+#include "common/inf-error.h"
+
+#include <glib/gstdio.h>
+#include <string.h>
+
+/* Each test has a directory that everyone can read, with "home" and the working directory
+ * "home/work" in it. In paths and commands, "@" stands for that directory. */
+
+#define LIBRARY "echo 'int f (void) { return 0; }' | cc -xc -shared -fPIC - "
+#define CALLER "echo 'int f (void); int g (void) { return f (); }' | cc -xc -shared -fPIC - -xnone "
+#define PROGRAM(call)                                                                              \
+  "echo 'int " call " (void); int main (void) { return " call " (); }' | cc -xc - -xnone "
+#define PLAIN_PROGRAM "echo 'int main (void) { return 0; }' | cc -xc - "
+
+typedef struct
+{
+  char *top;
+  InfJobSpec *spec;
+  InfSoftware *software;
+  GStringChunk *strings;
+} Fixture;
+
+static char *cache_dir;
+
+static char *
+expand (Fixture *f, const char *text)
+{
+  g_autoptr (GString) expanded = g_string_new (text);
+
+  g_string_replace (expanded, "@", f->top, 0);
+  return g_string_chunk_insert (f->strings, expanded->str);
+}
+
+static void
+shell (Fixture *f, const char *script)
+{
+  const char *argv[] = { "/bin/sh", "-ec", expand (f, script), NULL };
+  int status;
+
+  g_assert_true (g_spawn_sync (f->top, (char **)argv, NULL, G_SPAWN_DEFAULT, NULL, NULL, NULL, NULL,
+                               &status, NULL));
+  g_assert_cmpint (status, ==, 0);
+}
+
+static void
+set_up (Fixture *f, gconstpointer data)
+{
+  f->top = g_mkdtemp_full (g_strdup ("/tmp/inf-finder-XXXXXX"), 0755);
+  f->strings = g_string_chunk_new (1024);
+  shell (f, "mkdir -p home/work; echo secret >home/secret");
+  f->spec = inf_job_spec_new (INF_PROGRAM_OWN, "/bin/true");
+  f->spec->ranks = 1;
+  f->spec->home_dir = g_strdup (expand (f, "@/home"));
+  f->spec->working_dir = g_strdup (expand (f, "@/home/work"));
+}
+
+static void
+tear_down (Fixture *f, gconstpointer data)
+{
+  g_unsetenv ("DPKG_ADMINDIR");
+  shell (f, "rm -rf @");
+  g_free (f->top);
+  inf_job_spec_unref (f->spec);
+  inf_software_unref (f->software);
+  g_string_chunk_free (f->strings);
+}
+
+static void
+set_variable (Fixture *f, const char *name, const char *value)
+{
+  f->spec->software_env = g_environ_setenv (f->spec->software_env, name, expand (f, value), TRUE);
+}
+
+static void
+set_with (Fixture *f, const char *names)
+{
+  g_strfreev (f->spec->with);
+  f->spec->with = g_strsplit (expand (f, names), " ", -1);
+}
+
+static GError *
+try_to_find (Fixture *f, const char *program, InfCopy *progress)
+{
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir);
+  const char *programs[] = { expand (f, program), NULL };
+  GError *error = NULL;
+
+  g_free (f->spec->program);
+  f->spec->program = g_strdup (programs[0]);
+  inf_software_unref (f->software);
+  f->software = inf_software_finder_find (finder, f->spec, programs, NULL, progress, &error);
+  g_assert_true (!f->software != !error);
+  return error;
+}
+
+static void
+find (Fixture *f, const char *program)
+{
+  g_autoptr (GError) error = try_to_find (f, program, NULL);
+
+  g_assert_no_error (error);
+}
+
+static void
+assert_fails (Fixture *f, const char *program, InfError code, const char *text)
+{
+  g_autoptr (GError) error = try_to_find (f, program, NULL);
+
+  g_assert_error (error, INF_ERROR, (int)code);
+  if (!strstr (error->message, text))
+    g_error ("'%s' is not in '%s'", text, error->message);
+}
+
+/* @paths: separated by spaces. Each must lead to something, unless it starts with "!" */
+static void
+assert_sent (Fixture *f, const char *paths)
+{
+  g_auto (GStrv) each = g_strsplit (expand (f, paths), " ", -1);
+
+  for (char **path = each; *path; path++)
+    if (!inf_manifest_resolve (f->software->manifest, *path + (**path == '!')) != (**path == '!'))
+      g_error ("expected %s", *path);
+}
+
+static void
+assert_mount_points (Fixture *f, const char *expected)
+{
+  GPtrArray *points = f->software->manifest->mount_points;
+  g_autoptr (GString) found = g_string_new (NULL);
+
+  for (guint i = 0; i < points->len; i++)
+    if (g_str_has_prefix (points->pdata[i], f->top))
+      g_string_append_printf (found, "%s%s", found->len > 0 ? " " : "", (char *)points->pdata[i]);
+  g_assert_cmpstr (found->str, ==, expand (f, expected));
+}
+
+static void
+test_plain_program_needs_no_mpi (Fixture *f, gconstpointer data)
+{
+  shell (f, PLAIN_PROGRAM "-o home/work/a");
+  find (f, "@/home/work/a");
+  assert_sent (f, "/bin/sh /usr/bin/awk /etc/ld.so.cache !@ !/usr/bin/mpiexec !/usr/share/man/man1 "
+                  "!/etc/passwd !/etc/ssl/certs/ca-certificates.crt");
+  g_assert_null (f->software->launcher);
+
+  f->spec->ranks = 2;
+  f->spec->internet = g_strdup ("example.org");
+  find (f, "@/home/work/a");
+  assert_sent (f, f->software->launcher);
+  assert_sent (f, "/etc/ssl/certs/ca-certificates.crt !/etc/ssl/private !/usr/bin/ssh");
+}
+
+static void
+test_manifest_does_not_depend_on_the_program (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir home/bin;" PLAIN_PROGRAM "-o home/work/a;" PLAIN_PROGRAM
+            "-O2 -o home/bin/b -Wl,--no-as-needed -lm; ln -s ../bin/b home/work/b");
+  find (f, "@/home/work/a");
+  g_autoptr (GBytes) first = inf_manifest_encode (f->software->manifest);
+  find (f, "@/home/work/b");
+  g_autoptr (GBytes) second = inf_manifest_encode (f->software->manifest);
+  g_assert_true (g_bytes_equal (first, second));
+}
+
+static void
+test_origin_is_the_real_directory (Fixture *f, gconstpointer data)
+{
+  shell (f,
+         "mkdir -p home/x/bin home/x/lib; cd home/x; touch lib/notes bin/other;" LIBRARY
+         "-o lib/libf.so.1.0 -Wl,-soname,libf.so.1; ln -s libf.so.1.0 lib/libf.so.1;" PROGRAM (
+             "f") "-o bin/a lib/libf.so.1 '-Wl,-rpath,$ORIGIN/../lib'; ln -s ../x/bin/a ../work");
+  find (f, "@/home/work/a");
+  assert_sent (f, "!@/home/x/bin !@/home/x/lib/notes !@/home/secret !@/home/work");
+  assert_mount_points (f, "@/home/x/lib/libf.so.1 @/home/x/lib/libf.so.1.0");
+
+  inf_job_spec_add_input (f->spec, "x", expand (f, "@/home/x"));
+  find (f, "@/home/work/a");
+  assert_sent (f, "!@");
+}
+
+static void
+test_search_order_is_the_loaders (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir built set empty;" LIBRARY "-o built/libf.so; cp built/libf.so set;" CALLER
+            "-o built/libg.so -Lbuilt -lf");
+  shell (f, PROGRAM ("g") "-o rpath -Lbuilt -lg -Wl,--disable-new-dtags,-rpath,@/built");
+  shell (f, PROGRAM ("g") "-o runpath -Lbuilt -lg -Wl,--enable-new-dtags,-rpath,@/built");
+
+  /* Only RPATH applies to the libraries of libraries. */
+  assert_fails (f, "@/runpath", INF_ERROR_NOT_FOUND, "needs libf.so,");
+  set_variable (f, "LD_LIBRARY_PATH", "@/missing:@/empty/../set:@/home/work/lib");
+  find (f, "@/runpath");
+  assert_sent (f, "@/built/libg.so @/empty/../set/libf.so !@/built/libf.so");
+  g_assert_cmpstr (f->software->env[0], ==, expand (f, "LD_LIBRARY_PATH=@/empty/../set"));
+  find (f, "@/rpath");
+  assert_sent (f, "@/built/libg.so @/built/libf.so !@/set");
+}
+
+static void
+test_refuses_another_architecture (Fixture *f, gconstpointer data)
+{
+  shell (f, "cp /bin/true a; printf '\\002\\000' | dd of=a bs=1 seek=18 conv=notrunc status=none");
+  assert_fails (f, "@/a", INF_ERROR_UNSUPPORTED, "architecture");
+}
+
+static void
+test_launcher_belongs_to_the_library (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir -p home/bin home/lib/openmpi home/share/openmpi; cd home;"
+            "touch bin/other lib/openmpi/mca_a.so share/openmpi/help.txt;" LIBRARY
+            "-o lib/libopen-pal.so;" CALLER "-o lib/libmpi.so.40 -Llib -lopen-pal");
+  shell (f, "cd home;" PROGRAM ("f") "-o bin/mpiexec -Llib -lopen-pal");
+  shell (f, "cd home;" PROGRAM ("g") "-o work/a -Llib -l:libmpi.so.40 -Wl,-rpath-link,lib");
+  set_variable (f, "LD_LIBRARY_PATH", "@/home/lib");
+  set_variable (f, "PATH", "/usr/bin");
+  find (f, "@/home/work/a");
+  g_assert_cmpstr (f->software->launcher, ==, expand (f, "@/home/bin/mpiexec"));
+  assert_sent (f, "@/home/bin/mpiexec @/home/lib/openmpi/mca_a.so @/home/share/openmpi/help.txt "
+                  "!@/home/bin/other !@/home/secret !/usr/bin/mpiexec");
+}
+
+static void
+test_mpich_is_no_launcher (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir bin; cp /bin/true bin/mpiexec.hydra; ln -s mpiexec.hydra bin/mpiexec;" LIBRARY
+            "-o libmpi.so.12;" PROGRAM ("f") "-o a @/libmpi.so.12");
+  set_variable (f, "PATH", "@/bin:/usr/bin");
+  f->spec->ranks = 2;
+  find (f, "/bin/true");
+  g_assert_true (g_str_has_prefix (f->software->launcher, "/usr/bin/"));
+  assert_fails (f, "@/a", INF_ERROR_UNSUPPORTED, "not Open MPI");
+}
+
+static void
+test_conda_keeps_other_environments_private (Fixture *f, gconstpointer data)
+{
+  shell (f,
+         "mkdir -p home/c/bin home/c/lib home/c/conda-meta home/c/envs/e home/c/pkgs; cd home/c;"
+         "touch envs/e/x pkgs/x .condarc conda-meta/state lib/data; cp /bin/true bin/a;"
+         "ln -s ../../secret lib/link;" LIBRARY "-o @/libf.so;" CALLER "-o lib/libg.so @/libf.so");
+  const char *expected = "@/home/c/lib/data @/libf.so !@/home/c/envs !@/home/c/pkgs "
+                         "!@/home/c/.condarc !@/home/c/conda-meta/state !@/home/secret";
+
+  find (f, "@/home/c/bin/a");
+  assert_sent (f, expected);
+  assert_mount_points (f, "@/home/c @/libf.so");
+  g_assert_nonnull (strstr (f->software->warnings[0], "lib/link"));
+
+  set_variable (f, "CONDA_PREFIX", "@/home/c");
+  find (f, "/bin/sh");
+  assert_sent (f, expected);
+  g_assert_nonnull (g_environ_getenv (f->software->env, "CONDA_PREFIX"));
+}
+
+static void
+test_venv_in_the_working_directory (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir -p base/bin base/lib/python3.9 home/work/bin; cp /bin/true base/bin/python3.9;"
+            "touch base/lib/python3.9/os.py base/other home/work/results; cd home/work;"
+            "cp /bin/true bin/python; printf 'home = @/base/bin\\nversion = 3.9.1\\n' >pyvenv.cfg");
+  find (f, "@/home/work/bin/python");
+  assert_sent (f, "@/base/lib/python3.9/os.py !@/base/other !@/home/work/results");
+  assert_mount_points (f, "@/base/bin/python3.9 @/base/lib/python3.9 @/home/work/bin "
+                          "@/home/work/pyvenv.cfg");
+}
+
+static void
+test_with (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir -p home/data/empty; touch home/data/x; mkfifo home/data/pipe");
+  set_with (f, "@/home/data");
+  find (f, "/bin/true");
+  assert_sent (f, "@/home/data/x @/home/data/empty !@/home/data/pipe !@/home/secret");
+  assert_mount_points (f, "@/home/data");
+  set_with (f, "no-such-package");
+  assert_fails (f, "/bin/true", INF_ERROR_NOT_FOUND, "'no-such-package'");
+  set_with (f, "@/nothing");
+  assert_fails (f, "/bin/true", INF_ERROR_NOT_FOUND, "/nothing'");
+  set_with (f, "/proc");
+  assert_fails (f, "/bin/true", INF_ERROR_INVALID, "'/proc'");
+}
+
+static void
+test_never_sends_system_secrets (Fixture *f, gconstpointer data)
+{
+  set_with (f, "/etc");
+  find (f, "/bin/true");
+  assert_sent (f, "/etc/ld.so.conf !/etc/shadow !/etc/passwd !/etc/environment !/etc/ssl/private "
+                  "!/etc/R/Renviron.site");
+}
+
+/* Each package has a file of its own name. */
+static void
+install (Fixture *f, const char *name, const char *status, const char *fields)
+{
+  g_autofree char *script = g_strdup_printf (
+      "mkdir -p db/info db/alternatives p; touch p/%s; echo @/p/%s >db/info/%s.list;"
+      "printf 'Package: %.*s\\nStatus: install ok %s\\nVersion: 1\\n%s\\n%s\\n' >>db/status",
+      name, name, name, (int)strcspn (name, ":"), name, status, fields,
+      strstr (fields, "Architecture") ? "" : "Architecture: all\\n");
+
+  shell (f, script);
+  g_setenv ("DPKG_ADMINDIR", expand (f, "@/db"), TRUE);
+}
+
+static void
+test_follows_dependencies (Fixture *f, gconstpointer data)
+{
+  install (f, "app", "triggers-pending",
+           "Pre-Depends: early (>= 1)\\nDepends: gone | blas:any, lib, dpkg\\n"
+           "Recommends: plugin, app-doc\\nSuggests: other");
+  install (f, "app-data", "installed", "Source: app (1)");
+  install (f, "early", "installed", "Depends: app\\nRecommends: other");
+  install (f, "gone", "config-files", "Section: x");
+  install (f, "blas1", "installed", "Provides: x, blas (= 3)");
+  install (f, "blas2", "unpacked", "Provides: blas");
+  install (f, "lib:amd64", "installed", "Architecture: amd64\\nMulti-Arch: same");
+  install (f, "lib:i386", "installed", "Architecture: i386\\nMulti-Arch: same");
+  install (f, "dpkg", "installed", "Architecture: amd64");
+  install (f, "plugin", "installed", "Section: x");
+  install (f, "app-doc", "installed", "Section: x");
+  install (f, "other", "installed", "Description: x\\n Depends: gone");
+  shell (f, "cp /bin/true p/app; chmod +x p/app");
+  find (f, "@/p/app");
+  assert_sent (f, "@/p/app @/p/app-data @/p/early @/p/blas1 @/p/blas2 @/p/lib:amd64 @/p/plugin "
+                  "!@/p/gone !@/p/lib:i386 !@/p/dpkg !@/p/app-doc !@/p/other");
+}
+
+static void
+test_adds_generated_files (Fixture *f, gconstpointer data)
+{
+  install (f, "app", "installed", "Section: x");
+  install (f, "wrapper", "installed", "Section: x");
+  shell (f, "cd p; mkdir __pycache__ closed; touch m.py n.py __pycache__/m.cpython-39.pyc "
+            "__pycache__/n.cpython-39.pyc libz.so.1.2 key closed/x tool tool.real;"
+            "chmod 600 key; chmod 700 closed; ln -s libz.so.1.2 libz.so.1; ln -s libz.so.1 libz.so;"
+            "ln -s app choice; ln -s choice generic; ln -s n.py unrelated;"
+            "printf '@/p/%s\\n' m.py libz.so.1.2 key closed/x tool >>../db/info/app.list;"
+            "echo @/p/tool >>../db/info/wrapper.list;"
+            "printf '@/p/tool\\n@/p/tool.real\\nwrapper\\n' >../db/diversions;"
+            "printf 'auto\\n@/p/generic\\nu\\n@/p/unrelated\\n\\n' >../db/alternatives/generic");
+  set_with (f, "app");
+  find (f, "/bin/true");
+  assert_sent (f, "@/p/__pycache__/m.cpython-39.pyc @/p/libz.so @/p/generic @/p/tool.real "
+                  "@/p/wrapper !@/p/__pycache__/n.cpython-39.pyc !@/p/key !@/p/closed/x "
+                  "!@/p/unrelated");
+}
+
+static void
+assert_owner (Fixture *f, InfSoftwareFinder *finder, const char *path, const char *expected)
+{
+  g_autofree char *owner = inf_software_finder_dup_owner (finder, expand (f, path));
+
+  g_assert_cmpstr (owner, ==, expected);
+}
+
+static void
+test_finds_owners (Fixture *f, gconstpointer data)
+{
+  install (f, "app", "installed", "Section: x");
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir);
+  assert_owner (f, finder, "@/p/app", "app");
+  assert_owner (f, finder, "@/home/secret", NULL);
+
+  install (f, "wrapper", "installed", "Section: x");
+  shell (f, "touch p/app.real; printf '@/p/app\\n/bin/true\\n' >>db/info/wrapper.list;"
+            "printf '@/p/app\\n@/p/app.real\\nwrapper\\n' >db/diversions");
+  assert_owner (f, finder, "@/p/app", "wrapper");
+  assert_owner (f, finder, "@/p/app.real", "app");
+  assert_owner (f, finder, "/usr/bin/true", "wrapper");
+}
+
+static void
+test_can_be_cancelled (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfCopy) progress = inf_copy_new ();
+
+  inf_copy_cancel (progress);
+  g_autoptr (GError) error = try_to_find (f, "/bin/true", progress);
+  g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
+}
+
+int
+main (int argc, char **argv)
+{
+  static const struct
+  {
+    const char *name;
+    void (*run) (Fixture *, gconstpointer);
+  } tests[] = {
+    { "/software-finder/plain-program-needs-no-mpi", test_plain_program_needs_no_mpi },
+    { "/software-finder/manifest-does-not-depend-on-the-program",
+      test_manifest_does_not_depend_on_the_program },
+    { "/software-finder/origin-is-the-real-directory", test_origin_is_the_real_directory },
+    { "/software-finder/search-order-is-the-loaders", test_search_order_is_the_loaders },
+    { "/software-finder/refuses-another-architecture", test_refuses_another_architecture },
+    { "/software-finder/launcher-belongs-to-the-library", test_launcher_belongs_to_the_library },
+    { "/software-finder/mpich-is-no-launcher", test_mpich_is_no_launcher },
+    { "/software-finder/conda-keeps-other-environments-private",
+      test_conda_keeps_other_environments_private },
+    { "/software-finder/venv-in-the-working-directory", test_venv_in_the_working_directory },
+    { "/software-finder/with", test_with },
+    { "/software-finder/never-sends-system-secrets", test_never_sends_system_secrets },
+    { "/software-finder/follows-dependencies", test_follows_dependencies },
+    { "/software-finder/adds-generated-files", test_adds_generated_files },
+    { "/software-finder/finds-owners", test_finds_owners },
+    { "/software-finder/can-be-cancelled", test_can_be_cancelled },
+  };
+
+  g_test_init (&argc, &argv, NULL);
+  umask (022);
+  for (guint i = 0; i < G_N_ELEMENTS (tests); i++)
+    g_test_add (tests[i].name, Fixture, NULL, set_up, tests[i].run, tear_down);
+
+  /* Shared, so that the system's files are hashed only once. */
+  cache_dir = g_dir_make_tmp ("inf-finder-XXXXXX", NULL);
+  g_autofree char *hashes = g_build_filename (cache_dir, "hashes", NULL);
+  int status = g_test_run ();
+  g_unlink (hashes);
+  g_rmdir (cache_dir);
+  g_free (cache_dir);
+  return status;
+}
