@@ -100,7 +100,7 @@ if get_option('tests')
   subdir('bench')
 
   # The programs that `./dev demo` needs.
-  demo_programs = [infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder,
+  demo_programs = [infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_step, infinity_tee, infinity_folder,
     infinity_chat_rank, lab_programs, task_programs, task_forms, reference_sum_product]
   alias_target('demo', demo_programs)
   if has_apps

@@ -12,7 +12,7 @@
 /* Recognizes jobs that were written for a batch system. Infinity runs a job's program directly
  * as the ranks, so batch directives would be ignored, and a call to mpirun would fail while the
  * script continues. Calls that are not detected here fail the job at run time
- * (grid/mpi/inf-launcher-stub.c). */
+ * (grid/mpi/infinity-tee.c). */
 
 #define MAX_SCRIPT_BYTES (1 << 20)
 #define MAX_SCRIPTS 32

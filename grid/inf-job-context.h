@@ -20,8 +20,7 @@
  * @job_store: the jobs submitted from this node
  * @software_finder: finds the software of the jobs that this node submits
  * @software_cache: the software environments of the jobs that this node hosts
- * @blocked_reason: (nullable): why this machine cannot run a sandbox, and so cannot host or launch
- *   jobs
+ * @blocked_reason: (nullable): why this machine cannot run a sandbox, and so cannot host jobs
  *
  * The node's services that job and lease code depends on. The fields are read-only. The context
  * holds a reference to each service, so code that outlives the session finds gossip and links

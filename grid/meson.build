@@ -25,13 +25,17 @@ infinity_sandbox = executable('infinity-sandbox', 'sandbox/helper/infinity-sandb
   dependencies: grid_sandbox_helper_dep,
   install: true, install_dir: libexec_dir)
 
-# Started once per host of every job. It does not use GLib, so that it starts quickly.
-infinity_agent = executable('infinity-agent', 'mpi/infinity-agent.c',
-  include_directories: root_inc,
+# These two run in every job's sandbox, whose C library may be any version or missing. The
+# sanitizers cannot be linked statically.
+static_c_args = ['-fno-sanitize=all']
+static_link_args = ['-static-pie', '-fno-sanitize=all']
+
+infinity_step = executable('infinity-step', step_sources, include_directories: root_inc,
+  c_args: static_c_args, link_args: static_link_args, pie: true,
   install: true, install_dir: libexec_dir)
 
-# Started once per rank. It does not use GLib either.
 infinity_tee = executable('infinity-tee', 'mpi/infinity-tee.c', include_directories: root_inc,
+  c_args: static_c_args, link_args: static_link_args, pie: true,
   install: true, install_dir: libexec_dir)
 
 # The server and the client of a job's shared folder.
@@ -42,4 +46,9 @@ infinity_folder = executable('infinity-folder', 'folder/infinity-folder.c',
 # Two of these MPI processes carry each guest's chat messages. Their sandbox contains only MPI.
 infinity_chat_rank = executable('infinity-chat-rank', 'chat/infinity-chat-rank.c',
   dependencies: mpi_dep,
+  install: true, install_dir: libexec_dir)
+
+# The remote shell of the mpiexec that starts those two processes.
+infinity_agent = executable('infinity-agent', 'chat/infinity-agent.c',
+  include_directories: root_inc,
   install: true, install_dir: libexec_dir)

@@ -5,8 +5,7 @@
 #include "grid/chat/inf-chat-pair-message.h"
 #include "grid/chat/inf-chat-rank.h"
 #include "grid/lease/inf-lease-request.h"
-#include "grid/mpi/inf-agent-server.h"
-#include "grid/mpi/inf-launch.h"
+#include "grid/chat/inf-agent-server.h"
 #include "grid/sandbox/inf-sandbox.h"
 
 #include <fcntl.h>
@@ -229,15 +228,15 @@ on_mpiexec_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 run_mpiexec (InfChatPair *pair)
 {
-  const InfLaunchHost hosts[] = { { INF_CHAT_ROOM_INDEX, 1 }, { INF_CHAT_GUEST_INDEX, 1 } };
-  const InfLaunch launch
-      = { .hosts = hosts, .n_hosts = G_N_ELEMENTS (hosts), .program = INF_CHAT_RANK_PROGRAM };
-  g_auto (GStrv) argv = inf_launch_argv (&launch, NULL);
+  g_autofree char *room = inf_sandbox_address_text (INF_CHAT_ROOM_INDEX);
+  g_autofree char *guest = inf_sandbox_address_text (INF_CHAT_GUEST_INDEX);
+  g_autofree char *hosts = g_strdup_printf ("%s:1,%s:1", room, guest);
+  const char *argv[] = { "mpiexec", "--host", hosts, "-np", "2", INF_CHAT_RANK_PROGRAM, NULL };
   int null_fd = open ("/dev/null", O_RDWR | O_CLOEXEC);
   const int fds[3] = { null_fd, null_fd, null_fd };
 
-  inf_sandbox_exec_async (pair->launcher, (const char *const *)argv, NULL, INF_SANDBOX_JOB_DIR, fds,
-                          NULL, on_mpiexec_ended, g_rc_box_acquire (pair));
+  inf_sandbox_exec_async (pair->launcher, argv, NULL, INF_SANDBOX_JOB_DIR, fds, NULL,
+                          on_mpiexec_ended, g_rc_box_acquire (pair));
   close (null_fd);
 }
 
@@ -305,7 +304,7 @@ make_launcher (InfChatPair *pair, GPtrArray *participants, GError **error)
   inf_sandbox_config_add_participant (config, INF_CHAT_ROOM_INDEX);
   inf_sandbox_config_add_participant (config, INF_CHAT_GUEST_INDEX);
   inf_sandbox_config_set_limits (config, &limits);
-  inf_open_mpi_configure (mpi, config, NULL);
+  inf_chat_rank_configure_open_mpi (mpi, config, INF_SANDBOX_AGENT_PATH);
   inf_sandbox_config_set_agent_dir (config, agent_dir);
   pair->launcher = inf_sandbox_new (config);
   pair->net_member = inf_job_net_join (pair->context->net, pair->job_id, INF_SANDBOX_LAUNCHER_INDEX,

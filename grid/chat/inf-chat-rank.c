@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 #include "common/inf-tree.h"
-#include "grid/mpi/inf-daemon-command.h"
+#include "grid/chat/inf-daemon-command.h"
 #include "grid/sandbox/inf-sandbox.h"
 
 #include <errno.h>
@@ -66,6 +66,20 @@ inf_chat_rank_find_open_mpi (InfJobContext *context, GError **error)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                          "no usable Open MPI is installed on this node");
   return mpi;
+}
+
+/* Sets up Open MPI in a sandbox for chat. Only mpiexec runs its @remote_shell. */
+void
+inf_chat_rank_configure_open_mpi (const InfOpenMpi *mpi, InfSandboxConfig *config,
+                                  const char *remote_shell)
+{
+  g_auto (GStrv) env = inf_open_mpi_build_env (mpi, remote_shell);
+
+  for (char **entry = env; *entry; entry++)
+    {
+      g_auto (GStrv) parts = g_strsplit (*entry, "=", 2);
+      inf_sandbox_config_set_env (config, parts[0], parts[1]);
+    }
 }
 
 /**
@@ -167,7 +181,7 @@ make_sandbox (const InfOpenMpi *mpi, const char *dir, guint index)
   inf_sandbox_config_add_participant (config, INF_CHAT_GUEST_INDEX);
   inf_sandbox_config_add_bind (config, wire_dir, INF_SANDBOX_JOB_DIR);
   inf_sandbox_config_add_bind (config, program, INF_CHAT_RANK_PROGRAM);
-  inf_open_mpi_configure (mpi, config, NULL);
+  inf_chat_rank_configure_open_mpi (mpi, config, "/bin/false");
   inf_sandbox_config_set_limits (config, &limits);
   return inf_sandbox_new (config);
 }

@@ -29,6 +29,8 @@ typedef struct _InfChatRank InfChatRank;
 typedef void (*InfChatRankFunc) (InfChatRank *rank, int fd, gpointer user_data);
 
 const InfOpenMpi *inf_chat_rank_find_open_mpi (InfJobContext *context, GError **error);
+void inf_chat_rank_configure_open_mpi (const InfOpenMpi *mpi, InfSandboxConfig *config,
+                                       const char *remote_shell);
 GPtrArray *inf_chat_rank_list_participants (InfJobContext *context, const InfPeerId *room,
                                             const InfPeerId *guest, GError **error);
 InfChatRank *inf_chat_rank_new (InfJobContext *context, const guint8 job_id[INF_JOB_ID_SIZE_BYTES],

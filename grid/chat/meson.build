@@ -1,4 +1,6 @@
 grid_chat_lib = static_library('inf-grid-chat',
+  'inf-agent-call.c',
+  'inf-agent-server.c',
   'inf-chat-response.c',
   'inf-chat-descriptor.c',
   'inf-chat-direct.c',
@@ -20,6 +22,7 @@ grid_chat_lib = static_library('inf-grid-chat',
   'inf-chat-session.c',
   'inf-chat-wire.c',
   'inf-chat.c',
+  'inf-daemon-command.c',
   c_pch: gio_pch,
   dependencies: [job_context_dep, grid_mpi_dep, table_dep, db_dep, sodium_dep])
 

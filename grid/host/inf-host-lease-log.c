@@ -1,7 +1,6 @@
 #include "grid/host/inf-host-lease-private.h"
 
 #include "common/inf-error.h"
-#include "common/inf-paths.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +30,7 @@ on_output (int fd, GIOCondition condition, gpointer user_data)
 /**
  * inf_host_lease_open_log:
  * @lease: must have a directory
- * @error: #INF_ERROR_FAILED, or #INF_ERROR_NOT_FOUND if infinity-tee is missing
+ * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): the path of the FIFO that receives the job's output
  */
@@ -39,16 +38,9 @@ char *
 inf_host_lease_open_log (InfHostLease *lease, GError **error)
 {
   g_autofree char *path = g_build_filename (inf_lease_dir_get_path (lease->dir), FIFO_NAME, NULL);
-  g_autofree char *tee = inf_paths_helper ("infinity-tee");
 
   if (lease->log_fd >= 0)
     return g_steal_pointer (&path);
-  if (!g_file_test (tee, G_FILE_TEST_IS_EXECUTABLE))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "cannot find the helper program '%s'",
-                   tee);
-      return NULL;
-    }
   /* The job may run as a different user. The directory's mode keeps all other users out. */
   if (mkfifo (path, 0622) == 0 && chmod (path, 0622) == 0)
     /* O_RDWR avoids end-of-file between one writer and the next. */

@@ -55,7 +55,7 @@ struct _InfHostLease
   InfProxy *proxy;            /* NULL without internet access */
   guint n_allowed, n_refused; /* internet requests written to the node's log */
   guint members_timer;
-  GPtrArray *channels; /* InfLinkChannel for each Open MPI daemon */
+  InfLinkChannel *channel; /* to the submitter; NULL unless the program is running */
   GCancellable *cancellable;
   GPtrArray *stop_waiters; /* GTasks that finish when all processes have ended */
   gboolean is_stopping;

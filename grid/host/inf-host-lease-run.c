@@ -1,9 +1,8 @@
 #include "grid/host/inf-host-lease-private.h"
 
 #include "common/inf-error.h"
-#include "grid/mpi/inf-daemon-command.h"
-#include "grid/mpi/inf-launcher-stub.h"
-#include "grid/mpi/inf-lone-command.h"
+#include "grid/mpi/inf-launch.h"
+#include "grid/mpi/inf-step-protocol.h"
 #include "grid/software/inf-software-cache.h"
 
 #include <fcntl.h>
@@ -12,9 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Starts a lease's sandbox, checks connectivity and runs the Open MPI daemon. A job needs only
- * one daemon. The number is limited because each uses file descriptors on the host. */
-#define MAX_DAEMONS 4
+/* Starts a lease's sandbox, checks connectivity and runs infinity-step in the sandbox. */
+
 #define GOSSIP_TIMEOUT_US (5 * G_USEC_PER_SEC)
 #define GOSSIP_POLL_MS 20
 #define ROUND_TRIP_MS 2000 /* allowance for the request and its reply */
@@ -165,8 +163,8 @@ make_sandbox (InfHostLease *self)
           = inf_gossip_lookup (self->context->gossip, &participant->peer_id);
 
       inf_sandbox_config_add_participant (config, participant->index);
-      /* The submitter's node may appear twice, once running mpiexec and once as a host. Only the
-       * host entry gets the node's name. */
+      /* The submitter's node may appear twice, as the submitter and as a host. Only the host entry
+       * gets the node's name. */
       if (info && participant->index != INF_SANDBOX_LAUNCHER_INDEX)
         inf_sandbox_config_set_name (config, participant->index, info->name);
     }
@@ -198,11 +196,7 @@ make_sandbox (InfHostLease *self)
        * hangs with OMPIO, whereas with ROMIO it fails on all ranks. */
       inf_sandbox_config_set_env (config, "OMPI_MCA_io_ompio_priority", "1");
     }
-  /* Every rank is started through the infinity-tee wrapper, which takes a log path. Pass
-   * /dev/null if there is no log. */
-  inf_open_mpi_configure (inf_open_mpi_find (self->open_mpi_version), config,
-                          log ? log : "/dev/null");
-  inf_launcher_stub_install (config, self->open_mpi_version);
+  inf_launch_configure_sandbox (config, log);
   if (self->software)
     add_software (self, config);
   inf_sandbox_config_set_limits (config, &limits);
@@ -266,11 +260,6 @@ start_check (InfHostLease *lease, InfLinkCall *call)
   if (lease->state != INF_HOST_LEASE_READY || lease->sandbox || lease->is_stopping)
     {
       inf_host_lease_refuse (call, INF_ERROR_INVALID, "the lease is not ready to be checked");
-      return;
-    }
-  if (!inf_open_mpi_find (lease->open_mpi_version))
-    {
-      inf_host_lease_refuse (call, INF_ERROR_UNSUPPORTED, "Open MPI is not installed on this host");
       return;
     }
   /* All of the job's hosts have their software now, so none needs this host's packs. */
@@ -355,12 +344,6 @@ inf_host_lease_check (InfHostLease *lease, InfLinkCall *call)
     g_timeout_add (GOSSIP_POLL_MS, check_once_all_are_known, waiting);
 }
 
-typedef struct
-{
-  InfHostLease *lease;
-  InfLinkChannel *channel;
-} Exec;
-
 static int
 exit_status_of (int wait_status)
 {
@@ -368,27 +351,23 @@ exit_status_of (int wait_status)
 }
 
 static void
-on_daemon_ended (GObject *source, GAsyncResult *result, gpointer user_data)
+on_step_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Exec *exec = user_data;
-  g_autoptr (GError) error = NULL;
+  g_autoptr (InfHostLease) self = user_data;
+  g_autoptr (InfLinkChannel) channel = g_steal_pointer (&self->channel);
   int wait_status;
 
-  if (inf_sandbox_exec_finish (INF_SANDBOX (source), result, &wait_status, &error)
-      && !exec->lease->end_reason)
-    inf_link_channel_set_exit_status (exec->channel, exit_status_of (wait_status));
+  if (inf_sandbox_exec_finish (INF_SANDBOX (source), result, &wait_status, NULL)
+      && !self->end_reason)
+    inf_link_channel_set_exit_status (channel, exit_status_of (wait_status));
   else
-    inf_link_channel_close (exec->channel);
-  g_ptr_array_remove_fast (exec->lease->channels, exec->channel);
-  inf_meter_host_stop_clock (exec->lease->meter, g_get_monotonic_time ());
-  inf_host_lease_accrue (exec->lease);
-  g_signal_handlers_disconnect_by_data (exec->channel, exec->lease);
-  g_object_unref (exec->channel);
-  g_object_unref (exec->lease);
-  g_free (exec);
+    inf_link_channel_close (channel);
+  inf_meter_host_stop_clock (self->meter, g_get_monotonic_time ());
+  inf_host_lease_accrue (self);
+  g_signal_handlers_disconnect_by_data (channel, self);
 }
 
-/* The submitter closed the channel, so there is no reason to keep the daemon running. */
+/* The submitter closed the channel, so there is no reason to keep the job running. */
 static void
 on_channel_closed (InfLinkChannel *channel, int exit_status, gpointer user_data)
 {
@@ -414,7 +393,7 @@ make_pipes (int pipes[3][2], GError **error)
 }
 
 static gboolean
-start_daemon (InfHostLease *self, char **argv, InfLinkIncoming *incoming, GError **error)
+start_step (InfHostLease *self, InfLinkIncoming *incoming, GError **error)
 {
   int pipes[3][2];
 
@@ -422,14 +401,11 @@ start_daemon (InfHostLease *self, char **argv, InfLinkIncoming *incoming, GError
     return FALSE;
   const int fds[3] = { pipes[0][0], pipes[1][1], pipes[2][1] };
   InfSplice splice = { .in_fd = pipes[1][0], .out_fd = pipes[0][1], .err_fd = pipes[2][0] };
-  Exec *exec = g_new0 (Exec, 1);
 
-  exec->lease = g_object_ref (self);
-  exec->channel = inf_link_incoming_accept (incoming, &splice);
-  g_ptr_array_add (self->channels, g_object_ref (exec->channel));
-  g_signal_connect (exec->channel, "closed", G_CALLBACK (on_channel_closed), self);
-  inf_sandbox_exec_async (self->sandbox, (const char *const *)argv, NULL, self->prepare.working_dir,
-                          fds, NULL, on_daemon_ended, exec);
+  self->channel = inf_link_incoming_accept (incoming, &splice);
+  g_signal_connect (self->channel, "closed", G_CALLBACK (on_channel_closed), self);
+  inf_sandbox_exec_async (self->sandbox, (const char *[]){ INF_STEP_PATH, NULL }, NULL, "/", fds,
+                          NULL, on_step_ended, g_object_ref (self));
   for (guint i = 0; i < 3; i++)
     close (fds[i]);
   return TRUE;
@@ -454,40 +430,26 @@ hold_links (InfHostLease *self)
 /**
  * inf_host_lease_exec:
  * @lease: must have been checked
- * @command_line: the untrusted command that mpiexec passed to its launch agent; parsed without a
- *   shell
- * @incoming: (transfer full): the channel for the command's standard streams
+ * @incoming: (transfer full): the submitter's channel for the standard streams
+ *
+ * Starts `infinity-step`, which reads the job's command from the channel. This node does not parse
+ * the command, because the sandbox contains whatever it does.
  */
 void
-inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncoming *incoming)
+inf_host_lease_exec (InfHostLease *lease, InfLinkIncoming *incoming)
 {
   g_autoptr (GError) error = NULL;
-  g_auto (GStrv) argv = NULL;
 
   if (lease->end_reason)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_DECLINED, lease->end_reason);
-  else if (!lease->sandbox || lease->state > INF_HOST_LEASE_RUNNING || lease->is_stopping)
+  else if (!lease->sandbox || lease->state != INF_HOST_LEASE_READY || lease->is_stopping)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID, "the lease is not ready to run");
-  else if (lease->channels->len >= MAX_DAEMONS)
-    g_set_error (&error, INF_ERROR, INF_ERROR_REFUSED, "the lease is already running %u commands",
-                 MAX_DAEMONS);
-  else if (g_str_has_prefix (command_line, INF_LONE_COMMAND_PREFIX))
-    argv = inf_lone_command_read (command_line + strlen (INF_LONE_COMMAND_PREFIX), &error);
-  else
-    argv = inf_daemon_command_read (inf_open_mpi_find (lease->open_mpi_version), command_line,
-                                    &error);
-  if (error)
+  if (error || !start_step (lease, incoming, &error))
     {
       inf_link_incoming_reject (incoming, error);
       return;
     }
-  if (!start_daemon (lease, argv, incoming, &error))
-    {
-      inf_link_incoming_reject (incoming, error);
-      return;
-    }
-  if (!lease->holds)
-    hold_links (lease);
+  hold_links (lease);
   inf_meter_host_launched (lease->meter, g_get_monotonic_time ());
   inf_host_lease_set_state (lease, INF_HOST_LEASE_RUNNING);
   inf_host_lease_arm_timer (lease);

@@ -53,7 +53,6 @@ inf_host_lease_finalize (GObject *object)
   release_software (self);
   inf_host_lease_drop_files (self);
   inf_lease_prepare_clear (&self->prepare);
-  g_ptr_array_unref (self->channels);
   g_ptr_array_unref (self->stop_waiters);
   g_clear_pointer (&self->meter, inf_meter_host_free);
   g_clear_pointer (&self->last_voucher, g_bytes_unref);
@@ -83,7 +82,6 @@ inf_host_lease_init (InfHostLease *self)
   self->cancellable = g_cancellable_new ();
   self->log_fd = -1;
   self->progress_fraction = -1;
-  self->channels = g_ptr_array_new_with_free_func (g_object_unref);
   self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
   inf_lease_prepare_init (&self->prepare);
 }
@@ -418,8 +416,8 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
   g_clear_slist (&lease->holds, (GDestroyNotify)inf_link_hold_release);
   inf_host_lease_close_internet (lease);
   /* Closing a channel without an exit status shows the submitter that the host ended the job. */
-  for (guint i = 0; reason && i < lease->channels->len; i++)
-    inf_link_channel_close (lease->channels->pdata[i]);
+  if (reason && lease->channel)
+    inf_link_channel_close (lease->channel);
   if (lease->sandbox)
     inf_sandbox_stop_async (lease->sandbox, NULL, on_sandbox_stopped, g_object_ref (lease));
   else
@@ -494,7 +492,7 @@ inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint no
   gint64 end_us = g_get_monotonic_time () + (gint64)notice_s * G_USEC_PER_SEC;
 
   /* The program has already exited, so do not report a reason that would fail the attempt. */
-  if (lease->state == INF_HOST_LEASE_RUNNING && lease->channels->len == 0)
+  if (lease->state == INF_HOST_LEASE_RUNNING && !lease->channel)
     {
       inf_host_lease_end_async (lease, NULL, callback, user_data);
       return;

@@ -13,7 +13,7 @@
  * @INF_HOST_LEASE_SIGNED: slots are reserved, but no files have arrived
  * @INF_HOST_LEASE_STAGING: the software and the input files are being downloaded
  * @INF_HOST_LEASE_READY: the files are in place; `lease.check` then starts the sandbox
- * @INF_HOST_LEASE_RUNNING: the Open MPI daemon has been started
+ * @INF_HOST_LEASE_RUNNING: the job's command or the step server has been started
  * @INF_HOST_LEASE_STOPPED: all processes have ended; the submitter can fetch the outputs and the
  *   bill
  * @INF_HOST_LEASE_CLOSED: the lease is settled or abandoned, and can be freed
@@ -80,7 +80,7 @@ void inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, gui
 void inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call,
                              const InfSoftwareLimits *limits, InfSoftwareDownload *leader);
 void inf_host_lease_check (InfHostLease *lease, InfLinkCall *call);
-void inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncoming *incoming);
+void inf_host_lease_exec (InfHostLease *lease, InfLinkIncoming *incoming);
 void inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher);
 void inf_host_lease_handle_notice (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_terminate (InfHostLease *lease, InfLinkCall *call);

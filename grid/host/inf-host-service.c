@@ -768,16 +768,16 @@ static void
 on_exec (InfLinkIncoming *incoming, gpointer user_data)
 {
   InfHostService *self = user_data;
-  g_auto (InfExecHeader) header = { 0 };
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   g_autoptr (GError) error = NULL;
   InfHostLease *lease = NULL;
 
-  inf_exec_header_init (&header);
-  if (inf_exec_header_decode (&header, inf_link_incoming_get_header (incoming), &error))
-    lease = inf_host_service_lookup (self, header.lease_id);
+  if (inf_lease_ref_decode (lease_id, inf_link_incoming_get_header (incoming), INF_KIND_EXEC_HEADER,
+                            &error))
+    lease = inf_host_service_lookup (self, lease_id);
   if (lease && inf_host_lease_is_submitter (lease, inf_link_incoming_get_peer_id (incoming)))
     {
-      inf_host_lease_exec (lease, header.command_line, incoming);
+      inf_host_lease_exec (lease, incoming);
       return;
     }
   if (!error)

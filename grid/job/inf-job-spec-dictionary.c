@@ -297,20 +297,20 @@ static void
 read_nodes_and_slots (InfJobSpec *spec, GVariant *dictionary)
 {
   if (spec->ranks == 0 && spec->commands->len == 0)
-    spec->ranks = inf_host_slots_count ((const char *const *)spec->hosts);
+    spec->ranks = inf_job_spec_fit_listed_ranks (spec);
 
   guint ranks = spec->ranks > 0 ? inf_job_spec_count_ranks (spec) : 0;
   guint n_named = g_strv_length (spec->hosts);
 
   spec->nodes = ranks > 0 ? 0 : 1;
-  spec->slots = ranks > 0 || spec->all_slots ? 0 : 1;
+  spec->slots = ranks > 0 || spec->all_slots ? 0 : MAX (spec->cpus_per_rank, 1);
   g_variant_lookup (dictionary, "slots", "u", &spec->slots);
   if (g_variant_lookup (dictionary, "nodes", "u", &spec->nodes) && (spec->nodes > 0 || ranks == 0))
     return;
   if (n_named > 0)
     spec->nodes = spec->slots > 0 || spec->all_slots ? n_named : MIN (n_named, ranks);
   else if (ranks > 0 && spec->slots > 0)
-    spec->nodes = (ranks - 1) / spec->slots + 1;
+    spec->nodes = (ranks - 1) / MAX (inf_job_spec_fit_ranks (spec, spec->slots), 1) + 1;
 }
 
 /* Returns whether an argument is @name or a path below it, either alone or after a prefix such

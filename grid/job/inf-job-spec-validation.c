@@ -231,6 +231,16 @@ validate_commands (const InfJobSpec *spec, GError **error)
 static gboolean
 validate_ranks (const InfJobSpec *spec, GError **error)
 {
+  if (!validate_number ("the number of CPUs per rank", spec->cpus_per_rank, 0,
+                        INF_JOB_SPEC_MAX_SLOTS, error))
+    return FALSE;
+  if (spec->slots > 0 && spec->slots < spec->cpus_per_rank)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "a rank with %u CPUs does not fit in %u slots; omit --slots",
+                   spec->cpus_per_rank, spec->slots);
+      return FALSE;
+    }
   if (spec->all_slots && (spec->slots > 0 || spec->ranks > 0 || spec->commands->len > 0))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
@@ -247,7 +257,7 @@ validate_ranks (const InfJobSpec *spec, GError **error)
                            INF_JOB_SPEC_MAX_NODES, error))
     return FALSE;
   guint ranks = inf_job_spec_count_ranks (spec);
-  if (spec->slots > 0 && ranks > spec->nodes * spec->slots)
+  if (spec->slots > 0 && ranks > spec->nodes * inf_job_spec_fit_ranks (spec, spec->slots))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "%u ranks do not fit in %u × %u slots; omit --slots", ranks, spec->nodes,
@@ -295,12 +305,12 @@ validate_host_slots (const InfJobSpec *spec, GError **error)
       guint slots;
       g_autofree char *name = inf_host_slots_parse (*entry, &slots);
 
-      if (slots == 0 || slots > INF_JOB_SPEC_MAX_SLOTS
+      if (inf_job_spec_fit_ranks (spec, slots) == 0 || slots > INF_JOB_SPEC_MAX_SLOTS
           || inf_host_slots_lookup ((const char *const *)entry + 1, name, NULL))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "invalid host '%s': list each host once, with 1 to %d slots", *entry,
-                       INF_JOB_SPEC_MAX_SLOTS);
+                       "invalid host '%s': list each host once, with %u to %d slots", *entry,
+                       MAX (spec->cpus_per_rank, 1), INF_JOB_SPEC_MAX_SLOTS);
           return FALSE;
         }
     }
@@ -308,7 +318,7 @@ validate_host_slots (const InfJobSpec *spec, GError **error)
     g_set_error_literal (
         error, INF_ERROR, INF_ERROR_INVALID,
         "a host list with slot counts conflicts with the number of nodes or slots");
-  else if (inf_job_spec_count_ranks (spec) > n_slots)
+  else if (inf_job_spec_count_ranks (spec) > inf_job_spec_fit_listed_ranks (spec))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                  "%u ranks do not fit in the %u slots of the host list",
                  inf_job_spec_count_ranks (spec), n_slots);

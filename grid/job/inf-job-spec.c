@@ -1,6 +1,7 @@
 #include "grid/job/inf-job-spec.h"
 
 #include "common/inf-error.h"
+#include "common/inf-host-slots.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-wire.h"
 #include "grid/job/inf-job-name.h"
@@ -279,6 +280,27 @@ inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text)
   return g_strdup (*job_path ? job_path : ".");
 }
 
+/* Returns how many of the job's ranks fit into @slots slots of one host. */
+guint
+inf_job_spec_fit_ranks (const InfJobSpec *spec, guint slots)
+{
+  return slots / MAX (spec->cpus_per_rank, 1);
+}
+
+/* Returns how many ranks fit on the hosts of a NAME:SLOTS list, or 0 if there is no such list. */
+guint
+inf_job_spec_fit_listed_ranks (const InfJobSpec *spec)
+{
+  guint ranks = 0, slots;
+
+  for (char **entry = spec->hosts; *entry; entry++)
+    {
+      g_free (inf_host_slots_parse (*entry, &slots));
+      ranks += inf_job_spec_fit_ranks (spec, slots);
+    }
+  return ranks;
+}
+
 /**
  * inf_job_spec_count_ranks:
  * @spec: a valid job description
@@ -289,7 +311,8 @@ inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text)
 guint
 inf_job_spec_count_ranks (const InfJobSpec *spec)
 {
-  guint ranks = spec->ranks > 0 ? spec->ranks : spec->nodes * spec->slots;
+  guint ranks
+      = spec->ranks > 0 ? spec->ranks : spec->nodes * inf_job_spec_fit_ranks (spec, spec->slots);
 
   for (guint i = 0; i < spec->commands->len; i++)
     ranks += ((InfJobCommand *)spec->commands->pdata[i])->ranks;

@@ -180,6 +180,8 @@ const char *inf_job_spec_get_working_dir (const InfJobSpec *spec);
 const char *inf_job_spec_get_program (const InfJobSpec *spec, guint index);
 char *inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text);
+guint inf_job_spec_fit_ranks (const InfJobSpec *spec, guint slots);
+guint inf_job_spec_fit_listed_ranks (const InfJobSpec *spec);
 guint inf_job_spec_count_ranks (const InfJobSpec *spec);
 gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
 gboolean inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path);

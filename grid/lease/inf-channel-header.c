@@ -2,58 +2,8 @@
 
 #include "grid/lease/inf-message-private.h"
 
-#define EXEC_TYPE "(ays)"
 #define NET_TYPE "(ayuquq)"
 #define NET_MAX_SIZE_BYTES 256
-
-void
-inf_exec_header_init (InfExecHeader *header)
-{
-  *header = (InfExecHeader){ 0 };
-}
-
-void
-inf_exec_header_clear (InfExecHeader *header)
-{
-  g_clear_pointer (&header->command_line, g_free);
-}
-
-GBytes *
-inf_exec_header_encode (const InfExecHeader *header)
-{
-  return inf_wire_encode (
-      INF_KIND_EXEC_HEADER,
-      g_variant_new ("(@ays)",
-                     inf_wire_variant_from_data (header->lease_id, sizeof header->lease_id),
-                     header->command_line));
-}
-
-/**
- * inf_exec_header_decode:
- * @header: (out caller-allocates): free with inf_exec_header_clear(); unchanged on failure
- * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- *
- * Decodes untrusted bytes. The caller must still validate the command line.
- */
-gboolean
-inf_exec_header_decode (InfExecHeader *header, GBytes *bytes, GError **error)
-{
-  g_autoptr (GVariant) body
-      = inf_wire_decode (bytes, INF_KIND_EXEC_HEADER, G_VARIANT_TYPE (EXEC_TYPE),
-                         INF_EXEC_MAX_COMMAND_BYTES + 256, error);
-  g_autoptr (GVariant) id = NULL;
-  const char *command_line;
-
-  if (!body)
-    return FALSE;
-  g_variant_get (body, "(@ay&s)", &id, &command_line);
-  if (!*command_line || strlen (command_line) > INF_EXEC_MAX_COMMAND_BYTES)
-    return inf_message_invalid (error, "command line is empty or too long");
-  if (!inf_message_get_fixed (id, header->lease_id, sizeof header->lease_id, "lease id", error))
-    return FALSE;
-  header->command_line = g_strdup (command_line);
-  return TRUE;
-}
 
 GBytes *
 inf_net_header_encode (const InfNetHeader *header)

@@ -75,5 +75,5 @@
 
 /* The names of the services for which a byte stream (channel) can be opened to a host. Each is
  * annotated with the header that opens it. */
-#define INF_SERVICE_EXEC "infinity-exec" /* InfExecHeader; ends with an exit status */
+#define INF_SERVICE_EXEC "infinity-exec" /* lease id; ends with an exit status */
 #define INF_SERVICE_NET "infinity-net"   /* InfNetHeader */

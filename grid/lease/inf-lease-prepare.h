@@ -13,11 +13,11 @@
 
 /**
  * InfLeaseParticipant:
- * @index: the node's number in the job's virtual network; the submitter, which runs mpiexec, is 1
- *   and hosts start at 2
+ * @index: the node's number in the job's virtual network; the submitter is 1 and hosts
+ *   start at 2
  * @peer_id: the SHA-256 of @public_key
  * @addresses: (array zero-terminated=1): the node's listening addresses, as "ip:port"
- * @slots: the number of ranks; 0 for the submitter's entry
+ * @slots: the number of leased slots; 0 for the submitter's entry
  *
  * One node that takes part in a job.
  */

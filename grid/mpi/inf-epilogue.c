@@ -5,30 +5,30 @@
 
 #define LOST_DAEMON_TEXT "has lost communication with a remote daemon"
 
-/* mpiexec frames what it says with lines of so many dashes. */
+/* mpiexec frames its messages with lines of this many dashes. */
 #define N_DASHES 74
-/* mpiexec and shells end with this and the number of the signal that ended their child. */
+/* mpiexec and shells exit with this value plus the number of the signal that killed a child. */
 #define SIGNAL_BASE 128
 
 void
 inf_epilogue_clear (InfEpilogue *self)
 {
-  g_free (self->last_words[0]);
-  g_free (self->last_words[1]);
+  g_free (self->last_output[0]);
+  g_free (self->last_output[1]);
   g_free (self->library);
   g_free (self->node);
   *self = (InfEpilogue){ 0 };
 }
 
 static const char *
-find_behind (const char *line, const char *words)
+find_after (const char *line, const char *words)
 {
   const char *found = strstr (line, words);
 
   return found ? found + strlen (words) : NULL;
 }
 
-/* The first that is named counts: the others end because of it. */
+/* Only the first rank that mpiexec names counts, because its failure ends the others. */
 static void
 take_rank (InfEpilogue *self, const char *number)
 {
@@ -41,19 +41,19 @@ take_rank (InfEpilogue *self, const char *number)
 static void
 read_mpiexec (InfEpilogue *self, const char *line)
 {
-  const char *aborter = find_behind (line, "MPI_ABORT was invoked on rank ");
-  const char *process = find_behind (line, "Process name: [");
-  const char *node = strstr (line, " process rank ") ? find_behind (line, " on node ") : NULL;
+  const char *aborter = find_after (line, "MPI_ABORT was invoked on rank ");
+  const char *process = find_after (line, "Process name: [");
+  const char *node = strstr (line, " process rank ") ? find_after (line, " on node ") : NULL;
 
   if (node && !self->has_rank && !self->node)
     self->node = g_strndup (node, strcspn (node, " "));
   self->is_aborted = self->is_aborted || aborter;
   if (strstr (line, LOST_DAEMON_TEXT))
     self->has_lost_daemon = TRUE;
-  /* in another communicator a rank has another number */
+  /* Ranks are numbered differently in other communicators. */
   if (strstr (line, "MPI_COMM_WORLD"))
     take_rank (self, aborter);
-  take_rank (self, find_behind (line, " process rank "));
+  take_rank (self, find_after (line, " process rank "));
   if (process && strchr (process, ','))
     take_rank (self, strrchr (process, ',') + 1);
 }
@@ -61,8 +61,8 @@ read_mpiexec (InfEpilogue *self, const char *line)
 static void
 read_loader (InfEpilogue *self, const char *line)
 {
-  const char *library = find_behind (line, "error while loading shared libraries: ");
-  const char *version = find_behind (line, ": version `");
+  const char *library = find_after (line, "error while loading shared libraries: ");
+  const char *version = find_after (line, ": version `");
 
   if (library && strstr (library, "No such file"))
     self->library = g_strndup (library, strcspn (library, ":"));
@@ -70,9 +70,9 @@ read_loader (InfEpilogue *self, const char *line)
     self->library = g_strndup (version, strcspn (version, "'"));
 }
 
-/* Not a row of asterisks, and not Open MPI's own "[host:pid] …". */
+/* Returns FALSE for a row of punctuation, and for Open MPI's own "[host:pid] …" lines. */
 static gboolean
-says_something (const char *line)
+is_informative (const char *line)
 {
   const char *colon = line + strcspn (line, " :");
 
@@ -87,15 +87,15 @@ says_something (const char *line)
 static void
 read_program (InfEpilogue *self, const char *line, gboolean is_error)
 {
-  char **last_words = &self->last_words[is_error ? 1 : 0];
+  char **last_output = &self->last_output[is_error ? 1 : 0];
 
-  if (!says_something (line))
+  if (!is_informative (line))
     return;
-  g_free (*last_words);
-  *last_words = g_strdup (line);
+  g_free (*last_output);
+  *last_output = g_strdup (line);
 }
 
-/* Returns: (nullable): where mpiexec's dashes begin. A rank's unfinished line may stand before. */
+/* Returns: (nullable): where mpiexec's dashes begin. They may follow a rank's partial line. */
 static const char *
 find_frame (const char *line)
 {
@@ -108,8 +108,7 @@ find_frame (const char *line)
 
 /**
  * inf_epilogue_add_line:
- * @self: what is known so far
- * @line: the next line of the output, UTF-8 without its end
+ * @line: the next line of the output, in UTF-8, without the newline
  * @is_error: whether it came on standard error
  */
 void
@@ -155,18 +154,17 @@ explain_status (guint exit_status)
 
 /**
  * inf_epilogue_explain:
- * @self: after the last line
- * @exit_status: mpiexec's
- * @host: (nullable): where it happened
+ * @exit_status: the exit status of mpiexec
+ * @host: (nullable): the name of the failed rank's host
  *
- * Returns: (transfer full): who ended the job, what that usually means, and the program's last
- *   words; as much of that as is known, which may be ""
+ * Returns: (transfer full): the rank that ended the job, the likely cause and the program's last
+ *   output, as far as they are known; may be ""
  */
 char *
 inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host)
 {
   const char *what = self->is_aborted ? "called MPI_Abort" : explain_status (exit_status);
-  const char *words = self->last_words[1] ? self->last_words[1] : self->last_words[0];
+  const char *words = self->last_output[1] ? self->last_output[1] : self->last_output[0];
 
   if (self->has_lost_daemon && !self->has_rank)
     return g_strdup ("Open MPI lost contact with its daemon on a host");
@@ -181,7 +179,7 @@ inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *ho
   if (host)
     g_string_append_printf (text, " on %s", host);
   g_string_append_printf (text, " %s", what ? what : "failed");
-  /* after other signals they are the end of some library's backtrace */
+  /* After other signals, the last output is only the end of a backtrace. */
   if (words && (self->is_aborted || !what || exit_status == SIGNAL_BASE + SIGABRT))
     g_string_append_printf (text, "; last output: %s", words);
   return g_string_free (text, FALSE);

@@ -5,13 +5,13 @@
 /**
  * InfEpilogue:
  * @has_rank: whether mpiexec has named the rank that ended the job
- * @rank: that one
+ * @rank: that rank
  * @node: (nullable): the address or name of its host, which mpiexec gives after a signal
  * @is_aborted: whether it called MPI_Abort()
- * @has_lost_daemon: whether mpiexec gave up because one of its daemons was gone
+ * @has_lost_daemon: whether mpiexec exited because it lost one of its daemons
  *
- * How a program ended, as far as what it and mpiexec printed tells. All zero before the first line.
- * A program can print anything: no host is blamed, and nothing is paid, because of this.
+ * How a program ended, according to its output and mpiexec's. Initialize it to zero. A program can
+ * print anything, so this must not affect payments or which host is blamed.
  */
 typedef struct
 {
@@ -22,9 +22,9 @@ typedef struct
   gboolean has_lost_daemon;
 
   /*< private >*/
-  gboolean is_framed;  /* mpiexec is speaking */
-  char *last_words[2]; /* on standard output and error */
-  char *library;       /* that the loader missed */
+  gboolean is_framed;   /* inside one of mpiexec's messages */
+  char *last_output[2]; /* the last line of standard output and error */
+  char *library;        /* the library that the loader did not find */
 } InfEpilogue;
 
 gssize inf_epilogue_find_lost_daemon (const char *text, gsize size_bytes);

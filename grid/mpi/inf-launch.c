@@ -1,187 +1,260 @@
 #include "grid/mpi/inf-launch.h"
 
 #include "common/inf-error.h"
-#include "grid/sandbox/inf-sandbox-config.h"
-#include "grid/mpi/inf-open-mpi-private.h"
+#include "common/inf-paths.h"
+#include "grid/mpi/inf-step-protocol.h"
 
+#include <errno.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+/**
+ * inf_launch_configure_sandbox:
+ * @config: a host's sandbox
+ * @log: (nullable): the absolute path of a FIFO on this machine, for a copy of the ranks' output
+ *
+ * Adds the helper programs that start a job.
+ */
+void
+inf_launch_configure_sandbox (InfSandboxConfig *config, const char *log)
+{
+  g_autofree char *step = inf_paths_helper ("infinity-step");
+  g_autofree char *tee = inf_paths_helper ("infinity-tee");
+
+  inf_sandbox_config_add_bind (config, step, INF_STEP_PATH);
+  inf_sandbox_config_add_bind (config, tee, INF_TEE_PATH);
+  if (log)
+    inf_sandbox_config_add_bind (config, log, INF_TEE_LOG_PATH);
+}
 
 static guint
-count_ranks (const InfLaunch *launch)
-{
-  guint n_ranks = launch->n_ranks;
-
-  for (guint i = 0; i < launch->n_further; i++)
-    n_ranks += launch->further[i].n_ranks;
-  return n_ranks;
-}
-
-static gboolean
-check_hosts (const InfLaunch *launch, guint *ret_n_slots, GError **error)
-{
-  guint n_slots = 0;
-
-  for (guint i = 0; i < launch->n_hosts; i++)
-    {
-      const InfLaunchHost *host = &launch->hosts[i];
-
-      if (!inf_sandbox_index_is_valid (host->index) || host->index == INF_SANDBOX_LAUNCHER_INDEX
-          || host->n_slots == 0)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "invalid launch host: index %u with %u slots", host->index, host->n_slots);
-          return FALSE;
-        }
-      n_slots += host->n_slots;
-    }
-  if (launch->n_hosts == 0 || count_ranks (launch) > n_slots)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%u ranks do not fit on %u hosts with %u slots", count_ranks (launch),
-                   launch->n_hosts, n_slots);
-      return FALSE;
-    }
-  *ret_n_slots = n_slots;
-  return TRUE;
-}
-
-static gboolean
-check_program (const char *program, GError **error)
-{
-  if (program && *program && *program != '-'
-      && (g_path_is_absolute (program) || !strchr (program, '/')))
-    return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "invalid program '%s': expected an absolute path in the sandbox or a program name",
-               program ? program : "");
-  return FALSE;
-}
-
-static void
-add_words (GPtrArray *argv, const char *first, const char *second)
-{
-  g_ptr_array_add (argv, g_strdup (first));
-  if (second)
-    g_ptr_array_add (argv, g_strdup (second));
-}
-
-static char *
-host_list (const InfLaunch *launch)
-{
-  GString *list = g_string_new (NULL);
-
-  for (guint i = 0; i < launch->n_hosts; i++)
-    {
-      g_autofree char *address = inf_sandbox_address_text (launch->hosts[i].index);
-      g_string_append_printf (list, "%s%s:%u", i ? "," : "", address, launch->hosts[i].n_slots);
-    }
-  return g_string_free (list, FALSE);
-}
-
-/* A shell chooses the command by its rank, and puts back each ":", which nothing hides from
- * mpiexec. Its script has numbers only, no word of anybody's: these are its parameters. */
-static void
-add_shell (GPtrArray *argv, const InfLaunchCommand *commands, guint n_commands)
-{
-  g_autoptr (GString) script = g_string_new (NULL);
-  guint n_words = 0, n_ranks = 0;
-
-  for (guint i = 0; i < n_commands; i++)
-    {
-      n_ranks += commands[i].n_ranks;
-      if (i + 1 < n_commands)
-        g_string_append_printf (script, "[ $OMPI_COMM_WORLD_RANK -lt %u ] && ", n_ranks);
-      g_string_append_printf (script, "exec \"${%u}\"", n_words++);
-      for (const char *const *word = commands[i].args; word && *word; word++)
-        if (g_str_equal (*word, ":"))
-          g_string_append (script, " :");
-        else
-          g_string_append_printf (script, " \"${%u}\"", n_words++);
-      g_string_append (script, "; ");
-    }
-  add_words (argv, "/bin/sh", NULL);
-  add_words (argv, "-c", script->str);
-}
-
-/* Adds what is one program to mpiexec. */
-static void
-add_commands (GPtrArray *argv, const InfLaunchCommand *commands, guint n_commands,
-              const char *working_dir, const char *const *env)
+count_ranks (const InfLaunchCommand *commands, guint n_commands)
 {
   guint n_ranks = 0;
 
   for (guint i = 0; i < n_commands; i++)
     n_ranks += commands[i].n_ranks;
-  g_autofree char *number = g_strdup_printf ("%u", n_ranks);
-  add_words (argv, "-np", number);
-  add_words (argv, "--wdir", working_dir ? working_dir : INF_SANDBOX_JOB_DIR);
-  for (; env && *env; env++)
-    add_words (argv, "-x", *env);
-  if (n_commands > 1 || (commands[0].args && g_strv_contains (commands[0].args, ":")))
-    add_shell (argv, commands, n_commands);
+  return n_ranks;
+}
+
+static guint
+count_capacity (const InfLaunchHost *hosts, guint n_hosts)
+{
+  guint n_ranks = 0;
+
+  for (guint i = 0; i < n_hosts; i++)
+    n_ranks += hosts[i].n_ranks;
+  return n_ranks;
+}
+
+static gboolean
+check_launch (const InfLaunch *launch, GError **error)
+{
+  guint n_ranks = count_ranks (launch->commands, launch->n_commands);
+
+  if (n_ranks == 0 || n_ranks > count_capacity (launch->hosts, launch->n_hosts))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "cannot place %u ranks on %u hosts",
+                   n_ranks, launch->n_hosts);
+      return FALSE;
+    }
+  if (n_ranks > 1 && !launch->launcher)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "cannot start %u ranks without Open MPI",
+                   n_ranks);
+      return FALSE;
+    }
+  for (guint i = 0; i < launch->n_commands; i++)
+    {
+      const char *program = launch->commands[i].program;
+
+      if (*program && *program != '-' && (*program == '/' || !strchr (program, '/')))
+        continue;
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "invalid program '%s': expected an absolute path or a program name", program);
+      return FALSE;
+    }
+  return TRUE;
+}
+
+static void
+add_word (GString *setup, const char *word)
+{
+  g_string_append_len (setup, word, (gssize)strlen (word) + 1);
+}
+
+static void
+add_words (GString *setup, const char *const *words)
+{
+  for (; words && *words; words++)
+    add_word (setup, *words);
+}
+
+static void
+add_number (GString *setup, guint number)
+{
+  g_string_append_printf (setup, "%u%c", number, '\0');
+}
+
+static void
+add_host_file (GString *setup, const InfLaunch *launch)
+{
+  for (guint i = 0; i < launch->n_hosts; i++)
+    {
+      g_autofree char *address = inf_sandbox_address_text (launch->hosts[i].index);
+      g_string_append_printf (setup, "%s slots=%u\n", address, launch->hosts[i].n_ranks);
+    }
+  g_string_append_c (setup, '\0');
+}
+
+/* Adds the variables with which any call of mpiexec on the first host uses the job's hosts. */
+static void
+add_mpi_env (GString *setup, const InfLaunch *launch)
+{
+  g_auto (GStrv) env = inf_open_mpi_build_env (launch->mpi, INF_STEP_PATH);
+
+  add_words (setup, (const char *const *)env);
+  add_words (setup, launch->mpi->job_parameters);
+  /* Open MPI 4 would take the first orted in PATH. Open MPI 5 finds its own daemon. */
+  if (launch->mpi->major == 4 && g_path_is_absolute (launch->launcher))
+    {
+      g_autofree char *dir = g_path_get_dirname (launch->launcher);
+      g_string_append_printf (setup, "OMPI_MCA_orte_launch_agent=%s/orted%c", dir, '\0');
+    }
+  /* mpiexec forwards its own parameters to the ranks, and they may override those from -x. */
+  for (const char *const *entry = launch->rank_env; entry && *entry; entry++)
+    if (g_str_has_prefix (*entry, "OMPI_MCA_"))
+      add_word (setup, *entry);
+}
+
+/* Adds a command that chooses among @commands by its rank; see infinity-tee.c. */
+static void
+add_selector (GString *setup, const InfLaunchCommand *commands, guint n_commands)
+{
+  add_words (setup, (const char *[]){ INF_TEE_PATH, "--select", NULL });
   for (guint i = 0; i < n_commands; i++)
     {
-      add_words (argv, commands[i].program, NULL);
+      add_number (setup, commands[i].n_ranks);
+      add_word (g_string_append_c (setup, '='), commands[i].program);
       for (const char *const *word = commands[i].args; word && *word; word++)
-        if (!g_str_equal (*word, ":"))
-          add_words (argv, *word, NULL);
+        add_word (g_string_append_c (setup, '='), *word);
     }
 }
 
-/* Ranks fill one host after the other, unless the last would get none: then they are dealt out. */
-static gboolean
-is_dealt (const InfLaunch *launch)
+/* Adds @commands as a single application context of mpiexec. */
+static void
+add_context (GString *setup, const InfLaunch *launch, const InfLaunchCommand *commands,
+             guint n_commands)
 {
-  guint n_ranks = count_ranks (launch), n_slots = 0;
+  add_words (setup, (const char *[]){ "--wdir", launch->working_dir, "-np", NULL });
+  add_number (setup, count_ranks (commands, n_commands));
+  for (const char *const *entry = launch->rank_env; entry && *entry; entry++)
+    add_words (setup, (const char *[]){ "-x", *entry, NULL });
+  /* mpiexec has no way to quote a ":". */
+  if (n_commands > 1 || (commands->args && g_strv_contains (commands->args, ":")))
+    add_selector (setup, commands, n_commands);
+  else
+    {
+      add_word (setup, commands->program);
+      add_words (setup, commands->args);
+    }
+}
 
-  for (guint i = 0; i + 1 < launch->n_hosts; i++)
-    n_slots += launch->hosts[i].n_slots;
-  return n_ranks > 0 && n_ranks <= n_slots;
+/* Debian's and Ubuntu's builds of Open MPI 5 crash on "a : b"
+ * (github.com/open-mpi/ompi/issues/13303). */
+static gboolean
+supports_several_contexts (const InfLaunch *launch)
+{
+  return launch->mpi->major == 4
+         || (g_path_is_absolute (launch->launcher)
+             && !g_str_has_prefix (launch->launcher, "/usr/bin/"));
+}
+
+static void
+add_mpiexec (GString *setup, const InfLaunch *launch)
+{
+  guint n_together = supports_several_contexts (launch) ? 1 : launch->n_commands;
+
+  /* With a path in argv[0], Open MPI 4 would put its own directory first in each rank's PATH, ahead
+   * of the user's environment. */
+  add_words (setup, (const char *[]){ launch->launcher, "mpiexec", NULL });
+  /* Ranks fill one host after another, unless that would leave the last host idle. */
+  if (count_ranks (launch->commands, launch->n_commands)
+      <= count_capacity (launch->hosts, launch->n_hosts - 1))
+    add_words (setup, (const char *[]){ "--map-by", "node", NULL });
+  for (guint i = 0; i < launch->n_commands; i += n_together)
+    {
+      if (i > 0)
+        add_word (setup, ":");
+      add_context (setup, launch, launch->commands + i, n_together);
+    }
+}
+
+/* Adds the rest of the environment and the command for a process that runs without mpiexec, which
+ * would take longer than all the rest of a short job. */
+static void
+add_lone_process (GString *setup, const InfLaunch *launch)
+{
+  add_words (setup, launch->rank_env);
+  add_words (setup, (const char *[]){ "OMPI_COMM_WORLD_RANK=0", "OMPI_COMM_WORLD_SIZE=1",
+                                      "OMPI_COMM_WORLD_LOCAL_RANK=0",
+                                      "OMPI_COMM_WORLD_LOCAL_SIZE=1", "", NULL });
+  add_words (setup, (const char *[]){ INF_TEE_PATH, INF_TEE_PATH, "--alone",
+                                      launch->commands->program, NULL });
+  add_words (setup, launch->commands->args);
+}
+
+static int
+open_frame (const GString *setup, GError **error)
+{
+  const InfStepFrameHeader header = { g_htonl (INF_STEP_SETUP), g_htonl ((guint32)setup->len) };
+
+  if (setup->len > INF_STEP_MAX_FRAME_BYTES)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                           "the job's arguments and environment are too long");
+      return -1;
+    }
+  int fd = memfd_create ("infinity-setup", MFD_CLOEXEC);
+  if (fd >= 0 && pwrite (fd, &header, sizeof header, 0) == sizeof header
+      && pwrite (fd, setup->str, setup->len, sizeof header) == (gssize)setup->len)
+    return fd;
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot prepare the job's command: %s",
+               g_strerror (errno));
+  if (fd >= 0)
+    close (fd);
+  return -1;
 }
 
 /**
- * inf_launch_argv:
- * @launch: what to run where
- * @error: #INF_ERROR_INVALID
+ * inf_launch_open_setup:
+ * @position: the host's position in the list of hosts, from 0
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE or #INF_ERROR_FAILED
  *
- * The command line holds what makes the launch; what every
- * participant must agree about is in its sandbox, by inf_open_mpi_configure().
+ * Creates the standard input for `infinity-step` on one host. It makes the first host run the job's
+ * command, and every other host a step server.
  *
- * Returns: (transfer full) (nullable): the mpiexec command to run in the launcher's sandbox
+ * Returns: (transfer full): a file descriptor, or -1
  */
-char **
-inf_launch_argv (const InfLaunch *launch, GError **error)
+int
+inf_launch_open_setup (const InfLaunch *launch, guint position, GError **error)
 {
-  g_autoptr (GPtrArray) argv = NULL;
-  guint n_slots = 0;
+  g_autoptr (GString) setup = g_string_new (NULL);
 
-  if (!check_hosts (launch, &n_slots, error))
-    return NULL;
-  guint n_commands = 1 + launch->n_further;
-  g_autofree InfLaunchCommand *commands = g_new (InfLaunchCommand, n_commands);
-  commands[0] = (InfLaunchCommand){ launch->n_ranks ? launch->n_ranks : n_slots, launch->program,
-                                    launch->args };
-  for (guint i = 1; i < n_commands; i++)
-    commands[i] = launch->further[i - 1];
-  for (guint i = 0; i < n_commands; i++)
-    if (!check_program (commands[i].program, error))
-      return NULL;
-
-  argv = g_ptr_array_new_with_free_func (g_free);
-  g_autofree char *hosts = host_list (launch);
-  add_words (argv, "mpiexec", "--leave-session-attached");
-  /* Each host sees the whole machine: two participants on it would be bound to the same cores. */
-  add_words (argv, "--bind-to", "none");
-  if (is_dealt (launch))
-    add_words (argv, "--map-by", "node");
-  add_words (argv, "--host", hosts);
-  guint n_together = launch->mpi && launch->mpi->has_one_program ? n_commands : 1;
-  for (guint i = 0; i < n_commands; i += n_together)
+  if (!check_launch (launch, error))
+    return -1;
+  add_host_file (setup, launch);
+  add_word (setup, launch->working_dir);
+  add_words (setup, launch->software_env);
+  if (launch->launcher)
     {
-      if (i > 0)
-        add_words (argv, ":", NULL);
-      add_commands (argv, commands + i, n_together, launch->working_dir, launch->env);
+      add_mpi_env (setup, launch);
+      add_word (setup, "");
     }
-  g_ptr_array_add (argv, NULL);
-  return (char **)g_ptr_array_free (g_steal_pointer (&argv), FALSE);
+  if (position == 0 && launch->launcher)
+    add_mpiexec (setup, launch);
+  else if (position == 0)
+    add_lone_process (setup, launch);
+  return open_frame (setup, error);
 }

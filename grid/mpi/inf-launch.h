@@ -1,24 +1,24 @@
 #pragma once
 
 #include "grid/mpi/inf-open-mpi.h"
-
-#include <glib.h>
+#include "grid/sandbox/inf-sandbox-config.h"
 
 /**
  * InfLaunchHost:
- * @index: its place in the job network, 2 and up
- * @n_slots: ranks it takes
+ * @index: the host's number in the job network, from 2
+ * @n_ranks: the most ranks that it runs
  */
 typedef struct
 {
   guint index;
-  guint n_slots;
+  guint n_ranks;
 } InfLaunchHost;
 
 /**
  * InfLaunchCommand:
- *
- * A further program; the fields are as in #InfLaunch, but @n_ranks is not 0.
+ * @n_ranks: at least 1
+ * @program: an absolute path in the sandbox, or a name to look up in `PATH`
+ * @args: (nullable) (array zero-terminated=1): the arguments, without argv[0]
  */
 typedef struct
 {
@@ -30,28 +30,27 @@ typedef struct
 /**
  * InfLaunch:
  * @hosts: (array length=n_hosts): in the order in which ranks are placed
- * @n_hosts: at least one
- * @n_ranks: how many processes, 0 for one per slot
- * @program: absolute path inside the sandbox, or the bare name of an installed program
- * @args: (nullable) (array zero-terminated=1): its arguments
- * @env: (nullable) (array zero-terminated=1): NAME=VALUE, set for every rank
- * @further: (array length=n_further): programs whose ranks follow
- * @n_further: their number
- * @working_dir: (nullable): an absolute path in the sandbox; the default is /job
- * @mpi: (nullable): whose mpiexec it is; needed with @further
+ * @commands: (array length=n_commands): the programs, in the order of their ranks
+ * @working_dir: an absolute path in the sandbox
+ * @software_env: (nullable) (array zero-terminated=1): NAME=VALUE entries for all processes
+ * @rank_env: (nullable) (array zero-terminated=1): entries for the ranks only; they take precedence
+ * @launcher: (nullable): the path or name of mpiexec; %NULL to start a single process directly
+ * @mpi: (nullable): the series of @launcher
+ *
+ * What to run on the hosts of a job.
  */
 typedef struct
 {
   const InfLaunchHost *hosts;
   guint n_hosts;
-  guint n_ranks;
-  const char *program;
-  const char *const *args;
-  const char *const *env;
-  const InfLaunchCommand *further;
-  guint n_further;
+  const InfLaunchCommand *commands;
+  guint n_commands;
   const char *working_dir;
+  const char *const *software_env;
+  const char *const *rank_env;
+  const char *launcher;
   const InfOpenMpi *mpi;
 } InfLaunch;
 
-char **inf_launch_argv (const InfLaunch *launch, GError **error);
+void inf_launch_configure_sandbox (InfSandboxConfig *config, const char *log);
+int inf_launch_open_setup (const InfLaunch *launch, guint position, GError **error);

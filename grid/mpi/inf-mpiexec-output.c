@@ -1,49 +1,40 @@
 #include "grid/mpi/inf-mpiexec-output.h"
 
-#include "grid/mpi/inf-open-mpi-private.h"
-
 #include <string.h>
 
-/* Filters out a harmless warning. mpiexec sets each agent's process group twice, in the child and
- * in the parent, and the parent fails if the child has already called exec. No parameter silences
- * that. All agents start before any rank prints, so the filter stops at the first other line and
- * leaves the program's output alone.
+/* Filters out a harmless warning. mpiexec sets each remote shell's process group twice, in the
+ * child and in the parent, and the parent fails if the child has already called exec. No parameter
+ * silences that. All remote shells start before any rank prints, so the filter stops at the first
+ * other line and leaves the program's output alone.
  *
- * mpiexec 5.0 frames its other messages with lines of dashes, and sends the NUL along that ends the
- * string: whoever reads text would find its end there. */
+ * mpiexec 5.0 frames its other messages with lines of dashes, followed by a NUL. The NUL is
+ * removed, because it would truncate the text for programs that read the log. */
 
+#define WARNING_PATTERN                                                                            \
+  "\\[[^]\\s]+:\\d+\\] plm:[rs]sh: Warning: setpgid\\((\\d+),\\1\\) failed in parent with "        \
+  "errno=Permission denied\\(13\\)\\n$"
 #define MAX_LINE_BYTES 256
-#define N_DASHES 74 /* in each of these lines */
+#define N_DASHES 74 /* the length of a frame line */
 
 struct _InfMpiexecOutput
 {
   GRegex *warning;
-  GByteArray *line; /* so far, while it may still become a warning */
+  GByteArray *line; /* held back while it may be the start of a warning */
   gboolean has_begun;
-  gsize n_frame; /* dashes passed on last, at most N_DASHES; one more when the line has ended */
+  gsize n_frame; /* trailing dashes so far, at most N_DASHES; one more after their newline */
 };
 
-/**
- * inf_mpiexec_output_new:
- * @mpi: whose mpiexec it is
- *
- * Returns: (transfer full): the output of an mpiexec that has printed nothing
- */
 InfMpiexecOutput *
-inf_mpiexec_output_new (const InfOpenMpi *mpi)
+inf_mpiexec_output_new (void)
 {
   InfMpiexecOutput *output = g_new0 (InfMpiexecOutput, 1);
 
-  output->warning = g_regex_new (mpi->warning, G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY,
+  output->warning = g_regex_new (WARNING_PATTERN, G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY,
                                  G_REGEX_MATCH_ANCHORED, NULL);
   output->line = g_byte_array_new ();
   return output;
 }
 
-/**
- * inf_mpiexec_output_free:
- * @output: (nullable) (transfer full): an output
- */
 void
 inf_mpiexec_output_free (InfMpiexecOutput *output)
 {
@@ -61,7 +52,7 @@ is_warning (InfMpiexecOutput *output)
                              (gssize)output->line->len, 0, 0, NULL, NULL);
 }
 
-/* Whether no more of it has to come to know what it is. */
+/* Returns whether enough of the line has arrived to classify it. */
 static gboolean
 is_decided (const GByteArray *line)
 {
@@ -81,7 +72,7 @@ follow_frame (InfMpiexecOutput *output, char c)
     output->n_frame = c == '\n' && output->n_frame == N_DASHES ? N_DASHES + 1 : 0;
 }
 
-/* Takes NULs out that follow a frame. */
+/* Removes the NULs that follow a frame line. */
 static GBytes *
 pass_on (InfMpiexecOutput *output, GBytes *data)
 {
@@ -108,9 +99,9 @@ pass_on (InfMpiexecOutput *output, GBytes *data)
 
 /**
  * inf_mpiexec_output_feed:
- * @data: what was read of it; may begin and end anywhere
+ * @data: the next part of the output, split at any point
  *
- * Returns: (transfer full): what can be passed on by now; may be empty
+ * Returns: (transfer full): the output that can be shown so far; may be empty
  */
 GBytes *
 inf_mpiexec_output_feed (InfMpiexecOutput *output, GBytes *data)
@@ -139,9 +130,8 @@ inf_mpiexec_output_feed (InfMpiexecOutput *output, GBytes *data)
 
 /**
  * inf_mpiexec_output_finish:
- * @output: an output, which has ended
  *
- * Returns: (transfer full): the rest; may be empty
+ * Returns: (transfer full): the output that was held back; may be empty
  */
 GBytes *
 inf_mpiexec_output_finish (InfMpiexecOutput *output)

@@ -1,15 +1,15 @@
 #pragma once
 
-#include "grid/mpi/inf-open-mpi.h"
+#include <glib.h>
 
 /**
  * InfMpiexecOutput:
  *
- * What mpiexec prints to standard error, without its warnings that mean nothing.
+ * A filter that removes harmless warnings from mpiexec's standard error.
  */
 typedef struct _InfMpiexecOutput InfMpiexecOutput;
 
-InfMpiexecOutput *inf_mpiexec_output_new (const InfOpenMpi *mpi);
+InfMpiexecOutput *inf_mpiexec_output_new (void);
 void inf_mpiexec_output_free (InfMpiexecOutput *output);
 
 GBytes *inf_mpiexec_output_feed (InfMpiexecOutput *output, GBytes *data);

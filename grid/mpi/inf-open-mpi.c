@@ -1,54 +1,140 @@
-#include "grid/mpi/inf-open-mpi-private.h"
+#include "grid/mpi/inf-open-mpi.h"
 
 #include "common/inf-error.h"
+#include "grid/mpi/inf-step-protocol.h"
 
+#include <gio/gio.h>
 #include <glib/gi18n.h>
 #include <string.h>
 
-#define WHY N_ ("runs MPI jobs that are submitted here, jobs with --no-software, and chat")
+/* Open MPI is configured through environment variables. They work for an installation at any
+ * prefix, and override its configuration files and the user's ~/.openmpi. */
 
-static const InfOpenMpi *const all[] = { &inf_open_mpi_4, &inf_open_mpi_5 };
+#define WHY N_ ("runs MPI jobs that are submitted here, jobs with --no-software, and chat")
+#define JOB_NETWORK "10.77.0.0/16"
+
+static const char *const common_parameters[] = {
+  /* hwloc's plugins look for PCI devices, GPUs and X servers. A job sees none of those, but every
+   * daemon and rank would load the plugins' libraries. */
+  "HWLOC_PLUGINS_PATH=/nonexistent",
+  /* PMIx's default store takes megabytes of shared memory, and is no faster with 32 ranks. */
+  "PMIX_MCA_gds=hash",
+  "OMPI_MCA_pml=ob1",
+  "OMPI_MCA_btl_tcp_if_include=" JOB_NETWORK,
+  "OMPI_MCA_btl_tcp_disable_family=6",
+  "OMPI_MCA_btl_base_warn_component_unused=0",
+  /* UCX crashes in the sandbox. Debian also excludes pt2pt, but no other component of Open MPI 4
+   * provides windows over TCP. */
+  "OMPI_MCA_osc=^ucx",
+  /* A waiting rank may occupy the core that another rank or infinityd needs to deliver the message.
+   * Without yielding, the message would be delayed until the end of a time slice. */
+  "OMPI_MCA_mpi_yield_when_idle=1",
+  /* After two ranks have connected to each other simultaneously, Open MPI may poll its sockets only
+   * once per tick. The default tick is 10 ms. */
+  "OMPI_MCA_mpi_event_tick_rate=5",
+  NULL,
+};
+
+/* Open MPI 4.1 (Debian 12, Ubuntu 22.04 and 24.04), whose runtime is ORTE. */
+const InfOpenMpi inf_open_mpi_4 = {
+  .major = 4,
+  .daemon = "orted",
+  .parameters = (const char *const[]){
+    "OMPI_MCA_btl=self,vader,tcp",
+    /* The sandbox denies process_vm_readv(). With "none", windows on one host would fall back to
+     * pt2pt, which does not support MPI_THREAD_MULTIPLE. */
+    "OMPI_MCA_btl_vader_single_copy_mechanism=emulated",
+    "OMPI_MCA_oob_tcp_if_include=" JOB_NETWORK,
+    "OMPI_MCA_oob_tcp_disable_ipv6_family=1",
+    /* Detect a dead host even if gossip does not. */
+    "OMPI_MCA_oob_tcp_keepalive_time=10",
+    "OMPI_MCA_oob_tcp_keepalive_intvl=5",
+    "OMPI_MCA_oob_tcp_keepalive_probes=2",
+    "OMPI_MCA_plm=rsh",
+    "OMPI_MCA_plm_rsh_no_tree_spawn=1",
+    "OMPI_MCA_plm_rsh_num_concurrent=512",
+    /* A daemon that detached itself would be killed when its remote shell exits. */
+    "OMPI_MCA_orte_leave_session_attached=1",
+    /* Each sandbox sees all cores, so two jobs on one host would be bound to the same ones. */
+    "OMPI_MCA_hwloc_base_binding_policy=none",
+    NULL,
+  },
+  .job_parameters = (const char *const[]){
+    "OMPI_MCA_orte_default_hostfile=" INF_STEP_HOST_FILE,
+    "OMPI_MCA_orte_tmpdir_base=" INF_STEP_SESSION_DIR,
+    "OMPI_MCA_orte_fork_agent=" INF_TEE_PATH,
+    NULL,
+  },
+  .remote_shell_variable = "OMPI_MCA_plm_rsh_agent",
+};
+
+/* Open MPI 5.0 (Debian 13, conda-forge), whose runtime is PRRTE. Most parameters have the same
+ * purpose as those above. */
+const InfOpenMpi inf_open_mpi_5 = {
+  .major = 5,
+  .daemon = "prted",
+  .parameters = (const char *const[]){
+    "OMPI_MCA_btl=self,sm,tcp",
+    /* The default consults the routing table, and concludes that the other hosts are unreachable. */
+    "OMPI_MCA_reachable=weighted",
+    "PRTE_MCA_prtereachable=weighted",
+    "PRTE_MCA_oob_tcp_disable_ipv6_family=1",
+    "PRTE_MCA_oob_tcp_keepalive_time=10",
+    "PRTE_MCA_oob_tcp_keepalive_intvl=5",
+    "PRTE_MCA_oob_tcp_keepalive_probes=2",
+    "PRTE_MCA_plm=ssh",
+    "PRTE_MCA_plm_ssh_no_tree_spawn=1",
+    "PRTE_MCA_plm_ssh_num_concurrent=512",
+    "PRTE_MCA_prte_leave_session_attached=1",
+    "PRTE_MCA_hwloc_default_binding_policy=none",
+    NULL,
+  },
+  .job_parameters = (const char *const[]){
+    "PRTE_MCA_prte_default_hostfile=" INF_STEP_HOST_FILE,
+    "PRTE_MCA_prte_tmpdir_base=" INF_STEP_SESSION_DIR,
+    "PRTE_MCA_odls_base_exec_agent=" INF_TEE_PATH,
+    NULL,
+  },
+  .remote_shell_variable = "PRTE_MCA_plm_ssh_agent",
+};
 
 /**
  * inf_open_mpi_find:
- * @version: (nullable): "4.1.4" for example, from anyone
+ * @version: (nullable): an untrusted version, such as "4.1.4"
  *
- * Returns: (transfer none) (nullable): what is known about its series
+ * Returns: (transfer none) (nullable): the version's series, or %NULL if it is not supported
  */
 const InfOpenMpi *
 inf_open_mpi_find (const char *version)
 {
-  for (guint i = 0; version && i < G_N_ELEMENTS (all); i++)
-    if (g_str_has_prefix (version, all[i]->major) && version[strlen (all[i]->major)] == '.')
-      return all[i];
-  return NULL;
+  if (version && g_str_has_prefix (version, "4."))
+    return &inf_open_mpi_4;
+  return version && g_str_has_prefix (version, "5.") ? &inf_open_mpi_5 : NULL;
 }
 
 /**
- * inf_open_mpi_configure:
- * @mpi: the series that the sandbox's programs are of
- * @config: a participant's sandbox
- * @log: (nullable): a FIFO of this machine, absolute, for a copy of what the job's programs print
+ * inf_open_mpi_build_env:
+ * @remote_shell: the program that starts daemons on other hosts. The daemons crash unless it exists
+ *   on their hosts too
+ *
+ * Returns: (transfer full): the NAME=VALUE entries that make Open MPI work in a sandbox
  */
-void
-inf_open_mpi_configure (const InfOpenMpi *mpi, InfSandboxConfig *config, const char *log)
+char **
+inf_open_mpi_build_env (const InfOpenMpi *mpi, const char *remote_shell)
 {
-  if (log)
-    inf_sandbox_config_set_log (config, log);
-  /* hwloc's plugins look for PCI devices, GPUs and X servers. A job sees none, and every daemon and
-   * rank would load their libraries. */
-  inf_sandbox_config_set_env (config, "HWLOC_PLUGINS_PATH", "/nonexistent");
-  /* PMIx would write what ranks must know of their job into megabytes of shared memory; this keeps
-   * it in each process, which is no slower with 32 ranks on a host either. */
-  inf_sandbox_config_set_env (config, "PMIX_MCA_gds", "hash");
-  mpi->configure (config, log != NULL);
+  g_autoptr (GStrvBuilder) env = g_strv_builder_new ();
+
+  g_strv_builder_addv (env, (const char **)common_parameters);
+  g_strv_builder_addv (env, (const char **)mpi->parameters);
+  return g_environ_setenv (g_strv_builder_end (env), mpi->remote_shell_variable, remote_shell,
+                           TRUE);
 }
 
-/* Returns: (transfer full) (nullable): "4.1.4" of what `mpiexec --version` printed */
+/* Returns: (transfer full) (nullable): the version in the output of `mpiexec --version` */
 static char *
 parse_version (const char *output)
 {
-  /* Debian's mpiexec 4.1 calls itself by the name of Open MPI's run-time. */
+  /* Debian's mpiexec 4.1 prints the name of Open MPI's runtime. */
   static const char *const names[] = { "(Open MPI) ", "(OpenRTE) " };
 
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
@@ -62,7 +148,7 @@ parse_version (const char *output)
   return NULL;
 }
 
-/* Returns: (transfer full) (nullable): the version of what can start jobs */
+/* Returns: (transfer full) (nullable): the version of a complete, supported installation */
 static char *
 find_version (GError **error)
 {
@@ -75,12 +161,12 @@ find_version (GError **error)
     return NULL;
   g_autofree char *version = parse_version (output);
   const InfOpenMpi *mpi = inf_open_mpi_find (version);
-  g_autofree char *daemon = mpi ? g_find_program_in_path (mpi->daemon[0]) : NULL;
+  g_autofree char *daemon = mpi ? g_find_program_in_path (mpi->daemon) : NULL;
   if (daemon)
     return g_steal_pointer (&version);
   if (mpi)
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                 "Open MPI %s is installed, but its %s was not found", version, mpi->daemon[0]);
+                 "Open MPI %s is installed, but its %s was not found", version, mpi->daemon);
   else if (version)
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                  "Open MPI %s is not supported by this release of Infinity", version);
@@ -92,9 +178,9 @@ find_version (GError **error)
 
 /**
  * inf_open_mpi_probe:
- * @report: gets what is found of Open MPI, as "open-mpi"
+ * @report: receives the result, as the capability "open-mpi"
  *
- * Blocks for some hundredths of a second.
+ * Looks for Open MPI on this machine. Blocks for a few tens of milliseconds.
  */
 void
 inf_open_mpi_probe (InfSandboxReport *report)

@@ -1,15 +1,29 @@
 #pragma once
 
-#include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/inf-sandbox-probe.h"
 
 /**
  * InfOpenMpi:
+ * @major: the first number of the series' versions
+ * @daemon: the program that mpiexec starts on each host
+ * @parameters: (array zero-terminated=1): the NAME=VALUE entries that only this series needs
+ * @job_parameters: (array zero-terminated=1): further entries for jobs, but not for chat
+ * @remote_shell_variable: names the program that mpiexec uses instead of ssh
  *
- * A series of Open MPI, with all that Infinity has to do differently for it.
+ * A supported series of Open MPI.
  */
-typedef struct _InfOpenMpi InfOpenMpi;
+typedef struct
+{
+  guint major;
+  const char *daemon;
+  const char *const *parameters;
+  const char *const *job_parameters;
+  const char *remote_shell_variable;
+} InfOpenMpi;
+
+extern const InfOpenMpi inf_open_mpi_4;
+extern const InfOpenMpi inf_open_mpi_5;
 
 const InfOpenMpi *inf_open_mpi_find (const char *version);
-void inf_open_mpi_configure (const InfOpenMpi *mpi, InfSandboxConfig *config, const char *log);
+char **inf_open_mpi_build_env (const InfOpenMpi *mpi, const char *remote_shell);
 void inf_open_mpi_probe (InfSandboxReport *report);

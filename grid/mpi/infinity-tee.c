@@ -1,19 +1,24 @@
-/* infinity-tee LOG PROGRAM ARGUMENT…: what Open MPI's daemon on a host starts each rank by.
+/* infinity-tee PROGRAM ARGUMENT…
+ *   Open MPI starts each rank through this wrapper. It copies the rank's output to the FIFO that
+ *   the host's infinityd reads, if there is one. The copying process is not a child of PROGRAM, so
+ *   PROGRAM does not notice it.
  *
- * Runs PROGRAM, whose output goes on to where it went, and a copy of it into LOG, a FIFO that
- * the host's infinityd reads. The copying is done by a process that is no child of PROGRAM's: to
- * the daemon, and to PROGRAM itself, nothing is different. Where LOG can't be had, there is no
- * copy.
+ *   If INFINITY_STDIN is ADDRESS:PORT, rank 0 reads its standard input from there.
  *
- * Where INFINITY_STDIN is ADDRESS:PORT, rank 0 reads its standard input from there.
+ *   The wrapper exits as PROGRAM does, except after SIGURG, which marks the start of the job's
+ * grace period. mpiexec would otherwise kill the ranks that are still writing a checkpoint.
  *
- * It ends as PROGRAM does, but not after a SIGURG, which says that the job's grace time has begun:
- * mpiexec would kill the ranks that are still saving as soon as it heard of the first one's end.
+ * infinity-tee --alone PROGRAM ARGUMENT…
+ *   Runs a single process without Open MPI, and exits with its status as a shell would.
  *
- * infinity-tee --alone LOG NAME=VALUE… /PROGRAM ARGUMENT…: where there is no such daemon, this is
- * PROGRAM's parent, and ends with its status as a shell would. */
+ * infinity-tee --select N_RANKS =PROGRAM =ARGUMENT… [N_RANKS =PROGRAM =ARGUMENT…]…
+ *   Runs the command that belongs to this rank. The "=" hides each word from mpiexec's parser.
+ *
+ * Called as mpirun, srun and so on, it reports that a rank cannot start other ranks.
+ *
+ * It is linked statically, because the sandbox may contain any C library, or none. */
 
-#include "grid/mpi/inf-launcher-marker.h"
+#include "grid/mpi/inf-step-protocol.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -29,8 +34,9 @@
 #include <termios.h>
 #include <unistd.h>
 
+#define EXIT_LAUNCHER_CALLED 126
 #define EXIT_NOT_RUN 127
-/* so much goes into a FIFO at once, and stays together there */
+/* Writes to a FIFO are atomic up to this size. */
 #define PART_SIZE_BYTES 4096
 #define INPUT_PART_BYTES 65536
 #define LOG_TIMEOUT_MS 1000
@@ -39,8 +45,8 @@
 
 typedef struct
 {
-  int from; /* what the program writes, -1 once it has ended */
-  int to;   /* where that went, -1 once nobody is there */
+  int from; /* the program's output; -1 after its end */
+  int to;   /* the original destination; -1 once it is closed */
 } Stream;
 
 static void
@@ -71,34 +77,34 @@ write_all (int fd, const char *data, size_t size)
   return 0;
 }
 
-/* Who reads the log is waited for, but not for ever: a job must not stand still for it. */
+/* Waits only briefly for a full log, so that a slow reader cannot stall the job. */
 static void
-write_log (int log, const char *data, size_t size, unsigned long *n_left_out)
+write_log (int log, const char *data, size_t size, unsigned long *n_omitted)
 {
   char text[64];
 
   if (log < 0)
     return;
-  if (*n_left_out > 0)
+  if (*n_omitted > 0)
     {
       int length = snprintf (text, sizeof text,
                              "\n"
                              "[%lu bytes omitted]\n",
-                             *n_left_out);
+                             *n_omitted);
       if (write (log, text, (size_t)length) == length)
-        *n_left_out = 0;
+        *n_omitted = 0;
     }
   if (write (log, data, size) == (ssize_t)size)
     return;
   wait_for (log, POLLOUT, LOG_TIMEOUT_MS);
   if (write (log, data, size) != (ssize_t)size)
-    *n_left_out += size;
+    *n_omitted += size;
 }
 
 static void
 copy (Stream streams[N_STREAMS], int log)
 {
-  unsigned long n_left_out = 0;
+  unsigned long n_omitted = 0;
   char data[PART_SIZE_BYTES];
 
   while (streams[0].from >= 0 || streams[1].from >= 0)
@@ -119,7 +125,7 @@ copy (Stream streams[N_STREAMS], int log)
           n = read (stream->from, data, sizeof data);
           if (n < 0 && (errno == EINTR || errno == EAGAIN))
             continue;
-          /* of a terminal, EIO is the end */
+          /* A terminal reports its end with EIO. */
           if (n <= 0)
             {
               close (stream->from);
@@ -127,8 +133,8 @@ copy (Stream streams[N_STREAMS], int log)
               stream->from = stream->to = -1;
               continue;
             }
-          /* first, so that when the job is over nothing is still to come */
-          write_log (log, data, (size_t)n, &n_left_out);
+          /* Write the log first, so that it is complete when the job ends. */
+          write_log (log, data, (size_t)n, &n_omitted);
           if (stream->to >= 0 && write_all (stream->to, data, (size_t)n) != 0)
             {
               close (stream->to);
@@ -136,13 +142,13 @@ copy (Stream streams[N_STREAMS], int log)
             }
           n_copied += n;
         }
-      /* Lines of a flood go on together: each part wakes two nodes and their links. */
+      /* Batch short writes, because each one wakes up several processes on two nodes. */
       if (n_copied > 0 && n_copied < PART_SIZE_BYTES / 8)
         usleep (GATHER_US);
     }
 }
 
-/* A pipe, or a terminal like the one that @like is: programs print lines at once to a terminal. */
+/* Creates a terminal if @like is one, so that output stays line-buffered; otherwise a pipe. */
 static int
 make_channel (int like, int *ret_reading, int *ret_writing)
 {
@@ -158,9 +164,9 @@ make_channel (int like, int *ret_reading, int *ret_writing)
   return 0;
 }
 
-/* In a process group of its own, what ends the program does not end the copying of its last words.
- * (A session would begin with the owner's weight, and the kernel lowers only ten a second.)
- * Returns whether it is done. */
+/* Copies in a separate process group, so that the last output survives when the rank is killed. A
+ * new session would start at normal priority, and the kernel limits how often that can be lowered.
+ * Returns whether the copying has started. */
 static int
 copy_in_background (Stream streams[N_STREAMS], const int writing[N_STREAMS], int log)
 {
@@ -186,13 +192,13 @@ copy_in_background (Stream streams[N_STREAMS], const int writing[N_STREAMS], int
   return pid > 0 && waitpid (pid, &status, 0) == pid && status == 0;
 }
 
-/* Puts the copying between the program and its output; leaves all as it is where that can't be. */
+/* Redirects standard output and error through the copying process. Changes nothing on failure. */
 static void
-begin_copying (const char *path)
+begin_copying (void)
 {
   Stream streams[N_STREAMS] = { { -1, -1 }, { -1, -1 } };
   int writing[N_STREAMS] = { -1, -1 };
-  int log = open (path, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+  int log = open (INF_TEE_LOG_PATH, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
   int is_ready = log >= 0;
 
   for (int i = 0; i < N_STREAMS && is_ready; i++)
@@ -214,7 +220,7 @@ begin_copying (const char *path)
   close (log);
 }
 
-/* What is sent to the process group is for the program. */
+/* Signals to the process group are meant for the program. */
 static void
 ignore_signals (void)
 {
@@ -223,7 +229,7 @@ ignore_signals (void)
       signal (number, SIG_IGN);
 }
 
-/* Returns: whether all has arrived that the program wanted */
+/* Returns false if the connection failed before the program stopped reading. */
 static int
 fetch_input (const char *place, int to)
 {
@@ -246,9 +252,9 @@ fetch_input (const char *place, int to)
   return n >= 0;
 }
 
-/* Makes standard input a pipe that a process of its own fills. When the input is cut off, that
- * kills the rank's process group before the pipe closes: whoever reads would take a part for the
- * whole. */
+/* Replaces standard input with a pipe that a child process fills. If the connection fails, the
+ * child kills the rank's process group, so that the program cannot mistake partial input for all of
+ * it. */
 static int
 begin_fetching_input (const char *place)
 {
@@ -276,7 +282,7 @@ begin_fetching_input (const char *place)
   return 0;
 }
 
-/* Processes that are spawned have a rank 0 too. */
+/* Processes from MPI_Comm_spawn() have a rank 0 too, which does not count. */
 static int
 is_first_rank (void)
 {
@@ -286,13 +292,27 @@ is_first_rank (void)
 }
 
 static int
-become (char **argv)
+open_input (void)
+{
+  const char *place = getenv ("INFINITY_STDIN");
+
+  if (place && is_first_rank () && begin_fetching_input (place) != 0)
+    {
+      perror ("infinity-tee: cannot open standard input");
+      return 0;
+    }
+  unsetenv ("INFINITY_STDIN");
+  return 1;
+}
+
+static int
+exec_program (char **argv)
 {
   char interpreter[256];
 
   execvp (argv[0], argv);
   int saved = errno;
-  /* "No such file" is also said of a script that is there */
+  /* ENOENT may also mean that a script's interpreter is missing. */
   FILE *script = saved == ENOENT ? fopen (argv[0], "r") : NULL;
   if (!script || fscanf (script, "#! %255[^ \t\n]", interpreter) != 1)
     fprintf (stderr, "%s: %s\n", argv[0], strerror (saved));
@@ -314,15 +334,82 @@ on_grace (int number)
   is_in_grace = 1;
 }
 
-/* Returns: the exit status of a rank whose program returned @status */
+/* Returns the exit status of a rank whose program returned @status. Most scripts ignore the failure
+ * of a launcher, so the rank fails if one was called. */
 static int
 check_launcher_calls (int status)
 {
-  if (status != 0 || access (INF_LAUNCHER_MARKER_PATH, F_OK) != 0)
+  if (status != 0 || access (INF_STEP_MARKER_FILE, F_OK) != 0)
     return status;
   fprintf (stderr, "The program called a launcher such as mpirun, which cannot run inside a job. "
                    "Pass the MPI program itself to 'infinity run'.\n");
-  return INF_LAUNCHER_EXIT_STATUS;
+  return EXIT_LAUNCHER_CALLED;
+}
+
+/* Makes every launcher that this rank may call create the marker file. */
+static void
+intercept_launchers (void)
+{
+  const char *path = getenv ("PATH");
+  char *new_path;
+
+  if (asprintf (&new_path, "PATH=" INF_STEP_STUB_DIR ":%s", path ? path : "/usr/bin:/bin") > 0)
+    putenv (new_path);
+  /* The real mpirun can still be called by its path. Version 4 refuses to run inside a rank, but
+   * creates its XML output file first. Version 5 runs the stub as its wrapper or remote shell. */
+  setenv ("OMPI_MCA_orte_xml_file", INF_STEP_MARKER_FILE, 1);
+  setenv ("PRTE_MCA_odls_base_exec_agent", INF_STEP_STUB_DIR "/mpirun", 1);
+  setenv ("PRTE_MCA_plm_ssh_agent", INF_STEP_STUB_DIR "/mpirun", 1);
+}
+
+/* Runs the launcher that the stub hides, which follows it in PATH. Returns if there is none. */
+static void
+exec_real_launcher (const char *name, char **argv)
+{
+  const char *path = getenv ("PATH");
+  const char *rest = path ? strstr (path, INF_STEP_STUB_DIR ":") : NULL;
+
+  if (rest && setenv ("PATH", rest + sizeof INF_STEP_STUB_DIR, 1) == 0)
+    execvp (name, argv);
+}
+
+static int
+run_launcher_stub (const char *name, char **argv)
+{
+  static const char *const queries[] = { "--version", "-version", "-V", "--help", "-h", NULL };
+  int is_query = 0;
+
+  for (const char *const *query = queries; argv[1] && *query; query++)
+    is_query |= strcmp (argv[1], *query) == 0;
+  if (is_query)
+    exec_real_launcher (name, argv);
+  else
+    close (open (INF_STEP_MARKER_FILE, O_WRONLY | O_CREAT, 0600));
+  fprintf (stderr, "%s cannot run inside a job; pass the program itself to infinity run\n", name);
+  return EXIT_LAUNCHER_CALLED;
+}
+
+static int
+run_selected (char **words)
+{
+  const char *rank_text = getenv ("OMPI_COMM_WORLD_RANK");
+  long rank = rank_text ? atol (rank_text) : 0;
+
+  while (*words)
+    {
+      char **command = words + 1;
+
+      rank -= atol (*words);
+      for (words = command; *words && **words == '='; words++)
+        ++*words;
+      if (rank < 0 && words > command)
+        {
+          *words = NULL;
+          return exec_program (command);
+        }
+    }
+  fprintf (stderr, "infinity-tee: this rank has no command\n");
+  return EXIT_NOT_RUN;
 }
 
 static int
@@ -336,7 +423,7 @@ run_rank (char **argv)
   if (pid == 0)
     prctl (PR_SET_PDEATHSIG, SIGKILL);
   if (pid <= 0)
-    return become (argv);
+    return exec_program (argv);
   ignore_signals ();
   close (STDIN_FILENO);
   close (STDOUT_FILENO);
@@ -352,17 +439,16 @@ run_rank (char **argv)
   return 128 + WTERMSIG (status);
 }
 
-/* As under Open MPI's daemon, standard output is a terminal, to which programs print lines at once.
- */
+/* Standard output is a terminal, as under Open MPI, so that it is line-buffered. */
 static int
-run_alone (const char *log_path, char **words)
+run_alone (char **words)
 {
   struct termios raw = { 0 };
   int out[2], err[2], status;
   pid_t pid;
 
-  for (; words[1] && words[0][0] != '/'; words++)
-    putenv (words[0]);
+  if (!open_input ())
+    return EXIT_NOT_RUN;
   cfmakeraw (&raw);
   if ((openpty (&out[0], &out[1], NULL, &raw, NULL) != 0 && pipe (out) != 0) || pipe (err) != 0
       || (pid = fork ()) < 0)
@@ -375,37 +461,37 @@ run_alone (const char *log_path, char **words)
       dup2 (out[1], STDOUT_FILENO);
       dup2 (err[1], STDERR_FILENO);
       closefrom (STDERR_FILENO + 1);
-      _exit (become (words));
+      _exit (exec_program (words));
     }
+  close (STDIN_FILENO);
   close (out[1]);
   close (err[1]);
   signal (SIGPIPE, SIG_IGN);
-  /* The originals stay open: their end would be taken for the program's. */
+  /* Keep the original descriptors open, because closing them would look like the program's exit. */
   Stream streams[N_STREAMS] = { { out[0], dup (STDOUT_FILENO) }, { err[0], dup (STDERR_FILENO) } };
-  copy (streams, open (log_path, O_WRONLY | O_NONBLOCK));
+  copy (streams, open (INF_TEE_LOG_PATH, O_WRONLY | O_NONBLOCK));
   if (waitpid (pid, &status, 0) != pid)
     return EXIT_NOT_RUN;
-  return WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
+  return WIFEXITED (status) ? check_launcher_calls (WEXITSTATUS (status)) : 128 + WTERMSIG (status);
 }
 
 int
 main (int argc, char **argv)
 {
-  if (argc < 3)
-    {
-      fprintf (stderr, "usage: infinity-tee LOG PROGRAM [ARGUMENT…]\n");
-      return EXIT_NOT_RUN;
-    }
-  if (argc > 3 && strcmp (argv[1], "--alone") == 0)
-    return run_alone (argv[2], argv + 3);
-  begin_copying (argv[1]);
+  const char *name = argc > 0 ? basename (argv[0]) : "tee";
 
-  const char *place = getenv ("INFINITY_STDIN");
-  if (place && is_first_rank () && begin_fetching_input (place) != 0)
+  if (!strstr (name, "tee"))
+    return run_launcher_stub (name, argv);
+  if (argc < 2)
     {
-      perror ("infinity-tee: cannot open standard input");
+      fprintf (stderr, "usage: infinity-tee PROGRAM [ARGUMENT…]\n");
       return EXIT_NOT_RUN;
     }
-  unsetenv ("INFINITY_STDIN");
-  return run_rank (argv + 2);
+  if (strcmp (argv[1], "--select") == 0)
+    return run_selected (argv + 2);
+  intercept_launchers ();
+  if (argc > 2 && strcmp (argv[1], "--alone") == 0)
+    return run_alone (argv + 2);
+  begin_copying ();
+  return open_input () ? run_rank (argv + 1) : EXIT_NOT_RUN;
 }

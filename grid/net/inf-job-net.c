@@ -43,8 +43,8 @@ struct _InfJobNet
   gpointer table_data;
 };
 
-/* One participant of a job's virtual network on this node: either the launcher, which runs
- * mpiexec, or a host. A node can have several: the launcher and a host of the same job, or hosts
+/* One participant of a job's virtual network on this node: either the submitter (the
+ * launcher) or a host. A node can have several: the launcher and a host of the same job, or hosts
  * of different jobs. */
 struct _InfJobNetMember
 {

@@ -52,7 +52,7 @@ add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
   g_autofree char *cache_dir = g_build_filename (scratch_dir, ".cache", NULL);
 
   add_args (argv, "--clearenv", NULL);
-  add_variable (argv, "PATH", "/usr/local/bin:/usr/bin:/bin:" INF_SANDBOX_BIN_DIR);
+  add_variable (argv, "PATH", "/usr/local/bin:/usr/bin:/bin");
   add_variable (argv, "HOME", config->home);
   add_variable (argv, "XDG_CACHE_HOME", cache_dir);
   add_variable (argv, "TMPDIR", scratch_dir);

@@ -143,33 +143,33 @@ inf_process_tree_free (InfProcessTree *tree)
   g_free (tree);
 }
 
-/* Returns whether @process is @root_pid or a descendant of it, and sets @ret_depth if so. */
-static gboolean
-is_below (InfProcessTree *tree, const Process *process, gint64 root_pid, guint *ret_depth)
-{
-  /* Bound the loop, because a snapshot taken while processes change can contain a cycle. */
-  for (guint steps = 0; steps <= tree->processes->len; steps++)
-    {
-      if (process->pid == root_pid)
-        {
-          *ret_depth = steps;
-          return TRUE;
-        }
-      gsize parent = (gsize)process->parent_pid;
-      guint slot = GPOINTER_TO_UINT (g_hash_table_lookup (tree->by_pid, GSIZE_TO_POINTER (parent)));
-      if (slot == 0)
-        return FALSE;
-      process = &g_array_index (tree->processes, Process, slot - 1);
-    }
-  return FALSE;
-}
-
 static gboolean
 has_name (InfProcessTree *tree, gint64 pid, const char *name)
 {
   g_autofree char *found = read_of (tree, pid, "comm");
 
   return found && g_str_equal (g_strchomp (found), name);
+}
+
+/* Returns whether @process is @root_pid or a descendant of it. If @ancestor is not NULL, a process
+ * between the two, or the root, must also have that name. */
+static gboolean
+is_below (InfProcessTree *tree, const Process *process, gint64 root_pid, const char *ancestor)
+{
+  /* Bound the loop, because a snapshot taken while processes change can contain a cycle. */
+  for (guint steps = 0; steps <= tree->processes->len; steps++)
+    {
+      if (process->pid == root_pid)
+        return ancestor == NULL;
+      gsize parent = (gsize)process->parent_pid;
+      guint slot = GPOINTER_TO_UINT (g_hash_table_lookup (tree->by_pid, GSIZE_TO_POINTER (parent)));
+      if (slot == 0)
+        return FALSE;
+      process = &g_array_index (tree->processes, Process, slot - 1);
+      if (ancestor && has_name (tree, process->pid, ancestor))
+        ancestor = NULL;
+    }
+  return FALSE;
 }
 
 static gboolean
@@ -193,7 +193,7 @@ is_in_sigwait (InfProcessTree *tree, gint64 pid)
 
 /**
  * inf_process_tree_find_handlers:
- * @depth: the minimum depth below @root_pid
+ * @ancestor: (nullable): consider only the descendants of processes with this name
  * @name: (nullable): the only process name to consider, as in /proc/PID/comm
  * @number: a signal number
  *
@@ -201,16 +201,15 @@ is_in_sigwait (InfProcessTree *tree, gint64 pid)
  *   or whose main thread waits for any signal in sigwait()
  */
 GArray *
-inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, guint depth,
+inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, const char *ancestor,
                                 const char *name, int number)
 {
   GArray *handlers = g_array_new (FALSE, FALSE, sizeof (gint64));
-  guint found_depth;
 
   for (guint i = 0; i < tree->processes->len; i++)
     {
       const Process *process = &g_array_index (tree->processes, Process, i);
-      if (!is_below (tree, process, root_pid, &found_depth) || found_depth < depth
+      if (!is_below (tree, process, root_pid, ancestor)
           || (name && !has_name (tree, process->pid, name)))
         continue;
       /* Check for sigwait() twice, because the process may enter or leave it between two reads. */
@@ -229,13 +228,12 @@ void
 inf_process_tree_sum (InfProcessTree *tree, gint64 root_pid, InfProcessTotal *ret_total)
 {
   InfProcessTotal total = { 0 };
-  guint depth;
 
   for (guint i = 0; i < tree->processes->len; i++)
     {
       const Process *process = &g_array_index (tree->processes, Process, i);
       InfProcessUsage usage;
-      if (!is_below (tree, process, root_pid, &depth))
+      if (!is_below (tree, process, root_pid, NULL))
         continue;
       g_autofree char *status = read_of (tree, process->pid, "status");
       total.cpu_ticks += process->cpu_ticks;

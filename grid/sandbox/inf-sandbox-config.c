@@ -120,12 +120,6 @@ inf_sandbox_config_free (InfSandboxConfig *config)
   g_free (config);
 }
 
-guint
-inf_sandbox_config_get_own_index (InfSandboxConfig *config)
-{
-  return config->own_index;
-}
-
 /**
  * inf_sandbox_config_add_participant:
  *
@@ -222,30 +216,13 @@ inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits 
  * inf_sandbox_config_set_agent_dir:
  *
  * Mounts the socket directory of an #InfAgentServer at %INF_SANDBOX_AGENT_DIR, with
- * `infinity-agent`, mpiexec's replacement for ssh, beside it. Only the sandbox that runs mpiexec
- * needs this.
+ * `infinity-agent`, mpiexec's replacement for ssh, beside it. Only chat uses this.
  */
 void
 inf_sandbox_config_set_agent_dir (InfSandboxConfig *config, const char *host_dir)
 {
   g_free (config->agent_dir);
   config->agent_dir = g_strdup (host_dir);
-}
-
-/**
- * inf_sandbox_config_set_log:
- * @fifo: the absolute path of a FIFO on this machine
- *
- * Mounts @fifo and `infinity-tee`. Programs started through %INF_SANDBOX_TEE_PATH have their output
- * copied to @fifo.
- */
-void
-inf_sandbox_config_set_log (InfSandboxConfig *config, const char *fifo)
-{
-  g_autofree char *tee = inf_paths_helper ("infinity-tee");
-
-  inf_sandbox_config_add_bind (config, tee, INF_SANDBOX_TEE_PATH);
-  inf_sandbox_config_add_bind (config, fifo, INF_SANDBOX_LOG_PATH);
 }
 
 /**

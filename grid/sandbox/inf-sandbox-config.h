@@ -3,7 +3,7 @@
 #include <gio/gio.h>
 
 /* Each job has a virtual network, whose participants are its sandboxes. Participant 1 is the
- * launcher, which runs mpiexec on the submitter, and the hosts follow. A participant's index is
+ * node that launches the job, and the hosts follow. A participant's index is
  * the host part of its address in 10.77.0.0/16. */
 #define INF_SANDBOX_LAUNCHER_INDEX 1
 #define INF_SANDBOX_FIRST_HOST_INDEX 2
@@ -15,9 +15,6 @@
 #define INF_SANDBOX_PROXY_PORT 3128
 #define INF_SANDBOX_AGENT_DIR "/run/infinity/agent"
 #define INF_SANDBOX_AGENT_PATH "/run/infinity/infinity-agent"
-#define INF_SANDBOX_BIN_DIR "/infinity/bin" /* the last directory in a job's PATH */
-#define INF_SANDBOX_TEE_PATH "/infinity/tee"
-#define INF_SANDBOX_LOG_PATH "/infinity/log"
 
 /**
  * InfSandboxLimits:
@@ -47,7 +44,6 @@ gboolean inf_sandbox_index_from_address (guint32 address, guint *ret_index);
 InfSandboxConfig *inf_sandbox_config_new (const char *job_dir, guint own_index);
 void inf_sandbox_config_free (InfSandboxConfig *config);
 
-guint inf_sandbox_config_get_own_index (InfSandboxConfig *config);
 void inf_sandbox_config_add_participant (InfSandboxConfig *config, guint index);
 void inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const char *name);
 void inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_path,
@@ -55,7 +51,6 @@ void inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_pat
 void inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const char *value);
 void inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits *limits);
 void inf_sandbox_config_set_agent_dir (InfSandboxConfig *config, const char *host_dir);
-void inf_sandbox_config_set_log (InfSandboxConfig *config, const char *fifo);
 void inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one_slot);
 void inf_sandbox_config_add_file (InfSandboxConfig *config, const char *sandbox_path,
                                   const char *text);

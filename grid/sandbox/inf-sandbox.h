@@ -11,8 +11,8 @@ G_DECLARE_FINAL_TYPE (InfSandbox, inf_sandbox, INF, SANDBOX, GObject)
 /**
  * InfSandbox:
  *
- * The daemon's handle for an `infinity-sandbox` process, which runs this node's part of one job:
- * either its ranks or mpiexec. Use the handle only from the main context that started it.
+ * The daemon's handle for an `infinity-sandbox` process, which runs this node's part of one job.
+ * Use the handle only from the main context that started it.
  *
  * Signals:
  * `ended` (char *reason): all processes in the sandbox have ended. @reason is NULL after

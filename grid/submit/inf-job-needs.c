@@ -145,6 +145,19 @@ find_content (InfStore *store, const InfJobObject *object, const InfSoftware *so
                                                    : NULL;
 }
 
+/* Without Open MPI's launcher, each process would run as a separate rank 0. */
+static gboolean
+check_launcher (const InfJobSpec *spec, const InfSoftware *software, GError **error)
+{
+  if (!software || software->launcher || inf_job_spec_count_ranks (spec) == 1)
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+               "cannot start several ranks, because %s has no Open MPI; install Open MPI there, or "
+               "run a single rank",
+               spec->image ? "the image" : "the job's software environment");
+  return FALSE;
+}
+
 static void
 find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
@@ -168,7 +181,7 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 
       is_compatible = add_needs (spec, path, stored, needs, &error);
     }
-  if (is_compatible)
+  if (is_compatible && check_launcher (spec, needs->software, &error))
     g_task_return_pointer (task, g_steal_pointer (&needs), (GDestroyNotify)needs_free);
   else
     g_task_return_error (task, error);

@@ -1,8 +1,6 @@
 #include "grid/submit/inf-job-program.h"
 
 #include "common/inf-error.h"
-#include "common/inf-tree.h"
-#include "grid/lease/inf-job-messages.h"
 #include "grid/net/inf-job-net.h"
 #include "grid/submit/inf-job-launcher.h"
 
@@ -11,10 +9,6 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
-
-/* The exit status reported for Open MPI's daemon on a host when the daemon did not exit by
- * itself. */
-#define NO_EXIT_STATUS (-1)
 
 typedef struct _Stop Stop;
 
@@ -29,17 +23,13 @@ struct _InfJobProgram
   InfJobStdin *in; /* NULL if the program has no standard input */
 
   /* The following fields are reset whenever the job chooses new hosts. */
-  char *work_dir;
   InfJobLauncher *launcher;
   InfJobNetMember *net_member;
-  gboolean launcher_is_ready;
-  gboolean launch_is_wanted;
   gboolean is_running;
   gboolean is_stopping;
-  Stop *stop; /* NULL unless a stop is in progress */
-  guint n_daemons;
+  Stop *stop;               /* NULL unless a stop is in progress */
   guint n_terminating;      /* hosts that have not yet replied to a terminate request */
-  gboolean has_lost_daemon; /* a host killed its daemon or was lost */
+  gboolean has_lost_daemon; /* mpiexec reported that it lost a host */
 };
 
 /* The context of an asynchronous call to a host. @round counts how often the job had chosen
@@ -51,8 +41,6 @@ typedef struct
   guint round;
   InfPeerId host;
 } PendingCall;
-
-static void run_program (InfJobProgram *self);
 
 /**
  * inf_job_program_new:
@@ -162,181 +150,14 @@ report_event (InfJobProgram *self, const InfJobEvent *event)
   self->funcs->handle (self->owner, event);
 }
 
-static const InfJobHost *
-host_by_index (InfJobProgram *self, guint index)
-{
-  GPtrArray *hosts = inf_job_get_hosts (self->job);
-
-  for (guint i = 0; i < hosts->len; i++)
-    if (((InfJobHost *)hosts->pdata[i])->index == index)
-      return hosts->pdata[i];
-  return NULL;
-}
-
-/* Open MPI's daemon on one host. @call is the request from mpiexec's launch agent (its
- * replacement for ssh), and @channel carries the daemon's standard streams. */
-typedef struct
-{
-  InfJobProgram *program;
-  guint round;
-  InfAgentCall *call;
-  InfLinkChannel *channel;
-  InfPeerId host;
-  gboolean agent_is_gone;
-} MpiDaemon;
-
 static void
-daemon_free (MpiDaemon *daemon)
-{
-  g_signal_handlers_disconnect_by_data (daemon->call, daemon);
-  if (daemon->channel)
-    g_signal_handlers_disconnect_by_data (daemon->channel, daemon);
-  g_clear_object (&daemon->channel);
-  g_object_unref (daemon->call);
-  g_object_unref (daemon->program->owner);
-  g_free (daemon);
-}
-
-static void
-report_host_failure (MpiDaemon *daemon, InfJobEventType type, InfError code, const char *text)
-{
-  InfJobEvent event = {
-    .type = type,
-    .round = daemon->round,
-    .host = &daemon->host,
-    .code = code,
-    .text = text,
-  };
-
-  if (daemon->program->is_stopping || daemon->round != inf_job_get_round (daemon->program->job))
-    return;
-  if (type == INF_JOB_EVENT_HOST_STOPPED)
-    event.round = 0;
-  report_event (daemon->program, &event);
-}
-
-static void
-end_daemon (MpiDaemon *daemon, int exit_status)
-{
-  inf_agent_call_return (daemon->call, exit_status, NULL);
-  daemon_free (daemon);
-}
-
-/* Called when a host has said why it ended the job. The reason is reported before mpiexec sees
- * the daemon exit, so that the job shows it instead of mpiexec's generic failure. */
-static void
-on_end_explained (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  MpiDaemon *daemon = user_data;
-  InfLeaseClient *client = INF_LEASE_CLIENT (source);
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_lease_client_stop_finish (client, result, &error))
-    report_host_failure (daemon, INF_JOB_EVENT_LINK_LOST, INF_ERROR_UNREACHABLE, error->message);
-  else
-    {
-      const char *reason = inf_lease_client_get_end_reason (client);
-      report_host_failure (daemon, INF_JOB_EVENT_HOST_STOPPED, INF_ERROR_REFUSED,
-                           reason ? reason : "no reason given");
-    }
-  end_daemon (daemon, 255);
-}
-
-/* Called when the channel to Open MPI's daemon on a host closes. Without an exit status, the
- * host either killed the daemon or is unreachable, so ask the host what happened. Don't ask if
- * mpiexec has exited, because then this node closed the channel itself. */
-static void
-on_daemon_closed (InfLinkChannel *channel, int exit_status, gpointer user_data)
-{
-  MpiDaemon *daemon = user_data;
-  InfLeaseClient *client
-      = daemon->program->funcs->get_client (daemon->program->owner, &daemon->host);
-
-  if (exit_status == NO_EXIT_STATUS && !daemon->agent_is_gone && client
-      && !daemon->program->is_stopping && daemon->round == inf_job_get_round (daemon->program->job))
-    {
-      daemon->program->has_lost_daemon = TRUE;
-      inf_lease_client_stop_async (client, "the connection to the program was closed",
-                                   on_end_explained, daemon);
-    }
-  else
-    end_daemon (daemon, exit_status == NO_EXIT_STATUS ? 255 : exit_status);
-}
-
-static void
-on_agent_gone (InfAgentCall *call, gpointer user_data)
-{
-  MpiDaemon *daemon = user_data;
-
-  daemon->agent_is_gone = TRUE;
-  if (daemon->channel)
-    inf_link_channel_close (daemon->channel);
-}
-
-static void
-on_daemon_opened (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  MpiDaemon *daemon = user_data;
-  InfJobProgram *self = daemon->program;
-  g_autoptr (GError) error = NULL;
-  InfJobEvent event = { .type = INF_JOB_EVENT_LAUNCHED, .round = daemon->round };
-
-  daemon->channel = inf_links_open_channel_finish (INF_LINKS (source), result, &error);
-  if (!daemon->channel)
-    {
-      report_host_failure (daemon, INF_JOB_EVENT_LAUNCH_FAILED, inf_job_event_code_for (error),
-                           error->message);
-      inf_agent_call_return (daemon->call, 255, error->message);
-      daemon_free (daemon);
-      return;
-    }
-  /* A program that has already exited normally also counts as launched. */
-  if (!daemon->agent_is_gone && daemon->round == inf_job_get_round (self->job)
-      && !(inf_link_channel_is_closed (daemon->channel)
-           && inf_link_channel_get_exit_status (daemon->channel) == NO_EXIT_STATUS)
-      && ++self->n_daemons == inf_job_get_hosts (self->job)->len)
-    report_event (self, &event);
-  g_signal_connect (daemon->channel, "closed", G_CALLBACK (on_daemon_closed), daemon);
-  if (inf_link_channel_is_closed (daemon->channel))
-    on_daemon_closed (daemon->channel, inf_link_channel_get_exit_status (daemon->channel), daemon);
-  else if (daemon->agent_is_gone)
-    inf_link_channel_close (daemon->channel);
-}
-
-/* Starts Open MPI's daemon on a host, when mpiexec runs its launch agent (its replacement for
- * ssh). The command is sent over a new channel to the host, and the agent's standard streams are
- * connected to that channel. */
-static void
-on_agent (InfAgentCall *call, gpointer user_data)
+on_event (InfJobLauncher *launcher, const InfJobEvent *event, gpointer user_data)
 {
   InfJobProgram *self = user_data;
-  const InfJobHost *host = host_by_index (self, inf_agent_call_get_host_index (call));
-  InfLeaseClient *client = host ? self->funcs->get_client (self->owner, &host->peer_id) : NULL;
-  g_auto (InfExecHeader) header = { 0 };
+  g_autoptr (GObject) owner = g_object_ref (self->owner);
 
-  if (!client)
-    {
-      inf_agent_call_return (call, 255, "no such host in this job");
-      return;
-    }
-  MpiDaemon *daemon = g_new0 (MpiDaemon, 1);
-  daemon->program = hold_owner (self);
-  daemon->round = inf_job_get_round (self->job);
-  daemon->call = g_object_ref (call);
-  daemon->host = host->peer_id;
-  g_signal_connect (call, "cancelled", G_CALLBACK (on_agent_gone), daemon);
-
-  memcpy (header.lease_id, host->lease_id, sizeof header.lease_id);
-  header.command_line = g_strdup (inf_agent_call_get_command_line (call));
-  g_autoptr (GBytes) bytes = inf_exec_header_encode (&header);
-  InfSplice splice = {
-    .in_fd = inf_agent_call_steal_fd (call, 0),
-    .out_fd = inf_agent_call_steal_fd (call, 1),
-    .err_fd = inf_agent_call_steal_fd (call, 2),
-  };
-  inf_links_open_channel_async (
-      self->context->links, inf_lease_client_get_endpoint (client), INF_SERVICE_EXEC, bytes,
-      &splice, self->funcs->get_cancellable (self->owner), on_daemon_opened, daemon);
+  if (!self->is_stopping)
+    report_event (self, event);
 }
 
 static void
@@ -346,7 +167,8 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
 
   /* mpiexec blames firewalls or the network when its daemons are stopped, by this node or by a
    * host. Drop that, because the job reports the real cause. */
-  if (is_error && (self->is_stopping || self->has_lost_daemon))
+  if (is_error
+      && (self->is_stopping || self->has_lost_daemon || inf_job_launcher_has_lost_host (launcher)))
     return;
   gsize size_bytes;
   const char *text = g_bytes_get_data (data, &size_bytes);
@@ -375,59 +197,25 @@ launch_failed (InfJobProgram *self, guint round, const GError *error)
   report_event (self, &event);
 }
 
-static void
-on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  PendingCall *pending = user_data;
-  InfJobProgram *self = pending->program;
-  g_autoptr (GError) error = NULL;
-  gboolean prepared = inf_job_launcher_prepare_finish (INF_JOB_LAUNCHER (source), result, &error);
-
-  if (self->launcher == INF_JOB_LAUNCHER (source))
-    {
-      self->launcher_is_ready = prepared;
-      if (prepared && self->launch_is_wanted)
-        run_program (self);
-      else if (!prepared)
-        launch_failed (self, pending->round, error);
-    }
-  pending_call_free (pending);
-}
-
-static gboolean
-can_run_alone (InfJobProgram *self)
-{
-  return inf_job_spec_count_ranks (inf_job_get_spec (self->job)) == 1
-         && inf_job_get_hosts (self->job)->len == 1;
-}
-
 /**
  * inf_job_program_prepare:
  * @participants: (element-type InfLeaseParticipant): this node, then the hosts
+ * @software: (nullable): the job's environment
  * @needs_mpi: whether even a single process needs mpiexec
  *
- * Starts the local sandbox for mpiexec, in parallel with the sandboxes on the hosts.
+ * Joins the job's network, on which this node serves the DHT and standard input.
  */
 void
-inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean needs_mpi)
+inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, InfSoftware *software,
+                         gboolean needs_mpi)
 {
-  g_autofree char *name
-      = g_strdup_printf ("%s-%u", inf_job_get_id_text (self->job), inf_job_get_round (self->job));
-  g_autoptr (InfPeerInfo) own
-      = inf_gossip_lookup (self->context->gossip, inf_keypair_get_peer_id (self->context->keypair));
   g_autoptr (GError) error = NULL;
 
-  self->work_dir = g_build_filename (self->context->state_dir, "launch", name, NULL);
-  self->launcher = inf_job_launcher_new (self->job, inf_open_mpi_find (own->open_mpi_version),
-                                         self->work_dir, !needs_mpi && can_run_alone (self));
-  self->launcher_is_ready = self->launch_is_wanted = FALSE;
+  self->launcher = inf_job_launcher_new (self->context, self->job, software, needs_mpi);
   g_signal_connect (self->launcher, "output", G_CALLBACK (on_output), self);
-  inf_job_launcher_prepare_async (self->launcher, on_agent, self,
-                                  self->funcs->get_cancellable (self->owner), on_prepared,
-                                  pending_call_new (self, inf_job_get_round (self->job), NULL));
+  g_signal_connect (self->launcher, "event", G_CALLBACK (on_event), self);
   self->net_member = inf_job_net_join (self->context->net, inf_job_get_id (self->job),
-                                       INF_SANDBOX_LAUNCHER_INDEX, participants,
-                                       inf_job_launcher_get_sandbox (self->launcher), &error);
+                                       INF_SANDBOX_LAUNCHER_INDEX, participants, NULL, &error);
   if (error)
     g_warning ("job %s: %s", inf_job_get_name (self->job), error->message);
 }
@@ -442,21 +230,21 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
   const InfJobSpec *spec = inf_job_get_spec (job);
   GPtrArray *hosts = inf_job_get_hosts (job);
   const char *name = NULL;
-  guint n_slots = 0;
+  guint capacity = 0;
 
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
       g_autofree char *address = inf_sandbox_address_text (host->index);
 
-      n_slots += host->slots;
+      capacity += inf_job_spec_fit_ranks (spec, host->slots);
       if (hosts->len == 1 || g_strcmp0 (epilogue->node, address) == 0
           || g_strcmp0 (epilogue->node, host->name) == 0)
         return host->name;
-      if (!name && epilogue->has_rank && epilogue->rank < n_slots)
+      if (!name && epilogue->has_rank && epilogue->rank < capacity)
         name = host->name;
     }
-  return spec->all_slots || n_slots == inf_job_spec_count_ranks (spec) ? name : NULL;
+  return spec->all_slots || capacity == inf_job_spec_count_ranks (spec) ? name : NULL;
 }
 
 static void
@@ -478,7 +266,7 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
   report_event (self, &event);
 }
 
-/* The state of stopping the program. Replies from the local sandbox, from mpiexec and from the
+/* The state of stopping the program. Replies from the launcher and from the
  * hosts arrive in any order, possibly after the job has chosen new hosts. Each pending reply
  * holds a reference. */
 struct _Stop
@@ -553,7 +341,8 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
           self->has_lost_daemon |= inf_job_log_get_epilogue (self->log)->has_lost_daemon;
         }
       /* mpiexec 5.0 exits with status 0 when it loses a host. */
-      if (ran && wait_status == 0 && self->has_lost_daemon)
+      if (ran && wait_status == 0
+          && (self->has_lost_daemon || inf_job_launcher_has_lost_host (self->launcher)))
         wait_status = 1 << 8;
       if (self->stop)
         {
@@ -570,14 +359,10 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /* Opens the standard input of rank 0. It is not sent through mpiexec, which reads ahead without
  * limit and fails if the program exits meanwhile. The input does not survive a restart of this
- * node.
- *
- * @ret_fd: (out): the launcher's standard input; unchanged if it has none */
+ * node. */
 static gboolean
-open_stdin (InfJobProgram *self, int *ret_fd, GError **error)
+open_stdin (InfJobProgram *self, GError **error)
 {
-  gboolean has_mpiexec = inf_job_launcher_get_sandbox (self->launcher) != NULL;
-
   if (!self->in && !inf_job_get_spec (self->job)->needs_stdin)
     return TRUE;
   if (!self->in)
@@ -587,54 +372,38 @@ open_stdin (InfJobProgram *self, int *ret_fd, GError **error)
           "the job's standard input was lost when this node restarted; submit the job again");
       return FALSE;
     }
-  if (has_mpiexec && !self->net_member)
+  if (!self->net_member)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
                            "cannot send standard input: the job network is not available");
       return FALSE;
     }
   int fd = inf_job_stdin_open (self->in, error);
-  if (fd >= 0 && has_mpiexec)
-    {
-      inf_job_net_member_offer_stdin (self->net_member, fd);
-      inf_job_launcher_send_stdin_by_network (self->launcher);
-    }
-  else
-    *ret_fd = fd;
+  if (fd >= 0)
+    inf_job_net_member_offer_stdin (self->net_member, fd);
   return fd >= 0;
 }
 
-static void
-run_program (InfJobProgram *self)
+void
+inf_job_program_launch (InfJobProgram *self)
 {
+  GPtrArray *hosts = inf_job_get_hosts (self->job);
+  g_autoptr (GPtrArray) clients = g_ptr_array_new ();
   g_autoptr (GError) error = NULL;
-  int stdin_fd = -1;
 
-  self->launch_is_wanted = FALSE;
-  if (!open_stdin (self, &stdin_fd, &error))
+  if (!open_stdin (self, &error))
     {
       launch_failed (self, inf_job_get_round (self->job), error);
       return;
     }
+  for (guint i = 0; i < hosts->len; i++)
+    g_ptr_array_add (
+        clients, self->funcs->get_client (self->owner, &((InfJobHost *)hosts->pdata[i])->peer_id));
   if (self->log)
     inf_epilogue_clear (inf_job_log_get_epilogue (self->log));
   self->is_running = TRUE;
-  inf_job_launcher_run_async (self->launcher, stdin_fd, NULL, on_program_ended,
+  inf_job_launcher_run_async (self->launcher, clients, self->in != NULL, on_program_ended,
                               pending_call_new (self, inf_job_get_round (self->job), NULL));
-}
-
-/**
- * inf_job_program_launch:
- *
- * Starts the program as soon as the local sandbox for mpiexec is ready.
- */
-void
-inf_job_program_launch (InfJobProgram *self)
-{
-  if (self->launcher_is_ready)
-    run_program (self);
-  else
-    self->launch_is_wanted = TRUE;
 }
 
 static void
@@ -683,21 +452,9 @@ on_host_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   stop_reply_received (stop);
 }
 
+/* Reports the exit from the main loop, even if there is nothing else to wait for. */
 static void
-on_launcher_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (Stop) stop = user_data;
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_job_launcher_stop_finish (INF_JOB_LAUNCHER (source), result, &error))
-    g_warning ("cannot stop the launcher: %s", error->message);
-  stop_reply_received (stop);
-}
-
-/* Stands in for the reply that mpiexec's sandbox has stopped, when there is no such sandbox.
- * That is the case after a node restart. */
-static void
-complete_without_launcher (gpointer user_data)
+complete_stop_later (gpointer user_data)
 {
   g_autoptr (Stop) stop = user_data;
 
@@ -707,7 +464,7 @@ complete_without_launcher (gpointer user_data)
 /**
  * inf_job_program_stop:
  *
- * Kills mpiexec on this node and the program on every host. Reports %INF_JOB_EVENT_PROGRAM_EXITED
+ * Kills the program on every host. Reports %INF_JOB_EVENT_PROGRAM_EXITED
  * when all of them have replied.
  */
 void
@@ -719,12 +476,10 @@ inf_job_program_stop (InfJobProgram *self)
     return; /* the stop in progress will report the exit */
   Stop *stop = self->stop = stop_new (self);
   self->is_stopping = TRUE;
-  self->launch_is_wanted = FALSE;
   stop->pending = self->is_running ? 1 : 0;
   if (self->launcher)
-    inf_job_launcher_stop_async (self->launcher, on_launcher_stopped, stop_add_pending (stop));
-  else
-    g_idle_add_once (complete_without_launcher, stop_add_pending (stop));
+    inf_job_launcher_stop (self->launcher);
+  g_idle_add_once (complete_stop_later, stop_add_pending (stop));
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
@@ -737,21 +492,10 @@ inf_job_program_stop (InfJobProgram *self)
     }
 }
 
-static void
-on_dropped (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autofree char *work_dir = user_data;
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_job_launcher_stop_finish (INF_JOB_LAUNCHER (source), result, &error)
-      || !inf_tree_remove (work_dir, &error))
-    g_warning ("cannot clean up after the launcher: %s", error->message);
-}
-
 /**
  * inf_job_program_drop_launcher:
  *
- * Stops mpiexec and its sandbox, and removes their files at the end of an attempt.
+ * Closes the channels to the hosts and leaves the job's network at the end of an attempt.
  */
 void
 inf_job_program_drop_launcher (InfJobProgram *self)
@@ -760,7 +504,7 @@ inf_job_program_drop_launcher (InfJobProgram *self)
   if (!self->launcher)
     return;
   g_signal_handlers_disconnect_by_data (self->launcher, self);
-  inf_job_launcher_stop_async (self->launcher, on_dropped, g_steal_pointer (&self->work_dir));
+  inf_job_launcher_stop (self->launcher);
   g_clear_object (&self->launcher);
 }
 
@@ -776,5 +520,5 @@ inf_job_program_reset (InfJobProgram *self)
   g_clear_pointer (&self->stop, stop_unref);
   inf_job_program_drop_launcher (self);
   self->is_stopping = self->is_running = self->has_lost_daemon = FALSE;
-  self->n_daemons = self->n_terminating = 0;
+  self->n_terminating = 0;
 }

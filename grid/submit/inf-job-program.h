@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/software/inf-software.h"
 #include "grid/submit/inf-job-log.h"
 #include "grid/submit/inf-job-notifier.h"
 #include "grid/submit/inf-job-stdin.h"
@@ -8,8 +9,7 @@
 /**
  * InfJobProgram:
  *
- * Manages a job's program from launch to exit: mpiexec on this node, and Open MPI's daemon on each
- * host.
+ * Manages a job's program from launch to exit, including its log and its standard input.
  */
 typedef struct _InfJobProgram InfJobProgram;
 
@@ -36,7 +36,8 @@ guint64 inf_job_program_get_log_size_bytes (InfJobProgram *self);
 gboolean inf_job_program_open_log (InfJobProgram *self, const char *path, GError **error);
 void inf_job_program_take_stdin (InfJobProgram *self, InfJobStdin *in);
 
-void inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean needs_mpi);
+void inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, InfSoftware *software,
+                              gboolean needs_mpi);
 void inf_job_program_launch (InfJobProgram *self);
 void inf_job_program_terminate (InfJobProgram *self, const InfJobAction *action);
 void inf_job_program_stop (InfJobProgram *self);

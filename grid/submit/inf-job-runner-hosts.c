@@ -421,8 +421,7 @@ inf_job_runner_lease (InfJobRunner *runner, const InfJobAction *action)
     inf_job_call_complete_later (call, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE, error);
 }
 
-/* Lists the nodes of the job's virtual network: this node, which runs mpiexec, and then the
- * hosts. */
+/* Lists the nodes of the job's virtual network: this node, and then the hosts. */
 static GPtrArray *
 list_participants (InfJobRunner *self)
 {

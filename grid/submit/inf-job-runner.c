@@ -280,7 +280,7 @@ take_action (InfJobRunner *self, const InfJobAction *action)
       inf_job_runner_stage (self, action);
       break;
     case INF_JOB_ACTION_CHECK:
-      inf_job_program_prepare (self->program, self->participants, self->needs_mpi);
+      inf_job_program_prepare (self->program, self->participants, self->software, self->needs_mpi);
       inf_job_runner_check (self, action);
       break;
     case INF_JOB_ACTION_LAUNCH:

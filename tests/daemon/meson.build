@@ -2,11 +2,11 @@
 
 test('containment', find_program('python3'), args: [files('test-containment.py'), infinity_exe],
   suite: 'lab', protocol: 'tap', env: test_env, timeout: 60,
-  depends: [infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder, task_programs,
+  depends: [infinityd, infinity_sandbox, infinity_agent, infinity_step, infinity_tee, infinity_folder, task_programs,
     task_forms])
 
 test('update', find_program('python3'), args: [files('test-update.py'), infinityd, infinity_exe],
-  suite: 'dbus', env: test_env, timeout: 90, depends: [infinity_sandbox, infinity_agent, infinity_tee])
+  suite: 'dbus', env: test_env, timeout: 90, depends: [infinity_sandbox, infinity_agent, infinity_step, infinity_tee])
 
 foreach path : ['inf-connection', 'inf-machine', 'inf-settings', 'bus/inf-bus', 'bus/inf-peer-notifier',
     'http/inf-web-key', 'http/inf-web-routes', 'owner/inf-machine-claim', 'owner/inf-owner-rules',
@@ -43,7 +43,7 @@ foreach path : ['bus/inf-bus-credits', 'bus/inf-bus-files', 'bus/inf-bus-host', 
       dependencies: daemon_dep),
     suite: ['dbus'] + few,
     protocol: 'tap', env: node_env, timeout: 60,
-    depends: [infinity_sandbox, infinity_agent, infinity_tee, infinity_folder, task_programs, task_forms])
+    depends: [infinity_sandbox, infinity_agent, infinity_step, infinity_tee, infinity_folder, task_programs, task_forms])
 endforeach
 
 # This test runs a private D-Bus with a fake logind.

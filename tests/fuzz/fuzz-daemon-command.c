@@ -1,7 +1,6 @@
-#include "grid/mpi/inf-daemon-command.h"
+#include "grid/chat/inf-daemon-command.h"
 
 #include "common/inf-error.h"
-#include "grid/mpi/inf-lone-command.h"
 
 #include <string.h>
 
@@ -33,6 +32,5 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 
   read_by ("4.1.4", line);
   read_by ("5.0.7", line);
-  g_strfreev (inf_lone_command_read (line, NULL));
   return 0;
 }

@@ -76,11 +76,8 @@ try_control (GBytes *bytes)
 static void
 try_headers (GBytes *bytes)
 {
-  InfExecHeader exec;
   InfNetHeader net;
 
-  if (inf_exec_header_decode (&exec, bytes, NULL))
-    inf_exec_header_clear (&exec);
   if (inf_net_header_decode (&net, bytes, NULL))
     g_assert_cmpuint (net.source_index, !=, net.destination_index);
 }

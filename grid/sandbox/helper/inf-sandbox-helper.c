@@ -47,9 +47,12 @@
 #define TERMINATING_WATCH_MS 50
 /* How long to wait for the last output after the program has exited. */
 #define LAST_OUTPUT_US (500 * 1000)
-/* How many levels below a started command the ranks are. The process chain is: bubblewrap, its
- * second process, the Open MPI daemon, the ranks. */
-#define RANK_DEPTH 3
+/* The process name of infinity-tee, which is the parent of each rank. */
+#define RANK_WRAPPER "tee"
+/* Open MPI's ranks listen on the first free ports from 1024. Its daemons, the step server and the
+ * shared folder use higher ones. */
+#define MIN_RANK_PORT 1024
+#define MAX_RANK_PORT 2047
 
 /* Tags for epoll events. A connecting socket is tagged with CONNECTING plus its descriptor. */
 enum
@@ -153,10 +156,9 @@ end_with_reason (Helper *helper, const char *reason)
  * Connected ranks busy-wait for messages, and at normal priority they would take CPU time from
  * infinityd, which relays those messages. */
 static void
-note_connection (Helper *helper, guint peer_index, guint port)
+note_connection (Helper *helper, guint port)
 {
-  if (helper->has_host_connection || peer_index == INF_SANDBOX_LAUNCHER_INDEX
-      || port == INF_FOLDER_PORT)
+  if (helper->has_host_connection || port < MIN_RANK_PORT || port > MAX_RANK_PORT)
     return;
   helper->has_host_connection = TRUE;
   helper->next_check_us = 0;
@@ -171,7 +173,7 @@ report_syns (Helper *helper)
 
   while (inf_job_network_receive (&helper->network, &syn))
     {
-      note_connection (helper, syn.peer_index, syn.peer_port);
+      note_connection (helper, syn.peer_port);
       if (g_queue_get_length (&helper->outgoing) < MAX_WAITING_MESSAGES)
         send_plain (helper, INF_SANDBOX_SYN, inf_tcp_syn_to_variant (&syn));
     }
@@ -201,7 +203,7 @@ handle_connect (Helper *helper, GVariant *body)
   guint id, src_index, src_port, dst_port;
 
   g_variant_get (body, "(uuuu)", &id, &src_index, &src_port, &dst_port);
-  note_connection (helper, src_index, dst_port);
+  note_connection (helper, dst_port);
   int fd = inf_job_network_connect (&helper->network, src_index, src_port, dst_port, &error);
   if (fd < 0 || !watch_fd (helper, fd, CONNECTING + (guint32)fd, EPOLLOUT))
     reply_to_connect (helper, id, fd, error);
@@ -260,11 +262,11 @@ handle_kill (Helper *helper, GVariant *body)
       kill (GPOINTER_TO_INT (pid), SIGKILL);
 }
 
-/* Returns the pids of the Open MPI daemons' descendants that handle the signal @number and are
- * called @name, unless that is %NULL. If @is_sent, also sends that signal to them. The caller
- * unrefs the array. */
+/* Returns the pids of the job's processes that handle the signal @number, selected by @ancestor
+ * and @name as in inf_process_tree_find_handlers(). If @is_sent, also sends that signal to them.
+ * The caller unrefs the array. */
 static GArray *
-find_handlers (Helper *helper, const char *name, int number, gboolean is_sent)
+find_handlers (Helper *helper, const char *ancestor, const char *name, int number, gboolean is_sent)
 {
   g_autoptr (InfProcessTree) tree = inf_process_tree_read_without_times ("/proc");
   GArray *all = g_array_new (FALSE, FALSE, sizeof (gint64));
@@ -275,7 +277,7 @@ find_handlers (Helper *helper, const char *name, int number, gboolean is_sent)
   while (g_hash_table_iter_next (&iter, &pid, NULL))
     {
       g_autoptr (GArray) handlers
-          = inf_process_tree_find_handlers (tree, GPOINTER_TO_INT (pid), RANK_DEPTH, name, number);
+          = inf_process_tree_find_handlers (tree, GPOINTER_TO_INT (pid), ancestor, name, number);
       g_array_append_vals (all, handlers->data, handlers->len);
     }
   for (guint i = 0; is_sent && i < all->len; i++)
@@ -292,7 +294,7 @@ is_saving (Helper *helper)
   for (guint i = 0; i < helper->signalled->len; i++)
     if (kill ((pid_t)g_array_index (helper->signalled, gint64, i), 0) == 0)
       return TRUE;
-  g_autoptr (GArray) handlers = find_handlers (helper, NULL, SIGTERM, FALSE);
+  g_autoptr (GArray) handlers = find_handlers (helper, RANK_WRAPPER, NULL, SIGTERM, FALSE);
   return handlers->len > 0;
 }
 
@@ -324,8 +326,8 @@ handle_terminate (Helper *helper)
     {
       /* SIGURG makes infinity-tee, the wrapper around each rank, hide the rank's exit from
        * mpiexec. Open MPI's own processes would forward the signal and report that in the log. */
-      g_array_unref (find_handlers (helper, strrchr (INF_SANDBOX_TEE_PATH, '/') + 1, SIGURG, TRUE));
-      helper->signalled = find_handlers (helper, NULL, SIGTERM, TRUE);
+      g_array_unref (find_handlers (helper, NULL, RANK_WRAPPER, SIGURG, TRUE));
+      helper->signalled = find_handlers (helper, RANK_WRAPPER, NULL, SIGTERM, TRUE);
     }
   if (helper->flush_pid == 0 && inf_sandbox_config_mounts_folder (helper->setup->config))
     helper->flush_pid = inf_folder_start_flush (INF_STAGING_SHARED);

@@ -18,13 +18,9 @@
 /* Files that are not reported as left behind: session files and caches of Open MPI, OpenMP,
  * Java, the C library and Infinity. */
 static const char *const ignored[] = {
-  "/tmp/.cache",           "/tmp/hsperfdata_*",
-  "/tmp/ompi.*",           "/tmp/openmpi-sessions-*",
-  "/tmp/pmix[._-]*",       "/tmp/prte.*",
-  "/tmp/prted.*",          "/dev/shm/__KMP_REGISTERED_LIB_*",
-  "/dev/shm/open_mpi.*",   "/dev/shm/osc_rdma.*",
-  "/dev/shm/osc_sm.*",     "/dev/shm/sem.*",
-  "/dev/shm/sm_segment.*", "/dev/shm/vader_segment.*",
+  "/tmp/.cache",          "/tmp/hsperfdata_*",     "/dev/shm/__KMP_REGISTERED_LIB_*",
+  "/dev/shm/open_mpi.*",  "/dev/shm/osc_rdma.*",   "/dev/shm/osc_sm.*",
+  "/dev/shm/sem.*",       "/dev/shm/sm_segment.*", "/dev/shm/vader_segment.*",
   "/dev/shm/.infinity-*",
 };
 

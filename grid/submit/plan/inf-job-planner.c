@@ -40,14 +40,12 @@ candidate_of (const InfPeerInfo *info, const InfPeerInfo *self)
   };
 }
 
-/* Returns why this node cannot launch jobs, or NULL if it can. mpiexec also runs in a sandbox,
- * so a node that cannot host jobs cannot launch them either. */
+/* Returns why this node cannot launch the job, or NULL if it can. A job that uses the hosts'
+ * software needs hosts with this node's Open MPI series. */
 static const char *
-launch_blocked_reason (const InfJobContext *context, const InfPeerInfo *self)
+launch_blocked_reason (const InfJobPlanner *planner, const InfJobSpec *spec)
 {
-  if (context->blocked_reason)
-    return context->blocked_reason;
-  if (!self->open_mpi_version || !*self->open_mpi_version)
+  if (inf_job_spec_uses_host_software (spec) && !planner->series)
     return "Open MPI is not installed; run 'sudo apt install openmpi-bin'";
   return NULL;
 }
@@ -112,6 +110,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .slots_per_node = spec->slots,
     .all_slots = spec->all_slots,
     .ranks = inf_job_spec_count_ranks (spec),
+    .cpus_per_rank = spec->cpus_per_rank,
     .hosts = (const char *const *)spec->hosts,
     .excluded = (const char *const *)spec->excluded,
     .memory_bytes = spec->memory_bytes,
@@ -123,7 +122,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .open_mpi_series = inf_job_spec_uses_host_software (spec) ? planner->series : NULL,
     .internet = spec->internet,
     .shares_folder = !spec->separate_folders,
-    .launch_blocked_reason = launch_blocked_reason (planner->context, planner->self),
+    .launch_blocked_reason = launch_blocked_reason (planner, spec),
   };
 }
 

@@ -39,9 +39,16 @@ price_of (const InfPlanCandidate *candidate)
 }
 
 static guint
-capacity_of (const InfPlanCandidate *candidate)
+slots_per_rank (const InfPlanRequest *request)
 {
-  return MIN (candidate->slots_free, INF_JOB_SPEC_MAX_SLOTS);
+  return MAX (request->cpus_per_rank, 1);
+}
+
+/* Returns how many ranks fit on @candidate. */
+static guint
+capacity_of (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+{
+  return MIN (candidate->slots_free, INF_JOB_SPEC_MAX_SLOTS) / slots_per_rank (request);
 }
 
 /* Returns the number of slots that @request needs on @candidate, or 0 if that depends on how the
@@ -52,7 +59,7 @@ get_wanted_slots (const InfPlanRequest *request, const InfPlanCandidate *candida
   guint slots = 0;
 
   if (request->all_slots)
-    return capacity_of (candidate);
+    return capacity_of (request, candidate) * slots_per_rank (request);
   inf_host_slots_lookup (request->hosts, candidate->name, &slots);
   return slots > 0 ? slots : request->slots_per_node;
 }
@@ -124,7 +131,7 @@ find_platform_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
 static Mismatch
 find_capacity_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
-  guint slots = MAX (get_wanted_slots (request, candidate), 1);
+  guint slots = MAX (get_wanted_slots (request, candidate), slots_per_rank (request));
 
   if (request->max_price_ucredits > 0 && price_of (candidate) > request->max_price_ucredits)
     {
@@ -149,7 +156,7 @@ find_capacity_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
         g_variant_new_parsed ("{'code': <'too-little-memory'>, 'bytes': <%t>, 'requested': <%t>}",
                               candidate->memory_bytes, request->memory_bytes));
   gboolean needs_others
-      = request->nodes > 0 ? request->nodes > 1 : capacity_of (candidate) < request->ranks;
+      = request->nodes > 0 ? request->nodes > 1 : capacity_of (request, candidate) < request->ranks;
   if (request->shares_folder && needs_others && !candidate->can_share_folder)
     return mismatch_of (g_strdup ("does not support a shared folder"),
                         cause_of ("no-shared-folder"));
@@ -301,7 +308,7 @@ find_slots_that_satisfy (const InfPlanRequest *request, const InfPlanCandidate *
 {
   InfPlanRequest relaxed = *request;
 
-  while (relaxed.slots_per_node-- > 1)
+  while (relaxed.slots_per_node-- > slots_per_rank (request))
     {
       g_autoptr (GPtrArray) rejections = g_ptr_array_new_with_free_func (rejection_free);
       g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates, rejections);
@@ -483,19 +490,20 @@ explain_missing_hosts (InfPlan *plan, const InfPlanRequest *request,
 
 static void
 explain_missing_slots (InfPlan *plan, const InfPlanRequest *request,
-                       const InfPlanCandidate *candidates, guint n_candidates, guint n_slots)
+                       const InfPlanCandidate *candidates, guint n_candidates, guint capacity)
 {
+  guint n_slots = capacity * slots_per_rank (request),
+        n_needed = request->ranks * slots_per_rank (request);
   g_auto (GVariantDict) cause = G_VARIANT_DICT_INIT (NULL);
   GString *text = g_string_new (NULL);
 
   g_variant_dict_insert (&cause, "code", "s", "too-many-ranks");
   g_variant_dict_insert (&cause, "found", "u", n_slots);
-  g_variant_dict_insert (&cause, "requested", "u", request->ranks);
-  g_string_append_printf (text, "not enough free slots: %u of %u available", n_slots,
-                          request->ranks);
+  g_variant_dict_insert (&cause, "requested", "u", n_needed);
+  g_string_append_printf (text, "not enough free slots: %u of %u available", n_slots, n_needed);
   append_rejections (text, &cause, plan->rejections);
   if (!advise_separate_folders (text, &cause, request, candidates, n_candidates))
-    g_string_append_printf (text, "; try -n %u", n_slots);
+    g_string_append_printf (text, "; try -n %u", capacity);
   plan->code = INF_ERROR_NO_HOSTS;
   plan->reason = g_string_free (text, FALSE);
   plan->cause = g_variant_ref_sink (g_variant_dict_end (&cause));
@@ -516,17 +524,17 @@ add_host (InfPlan *plan, const InfPlanCandidate *candidate, guint slots)
 static int
 compare_capacity (gconstpointer a, gconstpointer b)
 {
-  return compare_numbers (capacity_of (*(const InfPlanCandidate *const *)b),
-                          capacity_of (*(const InfPlanCandidate *const *)a));
+  return compare_numbers ((*(const InfPlanCandidate *const *)b)->slots_free,
+                          (*(const InfPlanCandidate *const *)a)->slots_free);
 }
 
 static guint
-capacity_of_first (GPtrArray *candidates, guint n)
+capacity_of_first (const InfPlanRequest *request, GPtrArray *candidates, guint n)
 {
   guint capacity = 0;
 
   for (guint i = 0; i < MIN (n, candidates->len); i++)
-    capacity += capacity_of (candidates->pdata[i]);
+    capacity += capacity_of (request, candidates->pdata[i]);
   return capacity;
 }
 
@@ -542,13 +550,13 @@ spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandida
   guint nodes = request->nodes, capacity;
 
   g_ptr_array_sort (largest, compare_capacity);
-  capacity = capacity_of_first (largest, nodes > 0 ? nodes : INF_JOB_SPEC_MAX_NODES);
+  capacity = capacity_of_first (request, largest, nodes > 0 ? nodes : INF_JOB_SPEC_MAX_NODES);
   if (capacity < request->ranks)
     {
       explain_missing_slots (plan, request, candidates, n_candidates, capacity);
       return;
     }
-  while (capacity_of_first (largest, nodes) < request->ranks)
+  while (capacity_of_first (request, largest, nodes) < request->ranks)
     nodes++;
 
   capacity = 0;
@@ -557,10 +565,11 @@ spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandida
       InfPlanCandidate *candidate = usable->pdata[i];
 
       g_ptr_array_remove (largest, candidate);
-      if (capacity + capacity_of (candidate) + capacity_of_first (largest, nodes - chosen->len - 1)
+      if (capacity + capacity_of (request, candidate)
+              + capacity_of_first (request, largest, nodes - chosen->len - 1)
           < request->ranks)
         continue;
-      capacity += capacity_of (candidate);
+      capacity += capacity_of (request, candidate);
       g_ptr_array_add (chosen, candidate);
       add_host (plan, candidate, 0);
     }
@@ -569,9 +578,9 @@ spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandida
     {
       InfPlanHost *host = plan->hosts->pdata[i];
 
-      if (host->slots == capacity_of (chosen->pdata[i]))
+      if (host->slots == capacity_of (request, chosen->pdata[i]) * slots_per_rank (request))
         continue;
-      host->slots++;
+      host->slots += slots_per_rank (request);
       n_placed++;
     }
 }
@@ -768,7 +777,8 @@ inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
 {
   return one->nodes == other->nodes && one->slots_per_node == other->slots_per_node
          && one->all_slots == other->all_slots && one->ranks == other->ranks
-         && one->memory_bytes == other->memory_bytes && one->time_limit_us == other->time_limit_us
+         && one->cpus_per_rank == other->cpus_per_rank && one->memory_bytes == other->memory_bytes
+         && one->time_limit_us == other->time_limit_us
          && one->max_price_ucredits == other->max_price_ucredits
          && are_same_names (one->hosts, other->hosts)
          && are_same_names (one->excluded, other->excluded)

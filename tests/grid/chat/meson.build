@@ -6,3 +6,10 @@ foreach name : ['inf-chat-message', 'inf-chat-outbox', 'inf-chat-roster', 'inf-c
       link_with: chat_fixture, dependencies: grid_chat_dep),
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
+
+foreach name : ['inf-agent-server', 'inf-daemon-command']
+  test(name,
+    executable('test-' + name, 'test-' + name + '.c', dependencies: grid_chat_dep),
+    depends: infinity_agent,
+    suite: 'unit', protocol: 'tap', env: sandbox_test_env)
+endforeach

@@ -376,14 +376,8 @@ test_outputs_too_many_for_a_message_need_a_list (void)
 static void
 test_channel_headers_round_trip (void)
 {
-  InfExecHeader exec = { .lease_id = { 1 }, .command_line = (char *)"orted -mca a \"b c\"" };
   InfNetHeader net = { { 2 }, 1, 40000, 3, 5000 }, got_net;
-  g_auto (InfExecHeader) got_exec;
 
-  inf_exec_header_init (&got_exec);
-  g_autoptr (GBytes) one = inf_exec_header_encode (&exec);
-  g_assert_true (inf_exec_header_decode (&got_exec, one, NULL));
-  g_assert_cmpstr (got_exec.command_line, ==, exec.command_line);
   g_autoptr (GBytes) two = inf_net_header_encode (&net);
   g_assert_true (inf_net_header_decode (&got_net, two, NULL));
   g_assert_cmpmem (got_net.job_id, 16, net.job_id, 16);

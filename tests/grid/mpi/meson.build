@@ -1,6 +1,5 @@
-foreach name : ['inf-agent-server', 'inf-daemon-command', 'inf-launch', 'inf-mpiexec-output', 'inf-open-mpi']
+foreach name : ['inf-launch', 'inf-mpiexec-output', 'inf-open-mpi', 'inf-thread-count']
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_mpi_dep),
-    depends: infinity_agent,
     suite: 'unit', protocol: 'tap', env: sandbox_test_env)
 endforeach

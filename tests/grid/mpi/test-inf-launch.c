@@ -1,68 +1,112 @@
 #include "common/inf-error.h"
 #include "grid/mpi/inf-launch.h"
+#include "grid/mpi/inf-step-protocol.h"
 
 #include <string.h>
+#include <unistd.h>
 
 static const InfLaunchHost hosts[] = { { 2, 2 }, { 300, 1 } };
+static const InfLaunchCommand two_commands[] = {
+  { 1, "/w/a", (const char *const[]){ "my file", NULL } },
+  { 2, "/w/b", NULL },
+};
 
-static void
-test_argv (void)
+static InfLaunch
+make_launch (const InfOpenMpi *mpi, const char *launcher)
 {
-  const char *args[] = { "--input", "my numbers.txt", NULL };
-  const char *env[] = { "SEED=a b'c\"d", NULL };
-  InfLaunch launch
-      = { .hosts = hosts, .n_hosts = 2, .program = "/job/program", .args = args, .env = env };
+  return (InfLaunch){ .hosts = hosts,
+                      .n_hosts = 2,
+                      .commands = two_commands,
+                      .n_commands = 2,
+                      .working_dir = "/w",
+                      .launcher = launcher,
+                      .mpi = mpi };
+}
+
+/* Compares the setup with @pattern, in which "|" ends each string. */
+static void
+assert_setup (const InfLaunch *launch, guint position, const char *pattern)
+{
   g_autoptr (GError) error = NULL;
-  g_auto (GStrv) argv = inf_launch_argv (&launch, &error);
+  int fd = inf_launch_open_setup (launch, position, &error);
+  InfStepFrameHeader header;
+  char text[8192] = "";
 
   g_assert_no_error (error);
-  g_autofree char *joined = g_strjoinv ("|", argv);
-  g_assert_cmpstr (
-      joined, ==,
-      "mpiexec|--leave-session-attached|--bind-to|none|--host|10.77.0.2:2,10.77.1.44:1|"
-      "-np|3|--wdir|/job|-x|SEED=a b'c\"d|/job/program|--input|my numbers.txt");
+  g_assert_cmpint (read (fd, &header, sizeof header), ==, sizeof header);
+  gssize size_bytes = read (fd, text, sizeof text - 1);
+  close (fd);
+  g_assert_cmpint (size_bytes, ==, g_ntohl (header.size_bytes));
+  for (gssize i = 0; i < size_bytes; i++)
+    text[i] = text[i] ? text[i] : '|';
+  if (!g_pattern_match_simple (pattern, text))
+    g_assert_cmpstr (text, ==, pattern);
 }
 
 static void
-assert_refused (InfLaunch *launch)
+test_first_host_runs_mpiexec (void)
+{
+  InfLaunch launch = make_launch (&inf_open_mpi_4, "/opt/mpi/bin/orterun");
+
+  launch.software_env = (const char *[]){ "PATH=/venv/bin", NULL };
+  launch.rank_env = (const char *[]){ "A=b c", NULL };
+  assert_setup (&launch, 0,
+                "10.77.0.2 slots=2\n10.77.1.44 slots=1\n|/w|PATH=/venv/bin|*"
+                "|OMPI_MCA_orte_launch_agent=/opt/mpi/bin/orted||/opt/mpi/bin/orterun|mpiexec|"
+                "--wdir|/w|-np|1|-x|A=b c|/w/a|my file|:|--wdir|/w|-np|2|-x|A=b c|/w/b|");
+  assert_setup (&launch, 1, "*|/w|PATH=/venv/bin|*/orted||");
+}
+
+static void
+test_debian_open_mpi_5_gets_one_context (void)
+{
+  InfLaunch launch = make_launch (&inf_open_mpi_5, "/usr/bin/mpirun.openmpi");
+
+  assert_setup (&launch, 0, "*|-np|3|/infinity/tee|--select|1|=/w/a|=my file|2|=/w/b|");
+  launch.launcher = "/conda/bin/mpirun";
+  assert_setup (&launch, 0, "*|/w/a|my file|:|*|/w/b|");
+}
+
+static void
+test_lone_process_needs_no_launcher (void)
+{
+  InfLaunch launch = make_launch (NULL, NULL);
+
+  launch.n_commands = 1;
+  assert_setup (&launch, 0, "*|OMPI_COMM_WORLD_RANK=0|*|--alone|/w/a|my file|");
+}
+
+static void
+assert_refused (const InfLaunch *launch)
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_null (inf_launch_argv (launch, &error));
+  g_assert_cmpint (inf_launch_open_setup (launch, 0, &error), ==, -1);
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
 static void
-test_refuses_what_can_not_run (void)
+test_refuses_invalid_launches (void)
 {
-  const InfLaunchHost launcher[] = { { 1, 1 } };
-  const InfLaunchHost no_slots[] = { { 2, 0 } };
-  InfLaunch launch = { .hosts = hosts, .n_hosts = 2, .program = "taskadd" };
-  InfLaunch bad = launch;
+  InfLaunch launch = make_launch (NULL, NULL);
 
-  bad.n_hosts = 0;
-  assert_refused (&bad);
-  bad = launch;
-  bad.n_ranks = 4;
-  assert_refused (&bad);
-  bad = launch;
-  bad.program = "--app";
-  assert_refused (&bad);
-  bad.program = "../escape";
-  assert_refused (&bad);
-  bad.program = NULL;
-  assert_refused (&bad);
-  bad = (InfLaunch){ .hosts = launcher, .n_hosts = 1, .program = "x" };
-  assert_refused (&bad);
-  bad = (InfLaunch){ .hosts = no_slots, .n_hosts = 1, .program = "x" };
-  assert_refused (&bad);
+  assert_refused (&launch);
+  launch = make_launch (&inf_open_mpi_4, "mpiexec");
+  launch.n_hosts = 1;
+  assert_refused (&launch);
+  launch.n_commands = 1;
+  launch.commands = &(InfLaunchCommand){ 1, "--app" };
+  assert_refused (&launch);
 }
 
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/launch/argv", test_argv);
-  g_test_add_func ("/launch/refuses-what-can-not-run", test_refuses_what_can_not_run);
+  g_test_add_func ("/launch/first-host-runs-mpiexec", test_first_host_runs_mpiexec);
+  g_test_add_func ("/launch/debian-open-mpi-5-gets-one-context",
+                   test_debian_open_mpi_5_gets_one_context);
+  g_test_add_func ("/launch/lone-process-needs-no-launcher", test_lone_process_needs_no_launcher);
+  g_test_add_func ("/launch/refuses-invalid-launches", test_refuses_invalid_launches);
   return g_test_run ();
 }

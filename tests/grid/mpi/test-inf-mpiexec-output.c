@@ -32,7 +32,7 @@ assert_passes (const char *printed, const char *expected)
 
   for (gsize cut = 0; cut <= length; cut++)
     {
-      g_autoptr (InfMpiexecOutput) output = inf_mpiexec_output_new (inf_open_mpi_find ("4.1.4"));
+      g_autoptr (InfMpiexecOutput) output = inf_mpiexec_output_new ();
       GString *passed = g_string_new (NULL);
 
       feed (output, printed, cut, passed);
@@ -82,7 +82,7 @@ test_the_end_of_a_string_goes (void)
 
   for (gsize cut = 0; cut < sizeof printed - 1; cut++)
     {
-      g_autoptr (InfMpiexecOutput) output = inf_mpiexec_output_new (inf_open_mpi_find ("5.0.7"));
+      g_autoptr (InfMpiexecOutput) output = inf_mpiexec_output_new ();
       GString *passed = g_string_new (NULL);
 
       feed (output, printed, cut, passed);
@@ -103,7 +103,7 @@ test_a_program_may_print_the_warning (void)
 static void
 test_a_long_line_is_passed_on_before_its_end (void)
 {
-  g_autoptr (InfMpiexecOutput) output = inf_mpiexec_output_new (inf_open_mpi_find ("4.1.4"));
+  g_autoptr (InfMpiexecOutput) output = inf_mpiexec_output_new ();
   g_autofree char *line = g_strnfill (1000, '[');
   GString *passed = g_string_new (NULL);
 
@@ -116,7 +116,7 @@ test_a_long_line_is_passed_on_before_its_end (void)
 static void
 test_the_beginning_of_a_line_is_not_held_back (void)
 {
-  g_autoptr (InfMpiexecOutput) output = inf_mpiexec_output_new (inf_open_mpi_find ("4.1.4"));
+  g_autoptr (InfMpiexecOutput) output = inf_mpiexec_output_new ();
   GString *passed = g_string_new (NULL);
 
   feed (output, "how many? ", 10, passed);

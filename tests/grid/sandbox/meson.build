@@ -6,7 +6,7 @@ test_job_lib = static_library('test-job', 'test-job.c', dependencies: grid_mpi_d
 sandbox_test_env = test_env
 sandbox_test_env.set('INFINITY_LIBEXEC_DIR', meson.project_build_root() / 'grid')
 
-sandbox_test_programs = [infinity_sandbox, infinity_agent, infinity_tee, mpi_hello, escape]
+sandbox_test_programs = [infinity_sandbox, infinity_step, infinity_tee, mpi_hello, escape]
 foreach name : ['sandbox-mpi', 'sandbox-containment', 'sandbox-lifetime']
   exe = executable('test-' + name, 'test-' + name + '.c',
     link_with: test_job_lib, dependencies: grid_mpi_dep)

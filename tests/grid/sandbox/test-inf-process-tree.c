@@ -114,9 +114,12 @@ test_finds_signal_handlers (Fixture *fixture, gconstpointer data)
     {
       signal (SIGTERM, handles ? ignore_signal : SIG_DFL);
       g_autoptr (InfProcessTree) tree = inf_process_tree_read ("/proc");
-      g_autoptr (GArray) here = inf_process_tree_find_handlers (tree, getpid (), 0, NULL, SIGTERM);
-      g_autoptr (GArray) below = inf_process_tree_find_handlers (tree, getpid (), 1, NULL, SIGTERM);
-      g_autoptr (GArray) tees = inf_process_tree_find_handlers (tree, getpid (), 0, "tee", SIGTERM);
+      g_autoptr (GArray) here
+          = inf_process_tree_find_handlers (tree, getpid (), NULL, NULL, SIGTERM);
+      g_autoptr (GArray) below
+          = inf_process_tree_find_handlers (tree, getpid (), "tee", NULL, SIGTERM);
+      g_autoptr (GArray) tees
+          = inf_process_tree_find_handlers (tree, getpid (), NULL, "tee", SIGTERM);
       g_assert_cmpuint (here->len, ==, handles);
       g_assert_cmpuint (below->len, ==, 0);
       g_assert_cmpuint (tees->len, ==, 0);

@@ -1,8 +1,7 @@
 #include "tests/grid/sandbox/test-job.h"
 
-#include "grid/mpi/inf-agent-server.h"
-#include "grid/mpi/inf-daemon-command.h"
 #include "grid/mpi/inf-launch.h"
+#include "grid/mpi/inf-step-protocol.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -27,7 +26,7 @@ struct _TestJob
   char *dir;
   GPtrArray *sandboxes; /* by index - 1 */
   GPtrArray *dirs;
-  InfAgentServer *agents;
+  gboolean has_step_servers;
 };
 
 struct _TestRun
@@ -198,44 +197,6 @@ test_relay_connections (InfSandbox *sandbox, GPtrArray *sandboxes)
   inf_sandbox_set_connect_func (sandbox, on_wanted, sandboxes, NULL);
 }
 
-/* Agents */
-
-static void
-on_daemon_over (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfAgentCall) call = user_data;
-  g_autoptr (GError) error = NULL;
-  int status = 0;
-
-  if (inf_sandbox_exec_finish (INF_SANDBOX (source), result, &status, &error))
-    inf_agent_call_return (call, WIFEXITED (status) ? WEXITSTATUS (status) : 255, NULL);
-  else
-    inf_agent_call_return (call, 255, error->message);
-}
-
-static void
-on_agent (InfAgentCall *call, gpointer user_data)
-{
-  TestJob *job = user_data;
-  g_autoptr (GError) error = NULL;
-  g_auto (GStrv) argv
-      = inf_daemon_command_read (job->mpi, inf_agent_call_get_command_line (call), &error);
-  int fds[3];
-
-  if (!argv)
-    {
-      inf_agent_call_return (call, 255, error->message);
-      return;
-    }
-  for (guint i = 0; i < 3; i++)
-    fds[i] = inf_agent_call_steal_fd (call, i);
-  inf_sandbox_exec_async (test_job_get_sandbox (job, inf_agent_call_get_host_index (call)),
-                          (const char *const *)argv, NULL, NULL, fds, NULL, on_daemon_over,
-                          g_object_ref (call));
-  for (guint i = 0; i < 3; i++)
-    close (fds[i]);
-}
-
 /* Starting and ending */
 
 static void
@@ -285,10 +246,8 @@ make_sandbox (TestJob *job, guint index, const InfSandboxLimits *limits)
     inf_sandbox_config_add_participant (config, i);
   inf_sandbox_config_add_bind (config, program, PROGRAM);
   inf_sandbox_config_add_bind (config, escape, ESCAPE);
-  inf_open_mpi_configure (job->mpi, config, is_host ? log : NULL);
+  inf_launch_configure_sandbox (config, is_host ? log : NULL);
   inf_sandbox_config_set_limits (config, limits ? limits : &none);
-  if (index == INF_SANDBOX_LAUNCHER_INDEX)
-    inf_sandbox_config_set_agent_dir (config, inf_agent_server_get_dir (job->agents));
   InfSandbox *sandbox = inf_sandbox_new (config);
   test_relay_connections (sandbox, job->sandboxes);
   return sandbox;
@@ -333,10 +292,6 @@ test_job_new (guint n_hosts, guint n_slots, const InfSandboxLimits *limits)
   g_assert_no_error (error);
   job->sandboxes = g_ptr_array_new_with_free_func (g_object_unref);
   job->dirs = g_ptr_array_new_with_free_func (g_free);
-  g_autofree char *agent_dir = g_build_filename (job->dir, "agents", NULL);
-  g_assert_cmpint (g_mkdir (agent_dir, 0700), ==, 0);
-  job->agents = inf_agent_server_new (agent_dir, on_agent, job, NULL, &error);
-  g_assert_no_error (error);
   for (guint i = 1; i <= n_hosts + 1; i++)
     g_ptr_array_add (job->sandboxes, make_sandbox (job, i, limits));
   for (guint i = 0; i <= n_hosts; i++)
@@ -372,8 +327,6 @@ test_job_free (TestJob *job)
   for (guint i = 0; i < job->sandboxes->len; i++)
     inf_sandbox_stop_async (g_ptr_array_index (job->sandboxes, i), NULL, on_stopped, &n_left);
   test_wait_until (count_is_reached, &count, "the sandboxes to stop");
-  inf_agent_server_stop (job->agents);
-  g_object_unref (job->agents);
   g_ptr_array_unref (job->sandboxes);
   g_ptr_array_unref (job->dirs);
   test_remove_tree (job->dir);
@@ -407,34 +360,75 @@ on_run_over (GObject *source, GAsyncResult *result, gpointer user_data)
   run->over = TRUE;
 }
 
-/* Starts a command and captures its stdout and stderr in memory. */
-TestRun *
-test_job_begin (TestJob *job, guint index, const char *const *argv)
+static TestRun *
+begin_with_input (TestJob *job, guint index, const char *const *argv, int in_fd)
 {
   TestRun *run = g_new0 (TestRun, 1);
 
   run->output_fd = memfd_create ("output", MFD_CLOEXEC);
   run->cancellable = g_cancellable_new ();
   fcntl (run->output_fd, F_SETFL, O_APPEND);
-  int fds[3] = { -1, run->output_fd, run->output_fd };
+  int fds[3] = { in_fd, run->output_fd, run->output_fd };
   inf_sandbox_exec_async (test_job_get_sandbox (job, index), argv, NULL, NULL, fds,
                           run->cancellable, on_run_over, run);
   return run;
 }
 
+/* Starts a command and captures its stdout and stderr in memory. */
 TestRun *
-test_job_begin_mpiexec (TestJob *job, const char *mode)
+test_job_begin (TestJob *job, guint index, const char *const *argv)
+{
+  return begin_with_input (job, index, argv, -1);
+}
+
+static int
+open_setup (TestJob *job, guint position, const char *mode)
 {
   g_autofree InfLaunchHost *hosts = g_new0 (InfLaunchHost, job->n_hosts);
-  const char *args[] = { mode, NULL };
+  const InfLaunchCommand command
+      = { job->n_hosts * job->n_slots, PROGRAM, (const char *[]){ mode, NULL } };
+  const InfLaunch launch = { .hosts = hosts,
+                             .n_hosts = job->n_hosts,
+                             .commands = &command,
+                             .n_commands = 1,
+                             .working_dir = INF_SANDBOX_JOB_DIR,
+                             .launcher = "mpiexec",
+                             .mpi = job->mpi };
   g_autoptr (GError) error = NULL;
 
   for (guint i = 0; i < job->n_hosts; i++)
-    hosts[i] = (InfLaunchHost){ i + 2, job->n_slots };
-  InfLaunch launch = { .hosts = hosts, .n_hosts = job->n_hosts, .program = PROGRAM, .args = args };
-  g_auto (GStrv) argv = inf_launch_argv (&launch, &error);
+    hosts[i] = (InfLaunchHost){ INF_SANDBOX_FIRST_HOST_INDEX + i, job->n_slots };
+  int fd = inf_launch_open_setup (&launch, position, &error);
   g_assert_no_error (error);
-  return test_job_begin (job, INF_SANDBOX_LAUNCHER_INDEX, (const char *const *)argv);
+  return fd;
+}
+
+/* Starts a step server on every host but the first. They run until the job is freed. */
+void
+test_job_start_step_servers (TestJob *job)
+{
+  for (guint i = 1; !job->has_step_servers && i < job->n_hosts; i++)
+    {
+      int fds[3] = { open_setup (job, i, NULL), -1, STDERR_FILENO };
+
+      inf_sandbox_exec_async (test_job_get_sandbox (job, INF_SANDBOX_FIRST_HOST_INDEX + i),
+                              (const char *[]){ INF_STEP_PATH, NULL }, NULL, NULL, fds, NULL, NULL,
+                              NULL);
+      close (fds[0]);
+    }
+  job->has_step_servers = TRUE;
+}
+
+TestRun *
+test_job_begin_mpiexec (TestJob *job, const char *mode)
+{
+  int fd = open_setup (job, 0, mode);
+
+  test_job_start_step_servers (job);
+  TestRun *run = begin_with_input (job, INF_SANDBOX_FIRST_HOST_INDEX,
+                                   (const char *[]){ INF_STEP_PATH, NULL }, fd);
+  close (fd);
+  return run;
 }
 
 char *

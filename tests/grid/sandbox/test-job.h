@@ -12,6 +12,7 @@ void test_job_free (TestJob *job);
 InfSandbox *test_job_get_sandbox (TestJob *job, guint index);
 const char *test_job_get_dir (TestJob *job, guint index);
 
+void test_job_start_step_servers (TestJob *job);
 int test_job_mpiexec (TestJob *job, const char *mode, char **ret_output);
 int test_job_run (TestJob *job, guint index, const char *const *argv, char **ret_output);
 

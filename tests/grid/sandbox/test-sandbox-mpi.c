@@ -132,6 +132,69 @@ test_a_cancelled_launcher_ends_everywhere (void)
   test_run_end (run, NULL);
 }
 
+/* Runs a shell script in the sandbox @index. Its command `remote` runs a line on the second host.
+ */
+static void
+assert_script_prints (TestJob *job, guint index, const char *script, const char *expected)
+{
+  g_autofree char *full
+      = g_strconcat ("remote () { /infinity/step 10.77.0.3 \"$@\"; }; ", script, NULL);
+  g_autofree char *output = NULL;
+
+  test_job_start_step_servers (job);
+  g_assert_cmpint (test_job_run (job, index, (const char *[]){ "sh", "-c", full, NULL }, &output),
+                   ==, 0);
+  g_assert_cmpstr (output, ==, expected);
+}
+
+static void
+test_remote_shell_carries_streams_and_status (void)
+{
+  g_autoptr (TestJob) job = test_job_new (2, 1, NULL);
+
+  assert_script_prints (job, 2, "remote uname -n", "job-3\n");
+  assert_script_prints (job, 2, "remote 'echo out; echo err >&2; exit 7' 2>&1 >/dev/null; echo $?",
+                        "err\n7\n");
+  assert_script_prints (job, 2, "remote 'kill -9 $$'; echo $?", "137\n");
+  /* More than all buffers hold, in both directions at once. */
+  assert_script_prints (job, 2, "seq 2000000 | remote cat | tail -n 1", "2000000\n");
+  assert_script_prints (job, 2, "yes | remote head -n 1; echo $?", "y\n0\n");
+}
+
+/* Such lines must not need /bin/sh, which would leave the unexported variable out. */
+static void
+test_remote_shell_runs_launcher_lines (void)
+{
+  g_autoptr (TestJob) job = test_job_new (2, 1, NULL);
+
+  assert_script_prints (
+      job, 2, "remote 'A=/a:${NONE:-} ; export A;B=\"$A b;\"$NONE; printenv \"B\"'", "/a: b;\n");
+}
+
+static void
+test_remote_processes_end_with_the_connection (void)
+{
+  g_autoptr (TestJob) job = test_job_new (2, 1, NULL);
+
+  assert_script_prints (job, 2,
+                        "/infinity/step 10.77.0.3 'setsid sleep 999 & echo $!; wait' >/tmp/pid & "
+                        "until [ -s /tmp/pid ]; do sleep 0.02; done; pid=$(cat /tmp/pid); "
+                        "remote test -e /proc/$pid && echo running; kill -9 $!; "
+                        "while remote test -e /proc/$pid; do sleep 0.02; done; echo ended",
+                        "running\nended\n");
+}
+
+/* Neither the submitter's address nor the loopback address is in the host file. */
+static void
+test_step_server_accepts_only_hosts (void)
+{
+  g_autoptr (TestJob) job = test_job_new (2, 1, NULL);
+
+  assert_script_prints (job, 2, "remote echo ran", "ran\n");
+  assert_script_prints (job, 1, "remote echo ran; echo $?", "255\n");
+  assert_script_prints (job, 3, "/infinity/step 127.0.0.1 echo ran; echo $?", "255\n");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -146,5 +209,13 @@ main (int argc, char **argv)
   g_test_add_func ("/sandbox-mpi/a-failing-rank-fails-the-job", test_a_failing_rank_fails_the_job);
   g_test_add_func ("/sandbox-mpi/a-cancelled-launcher-ends-everywhere",
                    test_a_cancelled_launcher_ends_everywhere);
+  g_test_add_func ("/sandbox-mpi/remote-shell-carries-streams-and-status",
+                   test_remote_shell_carries_streams_and_status);
+  g_test_add_func ("/sandbox-mpi/remote-shell-runs-launcher-lines",
+                   test_remote_shell_runs_launcher_lines);
+  g_test_add_func ("/sandbox-mpi/remote-processes-end-with-the-connection",
+                   test_remote_processes_end_with_the_connection);
+  g_test_add_func ("/sandbox-mpi/step-server-accepts-only-hosts",
+                   test_step_server_accepts_only_hosts);
   return g_test_run ();
 }

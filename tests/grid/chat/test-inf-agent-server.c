@@ -1,5 +1,5 @@
 #include "common/inf-paths.h"
-#include "grid/mpi/inf-agent-server.h"
+#include "grid/chat/inf-agent-server.h"
 
 #include <glib/gstdio.h>
 #include <string.h>

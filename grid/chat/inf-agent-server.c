@@ -1,8 +1,8 @@
-#include "grid/mpi/inf-agent-server.h"
+#include "grid/chat/inf-agent-server.h"
 
 #include "common/inf-error.h"
-#include "grid/mpi/inf-agent-call-private.h"
-#include "grid/mpi/inf-agent-protocol.h"
+#include "grid/chat/inf-agent-call-private.h"
+#include "grid/chat/inf-agent-protocol.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/mpi/inf-agent-server.h"
+#include "grid/chat/inf-agent-server.h"
 
 typedef void (*InfAgentCallFunc) (InfAgentCall *call, gpointer user_data);
 

@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "grid/mpi/inf-daemon-command.h"
+#include "grid/chat/inf-daemon-command.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 /* Between `infinity-agent` and an InfAgentServer, over a SOCK_SEQPACKET socket, one datagram each
- * way. The agent is started once per host of every job, so it is plain C and this page has no GLib.
+ * way. The agent does not use GLib, so that it starts quickly.
  *
  *   agent → server   HOST NUL COMMAND-LINE, with its in, out and err
  *   server → agent   exit status (1 byte), then a message for its err, possibly empty

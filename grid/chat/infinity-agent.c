@@ -4,7 +4,7 @@
  * launcher's sandbox shows it, and ends with the remote command's exit status. 255, as of ssh, when
  * the command could not be run. */
 
-#include "grid/mpi/inf-agent-protocol.h"
+#include "grid/chat/inf-agent-protocol.h"
 
 #include <errno.h>
 #include <stdio.h>

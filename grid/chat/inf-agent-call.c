@@ -1,7 +1,7 @@
-#include "grid/mpi/inf-agent-call-private.h"
+#include "grid/chat/inf-agent-call-private.h"
 
 #include "common/inf-error.h"
-#include "grid/mpi/inf-agent-protocol.h"
+#include "grid/chat/inf-agent-protocol.h"
 #include "grid/sandbox/inf-sandbox-config.h"
 
 #include <arpa/inet.h>

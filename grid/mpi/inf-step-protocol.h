@@ -1,0 +1,47 @@
+#pragma once
+
+/* Shared by infinityd and the static helpers in the sandbox, so it must not use GLib. */
+
+#include <stdint.h>
+
+#define INF_STEP_PATH "/infinity/step"
+#define INF_TEE_PATH "/infinity/tee"
+#define INF_TEE_LOG_PATH "/infinity/log"
+
+/* Files that are private to one host. They are not in /tmp, which may be in the shared folder. */
+#define INF_STEP_DIR "/dev/shm/.infinity-launch"
+#define INF_STEP_HOST_FILE INF_STEP_DIR "/hosts"
+#define INF_STEP_SESSION_DIR INF_STEP_DIR "/session"
+/* Comes first in a rank's PATH. Its mpirun, srun and so on are links to infinity-tee. */
+#define INF_STEP_STUB_DIR INF_STEP_DIR "/bin"
+/* Exists once a rank has called a launcher. */
+#define INF_STEP_MARKER_FILE INF_STEP_DIR "/launcher-called"
+
+#define INF_STEP_PORT 7851
+#define INF_STEP_MAX_FRAME_BYTES (2 * 1024 * 1024)
+
+/**
+ * InfStepFrameType:
+ * @INF_STEP_SETUP: from the submitter, on infinity-step's standard input. A list of NUL-terminated
+ *   strings: the host file, the working directory, NAME=VALUE entries, an empty string, the
+ *   program and its argv. Without a program, infinity-step runs the step server
+ * @INF_STEP_COMMAND: the first frame to a step server: a shell command line
+ * @INF_STEP_STDIN: to the server; an empty frame is the end of the input
+ * @INF_STEP_EXIT: the server's last frame: one byte, the command's exit status
+ */
+typedef enum
+{
+  INF_STEP_SETUP = 1,
+  INF_STEP_COMMAND,
+  INF_STEP_STDIN,
+  INF_STEP_STDOUT,
+  INF_STEP_STDERR,
+  INF_STEP_EXIT,
+} InfStepFrameType;
+
+/* Precedes each frame's data. Both fields are in network byte order. */
+typedef struct
+{
+  uint32_t type;
+  uint32_t size_bytes;
+} InfStepFrameHeader;

@@ -1,0 +1,3 @@
+#pragma once
+
+int inf_step_client_run (const char *host, char **words);

@@ -1,0 +1,91 @@
+#include "grid/mpi/step/inf-step-frame.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <poll.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+/* Returns whether a failed read or write should be repeated. Waits if @fd is non-blocking. */
+static bool
+wait_to_retry (int fd, short events)
+{
+  if (errno == EAGAIN)
+    return poll (&(struct pollfd){ .fd = fd, .events = events }, 1, -1) >= 0 || errno == EINTR;
+  return errno == EINTR;
+}
+
+bool
+inf_step_write_all (int fd, const void *data, size_t size_bytes)
+{
+  for (size_t done = 0; done < size_bytes;)
+    {
+      ssize_t n = write (fd, (const char *)data + done, size_bytes - done);
+
+      if (n >= 0)
+        done += (size_t)n;
+      else if (!wait_to_retry (fd, POLLOUT))
+        return false;
+    }
+  return true;
+}
+
+static bool
+read_all (int fd, void *data, size_t size_bytes)
+{
+  for (size_t done = 0; done < size_bytes;)
+    {
+      ssize_t n = read (fd, (char *)data + done, size_bytes - done);
+
+      if (n > 0)
+        done += (size_t)n;
+      else if (n == 0 || !wait_to_retry (fd, POLLIN))
+        return false;
+    }
+  return true;
+}
+
+/* Blocks until a whole frame has arrived. Fails at the end of the stream and on an oversized
+ * frame. */
+bool
+inf_step_frame_read (int fd, InfStepFrame *frame)
+{
+  static char data[INF_STEP_MAX_FRAME_BYTES + 1];
+  InfStepFrameHeader header;
+
+  if (!read_all (fd, &header, sizeof header))
+    return false;
+  size_t size_bytes = ntohl (header.size_bytes);
+  if (size_bytes > INF_STEP_MAX_FRAME_BYTES || !read_all (fd, data, size_bytes))
+    return false;
+  data[size_bytes] = '\0';
+  *frame = (InfStepFrame){ ntohl (header.type), size_bytes, data };
+  return true;
+}
+
+bool
+inf_step_frame_write (int fd, InfStepFrameType type, const void *data, size_t size_bytes)
+{
+  const InfStepFrameHeader header = { htonl (type), htonl ((uint32_t)size_bytes) };
+
+  return inf_step_write_all (fd, &header, sizeof header)
+         && inf_step_write_all (fd, data, size_bytes);
+}
+
+/* Prints the message and the text of errno, unless that is 0. Returns INF_STEP_EXIT_FAILED. */
+int
+inf_step_fail (const char *format, ...)
+{
+  int saved = errno;
+  char message[1024];
+  va_list args;
+
+  va_start (args, format);
+  vsnprintf (message, sizeof message, format, args);
+  va_end (args);
+  fprintf (stderr, "infinity-step: %s%s%s\n", message, saved ? ": " : "",
+           saved ? strerror (saved) : "");
+  return INF_STEP_EXIT_FAILED;
+}

@@ -1,0 +1,23 @@
+#pragma once
+
+#include "grid/mpi/inf-step-protocol.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define INF_STEP_CHUNK_BYTES 16384
+/* The exit status for a failure of the remote shell itself, as with ssh. */
+#define INF_STEP_EXIT_FAILED 255
+
+/* @data: has a NUL after its @size_bytes; valid until the next frame is read */
+typedef struct
+{
+  uint32_t type;
+  size_t size_bytes;
+  char *data;
+} InfStepFrame;
+
+bool inf_step_write_all (int fd, const void *data, size_t size_bytes);
+bool inf_step_frame_read (int fd, InfStepFrame *frame);
+bool inf_step_frame_write (int fd, InfStepFrameType type, const void *data, size_t size_bytes);
+int inf_step_fail (const char *format, ...) __attribute__ ((format (printf, 1, 2)));

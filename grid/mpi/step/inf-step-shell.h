@@ -1,0 +1,3 @@
+#pragma once
+
+int inf_step_shell_exec (const char *line);

@@ -1,0 +1,22 @@
+#pragma once
+
+#include "grid/job/inf-job.h"
+#include "grid/software/inf-software.h"
+
+/**
+ * InfJobCommandOptions:
+ * @software: (nullable): the job's environment; %NULL if it uses the hosts' software
+ * @open_mpi_version: this node's version, which the hosts share if there is no @software
+ * @needs_mpi: whether even a single process needs mpiexec
+ * @has_stdin: whether rank 0 fetches its standard input from %INF_JOB_STDIN_PORT
+ */
+typedef struct
+{
+  const InfSoftware *software;
+  const char *open_mpi_version;
+  gboolean needs_mpi;
+  gboolean has_stdin;
+} InfJobCommandOptions;
+
+GArray *inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options,
+                                     GError **error);
