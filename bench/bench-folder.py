@@ -28,9 +28,10 @@ class Sides:
         self.lab = lab
         self.work = shutil.copy(folder_work.__file__, lab.directory)
         self.on(SUBMITTER, "write", "/tmp/input")
-        self.job = self.start(SUBMITTER, lab.infinity, "run", "-q", "--host", "elm,ash", "--input", "/tmp/input", self.work, "rank")
+        self.job = self.start(SUBMITTER, "env", "-C", "/", lab.infinity, "run", "-q", "--host", "elm,ash",
+                              "--input", "/tmp/input=input", self.work, "rank")
         self.job.stdout.readline()
-        self.dirs = {host: lab.on(host, "sh", "-c", "echo $INFINITY_HOME/leases/*/job").strip() for host in ("elm", "ash")}
+        self.dirs = {host: lab.on(host, "sh", "-c", "echo $INFINITY_HOME/leases/*/job/job").strip() for host in ("elm", "ash")}
 
         program = os.path.join(os.path.abspath(build_dir), "grid", "infinity-folder")
         lab.on("ash", "mkdir", "/tmp/bare", "/tmp/sshfs", "/tmp/sshfs-job")

@@ -112,7 +112,7 @@ inf_task_arguments_find_source (GVariant *task, char **args)
  * @task: a task's description, as in Jobs1.ListTasks
  * @args: (array zero-terminated=1): the task's arguments, which name no input yet
  *   (%INF_TASK_SOURCE_MISSING)
- * @name: a file in /job, or "-" for standard input
+ * @name: an input's name, or "-" for standard input
  *
  * Returns: (transfer full): a copy of @args with @name added as the main input
  */

@@ -494,7 +494,7 @@ run_submit (char **arguments, GError **error)
         0,                                                                                         \
         G_OPTION_ARG_FILENAME_ARRAY,                                                               \
         &opt.inputs,                                                                               \
-        "Copy a file or folder to the job's working directory; may be repeated (default: none)",   \
+        "Send a file or folder, to the same path or to NAME; may be repeated (default: none)",     \
         "FILE[=NAME]" },                                                                           \
       { "output",                                                                                  \
         'o',                                                                                       \
@@ -617,7 +617,7 @@ run_submit (char **arguments, GError **error)
         0,                                                                                         \
         G_OPTION_ARG_NONE,                                                                         \
         &opt.separate_folders,                                                                     \
-        "Give each host its own /job folder (default: one shared folder)",                         \
+        "Give each host its own job folder (default: one shared folder)",                          \
         NULL },                                                                                    \
       { "internet",                                                                                \
         0,                                                                                         \

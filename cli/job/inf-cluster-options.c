@@ -32,7 +32,8 @@ const InfForeignOption inf_cluster_options[] = {
   { "mem-per-cpu", .advice = "use --mem with the memory per host" },
   { "export genv envlist", .advice = "use -x NAME or -x NAME=VALUE for each variable" },
   { "wdir wd chdir D path preload-files preload-binary s bcast",
-    .advice = "the program starts in /job; send files there with --input FILE or --input DIR=." },
+    .advice = "the program starts in the current directory; change to it, and send its files with "
+              "--input ." },
   { "e error output-filename merge-stderr-to-stdout",
     .advice = "redirect the output of 'infinity run', or read it with 'infinity job log'" },
   { "l label tag-output timestamp-output",

@@ -10,7 +10,7 @@
 /**
  * InfLiveFileGroup:
  *
- * The files in /job on the hosts of a running job, each with a button that saves it. They are
+ * The files on the hosts of a running job, each with a button that saves it. They are
  * listed on request.
  */
 struct _InfLiveFileGroup
@@ -114,7 +114,7 @@ get_jobs (InfLiveFileGroup *self)
   return inf_service_get_jobs (inf_client_model_get_service (self->model));
 }
 
-/* Copies the file @name in /job on @host to @target, and shows the outcome in a toast. */
+/* Copies the file @name on @host to @target, and shows the outcome in a toast. */
 void
 inf_live_file_group_save (InfLiveFileGroup *self, const char *host, const char *name, GFile *target)
 {

@@ -2,7 +2,6 @@
 
 #include "common/inf-db.h"
 #include "common/inf-error.h"
-#include "grid/job/inf-job-name.h"
 #include "inf-dbus.h"
 #include "grid/submit/inf-job-log.h"
 
@@ -362,13 +361,8 @@ static gboolean
 handle_read_file (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, const char *text,
                   const char *host, const char *file, guint64 offset, InfNode *node)
 {
-  InfJobRunner *runner = NULL;
+  InfJobRunner *runner = find_runner (node, invocation, text);
 
-  if (!inf_job_path_is_safe (file))
-    g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_NOT_FOUND,
-                                           "no file '%s' in the job's folder", file);
-  else
-    runner = find_runner (node, invocation, text);
   if (runner)
     inf_job_runner_read_file_async (runner, host, file, offset, on_file_read, invocation);
   return TRUE;

@@ -56,7 +56,7 @@ inf_job_name_is_safe (const char *name)
  * inf_job_path_is_safe:
  * @path: the untrusted path to check
  *
- * Returns: whether @path is safe to use below /job or a result folder. It must be relative,
+ * Returns: whether @path is safe to use below a job or result folder. It must be relative,
  *   printable, and within %INF_JOB_PATH_MAX_BYTES and %INF_JOB_PATH_MAX_DEPTH. Components may start
  *   with '.' or '-'
  */

@@ -381,7 +381,7 @@ inf_lease_browse_encode (const InfLeaseBrowse *browse)
  * @browse: (out caller-allocates): free with inf_lease_browse_clear(); unchanged on failure
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Decodes untrusted bytes. The resulting path cannot leave /job, except through symbolic links.
+ * Decodes untrusted bytes. The resulting path cannot leave the job folder.
  */
 gboolean
 inf_lease_browse_decode (InfLeaseBrowse *browse, GBytes *bytes, GError **error)

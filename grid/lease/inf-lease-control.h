@@ -129,7 +129,7 @@ typedef struct
 
 /**
  * InfLeaseBrowse:
- * @path: a file in /job, or "" to list the files
+ * @path: a job path, or "" to list the files
  * @offset: where to start reading
  *
  * A request to list or read the files of a running job. The reply is either file data from @offset,

@@ -1,6 +1,7 @@
 #include "grid/submit/inf-job-runner-private.h"
 
 #include "common/inf-error.h"
+#include "grid/job/inf-job-name.h"
 
 /* Lists and reads the job's files on the hosts while the program is running. */
 
@@ -199,7 +200,14 @@ void
 inf_job_runner_read_file_async (InfJobRunner *runner, const char *host, const char *path,
                                 guint64 offset, GAsyncReadyCallback callback, gpointer user_data)
 {
-  try_next_host (file_request_new (runner, host, path, offset, callback, user_data));
+  g_autoptr (GTask) task = file_request_new (runner, host, path, offset, callback, user_data);
+  const FileRequest *request = g_task_get_task_data (task);
+
+  if (inf_job_path_is_safe (request->path))
+    try_next_host (g_steal_pointer (&task));
+  else
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_NOT_FOUND,
+                             "no file '%s' in the job's folder", path);
 }
 
 /* Returns: (transfer full) (nullable): the chunk, which is empty at the end of the file */

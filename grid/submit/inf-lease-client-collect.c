@@ -289,10 +289,10 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
 /**
  * inf_lease_client_read_async:
  * @client: a client whose host has received the input files
- * @path: a file in /job, or "" for the list of files
+ * @path: a job path, or "" for the list of files
  * @cancellable: (nullable)
  *
- * Reads a chunk of a file at @offset, or lists /job, while the program is running.
+ * Reads a chunk of a file at @offset, or lists the files, while the program is running.
  */
 void
 inf_lease_client_read_async (InfLeaseClient *client, const char *path, guint64 offset,

@@ -82,10 +82,12 @@ expect_done (const char *out, const char *const *done)
   g_assert_cmpuint (n_done, ==, g_strv_length ((char **)done));
 }
 
+/* The job has a home directory of its own, at the same path as the owner's. */
 static void
 test_file_isolation (void)
 {
-  static const char *const done[] = { "write /job/mine", "read /usr/bin", "write /tmp/own", NULL };
+  static const char *const done[]
+      = { "write /home/owner/secret", "write mine", "read /usr/bin", "write /tmp/own", NULL };
   g_autofree char *home = inf_lab_dup_home (grid->lab, "elm");
   g_autofree char *path = g_build_filename (home, "secret", NULL);
   g_autofree char *tmp = grid_path (grid, "elm", "of-the-owner");
@@ -95,15 +97,15 @@ test_file_isolation (void)
 
   g_assert_true (g_file_set_contents (path, "secret", -1, &error));
   g_assert_true (g_file_set_contents (tmp, "owner's", -1, &error));
-  run = RUN_BESIDE (
-      payload, "try", "read", "/home/owner", "read", "/home/owner/secret", "write",
-      "/home/owner/secret", "read", "/home/owner/infinity", "read", "/home/owner/infinity/identity",
-      "read", "/home/owner/infinity/settings.ini", "read", "/root", "read", "/home", "read",
-      "/etc/shadow", "read", "/tmp/of-the-owner", "read", "/run", "read", "/var", "read",
-      "/proc/1/root/home", "write", "/x", "write", "/usr/x", "write", "/etc/x", "write", "/app/x",
-      "write", "/dev/x", "write", "/proc/sys/kernel/hostname", "write", "/sys/x", "read",
-      "/dev/mem", "read", "/dev/kmsg", "write", "/job/../x", "write", "/job/mine", "read",
-      "/usr/bin", "write", "/tmp/own", NULL);
+  run = RUN_BESIDE (payload, "try", "read", "/home/owner/secret", "write", "/home/owner/secret",
+                    "read", "/home/owner/infinity", "read", "/home/owner/infinity/identity", "read",
+                    "/home/owner/infinity/settings.ini", "read", "/root", "read", "/etc/shadow",
+                    "read", "/tmp/of-the-owner", "read", "/run", "read", "/var", "read",
+                    "/proc/1/root/home/owner/infinity", "write", "/x", "write", "/usr/x", "write",
+                    "/etc/x", "write", "/app/x", "write", "/dev/x", "write",
+                    "/proc/sys/kernel/hostname", "write", "/sys/x", "read", "/dev/mem", "read",
+                    "/dev/kmsg", "write", "../x", "write", "mine", "read", "/usr/bin", "write",
+                    "/tmp/own", NULL);
   g_assert_cmpint (run->status, ==, 0);
   expect_done (run->out, done);
   g_assert_true (g_file_get_contents (path, &after, NULL, &error));

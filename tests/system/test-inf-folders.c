@@ -34,7 +34,7 @@ test_output_tree_is_retrieved (void)
                  "echo p > processor0/0.1/p\n"
                  "cd fields; seq 5000 | xargs touch; cd ..\n"
                  "ln -s processor0 latest\n"
-                 "ln -s /job/.state/seed processor0/seed\n"
+                 "ln -s $PWD/.state/seed processor0/seed\n"
                  "printf '#!/bin/sh\\necho plotted\\n' > plot.sh\n"
                  "chmod +x plot.sh\n");
   run = grid_call (grid, "oak", "run", "--name", "all", "--to", "/tmp/out", "/tmp/solve.sh", NULL);

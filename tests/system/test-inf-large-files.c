@@ -129,7 +129,7 @@ test_slow_inputs_are_sent_once (void)
     {
       grid_must (grid, "elm", "host", "set", "--download-rate", rates[i], NULL);
       grid_must (grid, "oak", "run", "--input", "/tmp/input", "--", "/bin/sh", "-c",
-                 "test -s input && : > input", NULL);
+                 "test -s /tmp/input && : >/tmp/input", NULL);
       grid_await_clean (grid);
     }
   g_assert_false (has_no_files (grid));

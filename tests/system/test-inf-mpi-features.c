@@ -91,13 +91,14 @@ static void
 test_session_files_are_not_reported (void)
 {
   grid_write (grid, "oak", "abort.sh",
-              "[ $OMPI_COMM_WORLD_RANK = 3 ] || exec ./mpi-features threads\n"
+              "[ $OMPI_COMM_WORLD_RANK = 3 ] || exec $1 threads\n"
               "until ls /dev/shm | grep -q segment; do sleep 0.05; done\n"
               "for file in /dev/shm/*; do touch $file.left; done\n"
               "touch /tmp/own; exit 7\n");
-  g_autoptr (GridResult) result = grid_call (
-      grid, "oak", "run", "--host", "oak,elm", "--slots", "2", "--time-limit", TIME_LIMIT,
-      "--separate-folders", "-i", program, "-i", "/tmp/abort.sh", "/bin/sh", "abort.sh", NULL);
+  g_autoptr (GridResult) result
+      = grid_call (grid, "oak", "run", "--host", "oak,elm", "--slots", "2", "--time-limit",
+                   TIME_LIMIT, "--separate-folders", "-i", program, "-i", "/tmp/abort.sh",
+                   "/bin/sh", "/tmp/abort.sh", program, NULL);
 
   g_assert_cmpint (result->status, ==, 7);
   g_assert_nonnull (strstr (result->err, "discarded: /tmp/own. "));

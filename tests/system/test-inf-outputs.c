@@ -11,14 +11,15 @@ test_home_is_in_the_result (void)
   grid_assert_prints (grid,
                       "job 'mkdir -p ~/results ~/.cache ~job/passwd; echo 1 >~/.cache/a\n"
                       "echo 2 | tee ~/results/$INFINITY_HOST >~job/passwd/$INFINITY_HOST'\n"
-                      "infinity run -q --host elm --to one ./job; find one -type f | sort",
-                      "one/passwd/elm\none/results/elm\n");
-  grid_assert_prints (grid, "infinity run -q --host elm,ash --to two ./job; ls -A two two/results",
-                      "two:\npasswd\nresults\n\ntwo/results:\nash\nelm\n");
-  grid_assert_prints (grid,
-                      "infinity run -q --host elm,ash --separate-folders --to apart ./job\n"
-                      "ls apart/results",
-                      "ash\nelm\n");
+                      "infinity run -q --name one --host elm --to one ./job >/dev/null 2>&1\n"
+                      "ls -A one; infinity results one-1 --to one outside-workdir >/dev/null 2>&1\n"
+                      "cd one/outside-workdir$HOME; find * .cache -type f 2>&- | sort",
+                      "passwd/elm\nresults/elm\n");
+  grid_assert_prints (
+      grid,
+      "for o in '' --separate-folders; do infinity run -q --host elm,ash $o ./job; done\n"
+      "cd $INFINITY_HOME/results; echo $(ls job-[12]/outside-workdir$HOME/results | grep -v /)",
+      "*are in the result: *\nash elm ash elm\n");
 }
 
 static void

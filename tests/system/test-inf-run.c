@@ -42,8 +42,8 @@ test_own_program (void)
     grid_must (grid, grid_host (grid, i), "host", "set", "--slots", "2", NULL);
   grid_write (grid, "oak", "input.txt", "brought along\n");
   run = grid_call (grid, "oak", "run", "--nodes", "3", "--slots", "2", "--name", "mine", "--input",
-                   "/tmp/input.txt", "--to", "/tmp/out", program, "report", "two words", "--nodes",
-                   "$HOME;`id`", NULL);
+                   "/tmp/input.txt=input.txt", "--to", "/tmp/out", program, "report", "two words",
+                   "--nodes", "$HOME;`id`", NULL);
   g_assert_cmpint (run->status, ==, 0);
   report = grid_read (grid, "oak", "out/report.txt");
   g_assert_cmpstr (report, ==, "[two words][--nodes][$HOME;`id`] 21\nbrought along\n");

@@ -151,7 +151,7 @@ test_libraries (void)
                       "*libfoo.so.3 is missing on ash*127\n");
   grid_assert_prints (grid, "infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");
   grid_assert_prints (
-      grid, "infinity run -q -i libfoo.so.3 --env LD_LIBRARY_PATH=/job ./plain; echo $?", "0\n");
+      grid, "infinity run -q -i libfoo.so.3 --env LD_LIBRARY_PATH=$PWD ./plain; echo $?", "0\n");
 }
 
 /* The program writes a checkpoint and keeps running until the grace period ends. No other host

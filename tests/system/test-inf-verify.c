@@ -15,8 +15,8 @@ start_with_a_result (void)
   g_autofree char *program = grid_built ("tests/system/system-mpi");
 
   grid_write (grid, "oak", "input.txt", "brought along\n");
-  grid_must (grid, "oak", "run", "--name", "mine", "--nodes", "2", "--input", "/tmp/input.txt",
-             program, "report", "word", NULL);
+  grid_must (grid, "oak", "run", "--name", "mine", "--nodes", "2", "--input",
+             "/tmp/input.txt=input.txt", program, "report", "word", NULL);
   return grid;
 }
 

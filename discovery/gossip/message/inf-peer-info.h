@@ -106,7 +106,7 @@ typedef struct
  * @hosting: whether the peer accepts jobs
  * @is_reclaimed: whether hosting is paused because the owner is using the machine
  * @asks_owner: whether jobs may have to wait for the approval of the peer's owner
- * @can_share_folder: whether the peer supports a /job folder that is shared between hosts
+ * @can_share_folder: whether the peer supports a job folder that is shared between hosts
  * @offers: (array zero-terminated=1): the names of the peer's installed programs
  * @neighbors: (element-type InfNeighbor): the peer's latency and loss measurements to some other
  *   nodes, nearest first

@@ -399,7 +399,7 @@ scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec, InfCo
     .visited = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
     .interpreters = g_ptr_array_new_with_free_func (interpreter_free),
   };
-  context->dir = g_strdup (spec->working_dir ? spec->working_dir : "/job");
+  context->dir = g_strdup (inf_job_spec_get_working_dir (spec));
   context->env = g_environ_setenv (NULL, "PATH", DEFAULT_PATH, TRUE);
   if (spec->home_dir)
     context->env = g_environ_setenv (context->env, "HOME", spec->home_dir, TRUE);

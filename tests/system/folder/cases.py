@@ -499,7 +499,7 @@ def waiting_for_a_lock_is_interrupted():
 @case
 def staged_inputs_change():
     """Each input file was staged with its own name as content."""
-    os.chdir("/job/inputs")
+    os.chdir("../inputs")
     fds = {name: os.open(name, os.O_RDONLY) for name in ("written", "unread", "renamed", "removed")}
     assert os.pread(fds["written"], 9, 0) == b"written"
     yield
@@ -535,9 +535,10 @@ def main():
         other.flush()
         return pickle.load(other)
 
+    top = os.getcwd()
     for function in CASES:
-        os.makedirs(f"/job/{function.__name__}", exist_ok=True)
-        os.chdir(f"/job/{function.__name__}")
+        os.makedirs(f"{top}/{function.__name__}", exist_ok=True)
+        os.chdir(f"{top}/{function.__name__}")
         steps, theirs = function(), None
         try:
             while True:

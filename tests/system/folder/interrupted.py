@@ -14,7 +14,7 @@ PR_SET_NAME = 15
 def kill_a_waiting_process():
     if os.fork() == 0:
         signal.setitimer(signal.ITIMER_REAL, 0.1)
-        os.stat("/job/log")
+        os.stat("log")
     assert os.wait()[1] == signal.SIGALRM
 
 

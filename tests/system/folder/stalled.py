@@ -26,5 +26,5 @@ if os.environ["OMPI_COMM_WORLD_RANK"] == "1":
     print("going on", flush=True)
     # exec() waits for the dirty page to be written. On some kernels, readers of /proc/PID/stat then
     # block too.
-    os.execv("/bin/cat", ["cat", "/job/mapped"])
+    os.execv("/bin/cat", ["cat", "mapped"])
 signal.pause()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests the shared folder, /job, on the hosts of one lab.
+"""Tests the shared folder on the hosts of one lab.
 
 usage: test-shared-folder.py BUILD-DIR [NAME…]"""
 
@@ -260,7 +260,7 @@ def server_sends_invalid_replies(trial):
 
 @test
 def rank_of_a_frozen_server_can_be_killed(trial):
-    trial.submit(2, trial.script("[ $R = 0 ] || { cd /; sleep 600; timeout --foreground -s KILL 1 cat /job/script; echo ended $?; }"))
+    trial.submit(2, trial.script("[ $R = 0 ] || { cd /; sleep 600; timeout --foreground -s KILL 1 cat $OLDPWD/script; echo ended $?; }"))
     eventually(lambda: trial.find("ash", "sleep"))
     trial.signal("elm", "infinity-folder", signal.SIGSTOP)
     trial.signal("ash", "sleep", signal.SIGKILL)
@@ -287,7 +287,7 @@ def client_cannot_see_owner_files(trial):
     spy = trial.folder / "spy"
     spy.write_text("#!/bin/sh\ngrep -q infinity-sandbo /proc/1/status || exit 1\n"
                    "for link in /proc/*/root/home /proc/1/cwd /proc/1/fd/0; do [ ! -e $link ] || exit 1; done\n"
-                   'cat /proc/1/environ || grep -x infinityd /proc/*/comm || exec /job/infinity-folder "$@"\nexit 1\n')
+                   f'cat /proc/1/environ || grep -x infinityd /proc/*/comm || exec /job{trial.folder}/infinity-folder "$@"\nexit 1\n')
     spy.chmod(0o755)
     trial.program(BUILD / "grid/infinity-folder")
     with trial.mounted("ash", f"--bind {spy}", BUILD / "grid/infinity-folder"):

@@ -1,0 +1,159 @@
+#include "common/inf-unsent-arguments.h"
+
+#include "common/inf-job-folder.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+/* Finds the arguments that name a local file that the job won't have. Cluster users expect a shared
+ * file system, but files are sent only on request. */
+
+typedef struct
+{
+  const char *local_dir;
+  const char *working_dir;
+  const char *aliases[2]; /* $PWD and $HOME, whose links the job has too; either may be NULL */
+  gboolean uses_host_software;
+  GPtrArray *present; /* the absolute paths of the inputs and programs in the job */
+  GPtrArray *outputs; /* those of the output patterns */
+  GPtrArray *unsent;
+} Search;
+
+/* Returns: (transfer full): the canonical path that the job reaches through @path */
+static char *
+locate (const Search *search, const char *path)
+{
+  char *place = g_canonicalize_filename (path, search->working_dir);
+
+  for (guint i = 0; i < G_N_ELEMENTS (search->aliases); i++)
+    {
+      const char *alias = search->aliases[i];
+      const char *below = alias && *alias == '/' ? inf_path_get_below (place, alias) : NULL;
+      g_autofree char *real = below ? realpath (alias, NULL) : NULL;
+
+      if (!real)
+        continue;
+      g_autofree char *old = place;
+      place = g_build_filename (real, below, NULL);
+    }
+  return place;
+}
+
+static gboolean
+is_present (const Search *search, const char *place)
+{
+  for (guint i = 0; i < search->present->len; i++)
+    if (inf_path_get_below (place, search->present->pdata[i])
+        || inf_path_get_below (search->present->pdata[i], place))
+      return TRUE;
+  if (search->uses_host_software
+      && g_regex_match_simple ("^/(usr|s?bin|lib\\w*)/", place, G_REGEX_RAW, 0))
+    return TRUE;
+  return inf_path_get_below (search->working_dir, place)
+         || g_regex_match_simple ("^/(proc|sys|dev(?!/shm/))/|^/(tmp|var/tmp|usr|etc|dev|proc|sys)$"
+                                  "|^/etc/(passwd|group|hosts)$",
+                                  place, G_REGEX_RAW, 0);
+}
+
+/* An output file of an earlier run is not worth a warning. */
+static gboolean
+is_output (const Search *search, const char *option, const char *place)
+{
+  for (guint i = 0; i < search->outputs->len; i++)
+    if (g_str_equal (search->outputs->pdata[i], place))
+      return TRUE;
+  return g_regex_match_simple ("^-o$|^of=$|^(-+([\\w-]*[-_])?|(?=.*=$))"
+                               "(out(put)?|log|save|screen|results?)([-_]?(file|path|name|to))?=?$",
+                               option, G_REGEX_RAW, 0);
+}
+
+/* @option: the text before @value: the previous argument, or "NAME=" */
+static void
+check_value (Search *search, const char *option, const char *value)
+{
+  g_autofree char *local = g_canonicalize_filename (value, search->local_dir);
+  g_autofree char *place = locate (search, value);
+  g_autofree char *home = search->aliases[1] ? locate (search, search->aliases[1]) : NULL;
+  struct stat info;
+
+  if (!*value || stat (local, &info) != 0 || is_present (search, place)
+      || g_strcmp0 (place, home) == 0
+      || !(S_ISDIR (info.st_mode)
+           || (S_ISREG (info.st_mode) && !is_output (search, option, place))))
+    return;
+  if (!g_ptr_array_find_with_equal_func (search->unsent, value, g_str_equal, NULL))
+    g_ptr_array_add (search->unsent, g_strdup (value));
+}
+
+static void
+check_arguments (Search *search, const char *const *args)
+{
+  for (guint i = 0; args && args[i]; i++)
+    {
+      const char *equals = strchr (args[i], '=');
+      g_autofree char *option = equals ? g_strndup (args[i], (gsize)(equals + 1 - args[i])) : NULL;
+
+      check_value (search, i > 0 ? args[i - 1] : "", args[i]);
+      if (option && !strchr (option, ' '))
+        check_value (search, option, equals + 1);
+    }
+}
+
+static void
+read_places (Search *search, GVariant *spec)
+{
+  g_autoptr (GVariantIter) inputs = NULL, commands = NULL, outputs = NULL;
+  const char *text;
+
+  g_variant_lookup (spec, "inputs", "a(ss)", &inputs);
+  while (inputs && g_variant_iter_next (inputs, "(&s&s)", &text, NULL))
+    g_ptr_array_add (search->present, locate (search, text));
+  if (g_variant_lookup (spec, "program", "&s", &text) && *text == '/')
+    g_ptr_array_add (search->present, locate (search, text));
+  g_variant_lookup (spec, "commands", "a(usas)", &commands);
+  while (commands && g_variant_iter_next (commands, "(u&sas)", NULL, &text, NULL))
+    g_ptr_array_add (search->present, locate (search, text));
+  g_variant_lookup (spec, "outputs", "as", &outputs);
+  while (outputs && g_variant_iter_next (outputs, "&s", &text))
+    g_ptr_array_add (search->outputs, locate (search, text));
+}
+
+/**
+ * inf_unsent_arguments_list:
+ * @spec: a job specification, `a{sv}`
+ * @local_dir: the real path of the directory that relative arguments refer to on this machine
+ *
+ * Checks each argument, and the value of each NAME=VALUE argument. The caller must still check
+ * whether a file is part of the job's software. Blocks.
+ *
+ * Returns: (transfer full): the names of local files and directories that are not among the inputs
+ */
+char **
+inf_unsent_arguments_list (GVariant *spec, const char *local_dir)
+{
+  g_autoptr (GPtrArray) present = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) outputs = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GVariantIter) commands = NULL;
+  g_autofree const char **args = NULL, **env = NULL;
+  const char **further_args;
+  Search search = { .local_dir = local_dir,
+                    .working_dir = INF_JOB_FOLDER_DEFAULT_DIR,
+                    .present = present,
+                    .outputs = outputs,
+                    .unsent = g_ptr_array_new () };
+
+  g_variant_lookup (spec, "working-dir", "&s", &search.working_dir);
+  g_variant_lookup (spec, "home-dir", "&s", &search.aliases[1]);
+  g_variant_lookup (spec, "no-software", "b", &search.uses_host_software);
+  if (g_variant_lookup (spec, "env", "^a&s", &env))
+    search.aliases[0] = g_environ_getenv ((char **)env, "PWD");
+  read_places (&search, spec);
+  g_variant_lookup (spec, "args", "^a&s", &args);
+  check_arguments (&search, args);
+  g_variant_lookup (spec, "commands", "a(usas)", &commands);
+  while (commands && g_variant_iter_loop (commands, "(u&s^a&s)", NULL, NULL, &further_args))
+    check_arguments (&search, further_args);
+  g_ptr_array_add (search.unsent, NULL);
+  return (char **)g_ptr_array_free (search.unsent, FALSE);
+}
