@@ -128,7 +128,6 @@ plan_entry (InfCachedSoftware *software)
           need->content = inf_software_cache_ensure_content (software->cache, file);
           need->content->n_entries++;
           need->index = i;
-          need->state = is_owned (software, need->content) ? NEED_MET : NEED_MISSING;
           g_ptr_array_add (entry->contents, need->content);
           g_ptr_array_add (software->needs, need);
           g_hash_table_insert (software->needs_by_key, &need->content->key, need);
@@ -276,7 +275,7 @@ receive (InfCachedSoftware *software, Need *need, InfSoftwareReadFunc read, gpoi
   return is_ok;
 }
 
-/* Checks whether the cache really has the content of an unmet need. */
+/* Checks that the file is still there, and hashes it if it may not have been synced. */
 static gboolean
 find_in_cache (InfCachedSoftware *software, Need *need, InfCopy *copy, GError **error)
 {
@@ -318,12 +317,8 @@ static gboolean
 find_locally (InfCachedSoftware *software, InfCopy *copy, GError **error)
 {
   for (guint i = 0; i < software->needs->len; i++)
-    {
-      Need *need = software->needs->pdata[i];
-
-      if (need->state != NEED_MET && !find_in_cache (software, need, copy, error))
-        return FALSE;
-    }
+    if (!find_in_cache (software, software->needs->pdata[i], copy, error))
+      return FALSE;
   /* This includes the files that a layer leaves out, because a venv may contain a copy of one. */
   for (guint i = 0; software->needs->len > 0 && i < software->manifest->entries->len; i++)
     {
@@ -538,24 +533,6 @@ reserve_copy (InfCachedSoftware *software, const InfManifestEntry *file, GError 
          || inf_software_cache_make_space (cache, software->space_bytes, error);
 }
 
-/* The content was removed from outside. Makes the next attempt download it. */
-static gboolean
-forget_content (InfCachedSoftware *software, Need *need, GError **error)
-{
-  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (software->cache);
-
-  for (guint i = 0; i < software->needs->len; i++)
-    {
-      InfContent *content = ((Need *)software->needs->pdata[i])->content;
-      g_autofree char *path = inf_software_cache_dup_content_path (software->cache, content);
-
-      if (!g_file_test (path, G_FILE_TEST_EXISTS))
-        content->state = INF_CONTENT_ABSENT;
-    }
-  set_missing_error (error, need->index);
-  return FALSE;
-}
-
 static gboolean
 place_file (InfCachedSoftware *software, int tree_fd, const InfManifestEntry *file, InfCopy *copy,
             GError **error)
@@ -569,8 +546,6 @@ place_file (InfCachedSoftware *software, int tree_fd, const InfManifestEntry *fi
     {
       if (linkat (AT_FDCWD, source, tree_fd, file->path + 1, 0) == 0)
         return TRUE;
-      if (errno == ENOENT)
-        return forget_content (software, need, error);
       /* The file has too many links, or the file system supports none. */
       if (errno != EMLINK && errno != EPERM)
         return inf_content_file_set_error (error, errno);
@@ -579,7 +554,7 @@ place_file (InfCachedSoftware *software, int tree_fd, const InfManifestEntry *fi
     }
   int fd = open (source, O_RDONLY | O_CLOEXEC);
   if (fd < 0)
-    return forget_content (software, need, error);
+    return inf_content_file_set_error (error, errno);
   gboolean is_ok = create_file (tree_fd, file, fd, copy, error);
   close (fd);
   return is_ok;

@@ -1,5 +1,9 @@
 #include "grid/software/inf-software.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
 #define MAX_SUMMARY_WARNINGS 16
 
 static void
@@ -19,6 +23,7 @@ inf_software_new (InfManifest *manifest)
 
   g_atomic_ref_count_init (&software->ref_count);
   software->manifest = inf_manifest_ref (manifest);
+  software->content_fd = -1;
   software->parts = g_ptr_array_new_with_free_func (part_free);
   software->env = g_new0 (char *, 1);
   software->warnings = g_new0 (char *, 1);
@@ -40,6 +45,8 @@ inf_software_unref (InfSoftware *software)
   inf_manifest_unref (software->manifest);
   g_ptr_array_unref (software->parts);
   g_free (software->content_dir);
+  if (software->content_fd >= 0)
+    close (software->content_fd);
   g_strfreev (software->env);
   g_free (software->launcher);
   g_strfreev (software->warnings);
@@ -63,6 +70,24 @@ inf_software_add_part (InfSoftware *software, InfSoftwarePartKind kind, const ch
   part->version = g_strdup (version ? version : "");
   g_ptr_array_add (software->parts, part);
   return part;
+}
+
+/**
+ * inf_software_set_content_dir:
+ * @software: an environment without a content directory
+ *
+ * Sets the content directory, and locks it so that the image cache keeps it.
+ *
+ * Returns: whether the directory exists
+ */
+gboolean
+inf_software_set_content_dir (InfSoftware *software, const char *dir)
+{
+  software->content_dir = g_strdup (dir);
+  software->content_fd = open (dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  /* The cache holds an exclusive lock only while it renames a directory to remove it. */
+  return software->content_fd >= 0 && flock (software->content_fd, LOCK_SH) == 0
+         && g_file_test (dir, G_FILE_TEST_IS_DIR);
 }
 
 /**
@@ -186,7 +211,8 @@ inf_software_from_variant (GVariant *value, InfManifest *manifest)
   g_strfreev (software->warnings);
   g_variant_get (value, "(a(yayayut)^&ay^aay^&ay^aay)", &parts, &content_dir, &software->env,
                  &launcher, &software->warnings);
-  software->content_dir = *content_dir ? g_strdup (content_dir) : NULL;
+  if (*content_dir)
+    inf_software_set_content_dir (software, content_dir);
   software->launcher = *launcher ? g_strdup (launcher) : NULL;
   while (
       g_variant_iter_next (parts, "(y^&ay^&ayut)", &kind, &name, &version, &n_files, &size_bytes))

@@ -55,6 +55,7 @@ typedef struct
 
   /*< private >*/
   gatomicrefcount ref_count;
+  int content_fd; /* holds a shared lock on content_dir, or is -1 */
 } InfSoftware;
 
 InfSoftware *inf_software_new (InfManifest *manifest);
@@ -63,6 +64,7 @@ void inf_software_unref (InfSoftware *software);
 
 InfSoftwarePart *inf_software_add_part (InfSoftware *software, InfSoftwarePartKind kind,
                                         const char *name, const char *version);
+gboolean inf_software_set_content_dir (InfSoftware *software, const char *dir);
 char *inf_software_dup_source (const InfSoftware *software, const InfManifestEntry *entry);
 
 GVariant *inf_software_summarize (const InfSoftware *software);

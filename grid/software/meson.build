@@ -1,4 +1,4 @@
-grid_software_deps = [grid_job_dep, archive_dep, json_dep, zstd_dep]
+grid_software_deps = [grid_job_dep, files_dep, archive_dep, json_dep, zstd_dep]
 
 # Debian's name for the architecture in library paths, such as x86_64-linux-gnu.
 multiarch = run_command(meson.get_compiler('c').cmd_array(), '-print-multiarch',
@@ -19,12 +19,18 @@ grid_software_lib = static_library('inf-grid-software',
   'detect/inf-dpkg.c',
   'detect/inf-file-tree.c',
   'detect/inf-hash-cache.c',
+  'detect/inf-job-image.c',
   'detect/inf-job-places.c',
   'detect/inf-loader.c',
   'detect/inf-mpi-installation.c',
   'detect/inf-package-set.c',
   'detect/inf-prefix.c',
   'detect/inf-software-finder.c',
+  'inf-image.c',
+  'inf-image-layout.c',
+  'inf-image-tar.c',
+  'inf-image-tree.c',
+  'inf-image-unpack.c',
   'inf-manifest.c',
   'inf-pack.c',
   'inf-module-dirs.c',

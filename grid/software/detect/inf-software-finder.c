@@ -4,6 +4,7 @@
 #include "grid/software/detect/inf-closure.h"
 #include "grid/software/detect/inf-hash-cache.h"
 #include "grid/software/detect/inf-mpi-installation.h"
+#include "grid/software/detect/inf-job-image.h"
 #include "grid/software/detect/inf-script-scan.h"
 
 #include <elf.h>
@@ -421,7 +422,9 @@ inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
                           const char *const *programs, const char *const *extra, InfCopy *progress,
                           GError **error)
 {
-  InfSoftware *software = find_installed (self, spec, programs, extra, progress, error);
+  InfSoftware *software
+      = spec->image ? inf_image_find_for_job (spec, programs, self->cache_dir, progress, error)
+                    : find_installed (self, spec, programs, extra, progress, error);
 
   /* A search allocates many small blocks, which glibc would keep. */
   if (!software || software->manifest->entries->len > TRIM_ABOVE_ENTRIES)

@@ -1,0 +1,69 @@
+#include "grid/software/detect/inf-job-image.h"
+
+#include "common/inf-error.h"
+#include "grid/software/inf-image-layout.h"
+#include "grid/software/inf-image-unpack.h"
+#include "grid/software/inf-image.h"
+
+static gboolean
+has_program (const InfSoftware *software, const InfJobSpec *spec)
+{
+  const char *path = g_environ_getenv (spec->env, "PATH");
+  g_auto (GStrv) dirs
+      = g_strsplit (path ? path : g_environ_getenv (software->env, "PATH"), ":", -1);
+
+  if (g_path_is_absolute (spec->program))
+    return inf_image_find_program (software->manifest, "/", spec->program) != NULL;
+  for (char **dir = dirs; *dir; dir++)
+    if (inf_image_find_program (software->manifest, *dir, spec->program))
+      return TRUE;
+  return FALSE;
+}
+
+/**
+ * inf_image_find_for_job:
+ * @spec: a job with an image
+ * @programs: (array zero-terminated=1): the job's programs on this machine
+ * @error: as for inf_image_read(); also #INF_ERROR_NOT_FOUND if the image lacks the program or
+ *   Open MPI, and #INF_ERROR_UNSUPPORTED if a program has another architecture
+ *
+ * Reads the job's image, and checks before anything is paid that the job can start in it. Blocks.
+ *
+ * Returns: (transfer full) (nullable): the environment
+ */
+InfSoftware *
+inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs, const char *cache_dir,
+                        InfCopy *copy, GError **error)
+{
+  g_autoptr (InfSoftware) software = inf_image_read (spec->image, cache_dir, copy, error);
+
+  if (!software)
+    return NULL;
+  if (spec->kind == INF_PROGRAM_INSTALLED && !has_program (software, spec))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                   "cannot find the program '%s' in image '%s'", spec->program, spec->image);
+      return NULL;
+    }
+  for (const char *const *program = programs; *program; program++)
+    {
+      g_autofree char *arch = inf_image_dup_elf_arch (*program);
+
+      if (arch && !g_str_equal (arch, software->manifest->arch))
+        {
+          g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                       "'%s' was built for %s, but image '%s' is for %s", *program, arch,
+                       spec->image, software->manifest->arch);
+          return NULL;
+        }
+    }
+  if (!software->launcher && (inf_job_spec_count_ranks (spec) != 1 || spec->all_slots))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                   "cannot find Open MPI's mpiexec in the PATH of image '%s'; a job with several "
+                   "processes needs it",
+                   spec->image);
+      return NULL;
+    }
+  return g_steal_pointer (&software);
+}

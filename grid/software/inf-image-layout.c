@@ -1,0 +1,328 @@
+/* Reads manifest.json as in the Docker Image Specification 1.3, or else index.json as in the OCI
+ * Image Format Specification 1.1. Newer versions of Docker write both. */
+
+#include "grid/software/inf-image-layout.h"
+
+#include "common/inf-error.h"
+
+#include <elf.h>
+#include <fcntl.h>
+#include <json-glib/json-glib.h>
+#include <string.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#define MAX_JSON_BYTES (4 * 1024 * 1024)
+#define MAX_JSON_DEPTH 64
+#define MAX_LAYERS 512
+#define MAX_DESCRIPTORS 256
+#define DIGEST_PREFIX "sha256:"
+
+static const struct
+{
+  const char *oci_name;
+  const char *uname;
+  guint16 elf_machine;
+} architectures[] = {
+  { "amd64", "x86_64", EM_X86_64 },   { "arm64", "aarch64", EM_AARCH64 },
+  { "386", "i686", EM_386 },          { "arm", "armv7l", EM_ARM },
+  { "ppc64le", "ppc64le", EM_PPC64 }, { "riscv64", "riscv64", EM_RISCV },
+  { "s390x", "s390x", EM_S390 },      { "loong64", "loongarch64", EM_LOONGARCH },
+};
+
+typedef struct
+{
+  const InfImageUnpacker *unpacker;
+  const InfManifest *archive;
+  guint n_descriptors;
+} Source;
+
+static const char *
+get_uname (const char *oci_name)
+{
+  for (guint i = 0; i < G_N_ELEMENTS (architectures); i++)
+    if (g_strcmp0 (oci_name, architectures[i].oci_name) == 0)
+      return architectures[i].uname;
+  return oci_name;
+}
+
+/* Returns: (transfer full) (nullable): the architecture of the file, if it is a known ELF file */
+char *
+inf_image_dup_elf_arch (const char *path)
+{
+  int fd = open (path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  Elf32_Ehdr header; /* The fields up to e_machine are the same in both classes. */
+
+  if (fd < 0)
+    return NULL;
+  gssize n_bytes = read (fd, &header, sizeof header);
+  close (fd);
+  if (n_bytes != sizeof header || memcmp (header.e_ident, ELFMAG, SELFMAG) != 0)
+    return NULL;
+  guint16 machine = header.e_ident[EI_DATA] == ELFDATA2MSB ? GUINT16_FROM_BE (header.e_machine)
+                                                           : GUINT16_FROM_LE (header.e_machine);
+  for (guint i = 0; i < G_N_ELEMENTS (architectures); i++)
+    if (machine == architectures[i].elf_machine)
+      return g_strdup (architectures[i].uname);
+  return NULL;
+}
+
+/* The accessors accept any node and %NULL, unlike json-glib's. */
+static JsonNode *
+get_member (JsonNode *node, const char *name)
+{
+  return node && JSON_NODE_HOLDS_OBJECT (node)
+             ? json_object_get_member (json_node_get_object (node), name)
+             : NULL;
+}
+
+static guint
+get_length (JsonNode *node)
+{
+  return node && JSON_NODE_HOLDS_ARRAY (node) ? json_array_get_length (json_node_get_array (node))
+                                              : 0;
+}
+
+static JsonNode *
+get_element (JsonNode *node, guint index)
+{
+  return index < get_length (node) ? json_array_get_element (json_node_get_array (node), index)
+                                   : NULL;
+}
+
+static const char *
+get_string (JsonNode *node)
+{
+  return node && JSON_NODE_HOLDS_VALUE (node) && json_node_get_value_type (node) == G_TYPE_STRING
+             ? json_node_get_string (node)
+             : NULL;
+}
+
+static gpointer
+refuse (GError **error, InfError code, const char *name, const char *problem)
+{
+  g_autofree char *escaped = g_strescape (name, NULL);
+
+  g_set_error (error, INF_ERROR, (int)code, "its file '%.200s' %s", escaped, problem);
+  return NULL;
+}
+
+static gboolean
+parse_digest (const char *digest, guint8 ret_sha256[INF_SHA256_SIZE_BYTES])
+{
+  return digest && g_str_has_prefix (digest, DIGEST_PREFIX)
+         && inf_sha256_from_hex (digest + strlen (DIGEST_PREFIX), ret_sha256);
+}
+
+/* Returns: (transfer full): the file name for an OCI descriptor or for a name in manifest.json */
+static char *
+dup_file_name (JsonNode *reference)
+{
+  const char *digest = get_string (get_member (reference, "digest"));
+
+  if (digest && g_str_has_prefix (digest, DIGEST_PREFIX))
+    return g_strconcat ("blobs/sha256/", digest + strlen (DIGEST_PREFIX), NULL);
+  return g_strdup (digest ? digest : get_string (reference) ? get_string (reference) : "");
+}
+
+/* Finds a file, and verifies it if it is named after its hash: HASH, HASH.json or sha256:HASH. */
+static const InfManifestEntry *
+find_file (Source *source, const char *name, GError **error)
+{
+  const InfManifestEntry *file = inf_manifest_resolve (source->archive, name);
+  g_autofree char *base = g_path_get_basename (name);
+  guint8 sha256[INF_SHA256_SIZE_BYTES];
+
+  if (!file || file->kind != INF_MANIFEST_FILE)
+    return refuse (error, INF_ERROR_INVALID, name, "is missing");
+  if (g_str_has_suffix (base, ".json"))
+    *strrchr (base, '.') = '\0';
+  if ((inf_sha256_from_hex (base, sha256) || parse_digest (base, sha256))
+      && memcmp (sha256, file->sha256, sizeof sha256) != 0)
+    return refuse (error, INF_ERROR_CORRUPT, name, "does not match its digest");
+  return file;
+}
+
+/* json-glib 1.6 recurses without a limit. It also accepts comments and single quotes, which could
+ * hide brackets from this check. */
+static gboolean
+is_shallow (const char *text, gsize size_bytes)
+{
+  gboolean is_in_string = FALSE;
+  int depth = 0;
+
+  for (gsize i = 0; i < size_bytes; i++)
+    if (text[i] == '"')
+      is_in_string = !is_in_string;
+    else if (is_in_string)
+      i += text[i] == '\\' ? 1 : 0;
+    else if (text[i] == ']' || text[i] == '}')
+      depth--;
+    else if (strchr ("'/#", text[i]) || (strchr ("[{", text[i]) && ++depth > MAX_JSON_DEPTH))
+      return FALSE;
+  return TRUE;
+}
+
+static JsonNode *
+read_json (Source *source, const char *name, GError **error)
+{
+  const InfManifestEntry *file = find_file (source, name, error);
+  g_autoptr (JsonParser) parser = json_parser_new ();
+  g_autofree char *text = NULL;
+  gsize size_bytes;
+
+  if (!file)
+    return NULL;
+  g_autofree char *path = inf_image_unpacker_dup_path (source->unpacker, file);
+  if (file->size_bytes > MAX_JSON_BYTES || !g_file_get_contents (path, &text, &size_bytes, NULL)
+      || !strchr ("[{", text[strspn (text, " \t\r\n")]) || !is_shallow (text, size_bytes)
+      || !json_parser_load_from_data (parser, text, (gssize)size_bytes, NULL)
+      || !json_parser_get_root (parser))
+    return refuse (error, INF_ERROR_INVALID, name, "is not valid JSON");
+  return json_node_copy (json_parser_get_root (parser));
+}
+
+/* Adds the image manifests that @index leads to, by name. An index may also list attestations, and
+ * platforms that were not saved. */
+static gboolean
+collect_images (Source *source, JsonNode *index, GHashTable *native, GHashTable *foreign,
+                GError **error)
+{
+  JsonNode *descriptors = get_member (index, "manifests");
+  struct utsname system;
+
+  uname (&system);
+  for (guint i = 0; i < get_length (descriptors); i++)
+    {
+      JsonNode *descriptor = get_element (descriptors, i);
+      const char *arch = get_uname (
+          get_string (get_member (get_member (descriptor, "platform"), "architecture")));
+      g_autofree char *name = dup_file_name (descriptor);
+
+      if (++source->n_descriptors > MAX_DESCRIPTORS)
+        return refuse (error, INF_ERROR_INVALID, "index.json", "lists too many images") != NULL;
+      if (g_strcmp0 (arch, "unknown") == 0
+          || (arch && !inf_manifest_resolve (source->archive, name)))
+        continue;
+      g_autoptr (JsonNode) child = read_json (source, name, error);
+      if (!child || !collect_images (source, child, native, foreign, error))
+        return FALSE;
+      if (get_member (child, "layers"))
+        g_hash_table_add (!arch || g_str_equal (arch, system.machine) ? native : foreign,
+                          g_steal_pointer (&name));
+    }
+  return TRUE;
+}
+
+static gpointer
+refuse_count (GError **error, guint n_images)
+{
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+               "it contains %u images; save exactly one image into the archive", n_images);
+  return NULL;
+}
+
+static JsonNode *
+read_oci_manifest (Source *source, GError **error)
+{
+  g_autoptr (GHashTable) native = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) foreign = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (JsonNode) index = read_json (source, "index.json", error);
+  guint n_images;
+
+  if (!index || !collect_images (source, index, native, foreign, error))
+    return NULL;
+  g_autofree gpointer *names
+      = g_hash_table_get_keys_as_array (g_hash_table_size (native) ? native : foreign, &n_images);
+  return n_images == 1 ? read_json (source, names[0], error) : refuse_count (error, n_images);
+}
+
+static JsonNode *
+read_docker_manifest (Source *source, GError **error)
+{
+  g_autoptr (JsonNode) images = read_json (source, "manifest.json", error);
+
+  if (!images)
+    return NULL;
+  return get_length (images) == 1 ? json_node_copy (get_element (images, 0))
+                                  : refuse_count (error, get_length (images));
+}
+
+/* @archive: the files of the outermost archive. Returns: whether it is not a root file system */
+gboolean
+inf_image_has_layout (const InfManifest *archive)
+{
+  return (inf_manifest_lookup (archive, "/manifest.json")
+          || inf_manifest_lookup (archive, "/oci-layout"))
+         && !inf_manifest_lookup (archive, "/usr") && !inf_manifest_lookup (archive, "/bin");
+}
+
+static char **
+dup_strings (JsonNode *array)
+{
+  g_autoptr (GStrvBuilder) strings = g_strv_builder_new ();
+
+  for (guint i = 0; i < get_length (array); i++)
+    if (get_string (get_element (array, i)))
+      g_strv_builder_add (strings, get_string (get_element (array, i)));
+  return g_strv_builder_end (strings);
+}
+
+/**
+ * inf_image_layout_read:
+ * @archive: the files of the outermost archive; it must outlive the result
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_CORRUPT or #INF_ERROR_UNSUPPORTED
+ *
+ * Returns: (transfer full) (nullable): the layout of the archive's only image. If that has several
+ *   platforms, this machine's is chosen
+ */
+InfImageLayout *
+inf_image_layout_read (const InfImageUnpacker *unpacker, const InfManifest *archive, GError **error)
+{
+  Source source = { unpacker, archive };
+  gboolean is_docker = inf_manifest_lookup (archive, "/manifest.json") != NULL;
+  g_autoptr (JsonNode) manifest
+      = is_docker ? read_docker_manifest (&source, error) : read_oci_manifest (&source, error);
+
+  if (!manifest)
+    return NULL;
+  g_autofree char *config_name
+      = dup_file_name (get_member (manifest, is_docker ? "Config" : "config"));
+  g_autoptr (JsonNode) config = read_json (&source, config_name, error);
+  if (!config)
+    return NULL;
+  const char *os = get_string (get_member (config, "os"));
+  if (os && !g_str_equal (os, "linux"))
+    return refuse (error, INF_ERROR_UNSUPPORTED, config_name, "is not for Linux");
+
+  JsonNode *layers = get_member (manifest, is_docker ? "Layers" : "layers");
+  JsonNode *digests = get_member (get_member (config, "rootfs"), "diff_ids");
+  const char *arch = get_uname (get_string (get_member (config, "architecture")));
+  g_autoptr (InfImageLayout) layout = g_new0 (InfImageLayout, 1);
+  layout->layers = g_array_new (FALSE, FALSE, sizeof (InfImageLayer));
+  layout->arch = arch && *arch ? g_strdup (arch) : NULL;
+  layout->env = dup_strings (get_member (get_member (config, "config"), "Env"));
+  if (get_length (layers) != get_length (digests) || get_length (layers) > MAX_LAYERS)
+    return refuse (error, INF_ERROR_INVALID, config_name, "has the wrong number of layers");
+  for (guint i = 0; i < get_length (layers); i++)
+    {
+      g_autofree char *name = dup_file_name (get_element (layers, i));
+      InfImageLayer layer = { .file = find_file (&source, name, error) };
+
+      if (!layer.file)
+        return NULL;
+      if (!parse_digest (get_string (get_element (digests, i)), layer.sha256))
+        return refuse (error, INF_ERROR_INVALID, name, "has no SHA-256 digest");
+      g_array_append_val (layout->layers, layer);
+    }
+  return g_steal_pointer (&layout);
+}
+
+void
+inf_image_layout_free (InfImageLayout *layout)
+{
+  g_array_unref (layout->layers);
+  g_free (layout->arch);
+  g_strfreev (layout->env);
+  g_free (layout);
+}

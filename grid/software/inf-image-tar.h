@@ -1,0 +1,27 @@
+#pragma once
+
+#include "common/inf-copy.h"
+#include "grid/software/inf-image-tree.h"
+
+/**
+ * InfImageUnpacker:
+ * @content_dir: receives each file under its SHA-256 in hexadecimal
+ * @copy: (nullable): advances by the bytes that are read from archives
+ * @max_bytes: the limit for each of @stream_bytes and @file_bytes
+ * @stream_bytes: the size of all tar archives so far, after decompression
+ * @file_bytes: the size of all files so far, including their holes
+ *
+ * The state that the archives of one image share.
+ */
+typedef struct
+{
+  const char *content_dir;
+  InfCopy *copy;
+  guint64 max_bytes;
+  guint64 stream_bytes;
+  guint64 file_bytes;
+} InfImageUnpacker;
+
+gboolean inf_image_unpack_tar (InfImageUnpacker *unpacker, int fd, InfImageTree *tree,
+                               gboolean is_layer, guint8 *ret_sha256, GError **error);
+char *inf_image_unpacker_dup_path (const InfImageUnpacker *unpacker, const InfManifestEntry *file);
