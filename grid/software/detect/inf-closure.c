@@ -396,6 +396,17 @@ add_dir (InfClosure *self, InfFile *dir, InfUse use)
     }
 }
 
+static gboolean
+passes_through_prefix (InfClosure *self, GPtrArray *steps)
+{
+  InfPrefix prefix;
+
+  for (guint i = 0; i < steps->len; i++)
+    if (inf_prefix_find (self->tree, steps->pdata[i], self->places->user_dirs, &prefix))
+      return TRUE;
+  return FALSE;
+}
+
 /**
  * inf_closure_add_path:
  * @path: an absolute path
@@ -417,7 +428,10 @@ inf_closure_add_path (InfClosure *self, const char *path, InfUse use)
     add_dir (self, file, use);
   else
     {
-      claim (self, file, use);
+      /* The interpreter that a venv links to is software, and not the user's own program. */
+      gboolean is_linked = use == INF_USE_PROGRAM && passes_through_prefix (self, steps);
+
+      claim (self, file, is_linked ? INF_USE_COMMAND : use);
       add_libraries (self, file, path, use);
     }
   claim_steps (self, steps, file, use);
@@ -490,14 +504,14 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
 }
 
 /* A link may lead out of its prefix to a program, a library or a public file, but not to the user's
- * other files. Returns: whether the job can use the link */
+ * other files. Returns: %FALSE if the user could add the target with --with */
 static gboolean
 follow_link (InfClosure *self, InfFile *link)
 {
   g_autoptr (GPtrArray) steps = g_ptr_array_new ();
   InfFile *file = inf_file_tree_resolve (self->tree, link->parent, link->name, steps);
 
-  if (!file)
+  if (!file || (inf_file_is_below_path (file, "/etc") && !inf_system_file_is_shareable (file)))
     return TRUE;
   if (file->part || is_queued (self, file) || inf_job_places_is_input (self->places, file))
     claim_steps (self, steps, file, INF_USE_SUPPORT);

@@ -264,6 +264,10 @@ test_venv_in_the_working_directory (Fixture *f, gconstpointer data)
   assert_sent (f, "@/base/lib/python3.9/os.py !@/base/other !@/home/work/results");
   assert_mount_points (f, "@/base/bin/python3.9 @/base/lib/python3.9 @/home/work/bin "
                           "@/home/work/pyvenv.cfg");
+
+  shell (f, "ln -sf @/base/bin/python3.9 home/work/bin/python");
+  find (f, "@/home/work/bin/python");
+  assert_sent (f, "@/home/work/bin/python @/base/lib/python3.9/os.py");
 }
 
 static void
