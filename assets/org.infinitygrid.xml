@@ -511,6 +511,8 @@
       failure s         the error name of a failed or cancelled job, or ""
       progress d        0 to 1; -1 if unknown
       progress-text s   the program's progress message, or the progress of its file transfers
+      transfer-progress d
+                        0 to 1 while software, inputs or outputs are transferred; otherwise -1
       blocked b         whether progress-text instead says what the job is waiting for, such as an
                         unreachable host, a full disk or the approval of a host's owner
       summary s         the program's last summary line
@@ -590,6 +592,20 @@
     <method name="Plan">
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="plan" type="a{sv}" direction="out"/>
+    </method>
+    <!-- Returns what a job would send to its hosts, without sending or reserving anything. It
+         hashes the software, so call it without a timeout. COPY is as for Submit.
+           software a{sv}  as for a job; missing if the job uses the hosts' software
+           parts aa{sv}    its origins: kind s (package, conda, venv, directory, file or image),
+                           name s (a package or a path), version s, files u, size-bytes t
+           variables as    the NAME=VALUE entries that the job gets from the submitter
+           inputs aa{sv}   the inputs, and programs outside them that are not part of the software:
+                           path s, files u, size-bytes t
+           skipped as      as for Submit -->
+    <method name="Preview">
+      <arg name="spec" type="a{sv}" direction="in"/>
+      <arg name="copy" type="s" direction="in"/>
+      <arg name="preview" type="a{sv}" direction="out"/>
     </method>
     <!-- Submits a job. It copies the program and the input files before it returns, so call it
          without a timeout. COPY is described in Copies1; closing the connection also cancels

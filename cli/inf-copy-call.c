@@ -101,6 +101,8 @@ inf_copy_call (InfClient *client, gpointer proxy, const char *method, GVariant *
   if (!call.copies)
     return NULL;
   call.verb = g_str_equal (method, "Check") ? "checking" : "copying";
+  if (INF_DBUS_IS_JOBS1 (proxy))
+    call.verb = "Preparing files";
   call.loop = g_main_loop_new (NULL, FALSE);
   call.progress = shows_progress ? inf_progress_new () : NULL;
   g_dbus_proxy_call (proxy, method, owned, G_DBUS_CALL_FLAGS_NONE, G_MAXINT, cancellable, on_reply,

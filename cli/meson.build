@@ -31,6 +31,7 @@ cli_src = files(
   'inf-hours-text.c',
   'job/inf-cluster-options.c',
   'job/inf-host-list.c',
+  'job/inf-job-preview.c',
   'job/inf-job-report.c',
   'job/inf-job-request.c',
   'job/inf-job-review.c',

@@ -3,11 +3,16 @@
 #include "common/inf-environment.h"
 #include "common/inf-error.h"
 
+#include <glib/gi18n.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* The environment variables that activate the user's software. They are the only ones that a job
  * gets without being named. */
+
+#define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
+#define MAX_SCRIPT_BYTES (1 << 20)
 
 /* LD_PRELOAD is left out on purpose: desktops and debuggers set it for every process. */
 static const char *const known_names[] = {
@@ -199,9 +204,173 @@ inf_activation_select (const char *const *environment, GError **error)
 }
 
 /**
+ * inf_activation_get_prefix:
+ *
+ * Returns: (transfer none) (nullable): the active venv, or else the active conda environment
+ */
+const char *
+inf_activation_get_prefix (const char *const *environment)
+{
+  const char *venv = g_environ_getenv ((char **)environment, "VIRTUAL_ENV");
+  const char *conda = g_environ_getenv ((char **)environment, "CONDA_PREFIX");
+
+  return venv && *venv ? venv : conda && *conda ? conda : NULL;
+}
+
+/* Removes the paths in @prefix from every variable, and the variables that have no others. */
+static char **
+deactivate (char **environment, const char *prefix)
+{
+  g_auto (GStrv) old = environment;
+  g_autoptr (GStrvBuilder) remaining = g_strv_builder_new ();
+
+  for (char **entry = old; *entry; entry++)
+    {
+      int name_length = (int)strcspn (*entry, "=");
+      g_auto (GStrv) paths = g_strsplit (*entry + name_length + !!(*entry)[name_length], ":", -1);
+      g_autoptr (GString) kept = g_string_new (NULL);
+      guint n_kept = 0;
+
+      for (char **path = paths; *path; path++)
+        if (!is_within (*path, prefix))
+          g_string_append_printf (kept, "%s%s", n_kept++ > 0 ? ":" : "", *path);
+      g_autofree char *changed = g_strdup_printf ("%.*s=%s", name_length, *entry, kept->str);
+      if (n_kept > 0 && !g_str_has_prefix (changed, "CONDA_DEFAULT_ENV="))
+        g_strv_builder_add (remaining, changed);
+    }
+  return g_strv_builder_end (remaining);
+}
+
+/* Sets the variables that conda's activation scripts point into @prefix. The scripts are read
+ * and not run, because a job file from someone else can name the folder. */
+static char **
+read_conda_scripts (char **environment, const char *prefix)
+{
+  g_autofree char *folder = g_build_filename (prefix, "etc", "conda", "activate.d", NULL);
+  g_autoptr (GDir) dir = g_dir_open (folder, 0, NULL);
+  g_autoptr (GRegex) assignment
+      = g_regex_new ("^\\s*export (\\w+)=\"?\\$\\{?CONDA_PREFIX\\}?\"?([\\w/.+-]*)\"?\\s*$",
+                     G_REGEX_MULTILINE | G_REGEX_RAW, 0, NULL);
+  const char *name;
+
+  while (dir && (name = g_dir_read_name (dir)))
+    {
+      g_autofree char *path = g_build_filename (folder, name, NULL);
+      g_autofree char *script = NULL;
+      g_autoptr (GMatchInfo) match = NULL;
+      struct stat info;
+
+      if (!g_str_has_suffix (name, ".sh") || stat (path, &info) != 0 || !S_ISREG (info.st_mode)
+          || info.st_size > MAX_SCRIPT_BYTES || !g_file_get_contents (path, &script, NULL, NULL))
+        continue;
+      for (g_regex_match (assignment, script, 0, &match); g_match_info_matches (match);
+           g_match_info_next (match, NULL))
+        {
+          g_autofree char *variable = g_match_info_fetch (match, 1);
+          g_autofree char *rest = g_match_info_fetch (match, 2);
+          g_autofree char *target = g_strconcat (prefix, rest, NULL);
+
+          if (!strstr (rest, "..") && g_file_test (target, G_FILE_TEST_EXISTS))
+            environment = g_environ_setenv (environment, variable, target, TRUE);
+        }
+    }
+  return environment;
+}
+
+static gboolean
+has_entry (const char *folder, const char *name)
+{
+  g_autofree char *path = g_build_filename (folder, name, NULL);
+
+  return g_file_test (path, G_FILE_TEST_EXISTS);
+}
+
+/**
+ * inf_activation_switch_prefix:
+ * @prefix: the absolute path of a conda environment or a venv, or "" for none
+ * @error: %INF_ERROR_INVALID if @prefix is neither, with a translated sentence
+ *
+ * Activates @prefix without a shell.
+ *
+ * Returns: (transfer full) (nullable): @environment with @prefix instead of the active prefix
+ */
+char **
+inf_activation_switch_prefix (const char *const *environment, const char *prefix, GError **error)
+{
+  g_auto (GStrv) result = g_strdupv ((char **)environment);
+  const char *active = inf_activation_get_prefix (environment);
+
+  if (g_str_equal (active ?: "", prefix))
+    return g_steal_pointer (&result);
+  /* A venv can be active on top of a conda environment. */
+  for (guint i = 0; i < 2 && (active = inf_activation_get_prefix ((const char *const *)result));
+       i++)
+    result = deactivate (result, active);
+  if (!*prefix)
+    return g_steal_pointer (&result);
+
+  gboolean is_venv = has_entry (prefix, "pyvenv.cfg");
+  if (!is_venv && !has_entry (prefix, "conda-meta"))
+    {
+      g_autofree char *shown = g_filename_display_name (prefix);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   _ ("“%s” is not a conda environment or a venv."), shown);
+      return NULL;
+    }
+  g_autofree char *path
+      = g_strconcat (prefix, "/bin:", g_environ_getenv (result, "PATH") ?: DEFAULT_PATH, NULL);
+  if (!is_venv)
+    result = read_conda_scripts (result, prefix);
+  result = g_environ_setenv (result, "PATH", path, TRUE);
+  result = g_environ_setenv (result, is_venv ? "VIRTUAL_ENV" : "CONDA_PREFIX", prefix, TRUE);
+  return g_environ_unsetenv (g_steal_pointer (&result), "PYTHONHOME");
+}
+
+/**
+ * inf_activation_is_used:
+ * @spec: a job specification whose program is not a built-in task
+ *
+ * Returns: whether the job runs the user's software, and not that of the hosts or of an image
+ */
+gboolean
+inf_activation_is_used (GVariantDict *spec)
+{
+  gboolean no_software = FALSE;
+  const char *kind = "own";
+
+  g_variant_dict_lookup (spec, "no-software", "b", &no_software);
+  g_variant_dict_lookup (spec, "kind", "&s", &kind);
+  return !no_software && g_str_equal (kind, "own") && !g_variant_dict_contains (spec, "image");
+}
+
+/**
+ * inf_activation_put:
+ * @spec: a job specification for which inf_activation_is_used()
+ * @error: %INF_ERROR_INVALID
+ *
+ * Sets `software-env` from @environment. Consumes the key `activate` of a job file, which replaces
+ * the active prefix.
+ */
+gboolean
+inf_activation_put (GVariantDict *spec, const char *const *environment, GError **error)
+{
+  const char *prefix = inf_activation_get_prefix (environment) ?: "";
+
+  g_variant_dict_lookup (spec, "activate", "&s", &prefix);
+  g_auto (GStrv) switched = inf_activation_switch_prefix (environment, prefix, error);
+  g_auto (GStrv) selected
+      = switched ? inf_activation_select ((const char *const *)switched, error) : NULL;
+  if (!selected)
+    return FALSE;
+  g_variant_dict_remove (spec, "activate");
+  g_variant_dict_insert (spec, "software-env", "^as", selected);
+  return TRUE;
+}
+
+/**
  * inf_activation_find_program:
+ * @spec: a job specification, whose `software-env` has the PATH to search
  * @name: a name without '/'
- * @search_path: (nullable): the value of PATH
  * @error: %G_FILE_ERROR_NOENT, or %G_FILE_ERROR_ACCES if only files without execute permission
  *   have this name
  *
@@ -211,26 +380,73 @@ inf_activation_select (const char *const *environment, GError **error)
  * Returns: (transfer full) (nullable): the program's absolute path
  */
 char *
-inf_activation_find_program (const char *name, const char *search_path, GError **error)
+inf_activation_find_program (GVariantDict *spec, const char *name, GError **error)
 {
-  g_auto (GStrv) dirs = g_strsplit (search_path ?: "/usr/local/bin:/usr/bin:/bin", ":", -1);
+  g_auto (GStrv) environment = NULL;
   g_autofree char *denied = NULL;
 
+  g_variant_dict_lookup (spec, "software-env", "^as", &environment);
+  g_auto (GStrv) dirs
+      = g_strsplit (g_environ_getenv (environment, "PATH") ?: DEFAULT_PATH, ":", -1);
   for (char **dir = dirs; *dir; dir++)
     {
       g_autofree char *relative = g_build_filename (**dir ? *dir : ".", name, NULL);
       g_autofree char *path = g_canonicalize_filename (relative, NULL);
 
-      if (!g_file_test (path, G_FILE_TEST_IS_REGULAR))
+      if (!g_utf8_validate (path, -1, NULL) || !g_file_test (path, G_FILE_TEST_IS_REGULAR))
         continue;
       if (access (path, X_OK) == 0)
         return g_steal_pointer (&path);
       if (!denied)
-        denied = g_filename_display_name (path);
+        denied = g_steal_pointer (&path);
     }
   if (denied)
     g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_ACCES, "'%s' is not executable", denied);
   else
     g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_NOENT, "cannot find '%s' in PATH", name);
   return NULL;
+}
+
+static char *
+resolve_program (GVariantDict *spec, const char *program, GError **error)
+{
+  return strchr (program, '/') ? g_strdup (program)
+                               : inf_activation_find_program (spec, program, error);
+}
+
+/**
+ * inf_activation_resolve_programs:
+ * @spec: a job specification for which inf_activation_is_used()
+ * @error: as for inf_activation_find_program()
+ *
+ * Replaces the name of each of the job's programs by its path.
+ */
+gboolean
+inf_activation_resolve_programs (GVariantDict *spec, GError **error)
+{
+  g_auto (GVariantBuilder) resolved = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
+  g_autoptr (GVariantIter) commands = NULL;
+  const char *written;
+  GVariant *args;
+  guint32 ranks;
+
+  if (!g_variant_dict_lookup (spec, "program", "&s", &written))
+    return TRUE;
+  g_autofree char *first = resolve_program (spec, written, error);
+  if (!first)
+    return FALSE;
+  g_variant_dict_insert (spec, "program", "s", first);
+  if (!g_variant_dict_lookup (spec, "commands", "a(usas)", &commands))
+    return TRUE;
+  while (g_variant_iter_next (commands, "(u&s@as)", &ranks, &written, &args))
+    {
+      g_autoptr (GVariant) owned = args;
+      g_autofree char *program = resolve_program (spec, written, error);
+
+      if (!program)
+        return FALSE;
+      g_variant_builder_add (&resolved, "(us@as)", ranks, program, owned);
+    }
+  g_variant_dict_insert (spec, "commands", "a(usas)", &resolved);
+  return TRUE;
 }

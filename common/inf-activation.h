@@ -4,4 +4,12 @@
 
 gboolean inf_activation_is_known_variable (const char *entry);
 char **inf_activation_select (const char *const *environment, GError **error);
-char *inf_activation_find_program (const char *name, const char *search_path, GError **error);
+
+const char *inf_activation_get_prefix (const char *const *environment);
+char **inf_activation_switch_prefix (const char *const *environment, const char *prefix,
+                                     GError **error);
+
+gboolean inf_activation_is_used (GVariantDict *spec);
+gboolean inf_activation_put (GVariantDict *spec, const char *const *environment, GError **error);
+char *inf_activation_find_program (GVariantDict *spec, const char *name, GError **error);
+gboolean inf_activation_resolve_programs (GVariantDict *spec, GError **error);

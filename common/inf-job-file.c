@@ -1,5 +1,6 @@
 #include "common/inf-job-file.h"
 
+#include "common/inf-activation.h"
 #include "common/inf-error.h"
 #include "common/inf-job-folder.h"
 
@@ -22,6 +23,7 @@ typedef enum
   TEXT,
   PATH,
   STRING_LIST,
+  PATH_LIST, /* an item without '/' is a name */
   NUMBER,
   BIG_NUMBER,
   BOOLEAN,
@@ -51,6 +53,7 @@ static const Entry entries[] = {
   { "Nodes", "nodes", NUMBER, 250 },
   { "Slots", "slots", NUMBER, 1024 },
   { "AllSlots", "all-slots", BOOLEAN, 0 },
+  { "CpusPerRank", "cpus-per-rank", NUMBER, 1024 },
   { "Retries", "retries", NUMBER, 10 },
   { "MemoryBytes", "memory-bytes", BIG_NUMBER, G_MAXINT64 },
   { "TimeLimitMicroseconds", "time-limit-us", BIG_NUMBER,
@@ -60,6 +63,10 @@ static const Entry entries[] = {
   { "SeparateFolders", "separate-folders", BOOLEAN, 0 },
   { "Internet", "internet", TEXT, 0 },
   { "WorkingDirectory", "working-dir", PATH, 0 },
+  { "Activate", "activate", PATH, 0 },
+  { "With", "with", PATH_LIST, 0 },
+  { "Image", "image", PATH, 0 },
+  { "NoSoftware", "no-software", BOOLEAN, 0 },
 };
 
 static gboolean G_GNUC_PRINTF (2, 3) refuse (GError **error, const char *format, ...)
@@ -95,12 +102,11 @@ is_printable (const char *text)
   return TRUE;
 }
 
-/* Makes a path absolute. A program name without '/' is a built-in task or an installed program,
- * and is left as it is. */
+/* Makes a path absolute. A program or a package without '/' is a name, and is left as it is. */
 static char *
 resolve (const Entry *entry, const char *text, const char *folder)
 {
-  if (g_str_equal (entry->name, "program") && !strchr (text, '/'))
+  if ((g_str_equal (entry->name, "program") || entry->type == PATH_LIST) && !strchr (text, '/'))
     return g_strdup (text);
   return g_canonicalize_filename (text, folder);
 }
@@ -118,13 +124,20 @@ read_text (GKeyFile *file, const Entry *entry, const char *folder)
 }
 
 static GVariant *
-read_list (GKeyFile *file, const Entry *entry)
+read_list (GKeyFile *file, const Entry *entry, const char *folder)
 {
   gsize n_items = 0;
   g_auto (GStrv) items = g_key_file_get_string_list (file, GROUP, entry->key, &n_items, NULL);
 
   if (!items || n_items > MAX_LIST_ITEMS)
     return NULL;
+  for (gsize i = 0; entry->type == PATH_LIST && i < n_items; i++)
+    {
+      if (!is_printable (items[i]))
+        return NULL;
+      g_autofree char *written = items[i];
+      items[i] = resolve (entry, written, folder);
+    }
   return g_variant_new_strv ((const char *const *)items, (gssize)n_items);
 }
 
@@ -155,7 +168,8 @@ read_value (GKeyFile *file, const Entry *entry, const char *folder)
   switch (entry->type)
     {
     case STRING_LIST:
-      return read_list (file, entry);
+    case PATH_LIST:
+      return read_list (file, entry, folder);
     case NUMBER:
     case BIG_NUMBER:
       return read_number (file, entry);
@@ -377,11 +391,23 @@ write_text (GKeyFile *file, const Entry *entry, const char *text, const char *fo
 }
 
 static void
+write_list (GKeyFile *file, const Entry *entry, GVariant *value, const char *folder)
+{
+  gsize n_items;
+  g_auto (GStrv) items = g_variant_dup_strv (value, &n_items);
+
+  for (gsize i = 0; entry->type == PATH_LIST && i < n_items; i++)
+    {
+      g_autofree char *absolute = items[i];
+      items[i] = make_relative (absolute, folder);
+    }
+  if (n_items)
+    g_key_file_set_string_list (file, GROUP, entry->key, (const char *const *)items, n_items);
+}
+
+static void
 write_value (GKeyFile *file, const Entry *entry, GVariant *value, const char *folder)
 {
-  g_autofree const char **items = NULL;
-  gsize n_items;
-
   if (g_variant_is_of_type (value, G_VARIANT_TYPE_STRING))
     write_text (file, entry, g_variant_get_string (value, NULL), folder);
   else if (g_variant_is_of_type (value, G_VARIANT_TYPE_UINT32))
@@ -391,11 +417,7 @@ write_value (GKeyFile *file, const Entry *entry, GVariant *value, const char *fo
   else if (g_variant_is_of_type (value, G_VARIANT_TYPE_BOOLEAN))
     g_key_file_set_boolean (file, GROUP, entry->key, g_variant_get_boolean (value));
   else if (g_variant_is_of_type (value, G_VARIANT_TYPE_STRING_ARRAY))
-    {
-      items = g_variant_get_strv (value, &n_items);
-      if (n_items)
-        g_key_file_set_string_list (file, GROUP, entry->key, items, n_items);
-    }
+    write_list (file, entry, value, folder);
 }
 
 static void
@@ -452,6 +474,7 @@ char *
 inf_job_file_format (GVariant *spec, const char *folder)
 {
   g_autoptr (GKeyFile) file = g_key_file_new ();
+  g_autofree const char **variables = NULL;
 
   g_key_file_set_integer (file, GROUP, "Version", VERSION);
   for (guint i = 0; i < G_N_ELEMENTS (entries); i++)
@@ -460,6 +483,9 @@ inf_job_file_format (GVariant *spec, const char *folder)
       if (value)
         write_value (file, &entries[i], value, folder);
     }
+  /* The other variables belong to the shell that runs the job file. */
+  if (g_variant_lookup (spec, "software-env", "^a&s", &variables))
+    write_text (file, find_entry ("Activate"), inf_activation_get_prefix (variables) ?: "", folder);
   write_commands (file, spec, folder);
   write_inputs (file, spec, folder);
   return g_key_file_to_data (file, NULL, NULL);

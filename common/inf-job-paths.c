@@ -1,5 +1,6 @@
 #include "common/inf-job-paths.h"
 
+#include "common/inf-activation.h"
 #include "common/inf-error.h"
 #include "common/inf-job-file.h"
 
@@ -9,8 +10,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* A job file may come from someone else, and it can name any of the user's files as an input.
- * Clients therefore list its local paths, and ask for confirmation if one of them has a risk. */
+/* A job file may come from someone else, and it can name any of the user's files as an input or
+ * as software. Clients therefore list its local paths, and ask for confirmation if one of them has
+ * a risk. */
 
 typedef struct
 {
@@ -149,12 +151,12 @@ add_path (Review *review, const char *real)
   return path;
 }
 
-static void review_sent_file (Review *review, const char *path, gboolean is_program);
+static void review_sent_file (Review *review, const char *path, gboolean is_software);
 
 /* Reviews the links in @folder that lead out of the input @root, because infinityd sends their
  * targets. */
 static void
-review_links (Review *review, const char *root, const char *folder)
+review_links (Review *review, const char *root, const char *folder, gboolean is_software)
 {
   g_autoptr (GDir) dir = g_dir_open (folder, 0, NULL);
   const char *name;
@@ -169,26 +171,75 @@ review_links (Review *review, const char *root, const char *folder)
           g_autofree char *real = resolve (child);
 
           if (!can_resolve (child) || !is_within (real, root))
-            review_sent_file (review, child, FALSE);
+            review_sent_file (review, child, is_software);
         }
       else if (S_ISDIR (info.st_mode))
-        review_links (review, root, child);
+        review_links (review, root, child, is_software);
     }
 }
 
+static gboolean
+is_approved (const Review *review, const char *real, gboolean is_software)
+{
+  for (guint i = 0; i < review->approved->len; i++)
+    if (is_software ? is_within (real, review->approved->pdata[i])
+                    : g_str_equal (real, review->approved->pdata[i]))
+      return TRUE;
+  return is_software && is_within (real, "/usr");
+}
+
 static void
-review_sent_file (Review *review, const char *path, gboolean is_program)
+review_sent_file (Review *review, const char *path, gboolean is_software)
 {
   g_autofree char *real = resolve (path);
 
   if (!g_hash_table_add (review->sent, g_strdup (real)))
     return;
   InfJobPath *added = add_path (review, real);
-  if ((is_program && is_within (real, "/usr"))
-      || g_ptr_array_find_with_equal_func (review->approved, real, g_str_equal, NULL))
+  added->is_software = is_software;
+  if (is_approved (review, real, is_software))
     added->risk = INF_JOB_PATH_SAFE;
   else if (added->risk == INF_JOB_PATH_SAFE)
-    review_links (review, real, real);
+    review_links (review, real, real, is_software);
+}
+
+/* Software is also found through variables such as PYTHONPATH, which a job file can set. */
+static void
+review_variable (Review *review, const char *entry, const char *working_dir)
+{
+  gboolean is_preload = g_str_has_prefix (entry, "LD_PRELOAD=");
+
+  if (!strchr (entry, '=') || !(is_preload || inf_activation_is_known_variable (entry)))
+    return;
+  g_auto (GStrv) paths = g_strsplit_set (strchr (entry, '=') + 1, is_preload ? ": " : ":", -1);
+  for (char **path = paths; *path; path++)
+    {
+      g_autofree char *absolute = g_canonicalize_filename (*path, working_dir);
+      g_autofree char *real = resolve (absolute);
+
+      if (g_file_test (absolute, G_FILE_TEST_EXISTS) && !is_within (real, "/usr"))
+        review_sent_file (review, absolute, TRUE);
+    }
+}
+
+static void
+review_software (Review *review, GVariant *spec)
+{
+  g_autofree const char **with = NULL, **env = NULL;
+  const char *path, *working_dir = NULL;
+
+  g_variant_lookup (spec, "working-dir", "&s", &working_dir);
+  if (g_variant_lookup (spec, "activate", "&s", &path))
+    review_sent_file (review, path, TRUE);
+  if (g_variant_lookup (spec, "image", "&s", &path))
+    review_sent_file (review, path, TRUE);
+  g_variant_lookup (spec, "with", "^a&s", &with);
+  for (const char **item = with; item && *item; item++)
+    if (strchr (*item, '/'))
+      review_sent_file (review, *item, TRUE);
+  g_variant_lookup (spec, "env", "^a&s", &env);
+  for (const char **entry = env; entry && *entry; entry++)
+    review_variable (review, *entry, working_dir);
 }
 
 /**
@@ -223,6 +274,7 @@ inf_job_paths_list (const char *job_file, GVariant *spec, const char *const *app
   g_variant_lookup (spec, "inputs", "a(ss)", &inputs);
   while (inputs && g_variant_iter_next (inputs, "(&s&s)", NULL, &text))
     review_sent_file (&review, text, FALSE);
+  review_software (&review, spec);
   if (g_variant_lookup (spec, "to", "&s", &text))
     {
       g_autofree char *real = resolve (text);

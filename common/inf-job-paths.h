@@ -16,6 +16,7 @@ typedef struct
 {
   char *path;              /* with symbolic links resolved; not necessarily UTF-8 */
   gboolean is_destination; /* the job writes to it; any other path is sent to the hosts */
+  gboolean is_software;    /* a program, an image or a folder of software */
   InfJobPathRisk risk;
 } InfJobPath;
 

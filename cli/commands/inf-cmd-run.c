@@ -2,6 +2,7 @@
 #include "cli/inf-command.h"
 #include "cli/inf-copy-call.h"
 #include "cli/job/inf-cluster-options.h"
+#include "cli/job/inf-job-preview.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-request.h"
 #include "cli/job/inf-job-review.h"
@@ -20,6 +21,7 @@
 #include <string.h>
 
 static InfJobOptions opt = { .retries = -1 };
+static gboolean opt_dry_run;
 
 /* Looks up the built-in task named @program. If there is none, succeeds without setting
  * @ret_task. */
@@ -136,7 +138,8 @@ build_file_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, 
     return NULL;
   g_autoptr (GVariant) spec = inf_job_request_override (&opt, file_spec, *ret_task != NULL, error);
   if (!spec || !refuse_batch_job (spec, error)
-      || !inf_job_review_confirm (arguments[0], spec, &opt, inf_list_options.is_quiet, error))
+      || (!opt_dry_run
+          && !inf_job_review_confirm (arguments[0], spec, &opt, inf_list_options.is_quiet, error)))
     return NULL;
   if (!*ret_client && !(*ret_client = inf_client_connect (error)))
     return NULL;
@@ -328,7 +331,7 @@ check_plan (InfClient *client, GVariant *spec, gboolean *ret_must_wait, GError *
   if (!jobs || !inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error)
       || !warn_of_unknown_excluded (client, spec, error))
     return FALSE;
-  text = inf_job_report_plan (plan);
+  text = inf_job_report_plan (plan, "Running");
   g_variant_lookup (plan, "possible", "b", &possible);
   g_variant_lookup (spec, "wait-for-hosts", "b", &may_wait);
   if (!possible && !may_wait)
@@ -350,8 +353,26 @@ check_plan (InfClient *client, GVariant *spec, gboolean *ret_must_wait, GError *
   return confirm_low_balance (plan, error);
 }
 
+/* Lists what the job would send, and where. Having no hosts is not an error here. */
+static int
+run_dry (InfClient *client, GVariant *spec, GError **error)
+{
+  g_autoptr (GVariant) plan = NULL;
+  gboolean possible = FALSE;
+
+  if (!inf_job_preview_print (client, spec, error)
+      || !inf_dbus_jobs1_call_plan_sync (inf_client_get_jobs (client, NULL), spec, &plan, NULL,
+                                         error))
+    return INF_EXIT_FAILURE;
+  g_autofree char *text = inf_job_report_plan (plan, "Would run");
+  g_variant_lookup (plan, "possible", "b", &possible);
+  if (!inf_list_options.is_quiet)
+    inf_terminal_message (possible ? "%s" : "The job cannot start now: %s.", text);
+  return INF_EXIT_SUCCESS;
+}
+
 static InfJobWatchFlags
-choose_flags (gboolean must_wait)
+choose_flags (gboolean is_task, gboolean must_wait)
 {
   InfJobWatchFlags flags = INF_JOB_WATCH_STREAMS | INF_JOB_WATCH_CANCEL;
 
@@ -359,6 +380,8 @@ choose_flags (gboolean must_wait)
     flags |= INF_JOB_WATCH_LOG_TO_MESSAGES;
   if (!inf_list_options.is_quiet)
     flags |= INF_JOB_WATCH_PROGRESS;
+  if (!is_task)
+    flags |= INF_JOB_WATCH_SOFTWARE;
   if (must_wait)
     flags |= INF_JOB_WATCH_QUEUE_REPORTED;
   return flags;
@@ -400,10 +423,12 @@ run_run (char **arguments, GError **error)
 
   if (!spec)
     return INF_EXIT_FAILURE;
+  if (opt_dry_run)
+    return run_dry (client, spec, error);
   if ((task && !connect_task_input (task, &spec, &reads_input, error))
       || !check_plan (client, spec, &must_wait, error))
     return INF_EXIT_FAILURE;
-  watch = inf_job_watch_new (client, choose_flags (must_wait), error);
+  watch = inf_job_watch_new (client, choose_flags (task != NULL, must_wait), error);
   input = reads_input ? inf_run_input_new () : NULL;
   if (!watch || !inf_job_watch_submit (watch, spec, input, error))
     return INF_EXIT_FAILURE;
@@ -424,6 +449,8 @@ run_submit (char **arguments, GError **error)
   spec = build_spec (arguments, &client, &task, error);
   if (!spec)
     return INF_EXIT_FAILURE;
+  if (opt_dry_run)
+    return run_dry (client, spec, error);
   jobs = inf_client_get_jobs (client, error);
   if (!jobs || !check_submit_input (task, spec, error) || !check_plan (client, spec, NULL, error))
     return INF_EXIT_FAILURE;
@@ -435,13 +462,16 @@ run_submit (char **arguments, GError **error)
   g_variant_get_child (reply, 0, "s", &id);
   if (!inf_list_options.is_quiet)
     inf_job_report_skipped (reply);
+  /* The job exists, so its id must be printed even if this call fails. */
+  if (!task && inf_dbus_jobs1_call_get_sync (jobs, id, &job, NULL, NULL))
+    inf_job_report_software (job, !inf_list_options.is_quiet);
   if (!inf_list_options.is_json)
     {
       line = g_strconcat (id, "\n", NULL);
       inf_terminal_print (line);
       return INF_EXIT_SUCCESS;
     }
-  if (!inf_dbus_jobs1_call_get_sync (jobs, id, &job, NULL, error))
+  if (!job && !inf_dbus_jobs1_call_get_sync (jobs, id, &job, NULL, error))
     return INF_EXIT_FAILURE;
   line = inf_json_from_variant (job);
   inf_terminal_print (line);
@@ -634,6 +664,13 @@ run_submit (char **arguments, GError **error)
         "Request internet access to these domains only, such as 'example.org,*.example.net' "      \
         "(default: no access)",                                                                    \
         "NAMES" },                                                                                 \
+      { "dry-run",                                                                                 \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_NONE,                                                                         \
+        &opt_dry_run,                                                                              \
+        "List the software, variables and inputs that would be sent, and run nothing",             \
+        NULL },                                                                                    \
       INF_JSON_ENTRY
 
 static const GOptionEntry run_options[] = {
@@ -684,6 +721,7 @@ const InfCommand inf_commands_run[] = {
     "conflict with existing files, 126 if the program cannot be run, and 127 if it is not found.",
     .examples = "infinity run -n 4 ./hello\n"
                 "infinity run -N 2 --slots 4 --input mesh.dat --to out ./solver mesh.dat\n"
+                "infinity run -n 4 --input . --to . python3 sim.py\n"
                 "infinity run --nodes 4 taskadd --generate 1000000\n"
                 "infinity run --time-limit 10m solver.infinity-job",
     .options = run_options,

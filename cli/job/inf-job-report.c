@@ -68,6 +68,20 @@ format_answer (GVariant *row)
   return *label ? g_strdup_printf ("%s: %s", label, answer) : g_strdup (answer);
 }
 
+/* Returns "163 packages (431 MiB)", or NULL if the job sends no software. */
+static char *
+format_software (GVariant *row)
+{
+  g_autoptr (GVariant) software = g_variant_lookup_value (row, "software", G_VARIANT_TYPE_VARDICT);
+  guint64 size_bytes = 0;
+
+  if (!software)
+    return NULL;
+  g_variant_lookup (software, "size-bytes", "t", &size_bytes);
+  g_autofree char *size = inf_quantity_format_size (size_bytes);
+  return g_strdup_printf ("%s (%s)", lookup_text (software, "description"), size);
+}
+
 const InfColumn inf_job_columns[] = {
   { "id", "ID", INF_CELL_ID },
   { "name", "NAME", INF_CELL_TEXT },
@@ -92,6 +106,7 @@ const InfColumn inf_job_record_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
   { "name", "Name", INF_CELL_TEXT },
   { "program", "Program", INF_CELL_TEXT },
+  { "software", "Software", INF_CELL_TEXT, .format = format_software },
   { "state", "State", INF_CELL_TEXT },
   { "reason", "Reason", INF_CELL_TEXT },
   { "progress", "Progress", INF_CELL_PERCENT },
@@ -143,12 +158,13 @@ inf_job_report_time_limit (GVariant *plan)
 /**
  * inf_job_report_plan:
  * @plan: the reply of Jobs1.Plan
+ * @verb: the start of the line, such as "Running"
  *
  * Returns: (transfer full): one line with the hosts, the price per second, the maximum cost and the
  *   time limit, or the reason why the job cannot run
  */
 char *
-inf_job_report_plan (GVariant *plan)
+inf_job_report_plan (GVariant *plan, const char *verb)
 {
   g_autoptr (GVariant) hosts = g_variant_lookup_value (plan, "hosts", G_VARIANT_TYPE ("a(sut)"));
   g_autoptr (GString) names = g_string_new (NULL);
@@ -182,7 +198,7 @@ inf_job_report_plan (GVariant *plan)
   g_autofree char *per_second
       = inf_credits_format_exact ((gint64)MIN (total_price, (guint64)G_MAXINT64));
   g_autofree char *limit = inf_job_report_time_limit (plan);
-  return g_strdup_printf ("Running on %s for %s credit%s per second, at most %s in total. %s",
+  return g_strdup_printf ("%s on %s for %s credit%s per second, at most %s in total. %s", verb,
                           names->str, per_second, g_str_equal (per_second, "1") ? "" : "s",
                           worst_case, limit);
 }
@@ -381,6 +397,33 @@ inf_job_report_hosts (GVariant *job)
         g_variant_builder_add_parsed (&builder, "{'name': <%s>, 'spent': <%t>}", host, ucredits);
     }
   return g_variant_ref_sink (g_variant_builder_end (&builder));
+}
+
+/**
+ * inf_job_report_software:
+ * @job: a job, or the reply of Jobs1.Preview
+ * @has_summary: whether to say what the software is, besides the warnings about it
+ */
+void
+inf_job_report_software (GVariant *job, gboolean has_summary)
+{
+  g_autoptr (GVariant) software = g_variant_lookup_value (job, "software", G_VARIANT_TYPE_VARDICT);
+  g_autofree char *summary = format_software (job);
+  g_autofree const char **warnings = NULL;
+
+  if (!software)
+    return;
+  if (has_summary)
+    {
+      g_autofree char *safe = inf_text_make_safe (summary);
+      inf_terminal_message ("Software: %s.", safe);
+    }
+  g_variant_lookup (software, "warnings", "^a&s", &warnings);
+  for (const char **warning = warnings; warning && *warning; warning++)
+    {
+      g_autofree char *safe = inf_text_make_safe (*warning);
+      inf_terminal_message ("Warning: %s", safe);
+    }
 }
 
 /**

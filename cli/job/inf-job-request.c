@@ -5,6 +5,7 @@
 #include "cli/job/inf-cluster-options.h"
 #include "cli/job/inf-host-list.h"
 #include "cli/job/inf-software-request.h"
+#include "common/inf-activation.h"
 #include "common/inf-error.h"
 #include "cli/inf-exit.h"
 #include "common/inf-job-folder.h"
@@ -57,6 +58,7 @@ static const char *const misplaced_options[] = { "--nodes",
                                                  "--with",
                                                  "--image",
                                                  "--no-software",
+                                                 "--dry-run",
                                                  "--cpus-per-rank" };
 
 typedef struct
@@ -355,19 +357,29 @@ inf_job_request_is_help (GVariant *task, char **arguments)
              || g_strv_contains ((const char *const *)arguments, "-h"));
 }
 
-/* Returns the absolute path of @program. If @keeps_name, a name without '/' is returned as it is,
- * because it refers to a built-in task, or to a program of the hosts or the image. */
+/* Returns the absolute path of @program. The name of a built-in task, or of a program of the hosts
+ * or the image, is returned as it is. */
 static char *
-find_program (const char *program, gboolean keeps_name, GError **error)
+find_program (GVariantDict *spec, const char *program, gboolean is_task, GError **error)
 {
   g_autofree char *absolute = NULL;
   g_autoptr (GError) problem = NULL;
 
+  /* Such a path was meant for the image. Sending the local file would replace the image's. */
+  if (g_variant_dict_contains (spec, "image") && g_path_is_absolute (program)
+      && (g_regex_match_simple ("^/(usr/)?s?bin/", program, 0, 0)
+          || !g_file_test (program, G_FILE_TEST_EXISTS)))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                   "a path names a local file; to run the image's program, write 'env %s'",
+                   program);
+      return NULL;
+    }
   if (strchr (program, '/'))
     absolute = make_absolute (program);
-  else if (keeps_name)
+  else if (is_task || !inf_activation_is_used (spec))
     return g_strdup (program);
-  else if (!(absolute = inf_software_request_find_program (program, error)))
+  else if (!(absolute = inf_software_request_find_program (spec, program, error)))
     return NULL;
   if (check_file (absolute, R_OK | X_OK, &problem))
     return g_steal_pointer (&absolute);
@@ -734,27 +746,18 @@ take_arguments (const char *program, GVariant *task, gboolean is_literal, char *
   return g_variant_new_strv ((const char *const *)args->pdata, args->len);
 }
 
-static gboolean
-uses_local_software (GVariantDict *spec)
-{
-  gboolean no_software = FALSE;
-
-  g_variant_dict_lookup (spec, "no-software", "b", &no_software);
-  return !no_software && !g_variant_dict_contains (spec, "image");
-}
-
 /* Like find_program(), for a program after the job's @first. */
 static char *
 find_further_program (GVariantDict *spec, const char *first, const char *written, GError **error)
 {
   if (g_str_equal (written, first))
     return g_strdup (first);
-  if (strchr (written, '/') || uses_local_software (spec))
-    return find_program (written, FALSE, error);
+  if (strchr (written, '/') || inf_activation_is_used (spec))
+    return find_program (spec, written, FALSE, error);
   g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-               "with --no-software or --image, a program after ':' must be given as a path; for "
-               "an installed program, write '/usr/bin/env %s'",
-               written);
+               "with --no-software or --image, a job can name only one installed program; write "
+               "'%s' before each program",
+               g_variant_dict_contains (spec, "image") ? "env" : "/usr/bin/env");
   return NULL;
 }
 
@@ -832,8 +835,7 @@ inf_job_request_build (const InfJobOptions *options, GVariant *task, char **argu
 
   if (!inf_software_request_put (&spec, options, task != NULL, error))
     return NULL;
-  g_autofree char *program
-      = find_program (arguments[0], task || !uses_local_software (&spec), error);
+  g_autofree char *program = find_program (&spec, arguments[0], task != NULL, error);
   if (!program)
     return NULL;
   for (guint i = 0; options->inputs && options->inputs[i]; i++)
@@ -861,14 +863,12 @@ resolve_programs (GVariantDict *spec, gboolean is_task, GError **error)
 {
   g_auto (GVariantBuilder) resolved = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
   g_autoptr (GVariantIter) commands = NULL;
-  const char *written = "", *kind = "own";
+  const char *written = "";
   GVariant *args;
   guint32 ranks;
 
   g_variant_dict_lookup (spec, "program", "&s", &written);
-  g_variant_dict_lookup (spec, "kind", "&s", &kind);
-  g_autofree char *first = find_program (
-      written, is_task || !g_str_equal (kind, "own") || !uses_local_software (spec), error);
+  g_autofree char *first = find_program (spec, written, is_task, error);
   if (!first)
     return FALSE;
   g_variant_dict_insert (spec, "program", "s", first);

@@ -24,7 +24,7 @@ static const struct
   const char *label;
 } labels[] = {
   { "queued", "Waiting for hosts" }, { "planning", "Reserving hosts" },
-  { "leasing", "Reserving hosts" },  { "staging", "Sending inputs" },
+  { "leasing", "Reserving hosts" },  { "staging", "Sending files" },
   { "checking", "Starting" },        { "launching", "Starting" },
   { "running", "Running" },          { "collecting", "Retrieving outputs" },
   { "settling", "Finishing" },       { "saving", "Finishing" },
@@ -168,7 +168,9 @@ inf_job_status_draw (GVariant *job, InfProgress *progress)
     {
       gboolean is_transfer = has_state (job, "staging") || has_state (job, "collecting");
 
-      inf_progress_update (progress, find_label (job), INF_PROGRESS_UNKNOWN,
+      g_variant_lookup (job, "transfer-progress", "d", &fraction);
+      inf_progress_update (progress, find_label (job),
+                           fraction > 0 ? fraction : INF_PROGRESS_UNKNOWN,
                            is_transfer ? lookup_text (job, "progress-text") : wait_reason);
       return;
     }

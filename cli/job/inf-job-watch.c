@@ -464,7 +464,7 @@ on_copy_progress (InfDBusCopies1 *copies, const char *id, guint64 done_bytes, gu
   InfJobWatch *watch = user_data;
 
   if (watch->progress && !watch->signal)
-    inf_copy_call_show_progress (watch->progress, "Copying inputs", done_bytes, total_bytes);
+    inf_copy_call_show_progress (watch->progress, "Preparing files", done_bytes, total_bytes);
 }
 
 /* Calls Submit without a timeout, because infinityd copies the input files before it replies. */
@@ -567,6 +567,11 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
   watch->id = id;
   if (watch->signal)
     send_cancel (watch);
+  if (watch->flags & INF_JOB_WATCH_SOFTWARE)
+    {
+      prepare_message (watch);
+      inf_job_report_software (info, watch->flags & INF_JOB_WATCH_PROGRESS);
+    }
   /* No D-Bus signal announces the output that was written before this client connected, so force
    * at least one read. */
   watch->log_size = MAX (watch->log_size, 1);

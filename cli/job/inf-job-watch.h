@@ -14,6 +14,8 @@
  * @INF_JOB_WATCH_PROGRESS: report retries and waiting on standard error, and show a status line if
  *   that is a terminal
  * @INF_JOB_WATCH_QUEUE_REPORTED: the caller has already printed why the job will be queued
+ * @INF_JOB_WATCH_SOFTWARE: print the warnings about the job's software and, with
+ *   %INF_JOB_WATCH_PROGRESS, what it is
  * @INF_JOB_WATCH_CANCEL: cancel the job when this process receives a termination signal
  */
 typedef enum
@@ -24,6 +26,7 @@ typedef enum
   INF_JOB_WATCH_CANCEL = 1 << 3,
   INF_JOB_WATCH_STREAMS = 1 << 4,
   INF_JOB_WATCH_QUEUE_REPORTED = 1 << 5,
+  INF_JOB_WATCH_SOFTWARE = 1 << 6,
 } InfJobWatchFlags;
 
 typedef struct _InfJobWatch InfJobWatch;

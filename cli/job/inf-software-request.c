@@ -40,16 +40,17 @@ suggest_program (const char *name)
 
 /**
  * inf_software_request_find_program:
+ * @spec: completed by inf_software_request_put()
  * @name: a name without '/'
  * @error: an %INF_EXIT_ERROR with a shell's exit status
  *
  * Returns: (transfer full) (nullable): the absolute path of @name in the user's PATH
  */
 char *
-inf_software_request_find_program (const char *name, GError **error)
+inf_software_request_find_program (GVariantDict *spec, const char *name, GError **error)
 {
   g_autoptr (GError) problem = NULL;
-  char *path = inf_activation_find_program (name, g_getenv ("PATH"), &problem);
+  char *path = inf_activation_find_program (spec, name, &problem);
 
   if (path)
     return path;
@@ -138,24 +139,18 @@ inf_software_request_put (GVariantDict *spec, const InfJobOptions *options, gboo
                           GError **error)
 {
   g_autofree char *image = options->image ? g_canonicalize_filename (options->image, NULL) : NULL;
-  gboolean no_software = options->no_software;
 
   if (!image)
     g_variant_dict_lookup (spec, "image", "s", &image);
-  if (!no_software)
-    g_variant_dict_lookup (spec, "no-software", "b", &no_software);
   if (!put_with (spec, options->with, error) || (image && !check_path ("--image", image, error)))
     return FALSE;
   if (image)
     g_variant_dict_insert (spec, "image", "s", image);
-  if (no_software)
+  if (options->no_software)
     g_variant_dict_insert (spec, "no-software", "b", TRUE);
-  if (is_task || image || no_software)
+  if (is_task || !inf_activation_is_used (spec))
     return TRUE;
 
   g_auto (GStrv) environment = g_get_environ ();
-  g_auto (GStrv) selected = inf_activation_select ((const char *const *)environment, error);
-  if (selected)
-    g_variant_dict_insert (spec, "software-env", "^as", selected);
-  return selected != NULL;
+  return inf_activation_put (spec, (const char *const *)environment, error);
 }

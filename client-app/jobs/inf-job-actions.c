@@ -151,7 +151,7 @@ static void
 on_copy_progress (InfCopyOp *copy, InfClientModel *model)
 {
   g_signal_handlers_disconnect_by_func (copy, on_copy_progress, model);
-  inf_client_model_show_toast (model, _ ("Copying input files"));
+  inf_client_model_show_toast (model, _ ("Preparing files"));
 }
 
 static void

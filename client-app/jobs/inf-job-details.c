@@ -223,8 +223,9 @@ derive_time (InfItem *details)
       = inf_ui_format_duration (now_unix - inf_item_get_integer (job, "submitted-unix"));
   g_autofree char *remaining = NULL;
 
-  if (started_unix <= 0 || ran_us < MIN_RUN_US || fraction < MIN_PROGRESS
-      || remaining_us < G_TIME_SPAN_SECOND || remaining_us > MAX_REMAINING_US)
+  if (!inf_job_item_has_state (job, "running") || started_unix <= 0 || ran_us < MIN_RUN_US
+      || fraction < MIN_PROGRESS || remaining_us < G_TIME_SPAN_SECOND
+      || remaining_us > MAX_REMAINING_US)
     /* Translators: %s is a duration */
     return g_variant_new_printf (_ ("%s elapsed"), elapsed);
   remaining = inf_ui_format_duration (remaining_us);

@@ -122,14 +122,14 @@ derive_tag (InfItem *job)
       inf_item_get (job, *inf_item_get_string (job, "task-title") ? "name" : "task-title"));
 }
 
-/* Negative unless the program reports its progress. */
+/* Negative unless the program reports its progress, or files are being transferred. */
 static GVariant *
 derive_fraction (InfItem *job)
 {
-  double progress = inf_item_get_double (job, "progress");
-  gboolean is_known = progress >= 0 && inf_job_item_has_state (INF_JOB_ITEM (job), "running");
+  gboolean is_running = inf_job_item_has_state (INF_JOB_ITEM (job), "running");
+  double progress = inf_item_get_double (job, is_running ? "progress" : "transfer-progress");
 
-  return g_variant_new_double (is_known ? MIN (progress, 1) : -1);
+  return g_variant_new_double (progress >= 0 ? MIN (progress, 1) : -1);
 }
 
 static GVariant *
@@ -193,6 +193,7 @@ static const InfItemField fields[] = {
   { "blocked", "b" },
   { "progress", "d", "-1" },
   { "progress-text", "s" },
+  { "transfer-progress", "d", "-1" },
   { "summary", "s" },
   { "answer", "s" },
   { "answer-label", "s" },

@@ -4,6 +4,7 @@
 #include "client-app/submit/inf-form-row.h"
 #include "client-app/submit/inf-job-file-open.h"
 #include "client-app/submit/inf-planner.h"
+#include "client-app/submit/inf-software-row.h"
 #include "client-app/submit/inf-submit-call.h"
 #include "client-app/submit/inf-task-tiles.h"
 #include "common/inf-job-file.h"
@@ -34,6 +35,7 @@ struct _InfClientSubmit
   AdwStatusPage *error_page;
   InfTaskTiles *tiles;
   GtkListBox *parameter_list;
+  InfSoftwareRow *software_row;
   GtkListBox *input_list;
   GtkListBox *generator_list;
   GtkWidget *choose_button;
@@ -58,8 +60,21 @@ has_tasks (InfClientSubmit *self)
 }
 
 static void
+update_software (InfClientSubmit *self)
+{
+  gboolean is_shown = gtk_widget_get_mapped (GTK_WIDGET (self)) && self->model
+                      && inf_client_model_is_up (self->model)
+                      && inf_item_get_boolean (self->draft, "is-own");
+
+  if (self->model)
+    inf_software_row_set_request (self->software_row, inf_client_model_get_service (self->model),
+                                  is_shown ? inf_job_draft_get_spec (self->draft) : NULL);
+}
+
+static void
 update_planner (InfClientSubmit *self)
 {
+  update_software (self);
   self->runs_when_planned = FALSE;
   if (self->planner)
     inf_planner_set_active (self->planner,
@@ -99,6 +114,7 @@ on_draft_edited (InfClientSubmit *self)
     return;
   self->runs_when_planned = FALSE;
   inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft));
+  update_software (self);
   if (!problem)
     return;
   GtkWidget *row = find_invalid_row (GTK_WIDGET (self));
@@ -232,6 +248,7 @@ cancel_loading (InfClientSubmit *self)
 static void
 on_model_changed (InfClientSubmit *self)
 {
+  update_software (self);
   if (!inf_client_model_is_up (self->model))
     cancel_loading (self);
   else if (!self->loading)
@@ -370,6 +387,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   g_type_ensure (INF_TYPE_FORM_ROW);
   g_type_ensure (INF_TYPE_JOB_DRAFT);
   g_type_ensure (INF_TYPE_PLAN_SUMMARY);
+  g_type_ensure (INF_TYPE_SOFTWARE_ROW);
   g_type_ensure (INF_TYPE_TASK_TILES);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-client-submit.ui");
@@ -379,6 +397,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, error_page);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, tiles);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, parameter_list);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, software_row);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, input_list);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, generator_list);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, choose_button);
@@ -472,7 +491,7 @@ on_copy_progress (InfCopyOp *copy, InfClientSubmit *self)
   g_autofree char *amount = g_strdup_printf (_ ("%s of %s"), done, total);
 
   if (self->model)
-    inf_plan_summary_set_message (self->plan, _ ("Copying input files"), amount, _ ("Cancel"));
+    inf_plan_summary_set_message (self->plan, _ ("Preparing files"), amount, _ ("Cancel"));
 }
 
 /* Submits the job if it can run, and then opens its page. After an edit, waits for the new plan. */

@@ -10,7 +10,8 @@
  * InfFormRow:
  *
  * Edits one field of an #InfJobDraft, and shows its error. The "kind" is number, boolean, choice,
- * file or folder; any other kind gets a text entry. An empty number field shows "placeholder".
+ * file or folder; any other kind gets a text entry, and "program" a file button too.
+ * An empty number field shows "placeholder".
  */
 struct _InfFormRow
 {
@@ -26,6 +27,7 @@ struct _InfFormRow
 
   GtkWidget *control;
   GtkWidget *remove_button; /* of a file or a folder */
+  GtkWidget *select_button; /* of a program */
   GPtrArray *choices;       /* the value of each item of a choice */
   gboolean is_syncing;
 };
@@ -68,7 +70,8 @@ sync_control (InfFormRow *self, const char *text)
   else if (self->remove_button)
     gtk_widget_set_visible (self->remove_button, *text != '\0');
   else if (!g_str_equal (gtk_editable_get_text (GTK_EDITABLE (self->control)), text))
-    gtk_editable_set_text (GTK_EDITABLE (self->control), text);
+    gtk_editable_set_text (GTK_EDITABLE (self->control),
+                           g_utf8_validate (text, -1, NULL) ? text : "");
 }
 
 static void
@@ -78,7 +81,8 @@ sync_row (InfFormRow *self)
     return;
   const char *text = inf_job_draft_get (self->draft, self->field);
   const char *error = inf_job_draft_get_error (self->draft, self->field);
-  g_autofree char *path = self->remove_button && *text ? g_filename_display_name (text) : NULL;
+  gboolean is_path = self->remove_button ? *text != '\0' : self->select_button && *text == '/';
+  g_autofree char *path = is_path ? g_filename_display_name (text) : NULL;
 
   self->is_syncing = TRUE;
   sync_control (self, text);
@@ -225,6 +229,9 @@ name_control (InfFormRow *self)
                                   self->remove_button ? select : title, -1);
   if (GTK_IS_DROP_DOWN (self->control))
     inf_accessible_name_inner (self->control, GTK_TYPE_TOGGLE_BUTTON, title);
+  if (self->select_button)
+    gtk_accessible_update_property (GTK_ACCESSIBLE (self->select_button),
+                                    GTK_ACCESSIBLE_PROPERTY_LABEL, select, -1);
   if (self->remove_button)
     gtk_accessible_update_property (GTK_ACCESSIBLE (self->remove_button),
                                     GTK_ACCESSIBLE_PROPERTY_LABEL, remove, -1);
@@ -239,6 +246,15 @@ inf_form_row_constructed (GObject *object)
   self->control = create_control (self);
   gtk_widget_set_valign (self->control, GTK_ALIGN_CENTER);
   adw_action_row_add_suffix (ADW_ACTION_ROW (self), self->control);
+  if (g_str_equal (self->kind, "program"))
+    {
+      self->select_button
+          = g_object_new (GTK_TYPE_BUTTON, "icon-name", "document-open-symbolic", "has-frame",
+                          FALSE, "valign", GTK_ALIGN_CENTER, "tooltip-text", _ ("Select…"), NULL);
+      adw_action_row_add_suffix (ADW_ACTION_ROW (self), self->select_button);
+      g_signal_connect_swapped (self->select_button, "clicked", G_CALLBACK (on_select_clicked),
+                                self);
+    }
   g_signal_connect (self, "notify::title", G_CALLBACK (name_control), NULL);
   name_control (self);
 }

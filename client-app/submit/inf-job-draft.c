@@ -1,6 +1,7 @@
 #include "client-app/submit/inf-job-draft.h"
 
 #include "client-app/submit/inf-job-field.h"
+#include "common/inf-activation.h"
 #include "common/inf-host-slots.h"
 #include "common/inf-job-folder.h"
 #include "widgets/inf-ui-format.h"
@@ -15,8 +16,9 @@
  *
  * The contents of the New Job form, as typed, and the job specification that results from them.
  *
- * A field is a key of `settings`, "program" for the path of the user's own program, or
- * "parameter:NAME". The value of a task's main input is the name of one of the inputs; other file
+ * A field is a key of `settings`, "program" for the name or path of the user's own program,
+ * "activate" for its conda environment or venv, or "parameter:NAME".
+ * The value of a task's main input is the name of one of the inputs; other file
  * parameters hold a local path.
  *
  * Emits "edited" after every change.
@@ -29,6 +31,7 @@ struct _InfJobDraft
   char *id;           /* "builtin:NAME", "installed:NAME", "own", or "" before the tasks are set */
   GHashTable *values; /* field to text */
   GListStore *inputs; /* InfInputFile */
+  char **environment; /* of this app, or of the job that is being edited */
 
   /* Set by update(). */
   GHashTable *errors; /* field to message */
@@ -45,7 +48,8 @@ static const struct
 {
   const char *key;
   InfJobFieldType type;
-  gboolean is_counted; /* in the summary, which names the others or leaves them out */
+  gboolean is_counted;  /* in the summary, which names the others or leaves them out */
+  gboolean is_own_only; /* left out for other programs */
 } settings[] = {
   { "args", INF_JOB_FIELD_LIST },
   { "nodes", INF_JOB_FIELD_NUMBER },
@@ -67,11 +71,16 @@ static const struct
   { "max-price-ucredits", INF_JOB_FIELD_PRICE, TRUE },
   { "wait-for-hosts", INF_JOB_FIELD_SWITCH, TRUE },
   { "separate-folders", INF_JOB_FIELD_SWITCH, TRUE },
+  { "cpus-per-rank", INF_JOB_FIELD_NUMBER, TRUE },
+  { "with", INF_JOB_FIELD_LIST, TRUE, TRUE },
+  { "image", INF_JOB_FIELD_TEXT, TRUE, TRUE },
+  { "no-software", INF_JOB_FIELD_SWITCH, TRUE, TRUE },
 };
 
 static const InfItemField properties[] = {
-  { "task", "s" },          /* the id */
-  { "is-own", "b" },        /* whether it runs the user's own program */
+  { "task", "s" },      /* the id */
+  { "is-own", "b" },    /* whether it runs the user's own program */
+  { "activates", "b" }, /* whether it runs the user's software, and not the hosts' or an image */
   { "has-arguments", "b" }, /* whether the arguments need a row */
   { "takes-files", "b" },   { "takes-folders", "b" },
   { "has-inputs", "b" },    { "generates-input", "b" },
@@ -90,6 +99,20 @@ static guint
 get_number (InfJobDraft *self, const char *field)
 {
   return g_ascii_strtoull (inf_job_draft_get (self, field), NULL, 10);
+}
+
+static gboolean
+has_setting (InfJobDraft *self, guint index)
+{
+  return *inf_job_draft_get (self, settings[index].key)
+         && (!settings[index].is_own_only || g_str_equal (self->id, "own"));
+}
+
+static gboolean
+activates_software (InfJobDraft *self)
+{
+  return g_str_equal (self->id, "own") && !*inf_job_draft_get (self, "image")
+         && !inf_job_field_is_on (inf_job_draft_get (self, "no-software"));
 }
 
 static guint
@@ -218,8 +241,49 @@ write_program (InfJobDraft *self, GVariantDict *spec)
 
   /* infinityd reports a missing program when the job is submitted. */
   const char *path = parts[1] ? "" : inf_job_draft_get (self, "program");
-  if (g_file_test (path, G_FILE_TEST_EXISTS) && !g_file_test (path, G_FILE_TEST_IS_EXECUTABLE))
+  if (*path != '/' && strchr (path, '/'))
+    add_error (self, "program", g_strdup (_ ("Enter a name or a full path.")));
+  else if (*path == '/' && g_file_test (path, G_FILE_TEST_EXISTS)
+           && !g_file_test (path, G_FILE_TEST_IS_EXECUTABLE))
     add_error (self, "program", g_strdup (_ ("This file is not executable.")));
+}
+
+/* Completes the @spec of the user's own program: activates its environment and finds it there. */
+static void
+write_software (InfJobDraft *self, GVariantDict *spec)
+{
+  const char *program = inf_job_draft_get (self, "program");
+  const char *prefix = inf_job_draft_get (self, "activate");
+  g_autoptr (GError) error = NULL;
+
+  if (inf_job_field_is_on (inf_job_draft_get (self, "no-software"))
+      && *inf_job_draft_get (self, "image"))
+    add_error (self, "image", g_strdup (_ ("Remove the image to use the nodes’ software.")));
+  if (!activates_software (self))
+    {
+      if (*inf_job_draft_get (self, "with"))
+        add_error (
+            self, "with",
+            g_strdup (_ ("Software cannot be added to an image or to the nodes’ software.")));
+      if (!strchr (program, '/'))
+        g_variant_dict_insert (spec, "kind", "s", "installed");
+      return;
+    }
+  GVariant *folder = parse_field (self, "activate", INF_JOB_FIELD_TEXT);
+  if (*prefix && !folder)
+    return;
+  g_variant_dict_insert_value (spec, "activate", folder ?: g_variant_new_string (""));
+  if (!inf_activation_put (spec, (const char *const *)self->environment, &error))
+    add_error (self, "activate", g_strdup (error->message));
+  else if (!inf_activation_resolve_programs (spec, NULL))
+    {
+      g_autofree char *first = strchr (program, '/')
+                                   ? g_strdup (program)
+                                   : inf_activation_find_program (spec, program, NULL);
+
+      add_error (self, first ? "commands" : "program",
+                 g_strdup (_ ("Program not found. Check its name and the environment.")));
+    }
 }
 
 static GVariant *
@@ -241,13 +305,16 @@ build_spec (InfJobDraft *self)
   g_variant_dict_insert (&spec, "internet", "s", "");
   for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
     {
-      GVariant *value = parse_field (self, settings[i].key, settings[i].type);
+      GVariant *value
+          = has_setting (self, i) ? parse_field (self, settings[i].key, settings[i].type) : NULL;
 
       if (value)
         g_variant_dict_insert_value (&spec, settings[i].key, value);
     }
   if (!task)
     inf_job_folder_put_dirs (&spec, inf_job_draft_get (self, "working-dir"));
+  if (g_str_equal (self->id, "own"))
+    write_software (self, &spec);
   if (*inf_job_draft_get (self, "commands") && get_number (self, "ranks") == 0)
     add_error (self, "ranks", g_strdup (_ ("Enter the number of processes.")));
   g_variant_dict_lookup (&spec, "hosts", "^as", &hosts);
@@ -286,7 +353,7 @@ summarize (InfJobDraft *self)
   GString *text = g_string_new (NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
-    n_others += settings[i].is_counted && *inf_job_draft_get (self, settings[i].key);
+    n_others += settings[i].is_counted && has_setting (self, i);
   /* Translators: %s is a duration */
   g_string_printf (text, _ ("Time limit %s"), limit);
   if (retries == 0)
@@ -327,6 +394,7 @@ update (InfJobDraft *self)
                                          !task || task->input, !task, count_inputs (self) > 0,
                                          task && task->generator && !use_generator,
                                          use_generator ? use_generator : "", summary));
+  inf_item_set (self, "activates", g_variant_new_boolean (activates_software (self)));
   g_signal_emit (self, edited_signal, 0);
 }
 
@@ -385,6 +453,7 @@ inf_job_draft_finalize (GObject *object)
 
   remove_all_inputs (self);
   g_object_unref (self->inputs);
+  g_strfreev (self->environment);
   g_ptr_array_unref (self->tasks);
   g_hash_table_unref (self->values);
   g_hash_table_unref (self->errors);
@@ -411,6 +480,7 @@ inf_job_draft_init (InfJobDraft *self)
   self->values = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   self->errors = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   self->inputs = g_list_store_new (INF_TYPE_INPUT_FILE);
+  self->environment = g_get_environ ();
 }
 
 /* @tasks is an array of #InfTaskInfo. The first call selects the first task. */
@@ -460,6 +530,8 @@ inf_job_draft_get (InfJobDraft *self, const char *field)
     return text;
   if (parameter)
     return parameter->initial;
+  if (g_str_equal (field, "activate"))
+    return inf_activation_get_prefix ((const char *const *)self->environment) ?: "";
   return g_str_equal (field, "time-limit-us") ? DEFAULT_MINUTES : "";
 }
 
@@ -541,15 +613,13 @@ read_id (InfJobDraft *self, GVariant *spec)
 
   g_variant_lookup (spec, "kind", "&s", &kind);
   g_variant_lookup (spec, "program", "&s", &program);
-  if (strchr (program, '/') || g_str_equal (kind, "own"))
-    {
-      set_value (self, "program", program);
-      return g_strdup ("own");
-    }
   g_autofree char *builtin = g_strconcat ("builtin:", program, NULL);
   if (g_str_equal (kind, "builtin") || (!*kind && inf_task_info_find (self->tasks, builtin)))
     return g_steal_pointer (&builtin);
-  return g_strconcat ("installed:", program, NULL);
+  if (g_str_equal (kind, "installed") && !g_variant_lookup (spec, "image", "&s", NULL))
+    return g_strconcat ("installed:", program, NULL);
+  set_value (self, "program", program);
+  return g_strdup ("own");
 }
 
 /* Returns how many of @args set @parameter. */
@@ -628,6 +698,11 @@ inf_job_draft_load (InfJobDraft *self, GVariant *spec)
   remove_all_inputs (self);
   g_free (self->id);
   self->id = read_id (self, spec);
+  g_clear_pointer (&self->environment, g_strfreev);
+  if (!g_variant_lookup (spec, "software-env", "^as", &self->environment))
+    self->environment = g_get_environ ();
+  if (g_variant_lookup (spec, "activate", "&s", &path))
+    set_value (self, "activate", path);
   for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
     {
       g_autoptr (GVariant) value = g_variant_lookup_value (spec, settings[i].key, NULL);
@@ -654,6 +729,9 @@ inf_job_draft_load (InfJobDraft *self, GVariant *spec)
       if (!g_variant_lookup (spec, "nodes", "u", NULL) && !hosts)
         set_value (self, "nodes", "1");
     }
+  /* The form shows this only for the user's own program, which must not inherit it. */
+  if (!g_str_equal (self->id, "own"))
+    g_hash_table_remove (self->values, "no-software");
   const InfTaskInfo *task = inf_job_draft_get_task (self);
   if (task)
     {

@@ -41,6 +41,74 @@ handle_plan (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, GVariant
   return TRUE;
 }
 
+typedef struct
+{
+  InfNode *node;
+  InfSoftwareFinder *finder;
+  InfJobSpec *spec;
+  GDBusMethodInvocation *invocation;
+  InfCopy *copy;
+  gulong closed_handler;
+} Preview;
+
+static void
+preview_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  const Preview *preview = task_data;
+  GError *error = NULL;
+  GVariant *value
+      = inf_view_describe_preview (preview->finder, preview->spec, preview->copy, &error);
+
+  if (value)
+    g_task_return_pointer (task, value, (GDestroyNotify)g_variant_unref);
+  else
+    g_task_return_error (task, error);
+}
+
+static void
+on_previewed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Preview *preview = user_data;
+  g_autoptr (InfNode) node = preview->node;
+  GError *error = NULL;
+  g_autoptr (GVariant) value = g_task_propagate_pointer (G_TASK (result), &error);
+
+  g_signal_handler_disconnect (g_dbus_method_invocation_get_connection (preview->invocation),
+                               preview->closed_handler);
+  inf_copy_tracker_end (inf_node_get_copies (node), preview->copy);
+  inf_job_spec_unref (preview->spec);
+  if (value)
+    g_dbus_method_invocation_return_value (preview->invocation, g_variant_new_tuple (&value, 1));
+  else
+    g_dbus_method_invocation_take_error (preview->invocation, error);
+}
+
+static gboolean
+handle_preview (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, GVariant *dictionary,
+                const char *copy_id, InfNode *node)
+{
+  g_autoptr (InfJobSpec) spec = take_spec (node, invocation, dictionary);
+  InfCopy *copy = spec ? inf_bus_begin_copy (node, invocation, copy_id) : NULL;
+
+  if (!copy)
+    return TRUE;
+  Preview *preview = g_new (Preview, 1);
+  *preview = (Preview){
+    .node = g_object_ref (node),
+    .finder = inf_node_get_software_finder (node),
+    .spec = g_steal_pointer (&spec),
+    .invocation = invocation,
+    .copy = copy,
+    .closed_handler
+    = g_signal_connect_swapped (g_dbus_method_invocation_get_connection (invocation), "closed",
+                                G_CALLBACK (inf_copy_cancel), copy),
+  };
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_previewed, preview);
+  g_task_set_task_data (task, preview, NULL);
+  g_task_run_in_thread (task, preview_in_thread);
+  return TRUE;
+}
+
 static void
 on_submission_saved (gboolean is_saved, gpointer user_data)
 {
@@ -482,6 +550,7 @@ inf_bus_jobs_new (InfNode *node)
 
   g_object_set_data (G_OBJECT (skeleton), "node", node);
   g_signal_connect (skeleton, "handle-plan", G_CALLBACK (handle_plan), node);
+  g_signal_connect (skeleton, "handle-preview", G_CALLBACK (handle_preview), node);
   g_signal_connect (skeleton, "handle-submit", G_CALLBACK (handle_submit), node);
   g_signal_connect (skeleton, "handle-submit-with-input", G_CALLBACK (handle_submit_with_input),
                     node);

@@ -3,6 +3,7 @@
 #include "daemon/http/inf-web-upload.h"
 
 #include "common/inf-db.h"
+#include "common/inf-activation.h"
 #include "common/inf-error.h"
 #include "common/inf-job-file.h"
 #include "daemon/views/inf-views.h"
@@ -205,15 +206,43 @@ submission_new (InfHttpCall *call, gpointer web)
   return submission;
 }
 
+/* Looks program names up, as the other clients do before they submit. The daemon's own
+ * environment is never passed on: the request has `software-env`, or gets the default PATH. The
+ * token's holder can send any of the user's files as an input, so software paths are not
+ * restricted either. */
+static InfJobSpec *
+read_spec (GVariant *dictionary, const InfTaskCatalog *tasks, GError **error)
+{
+  static const char *const empty[] = { NULL };
+  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (dictionary);
+  g_autoptr (GError) missing = NULL;
+  const char *program = "";
+
+  g_variant_lookup (dictionary, "program", "&s", &program);
+  if (inf_activation_is_used (&dict) && !inf_task_catalog_has (tasks, program))
+    {
+      if (g_variant_dict_contains (&dict, "activate") && !inf_activation_put (&dict, empty, error))
+        return NULL;
+      if (!inf_activation_resolve_programs (&dict, &missing))
+        {
+          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                       "%s; set 'no-software' for a program that is installed on the hosts",
+                       missing->message);
+          return NULL;
+        }
+    }
+  g_autoptr (GVariant) resolved = g_variant_ref_sink (g_variant_dict_end (&dict));
+  return inf_job_spec_from_dictionary (resolved, tasks, error);
+}
+
 /* Submits @dictionary, or responds with @error if it is %NULL. Takes @submission and @error. */
 static void
 submit (Submission *submission, GVariant *dictionary, GError *error)
 {
   InfNode *node = submission->node;
-  g_autoptr (InfJobSpec) spec
-      = dictionary && inf_node_ensure_grid (node, &error)
-            ? inf_job_spec_from_dictionary (dictionary, inf_node_get_tasks (node), &error)
-            : NULL;
+  g_autoptr (InfJobSpec) spec = dictionary && inf_node_ensure_grid (node, &error)
+                                    ? read_spec (dictionary, inf_node_get_tasks (node), &error)
+                                    : NULL;
 
   submission->copy
       = spec ? inf_copy_tracker_begin (inf_node_get_copies (node), NULL, "", &error) : NULL;

@@ -128,6 +128,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_variant_dict_insert (&dict, "progress", "d", inf_job_get_progress (job));
   g_variant_dict_insert (&dict, "progress-text", "s",
                          text_or_empty (inf_job_get_progress_text (job)));
+  g_variant_dict_insert (&dict, "transfer-progress", "d", inf_job_get_transfer_progress (job));
   g_variant_dict_insert (&dict, "blocked", "b", inf_job_is_blocked (job));
   g_variant_dict_insert (&dict, "summary", "s", text_or_empty (inf_job_get_summary (job)));
   g_variant_dict_insert (&dict, "answer", "s", text_or_empty (inf_job_get_answer (job)));

@@ -18,6 +18,8 @@ char *inf_view_get_peer_name (InfNode *node, const InfPeerId *id);
 
 GVariant *inf_view_describe_job (InfNode *node, InfJob *job);
 GVariant *inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec);
+GVariant *inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec,
+                                     InfCopy *copy, GError **error);
 GVariant *inf_view_describe_skipped (GPtrArray *skipped);
 void inf_view_list_jobs_async (InfNode *node, const char *filter, guint offset, guint limit,
                                GAsyncReadyCallback callback, gpointer user_data);

@@ -56,6 +56,7 @@ struct _InfJob
   double progress;
   char *progress_text;
   char *step_status;   /* transfer progress, or why the job is blocked; not saved */
+  double transferred;  /* the completed part of the transfer in step_status, or 0 */
   gboolean is_blocked; /* step_status says why the job is blocked */
   char *summary;
   char *answer;

@@ -391,6 +391,13 @@ inf_job_is_blocked (const InfJob *job)
   return job->step_status && job->is_blocked;
 }
 
+/* Returns: the completed part of the current upload or download, up to 1; -1 if it is unknown */
+double
+inf_job_get_transfer_progress (const InfJob *job)
+{
+  return job->step_status && !job->is_blocked && job->transferred > 0 ? job->transferred : -1;
+}
+
 const char *
 inf_job_get_summary (const InfJob *job)
 {

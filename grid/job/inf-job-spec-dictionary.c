@@ -42,7 +42,8 @@
  *   working-dir        s       the job's absolute working directory
  *   home-dir           s       the job's absolute HOME
  *   cpus-per-rank      u       slots and threads for each rank
- *   no-software        b       use the hosts' software instead of sending the submitter's
+ *   no-software        b       use the hosts' software instead of sending the submitter's;
+ *                              implied by an installed program without "image"
  *   with               as      package names and absolute paths to send as well
  *   image              s       the absolute path of a container image
  *   software-env       as      NAME=VALUE: PATH and the other variables that activate software
@@ -109,6 +110,13 @@ check_keys (GVariant *dictionary, GError **error)
   const char *name;
   GVariant *value;
 
+  if (g_variant_lookup (dictionary, "activate", "&s", NULL))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "Activate cannot be combined with a built-in task, an image or the "
+                           "hosts' software");
+      return FALSE;
+    }
   g_variant_iter_init (&iter, dictionary);
   while (g_variant_iter_next (&iter, "{&sv}", &name, &value))
     {

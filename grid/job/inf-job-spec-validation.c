@@ -350,6 +350,8 @@ find_software_conflict (const InfJobSpec *spec)
 {
   if (spec->no_software && (spec->image || spec->with[0]))
     return "--no-software cannot be combined with --with or --image, which send software";
+  if (inf_job_spec_uses_host_software (spec) && spec->with[0])
+    return "--with cannot add to a program that is installed on the hosts";
   if (spec->image && spec->with[0])
     return "--with cannot add to an image; send the files with --input, or rebuild the image";
   if (spec->image && spec->kind == INF_PROGRAM_BUILTIN)
@@ -357,6 +359,26 @@ find_software_conflict (const InfJobSpec *spec)
   if ((spec->no_software || spec->image) && spec->software_env[0])
     return "software-env cannot be combined with no-software or image; use env instead";
   return NULL;
+}
+
+static gboolean
+validate_with (const char *item, GError **error)
+{
+  g_autofree char *home = g_strconcat (g_get_home_dir (), "/", NULL);
+  g_autofree char *folder = g_build_filename (item, "/", NULL);
+
+  if (!is_absolute_path (item)
+      && !g_regex_match_simple ("^[a-z0-9][a-z0-9+.-]{0,200}(:[a-z0-9-]{1,32})?$", item,
+                                G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY, 0))
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "invalid --with value '%s': expected a Debian package or a path", item);
+  else if (g_str_has_prefix (home, folder))
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "cannot send '%s': it contains your whole home directory; choose a subfolder",
+                 item);
+  else
+    return TRUE;
+  return FALSE;
 }
 
 static gboolean
@@ -377,14 +399,8 @@ validate_software (const InfJobSpec *spec, GError **error)
       return FALSE;
     }
   for (char **item = spec->with; *item; item++)
-    if (!is_absolute_path (*item)
-        && !g_regex_match_simple ("^[a-z0-9][a-z0-9+.-]{1,200}(:[a-z0-9-]{1,32})?$", *item,
-                                  G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY, 0))
-      {
-        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "invalid --with value '%s': expected a Debian package or a path", *item);
-        return FALSE;
-      }
+    if (!validate_with (*item, error))
+      return FALSE;
   return validate_number ("the number of --with values", g_strv_length (spec->with), 0, MAX_WITH,
                           error)
          && validate_env (spec->software_env, error)

@@ -95,6 +95,7 @@ char *inf_job_dup_state_text (const InfJob *job);
 int inf_job_get_exit_status (const InfJob *job);
 double inf_job_get_progress (const InfJob *job);
 const char *inf_job_get_progress_text (const InfJob *job);
+double inf_job_get_transfer_progress (const InfJob *job);
 gboolean inf_job_is_blocked (const InfJob *job);
 const char *inf_job_get_summary (const InfJob *job);
 const char *inf_job_get_answer (const InfJob *job);

@@ -124,24 +124,29 @@ describe (const InfSoftware *software)
     { INF_SOFTWARE_PART_VENV, "virtual environment", "virtual environments" },
     { INF_SOFTWARE_PART_PACKAGE, "package", "packages" },
     { INF_SOFTWARE_PART_DIRECTORY, "directory", "directories" },
-    { INF_SOFTWARE_PART_FILE, "file", "other files" },
+    { INF_SOFTWARE_PART_FILE, "file", "files" },
   };
   g_autoptr (GString) text = g_string_new (NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (labels); i++)
     {
-      const char *separator = text->len > 0 ? ", " : "", *name = NULL;
+      const char *separator = text->len > 0 ? ", " : "", *name = NULL, *main_name = NULL;
       guint n = 0;
 
       for (guint k = 0; k < software->parts->len; k++)
         {
           const InfSoftwarePart *part = software->parts->pdata[k];
 
-          if (part->kind == labels[i].kind && n++ == 0)
-            name = part->name;
+          if (part->kind != labels[i].kind)
+            continue;
+          name = part->name;
+          main_name = part->has_program ? part->name : main_name;
+          n++;
         }
       if (n == 1)
         g_string_append_printf (text, "%s%s %s", separator, labels[i].singular, name);
+      else if (n > 2 && main_name)
+        g_string_append_printf (text, "%s%s and %u other packages", separator, main_name, n - 1);
       else if (n > 1)
         g_string_append_printf (text, "%s%u %s", separator, n, labels[i].plural);
     }

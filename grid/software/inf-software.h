@@ -20,6 +20,7 @@ typedef enum
  * InfSoftwarePart:
  * @name: a package's name, or an absolute path
  * @version: a package's version; otherwise empty
+ * @has_program: whether this is the package of the job's program; not saved
  *
  * One origin of an environment's files, as shown to the user.
  */
@@ -28,6 +29,7 @@ typedef struct
   InfSoftwarePartKind kind;
   char *name;
   char *version;
+  gboolean has_program;
   guint n_files;
   guint64 size_bytes;
 } InfSoftwarePart;

@@ -8,9 +8,10 @@
 #define STATUS_INTERVAL_MS 1000
 
 static void
-report_progress (InfJobRunner *self, const char *text)
+report_progress (InfJobRunner *self, const char *text, double fraction)
 {
-  InfJobEvent event = { .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = text };
+  InfJobEvent event
+      = { .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = text, .fraction = fraction };
   GHashTableIter iter;
   gpointer client;
 
@@ -50,7 +51,7 @@ on_hashing_timer (gpointer user_data)
   if (self->upload && has_host_progress (self))
     inf_job_runner_report_progress (self);
   else
-    report_progress (self, text);
+    report_progress (self, text, 0);
   return G_SOURCE_CONTINUE;
 }
 
@@ -121,7 +122,8 @@ inf_job_runner_report_progress (InfJobRunner *runner)
                               ? g_strdup_printf ("files: %s", amount)
                               : g_strdup_printf ("files %s %s: %s%s", is_download ? "from" : "to",
                                                  peer_text, amount, at);
-  report_progress (runner, text);
+  report_progress (runner, text,
+                   n_moving > 0 ? MIN ((double)done_bytes / (double)size_bytes, 1) : 0);
 }
 
 static gboolean

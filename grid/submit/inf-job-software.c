@@ -2,6 +2,19 @@
 
 #include "common/inf-paths.h"
 
+static void
+mark_program_package (InfSoftwareFinder *finder, InfSoftware *software, const char *program)
+{
+  g_autofree char *package = inf_software_finder_dup_owner (finder, program);
+
+  for (guint i = 0; i < software->parts->len; i++)
+    {
+      InfSoftwarePart *part = software->parts->pdata[i];
+
+      part->has_program = g_strcmp0 (part->name, package) == 0;
+    }
+}
+
 /**
  * inf_job_software_find:
  * @spec: a valid job for which inf_job_spec_uses_host_software() is false
@@ -28,6 +41,9 @@ inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const 
         g_ptr_array_add (programs, command->program);
     }
   g_ptr_array_add (programs, NULL);
-  return inf_software_finder_find (finder, spec, (const char *const *)programs->pdata, extra, copy,
-                                   error);
+  InfSoftware *software = inf_software_finder_find (
+      finder, spec, (const char *const *)programs->pdata, extra, copy, error);
+  if (software && spec->kind == INF_PROGRAM_OWN && !spec->image)
+    mark_program_package (finder, software, spec->program);
+  return software;
 }

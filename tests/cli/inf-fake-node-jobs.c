@@ -21,6 +21,20 @@ on_plan (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec, 
 }
 
 static gboolean
+on_preview (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec,
+            const char *copy_id, InfFakeNode *fake)
+{
+  inf_fake_node_record (fake, "Preview");
+  inf_dbus_jobs1_complete_preview (
+      jobs, invocation,
+      g_variant_new_parsed ("{'software': <{'description': <'lammps'>, 'size-bytes': <@t 2048>}>,"
+                            " 'parts': <[{'kind': <'package'>, 'name': <'lammps'>}]>,"
+                            " 'variables': <['PATH=/usr/bin']>,"
+                            " 'inputs': <[{'path': <'/data/in.melt'>}]>}"));
+  return TRUE;
+}
+
+static gboolean
 on_submit (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec,
            const char *copy_id, InfFakeNode *fake)
 {
@@ -179,6 +193,7 @@ inf_fake_node_connect_jobs (InfFakeNode *fake)
 {
   const InfFakeMethod methods[] = {
     { fake->jobs, "handle-plan", G_CALLBACK (on_plan) },
+    { fake->jobs, "handle-preview", G_CALLBACK (on_preview) },
     { fake->jobs, "handle-submit", G_CALLBACK (on_submit) },
     { fake->jobs, "handle-submit-with-input", G_CALLBACK (on_submit_with_input) },
     { fake->jobs, "handle-list-tasks", G_CALLBACK (on_list_tasks) },

@@ -69,6 +69,8 @@ test_accepted (Fixture *fixture, gconstpointer command)
     { "--np=4", "ranks", "uint32 4" },
     { "-qn4", "ranks", "uint32 4" },
     { "--ntasks=4", "ranks", "uint32 4" },
+    { "-c4", "cpus-per-rank", "uint32 4" },
+    { "--cpus-per-task=4", "cpus-per-rank", "uint32 4" },
     { "-host a,b", "hosts", "['a', 'b']" },
     { "-H a:2,b:3", "hosts", "['a:2', 'b:3']" },
     { "-host a,b,a", "hosts", "['a:2', 'b:1']" },
@@ -93,7 +95,7 @@ test_accepted (Fixture *fixture, gconstpointer command)
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
-      g_autoptr (InfCliRun) run = run_line (fixture, command, cases[i][0], "hello -host -np");
+      g_autoptr (InfCliRun) run = run_line (fixture, command, cases[i][0], "true -host -np");
       g_autofree char *expected = g_strdup_printf ("'%s': <%s>", cases[i][1], cases[i][2]);
 
       g_test_message ("%s: %s", cases[i][0], run->err->str);
@@ -131,14 +133,14 @@ test_refused (Fixture *fixture, gconstpointer command)
     { "--oversubscribe", "each rank needs its own slot" },
     { "-tag-output", "-tag-output is not supported" },
     { "--ntasks-per-node=2", "--slots" },
-    { "-c4", "OMP_NUM_THREADS" },
+    { "-c0", "at least 1" },
     { "-J melt", "--name" },
     { "--force=no", "takes no value" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
-      g_autoptr (InfCliRun) run = run_line (fixture, command, cases[i][0], "hello");
+      g_autoptr (InfCliRun) run = run_line (fixture, command, cases[i][0], "true");
 
       inf_cli_assert_contains (run->err->str, cases[i][1]);
       g_assert_cmpint (run->status, !=, 0);
@@ -168,7 +170,7 @@ test_units_are_required (Fixture *fixture, gconstpointer data)
   static const char *const lines[]
       = { "host set --memory 2000", "host set --disk 50", "host set --max-time 60", "host pause 30",
           "grid invite --lifetime 7" };
-  g_autoptr (InfCliRun) seconds = run_line (fixture, "run -q", "--time-limit 30", "hello");
+  g_autoptr (InfCliRun) seconds = run_line (fixture, "run -q", "--time-limit 30", "true");
 
   inf_cli_assert_contains (seconds->err->str, "--time-limit 30 means seconds");
   for (guint i = 0; i < G_N_ELEMENTS (lines); i++)

@@ -72,10 +72,45 @@ test_quiet (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) run = NULL;
 
   fixture->fake->on_submitted = run_to_the_end;
-  run = inf_cli_run (fixture->dir, "run", "--quiet", "hello", "--", "-q", NULL);
+  run = inf_cli_run (fixture->dir, "run", "--quiet", "true", "--", "-q", NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->out->str, ==, "adding\nsum is 3\n");
   g_assert_cmpstr (run->err->str, ==, "");
+}
+
+static void
+finish_with_software (InfFakeNode *fake)
+{
+  inf_fake_node_set_state (fake, "done",
+                           "'exit-status': <0>, 'software': <{'description': <'lammps'>,"
+                           " 'size-bytes': <@t 2048>, 'warnings': <['no libx.so']>}>");
+}
+
+static void
+test_reports_software (Fixture *fixture, gconstpointer data)
+{
+  fixture->fake->on_submitted = finish_with_software;
+  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "run", "true", NULL);
+  inf_cli_assert_contains (run->err->str,
+                           "hour.\nSoftware: lammps (2.0 KiB).\nWarning: no libx.so\n");
+  g_autoptr (InfCliRun) quiet = inf_cli_run (fixture->dir, "submit", "-q", "true", NULL);
+  g_assert_cmpstr (quiet->err->str, ==, "Warning: no libx.so\n");
+  g_autoptr (InfCliRun) task = inf_cli_run (fixture->dir, "run", "taskadd", NULL);
+  g_assert_cmpint (task->status, ==, 0);
+  g_assert_null (strstr (task->err->str, "Software"));
+}
+
+static void
+test_dry_run (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "run", "--dry-run", "true", NULL);
+
+  g_assert_cmpint (run->status, ==, 0);
+  inf_cli_assert_contains (run->out->str, "\nlammps ");
+  inf_cli_assert_contains (run->out->str, "\nPATH=/usr/bin\n");
+  inf_cli_assert_contains (run->out->str, "\n/data/in.melt ");
+  inf_cli_assert_contains (run->err->str, "Would run on oak");
+  g_assert_false (inf_fake_node_was_called (fixture->fake, "Submit"));
 }
 
 static void
@@ -85,7 +120,7 @@ test_unknown_excluded (Fixture *fixture, gconstpointer data)
 
   fixture->fake->on_submitted = run_to_the_end;
   inf_fake_node_take (&fixture->fake->peers, g_variant_new_parsed ("[{'name': <'oak'>}]"));
-  run = inf_cli_run (fixture->dir, "run", "--quiet", "--exclude", "oak,okk", "hello", NULL);
+  run = inf_cli_run (fixture->dir, "run", "--quiet", "--exclude", "oak,okk", "true", NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->err->str, ==,
                    "--exclude okk: no known node has this name; run 'infinity peers' for a list\n");
@@ -98,7 +133,7 @@ test_json (Fixture *fixture, gconstpointer data)
   g_autoptr (JsonNode) node = NULL;
 
   fixture->fake->on_submitted = run_to_the_end;
-  run = inf_cli_run (fixture->dir, "run", "--json", "hello", NULL);
+  run = inf_cli_run (fixture->dir, "run", "--json", "true", NULL);
   node = json_from_string (run->out->str, NULL);
   g_assert_nonnull (node);
   g_assert_cmpstr (json_object_get_string_member (json_node_get_object (node), "state"), ==,
@@ -114,7 +149,7 @@ test_arguments_are_passed_on (Fixture *fixture, gconstpointer data)
   g_autofree char *spec = NULL;
 
   fixture->fake->on_submitted = run_to_the_end;
-  run = inf_cli_run (fixture->dir, "run", "-N", "3", "hello", "--nodes", "9", "-q", "--", "--json",
+  run = inf_cli_run (fixture->dir, "run", "-N", "3", "true", "--nodes", "9", "-q", "--", "--json",
                      "--input", "x", NULL);
   g_assert_cmpint (run->status, ==, 0);
   spec = g_variant_print (fixture->fake->spec, FALSE);
@@ -134,7 +169,7 @@ has_input (gpointer user_data)
 static void
 test_stdin_is_forwarded (Fixture *fixture, gconstpointer data)
 {
-  const char *const arguments[] = { "run", "hello", NULL };
+  const char *const arguments[] = { "run", "true", NULL };
   g_autoptr (InfCliRun) run = NULL;
 
   fixture->fake->on_submitted = run_to_the_end;
@@ -160,7 +195,7 @@ test_log_is_copied_byte_by_byte (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) run = NULL;
 
   fixture->fake->on_submitted = log_bytes;
-  run = inf_cli_run (fixture->dir, "run", "hello", NULL);
+  run = inf_cli_run (fixture->dir, "run", "true", NULL);
   g_assert_cmpmem (run->out->str, run->out->len, "a\0b\xff\x1b[2J\r", 9);
 }
 
@@ -183,7 +218,7 @@ test_log_is_copied_to_its_end (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) run = NULL;
 
   fixture->fake->on_submitted = log_much;
-  run = inf_cli_run (fixture->dir, "run", "hello", NULL);
+  run = inf_cli_run (fixture->dir, "run", "true", NULL);
   g_assert_cmpuint (run->out->len, ==, 300004);
   g_assert_true (g_str_has_suffix (run->out->str, "xend\n"));
 }
@@ -191,7 +226,7 @@ test_log_is_copied_to_its_end (Fixture *fixture, gconstpointer data)
 static void
 test_terminal_gets_no_control_characters (Fixture *fixture, gconstpointer data)
 {
-  const char *const arguments[] = { "run", "hello", NULL };
+  const char *const arguments[] = { "run", "true", NULL };
   g_autoptr (InfCliRun) run = NULL;
 
   fixture->fake->on_submitted = log_bytes;
@@ -240,10 +275,10 @@ test_end (Fixture *fixture, gconstpointer data)
   said = g_strdup_printf ("Job sum-1 %s after 2.0 s and cost 1.5 credits: ",
                           g_str_equal (current_end->state, "failed") ? "failed" : "was cancelled");
   fixture->fake->on_submitted = end_so;
-  run = inf_cli_run (fixture->dir, "run", "hello", NULL);
+  run = inf_cli_run (fixture->dir, "run", "true", NULL);
   g_assert_cmpint (run->status, ==, current_end->status);
   inf_cli_assert_contains (run->err->str, said);
-  quiet = inf_cli_run (fixture->dir, "run", "--quiet", "hello", NULL);
+  quiet = inf_cli_run (fixture->dir, "run", "--quiet", "true", NULL);
   g_assert_cmpint (quiet->status, ==, current_end->status);
   inf_cli_assert_contains (quiet->err->str, said);
   wait = inf_cli_run (fixture->dir, "job", "wait", "sum-1", NULL);
@@ -259,13 +294,13 @@ test_impossible_plan (Fixture *fixture, gconstpointer data)
       &fixture->fake->plan,
       g_variant_new_parsed ("{'possible': <false>, 'reason': <'4 hosts wanted, 2 there'>,"
                             " 'time-limit-us': <@t 3600000000>}"));
-  run = inf_cli_run (fixture->dir, "run", "hello", NULL);
+  run = inf_cli_run (fixture->dir, "run", "true", NULL);
   g_assert_cmpint (run->status, ==, 125);
   g_assert_cmpstr (run->err->str, ==, "infinity: 4 hosts wanted, 2 there\n");
   g_assert_false (inf_fake_node_was_called (fixture->fake, "Submit"));
 
   fixture->fake->on_submitted = run_to_the_end;
-  waiting = inf_cli_run (fixture->dir, "run", "--wait", "hello", NULL);
+  waiting = inf_cli_run (fixture->dir, "run", "--wait", "true", NULL);
   g_assert_cmpint (waiting->status, ==, 0);
   inf_cli_assert_contains (waiting->err->str,
                            "Waiting for hosts: 4 hosts wanted, 2 there. Time limit: 1 hour.\n");
@@ -285,7 +320,7 @@ test_missing_input (Fixture *fixture, gconstpointer data)
 static void
 test_submit (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "submit", "-q", "hello", NULL);
+  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "submit", "-q", "true", NULL);
   g_autofree char *spec = g_variant_print (fixture->fake->spec, FALSE);
 
   g_assert_cmpint (run->status, ==, 0);
@@ -320,7 +355,7 @@ is_cancelling (gpointer user_data)
 static InfCliRun *
 start_and_wait_for_output (Fixture *fixture)
 {
-  const char *const arguments[] = { "run", "hello", NULL };
+  const char *const arguments[] = { "run", "true", NULL };
   InfCliRun *run;
 
   fixture->fake->on_submitted = start_running;
@@ -343,7 +378,7 @@ report_progress (InfFakeNode *fake)
 static void
 test_terminal_gets_no_reports (Fixture *fixture, gconstpointer data)
 {
-  const char *const arguments[] = { "run", "-q", "hello", NULL };
+  const char *const arguments[] = { "run", "-q", "true", NULL };
   g_autoptr (InfCliRun) terminal = NULL, pipe = NULL;
 
   fixture->fake->on_submitted = report_progress;
@@ -359,7 +394,7 @@ static void
 test_terminal_is_read (Fixture *fixture, gconstpointer data)
 {
   static const char keys[] = "one\ntwo\n\x04";
-  const char *const arguments[] = { "run", "-q", "hello", NULL };
+  const char *const arguments[] = { "run", "-q", "true", NULL };
   g_autoptr (InfCliRun) run = NULL;
 
   fixture->fake->on_submitted = start_running;
@@ -384,7 +419,7 @@ has_bar (gpointer user_data)
 static void
 test_terminal_gets_a_bar (Fixture *fixture, gconstpointer data)
 {
-  const char *const arguments[] = { "run", "hello", NULL };
+  const char *const arguments[] = { "run", "true", NULL };
   gboolean has_color = data == NULL;
   g_autoptr (InfCliRun) run = NULL;
 
@@ -405,7 +440,7 @@ has_transfer (gpointer user_data)
 {
   InfCliRun *run = user_data;
 
-  return strstr (run->out->str, "\r\x1b[KSending inputs  files to elm: 1 MB of …") != NULL;
+  return strstr (run->out->str, "\r\x1b[KSending files  files to elm: 1 MB of 8…") != NULL;
 }
 
 static void
@@ -417,7 +452,7 @@ start_staging (InfFakeNode *fake)
 static void
 test_status_line_fits (Fixture *fixture, gconstpointer data)
 {
-  const char *const arguments[] = { "run", "hello", NULL };
+  const char *const arguments[] = { "run", "true", NULL };
   g_autoptr (InfCliRun) run = NULL;
 
   fixture->fake->on_submitted = start_staging;
@@ -435,7 +470,7 @@ start_line (InfFakeNode *fake)
 static void
 test_incomplete_line_is_preserved (Fixture *fixture, gconstpointer data)
 {
-  const char *const arguments[] = { "run", "hello", NULL };
+  const char *const arguments[] = { "run", "true", NULL };
   g_autoptr (InfCliRun) run = NULL;
 
   fixture->fake->on_submitted = start_line;
@@ -482,7 +517,7 @@ test_second_signal_exits (Fixture *fixture, gconstpointer data)
 static void
 test_closed_pipe_cancels (Fixture *fixture, gconstpointer data)
 {
-  const char *const arguments[] = { "run", "hello", NULL };
+  const char *const arguments[] = { "run", "true", NULL };
   g_autoptr (InfCliRun) run = NULL;
 
   fixture->fake->on_submitted = start_running;
@@ -512,7 +547,7 @@ test_refused_submission (Fixture *fixture, gconstpointer data)
 
   fixture->fake->failure = g_error_new_literal (INF_ERROR, INF_ERROR_NO_CREDITS,
                                                 "the balance is 1, 14.4 may be needed");
-  run = inf_cli_run (fixture->dir, "run", "hello", NULL);
+  run = inf_cli_run (fixture->dir, "run", "true", NULL);
   g_assert_cmpint (run->status, ==, 125);
   g_assert_cmpstr (run->err->str, ==, "infinity: the balance is 1, 14.4 may be needed\n");
 }
@@ -577,7 +612,7 @@ write_job_file (Fixture *fixture, const char *entries)
 {
   g_autofree char *folder = g_build_filename (fixture->dir, "case", NULL);
   g_autofree char *mesh = g_build_filename (folder, "mesh.dat", NULL);
-  g_autofree char *text = g_strconcat ("[Infinity Job]\nVersion=1\nProgram=hello\n", entries, NULL);
+  g_autofree char *text = g_strconcat ("[Infinity Job]\nVersion=1\nProgram=true\n", entries, NULL);
   char *path = g_build_filename (folder, "my.infinity-job", NULL);
 
   g_assert_cmpint (g_mkdir_with_parents (folder, 0700), ==, 0);
@@ -690,14 +725,14 @@ test_closed_output (Fixture *fixture, gconstpointer data)
   g_autofree char *err = NULL;
 
   fixture->fake->on_submitted = run_to_the_end;
-  g_assert_cmpint (run_script (fixture, "\"$0\" run -q hello >&-", &err), ==, 125);
+  g_assert_cmpint (run_script (fixture, "\"$0\" run -q true >&-", &err), ==, 125);
   inf_cli_assert_contains (err, "Bad file descriptor");
 }
 
 static void
 test_directory_is_not_utf8 (Fixture *fixture, gconstpointer data)
 {
-  static const char *const cases[] = { "--to . hello", "--input . hello", "./program" };
+  static const char *const cases[] = { "--to . true", "--input . true", "./program" };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
@@ -757,6 +792,8 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("success", test_success);
   ADD ("quiet", test_quiet);
+  ADD ("reports-software", test_reports_software);
+  ADD ("dry-run", test_dry_run);
   ADD ("unknown-excluded", test_unknown_excluded);
   ADD ("json", test_json);
   ADD ("arguments-are-passed-on", test_arguments_are_passed_on);

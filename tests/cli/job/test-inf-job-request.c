@@ -5,6 +5,7 @@
 #include "cli/inf-exit.h"
 
 #include <glib/gstdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 typedef struct
@@ -88,12 +89,14 @@ assert_key (GVariant *spec, const char *key, const char *expected)
 static void
 test_omits_unset_options (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (GVariant) spec = build (NULL, NULL, "hello", NULL);
+  g_autoptr (GVariant) spec = build (NULL, NULL, "true", NULL);
 
-  assert_key (spec, "program", "'hello'");
+  assert_key (spec, "program", "'/usr/bin/true'");
+  assert_key (spec, "software-env", "['PATH=/usr/bin']");
   assert_key (spec, "args", "[]");
   assert_key (spec, "wait-for-hosts", "false");
-  g_assert_cmpuint (g_variant_n_children (spec), ==, 3);
+  assert_key (spec, "nodes", NULL);
+  assert_key (spec, "no-software", NULL);
 }
 
 static void
@@ -140,10 +143,10 @@ test_copies_environment_variables (Fixture *fixture, gconstpointer data)
   g_autoptr (GError) error = NULL;
 
   g_setenv ("INF_TEST_HERE", "a; b", TRUE);
-  g_autoptr (GVariant) spec = build (&options, NULL, "hello", NULL);
+  g_autoptr (GVariant) spec = build (&options, NULL, "true", NULL);
   assert_key (spec, "env", "['INF_TEST_HERE=a; b', 'B=x=y z', 'C=']");
   options.env = unset;
-  g_assert_null (build (&options, &error, "hello", NULL));
+  g_assert_null (build (&options, &error, "true", NULL));
   g_assert_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE);
 }
 
@@ -180,7 +183,7 @@ test_stages_folders_and_other_names (Fixture *fixture, gconstpointer data)
   g_autofree char *staged = g_strdup_printf ("[('%s', '%s'), ('mesh/1.dat', '%s'), ('.', '%s')]",
                                              base, fixture->dir, fixture->numbers, fixture->dir);
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) spec = build (&options, &error, "hello", NULL);
+  g_autoptr (GVariant) spec = build (&options, &error, "true", NULL);
 
   g_assert_no_error (error);
   assert_key (spec, "inputs", staged);
@@ -208,7 +211,7 @@ test_refuses_files_it_cannot_stage (Fixture *fixture, gconstpointer data)
   g_assert_null (build_task (NULL, "taskadd", "/nowhere/numbers.txt", NULL));
   g_assert_null (build_task (&missing, "taskadd", "--input", "/nowhere/numbers.txt", NULL));
   g_assert_error (missing, G_FILE_ERROR, G_FILE_ERROR_NOENT);
-  g_assert_null (build (&options, &whole_home, "hello", NULL));
+  g_assert_null (build (&options, &whole_home, "true", NULL));
   g_assert_error (whole_home, INF_ERROR, INF_ERROR_INVALID);
   g_assert_cmpint (g_chmod (fixture->program, 0), ==, 0);
   g_assert_null (build (NULL, &not_executable, fixture->program, NULL));
@@ -223,7 +226,7 @@ test_refuses_two_inputs_of_one_name (Fixture *fixture, gconstpointer data)
   char *same[] = { fixture->numbers, fixture->numbers, NULL };
   char *different[] = { fixture->numbers, other, NULL };
   InfJobOptions options = { .retries = -1, .inputs = same };
-  g_autoptr (GVariant) spec = build (&options, NULL, "hello", NULL);
+  g_autoptr (GVariant) spec = build (&options, NULL, "true", NULL);
   g_autoptr (GVariant) inputs = g_variant_lookup_value (spec, "inputs", NULL);
   g_autoptr (GError) error = NULL;
 
@@ -231,7 +234,7 @@ test_refuses_two_inputs_of_one_name (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (g_mkdir (below, 0700), ==, 0);
   g_assert_true (g_file_set_contents (other, "3\n", -1, NULL));
   options.inputs = different;
-  g_assert_null (build (&options, &error, "hello", NULL));
+  g_assert_null (build (&options, &error, "true", NULL));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
@@ -246,7 +249,51 @@ test_rejects_invalid_numbers (Fixture *fixture, gconstpointer data)
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (wrong); i++)
-    g_assert_null (build (&wrong[i], NULL, "hello", NULL));
+    g_assert_null (build (&wrong[i], NULL, "true", NULL));
+}
+
+static void
+test_looks_up_every_program (Fixture *fixture, gconstpointer data)
+{
+  InfJobOptions options = { .retries = -1, .ranks = (char *)"1" };
+  g_autoptr (GVariant) spec = build (&options, NULL, "true", ":", "-n", "2", "env", NULL);
+  g_autoptr (GError) error = NULL;
+
+  assert_key (spec, "commands", "[(2, '/usr/bin/env', [])]");
+  g_assert_null (build (&options, &error, "true", ":", "-n", "2", "realpaht", NULL));
+  g_assert_error (error, INF_EXIT_ERROR, INF_EXIT_NO_PROGRAM);
+  inf_cli_assert_contains (error->message, "did you mean 'realpath'?");
+}
+
+static void
+test_other_software_gets_no_local_paths (Fixture *fixture, gconstpointer data)
+{
+  const InfJobOptions options[]
+      = { { .retries = -1, .no_software = TRUE }, { .retries = -1, .image = fixture->numbers } };
+
+  for (guint i = 0; i < G_N_ELEMENTS (options); i++)
+    {
+      g_autoptr (GVariant) spec = build (&options[i], NULL, "true", NULL);
+
+      assert_key (spec, "program", "'true'");
+      assert_key (spec, "software-env", NULL);
+    }
+  g_autoptr (GVariant) task = build_task (NULL, "taskadd", NULL);
+  assert_key (task, "software-env", NULL);
+}
+
+static void
+test_adds_packages_and_folders (Fixture *fixture, gconstpointer data)
+{
+  char *with[] = { (char *)"libfftw3-dev", (char *)"/usr/lib/../share/", NULL };
+  InfJobOptions options = { .retries = -1, .with = with };
+  g_autoptr (GVariant) spec = build (&options, NULL, "true", NULL);
+  g_autoptr (GError) error = NULL;
+
+  assert_key (spec, "with", "['libfftw3-dev', '/usr/share']");
+  with[1] = (char *)"./no-such-folder";
+  g_assert_null (build (&options, &error, "true", NULL));
+  g_assert_error (error, G_FILE_ERROR, G_FILE_ERROR_NOENT);
 }
 
 #define ADD(name, function)                                                                        \
@@ -256,6 +303,9 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
+  clearenv ();
+  g_setenv ("PATH", "/usr/bin", TRUE);
+  g_setenv ("API_TOKEN", "private", TRUE);
   ADD ("omits-unset-options", test_omits_unset_options);
   ADD ("passes-options", test_passes_options);
   ADD ("copies-environment-variables", test_copies_environment_variables);
@@ -264,6 +314,9 @@ main (int argc, char **argv)
   ADD ("rejects-misplaced-options", test_rejects_misplaced_options);
   ADD ("refuses-files-it-cannot-stage", test_refuses_files_it_cannot_stage);
   ADD ("refuses-two-inputs-of-one-name", test_refuses_two_inputs_of_one_name);
+  ADD ("looks-up-every-program", test_looks_up_every_program);
+  ADD ("other-software-gets-no-local-paths", test_other_software_gets_no_local_paths);
+  ADD ("adds-packages-and-folders", test_adds_packages_and_folders);
   ADD ("rejects-invalid-numbers", test_rejects_invalid_numbers);
   return g_test_run ();
 }

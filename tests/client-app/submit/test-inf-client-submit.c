@@ -133,7 +133,7 @@ test_copying_shows_progress_and_can_be_cancelled (InfClientFixture *fixture, gco
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Copies1.Cancel"));
   inf_desktop_node_cancel_held (fixture->node, "Jobs1.Submit");
   INF_GUI_WAIT (can_run (fixture));
-  g_assert_false (inf_gui_test_shows (fixture->root, "Copying input files"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Preparing files"));
 }
 
 static void
@@ -302,6 +302,40 @@ test_custom_program (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
+{
+  inf_desktop_node_fail (fixture->node, "Jobs1.Preview", "cannot find <libmesh.so>");
+  open_ready (fixture);
+  inf_gui_test_click (fixture->root, "Run an MPI program");
+  type (fixture, "Program", "true");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cannot find <libmesh.so>"));
+  INF_GUI_WAIT (has_planned (fixture, "/bin/true'>"));
+
+  inf_desktop_node_fail (fixture->node, "Jobs1.Preview", NULL);
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Preview",
+      g_variant_new_parsed ("({'software': <{'size-bytes': <@t 1288490189>}>, 'variables': "
+                            "<['PATH=/home/ann/sim/bin']>,"
+                            " 'parts': <[{'kind': <'conda'>, 'name': <'/home/ann/sim'>, "
+                            "'size-bytes': <@t 1200000000>},"
+                            " {'kind': <'package'>, 'name': <'bash'>}, {'kind': <'package'>, "
+                            "'name': <'libc6'>}]>},)"));
+  type (fixture, "Arguments", "sim.py");
+  g_assert_true (inf_gui_test_shows (fixture->root, "Looking for the program’s software…"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "sim · 2 packages · 1.2\u00a0GiB"));
+  adw_expander_row_set_expanded (ADW_EXPANDER_ROW (inf_gui_test_find (
+                                     fixture->root, ADW_TYPE_EXPANDER_ROW, "Software to Send")),
+                                 TRUE);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "bash, libc6"));
+  inf_client_fixture_shoot (fixture, "submit-software");
+
+  expand (fixture);
+  type (fixture, "Use the Nodes’ Software", "true");
+  INF_GUI_WAIT (has_planned (fixture, "'program': <'true'>"));
+  g_assert_false (has_planned (fixture, "software-env"));
+}
+
+static void
 test_program_offered_by_hosts (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
@@ -445,7 +479,7 @@ test_job_file_asks_before_sending_private_files (InfClientFixture *fixture, gcon
   g_autofree char *folder = g_build_filename (fixture->dir, "job", "data", NULL);
   g_autofree char *link = g_build_filename (folder, "harmless", NULL);
   g_autofree char *absolute = g_strdup_printf (
-      "[Infinity Job]\nVersion=1\nProgram=lammps\n[Input 1]\nName=data\nPath=%s\n", secret);
+      "[Infinity Job]\nVersion=1\nProgram=true\n[Input 1]\nName=data\nPath=%s\n", secret);
   GtkWidget *dialog;
 
   g_assert_no_errno (g_mkdir_with_parents (folder, 0700));
@@ -453,7 +487,7 @@ test_job_file_asks_before_sending_private_files (InfClientFixture *fixture, gcon
   g_autofree char *direct = make_file (fixture, "job/direct.infinity-job", absolute);
   g_autofree char *linked
       = make_file (fixture, "job/linked.infinity-job",
-                   "[Infinity Job]\nVersion=1\nProgram=lammps\n[Input 1]\nPath=data\n");
+                   "[Infinity Job]\nVersion=1\nProgram=true\n[Input 1]\nPath=data\n");
 
   open_ready (fixture);
   drop (fixture, direct);
@@ -528,6 +562,7 @@ main (int argc, char **argv)
   ADD ("plan-error", test_plan_error);
   ADD ("dropped-file-becomes-task-input", test_dropped_file_becomes_task_input);
   ADD ("custom-program", test_custom_program);
+  ADD ("software-is-shown", test_software_is_shown);
   ADD ("program-offered-by-hosts", test_program_offered_by_hosts);
   ADD ("advanced-options", test_advanced_options);
   ADD ("edit-copy-of-job", test_edit_copy_of_job);

@@ -3,6 +3,8 @@
 #include "common/inf-job-file.h"
 #include "common/inf-tree.h"
 
+#include <glib/gstdio.h>
+
 static const char tasks_text[]
     = "[{'name': <'taskadd'>, 'parameters': <["
       " {'name': <'input'>, 'type': <'file'>, 'option': <'--input'>},"
@@ -240,6 +242,10 @@ test_specification_round_trip (Fixture *fixture, gconstpointer data)
           " 'hosts': <['elm', 'ash']>, 'exclude': <['yew']>, 'checkpoint-files': <['restart.*']>,"
           " 'put': <['user/a=b']>, 'separate-folders': <true>, 'nodes': <@u 0>,"
           " 'max-price-ucredits': <@t 10000000>}",
+          "{'kind': <'own'>, 'program': <'/a/solver'>, 'with': <['libfftw3-dev', '/my lib']>,"
+          " 'cpus-per-rank': <@u 4>}",
+          "{'kind': <'installed'>, 'program': <'python3'>, 'image': <'/a/image.tar'>}",
+          "{'kind': <'own'>, 'program': <'/a/solver'>, 'no-software': <true>}",
           "{'kind': <'installed'>, 'program': <'lammps'>, 'nodes': <@u 0>, 'all-slots': <true>}" };
   g_autofree char *n = make_file (fixture, "n", "1", -1), *m = make_file (fixture, "m", "1", -1);
 
@@ -261,6 +267,42 @@ test_specification_round_trip (Fixture *fixture, gconstpointer data)
           assert_key (fixture, key, expected);
         }
     }
+}
+
+static void
+test_program_is_found_in_the_environment (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *bin = g_build_filename (fixture->dir, "bin", NULL);
+
+  inf_job_draft_select (fixture->draft, "own");
+  inf_job_draft_set (fixture->draft, "program", "my-solver");
+  g_assert_nonnull (inf_job_draft_get_error (fixture->draft, "program"));
+  inf_job_draft_set (fixture->draft, "activate", fixture->dir);
+  g_assert_nonnull (inf_job_draft_get_error (fixture->draft, "activate"));
+
+  g_assert_cmpint (g_mkdir (bin, 0700), ==, 0);
+  g_free (make_file (fixture, "pyvenv.cfg", "", -1));
+  g_autofree char *program = make_file (fixture, "bin/my-solver", "", -1);
+  g_assert_cmpint (g_chmod (program, 0700), ==, 0);
+  inf_job_draft_set (fixture->draft, "args", "a");
+  g_autofree char *text = inf_job_file_format (wait_for_spec (fixture), "/");
+  g_autoptr (GVariant) saved = inf_job_file_parse (text, strlen (text), "/", NULL);
+  g_assert_nonnull (strstr (text, program));
+
+  inf_job_draft_set (fixture->draft, "activate", "");
+  inf_job_draft_load (fixture->draft, saved);
+  g_assert_cmpstr (inf_job_draft_get (fixture->draft, "activate"), ==, fixture->dir);
+}
+
+static void
+test_editing_keeps_the_variables_of_a_job (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (GVariant) spec
+      = load (fixture, "{'program': <'/a/solver'>, 'software-env': <['LD_LIBRARY_PATH=/a/lib']>}");
+
+  assert_key (fixture, "software-env", "['LD_LIBRARY_PATH=/a/lib']");
+  inf_job_draft_select (fixture->draft, "builtin:taskadd");
+  g_assert_false (g_variant_lookup (wait_for_spec (fixture), "software-env", "as", NULL));
 }
 
 static void
@@ -295,5 +337,7 @@ main (int argc, char **argv)
   ADD ("arguments-send-no-files", test_arguments_send_no_files);
   ADD ("specification-round-trip", test_specification_round_trip);
   ADD ("program-must-be-executable", test_program_must_be_executable);
+  ADD ("program-is-found-in-the-environment", test_program_is_found_in_the_environment);
+  ADD ("editing-keeps-the-variables-of-a-job", test_editing_keeps_the_variables_of_a_job);
   return g_test_run ();
 }

@@ -1,0 +1,81 @@
+#include "cli/job/inf-job-preview.h"
+
+#include "cli/inf-copy-call.h"
+#include "cli/inf-list.h"
+#include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
+#include "cli/job/inf-job-report.h"
+#include "common/inf-json.h"
+
+/* --dry-run: lists everything that a job would send to its hosts. */
+
+static const InfColumn part_columns[] = {
+  { "name", "SOFTWARE", INF_CELL_TEXT },   { "kind", "KIND", INF_CELL_TEXT },
+  { "version", "VERSION", INF_CELL_TEXT }, { "files", "FILES", INF_CELL_NUMBER },
+  { "size-bytes", "SIZE", INF_CELL_SIZE }, { NULL },
+};
+
+static const InfColumn input_columns[] = {
+  { "path", "INPUT", INF_CELL_TEXT },
+  { "files", "FILES", INF_CELL_NUMBER },
+  { "size-bytes", "SIZE", INF_CELL_SIZE },
+  { NULL },
+};
+
+/* Paths are never truncated, because the user reads them to decide whether to send them. */
+static void
+append_table (GString *text, GVariant *preview, const char *key, const InfColumn *columns)
+{
+  g_autoptr (GVariant) rows = g_variant_lookup_value (preview, key, G_VARIANT_TYPE ("aa{sv}"));
+
+  if (!rows || g_variant_n_children (rows) == 0)
+    return;
+  g_autofree char *table = inf_table_render (columns, rows, NULL, 0, NULL);
+  g_string_append_printf (text, "%s%s", text->len > 0 ? "\n" : "", table);
+}
+
+static void
+append_list (GString *text, GVariant *preview, const char *key, const char *title)
+{
+  g_autofree const char **lines = NULL;
+
+  if (!g_variant_lookup (preview, key, "^a&s", &lines) || !lines[0])
+    return;
+  g_string_append_printf (text, "%s%s\n", text->len > 0 ? "\n" : "", title);
+  for (const char **line = lines; *line; line++)
+    {
+      g_autofree char *safe = inf_text_make_safe (*line);
+
+      g_string_append_printf (text, "%s\n", safe);
+    }
+}
+
+/* Prints the software, variables and inputs of the job @spec, as tables or as JSON. */
+gboolean
+inf_job_preview_print (InfClient *client, GVariant *spec, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
+  g_autoptr (GVariant) reply
+      = jobs ? inf_copy_call (client, jobs, "Preview",
+                              g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
+                              !inf_list_options.is_quiet && inf_terminal_is_stderr (), error)
+             : NULL;
+
+  if (!reply)
+    return FALSE;
+  g_autoptr (GVariant) preview = g_variant_get_child_value (reply, 0);
+  g_autoptr (GString) text = g_string_new (NULL);
+  if (inf_list_options.is_json)
+    {
+      g_autofree char *json = inf_json_from_variant (preview);
+      inf_terminal_print (json);
+      return TRUE;
+    }
+  append_table (text, preview, "parts", part_columns);
+  append_list (text, preview, "variables", "VARIABLES");
+  append_table (text, preview, "inputs", input_columns);
+  append_list (text, preview, "skipped", "SKIPPED");
+  inf_terminal_print (text->str);
+  inf_job_report_software (preview, !inf_list_options.is_quiet);
+  return TRUE;
+}

@@ -1,0 +1,285 @@
+#include "client-app/submit/inf-software-row.h"
+
+#include "libinfinity/inf-copy-op.h"
+#include "widgets/inf-accessible.h"
+#include "widgets/inf-ui-format.h"
+
+#include <glib/gi18n.h>
+#include <string.h>
+
+/* Finding software reads many files, so wait until the user has stopped typing. */
+#define EDIT_DELAY_MS 400
+#define MAX_PART_ROWS 50
+
+/**
+ * InfSoftwareRow:
+ *
+ * Shows what software a job would send and how large it is, from Jobs1.Preview. It expands to the
+ * parts of the software and the variables that are passed on.
+ */
+struct _InfSoftwareRow
+{
+  AdwExpanderRow parent_instance;
+
+  InfService *service;
+  GVariant *request; /* the keys of the job that affect its software, or NULL */
+  guint timeout_id;
+  InfCopyOp *preview; /* NULL unless the reply for `request` is pending */
+  GPtrArray *rows;
+};
+
+G_DEFINE_FINAL_TYPE (InfSoftwareRow, inf_software_row, ADW_TYPE_EXPANDER_ROW)
+
+static const struct
+{
+  const char *kind;
+  const char *label;
+} kinds[] = {
+  { "image", N_ ("Container image") },
+  { "conda", N_ ("Conda environment") },
+  { "venv", N_ ("Virtual environment") },
+  { "directory", N_ ("Folder") },
+  { "file", N_ ("File") },
+};
+
+static const char *
+get_kind_label (const char *kind)
+{
+  guint i = 0;
+
+  while (i + 1 < G_N_ELEMENTS (kinds) && !g_str_equal (kinds[i].kind, kind))
+    i++;
+  return _ (kinds[i].label);
+}
+
+static void
+show_status (InfSoftwareRow *self, const char *text, gboolean is_error)
+{
+  adw_expander_row_set_subtitle (ADW_EXPANDER_ROW (self), text);
+  (is_error ? gtk_widget_add_css_class : gtk_widget_remove_css_class) (GTK_WIDGET (self), "error");
+}
+
+static void
+add_row (InfSoftwareRow *self, const char *title, const char *subtitle)
+{
+  GtkWidget *row = g_object_new (ADW_TYPE_ACTION_ROW, "use-markup", FALSE, NULL);
+
+  g_object_set (row, "title", title, "subtitle", subtitle, NULL);
+  adw_expander_row_add_row (ADW_EXPANDER_ROW (self), row);
+  g_ptr_array_add (self->rows, row);
+}
+
+static void
+add_list_row (InfSoftwareRow *self, const char *title, GVariant *dict, const char *key)
+{
+  g_autofree const char **lines = NULL;
+
+  if (!g_variant_lookup (dict, key, "^a&s", &lines) || !lines[0])
+    return;
+  g_autofree char *text = g_strjoinv ("\n", (char **)lines);
+  add_row (self, title, text);
+}
+
+/* Adds a row for each part, and one for all packages. Appends their short form to @summary. */
+static void
+add_parts (InfSoftwareRow *self, GVariant *parts, GString *summary)
+{
+  g_autoptr (GString) packages = g_string_new (NULL);
+  g_autoptr (GString) others = g_string_new (NULL);
+  guint n_packages = 0;
+
+  for (gsize i = 0; parts && i < g_variant_n_children (parts); i++)
+    {
+      g_autoptr (GVariant) part = g_variant_get_child_value (parts, i);
+      const char *kind = "", *name = "";
+      guint64 size_bytes = 0;
+
+      g_variant_lookup (part, "kind", "&s", &kind);
+      g_variant_lookup (part, "name", "&s", &name);
+      g_variant_lookup (part, "size-bytes", "t", &size_bytes);
+      if (g_str_equal (kind, "package"))
+        g_string_append_printf (packages, "%s%s", n_packages++ > 0 ? ", " : "", name);
+      else if (self->rows->len >= MAX_PART_ROWS)
+        g_string_append_printf (others, "%s%s", others->len > 0 ? "\n" : "", name);
+      else
+        {
+          g_autofree char *size = inf_ui_format_size (size_bytes);
+          g_autofree char *detail = g_strdup_printf ("%s · %s", get_kind_label (kind), size);
+          g_autofree char *base = g_path_get_basename (name);
+
+          add_row (self, name, detail);
+          if (!g_str_equal (kind, "file") && !g_str_equal (kind, "directory"))
+            g_string_append_printf (summary, "%s · ", base);
+        }
+    }
+  if (others->len > 0)
+    add_row (self, _ ("Other Files"), others->str);
+  if (n_packages == 0)
+    return;
+  g_autofree char *count
+      = g_strdup_printf (ngettext ("%u package", "%u packages", n_packages), n_packages);
+  add_row (self, count, packages->str);
+  g_string_append_printf (summary, "%s · ", count);
+}
+
+static void
+show_preview (InfSoftwareRow *self, GVariant *preview)
+{
+  g_autoptr (GVariant) software
+      = g_variant_lookup_value (preview, "software", G_VARIANT_TYPE_VARDICT);
+  g_autoptr (GVariant) parts = g_variant_lookup_value (preview, "parts", G_VARIANT_TYPE ("aa{sv}"));
+  g_autoptr (GString) summary = g_string_new (NULL);
+  g_autofree const char **warnings = NULL;
+  guint64 size_bytes = 0;
+
+  if (!software)
+    {
+      show_status (self, _ ("None; the job uses the nodes’ software"), FALSE);
+      return;
+    }
+  g_variant_lookup (software, "size-bytes", "t", &size_bytes);
+  g_autofree char *size = inf_ui_format_size (size_bytes);
+  add_parts (self, parts, summary);
+  add_list_row (self, _ ("Environment Variables"), preview, "variables");
+  g_string_append (summary, size);
+  g_variant_lookup (software, "warnings", "^a&s", &warnings);
+  for (const char **warning = warnings; warning && *warning; warning++)
+    g_string_append_printf (summary, "\n%s", *warning);
+  show_status (self, summary->str, FALSE);
+  adw_expander_row_set_enable_expansion (ADW_EXPANDER_ROW (self), TRUE);
+  /* Enabling the expansion also expands the row. */
+  adw_expander_row_set_expanded (ADW_EXPANDER_ROW (self), FALSE);
+}
+
+static void
+on_progress (InfCopyOp *preview, InfSoftwareRow *self)
+{
+  g_autofree char *done = inf_ui_format_size (inf_copy_op_get_done_bytes (preview));
+  g_autofree char *total = inf_ui_format_size (inf_copy_op_get_total_bytes (preview));
+  /* Translators: both are sizes */
+  g_autofree char *text = g_strdup_printf (_ ("Reading %s of %s…"), done, total);
+
+  if (preview == self->preview && inf_copy_op_get_total_bytes (preview) > 0)
+    show_status (self, text, FALSE);
+}
+
+static void
+on_previewed (InfCopyOp *preview, GVariant *reply, GError *error, gpointer user_data)
+{
+  g_autoptr (InfSoftwareRow) self = user_data;
+
+  if (preview != self->preview)
+    return;
+  g_clear_object (&self->preview);
+  if (!reply)
+    {
+      show_status (self, error->message, TRUE);
+      return;
+    }
+  g_autoptr (GVariant) dict = g_variant_get_child_value (reply, 0);
+  show_preview (self, dict);
+}
+
+static gboolean
+start_preview (gpointer user_data)
+{
+  InfSoftwareRow *self = user_data;
+
+  self->timeout_id = 0;
+  if (!inf_service_get_jobs (self->service))
+    return G_SOURCE_REMOVE;
+  self->preview = inf_copy_op_new (self->service);
+  g_signal_connect_object (self->preview, "changed", G_CALLBACK (on_progress), self, 0);
+  inf_copy_op_begin (self->preview, inf_service_get_jobs (self->service), "Preview",
+                     g_variant_new ("(@a{sv}s)", self->request, inf_copy_op_get_id (self->preview)),
+                     on_previewed, g_object_ref (self));
+  return G_SOURCE_REMOVE;
+}
+
+static void
+cancel_preview (InfSoftwareRow *self)
+{
+  g_clear_handle_id (&self->timeout_id, g_source_remove);
+  if (self->preview)
+    inf_copy_op_cancel (self->preview);
+  g_clear_object (&self->preview);
+  g_clear_pointer (&self->request, g_variant_unref);
+}
+
+static void
+inf_software_row_dispose (GObject *object)
+{
+  InfSoftwareRow *self = INF_SOFTWARE_ROW (object);
+
+  cancel_preview (self);
+  g_clear_object (&self->service);
+  g_clear_pointer (&self->rows, g_ptr_array_unref);
+  G_OBJECT_CLASS (inf_software_row_parent_class)->dispose (object);
+}
+
+static void
+inf_software_row_class_init (InfSoftwareRowClass *klass)
+{
+  G_OBJECT_CLASS (klass)->dispose = inf_software_row_dispose;
+}
+
+static void
+clear (InfSoftwareRow *self)
+{
+  for (guint i = 0; i < self->rows->len; i++)
+    adw_expander_row_remove (ADW_EXPANDER_ROW (self), self->rows->pdata[i]);
+  g_ptr_array_set_size (self->rows, 0);
+  adw_expander_row_set_enable_expansion (ADW_EXPANDER_ROW (self), FALSE);
+  show_status (self,
+               self->request ? _ ("Looking for the program’s software…")
+                             : _ ("The packages and libraries that the program needs"),
+               FALSE);
+}
+
+static void
+inf_software_row_init (InfSoftwareRow *self)
+{
+  self->rows = g_ptr_array_new ();
+  adw_preferences_row_set_use_markup (ADW_PREFERENCES_ROW (self), FALSE);
+  adw_preferences_row_set_title (ADW_PREFERENCES_ROW (self), _ ("Software to Send"));
+  inf_accessible_name_inner (GTK_WIDGET (self), GTK_TYPE_SWITCH, _ ("Software to Send"));
+  clear (self);
+}
+
+/* Leaves out the keys that don't affect the software, so that editing them costs nothing. */
+static GVariant *
+select_keys (GVariant *spec)
+{
+  static const char *const keys[]
+      = { "kind", "program", "args",        "commands",     "env",         "inputs",
+          "with", "image",   "no-software", "software-env", "working-dir", "home-dir" };
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_VARDICT);
+
+  for (guint i = 0; i < G_N_ELEMENTS (keys); i++)
+    {
+      g_autoptr (GVariant) value = g_variant_lookup_value (spec, keys[i], NULL);
+
+      if (value)
+        g_variant_builder_add (&builder, "{sv}", keys[i], value);
+    }
+  /* A job with additional programs is invalid without this key. */
+  g_variant_builder_add (&builder, "{sv}", "ranks", g_variant_new_uint32 (1));
+  return g_variant_ref_sink (g_variant_builder_end (&builder));
+}
+
+/* @spec is the job to describe, or %NULL while it is incomplete, hidden or offline. */
+void
+inf_software_row_set_request (InfSoftwareRow *self, InfService *service, GVariant *spec)
+{
+  g_autoptr (GVariant) request = spec ? select_keys (spec) : NULL;
+
+  if (request == self->request
+      || (request && self->request && g_variant_equal (request, self->request)))
+    return;
+  cancel_preview (self);
+  g_set_object (&self->service, service);
+  self->request = g_steal_pointer (&request);
+  clear (self);
+  if (self->request)
+    self->timeout_id = g_timeout_add (EDIT_DELAY_MS, start_preview, self);
+}

@@ -1,0 +1,10 @@
+#pragma once
+
+#include "libinfinity/inf-service.h"
+
+#include <adwaita.h>
+
+#define INF_TYPE_SOFTWARE_ROW (inf_software_row_get_type ())
+G_DECLARE_FINAL_TYPE (InfSoftwareRow, inf_software_row, INF, SOFTWARE_ROW, AdwExpanderRow)
+
+void inf_software_row_set_request (InfSoftwareRow *self, InfService *service, GVariant *spec);
