@@ -3,7 +3,7 @@
 #include "common/inf-base32.h"
 
 /* Serves the hash table to the ranks of jobs that were submitted from this node. A rank connects
- * to a port of its launcher, and the job network forwards the connection here:
+ * to a port of its submitter, and the job network forwards the connection here:
  *
  *   rank ── its host ══ link ══ InfJobNet ── a separate server for that job
  *

@@ -105,7 +105,7 @@ inf_host_lease_make_sandbox (InfHostLease *lease, InfSandboxConfig *config)
     return sandbox;
   for (guint i = 0; i < G_N_ELEMENTS (variables); i++)
     inf_sandbox_config_set_env (config, variables[i], PROXY_URL);
-  /* 10.77.0.1 is the sandbox that runs mpiexec and gives the job access to the DHT. List it
+  /* 10.77.0.1 is the submitter, which gives the job access to the DHT. List it
    * separately, because some programs ignore CIDR ranges. */
   inf_sandbox_config_set_env (config, "no_proxy", "localhost,127.0.0.1,10.77.0.1,10.77.0.0/16");
   /* A bare host has no certificates, so a software environment usually brings its own. */

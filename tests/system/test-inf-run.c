@@ -74,6 +74,16 @@ test_environment (void)
   more_threads = grid_call (grid, "oak", "run", "--nodes", "2", "--env", "OMP_NUM_THREADS=3",
                             "/usr/bin/nproc", NULL);
   g_assert_cmpstr (more_threads->out, ==, "3\n3\n");
+  g_autoptr (GridResult) argument
+      = grid_call (grid, "oak", "run", "--", "/bin/sh", "-c", "nproc", "-ntomp", "5", NULL);
+  g_assert_cmpstr (argument->out, ==, "5\n");
+  /* Each host has space for one rank of two slots, so the ranks must not share a host. */
+  grid_must (grid, "oak", "host", "set", "--slots", "3", NULL);
+  grid_must (grid, "elm", "host", "set", "--slots", "3", NULL);
+  g_autoptr (GridResult) cpus
+      = grid_call (grid, "oak", "run", "--wait", "-n", "2", "--cpus-per-rank", "2", "/bin/sh", "-c",
+                   "echo $(nproc) $OMPI_COMM_WORLD_LOCAL_SIZE", NULL);
+  g_assert_cmpstr (cpus->out, ==, "2 1\n2 1\n");
   /* Print a single line per rank, because lines from two ranks arrive in any order. */
   words = grid_call (grid, "oak", "run", "--nodes", "2", "--env", "WORDS=$HOME; a \"b\",c=\nd",
                      "--env", "NONE=", "--", "/bin/sh", "-c",

@@ -135,6 +135,9 @@ def conda(case):
     case.write("sim.py", SIMULATION)
     found = case.compare("-n 4 python3 sim.py", r"result .*", first=f"export CONDA_PREFIX={prefix} PATH={prefix}/bin:$PATH")
     assert re.fullmatch(rf"result 14 \S+ \('Open MPI', \(5, .*\) {prefix}", found[0]), found
+    case.write("app.py", "from mpi4py import MPI\nprint(f'app {MPI.COMM_WORLD.Get_attr(MPI.APPNUM)}')\n")
+    assert case.compare("-n 1 python3 app.py : -n 3 python3 app.py", r"app \d",
+                        first=f"export CONDA_PREFIX={prefix} PATH={prefix}/bin:$PATH") == ["app 0"] + ["app 1"] * 3
 
 
 def images(case):

@@ -481,6 +481,17 @@ test_ranks_go_to_few_and_cheap_hosts (void)
 }
 
 static void
+test_ranks_take_several_slots (void)
+{
+  assert_planned ((InfPlanRequest){ .ranks = 1, .cpus_per_rank = 3 }, "elm:3");
+  assert_planned ((InfPlanRequest){ .ranks = 3, .cpus_per_rank = 3 }, "elm:3 oak:6");
+  assert_planned ((InfPlanRequest){ .nodes = 2, .all_slots = TRUE, .cpus_per_rank = 3 },
+                  "elm:3 oak:6");
+  assert_planned ((InfPlanRequest){ .ranks = 8, .cpus_per_rank = 2 },
+                  "not enough free slots: 14 of 16 available; try -n 7");
+}
+
+static void
 test_hosts_are_chosen_by_name (void)
 {
   const char *const two[] = { "oak", "ash", NULL }, *const unknown[] = { "yew", NULL };
@@ -518,5 +529,6 @@ main (int argc, char **argv)
   ADD ("too-few-credits-reports-amounts", test_too_few_credits_reports_amounts);
   ADD ("enormous-prices-do-not-overflow", test_enormous_prices_do_not_overflow);
   g_test_add_func ("/plan/not-offered", test_a_program_that_nobody_offers_can_be_sent);
+  ADD ("ranks-take-several-slots", test_ranks_take_several_slots);
   return g_test_run ();
 }
