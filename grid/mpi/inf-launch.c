@@ -142,6 +142,19 @@ add_selector (GString *setup, const InfLaunchCommand *commands, guint n_commands
     }
 }
 
+/* Open MPI 5 puts its own directories first in LD_LIBRARY_PATH, but only on the other hosts. Ranks
+ * must load the same libraries everywhere. */
+static void
+add_library_path (GString *setup, const InfLaunch *launch)
+{
+  const char *path = g_environ_getenv ((char **)launch->software_env, "LD_LIBRARY_PATH");
+
+  if (launch->mpi->major == 4 || g_environ_getenv ((char **)launch->rank_env, "LD_LIBRARY_PATH"))
+    return;
+  add_word (setup, "-x");
+  add_word (g_string_append (setup, "LD_LIBRARY_PATH="), path ? path : "");
+}
+
 /* Adds @commands as a single application context of mpiexec. */
 static void
 add_context (GString *setup, const InfLaunch *launch, const InfLaunchCommand *commands,
@@ -151,6 +164,7 @@ add_context (GString *setup, const InfLaunch *launch, const InfLaunchCommand *co
   add_number (setup, count_ranks (commands, n_commands));
   for (const char *const *entry = launch->rank_env; entry && *entry; entry++)
     add_words (setup, (const char *[]){ "-x", *entry, NULL });
+  add_library_path (setup, launch);
   /* mpiexec has no way to quote a ":". */
   if (n_commands > 1 || (commands->args && g_strv_contains (commands->args, ":")))
     add_selector (setup, commands, n_commands);

@@ -62,7 +62,8 @@ test_debian_open_mpi_5_gets_one_context (void)
 {
   InfLaunch launch = make_launch (&inf_open_mpi_5, "/usr/bin/mpirun.openmpi");
 
-  assert_setup (&launch, 0, "*|-np|3|/infinity/tee|--select|1|=/w/a|=my file|2|=/w/b|");
+  assert_setup (&launch, 0,
+                "*|-np|3|-x|LD_LIBRARY_PATH=|/infinity/tee|--select|1|=/w/a|=my file|2|=/w/b|");
   launch.launcher = "/conda/bin/mpirun";
   assert_setup (&launch, 0, "*|/w/a|my file|:|*|/w/b|");
 }
