@@ -161,7 +161,8 @@ search_dirs (InfLoader *self, const Object *object, const char *dirs, const char
 
       g_string_append_len (g_string_truncate (path, 0), dirs, (gssize)length);
       expand_origin (path, object);
-      g_string_append (g_string_append (path, length > 0 ? "/" : "./"), name);
+      g_string_append (path, length > 0 ? "/" : "./");
+      g_string_append (path, name);
       if (is_loadable (self, object, path->str))
         return g_strdup (path->str);
       if (!*(dirs += length))

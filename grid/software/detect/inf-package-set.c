@@ -127,6 +127,11 @@ is_used_dependency (const InfPackage *package, const InfPackage *dependency)
   if (g_str_has_prefix (dependency->name, "gfortran") && g_str_has_prefix (package->name, "lib")
       && !g_str_has_suffix (package->name, "-dev"))
     return FALSE;
+  /* UCX's optional plugins for AMD GPUs need LLVM, which is four times the size of all the rest. */
+  if (g_str_has_prefix (package->name, "libucx")
+      && (g_str_has_prefix (dependency->name, "libamdhip")
+          || g_str_has_prefix (dependency->name, "libhsa")))
+    return FALSE;
   return !g_strv_contains (unused_packages, dependency->name);
 }
 

@@ -149,7 +149,9 @@ test_plain_program_needs_no_mpi (Fixture *f, gconstpointer data)
   f->spec->internet = g_strdup ("example.org");
   find (f, "@/home/work/a");
   assert_sent (f, f->software->launcher);
-  assert_sent (f, "/etc/ssl/certs/ca-certificates.crt !/etc/ssl/private !/usr/bin/ssh");
+  assert_sent (f, "!/etc/ssl/private !/usr/bin/ssh");
+  if (g_file_test ("/etc/ssl/certs/ca-certificates.crt", G_FILE_TEST_EXISTS))
+    assert_sent (f, "/etc/ssl/certs/ca-certificates.crt");
 }
 
 static void
