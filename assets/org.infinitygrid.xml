@@ -439,6 +439,23 @@
       <arg name="limit" type="u" direction="in"/>
       <arg name="leases" type="aa{sv}" direction="out"/>
     </method>
+    <!-- Returns the cached software: the environments of hosted jobs, then this node's unpacked
+         images, each most recently used first. An entry has:
+           id s          a hash, in hexadecimal
+           kind s        layer (over this machine's /usr), root, partial or image
+           origin s      the submitter's name, or the path of an image's archive
+           files u       the number of files
+           size-bytes t  its disk space, including files that it shares with other entries
+           used-unix x   when a job last started with it
+           in-use b      whether a job is using it -->
+    <method name="ListCache">
+      <arg name="entries" type="aa{sv}" direction="out"/>
+    </method>
+    <!-- Removes the cached software that is not in use. KEPT counts the remaining entries. -->
+    <method name="ClearCache">
+      <arg name="freed_bytes" type="t" direction="out"/>
+      <arg name="kept" type="u" direction="out"/>
+    </method>
     <signal name="RequestAdded">
       <arg name="request" type="a{sv}"/>
     </signal>

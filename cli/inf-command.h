@@ -75,6 +75,7 @@ extern const InfCommand inf_commands_peers[];
 extern const InfCommand inf_commands_away[];
 extern const InfCommand inf_commands_host[];
 extern const InfCommand inf_commands_sharing[];
+extern const InfCommand inf_commands_cache[];
 extern const InfCommand inf_commands_run[];
 extern const InfCommand inf_commands_tasks[];
 extern const InfCommand inf_commands_jobs[];

@@ -3,6 +3,7 @@ cli_src = files(
   'chat/inf-chat-console.c',
   'chat/inf-chat-text.c',
   'commands/inf-cmd-away.c',
+  'commands/inf-cmd-cache.c',
   'commands/inf-cmd-chat.c',
   'commands/inf-cmd-credits.c',
   'commands/inf-cmd-daemon.c',

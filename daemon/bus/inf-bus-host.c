@@ -352,6 +352,7 @@ inf_bus_host_new (InfNode *node)
   g_signal_connect_object (node, "state-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "capacity-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (on_grid_changed), skeleton, 0);
+  inf_bus_cache_watch (node, G_DBUS_INTERFACE_SKELETON (skeleton));
   on_grid_changed (node, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

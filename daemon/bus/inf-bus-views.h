@@ -21,6 +21,7 @@ GDBusInterfaceSkeleton *inf_bus_credits_new (InfNode *node);
 GDBusInterfaceSkeleton *inf_bus_table_new (InfNode *node);
 GDBusInterfaceSkeleton *inf_bus_web_new (InfWeb *web);
 
+void inf_bus_cache_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton);
 void inf_bus_peers_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton);
 void inf_bus_search_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton);
 

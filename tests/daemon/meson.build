@@ -34,8 +34,8 @@ node_fixture = static_library('node-fixture', 'node-fixture.c', dependencies: da
 node_env = test_env
 node_env.set('INFINITY_LIBEXEC_DIR', meson.project_build_root() / 'grid')
 node_env.set('INFINITY_DATA_DIR', meson.project_build_root())
-foreach path : ['bus/inf-bus-credits', 'bus/inf-bus-files', 'bus/inf-bus-host', 'bus/inf-bus-identity',
-    'bus/inf-bus-jobs', 'bus/inf-bus-resources', 'bus/inf-bus-results']
+foreach path : ['bus/inf-bus-cache', 'bus/inf-bus-credits', 'bus/inf-bus-files', 'bus/inf-bus-host',
+    'bus/inf-bus-identity', 'bus/inf-bus-jobs', 'bus/inf-bus-resources', 'bus/inf-bus-results']
   name = fs.name(path)
   few = name in ['inf-bus-host', 'inf-bus-results'] ? ['namespaces'] : []
   test(name,

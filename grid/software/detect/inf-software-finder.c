@@ -104,6 +104,12 @@ inf_software_finder_unref (InfSoftwareFinder *self)
     g_atomic_rc_box_release_full (self, clear);
 }
 
+const char *
+inf_software_finder_get_cache_dir (InfSoftwareFinder *self)
+{
+  return self->cache_dir;
+}
+
 static InfDpkg *
 ref_current_dpkg (InfSoftwareFinder *self)
 {

@@ -1,0 +1,90 @@
+#include "libinfinity/inf-client.h"
+#include "cli/inf-command.h"
+#include "cli/inf-list.h"
+#include "cli/inf-quantity.h"
+#include "cli/inf-terminal.h"
+
+/* The daemon may have to read or remove a million files. */
+#define TIMEOUT_MS (10 * 60 * 1000)
+
+static const InfColumn columns[] = {
+  { "id", "ID", INF_CELL_ID },
+  { "kind", "KIND", INF_CELL_TEXT },
+  { "origin", "FROM", INF_CELL_TEXT },
+  { "files", "FILES", INF_CELL_NUMBER },
+  { "size-bytes", "SIZE", INF_CELL_SIZE },
+  { "used-unix", "USED", INF_CELL_TIME },
+  { "in-use", "ACTIVE", INF_CELL_YES_NO },
+  { NULL },
+};
+
+static InfDBusHost1 *
+get_host (InfClient *client, GError **error)
+{
+  InfDBusHost1 *host = client ? inf_client_get_host (client, error) : NULL;
+
+  if (host)
+    g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (host), TIMEOUT_MS);
+  return host;
+}
+
+static int
+run_cache (char **arguments, GError **error)
+{
+  g_autoptr (GVariant) entries = NULL;
+  int status;
+
+  if (!inf_list_begin (columns, &status, error))
+    return status;
+  g_autoptr (InfClient) client = inf_client_connect (error);
+  InfDBusHost1 *host = get_host (client, error);
+  if (!host || !inf_dbus_host1_call_list_cache_sync (host, &entries, NULL, error))
+    return INF_EXIT_FAILURE;
+  return inf_list_print (columns, "id", entries, "The software cache is empty.", error);
+}
+
+static int
+run_clear (char **arguments, GError **error)
+{
+  g_autoptr (InfClient) client = inf_client_connect (error);
+  InfDBusHost1 *host = get_host (client, error);
+  guint64 freed_bytes;
+  guint n_kept;
+
+  if (!host || !inf_dbus_host1_call_clear_cache_sync (host, &freed_bytes, &n_kept, NULL, error))
+    return INF_EXIT_FAILURE;
+  g_autofree char *freed = inf_quantity_format_size (freed_bytes);
+  if (n_kept == 0)
+    inf_terminal_message ("freed %s", freed);
+  else
+    inf_terminal_message ("freed %s; kept %u %s that jobs are using", freed, n_kept,
+                          n_kept == 1 ? "entry" : "entries");
+  return INF_EXIT_SUCCESS;
+}
+
+static const GOptionEntry options[] = {
+  INF_LIST_ENTRIES,
+  G_OPTION_ENTRY_NULL,
+};
+
+const InfCommand inf_commands_cache[] = {
+  { .name = "cache",
+    .summary = "List the software that this node has cached",
+    .details = "A host keeps the software of its jobs within its disk limit, and evicts the least "
+               "recently used. The size of an entry includes files that it shares with others. "
+               "KIND is one of:\n"
+               "\n"
+               "  layer    the files that a job needs in addition to this machine's /usr\n"
+               "  root     a job's whole root file system\n"
+               "  partial  an unfinished download\n"
+               "  image    an image that you used with --image, unpacked",
+    .examples = "infinity cache\n"
+                "infinity cache --json",
+    .options = options,
+    .run = run_cache },
+  { .name = "cache clear",
+    .summary = "Remove the cached software that no job is using",
+    .examples = "infinity cache clear",
+    .run = run_clear },
+  { NULL },
+};
