@@ -78,5 +78,5 @@ inf_stored_manifest_get (InfStore *store, const InfJobObject *object, GError **e
 {
   g_autoptr (GBytes) bytes = map_object (store, object, error);
 
-  return bytes ? inf_manifest_decode (bytes, error) : NULL;
+  return bytes ? inf_manifest_decode_shared (bytes, object->sha256, error) : NULL;
 }

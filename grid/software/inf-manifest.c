@@ -22,6 +22,10 @@ typedef struct __attribute__ ((packed))
   guint8 sha256[INF_SHA256_SIZE_BYTES];
 } Record;
 
+/* Maps an id to its manifest, without holding a reference. */
+static GHashTable *shared;
+static GMutex shared_lock;
+
 InfManifest *
 inf_manifest_new (const char *arch, const char *release)
 {
@@ -46,8 +50,13 @@ inf_manifest_ref (InfManifest *manifest)
 void
 inf_manifest_unref (InfManifest *manifest)
 {
-  if (!manifest || !g_atomic_ref_count_dec (&manifest->ref_count))
+  if (!manifest)
     return;
+  g_autoptr (GMutexLocker) locker = manifest->shared_id ? g_mutex_locker_new (&shared_lock) : NULL;
+  if (!g_atomic_ref_count_dec (&manifest->ref_count))
+    return;
+  if (manifest->shared_id)
+    g_hash_table_remove (shared, manifest->shared_id);
   g_array_unref (manifest->entries);
   g_free (manifest->arch);
   g_free (manifest->release);
@@ -429,4 +438,30 @@ inf_manifest_decode (GBytes *bytes, GError **error)
   for (const char **path = paths; *path; path++)
     inf_manifest_add_mount_point (manifest, *path);
   return validate (manifest, error) ? g_steal_pointer (&manifest) : NULL;
+}
+
+/**
+ * inf_manifest_decode_shared:
+ * @id: the SHA-256 of @bytes, which the caller has verified
+ *
+ * Like inf_manifest_decode(), but many jobs with the same environment get the same copy in memory.
+ */
+InfManifest *
+inf_manifest_decode_shared (GBytes *bytes, const guint8 id[INF_SHA256_SIZE_BYTES], GError **error)
+{
+  g_autoptr (GBytes) key = g_bytes_new (id, INF_SHA256_SIZE_BYTES);
+  g_autoptr (InfManifest) decoded = inf_manifest_decode (bytes, error);
+
+  if (!decoded)
+    return NULL;
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&shared_lock);
+  if (!shared)
+    shared
+        = g_hash_table_new_full (g_bytes_hash, g_bytes_equal, (GDestroyNotify)g_bytes_unref, NULL);
+  InfManifest *known = g_hash_table_lookup (shared, key);
+  if (known)
+    return inf_manifest_ref (known);
+  decoded->shared_id = g_steal_pointer (&key);
+  g_hash_table_insert (shared, decoded->shared_id, decoded);
+  return g_steal_pointer (&decoded);
 }

@@ -67,6 +67,7 @@ typedef struct
 
   /*< private >*/
   GStringChunk *strings;
+  GBytes *shared_id; /* set by inf_manifest_decode_shared() */
   gatomicrefcount ref_count;
 } InfManifest;
 
@@ -85,5 +86,7 @@ char *inf_manifest_dup_local_release (void);
 
 GBytes *inf_manifest_encode (const InfManifest *manifest);
 InfManifest *inf_manifest_decode (GBytes *bytes, GError **error);
+InfManifest *inf_manifest_decode_shared (GBytes *bytes, const guint8 id[INF_SHA256_SIZE_BYTES],
+                                         GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfManifest, inf_manifest_unref)

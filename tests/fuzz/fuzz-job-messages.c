@@ -1,5 +1,6 @@
 #include "common/inf-wire.h"
 #include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-software-request.h"
 
 /* The first byte selects the decoder. Any accepted message must survive re-encoding. */
 
@@ -45,6 +46,8 @@ try_control (GBytes *bytes)
   InfLeaseBrowse browse;
   InfSlotReservation reservation;
   InfSlotOffer offer;
+  InfSoftwareRequest software;
+  InfJobObject pack;
   guint8 id[INF_LEASE_ID_SIZE_BYTES];
 
   if (inf_lease_payload_decode (&payload, bytes, INF_KIND_LEASE_PAY, NULL))
@@ -57,6 +60,9 @@ try_control (GBytes *bytes)
     inf_lease_stopped_clear (&stopped);
   if (inf_lease_browse_decode (&browse, bytes, NULL))
     inf_lease_browse_clear (&browse);
+  if (inf_software_request_decode (&software, bytes, NULL))
+    inf_software_request_clear (&software);
+  inf_software_reply_decode (&pack, bytes, NULL);
   inf_slot_reservation_decode (&reservation, bytes, NULL);
   inf_slot_offer_decode (&offer, bytes, NULL);
   if (inf_lease_status_decode (&status, bytes, NULL))

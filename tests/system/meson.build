@@ -137,6 +137,9 @@ test('grid-software-large', software_test,
   args: [meson.project_build_root(), 'lammps', 'fortran_with_lapack', 'python_with_numpy', 'r_with_rmpi', 'conda', 'images'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
+test('grid-software-transfer', find_program('test-software-transfer.py'), args: meson.project_build_root(),
+  suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs)
+
 # LAMMPS, HPCC, MrBayes and other real programs, if they are installed.
 test('grid-programs', find_program('test-programs.py'), args: meson.project_build_root(), suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs)

@@ -324,6 +324,19 @@ test_failed_check_names_the_host (void)
 }
 
 static void
+test_host_without_space_is_replaced (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_STAGING);
+  assert_actions (job_fixture_emit_text (&f, INF_JOB_EVENT_STAGE_FAILED, "ash", INF_ERROR_REFUSED,
+                                         "not enough disk space"),
+                  "release oak ash");
+  g_assert_cmpuint (inf_job_get_excluded (f.job)->len, ==, 1);
+}
+
+static void
 test_every_step_has_a_deadline (void)
 {
   static const char *const reasons[] = {
@@ -553,6 +566,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job/collect-error-on-host", test_collect_error_on_host_fails_the_attempt);
   g_test_add_func ("/job/local-failure", test_local_failure_blames_no_host);
   g_test_add_func ("/job/failed-check", test_failed_check_names_the_host);
+  g_test_add_func ("/job/host-without-space", test_host_without_space_is_replaced);
   g_test_add_func ("/job/deadlines", test_every_step_has_a_deadline);
   g_test_add_func ("/job/progress-prevents-timeout", test_progress_prevents_timeout);
   g_test_add_func ("/job/restart", test_restart_replans_or_resumes);

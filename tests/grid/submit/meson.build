@@ -1,4 +1,5 @@
-foreach path : ['inf-ignore-file', 'inf-job-log', 'inf-job-snapshot', 'inf-job-stdin', 'plan/inf-plan', 'plan/inf-schedule']
+foreach path : ['inf-ignore-file', 'inf-job-log', 'inf-job-snapshot', 'inf-job-stdin', 'inf-software-upload',
+    'plan/inf-plan', 'plan/inf-schedule']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: grid_submit_dep),

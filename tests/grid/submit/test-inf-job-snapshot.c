@@ -463,6 +463,35 @@ test_damage_is_an_error (Fixture *fixture, gconstpointer data)
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
 }
 
+static void
+test_software_is_saved (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfManifest) manifest = inf_manifest_new ("riscv64", "debian-13");
+  g_autoptr (GBytes) plain = take (fixture, NULL);
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (plain, NULL);
+
+  inf_manifest_add (manifest, &(InfManifestEntry){ .path = "/opt/sim", .size_bytes = 5 });
+  g_assert_true (inf_manifest_finish (manifest, NULL));
+  g_autoptr (InfSoftware) software = inf_software_new (manifest);
+  inf_software_add_part (software, INF_SOFTWARE_PART_PACKAGE, "sim", "1.0")->size_bytes = 5;
+  software->launcher = g_strdup ("/opt/\xff/mpiexec");
+  software->env = g_environ_setenv (software->env, "PATH", "/opt", TRUE);
+  g_assert_true (
+      inf_job_snapshot_set_software (snapshot, software, fixture->store, fixture->pins, NULL));
+
+  g_autoptr (GBytes) bytes = inf_job_snapshot_encode (snapshot);
+  g_autoptr (InfJobSnapshot) one = inf_job_snapshot_decode (bytes, NULL);
+  g_autoptr (InfJobSnapshot) other = inf_job_snapshot_decode (bytes, NULL);
+  g_assert_true (inf_job_snapshot_load_software (one, fixture->store, NULL));
+  g_assert_true (inf_job_snapshot_load_software (other, fixture->store, NULL));
+  g_assert_true (one->software->manifest == other->software->manifest);
+  g_assert_nonnull (inf_manifest_lookup (one->software->manifest, "/opt/sim"));
+  g_assert_cmpstr (one->software->launcher, ==, software->launcher);
+  g_assert_cmpstrv (one->software->env, software->env);
+  g_assert_null (one->software->content_dir);
+  g_assert_cmpstr (((InfSoftwarePart *)one->software->parts->pdata[0])->version, ==, "1.0");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -486,6 +515,7 @@ main (int argc, char **argv)
   ADD ("linked-program", test_a_linked_program_is_at_its_real_path);
   ADD ("linked-directories", test_linked_directories_have_both_names);
   ADD ("software", test_software_is_not_sent_twice);
+  ADD ("saved-software", test_software_is_saved);
   ADD ("input-and-program", test_an_input_cannot_replace_the_program);
   ADD ("cancel", test_copying_can_be_cancelled);
   ADD ("damage", test_damage_is_an_error);

@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+"""Checks how a job's software gets into the hosts' caches. The hosts share the submitter's /usr, so
+only the directories that the jobs add with --with travel.
+
+usage: test-software-transfer.py BUILD-DIR"""
+
+import hashlib
+import json
+import os
+import pathlib
+import sys
+import time
+
+sys.dont_write_bytecode = True
+from program_cases import SUBMITTER, LabGrid
+
+MB = 1000 * 1000
+TIMEOUT_S = 60
+
+
+def make_software(lab, name, size_bytes):
+    """Returns a directory of small files that don't compress, and the arguments of a job that prints
+    their checksum."""
+    directory = pathlib.Path(lab.directory, name)
+    directory.mkdir()
+    for number in range(100):
+        (directory / f"{number:02}").write_bytes(os.urandom(size_bytes // 100))
+    return directory, f"--with {directory} /bin/sh -c 'cat {directory}/* | sha256sum'"
+
+
+def checksum(directory):
+    return hashlib.sha256(b"".join(path.read_bytes() for path in sorted(directory.iterdir()))).hexdigest()
+
+
+def type_on(lab, host, line):
+    return lab.on(host, "sh", "-ec", f"cd; infinity() {{ {lab.infinity} \"$@\"; }}; {line}")
+
+
+def count_received(lab, host):
+    lines = pathlib.Path(f"/proc/{lab.pids[host]}/net/dev").read_text(encoding="utf-8").splitlines()[2:]
+    return sum(int(line.split(":")[1].split()[0]) for line in lines if "lo:" not in line)
+
+
+def wait_until(what, condition):
+    deadline = time.monotonic() + TIMEOUT_S
+    while not condition():
+        assert time.monotonic() < deadline, f"timed out waiting until {what}"
+        time.sleep(0.05)
+
+
+def content_is_downloaded_once(lab):
+    """Concurrent jobs, repeated jobs and other submitters all use the first download."""
+    directory, job = make_software(lab, "once", 40 * MB)
+    before = count_received(lab, "ash")
+    printed = type_on(lab, SUBMITTER, f"infinity run -q -N 2 {job} & infinity run -q -N 2 {job}; wait $!")
+    assert printed.count(checksum(directory)) == 4, printed
+    first = count_received(lab, "ash")
+    assert 40 * MB < first - before < 70 * MB, first - before
+    for submitter in (SUBMITTER, "elm"):
+        assert checksum(directory) in type_on(lab, submitter, f"infinity run --host ash {job}")
+    assert count_received(lab, "ash") - first < 5 * MB
+    wait_until("the packs are removed", lambda: not any(
+        type_on(lab, host, "find $INFINITY_HOME/objects -type f -size +1M") for host in lab.hosts))
+
+
+def disk_limit_is_kept(lab):
+    type_on(lab, "elm", "infinity host set --disk 25M")
+    directory, job = make_software(lab, "large", 30 * MB)
+    before = count_received(lab, "elm")
+    assert "not enough disk space" in type_on(lab, SUBMITTER, f"! infinity run --host elm {job} 2>&1")
+    assert checksum(directory) in type_on(lab, SUBMITTER, f"infinity run -n 1 --host elm,ash {job}")
+    assert count_received(lab, "elm") - before < 5 * MB
+    # Each of these jobs has to evict the software of an earlier one.
+    for name in ("a", "b"):
+        directory, job = make_software(lab, name, 10 * MB)
+        assert checksum(directory) in type_on(lab, SUBMITTER, f"infinity run --host elm {job}")
+    type_on(lab, SUBMITTER, "head -c 20M /dev/urandom >input; infinity run --host elm --input input /bin/true")
+    assert int(type_on(lab, "elm", "du -sk $INFINITY_HOME/software").split()[0]) < 5 * 1024
+    type_on(lab, "elm", "infinity host set --disk 1G")
+
+
+def queued_jobs_survive_a_restart(lab):
+    """The job whose software has changed in the meantime fails."""
+    for host in lab.hosts[1:]:
+        type_on(lab, host, "infinity host stop")
+    directories = {}
+    for name in ("kept", "changed"):
+        directories[name], job = make_software(lab, name, MB)
+        type_on(lab, SUBMITTER, f"infinity submit --name {name} --retries 2 {job}")
+    type_on(lab, SUBMITTER, "infinity daemon stop; infinity daemon start")
+    (directories["changed"] / "17").write_bytes(bytes(MB // 100))
+    type_on(lab, "ash", "infinity host start")
+    assert checksum(directories["kept"]) in type_on(lab, SUBMITTER, "infinity job wait kept; infinity job log kept")
+    printed = type_on(lab, SUBMITTER, "! infinity job wait changed 2>&1")
+    assert f"'{directories['changed']}/17' is part of the job's software, but it changed" in printed, printed
+    assert "cost 0 credits" in printed, printed
+
+
+def main():
+    cases = [content_is_downloaded_once, disk_limit_is_kept, queued_jobs_survive_a_restart]
+    print(f"1..{len(cases)}")
+    with LabGrid(sys.argv[1], n_hosts=3, policy=["--slots", "2"]) as lab:
+        for number, case in enumerate(cases, 1):
+            case(lab)
+            print(f"ok {number} {case.__name__}", flush=True)
+
+
+if __name__ == "__main__":
+    main()
