@@ -63,6 +63,7 @@ def run_cases(needs):
     the file without which it is skipped, and the package that provides the file."""
     cases = [case for case in needs if case.__name__ in sys.argv[2:] or not sys.argv[2:]]
     os.environ["PATH"] = "/usr/bin:/usr/sbin"  # Debian's python3, which has mpi4py
+    os.environ.pop("PYTHONUNBUFFERED", None)  # it would mix the words of several ranks
     print(f"1..{len(sys.argv[2:]) or len(cases)}")
     with LabGrid(sys.argv[1], n_hosts=3, bare=True, policy=["--slots", "2"]) as lab:
         for number, case in enumerate(cases, 1):
