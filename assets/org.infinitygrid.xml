@@ -618,7 +618,8 @@
            variables as    the NAME=VALUE entries that the job gets from the submitter
            inputs aa{sv}   the inputs, and programs outside them that are not part of the software:
                            path s, files u, size-bytes t
-           skipped as      as for Submit -->
+           skipped as      as for Submit
+           unsent as       local files that the arguments name, but that the job won't have -->
     <method name="Preview">
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="copy" type="s" direction="in"/>

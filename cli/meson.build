@@ -45,6 +45,7 @@ cli_src = files(
   'inf-passphrase.c',
   'inf-progress.c',
   'inf-quantity.c',
+  'job/inf-path-warnings.c',
   'job/inf-run-input.c',
   'job/inf-software-request.c',
   'inf-signal-trap.c',

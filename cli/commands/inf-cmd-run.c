@@ -7,6 +7,7 @@
 #include "cli/job/inf-job-request.h"
 #include "cli/job/inf-job-review.h"
 #include "cli/job/inf-job-watch.h"
+#include "cli/job/inf-path-warnings.h"
 #include "cli/inf-help.h"
 #include "cli/inf-list.h"
 #include "cli/inf-quantity.h"
@@ -55,24 +56,6 @@ hint_at_file (const char *program)
                           program, program);
 }
 
-/* Warns if an argument names a local file. Cluster users expect a shared file system, but files
- * are sent to hosts only on request. */
-static void
-hint_at_inputs (char **arguments)
-{
-  for (; !opt.inputs && !inf_list_options.is_quiet && *arguments; arguments++)
-    {
-      if (g_str_equal (*arguments, ":"))
-        return;
-      if (g_path_is_absolute (*arguments) || !g_file_test (*arguments, G_FILE_TEST_IS_REGULAR))
-        continue;
-      inf_terminal_message ("The local file '%s' is not sent to the hosts. Add '--input .' to send "
-                            "the current directory.",
-                            *arguments);
-      return;
-    }
-}
-
 static gboolean
 refuse_batch_job (GVariant *spec, GError **error)
 {
@@ -109,7 +92,6 @@ build_program_spec (char **arguments, GError **error)
     return NULL;
   if (!strchr (arguments[0], '/'))
     hint_at_file (arguments[0]);
-  hint_at_inputs (arguments + 1);
   return g_steal_pointer (&spec);
 }
 
@@ -421,7 +403,7 @@ run_run (char **arguments, GError **error)
   g_autoptr (GVariant) spec = build_spec (arguments, &client, &task, error);
   gboolean reads_input = TRUE, must_wait = FALSE;
 
-  if (!spec)
+  if (!spec || (!task && !inf_path_warnings_print (client, spec, error)))
     return INF_EXIT_FAILURE;
   if (opt_dry_run)
     return run_dry (client, spec, error);
@@ -447,7 +429,7 @@ run_submit (char **arguments, GError **error)
   /* A submitted job always waits for hosts, because no user is watching to retry it. */
   opt.is_waiting = TRUE;
   spec = build_spec (arguments, &client, &task, error);
-  if (!spec)
+  if (!spec || (!task && !inf_path_warnings_print (client, spec, error)))
     return INF_EXIT_FAILURE;
   if (opt_dry_run)
     return run_dry (client, spec, error);

@@ -129,7 +129,7 @@ show_preview (InfSoftwareRow *self, GVariant *preview)
       = g_variant_lookup_value (preview, "software", G_VARIANT_TYPE_VARDICT);
   g_autoptr (GVariant) parts = g_variant_lookup_value (preview, "parts", G_VARIANT_TYPE ("aa{sv}"));
   g_autoptr (GString) summary = g_string_new (NULL);
-  g_autofree const char **warnings = NULL;
+  g_autofree const char **warnings = NULL, **unsent = NULL;
   guint64 size_bytes = 0;
 
   if (!software)
@@ -145,6 +145,14 @@ show_preview (InfSoftwareRow *self, GVariant *preview)
   g_variant_lookup (software, "warnings", "^a&s", &warnings);
   for (const char **warning = warnings; warning && *warning; warning++)
     g_string_append_printf (summary, "\n%s", *warning);
+  g_variant_lookup (preview, "unsent", "^a&s", &unsent);
+  if (unsent && unsent[0])
+    {
+      g_string_append_c (summary, '\n');
+      /* Translators: %s is a file name */
+      g_string_append_printf (summary, _ ("“%s” is not sent. Add it if the program reads it."),
+                              unsent[0]);
+    }
   show_status (self, summary->str, FALSE);
   adw_expander_row_set_enable_expansion (ADW_EXPANDER_ROW (self), TRUE);
   /* Enabling the expansion also expands the row. */

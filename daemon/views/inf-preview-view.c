@@ -1,5 +1,6 @@
 #include "daemon/views/inf-views.h"
 
+#include "common/inf-unsent-arguments.h"
 #include "grid/submit/inf-input-scan.h"
 #include "grid/submit/inf-job-software.h"
 
@@ -130,6 +131,25 @@ describe_inputs (const InfJobSpec *spec, const InfInputScan *scan)
   return g_variant_builder_end (&builder);
 }
 
+/* Lists the local files that the arguments name, but that are neither inputs nor software. */
+static GVariant *
+describe_unsent (const InfJobSpec *spec, const InfSoftware *software)
+{
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_STRING_ARRAY);
+  g_autoptr (GVariant) dictionary = g_variant_ref_sink (inf_job_spec_to_dictionary (spec));
+  const char *working_dir = inf_job_spec_get_working_dir (spec);
+  g_auto (GStrv) names = inf_unsent_arguments_list (dictionary, working_dir);
+
+  for (char **name = names; *name; name++)
+    {
+      g_autofree char *path = g_canonicalize_filename (*name, working_dir);
+
+      if (!software || !inf_manifest_resolve (software->manifest, path))
+        g_variant_builder_add (&builder, "s", *name);
+    }
+  return g_variant_builder_end (&builder);
+}
+
 /**
  * inf_view_describe_preview:
  * @copy: reports the progress of hashing, and can cancel it
@@ -159,5 +179,6 @@ inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec, In
   g_variant_dict_insert_value (&dict, "variables", describe_variables (spec, software));
   g_variant_dict_insert_value (&dict, "inputs", describe_inputs (spec, scan));
   g_variant_dict_insert_value (&dict, "skipped", inf_view_describe_skipped (scan->skipped));
+  g_variant_dict_insert_value (&dict, "unsent", describe_unsent (spec, software));
   return g_variant_ref_sink (g_variant_dict_end (&dict));
 }

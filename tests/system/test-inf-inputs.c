@@ -184,6 +184,13 @@ test_paths_are_the_submitters (void)
 }
 
 static void
+test_unsent_arguments_are_reported (void)
+{
+  grid_assert_prints (grid, "touch a b; infinity run -q -i a /bin/true a --mesh=b /bin/sh",
+                      "Warning: 'b' is not sent to the hosts. *");
+}
+
+static void
 test_outside_outputs_stay_in_the_result (void)
 {
   grid_write_script (grid, "spread",
@@ -238,6 +245,7 @@ add_tests (void)
   g_test_add_func ("/inputs/output-links", test_links_keep_their_targets);
   g_test_add_func ("/inputs/skipped", test_skipped_inputs_are_reported);
   g_test_add_func ("/inputs/paths", test_paths_are_the_submitters);
+  g_test_add_func ("/inputs/unsent", test_unsent_arguments_are_reported);
   g_test_add_func ("/inputs/outside-outputs", test_outside_outputs_stay_in_the_result);
   g_test_add_func ("/inputs/outside-checkpoint", test_a_checkpoint_may_be_outside);
   g_test_add_func ("/inputs/retry", test_a_retry_has_the_same_inputs_and_checkpoint_times);

@@ -117,7 +117,7 @@ test_passes_options (Fixture *fixture, gconstpointer data)
                             .is_waiting = TRUE };
   g_autoptr (GVariant) spec = build (&options, NULL, fixture->program, "--input", "x", "-n", NULL);
   g_autofree char *program = g_strdup_printf ("'%s'", fixture->program);
-  g_autofree char *staged = g_strdup_printf ("[('numbers.txt', '%s')]", fixture->numbers);
+  g_autofree char *staged = g_strdup_printf ("[('%s', '%s')]", fixture->numbers, fixture->numbers);
 
   assert_key (spec, "program", program);
   assert_key (spec, "args", "['--input', 'x', '-n']");
@@ -179,9 +179,9 @@ test_stages_folders_and_other_names (Fixture *fixture, gconstpointer data)
   g_autofree char *top = g_strconcat (fixture->dir, "=.", NULL);
   char *inputs[] = { fixture->dir, renamed, top, NULL };
   InfJobOptions options = { .retries = -1, .inputs = inputs };
-  g_autofree char *base = g_path_get_basename (fixture->dir);
-  g_autofree char *staged = g_strdup_printf ("[('%s', '%s'), ('mesh/1.dat', '%s'), ('.', '%s')]",
-                                             base, fixture->dir, fixture->numbers, fixture->dir);
+  g_autofree char *staged
+      = g_strdup_printf ("[('%s', '%s'), ('mesh/1.dat', '%s'), ('.', '%s')]", fixture->dir,
+                         fixture->dir, fixture->numbers, fixture->dir);
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) spec = build (&options, &error, "true", NULL);
 
@@ -224,7 +224,8 @@ test_refuses_two_inputs_of_one_name (Fixture *fixture, gconstpointer data)
   g_autofree char *below = g_build_filename (fixture->dir, "below", NULL);
   g_autofree char *other = g_build_filename (below, "numbers.txt", NULL);
   char *same[] = { fixture->numbers, fixture->numbers, NULL };
-  char *different[] = { fixture->numbers, other, NULL };
+  g_autofree char *renamed = g_strconcat (other, "=", fixture->numbers, NULL);
+  char *different[] = { fixture->numbers, renamed, NULL };
   InfJobOptions options = { .retries = -1, .inputs = same };
   g_autoptr (GVariant) spec = build (&options, NULL, "true", NULL);
   g_autoptr (GVariant) inputs = g_variant_lookup_value (spec, "inputs", NULL);

@@ -1,0 +1,87 @@
+#include "cli/job/inf-path-warnings.h"
+
+#include "cli/inf-copy-call.h"
+#include "cli/inf-list.h"
+#include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
+#include "common/inf-job-folder.h"
+#include "common/inf-unsent-arguments.h"
+
+#include <stdlib.h>
+
+#define MAX_NAMED 5
+
+/* Only infinityd knows which files are part of the software. */
+static char **
+query_unsent (InfClient *client, GVariant *spec, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
+  g_autoptr (GVariant) reply
+      = jobs ? inf_copy_call (client, jobs, "Preview",
+                              g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
+                              !inf_list_options.is_quiet && inf_terminal_is_stderr (), error)
+             : NULL;
+  g_autoptr (GVariant) preview = reply ? g_variant_get_child_value (reply, 0) : NULL;
+  char **unsent = NULL;
+
+  if (preview && !g_variant_lookup (preview, "unsent", "^as", &unsent))
+    unsent = g_new0 (char *, 1);
+  return unsent;
+}
+
+static void
+print_unsent (char **unsent)
+{
+  g_autoptr (GString) names = g_string_new (NULL);
+  guint n = g_strv_length (unsent);
+
+  for (guint i = 0; i < MIN (n, MAX_NAMED); i++)
+    {
+      g_autofree char *safe = inf_text_make_safe (unsent[i]);
+
+      g_string_append_printf (names, "%s'%s'", i > 0 ? ", " : "", safe);
+    }
+  if (n > MAX_NAMED)
+    g_string_append_printf (names, " and %u more", n - MAX_NAMED);
+  if (n > 0)
+    inf_terminal_message (n > 1 ? "Warning: %s are not sent to the hosts. Send the files that the "
+                                  "program reads with --input."
+                                : "Warning: %s is not sent to the hosts. If the program reads it, "
+                                  "send it with --input.",
+                          names->str);
+}
+
+/**
+ * inf_path_warnings_print:
+ * @spec: a job whose program is not a built-in task
+ * @error: from Jobs1.Preview, which is called only if an argument is not among the inputs
+ *
+ * Warns if the job won't have the working directory, or a local file that an argument names. The
+ * latter is printed even with --quiet, because a program may ignore a missing file.
+ */
+gboolean
+inf_path_warnings_print (InfClient *client, GVariant *spec, GError **error)
+{
+  g_autofree char *current_dir = realpath (".", NULL);
+  const char *local_dir = current_dir ? current_dir : "/";
+  gboolean has_working_dir = g_variant_lookup (spec, "working-dir", "&s", &local_dir);
+  g_auto (GStrv) unsent = inf_unsent_arguments_list (spec, local_dir);
+
+  if (!has_working_dir && !inf_list_options.is_quiet)
+    inf_terminal_message ("The job starts in " INF_JOB_FOLDER_DEFAULT_DIR ", because the working "
+                          "directory is a system directory or has an unprintable name.");
+  if (!unsent[0])
+    return TRUE;
+  g_auto (GStrv) confirmed = query_unsent (client, spec, error);
+  if (!confirmed)
+    return FALSE;
+  /* Without a working directory, infinityd cannot find the files with relative names. */
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  for (char **name = unsent; *name; name++)
+    if ((!has_working_dir && **name != '/')
+        || g_strv_contains ((const char *const *)confirmed, *name))
+      g_strv_builder_add (builder, *name);
+  g_auto (GStrv) names = g_strv_builder_end (builder);
+  print_unsent (names);
+  return TRUE;
+}
