@@ -1,6 +1,6 @@
 /* The cache of unpacked images.
  *
- *   images/KEY/content/SHA256   each InfSoftware holds a shared lock on this directory
+ *   images/KEY/content/SHA256   an InfImagePin locks this directory
  *   images/KEY/manifest
  *   images/KEY/record           RECORD_TYPE; its modification time is the last use
  *   images/tmp.XXXXXX           being unpacked or removed
@@ -275,6 +275,17 @@ save_image (InfSoftware *software, const char *path, const char *dir, GError **e
          && write_file (dir, "record", record_bytes, error);
 }
 
+static gboolean
+sync_disk (const char *dir)
+{
+  int fd = open (dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  gboolean is_synced = fd >= 0 && syncfs (fd) == 0;
+
+  if (fd >= 0)
+    close (fd);
+  return is_synced;
+}
+
 /* Unpacks the archive into @temporary, and renames that once it is on the disk. */
 static InfSoftware *
 unpack_into (const char *temporary, const char *dir, int fd, const char *path,
@@ -300,15 +311,15 @@ unpack_into (const char *temporary, const char *dir, int fd, const char *path,
                            "it changed while it was being read");
       return NULL;
     }
-  /* The lock moves with the directory. */
-  if (!inf_software_set_content_dir (software, content_dir) || syncfs (software->content_fd) != 0
-      || g_rename (temporary, dir) != 0)
+  /* This pin moves with the directory. */
+  g_autoptr (InfImagePin) pin = inf_image_pin_new (content_dir);
+  g_autofree char *final_dir = g_build_filename (dir, "content", NULL);
+  if (!sync_disk (temporary) || g_rename (temporary, dir) != 0
+      || !inf_software_set_content_dir (software, final_dir))
     {
       inf_content_file_set_error (error, errno);
       return NULL;
     }
-  g_free (software->content_dir);
-  software->content_dir = g_build_filename (dir, "content", NULL);
   return g_steal_pointer (&software);
 }
 

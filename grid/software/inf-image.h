@@ -10,7 +10,7 @@
  * @key: the name of its directory
  * @path: the archive that it was unpacked from
  * @size_bytes: its disk space
- * @is_in_use: whether an #InfSoftware refers to it
+ * @is_in_use: whether it is pinned
  */
 typedef struct
 {

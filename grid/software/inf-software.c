@@ -1,9 +1,5 @@
 #include "grid/software/inf-software.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
-#include <unistd.h>
-
 #define MAX_SUMMARY_WARNINGS 16
 
 static void
@@ -23,7 +19,6 @@ inf_software_new (InfManifest *manifest)
 
   g_atomic_ref_count_init (&software->ref_count);
   software->manifest = inf_manifest_ref (manifest);
-  software->content_fd = -1;
   software->parts = g_ptr_array_new_with_free_func (part_free);
   software->env = g_new0 (char *, 1);
   software->warnings = g_new0 (char *, 1);
@@ -45,8 +40,7 @@ inf_software_unref (InfSoftware *software)
   inf_manifest_unref (software->manifest);
   g_ptr_array_unref (software->parts);
   g_free (software->content_dir);
-  if (software->content_fd >= 0)
-    close (software->content_fd);
+  inf_image_pin_free (software->pin);
   g_strfreev (software->env);
   g_free (software->launcher);
   g_strfreev (software->warnings);
@@ -76,7 +70,7 @@ inf_software_add_part (InfSoftware *software, InfSoftwarePartKind kind, const ch
  * inf_software_set_content_dir:
  * @software: an environment without a content directory
  *
- * Sets the content directory, and locks it so that the image cache keeps it.
+ * Sets the content directory, and pins it in the image cache.
  *
  * Returns: whether the directory exists
  */
@@ -84,10 +78,8 @@ gboolean
 inf_software_set_content_dir (InfSoftware *software, const char *dir)
 {
   software->content_dir = g_strdup (dir);
-  software->content_fd = open (dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  /* The cache holds an exclusive lock only while it renames a directory to remove it. */
-  return software->content_fd >= 0 && flock (software->content_fd, LOCK_SH) == 0
-         && g_file_test (dir, G_FILE_TEST_IS_DIR);
+  software->pin = inf_image_pin_new (dir);
+  return software->pin != NULL;
 }
 
 /**
@@ -229,4 +221,19 @@ inf_software_from_variant (GVariant *value, InfManifest *manifest)
       part->size_bytes = size_bytes;
     }
   return software;
+}
+
+/**
+ * inf_software_variant_pin_image:
+ * @value: from inf_software_to_variant()
+ *
+ * Returns: (transfer full) (nullable): a pin, if the environment is an unpacked image
+ */
+InfImagePin *
+inf_software_variant_pin_image (GVariant *value)
+{
+  const char *content_dir;
+
+  g_variant_get_child (value, 1, "^&ay", &content_dir);
+  return inf_image_pin_new (content_dir);
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/software/inf-image-pin.h"
 #include "grid/software/inf-manifest.h"
 
 /* An #InfSoftware without its manifest: the parts (kind, name, version, files, size), the content
@@ -57,7 +58,7 @@ typedef struct
 
   /*< private >*/
   gatomicrefcount ref_count;
-  int content_fd; /* holds a shared lock on content_dir, or is -1 */
+  InfImagePin *pin;
 } InfSoftware;
 
 InfSoftware *inf_software_new (InfManifest *manifest);
@@ -72,5 +73,6 @@ char *inf_software_dup_source (const InfSoftware *software, const InfManifestEnt
 GVariant *inf_software_summarize (const InfSoftware *software);
 GVariant *inf_software_to_variant (const InfSoftware *software);
 InfSoftware *inf_software_from_variant (GVariant *value, InfManifest *manifest);
+InfImagePin *inf_software_variant_pin_image (GVariant *value);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftware, inf_software_unref)

@@ -36,6 +36,7 @@ struct _InfJobRunner
   InfCopy *hashing; /* progress of local hashing or packing, or NULL */
   guint hashing_timer;
   guint64 hashed_bytes;
+  InfImagePin *image;        /* NULL unless the job has an image */
   InfSoftware *software;     /* NULL until leasing starts, or if the job has none */
   InfSoftwareUpload *upload; /* exists while hosts are staging @software */
   InfStagedFiles *staged;    /* the files for hosts to download; NULL until hashed */

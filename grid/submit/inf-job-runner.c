@@ -3,6 +3,7 @@
 #include "common/inf-clock.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
+#include "grid/submit/inf-job-snapshot.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
 /* Drives one job: passes events to the state machine, stores the job before performing the
@@ -51,6 +52,7 @@ inf_job_runner_finalize (GObject *object)
   g_clear_handle_id (&self->status_timer, g_source_remove);
   g_clear_handle_id (&self->restart_timer, g_source_remove);
   begin_round (self);
+  inf_image_pin_free (self->image);
   g_clear_pointer (&self->plan, inf_plan_unref);
   g_ptr_array_unref (self->waiting_actions);
   g_clear_object (&self->cancellable);
@@ -126,6 +128,20 @@ static const InfJobNotifierFuncs notifier_funcs = { emit_changes, handle_event }
 static const InfJobProgramFuncs program_funcs
     = { handle_event, get_client, need_client, get_cancellable };
 
+/* A queued job needs its image as it was, even if the user replaces the archive. A damaged snapshot
+ * is reported when leasing starts. */
+static InfImagePin *
+pin_image (InfJobContext *context, InfJob *job)
+{
+  g_autoptr (GBytes) bytes
+      = inf_job_store_get_inputs (context->job_store, inf_job_get_id_text (job), NULL);
+  g_autoptr (InfJobSnapshot) snapshot = bytes ? inf_job_snapshot_decode (bytes, NULL) : NULL;
+
+  return snapshot && snapshot->software_fields
+             ? inf_software_variant_pin_image (snapshot->software_fields)
+             : NULL;
+}
+
 /**
  * inf_job_runner_new:
  * @job: must be in the job store
@@ -141,6 +157,7 @@ inf_job_runner_new (InfJobContext *context, InfJob *job, const InfJobResultStore
 
   self->context = inf_job_context_ref (context);
   self->job = inf_job_ref (job);
+  self->image = inf_job_get_spec (job)->image ? pin_image (context, job) : NULL;
   self->result_store = *result_store;
   self->boot_unix_us = inf_clock_get_boot_unix_us ();
   self->notifier = inf_job_notifier_new (job, &notifier_funcs, G_OBJECT (self));

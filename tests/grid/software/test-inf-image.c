@@ -559,7 +559,8 @@ test_images_in_use_are_kept (void)
 {
   InfSoftware *first = must_read (TAR (SHELL, { '-', "a", "1" }));
   g_autoptr (GVariant) saved = g_variant_ref_sink (inf_software_to_variant (first));
-  InfSoftware *restored = inf_software_from_variant (saved, first->manifest);
+  g_autoptr (InfManifest) manifest = inf_manifest_ref (first->manifest);
+  InfImagePin *pin = inf_software_variant_pin_image (saved);
 
   inf_software_unref (first);
   for (guint i = 0; i < 12; i++)
@@ -571,6 +572,9 @@ test_images_in_use_are_kept (void)
     }
   g_assert_cmpuint (count_names (cache_dir, "images"), ==, 9);
   g_assert_cmpuint (inf_image_cache_clear (cache_dir), >, 0);
+  InfSoftware *restored = inf_software_from_variant (saved, manifest);
+  inf_image_pin_free (pin);
+  inf_image_cache_clear (cache_dir);
   assert_tree (restored, "/a=1");
   inf_software_unref (restored);
   inf_image_cache_clear (cache_dir);
