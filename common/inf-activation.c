@@ -2,6 +2,7 @@
 
 #include "common/inf-environment.h"
 #include "common/inf-error.h"
+#include "common/inf-pyenv.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -358,8 +359,13 @@ inf_activation_put (GVariantDict *spec, const char *const *environment, GError *
 
   g_variant_dict_lookup (spec, "activate", "&s", &prefix);
   g_auto (GStrv) switched = inf_activation_switch_prefix (environment, prefix, error);
-  g_auto (GStrv) selected
-      = switched ? inf_activation_select ((const char *const *)switched, error) : NULL;
+  if (!switched)
+    return FALSE;
+  g_autofree char *working_dir = NULL;
+  if (!g_variant_dict_lookup (spec, "working-dir", "s", &working_dir))
+    working_dir = g_get_current_dir ();
+  switched = inf_pyenv_replace_shims (switched, working_dir);
+  g_auto (GStrv) selected = inf_activation_select ((const char *const *)switched, error);
   if (!selected)
     return FALSE;
   g_variant_dict_remove (spec, "activate");

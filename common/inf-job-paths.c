@@ -265,6 +265,7 @@ inf_job_paths_list (const char *job_file, GVariant *spec, const char *const *app
 
   for (; approved && *approved; approved++)
     g_ptr_array_add (real_approved, resolve (*approved));
+  review_software (&review, spec);
   if (g_variant_lookup (spec, "program", "&s", &text) && strchr (text, '/'))
     review_sent_file (&review, text, TRUE);
   g_variant_lookup (spec, "commands", "a(usas)", &commands);
@@ -274,7 +275,6 @@ inf_job_paths_list (const char *job_file, GVariant *spec, const char *const *app
   g_variant_lookup (spec, "inputs", "a(ss)", &inputs);
   while (inputs && g_variant_iter_next (inputs, "(&s&s)", NULL, &text))
     review_sent_file (&review, text, FALSE);
-  review_software (&review, spec);
   if (g_variant_lookup (spec, "to", "&s", &text))
     {
       g_autofree char *real = resolve (text);

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-job-file.h"
 #include "common/inf-job-paths.h"
+#include "common/inf-pyenv.h"
 #include "common/inf-tree.h"
 
 #include <glib/gstdio.h>
@@ -119,6 +120,34 @@ test_switches_prefix (Fixture *fixture, gconstpointer data)
 }
 
 static void
+assert_pyenv_path (Fixture *fixture, const char *expected)
+{
+  g_autofree char *before = expand (fixture, "DIR/pyenv/shims:/usr/bin");
+  g_autofree char *after = expand (fixture, expected);
+  g_autofree char *working_dir = expand (fixture, "DIR/project/run");
+  g_auto (GStrv) environment
+      = inf_pyenv_replace_shims (g_environ_setenv (NULL, "PATH", before, TRUE), working_dir);
+
+  g_assert_cmpstr (g_environ_getenv (environment, "PATH"), ==, after);
+}
+
+static void
+test_chooses_the_version_of_pyenv (Fixture *fixture, gconstpointer data)
+{
+  make_file (fixture, "pyenv/shims/python", "", 0700);
+  make_file (fixture, "pyenv/versions/3.11.9/bin/python", "", 0700);
+  make_file (fixture, "pyenv/versions/3.11.10/bin/python", "", 0700);
+  make_file (fixture, "pyenv/version", "system\n", 0600);
+  assert_pyenv_path (fixture, "/usr/bin");
+  make_file (fixture, "pyenv/version", "3.11.9\n", 0600);
+  assert_pyenv_path (fixture, "DIR/pyenv/versions/3.11.9/bin:/usr/bin");
+  make_file (fixture, "project/.python-version", "3.11\n", 0600);
+  assert_pyenv_path (fixture, "DIR/pyenv/versions/3.11.10/bin:/usr/bin");
+  make_file (fixture, "project/.python-version", "3.1\n", 0600);
+  assert_pyenv_path (fixture, "DIR/pyenv/shims:/usr/bin");
+}
+
+static void
 test_finds_programs_as_a_shell_does (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *text = expand (fixture, "{'software-env': <['PATH=DIR/a:DIR/b:DIR/c']>}");
@@ -184,6 +213,7 @@ main (int argc, char **argv)
                    test_selects_only_software_variables);
   g_test_add_func ("/activation/rejects-invalid-encoding", test_rejects_invalid_encoding);
   ADD ("switches-prefix", test_switches_prefix);
+  ADD ("chooses-the-version-of-pyenv", test_chooses_the_version_of_pyenv);
   ADD ("finds-programs-as-a-shell-does", test_finds_programs_as_a_shell_does);
   ADD ("job-file-cannot-send-private-software", test_job_file_cannot_send_private_software);
   return g_test_run ();

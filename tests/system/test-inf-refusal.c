@@ -112,7 +112,8 @@ test_too_long (void)
 static void
 test_program_not_offered (void)
 {
-  grid_refused (grid, JOB_REFUSED, "elm: does not offer 'blender'", "oak", "run", "blender", NULL);
+  grid_refused (grid, JOB_REFUSED, "elm: does not offer 'blender'", "oak", "run", "--no-software",
+                "blender", NULL);
   grid_await_clean (grid);
 }
 

@@ -169,10 +169,10 @@ test_an_installed_program (void)
   Offer offer = { grid, "oak", "elm" };
   g_autoptr (GridResult) run = NULL;
 
-  grid_refused (grid, 125, "uname", "oak", "run", "uname", "-n", NULL);
+  grid_refused (grid, 125, "uname", "oak", "run", "--no-software", "uname", "-n", NULL);
   grid_must (grid, "elm", "host", "set", "--offers", "uname, no-such-program", NULL);
   grid_poll (is_offered, &offer, GRID_TIMEOUT_MS, "oak sees that elm offers uname");
-  run = grid_call (grid, "oak", "run", "--json", "uname", "-s", NULL);
+  run = grid_call (grid, "oak", "run", "--json", "--no-software", "uname", "-s", NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_nonnull (strstr (run->out, "\"elm\""));
   g_assert_nonnull (strstr (run->err, "Linux\n"));
