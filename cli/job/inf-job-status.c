@@ -73,6 +73,14 @@ is_awaiting_approval (GVariant *job)
   return cause && g_str_equal (lookup_text (cause, "code"), "awaiting-approval");
 }
 
+static gboolean
+lacks_software (GVariant *job)
+{
+  g_autoptr (GVariant) cause = g_variant_lookup_value (job, "cause", G_VARIANT_TYPE_VARDICT);
+
+  return cause && g_variant_lookup (cause, "missing", "as", NULL);
+}
+
 /* Returns why the job is queued or blocked, or "" if it is neither. */
 static const char *
 lookup_wait_reason (GVariant *job)
@@ -94,7 +102,9 @@ describe_retry (InfJobStatus *status, GVariant *job)
 
   if (has_state (job, "collecting") || has_state (job, "settling") || has_state (job, "saving"))
     {
-      status->end_reason = inf_text_make_safe (lookup_text (job, "reason"));
+      /* A retry that adds software is announced in the job's log. */
+      if (!lacks_software (job))
+        status->end_reason = inf_text_make_safe (lookup_text (job, "reason"));
       return NULL;
     }
   return reason && *reason ? g_strdup_printf ("Retrying: %s.", reason) : NULL;

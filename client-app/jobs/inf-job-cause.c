@@ -278,6 +278,7 @@ describe_plain (const char *code)
     { "queue-timeout", N_ ("No hosts became available within a week.") },
     { "cancelled", N_ ("The job was cancelled.") },
     { "node-failed", N_ ("This node could not save the job’s state to disk.") },
+    { "missing-software", N_ ("The program needs software that was not sent.") },
     { "saving-failed", N_ ("The result could not be saved to disk.") },
     { "cannot-launch", N_ ("This node cannot launch jobs.") },
   };

@@ -114,7 +114,8 @@ inf_job_describe_spent (const InfJob *job)
 guint64
 inf_job_get_worst_case_ucredits (const InfJob *job)
 {
-  guint64 n_left = job->spec->retries + 2 - MIN (job->attempt, job->spec->retries + 1);
+  guint attempt = job->attempt - job->n_software_retries;
+  guint64 n_left = job->spec->retries + 2 - MIN (attempt, job->spec->retries + 1);
   guint64 left, all;
 
   if (job->state >= INF_JOB_SAVING)

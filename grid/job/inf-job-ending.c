@@ -54,6 +54,8 @@ finish_round (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
 
+  if (inf_job_transition_find_software (transition))
+    return;
   switch (job->outcome)
     {
     case INF_JOB_OUTCOME_RETRY:
@@ -321,7 +323,7 @@ inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, Inf
 static InfJobOutcome
 outcome_of_failure (InfJob *job, const InfJobHost *host)
 {
-  if (job->attempt > job->spec->retries)
+  if (job->attempt - job->n_software_retries > job->spec->retries)
     return INF_JOB_OUTCOME_FAILED;
   if (host)
     inf_job_exclude (job, &host->peer_id);
@@ -390,6 +392,7 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
       job->has_failed_exit = code == INF_ERROR_JOB_FAILED;
       inf_job_set_reason (job, code, text, inf_job_cause_of_exit (event->status, event->text));
     }
+  inf_job_note_missing (job, event->missing);
   stop_meter (transition);
   inf_job_transition_collect (transition);
 }
@@ -572,6 +575,12 @@ void
 inf_job_transition_in_settling (InfJobTransition *transition, InfJobHost *host,
                                 const InfJobEvent *event)
 {
+  if (transition->job->is_finding_software)
+    {
+      if (inf_job_transition_in_finding_software (transition, event))
+        finish_round (transition);
+      return;
+    }
   switch (event->type)
     {
     case INF_JOB_EVENT_LEASED:
@@ -601,8 +610,12 @@ inf_job_transition_cancel (InfJobTransition *transition, const char *text)
 {
   InfJob *job = transition->job;
   InfJobOutcome outcome = job->outcome;
-  gboolean is_decided = outcome == INF_JOB_OUTCOME_FAILED || outcome == INF_JOB_OUTCOME_CANCELLED
-                        || (outcome == INF_JOB_OUTCOME_DONE && job->state >= INF_JOB_SETTLING);
+  /* Missing software can still turn either outcome into a retry. */
+  gboolean is_decided
+      = outcome == INF_JOB_OUTCOME_CANCELLED
+        || (!job->missing[0]
+            && (outcome == INF_JOB_OUTCOME_FAILED
+                || (outcome == INF_JOB_OUTCOME_DONE && job->state >= INF_JOB_SETTLING)));
 
   g_autoptr (GVariant) cause = g_variant_ref_sink (inf_job_cause_of_host ("cancelled", NULL, text));
 
@@ -628,4 +641,6 @@ inf_job_transition_cancel (InfJobTransition *transition, const char *text)
   else if (!is_decided)
     inf_job_transition_end (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED, text,
                             cause);
+  if (job->is_finding_software)
+    finish_round (transition);
 }

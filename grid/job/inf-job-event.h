@@ -30,6 +30,8 @@
  *   id is all zero; reply SETTLED or SETTLE_FAILED for each host
  * @INF_JOB_ACTION_ABANDON: close the lease of an unreachable host locally, at the amount of the
  *   last voucher; no reply
+ * @INF_JOB_ACTION_FIND_SOFTWARE: search this node for inf_job_get_missing(), and add it to the job
+ *   if inf_job_can_add_software(); reply SOFTWARE_ADDED or SOFTWARE_NOT_ADDED
  * @INF_JOB_ACTION_SAVE: write the result to the local disk; reply SAVED or SAVE_FAILED
  * @INF_JOB_ACTION_FINISHED: the job has reached its final state; no reply
  */
@@ -48,6 +50,7 @@ typedef enum
   INF_JOB_ACTION_SETTLE,
   INF_JOB_ACTION_RELEASE,
   INF_JOB_ACTION_ABANDON,
+  INF_JOB_ACTION_FIND_SOFTWARE,
   INF_JOB_ACTION_SAVE,
   INF_JOB_ACTION_FINISHED,
 } InfJobActionType;
@@ -90,7 +93,7 @@ typedef struct
  * @INF_JOB_EVENT_LAUNCH_FAILED: host (or %NULL), code, text
  * @INF_JOB_EVENT_PROGRAM_EXITED: status; host: the host at fault, or %NULL; text: what happened on
  *   that host, otherwise an explanation taken from the log, or %NULL; flag: whether the program
- *   called MPI_Abort()
+ *   called MPI_Abort(); missing: the software that its output reports as missing
  * @INF_JOB_EVENT_TERMINATED: every process that handles SIGTERM has exited
  * @INF_JOB_EVENT_PROGRESS: fraction, text
  * @INF_JOB_EVENT_TRANSFER_PROGRESS: files are being read or transferred, which restarts the step's
@@ -113,6 +116,9 @@ typedef struct
  *   retry can help
  * @INF_JOB_EVENT_SETTLED: host, ucredits: the final amount
  * @INF_JOB_EVENT_SETTLE_FAILED: host, text
+ * @INF_JOB_EVENT_SOFTWARE_ADDED: missing: what the next attempt will have; text: the same in words
+ * @INF_JOB_EVENT_SOFTWARE_NOT_ADDED: text: advice for the user, or %NULL; flag: whether this node
+ *   has software that the program lacked, so that even status 0 is a failure
  * @INF_JOB_EVENT_SAVED: the result is on disk
  * @INF_JOB_EVENT_SAVE_FAILED: code, text
  * @INF_JOB_EVENT_SAVE_REQUESTED: the user asked to retry saving a finished job's result
@@ -159,6 +165,8 @@ typedef enum
   INF_JOB_EVENT_COLLECT_FAILED,
   INF_JOB_EVENT_SETTLED,
   INF_JOB_EVENT_SETTLE_FAILED,
+  INF_JOB_EVENT_SOFTWARE_ADDED,
+  INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
   INF_JOB_EVENT_SAVED,
   INF_JOB_EVENT_SAVE_FAILED,
   INF_JOB_EVENT_SAVE_REQUESTED,
@@ -177,6 +185,7 @@ typedef enum
  * @code: the error code; 0 is %INF_ERROR_FAILED
  * @text: (nullable): a one-line message for the user
  * @cause: (nullable): the machine-readable reason; see inf_job_get_cause()
+ * @missing: (nullable) (array zero-terminated=1): items for inf_missing_from_text()
  * @status: a wait status, as from waitpid()
  * @fraction: 0 to 1
  * @cpu_milli: cores times 1000, or -1 if unknown
@@ -195,6 +204,7 @@ typedef struct
   InfError code;
   const char *text;
   GVariant *cause;
+  const char *const *missing;
   guint64 ucredits;
   int status;
   double fraction;

@@ -53,6 +53,11 @@ struct _InfJob
    * is reported as the reason instead. */
   gboolean has_failed_exit;
 
+  char **missing; /* see inf_job_get_missing() */
+  char **added;
+  guint n_software_retries;     /* these are included in `attempt` */
+  gboolean is_finding_software; /* not saved; the search starts over after a restart */
+
   double progress;
   char *progress_text;
   char *step_status;   /* transfer progress, or why the job is blocked; not saved */
@@ -130,6 +135,13 @@ void inf_job_transition_in_settling (InfJobTransition *transition, InfJobHost *h
 void inf_job_transition_cancel (InfJobTransition *transition, const char *text);
 void inf_job_transition_save (InfJobTransition *transition);
 void inf_job_transition_in_saving (InfJobTransition *transition, const InfJobEvent *event);
+
+/* Defined in inf-job-missing.c. */
+void inf_job_set_missing (InfJob *job, const char *const *missing);
+void inf_job_note_missing (InfJob *job, const char *const *missing);
+gboolean inf_job_transition_find_software (InfJobTransition *transition);
+gboolean inf_job_transition_in_finding_software (InfJobTransition *transition,
+                                                 const InfJobEvent *event);
 
 /* Defined in inf-job-reason.c. */
 char *inf_job_reason_of_host (const InfJobHost *host, const char *text, const char *fallback);

@@ -48,6 +48,8 @@ inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobS
   job->name = g_strdup (name);
   job->spec = inf_job_spec_ref (spec);
   job->attempt = 1;
+  job->missing = g_new0 (char *, 1);
+  job->added = g_new0 (char *, 1);
   job->exit_status = -1;
   job->progress = -1;
   job->deadline_us = G_MAXINT64;
@@ -77,6 +79,8 @@ inf_job_unref (InfJob *job)
   g_ptr_array_unref (job->past_hosts);
   g_ptr_array_unref (job->excluded);
   g_ptr_array_unref (job->decliners);
+  g_strfreev (job->missing);
+  g_strfreev (job->added);
   g_free (job->reason);
   g_free (job->save_error);
   g_free (job->problem);
@@ -605,6 +609,7 @@ inf_job_to_variant (const InfJob *job)
                          or_empty (job->answer_label));
   g_variant_builder_add (&builder, "(tis)", job->worst_case_ucredits, (gint32)job->exit_status,
                          or_empty (job->log_path));
+  g_variant_builder_add (&builder, "(u^as^as)", job->n_software_retries, job->missing, job->added);
   return g_variant_builder_end (&builder);
 }
 
@@ -689,6 +694,15 @@ read_output (GVariant *progress, GVariant *rest, InfJob *job)
   job->log_path = or_null (log_path);
 }
 
+static gboolean
+read_software (GVariant *value, InfJob *job)
+{
+  g_strfreev (job->missing);
+  g_strfreev (job->added);
+  g_variant_get (value, "(u^as^as)", &job->n_software_retries, &job->missing, &job->added);
+  return job->n_software_retries == 0 || job->n_software_retries < job->attempt;
+}
+
 /**
  * inf_job_from_variant:
  * @value: from inf_job_to_variant()
@@ -701,7 +715,7 @@ InfJob *
 inf_job_from_variant (GVariant *value, InfJobSpec *spec, GError **error)
 {
   g_autoptr (GVariant) id = NULL, steps = NULL, hosts = NULL, past = NULL, excluded = NULL;
-  g_autoptr (GVariant) ending = NULL, progress = NULL, rest = NULL;
+  g_autoptr (GVariant) ending = NULL, progress = NULL, rest = NULL, software = NULL;
   g_autoptr (InfJob) job = NULL;
   const char *name;
   guint8 state;
@@ -720,13 +734,14 @@ inf_job_from_variant (GVariant *value, InfJobSpec *spec, GError **error)
     {
       g_variant_get (value,
                      "(@aysyuuuxx@a(xx)@a" INF_JOB_HOST_TYPE "@a" INF_JOB_HOST_TYPE
-                     "@aay@(yususbbb)@(dssss)@(tis))",
+                     "@aay@(yususbbb)@(dssss)@(tis)@(uasas))",
                      NULL, NULL, &state, &job->attempt, &job->round, &job->refusals,
                      &job->submitted_unix_us, &job->ended_unix_us, &steps, &hosts, &past, &excluded,
-                     &ending, &progress, &rest);
+                     &ending, &progress, &rest, &software);
       if (state < INF_JOB_N_STATES && read_steps (steps, job->steps)
           && read_hosts (hosts, job->hosts) && read_hosts (past, job->past_hosts)
-          && read_excluded (excluded, job->excluded) && read_ending (ending, job))
+          && read_excluded (excluded, job->excluded) && read_ending (ending, job)
+          && read_software (software, job))
         {
           job->state = (InfJobState)state;
           read_output (progress, rest, job);

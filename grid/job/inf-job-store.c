@@ -668,3 +668,23 @@ inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **erro
     g_ptr_array_remove_index (parts, 0);
   return parts;
 }
+
+/**
+ * inf_job_store_remove_last_parts:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Forgets the output files of the job's current round, so that they are neither part of the result
+ * nor used as checkpoint files.
+ */
+gboolean
+inf_job_store_remove_last_parts (InfJobStore *store, InfJob *job, GError **error)
+{
+  g_autoptr (InfDbStatement) statement
+      = inf_db_prepare (store->db, "DELETE FROM parts WHERE job = ?1 AND round = ?2", error);
+
+  if (!statement)
+    return FALSE;
+  sqlite3_bind_text (statement, 1, inf_job_get_id_text (job), -1, SQLITE_TRANSIENT);
+  sqlite3_bind_int64 (statement, 2, inf_job_get_round (job));
+  return inf_db_step (store->db, statement, NULL, error);
+}

@@ -33,6 +33,8 @@
  *    credits, or this node shuts down. The job stays RUNNING, and keeps paying, during the grace
  *    period.
  *  - COLLECTING starts by stopping the program, unless it has already exited.
+ *  - SETTLING ends with a search if the program reported missing software, which can start a new
+ *    attempt.
  *  - A round is one plan. Each reply carries the round of its action, which identifies stale
  *    replies. A refused lease starts a new round; a lost host also starts a new attempt.
  *  - The caller must store the job after inf_job_handle() and before performing the actions. */
@@ -484,6 +486,8 @@ is_reply (InfJobEventType type)
     case INF_JOB_EVENT_COLLECT_FAILED:
     case INF_JOB_EVENT_SETTLED:
     case INF_JOB_EVENT_SETTLE_FAILED:
+    case INF_JOB_EVENT_SOFTWARE_ADDED:
+    case INF_JOB_EVENT_SOFTWARE_NOT_ADDED:
     case INF_JOB_EVENT_SAVED:
     case INF_JOB_EVENT_SAVE_FAILED:
       return TRUE;

@@ -10,9 +10,9 @@
 /* The stored form of a job: id, name, state, attempt, round, refusals, submission time, end
  * time; steps (began, ended); hosts; past hosts; excluded peers; (outcome, code, reason, problem
  * code, problem, stopping, metered, failed exit); (progress, text, summary, answer, label);
- * (worst-case cost, exit status, log path). */
+ * (worst-case cost, exit status, log path); (software retries, missing, added). */
 #define INF_JOB_TYPE                                                                               \
-  "(aysyuuuxxa(xx)a" INF_JOB_HOST_TYPE "a" INF_JOB_HOST_TYPE "aay(yususbbb)(dssss)(tis))"
+  "(aysyuuuxxa(xx)a" INF_JOB_HOST_TYPE "a" INF_JOB_HOST_TYPE "aay(yususbbb)(dssss)(tis)(uasas))"
 
 /**
  * InfJobState:
@@ -35,6 +35,9 @@ typedef enum
   INF_JOB_FAILED,
   INF_JOB_CANCELLED,
 } InfJobState;
+
+/* Retries that add missing software. They are independent of the retries in the spec. */
+#define INF_JOB_MAX_SOFTWARE_RETRIES 3
 
 #define INF_JOB_N_STEPS (INF_JOB_SAVING + 1)
 #define INF_JOB_N_STATES (INF_JOB_CANCELLED + 1)
@@ -75,6 +78,10 @@ gint64 inf_job_get_ended_unix_us (const InfJob *job);
 guint inf_job_get_attempt (const InfJob *job);
 guint inf_job_get_round (const InfJob *job);
 const InfJobStep *inf_job_get_step (const InfJob *job, InfJobState step);
+
+const char *const *inf_job_get_missing (const InfJob *job);
+const char *const *inf_job_get_added (const InfJob *job);
+gboolean inf_job_can_add_software (const InfJob *job);
 
 GPtrArray *inf_job_get_hosts (const InfJob *job);
 GPtrArray *inf_job_get_past_hosts (const InfJob *job);

@@ -3,6 +3,7 @@
 #include <glib.h>
 
 #define INF_MISSING_MAX_NAME_BYTES 100
+#define INF_MISSING_MAX_REPORTS 16
 
 typedef enum
 {
@@ -25,3 +26,23 @@ typedef struct
   InfMissingKind kind;
   char name[INF_MISSING_MAX_NAME_BYTES + 1];
 } InfMissing;
+
+/**
+ * InfMissingReports:
+ *
+ * Collects the missing software that one attempt's output reports. All zero when empty.
+ */
+typedef struct
+{
+  /*< private >*/
+  InfMissing items[INF_MISSING_MAX_REPORTS];
+  gboolean is_error[INF_MISSING_MAX_REPORTS]; /* %FALSE if the message may be only a warning */
+  guint n_items;
+  gboolean is_in_subprocess_traceback;
+} InfMissingReports;
+
+gboolean inf_missing_from_text (const char *text, InfMissing *ret_missing);
+char *inf_missing_describe (const InfMissing *missing);
+
+void inf_missing_reports_add_line (InfMissingReports *reports, const char *line);
+char **inf_missing_reports_list (const InfMissingReports *reports, gboolean only_errors);

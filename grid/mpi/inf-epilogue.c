@@ -15,7 +15,6 @@ inf_epilogue_clear (InfEpilogue *self)
 {
   g_free (self->last_output[0]);
   g_free (self->last_output[1]);
-  g_free (self->library);
   g_free (self->node);
   *self = (InfEpilogue){ 0 };
 }
@@ -56,18 +55,6 @@ read_mpiexec (InfEpilogue *self, const char *line)
   take_rank (self, find_after (line, " process rank "));
   if (process && strchr (process, ','))
     take_rank (self, strrchr (process, ',') + 1);
-}
-
-static void
-read_loader (InfEpilogue *self, const char *line)
-{
-  const char *library = find_after (line, "error while loading shared libraries: ");
-  const char *version = find_after (line, ": version `");
-
-  if (library && strstr (library, "No such file"))
-    self->library = g_strndup (library, strcspn (library, ":"));
-  else if (version && strstr (version, "' not found"))
-    self->library = g_strndup (version, strcspn (version, "'"));
 }
 
 /* Returns FALSE for a row of punctuation, and for Open MPI's own "[host:pid] …" lines. */
@@ -123,8 +110,6 @@ inf_epilogue_add_line (InfEpilogue *self, const char *line, gboolean is_error)
     read_program (self, frame ? unfinished : line, is_error);
   if (frame)
     self->is_framed = !self->is_framed;
-  if (is_error && !self->library)
-    read_loader (self, line);
 }
 
 static const char *
@@ -168,8 +153,6 @@ inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *ho
 
   if (self->has_lost_daemon && !self->has_rank)
     return g_strdup ("Open MPI lost contact with its daemon on a host");
-  if (self->library && !what)
-    return g_strdup_printf ("library %s is missing on %s", self->library, host ? host : "a host");
   if (!what && !host && !self->has_rank)
     return g_strdup (words ? words : "");
 

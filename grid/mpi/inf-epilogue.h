@@ -24,7 +24,6 @@ typedef struct
   /*< private >*/
   gboolean is_framed;   /* inside one of mpiexec's messages */
   char *last_output[2]; /* the last line of standard output and error */
-  char *library;        /* the library that the loader did not find */
 } InfEpilogue;
 
 gssize inf_epilogue_find_lost_daemon (const char *text, gsize size_bytes);

@@ -5,6 +5,7 @@ multiarch = run_command(meson.get_compiler('c').cmd_array(), '-print-multiarch',
   check: false).stdout().strip()
 
 grid_software_lib = static_library('inf-grid-software',
+  'detect/inf-learned-software.c',
   'detect/inf-python-imports.c',
   'detect/inf-script-scan.c',
   'detect/inf-script-scan-perl.c',

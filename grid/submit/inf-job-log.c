@@ -15,6 +15,9 @@
 /* Prevents a job with endless output from filling the submitter's disk. */
 #define MAX_LOG_BYTES ((guint64)256 * 1024 * 1024)
 
+/* The most standard output of a failed attempt that a retry can print again unseen. */
+#define MAX_REPEATED_BYTES (64 * 1024)
+
 #define TURNS_SUFFIX ".turns"
 
 struct _InfJobLog
@@ -25,6 +28,9 @@ struct _InfJobLog
   int turns_fd;
   guint64 n_turns;
   InfEpilogue epilogue;
+  InfMissingReports missing;
+  GString *output;     /* the start of this attempt's standard output */
+  GString *repeatable; /* the failed attempt's, while this one has only repeated it; or NULL */
   InfProgressParser *parsers[2]; /* line parsers for stdout and stderr */
   InfProgressLineFunc func;
   gpointer user_data;
@@ -35,6 +41,8 @@ take_line (InfJobLog *log, const InfProgressLine *line, gboolean is_error)
 {
   if (line->kind == INF_PROGRESS_PLAIN)
     inf_epilogue_add_line (&log->epilogue, line->text, is_error);
+  if (line->kind == INF_PROGRESS_PLAIN)
+    inf_missing_reports_add_line (&log->missing, line->text);
   log->func (line, log->user_data);
 }
 
@@ -93,6 +101,7 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
     }
   InfJobLog *log = g_new0 (InfJobLog, 1);
   log->fd = fd;
+  log->output = g_string_new (NULL);
   log->size_bytes = (guint64)info.st_size;
   log->func = func;
   log->user_data = user_data;
@@ -104,6 +113,8 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
   return log;
 }
 
+static void start_output_over (InfJobLog *log);
+
 /**
  * inf_job_log_end_output:
  *
@@ -112,6 +123,8 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
 void
 inf_job_log_end_output (InfJobLog *log)
 {
+  if (log->repeatable)
+    start_output_over (log);
   inf_progress_parser_finish (log->parsers[0]);
   inf_progress_parser_finish (log->parsers[1]);
 }
@@ -131,6 +144,9 @@ inf_job_log_close (InfJobLog *log)
   close (log->turns_fd);
   close (log->fd);
   inf_epilogue_clear (&log->epilogue);
+  g_string_free (log->output, TRUE);
+  if (log->repeatable)
+    g_string_free (log->repeatable, TRUE);
   g_free (log);
 }
 
@@ -160,6 +176,84 @@ append (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
     }
 }
 
+static void
+append_message (InfJobLog *log, const char *message)
+{
+  g_autofree char *line = g_strdup_printf ("infinity: %s\n", message);
+
+  if (!log->is_truncated)
+    append (log, line, strlen (line), TRUE);
+}
+
+/* Writes the output that was held back, because it turned out not to repeat the failed attempt. */
+static void
+start_output_over (InfJobLog *log)
+{
+  append_message (log, "warning: the standard output so far is from the failed attempt");
+  if (!log->is_truncated && log->output->len > 0)
+    append (log, log->output->str, log->output->len, FALSE);
+  g_string_free (g_steal_pointer (&log->repeatable), TRUE);
+}
+
+/* Returns: how many of the first bytes of this standard output the log already has */
+static gsize
+count_repeated (InfJobLog *log, const char *bytes, gsize size_bytes)
+{
+  gsize offset = log->output->len;
+  gsize n_repeated = log->repeatable ? MIN (size_bytes, log->repeatable->len - offset) : 0;
+
+  if (n_repeated > 0 && memcmp (log->repeatable->str + offset, bytes, n_repeated) != 0)
+    {
+      start_output_over (log);
+      n_repeated = 0;
+    }
+  else if (log->repeatable && offset + n_repeated == log->repeatable->len)
+    g_string_free (g_steal_pointer (&log->repeatable), TRUE);
+  g_string_append_len (log->output, bytes,
+                       (gssize)MIN (size_bytes, MAX_REPEATED_BYTES + 1 - offset));
+  return n_repeated;
+}
+
+/**
+ * inf_job_log_begin_attempt:
+ *
+ * Forgets what the previous attempt printed. The log files keep it.
+ */
+void
+inf_job_log_begin_attempt (InfJobLog *log)
+{
+  inf_epilogue_clear (&log->epilogue);
+  log->missing = (InfMissingReports){ 0 };
+  g_string_truncate (log->output, 0);
+}
+
+/**
+ * inf_job_log_announce_retry:
+ * @message: one line for the user, which is written as standard error
+ *
+ * Prepares for a retry that the user did not request, and that should therefore not print anything
+ * twice. If its standard output starts with all of the failed attempt's, that part is left out.
+ * Otherwise the log gets a warning, and then the whole output.
+ */
+void
+inf_job_log_announce_retry (InfJobLog *log, const char *message)
+{
+  append_message (log, message);
+  if (log->output->len == 0 || log->repeatable)
+    return;
+  log->repeatable = g_steal_pointer (&log->output);
+  log->output = g_string_new (NULL);
+  if (log->repeatable->len > MAX_REPEATED_BYTES)
+    start_output_over (log);
+}
+
+/* Returns: (transfer none): the software that the current attempt has reported as missing */
+const InfMissingReports *
+inf_job_log_get_missing (const InfJobLog *log)
+{
+  return &log->missing;
+}
+
 /**
  * inf_job_log_add:
  * @is_error: whether @data is from standard error
@@ -175,8 +269,11 @@ inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error)
   const char *bytes = g_bytes_get_data (data, &size_bytes);
 
   inf_progress_parser_feed (log->parsers[is_error ? 1 : 0], bytes, size_bytes);
-  if (log->is_truncated)
+  gsize n_repeated = is_error || size_bytes == 0 ? 0 : count_repeated (log, bytes, size_bytes);
+  if (log->is_truncated || n_repeated == size_bytes)
     return;
+  bytes += n_repeated;
+  size_bytes -= n_repeated;
   guint64 free_bytes = MAX_LOG_BYTES - MIN (get_used_bytes (log), MAX_LOG_BYTES);
   append (log, bytes, MIN (size_bytes, free_bytes), is_error);
   if (size_bytes > free_bytes && !log->is_truncated)
@@ -202,8 +299,7 @@ inf_job_log_get_size_bytes (const InfJobLog *log)
 /**
  * inf_job_log_get_epilogue:
  *
- * Returns: (transfer none): the failure details found in the output so far. Clear them before the
- *   next attempt
+ * Returns: (transfer none): the failure details found in the current attempt's output
  */
 InfEpilogue *
 inf_job_log_get_epilogue (InfJobLog *log)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/job/inf-missing.h"
 #include "grid/job/inf-progress-line.h"
 #include "grid/mpi/inf-epilogue.h"
 
@@ -16,6 +17,10 @@ void inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error);
 gboolean inf_job_log_is_truncated (const InfJobLog *log);
 guint64 inf_job_log_get_size_bytes (const InfJobLog *log);
 InfEpilogue *inf_job_log_get_epilogue (InfJobLog *log);
+const InfMissingReports *inf_job_log_get_missing (const InfJobLog *log);
+
+void inf_job_log_begin_attempt (InfJobLog *log);
+void inf_job_log_announce_retry (InfJobLog *log, const char *message);
 
 GVariant *inf_job_log_split (const char *path, guint64 offset, GVariant *data);
 void inf_job_log_remove (const char *path);

@@ -72,6 +72,21 @@ inf_job_program_free (InfJobProgram *self)
   g_free (self);
 }
 
+/* Returns: (transfer none) (nullable): the log, unless it could not be opened */
+InfJobLog *
+inf_job_program_get_log (InfJobProgram *self)
+{
+  return self->log;
+}
+
+/* Returns: whether another attempt would get the same standard input */
+gboolean
+inf_job_program_can_repeat_stdin (InfJobProgram *self)
+{
+  return self->in ? !inf_job_stdin_is_consumed (self->in)
+                  : !inf_job_get_spec (self->job)->needs_stdin;
+}
+
 guint64
 inf_job_program_get_log_size_bytes (InfJobProgram *self)
 {
@@ -400,7 +415,7 @@ inf_job_program_launch (InfJobProgram *self)
     g_ptr_array_add (
         clients, self->funcs->get_client (self->owner, &((InfJobHost *)hosts->pdata[i])->peer_id));
   if (self->log)
-    inf_epilogue_clear (inf_job_log_get_epilogue (self->log));
+    inf_job_log_begin_attempt (self->log);
   self->is_running = TRUE;
   inf_job_launcher_run_async (self->launcher, clients, self->in != NULL, on_program_ended,
                               pending_call_new (self, inf_job_get_round (self->job), NULL));

@@ -32,6 +32,8 @@ InfJobProgram *inf_job_program_new (InfJobContext *context, InfJob *job, InfJobN
                                     const InfJobProgramFuncs *funcs, GObject *owner);
 void inf_job_program_free (InfJobProgram *self);
 
+InfJobLog *inf_job_program_get_log (InfJobProgram *self);
+gboolean inf_job_program_can_repeat_stdin (InfJobProgram *self);
 guint64 inf_job_program_get_log_size_bytes (InfJobProgram *self);
 gboolean inf_job_program_open_log (InfJobProgram *self, const char *path, GError **error);
 void inf_job_program_take_stdin (InfJobProgram *self, InfJobStdin *in);

@@ -78,6 +78,10 @@ InfJobCall *inf_job_call_new_for_action (InfJobRunner *runner, const InfJobActio
                                          const InfJobHost *host);
 void inf_job_call_complete_later (InfJobCall *call, InfJobEventType type, GError *error);
 
+/* Defined in inf-job-runner-missing.c. */
+void inf_job_runner_handle_exit (InfJobRunner *runner, const InfJobEvent *event);
+void inf_job_runner_find_software (InfJobRunner *runner, const InfJobAction *action);
+
 /* Defined in inf-job-runner-outage.c. */
 void inf_job_runner_check_outages (InfJobRunner *runner);
 

@@ -103,7 +103,10 @@ emit_changes (gpointer owner, InfJobChange kinds)
 static void
 handle_event (gpointer owner, const InfJobEvent *event)
 {
-  inf_job_runner_handle (owner, event);
+  if (event->type == INF_JOB_EVENT_PROGRAM_EXITED)
+    inf_job_runner_handle_exit (owner, event);
+  else
+    inf_job_runner_handle (owner, event);
 }
 
 static InfLeaseClient *
@@ -332,6 +335,9 @@ take_action (InfJobRunner *self, const InfJobAction *action)
     case INF_JOB_ACTION_ABANDON:
       inf_job_runner_abandon (self, action);
       break;
+    case INF_JOB_ACTION_FIND_SOFTWARE:
+      inf_job_runner_find_software (self, action);
+      break;
     case INF_JOB_ACTION_SAVE:
       inf_job_runner_save (self, action);
       break;
@@ -511,7 +517,7 @@ inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
   if (runner->waiting_actions->len > 0 || is_worth_storing (event->type))
     store_and_act (runner);
   InfJobState after = inf_job_get_state (runner->job);
-  if (after != INF_JOB_STAGING)
+  if (after != INF_JOB_STAGING && !*inf_job_get_missing (runner->job))
     inf_job_runner_forget_hashing (runner);
   if (after != INF_JOB_QUEUED)
     inf_job_runner_watch_disk (runner);

@@ -1,6 +1,7 @@
 #include "grid/submit/inf-job-software.h"
 
 #include "common/inf-paths.h"
+#include "grid/software/detect/inf-learned-software.h"
 
 static void
 mark_program_package (InfSoftwareFinder *finder, InfSoftware *software, const char *program)
@@ -18,19 +19,24 @@ mark_program_package (InfSoftwareFinder *finder, InfSoftware *software, const ch
 /**
  * inf_job_software_find:
  * @spec: a valid job for which inf_job_spec_uses_host_software() is false
+ * @added: (nullable): the items of inf_job_get_added()
  *
- * Calls inf_software_finder_find() with the job's programs. Blocks.
+ * Calls inf_software_finder_find() with the job's programs, and with the software that retries of
+ * earlier jobs have added for them. Blocks.
  *
  * Returns: (transfer full) (nullable): the job's software environment
  */
 InfSoftware *
-inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const char *const *extra,
+inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const char *const *added,
                        InfCopy *copy, GError **error)
 {
   g_autoptr (GPtrArray) programs = g_ptr_array_new ();
   g_autofree char *task
       = spec->kind == INF_PROGRAM_BUILTIN ? inf_paths_helper (spec->program) : NULL;
+  g_auto (GStrv) extra = inf_learned_software_resolve (spec, added, finder, copy, error);
 
+  if (!extra)
+    return NULL;
   if (spec->kind != INF_PROGRAM_INSTALLED)
     g_ptr_array_add (programs, task ? task : spec->program);
   for (guint i = 0; i < spec->commands->len; i++)
@@ -42,7 +48,7 @@ inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const 
     }
   g_ptr_array_add (programs, NULL);
   InfSoftware *software = inf_software_finder_find (
-      finder, spec, (const char *const *)programs->pdata, extra, copy, error);
+      finder, spec, (const char *const *)programs->pdata, (const char *const *)extra, copy, error);
   if (software && spec->kind == INF_PROGRAM_OWN && !spec->image)
     mark_program_package (finder, software, spec->program);
   return software;

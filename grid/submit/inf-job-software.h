@@ -3,4 +3,4 @@
 #include "grid/software/detect/inf-software-finder.h"
 
 InfSoftware *inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec,
-                                    const char *const *extra, InfCopy *copy, GError **error);
+                                    const char *const *added, InfCopy *copy, GError **error);

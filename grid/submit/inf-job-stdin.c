@@ -129,6 +129,13 @@ open_file (InfJobStdin *in, GError **error)
   return -1;
 }
 
+/* Returns: whether an attempt has read from a pipe, so that the job cannot be retried */
+gboolean
+inf_job_stdin_is_consumed (const InfJobStdin *in)
+{
+  return in->is_consumed;
+}
+
 /**
  * inf_job_stdin_open:
  * @error: #INF_ERROR_FAILED if an earlier attempt has consumed data from a pipe

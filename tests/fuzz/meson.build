@@ -48,6 +48,7 @@ fuzz_targets = {
   'folder-index': files_dep,
   'folder-server': [grid_folder_dep, common_dep],
   'object-stream': files_dep,
+  'missing': grid_job_dep,
   'outside-address': grid_internet_dep,
   'progress-line': [grid_job_dep, grid_mpi_dep],
   'proxy-request': grid_internet_dep,

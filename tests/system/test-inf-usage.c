@@ -148,7 +148,7 @@ test_libraries (void)
       grid, "infinity run --host ash ./plain",
       "*before it started*ash: the program needs libfoo.so.3, which this host lacks*");
   grid_assert_prints (grid, "infinity run --host ash ./origin; echo $?",
-                      "*libfoo.so.3 is missing on ash*127\n");
+                      "*libfoo.so.3: cannot open shared object*127\n");
   grid_assert_prints (grid, "infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");
   grid_assert_prints (
       grid, "infinity run -q -i libfoo.so.3 --env LD_LIBRARY_PATH=$PWD ./plain; echo $?", "0\n");

@@ -67,6 +67,26 @@ def venv(case):
     assert found == [f"version 17 {case.folder}/env"] * 4
 
 
+def retries(case):
+    """No scan can find a module or a command whose name is computed."""
+    site = "$(python3 -m site --user-site)"
+    case.type(f"mkdir -p {site} ~/bin; echo 'VALUE = 5' >{site}/plugin_a.py; cp /bin/true ~/bin/private-tool")
+    case.write("load.py", "import importlib, os\nprint('start', flush=True)\n"
+               "print('value', importlib.import_module('plugin_' + 'a').VALUE, flush=True)\n"
+               "os.system('nin' + 'ja --version | wc -l')\n")
+    start = f"{case.lab.infinity} run -q -n 1 --input ."
+    assert case.type(f"{start} python3 load.py 2>../errors || {{ cat ../errors >&2; false; }}") == "start\nvalue 5\n0\nstart\nvalue 5\n1\n"
+    errors = case.type("cat ../errors")
+    assert re.findall(r"retrying with the missing (.*?) \(", errors) == ["Python module 'plugin_a'", "command 'ninja'"], errors
+    assert errors.count("is from the failed attempt") == 1, errors
+    assert case.type(f"{start} python3 load.py 2>&1") == "start\nvalue 5\n1\n"
+
+    printed = case.type(f"{start} python3 -c 'import plugin_b' 2>&1 || echo status $?")
+    assert re.search(r"'plugin_b' was not found on this machine.*status 1\n", printed, re.S), printed
+    printed = case.type(f"PATH=$PATH:~/bin {start} sh -c '$(echo private-tool); true' 2>&1 || echo status $?")
+    assert re.search(r"--with /home/owner/bin/private-tool.*status 125\n", printed, re.S), printed
+
+
 def paths(case):
     """The job has the submitter's paths, but not its private files or variables."""
     data = case.folder.parent / "data"
@@ -177,6 +197,7 @@ NEEDS = {
     libraries: MPICC,
     shell_script: PYTHON,
     venv: PYTHON,
+    retries: ("/usr/bin/ninja", "ninja-build"),
     paths: SHELL,
     lammps: ("/usr/share/lammps/potentials/Cu_u3.eam", "lammps"),
     fortran_with_lapack: (f"/usr/lib/{os.uname().machine}-linux-gnu/liblapack.so", "liblapack-dev"),

@@ -118,7 +118,10 @@ scan_module (Perl *perl, const char *name)
       inf_scan_add (perl->scan, path);
       return;
     }
-  if (index >= perl->n_own_dirs && !inf_scan_is_input (perl->scan, path))
+  /* PERL5LIB often names the user's own code. CPAN clients install into PREFIX/lib/perl5. */
+  if (perl->scan->is_untrusted && index < perl->n_private_dirs && !strstr (path, "/lib/perl5/"))
+    return;
+  if (index >= perl->n_own_dirs && !inf_script_is_input (perl->scan->spec, path))
     {
       const char *dir = perl->dirs->pdata[index];
       g_autofree char *stem = g_strndup (path, strlen (path) - strlen (".pm"));
@@ -189,9 +192,6 @@ inf_scan_perl_module (InfScan *scan, const InfScanContext *context, const char *
   guint index;
 
   add_installed_dirs (&perl, context, interpreter);
-  char *path = find_module (&perl, name, &index);
-  /* PERL5LIB often names the user's own code. CPAN clients install into PREFIX/lib/perl5. */
-  if (path && (index >= perl.n_private_dirs || strstr (path, "/lib/perl5/")))
-    scan_module (&perl, name);
-  return path;
+  scan_module (&perl, name);
+  return find_module (&perl, name, &index);
 }

@@ -8,6 +8,7 @@
  * @paths: (element-type filename): the result so far
  * @visited: keys of the work that is done, which also ends cycles
  * @interpreters: (element-type InfScanInterpreter): each interpreter that the command starts
+ * @is_untrusted: whether a host, and not the user, has asked for what is being scanned
  * @depth: how many commands enclose the current one
  */
 typedef struct
@@ -17,6 +18,7 @@ typedef struct
   GPtrArray *paths;
   GHashTable *visited;
   GPtrArray *interpreters;
+  gboolean is_untrusted;
   guint depth;
   guint n_steps;
   guint64 read_bytes;
@@ -47,7 +49,6 @@ gboolean inf_scan_visit (InfScan *scan, const char *scope, const char *key);
 void inf_scan_add (InfScan *scan, const char *path);
 char *inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *name);
 char **inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser);
-gboolean inf_scan_is_input (const InfScan *scan, const char *path);
 void inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv);
 
 gboolean inf_scan_is_packaged (const char *path);

@@ -406,9 +406,13 @@ add_top_level (Python *python, const SearchDir *dir, const char *file)
 
   if (!inf_scan_visit (python->scan, "top level", path))
     return;
-  if (dir->kind == DIR_SITE || !inf_scan_is_input (python->scan, path))
+  /* PYTHONPATH often names the user's own code. `pip install --target` leaves a RECORD. */
+  gboolean is_installed
+      = add_owners (python, dir->path, name) || dir->kind == DIR_SITE || dir->origin;
+  if (python->scan->is_untrusted && !is_installed)
+    return;
+  if (dir->kind == DIR_SITE || !inf_script_is_input (python->scan->spec, path))
     inf_scan_add (python->scan, path);
-  add_owners (python, dir->path, name);
   if (dir->origin)
     {
       g_autofree char *site = g_path_get_dirname (dir->origin);
@@ -431,7 +435,9 @@ add_module (Python *python, const SearchDir *dir, const char *file)
   else if (dir->kind == DIR_SITE || dir->kind == DIR_SOURCE)
     add_top_level (python, dir, file);
   /* The libraries of an extension module are software, even if the module is an input. */
-  if (is_extension && (dir->kind != DIR_OWN || inf_scan_is_input (python->scan, file)))
+  gboolean is_sent = dir->kind >= DIR_STANDARD || inf_script_is_input (python->scan->spec, file)
+                     || (dir->kind == DIR_SOURCE && !python->scan->is_untrusted);
+  if (is_extension && is_sent)
     inf_scan_add (python->scan, file);
 
   if (!is_extension && dir->kind != DIR_STANDARD && !(dir->kind == DIR_PREFIX && python->is_conda))
@@ -641,13 +647,8 @@ inf_scan_python_module (InfScan *scan, const InfScanContext *context, const char
   const SearchDir *dir = resolve (&python, name, files, &is_complete);
   if (dir && is_complete)
     {
-      const char *relative = (char *)files->pdata[0] + strlen (dir->path) + 1;
-      g_autofree char *top = g_strndup (relative, strcspn (relative, "/"));
-
       path = g_strdup (files->pdata[files->len - 1]);
-      /* PYTHONPATH often names the user's own code. `pip install --target` leaves a RECORD. */
-      if (dir->kind >= DIR_STANDARD || dir->origin || inf_scan_is_packaged (path)
-          || (dir->kind == DIR_SOURCE && add_owners (&python, dir->path, top)))
+      if (dir->kind != DIR_OWN)
         import (&python, NULL, name);
     }
   python_finish (&python);

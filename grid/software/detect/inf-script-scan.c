@@ -4,7 +4,6 @@
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 /* Finds the software that a command uses by reading its scripts. It never runs anything, so it
@@ -103,11 +102,12 @@ inf_scan_is_below (const char *path, const char *dir)
   return dir && g_str_has_prefix (path, dir) && (!path[strlen (dir)] || path[strlen (dir)] == '/');
 }
 
+/* Returns: whether the absolute @path is an input of the job, or inside one */
 gboolean
-inf_scan_is_input (const InfScan *scan, const char *path)
+inf_script_is_input (const InfJobSpec *spec, const char *path)
 {
-  for (guint i = 0; i < scan->spec->inputs->len; i++)
-    if (inf_scan_is_below (path, ((InfJobInput *)scan->spec->inputs->pdata[i])->path))
+  for (guint i = 0; i < spec->inputs->len; i++)
+    if (inf_scan_is_below (path, ((InfJobInput *)spec->inputs->pdata[i])->path))
       return TRUE;
   return FALSE;
 }
@@ -164,11 +164,7 @@ inf_scan_find_system_library (const char *name)
 {
   g_autoptr (GPtrArray) dirs = g_ptr_array_new_with_free_func (g_free);
 
-  struct utsname machine;
-  uname (&machine);
-  g_autofree char *multiarch = g_strdup_printf ("/usr/lib/%s-linux-gnu", machine.machine);
-  inf_scan_add_matches (dirs, multiarch);
-  inf_scan_add_matches (dirs, "/usr/lib/*-linux-gnu*");
+  g_ptr_array_add (dirs, g_strdup ("/usr/lib/" INF_MULTIARCH));
   g_ptr_array_add (dirs, g_strdup ("/usr/lib"));
   g_ptr_array_add (dirs, g_strdup ("/usr/local/lib"));
   for (guint i = 0; i < dirs->len; i++)
@@ -332,7 +328,7 @@ is_users_script (const InfScan *scan, const char *name, const char *path)
 {
   if (inf_scan_is_packaged (path))
     return FALSE;
-  if (inf_scan_is_input (scan, path))
+  if (inf_script_is_input (scan->spec, path))
     return TRUE;
   return strchr (name, '/')
          && (inf_scan_is_below (path, scan->spec->working_dir)
@@ -462,10 +458,13 @@ inf_script_scan (const InfJobSpec *spec, const char *program, const char *const 
 }
 
 static char *
-scan_missing_command (InfScan *scan, const InfScanContext *context, const char *name)
+scan_missing_command (InfScan *scan, InfScanContext *context, const char *name)
 {
   char *path = inf_scan_context_find_command (context, name);
 
+  /* A packaged script must not lead to the user's own commands. */
+  inf_scan_context_assign (context, "PATH=/usr/bin:/bin");
+  scan->is_untrusted = TRUE;
   if (path && inf_scan_is_packaged (path))
     inf_scan_command (scan, context, (const char *const[]){ path, NULL });
   return path;
@@ -562,6 +561,7 @@ inf_script_scan_missing (const InfJobSpec *spec, const InfMissing *missing, char
         }
       g_ptr_array_set_size (scan.paths, 0);
       g_hash_table_remove_all (scan.visited);
+      scan.is_untrusted = TRUE;
       scan.n_steps = 0;
       scan.read_bytes = 0;
       path = scan_missing_module (&scan, &context, missing);
@@ -571,4 +571,30 @@ inf_script_scan_missing (const InfJobSpec *spec, const InfMissing *missing, char
   if (paths)
     *ret_path = g_steal_pointer (&path);
   return paths;
+}
+
+/**
+ * inf_script_identify:
+ *
+ * Returns: (transfer full): a string that is the same for jobs that run the same program, or the
+ *   same script with the same interpreter, whatever their other arguments are
+ */
+char *
+inf_script_identify (const InfJobSpec *spec)
+{
+  g_autofree char *name = g_path_get_basename (spec->program);
+  const char *dir = inf_job_spec_get_working_dir (spec);
+
+  if (!find_language (name) && !g_strv_contains (wrappers, name))
+    return g_strdup (spec->program);
+  for (char **arg = spec->args; *arg; arg++)
+    {
+      g_autofree char *path = g_canonicalize_filename (*arg, dir);
+
+      if (g_strv_contains ((const char *const[]){ "-c", "-e", "-m", NULL }, *arg) && arg[1])
+        return g_strjoin ("\n", spec->program, arg[0], arg[1], NULL);
+      if (g_file_test (path, G_FILE_TEST_IS_REGULAR) && !inf_scan_is_packaged (path))
+        return g_strjoin ("\n", spec->program, path, NULL);
+    }
+  return g_strdup (spec->program);
 }

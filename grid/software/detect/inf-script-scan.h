@@ -8,3 +8,5 @@ GPtrArray *inf_script_scan (const InfJobSpec *spec, const char *program, const c
                             InfCopy *copy, GError **error);
 GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfMissing *missing,
                                     char **ret_path, InfCopy *copy, GError **error);
+char *inf_script_identify (const InfJobSpec *spec);
+gboolean inf_script_is_input (const InfJobSpec *spec, const char *path);

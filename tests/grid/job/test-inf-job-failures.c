@@ -543,6 +543,94 @@ test_decline_withdraws_other_requests (void)
   assert_cause (&f, "{'code': <'approval-declined'>, 'host': <'oak'>, 'detail': <''>}");
 }
 
+/* Ends a job with a report of a missing command, up to the search for it. */
+static const char *
+exit_with_missing (JobFixture *f, int status, gint64 run_us)
+{
+  job_fixture_advance (f, INF_JOB_RUNNING);
+  f->now_us += run_us;
+  job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
+                                      .round = inf_job_get_round (f->job),
+                                      .status = status,
+                                      .missing = (const char *const[]){ "command bc", NULL } });
+  job_fixture_emit (f, INF_JOB_EVENT_COLLECTED, "oak");
+  job_fixture_emit (f, INF_JOB_EVENT_COLLECTED, "ash");
+  job_fixture_emit (f, INF_JOB_EVENT_SETTLED, "oak");
+  return job_fixture_emit (f, INF_JOB_EVENT_SETTLED, "ash");
+}
+
+static const char *
+end_search (JobFixture *f, InfJobEventType type, gboolean is_installed)
+{
+  return job_fixture_send (f, (InfJobEvent){ .type = type,
+                                             .round = inf_job_get_round (f->job),
+                                             .text = "use --with",
+                                             .missing = inf_job_get_missing (f->job),
+                                             .flag = is_installed });
+}
+
+static void
+test_software_retries_are_separate (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 1, FALSE);
+  for (guint i = 0; i < INF_JOB_MAX_SOFTWARE_RETRIES; i++)
+    {
+      assert_actions (exit_with_missing (&f, 127 << 8, G_USEC_PER_SEC), "find-software");
+      job_fixture_restart (&f);
+      assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_RESTARTED, NULL), "find-software");
+      g_assert_true (inf_job_can_add_software (f.job));
+      assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_ADDED, TRUE), "plan");
+    }
+  g_assert_cmpstr (inf_job_get_added (f.job)[0], ==, "command bc");
+
+  job_fixture_advance (&f, INF_JOB_STAGING);
+  g_assert_false (inf_job_can_add_software (f.job));
+  job_fixture_emit (&f, INF_JOB_EVENT_HOST_DEAD, "oak");
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
+}
+
+static void
+test_late_failure_gets_advice (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  exit_with_missing (&f, 127 << 8, G_TIME_SPAN_MINUTE + 1);
+  g_assert_false (inf_job_can_add_software (f.job));
+  assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_NOT_ADDED, TRUE), "save");
+  assert_reason (&f, "the program exited with status 127; use --with");
+}
+
+static void
+test_status_0_without_installed_software_fails (void)
+{
+  for (gboolean is_installed = FALSE; is_installed <= TRUE; is_installed++)
+    {
+      g_auto (JobFixture) f;
+
+      job_fixture_init (&f, 2, 0, FALSE);
+      exit_with_missing (&f, 0, G_USEC_PER_SEC);
+      end_search (&f, INF_JOB_EVENT_SOFTWARE_NOT_ADDED, is_installed);
+      job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
+      assert_state (&f, is_installed ? "failed" : "done");
+    }
+}
+
+static void
+test_cancel_ends_the_search (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  exit_with_missing (&f, 0, G_USEC_PER_SEC);
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL), "save");
+  assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_ADDED, TRUE), "");
+  job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
+  assert_state (&f, "cancelled");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -577,5 +665,11 @@ main (int argc, char **argv)
   g_test_add_func ("/job-failures/decline-withdraws-other-requests",
                    test_decline_withdraws_other_requests);
   g_test_add_func ("/job-failures/owner-stops-before-launch", test_owner_stops_before_launch);
+  g_test_add_func ("/job-failures/software-retries-are-separate",
+                   test_software_retries_are_separate);
+  g_test_add_func ("/job-failures/late-failure-gets-advice", test_late_failure_gets_advice);
+  g_test_add_func ("/job-failures/status-0-without-installed-software-fails",
+                   test_status_0_without_installed_software_fails);
+  g_test_add_func ("/job-failures/cancel-ends-the-search", test_cancel_ends_the_search);
   return g_test_run ();
 }

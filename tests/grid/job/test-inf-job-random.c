@@ -146,10 +146,12 @@ static void
 exit_later (World *world, guint round)
 {
   static const int statuses[] = { 0, 0, 0, 1 << 8, 65 << 8, 9 };
+  static const char *const missing[] = { "command bc", NULL };
 
   answer_later (world,
                 (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
                                .round = round,
+                               .missing = chance (world, 20) ? missing : NULL,
                                .status = statuses[g_rand_int_range (world->rand, 0, 6)] },
                 NULL);
 }
@@ -227,6 +229,12 @@ act (World *world, const InfJobAction *action)
       world->may_run = FALSE;
       if (chance (world, 90))
         exit_later (world, action->round);
+      break;
+    case INF_JOB_ACTION_FIND_SOFTWARE:
+      answer_step (world, action->round, NULL,
+                   inf_job_can_add_software (world->job) ? INF_JOB_EVENT_SOFTWARE_ADDED
+                                                         : INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
+                   INF_JOB_EVENT_SOFTWARE_NOT_ADDED);
       break;
     case INF_JOB_ACTION_SAVE:
       /* Saving always completes, with or without an error. */

@@ -87,6 +87,44 @@ test_chunks_are_stored_in_order (Fixture *fixture, gconstpointer data)
 }
 
 static void
+retry (Fixture *fixture)
+{
+  inf_job_log_end_output (fixture->log);
+  inf_job_log_announce_retry (fixture->log, "retrying");
+  inf_job_log_begin_attempt (fixture->log);
+}
+
+static void
+test_retry_repeats_no_output (Fixture *fixture, gconstpointer data)
+{
+  add (fixture, "one\n");
+  retry (fixture);
+  add (fixture, "on");
+  add (fixture, "e\ntwo\n");
+  retry (fixture);
+  add (fixture, "one\ntwo\n");
+  add (fixture, "one\n");
+  inf_job_log_end_output (fixture->log);
+  assert_file (fixture, "one\ninfinity: retrying\ntwo\ninfinity: retrying\none\n");
+}
+
+#define STALE_OUTPUT                                                                               \
+  "infinity: retrying\ninfinity: warning: the standard output so far is from the failed attempt\n"
+
+static void
+test_retry_with_other_output_warns (Fixture *fixture, gconstpointer data)
+{
+  add (fixture, "sum: none\n");
+  retry (fixture);
+  add (fixture, "sum: ");
+  add (fixture, "4\nend\n");
+  retry (fixture);
+  add (fixture, "sum: 4\n");
+  inf_job_log_end_output (fixture->log);
+  assert_file (fixture, "sum: none\n" STALE_OUTPUT "sum: 4\nend\n" STALE_OUTPUT "sum: 4\n");
+}
+
+static void
 test_reopened_log_is_appended_to (Fixture *fixture, gconstpointer data)
 {
   add (fixture, "one\n");
@@ -217,6 +255,8 @@ main (int argc, char **argv)
 #define ADD(path, func) g_test_add ("/job-log/" path, Fixture, NULL, set_up, func, tear_down)
   ADD ("chunks-are-stored-in-order", test_chunks_are_stored_in_order);
   ADD ("reopened-log-is-appended-to", test_reopened_log_is_appended_to);
+  ADD ("retry-repeats-no-output", test_retry_repeats_no_output);
+  ADD ("retry-with-other-output-warns", test_retry_with_other_output_warns);
   ADD ("progress-is-reported", test_progress_is_reported);
   ADD ("unterminated-last-line-is-reported", test_unterminated_last_line_is_reported);
   ADD ("closing-invokes-no-callback", test_closing_invokes_no_callback);

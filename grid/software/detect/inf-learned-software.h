@@ -1,0 +1,12 @@
+#pragma once
+
+#include "grid/software/detect/inf-software-finder.h"
+
+#define INF_LEARNED_MAX_ITEMS 32
+#define INF_LEARNED_MAX_PROGRAMS 256
+
+char **inf_learned_software_load (const char *cache_dir, const InfJobSpec *spec);
+gboolean inf_learned_software_add (const char *cache_dir, const InfJobSpec *spec,
+                                   const char *const *items, GError **error);
+char **inf_learned_software_resolve (const InfJobSpec *spec, const char *const *added,
+                                     InfSoftwareFinder *finder, InfCopy *copy, GError **error);

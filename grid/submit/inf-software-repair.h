@@ -1,0 +1,34 @@
+#pragma once
+
+#include "common/inf-copy.h"
+#include "discovery/files/inf-store-pins.h"
+#include "grid/inf-job-context.h"
+
+/**
+ * InfSoftwareRepair:
+ * @snapshot: (nullable): the job's encoded #InfJobSnapshot with the extended software; %NULL if
+ *   nothing was added
+ * @pins: keeps the objects of @snapshot in the store
+ * @added: (array zero-terminated=1): the items of inf_job_get_missing() that @snapshot adds
+ * @description: those in words, such as "Python module 'yaml' (python3-yaml)"
+ * @advice: (nullable): without @snapshot, why nothing was added and what the user can do
+ * @is_installed: whether this node has software that the job lacked
+ *
+ * The result of searching for the software that a job reports as missing.
+ */
+typedef struct
+{
+  GBytes *snapshot;
+  InfStorePins *pins;
+  char **added;
+  char *description;
+  char *advice;
+  gboolean is_installed;
+} InfSoftwareRepair;
+
+void inf_software_repair_async (InfJobContext *context, InfJob *job, const char *no_retry_reason,
+                                InfCopy *copy, GAsyncReadyCallback callback, gpointer user_data);
+InfSoftwareRepair *inf_software_repair_finish (GAsyncResult *result, GError **error);
+void inf_software_repair_free (InfSoftwareRepair *repair);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftwareRepair, inf_software_repair_free)
