@@ -290,6 +290,8 @@ find_in_cache (InfCachedSoftware *software, Need *need, InfCopy *copy, GError **
 
   g_autofree char *path = inf_software_cache_dup_content_path (cache, content);
   int fd = open (path, O_RDONLY | O_CLOEXEC);
+  if (fd < 0 && errno != ENOENT)
+    return inf_content_file_set_error (error, errno);
   gboolean is_intact
       = fd >= 0
         && (state == INF_CONTENT_PRESENT

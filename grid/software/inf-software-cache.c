@@ -24,6 +24,9 @@
 
 /* By then, the kernel has written most of the data on its own. */
 #define SYNC_DELAY_US (30 * G_TIME_SPAN_SECOND)
+/* These bound the memory and the time that the index takes. */
+#define MAX_ENTRIES 256
+#define MAX_CONTENTS 500000
 
 /* A record is this header and an array of InfContentKey, in this machine's byte order. */
 typedef struct
@@ -486,11 +489,17 @@ fits_on_disk (InfSoftwareCache *cache, const Usage *usage)
          && space.n_inodes >= (gint64)usage->n_unwritten_inodes;
 }
 
+static gboolean
+is_too_full (InfSoftwareCache *cache, guint64 space_bytes, const Usage *usage)
+{
+  return usage->used_bytes > space_bytes || g_hash_table_size (cache->entries) > MAX_ENTRIES
+         || g_hash_table_size (cache->contents) > MAX_CONTENTS || !fits_on_disk (cache, usage);
+}
+
 static void
 evict (InfSoftwareCache *cache, GPtrArray *unpinned, guint64 space_bytes, Usage *usage)
 {
-  for (guint i = 0;
-       i < unpinned->len && (usage->used_bytes > space_bytes || !fits_on_disk (cache, usage)); i++)
+  for (guint i = 0; i < unpinned->len && is_too_full (cache, space_bytes, usage); i++)
     usage->used_bytes -= inf_software_cache_remove_entry (cache, unpinned->pdata[i]);
   cache->used_bytes = usage->used_bytes;
 }

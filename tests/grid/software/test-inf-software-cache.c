@@ -482,6 +482,18 @@ test_empty_files_are_not_free (void)
 }
 
 static void
+test_abandoned_entries_are_bounded (void)
+{
+  for (guint i = 0; i < 260; i++)
+    {
+      g_autoptr (InfManifest) manifest = make_manifest ("", FILES ({ '-', "/a", "1", i }));
+
+      inf_cached_software_free (must_open (manifest, &alice));
+    }
+  g_assert_cmpuint (count_names ("entries"), ==, 256);
+}
+
+static void
 test_link_limit (void)
 {
   is_at_link_limit = TRUE;
@@ -666,6 +678,7 @@ main (int argc, char **argv)
   ADD ("least-recently-used-is-evicted", test_least_recently_used_is_evicted);
   ADD ("space-is-reserved", test_space_is_reserved);
   ADD ("empty-files-are-not-free", test_empty_files_are_not_free);
+  ADD ("abandoned-entries-are-bounded", test_abandoned_entries_are_bounded);
   ADD ("link-limit", test_link_limit);
   ADD ("failed-write-leaves-nothing", test_failed_write_leaves_nothing);
   ADD ("kill-keeps-verified-content", test_kill_keeps_verified_content);
