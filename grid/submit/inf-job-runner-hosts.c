@@ -495,67 +495,8 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
                                   inf_job_call_new (self, round, &host->peer_id));
 }
 
-/* No host is at fault, and another attempt would fail in the same way. */
-static void
-on_upload_failed (InfSoftwareUpload *upload, const GError *error, gpointer user_data)
-{
-  InfJobRunner *self = user_data;
-  const InfJobEvent event = {
-    .type = INF_JOB_EVENT_STAGE_FAILED,
-    .round = inf_job_get_round (self->job),
-    .code = inf_job_event_code_for (error),
-    .text = error->message,
-  };
-
-  if (upload == self->upload)
-    inf_job_runner_handle (self, &event);
-}
-
-static void
-start_upload (InfJobRunner *self)
-{
-  inf_job_runner_watch_hashing (self, inf_copy_new ());
-  self->upload = inf_software_upload_new (self->context->store, self->software, self->hashing);
-  g_signal_connect_object (self->upload, "failed", G_CALLBACK (on_upload_failed), self, 0);
-}
-
-static void
-on_software_served (GObject *source, GAsyncResult *result, gpointer call)
-{
-  g_autoptr (GError) error = NULL;
-  InfJobObject object;
-
-  if (!inf_software_upload_serve_finish (result, &object, &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
-  g_autoptr (GBytes) reply = inf_software_reply_encode (&object);
-  inf_link_call_return (call, reply);
-}
-
-/**
- * inf_job_runner_serve_software:
- * @runner: (nullable): the active job that @request names
- * @call: (transfer full): a `software.files` call from any peer
- */
-void
-inf_job_runner_serve_software (InfJobRunner *runner, InfLinkCall *call,
-                               const InfSoftwareRequest *request)
-{
-  if (runner && runner->upload)
-    {
-      inf_software_upload_serve_async (runner->upload, inf_link_call_get_peer_id (call), request,
-                                       on_software_served, call);
-      return;
-    }
-  g_autoptr (GError) error
-      = g_error_new_literal (INF_ERROR, INF_ERROR_NOT_FOUND, "the job is not sending its software");
-  inf_link_call_return_error (call, error);
-}
-
-static gboolean
-is_still_staging (const InfJobCall *call)
+gboolean
+inf_job_call_is_still_staging (const InfJobCall *call)
 {
   return call->round == inf_job_get_round (call->runner->job)
          && inf_job_get_state (call->runner->job) == INF_JOB_STAGING;
@@ -566,7 +507,7 @@ retry_stage (gpointer user_data)
 {
   InfJobCall *call = user_data;
 
-  if (is_still_staging (call) && !call->runner->is_suspended)
+  if (inf_job_call_is_still_staging (call) && !call->runner->is_suspended)
     inf_job_runner_stage (call->runner, &(InfJobAction){ .round = call->round });
   inf_job_call_free (call);
 }
@@ -579,7 +520,8 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   g_autoptr (InfStagedFiles) staged = inf_job_stager_hash_finish (result, &error);
 
-  if (is_still_staging (call) && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
+  if (inf_job_call_is_still_staging (call)
+      && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
       && inf_job_get_spec (self->job)->wait_for_hosts
       && inf_job_runner_get_time_in_state_us (self) < MAX_DISK_WAIT_US)
     {
@@ -589,7 +531,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
       g_timeout_add_once (STAGE_RETRY_MS, retry_stage, call);
       return;
     }
-  if (is_still_staging (call))
+  if (inf_job_call_is_still_staging (call))
     {
       inf_job_runner_forget_hashing (self);
       GPtrArray *hosts = inf_job_get_hosts (self->job);
@@ -597,7 +539,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
 
       self->staged = g_steal_pointer (&staged);
       if (self->staged && self->software)
-        start_upload (self);
+        inf_job_runner_start_upload (self);
       for (guint i = 0; self->staged && i < hosts->len; i++)
         stage_one (self, call->round, hosts->pdata[i]);
       if (!self->staged)
@@ -613,6 +555,8 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
 {
+  if (inf_job_runner_restore_image (runner, action->round))
+    return;
   InfJobSpec *spec = inf_job_get_spec (runner->job);
   InfJobStore *job_store = runner->context->job_store;
   GError *error = NULL;

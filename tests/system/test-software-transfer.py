@@ -5,7 +5,6 @@ only the directories that the jobs add with --with travel.
 usage: test-software-transfer.py BUILD-DIR"""
 
 import hashlib
-import json
 import os
 import pathlib
 import sys
@@ -80,17 +79,20 @@ def disk_limit_is_kept(lab):
 
 
 def queued_jobs_survive_a_restart(lab):
-    """The job whose software has changed in the meantime fails."""
+    """An evicted image is unpacked again. The job whose software has changed fails."""
     for host in lab.hosts[1:]:
         type_on(lab, host, "infinity host stop")
     directories = {}
     for name in ("kept", "changed"):
         directories[name], job = make_software(lab, name, MB)
         type_on(lab, SUBMITTER, f"infinity submit --name {name} --retries 2 {job}")
-    type_on(lab, SUBMITTER, "infinity daemon stop; infinity daemon start")
+    type_on(lab, SUBMITTER, "cp --parents /bin/sh $(ldd /bin/sh | grep -o '/[^ ]*') $(mkdir root; echo root); "
+                            "tar -C root -cf root.tar .; infinity submit --name image --image root.tar sh -c 'echo inside'")
+    type_on(lab, SUBMITTER, "infinity cache clear; infinity daemon stop; infinity daemon start")
     (directories["changed"] / "17").write_bytes(bytes(MB // 100))
     type_on(lab, "ash", "infinity host start")
     assert checksum(directories["kept"]) in type_on(lab, SUBMITTER, "infinity job wait kept; infinity job log kept")
+    assert "inside" in type_on(lab, SUBMITTER, "infinity job wait image; infinity job log image")
     printed = type_on(lab, SUBMITTER, "! infinity job wait changed 2>&1")
     assert f"'{directories['changed']}/17' is part of the job's software, but it changed" in printed, printed
     assert "cost 0 credits" in printed, printed
