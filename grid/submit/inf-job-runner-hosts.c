@@ -495,8 +495,8 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
                                   inf_job_call_new (self, round, &host->peer_id));
 }
 
-gboolean
-inf_job_call_is_still_staging (const InfJobCall *call)
+static gboolean
+is_still_staging (const InfJobCall *call)
 {
   return call->round == inf_job_get_round (call->runner->job)
          && inf_job_get_state (call->runner->job) == INF_JOB_STAGING;
@@ -507,7 +507,7 @@ retry_stage (gpointer user_data)
 {
   InfJobCall *call = user_data;
 
-  if (inf_job_call_is_still_staging (call) && !call->runner->is_suspended)
+  if (is_still_staging (call) && !call->runner->is_suspended)
     inf_job_runner_stage (call->runner, &(InfJobAction){ .round = call->round });
   inf_job_call_free (call);
 }
@@ -520,8 +520,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   g_autoptr (InfStagedFiles) staged = inf_job_stager_hash_finish (result, &error);
 
-  if (inf_job_call_is_still_staging (call)
-      && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
+  if (is_still_staging (call) && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
       && inf_job_get_spec (self->job)->wait_for_hosts
       && inf_job_runner_get_time_in_state_us (self) < MAX_DISK_WAIT_US)
     {
@@ -531,7 +530,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
       g_timeout_add_once (STAGE_RETRY_MS, retry_stage, call);
       return;
     }
-  if (inf_job_call_is_still_staging (call))
+  if (is_still_staging (call))
     {
       inf_job_runner_forget_hashing (self);
       GPtrArray *hosts = inf_job_get_hosts (self->job);
@@ -555,8 +554,6 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
 {
-  if (inf_job_runner_restore_image (runner, action->round))
-    return;
   InfJobSpec *spec = inf_job_get_spec (runner->job);
   InfJobStore *job_store = runner->context->job_store;
   GError *error = NULL;

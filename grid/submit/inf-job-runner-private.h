@@ -77,10 +77,8 @@ void inf_job_runner_stop_meter (InfJobRunner *runner, const InfJobAction *action
 InfJobCall *inf_job_call_new_for_action (InfJobRunner *runner, const InfJobAction *action,
                                          const InfJobHost *host);
 void inf_job_call_complete_later (InfJobCall *call, InfJobEventType type, GError *error);
-gboolean inf_job_call_is_still_staging (const InfJobCall *call);
 
 /* Defined in inf-job-runner-software.c. */
-gboolean inf_job_runner_restore_image (InfJobRunner *runner, guint round);
 void inf_job_runner_start_upload (InfJobRunner *runner);
 
 /* Defined in inf-job-runner-missing.c. */

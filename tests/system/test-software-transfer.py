@@ -79,7 +79,7 @@ def disk_limit_is_kept(lab):
 
 
 def queued_jobs_survive_a_restart(lab):
-    """An evicted image is unpacked again. The job whose software has changed fails."""
+    """Clearing the cache spares their images. The job whose software has changed fails."""
     for host in lab.hosts[1:]:
         type_on(lab, host, "infinity host stop")
     directories = {}
