@@ -364,15 +364,14 @@ find_software_conflict (const InfJobSpec *spec)
 static gboolean
 validate_with (const char *item, GError **error)
 {
-  g_autofree char *home = g_strconcat (g_get_home_dir (), "/", NULL);
-  g_autofree char *folder = g_build_filename (item, "/", NULL);
+  g_autofree char *folder = g_canonicalize_filename (item, "/");
 
   if (!is_absolute_path (item)
       && !g_regex_match_simple ("^[a-z0-9][a-z0-9+.-]{0,200}(:[a-z0-9-]{1,32})?$", item,
                                 G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY, 0))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                  "invalid --with value '%s': expected a Debian package or a path", item);
-  else if (g_str_has_prefix (home, folder))
+  else if (is_absolute_path (item) && inf_path_get_below (g_get_home_dir (), folder))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                  "cannot send '%s': it contains your whole home directory; choose a subfolder",
                  item);

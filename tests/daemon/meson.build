@@ -31,8 +31,12 @@ endforeach
 
 # Runs a node inside the test process and calls it over its D-Bus socket.
 node_fixture = static_library('node-fixture', 'node-fixture.c', dependencies: daemon_dep)
+# The helpers and the tasks are in one directory, as when they are installed.
+node_libexec = custom_target('node-libexec', output: 'libexec',
+  input: [infinity_sandbox, infinity_agent, infinity_step, infinity_tee, infinity_folder, task_programs],
+  command: ['sh', '-c', 'rm -rf "$0" && mkdir "$0" && cp "$@" "$0"', '@OUTPUT@', '@INPUT@'])
 node_env = test_env
-node_env.set('INFINITY_LIBEXEC_DIR', meson.project_build_root() / 'grid')
+node_env.set('INFINITY_LIBEXEC_DIR', node_libexec.full_path())
 node_env.set('INFINITY_DATA_DIR', meson.project_build_root())
 foreach path : ['bus/inf-bus-cache', 'bus/inf-bus-credits', 'bus/inf-bus-files', 'bus/inf-bus-host',
     'bus/inf-bus-identity', 'bus/inf-bus-jobs', 'bus/inf-bus-resources', 'bus/inf-bus-results']
@@ -42,8 +46,7 @@ foreach path : ['bus/inf-bus-cache', 'bus/inf-bus-credits', 'bus/inf-bus-files',
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', link_with: node_fixture,
       dependencies: daemon_dep),
     suite: ['dbus'] + few,
-    protocol: 'tap', env: node_env, timeout: 60,
-    depends: [infinity_sandbox, infinity_agent, infinity_step, infinity_tee, infinity_folder, task_programs, task_forms])
+    protocol: 'tap', env: node_env, timeout: 60, depends: [node_libexec, task_forms])
 endforeach
 
 # This test runs a private D-Bus with a fake logind.

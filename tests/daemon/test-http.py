@@ -112,6 +112,12 @@ def test_jobs(node):
         assert (status, data) == (204, b"")
         assert node.get(f"/api/jobs/{name}")["state"] == "cancelled"
 
+    status, _, problem = node.post("/api/jobs", {"program": "no-such-program"})
+    assert status == 400 and "no-software" in problem["detail"], problem
+    status, _, job = node.post("/api/jobs", {"program": "true", "nodes": 3, "wait-for-hosts": True})
+    assert status == 201 and job["program"] == "/usr/bin/true" and job["software"]["files"] > 0, job
+    assert node.call("DELETE", f"/api/jobs/{job['id']}")[0] == 204
+
 
 def test_foreign_pages(node):
     """Cross-origin requests are refused even with a valid cookie, and get no CORS headers."""

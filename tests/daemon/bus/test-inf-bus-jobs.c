@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <gio/gunixfdlist.h>
+#include <string.h>
 
 /* Tests Jobs1 on a node that is alone in its grid. Jobs that need more hosts stay queued. */
 
@@ -189,6 +190,45 @@ test_shutdown_does_not_cancel_jobs (NodeFixture *fixture, gconstpointer data)
   assert_listed (fixture, "active", 0, 10, "sum-1 of 1");
 }
 
+static void
+test_preview_lists_what_is_sent (NodeFixture *fixture, gconstpointer data)
+{
+  g_autoptr (GVariant) reply = node_fixture_call (
+      fixture, "Jobs1.Preview",
+      g_variant_new_parsed (
+          "({'program': <'/bin/true'>, 'inputs': <[('hosts', '/etc/hosts')]>,"
+          " 'env': <['A=b']>, 'software-env': <['PATH=/usr/bin', 'TOOL=/opt/none']>}, '')"));
+  g_autofree char *text = g_variant_print (reply, FALSE);
+
+  g_assert_nonnull (strstr (text, "'kind': <'package'>, 'name': <'coreutils'>"));
+  g_assert_nonnull (strstr (text, "'variables': <['PATH=/usr/bin', 'A=b']>"));
+  g_assert_nonnull (strstr (text, "'inputs': <[{'path': <'/etc/hosts'>, 'files': <uint32 1>"));
+  assert_listed (fixture, "", 0, 10, "of 0");
+  node_fixture_must_fail (
+      fixture, "Jobs1.Preview",
+      g_variant_new_parsed ("({'program': <'/bin/true'>, 'with': <['no-such-package']>}, '')"),
+      INF_ERROR_NOT_FOUND);
+}
+
+static void
+test_a_spec_keeps_its_software_options (NodeFixture *fixture, gconstpointer data)
+{
+  static const char *const entries[] = { "'with': <['sed']>", "'cpus-per-rank': <uint32 2>",
+                                         "'software-env': <['PATH=/usr/bin']>" };
+
+  node_fixture_must (
+      fixture, "Jobs1.Submit",
+      g_variant_new_parsed ("({'program': <'/bin/true'>, 'ranks': <@u 3>, 'nodes': <@u 3>,"
+                            " 'wait-for-hosts': <true>, 'with': <['sed']>, 'cpus-per-rank': <@u 2>,"
+                            " 'software-env': <['PATH=/usr/bin']>}, '')"));
+  g_autoptr (GVariant) spec = get_spec (fixture, "true-1");
+  node_fixture_must (fixture, "Jobs1.Submit", g_variant_new ("(@a{sv}s)", spec, ""));
+  g_autoptr (GVariant) again = get_spec (fixture, "true-2");
+  g_autofree char *text = g_variant_print (again, FALSE);
+  for (guint i = 0; i < G_N_ELEMENTS (entries); i++)
+    g_assert_nonnull (strstr (text, entries[i]));
+}
+
 #define ADD(name, function)                                                                        \
   g_test_add ("/bus/jobs/" name, NodeFixture, NULL, node_fixture_set_up, function,                 \
               node_fixture_tear_down)
@@ -202,6 +242,8 @@ main (int argc, char **argv)
   ADD ("a-spec-with-stdin-is-not-submitted-again", test_a_spec_with_stdin_is_not_submitted_again);
   ADD ("shutdown-does-not-cancel-jobs", test_shutdown_does_not_cancel_jobs);
   ADD ("job-reports-its-price", test_job_reports_its_price);
+  ADD ("preview-lists-what-is-sent", test_preview_lists_what_is_sent);
+  ADD ("a-spec-keeps-its-software-options", test_a_spec_keeps_its_software_options);
   ADD ("tasks-are-translated", test_tasks_are_translated);
   return g_test_run ();
 }

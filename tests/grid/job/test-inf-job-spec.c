@@ -277,6 +277,30 @@ test_host_slots_and_memory (void)
   assert_refused ("{'program': <'a'>, 'memory-bytes': <@t 2097152>}", INF_ERROR_INVALID, "unit");
 }
 
+static void
+test_software_options_are_validated (void)
+{
+  static const char *const cases[][2] = {
+    { "'program': <'a'>, 'image': <'/i'>, 'no-software': <true>", "--no-software" },
+    { "'program': <'/a'>, 'with': <['bc']>, 'no-software': <true>", "--no-software" },
+    { "'program': <'a'>, 'with': <['bc']>", "installed on the hosts" },
+    { "'program': <'a'>, 'with': <['bc']>, 'image': <'/i'>", "cannot add to an image" },
+    { "'program': <'taskadd'>, 'image': <'/i'>", "built-in task" },
+    { "'program': <'a'>, 'image': <'i.tar'>", "not an absolute path" },
+    { "'program': <'/a'>, 'with': <['../lib']>", "invalid --with value" },
+    { "'program': <'/a'>, 'with': <['/']>", "home directory" },
+    { "'program': <'/a'>, 'software-env': <['PATH']>", "NAME=VALUE" },
+    { "'program': <'/a'>, 'cpus-per-rank': <@u 1025>", "CPUs per rank" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *text = g_strconcat ("{", cases[i][0], "}", NULL);
+
+      assert_refused (text, INF_ERROR_INVALID, cases[i][1]);
+    }
+}
+
 int
 main (int argc, char **argv)
 {
@@ -294,5 +318,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-spec/host-slots-and-memory", test_host_slots_and_memory);
   g_test_add_func ("/job/spec/patterns-become-job-paths", test_patterns_become_job_paths);
   g_test_add_func ("/job/spec/system-directories", test_system_directories_are_refused);
+  g_test_add_func ("/job-spec/software-options", test_software_options_are_validated);
   return g_test_run ();
 }
