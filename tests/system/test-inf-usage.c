@@ -142,12 +142,14 @@ test_libraries (void)
       "cc -c main.c; cc -o plain main.o libfoo.so.3; cc -o mpich main.o libmpich.so.12\n"
       "cc -o origin main.o libfoo.so.3 '-Wl,-rpath,$ORIGIN'",
       "");
-  grid_assert_prints (grid, "infinity run ./mpich; echo $?",
+  grid_assert_prints (grid, "infinity run --env LD_LIBRARY_PATH=$PWD ./mpich; echo $?",
                       "*before it started*linked with MPICH*126\n");
+  grid_assert_prints (grid, "infinity run ./plain; echo $?",
+                      "*needs libfoo.so.3, which cannot be found on this machine*125\n");
   grid_assert_prints (
-      grid, "infinity run --host ash ./plain",
+      grid, "infinity run --no-software --host ash ./plain",
       "*before it started*ash: the program needs libfoo.so.3, which this host lacks*");
-  grid_assert_prints (grid, "infinity run --host ash ./origin; echo $?",
+  grid_assert_prints (grid, "infinity run --no-software --host ash ./origin; echo $?",
                       "*libfoo.so.3: cannot open shared object*127\n");
   grid_assert_prints (grid, "infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");
   grid_assert_prints (

@@ -1,5 +1,7 @@
 #include "grid/software/detect/inf-learned-software.h"
 
+#include "tests/isolated-dirs.h"
+
 #include <glib/gstdio.h>
 #include <utime.h>
 

@@ -4,6 +4,8 @@
 
 #include "common/inf-error.h"
 
+#include "tests/isolated-dirs.h"
+
 #include <glib/gstdio.h>
 #include <string.h>
 #include <sys/stat.h>
