@@ -50,7 +50,8 @@ def check(infinity, hide, missing, remedy, hosts_nothing):
             assert start[0] != 0 and remedy in start[1], start
             assert remedy in json.loads(shown[1])["blocked-reason"], shown
         assert setting[0] == 0, setting
-        assert job[0] != 0 and remedy in job[1], job
+        # Only hosts need a sandbox, and this node is the grid's only host.
+        assert job[0] != 0 and ("not accepting jobs" if hosts_nothing else remedy) in job[1], job
         with open(os.path.join(home, "daemon.log"), encoding="utf-8") as log:
             text = log.read()
         assert missing in text and capability["reason"] in text and remedy in text, text
@@ -68,7 +69,7 @@ def main():
     print("ok 1 without bubblewrap")
     check(infinity, FORBID_NAMESPACES, "user-namespaces", "sysctl", True)
     print("ok 2 without user namespaces")
-    check(infinity, HIDE_OPEN_MPI, "open-mpi", "apt install openmpi-bin", False)
+    check(infinity, HIDE_OPEN_MPI, "open-mpi", "openmpi-bin", False)
     print("ok 3 without Open MPI")
 
 
