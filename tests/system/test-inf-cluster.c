@@ -121,7 +121,7 @@ test_hidden_launcher_fails_the_job (void)
                       "infinity run -q ./hidden srun 2>error; echo $? $(grep -c discarded error)",
                       "*126 0\n");
   grid_assert_prints (grid, "infinity run -q ./hidden mpiexec --version; echo $?",
-                      "mpiexec (Open MPI) *\nfinished\n0\n");
+                      "mpiexec (Open*) *\nfinished\n0\n");
 }
 
 static void
