@@ -6,7 +6,7 @@
  * the other sandboxes' indexes, hostnames, bind mounts, environment, generated files, limits,
  * agent directory, shared folder settings, and the root (software tree, is a layer, overlays /usr,
  * software mounts, shared paths, home directory). */
-#define INF_SANDBOX_CONFIG_TYPE "(suaua{us}a(ss)a(ss)a(ss)(ttutb)s(sb)(aybbaayaayay))"
+#define INF_SANDBOX_CONFIG_TYPE "(suaua{us}a(ss)a(ss)(ttutb)s(sb)(aybbaayaayay))"
 
 /* A bind mount. The same pair of strings also holds an environment variable (name, value) or a
  * generated file (contents, path). */
@@ -24,7 +24,6 @@ struct _InfSandboxConfig
   GHashTable *names;    /* index → hostname, if one was set */
   GPtrArray *binds;     /* of InfSandboxBind, used as a pair of strings */
   GPtrArray *env;       /* of InfSandboxBind, used as a pair of strings */
-  GPtrArray *files;     /* of InfSandboxBind, used as a pair of strings */
   char *agent_dir;      /* socket directory for mpiexec's launch agent, or "" */
   char *folder_program; /* path of infinity-folder; "" if /job is not shared */
   gboolean has_one_slot;

@@ -89,7 +89,6 @@ inf_sandbox_config_new (const char *job_dir, guint own_index)
   config->names = g_hash_table_new_full (NULL, NULL, NULL, g_free);
   config->binds = g_ptr_array_new_with_free_func (bind_free);
   config->env = g_ptr_array_new_with_free_func (bind_free);
-  config->files = g_ptr_array_new_with_free_func (bind_free);
   config->agent_dir = g_strdup ("");
   config->folder_program = g_strdup ("");
   config->software_tree = g_strdup ("");
@@ -110,7 +109,6 @@ inf_sandbox_config_free (InfSandboxConfig *config)
   g_hash_table_unref (config->names);
   g_ptr_array_unref (config->binds);
   g_ptr_array_unref (config->env);
-  g_ptr_array_unref (config->files);
   g_free (config->agent_dir);
   g_free (config->folder_program);
   g_free (config->software_tree);
@@ -248,19 +246,6 @@ inf_sandbox_config_mounts_folder (InfSandboxConfig *config)
 }
 
 /**
- * inf_sandbox_config_add_file:
- * @sandbox_path: an absolute path; any existing file there is hidden
- * @text: the contents; the file is executable if they start with "#!"
- *
- * Adds a read-only file to the sandbox.
- */
-void
-inf_sandbox_config_add_file (InfSandboxConfig *config, const char *sandbox_path, const char *text)
-{
-  add_pair (config->files, text, sandbox_path);
-}
-
-/**
  * inf_sandbox_config_set_software:
  * @tree: the root directory of a cache entry on this machine. Its contents are untrusted, and must
  *   be world-readable
@@ -391,12 +376,11 @@ inf_sandbox_config_to_variant (InfSandboxConfig *config)
   g_hash_table_iter_init (&iter, config->names);
   while (g_hash_table_iter_next (&iter, &index, &name))
     g_variant_builder_add (&names, "{us}", GPOINTER_TO_UINT (index), name);
-  return g_variant_new ("(suaua{us}@a(ss)@a(ss)@a(ss)(ttutb)s(sb)@r)", config->job_dir,
-                        config->own_index, &participants, &names, write_pairs (config->binds),
-                        write_pairs (config->env), write_pairs (config->files),
-                        limits->memory_bytes, limits->scratch_bytes, limits->n_processes,
-                        limits->file_bytes, limits->lowest_priority, config->agent_dir,
-                        config->folder_program, config->has_one_slot, write_root (config));
+  return g_variant_new (
+      "(suaua{us}@a(ss)@a(ss)(ttutb)s(sb)@r)", config->job_dir, config->own_index, &participants,
+      &names, write_pairs (config->binds), write_pairs (config->env), limits->memory_bytes,
+      limits->scratch_bytes, limits->n_processes, limits->file_bytes, limits->lowest_priority,
+      config->agent_dir, config->folder_program, config->has_one_slot, write_root (config));
 }
 
 static gboolean
@@ -435,7 +419,7 @@ check_config (InfSandboxConfig *config, GError **error)
                    g_path_is_absolute (config->job_dir) ? config->agent_dir : config->job_dir);
       return FALSE;
     }
-  if (config->binds->len > MAX_BINDS || config->files->len > MAX_BINDS || config->env->len > MAX_ENV
+  if (config->binds->len > MAX_BINDS || config->env->len > MAX_ENV
       || config->participants->len > INF_SANDBOX_MAX_INDEX)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
@@ -453,18 +437,6 @@ check_config (InfSandboxConfig *config, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "cannot bind '%s' to '%s': paths must be absolute and must not contain '..'",
                    each->host_path, each->sandbox_path);
-      return FALSE;
-    }
-  for (guint i = 0; i < config->files->len; i++)
-    {
-      InfSandboxBind *each = g_ptr_array_index (config->files, i);
-
-      if (is_inside (each->sandbox_path))
-        continue;
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_INVALID,
-          "cannot create '%s' in the sandbox: the path must be absolute and must not contain '..'",
-          each->sandbox_path);
       return FALSE;
     }
   return check_paths (config->software_mounts, error) && check_paths (config->shared_paths, error);
@@ -494,17 +466,16 @@ inf_sandbox_config_from_variant (GVariant *variant, GError **error)
   g_autoptr (GVariantIter) names = NULL;
   g_autoptr (GVariantIter) binds = NULL;
   g_autoptr (GVariantIter) env = NULL;
-  g_autoptr (GVariantIter) files = NULL;
   g_autoptr (GVariant) root = NULL;
   const char *job_dir, *agent_dir, *folder_program, *name;
   gboolean has_one_slot;
   InfSandboxLimits limits;
   guint own_index, index;
 
-  g_variant_get (variant, "(&suaua{us}a(ss)a(ss)a(ss)(ttutb)&s(&sb)@r)", &job_dir, &own_index,
-                 &participants, &names, &binds, &env, &files, &limits.memory_bytes,
-                 &limits.scratch_bytes, &limits.n_processes, &limits.file_bytes,
-                 &limits.lowest_priority, &agent_dir, &folder_program, &has_one_slot, &root);
+  g_variant_get (variant, "(&suaua{us}a(ss)a(ss)(ttutb)&s(&sb)@r)", &job_dir, &own_index,
+                 &participants, &names, &binds, &env, &limits.memory_bytes, &limits.scratch_bytes,
+                 &limits.n_processes, &limits.file_bytes, &limits.lowest_priority, &agent_dir,
+                 &folder_program, &has_one_slot, &root);
   config = inf_sandbox_config_new (job_dir, own_index);
   while (g_variant_iter_next (participants, "u", &index))
     {
@@ -521,7 +492,6 @@ inf_sandbox_config_from_variant (GVariant *variant, GError **error)
   read_root (config, root);
   read_pairs (binds, config->binds);
   read_pairs (env, config->env);
-  read_pairs (files, config->files);
   inf_sandbox_config_set_limits (config, &limits);
   inf_sandbox_config_set_agent_dir (config, agent_dir);
   g_free (config->folder_program);

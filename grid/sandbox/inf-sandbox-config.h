@@ -52,8 +52,6 @@ void inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, con
 void inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits *limits);
 void inf_sandbox_config_set_agent_dir (InfSandboxConfig *config, const char *host_dir);
 void inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one_slot);
-void inf_sandbox_config_add_file (InfSandboxConfig *config, const char *sandbox_path,
-                                  const char *text);
 
 void inf_sandbox_config_set_software (InfSandboxConfig *config, const char *tree, gboolean is_layer,
                                       gboolean overlays_usr);

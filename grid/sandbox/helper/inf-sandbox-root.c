@@ -57,12 +57,12 @@ add_path (InfMountTree *tree, const char *from, const char *to, InfMountAccess a
 
 /* Adds the files that inf_staging_mount() has named @prefix-N. */
 static gboolean
-add_staged (InfMountTree *tree, const char *prefix, GPtrArray *binds, GError **error)
+add_binds (InfMountTree *tree, GPtrArray *binds, GError **error)
 {
   for (guint i = 0; i < binds->len; i++)
     {
       const InfSandboxBind *bind = binds->pdata[i];
-      g_autofree char *from = g_strdup_printf (INF_STAGING_DIR "/%s-%u", prefix, i);
+      g_autofree char *from = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i);
 
       if (!add_path (tree, from, bind->sandbox_path, INF_MOUNT_READ_ONLY, error))
         return FALSE;
@@ -87,8 +87,7 @@ add_own_files (InfMountTree *tree, InfSandboxConfig *config, GError **error)
       && !add_path (tree, INF_STAGING_DIR "/agent", INF_SANDBOX_AGENT_DIR, INF_MOUNT_READ_ONLY,
                     error))
     return FALSE;
-  return add_staged (tree, "bind", config->binds, error)
-         && add_staged (tree, "file", config->files, error);
+  return add_binds (tree, config->binds, error);
 }
 
 static gboolean

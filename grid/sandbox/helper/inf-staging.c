@@ -23,7 +23,6 @@
  *   /tmp/root        the mount point for the job's root; see inf-sandbox-root.c
  *   /tmp/bind-N      the N-th read-only bind mount
  *   /tmp/etc         passwd, group, hosts, nsswitch.conf
- *   /tmp/file-N      the N-th generated file
  *   /tmp/tmp, shm    the job's tmpfs mounts
  *   /tmp/empty       an empty file, mounted over files that must be hidden
  *   /tmp/seccomp     the seccomp filter
@@ -159,18 +158,11 @@ hosts_text (InfSandboxConfig *config)
 static gboolean
 write_files (Sources *staging, GError **error)
 {
-  GPtrArray *files = staging->config->files;
   g_autofree char *hosts = hosts_text (staging->config);
   /* The file's format cannot represent these characters. */
   const char *home = strpbrk (staging->config->home, ":\n") ? "/" : staging->config->home;
   g_autofree char *passwd = g_strdup_printf ("job:x:1000:1000:job:%s:/bin/bash\n", home);
 
-  for (guint i = 0; i < files->len; i++)
-    {
-      g_autofree char *path = g_strdup_printf (INF_STAGING_DIR "/file-%u", i);
-      if (!write_text (path, ((InfSandboxBind *)files->pdata[i])->host_path, error))
-        return FALSE;
-    }
   if (mkdir (INF_STAGING_DIR "/etc", 0755) < 0)
     return fail_with_errno (error, "cannot create", INF_STAGING_DIR "/etc");
   return write_text (INF_STAGING_DIR "/etc/passwd", passwd, error)

@@ -249,6 +249,16 @@ test_mounts_are_nosuid_and_nodev (Fixture *fixture, gconstpointer data)
       "test \"$(echo $(grep ' rw,' /tmp/mounts | cut -d' ' -f1 | sort))\" = '/home/u /tmp'");
 }
 
+/* Mounts a file that contains "ours", as a host mounts its helper programs. */
+static void
+bind_own_file (Fixture *fixture, const char *sandbox_path)
+{
+  g_autofree char *path = g_build_filename (fixture->dir, "ours", NULL);
+
+  run_outside (fixture, "echo ours >ours; chmod 644 ours");
+  inf_sandbox_config_add_bind (fixture->config, path, sandbox_path);
+}
+
 static void
 test_software_cannot_replace_own_files (Fixture *fixture, gconstpointer data)
 {
@@ -257,7 +267,7 @@ test_software_cannot_replace_own_files (Fixture *fixture, gconstpointer data)
                         "for f in etc/passwd infinity/tool infinity/bin/x proc/x sys/x dev/null"
                         " dev/shm/x tmp/x; do echo evil >$f; done\n"
                         "ln -s /oldroot$PWD/../owner/secret etc/group");
-  inf_sandbox_config_add_file (fixture->config, "/infinity/tool", "ours\n");
+  bind_own_file (fixture, "/infinity/tool");
   add_paths (fixture->config, "", "/etc/passwd /infinity /infinity/tool /proc/x /sys /dev /tmp");
   start (fixture);
   run_inside (fixture->sandbox,
@@ -279,7 +289,7 @@ test_software_links_do_not_escape (Fixture *fixture, gconstpointer prefix)
 
   use_whole_root (fixture);
   run_outside (fixture, script);
-  inf_sandbox_config_add_file (fixture->config, "/app/task", "ours\n");
+  bind_own_file (fixture, "/app/task");
   add_paths (fixture->config, "/home/u /tmp/work", "/opt /opt/secret /tmp/secret");
   start (fixture);
   run_inside (fixture->sandbox,
