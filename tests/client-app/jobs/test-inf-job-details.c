@@ -60,6 +60,7 @@ test_progress_is_bounded (void)
   check ("{'state': <'running'>, 'progress': <7.0>}", "headline", "100 %");
   check ("{'state': <'running'>, 'progress': <@d nan>}", "headline", "Running");
   check ("{'state': <'staging'>, 'progress': <0.5>}", "headline", "Uploading");
+  check ("{'state': <'staging'>, 'transfer-progress': <0.25>}", "headline", "25 %");
 }
 
 static void
