@@ -404,9 +404,7 @@ validate_software (const InfJobSpec *spec, GError **error)
                           error)
          && validate_env (spec->software_env, error)
          && validate_number ("the size in bytes of PATH and similar variables", strlen (variables),
-                             0, INF_JOB_SPEC_MAX_ARGS_BYTES, error)
-         && validate_number ("the number of CPUs per rank", spec->cpus_per_rank, 0,
-                             INF_JOB_SPEC_MAX_SLOTS, error);
+                             0, INF_JOB_SPEC_MAX_ARGS_BYTES, error);
 }
 
 /**
