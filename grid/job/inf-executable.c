@@ -36,20 +36,6 @@ inf_library_name_is_plain (const char *name)
   return length > 0 && length <= MAX_NAME_BYTES && !name[length];
 }
 
-/* Returns whether any directory of @search_path is visible in the sandbox. Home directories and
- * /opt are not. */
-static gboolean
-is_visible_in_sandbox (const char *search_path)
-{
-  g_auto (GStrv) dirs = g_strsplit (search_path, ":", -1);
-
-  for (char **dir = dirs; *dir; dir++)
-    if (**dir != '/' || g_str_has_prefix (*dir, "/usr") || g_str_has_prefix (*dir, "/lib")
-        || g_str_has_prefix (*dir, "/job"))
-      return TRUE;
-  return FALSE;
-}
-
 static gboolean
 contains (const char *strings, gsize size_bytes, const char *part)
 {
@@ -124,7 +110,7 @@ read_dynamic (InfExecutable *self, int fd, guint64 offset, const Elf64_Phdr *seg
       else if (!*search_path)
         *search_path = g_strdup (text);
       if (is_path)
-        self->has_own_path = self->has_own_path || is_visible_in_sandbox (text);
+        self->has_own_path = TRUE;
       else if (inf_library_name_is_plain (text))
         g_ptr_array_add (self->libraries, g_strdup (text));
     }
