@@ -100,6 +100,13 @@ add_number (GString *setup, guint number)
 static void
 add_host_file (GString *setup, const InfLaunch *launch)
 {
+  /* MPI_Comm_spawn() across hosts fails in Open MPI 4.1.4 and 5.0.7 if mpiexec has ranks of its
+   * own. A job with free slots may spawn, so its first host gets a separate daemon. */
+  if (launch->launcher && launch->n_hosts > 1
+      && count_ranks (launch->commands, launch->n_commands)
+             < count_capacity (launch->hosts, launch->n_hosts))
+    g_string_append_printf (setup, INF_STEP_FIRST_HOST_ALIAS " slots=%u\n#",
+                            launch->hosts[0].n_ranks);
   for (guint i = 0; i < launch->n_hosts; i++)
     {
       g_autofree char *address = inf_sandbox_address_text (launch->hosts[i].index);

@@ -17,6 +17,11 @@
 /* Exists once a rank has called a launcher. */
 #define INF_STEP_MARKER_FILE INF_STEP_DIR "/launcher-called"
 
+/* A name for the first host that mpiexec does not recognize as its own. If the host file starts
+ * with it, the first host runs a step server too, and a comment line gives the host's address. */
+#define INF_STEP_FIRST_HOST_ALIAS "first-host"
+#define INF_STEP_FIRST_HOST_ADDRESS "10.77.0.2"
+
 #define INF_STEP_PORT 7851
 #define INF_STEP_MAX_FRAME_BYTES (2 * 1024 * 1024)
 

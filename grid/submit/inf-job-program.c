@@ -1,6 +1,7 @@
 #include "grid/submit/inf-job-program.h"
 
 #include "common/inf-error.h"
+#include "grid/mpi/inf-step-protocol.h"
 #include "grid/net/inf-job-net.h"
 #include "grid/submit/inf-job-launcher.h"
 
@@ -254,7 +255,8 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
 
       capacity += inf_job_spec_fit_ranks (spec, host->slots);
       if (hosts->len == 1 || g_strcmp0 (epilogue->node, address) == 0
-          || g_strcmp0 (epilogue->node, host->name) == 0)
+          || g_strcmp0 (epilogue->node, host->name) == 0
+          || (i == 0 && g_strcmp0 (epilogue->node, INF_STEP_FIRST_HOST_ALIAS) == 0))
         return host->name;
       if (!name && epilogue->has_rank && epilogue->rank < capacity)
         name = host->name;

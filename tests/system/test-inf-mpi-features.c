@@ -67,23 +67,12 @@ test_one_sided_with_threads (void)
     test_family ("one-sided-threads");
 }
 
-/* Open MPI 5.0.7 often corrupts its heap when it spawns across hosts, under plain mpirun too. That
- * version therefore runs the parent and both children on one host. */
+/* Each host runs one child. With parents on both hosts, the daemons of Open MPI 5.0.7 corrupt their
+ * heap, under plain mpirun too, so that version gets a single parent. */
 static void
 test_spawn (void)
 {
-  if (has_open_mpi_4 ())
-    {
-      assert_family_passes ("spawn", "oak,elm", 2);
-      return;
-    }
-  grid_must (grid, "oak", "host", "set", "--slots", "3", NULL);
-  g_autoptr (GridResult) result
-      = grid_call (grid, "oak", "run", "--wait", "--host", "oak:3", "-n", "1", "--time-limit",
-                   TIME_LIMIT, program, "spawn", NULL);
-  g_assert_cmpint (result->status, ==, 0);
-  g_assert_cmpstr (result->out, ==, "spawn: 1 ranks on 1 hosts\n");
-  grid_must (grid, "oak", "host", "set", "--slots", "2", NULL);
+  assert_family_passes ("spawn", "oak,elm", has_open_mpi_4 () ? 2 : 1);
 }
 
 /* Root can open /dev/fuse whatever its mode, so this runs in every lab that root starts. */

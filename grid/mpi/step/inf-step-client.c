@@ -144,6 +144,8 @@ inf_step_client_run (const char *host, char **words)
   struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (INF_STEP_PORT) };
 
   signal (SIGPIPE, SIG_IGN);
+  if (strcmp (host, INF_STEP_FIRST_HOST_ALIAS) == 0)
+    host = INF_STEP_FIRST_HOST_ADDRESS;
   errno = 0;
   if (inet_pton (AF_INET, host, &address.sin_addr) != 1)
     return inf_step_fail ("'%s' is not the address of a host of this job", host);

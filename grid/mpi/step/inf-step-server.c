@@ -228,7 +228,7 @@ is_host_of_job (const char *host_file, struct in_addr peer)
 
   for (const char *line = host_file; line; line = strchr (line, '\n'))
     {
-      line += *line == '\n';
+      line += strspn (line, "\n#");
       if (strncmp (line, address, length) == 0 && line[length] == ' ')
         return true;
     }

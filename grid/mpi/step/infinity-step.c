@@ -87,6 +87,8 @@ start_job (void)
     return inf_step_fail ("cannot change to the working directory '%s'", working_dir);
   if (!strings[0] || !strings[1])
     return inf_step_server_run (host_file);
+  if (strstr (host_file, INF_STEP_FIRST_HOST_ALIAS) && fork () == 0)
+    _exit (inf_step_server_run (host_file));
   execvp (strings[1], strings + 2);
   inf_step_fail ("cannot run '%s'", strings[1]);
   return EXIT_NOT_FOUND;
