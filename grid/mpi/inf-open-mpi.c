@@ -63,6 +63,8 @@ const InfOpenMpi inf_open_mpi_4 = {
     "OMPI_MCA_orte_default_hostfile=" INF_STEP_HOST_FILE,
     "OMPI_MCA_orte_tmpdir_base=" INF_STEP_SESSION_DIR,
     "OMPI_MCA_orte_fork_agent=" INF_TEE_PATH,
+    /* If the host file does not list the node of mpiexec, its cores would count as slots. */
+    "OMPI_MCA_orte_set_default_slots=0",
     NULL,
   },
   .remote_shell_variable = "OMPI_MCA_plm_rsh_agent",
@@ -93,6 +95,7 @@ const InfOpenMpi inf_open_mpi_5 = {
     "PRTE_MCA_prte_default_hostfile=" INF_STEP_HOST_FILE,
     "PRTE_MCA_prte_tmpdir_base=" INF_STEP_SESSION_DIR,
     "PRTE_MCA_odls_base_exec_agent=" INF_TEE_PATH,
+    "PRTE_MCA_prte_set_default_slots=0",
     NULL,
   },
   .remote_shell_variable = "PRTE_MCA_plm_ssh_agent",
