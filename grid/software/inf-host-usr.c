@@ -172,9 +172,10 @@ compare_entry (InfHostUsr *usr, int usr_fd, const InfManifestEntry *entry, InfCo
         return MATCH_PRIVATE;
       return inf_path_is_in_module_dir (entry->path) ? MATCH_HIDDEN : MATCH_SAME;
     }
-  /* dpkg preserves modification times, so they identify a version as in rsync's quick check. */
+  /* dpkg preserves modification times, so they identify a version as in rsync's quick check.
+   * OSTree and Nix give all files the time 0 or 1 instead. */
   return could_be_copy (&info, entry) && !!(info.st_mode & S_IXOTH) == entry->is_executable
-                 && (info.st_mtime == entry->mtime_unix_s
+                 && ((info.st_mtime == entry->mtime_unix_s && info.st_mtime > 1)
                      || has_same_hash (usr, entry, &info, copy))
              ? MATCH_SAME
              : MATCH_DIFFERENT;

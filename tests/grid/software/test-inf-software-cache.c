@@ -358,6 +358,15 @@ test_changed_usr_is_noticed (void)
 }
 
 static void
+test_constant_times_identify_nothing (void)
+{
+  install (FILES ({ '-', "/usr/a", "2", (guint32)-MTIME }));
+  g_autoptr (InfCachedSoftware) software
+      = stage (FILES ({ '-', "/usr/a", "1", (guint32)-MTIME }), UNLIMITED);
+  assert_content (software, "/usr/a", "1");
+}
+
+static void
 test_only_public_verified_files_are_copied (void)
 {
   const File *files = FILES ({ '-', "/usr/closed/a", "1" }, { '-', "/usr/secret", "2" },
@@ -672,6 +681,7 @@ main (int argc, char **argv)
   ADD ("matching-usr-needs-no-overlay", test_matching_usr_needs_no_overlay);
   ADD ("differences-go-into-the-layer", test_differences_go_into_the_layer);
   ADD ("changed-usr-is-noticed", test_changed_usr_is_noticed);
+  ADD ("constant-times-identify-nothing", test_constant_times_identify_nothing);
   ADD ("only-public-verified-files-are-copied", test_only_public_verified_files_are_copied);
   ADD ("other-submitters-need-proof", test_other_submitters_need_proof);
   ADD ("wrong-size-gains-nothing", test_wrong_size_gains_nothing);
