@@ -406,9 +406,10 @@ add_top_level (Python *python, const SearchDir *dir, const char *file)
 
   if (!inf_scan_visit (python->scan, "top level", path))
     return;
-  /* PYTHONPATH often names the user's own code. `pip install --target` leaves a RECORD. */
+  /* PYTHONPATH often names the user's own code, and a .pth file a whole project. `pip install
+   * --target` leaves a RECORD. */
   gboolean is_installed
-      = add_owners (python, dir->path, name) || dir->kind == DIR_SITE || dir->origin;
+      = add_owners (python, dir->path, name) || dir->kind == DIR_SITE || dir->only_module;
   if (python->scan->is_untrusted && !is_installed)
     return;
   if (dir->kind == DIR_SITE || !inf_script_is_input (python->scan->spec, path))
@@ -492,6 +493,13 @@ list_module_files (Python *python, const char *parent, const char *name, GPtrArr
   return TRUE;
 }
 
+static gboolean
+is_in_package (const char *name, const char *package)
+{
+  return g_str_has_prefix (name, package)
+         && (!name[strlen (package)] || name[strlen (package)] == '.');
+}
+
 /* Returns: (nullable): the first directory of sys.path that has @name; @files gets its files */
 static const SearchDir *
 resolve (Python *python, const char *name, GPtrArray *files, gboolean *ret_is_complete)
@@ -500,7 +508,7 @@ resolve (Python *python, const char *name, GPtrArray *files, gboolean *ret_is_co
     {
       const SearchDir *dir = python->dirs->pdata[i];
 
-      if (dir->only_module && !g_str_has_prefix (name, dir->only_module))
+      if (dir->only_module && !is_in_package (name, dir->only_module))
         continue;
       *ret_is_complete = list_module_files (python, dir->path, name, files);
       if (files->len > 0)
@@ -606,6 +614,9 @@ inf_scan_python (InfScan *scan, const InfScanContext *context, const char *inter
   Python python;
 
   python_init (&python, scan, context, interpreter, own_dir);
+  /* Python imports these at startup if they exist, so no error would reveal their absence. */
+  import (&python, NULL, "sitecustomize");
+  import (&python, NULL, "usercustomize");
   if (mode == 'c' && value)
     {
       g_auto (GStrv) imports = inf_source_parse_text (value, inf_python_list_imports);

@@ -378,7 +378,8 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
   if (!argv[0] || scan->depth >= MAX_DEPTH || !inf_scan_step (scan))
     return;
   g_autofree char *path = inf_scan_context_find_command (context, argv[0]);
-  if (!path)
+  /* A packaged script that a host has asked for must not lead to the user's own commands. */
+  if (!path || (scan->is_untrusted && !inf_scan_is_packaged (path)))
     return;
   scan->depth++;
   scan_executable (scan, context, path, argv);
@@ -462,7 +463,6 @@ scan_missing_command (InfScan *scan, InfScanContext *context, const char *name)
 {
   char *path = inf_scan_context_find_command (context, name);
 
-  /* A packaged script must not lead to the user's own commands. */
   inf_scan_context_assign (context, "PATH=/usr/bin:/bin");
   scan->is_untrusted = TRUE;
   if (path && inf_scan_is_packaged (path))

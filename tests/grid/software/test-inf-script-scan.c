@@ -204,6 +204,8 @@ test_python_search_path (void)
   put ("source/d.py", "");
   assert_scan ("opt/bin/python3.9 -c 'import a, b, c, d'", "PYTHONPATH=@HOME@/lib",
                "site/__editable___c_finder.py site/b.pth lib/a.py project/b source/c");
+  put (SITE "usercustomize.py", "");
+  assert_scan ("opt/bin/python3.9 -c pass", NULL, "site/usercustomize.py");
 }
 
 static void
@@ -295,6 +297,15 @@ test_hosts_cannot_request_private_files (void)
   assert_missing ("library notes.so", FALSE, "");
   assert_missing ("library libown.so", TRUE, "");
   assert_missing ("command jq", TRUE, "");
+
+  put (SITE "project.pth", "@HOME@/project\n");
+  put ("project/passwords.py", "");
+  put (SITE "__editable___c_finder.py", "\nMAPPING = {'c': '@HOME@/source/c'}\n");
+  put ("source/c/__init__.py", "");
+  put ("source/credentials.py", "");
+  assert_missing ("python passwords", TRUE, "");
+  assert_missing ("python credentials", FALSE, "");
+  assert_missing ("python c", TRUE, "site/__editable___c_finder.py source/c");
 }
 
 static void
