@@ -1,6 +1,7 @@
 #include "grid/submit/inf-input-filter.h"
 
 #include "common/inf-error.h"
+#include "grid/job/inf-private-files.h"
 #include "grid/submit/inf-ignore-file.h"
 
 #include <errno.h>
@@ -10,17 +11,11 @@
 #define MAX_IGNORE_FILE_BYTES (1024 * 1024)
 #define MAX_LINK_HOPS 40 /* the limit on symbolic link chains in Linux */
 
-/* Files and directories with these names are never sent. An ignore file cannot re-include them,
- * because it may come from an untrusted project. */
-static const char *const skipped_names[] = {
-  ".git",   ".hg",  ".svn", ".bzr",   ".jj",         "CVS",
-  "_darcs", ".env", ".ssh", ".gnupg", "__pycache__", NULL,
-};
-
+/* An ignore file cannot re-include these, because it may come from an untrusted project. */
 static gboolean
 is_skipped_name (const char *name)
 {
-  return g_strv_contains (skipped_names, name) || g_str_has_prefix (name, ".env.");
+  return inf_file_name_is_private (name) || g_str_equal (name, "__pycache__");
 }
 
 typedef struct
@@ -166,18 +161,6 @@ has_skipped_name (const InfInputFilter *filter, const char *path)
   return FALSE;
 }
 
-/* Returns whether @path is the state directory of any Infinity node, which contains a private
- * key. It need not be this node's, because a home directory on a network file system has a state
- * directory for each machine. */
-static gboolean
-is_state_dir (const char *path)
-{
-  g_autofree char *identity = g_build_filename (path, "identity", NULL);
-  g_autofree char *jobs = g_build_filename (path, "jobs.db", NULL);
-
-  return g_file_test (identity, G_FILE_TEST_EXISTS) && g_file_test (jobs, G_FILE_TEST_EXISTS);
-}
-
 /* Returns whether @real_path is a file directly in a node's state directory. Subdirectories
  * don't count, because they hold job results, which are valid inputs. */
 static gboolean
@@ -185,7 +168,7 @@ is_state_file (const char *real_path)
 {
   g_autofree char *dir = g_path_get_dirname (real_path);
 
-  return is_state_dir (dir) && !g_file_test (real_path, G_FILE_TEST_IS_DIR);
+  return inf_dir_is_node_state (dir) && !g_file_test (real_path, G_FILE_TEST_IS_DIR);
 }
 
 /* Returns whether @link leads to a file that is never sent. Each link in the chain is checked,
@@ -267,7 +250,8 @@ inf_input_filter_skips (const InfInputFilter *filter, const char *path, const st
   g_autofree char *real_path = g_strconcat (current->real_dir, name, NULL);
   gboolean is_directory = S_ISDIR (info->st_mode);
 
-  if (is_skipped_name (name) || (is_directory ? is_state_dir (path) : is_state_file (real_path))
+  if (is_skipped_name (name)
+      || (is_directory ? inf_dir_is_node_state (path) : is_state_file (real_path))
       || (is_link && link_leads_to_skipped (filter, path)))
     return TRUE;
   InfIgnoreMatch match = match_levels (filter, path, FALSE, is_directory);

@@ -1,6 +1,7 @@
 #include "grid/software/detect/inf-closure.h"
 
 #include "common/inf-error.h"
+#include "grid/job/inf-private-files.h"
 #include "grid/software/detect/inf-mpi-installation.h"
 #include "grid/software/detect/inf-package-set.h"
 #include "grid/software/detect/inf-prefix.h"
@@ -113,6 +114,17 @@ queue_prefix (InfClosure *self, const InfPrefix *prefix)
   g_array_append_val (self->pending, pending);
 }
 
+/* Returns: whether @file is left out of the directory @top, because it or a parent is private */
+static gboolean
+is_private_within (const InfFile *file, const InfFile *top)
+{
+  for (; file != top; file = file->parent)
+    if (inf_file_name_is_private (file->name)
+        || (S_ISDIR (file->mode) && inf_dir_is_node_state (file->path)))
+      return TRUE;
+  return FALSE;
+}
+
 static gboolean
 is_queued (InfClosure *self, const InfFile *file)
 {
@@ -121,7 +133,7 @@ is_queued (InfClosure *self, const InfFile *file)
       const InfSoftwarePart *part = g_hash_table_lookup (self->queued, dir);
 
       if (part && part->kind == INF_SOFTWARE_PART_DIRECTORY)
-        return TRUE;
+        return !is_private_within (file, dir);
     }
   return FALSE;
 }
@@ -484,6 +496,8 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
       InfFile *child = children->pdata[i];
 
       if (inf_prefix_omits (&pending->prefix, child) || !may_send (self, child))
+        continue;
+      if (pending->prefix.kind == INF_SOFTWARE_PART_DIRECTORY && is_private_within (child, dir))
         continue;
       if (S_ISDIR (child->mode))
         {

@@ -280,6 +280,14 @@ test_with (Fixture *f, gconstpointer data)
   find (f, "/bin/true");
   assert_sent (f, "@/home/data/x @/home/data/empty !@/home/data/pipe !@/home/secret");
   assert_mount_points (f, "@/home/data");
+
+  shell (f, "cd home/data; mkdir .git .ssh node; "
+            "touch .git/config .ssh/id .ssh/config .env node/identity node/jobs.db");
+  set_with (f, "@/home/data @/home/data/.ssh/config");
+  find (f, "/bin/true");
+  assert_sent (f, "@/home/data/.ssh/config !@/home/data/.ssh/id !@/home/data/.git "
+                  "!@/home/data/.env !@/home/data/node");
+
   set_with (f, "no-such-package");
   assert_fails (f, "/bin/true", INF_ERROR_NOT_FOUND, "'no-such-package'");
   set_with (f, "@/nothing");

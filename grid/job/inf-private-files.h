@@ -1,0 +1,8 @@
+#pragma once
+
+#include <glib.h>
+
+/* Files that are left out when a directory is sent to hosts, as an input or as software. */
+
+gboolean inf_file_name_is_private (const char *name);
+gboolean inf_dir_is_node_state (const char *path);
