@@ -612,6 +612,19 @@ inf_closure_finish (InfClosure *self, GError **error)
   return FALSE;
 }
 
+/* Call this after inf_closure_finish(), for a file that a script uses. Without the file, a shell
+ * continues and Python may find another module, so the job could succeed with a wrong result. */
+void
+inf_closure_warn_if_unsent (InfClosure *self, const char *path)
+{
+  const InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, NULL);
+
+  if (file && !file->part && !inf_job_places_is_input (self->places, file)
+      && !inf_file_is_below_path (file, "/etc"))
+    warn (self, "a script uses '%s', which is not sent; if the job needs it, add it with --input",
+          path);
+}
+
 /* Returns: (transfer none) (nullable): the first Open MPI library that the job is known to load */
 InfFile *
 inf_closure_get_open_mpi (InfClosure *self)

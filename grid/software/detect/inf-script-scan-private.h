@@ -6,6 +6,7 @@
 /**
  * InfScan:
  * @paths: (element-type filename): the result so far
+ * @own_files: (element-type filename) (nullable): see inf_script_scan()
  * @visited: keys of the work that is done, which also ends cycles
  * @interpreters: (element-type InfScanInterpreter): each interpreter that the command starts
  * @is_untrusted: whether a host, and not the user, has asked for what is being scanned
@@ -16,6 +17,7 @@ typedef struct
   const InfJobSpec *spec;
   InfCopy *copy;
   GPtrArray *paths;
+  GPtrArray *own_files;
   GHashTable *visited;
   GPtrArray *interpreters;
   gboolean is_untrusted;
@@ -47,6 +49,7 @@ typedef char *(*InfScanModuleFunc) (InfScan *scan, const InfScanContext *context
 gboolean inf_scan_step (InfScan *scan);
 gboolean inf_scan_visit (InfScan *scan, const char *scope, const char *key);
 void inf_scan_add (InfScan *scan, const char *path);
+void inf_scan_add_own_file (InfScan *scan, const char *path);
 char *inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *name);
 char **inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser);
 void inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv);

@@ -435,6 +435,8 @@ add_module (Python *python, const SearchDir *dir, const char *file)
     inf_scan_add (python->scan, file);
   else if (dir->kind == DIR_SITE || dir->kind == DIR_SOURCE)
     add_top_level (python, dir, file);
+  else if (dir->kind == DIR_OWN)
+    inf_scan_add_own_file (python->scan, file);
   /* The libraries of an extension module are software, even if the module is an input. */
   gboolean is_sent = dir->kind >= DIR_STANDARD || inf_script_is_input (python->scan->spec, file)
                      || (dir->kind == DIR_SOURCE && !python->scan->is_untrusted);

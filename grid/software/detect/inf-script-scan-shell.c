@@ -184,6 +184,17 @@ change_directory (Shell *shell, const char *name)
     }
 }
 
+/* Job scripts often read ~/.bashrc, whose commands have nothing to do with the job. */
+static gboolean
+is_unsent_startup_file (const InfJobSpec *spec, const char *path)
+{
+  g_autofree char *prefix = g_strconcat (spec->home_dir, "/.", NULL);
+
+  return prefix && g_str_has_prefix (path, prefix) && !strchr (path + strlen (prefix), '/')
+         && !inf_script_is_input (spec, path)
+         && !(spec->with && g_strv_contains ((const char *const *)spec->with, path));
+}
+
 static void
 source_file (Shell *shell, const char *name)
 {
@@ -201,7 +212,8 @@ source_file (Shell *shell, const char *name)
       inf_scan_context_assign (&shell->context, assignment);
       inf_scan_add (shell->scan, python);
     }
-  else if (shell->source_depth < MAX_SOURCE_DEPTH)
+  else if (shell->source_depth < MAX_SOURCE_DEPTH
+           && !is_unsent_startup_file (shell->scan->spec, path))
     {
       shell->source_depth++;
       scan_file (shell, path);

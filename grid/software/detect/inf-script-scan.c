@@ -76,6 +76,15 @@ inf_scan_add (InfScan *scan, const char *path)
     g_ptr_array_add (scan->paths, g_strdup (path));
 }
 
+/* Records a script or module of the user's, unless it is an input. */
+void
+inf_scan_add_own_file (InfScan *scan, const char *path)
+{
+  if (scan->own_files && !inf_script_is_input (scan->spec, path)
+      && g_file_test (path, G_FILE_TEST_IS_REGULAR) && inf_scan_visit (scan, "own file", path))
+    g_ptr_array_add (scan->own_files, g_strdup (path));
+}
+
 /* Returns: (transfer full): the absolute path of a script that an interpreter runs. The user's own
  *   scripts are inputs, so it is added to the result only if it is part of a package. */
 char *
@@ -85,6 +94,9 @@ inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *n
 
   if (inf_scan_is_packaged (path) && g_file_test (path, G_FILE_TEST_IS_REGULAR))
     inf_scan_add (scan, path);
+  /* The client checks the job's arguments itself. */
+  else if (!g_strv_contains ((const char *const *)scan->spec->args, name))
+    inf_scan_add_own_file (scan, path);
   return path;
 }
 
@@ -437,6 +449,8 @@ scan_program (InfScan *scan, const InfScanContext *context, const char *program,
  * @spec: gives the environment variables, the working directory and the inputs
  * @program: an absolute path
  * @args: (nullable): the arguments, without argv[0]
+ * @own_files: (element-type filename) (nullable): receives copies of the paths of the user's own
+ *   scripts and modules that the command uses, and that are neither inputs nor arguments
  * @copy: (nullable): cancels the scan
  * @error: #INF_ERROR_CANCELLED
  *
@@ -448,12 +462,13 @@ scan_program (InfScan *scan, const InfScanContext *context, const char *program,
  */
 GPtrArray *
 inf_script_scan (const InfJobSpec *spec, const char *program, const char *const *args,
-                 InfCopy *copy, GError **error)
+                 GPtrArray *own_files, InfCopy *copy, GError **error)
 {
   g_auto (InfScanContext) context = { 0 };
   InfScan scan;
 
   scan_init (&scan, &context, spec, copy);
+  scan.own_files = own_files;
   scan_program (&scan, &context, program, args);
   return scan_finish (&scan, error);
 }

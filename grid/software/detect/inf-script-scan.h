@@ -5,7 +5,7 @@
 #include "grid/job/inf-missing.h"
 
 GPtrArray *inf_script_scan (const InfJobSpec *spec, const char *program, const char *const *args,
-                            InfCopy *copy, GError **error);
+                            GPtrArray *own_files, InfCopy *copy, GError **error);
 GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfMissing *missing,
                                     char **ret_path, InfCopy *copy, GError **error);
 char *inf_script_identify (const InfJobSpec *spec);

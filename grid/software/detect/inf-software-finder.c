@@ -35,6 +35,7 @@ typedef struct
   InfClosure *closure;
   InfSoftware *software;
   InfCopy *progress;
+  GPtrArray *own_files; /* from inf_script_scan() */
 } Search;
 
 /* Debian packages may use these without depending on them, and so does system(). */
@@ -239,8 +240,8 @@ add_named (Search *search, const char *name, GError **error)
 static gboolean
 add_script (Search *search, const char *program, char **args, GError **error)
 {
-  g_autoptr (GPtrArray) paths
-      = inf_script_scan (search->spec, program, (const char *const *)args, search->progress, error);
+  g_autoptr (GPtrArray) paths = inf_script_scan (search->spec, program, (const char *const *)args,
+                                                 search->own_files, search->progress, error);
 
   for (guint i = 0; paths && i < paths->len; i++)
     inf_closure_add_path (search->closure, paths->pdata[i], INF_USE_COMMAND);
@@ -376,7 +377,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
   g_autoptr (InfLoader) loader
       = inf_loader_new (tree, places->working_dir, g_environ_getenv (env, "LD_LIBRARY_PATH"),
                         g_environ_getenv (env, "LD_PRELOAD"));
-  Search search = { spec, env, tree, loader, .progress = progress };
+  g_autoptr (GPtrArray) own_files = g_ptr_array_new_with_free_func (g_free);
+  Search search = { spec, env, tree, loader, .progress = progress, .own_files = own_files };
   struct utsname machine;
 
   if (!check_programs (&search, programs, error))
@@ -396,6 +398,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
       || !inf_hash_cache_hash (hashes_path, inf_file_tree_get_included (tree), g_get_real_time (),
                                progress, error))
     return NULL;
+  for (guint i = 0; i < own_files->len; i++)
+    inf_closure_warn_if_unsent (closure, own_files->pdata[i]);
   inf_job_places_fill_manifest (places, tree, manifest);
   if (!inf_manifest_finish (manifest, error))
     return NULL;

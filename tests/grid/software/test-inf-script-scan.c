@@ -93,7 +93,7 @@ assert_scan (const char *command, const char *variable, const char *expected)
 {
   g_autoptr (InfJobSpec) spec = make_spec (command, variable);
   g_autoptr (GPtrArray) paths
-      = inf_script_scan (spec, spec->program, (const char *const *)spec->args, NULL, NULL);
+      = inf_script_scan (spec, spec->program, (const char *const *)spec->args, NULL, NULL, NULL);
 
   assert_paths (paths, expected);
 }
@@ -135,6 +135,8 @@ test_own_scripts_are_not_software (void)
   put (SITE "a.py", "");
   assert_scan ("opt/bin/sh -c '~/private/tool.sh'", NULL, "awk");
   assert_scan ("opt/bin/python3.9 ../private/main.py", NULL, "site/a.py");
+  put (".bashrc", "jq\n");
+  assert_scan ("opt/bin/sh -c '. ~/.bashrc; . ~/private/tool.sh'", NULL, "awk");
 }
 
 static void
@@ -331,7 +333,7 @@ test_cancel (void)
   g_autoptr (GError) error = NULL;
 
   inf_copy_cancel (copy);
-  g_assert_null (inf_script_scan (spec, spec->program, NULL, copy, &error));
+  g_assert_null (inf_script_scan (spec, spec->program, NULL, NULL, copy, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
 }
 
@@ -348,7 +350,7 @@ test_debian_numpy (void)
       return;
     }
   g_autoptr (GPtrArray) paths
-      = inf_script_scan (spec, spec->program, (const char *const *)spec->args, NULL, NULL);
+      = inf_script_scan (spec, spec->program, (const char *const *)spec->args, NULL, NULL, NULL);
   for (guint i = 0; i < paths->len; i++)
     {
       const char *path = paths->pdata[i];

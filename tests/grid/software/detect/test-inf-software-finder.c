@@ -297,6 +297,19 @@ test_with (Fixture *f, gconstpointer data)
 }
 
 static void
+test_warns_about_unsent_scripts (Fixture *f, gconstpointer data)
+{
+  shell (f, "cd home; touch settings.sh named.sh; "
+            "printf '#!/bin/sh\\n. ~/settings.sh; . ~/named.sh; . ~/absent.sh' >work/job; "
+            "chmod +x work/job");
+  set_with (f, "@/home/named.sh");
+  find (f, "@/home/work/job");
+  assert_sent (f, "!@/home/settings.sh");
+  g_assert_cmpuint (g_strv_length (f->software->warnings), ==, 1);
+  g_assert_nonnull (strstr (f->software->warnings[0], "/home/settings.sh', which is not sent"));
+}
+
+static void
 test_never_sends_system_secrets (Fixture *f, gconstpointer data)
 {
   set_with (f, "/etc");
@@ -416,6 +429,7 @@ main (int argc, char **argv)
       test_conda_keeps_other_environments_private },
     { "/software-finder/venv-in-the-working-directory", test_venv_in_the_working_directory },
     { "/software-finder/with", test_with },
+    { "/software-finder/warns-about-unsent-scripts", test_warns_about_unsent_scripts },
     { "/software-finder/never-sends-system-secrets", test_never_sends_system_secrets },
     { "/software-finder/follows-dependencies", test_follows_dependencies },
     { "/software-finder/adds-generated-files", test_adds_generated_files },
