@@ -600,7 +600,7 @@
                                  hosts were last seen busy, so that the job may wait or be refused
            hosts a(sut)          the name, slots and price of each host
            price t               the price of all hosts together, per second
-           worst-case t          the maximum cost
+           worst-case t          the maximum cost, including all retries
            time-limit-us t       the job's time limit
            funded-us x           how long the balance would last; present only if that is less
                                  than the time limit

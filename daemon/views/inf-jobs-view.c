@@ -191,7 +191,8 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
   g_variant_dict_insert_value (&dict, "cause", cause_or_none (plan->cause));
   g_variant_dict_insert_value (&dict, "hosts", g_variant_builder_end (&hosts));
   g_variant_dict_insert (&dict, "price", "t", plan->price_per_second_ucredits);
-  g_variant_dict_insert (&dict, "worst-case", "t", plan->worst_case_ucredits);
+  g_variant_dict_insert (&dict, "worst-case", "t",
+                         inf_job_spec_get_worst_case_ucredits (spec, plan->worst_case_ucredits));
   g_variant_dict_insert (&dict, "time-limit-us", "t", spec->time_limit_us);
   if (inf_plan_is_possible (plan) && plan->is_underfunded)
     g_variant_dict_insert (&dict, "funded-us", "x", plan->funded_us);

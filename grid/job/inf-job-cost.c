@@ -106,6 +106,34 @@ inf_job_describe_spent (const InfJob *job)
   return g_variant_builder_end (&builder);
 }
 
+/* Returns: the cost of @n_attempts that reach the time limit, and of @n_software_retries that end
+ * just in time to be retried */
+static guint64
+sum_attempts (const InfJobSpec *spec, guint64 attempt_ucredits, guint n_attempts,
+              guint n_software_retries)
+{
+  __extension__ typedef unsigned __int128 Wide;
+  Wide limit_us = (Wide)MAX (spec->time_limit_us, INF_JOB_MAX_SOFTWARE_RUN_US);
+  Wide sum = (Wide)attempt_ucredits * n_attempts;
+
+  if (inf_job_spec_can_add_software (spec))
+    sum += ((Wide)attempt_ucredits * INF_JOB_MAX_SOFTWARE_RUN_US + limit_us - 1) / limit_us
+           * n_software_retries;
+  return (guint64)MIN (sum, G_MAXINT64);
+}
+
+/**
+ * inf_job_spec_get_worst_case_ucredits:
+ * @attempt_ucredits: the cost of the planned hosts for the whole time limit
+ *
+ * Returns: the maximum total cost of a job that has not started, including all its retries
+ */
+guint64
+inf_job_spec_get_worst_case_ucredits (const InfJobSpec *spec, guint64 attempt_ucredits)
+{
+  return sum_attempts (spec, attempt_ucredits, spec->retries + 1, INF_JOB_MAX_SOFTWARE_RETRIES);
+}
+
 /**
  * inf_job_get_worst_case_ucredits:
  *
@@ -115,15 +143,14 @@ guint64
 inf_job_get_worst_case_ucredits (const InfJob *job)
 {
   guint attempt = job->attempt - job->n_software_retries;
-  guint64 n_left = job->spec->retries + 2 - MIN (attempt, job->spec->retries + 1);
-  guint64 left, all;
+  guint n_left = job->spec->retries + 2 - MIN (attempt, job->spec->retries + 1);
+  guint n_software_left
+      = INF_JOB_MAX_SOFTWARE_RETRIES - MIN (job->n_software_retries, INF_JOB_MAX_SOFTWARE_RETRIES);
+  guint64 left = sum_attempts (job->spec, job->worst_case_ucredits, n_left, n_software_left), all;
 
   if (job->state >= INF_JOB_SAVING)
     return inf_job_get_spent_ucredits (job);
-  if (!g_uint64_checked_mul (&left, job->worst_case_ucredits, n_left)
-      || !g_uint64_checked_add (&all, left, sum_spent (job->past_hosts)))
-    return G_MAXUINT64;
-  return all;
+  return g_uint64_checked_add (&all, left, sum_spent (job->past_hosts)) ? all : G_MAXUINT64;
 }
 
 /**

@@ -5,7 +5,6 @@
 /* The part of the state machine that retries a job with the software that its output reports as
  * missing. The search is the last phase of SETTLING, so that no host waits for it. */
 
-#define MAX_RUN_US G_TIME_SPAN_MINUTE
 #define SEARCH_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
 #define MAX_FIRST_REASON_BYTES 400
 
@@ -41,7 +40,7 @@ gboolean
 inf_job_can_add_software (const InfJob *job)
 {
   return job->n_software_retries < INF_JOB_MAX_SOFTWARE_RETRIES && job->hosts->len > 0
-         && ((InfJobHost *)job->hosts->pdata[0])->run_us <= MAX_RUN_US;
+         && ((InfJobHost *)job->hosts->pdata[0])->run_us <= INF_JOB_MAX_SOFTWARE_RUN_US;
 }
 
 /* @missing: (nullable) */
@@ -66,7 +65,7 @@ extend_cause (InfJob *job, const char *key, GVariant *value)
 void
 inf_job_note_missing (InfJob *job, const char *const *missing)
 {
-  if (!missing || !missing[0] || inf_job_spec_uses_host_software (job->spec) || job->spec->image)
+  if (!missing || !missing[0] || !inf_job_spec_can_add_software (job->spec))
     return;
   inf_job_set_missing (job, missing);
   if (job->cause)

@@ -153,6 +153,13 @@ inf_job_spec_uses_host_software (const InfJobSpec *spec)
   return spec->no_software || (spec->kind == INF_PROGRAM_INSTALLED && !spec->image);
 }
 
+/* Returns: whether the job is retried with software that its output reports as missing */
+gboolean
+inf_job_spec_can_add_software (const InfJobSpec *spec)
+{
+  return spec->kind == INF_PROGRAM_OWN && !spec->no_software && !spec->image;
+}
+
 /**
  * inf_job_spec_add_input:
  * @name: the destination; see #InfJobInput

@@ -184,6 +184,7 @@ guint inf_job_spec_fit_ranks (const InfJobSpec *spec, guint slots);
 guint inf_job_spec_fit_listed_ranks (const InfJobSpec *spec);
 guint inf_job_spec_count_ranks (const InfJobSpec *spec);
 gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
+gboolean inf_job_spec_can_add_software (const InfJobSpec *spec);
 gboolean inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path);
 gboolean inf_job_pattern_matches (const char *pattern, const char *path);
 gboolean inf_job_spec_wants_output (const InfJobSpec *spec, const char *path);

@@ -38,6 +38,7 @@ typedef enum
 
 /* Retries that add missing software. They are independent of the retries in the spec. */
 #define INF_JOB_MAX_SOFTWARE_RETRIES 3
+#define INF_JOB_MAX_SOFTWARE_RUN_US G_TIME_SPAN_MINUTE /* of an attempt that is retried */
 
 #define INF_JOB_N_STEPS (INF_JOB_SAVING + 1)
 #define INF_JOB_N_STATES (INF_JOB_CANCELLED + 1)
@@ -111,6 +112,7 @@ guint64 inf_job_get_spent_ucredits (const InfJob *job);
 guint64 inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id);
 GVariant *inf_job_describe_spent (const InfJob *job);
 guint64 inf_job_get_worst_case_ucredits (const InfJob *job);
+guint64 inf_job_spec_get_worst_case_ucredits (const InfJobSpec *spec, guint64 attempt_ucredits);
 guint64 inf_job_get_price_ucredits (const InfJob *job);
 
 const char *inf_job_get_log_path (const InfJob *job);

@@ -543,6 +543,17 @@ test_decline_withdraws_other_requests (void)
   assert_cause (&f, "{'code': <'approval-declined'>, 'host': <'oak'>, 'detail': <''>}");
 }
 
+/* Built-in tasks are never retried with more software. */
+static void
+init_own_program (JobFixture *f, guint retries)
+{
+  job_fixture_init (f, 2, retries, FALSE);
+  InfJobSpec *spec = inf_job_get_spec (f->job);
+  spec->kind = INF_PROGRAM_OWN;
+  g_free (spec->program);
+  spec->program = g_strdup ("/opt/solver");
+}
+
 /* Ends a job with a report of a missing command, up to the search for it. */
 static const char *
 exit_with_missing (JobFixture *f, int status, gint64 run_us)
@@ -574,7 +585,7 @@ test_software_retries_are_separate (void)
 {
   g_auto (JobFixture) f;
 
-  job_fixture_init (&f, 2, 1, FALSE);
+  init_own_program (&f, 1);
   for (guint i = 0; i < INF_JOB_MAX_SOFTWARE_RETRIES; i++)
     {
       assert_actions (exit_with_missing (&f, 127 << 8, G_USEC_PER_SEC), "find-software");
@@ -596,7 +607,7 @@ test_late_failure_gets_advice (void)
 {
   g_auto (JobFixture) f;
 
-  job_fixture_init (&f, 2, 0, FALSE);
+  init_own_program (&f, 0);
   exit_with_missing (&f, 127 << 8, G_TIME_SPAN_MINUTE + 1);
   g_assert_false (inf_job_can_add_software (f.job));
   assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_NOT_ADDED, TRUE), "save");
@@ -610,7 +621,7 @@ test_status_0_without_installed_software_fails (void)
     {
       g_auto (JobFixture) f;
 
-      job_fixture_init (&f, 2, 0, FALSE);
+      init_own_program (&f, 0);
       exit_with_missing (&f, 0, G_USEC_PER_SEC);
       end_search (&f, INF_JOB_EVENT_SOFTWARE_NOT_ADDED, is_installed);
       job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
@@ -623,7 +634,7 @@ test_cancel_ends_the_search (void)
 {
   g_auto (JobFixture) f;
 
-  job_fixture_init (&f, 2, 0, FALSE);
+  init_own_program (&f, 0);
   exit_with_missing (&f, 0, G_USEC_PER_SEC);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL), "save");
   assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_ADDED, TRUE), "");

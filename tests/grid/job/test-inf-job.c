@@ -69,6 +69,21 @@ test_counts_spent_credits (void)
 }
 
 static void
+test_worst_case_includes_software_retries (void)
+{
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/opt/solver");
+
+  spec->time_limit_us = G_TIME_SPAN_HOUR;
+  spec->retries = 1;
+  g_assert_cmpuint (inf_job_spec_get_worst_case_ucredits (spec, 3600), ==, 2 * 3600 + 3 * 60);
+  g_assert_cmpuint (inf_job_spec_get_worst_case_ucredits (spec, G_MAXINT64), ==, G_MAXINT64);
+  spec->time_limit_us = 10 * G_TIME_SPAN_SECOND;
+  g_assert_cmpuint (inf_job_spec_get_worst_case_ucredits (spec, 10), ==, 2 * 10 + 3 * 10);
+  spec->no_software = TRUE;
+  g_assert_cmpuint (inf_job_spec_get_worst_case_ucredits (spec, 10), ==, 2 * 10);
+}
+
+static void
 test_reports_price_and_worst_case (void)
 {
   g_auto (JobFixture) f;
@@ -411,6 +426,8 @@ main (int argc, char **argv)
   g_test_add_func ("/job/runs-to-completion", test_runs_to_completion);
   g_test_add_func ("/job/step-times", test_records_step_times);
   g_test_add_func ("/job/counts-spent", test_counts_spent_credits);
+  g_test_add_func ("/job/worst-case-includes-software-retries",
+                   test_worst_case_includes_software_retries);
   g_test_add_func ("/job/price-and-worst-case", test_reports_price_and_worst_case);
   g_test_add_func ("/job/progress-and-summary", test_reports_progress_and_summary);
   g_test_add_func ("/job/program-fails", test_program_that_fails_is_collected_and_not_retried);
