@@ -33,7 +33,6 @@ G_DEFINE_FINAL_TYPE (InfAgentCall, inf_agent_call, G_TYPE_OBJECT)
 enum
 {
   CANCELLED,
-  RETURNED,
   N_SIGNALS,
 };
 
@@ -70,8 +69,6 @@ inf_agent_call_class_init (InfAgentCallClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_agent_call_finalize;
   signals[CANCELLED] = g_signal_new ("cancelled", INF_TYPE_AGENT_CALL, G_SIGNAL_RUN_LAST, 0, NULL,
                                      NULL, NULL, G_TYPE_NONE, 0);
-  signals[RETURNED] = g_signal_new ("returned", INF_TYPE_AGENT_CALL, G_SIGNAL_RUN_LAST, 0, NULL,
-                                    NULL, NULL, G_TYPE_NONE, 1, G_TYPE_INT);
 }
 
 static void
@@ -203,26 +200,6 @@ inf_agent_call_new (int fd, GMainContext *context, InfAgentCallFunc received,
 }
 
 /**
- * inf_agent_call_new_direct:
- * @host_index: the participant on which the command is wanted
- * @command_line: as for inf_agent_call_get_command_line()
- * @fds: (array fixed-size=3) (transfer full): its in, out and err
- *
- * Returns: (transfer full): a call that this process makes itself, with no agent
- */
-InfAgentCall *
-inf_agent_call_new_direct (guint host_index, const char *command_line, const int fds[3])
-{
-  InfAgentCall *self = g_object_new (INF_TYPE_AGENT_CALL, NULL);
-
-  self->host_index = host_index;
-  self->command_line = g_strdup (command_line);
-  memcpy (self->streams, fds, sizeof self->streams);
-  self->open = TRUE;
-  return self;
-}
-
-/**
  * inf_agent_call_cancel:
  * @self: a call whose answer nobody waits for any more; emits `cancelled`
  */
@@ -304,9 +281,7 @@ inf_agent_call_return (InfAgentCall *self, int exit_status, const char *message)
   reply[0] = (char)exit_status;
   if (length > 0)
     memcpy (reply + 1, message, length);
-  if (self->fd < 0)
-    g_signal_emit (self, signals[RETURNED], 0, exit_status);
-  else if (send (self->fd, reply, length + 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
+  if (send (self->fd, reply, length + 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
     g_debug ("infinity-agent exited before receiving its reply");
   finish_call (self);
 }

@@ -166,12 +166,6 @@ inf_agent_server_new (const char *dir, InfAgentFunc func, gpointer user_data,
   return self;
 }
 
-const char *
-inf_agent_server_get_dir (InfAgentServer *self)
-{
-  return self->dir;
-}
-
 /**
  * inf_agent_server_stop:
  *

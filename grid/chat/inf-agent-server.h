@@ -12,10 +12,7 @@ G_DECLARE_FINAL_TYPE (InfAgentCall, inf_agent_call, INF, AGENT_CALL, GObject)
  *
  * Signals:
  * `cancelled`: the agent died before it had an answer; whatever runs for it should stop.
- * `returned` (int exit_status): the answer to a call that has no agent.
  */
-InfAgentCall *inf_agent_call_new_direct (guint host_index, const char *command_line,
-                                         const int fds[3]);
 guint inf_agent_call_get_host_index (InfAgentCall *call);
 const char *inf_agent_call_get_command_line (InfAgentCall *call);
 int inf_agent_call_steal_fd (InfAgentCall *call, guint stream);
@@ -33,5 +30,4 @@ typedef void (*InfAgentFunc) (InfAgentCall *call, gpointer user_data);
 
 InfAgentServer *inf_agent_server_new (const char *dir, InfAgentFunc func, gpointer user_data,
                                       GDestroyNotify destroy, GError **error);
-const char *inf_agent_server_get_dir (InfAgentServer *server);
 void inf_agent_server_stop (InfAgentServer *server);

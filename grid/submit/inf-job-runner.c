@@ -193,21 +193,6 @@ inf_job_runner_get_job (InfJobRunner *runner)
   return runner->job;
 }
 
-/**
- * inf_job_runner_get_software:
- *
- * A queued job does not hold its software environment in memory. It is loaded before the first
- * lease request of each attempt.
- *
- * Returns: (transfer none) (nullable): the environment of the current attempt, or %NULL if the job
- *   uses the hosts' software
- */
-InfSoftware *
-inf_job_runner_get_software (InfJobRunner *runner)
-{
-  return runner->software;
-}
-
 /* Returns: how long the unfinished job has been in its current state */
 gint64
 inf_job_runner_get_time_in_state_us (InfJobRunner *runner)

@@ -63,7 +63,6 @@ InfJobRunner *inf_job_runner_new (InfJobContext *context, InfJob *job,
 void inf_job_runner_take_stdin (InfJobRunner *runner, InfJobStdin *in);
 
 InfJob *inf_job_runner_get_job (InfJobRunner *runner);
-InfSoftware *inf_job_runner_get_software (InfJobRunner *runner);
 gint64 inf_job_runner_get_time_in_state_us (InfJobRunner *runner);
 guint64 inf_job_runner_get_log_size_bytes (InfJobRunner *runner);
 char *inf_job_runner_dup_log_path (const InfJobContext *context, const InfJob *job);
