@@ -2,6 +2,7 @@
 
 #include "common/inf-environment.h"
 #include "common/inf-error.h"
+#include "common/inf-job-folder.h"
 #include "common/inf-pyenv.h"
 
 #include <glib/gi18n.h>
@@ -90,14 +91,6 @@ looks_like_credential (const char *entry)
                                entry, G_REGEX_CASELESS | G_REGEX_RAW, 0);
 }
 
-static gboolean
-is_within (const char *path, const char *folder)
-{
-  gsize length = strlen (folder);
-
-  return strncmp (path, folder, length) == 0 && (!path[length] || path[length] == '/');
-}
-
 /* Lists the roots of the active software: a conda environment, a venv, and the trees that Lmod or
  * Spack added to the search paths. A tree in the home directory doesn't count just because it is
  * in PATH, as ~/.local and ~/.cargo also hold settings and keys. */
@@ -113,7 +106,7 @@ list_prefixes (char **environment)
     {
       const char *root = g_environ_getenv (environment, roots[i]);
 
-      if (root && g_path_is_absolute (root) && !is_within (home, root))
+      if (root && g_path_is_absolute (root) && !inf_path_is_within (home, root))
         g_ptr_array_add (prefixes, g_canonicalize_filename (root, NULL));
     }
   for (guint i = 0; i < G_N_ELEMENTS (search_paths); i++)
@@ -125,8 +118,8 @@ list_prefixes (char **environment)
         {
           g_autofree char *parent = g_canonicalize_filename ("..", **dir == '/' ? *dir : "/");
 
-          if (parent[1] && !is_within ("/usr/local", parent) && !is_within (parent, home)
-              && !is_within (home, parent))
+          if (parent[1] && !inf_path_is_within ("/usr/local", parent)
+              && !inf_path_is_within (parent, home) && !inf_path_is_within (home, parent))
             g_ptr_array_add (prefixes, g_steal_pointer (&parent));
         }
     }
@@ -148,7 +141,7 @@ points_into (const char *value, GPtrArray *prefixes)
         return FALSE;
       g_autofree char *canonical = g_canonicalize_filename (*path, NULL);
       for (guint i = 0; i < prefixes->len; i++)
-        is_inside = is_inside || is_within (canonical, prefixes->pdata[i]);
+        is_inside = is_inside || inf_path_is_within (canonical, prefixes->pdata[i]);
     }
   return is_inside;
 }
@@ -233,7 +226,7 @@ deactivate (char **environment, const char *prefix)
       guint n_kept = 0;
 
       for (char **path = paths; *path; path++)
-        if (!is_within (*path, prefix))
+        if (!inf_path_is_within (*path, prefix))
           g_string_append_printf (kept, "%s%s", n_kept++ > 0 ? ":" : "", *path);
       g_autofree char *changed = g_strdup_printf ("%.*s=%s", name_length, *entry, kept->str);
       if (n_kept > 0 && !g_str_has_prefix (changed, "CONDA_DEFAULT_ENV="))

@@ -21,6 +21,13 @@ inf_path_get_below (const char *path, const char *dir)
   return path + length + (path[length] == '/');
 }
 
+/* Returns: whether @path is @dir or inside it */
+gboolean
+inf_path_is_within (const char *path, const char *dir)
+{
+  return inf_path_get_below (path, dir) != NULL;
+}
+
 /**
  * inf_path_make_relative:
  * @link_path: relative to the same directory as @path
@@ -49,7 +56,7 @@ inf_path_make_relative (const char *link_path, const char *path)
 gboolean
 inf_job_path_is_outside (const char *job_path)
 {
-  return inf_path_get_below (job_path, INF_JOB_FOLDER_OUTSIDE) != NULL;
+  return inf_path_is_within (job_path, INF_JOB_FOLDER_OUTSIDE);
 }
 
 /* Returns: (transfer full): the job path of @path; "" for the working directory itself */

@@ -18,6 +18,7 @@
 #define INF_JOB_FOLDER_MAX_SHARED_PATHS 128
 
 const char *inf_path_get_below (const char *path, const char *dir);
+gboolean inf_path_is_within (const char *path, const char *dir);
 char *inf_path_make_relative (const char *link_path, const char *path);
 
 char *inf_job_path_from_absolute (const char *working_dir, const char *path);

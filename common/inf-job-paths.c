@@ -3,6 +3,7 @@
 #include "common/inf-activation.h"
 #include "common/inf-error.h"
 #include "common/inf-job-file.h"
+#include "common/inf-job-folder.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -81,14 +82,6 @@ resolve (const char *path)
   return resolved;
 }
 
-static gboolean
-is_within (const char *path, const char *folder)
-{
-  gsize length = g_str_equal (folder, "/") ? 0 : strlen (folder);
-
-  return strncmp (path, folder, length) == 0 && (!path[length] || path[length] == '/');
-}
-
 /* Checks whether @folder is a place where unrelated files collect, such as Downloads. */
 static gboolean
 is_general_folder (const char *folder)
@@ -106,7 +99,7 @@ is_general_folder (const char *folder)
       if (g_strcmp0 (other, folder) == 0)
         return TRUE;
     }
-  return is_within (home, folder);
+  return inf_path_is_within (home, folder);
 }
 
 /* The kernel follows links even if the resolved path is too long for realpath(). */
@@ -124,7 +117,7 @@ find_risk (const Review *review, const char *path)
 {
   if (!can_resolve (path))
     return INF_JOB_PATH_UNRESOLVED;
-  if (!is_within (path, review->folder))
+  if (!inf_path_is_within (path, review->folder))
     return INF_JOB_PATH_OUTSIDE;
   if (is_general_folder (review->folder))
     return INF_JOB_PATH_IN_GENERAL_FOLDER;
@@ -170,7 +163,7 @@ review_links (Review *review, const char *root, const char *folder, gboolean is_
         {
           g_autofree char *real = resolve (child);
 
-          if (!can_resolve (child) || !is_within (real, root))
+          if (!can_resolve (child) || !inf_path_is_within (real, root))
             review_sent_file (review, child, is_software);
         }
       else if (S_ISDIR (info.st_mode))
@@ -182,10 +175,10 @@ static gboolean
 is_approved (const Review *review, const char *real, gboolean is_software)
 {
   for (guint i = 0; i < review->approved->len; i++)
-    if (is_software ? is_within (real, review->approved->pdata[i])
+    if (is_software ? inf_path_is_within (real, review->approved->pdata[i])
                     : g_str_equal (real, review->approved->pdata[i]))
       return TRUE;
-  return is_software && is_within (real, "/usr");
+  return is_software && inf_path_is_within (real, "/usr");
 }
 
 static void
@@ -217,7 +210,7 @@ review_variable (Review *review, const char *entry, const char *working_dir)
       g_autofree char *absolute = g_canonicalize_filename (*path, working_dir);
       g_autofree char *real = resolve (absolute);
 
-      if (g_file_test (absolute, G_FILE_TEST_EXISTS) && !is_within (real, "/usr"))
+      if (g_file_test (absolute, G_FILE_TEST_EXISTS) && !inf_path_is_within (real, "/usr"))
         review_sent_file (review, absolute, TRUE);
     }
 }

@@ -50,9 +50,9 @@ append_list (GString *text, GVariant *preview, const char *key, const char *titl
     }
 }
 
-/* Prints the software, variables and inputs of the job @spec, as tables or as JSON. */
-gboolean
-inf_job_preview_print (InfClient *client, GVariant *spec, GError **error)
+/* Returns: (transfer full) (nullable): the reply of Jobs1.Preview. Shows a progress bar. */
+GVariant *
+inf_job_preview_fetch (InfClient *client, GVariant *spec, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
   g_autoptr (GVariant) reply
@@ -61,9 +61,17 @@ inf_job_preview_print (InfClient *client, GVariant *spec, GError **error)
                               !inf_list_options.is_quiet && inf_terminal_is_stderr (), error)
              : NULL;
 
-  if (!reply)
+  return reply ? g_variant_get_child_value (reply, 0) : NULL;
+}
+
+/* Prints the software, variables and inputs of the job @spec, as tables or as JSON. */
+gboolean
+inf_job_preview_print (InfClient *client, GVariant *spec, GError **error)
+{
+  g_autoptr (GVariant) preview = inf_job_preview_fetch (client, spec, error);
+
+  if (!preview)
     return FALSE;
-  g_autoptr (GVariant) preview = g_variant_get_child_value (reply, 0);
   g_autoptr (GString) text = g_string_new (NULL);
   if (inf_list_options.is_json)
     {

@@ -1,9 +1,9 @@
 #include "cli/job/inf-path-warnings.h"
 
-#include "cli/inf-copy-call.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
+#include "cli/job/inf-job-preview.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-unsent-arguments.h"
 
@@ -15,13 +15,7 @@
 static char **
 query_unsent (InfClient *client, GVariant *spec, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
-  g_autoptr (GVariant) reply
-      = jobs ? inf_copy_call (client, jobs, "Preview",
-                              g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
-                              !inf_list_options.is_quiet && inf_terminal_is_stderr (), error)
-             : NULL;
-  g_autoptr (GVariant) preview = reply ? g_variant_get_child_value (reply, 0) : NULL;
+  g_autoptr (GVariant) preview = inf_job_preview_fetch (client, spec, error);
   char **unsent = NULL;
 
   if (preview && !g_variant_lookup (preview, "unsent", "^as", &unsent))

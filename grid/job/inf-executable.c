@@ -1,6 +1,7 @@
 #include "grid/job/inf-executable.h"
 
 #include <elf.h>
+#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -158,6 +159,19 @@ InfExecutable *
 inf_executable_read (int fd)
 {
   return read_file (fd, TRUE);
+}
+
+/* Like inf_executable_read(). Also returns %NULL if @path cannot be opened. */
+InfExecutable *
+inf_executable_read_path (const char *path)
+{
+  int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+  if (fd < 0)
+    return NULL;
+  InfExecutable *self = inf_executable_read (fd);
+  close (fd);
+  return self;
 }
 
 /* Like inf_executable_read(), but faster: it leaves @is_self_contained and @uses_mpi_io unset. */

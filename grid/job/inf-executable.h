@@ -32,6 +32,7 @@ typedef struct
 } InfExecutable;
 
 InfExecutable *inf_executable_read (int fd);
+InfExecutable *inf_executable_read_path (const char *path);
 InfExecutable *inf_executable_read_links (int fd);
 void inf_executable_free (InfExecutable *self);
 

@@ -5,9 +5,7 @@
 #include "grid/job/inf-executable.h"
 #include "grid/job/inf-job-spec.h"
 
-#include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
 
 /* The D-Bus form of a spec. It is a dictionary, so that clients can omit keys and new keys can be
  * added. Only "program" is required.
@@ -177,12 +175,9 @@ find_kind (GVariant *dictionary, const char *program, const InfTaskCatalog *task
 static gboolean
 uses_mpi_io (const char *program)
 {
-  int fd = g_path_is_absolute (program) ? open (program, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+  g_autoptr (InfExecutable) executable
+      = g_path_is_absolute (program) ? inf_executable_read_path (program) : NULL;
 
-  if (fd < 0)
-    return FALSE;
-  g_autoptr (InfExecutable) executable = inf_executable_read (fd);
-  close (fd);
   return executable && executable->uses_mpi_io;
 }
 

@@ -326,6 +326,12 @@ inf_job_spec_count_ranks (const InfJobSpec *spec)
   return ranks;
 }
 
+gboolean
+inf_job_spec_is_one_process (const InfJobSpec *spec)
+{
+  return inf_job_spec_count_ranks (spec) == 1 && !spec->all_slots;
+}
+
 /**
  * inf_job_pattern_matches:
  * @pattern: may contain `?` and `*`, which also matches '/'. A leading "./" and a trailing "/" are

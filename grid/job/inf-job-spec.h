@@ -183,6 +183,7 @@ char *inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text);
 guint inf_job_spec_fit_ranks (const InfJobSpec *spec, guint slots);
 guint inf_job_spec_fit_listed_ranks (const InfJobSpec *spec);
 guint inf_job_spec_count_ranks (const InfJobSpec *spec);
+gboolean inf_job_spec_is_one_process (const InfJobSpec *spec);
 gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
 gboolean inf_job_spec_can_add_software (const InfJobSpec *spec);
 gboolean inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path);

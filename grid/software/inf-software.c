@@ -94,11 +94,8 @@ inf_software_dup_source (const InfSoftware *software, const InfManifestEntry *en
 {
   if (!software->content_dir)
     return g_strdup (entry->path);
-  GString *path = g_string_new (software->content_dir);
-  g_string_append_c (path, '/');
-  for (guint i = 0; i < sizeof entry->sha256; i++)
-    g_string_append_printf (path, "%02x", entry->sha256[i]);
-  return g_string_free (path, FALSE);
+  g_autofree char *name = inf_sha256_to_hex (entry->sha256);
+  return g_build_filename (software->content_dir, name, NULL);
 }
 
 /* Returns: (transfer full): a phrase such as "conda environment /opt/sim, 85 packages" */

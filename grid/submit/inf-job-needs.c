@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/job/inf-executable.h"
+#include "grid/software/detect/inf-mpi-installation.h"
 #include "grid/submit/inf-job-snapshot.h"
 
 #include <fcntl.h>
@@ -45,18 +46,6 @@ query_free (Query *query)
   g_free (query);
 }
 
-static InfExecutable *
-read_executable (const char *path)
-{
-  int fd = path ? open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
-
-  if (fd < 0)
-    return NULL;
-  InfExecutable *executable = inf_executable_read (fd);
-  close (fd);
-  return executable;
-}
-
 /* Rejects a script whose "#!" line cannot work on any host. Without a software environment, the
  * sandbox only contains programs below /usr and the job's own files. */
 static gboolean
@@ -85,13 +74,6 @@ check_script (const char *path, const char *stored, gboolean has_software, GErro
   return FALSE;
 }
 
-/* Under Open MPI's mpiexec, every process of an MPICH program would run as a separate rank 0. */
-static gboolean
-is_mpich_library (const char *library)
-{
-  return g_str_has_prefix (library, "libmpich") || g_str_equal (library, "libmpi.so.12");
-}
-
 /* @path: the program's name, for error messages
  * @stored: (nullable): the path of the program's content; %NULL for a built-in or installed
  *   program
@@ -101,8 +83,8 @@ static gboolean
 add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *needs,
            GError **error)
 {
-  g_autoptr (InfExecutable) program = read_executable (stored);
-  g_autoptr (InfExecutable) native = program ? read_executable ("/proc/self/exe") : NULL;
+  g_autoptr (InfExecutable) program = stored ? inf_executable_read_path (stored) : NULL;
+  g_autoptr (InfExecutable) native = program ? inf_executable_read_path ("/proc/self/exe") : NULL;
   gboolean overrides_loader = g_environ_getenv (spec->env, "LD_LIBRARY_PATH")
                               || g_environ_getenv (spec->env, "LD_PRELOAD");
 
@@ -118,7 +100,8 @@ add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *
   for (guint i = 0;
        program && (needs->software || !overrides_loader) && i < program->libraries->len; i++)
     {
-      if (is_mpich_library (program->libraries->pdata[i]))
+      /* Under Open MPI's mpiexec, each process would run as a separate rank 0. */
+      if (inf_library_is_mpich (program->libraries->pdata[i]))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                        "'%s' is linked with MPICH, but Infinity uses Open MPI; rebuild it with "
@@ -145,19 +128,6 @@ find_content (InfStore *store, const InfJobObject *object, const InfSoftware *so
                                                    : NULL;
 }
 
-/* Without Open MPI's launcher, each process would run as a separate rank 0. */
-static gboolean
-check_launcher (const InfJobSpec *spec, const InfSoftware *software, GError **error)
-{
-  if (!software || software->launcher || inf_job_spec_count_ranks (spec) == 1)
-    return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-               "cannot start several ranks, because %s has no Open MPI; install Open MPI there, or "
-               "run a single rank",
-               spec->image ? "the image" : "the job's software environment");
-  return FALSE;
-}
-
 static void
 find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
@@ -181,7 +151,7 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 
       is_compatible = add_needs (spec, path, stored, needs, &error);
     }
-  if (is_compatible && check_launcher (spec, needs->software, &error))
+  if (is_compatible)
     g_task_return_pointer (task, g_steal_pointer (&needs), (GDestroyNotify)needs_free);
   else
     g_task_return_error (task, error);

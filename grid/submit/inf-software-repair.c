@@ -1,5 +1,6 @@
 #include "grid/submit/inf-software-repair.h"
 
+#include "common/inf-job-folder.h"
 #include "grid/software/detect/inf-script-scan.h"
 #include "grid/submit/inf-job-snapshot.h"
 #include "grid/submit/inf-job-software.h"
@@ -108,7 +109,7 @@ advise (InfSoftwareRepair *repair, const Query *query, const Found *found, const
 {
   g_autofree char *path = g_filename_display_name (found->path);
   gboolean is_own = !found->package && query->spec->working_dir
-                    && g_str_has_prefix (found->path, query->spec->working_dir);
+                    && inf_path_is_within (found->path, query->spec->working_dir);
 
   g_free (repair->advice);
   repair->advice = g_strdup_printf ("the %s was not sent, and %s; run the job again with '%s %s'",

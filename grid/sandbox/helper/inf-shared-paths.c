@@ -1,5 +1,6 @@
 #include "grid/sandbox/helper/inf-shared-paths.h"
 
+#include "common/inf-job-folder.h"
 #include "grid/folder/inf-placeholder.h"
 #include "grid/sandbox/helper/inf-path-fd.h"
 #include "grid/sandbox/inf-sandbox-config-private.h"
@@ -46,17 +47,11 @@ compare_mounts (gconstpointer a, gconstpointer b)
 }
 
 static gboolean
-is_within (const char *path, const char *dir)
-{
-  return g_str_has_prefix (path, dir) && (path[strlen (dir)] == '/' || path[strlen (dir)] == '\0');
-}
-
-static gboolean
 is_reserved (const char *path)
 {
-  return g_str_equal (path, "/") || is_within (path, "/proc") || is_within (path, "/sys")
-         || is_within (path, "/infinity")
-         || (is_within (path, "/dev") && !g_str_has_prefix (path, "/dev/shm/"));
+  return g_str_equal (path, "/") || inf_path_is_within (path, "/proc")
+         || inf_path_is_within (path, "/sys") || inf_path_is_within (path, "/infinity")
+         || (inf_path_is_within (path, "/dev") && !g_str_has_prefix (path, "/dev/shm/"));
 }
 
 /* Returns the path that @path leads to when the job follows the links in its software, or NULL if

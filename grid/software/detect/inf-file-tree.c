@@ -1,5 +1,7 @@
 #include "grid/software/detect/inf-file-tree.h"
 
+#include "common/inf-job-folder.h"
+
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>
@@ -208,10 +210,7 @@ inf_file_is_inside (const InfFile *file, const InfFile *top)
 gboolean
 inf_file_is_below_path (const InfFile *file, const char *path)
 {
-  gsize length = strlen (path);
-
-  return strncmp (file->path, path, length) == 0
-         && (file->path[length] == '/' || !file->path[length]);
+  return inf_path_is_within (file->path, path);
 }
 
 /* Returns: whether @file is in one of the kernel's file systems, which each sandbox has itself */

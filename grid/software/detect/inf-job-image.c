@@ -57,7 +57,7 @@ inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs, con
           return NULL;
         }
     }
-  if (!software->launcher && (inf_job_spec_count_ranks (spec) != 1 || spec->all_slots))
+  if (!software->launcher && !inf_job_spec_is_one_process (spec))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
                    "cannot find Open MPI's mpiexec in the PATH of image '%s'; a job with several "

@@ -16,7 +16,7 @@ inf_library_is_open_mpi (const char *name)
 gboolean
 inf_library_is_mpich (const char *name)
 {
-  return g_str_equal (name, "libmpi.so.12") || g_str_has_prefix (name, "libmpich.so");
+  return g_str_equal (name, "libmpi.so.12") || g_str_has_prefix (name, "libmpich");
 }
 
 static gboolean

@@ -1,4 +1,5 @@
 #include "common/inf-environment.h"
+#include "common/inf-job-folder.h"
 #include "grid/software/detect/inf-script-scan-private.h"
 
 #include <glob.h>
@@ -111,7 +112,7 @@ inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser)
 gboolean
 inf_scan_is_below (const char *path, const char *dir)
 {
-  return dir && g_str_has_prefix (path, dir) && (!path[strlen (dir)] || path[strlen (dir)] == '/');
+  return dir && inf_path_is_within (path, dir);
 }
 
 /* Returns: whether the absolute @path is an input of the job, or inside one */

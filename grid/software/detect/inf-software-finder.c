@@ -6,14 +6,13 @@
 #include "grid/software/detect/inf-mpi-installation.h"
 #include "grid/software/detect/inf-job-image.h"
 #include "grid/software/detect/inf-script-scan.h"
+#include "grid/software/detect/inf-source-cache.h"
 
 #include <elf.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <malloc.h>
 #include <string.h>
 #include <sys/utsname.h>
-#include <unistd.h>
 
 #define TRIM_ABOVE_ENTRIES 5000
 
@@ -160,26 +159,17 @@ add_certificates (Search *search)
 static gboolean
 is_self_contained (const char *path)
 {
-  int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  g_autoptr (InfExecutable) program = inf_executable_read_path (path);
 
-  if (fd < 0)
-    return FALSE;
-  g_autoptr (InfExecutable) program = inf_executable_read (fd);
-  close (fd);
   return program && program->is_self_contained;
 }
 
 static gboolean
 has_elf_magic (const char *path)
 {
-  char magic[SELFMAG];
-  int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  g_autofree char *magic = inf_source_read (path, SELFMAG);
 
-  if (fd < 0)
-    return FALSE;
-  gboolean is_read = read (fd, magic, sizeof magic) == sizeof magic;
-  close (fd);
-  return is_read && memcmp (magic, ELFMAG, SELFMAG) == 0;
+  return g_strcmp0 (magic, ELFMAG) == 0;
 }
 
 /* The shell and the launcher are this machine's, so the programs must have its architecture. */
@@ -267,12 +257,6 @@ add_scripts (Search *search, const char *first_program, GError **error)
   return TRUE;
 }
 
-static gboolean
-is_one_process (const InfJobSpec *spec)
-{
-  return inf_job_spec_count_ranks (spec) == 1 && !spec->all_slots;
-}
-
 /* A launcher starts only its own library's ranks as one job. With any other, each process would
  * silently run as rank 0 of 1. */
 static gboolean
@@ -281,7 +265,7 @@ add_launcher (Search *search, GError **error)
   InfFile *library = inf_closure_get_open_mpi (search->closure);
   InfFile *mpich = inf_closure_get_mpich (search->closure);
 
-  if (mpich && !library && !is_one_process (search->spec))
+  if (mpich && !library && !inf_job_spec_is_one_process (search->spec))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                    "the program uses '%s', which is not Open MPI; rebuild it with Open MPI",
@@ -293,7 +277,7 @@ add_launcher (Search *search, GError **error)
   if (!launcher)
     launcher = inf_find_launcher_in_path (search->tree, search->loader,
                                           g_environ_getenv (search->env, "PATH"));
-  if (!launcher && (library || !is_one_process (search->spec)))
+  if (!launcher && (library || !inf_job_spec_is_one_process (search->spec)))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
                            "cannot find Open MPI's mpiexec on this machine; install the package "
@@ -338,7 +322,7 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
   if (spec->internet)
     add_certificates (search);
   /* A host starts no launcher for a single process that cannot use MPI. */
-  gboolean needs_launcher = runs_other_code || !is_one_process (spec)
+  gboolean needs_launcher = runs_other_code || !inf_job_spec_is_one_process (spec)
                             || g_environ_getenv (spec->env, "LD_LIBRARY_PATH");
   return (!needs_launcher || add_launcher (search, error))
          && inf_closure_finish (search->closure, error);
