@@ -7,6 +7,7 @@ usage: test-software.py BUILD-DIR [NAME…]"""
 
 import json
 import os
+import pathlib
 import re
 import shutil
 import sys
@@ -85,6 +86,25 @@ def retries(case):
     assert re.search(r"'plugin_b' was not found on this machine.*status 1\n", printed, re.S), printed
     printed = case.type(f"PATH=$PATH:~/bin {start} sh -c '$(echo private-tool); true' 2>&1 || echo status $?")
     assert re.search(r"--with /home/owner/bin/private-tool.*status 125\n", printed, re.S), printed
+    case.type(f"mkdir {site}/plugin_c; cd {site}/plugin_c; touch __init__.py; truncate -s 1001MB data")
+    printed = case.type(f"{start} python3 -c '__import__(\"plugin_\" + \"c\")' 2>&1 || echo status $?; rm -r {site}/plugin_c")
+    assert re.search(r"at most 1 GB is added.*--with \S+/plugin_c.*status 1\n", printed, re.S), printed
+    assert "retrying" not in printed, printed
+
+
+def named_package(case):
+    start, command = f"{case.lab.infinity} run -q -n 1", "sh -c 'ls /usr/bin | grep -c ^ninja$ || true'"
+    assert case.type(f"{start} {command}; {start} --with ninja-build {command}") == "0\n1\n"
+
+
+def wrong_architecture(case):
+    """The image's shell claims to be for s390x, so no host is leased."""
+    header = bytearray(pathlib.Path("/bin/sh").read_bytes())
+    header[18:20] = (22).to_bytes(2, sys.byteorder)  # e_machine
+    case.write("root/bin/sh", "#!")
+    (case.folder / "root/bin/sh").write_bytes(header)
+    printed = case.type(f"tar -C root -cf root.tar .; ! {case.lab.infinity} run -n 1 --image root.tar sh -c true 2>&1")
+    assert "cost 0 credits" in printed and "s390x needed" in printed, printed
 
 
 def paths(case):
@@ -198,6 +218,8 @@ NEEDS = {
     shell_script: PYTHON,
     venv: PYTHON,
     retries: ("/usr/bin/ninja", "ninja-build"),
+    named_package: ("/usr/bin/ninja", "ninja-build"),
+    wrong_architecture: SHELL,
     paths: SHELL,
     lammps: ("/usr/share/lammps/potentials/Cu_u3.eam", "lammps"),
     fortran_with_lapack: (f"/usr/lib/{os.uname().machine}-linux-gnu/liblapack.so", "liblapack-dev"),
