@@ -10,7 +10,7 @@
  * @INF_USE_PROGRAM: the job starts it. If it is loose, it travels with the inputs
  * @INF_USE_TASK: likewise, for a built-in task, which needs nothing else of its installation
  * @INF_USE_COMMAND: a script runs or imports it
- * @INF_USE_NAMED: the user asked for it
+ * @INF_USE_NAMED: the user named it
  * @INF_USE_SUPPORT: other software needs it
  *
  * The reason for adding a path.

@@ -9,7 +9,7 @@
  * @own_files: (element-type filename) (nullable): see inf_script_scan()
  * @visited: keys of the work that is done, which also ends cycles
  * @interpreters: (element-type InfScanInterpreter): each interpreter that the command starts
- * @is_untrusted: whether a host, and not the user, has asked for what is being scanned
+ * @is_untrusted: whether a host, and not the user, has requested what is being scanned
  * @depth: how many commands enclose the current one
  */
 typedef struct

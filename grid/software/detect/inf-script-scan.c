@@ -391,7 +391,7 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
   if (!argv[0] || scan->depth >= MAX_DEPTH || !inf_scan_step (scan))
     return;
   g_autofree char *path = inf_scan_context_find_command (context, argv[0]);
-  /* A packaged script that a host has asked for must not lead to the user's own commands. */
+  /* A packaged script that a host has requested must not lead to the user's own commands. */
   if (!path || (scan->is_untrusted && !inf_scan_is_packaged (path)))
     return;
   scan->depth++;
