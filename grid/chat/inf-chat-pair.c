@@ -300,15 +300,16 @@ make_launcher (InfChatPair *pair, GPtrArray *participants, GError **error)
   pair->agents = inf_agent_server_new (agent_dir, on_agent, pair, NULL, error);
   if (!pair->agents)
     return FALSE;
-  InfSandboxConfig *config = inf_sandbox_config_new (job_dir, INF_SANDBOX_LAUNCHER_INDEX);
+  InfSandboxConfig *config = inf_sandbox_config_new (job_dir, INF_SANDBOX_SUBMITTER_INDEX);
   inf_sandbox_config_add_participant (config, INF_CHAT_ROOM_INDEX);
   inf_sandbox_config_add_participant (config, INF_CHAT_GUEST_INDEX);
   inf_sandbox_config_set_limits (config, &limits);
   inf_chat_rank_configure_open_mpi (mpi, config, INF_SANDBOX_AGENT_PATH);
   inf_sandbox_config_set_agent_dir (config, agent_dir);
   pair->launcher = inf_sandbox_new (config);
-  pair->net_member = inf_job_net_join (pair->context->net, pair->job_id, INF_SANDBOX_LAUNCHER_INDEX,
-                                       participants, pair->launcher, error);
+  pair->net_member
+      = inf_job_net_join (pair->context->net, pair->job_id, INF_SANDBOX_SUBMITTER_INDEX,
+                          participants, pair->launcher, error);
   return pair->net_member != NULL;
 }
 

@@ -103,7 +103,7 @@ inf_chat_rank_list_participants (InfJobContext *context, const InfPeerId *room,
   for (guint i = 0; i < G_N_ELEMENTS (ids); i++)
     {
       InfLeaseParticipant *participant
-          = describe_participant (context, INF_SANDBOX_LAUNCHER_INDEX + i, ids[i], error);
+          = describe_participant (context, INF_SANDBOX_SUBMITTER_INDEX + i, ids[i], error);
       if (!participant)
         return NULL;
       g_ptr_array_add (participants, participant);
@@ -176,7 +176,7 @@ make_sandbox (const InfOpenMpi *mpi, const char *dir, guint index)
   };
   InfSandboxConfig *config = inf_sandbox_config_new (job_dir, index);
 
-  inf_sandbox_config_add_participant (config, INF_SANDBOX_LAUNCHER_INDEX);
+  inf_sandbox_config_add_participant (config, INF_SANDBOX_SUBMITTER_INDEX);
   inf_sandbox_config_add_participant (config, INF_CHAT_ROOM_INDEX);
   inf_sandbox_config_add_participant (config, INF_CHAT_GUEST_INDEX);
   inf_sandbox_config_add_bind (config, wire_dir, INF_SANDBOX_JOB_DIR);

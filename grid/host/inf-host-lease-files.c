@@ -302,13 +302,13 @@ is_for_this_lease (InfHostLease *self, GError **error)
 {
   const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
   const InfLeasePrepare *prepare = &self->prepare;
-  const InfLeaseParticipant *launcher = prepare->participants->pdata[0];
+  const InfLeaseParticipant *submitter = prepare->participants->pdata[0];
   const InfLeaseParticipant *own = prepare->participants->pdata[prepare->own_index - 1];
   const char *problem = NULL;
 
   if (memcmp (prepare->job_id, terms->job_id, sizeof terms->job_id) != 0)
     problem = "the lease is for a different job";
-  else if (memcmp (&launcher->public_key, &terms->submitter, sizeof terms->submitter) != 0)
+  else if (memcmp (&submitter->public_key, &terms->submitter, sizeof terms->submitter) != 0)
     problem = "the job's first participant is not the lease's submitter";
   else if (memcmp (&own->public_key, &terms->host, sizeof terms->host) != 0)
     problem = "the participant index of this host belongs to a different node";

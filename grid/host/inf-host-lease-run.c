@@ -165,7 +165,7 @@ make_sandbox (InfHostLease *self)
       inf_sandbox_config_add_participant (config, participant->index);
       /* The submitter's node may appear twice, as the submitter and as a host. Only the host entry
        * gets the node's name. */
-      if (info && participant->index != INF_SANDBOX_LAUNCHER_INDEX)
+      if (info && participant->index != INF_SANDBOX_SUBMITTER_INDEX)
         inf_sandbox_config_set_name (config, participant->index, info->name);
     }
   for (char **path = prepare->shared_paths; *path; path++)

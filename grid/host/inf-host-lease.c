@@ -166,7 +166,7 @@ inf_host_lease_list_hosts (InfHostLease *lease)
     {
       InfLeaseParticipant *each = participants->pdata[i];
 
-      if (each->index != INF_SANDBOX_LAUNCHER_INDEX)
+      if (each->index != INF_SANDBOX_SUBMITTER_INDEX)
         g_ptr_array_add (hosts, &each->peer_id);
     }
   return hosts;
@@ -464,7 +464,7 @@ terminate_on_all_hosts (InfHostLease *self)
     {
       const InfLeaseParticipant *other = prepare->participants->pdata[i];
 
-      if (other->index == prepare->own_index || other->index == INF_SANDBOX_LAUNCHER_INDEX)
+      if (other->index == prepare->own_index || other->index == INF_SANDBOX_SUBMITTER_INDEX)
         continue;
       g_autoptr (InfEndpoint) endpoint
           = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);

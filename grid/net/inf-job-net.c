@@ -43,9 +43,8 @@ struct _InfJobNet
   gpointer table_data;
 };
 
-/* One participant of a job's virtual network on this node: either the submitter (the
- * launcher) or a host. A node can have several: the launcher and a host of the same job, or hosts
- * of different jobs. */
+/* One participant of a job's virtual network on this node: either the submitter or a host. A node
+ * can have several: the submitter and a host of the same job, or hosts of different jobs. */
 struct _InfJobNetMember
 {
   InfJobNet *net;
@@ -367,10 +366,10 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
     }
   Delivery *delivery = g_new (Delivery, 1);
   *delivery = (Delivery){ permit, incoming, g_object_ref (member->cancellable) };
-  gboolean is_launcher = member->own_index == INF_SANDBOX_LAUNCHER_INDEX;
-  if (is_launcher && header.destination_port == INF_JOB_STDIN_PORT)
+  gboolean is_submitter = member->own_index == INF_SANDBOX_SUBMITTER_INDEX;
+  if (is_submitter && header.destination_port == INF_JOB_STDIN_PORT)
     deliver_stdin (delivery, member, header.source_index);
-  else if (is_launcher && header.destination_port == INF_JOB_TABLE_PORT && net->table_func)
+  else if (is_submitter && header.destination_port == INF_JOB_TABLE_PORT && net->table_func)
     {
       int fd = net->table_func (member->job_id, member->cancellable, net->table_data, &error);
       deliver (delivery, fd, fd, error);
@@ -472,12 +471,12 @@ inf_job_net_unref (InfJobNet *net)
 }
 
 static gboolean
-is_launched_by (InfJobNetMember *member, const InfPeerId *peer_id)
+is_submitted_by (InfJobNetMember *member, const InfPeerId *peer_id)
 {
-  const Participant *launcher
-      = g_hash_table_lookup (member->participants, GUINT_TO_POINTER (INF_SANDBOX_LAUNCHER_INDEX));
+  const Participant *submitter
+      = g_hash_table_lookup (member->participants, GUINT_TO_POINTER (INF_SANDBOX_SUBMITTER_INDEX));
 
-  return launcher && inf_peer_id_equal (&launcher->peer_id, peer_id);
+  return submitter && inf_peer_id_equal (&submitter->peer_id, peer_id);
 }
 
 /**
@@ -494,10 +493,10 @@ InfJobNetMember *
 inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], guint own_index,
                   GPtrArray *participants, InfSandbox *sandbox, GError **error)
 {
-  const InfLeaseParticipant *launcher = participants->pdata[0];
+  const InfLeaseParticipant *submitter = participants->pdata[0];
   InfJobNetMember *taken = find_member (net, job_id, own_index);
 
-  if (taken && !is_launched_by (taken, &launcher->peer_id))
+  if (taken && !is_submitted_by (taken, &submitter->peer_id))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_EXISTS,
                            "another submitter's job with the same id is running on this node");
@@ -532,7 +531,7 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
 
 /**
  * inf_job_net_member_offer_stdin:
- * @member: the submitter's participant in the job's network (the launcher), with no standard input
+ * @member: the submitter's participant in the job's network, with no standard input
  *   set yet
  * @fd: (transfer full): a file or a pipe
  *

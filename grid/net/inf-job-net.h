@@ -9,7 +9,7 @@
 typedef struct _InfJobNet InfJobNet;
 typedef struct _InfJobNetMember InfJobNetMember;
 
-/* TCP ports on the launcher, the submitter's end of a job's virtual network. Ranks reach the
+/* TCP ports on the submitter's end of a job's virtual network. Ranks reach the
  * grid's distributed hash table (DHT) on the first port, and rank 0 reads standard input from
  * the second. */
 #define INF_JOB_TABLE_PORT 7849

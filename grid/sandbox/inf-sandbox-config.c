@@ -16,7 +16,7 @@
 gboolean
 inf_sandbox_index_is_valid (guint index)
 {
-  return index >= INF_SANDBOX_LAUNCHER_INDEX && index <= INF_SANDBOX_MAX_INDEX;
+  return index >= INF_SANDBOX_SUBMITTER_INDEX && index <= INF_SANDBOX_MAX_INDEX;
 }
 
 /**

@@ -5,7 +5,7 @@
 /* Each job has a virtual network, whose participants are its sandboxes. Participant 1 is the
  * node that launches the job, and the hosts follow. A participant's index is
  * the host part of its address in 10.77.0.0/16. */
-#define INF_SANDBOX_LAUNCHER_INDEX 1
+#define INF_SANDBOX_SUBMITTER_INDEX 1
 #define INF_SANDBOX_FIRST_HOST_INDEX 2
 #define INF_SANDBOX_MAX_INDEX 65533
 #define INF_SANDBOX_JOB_DIR "/job"

@@ -27,7 +27,7 @@ static char **
 make_rank_env (InfJob *job, gboolean has_stdin)
 {
   const InfJobSpec *spec = inf_job_get_spec (job);
-  g_autofree char *submitter = inf_sandbox_address_text (INF_SANDBOX_LAUNCHER_INDEX);
+  g_autofree char *submitter = inf_sandbox_address_text (INF_SANDBOX_SUBMITTER_INDEX);
   g_autofree char *table
       = g_strdup_printf ("http://%s:%d/api/table", submitter, INF_JOB_TABLE_PORT);
   g_autofree char *input = g_strdup_printf ("%s:%d", submitter, INF_JOB_STDIN_PORT);

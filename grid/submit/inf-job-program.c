@@ -231,7 +231,7 @@ inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, InfSoftwa
   g_signal_connect (self->launcher, "output", G_CALLBACK (on_output), self);
   g_signal_connect (self->launcher, "event", G_CALLBACK (on_event), self);
   self->net_member = inf_job_net_join (self->context->net, inf_job_get_id (self->job),
-                                       INF_SANDBOX_LAUNCHER_INDEX, participants, NULL, &error);
+                                       INF_SANDBOX_SUBMITTER_INDEX, participants, NULL, &error);
   if (error)
     g_warning ("job %s: %s", inf_job_get_name (self->job), error->message);
 }

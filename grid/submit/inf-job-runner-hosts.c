@@ -431,7 +431,7 @@ list_participants (InfJobRunner *self)
   g_auto (GStrv) own = inf_gossip_dup_own_addresses (self->context->gossip);
 
   g_ptr_array_add (participants,
-                   inf_lease_participant_new (INF_SANDBOX_LAUNCHER_INDEX,
+                   inf_lease_participant_new (INF_SANDBOX_SUBMITTER_INDEX,
                                               inf_keypair_get_public_key (self->context->keypair),
                                               (const char *const *)own, 0));
   for (guint i = 0; i < hosts->len; i++)

@@ -15,7 +15,7 @@
 /* Collects the sandbox's files in the helper's own mount namespace:
  *
  *   /tmp/job         the job directory
- *   /tmp/agent       the agent server's directory (launcher only)
+ *   /tmp/agent       the agent server's directory (chat only)
  *   /tmp/folder      infinity-folder, if /job is shared
  *   /tmp/shared      the mount point for the first host's job directory
  *   /tmp/system      the cache entry, if any; see inf-system-tree.c

@@ -283,7 +283,7 @@ test_carries_bytes_both_ways (Fixture *fixture, gconstpointer data)
 static void
 request_stdin (InfSandbox *from, guint own_port)
 {
-  const InfTcpSyn syn = { INF_SANDBOX_LAUNCHER_INDEX, INF_JOB_STDIN_PORT, own_port, 0 };
+  const InfTcpSyn syn = { INF_SANDBOX_SUBMITTER_INDEX, INF_JOB_STDIN_PORT, own_port, 0 };
 
   from->func (from, &syn, from->data);
 }

@@ -229,7 +229,7 @@ make_sandbox (TestJob *job, guint index, const InfSandboxLimits *limits)
   g_autofree char *program
       = g_test_build_filename (G_TEST_BUILT, "grid", "sandbox", "mpi-hello", NULL);
   g_autofree char *escape = g_test_build_filename (G_TEST_BUILT, "grid", "sandbox", "escape", NULL);
-  gboolean is_host = index != INF_SANDBOX_LAUNCHER_INDEX;
+  gboolean is_host = index != INF_SANDBOX_SUBMITTER_INDEX;
   g_autofree char *log = g_strconcat (dir, ".log", NULL);
   InfSandboxConfig *config = inf_sandbox_config_new (dir, index);
   /* Use normal priority, because other tests could starve a low-priority job. */
