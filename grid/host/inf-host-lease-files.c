@@ -40,10 +40,7 @@ staging_free (Staging *staging)
 static void
 staging_ended (Staging *staging, InfHostLeaseState state, const GError *error)
 {
-  char *no_warnings[] = { NULL };
-  InfLeasePrepared prepared
-      = { .open_mpi_version = staging->lease->open_mpi_version, .warnings = no_warnings };
-  g_autoptr (GBytes) reply = inf_lease_prepared_encode (&prepared);
+  g_autoptr (GBytes) reply = inf_lease_prepared_encode ();
 
   staging->lease->staged_us = g_get_monotonic_time () - staging->lease->staging_began_us;
   staging->lease->progress = (InfFetchProgress){ 0 };

@@ -15,7 +15,6 @@ struct _InfHostLease
   InfLease *lease;
   InfEndpoint *submitter;
   char *submitter_name;
-  char *open_mpi_version;
   InfHostLeaseState state;
   char *end_reason;         /* why this host ended the lease, or NULL */
   double progress_fraction; /* as reported by the submitter; -1 if unknown */

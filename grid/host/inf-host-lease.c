@@ -59,7 +59,6 @@ inf_host_lease_finalize (GObject *object)
   g_clear_pointer (&self->lease, inf_lease_unref);
   g_clear_pointer (&self->submitter, inf_endpoint_unref);
   g_free (self->submitter_name);
-  g_free (self->open_mpi_version);
   g_free (self->end_reason);
   g_free (self->progress_text);
   g_clear_pointer (&self->context, inf_job_context_unref);
@@ -96,7 +95,7 @@ inf_host_lease_init (InfHostLease *self)
  */
 InfHostLease *
 inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submitter,
-                    const char *submitter_name, const char *open_mpi_version)
+                    const char *submitter_name)
 {
   InfHostLease *self = g_object_new (INF_TYPE_HOST_LEASE, NULL);
 
@@ -105,7 +104,6 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
   self->lease = inf_lease_ref (lease);
   self->submitter = inf_endpoint_ref (submitter);
   self->submitter_name = g_strdup (submitter_name);
-  self->open_mpi_version = g_strdup (open_mpi_version);
   self->granted_boottime_us = inf_clock_get_boottime_us ();
   self->boot_unix_us = inf_clock_get_boot_unix_us ();
   self->since_unix_us = inf_lease_get_terms (lease)->signed_unix_us;

@@ -44,7 +44,7 @@ G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
  */
 
 InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submitter,
-                                  const char *submitter_name, const char *open_mpi_version);
+                                  const char *submitter_name);
 
 void inf_host_lease_set_internet (InfHostLease *lease, const char *names,
                                   const InfInternetPolicy *policy);

@@ -312,8 +312,8 @@ add_lease (InfHostService *self, InfLease *lease, const InfLeaseRequest *request
   const char *const nowhere[] = { NULL };
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (submitter, info ? (const char *const *)info->addresses : nowhere);
-  InfHostLease *held = inf_host_lease_new (self->context, lease, endpoint,
-                                           info ? info->name : shortened, self->open_mpi_version);
+  InfHostLease *held
+      = inf_host_lease_new (self->context, lease, endpoint, info ? info->name : shortened);
 
   inf_host_lease_set_internet (held, request->internet, self->policy.internet);
   g_signal_connect_object (held, "changed", G_CALLBACK (on_lease_changed), self, 0);

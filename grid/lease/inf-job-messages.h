@@ -12,7 +12,7 @@
 
 #define INF_METHOD_LEASE_PREFIX "lease."
 #define INF_METHOD_LEASE_REQUEST "lease.request" /* InfLeaseRequest → InfLease */
-#define INF_METHOD_LEASE_PREPARE "lease.prepare" /* InfLeasePrepare → InfLeasePrepared */
+#define INF_METHOD_LEASE_PREPARE "lease.prepare" /* InfLeasePrepare → a message without fields */
 #define INF_METHOD_LEASE_PAY "lease.pay"         /* InfLeasePayload (voucher) → InfLeasePaid */
 #define INF_METHOD_LEASE_CHECK "lease.check"     /* lease id → InfLeaseChecked */
 #define INF_METHOD_LEASE_STOP "lease.stop"       /* InfLeaseStop → InfLeaseStopped */

@@ -2,19 +2,14 @@
 
 #include "common/inf-job-folder.h"
 #include "grid/job/inf-job-name.h"
-#include "grid/job/inf-job-text.h"
 #include "grid/lease/inf-message-private.h"
 #include "grid/software/inf-manifest.h"
 
 #define PARTICIPANT_TYPE "(uayasu)"
 #define PREPARE_TYPE "(ayaya" PARTICIPANT_TYPE "u(yssaytx)(ssas)" INF_FILE_LIST_FIELD_TYPE "aytttb)"
-#define PREPARED_TYPE "(sas)"
 #define PREPARE_MAX_SIZE_BYTES (512 * 1024)
-#define PREPARED_MAX_SIZE_BYTES (64 * 1024)
+#define PREPARED_MAX_SIZE_BYTES 64
 #define MAX_ADDRESS_BYTES 64
-#define MAX_WARNINGS 32
-#define MAX_WARNING_BYTES 512
-#define MAX_VERSION_BYTES 64
 
 InfLeaseParticipant *
 inf_lease_participant_new (guint index, const InfPublicKey *public_key,
@@ -264,71 +259,23 @@ inf_lease_prepare_decode (InfLeasePrepare *prepare, GBytes *bytes, GError **erro
   return TRUE;
 }
 
-void
-inf_lease_prepared_init (InfLeasePrepared *prepared)
-{
-  *prepared = (InfLeasePrepared){ 0 };
-}
-
-void
-inf_lease_prepared_clear (InfLeasePrepared *prepared)
-{
-  g_clear_pointer (&prepared->open_mpi_version, g_free);
-  g_clear_pointer (&prepared->warnings, g_strfreev);
-}
-
-/**
- * inf_lease_prepared_encode:
- *
- * Encodes @prepared with at most its first 32 warnings.
- *
- * Returns: (transfer full): the encoded message
- */
+/* Returns: (transfer full): the reply to `lease.prepare`, which has no fields */
 GBytes *
-inf_lease_prepared_encode (const InfLeasePrepared *prepared)
+inf_lease_prepared_encode (void)
 {
-  GVariantBuilder warnings;
-
-  g_variant_builder_init (&warnings, G_VARIANT_TYPE ("as"));
-  for (guint i = 0; i < MAX_WARNINGS && prepared->warnings && prepared->warnings[i]; i++)
-    {
-      g_autofree char *line = inf_job_text_clean (prepared->warnings[i], -1, MAX_WARNING_BYTES);
-      g_variant_builder_add (&warnings, "s", line);
-    }
-  return inf_wire_encode (
-      INF_KIND_LEASE_PREPARED,
-      g_variant_new (PREPARED_TYPE, prepared->open_mpi_version ? prepared->open_mpi_version : "",
-                     &warnings));
+  return inf_wire_encode (INF_KIND_LEASE_PREPARED, g_variant_new ("()"));
 }
 
 /**
- * inf_lease_prepared_decode:
- * @prepared: (out caller-allocates): free with inf_lease_prepared_clear(); unchanged on failure
+ * inf_lease_prepared_check:
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- *
- * Decodes untrusted bytes and sanitizes the strings for printing.
  */
 gboolean
-inf_lease_prepared_decode (InfLeasePrepared *prepared, GBytes *bytes, GError **error)
+inf_lease_prepared_check (GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) body
-      = inf_wire_decode (bytes, INF_KIND_LEASE_PREPARED, G_VARIANT_TYPE (PREPARED_TYPE),
-                         PREPARED_MAX_SIZE_BYTES, error);
-  g_auto (GStrv) warnings = NULL;
-  const char *version;
+  g_autoptr (GVariant) body = inf_wire_decode (bytes, INF_KIND_LEASE_PREPARED, G_VARIANT_TYPE_UNIT,
+                                               PREPARED_MAX_SIZE_BYTES, error);
 
-  if (!body)
-    return FALSE;
-  g_variant_get (body, "(&s^as)", &version, &warnings);
-  if (g_strv_length (warnings) > MAX_WARNINGS)
-    return inf_message_invalid (error, "host sent too many warnings");
-  for (char **warning = warnings; *warning; warning++)
-    {
-      char *line = inf_job_text_clean (*warning, -1, MAX_WARNING_BYTES);
-      g_free (*warning);
-      *warning = line;
-    }
-  prepared->open_mpi_version = inf_job_text_clean (version, -1, MAX_VERSION_BYTES);
-  prepared->warnings = g_steal_pointer (&warnings);
-  return TRUE;
+  return body != NULL;
 }

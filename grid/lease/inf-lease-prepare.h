@@ -80,30 +80,16 @@ typedef struct
   gboolean shares_folder;
 } InfLeasePrepare;
 
-/**
- * InfLeasePrepared:
- * @open_mpi_version: the host's version, for example "4.1.4"
- * @warnings: (array zero-terminated=1): one-line warnings for the submitter
- */
-typedef struct
-{
-  char *open_mpi_version;
-  char **warnings;
-} InfLeasePrepared;
-
 void inf_lease_prepare_init (InfLeasePrepare *prepare);
 void inf_lease_prepare_clear (InfLeasePrepare *prepare);
 GBytes *inf_lease_prepare_encode (const InfLeasePrepare *prepare);
 gboolean inf_lease_prepare_decode (InfLeasePrepare *prepare, GBytes *bytes, GError **error);
 
-void inf_lease_prepared_init (InfLeasePrepared *prepared);
-void inf_lease_prepared_clear (InfLeasePrepared *prepared);
-GBytes *inf_lease_prepared_encode (const InfLeasePrepared *prepared);
-gboolean inf_lease_prepared_decode (InfLeasePrepared *prepared, GBytes *bytes, GError **error);
+GBytes *inf_lease_prepared_encode (void);
+gboolean inf_lease_prepared_check (GBytes *bytes, GError **error);
 
 InfLeaseParticipant *inf_lease_participant_new (guint index, const InfPublicKey *public_key,
                                                 const char *const *addresses, guint slots);
 void inf_lease_participant_free (InfLeaseParticipant *participant);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeasePrepare, inf_lease_prepare_clear)
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeasePrepared, inf_lease_prepared_clear)

@@ -277,13 +277,11 @@ on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   g_autoptr (GBytes) reply = inf_lease_client_take_long_reply (source, result, task);
-  g_auto (InfLeasePrepared) prepared = { 0 };
   GError *error = NULL;
 
   if (!reply)
     return;
-  inf_lease_prepared_init (&prepared);
-  if (inf_lease_prepared_decode (&prepared, reply, &error))
+  if (inf_lease_prepared_check (reply, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);

@@ -22,14 +22,7 @@ try_prepare (GBytes *bytes)
 static void
 try_prepared (GBytes *bytes)
 {
-  InfLeasePrepared prepared, round_trip;
-
-  if (!inf_lease_prepared_decode (&prepared, bytes, NULL))
-    return;
-  g_autoptr (GBytes) sent = inf_lease_prepared_encode (&prepared);
-  g_assert_true (inf_lease_prepared_decode (&round_trip, sent, NULL));
-  inf_lease_prepared_clear (&prepared);
-  inf_lease_prepared_clear (&round_trip);
+  inf_lease_prepared_check (bytes, NULL);
 }
 
 static void

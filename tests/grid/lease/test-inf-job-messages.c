@@ -203,21 +203,6 @@ test_prepare_rejects_invalid_addresses (void)
 }
 
 static void
-test_prepared_round_trip_is_printable (void)
-{
-  char *warnings[] = { (char *)"slow\033[31m disk", NULL };
-  InfLeasePrepared sent = { .open_mpi_version = (char *)"4.1.4", .warnings = warnings };
-  g_auto (InfLeasePrepared) got;
-  g_autoptr (GBytes) bytes = inf_lease_prepared_encode (&sent);
-
-  inf_lease_prepared_init (&got);
-  g_assert_true (inf_lease_prepared_decode (&got, bytes, NULL));
-  g_assert_cmpstr (got.open_mpi_version, ==, "4.1.4");
-  g_assert_cmpstr (got.warnings[0], ==, "slow [31m disk");
-  g_assert_null (got.warnings[1]);
-}
-
-static void
 test_control_round_trips (void)
 {
   g_autoptr (GBytes) voucher = g_bytes_new_static ("voucher", 7);
@@ -433,7 +418,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-messages/prepare/list", test_prepare_names_a_list);
   g_test_add_func ("/job-messages/prepare/inconsistent", test_prepare_rejects_inconsistent_fields);
   g_test_add_func ("/job-messages/prepare/addresses", test_prepare_rejects_invalid_addresses);
-  g_test_add_func ("/job-messages/prepared", test_prepared_round_trip_is_printable);
   g_test_add_func ("/job-messages/control", test_control_round_trips);
   g_test_add_func ("/job-messages/progress", test_progress_round_trip);
   g_test_add_func ("/job-messages/stopped", test_stopped_reply_has_reason);
