@@ -68,8 +68,8 @@ struct _InfSoftwareDownload
   GTask *task; /* non-NULL while running; keeps this object alive */
   InfSoftwareDownload *leader;
   GCancellable *cancellable;
-  InfCopy *local;     /* cancels opening and committing */
-  InfCopy *verifying; /* counts the content that is unpacked or proven */
+  InfCopy *local;     /* counts the local files that opening the entry reads */
+  InfCopy *verifying; /* counts the content that is unpacked, proven or copied into the tree */
   guint n_pending;    /* calls, fetches and threads */
   GError *error;
 
@@ -415,7 +415,7 @@ on_replied (GObject *source, GAsyncResult *result, gpointer user_data)
   advance (self);
 }
 
-/* Packing a huge file takes long, so the call has no timeout. The lease's own timeout applies. */
+/* Packing a huge file takes long, so the call has no timeout. The lease's unpaid wait limits it. */
 static void
 request_batch (InfSoftwareDownload *self, Batch *batch)
 {
@@ -449,7 +449,7 @@ commit_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
   InfSoftwareDownload *self = task_data;
   GError *error = NULL;
 
-  inf_cached_software_commit (self->software, self->local, &error);
+  inf_cached_software_commit (self->software, self->verifying, &error);
   return_from_thread (task, error);
 }
 

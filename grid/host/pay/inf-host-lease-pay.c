@@ -73,7 +73,7 @@ inf_host_lease_note_progress (InfHostLease *lease)
 {
   InfFetchProgress software;
 
-  /* Transfers of software have their own timeouts, and its size extends the total wait. */
+  /* The submitter may pack software for long, so only the total wait limits this step. */
   if (lease->state == INF_HOST_LEASE_STAGING && lease->download
       && inf_software_download_is_running (lease->download))
     inf_meter_host_expect (lease->meter, g_get_monotonic_time (),

@@ -104,21 +104,21 @@ inf_meter_host_free (InfMeterHost *meter)
 /**
  * inf_meter_host_expect:
  * @now_us: monotonic time; the deadline counts from the first call
- * @files_bytes: the declared size of the input files, or 0 if unknown
+ * @files_bytes: the declared size of the inputs and software, or 0 if unknown
  *
- * Sets the deadline for starting the program. The slots are held unpaid until then.
+ * Sets or extends the deadline for starting the program. The slots are held unpaid until then.
  */
 void
 inf_meter_host_expect (InfMeterHost *meter, gint64 now_us, guint64 files_bytes)
 {
   guint64 files_s = files_bytes / INF_UNPAID_MIN_BYTES_PER_S;
   guint64 most_s = INF_UNPAID_MAX_WAIT_US / G_USEC_PER_SEC;
+  gint64 wait_us = INF_UNPAID_WAIT_US + (gint64)MIN (files_s, most_s) * G_USEC_PER_SEC;
 
   if (meter->signed_us == 0)
     meter->signed_us = now_us;
   meter->progress_us = now_us;
-  meter->wait_us = MIN (INF_UNPAID_WAIT_US + (gint64)MIN (files_s, most_s) * G_USEC_PER_SEC,
-                        INF_UNPAID_MAX_WAIT_US);
+  meter->wait_us = CLAMP (wait_us, meter->wait_us, INF_UNPAID_MAX_WAIT_US);
 }
 
 /**

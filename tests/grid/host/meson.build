@@ -3,3 +3,8 @@ foreach name : ['inf-host-policy', 'inf-input-cache', 'inf-lease-dir', 'inf-leas
     executable('test-' + name, 'test-' + name + '.c', dependencies: grid_host_dep),
     suite: ['unit', name == 'inf-lease-dir' ? 'root' : []], protocol: 'tap', env: test_env)
 endforeach
+
+test('inf-software-download',
+  executable('test-inf-software-download', 'test-inf-software-download.c', link_with: link_fixture,
+    dependencies: [grid_host_dep, grid_submit_dep, ssh_dep]),
+  suite: 'unit', protocol: 'tap', env: test_env)

@@ -316,6 +316,9 @@ test_waiting_for_a_program_is_bounded (void)
   g_assert_cmpint (inf_meter_host_poll (host, T0 + half_an_hour), ==, INF_METER_HOST_STOP_UNPAID);
   inf_meter_host_expect (host, T0 + half_an_hour + HOUR - SECOND, 16384 * 3600);
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + half_an_hour + HOUR);
+  /* A lease that has waited for the download of another one lacks nothing itself. */
+  inf_meter_host_expect (host, T0 + half_an_hour + HOUR - SECOND, 0);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + half_an_hour + HOUR);
   inf_meter_host_expect (host, T0 + 24 * HOUR - SECOND, G_MAXUINT64);
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 24 * HOUR);
   inf_meter_host_launched (host, T0 + 24 * HOUR);

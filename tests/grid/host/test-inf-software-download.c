@@ -1,0 +1,236 @@
+#include "common/inf-error.h"
+#include "common/inf-tree.h"
+#include "grid/host/inf-software-download.h"
+#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-stored-list.h"
+#include "grid/submit/inf-software-upload.h"
+#include "tests/discovery/link/link-fixture.h"
+
+#include <string.h>
+
+/* A host downloads an environment of one file over real links, from submitters that may lie. */
+
+#define CONTENT "a licensed library"
+
+typedef enum
+{
+  REPLY_HONEST,
+  REPLY_WRONG_HASH,
+  REPLY_TOO_LARGE,
+  REPLY_NEVER,
+} Reply;
+
+typedef struct
+{
+  Node *node;
+  InfFiles *files;
+  InfSoftwareUpload *upload;
+  Reply reply;
+  InfLinkCall *call; /* the request that has no reply yet */
+  guint n_packs, n_proofs;
+} Submitter;
+
+typedef struct
+{
+  char *dir;
+  char *file;
+  InfStore *store; /* both submitters' */
+  InfStorePins *pins;
+  InfSoftware *software;
+  InfLeasePrepare prepare;
+  Submitter elm, ash;
+  Node *host;
+  InfJobContext *context; /* only the fields that a download needs */
+} Fixture;
+
+static void
+on_served (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Submitter *submitter = user_data;
+  InfJobObject object;
+
+  g_assert_true (inf_software_upload_serve_finish (result, &object, NULL));
+  if (submitter->reply == REPLY_WRONG_HASH)
+    object.sha256[0] ^= 1;
+  if (submitter->reply == REPLY_TOO_LARGE)
+    object.size_bytes = inf_pack_get_max_size (strlen (CONTENT)) + 1;
+  g_autoptr (GBytes) reply = inf_software_reply_encode (&object);
+  inf_link_call_return (g_steal_pointer (&submitter->call), reply);
+}
+
+static void
+on_request (InfLinkCall *call, gpointer user_data)
+{
+  Submitter *submitter = user_data;
+  g_auto (InfSoftwareRequest) request = { 0 };
+
+  g_assert_true (inf_software_request_decode (&request, inf_link_call_get_request (call), NULL));
+  submitter->n_packs += !request.wants_proof;
+  submitter->n_proofs += request.wants_proof;
+  submitter->call = call;
+  if (submitter->reply != REPLY_NEVER)
+    inf_software_upload_serve_async (submitter->upload, inf_link_call_get_peer_id (call), &request,
+                                     on_served, submitter);
+}
+
+static void
+set_up (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfManifest) manifest = inf_manifest_new ("x86_64", "");
+
+  f->dir = g_dir_make_tmp ("infinity-download-XXXXXX", NULL);
+  f->file = g_build_filename (f->dir, "library", NULL);
+  InfManifestEntry entry = { .path = f->file, .size_bytes = strlen (CONTENT) };
+  g_assert_true (g_file_set_contents (f->file, CONTENT, -1, NULL));
+  inf_sha256_of_data (CONTENT, entry.size_bytes, entry.sha256);
+  inf_manifest_add (manifest, &entry);
+  g_assert_true (inf_manifest_finish (manifest, NULL));
+  f->software = inf_software_new (manifest);
+
+  g_autofree char *sent = g_build_filename (f->dir, "sent", NULL);
+  f->store = inf_store_new (sent, NULL);
+  f->pins = inf_store_pins_new (f->store);
+  inf_lease_prepare_init (&f->prepare);
+  g_assert_true (inf_stored_manifest_put (f->store, f->pins, manifest, &f->prepare.manifest, NULL));
+  Submitter *submitters[] = { &f->elm, &f->ash };
+  for (guint i = 0; i < G_N_ELEMENTS (submitters); i++)
+    {
+      submitters[i]->node = node_new ();
+      submitters[i]->files = inf_files_new (submitters[i]->node->links, f->store, NULL);
+      inf_links_add_method (submitters[i]->node->links, INF_METHOD_SOFTWARE_FILES,
+                            INF_LINK_METHOD_MEMBERS, on_request, submitters[i], NULL);
+    }
+
+  g_autofree char *received = g_build_filename (f->dir, "received", NULL);
+  g_autofree char *cache = g_build_filename (f->dir, "cache", NULL);
+  f->host = node_new ();
+  f->context = g_atomic_rc_box_new0 (InfJobContext);
+  f->context->links = f->host->links;
+  f->context->store = inf_store_new (received, NULL);
+  f->context->files = inf_files_new (f->host->links, f->context->store, NULL);
+  f->context->software_cache = inf_software_cache_new (cache, NULL);
+  inf_store_pins_grant (f->pins, inf_keypair_get_peer_id (f->host->keypair));
+}
+
+static void
+tear_down (Fixture *f, gconstpointer data)
+{
+  Submitter *submitters[] = { &f->elm, &f->ash };
+
+  inf_links_stop (f->host->links);
+  for (guint i = 0; i < G_N_ELEMENTS (submitters); i++)
+    {
+      inf_links_stop (submitters[i]->node->links);
+      settle_main_context ();
+      g_clear_object (&submitters[i]->upload);
+      unref_and_wait (submitters[i]->files);
+      node_free (submitters[i]->node);
+    }
+  unref_and_wait (f->context->files);
+  node_free (f->host);
+  inf_software_cache_unref (f->context->software_cache);
+  inf_store_unref (f->context->store);
+  g_atomic_rc_box_release (f->context);
+  inf_lease_prepare_clear (&f->prepare);
+  inf_software_unref (f->software);
+  inf_store_pins_free (f->pins);
+  inf_store_unref (f->store);
+  g_assert_true (inf_tree_remove (f->dir, NULL));
+  g_free (f->file);
+  g_free (f->dir);
+}
+
+static InfSoftwareDownload *
+start (Fixture *f, Submitter *submitter, Reply reply, InfSoftwareDownload *leader, Waiter *waiter)
+{
+  g_autoptr (InfCopy) copy = inf_copy_new ();
+  InfSoftwareDownload *download
+      = inf_software_download_new (f->context, submitter->node->endpoint, &f->prepare,
+                                   &(InfSoftwareLimits){ .space_bytes = G_MAXUINT64 });
+
+  submitter->reply = reply;
+  g_clear_object (&submitter->upload);
+  submitter->upload = inf_software_upload_new (f->store, f->software, copy);
+  inf_software_upload_add_host (submitter->upload, inf_keypair_get_peer_id (f->host->keypair));
+  inf_software_download_run_async (download, leader, on_result, waiter);
+  return download;
+}
+
+/* Returns: the error code, or -1 if the download has produced a tree with the file */
+static int
+finish (Fixture *f, InfSoftwareDownload *download, Waiter *waiter)
+{
+  g_autoptr (InfCachedSoftware) software = NULL;
+  g_autoptr (InfManifest) manifest = NULL;
+  g_autoptr (GError) error = NULL;
+  g_autofree char *content = NULL;
+
+  wait_until (waiter->result);
+  g_autoptr (GAsyncResult) result = g_steal_pointer (&waiter->result);
+  if (!inf_software_download_run_finish (download, result, &manifest, &software, &error))
+    return error->code;
+  g_autofree char *path = g_build_filename (inf_cached_software_get_tree (software), f->file, NULL);
+  g_assert_true (g_file_get_contents (path, &content, NULL, NULL));
+  g_assert_cmpstr (content, ==, CONTENT);
+  return -1;
+}
+
+static int
+run (Fixture *f, Submitter *submitter, Reply reply)
+{
+  Waiter waiter = { 0 };
+  g_autoptr (InfSoftwareDownload) download = start (f, submitter, reply, NULL, &waiter);
+
+  return finish (f, download, &waiter);
+}
+
+static void
+test_wrong_proof_is_refused (Fixture *f, gconstpointer data)
+{
+  g_assert_cmpint (run (f, &f->elm, REPLY_HONEST), ==, -1);
+  /* The second attempt shows that the first one did not give ash the file. */
+  g_assert_cmpint (run (f, &f->ash, REPLY_WRONG_HASH), ==, INF_ERROR_CORRUPT);
+  g_assert_cmpint (run (f, &f->ash, REPLY_WRONG_HASH), ==, INF_ERROR_CORRUPT);
+  g_assert_cmpint (run (f, &f->ash, REPLY_HONEST), ==, -1);
+  g_assert_cmpuint (f->ash.n_proofs, ==, 3);
+  g_assert_cmpuint (f->ash.n_packs, ==, 0);
+}
+
+static void
+test_oversized_pack_is_refused (Fixture *f, gconstpointer data)
+{
+  Waiter waiter = { 0 };
+  g_autoptr (InfSoftwareDownload) download = start (f, &f->elm, REPLY_TOO_LARGE, NULL, &waiter);
+
+  g_assert_cmpint (finish (f, download, &waiter), ==, INF_ERROR_INVALID);
+  g_assert_cmpuint (inf_software_download_get_disk_bytes (download), ==, 0);
+  g_assert_cmpint (run (f, &f->elm, REPLY_HONEST), ==, -1);
+}
+
+static void
+test_download_continues_after_its_leader_is_cancelled (Fixture *f, gconstpointer data)
+{
+  Waiter first = { 0 }, second = { 0 };
+  g_autoptr (InfSoftwareDownload) leader = start (f, &f->elm, REPLY_NEVER, NULL, &first);
+
+  wait_until (f->elm.call);
+  InfLinkCall *ignored = f->elm.call;
+  g_autoptr (InfSoftwareDownload) follower = start (f, &f->elm, REPLY_HONEST, leader, &second);
+  inf_software_download_cancel (leader);
+  g_assert_cmpint (finish (f, leader, &first), ==, INF_ERROR_CANCELLED);
+  g_assert_cmpint (finish (f, follower, &second), ==, -1);
+  inf_link_call_return (ignored, NULL);
+}
+
+#define ADD(path, func)                                                                            \
+  g_test_add ("/software-download/" path, Fixture, NULL, set_up, func, tear_down)
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  ADD ("wrong-proof", test_wrong_proof_is_refused);
+  ADD ("oversized-pack", test_oversized_pack_is_refused);
+  ADD ("leader-is-cancelled", test_download_continues_after_its_leader_is_cancelled);
+  return g_test_run ();
+}
