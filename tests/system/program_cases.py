@@ -65,7 +65,7 @@ def run_cases(needs):
     os.environ["PATH"] = "/usr/bin:/usr/sbin"  # Debian's python3, which has mpi4py
     os.environ.pop("PYTHONUNBUFFERED", None)  # it would mix the words of several ranks
     print(f"1..{len(sys.argv[2:]) or len(cases)}")
-    with LabGrid(sys.argv[1], n_hosts=3, bare=True, policy=["--slots", "2"]) as lab:
+    with LabGrid(sys.argv[1], n_hosts=3, bare=True, outside="example.org=93.184.216.34", policy=["--slots", "2"]) as lab:
         for number, case in enumerate(cases, 1):
             path, package = needs[case]
             if os.path.exists(path):

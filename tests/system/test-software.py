@@ -10,10 +10,14 @@ import os
 import pathlib
 import re
 import shutil
+import struct
+import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 from program_cases import BENCH, MICROMAMBA, MPI4PY, create_conda_environment, create_root_file_system, run, run_cases
+
+EM_RISCV = 243
 
 SOLVER = """#include <mpi.h>
 #include <stdio.h>
@@ -35,6 +39,15 @@ from mpi4py import MPI
 total = MPI.COMM_WORLD.reduce(numpy.linalg.det(numpy.eye(2) * MPI.COMM_WORLD.rank))
 if MPI.COMM_WORLD.rank == 0:
     print("result", round(total), numpy.__version__, MPI.get_vendor(), sys.prefix)
+"""
+
+HTTPS_SERVER = """import http.server, ssl
+context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+context.load_cert_chain("server.pem", "key.pem")
+server = http.server.HTTPServer(("", 443), http.server.SimpleHTTPRequestHandler)
+server.socket = context.wrap_socket(server.socket, server_side=True)
+print("listening", flush=True)
+server.serve_forever()
 """
 
 
@@ -119,9 +132,37 @@ def paths(case):
 
 
 def hosts_are_bare(case):
-    for host in case.lab.hosts[1:]:
+    for host in case.lab.hosts[1:-1]:
         assert case.lab.on(host, "sh", "-c", "command -v mpiexec python3 cc; ls /usr/lib/*/libmpi* || true") == ""
     assert "Open MPI" in case.type(f"! {case.lab.infinity} run --no-software -n 4 /bin/sh -c true 2>&1")
+
+
+def https(case):
+    """A job trusts the same certificates as the submitter."""
+    lab = case.lab
+    case.type("openssl req -x509 -newkey ed25519 -nodes -subj /CN=example.org -keyout key.pem -out server.pem")
+    lab.on(lab.hosts[1], lab.infinity, "host", "set", "--internet=yes")
+    fetch = f"{lab.infinity} run --wait --force --to . taskfetch --ignore-robots --retries 0 https://example.org/; cat fetch.jsonl"
+    bundle = "/etc/ssl/certs/ca-certificates.crt"
+    with subprocess.Popen([*lab.enter(lab.hosts[-1], "--net"), "python3", "-c", HTTPS_SERVER], cwd=case.folder,
+                          stdout=subprocess.PIPE) as server:
+        try:
+            assert server.stdout.readline()
+            assert "certificate" in case.type(fetch)
+            assert '"status": 200' in case.type(f"mount --bind server.pem {bundle}; {fetch}; umount {bundle}")
+        finally:
+            server.kill()
+
+
+def foreign_image(case):
+    """No host is asked to run an image of another architecture."""
+    shell = case.folder / "root/bin/sh"
+    shell.parent.mkdir(parents=True)
+    shell.write_bytes(b"\x7fELF\2\1\1".ljust(16, b"\0") + struct.pack("<HHI", 2, EM_RISCV, 1).ljust(48, b"\0"))
+    shell.chmod(0o755)
+    printed = case.type(f"tar -C root -cf root.tar .; ! {case.lab.infinity} run -n 1 --image root.tar sh -c true 2>&1")
+    assert f"architecture is {os.uname().machine}, riscv64 needed" in printed, printed
+    assert "lease refused" not in printed, printed
 
 
 def lammps(case):
@@ -202,7 +243,7 @@ def images(case):
 def cache(case):
     """Hosts list what the earlier cases left in their caches, and can clear it."""
     case.type(f"{case.lab.infinity} run -N 2 sh -c true")
-    for host in case.lab.hosts[1:]:
+    for host in case.lab.hosts[1:-1]:
         assert json.loads(case.lab.on(host, case.lab.infinity, "cache", "--json"))
         case.lab.on(host, case.lab.infinity, "cache", "clear")
         assert not json.loads(case.lab.on(host, case.lab.infinity, "cache", "--json"))
@@ -221,6 +262,8 @@ NEEDS = {
     named_package: ("/usr/bin/ninja", "ninja-build"),
     wrong_architecture: SHELL,
     paths: SHELL,
+    https: ("/usr/bin/openssl", "openssl"),
+    foreign_image: SHELL,
     lammps: ("/usr/share/lammps/potentials/Cu_u3.eam", "lammps"),
     fortran_with_lapack: (f"/usr/lib/{os.uname().machine}-linux-gnu/liblapack.so", "liblapack-dev"),
     python_with_numpy: MPI4PY,
