@@ -24,7 +24,7 @@ struct _InfAgentCall
   int streams[INF_AGENT_N_STREAMS];
   gboolean open;
   InfAgentCallFunc received;
-  InfAgentCallFunc finished; /* NULL once the server has let go */
+  InfAgentCallFunc finished; /* NULL once the server has dropped the call */
   gpointer user_data;
 };
 
@@ -79,7 +79,7 @@ inf_agent_call_init (InfAgentCall *self)
     self->streams[i] = -1;
 }
 
-/* The server's own reference goes with this. */
+/* Also releases the server's reference. */
 static void
 finish_call (InfAgentCall *self)
 {
@@ -94,7 +94,7 @@ finish_call (InfAgentCall *self)
 /**
  * inf_agent_call_parse:
  * @self: a call without a request
- * @request: (array length=size_bytes): what an agent sent
+ * @request: (array length=size_bytes): untrusted bytes from an agent
  * @error: #INF_ERROR_INVALID
  *
  * Returns: whether @request names a host of the job network and a command line
@@ -163,10 +163,11 @@ on_event (int fd, GIOCondition condition, gpointer user_data)
   g_autofree char *buffer = g_malloc (INF_AGENT_MAX_REQUEST_BYTES);
   g_autoptr (GError) error = NULL;
 
-  /* An agent speaks once; whatever comes later is its end. */
+  /* An agent sends only one request, so any later event means that it has exited. */
   if (self->open)
     {
-      inf_agent_call_cancel (self);
+      finish_call (self);
+      g_signal_emit (self, signals[CANCELLED], 0);
       return G_SOURCE_REMOVE;
     }
   gssize size = receive (self, buffer);
@@ -199,21 +200,7 @@ inf_agent_call_new (int fd, GMainContext *context, InfAgentCallFunc received,
   return self;
 }
 
-/**
- * inf_agent_call_cancel:
- * @self: a call whose answer nobody waits for any more; emits `cancelled`
- */
-void
-inf_agent_call_cancel (InfAgentCall *self)
-{
-  finish_call (self);
-  g_signal_emit (self, signals[CANCELLED], 0);
-}
-
-/**
- * inf_agent_call_abandon:
- * @self: a call whose server goes away
- */
+/* Disconnects a call whose server is stopping. */
 void
 inf_agent_call_abandon (InfAgentCall *self)
 {
@@ -221,11 +208,7 @@ inf_agent_call_abandon (InfAgentCall *self)
   close_connection (self);
 }
 
-/**
- * inf_agent_call_get_host_index:
- *
- * Returns: the participant on which the command is wanted
- */
+/* Returns: the participant that should run the command */
 guint
 inf_agent_call_get_host_index (InfAgentCall *self)
 {
@@ -235,8 +218,7 @@ inf_agent_call_get_host_index (InfAgentCall *self)
 /**
  * inf_agent_call_get_command_line:
  *
- * Returns: (transfer none): the command as mpiexec wrote it, meant for a shell: to be sent to the
- *   host, which reads it with inf_daemon_command_read()
+ * Returns: (transfer none): mpiexec's shell command, for inf_daemon_command_read()
  */
 const char *
 inf_agent_call_get_command_line (InfAgentCall *self)
@@ -248,8 +230,7 @@ inf_agent_call_get_command_line (InfAgentCall *self)
  * inf_agent_call_steal_fd:
  * @stream: 0, 1 or 2
  *
- * Returns: (transfer full): the agent's in, out or err; -1 when it was taken before. They may
- * block.
+ * Returns: (transfer full): the agent's standard stream, which may block; -1 if it was taken
  */
 int
 inf_agent_call_steal_fd (InfAgentCall *self, guint stream)
@@ -265,9 +246,9 @@ inf_agent_call_steal_fd (InfAgentCall *self, guint stream)
 /**
  * inf_agent_call_return:
  * @exit_status: of the command, 0 to 255; 255 when it could not be run
- * @message: (nullable): one line for the agent's err
+ * @message: (nullable): one line for the agent's standard error
  *
- * Lets the agent end. Once is enough; after that, or after `cancelled`, nothing happens.
+ * Makes the agent exit. Does nothing if called again, or after `cancelled`.
  */
 void
 inf_agent_call_return (InfAgentCall *self, int exit_status, const char *message)

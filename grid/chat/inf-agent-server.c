@@ -15,7 +15,7 @@
 
 #define SOCKET_NAME "socket"
 #define BACKLOG 64
-/* mpiexec starts at most this many agents at once (plm_rsh_num_concurrent), with room to spare. */
+/* Twice the number of agents that mpiexec starts at once (plm_rsh_num_concurrent). */
 #define MAX_CALLS 1024
 
 struct _InfAgentServer
@@ -26,7 +26,7 @@ struct _InfAgentServer
   int listen_fd;
   GSource *listening;
   GMainContext *context;
-  GPtrArray *calls; /* InfAgentCall, those that may still have to be answered */
+  GPtrArray *calls; /* of InfAgentCall: the calls without a reply */
   InfAgentFunc func;
   gpointer user_data;
   GDestroyNotify destroy;
@@ -108,7 +108,7 @@ on_connection (int fd, GIOCondition condition, gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* Through the directory's descriptor: its own path may be longer than a socket address holds. */
+/* Binds through the directory's descriptor, because its path may not fit into a socket address. */
 static int
 listen_in (const char *dir, GError **error)
 {
@@ -121,7 +121,7 @@ listen_in (const char *dir, GError **error)
   g_snprintf (address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d/" SOCKET_NAME, dir_fd);
   if (ok)
     g_unlink (path);
-  /* The launcher may run as a lease's own user, which is known only once it runs. */
+  /* The sandbox may run as another user, who is not known yet. */
   ok = ok && bind (fd, (struct sockaddr *)&address, sizeof address) == 0
        && g_chmod (path, 0666) == 0 && g_chmod (dir, 0711) == 0 && listen (fd, BACKLOG) == 0;
   if (!ok)
@@ -138,11 +138,10 @@ listen_in (const char *dir, GError **error)
  * @dir: an existing directory for the socket and nothing else, in a place that only this user can
  *   reach; see inf_sandbox_config_set_agent_dir()
  * @func: called in this thread's main context for every agent
- * @user_data: for @func
  * @destroy: (nullable): frees @user_data
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): a server that listens
+ * Returns: (transfer full) (nullable): a listening server
  */
 InfAgentServer *
 inf_agent_server_new (const char *dir, InfAgentFunc func, gpointer user_data,
@@ -169,7 +168,7 @@ inf_agent_server_new (const char *dir, InfAgentFunc func, gpointer user_data,
 /**
  * inf_agent_server_stop:
  *
- * Listens no more; agents that still wait end with status 255. Calls are not told.
+ * Stops listening. Waiting agents exit with status 255, and their calls do not emit `cancelled`.
  */
 void
 inf_agent_server_stop (InfAgentServer *self)

@@ -8,15 +8,14 @@ G_DECLARE_FINAL_TYPE (InfAgentCall, inf_agent_call, INF, AGENT_CALL, GObject)
 /**
  * InfAgentCall:
  *
- * One run of `infinity-agent HOST COMMAND…`: answer it once with inf_agent_call_return().
+ * One run of `infinity-agent HOST COMMAND…`. Reply once with inf_agent_call_return().
  *
  * Signals:
- * `cancelled`: the agent died before it had an answer; whatever runs for it should stop.
+ * `cancelled`: the agent exited before the reply, so its command should be stopped
  */
 guint inf_agent_call_get_host_index (InfAgentCall *call);
 const char *inf_agent_call_get_command_line (InfAgentCall *call);
 int inf_agent_call_steal_fd (InfAgentCall *call, guint stream);
-void inf_agent_call_cancel (InfAgentCall *call);
 void inf_agent_call_return (InfAgentCall *call, int exit_status, const char *message);
 
 #define INF_TYPE_AGENT_SERVER (inf_agent_server_get_type ())
@@ -24,7 +23,7 @@ G_DECLARE_FINAL_TYPE (InfAgentServer, inf_agent_server, INF, AGENT_SERVER, GObje
 
 /**
  * InfAgentFunc:
- * @call: (transfer none): keep a reference until it is answered
+ * @call: (transfer none): keep a reference until you reply
  */
 typedef void (*InfAgentFunc) (InfAgentCall *call, gpointer user_data);
 

@@ -1,8 +1,7 @@
-/* infinity-agent HOST COMMAND…: what mpiexec uses as its remote shell (plm_rsh_agent).
+/* infinity-agent HOST COMMAND…: mpiexec's remote shell in a chat guest's sandbox.
  *
- * Hands the host, the command line and its own streams to infinityd, through the socket that the
- * launcher's sandbox shows it, and ends with the remote command's exit status. 255, as of ssh, when
- * the command could not be run. */
+ * Sends the host, the command line and its standard streams to infinityd, and exits with the remote
+ * command's status. Like ssh, it exits with 255 if the command could not be run. */
 
 #include "grid/chat/inf-agent-protocol.h"
 
@@ -42,8 +41,7 @@ connect_to_daemon (void)
   return -1;
 }
 
-/* HOST NUL WORDS, the words with one space between them as a remote shell would send them on.
- * 0 when they don't fit. */
+/* Writes the host, a NUL and the other words joined by spaces. Returns 0 if they don't fit. */
 static size_t
 write_request (char *buffer, size_t capacity, char **words)
 {

@@ -5,8 +5,8 @@
  *
  *   If INFINITY_STDIN is ADDRESS:PORT, rank 0 reads its standard input from there.
  *
- *   The wrapper exits as PROGRAM does, except after SIGURG, which marks the start of the job's
- * grace period. mpiexec would otherwise kill the ranks that are still writing a checkpoint.
+ *   The wrapper exits as PROGRAM does, except after SIGURG, which marks the start of the
+ *   grace period. mpiexec would otherwise kill the ranks that are still writing a checkpoint.
  *
  * infinity-tee --alone PROGRAM ARGUMENT…
  *   Runs a single process without Open MPI, and exits with its status as a shell would.
@@ -319,7 +319,7 @@ exec_program (char **argv)
   else if (strchr (interpreter, '\r'))
     fprintf (stderr, "%s has Windows line endings; convert it with dos2unix\n", argv[0]);
   else
-    fprintf (stderr, "%s needs the interpreter %s, which is not installed on this host\n", argv[0],
+    fprintf (stderr, "%s needs the interpreter %s, which is missing in the job\n", argv[0],
              interpreter);
   if (script)
     fclose (script);

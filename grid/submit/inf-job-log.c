@@ -15,7 +15,7 @@
 /* Prevents a job with endless output from filling the submitter's disk. */
 #define MAX_LOG_BYTES ((guint64)256 * 1024 * 1024)
 
-/* The most standard output of a failed attempt that a retry can print again unseen. */
+/* A retry's standard output is left out of the log only if it repeats at most this much. */
 #define MAX_REPEATED_BYTES (64 * 1024)
 
 #define TURNS_SUFFIX ".turns"
@@ -29,8 +29,8 @@ struct _InfJobLog
   guint64 n_turns;
   InfEpilogue epilogue;
   InfMissingReports missing;
-  GString *output;     /* the start of this attempt's standard output */
-  GString *repeatable; /* the failed attempt's, while this one has only repeated it; or NULL */
+  GString *output;               /* the start of this attempt's standard output */
+  GString *repeatable;           /* the failed attempt's output until this one differs, or NULL */
   InfProgressParser *parsers[2]; /* line parsers for stdout and stderr */
   InfProgressLineFunc func;
   gpointer user_data;
@@ -40,9 +40,10 @@ static void
 take_line (InfJobLog *log, const InfProgressLine *line, gboolean is_error)
 {
   if (line->kind == INF_PROGRESS_PLAIN)
-    inf_epilogue_add_line (&log->epilogue, line->text, is_error);
-  if (line->kind == INF_PROGRESS_PLAIN)
-    inf_missing_reports_add_line (&log->missing, line->text);
+    {
+      inf_epilogue_add_line (&log->epilogue, line->text, is_error);
+      inf_missing_reports_add_line (&log->missing, line->text);
+    }
   log->func (line, log->user_data);
 }
 
@@ -113,7 +114,7 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
   return log;
 }
 
-static void start_output_over (InfJobLog *log);
+static void write_held_output (InfJobLog *log);
 
 /**
  * inf_job_log_end_output:
@@ -124,7 +125,7 @@ void
 inf_job_log_end_output (InfJobLog *log)
 {
   if (log->repeatable)
-    start_output_over (log);
+    write_held_output (log);
   inf_progress_parser_finish (log->parsers[0]);
   inf_progress_parser_finish (log->parsers[1]);
 }
@@ -187,7 +188,7 @@ append_message (InfJobLog *log, const char *message)
 
 /* Writes the output that was held back, because it turned out not to repeat the failed attempt. */
 static void
-start_output_over (InfJobLog *log)
+write_held_output (InfJobLog *log)
 {
   append_message (log, "warning: the standard output so far is from the failed attempt");
   if (!log->is_truncated && log->output->len > 0)
@@ -204,7 +205,7 @@ count_repeated (InfJobLog *log, const char *bytes, gsize size_bytes)
 
   if (n_repeated > 0 && memcmp (log->repeatable->str + offset, bytes, n_repeated) != 0)
     {
-      start_output_over (log);
+      write_held_output (log);
       n_repeated = 0;
     }
   else if (log->repeatable && offset + n_repeated == log->repeatable->len)
@@ -244,7 +245,7 @@ inf_job_log_announce_retry (InfJobLog *log, const char *message)
   log->repeatable = g_steal_pointer (&log->output);
   log->output = g_string_new (NULL);
   if (log->repeatable->len > MAX_REPEATED_BYTES)
-    start_output_over (log);
+    write_held_output (log);
 }
 
 /* Returns: (transfer none): the software that the current attempt has reported as missing */
