@@ -53,10 +53,12 @@ class Reader:
                                 PATH=os.pathsep.join([*programs, os.environ["PATH"]]))
         self.directory = directory
         self.token = None
+        self.working_dirs = {}
 
     def run(self, host, command, check=True):
         if host:
-            argv = ["infinity", "lab", "exec", host, "--", "bash", "-c", f"cd; {command}"]
+            argv = ["infinity", "lab", "exec", host, "--", "bash", "-c",
+                    f"cd ~/{self.working_dirs.get(host, '')}; {command}"]
         else:
             argv = ["bash", "-c", command.replace("./dev run ", "")]
         done = subprocess.run(argv, env=self.environment, cwd=self.directory, timeout=TIMEOUT_S,
@@ -71,6 +73,8 @@ class Reader:
                 continue
             print(f"# {host}$ {command.splitlines()[0]}", flush=True)
             output = self.run(host, command.replace("infinity:…", self.token or ""))
+            if command.startswith("cd "):
+                self.working_dirs[host] = command[3:]
             if token := re.search(r"(?m)^infinity:\w+$", output):
                 self.token = token[0]
             lines = [" ".join(line.split()) for line in output.splitlines()]
@@ -90,10 +94,11 @@ class Reader:
 
 
 def test_readme(reader):
-    """The README assumes two machines with two cores, a hello.c, and a web server to fetch from."""
+    """The README assumes two machines with two cores, a project/hello.c, and a web server."""
     reader.run("", "infinity lab start --hosts 2 --outside example.org=93.184.216.34")
     reader.run("ash", "python3 -m http.server 80 >/dev/null 2>&1 &")
     reader.follow([step for step in parse(TUTORIAL[2]) if step[1].startswith("cat > hello.c")])
+    reader.run("oak", "mkdir project; mv hello.c project")
     for host in "oak", "elm":
         reader.run(host, "infinity host set --slots 2 --internet=yes")
     reader.wait_for("ash", "curl --silent --noproxy '*' http://localhost/")
@@ -103,7 +108,7 @@ def test_readme(reader):
     commands = re.findall(r"(?m)\| `(infinity.*)` \|$", text)
     assert commands, "the README has no table of commands"
     reader.follow([("oak", command, []) for command in commands])
-    reader.run("oak", "grep -E '\"status\": ?200' infinity/results/taskfetch-1/fetch.jsonl")
+    reader.run("oak", "grep -E '\"status\": ?200' ~/infinity/results/taskfetch-1/fetch.jsonl")
     for name in re.findall(r"\./dev bench ([\w-]+)", text):
         assert (ROOT / "bench" / f"bench-{name}.py").exists(), f"no benchmark named {name}"
     reader.run("", "infinity lab stop")
