@@ -55,9 +55,9 @@ run_clear (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   g_autofree char *freed = inf_quantity_format_size (freed_bytes);
   if (n_kept == 0)
-    inf_terminal_message ("freed %s", freed);
+    inf_terminal_message ("Freed %s.", freed);
   else
-    inf_terminal_message ("freed %s; kept %u %s that jobs are using", freed, n_kept,
+    inf_terminal_message ("Freed %s. Kept %u %s that jobs are using.", freed, n_kept,
                           n_kept == 1 ? "entry" : "entries");
   return INF_EXIT_SUCCESS;
 }
@@ -84,6 +84,7 @@ const InfCommand inf_commands_cache[] = {
     .run = run_cache },
   { .name = "cache clear",
     .summary = "Remove the cached software that no job is using",
+    .details = "Also forgets the software that retries have added to your programs.",
     .examples = "infinity cache clear",
     .run = run_clear },
   { NULL },

@@ -2,6 +2,7 @@
 
 #include "daemon/bus/inf-bus-views.h"
 
+#include "grid/software/detect/inf-learned-software.h"
 #include "grid/software/inf-image.h"
 #include "inf-dbus.h"
 
@@ -43,6 +44,7 @@ clear_in_thread (GTask *task, gpointer source, gpointer data, GCancellable *canc
 
   request->freed_bytes
       = inf_software_cache_trim (request->cache, 0) + inf_image_cache_clear (request->finder_dir);
+  inf_learned_software_clear (request->finder_dir);
   list_in_thread (task, source, data, cancellable);
 }
 

@@ -120,6 +120,21 @@ inf_learned_software_add (const char *cache_dir, const InfJobSpec *spec, const c
   return g_file_set_contents (path, text, -1, error);
 }
 
+/* Forgets what was learned for all programs. Blocks. */
+void
+inf_learned_software_clear (const char *cache_dir)
+{
+  g_autofree char *dir_path = g_build_filename (cache_dir, DIR_NAME, NULL);
+  g_autoptr (GDir) dir = g_dir_open (dir_path, 0, NULL);
+
+  for (const char *name; dir && (name = g_dir_read_name (dir));)
+    {
+      g_autofree char *path = g_build_filename (dir_path, name, NULL);
+
+      g_unlink (path);
+    }
+}
+
 /**
  * inf_learned_software_resolve:
  * @added: (nullable): more items, which the job's own retries have added

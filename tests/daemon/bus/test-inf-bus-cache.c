@@ -1,5 +1,7 @@
 #include "tests/daemon/node-fixture.h"
 
+#include "grid/software/detect/inf-learned-software.h"
+
 static void
 assert_entry (NodeFixture *fixture, const char *expected_kind, gboolean expects_use)
 {
@@ -46,11 +48,29 @@ test_clear_keeps_entries_in_use (NodeFixture *fixture, gconstpointer data)
   assert_clear_keeps (fixture, 0);
 }
 
+static void
+test_clear_forgets_learned_software (NodeFixture *fixture, gconstpointer data)
+{
+  const char *dir
+      = inf_software_finder_get_cache_dir (inf_node_get_software_finder (fixture->node));
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/opt/solver");
+
+  g_assert_true (
+      inf_learned_software_add (dir, spec, (const char *[]){ "command bc", NULL }, NULL));
+  g_auto (GStrv) before = inf_learned_software_load (dir, spec);
+  g_variant_unref (node_fixture_call (fixture, "Host1.ClearCache", NULL));
+  g_auto (GStrv) after = inf_learned_software_load (dir, spec);
+  g_assert_cmpuint (g_strv_length (before), ==, 1);
+  g_assert_cmpuint (g_strv_length (after), ==, 0);
+}
+
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add ("/bus-cache/clear-keeps-entries-in-use", NodeFixture, NULL, node_fixture_set_up,
               test_clear_keeps_entries_in_use, node_fixture_tear_down);
+  g_test_add ("/bus-cache/clear-forgets-learned-software", NodeFixture, NULL, node_fixture_set_up,
+              test_clear_forgets_learned_software, node_fixture_tear_down);
   return g_test_run ();
 }
