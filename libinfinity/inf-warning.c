@@ -87,10 +87,11 @@ add_missing_capabilities (GPtrArray *warnings, InfDBusNode1 *node)
   while (g_variant_iter_next (&iter, "(&sb&s&s&s)", &name, &works, &found, &purpose, &fix))
     if (!works)
       {
-        /* Translators: %s is a program or a feature of the system, such as "bubblewrap" */
-        g_autofree char *title = g_strdup_printf (_ ("Missing requirement: %s"), name);
         gboolean is_optional = g_str_equal (name, "cgroups") || g_str_equal (name, "shared-folder")
                                || g_str_equal (name, "open-mpi");
+        /* Translators: %s is a program or a feature of the system, such as "bubblewrap" */
+        g_autofree char *title = g_strdup_printf (
+            is_optional ? _ ("Missing optional feature: %s") : _ ("Missing requirement: %s"), name);
 
         /* infinityd sends each purpose in English, and marks it for translation. */
         g_ptr_array_add (warnings,

@@ -69,7 +69,7 @@ check_machine (const InfHostPolicy *policy, const InfHostState *state,
     return g_strdup_printf (
         "the host is %s, but the program needs %s; build it for both or use other hosts",
         state->arch ? state->arch : "of unknown architecture", request->arch);
-  if (request->open_mpi_series && !state->open_mpi_version)
+  if (request->open_mpi_series && (!state->open_mpi_version || !*state->open_mpi_version))
     return g_strdup_printf (
         "Open MPI is not installed, but the job needs %s; the owner can install openmpi-bin",
         request->open_mpi_series);

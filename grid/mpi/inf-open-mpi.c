@@ -10,7 +10,10 @@
 /* Open MPI is configured through environment variables. They work for an installation at any
  * prefix, and override its configuration files and the user's ~/.openmpi. */
 
-#define WHY N_ ("runs MPI jobs that are submitted here, jobs with --no-software, and chat")
+#define WHY                                                                                        \
+  N_ ("this node can still host jobs, and needs it only for submitting MPI jobs, for "             \
+      "--no-software "                                                                             \
+      "and for chat")
 #define JOB_NETWORK "10.77.0.0/16"
 
 static const char *const common_parameters[] = {
@@ -155,9 +158,16 @@ parse_version (const char *output)
 static char *
 find_version (GError **error)
 {
+  g_autofree char *launcher = g_find_program_in_path ("mpiexec");
+
+  if (!launcher)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "mpiexec was not found");
+      return NULL;
+    }
   g_autoptr (GSubprocess) process
       = g_subprocess_new (G_SUBPROCESS_FLAGS_STDOUT_PIPE | G_SUBPROCESS_FLAGS_STDERR_SILENCE, error,
-                          "mpiexec", "--version", NULL);
+                          launcher, "--version", NULL);
   g_autofree char *output = NULL;
 
   if (!process || !g_subprocess_communicate_utf8 (process, NULL, NULL, &output, NULL, error))

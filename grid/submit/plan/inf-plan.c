@@ -104,7 +104,7 @@ find_platform_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
         g_strdup_printf ("architecture is %s, %s needed", *arch ? arch : "unknown", request->arch),
         g_variant_new_parsed ("{'code': <'wrong-architecture'>, 'arch': <%s>, 'needed': <%s>}",
                               arch, request->arch));
-  if (request->open_mpi_series && !candidate->open_mpi_version)
+  if (request->open_mpi_series && (!candidate->open_mpi_version || !*candidate->open_mpi_version))
     return mismatch_of (g_strdup ("Open MPI is not installed"), cause_of ("no-open-mpi"));
   if (request->open_mpi_series
       && !inf_open_mpi_is_of_series (candidate->open_mpi_version, request->open_mpi_series))

@@ -237,7 +237,7 @@ test_every_rejected_peer_has_its_reason (void)
   peers[1].is_alive = FALSE;
   peers[2].is_hosting = FALSE;
   peers[3].arch = "aarch64";
-  peers[4].open_mpi_version = NULL;
+  peers[4].open_mpi_version = "";
   peers[5].open_mpi_version = "3.1.2";
   peers[6].offers = NULL;
   peers[7].price_ucredits = 1001;
