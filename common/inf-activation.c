@@ -338,6 +338,21 @@ inf_activation_is_used (GVariantDict *spec)
 }
 
 /**
+ * inf_activation_is_image_path:
+ * @program: the program of a job that has an image
+ *
+ * Returns: whether @program is the path of a file in the image, and not of a local file to send.
+ *   In a system directory, a local file with the same path is a coincidence
+ */
+gboolean
+inf_activation_is_image_path (const char *program)
+{
+  return g_path_is_absolute (program)
+         && (g_regex_match_simple ("^/(usr|s?bin|lib\\w*|opt)/", program, 0, 0)
+             || !g_file_test (program, G_FILE_TEST_EXISTS));
+}
+
+/**
  * inf_activation_put:
  * @spec: a job specification for which inf_activation_is_used()
  * @error: %INF_ERROR_INVALID

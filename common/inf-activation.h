@@ -10,6 +10,7 @@ char **inf_activation_switch_prefix (const char *const *environment, const char 
                                      GError **error);
 
 gboolean inf_activation_is_used (GVariantDict *spec);
+gboolean inf_activation_is_image_path (const char *program);
 gboolean inf_activation_put (GVariantDict *spec, const char *const *environment, GError **error);
 char *inf_activation_find_program (GVariantDict *spec, const char *name, GError **error);
 gboolean inf_activation_resolve_programs (GVariantDict *spec, GError **error);

@@ -357,6 +357,12 @@ inf_job_request_is_help (GVariant *task, char **arguments)
              || g_strv_contains ((const char *const *)arguments, "-h"));
 }
 
+static gboolean
+is_in_image (GVariantDict *spec, const char *program)
+{
+  return g_variant_dict_contains (spec, "image") && inf_activation_is_image_path (program);
+}
+
 /* Returns the absolute path of @program. The name of a built-in task, or of a program of the hosts
  * or the image, is returned as it is. */
 static char *
@@ -365,16 +371,8 @@ find_program (GVariantDict *spec, const char *program, gboolean is_task, GError 
   g_autofree char *absolute = NULL;
   g_autoptr (GError) problem = NULL;
 
-  /* Such a path was meant for the image. Sending the local file would replace the image's. */
-  if (g_variant_dict_contains (spec, "image") && g_path_is_absolute (program)
-      && (g_regex_match_simple ("^/(usr/)?s?bin/", program, 0, 0)
-          || !g_file_test (program, G_FILE_TEST_EXISTS)))
-    {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                   "a path names a local file; to run the image's program, write 'env %s'",
-                   program);
-      return NULL;
-    }
+  if (is_in_image (spec, program))
+    return g_strdup (program);
   if (strchr (program, '/'))
     absolute = make_absolute (program);
   else if (is_task || !inf_activation_is_used (spec))
@@ -752,7 +750,7 @@ find_further_program (GVariantDict *spec, const char *first, const char *written
 {
   if (g_str_equal (written, first))
     return g_strdup (first);
-  if (strchr (written, '/') || inf_activation_is_used (spec))
+  if ((strchr (written, '/') && !is_in_image (spec, written)) || inf_activation_is_used (spec))
     return find_program (spec, written, FALSE, error);
   g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
                "with --no-software or --image, a job can name only one installed program; write "
@@ -838,6 +836,9 @@ inf_job_request_build (const InfJobOptions *options, GVariant *task, char **argu
   g_autofree char *program = find_program (&spec, arguments[0], task != NULL, error);
   if (!program)
     return NULL;
+  /* A relative path is a local file, even if its absolute form looks like the image's. */
+  if (g_variant_dict_contains (&spec, "image") && !g_str_equal (program, arguments[0]))
+    g_variant_dict_insert (&spec, "kind", "s", "own");
   for (guint i = 0; options->inputs && options->inputs[i]; i++)
     if (!add_input (&inputs, options->inputs[i], error))
       return NULL;

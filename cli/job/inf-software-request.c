@@ -102,6 +102,21 @@ check_path (const char *option, const char *path, GError **error)
   return FALSE;
 }
 
+static gboolean
+check_image (const char *path, GError **error)
+{
+  g_autoptr (GError) problem = NULL;
+
+  if (check_path ("--image", path, &problem))
+    return TRUE;
+  /* Users of Docker expect to name an image, as in "ubuntu:22.04". */
+  g_set_error (error, problem->domain, problem->code, "%s%s", problem->message,
+               problem->code == G_FILE_ERROR_NOENT && !strstr (path, ".tar")
+                   ? "; save the image to a file with 'docker save -o FILE NAME'"
+                   : "");
+  return FALSE;
+}
+
 /* Adds to the packages and paths that @spec already has. */
 static gboolean
 put_with (GVariantDict *spec, char **added, GError **error)
@@ -142,7 +157,7 @@ inf_software_request_put (GVariantDict *spec, const InfJobOptions *options, gboo
 
   if (!image)
     g_variant_dict_lookup (spec, "image", "s", &image);
-  if (!put_with (spec, options->with, error) || (image && !check_path ("--image", image, error)))
+  if (!put_with (spec, options->with, error) || (image && !check_image (image, error)))
     return FALSE;
   if (image)
     g_variant_dict_insert (spec, "image", "s", image);

@@ -265,7 +265,8 @@ write_software (InfJobDraft *self, GVariantDict *spec)
         add_error (
             self, "with",
             g_strdup (_ ("Software cannot be added to an image or to the nodes’ software.")));
-      if (!strchr (program, '/'))
+      if (!strchr (program, '/')
+          || (*inf_job_draft_get (self, "image") && inf_activation_is_image_path (program)))
         g_variant_dict_insert (spec, "kind", "s", "installed");
       return;
     }

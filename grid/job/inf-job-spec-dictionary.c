@@ -1,3 +1,4 @@
+#include "common/inf-activation.h"
 #include "common/inf-error.h"
 #include "common/inf-host-slots.h"
 #include "common/inf-name-list.h"
@@ -163,7 +164,9 @@ find_kind (GVariant *dictionary, const char *program, const InfTaskCatalog *task
         }
       return *ret_kind != INF_PROGRAM_BUILTIN || is_task || refuse_task (program, tasks, error);
     }
-  if (strchr (program, '/'))
+  gboolean is_in_image = g_variant_lookup (dictionary, "image", "&s", &text) && *text
+                         && inf_activation_is_image_path (program);
+  if (strchr (program, '/') && !is_in_image)
     *ret_kind = INF_PROGRAM_OWN;
   else if (is_task)
     *ret_kind = INF_PROGRAM_BUILTIN;

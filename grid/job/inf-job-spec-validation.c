@@ -446,7 +446,10 @@ inf_job_spec_validate (const InfJobSpec *spec, GError **error)
                    g_strv_length (spec->hosts));
       return FALSE;
     }
-  return validate_program (spec->kind, spec->program, error)
+  /* An image's program may be named by its path. */
+  gboolean is_image_path
+      = spec->kind == INF_PROGRAM_INSTALLED && spec->image && g_path_is_absolute (spec->program);
+  return validate_program (is_image_path ? INF_PROGRAM_OWN : spec->kind, spec->program, error)
          && validate_args (spec, spec->args, error) && validate_env (spec->env, error)
          && validate_software (spec, error) && validate_inputs (spec, error)
          && validate_patterns (spec->outputs, error)

@@ -218,6 +218,14 @@ inf_job_spec_get_program (const InfJobSpec *spec, guint index)
                     : ((const InfJobCommand *)spec->commands->pdata[index - 1])->program;
 }
 
+/* Returns: whether @program, one of the job's programs, is a file on the submitter */
+gboolean
+inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program)
+{
+  return g_path_is_absolute (program)
+         && !(spec->kind == INF_PROGRAM_INSTALLED && g_str_equal (program, spec->program));
+}
+
 /**
  * inf_job_spec_dup_sandbox_path:
  * @spec: a valid job description
@@ -226,8 +234,8 @@ inf_job_spec_get_program (const InfJobSpec *spec, guint index)
  * A program has the same path as on the submitter. One inside a renamed input moves with that
  * input, so that it finds the files next to it.
  *
- * Returns: (transfer full): the absolute path by which the job starts @program, or the plain name
- *   of an installed program
+ * Returns: (transfer full): the absolute path by which the job starts @program, or an installed
+ *   program as it was named
  */
 char *
 inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program)
@@ -235,7 +243,7 @@ inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program)
   const char *working_dir = inf_job_spec_get_working_dir (spec);
   g_autofree char *name = g_path_get_basename (program), *dir = g_path_get_dirname (program);
 
-  if (!g_path_is_absolute (program))
+  if (!inf_job_spec_is_local_program (spec, program))
     return spec->kind == INF_PROGRAM_INSTALLED ? g_strdup (program)
                                                : g_build_filename ("/app", program, NULL);
   for (guint i = 0; i < spec->inputs->len; i++)

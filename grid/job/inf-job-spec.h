@@ -177,6 +177,7 @@ void inf_job_spec_unref (InfJobSpec *spec);
 
 char *inf_job_spec_base_name (const InfJobSpec *spec);
 const char *inf_job_spec_get_working_dir (const InfJobSpec *spec);
+gboolean inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program);
 const char *inf_job_spec_get_program (const InfJobSpec *spec, guint index);
 char *inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text);

@@ -347,7 +347,7 @@ is_software_file (const Walk *walk, const char *place)
 static char *
 add_program (Walk *walk, const char *program, GError **error)
 {
-  if (!g_path_is_absolute (program))
+  if (!inf_job_spec_is_local_program (walk->spec, program))
     return g_strdup ("");
   g_autofree char *started = inf_job_spec_dup_sandbox_path (walk->spec, program);
   g_autofree char *place = inf_job_layout_resolve (walk->layout, started);

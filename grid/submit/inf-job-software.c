@@ -43,7 +43,7 @@ inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const 
     {
       const InfJobCommand *command = spec->commands->pdata[i];
 
-      if (g_path_is_absolute (command->program))
+      if (inf_job_spec_is_local_program (spec, command->program))
         g_ptr_array_add (programs, command->program);
     }
   g_ptr_array_add (programs, NULL);

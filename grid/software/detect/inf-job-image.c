@@ -24,8 +24,8 @@ has_program (const InfSoftware *software, const InfJobSpec *spec)
  * inf_image_find_for_job:
  * @spec: a job with an image
  * @programs: (array zero-terminated=1): the job's programs on this machine
- * @error: as for inf_image_read(); also #INF_ERROR_NOT_FOUND if the image lacks the program or
- *   Open MPI, and #INF_ERROR_UNSUPPORTED if a program has another architecture
+ * @error: as for inf_image_read(); also #INF_ERROR_NOT_FOUND if the image lacks the program, and
+ *   #INF_ERROR_UNSUPPORTED if it lacks Open MPI or a program has another architecture
  *
  * Reads the job's image, and checks before anything is paid that the job can start in it. Blocks.
  *
@@ -59,7 +59,7 @@ inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs, con
     }
   if (!software->launcher && !inf_job_spec_is_one_process (spec))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+      g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                    "cannot find Open MPI's mpiexec in the PATH of image '%s'; a job with several "
                    "processes needs it",
                    spec->image);

@@ -606,6 +606,8 @@ test_jobs_that_cannot_start_are_refused (void)
   save (image_path, TAR (SHELL, { 'x', "bin/mpiexec.hydra", "" }, { 'x', "bin/ompi_info", "" },
                          { 'l', "bin/mpiexec", "mpiexec.hydra" }));
   assert_job ("sh", 1, NULL, NULL);
+  assert_job ("/bin/sh", 1, NULL, NULL);
+  assert_job ("/usr/bin/env", 1, NULL, "cannot find the program");
   assert_job ("lmp", 1, NULL, "cannot find the program 'lmp'");
   assert_job ("sh", 2, NULL, "Open MPI");
   assert_job ("sh", 1, program, "was built for x86_64");
