@@ -252,6 +252,8 @@ confirm_low_balance (GVariant *plan, GError **error)
   if (!g_variant_lookup (plan, "funded-us", "x", &last_us))
     return TRUE;
   g_autofree char *last = inf_quantity_format_duration (last_us);
+  if (!opt.max_price && !inf_list_options.is_quiet)
+    inf_job_report_start (plan, NULL, TRUE);
   if (!opt.max_price || !inf_list_options.is_quiet)
     inf_terminal_message ("Your credits cover only %s, which is less than the time limit.", last);
   if (opt.max_price || inf_terminal_confirm ("Run the job anyway?"))
@@ -297,60 +299,61 @@ warn_of_unknown_excluded (InfClient *client, GVariant *spec, GError **error)
   return TRUE;
 }
 
-/* Prints the hosts that the job would use, and the price. Fails if the job cannot run now and is
- * not allowed to wait for hosts.
- *
- * @ret_must_wait: (out) (optional): whether the job will be queued */
 static gboolean
-check_plan (InfClient *client, GVariant *spec, gboolean *ret_must_wait, GError **error)
+is_possible (GVariant *plan)
+{
+  gboolean possible = FALSE;
+
+  g_variant_lookup (plan, "possible", "b", &possible);
+  return possible;
+}
+
+/* Returns the job's plan. Fails if the job cannot run now and is not allowed to wait for hosts. */
+static GVariant *
+check_plan (InfClient *client, GVariant *spec, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
   g_autoptr (GVariant) plan = NULL;
-  g_autofree char *text = NULL;
-  gboolean possible = FALSE, may_wait = FALSE;
-  gboolean has_separate_folders = FALSE;
+  gboolean may_wait = FALSE;
 
   if (!jobs || !inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error)
       || !warn_of_unknown_excluded (client, spec, error))
-    return FALSE;
-  text = inf_job_report_plan (plan, "Running");
-  g_variant_lookup (plan, "possible", "b", &possible);
+    return NULL;
   g_variant_lookup (spec, "wait-for-hosts", "b", &may_wait);
-  if (!possible && !may_wait)
+  if (!is_possible (plan) && !may_wait)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, text);
-      return FALSE;
+      g_autofree char *reason = inf_job_report_plan (plan, NULL, "Running");
+
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, reason);
+      return NULL;
     }
-  g_autofree char *limit = inf_job_report_time_limit (plan);
-  if (!inf_list_options.is_quiet && possible)
-    inf_terminal_message ("%s", text);
-  else if (!inf_list_options.is_quiet)
-    inf_terminal_message ("Waiting for hosts: %s. %s", text, limit);
-  g_variant_lookup (plan, "separate-folders", "b", &has_separate_folders);
-  if (has_separate_folders && !inf_list_options.is_quiet)
-    inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
-                          "other hosts or share a file with MPI-IO.");
-  if (ret_must_wait)
-    *ret_must_wait = !possible;
-  return confirm_low_balance (plan, error);
+  return confirm_low_balance (plan, error) ? g_steal_pointer (&plan) : NULL;
+}
+
+/* Only infinityd can look into an image. This command has checked the job's other files, so a file
+ * that infinityd did not find is the program. */
+static int
+fail_submission (GVariant *spec, GError **error)
+{
+  if (g_variant_lookup (spec, "image", "&s", NULL) && inf_error_is_not_found (*error))
+    {
+      (*error)->domain = INF_EXIT_ERROR;
+      (*error)->code = INF_EXIT_NO_PROGRAM;
+    }
+  return INF_EXIT_FAILURE;
 }
 
 /* Lists what the job would send, and where. Having no hosts is not an error here. */
 static int
 run_dry (InfClient *client, GVariant *spec, GError **error)
 {
+  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
   g_autoptr (GVariant) plan = NULL;
-  gboolean possible = FALSE;
 
-  if (!inf_job_preview_print (client, spec, error)
-      || !inf_dbus_jobs1_call_plan_sync (inf_client_get_jobs (client, NULL), spec, &plan, NULL,
-                                         error))
-    return INF_EXIT_FAILURE;
-  g_autofree char *text = inf_job_report_plan (plan, "Would run");
-  g_variant_lookup (plan, "possible", "b", &possible);
-  if (!inf_list_options.is_quiet)
-    inf_terminal_message (possible ? "%s" : "The job cannot start now: %s.", text);
-  return INF_EXIT_SUCCESS;
+  return jobs && inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error)
+                 && inf_job_preview_print (client, spec, plan, error)
+             ? INF_EXIT_SUCCESS
+             : fail_submission (spec, error);
 }
 
 static InfJobWatchFlags
@@ -399,21 +402,22 @@ run_run (char **arguments, GError **error)
   g_autoptr (InfClient) client = NULL;
   g_autoptr (InfJobWatch) watch = NULL;
   g_autoptr (InfRunInput) input = NULL;
-  g_autoptr (GVariant) task = NULL, job = NULL;
+  g_autoptr (GVariant) task = NULL, plan = NULL, job = NULL;
   g_autoptr (GVariant) spec = build_spec (arguments, &client, &task, error);
-  gboolean reads_input = TRUE, must_wait = FALSE;
+  gboolean reads_input = TRUE;
 
   if (!spec || (!task && !inf_path_warnings_print (client, spec, error)))
     return INF_EXIT_FAILURE;
   if (opt_dry_run)
     return run_dry (client, spec, error);
   if ((task && !connect_task_input (task, &spec, &reads_input, error))
-      || !check_plan (client, spec, &must_wait, error))
+      || !(plan = check_plan (client, spec, error)))
     return INF_EXIT_FAILURE;
-  watch = inf_job_watch_new (client, choose_flags (task != NULL, must_wait), error);
+  watch = inf_job_watch_new (client, choose_flags (task != NULL, !is_possible (plan)), error);
   input = reads_input ? inf_run_input_new () : NULL;
-  if (!watch || !inf_job_watch_submit (watch, spec, input, error))
-    return INF_EXIT_FAILURE;
+  if (!watch
+      || !inf_job_watch_submit (watch, spec, inf_list_options.is_quiet ? NULL : plan, input, error))
+    return fail_submission (spec, error);
   job = inf_job_watch_wait (watch, error);
   return job ? report_job (watch, job) : INF_EXIT_FAILURE;
 }
@@ -421,7 +425,7 @@ run_run (char **arguments, GError **error)
 static int
 run_submit (char **arguments, GError **error)
 {
-  g_autoptr (GVariant) spec = NULL, task = NULL, job = NULL;
+  g_autoptr (GVariant) spec = NULL, task = NULL, plan = NULL, job = NULL;
   g_autoptr (InfClient) client = NULL;
   g_autofree char *id = NULL, *line = NULL;
   InfDBusJobs1 *jobs;
@@ -434,19 +438,21 @@ run_submit (char **arguments, GError **error)
   if (opt_dry_run)
     return run_dry (client, spec, error);
   jobs = inf_client_get_jobs (client, error);
-  if (!jobs || !check_submit_input (task, spec, error) || !check_plan (client, spec, NULL, error))
+  if (!jobs || !check_submit_input (task, spec, error)
+      || !(plan = check_plan (client, spec, error)))
     return INF_EXIT_FAILURE;
   g_autoptr (GVariant) reply
       = inf_copy_call (client, jobs, "Submit", g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
                        !inf_list_options.is_quiet && inf_terminal_is_stderr (), error);
   if (!reply)
-    return INF_EXIT_FAILURE;
+    return fail_submission (spec, error);
   g_variant_get_child (reply, 0, "s", &id);
   if (!inf_list_options.is_quiet)
     inf_job_report_skipped (reply);
   /* The job exists, so its id must be printed even if this call fails. */
-  if (!task && inf_dbus_jobs1_call_get_sync (jobs, id, &job, NULL, NULL))
-    inf_job_report_software (job, !inf_list_options.is_quiet);
+  if (!task)
+    inf_dbus_jobs1_call_get_sync (jobs, id, &job, NULL, NULL);
+  inf_job_report_start (inf_list_options.is_quiet ? NULL : plan, job, FALSE);
   if (!inf_list_options.is_json)
     {
       line = g_strconcat (id, "\n", NULL);

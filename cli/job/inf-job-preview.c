@@ -64,9 +64,10 @@ inf_job_preview_fetch (InfClient *client, GVariant *spec, GError **error)
   return reply ? g_variant_get_child_value (reply, 0) : NULL;
 }
 
-/* Prints the software, variables and inputs of the job @spec, as tables or as JSON. */
+/* Prints the software, variables and inputs of the job @spec, as tables or as JSON. Then prints
+ * its @plan, from Jobs1.Plan. */
 gboolean
-inf_job_preview_print (InfClient *client, GVariant *spec, GError **error)
+inf_job_preview_print (InfClient *client, GVariant *spec, GVariant *plan, GError **error)
 {
   g_autoptr (GVariant) preview = inf_job_preview_fetch (client, spec, error);
 
@@ -77,6 +78,7 @@ inf_job_preview_print (InfClient *client, GVariant *spec, GError **error)
     {
       g_autofree char *json = inf_json_from_variant (preview);
       inf_terminal_print (json);
+      inf_job_report_start (inf_list_options.is_quiet ? NULL : plan, NULL, TRUE);
       return TRUE;
     }
   append_table (text, preview, "parts", part_columns);
@@ -84,6 +86,6 @@ inf_job_preview_print (InfClient *client, GVariant *spec, GError **error)
   append_table (text, preview, "inputs", input_columns);
   append_list (text, preview, "skipped", "SKIPPED");
   inf_terminal_print (text->str);
-  inf_job_report_software (preview, !inf_list_options.is_quiet);
+  inf_job_report_start (inf_list_options.is_quiet ? NULL : plan, preview, TRUE);
   return TRUE;
 }

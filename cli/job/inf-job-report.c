@@ -144,9 +144,9 @@ const InfColumn inf_job_host_columns[] = {
   { NULL },
 };
 
-/* Returns: (transfer full): a sentence that states the time limit of @plan, from Jobs1.Plan */
-char *
-inf_job_report_time_limit (GVariant *plan)
+/* Returns a sentence that states the time limit of @plan. */
+static char *
+format_time_limit (GVariant *plan)
 {
   guint64 limit_us = 0;
 
@@ -158,13 +158,14 @@ inf_job_report_time_limit (GVariant *plan)
 /**
  * inf_job_report_plan:
  * @plan: the reply of Jobs1.Plan
- * @verb: the start of the line, such as "Running"
+ * @job: (nullable): the job or the reply of Jobs1.Preview, to name its software
+ * @verb: the start of the text, such as "Running"
  *
- * Returns: (transfer full): one line with the hosts, the price per second, the maximum cost and the
+ * Returns: (transfer full): the hosts, the software, the price per second, the maximum cost and the
  *   time limit, or the reason why the job cannot run
  */
 char *
-inf_job_report_plan (GVariant *plan, const char *verb)
+inf_job_report_plan (GVariant *plan, GVariant *job, const char *verb)
 {
   g_autoptr (GVariant) hosts = g_variant_lookup_value (plan, "hosts", G_VARIANT_TYPE ("a(sut)"));
   g_autoptr (GString) names = g_string_new (NULL);
@@ -197,10 +198,15 @@ inf_job_report_plan (GVariant *plan, const char *verb)
     g_string_append_printf (names, " and %" G_GSIZE_FORMAT " more", n_hosts - MAX_PLAN_HOSTS);
   g_autofree char *per_second
       = inf_credits_format_exact ((gint64)MIN (total_price, (guint64)G_MAXINT64));
-  g_autofree char *limit = inf_job_report_time_limit (plan);
-  return g_strdup_printf ("%s on %s for %s credit%s per second, at most %s in total. %s", verb,
-                          names->str, per_second, g_str_equal (per_second, "1") ? "" : "s",
-                          worst_case, limit);
+  g_autofree char *limit = format_time_limit (plan);
+  g_autofree char *cost
+      = g_strdup_printf ("%s credit%s per second, at most %s in total. %s", per_second,
+                         g_str_equal (per_second, "1") ? "" : "s", worst_case, limit);
+  g_autofree char *software = job ? format_software (job) : NULL;
+  if (!software)
+    return g_strdup_printf ("%s on %s for %s", verb, names->str, cost);
+  g_autofree char *safe_software = inf_text_make_safe (software);
+  return g_strdup_printf ("%s on %s with %s.\nPrice: %s", verb, names->str, safe_software, cost);
 }
 
 static void
@@ -263,6 +269,21 @@ append_result (GString *text, GVariant *job)
     g_string_append_printf (text, "\n%s", notice);
 }
 
+/* Returns the end of the line of @printed with which @text starts, or NULL. Advice may follow that
+ * line in @text, after a semicolon. */
+static const char *
+find_quote_end (const char *text, const char *printed)
+{
+  for (const char *end = text + strlen (text); end; end = g_strrstr_len (text, end - text, "; "))
+    {
+      g_autofree char *line = g_strdup_printf ("\n%.*s\n", (int)(end - text), text);
+
+      if (strstr (printed, line))
+        return end;
+    }
+  return NULL;
+}
+
 /* Returns why the job ended. The reason may quote the program's last output line; that quote is
  * removed if the line occurs in @printed, the error output that the user has just seen. */
 static char *
@@ -274,14 +295,14 @@ remove_quote (GVariant *job, const char *printed)
   g_variant_lookup (job, "reason", "&s", &reason);
   for (const char *colon = strstr (reason, ": "); colon; colon = strstr (colon + 1, ": "))
     {
-      g_autofree char *line = g_strconcat ("\n", colon + 2, "\n", NULL);
+      const char *end = find_quote_end (colon + 2, printed);
 
-      if (!strstr (printed, line))
+      if (!end)
         continue;
-      char *start = g_strndup (reason, (gsize)(colon - reason));
+      g_autofree char *start = g_strndup (reason, (gsize)(colon - reason));
       if (g_str_has_suffix (start, label))
         start[strlen (start) - strlen (label)] = '\0';
-      return start;
+      return g_strconcat (start, end, NULL);
     }
   return g_strdup (reason);
 }
@@ -399,25 +420,50 @@ inf_job_report_hosts (GVariant *job)
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
 
-/**
- * inf_job_report_software:
- * @job: a job, or the reply of Jobs1.Preview
- * @has_summary: whether to say what the software is, besides the warnings about it
- */
-void
-inf_job_report_software (GVariant *job, gboolean has_summary)
+static void
+print_plan (GVariant *plan, GVariant *job, gboolean is_dry_run)
 {
-  g_autoptr (GVariant) software = g_variant_lookup_value (job, "software", G_VARIANT_TYPE_VARDICT);
-  g_autofree char *summary = format_software (job);
-  g_autofree const char **warnings = NULL;
+  g_autofree char *text = inf_job_report_plan (plan, job, is_dry_run ? "Would run" : "Running");
+  g_autofree char *limit = format_time_limit (plan);
+  g_autofree char *software = job ? format_software (job) : NULL;
+  gboolean possible = FALSE, has_separate_folders = FALSE;
 
-  if (!software)
-    return;
-  if (has_summary)
+  g_variant_lookup (plan, "possible", "b", &possible);
+  g_variant_lookup (plan, "separate-folders", "b", &has_separate_folders);
+  if (possible)
+    inf_terminal_message ("%s", text);
+  else
+    inf_terminal_message (
+        "%s: %s. %s", is_dry_run ? "The job cannot start now" : "Waiting for hosts", text, limit);
+  if (!possible && software)
     {
-      g_autofree char *safe = inf_text_make_safe (summary);
+      g_autofree char *safe = inf_text_make_safe (software);
       inf_terminal_message ("Software: %s.", safe);
     }
+  if (has_separate_folders)
+    inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
+                          "other hosts or share a file with MPI-IO.");
+}
+
+/**
+ * inf_job_report_start:
+ * @plan: (nullable): the reply of Jobs1.Plan; %NULL prints only the warnings
+ * @job: (nullable): a job or the reply of Jobs1.Preview; %NULL omits the software
+ * @is_dry_run: whether the job was not submitted
+ *
+ * Prints a job's plan, and the warnings about its software.
+ */
+void
+inf_job_report_start (GVariant *plan, GVariant *job, gboolean is_dry_run)
+{
+  g_autoptr (GVariant) software
+      = job ? g_variant_lookup_value (job, "software", G_VARIANT_TYPE_VARDICT) : NULL;
+  g_autofree const char **warnings = NULL;
+
+  if (plan)
+    print_plan (plan, job, is_dry_run);
+  if (!software)
+    return;
   g_variant_lookup (software, "warnings", "^a&s", &warnings);
   for (const char **warning = warnings; warning && *warning; warning++)
     {

@@ -177,11 +177,14 @@ inf_job_status_draw (GVariant *job, InfProgress *progress)
   if (*wait_reason || !has_state (job, "running"))
     {
       gboolean is_transfer = has_state (job, "staging") || has_state (job, "collecting");
+      const char *detail = is_transfer ? lookup_text (job, "progress-text") : wait_reason;
 
+      /* The label already says what is transferred, and the line must fit into 80 columns. */
+      if (is_transfer && g_str_has_prefix (detail, "files "))
+        detail += strlen ("files ");
       g_variant_lookup (job, "transfer-progress", "d", &fraction);
       inf_progress_update (progress, find_label (job),
-                           fraction > 0 ? fraction : INF_PROGRESS_UNKNOWN,
-                           is_transfer ? lookup_text (job, "progress-text") : wait_reason);
+                           fraction > 0 ? fraction : INF_PROGRESS_UNKNOWN, detail);
       return;
     }
   g_variant_lookup (job, "started-unix", "x", &started_us);

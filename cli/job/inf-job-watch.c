@@ -36,6 +36,7 @@ struct _InfJobWatch
   guint n_pending;
 
   char *id;
+  GVariant *plan; /* not owned; set during inf_job_watch_submit() */
   GVariant *job;
   gboolean is_final;
   gboolean is_over;
@@ -510,13 +511,15 @@ report_error (InfJobWatch *watch, GError **error)
  * inf_job_watch_submit:
  * @watch: a watch without a job
  * @spec: the specification for Jobs1.Submit
+ * @plan: (nullable): the reply of Jobs1.Plan, to print once infinityd has accepted the job
  * @input: (nullable): the program's standard input
  *
  * Submits a job and starts watching it. A signal during the call cancels the copying of the inputs,
  * or the job as soon as it has an id.
  */
 gboolean
-inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError **error)
+inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, GVariant *plan, InfRunInput *input,
+                      GError **error)
 {
   InfDBusCopies1 *copies = inf_client_get_copies (watch->client, error);
   gboolean is_copy_cancelled = FALSE;
@@ -539,7 +542,10 @@ inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GE
                                             "interrupted before infinityd accepted the job");
       return report_error (watch, error);
     }
-  return inf_job_watch_attach (watch, watch->id, error);
+  watch->plan = plan;
+  gboolean is_attached = inf_job_watch_attach (watch, watch->id, error);
+  watch->plan = NULL;
+  return is_attached;
 }
 
 /**
@@ -567,10 +573,11 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
   watch->id = id;
   if (watch->signal)
     send_cancel (watch);
-  if (watch->flags & INF_JOB_WATCH_SOFTWARE)
+  if (watch->plan || (watch->flags & INF_JOB_WATCH_SOFTWARE))
     {
       prepare_message (watch);
-      inf_job_report_software (info, watch->flags & INF_JOB_WATCH_PROGRESS);
+      inf_job_report_start (watch->plan, watch->flags & INF_JOB_WATCH_SOFTWARE ? info : NULL,
+                            FALSE);
     }
   /* No D-Bus signal announces the output that was written before this client connected, so force
    * at least one read. */

@@ -13,9 +13,8 @@
  * @INF_JOB_WATCH_LOG_TO_MESSAGES: print the program's standard output on standard error
  * @INF_JOB_WATCH_PROGRESS: report retries and waiting on standard error, and show a status line if
  *   that is a terminal
- * @INF_JOB_WATCH_QUEUE_REPORTED: the caller has already printed why the job will be queued
- * @INF_JOB_WATCH_SOFTWARE: print the warnings about the job's software and, with
- *   %INF_JOB_WATCH_PROGRESS, what it is
+ * @INF_JOB_WATCH_QUEUE_REPORTED: the plan already says why the job will be queued
+ * @INF_JOB_WATCH_SOFTWARE: name the job's software in its plan, and print the warnings about it
  * @INF_JOB_WATCH_CANCEL: cancel the job when this process receives a termination signal
  */
 typedef enum
@@ -34,8 +33,8 @@ typedef struct _InfJobWatch InfJobWatch;
 InfJobWatch *inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error);
 void inf_job_watch_free (InfJobWatch *watch);
 
-gboolean inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, InfRunInput *input,
-                               GError **error);
+gboolean inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, GVariant *plan,
+                               InfRunInput *input, GError **error);
 gboolean inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error);
 
 GVariant *inf_job_watch_wait (InfJobWatch *watch, GError **error);

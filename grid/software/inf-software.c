@@ -111,9 +111,9 @@ describe (const InfSoftware *software)
     { INF_SOFTWARE_PART_IMAGE, "image", "images" },
     { INF_SOFTWARE_PART_CONDA, "conda environment", "conda environments" },
     { INF_SOFTWARE_PART_VENV, "virtual environment", "virtual environments" },
-    { INF_SOFTWARE_PART_PACKAGE, "package", "packages" },
     { INF_SOFTWARE_PART_DIRECTORY, "directory", "directories" },
     { INF_SOFTWARE_PART_FILE, "file", "files" },
+    { INF_SOFTWARE_PART_PACKAGE, "package", "packages" },
   };
   g_autoptr (GString) text = g_string_new (NULL);
 

@@ -45,7 +45,7 @@ on_hashing_timer (gpointer user_data)
   if (done_bytes == self->hashed_bytes)
     return G_SOURCE_CONTINUE;
   self->hashed_bytes = done_bytes;
-  g_autofree char *done = g_format_size (done_bytes);
+  g_autofree char *done = g_format_size_full (done_bytes, G_FORMAT_SIZE_IEC_UNITS);
   g_autofree char *text
       = g_strdup_printf ("%s: %s", self->upload ? "packing software" : "reading files", done);
   if (self->upload && has_host_progress (self))
@@ -108,9 +108,9 @@ inf_job_runner_report_progress (InfJobRunner *runner)
       name = host->name;
       n_moving++;
     }
-  g_autofree char *done = g_format_size (done_bytes);
-  g_autofree char *size = g_format_size (size_bytes);
-  g_autofree char *speed = g_format_size (rate);
+  g_autofree char *done = g_format_size_full (done_bytes, G_FORMAT_SIZE_IEC_UNITS);
+  g_autofree char *size = g_format_size_full (size_bytes, G_FORMAT_SIZE_IEC_UNITS);
+  g_autofree char *speed = g_format_size_full (rate, G_FORMAT_SIZE_IEC_UNITS);
   /* Omit the total if it equals the amount done. A host that is still hashing its outputs does
    * not know their total size yet. */
   g_autofree char *amount

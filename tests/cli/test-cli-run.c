@@ -91,13 +91,15 @@ test_reports_software (Fixture *fixture, gconstpointer data)
 {
   fixture->fake->on_submitted = finish_with_software;
   g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "run", "true", NULL);
-  inf_cli_assert_contains (run->err->str,
-                           "hour.\nSoftware: lammps (2.0 KiB).\nWarning: no libx.so\n");
+  inf_cli_assert_contains (
+      run->err->str,
+      "(1 slot) with lammps (2.0 KiB).\nPrice: 0.004 credits per second, at most 14.4 in "
+      "total. Time limit: 1 hour.\nWarning: no libx.so\n");
   g_autoptr (InfCliRun) quiet = inf_cli_run (fixture->dir, "submit", "-q", "true", NULL);
   g_assert_cmpstr (quiet->err->str, ==, "Warning: no libx.so\n");
   g_autoptr (InfCliRun) task = inf_cli_run (fixture->dir, "run", "taskadd", NULL);
   g_assert_cmpint (task->status, ==, 0);
-  g_assert_null (strstr (task->err->str, "Software"));
+  g_assert_null (strstr (task->err->str, "lammps"));
 }
 
 static void
@@ -440,13 +442,13 @@ has_transfer (gpointer user_data)
 {
   InfCliRun *run = user_data;
 
-  return strstr (run->out->str, "\r\x1b[KSending files  files to elm: 1 MB of 8…") != NULL;
+  return strstr (run->out->str, "\r\x1b[KSending files  to elm: 100 MB of 800 M…") != NULL;
 }
 
 static void
 start_staging (InfFakeNode *fake)
 {
-  inf_fake_node_set_state (fake, "staging", "'progress-text': <'files to elm: 1 MB of 8 MB'>");
+  inf_fake_node_set_state (fake, "staging", "'progress-text': <'files to elm: 100 MB of 800 MB, 9 MB/s'>");
 }
 
 static void

@@ -238,6 +238,9 @@ def images(case):
         assert case.compare("-n 4 ./solver", r"sum (\d+)", options=option) == ["42"] * 4
         printed = case.type(f"{case.lab.infinity} run {option} -n 1 sh -c 'command -v apt-get; echo $GREETING'")
         assert printed.split() == ["/usr/bin/apt-get"] + (["hello"] if name != "root" else []), printed
+    assert "Debian" in case.type(f"{case.lab.infinity} run {option} -n 2 /usr/bin/cat /etc/os-release")
+    refused = case.type(f"{case.lab.infinity} run {option} /usr/bin/lmp 2>&1; echo status $?")
+    assert refused.startswith("infinity: cannot find the program") and "status 127" in refused, refused
 
 
 def cache(case):
