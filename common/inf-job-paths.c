@@ -235,6 +235,16 @@ review_software (Review *review, GVariant *spec)
     review_variable (review, *entry, working_dir);
 }
 
+static gboolean
+is_in_image (GVariant *spec, const char *program)
+{
+  const char *image = "", *kind = "";
+
+  g_variant_lookup (spec, "image", "&s", &image);
+  g_variant_lookup (spec, "kind", "&s", &kind);
+  return *image && !g_str_equal (kind, "own") && inf_activation_is_image_path (program);
+}
+
 /**
  * inf_job_paths_list:
  * @job_file: the path of the file that @spec came from
@@ -259,7 +269,8 @@ inf_job_paths_list (const char *job_file, GVariant *spec, const char *const *app
   for (; approved && *approved; approved++)
     g_ptr_array_add (real_approved, resolve (*approved));
   review_software (&review, spec);
-  if (g_variant_lookup (spec, "program", "&s", &text) && strchr (text, '/'))
+  if (g_variant_lookup (spec, "program", "&s", &text) && strchr (text, '/')
+      && !is_in_image (spec, text))
     review_sent_file (&review, text, TRUE);
   g_variant_lookup (spec, "commands", "a(usas)", &commands);
   while (commands && g_variant_iter_next (commands, "(u&sas)", NULL, &text, NULL))

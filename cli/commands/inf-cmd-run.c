@@ -406,8 +406,10 @@ run_run (char **arguments, GError **error)
   g_autoptr (GVariant) spec = build_spec (arguments, &client, &task, error);
   gboolean reads_input = TRUE;
 
-  if (!spec || (!task && !inf_path_warnings_print (client, spec, error)))
+  if (!spec)
     return INF_EXIT_FAILURE;
+  if (!task && !inf_path_warnings_print (client, spec, error))
+    return fail_submission (spec, error);
   if (opt_dry_run)
     return run_dry (client, spec, error);
   if ((task && !connect_task_input (task, &spec, &reads_input, error))
@@ -433,8 +435,10 @@ run_submit (char **arguments, GError **error)
   /* A submitted job always waits for hosts, because no user is watching to retry it. */
   opt.is_waiting = TRUE;
   spec = build_spec (arguments, &client, &task, error);
-  if (!spec || (!task && !inf_path_warnings_print (client, spec, error)))
+  if (!spec)
     return INF_EXIT_FAILURE;
+  if (!task && !inf_path_warnings_print (client, spec, error))
+    return fail_submission (spec, error);
   if (opt_dry_run)
     return run_dry (client, spec, error);
   jobs = inf_client_get_jobs (client, error);

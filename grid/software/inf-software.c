@@ -98,7 +98,7 @@ inf_software_dup_source (const InfSoftware *software, const InfManifestEntry *en
   return g_build_filename (software->content_dir, name, NULL);
 }
 
-/* Returns: (transfer full): a phrase such as "conda environment /opt/sim, 85 packages" */
+/* Returns: (transfer full): a phrase such as "conda environment /opt/sim and 85 packages" */
 static char *
 describe (const InfSoftware *software)
 {
@@ -132,6 +132,8 @@ describe (const InfSoftware *software)
           main_name = part->has_program ? part->name : main_name;
           n++;
         }
+      if (text->len > 0 && labels[i].kind == INF_SOFTWARE_PART_PACKAGE && !(n > 2 && main_name))
+        separator = " and ";
       if (n == 1)
         g_string_append_printf (text, "%s%s %s", separator, labels[i].singular, name);
       else if (n > 2 && main_name)
