@@ -10,14 +10,11 @@ import os
 import pathlib
 import re
 import shutil
-import struct
 import subprocess
 import sys
 
 sys.dont_write_bytecode = True
 from program_cases import BENCH, MICROMAMBA, MPI4PY, create_conda_environment, create_root_file_system, run, run_cases
-
-EM_RISCV = 243
 
 SOLVER = """#include <mpi.h>
 #include <stdio.h>
@@ -154,17 +151,6 @@ def https(case):
             server.kill()
 
 
-def foreign_image(case):
-    """No host is asked to run an image of another architecture."""
-    shell = case.folder / "root/bin/sh"
-    shell.parent.mkdir(parents=True)
-    shell.write_bytes(b"\x7fELF\2\1\1".ljust(16, b"\0") + struct.pack("<HHI", 2, EM_RISCV, 1).ljust(48, b"\0"))
-    shell.chmod(0o755)
-    printed = case.type(f"tar -C root -cf root.tar .; ! {case.lab.infinity} run -n 1 --image root.tar sh -c true 2>&1")
-    assert f"architecture is {os.uname().machine}, riscv64 needed" in printed, printed
-    assert "lease refused" not in printed, printed
-
-
 def lammps(case):
     shutil.copy(BENCH / "in.melt", case.folder)
     assert len(case.compare("-n 4 lmp -in in.melt", r"^ +\d+(?: +-?[\d.]+){5} *$", then="grep -q 'on 4 procs' log.lammps")) == 6
@@ -266,7 +252,6 @@ NEEDS = {
     wrong_architecture: SHELL,
     paths: SHELL,
     https: ("/usr/bin/openssl", "openssl"),
-    foreign_image: SHELL,
     lammps: ("/usr/share/lammps/potentials/Cu_u3.eam", "lammps"),
     fortran_with_lapack: (f"/usr/lib/{os.uname().machine}-linux-gnu/liblapack.so", "liblapack-dev"),
     python_with_numpy: MPI4PY,
