@@ -34,12 +34,12 @@ class Case:
     def type(self, line, folder=None):
         return self.lab.on(SUBMITTER, "sh", "-ec", f"cd {folder or self.folder}; {line}")
 
-    def compare(self, command, pattern, options="", first="true", then="true"):
+    def compare(self, command, pattern, options="", first="true", then="true", threads=1):
         """Runs `first`, the command and `then` both ways. `pattern` must find the same, non-empty
         matches."""
         reference = shutil.copytree(self.folder, tempfile.mkdtemp(dir=self.folder.parent), symlinks=True,
                                     dirs_exist_ok=True)
-        expected = self.type(f"{first}; ulimit -s $(ulimit -Hs); OMP_NUM_THREADS=1 mpirun --allow-run-as-root --oversubscribe "
+        expected = self.type(f"{first}; ulimit -s $(ulimit -Hs); OMP_NUM_THREADS={threads} mpirun --allow-run-as-root --oversubscribe "
                              f"{command}; {then}", reference)
         printed = self.type(f"{first}; {self.lab.infinity} run --input . --to . {options} {command}; {then}")
         found = sorted(re.findall(pattern, printed, re.MULTILINE))

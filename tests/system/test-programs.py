@@ -47,6 +47,75 @@ begin mrbayes; mcmc mcmcdiagn=no ngen=1000 samplefreq=100 nchains=2; end;
     assert len(case.compare(f"-n 4 {MRBAYES} trees.nex", r"^\d+\t-.*", then="cat trees.nex.run?.p")) == 22
 
 
+def gromacs(case):
+    """A box of water. The force field is among the package's data files."""
+    case.write("topol.top", '#include "oplsaa.ff/forcefield.itp"\n#include "oplsaa.ff/spce.itp"\n[system]\nwater\n[molecules]\n')
+    case.write("grompp.mdp", "nsteps = 10\nrvdw = 0.6\nrcoulomb = 0.6\n")
+    case.type("gmx solvate -box 2.5 -p topol.top -o conf.gro 2>&1; gmx grompp 2>&1")
+    for command, threads in (("-n 4 gmx_mpi mdrun", 1), ("-n 2 gmx_mpi mdrun -ntomp 2", 2)):
+        found = case.compare(command, r"^Using \d (?:MPI|OpenMP)|^Initial temperature.*|^ +-\d\.\d\d(?=\d+e)", then="cat md.log; rm md.log",
+                             threads=threads)
+        assert f"Using {threads} OpenMP" in found and len(found) > 3, found
+
+
+def quantum_espresso(case):
+    case.write("si.in", """&control pseudo_dir='/usr/share/espresso/pseudo' /
+&system ibrav=2, celldm(1)=10.2, nat=2, ntyp=1, ecutwfc=8 /
+&electrons conv_thr=0.1 /
+ATOMIC_SPECIES
+Si 28.086 Si.pz-vbc.UPF
+ATOMIC_POSITIONS alat
+Si 0 0 0
+Si 0.25 0.25 0.25
+K_POINTS gamma
+""")
+    assert len(case.compare("-n 4 pw.x -in si.in", r"^! +total energy += +-\d+\.\d{5}|running on +4", then="test -d pwscf.save")) == 2
+
+
+def nwchem(case):
+    """Uses one-sided communication, and finds its basis sets through a file in /etc."""
+    case.write("h2.nw", "geometry; H 0 0 0; H 0 0 0.74; end\nbasis; H library sto-3g; end\ntask scf\n")
+    assert len(case.compare("-n 4 nwchem.openmpi h2.nw", r"Total SCF energy = +-\d\.\d{6}|nproc += +4")) == 2
+
+
+def gpaw(case):
+    case.write("h2.py", """from ase import Atoms
+from gpaw import GPAW, mpi
+atoms = Atoms("H2", [(2, 2, 1.6), (2, 2, 2.4)], cell=(4, 4, 4))
+atoms.calc = GPAW(mode="fd", h=0.25, txt="h2.txt", convergence={"density": 0.1, "energy": 0.1, "eigenstates": 0.1})
+print(f"energy {atoms.get_potential_energy():.4f} on {mpi.size}\\n", end="")
+""")
+    for command in ("gpaw python", "python3"):
+        assert len(case.compare(f"-n 2 {command} h2.py", r"energy \S+ on 2")) == 2
+
+
+def freefem(case):
+    """Loads a plugin from another package."""
+    case.write("area.edp", """load "msh3"
+mesh3 box = cube(2, 2, 2, [x * (mpirank + 1), y, z]);
+real own = int3d(box)(1.), sum;
+mpiAllReduce(own, sum, mpiCommWorld, mpiSUM);
+if (mpirank == 0) cout << "volume " << sum << endl;
+""")
+    assert case.compare("-n 4 FreeFem++-mpi -nw area.edp", r"^volume (\S+)", first="export FF_LOADPATH=/usr/lib/freefem++") == ["10"]
+
+
+def elk(case):
+    case.write("elk.in", "tasks\n0\n\nmaxscl\n2\n\nrgkmax\n4\n\ngmaxvr\n8\n\navec\n0 3.8 3.8\n3.8 0 3.8\n3.8 3.8 0\n\n"
+               "sppath\n'/usr/share/elk-lapw/species/'\n\natoms\n1\n'Al.in'\n1\n0 0 0\n\nngridk\n2 2 2\n")
+    assert len(case.compare("-n 2 elk-lapw", r"^ *-\d+\.\d{4}|MPI processes : +2", then="cat TOTENERGY.OUT")) == 3
+
+
+def phyml(case):
+    case.write("trees.phy", "5 16\noak ACGTACGTTGCAAGCT\nelm ACGTACGATGCAAGCT\nash ACCTACGATGGAAGTT\nfir TCCTAGGATGGACGTT\nyew TCCTAGGAAGGACGTA\n")
+    case.compare("-n 4 phyml-mpi -i trees.phy -b 4 --r_seed 7", r"^\(.*;", then="cat trees.phy_phyml_tree.txt")
+
+
+def yorick(case):
+    case.write("sum.i", 'mp_exec, "total = mp_handin(mp_rank)";\nwrite, format="total %d\\n", total;\nquit;\n')
+    assert case.compare("-n 2 mpy -batch sum.i", r"total (\d+)") == ["1"]
+
+
 def case_folder(case):
     """As in OpenFOAM, each rank reads and writes its own folder, and scripts call each other."""
     for rank in range(4):
@@ -153,6 +222,14 @@ NEEDS = {
     lammps: ("/usr/bin/lmp", "lammps"),
     hpcc: ("/usr/bin/hpcc", "hpcc"),
     mrbayes: (MRBAYES, "mrbayes-mpi"),
+    gromacs: ("/usr/bin/gmx_mpi", "gromacs"),
+    quantum_espresso: ("/usr/bin/pw.x", "quantum-espresso"),
+    nwchem: ("/usr/bin/nwchem.openmpi", "nwchem-openmpi"),
+    gpaw: ("/usr/bin/gpaw", "gpaw"),
+    freefem: ("/usr/lib/freefem++/msh3.so", "libfreefem++"),
+    elk: ("/usr/bin/elk-lapw", "elk-lapw"),
+    phyml: ("/usr/bin/phyml-mpi", "phyml"),
+    yorick: ("/usr/bin/mpy.openmpi", "yorick-mpy-openmpi"),
     case_folder: ("/bin/sh", "dash"),
     mpi4py_modules: MPI4PY,
     mpi4py_futures: MPI4PY,
