@@ -102,6 +102,9 @@ list_prefixes (char **environment)
   GPtrArray *prefixes = g_ptr_array_new_with_free_func (g_free);
   const char *home = g_environ_getenv (environment, "HOME") ?: g_get_home_dir ();
 
+  /* Packaged programs have variables for their plugins and data too. */
+  g_ptr_array_add (prefixes, g_strdup ("/usr/lib"));
+  g_ptr_array_add (prefixes, g_strdup ("/usr/share"));
   for (guint i = 0; i < G_N_ELEMENTS (roots); i++)
     {
       const char *root = g_environ_getenv (environment, roots[i]);
@@ -235,6 +238,17 @@ deactivate (char **environment, const char *prefix)
   return g_strv_builder_end (remaining);
 }
 
+static char *
+read_script (const char *path)
+{
+  char *text = NULL;
+  struct stat info;
+
+  if (stat (path, &info) == 0 && S_ISREG (info.st_mode) && info.st_size <= MAX_SCRIPT_BYTES)
+    g_file_get_contents (path, &text, NULL, NULL);
+  return text;
+}
+
 /* Sets the variables that conda's activation scripts point into @prefix. The scripts are read
  * and not run, because a job file from someone else can name the folder. */
 static char **
@@ -250,12 +264,10 @@ read_conda_scripts (char **environment, const char *prefix)
   while (dir && (name = g_dir_read_name (dir)))
     {
       g_autofree char *path = g_build_filename (folder, name, NULL);
-      g_autofree char *script = NULL;
+      g_autofree char *script = g_str_has_suffix (name, ".sh") ? read_script (path) : NULL;
       g_autoptr (GMatchInfo) match = NULL;
-      struct stat info;
 
-      if (!g_str_has_suffix (name, ".sh") || stat (path, &info) != 0 || !S_ISREG (info.st_mode)
-          || info.st_size > MAX_SCRIPT_BYTES || !g_file_get_contents (path, &script, NULL, NULL))
+      if (!script)
         continue;
       for (g_regex_match (assignment, script, 0, &match); g_match_info_matches (match);
            g_match_info_next (match, NULL))
@@ -337,6 +349,48 @@ inf_activation_is_used (GVariantDict *spec)
   return !no_software && g_str_equal (kind, "own") && !g_variant_dict_contains (spec, "image");
 }
 
+static gboolean
+append_variable (const GMatchInfo *match, GString *result, gpointer environment)
+{
+  g_autofree char *name = g_match_info_fetch (match, 1);
+
+  g_string_append (result, g_environ_getenv (environment, name) ?: "");
+  return FALSE;
+}
+
+/* R users set their library paths in .Renviron, which is not sent because it often holds tokens.
+ * The file is described under "Startup" in R's reference manual. */
+static char **
+read_r_libraries (char **environment, const char *working_dir)
+{
+  const char *chosen = g_environ_getenv (environment, "R_ENVIRON_USER");
+  const char *home = g_environ_getenv (environment, "HOME") ?: g_get_home_dir ();
+  g_autofree char *path = g_canonicalize_filename (
+      chosen ?: ".Renviron", chosen || has_entry (working_dir, ".Renviron") ? working_dir : home);
+  g_autofree char *text = read_script (path);
+
+  if (!text)
+    return environment;
+  g_autoptr (GRegex) setting
+      = g_regex_new ("^\\h*(R_LIBS(?:_USER|_SITE)?)\\h*=\\h*[\"']?([^\"'\\r\\n]*)",
+                     G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
+  g_autoptr (GRegex) variable = g_regex_new ("\\$\\{(\\w+)\\}", G_REGEX_RAW, 0, NULL);
+  g_autoptr (GMatchInfo) match = NULL;
+
+  for (g_regex_match (setting, text, 0, &match); g_match_info_matches (match);
+       g_match_info_next (match, NULL))
+    {
+      g_autofree char *name = g_match_info_fetch (match, 1);
+      g_autofree char *written = g_match_info_fetch (match, 2);
+      g_autofree char *value = g_regex_replace_eval (variable, g_strchomp (written), -1, 0, 0,
+                                                     append_variable, environment, NULL);
+
+      if (value && *value && !strchr (value, '$'))
+        environment = g_environ_setenv (environment, name, value, TRUE);
+    }
+  return environment;
+}
+
 /**
  * inf_activation_is_image_path:
  * @program: the program of a job that has an image
@@ -373,6 +427,7 @@ inf_activation_put (GVariantDict *spec, const char *const *environment, GError *
   if (!g_variant_dict_lookup (spec, "working-dir", "s", &working_dir))
     working_dir = g_get_current_dir ();
   switched = inf_pyenv_replace_shims (switched, working_dir);
+  switched = read_r_libraries (switched, working_dir);
   g_auto (GStrv) selected = inf_activation_select ((const char *const *)switched, error);
   if (!selected)
     return FALSE;

@@ -59,6 +59,7 @@ test_selects_only_software_variables (void)
           "PYTHONPATH=lib",
           "ESMFMKFILE=/home/u/env/lib/esmf.mk",
           "EBROOTFFTW=/opt/fft",
+          "FF_LOADPATH=/usr/lib/freefem++",
           NULL };
   static const char *const withheld[] = { "HOME=/home/u",
                                           "LANG=C",
@@ -70,7 +71,7 @@ test_selects_only_software_variables (void)
                                           "NOTES=/home/u/env/../notes",
                                           "SIBLING=/home/u/env2",
                                           "MIXED=/home/u/env:hunter2",
-                                          "TOOL=/usr/share/tool",
+                                          "TOOL=/usr/bin/tool",
                                           "OLDPWD=/home/u/env",
                                           "LD_PRELOAD=/home/u/env/lib/a.so",
                                           "no variable",

@@ -185,6 +185,36 @@ def python_with_numpy(case):
     assert case.compare("-n 4 python3 sim.py", r"result .*", first=". ~/sim-env/bin/activate")[0].endswith("sim-env")
 
 
+def python_user_site(case):
+    """A distribution as `pip install --user` leaves it: with data, metadata and a command."""
+    site = f"local/lib/{os.path.basename(os.path.realpath('/usr/bin/python3'))}/site-packages"
+    case.write(f"{site}/model/__init__.py", "import importlib.metadata, pkgutil\n"
+               "def main(): print('model', importlib.metadata.version('model'), pkgutil.get_data('model', 'table').decode())\n")
+    case.write(f"{site}/model/table", "17")
+    case.write(f"{site}/model-2.dist-info/METADATA", "Name: model\nVersion: 2\n")
+    case.write(f"{site}/model-2.dist-info/RECORD", "model/__init__.py,,\nmodel-2.dist-info/METADATA,,\n../../../bin/model,,\n")
+    case.write("local/bin/model", "#!/usr/bin/python3\nimport model\nmodel.main()\n")
+    case.write("run.sh", "#!/bin/sh\nmodel\n")
+    case.type("mkdir -p ~/.local; cp -r local/* ~/.local; rm -r local")
+    for command in ("model", "./run.sh"):
+        assert case.compare(f"-n 4 {command}", r"model .*", first="PATH=~/.local/bin:$PATH") == ["model 2 17"] * 4
+
+
+def r_user_library(case):
+    """The default library, one in a variable, and one that ~/.Renviron names."""
+    case.write("model/DESCRIPTION", "Package: model\nVersion: 1.0\n")
+    case.write("model/NAMESPACE", "export(answer)\n")
+    case.write("model/R/model.R", "answer <- 17\n")
+    case.write("fit.R", 'library(model)\ncat(paste("answer", answer, "\\n"))\n')
+    default = case.type("Rscript -e 'cat(Sys.getenv(\"R_LIBS_USER\"))'")
+    case.type("mkdir -p ~/built; R CMD INSTALL --no-docs --no-test-load -l ~/built model 2>&1; rm -r model")
+    for library, first in ((default, "true"), ("~/rlibs", "export R_LIBS_USER=~/rlibs"),
+                           ("~/rlibs", "printf 'API_TOKEN=private\\nR_LIBS_USER=~/rlibs\\n' >~/.Renviron")):
+        case.type(f"mkdir -p {library}; cp -r ~/built/model {library}")
+        assert case.compare("-n 2 Rscript fit.R", r"answer \d+", first=first) == ["answer 17"] * 2
+        case.type(f"rm -rf {library} ~/.Renviron")
+
+
 def r_with_rmpi(case):
     case.write("fit.R", """library(Rmpi)
 set.seed(mpi.comm.rank(0)); x <- 1:50; y <- 2 * x + rnorm(50)
@@ -255,6 +285,8 @@ NEEDS = {
     lammps: ("/usr/share/lammps/potentials/Cu_u3.eam", "lammps"),
     fortran_with_lapack: (f"/usr/lib/{os.uname().machine}-linux-gnu/liblapack.so", "liblapack-dev"),
     python_with_numpy: MPI4PY,
+    python_user_site: PYTHON,
+    r_user_library: ("/usr/bin/Rscript", "r-base-core"),
     r_with_rmpi: ("/usr/lib/R/site-library/Rmpi", "r-cran-rmpi"),
     conda: (MICROMAMBA, "micromamba"),
     images: ("/usr/bin/podman", "podman"),
