@@ -70,6 +70,8 @@ static gboolean
 search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRepair *repair,
         GError **error)
 {
+  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (query->context->software_finder);
+
   for (char **item = query->missing; *item; item++)
     {
       g_autofree char *path = NULL;
@@ -78,7 +80,7 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
       if (!inf_missing_from_text (*item, &missing))
         continue;
       g_autoptr (GPtrArray) paths
-          = inf_script_scan_missing (query->spec, &missing, &path, query->copy, error);
+          = inf_script_scan_missing (query->spec, dpkg, &missing, &path, query->copy, error);
       if (!paths)
         return FALSE;
 

@@ -30,7 +30,8 @@ struct _InfClosure
   GHashTable *claimed; /* each InfFile whose origin has been decided */
   GHashTable *queued;  /* the top of each Pending -> its InfSoftwarePart */
   GArray *pending;
-  GHashTable *passed_dirs; /* each InfFile that a path leaves through ".." */
+  GHashTable *passed_dirs;        /* each InfFile that a path leaves through ".." */
+  GHashTable *standard_libraries; /* each queued InfFile such as PREFIX/lib/python3.12 */
   InfFile *open_mpi;
   InfFile *mpich;
   GError *error; /* the first one */
@@ -48,6 +49,7 @@ inf_closure_new (const InfDpkg *dpkg, InfFileTree *tree, InfLoader *loader, InfJ
   self->claimed = g_hash_table_new (NULL, NULL);
   self->queued = g_hash_table_new (NULL, NULL);
   self->passed_dirs = g_hash_table_new (NULL, NULL);
+  self->standard_libraries = g_hash_table_new (NULL, NULL);
   self->pending = g_array_new (FALSE, FALSE, sizeof (Pending));
   return self;
 }
@@ -62,6 +64,7 @@ inf_closure_free (InfClosure *self)
   g_hash_table_unref (self->queued);
   g_array_unref (self->pending);
   g_hash_table_unref (self->passed_dirs);
+  g_hash_table_unref (self->standard_libraries);
   g_clear_error (&self->error);
   g_free (self);
 }
@@ -125,6 +128,20 @@ is_private_within (const InfFile *file, const InfFile *top)
   return FALSE;
 }
 
+/* The standard library of a Python that is in no package, such as pyenv's, contains everything that
+ * the user has ever installed, and a large test suite. Only the imported modules are needed. */
+static gboolean
+is_sent_on_demand (InfClosure *self, const InfFile *file)
+{
+  InfFile *dir = file->parent;
+
+  if (dir && g_str_equal (dir->name, "site-packages"))
+    dir = dir->parent;
+  else if (!dir || !g_str_equal (file->name, "test"))
+    return FALSE;
+  return g_hash_table_contains (self->standard_libraries, dir);
+}
+
 static gboolean
 is_queued (InfClosure *self, const InfFile *file)
 {
@@ -134,6 +151,8 @@ is_queued (InfClosure *self, const InfFile *file)
 
       if (part && part->kind == INF_SOFTWARE_PART_DIRECTORY)
         return !is_private_within (file, dir);
+      if (is_sent_on_demand (self, dir))
+        break;
     }
   return FALSE;
 }
@@ -205,13 +224,27 @@ add_companions (InfClosure *self, InfFile *file)
     }
 }
 
-/* A program in /opt/NAME/bin has /opt/NAME to itself, and usually reads its data from there. */
+/* Returns: the parent of the "bin" directory that contains @program, or else its own directory */
+static InfFile *
+find_installation (InfFile *program)
+{
+  for (InfFile *dir = program->parent; dir->parent; dir = dir->parent)
+    if (g_str_equal (dir->name, "bin") || g_str_equal (dir->name, "sbin")
+        || g_str_equal (dir->name, "libexec"))
+      return dir->parent;
+  return program->parent;
+}
+
+/* A program in /opt/NAME or /usr/local/NAME has that tree to itself, and usually reads its data
+ * from there. */
 static gboolean
 claim_for_opt (InfClosure *self, InfFile *file)
 {
-  InfFile *top = file->parent->parent;
+  InfFile *top = find_installation (file);
+  gboolean is_own_tree = g_str_has_prefix (top->path, "/opt/")
+                         || (g_str_has_prefix (top->path, "/usr/local/") && top != file->parent);
 
-  if (!g_str_equal (file->parent->name, "bin") || !g_str_has_prefix (top->path, "/opt/")
+  if (!is_own_tree || !(file->mode & 0111) || strstr (file->name, ".so")
       || inf_job_places_is_above_user_dir (self->places, top)
       || inf_file_is_inside (top, self->places->home)
       || inf_file_is_inside (top, self->places->working_dir))
@@ -384,12 +417,19 @@ add_package_dir (InfClosure *self, InfFile *dir, InfUse use)
     }
 }
 
+static gboolean
+is_standard_library (InfClosure *self, InfFile *dir)
+{
+  return g_str_has_prefix (dir->name, "python")
+         && inf_file_tree_get_child (self->tree, dir, "os.py");
+}
+
 static void
 add_dir (InfClosure *self, InfFile *dir, InfUse use)
 {
   if (use != INF_USE_NAMED && inf_job_places_is_above_user_dir (self->places, dir))
     return;
-  if (use == INF_USE_COMMAND
+  if ((use == INF_USE_COMMAND && !is_standard_library (self, dir))
       || (use == INF_USE_SUPPORT && inf_job_places_is_input (self->places, dir)))
     add_libraries_below (self, dir);
   if ((!g_hash_table_add (self->claimed, dir) && use != INF_USE_NAMED)
@@ -401,10 +441,14 @@ add_dir (InfClosure *self, InfFile *dir, InfUse use)
     add_package_dir (self, dir, use);
   else if (use == INF_USE_NAMED || !inf_job_places_is_input (self->places, dir))
     {
-      if (use == INF_USE_COMMAND)
+      /* An unpackaged module's neighbors in /usr/lib are the system's, and may be many. */
+      if (use == INF_USE_COMMAND && !inf_file_is_below_path (dir, "/usr/lib"))
         add_companions (self, dir);
-      if (!is_queued (self, dir))
-        queue_prefix (self, &(InfPrefix){ dir, INF_SOFTWARE_PART_DIRECTORY });
+      if (is_queued (self, dir))
+        return;
+      if (use != INF_USE_NAMED && is_standard_library (self, dir))
+        g_hash_table_add (self->standard_libraries, dir);
+      queue_prefix (self, &(InfPrefix){ dir, INF_SOFTWARE_PART_DIRECTORY });
     }
 }
 
@@ -495,7 +539,8 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
     {
       InfFile *child = children->pdata[i];
 
-      if (inf_prefix_omits (&pending->prefix, child) || !may_send (self, child))
+      if (inf_prefix_omits (&pending->prefix, child) || is_sent_on_demand (self, child)
+          || !may_send (self, child))
         continue;
       if (pending->prefix.kind == INF_SOFTWARE_PART_DIRECTORY && is_private_within (child, dir))
         continue;

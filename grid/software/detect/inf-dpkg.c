@@ -437,17 +437,38 @@ inf_dpkg_list_related (const InfDpkg *self, const InfPackage *package, const cha
   return related;
 }
 
-/* Returns: (transfer container) (element-type InfPackage): the "-data" packages of its source */
+static gboolean
+lists_path (const InfDpkg *self, const InfPackage *package, const char *path)
+{
+  g_autofree char *list = inf_dpkg_read_file_list (self, package);
+  g_autofree char *line = g_strconcat (path, "\n", NULL);
+
+  return strstr (list, line) != NULL;
+}
+
+/**
+ * inf_dpkg_list_add_ons:
+ *
+ * Lists the packages of the same source that hold the data or the plugins of @package: NAME-data,
+ * and those with files in /usr/lib/PACKAGE.
+ *
+ * Returns: (transfer container) (element-type InfPackage)
+ */
 GPtrArray *
-inf_dpkg_list_data_packages (const InfDpkg *self, const InfPackage *package)
+inf_dpkg_list_add_ons (const InfDpkg *self, const InfPackage *package)
 {
   GPtrArray *related = g_ptr_array_new ();
+  g_autofree char *plugins = g_strconcat ("/usr/lib/", package->name, NULL);
+  g_autofree char *native_plugins
+      = g_strconcat ("/usr/lib/" INF_MULTIARCH "/", package->name, NULL);
 
   for (guint i = 0; i < self->packages->len; i++)
     {
       InfPackage *other = self->packages->pdata[i];
 
-      if (g_str_equal (other->source, package->source) && g_str_has_suffix (other->name, "-data"))
+      if (other != package && g_str_equal (other->source, package->source)
+          && (g_str_has_suffix (other->name, "-data") || lists_path (self, other, plugins)
+              || lists_path (self, other, native_plugins)))
         g_ptr_array_add (related, other);
     }
   return related;

@@ -41,7 +41,7 @@ const InfPackage *inf_dpkg_find_diverter (const InfDpkg *self, const char *path,
                                           const char **ret_moved_to);
 GPtrArray *inf_dpkg_list_related (const InfDpkg *self, const InfPackage *package,
                                   const char *relations);
-GPtrArray *inf_dpkg_list_data_packages (const InfDpkg *self, const InfPackage *package);
+GPtrArray *inf_dpkg_list_add_ons (const InfDpkg *self, const InfPackage *package);
 char *inf_dpkg_read_file_list (const InfDpkg *self, const InfPackage *package);
 const GPtrArray *inf_dpkg_get_alternatives (const InfDpkg *self);
 

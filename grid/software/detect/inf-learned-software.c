@@ -151,6 +151,7 @@ inf_learned_software_resolve (const InfJobSpec *spec, const char *const *added,
   g_autofree char *list_path = dup_path (inf_software_finder_get_cache_dir (finder), spec);
   g_autoptr (GPtrArray) items = read_list (list_path);
   g_autoptr (GStrvBuilder) extra = g_strv_builder_new ();
+  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (finder);
 
   for (; added && *added; added++)
     add_item (items, *added);
@@ -161,14 +162,11 @@ inf_learned_software_resolve (const InfJobSpec *spec, const char *const *added,
 
       if (!inf_missing_from_text (items->pdata[i], &missing))
         continue;
-      g_autoptr (GPtrArray) paths = inf_script_scan_missing (spec, &missing, &path, copy, error);
+      g_autoptr (GPtrArray) paths
+          = inf_script_scan_missing (spec, dpkg, &missing, &path, copy, error);
       if (!paths)
         return NULL;
-      /* A file in /usr/bin may be an administrator's own, or a link into a home directory. */
-      g_autofree char *owner = path ? inf_software_finder_dup_owner (finder, path) : NULL;
-      if (!path || (!owner && inf_scan_is_packaged (path)))
-        continue;
-      for (guint j = 0; j < paths->len; j++)
+      for (guint j = 0; path && j < paths->len; j++)
         g_strv_builder_add (extra, paths->pdata[j]);
     }
   return g_strv_builder_end (extra);

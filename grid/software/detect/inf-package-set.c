@@ -11,7 +11,8 @@ struct _InfPackageSet
 };
 
 /* Dependencies that no job uses. Most serve only to install a package. Open MPI reaches other hosts
- * without ssh, and hwloc's plugins only detect GPUs, at the cost of X11 and ICU. */
+ * without ssh, and hwloc's plugins only detect GPUs, at the cost of X11 and ICU. SciPy is only
+ * built with Pythran, which brings two C++ compilers and Boost. */
 static const char *const unused_packages[] = {
   "adduser",
   "base-passwd",
@@ -24,6 +25,7 @@ static const char *const unused_packages[] = {
   "passwd",
   "libhwloc-plugins",
   "openssh-client",
+  "python3-pythran",
   "systemd",
   "ucf",
   "udev",
@@ -177,14 +179,14 @@ inf_package_set_add (InfPackageSet *self, const InfPackage *package)
   return part;
 }
 
-/* Adds the installed packages that usually go with the package of a program: its data, and what it
- * recommends, apart from documentation and development files. */
+/* Adds the installed packages that usually go with the package of a program: its data and
+ * plugins, and what it recommends, apart from documentation and development files. */
 void
 inf_package_set_add_companions (InfPackageSet *self, const InfPackage *package)
 {
   g_autoptr (GPtrArray) others = inf_dpkg_list_related (self->dpkg, package, package->recommends);
 
-  g_ptr_array_extend_and_steal (others, inf_dpkg_list_data_packages (self->dpkg, package));
+  g_ptr_array_extend_and_steal (others, inf_dpkg_list_add_ons (self->dpkg, package));
   for (guint i = 0; i < others->len; i++)
     {
       const InfPackage *other = others->pdata[i];

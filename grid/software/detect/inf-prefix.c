@@ -30,6 +30,9 @@ static const struct
   { "mpirun", "mpiexec prterun" },
 };
 
+/* The directories of a prefix in which a program has a subdirectory of its own name. */
+static const char *const program_dirs[] = { "share", "lib", "libexec", NULL };
+
 static gboolean
 has_child (InfFileTree *tree, InfFile *dir, const char *name)
 {
@@ -152,7 +155,7 @@ is_r_package (InfFileTree *tree, InfFile *dir)
  * @file: a file or directory that is in no package or prefix
  *
  * Recognizes software that finds the rest of its installation by itself: Open MPI, a Python
- * interpreter, and R and its libraries.
+ * interpreter, R and its libraries, and a program that `make install` has put into /usr/local.
  *
  * Returns: (transfer full) (element-type filename): the files and directories that go with @file
  */
@@ -180,6 +183,13 @@ inf_list_companion_files (InfFileTree *tree, InfFile *file)
       else if (g_str_equal (file->name, "R") || g_str_equal (file->name, "Rscript"))
         add_if_present (tree, file->parent, r_home, paths);
     }
+  if (g_str_equal (file->parent->path, "/usr/local/bin"))
+    for (const char *const *dir = program_dirs; *dir; dir++)
+      {
+        g_autofree char *own_dir = g_build_filename ("..", *dir, file->name, NULL);
+
+        add_if_present (tree, file->parent, own_dir, paths);
+      }
   if (S_ISDIR (file->mode) && is_r_package (tree, file))
     {
       g_autoptr (GPtrArray) siblings = inf_file_tree_list (tree, file->parent);

@@ -113,7 +113,7 @@ scan_module (Perl *perl, const char *name)
   if (!path || !inf_scan_visit (perl->scan, "perl", path))
     return;
   /* Debian's Perl packages declare their dependencies reliably. */
-  if (inf_scan_is_packaged (path))
+  if (inf_scan_is_packaged (perl->scan, path))
     {
       inf_scan_add (perl->scan, path);
       return;

@@ -8,6 +8,7 @@
  * @paths: (element-type filename): the result so far
  * @own_files: (element-type filename) (nullable): see inf_script_scan()
  * @visited: keys of the work that is done, which also ends cycles
+ * @ownership: caches inf_scan_is_packaged()
  * @interpreters: (element-type InfScanInterpreter): each interpreter that the command starts
  * @is_untrusted: whether a host, and not the user, has requested what is being scanned
  * @depth: how many commands enclose the current one
@@ -15,10 +16,12 @@
 typedef struct
 {
   const InfJobSpec *spec;
+  const InfDpkg *dpkg;
   InfCopy *copy;
   GPtrArray *paths;
   GPtrArray *own_files;
   GHashTable *visited;
+  GHashTable *ownership;
   GPtrArray *interpreters;
   gboolean is_untrusted;
   guint depth;
@@ -54,7 +57,8 @@ char *inf_scan_add_script (InfScan *scan, const InfScanContext *context, const c
 char **inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser);
 void inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv);
 
-gboolean inf_scan_is_packaged (const char *path);
+gboolean inf_scan_is_in_system (const char *path);
+gboolean inf_scan_is_packaged (InfScan *scan, const char *path);
 gboolean inf_scan_is_below (const char *path, const char *dir);
 char *inf_scan_dup_real_path (const char *path);
 char *inf_scan_dup_prefix (const char *program);

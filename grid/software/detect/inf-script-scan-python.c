@@ -203,7 +203,7 @@ add_installed_dirs (Python *python, const InfScanContext *context, const char *i
   python->is_conda = inf_scan_is_conda (prefix);
   add_dir (python, DIR_STANDARD, standard, NULL, NULL);
   add_dir (python, DIR_STANDARD, extensions, NULL, NULL);
-  if (inf_scan_is_packaged (standard) || python->is_conda)
+  if (inf_scan_is_packaged (python->scan, standard) || python->is_conda)
     inf_scan_add (python->scan, landmark);
   else if (g_file_test (landmark, G_FILE_TEST_EXISTS))
     inf_scan_add (python->scan, standard);
@@ -250,7 +250,7 @@ python_init (Python *python, InfScan *scan, const InfScanContext *context, const
     = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_hash_table_unref),
   };
   if (own_dir)
-    add_dir (python, inf_scan_is_packaged (own_dir) ? DIR_SOURCE : DIR_OWN, own_dir, NULL, NULL);
+    add_dir (python, inf_scan_is_in_system (own_dir) ? DIR_SOURCE : DIR_OWN, own_dir, NULL, NULL);
   inf_scan_context_list_dirs (context, "PYTHONPATH", sources);
   for (guint i = 0; i < sources->len; i++)
     add_dir (python, g_str_equal (sources->pdata[i], context->dir) ? DIR_OWN : DIR_SOURCE,
@@ -374,7 +374,7 @@ scan_distribution (Python *python, const char *metadata_dir)
 
   if (!inf_scan_visit (python->scan, python->scope, metadata_dir))
     return;
-  if (inf_scan_is_packaged (site))
+  if (inf_scan_is_packaged (python->scan, metadata_dir))
     {
       g_autofree char *egg_metadata = g_build_filename (metadata_dir, "PKG-INFO", NULL);
 
@@ -431,7 +431,11 @@ add_module (Python *python, const SearchDir *dir, const char *file)
 
   if (!inf_scan_visit (python->scan, python->scope, file))
     return;
-  if (inf_scan_is_packaged (file))
+  /* Looking up the owner of each module in a package would take too long. */
+  g_autofree char *parent = g_path_get_dirname (file);
+  gboolean is_top_level = dir->kind != DIR_STANDARD && g_str_equal (parent, dir->path);
+  if (inf_scan_is_in_system (file)
+      && inf_scan_is_packaged (python->scan, is_top_level ? file : parent))
     inf_scan_add (python->scan, file);
   else if (dir->kind == DIR_SITE || dir->kind == DIR_SOURCE)
     add_top_level (python, dir, file);
@@ -564,7 +568,7 @@ python_finish (Python *python)
       g_auto (GStrv) imports = inf_scan_parse (python->scan, path, inf_python_list_imports);
       gboolean is_installed = module->dir && module->dir->kind >= DIR_STANDARD;
 
-      import_all (python, module, imports, !is_installed && !inf_scan_is_packaged (path));
+      import_all (python, module, imports, !is_installed && !inf_scan_is_in_system (path));
     }
   for (Module *module; (module = g_queue_pop_head (&python->distributions)); g_free (module))
     {

@@ -112,7 +112,7 @@ r_init (R *r, InfScan *scan, const InfScanContext *context, const char *interpre
             g_ptr_array_new_with_free_func (g_free), 0 };
   inf_scan_context_list_dirs (context, "R_LIBS", r->libraries);
   add_user_libraries (r);
-  if (inf_scan_is_packaged (r->home))
+  if (inf_scan_is_packaged (scan, r->home))
     g_ptr_array_add (r->libraries, g_strdup ("/usr/local/lib/R/site-library"));
   inf_scan_context_list_dirs (context, "R_LIBS_SITE", r->libraries);
   g_ptr_array_add (r->libraries, g_build_filename (r->home, "site-library", NULL));
@@ -154,7 +154,7 @@ scan_package (R *r, const char *name)
   g_autofree char *library = g_strdup_printf ("%s/libs/%s.so", dir, name);
   g_auto (GStrv) dependencies = inf_scan_parse (r->scan, description, parse_dependencies);
 
-  inf_scan_add (r->scan, inf_scan_is_packaged (dir) ? description : dir);
+  inf_scan_add (r->scan, inf_scan_is_packaged (r->scan, dir) ? description : dir);
   inf_scan_add (r->scan, library);
   /* Rmpi opens this link, which belongs to a package that it doesn't depend on. */
   g_autofree char *mpi
@@ -200,7 +200,7 @@ inf_scan_r (InfScan *scan, const InfScanContext *context, const char *interprete
   r_init (&r, scan, context, interpreter);
   g_autofree char *engine = g_build_filename (r.home, "bin/exec/R", NULL);
   if (g_file_test (engine, G_FILE_TEST_EXISTS))
-    inf_scan_add (scan, inf_scan_is_packaged (r.home) ? engine : r.home);
+    inf_scan_add (scan, inf_scan_is_packaged (scan, r.home) ? engine : r.home);
 
   const char *script = context->stdin_path;
   for (; *args && !g_str_equal (*args, "--args"); args++)

@@ -17,7 +17,6 @@
 #define MAX_INTERPRETERS 16
 #define MAX_VARIABLES 512
 #define MAX_SEARCH_DIRS 128
-#define MAX_SHEBANG_BYTES 256 /* BINPRM_BUF_SIZE in Linux */
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
 
 typedef struct
@@ -93,7 +92,7 @@ inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *n
 {
   char *path = g_canonicalize_filename (name, context->dir);
 
-  if (inf_scan_is_packaged (path) && g_file_test (path, G_FILE_TEST_IS_REGULAR))
+  if (inf_scan_is_in_system (path) && g_file_test (path, G_FILE_TEST_IS_REGULAR))
     inf_scan_add (scan, path);
   /* The client checks the job's arguments itself. */
   else if (!g_strv_contains ((const char *const *)scan->spec->args, name))
@@ -125,14 +124,30 @@ inf_script_is_input (const InfJobSpec *spec, const char *path)
   return FALSE;
 }
 
-/* Returns: whether @path is in dpkg's part of the file system, where one file is enough to select
- *   a whole package */
+/* Returns: whether @path is in the directories that the system's package manager installs into */
 gboolean
-inf_scan_is_packaged (const char *path)
+inf_scan_is_in_system (const char *path)
 {
   return (inf_scan_is_below (path, "/usr") || inf_scan_is_below (path, "/bin")
           || inf_scan_is_below (path, "/sbin") || inf_scan_is_below (path, "/lib"))
-         && !inf_scan_is_below (path, "/usr/local") && access ("/var/lib/dpkg/status", F_OK) == 0;
+         && !inf_scan_is_below (path, "/usr/local");
+}
+
+/* Returns: whether a package owns @path, so that one file is enough to select all that it needs */
+gboolean
+inf_scan_is_packaged (InfScan *scan, const char *path)
+{
+  gpointer is_owned;
+
+  if (!g_hash_table_lookup_extended (scan->ownership, path, NULL, &is_owned))
+    {
+      g_autofree char *real_path = inf_scan_dup_real_path (path);
+
+      is_owned = GINT_TO_POINTER (!inf_scan_is_below (real_path, "/usr/local")
+                                  && inf_dpkg_find_owner (scan->dpkg, real_path));
+      g_hash_table_insert (scan->ownership, g_strdup (path), is_owned);
+    }
+  return is_owned != NULL;
 }
 
 /* Returns: (transfer full): @path without symbolic links, or unchanged if it doesn't exist */
@@ -339,7 +354,7 @@ scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, cons
 static gboolean
 is_users_script (const InfScan *scan, const char *name, const char *path)
 {
-  if (inf_scan_is_packaged (path))
+  if (inf_scan_is_in_system (path))
     return FALSE;
   if (inf_script_is_input (scan->spec, path))
     return TRUE;
@@ -352,7 +367,7 @@ static void
 scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
                  const char *const *argv)
 {
-  g_autofree char *head = inf_source_read (path, MAX_SHEBANG_BYTES);
+  g_autofree char *head = inf_source_read (path, INF_SOURCE_MAX_SHEBANG_BYTES);
   g_autofree char *name = g_path_get_basename (path);
   const Language *language = find_language (name);
   gboolean is_binary = !head || g_str_has_prefix (head, "\177ELF");
@@ -392,7 +407,9 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
     return;
   g_autofree char *path = inf_scan_context_find_command (context, argv[0]);
   /* A packaged script that a host has requested must not lead to the user's own commands. */
-  if (!path || (scan->is_untrusted && !inf_scan_is_packaged (path)))
+  if (!path
+      || (scan->is_untrusted
+          && !(inf_scan_is_in_system (path) && inf_scan_is_packaged (scan, path))))
     return;
   scan->depth++;
   scan_executable (scan, context, path, argv);
@@ -400,13 +417,16 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
 }
 
 static void
-scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec, InfCopy *copy)
+scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec, const InfDpkg *dpkg,
+           InfCopy *copy)
 {
   *scan = (InfScan){
     .spec = spec,
+    .dpkg = dpkg,
     .copy = copy,
     .paths = g_ptr_array_new_with_free_func (g_free),
     .visited = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+    .ownership = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
     .interpreters = g_ptr_array_new_with_free_func (interpreter_free),
   };
   context->dir = g_strdup (inf_job_spec_get_working_dir (spec));
@@ -425,6 +445,7 @@ scan_finish (InfScan *scan, GError **error)
   g_autoptr (GPtrArray) paths = scan->paths;
 
   g_hash_table_unref (scan->visited);
+  g_hash_table_unref (scan->ownership);
   g_ptr_array_unref (scan->interpreters);
   return inf_copy_advance (scan->copy, 0, error) ? g_steal_pointer (&paths) : NULL;
 }
@@ -462,13 +483,13 @@ scan_program (InfScan *scan, const InfScanContext *context, const char *program,
  * Returns: (transfer full) (element-type filename): absolute paths, which may be symbolic links
  */
 GPtrArray *
-inf_script_scan (const InfJobSpec *spec, const char *program, const char *const *args,
-                 GPtrArray *own_files, InfCopy *copy, GError **error)
+inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const char *program,
+                 const char *const *args, GPtrArray *own_files, InfCopy *copy, GError **error)
 {
   g_auto (InfScanContext) context = { 0 };
   InfScan scan;
 
-  scan_init (&scan, &context, spec, copy);
+  scan_init (&scan, &context, spec, dpkg, copy);
   scan.own_files = own_files;
   scan_program (&scan, &context, program, args);
   return scan_finish (&scan, error);
@@ -481,7 +502,7 @@ scan_missing_command (InfScan *scan, InfScanContext *context, const char *name)
 
   inf_scan_context_assign (context, "PATH=/usr/bin:/bin");
   scan->is_untrusted = TRUE;
-  if (path && inf_scan_is_packaged (path))
+  if (path)
     inf_scan_command (scan, context, (const char *const[]){ path, NULL });
   return path;
 }
@@ -506,7 +527,7 @@ scan_missing_library (InfScan *scan, const InfScanContext *context, const char *
     }
 
   char *path = inf_scan_find_system_library (name);
-  if (path && inf_scan_is_packaged (path))
+  if (path && inf_scan_is_packaged (scan, path))
     inf_scan_add (scan, path);
   return path;
 }
@@ -553,14 +574,14 @@ scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMiss
  *   `LD_LIBRARY_PATH`: a host must not be able to request the user's own files
  */
 GPtrArray *
-inf_script_scan_missing (const InfJobSpec *spec, const InfMissing *missing, char **ret_path,
-                         InfCopy *copy, GError **error)
+inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg, const InfMissing *missing,
+                         char **ret_path, InfCopy *copy, GError **error)
 {
   g_auto (InfScanContext) context = { 0 };
   g_autofree char *path = NULL;
   InfScan scan;
 
-  scan_init (&scan, &context, spec, copy);
+  scan_init (&scan, &context, spec, dpkg, copy);
   if (missing->kind == INF_MISSING_COMMAND)
     path = scan_missing_command (&scan, &context, missing->name);
   else if (missing->kind == INF_MISSING_LIBRARY)
@@ -609,7 +630,7 @@ inf_script_identify (const InfJobSpec *spec)
 
       if (g_strv_contains ((const char *const[]){ "-c", "-e", "-m", NULL }, *arg) && arg[1])
         return g_strjoin ("\n", spec->program, arg[0], arg[1], NULL);
-      if (g_file_test (path, G_FILE_TEST_IS_REGULAR) && !inf_scan_is_packaged (path))
+      if (g_file_test (path, G_FILE_TEST_IS_REGULAR) && !inf_scan_is_in_system (path))
         return g_strjoin ("\n", spec->program, path, NULL);
     }
   return g_strdup (spec->program);

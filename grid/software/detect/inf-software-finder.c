@@ -31,6 +31,7 @@ typedef struct
   char **env;
   InfFileTree *tree;
   InfLoader *loader;
+  const InfDpkg *dpkg;
   InfClosure *closure;
   InfSoftware *software;
   InfCopy *progress;
@@ -110,8 +111,9 @@ inf_software_finder_get_cache_dir (InfSoftwareFinder *self)
   return self->cache_dir;
 }
 
-static InfDpkg *
-ref_current_dpkg (InfSoftwareFinder *self)
+/* Returns: (transfer full): the current package database. Blocks if it has changed */
+InfDpkg *
+inf_software_finder_ref_dpkg (InfSoftwareFinder *self)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
 
@@ -124,9 +126,9 @@ ref_current_dpkg (InfSoftwareFinder *self)
 }
 
 static void
-add_base (Search *search, const InfDpkg *dpkg)
+add_base (Search *search)
 {
-  if (inf_dpkg_lookup (dpkg, "coreutils"))
+  if (inf_dpkg_lookup (search->dpkg, "coreutils"))
     for (guint i = 0; i < G_N_ELEMENTS (base_packages); i++)
       inf_closure_add_package (search->closure, base_packages[i], INF_USE_SUPPORT);
   else
@@ -230,8 +232,9 @@ add_named (Search *search, const char *name, GError **error)
 static gboolean
 add_script (Search *search, const char *program, char **args, GError **error)
 {
-  g_autoptr (GPtrArray) paths = inf_script_scan (search->spec, program, (const char *const *)args,
-                                                 search->own_files, search->progress, error);
+  g_autoptr (GPtrArray) paths
+      = inf_script_scan (search->spec, search->dpkg, program, (const char *const *)args,
+                         search->own_files, search->progress, error);
 
   for (guint i = 0; paths && i < paths->len; i++)
     inf_closure_add_path (search->closure, paths->pdata[i], INF_USE_COMMAND);
@@ -372,12 +375,13 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
   g_autofree char *hashes_path = g_build_filename (self->cache_dir, "hashes", NULL);
   g_autoptr (InfManifest) manifest = inf_manifest_new (machine.machine, release);
   g_autoptr (InfSoftware) software = inf_software_new (manifest);
-  g_autoptr (InfDpkg) dpkg = ref_current_dpkg (self);
+  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (self);
   g_autoptr (InfClosure) closure = inf_closure_new (dpkg, tree, loader, places, software, progress);
 
   search.software = software;
   search.closure = closure;
-  add_base (&search, dpkg);
+  search.dpkg = dpkg;
+  add_base (&search);
   if (!add_all (&search, programs, extra, error)
       || !inf_hash_cache_hash (hashes_path, inf_file_tree_get_included (tree), g_get_real_time (),
                                progress, error))
@@ -435,7 +439,7 @@ inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
 char *
 inf_software_finder_dup_owner (InfSoftwareFinder *self, const char *path)
 {
-  g_autoptr (InfDpkg) dpkg = ref_current_dpkg (self);
+  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (self);
   g_autoptr (InfFileTree) tree = inf_file_tree_new ();
   InfFile *files[] = { inf_file_tree_lookup (tree, NULL, path, NULL),
                        inf_file_tree_resolve (tree, NULL, path, NULL) };

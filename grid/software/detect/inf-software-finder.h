@@ -2,6 +2,7 @@
 
 #include "common/inf-copy.h"
 #include "grid/job/inf-job-spec.h"
+#include "grid/software/detect/inf-dpkg.h"
 #include "grid/software/inf-software.h"
 
 /**
@@ -20,6 +21,7 @@ const char *inf_software_finder_get_cache_dir (InfSoftwareFinder *self);
 InfSoftware *inf_software_finder_find (InfSoftwareFinder *self, const InfJobSpec *spec,
                                        const char *const *programs, const char *const *extra,
                                        InfCopy *progress, GError **error);
+InfDpkg *inf_software_finder_ref_dpkg (InfSoftwareFinder *self);
 char *inf_software_finder_dup_owner (InfSoftwareFinder *self, const char *path);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftwareFinder, inf_software_finder_unref)

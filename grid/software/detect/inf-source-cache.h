@@ -2,6 +2,7 @@
 
 #include <glib.h>
 
+#define INF_SOURCE_MAX_SHEBANG_BYTES 256 /* BINPRM_BUF_SIZE in Linux */
 #define INF_SOURCE_MAX_SIZE_BYTES (4 * 1024 * 1024)
 
 /**

@@ -16,6 +16,8 @@
 #define SITE ".local/lib/python3.9/site-packages/"
 #define ELF "\177ELF"
 
+static InfDpkg *dpkg;
+
 static char *
 in_home (const char *name)
 {
@@ -92,8 +94,8 @@ static void
 assert_scan (const char *command, const char *variable, const char *expected)
 {
   g_autoptr (InfJobSpec) spec = make_spec (command, variable);
-  g_autoptr (GPtrArray) paths
-      = inf_script_scan (spec, spec->program, (const char *const *)spec->args, NULL, NULL, NULL);
+  g_autoptr (GPtrArray) paths = inf_script_scan (spec, dpkg, spec->program,
+                                                 (const char *const *)spec->args, NULL, NULL, NULL);
 
   assert_paths (paths, expected);
 }
@@ -275,7 +277,7 @@ assert_missing (const char *item, gboolean is_found, const char *expected)
   InfMissing missing;
 
   g_assert_true (inf_missing_from_text (item, &missing));
-  g_autoptr (GPtrArray) paths = inf_script_scan_missing (spec, &missing, &path, NULL, NULL);
+  g_autoptr (GPtrArray) paths = inf_script_scan_missing (spec, dpkg, &missing, &path, NULL, NULL);
   g_assert_cmpint (path != NULL, ==, is_found);
   assert_paths (paths, expected);
 }
@@ -333,7 +335,7 @@ test_cancel (void)
   g_autoptr (GError) error = NULL;
 
   inf_copy_cancel (copy);
-  g_assert_null (inf_script_scan (spec, spec->program, NULL, NULL, copy, &error));
+  g_assert_null (inf_script_scan (spec, dpkg, spec->program, NULL, NULL, copy, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
 }
 
@@ -349,8 +351,8 @@ test_debian_numpy (void)
       g_test_skip ("python3-numpy is not installed");
       return;
     }
-  g_autoptr (GPtrArray) paths
-      = inf_script_scan (spec, spec->program, (const char *const *)spec->args, NULL, NULL, NULL);
+  g_autoptr (GPtrArray) paths = inf_script_scan (spec, dpkg, spec->program,
+                                                 (const char *const *)spec->args, NULL, NULL, NULL);
   for (guint i = 0; i < paths->len; i++)
     {
       const char *path = paths->pdata[i];
@@ -362,10 +364,32 @@ test_debian_numpy (void)
   g_assert_true (has_extension);
 }
 
+/* One file selects a package, but an unowned module in the same place is needed as a whole. */
+static void
+test_unowned_module_in_usr (void)
+{
+  static const char numpy[] = "/usr/lib/python3/dist-packages/numpy";
+  g_autoptr (InfJobSpec) spec = make_spec ("/usr/bin/python3 -c 'import numpy'", NULL);
+  g_autoptr (InfDpkg) no_packages = inf_dpkg_read (g_get_home_dir ());
+  const char *const *args = (const char *const *)spec->args;
+
+  if (!inf_dpkg_find_owner (dpkg, numpy))
+    {
+      g_test_skip ("python3-numpy is not installed");
+      return;
+    }
+  g_autoptr (GPtrArray) owned = inf_script_scan (spec, dpkg, spec->program, args, NULL, NULL, NULL);
+  g_autoptr (GPtrArray) unowned
+      = inf_script_scan (spec, no_packages, spec->program, args, NULL, NULL, NULL);
+  g_assert_false (g_ptr_array_find_with_equal_func (owned, numpy, g_str_equal, NULL));
+  g_assert_true (g_ptr_array_find_with_equal_func (unowned, numpy, g_str_equal, NULL));
+}
+
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
+  dpkg = inf_dpkg_read ("/var/lib/dpkg");
   g_test_add_func ("/script-scan/shebangs-and-wrappers", test_shebangs_and_wrappers);
   g_test_add_func ("/script-scan/shell", test_shell);
   g_test_add_func ("/script-scan/own-scripts-are-not-software", test_own_scripts_are_not_software);
@@ -380,5 +404,8 @@ main (int argc, char **argv)
   g_test_add_func ("/script-scan/hostile-scripts-end", test_hostile_scripts_end);
   g_test_add_func ("/script-scan/cancel", test_cancel);
   g_test_add_func ("/script-scan/debian-numpy", test_debian_numpy);
-  return g_test_run ();
+  g_test_add_func ("/script-scan/unowned-module-in-usr", test_unowned_module_in_usr);
+  int status = g_test_run ();
+  inf_dpkg_unref (dpkg);
+  return status;
 }

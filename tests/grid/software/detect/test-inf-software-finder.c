@@ -273,6 +273,21 @@ test_venv_in_the_working_directory (Fixture *f, gconstpointer data)
 }
 
 static void
+test_unpackaged_python_sends_only_imported_modules (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir -p py/bin py/lib/python3.9; cp /bin/sh py/bin/python3.9; cd py/lib/*;"
+            "mkdir -p test site-packages/used; touch os.py json.py test/a.py; cd site-packages;"
+            "touch used/__init__.py used/table unused.py");
+  g_strfreev (f->spec->args);
+  f->spec->args = g_strsplit ("-m used", " ", -1);
+  set_variable (f, "PATH", "@/py/bin");
+  find (f, "@/py/bin/python3.9");
+  assert_sent (f, "@/py/lib/python3.9/json.py @/py/lib/python3.9/site-packages/used/table "
+                  "!@/py/lib/python3.9/site-packages/unused.py !@/py/lib/python3.9/test");
+  assert_mount_points (f, "@/py/lib/python3.9");
+}
+
+static void
 test_with (Fixture *f, gconstpointer data)
 {
   shell (f, "mkdir -p home/data/empty; touch home/data/x; mkfifo home/data/pipe");
@@ -339,6 +354,9 @@ test_follows_dependencies (Fixture *f, gconstpointer data)
            "Pre-Depends: early (>= 1)\\nDepends: gone | blas:any, lib, dpkg\\n"
            "Recommends: plugin, app-doc\\nSuggests: other");
   install (f, "app-data", "installed", "Source: app (1)");
+  install (f, "libplugins", "installed", "Source: app");
+  install (f, "app-gui", "installed", "Source: app");
+  shell (f, "echo /usr/lib/app >>db/info/libplugins.list");
   install (f, "early", "installed", "Depends: app\\nRecommends: other");
   install (f, "gone", "config-files", "Section: x");
   install (f, "blas1", "installed", "Provides: x, blas (= 3)");
@@ -351,8 +369,9 @@ test_follows_dependencies (Fixture *f, gconstpointer data)
   install (f, "other", "installed", "Description: x\\n Depends: gone");
   shell (f, "cp /bin/true p/app; chmod +x p/app");
   find (f, "@/p/app");
-  assert_sent (f, "@/p/app @/p/app-data @/p/early @/p/blas1 @/p/blas2 @/p/lib:amd64 @/p/plugin "
-                  "!@/p/gone !@/p/lib:i386 !@/p/dpkg !@/p/app-doc !@/p/other");
+  assert_sent (
+      f, "@/p/app @/p/app-data @/p/early @/p/blas1 @/p/blas2 @/p/lib:amd64 @/p/plugin "
+         "@/p/libplugins !@/p/app-gui !@/p/gone !@/p/lib:i386 !@/p/dpkg !@/p/app-doc !@/p/other");
 }
 
 static void
@@ -428,6 +447,8 @@ main (int argc, char **argv)
     { "/software-finder/conda-keeps-other-environments-private",
       test_conda_keeps_other_environments_private },
     { "/software-finder/venv-in-the-working-directory", test_venv_in_the_working_directory },
+    { "/software-finder/unpackaged-python-sends-only-imported-modules",
+      test_unpackaged_python_sends_only_imported_modules },
     { "/software-finder/with", test_with },
     { "/software-finder/warns-about-unsent-scripts", test_warns_about_unsent_scripts },
     { "/software-finder/never-sends-system-secrets", test_never_sends_system_secrets },
