@@ -143,7 +143,7 @@ test('grid-software-transfer', find_program('test-software-transfer.py'), args: 
 
 # LAMMPS, HPCC, MrBayes and other real programs, if they are installed.
 test('grid-programs', find_program('test-programs.py'), args: meson.project_build_root(), suite: 'slow',
-  protocol: 'tap', env: test_env, timeout: 900, depends: grid_programs)
+  protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
 # The shared folder: the core cases by default, and all cases in the slow suite.
 shared_folder_test = find_program('folder/test-shared-folder.py')

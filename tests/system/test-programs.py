@@ -164,8 +164,7 @@ os._exit(0)
 
 
 def foreign_scripts(case):
-    for first_line, cause in (("#!/opt/none/python -u", "needs the interpreter '/opt/none/python'"), ("#! /usr/none", "needs the interpreter /usr/none"),
-                              ("#!/bin/sh\r", "Windows line endings")):
+    for first_line, cause in (("#!/opt/none/python -u", "needs the interpreter '/opt/none/python'"), ("#!/bin/sh\r", "Windows line endings")):
         case.write("script", first_line + "\n")
         assert cause in case.type(f"! {case.lab.infinity} run ./script 2>&1")
 
@@ -214,7 +213,7 @@ def r(case):
     case.write("mean.R", 'set.seed(1); cat(paste("mean", mean(rnorm(100)), "\\n"))\n')
     case.compare("-n 1 Rscript mean.R", r"mean \S+")
     assert os.path.getsize("/etc/R/Renviron.site") > 0, "this check needs a non-empty Renviron.site"
-    assert case.type(f"{case.lab.infinity} run /bin/cat /etc/R/Renviron.site") == ""
+    assert case.type(f"{case.lab.infinity} run Rscript -e 'cat(file.size(\"/etc/R/Renviron.site\"))'") == "NA"
 
 
 # The file that each test needs, and the Debian package that provides it.

@@ -7,6 +7,7 @@
 #include "grid/software/detect/inf-job-image.h"
 #include "grid/software/detect/inf-script-scan.h"
 #include "grid/software/detect/inf-source-cache.h"
+#include "grid/software/detect/inf-source-cache.h"
 
 #include <elf.h>
 #include <errno.h>
@@ -174,6 +175,25 @@ has_elf_magic (const char *path)
   return g_strcmp0 (magic, ELFMAG) == 0;
 }
 
+static gboolean
+check_interpreter (const char *program, GError **error)
+{
+  g_autofree char *head = inf_source_read (program, INF_SOURCE_MAX_SHEBANG_BYTES);
+
+  if (!head || !g_str_has_prefix (head, "#!"))
+    return TRUE;
+  char *interpreter = head + 2 + strspn (head + 2, " \t");
+  interpreter[strcspn (interpreter, " \t\r\n")] = '\0';
+  if (*interpreter != '/' || g_file_test (interpreter, G_FILE_TEST_EXISTS))
+    return TRUE;
+  g_autofree char *shown = g_filename_display_name (interpreter);
+  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+               "'%s' needs the interpreter '%s', which is not installed on this machine; install "
+               "it, or change the script's first line",
+               program, shown);
+  return FALSE;
+}
+
 /* The shell and the launcher are this machine's, so the programs must have its architecture. */
 static gboolean
 check_programs (Search *search, const char *const *programs, GError **error)
@@ -200,6 +220,8 @@ check_programs (Search *search, const char *const *programs, GError **error)
                        *path);
           return FALSE;
         }
+      if (!elf && !check_interpreter (*path, error))
+        return FALSE;
     }
   return TRUE;
 }

@@ -208,6 +208,13 @@ test_refuses_another_architecture (Fixture *f, gconstpointer data)
 }
 
 static void
+test_refuses_a_missing_interpreter (Fixture *f, gconstpointer data)
+{
+  shell (f, "echo '#! /usr/none -u' >a; chmod +x a");
+  assert_fails (f, "@/a", INF_ERROR_NOT_FOUND, "interpreter '/usr/none'");
+}
+
+static void
 test_launcher_belongs_to_the_library (Fixture *f, gconstpointer data)
 {
   shell (f, "mkdir -p home/bin home/lib/openmpi home/share/openmpi; cd home;"
@@ -442,6 +449,7 @@ main (int argc, char **argv)
     { "/software-finder/origin-is-the-real-directory", test_origin_is_the_real_directory },
     { "/software-finder/search-order-is-the-loaders", test_search_order_is_the_loaders },
     { "/software-finder/refuses-another-architecture", test_refuses_another_architecture },
+    { "/software-finder/refuses-a-missing-interpreter", test_refuses_a_missing_interpreter },
     { "/software-finder/launcher-belongs-to-the-library", test_launcher_belongs_to_the_library },
     { "/software-finder/mpich-is-no-launcher", test_mpich_is_no_launcher },
     { "/software-finder/conda-keeps-other-environments-private",
