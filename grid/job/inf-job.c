@@ -141,6 +141,7 @@ step_failed (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *
            && transition->job->refusals++ < MAX_FREE_ROUNDS)
     {
       inf_job_exclude (transition->job, &host->peer_id);
+      inf_job_set_problem (transition->job, event->code, text, cause);
       inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, event->code, text, cause);
     }
   else if (host)

@@ -66,7 +66,7 @@ def disk_limit_is_kept(lab):
     type_on(lab, "elm", "infinity host set --disk 25M")
     directory, job = make_software(lab, "large", 30 * MB)
     before = count_received(lab, "elm")
-    assert "not enough disk space" in type_on(lab, SUBMITTER, f"! infinity run --host elm {job} 2>&1")
+    assert "not enough disk space" in type_on(lab, SUBMITTER, f"! infinity run -q --host elm {job} 2>&1")
     assert checksum(directory) in type_on(lab, SUBMITTER, f"infinity run -n 1 --host elm,ash {job}")
     assert count_received(lab, "elm") - before < 5 * MB
     # Each of these jobs has to evict the software of an earlier one.
