@@ -529,6 +529,19 @@ inf_closure_add_environment (InfClosure *self, const char *path)
     inf_closure_add_path (self, path, INF_USE_NAMED);
 }
 
+/* Returns: whether @path is included already, or will be with its conda environment or venv */
+gboolean
+inf_closure_has_path (InfClosure *self, const char *path)
+{
+  InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, NULL);
+  InfPrefix prefix;
+
+  return file
+         && (file->part
+             || (inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
+                 && g_hash_table_contains (self->queued, prefix.top)));
+}
+
 static void
 include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *links)
 {

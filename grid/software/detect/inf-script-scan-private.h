@@ -6,7 +6,7 @@
 /**
  * InfScan:
  * @paths: (element-type filename): the result so far
- * @own_files: (element-type filename) (nullable): see inf_script_scan()
+ * @notes: (nullable): see inf_script_scan()
  * @visited: keys of the work that is done, which also ends cycles
  * @ownership: caches inf_scan_is_packaged()
  * @interpreters: (element-type InfScanInterpreter): each interpreter that the command starts
@@ -19,7 +19,7 @@ typedef struct
   const InfDpkg *dpkg;
   InfCopy *copy;
   GPtrArray *paths;
-  GPtrArray *own_files;
+  InfScanNotes *notes;
   GHashTable *visited;
   GHashTable *ownership;
   GPtrArray *interpreters;

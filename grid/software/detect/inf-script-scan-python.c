@@ -558,6 +558,29 @@ import_all (Python *python, const Module *importer, char **imports, gboolean inc
       import (python, importer, *imports + 1);
 }
 
+/* Notes the modules that directory @index of sys.path overrides in the later ones. */
+static void
+note_overrides (Python *python, guint index)
+{
+  const SearchDir *dir = python->dirs->pdata[index];
+  g_autoptr (GList) keys = g_hash_table_get_keys (list_dir (python, dir->path));
+
+  for (const GList *key = keys; key; key = key->next)
+    {
+      g_autofree char *name = g_strndup (key->data, strcspn (key->data, "."));
+
+      for (guint i = index + 1; i < python->dirs->len; i++)
+        {
+          const SearchDir *later = python->dirs->pdata[i];
+          g_autofree char *package_dir = NULL;
+          char *file = find_module (python, later->path, name, &package_dir);
+
+          if (file)
+            g_hash_table_insert (python->scan->notes->overrides, file, g_strdup (name));
+        }
+    }
+}
+
 /* Follows the queued modules and distributions, and frees @python. */
 static void
 python_finish (Python *python)
@@ -620,6 +643,14 @@ inf_scan_python (InfScan *scan, const InfScanContext *context, const char *inter
   Python python;
 
   python_init (&python, scan, context, interpreter, own_dir);
+  for (guint i = 0; scan->notes && i < python.dirs->len; i++)
+    {
+      const SearchDir *dir = python.dirs->pdata[i];
+
+      if (dir->kind == DIR_SITE && !inf_scan_is_in_system (dir->path)
+          && inf_scan_visit (scan, python.scope, dir->path))
+        note_overrides (&python, i);
+    }
   /* Python imports these at startup if they exist, so no error would reveal their absence. */
   import (&python, NULL, "sitecustomize");
   import (&python, NULL, "usercustomize");

@@ -80,9 +80,9 @@ inf_scan_add (InfScan *scan, const char *path)
 void
 inf_scan_add_own_file (InfScan *scan, const char *path)
 {
-  if (scan->own_files && !inf_script_is_input (scan->spec, path)
+  if (scan->notes && !inf_script_is_input (scan->spec, path)
       && g_file_test (path, G_FILE_TEST_IS_REGULAR) && inf_scan_visit (scan, "own file", path))
-    g_ptr_array_add (scan->own_files, g_strdup (path));
+    g_ptr_array_add (scan->notes->own_files, g_strdup (path));
 }
 
 /* Returns: (transfer full): the absolute path of a script that an interpreter runs. The user's own
@@ -471,8 +471,7 @@ scan_program (InfScan *scan, const InfScanContext *context, const char *program,
  * @spec: gives the environment variables, the working directory and the inputs
  * @program: an absolute path
  * @args: (nullable): the arguments, without argv[0]
- * @own_files: (element-type filename) (nullable): receives copies of the paths of the user's own
- *   scripts and modules that the command uses, and that are neither inputs nor arguments
+ * @notes: (nullable): is added to
  * @copy: (nullable): cancels the scan
  * @error: #INF_ERROR_CANCELLED
  *
@@ -484,13 +483,13 @@ scan_program (InfScan *scan, const InfScanContext *context, const char *program,
  */
 GPtrArray *
 inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const char *program,
-                 const char *const *args, GPtrArray *own_files, InfCopy *copy, GError **error)
+                 const char *const *args, InfScanNotes *notes, InfCopy *copy, GError **error)
 {
   g_auto (InfScanContext) context = { 0 };
   InfScan scan;
 
   scan_init (&scan, &context, spec, dpkg, copy);
-  scan.own_files = own_files;
+  scan.notes = notes;
   scan_program (&scan, &context, program, args);
   return scan_finish (&scan, error);
 }

@@ -5,8 +5,23 @@
 #include "grid/job/inf-missing.h"
 #include "grid/software/detect/inf-dpkg.h"
 
+/**
+ * InfScanNotes:
+ * @own_files: (element-type filename): the user's own scripts and modules that a command uses, and
+ *   that are neither inputs nor arguments
+ * @overrides: (element-type filename utf8): maps the file of an installed Python module to its name
+ *   if the user has installed another version that takes precedence
+ *
+ * Findings that matter only if other files are sent, or are not. Both own their strings.
+ */
+typedef struct
+{
+  GPtrArray *own_files;
+  GHashTable *overrides;
+} InfScanNotes;
+
 GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const char *program,
-                            const char *const *args, GPtrArray *own_files, InfCopy *copy,
+                            const char *const *args, InfScanNotes *notes, InfCopy *copy,
                             GError **error);
 GPtrArray *inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg,
                                     const InfMissing *missing, char **ret_path, InfCopy *copy,

@@ -36,7 +36,7 @@ typedef struct
   InfClosure *closure;
   InfSoftware *software;
   InfCopy *progress;
-  GPtrArray *own_files; /* from inf_script_scan() */
+  InfScanNotes notes;
 } Search;
 
 /* Debian packages may use these without depending on them, and so does system(). */
@@ -256,7 +256,7 @@ add_script (Search *search, const char *program, char **args, GError **error)
 {
   g_autoptr (GPtrArray) paths
       = inf_script_scan (search->spec, search->dpkg, program, (const char *const *)args,
-                         search->own_files, search->progress, error);
+                         &search->notes, search->progress, error);
 
   for (guint i = 0; paths && i < paths->len; i++)
     inf_closure_add_path (search->closure, paths->pdata[i], INF_USE_COMMAND);
@@ -280,6 +280,66 @@ add_scripts (Search *search, const char *first_program, GError **error)
         return FALSE;
     }
   return TRUE;
+}
+
+static gboolean
+is_sent (gpointer path, gpointer name, gpointer closure)
+{
+  return inf_closure_has_path (closure, path);
+}
+
+static gboolean
+is_named (gpointer path, gpointer name, gpointer other)
+{
+  return g_str_equal (name, other);
+}
+
+/* Packages and prefixes bring modules that no scan has seen an import of. If the user has installed
+ * another version of one, the job must get that too, or it could silently use the wrong one. */
+static gboolean
+add_overrides (Search *search, GError **error)
+{
+  GHashTable *overrides = search->notes.overrides;
+
+  for (const char *name; (name = g_hash_table_find (overrides, is_sent, search->closure));)
+    {
+      InfMissing module = { .kind = INF_MISSING_PYTHON_MODULE };
+      g_autofree char *copy = g_strdup (name);
+      g_autofree char *path = NULL;
+
+      g_strlcpy (module.name, name, sizeof module.name);
+      g_hash_table_foreach_remove (overrides, is_named, copy);
+      g_autoptr (GPtrArray) paths = inf_script_scan_missing (search->spec, search->dpkg, &module,
+                                                             &path, search->progress, error);
+      if (!paths)
+        return FALSE;
+      for (guint i = 0; i < paths->len; i++)
+        inf_closure_add_path (search->closure, paths->pdata[i], INF_USE_COMMAND);
+    }
+  return TRUE;
+}
+
+/* Likewise for the libraries in LD_LIBRARY_PATH, which the program may load with dlopen(). */
+static void
+add_library_overrides (Search *search)
+{
+  const char *value = g_environ_getenv (search->env, "LD_LIBRARY_PATH");
+  g_auto (GStrv) dirs = g_strsplit (value ? value : "", ":", -1);
+
+  for (char **dir = dirs; *dir; dir++)
+    {
+      g_autoptr (GDir) names = g_path_is_absolute (*dir) ? g_dir_open (*dir, 0, NULL) : NULL;
+
+      for (const char *name; names && (name = g_dir_read_name (names));)
+        {
+          g_autofree char *path = g_build_filename (*dir, name, NULL);
+          g_autofree char *system = g_build_filename ("/usr/lib", INF_MULTIARCH, name, NULL);
+
+          if (strstr (name, ".so") && inf_closure_has_path (search->closure, system)
+              && has_elf_magic (path))
+            inf_closure_add_path (search->closure, path, INF_USE_SUPPORT);
+        }
+    }
 }
 
 /* A launcher starts only its own library's ranks as one job. With any other, each process would
@@ -344,13 +404,18 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
       inf_closure_add_environment (search->closure, g_environ_getenv (search->env, "VIRTUAL_ENV"));
       inf_closure_add_environment (search->closure, g_environ_getenv (search->env, "CONDA_PREFIX"));
     }
+  if (!add_overrides (search, error))
+    return FALSE;
   if (spec->internet)
     add_certificates (search);
   /* A host starts no launcher for a single process that cannot use MPI. */
   gboolean needs_launcher = runs_other_code || !inf_job_spec_is_one_process (spec)
                             || g_environ_getenv (spec->env, "LD_LIBRARY_PATH");
-  return (!needs_launcher || add_launcher (search, error))
-         && inf_closure_finish (search->closure, error);
+  if (needs_launcher && !add_launcher (search, error))
+    return FALSE;
+  if (runs_other_code)
+    add_library_overrides (search);
+  return inf_closure_finish (search->closure, error);
 }
 
 static char **
@@ -387,7 +452,10 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
       = inf_loader_new (tree, places->working_dir, g_environ_getenv (env, "LD_LIBRARY_PATH"),
                         g_environ_getenv (env, "LD_PRELOAD"));
   g_autoptr (GPtrArray) own_files = g_ptr_array_new_with_free_func (g_free);
-  Search search = { spec, env, tree, loader, .progress = progress, .own_files = own_files };
+  g_autoptr (GHashTable) overrides
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  Search search
+      = { spec, env, tree, loader, .progress = progress, .notes = { own_files, overrides } };
   struct utsname machine;
 
   if (!check_programs (&search, programs, error))

@@ -331,6 +331,30 @@ test_warns_about_unsent_scripts (Fixture *f, gconstpointer data)
   g_assert_nonnull (strstr (f->software->warnings[0], "/home/settings.sh', which is not sent"));
 }
 
+/* pip install --user overrides a conda environment, whose own imports are not scanned. */
+static void
+test_sends_overriding_modules (Fixture *f, gconstpointer data)
+{
+  shell (f, "cd home; site=lib/python3.9/site-packages; "
+            "mkdir -p env/conda-meta env/bin env/$site .local/$site; "
+            "cp /bin/sh env/bin/python3.9; echo 'import num' >env/$site/sci.py; "
+            "touch env/$site/num.py .local/$site/num.py .local/$site/other.py");
+  g_strfreev (f->spec->args);
+  f->spec->args = g_strsplit ("-m sci", " ", -1);
+  find (f, "@/home/env/bin/python3.9");
+  assert_sent (f, "@/home/.local/lib/python3.9/site-packages/num.py "
+                  "!@/home/.local/lib/python3.9/site-packages/other.py");
+}
+
+static void
+test_sends_overriding_libraries (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir home/lib; " LIBRARY "-o home/lib/libacl.so.1; " LIBRARY "-o home/lib/libown.so");
+  set_variable (f, "LD_LIBRARY_PATH", "@/home/lib");
+  find (f, "/bin/sh");
+  assert_sent (f, "@/home/lib/libacl.so.1 !@/home/lib/libown.so");
+}
+
 static void
 test_never_sends_system_secrets (Fixture *f, gconstpointer data)
 {
@@ -458,6 +482,8 @@ main (int argc, char **argv)
     { "/software-finder/unpackaged-python-sends-only-imported-modules",
       test_unpackaged_python_sends_only_imported_modules },
     { "/software-finder/with", test_with },
+    { "/software-finder/sends-overriding-libraries", test_sends_overriding_libraries },
+    { "/software-finder/sends-overriding-modules", test_sends_overriding_modules },
     { "/software-finder/warns-about-unsent-scripts", test_warns_about_unsent_scripts },
     { "/software-finder/never-sends-system-secrets", test_never_sends_system_secrets },
     { "/software-finder/follows-dependencies", test_follows_dependencies },
