@@ -239,7 +239,7 @@ def conda(case):
 
 def images(case):
     """An image of this release with Open MPI, as a root file system and as podman saves it."""
-    images_dir = case.folder.parent / "images"
+    images_dir = case.folder.parent / "image-files"
     images_dir.mkdir()
     create_root_file_system(images_dir / "root.tar", "openmpi-bin")
     podman = ["podman", "--root", f"{images_dir}/storage", "--runroot", f"{images_dir}/run", "--storage-driver", "vfs"]
@@ -255,7 +255,7 @@ def images(case):
         printed = case.type(f"{case.lab.infinity} run {option} -n 1 sh -c 'command -v apt-get; echo $GREETING'")
         assert printed.split() == ["/usr/bin/apt-get"] + (["hello"] if name != "root" else []), printed
     assert "Debian" in case.type(f"{case.lab.infinity} run {option} -n 2 /usr/bin/cat /etc/os-release")
-    refused = case.type(f"{case.lab.infinity} run {option} /usr/bin/lmp 2>&1; echo status $?")
+    refused = case.type(f"{case.lab.infinity} run {option} /usr/bin/lmp 2>&1 || echo status $?")
     assert refused.startswith("infinity: cannot find the program") and "status 127" in refused, refused
 
 
