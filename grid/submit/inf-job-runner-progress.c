@@ -163,7 +163,13 @@ void
 inf_job_runner_watch_hosts (InfJobRunner *runner)
 {
   InfJobState state = inf_job_get_state (runner->job);
+  GHashTableIter iter;
+  gpointer client;
 
+  /* Hosts start to return outputs at different times. Until then, their uploads must not count. */
+  g_hash_table_iter_init (&iter, runner->clients);
+  while (state == INF_JOB_LAUNCHING && g_hash_table_iter_next (&iter, NULL, &client))
+    inf_lease_client_reset_progress (client);
   if ((state != INF_JOB_LEASING && state != INF_JOB_RUNNING) || runner->is_suspended)
     g_clear_handle_id (&runner->status_timer, g_source_remove);
   else if (runner->status_timer == 0)

@@ -80,5 +80,7 @@ inf_lease_client_take_long_reply (GObject *source, GAsyncResult *result, GTask *
   InfLeaseClient *self = g_task_get_source_object (task);
 
   g_clear_handle_id (&self->poll_timer, g_source_remove);
+  /* The last poll came before the end. */
+  self->progress.done_bytes = self->progress.size_bytes;
   return inf_lease_client_take_reply (source, result, task);
 }

@@ -156,6 +156,13 @@ inf_lease_client_get_progress (InfLeaseClient *client)
   return &client->progress;
 }
 
+/* Forgets a finished transfer, without emitting `progress`. */
+void
+inf_lease_client_reset_progress (InfLeaseClient *client)
+{
+  client->progress = (InfLeaseProgress){ 0 };
+}
+
 void
 inf_lease_client_set_progress (InfLeaseClient *self, const InfLeaseProgress *progress)
 {

@@ -38,6 +38,7 @@ const char *inf_lease_client_get_host_name (InfLeaseClient *client);
 InfLease *inf_lease_client_get_lease (InfLeaseClient *client);
 
 const InfLeaseProgress *inf_lease_client_get_progress (InfLeaseClient *client);
+void inf_lease_client_reset_progress (InfLeaseClient *client);
 
 void inf_lease_client_request_async (InfLeaseClient *client, const InfLeaseRequest *request,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,

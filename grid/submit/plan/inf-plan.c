@@ -400,6 +400,17 @@ is_program_missing (const InfPlanRequest *request, const InfPlanCandidate *candi
   return FALSE;
 }
 
+static gboolean
+lacks_cpus_for_a_rank (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                       guint n_candidates)
+{
+  guint most_slots = 0;
+
+  for (guint i = 0; i < n_candidates; i++)
+    most_slots = MAX (most_slots, candidates[i].slots_total);
+  return most_slots > 0 && most_slots < slots_per_rank (request);
+}
+
 /* Appends a suggestion: a single option change that would give enough hosts if there is one,
  * otherwise general advice. */
 static void
@@ -436,6 +447,8 @@ append_suggestion (GString *text, GVariantDict *cause, const InfPlanRequest *req
                             "; give the program's path to send it with the job, or ask host owners "
                             "to run 'infinity host set --offers %s'",
                             request->program);
+  else if (lacks_cpus_for_a_rank (request, candidates, n_candidates))
+    g_string_append (text, "; try a smaller --cpus-per-rank");
   else if (request->hosts && request->hosts[0])
     g_string_append (text, "; run 'infinity peers' to list the hosts");
   else if (request->internet)
