@@ -12,6 +12,7 @@
 #define HEADER_SIZE_BYTES 3
 #define MAGIC 'I'
 #define VERSION 1
+#define LARGE_BODY_BYTES (16 * 1024)
 
 static GVariant *
 to_little_endian (GVariant *value)
@@ -53,6 +54,42 @@ open_body (const guint8 *data, gsize size, const GVariantType *type, gboolean is
   g_autoptr (GBytes) aligned = g_bytes_new (data + HEADER_SIZE_BYTES, size - HEADER_SIZE_BYTES);
 
   return g_variant_ref_sink (g_variant_new_from_bytes (type, aligned, is_trusted));
+}
+
+/* GLib checks a byte array one element at a time, which takes 25 ms per megabyte, although any
+ * bytes are valid. So check the other members of a large tuple, and that serializing them all again
+ * gives the same bytes.
+ *
+ * Returns: (transfer full) (nullable): a trusted equivalent of @body, if that is in normal form */
+static GVariant *
+validate (GVariant *body)
+{
+  gsize size_bytes = g_variant_get_size (body);
+
+  if (size_bytes < LARGE_BODY_BYTES || !g_variant_is_of_type (body, G_VARIANT_TYPE_TUPLE))
+    return g_variant_is_normal_form (body) ? g_variant_ref (body) : NULL;
+  g_auto (GVariantBuilder) members = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_TUPLE);
+  for (gsize i = 0; i < g_variant_n_children (body); i++)
+    {
+      g_autoptr (GVariant) member = g_variant_get_child_value (body, i);
+
+      if (g_variant_is_of_type (member, G_VARIANT_TYPE_BYTESTRING))
+        {
+          g_autoptr (GBytes) bytes = g_variant_get_data_as_bytes (member);
+
+          g_variant_builder_add_value (
+              &members, g_variant_new_from_bytes (G_VARIANT_TYPE_BYTESTRING, bytes, TRUE));
+        }
+      else if (g_variant_is_normal_form (member))
+        g_variant_builder_add_value (&members, member);
+      else
+        return NULL;
+    }
+  g_autoptr (GVariant) copy = g_variant_ref_sink (g_variant_builder_end (&members));
+  return g_variant_get_size (copy) == size_bytes
+                 && memcmp (g_variant_get_data (copy), g_variant_get_data (body), size_bytes) == 0
+             ? g_steal_pointer (&copy)
+             : NULL;
 }
 
 /**
@@ -98,8 +135,9 @@ inf_wire_decode (GBytes *bytes, guint8 kind, const GVariantType *type, gsize max
       return NULL;
     }
 
-  g_autoptr (GVariant) body = open_body (data, size, type, FALSE);
-  if (!g_variant_is_normal_form (body))
+  g_autoptr (GVariant) untrusted = open_body (data, size, type, FALSE);
+  g_autoptr (GVariant) body = validate (untrusted);
+  if (!body)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "message of kind %u is not a well-formed %.*s", kind,

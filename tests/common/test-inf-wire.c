@@ -100,6 +100,36 @@ test_survives_damage (void)
   damage (plain);
 }
 
+/* Large tuples take a shortcut, which must agree with GLib about every change to their framing. */
+static void
+test_checks_large_tuples_like_glib (void)
+{
+  static const guint8 filler[20000];
+  const char *words[] = { "a", "bc", NULL };
+  const GVariantType *type = G_VARIANT_TYPE ("(ysuayayas)");
+  g_autoptr (GBytes) bytes = inf_wire_encode (
+      KIND, g_variant_new ("(ysu@ay^ay^as)", 1, "x", 5,
+                           inf_wire_variant_from_data (filler, sizeof filler), "end", words));
+  gsize size = g_bytes_get_size (bytes);
+  guint n_accepted = 0, n_refused = 0;
+
+  for (gsize bit = 3 * 8; bit < size * 8; bit += bit == 32 * 8 ? (sizeof filler - 32) * 8 : 1)
+    {
+      guint8 *data = g_memdup2 (g_bytes_get_data (bytes, NULL), size);
+
+      data[bit / 8] ^= (guint8)(1u << (bit % 8));
+      g_autoptr (GBytes) flipped = g_bytes_new_take (data, size);
+      g_autoptr (GBytes) aligned = g_bytes_new (data + 3, size - 3);
+      g_autoptr (GVariant) expected = g_variant_new_from_bytes (type, aligned, FALSE);
+      g_autoptr (GVariant) body = inf_wire_decode (flipped, KIND, type, size, NULL);
+
+      g_assert_cmpint (body != NULL, ==, g_variant_is_normal_form (expected));
+      *(body ? &n_accepted : &n_refused) += 1;
+    }
+  g_assert_cmpuint (n_accepted, >, 0);
+  g_assert_cmpuint (n_refused, >, 0);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -108,5 +138,6 @@ main (int argc, char **argv)
   g_test_add_func ("/wire/refuses-an-unknown-version", test_refuses_an_unknown_version);
   g_test_add_func ("/wire/refuses-other-kind-and-size", test_refuses_other_kind_and_size);
   g_test_add_func ("/wire/survives-damage", test_survives_damage);
+  g_test_add_func ("/wire/checks-large-tuples-like-glib", test_checks_large_tuples_like_glib);
   return g_test_run ();
 }
