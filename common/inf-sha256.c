@@ -128,11 +128,15 @@ inf_sha256_of_data (const void *data, gsize size_bytes, guint8 ret_digest[INF_SH
 char *
 inf_sha256_to_hex (const guint8 digest[INF_SHA256_SIZE_BYTES])
 {
-  GString *text = g_string_sized_new (2 * INF_SHA256_SIZE_BYTES + 1);
+  static const char digits[] = "0123456789abcdef";
+  char *text = g_malloc0 (2 * INF_SHA256_SIZE_BYTES + 1);
 
   for (guint i = 0; i < INF_SHA256_SIZE_BYTES; i++)
-    g_string_append_printf (text, "%02x", digest[i]);
-  return g_string_free (text, FALSE);
+    {
+      text[2 * i] = digits[digest[i] >> 4];
+      text[2 * i + 1] = digits[digest[i] & 15];
+    }
+  return text;
 }
 
 /**
