@@ -12,7 +12,11 @@
  *
  * Chunks are requested rarest first (Cohen 2003, "Incentives build robustness in BitTorrent",
  * section 2.4). Each leecher with one of the seeder's eight upload slots starts with a different
- * eighth of the chunks, so the seeder uploads about one copy in total. */
+ * eighth of the chunks, so the seeder uploads about one copy in total.
+ *
+ * The leechers finish their shares at about the same time, before they hear of each other's last
+ * chunks. Requesting those from the seeder would cost it several more copies of a small object, so
+ * they wait for their neighbors first. */
 
 /* Requests are pipelined to keep a source busy for this long, within the limits below. A deeper
  * pipeline would delay rare chunks. */
@@ -23,6 +27,7 @@
 #define OVERDUE_FACTOR 4
 #define MIN_OVERDUE_US G_USEC_PER_SEC
 #define MAX_CANDIDATES 256
+#define MAX_SMALL_CHUNKS (4 * INF_UPLOAD_SLOTS)
 
 typedef struct
 {
@@ -58,6 +63,7 @@ struct _InfSwarmPlan
    * moves this time forward by one second, but not past the current time. Chunks from a seeder
    * at which this node has no upload slot do not count. */
   gint64 supplied_until_us;
+  gint64 arrived_us; /* when the last chunk arrived, or the download started */
 };
 
 static void
@@ -89,7 +95,7 @@ inf_swarm_plan_new (guint64 size_bytes, const guint8 *is_present, guint32 seed, 
       = is_present ? g_memdup2 (is_present, plan->n_chunks) : g_malloc0 (plan->n_chunks);
   plan->sources = g_ptr_array_new_with_free_func (source_free);
   plan->random = g_rand_new_with_seed (seed);
-  plan->supplied_until_us = now_us;
+  plan->supplied_until_us = plan->arrived_us = now_us;
   for (guint i = 0; i < plan->n_chunks; i++)
     plan->present_bytes += plan->is_present[i] ? inf_chunk_get_size (size_bytes, i) : 0;
   return plan;
@@ -217,6 +223,7 @@ inf_swarm_plan_arrived (InfSwarmPlan *plan, InfSwarmSource *source, gint64 now_u
   if (plan->is_present[index])
     return FALSE;
   plan->is_present[index] = TRUE;
+  plan->arrived_us = now_us;
   plan->present_bytes += inf_chunk_get_size (plan->size_bytes, index);
   if (!is_choked (source))
     plan->supplied_until_us
@@ -248,6 +255,23 @@ find_own_share (const InfSwarmPlan *plan, InfSwarmSource *seeder, gboolean is_al
         && is_unrequested (plan, seeder->cursor) && plan->chunks[seeder->cursor].n_neighbors == 0)
       {
         *ret_index = seeder->cursor;
+        return TRUE;
+      }
+  return FALSE;
+}
+
+/* Finds a chunk of a small object to request from its only seeder. The object is divided among this
+ * node and its neighbors. */
+static gboolean
+find_small_share (const InfSwarmPlan *plan, const InfSwarmSource *seeder, guint n_neighbors,
+                  guint *ret_index)
+{
+  guint n_shares = MIN (n_neighbors + 1, INF_UPLOAD_SLOTS);
+
+  for (guint index = seeder->position % n_shares; index < plan->n_chunks; index += n_shares)
+    if (is_unrequested (plan, index) && plan->chunks[index].n_neighbors == 0)
+      {
+        *ret_index = index;
         return TRUE;
       }
   return FALSE;
@@ -298,6 +322,14 @@ find_overdue (const InfSwarmPlan *plan, const InfSwarmSource *idle, gint64 now_u
   return FALSE;
 }
 
+/* Neighbors count as stalled once no chunk has arrived for as long as one from @seeder takes. */
+static gboolean
+should_wait_for_neighbors (const InfSwarmPlan *plan, const InfSwarmSource *seeder, gint64 now_us)
+{
+  return inf_swarm_source_is_busy (seeder)
+         || now_us - plan->arrived_us < (seeder->chunk_us ? seeder->chunk_us : MIN_OVERDUE_US);
+}
+
 /**
  * inf_swarm_plan_next:
  * @ret_index: (out): the chunk to request
@@ -321,6 +353,8 @@ inf_swarm_plan_next (InfSwarmPlan *plan, gint64 now_us, guint *ret_index)
     }
   gboolean is_starved = n_choked == plan->sources->len
                         || now_us - plan->supplied_until_us >= INF_SWARM_STARVATION_US;
+  gboolean spares_seeder = plan->n_chunks <= MAX_SMALL_CHUNKS && !is_starved && n_neighbors > 0
+                           && n_neighbors + 1 == plan->sources->len;
   for (guint i = 0; i < plan->sources->len; i++)
     {
       InfSwarmSource *source = plan->sources->pdata[i];
@@ -329,9 +363,13 @@ inf_swarm_plan_next (InfSwarmPlan *plan, gint64 now_us, guint *ret_index)
       if (!wants_more_work (source)
           || (!is_starved && (is_choked (source) || (is_idle && n_busy >= INF_SWARM_MAX_SOURCES))))
         continue;
-      gboolean is_found = (!source->has && find_own_share (plan, source, n_neighbors == 0, &index))
-                          || find_rarest (plan, source, &index)
-                          || (is_idle && find_overdue (plan, source, now_us, &index));
+      gboolean is_found;
+      if (spares_seeder && !source->has && should_wait_for_neighbors (plan, source, now_us))
+        is_found = find_small_share (plan, source, n_neighbors, &index);
+      else
+        is_found = (!source->has && find_own_share (plan, source, n_neighbors == 0, &index))
+                   || find_rarest (plan, source, &index)
+                   || (is_idle && find_overdue (plan, source, now_us, &index));
       if (!is_found)
         continue;
       if (is_idle)

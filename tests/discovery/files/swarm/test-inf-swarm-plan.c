@@ -70,6 +70,29 @@ test_choked_leecher_uses_seeder_when_starved (void)
   assert_requests (plan, INF_SWARM_STARVATION_US, oak, 2);
 }
 
+static void
+test_small_object_is_divided_among_neighbors (void)
+{
+  const gint64 chunk_us = 300 * 1000;
+  g_autoptr (InfSwarmPlan) plan = inf_swarm_plan_new (4 * INF_CHUNK_BYTES, NULL, 1, 0);
+  InfSwarmSource *seeder = inf_swarm_plan_add_source (plan, TRUE, oak);
+  InfSwarmSource *neighbor = inf_swarm_plan_add_source (plan, FALSE, elm);
+
+  inf_swarm_source_set_position (seeder, 1);
+  assert_requests (plan, 0, oak, 1);
+  inf_swarm_plan_arrived (plan, seeder, chunk_us);
+  assert_requests (plan, chunk_us, oak, 3);
+  inf_swarm_plan_arrived (plan, seeder, 2 * chunk_us);
+  assert_requests (plan, 2 * chunk_us, NULL, 0);
+
+  inf_swarm_plan_have (plan, neighbor, 0);
+  assert_requests (plan, 2 * chunk_us, elm, 0);
+  inf_swarm_plan_arrived (plan, neighbor, 3 * chunk_us);
+  /* The neighbor never gets the rest of its share. */
+  assert_requests (plan, 4 * chunk_us - 1, NULL, 0);
+  assert_requests (plan, 4 * chunk_us, oak, 2);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -81,5 +104,7 @@ main (int argc, char **argv)
                    test_reassigns_chunks_of_lost_source);
   g_test_add_func ("/swarm-plan/choked-leecher-uses-seeder-when-starved",
                    test_choked_leecher_uses_seeder_when_starved);
+  g_test_add_func ("/swarm-plan/small-object-is-divided-among-neighbors",
+                   test_small_object_is_divided_among_neighbors);
   return g_test_run ();
 }
