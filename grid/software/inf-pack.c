@@ -61,6 +61,14 @@ inf_pack_split (const InfManifest *manifest, const GArray *indexes)
       if (pack_bytes >= INF_PACK_MIN_CONTENT_BYTES)
         pack = NULL;
     }
+  /* A small last pack would not be shared, so the submitter would send it to every host. */
+  GArray *previous = packs->len > 1 ? packs->pdata[packs->len - 2] : NULL;
+  if (pack && previous && pack_bytes < INF_PACK_MIN_CONTENT_BYTES
+      && previous->len + pack->len <= INF_PACK_MAX_FILES)
+    {
+      g_array_append_vals (previous, pack->data, pack->len);
+      g_ptr_array_remove_index (packs, packs->len - 1);
+    }
   return packs;
 }
 

@@ -10,8 +10,8 @@
  * Each `indexes` argument is an array of guint32: positions of files in the manifest's entries. */
 
 #define INF_PACK_MAX_FILES 16384
-/* inf_pack_split() puts at least this much content into a pack, unless it is the last one or has
- * %INF_PACK_MAX_FILES files. Compressed, that is normally enough for the swarm. */
+/* inf_pack_split() puts at least this much content into a pack, unless it is the only one or
+ * %INF_PACK_MAX_FILES forbids it. Compressed, that is normally enough for the swarm. */
 #define INF_PACK_MIN_CONTENT_BYTES (24 * 1024 * 1024)
 #define INF_PROOF_NONCE_BYTES 32
 

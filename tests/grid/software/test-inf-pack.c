@@ -39,9 +39,10 @@ assert_split (const char *pattern, const char *expected)
 static void
 test_similar_hosts_share_packs (void)
 {
-  assert_split ("xxxxxxxxxxxxxx", "0-3 4-7 8-11 12-13");
-  assert_split (".xxxxxxxxxxxxx", "1-3 4-7 8-11 12-13");
-  assert_split ("...xxxxxxxxxxx", "3-7 8-11 12-13");
+  assert_split ("xxxxxxxxxxxxxx", "0-3 4-7 8-13");
+  assert_split (".xxxxxxxxxxxxx", "1-3 4-7 8-13");
+  assert_split ("...xxxxxxxxxxx", "3-7 8-13");
+  assert_split ("xxxxxxxxxxx", "0-3 4-7 8-10");
   assert_split ("x....x.......x", "0-13");
   assert_split ("....", "");
 }
