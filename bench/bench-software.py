@@ -86,18 +86,17 @@ def list_downloaded(host_root):
 
 
 def measure_first_run(options):
-    """rsync writes to the file system of the host's cache, and gets its list of files for free."""
+    """rsync gets its list of files for free, and makes neither links nor duplicates."""
     new_node, hashed, copies, files = [], [], [], []
     for _ in range(options.rounds):
         with LabGrid(options.build_dir, 2, bare=True) as lab, openssh.Servers(lab, [SUBMITTER]) as servers:
             host = lab.hosts[1]
-            root = pathlib.Path(f"/proc/{lab.pids[host]}/root")
             new_node.append(time_job(lab, "-n", "1", *EMPTY_LAMMPS))
-            files = files or list_downloaded(root)
+            files = files or list_downloaded(pathlib.Path(f"/proc/{lab.pids[host]}/root"))
             # A bare host has no rsync, so only its network is used.
             copies.append(time_command(
                 [*lab.enter(host, "--net"), "rsync", "-a", "--files-from=-", "-e", f"ssh -F {servers.client_config}",
-                 f"{lab.addresses[SUBMITTER]}:/", f"{root}{HOME}/copy"], "\n".join(files)))
+                 f"{lab.addresses[SUBMITTER]}:/", f"{lab.directory}/copy"], "\n".join(files)))
             clear_caches(lab)
             hashed.append(time_job(lab, "-n", "1", *EMPTY_LAMMPS))
     rsync = f"rsync -a of {len(files):,} files, {sum(os.path.getsize('/' + path) for path in files) >> 20} MiB"
@@ -158,7 +157,8 @@ def measure_repeated_run(options):
     with contextlib.ExitStack() as cleanup:
         prefix = find_conda_prefix(options, cleanup)
         bare = cleanup.enter_context(LabGrid(options.build_dir, 3, bare=True))
-        full = cleanup.enter_context(LabGrid(options.build_dir, 3, name=f"{bare.name}-full"))
+        full = cleanup.enter_context(LabGrid(options.build_dir, 3, name=f"{bare.name}-full",
+                                             policy=["--offers", "lmp,conda-python"]))
         for lab in bare, full:
             shutil.copy(MELT, lab.directory)
         job = ["--nodes", "2", "--input", MELT.name, "lmp", "-in", MELT.name]
