@@ -135,7 +135,8 @@ test('grid-software', software_test,
     'named_package', 'wrong_architecture', 'paths', 'https', 'cache'],
   suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs)
 test('grid-software-large', software_test,
-  args: [meson.project_build_root(), 'lammps', 'fortran_with_lapack', 'python_with_numpy', 'r_with_rmpi', 'conda', 'images'],
+  args: [meson.project_build_root(), 'lammps', 'fortran_with_lapack', 'python_with_numpy', 'python_user_site',
+    'r_user_library', 'r_with_rmpi', 'conda', 'images'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
 test('grid-software-transfer', find_program('test-software-transfer.py'), args: meson.project_build_root(),
