@@ -103,7 +103,7 @@ test_node_refuses (void)
       "-1)/api/jobs; }\n"
       "printf '{\"program\": \"%s/batch\"}' $PWD | post json\n"
       "printf '[Infinity Job]\\nVersion=1\\nProgram=bash\\nArguments=batch;\\n"
-      "[Input 1]\\nPath=%s/batch\\n' $PWD | post x-infinity-job",
+      "WorkingDirectory=%s\\n[Input 1]\\nPath=%s/batch\\n' $PWD $PWD | post x-infinity-job",
       "*infinity run -n 2 * 400\n*infinity run -n 2 * 400\n");
 }
 

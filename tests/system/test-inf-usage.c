@@ -48,10 +48,8 @@ test_several_programs (void)
   grid_assert_prints (grid, "infinity run -q --env A=a -n 1 ./master x : -n 2 ./worker y | sort",
                       "0 master a x\n1 worker a y\n2 worker a y\n");
   grid_assert_prints (grid, "infinity run -q -- ./master --x : '$b  c'", "0 master --x : $b  c\n");
-  grid_assert_prints (grid, "infinity run -q -np 1 ./master -np : -np 1 /usr/bin/env echo 1 | sort",
+  grid_assert_prints (grid, "infinity run -q -np 1 ./master -np : -np 1 echo 1 | sort",
                       "0 master -np\n1\n");
-  grid_assert_prints (grid, "infinity run -n 1 ./master : -n 1 echo",
-                      "*write '/usr/bin/env echo'*");
   grid_assert_prints (grid, "infinity run ./master worker", "*'worker' is not sent*");
   grid_assert_prints (grid, "infinity run ./master a : b", "*write '--' before the program*");
 }
