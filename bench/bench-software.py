@@ -27,7 +27,6 @@ CONDA_PACKAGES = ["python=3.12", "openmpi>=5", "mpi4py", "numpy", "scipy"]
 CONDA_MIN_FILES = 10_000
 MEMORY_FILES = 30_000
 SWARM_HOSTS = 8
-SWARM_MBIT = 200
 CLEAR_TIMEOUT_S = 60
 WARM_UPS = 2
 # Short jobs vary by more than the differences that are measured.
@@ -104,7 +103,7 @@ def measure_first_run(options):
     yield ratio_row("first run of LAMMPS, warm hash cache; the same", hashed, copies, "<= 3")
 
 
-def measure_swarm(options):
+def measure_swarm(mbit, options):
     """The submitter's hash cache is warm, because hashing would add the same time to both sides."""
     with LabGrid(options.build_dir, 1 + SWARM_HOSTS, bare=True) as lab:
         def time_first_run(n_hosts):
@@ -113,9 +112,9 @@ def measure_swarm(options):
 
         time_first_run(1)
         for host in lab.hosts:
-            lab_grid.run([lab.infinity, "lab", "rate", "--name", lab.name, host, str(SWARM_MBIT)])
+            lab_grid.run([lab.infinity, "lab", "rate", "--name", lab.name, host, str(mbit)])
         times = alternate(options.rounds, lambda: time_first_run(SWARM_HOSTS), lambda: time_first_run(1))
-    yield ratio_row(f"first run of LAMMPS on {SWARM_HOSTS} hosts at {SWARM_MBIT} Mbit/s; on one", *times, "<= 2.5")
+    yield ratio_row(f"first run of LAMMPS on {SWARM_HOSTS} hosts at {mbit} Mbit/s; on one", *times, "<= 2.5")
 
 
 def compare_repeated_runs(what, rounds, sent, installed):
@@ -146,6 +145,7 @@ def compare_conda(rounds, prefix, bare, full):
     for host in full.hosts[1:]:
         full.on(host, "sh", "-ec", 'mount -t tmpfs -o mode=755 none /usr/local; cd /usr/local; mkdir bin conda; '
                 'mount --bind "$0" conda; ln -s ../conda/bin/python3 bin/conda-python', prefix)
+        full.on(host, full.infinity, "host", "set", "--offers", "conda-python")
     script = ["-c", "import numpy, scipy.linalg, sys; assert scipy.__file__.startswith(sys.argv[1])"]
     return compare_repeated_runs(
         f"conda with {n_files:,} files", rounds,
@@ -157,8 +157,7 @@ def measure_repeated_run(options):
     with contextlib.ExitStack() as cleanup:
         prefix = find_conda_prefix(options, cleanup)
         bare = cleanup.enter_context(LabGrid(options.build_dir, 3, bare=True))
-        full = cleanup.enter_context(LabGrid(options.build_dir, 3, name=f"{bare.name}-full",
-                                             policy=["--offers", "lmp,conda-python"]))
+        full = cleanup.enter_context(LabGrid(options.build_dir, 3, name=f"{bare.name}-full", policy=["--offers", "lmp"]))
         for lab in bare, full:
             shutil.copy(MELT, lab.directory)
         job = ["--nodes", "2", "--input", MELT.name, "lmp", "-in", MELT.name]
@@ -214,7 +213,10 @@ def measure_memory(options):
 
 
 def main():
-    parts = {"repeated-run": measure_repeated_run, "first-run": measure_first_run, "swarm": measure_swarm,
+    # Nine nodes at 200 Mbit/s saturate two cores. The slow swarm measures the protocol rather than
+    # the CPU.
+    parts = {"repeated-run": measure_repeated_run, "first-run": measure_first_run,
+             "swarm": functools.partial(measure_swarm, 200), "slow-swarm": functools.partial(measure_swarm, 50),
              "short-jobs": measure_short_jobs, "memory": measure_memory}
     parser = rows.parser(__doc__)
     parser.add_argument("--only", choices=parts, help="run only this part")
