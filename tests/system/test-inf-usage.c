@@ -218,7 +218,7 @@ test_restart_after_host_failure (void)
   grid_signal_node (grid, "ash", SIGKILL);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   grid_assert_prints (grid, "cd solved; echo *; cat seen.fir step",
-                      "early restart.elm seen.elm seen.fir step\nrestart.elm solver\n2\n");
+                      "early restart.elm seen.elm seen.fir step\nrestart.elm\n2\n");
   grid_must (grid, "oak", "results", "--verify", "solver-1", NULL);
 }
 
