@@ -448,7 +448,8 @@ has_transfer (gpointer user_data)
 static void
 start_staging (InfFakeNode *fake)
 {
-  inf_fake_node_set_state (fake, "staging", "'progress-text': <'files to elm: 100 MB of 800 MB, 9 MB/s'>");
+  inf_fake_node_set_state (fake, "staging",
+                           "'progress-text': <'files to elm: 100 MB of 800 MB, 9 MB/s'>");
 }
 
 static void
