@@ -174,6 +174,15 @@ end_command (Lexer *lexer, GArray *words, gboolean is_data)
   g_array_set_size (words, 0);
 }
 
+static void
+end_function_header (Lexer *lexer, GArray *words)
+{
+  if (words->len > 0 && lexer->funcs->function)
+    lexer->funcs->function (g_array_index (words, InfShellWord, words->len - 1).text,
+                            lexer->user_data);
+  g_array_set_size (words, 0);
+}
+
 /* Reads commands up to and including the character @end.
  *
  * @is_data: %TRUE if the words are the elements of a shell array, and must not be reported as
@@ -201,7 +210,7 @@ read_list (Lexer *lexer, char end, gboolean is_data)
       else if (skip (lexer, "(("))
         skip_brackets (lexer, '(', ')', 2);
       else if (skip (lexer, "()"))
-        g_array_set_size (words, 0);
+        end_function_header (lexer, words);
       else if (skip (lexer, "("))
         read_list (lexer, ')', is_array);
       else if (strchr ("\n;|)", *lexer->at) || (*lexer->at == '&' && lexer->at[1] != '>'))

@@ -18,11 +18,13 @@ typedef struct
  * @command: called for each simple command, which has at least one word. Reserved words such as
  *   "then" and redirections are among the words
  * @comment: called for each comment that starts a line, including its "#"
+ * @function: (nullable): called for each definition of the form `name ()`
  */
 typedef struct
 {
   void (*command) (const InfShellWord *words, guint n_words, gpointer user_data);
   void (*comment) (const char *line, gpointer user_data);
+  void (*function) (const char *name, gpointer user_data);
 } InfShellFuncs;
 
 void inf_shell_lex (const char *script, const InfShellFuncs *funcs, gpointer user_data);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #define MAX_WARNINGS 10
+#define MAX_NAMED_COMMANDS 5
 
 /* A directory whose contents have yet to be included. */
 typedef struct
@@ -681,6 +682,74 @@ inf_closure_warn_if_unsent (InfClosure *self, const char *path)
       && !inf_file_is_below_path (file, "/etc"))
     warn (self, "a script uses '%s', which is not sent; if the job needs it, add it with --input",
           path);
+}
+
+/* Returns: (nullable): the first executable @name in @dirs; with @only_sent, the job's first one */
+static InfFile *
+find_command (InfClosure *self, GPtrArray *dirs, const char *name, gboolean only_sent)
+{
+  for (guint i = 0; i < dirs->len; i++)
+    {
+      InfFile *entry = inf_file_tree_get_child (self->tree, dirs->pdata[i], name);
+      InfFile *file = entry ? inf_file_tree_resolve (self->tree, entry->parent, name, NULL) : NULL;
+
+      if (file && S_ISREG (file->mode) && (file->mode & 0111)
+          && (!only_sent || entry->part || inf_job_places_is_input (self->places, entry)))
+        return file;
+    }
+  return NULL;
+}
+
+/**
+ * inf_closure_warn_if_commands_differ:
+ * @search_path: (nullable): the user's `PATH`
+ *
+ * Warns about commands that are not sent, if the job would find another one of the same name. Call
+ * this after inf_closure_finish().
+ */
+void
+inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path)
+{
+  g_auto (GStrv) paths = g_strsplit (search_path ? search_path : "", ":", -1);
+  g_autoptr (GPtrArray) dirs = g_ptr_array_new ();
+
+  for (char **path = paths; *path; path++)
+    {
+      InfFile *dir = inf_file_tree_resolve (self->tree, self->places->working_dir,
+                                            **path ? *path : ".", NULL);
+
+      if (dir && S_ISDIR (dir->mode) && !g_ptr_array_find (dirs, dir, NULL))
+        g_ptr_array_add (dirs, dir);
+    }
+  for (guint i = 0; i + 1 < dirs->len; i++)
+    {
+      InfFile *dir = dirs->pdata[i];
+      g_autoptr (GString) names = g_string_new (NULL);
+      guint n_names = 0;
+
+      /* These are large, and their commands are not the user's choice. */
+      if (g_strv_contains ((const char *const[]){ "/usr/bin", "/usr/sbin", "/bin", "/sbin", NULL },
+                           dir->path))
+        continue;
+      g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, dir);
+      for (guint j = 0; j < children->len; j++)
+        {
+          const InfFile *child = children->pdata[j];
+          InfFile *sent = child->part ? NULL : find_command (self, dirs, child->name, TRUE);
+          InfFile *own = sent ? find_command (self, dirs, child->name, FALSE) : NULL;
+
+          if (own != sent && own == inf_file_tree_resolve (self->tree, dir, child->name, NULL)
+              && n_names++ < MAX_NAMED_COMMANDS)
+            g_string_append_printf (names, "%s%s", names->len > 0 ? ", " : "", child->name);
+        }
+      if (n_names > MAX_NAMED_COMMANDS)
+        g_string_append_printf (names, " and %u more", n_names - MAX_NAMED_COMMANDS);
+      if (n_names > 0)
+        warn (self,
+              "the job gets another version of %s than the one in '%s'; if it needs yours, add it "
+              "with --with",
+              names->str, dir->path);
+    }
 }
 
 /* Returns: (transfer none) (nullable): the first Open MPI library that the job is known to load */

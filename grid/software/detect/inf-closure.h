@@ -43,6 +43,7 @@ void inf_closure_add_environment (InfClosure *self, const char *path);
 gboolean inf_closure_has_path (InfClosure *self, const char *path);
 gboolean inf_closure_finish (InfClosure *self, GError **error);
 void inf_closure_warn_if_unsent (InfClosure *self, const char *path);
+void inf_closure_warn_if_commands_differ (InfClosure *self, const char *search_path);
 
 InfFile *inf_closure_get_open_mpi (InfClosure *self);
 InfFile *inf_closure_get_mpich (InfClosure *self);

@@ -18,6 +18,7 @@ typedef struct
   InfScanContext context;
   const char *path;        /* $0; NULL for `sh -c` */
   const char *const *args; /* $@ */
+  GHashTable *functions;   /* their names, which hide commands */
   guint source_depth;
 } Shell;
 
@@ -238,7 +239,8 @@ scan_simple_command (Shell *shell, char **assignments, char **argv, const char *
       do
         argv++;
       while (*argv && **argv == '-');
-      inf_scan_command (shell->scan, &context, (const char *const *)argv);
+      if (*argv && !g_hash_table_contains (shell->functions, *argv))
+        inf_scan_command (shell->scan, &context, (const char *const *)argv);
     }
 }
 
@@ -252,11 +254,12 @@ on_command (const InfShellWord *words, guint n_words, gpointer user_data)
     return;
   g_auto (GStrv) expanded = expand_words (shell, words, n_words, &stdin_path);
   char **first = expanded;
+  gboolean skips_functions = FALSE;
 
   if (*first && first[1] && g_str_equal (*first, "function"))
     first += 2;
-  while (*first && (g_strv_contains (prefixes, *first) || **first == '-'))
-    first++;
+  for (; *first && (g_strv_contains (prefixes, *first) || **first == '-'); first++)
+    skips_functions |= g_str_equal (*first, "command") || g_str_equal (*first, "exec");
   char **argv = first;
   while (*argv && inf_environment_is_variable (*argv))
     argv++;
@@ -271,7 +274,8 @@ on_command (const InfShellWord *words, guint n_words, gpointer user_data)
     change_directory (shell, argv[1]);
   else if ((g_str_equal (*argv, ".") || g_str_equal (*argv, "source")) && argv[1])
     source_file (shell, argv[1]);
-  else if (!g_strv_contains (builtins, *argv))
+  else if (!g_strv_contains (builtins, *argv)
+           && (skips_functions || !g_hash_table_contains (shell->functions, *argv)))
     scan_simple_command (shell, first, argv, stdin_path);
 }
 
@@ -280,7 +284,32 @@ on_comment (const char *line, gpointer user_data)
 {
 }
 
-static const InfShellFuncs funcs = { on_command, on_comment };
+static void
+on_function (const char *name, gpointer user_data)
+{
+  Shell *shell = user_data;
+
+  if (inf_scan_step (shell->scan))
+    g_hash_table_add (shell->functions, g_strdup (name));
+}
+
+static void
+find_function_keyword (const InfShellWord *words, guint n_words, gpointer user_data)
+{
+  if (n_words > 1 && g_str_equal (words[0].source, "function"))
+    on_function (words[1].text, user_data);
+}
+
+/* Definitions are read first, because a function can call one that is defined below it. */
+static void
+scan_text (Shell *shell, const char *text)
+{
+  static const InfShellFuncs definitions = { find_function_keyword, on_comment, on_function };
+  static const InfShellFuncs commands = { on_command, on_comment };
+
+  inf_shell_lex (text, &definitions, shell);
+  inf_shell_lex (text, &commands, shell);
+}
 
 static void
 scan_file (Shell *shell, const char *path)
@@ -294,7 +323,7 @@ scan_file (Shell *shell, const char *path)
   if (!text)
     return;
   shell->scan->read_bytes += strlen (text);
-  inf_shell_lex (text, &funcs, shell);
+  scan_text (shell, text);
 }
 
 void
@@ -302,7 +331,8 @@ inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interp
                 const char *const *args)
 {
   gboolean has_command = FALSE;
-  Shell shell = { .scan = scan };
+  g_autoptr (GHashTable) functions = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  Shell shell = { .scan = scan, .functions = functions };
 
   for (; *args && (**args == '-' || **args == '+'); args++)
     if ((*args)[1] != '-')
@@ -317,7 +347,7 @@ inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interp
   if (has_command)
     {
       shell.args = args[1] ? args + 2 : args + 1;
-      inf_shell_lex (*args, &funcs, &shell);
+      scan_text (&shell, *args);
     }
   else
     {

@@ -351,6 +351,40 @@ scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, cons
     }
 }
 
+/* Scans the literal commands that the user's Python, R or Perl script passes to system() and the
+ * like. @args: the interpreter's arguments, which contain the script's name or its text */
+static void
+scan_system_calls (InfScan *scan, const InfScanContext *context, const char *const *args)
+{
+  g_autoptr (GRegex) call = g_regex_new (
+      "#.*|(?<![\\w.])(?:os\\.system|os\\.popen|subprocess\\.\\w+|system2?)\\s*\\([\\s[(]*[fr]?"
+      "(?|\"([^\"\\n]+)|'([^'\\n]+))",
+      G_REGEX_RAW, 0, NULL);
+
+  for (gboolean is_file = FALSE; *args && !is_file && !scan->is_untrusted; args++)
+    {
+      g_autofree char *path = g_canonicalize_filename (*args, context->dir);
+      g_autoptr (GMatchInfo) match = NULL;
+
+      is_file = g_file_test (path, G_FILE_TEST_IS_REGULAR);
+      if (is_file && (inf_scan_is_in_system (path) || !inf_scan_visit (scan, "system calls", path)))
+        return;
+      g_autofree char *text
+          = is_file ? inf_source_read (path, INF_SOURCE_MAX_SIZE_BYTES) : g_strdup (*args);
+      if (!text)
+        return;
+      scan->read_bytes += strlen (text);
+      for (g_regex_match (call, text, 0, &match);
+           g_match_info_matches (match) && inf_scan_step (scan); g_match_info_next (match, NULL))
+        {
+          g_autofree char *command = g_match_info_fetch (match, 1);
+
+          if (command && *command)
+            inf_scan_shell (scan, context, "/bin/sh", (const char *const[]){ "-c", command, NULL });
+        }
+    }
+}
+
 static gboolean
 is_users_script (const InfScan *scan, const char *name, const char *path)
 {
@@ -382,6 +416,8 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
     {
       add_interpreter (scan, language, context, path);
       language->scan (scan, context, path, argv + 1);
+      if (language->scan != inf_scan_shell)
+        scan_system_calls (scan, context, argv + 1);
     }
   else if (g_strv_contains (wrappers, name))
     scan_wrapper (scan, context, name, argv + 1);

@@ -415,7 +415,11 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
     return FALSE;
   if (runs_other_code)
     add_library_overrides (search);
-  return inf_closure_finish (search->closure, error);
+  if (!inf_closure_finish (search->closure, error))
+    return FALSE;
+  if (runs_other_code && spec->kind != INF_PROGRAM_BUILTIN)
+    inf_closure_warn_if_commands_differ (search->closure, g_environ_getenv (search->env, "PATH"));
+  return TRUE;
 }
 
 static char **

@@ -129,6 +129,24 @@ test_shell (void)
 }
 
 static void
+test_functions_hide_commands (void)
+{
+  put ("work/lib.sh", "function dc { :; }\n");
+  put ("work/job.sh", ". ./lib.sh\nmain() { jq; time jq; dc; }\njq () { awk 1; }\nmain\n");
+  assert_scan ("opt/bin/sh job.sh", NULL, "awk");
+  assert_scan ("opt/bin/sh -c 'bc() { command bc -l; }; bc'", NULL, "bc");
+}
+
+static void
+test_system_calls (void)
+{
+  put ("work/sim.py", "jq = app.system('jq')  # os.system('jq')\nos.system(f\"bc {x} | awk 1\")\n"
+                      "subprocess.run(\n  ['dc', 'jq'])\n");
+  assert_scan ("opt/bin/python3.9 -u sim.py", NULL, "awk bc dc");
+  assert_scan ("opt/bin/perl -e 'system(\"bc\")'", NULL, "bc");
+}
+
+static void
 test_own_scripts_are_not_software (void)
 {
   put ("private/tool.sh", "awk 1\n");
@@ -392,6 +410,8 @@ main (int argc, char **argv)
   dpkg = inf_dpkg_read ("/var/lib/dpkg");
   g_test_add_func ("/script-scan/shebangs-and-wrappers", test_shebangs_and_wrappers);
   g_test_add_func ("/script-scan/shell", test_shell);
+  g_test_add_func ("/script-scan/functions-hide-commands", test_functions_hide_commands);
+  g_test_add_func ("/script-scan/system-calls", test_system_calls);
   g_test_add_func ("/script-scan/own-scripts-are-not-software", test_own_scripts_are_not_software);
   g_test_add_func ("/script-scan/python-imports", test_python_imports);
   g_test_add_func ("/script-scan/python-user-site", test_python_user_site);

@@ -331,6 +331,27 @@ test_warns_about_unsent_scripts (Fixture *f, gconstpointer data)
   g_assert_nonnull (strstr (f->software->warnings[0], "/home/settings.sh', which is not sent"));
 }
 
+static void
+test_warns_about_overriding_commands (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir home/bin; cd home/bin; cp /bin/true seq; cp seq private; touch sort; "
+            "ln -s /usr/bin/cat cat");
+  set_variable (f, "PATH", "@/home/bin:/usr/bin");
+  find (f, "/bin/sh");
+  assert_sent (f, "!@/home/bin/seq");
+  g_assert_cmpuint (g_strv_length (f->software->warnings), ==, 1);
+  g_assert_nonnull (strstr (f->software->warnings[0], "another version of seq than"));
+
+  set_variable (f, "PATH", "/usr/bin:@/home/bin:/bin");
+  find (f, "/bin/sh");
+  g_assert_null (f->software->warnings[0]);
+
+  set_variable (f, "PATH", "@/home/bin:/usr/bin");
+  set_with (f, "@/home/bin/seq");
+  find (f, "/bin/sh");
+  g_assert_null (f->software->warnings[0]);
+}
+
 /* pip install --user overrides a conda environment, whose own imports are not scanned. */
 static void
 test_sends_overriding_modules (Fixture *f, gconstpointer data)
@@ -485,6 +506,7 @@ main (int argc, char **argv)
     { "/software-finder/sends-overriding-libraries", test_sends_overriding_libraries },
     { "/software-finder/sends-overriding-modules", test_sends_overriding_modules },
     { "/software-finder/warns-about-unsent-scripts", test_warns_about_unsent_scripts },
+    { "/software-finder/warns-about-overriding-commands", test_warns_about_overriding_commands },
     { "/software-finder/never-sends-system-secrets", test_never_sends_system_secrets },
     { "/software-finder/follows-dependencies", test_follows_dependencies },
     { "/software-finder/adds-generated-files", test_adds_generated_files },
