@@ -38,29 +38,48 @@ inf_progress_free (InfProgress *progress)
   g_free (progress);
 }
 
+static char *
+render_cells (const char *label, double fraction, const char *detail, guint n_cells)
+{
+  g_autoptr (GString) line = g_string_new (label);
+
+  if (fraction >= 0 && n_cells > 0)
+    {
+      guint n_full = (guint)(MIN (fraction, 1) * n_cells);
+
+      g_string_append (line, " [");
+      for (guint i = 0; i < n_cells; i++)
+        g_string_append_c (line, i < n_full ? '#' : '.');
+      g_string_append_c (line, ']');
+    }
+  if (fraction >= 0)
+    g_string_append_printf (line, " %3.0f%%", MIN (fraction, 1) * 100);
+  if (*detail)
+    g_string_append_printf (line, "  %s", detail);
+  return inf_text_make_safe (line->str);
+}
+
 /**
  * inf_progress_render_bar:
+ *
+ * Shortens or omits the bar if that lets all of @detail fit.
  *
  * Returns: (transfer full): an escaped status line, at most @width columns wide
  */
 char *
 inf_progress_render_bar (const char *label, double fraction, const char *detail, gsize width)
 {
-  g_autoptr (GString) line = g_string_new (label);
+  static const guint cell_counts[] = { BAR_CELLS, BAR_CELLS / 2, 0 };
 
-  if (fraction >= 0)
+  for (guint i = 0; i < G_N_ELEMENTS (cell_counts); i++)
     {
-      guint n_full = (guint)(MIN (fraction, 1) * BAR_CELLS);
+      g_autofree char *line = render_cells (label, fraction, detail, cell_counts[i]);
 
-      g_string_append (line, " [");
-      for (guint i = 0; i < BAR_CELLS; i++)
-        g_string_append_c (line, i < n_full ? '#' : '.');
-      g_string_append_printf (line, "] %3.0f%%", MIN (fraction, 1) * 100);
+      if (inf_text_get_width (line) <= width)
+        return g_steal_pointer (&line);
     }
-  if (*detail)
-    g_string_append_printf (line, "  %s", detail);
-  g_autofree char *safe = inf_text_make_safe (line->str);
-  return inf_text_fit (safe, MAX (width, 1));
+  g_autofree char *line = render_cells (label, fraction, detail, BAR_CELLS / 2);
+  return inf_text_fit (line, MAX (width, 1));
 }
 
 /**

@@ -426,7 +426,7 @@ test_terminal_gets_a_bar (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) run = NULL;
 
   fixture->fake->on_submitted = start_running;
-  run = inf_cli_run_start_on_terminal (fixture->dir, 60, data, arguments);
+  run = inf_cli_run_start_on_terminal (fixture->dir, 80, data, arguments);
   inf_cli_run_wait_for (run, has_output, run);
   inf_cli_run_wait_for (run, has_bar, run);
   inf_fake_node_set_state (fixture->fake, "done", "");
