@@ -308,16 +308,31 @@ is_possible (GVariant *plan)
   return possible;
 }
 
+/* Only Preview reads an image, whose architecture limits the hosts. */
+static GVariant *
+fetch_plan (InfClient *client, GVariant *spec, GError **error)
+{
+  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
+  g_autoptr (GVariant) preview = NULL;
+  GVariant *plan = NULL;
+
+  if (!jobs
+      || (g_variant_lookup (spec, "image", "&s", NULL)
+          && !(preview = inf_job_preview_fetch (client, spec, error))))
+    return NULL;
+  if (!preview || !g_variant_lookup (preview, "plan", "@a{sv}", &plan))
+    inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error);
+  return plan;
+}
+
 /* Returns the job's plan. Fails if the job cannot run now and is not allowed to wait for hosts. */
 static GVariant *
 check_plan (InfClient *client, GVariant *spec, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
-  g_autoptr (GVariant) plan = NULL;
+  g_autoptr (GVariant) plan = fetch_plan (client, spec, error);
   gboolean may_wait = FALSE;
 
-  if (!jobs || !inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error)
-      || !warn_of_unknown_excluded (client, spec, error))
+  if (!plan || !warn_of_unknown_excluded (client, spec, error))
     return NULL;
   g_variant_lookup (spec, "wait-for-hosts", "b", &may_wait);
   if (!is_possible (plan) && !may_wait)
@@ -347,13 +362,10 @@ fail_submission (GVariant *spec, GError **error)
 static int
 run_dry (InfClient *client, GVariant *spec, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
-  g_autoptr (GVariant) plan = NULL;
+  g_autoptr (GVariant) plan = fetch_plan (client, spec, error);
 
-  return jobs && inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error)
-                 && inf_job_preview_print (client, spec, plan, error)
-             ? INF_EXIT_SUCCESS
-             : fail_submission (spec, error);
+  return plan && inf_job_preview_print (client, spec, plan, error) ? INF_EXIT_SUCCESS
+                                                                   : fail_submission (spec, error);
 }
 
 static InfJobWatchFlags
@@ -414,7 +426,7 @@ run_run (char **arguments, GError **error)
     return run_dry (client, spec, error);
   if ((task && !connect_task_input (task, &spec, &reads_input, error))
       || !(plan = check_plan (client, spec, error)))
-    return INF_EXIT_FAILURE;
+    return fail_submission (spec, error);
   watch = inf_job_watch_new (client, choose_flags (task != NULL, !is_possible (plan)), error);
   input = reads_input ? inf_run_input_new () : NULL;
   if (!watch
@@ -444,7 +456,7 @@ run_submit (char **arguments, GError **error)
   jobs = inf_client_get_jobs (client, error);
   if (!jobs || !check_submit_input (task, spec, error)
       || !(plan = check_plan (client, spec, error)))
-    return INF_EXIT_FAILURE;
+    return fail_submission (spec, error);
   g_autoptr (GVariant) reply
       = inf_copy_call (client, jobs, "Submit", g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
                        !inf_list_options.is_quiet && inf_terminal_is_stderr (), error);

@@ -65,20 +65,34 @@ preview_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellabl
     g_task_return_error (task, error);
 }
 
+/* Returns: (transfer floating): @value with the plan, which needs the software's architecture */
+static GVariant *
+add_plan (InfNode *node, InfJobSpec *spec, GVariant *value)
+{
+  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (value);
+
+  g_clear_pointer (&spec->software, g_variant_unref);
+  spec->software = g_variant_lookup_value (value, "software", G_VARIANT_TYPE_VARDICT);
+  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (node), spec);
+  g_variant_dict_insert_value (&dict, "plan", inf_view_describe_plan (plan, spec));
+  return g_variant_dict_end (&dict);
+}
+
 static void
 on_previewed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autofree Preview *preview = user_data;
   g_autoptr (InfNode) node = preview->node;
+  g_autoptr (InfJobSpec) spec = preview->spec;
   GError *error = NULL;
   g_autoptr (GVariant) value = g_task_propagate_pointer (G_TASK (result), &error);
 
   g_signal_handler_disconnect (g_dbus_method_invocation_get_connection (preview->invocation),
                                preview->closed_handler);
   inf_copy_tracker_end (inf_node_get_copies (node), preview->copy);
-  inf_job_spec_unref (preview->spec);
   if (value)
-    g_dbus_method_invocation_return_value (preview->invocation, g_variant_new_tuple (&value, 1));
+    g_dbus_method_invocation_return_value (
+        preview->invocation, g_variant_new ("(@a{sv})", add_plan (node, spec, value)));
   else
     g_dbus_method_invocation_take_error (preview->invocation, error);
 }

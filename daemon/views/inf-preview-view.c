@@ -2,6 +2,7 @@
 
 #include "common/inf-unsent-arguments.h"
 #include "grid/submit/inf-input-scan.h"
+#include "grid/submit/inf-job-needs.h"
 #include "grid/submit/inf-job-software.h"
 
 #include <string.h>
@@ -153,7 +154,7 @@ describe_unsent (const InfJobSpec *spec, const InfSoftware *software)
 /**
  * inf_view_describe_preview:
  * @copy: reports the progress of hashing, and can cancel it
- * @error: from inf_job_software_find() or inf_input_scan_run()
+ * @error: from inf_job_software_find(), inf_input_scan_run() or inf_job_needs_check()
  *
  * Blocks, and may be called from any thread.
  *
@@ -171,7 +172,7 @@ inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec, In
     return NULL;
   g_autoptr (InfInputScan) scan
       = inf_input_scan_run (spec, software ? software->manifest : NULL, copy, error);
-  if (!scan)
+  if (!scan || !inf_job_needs_check (spec, software, error))
     return NULL;
   if (software)
     g_variant_dict_insert_value (&dict, "software", inf_software_summarize (software));

@@ -101,7 +101,8 @@ add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *
        program && (needs->software || !overrides_loader) && i < program->libraries->len; i++)
     {
       /* Under Open MPI's mpiexec, each process would run as a separate rank 0. */
-      if (inf_library_is_mpich (program->libraries->pdata[i]))
+      if (inf_library_is_mpich (program->libraries->pdata[i])
+          && !(needs->software && inf_job_spec_is_one_process (spec)))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                        "'%s' is linked with MPICH, but Infinity uses Open MPI; rebuild it with "
@@ -155,6 +156,33 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
     g_task_return_pointer (task, g_steal_pointer (&needs), (GDestroyNotify)needs_free);
   else
     g_task_return_error (task, error);
+}
+
+/**
+ * inf_job_needs_check:
+ * @software: (nullable): the job's software environment
+ * @error: as for inf_job_needs_find_finish()
+ *
+ * Checks the local programs of a job that has not been submitted. Blocks.
+ */
+gboolean
+inf_job_needs_check (const InfJobSpec *spec, InfSoftware *software, GError **error)
+{
+  g_autoptr (GStrvBuilder) libraries = g_strv_builder_new ();
+  Needs needs = { .libraries = libraries, .software = software };
+
+  if (spec->kind == INF_PROGRAM_OWN
+      && !add_needs (spec, spec->program, spec->program, &needs, error))
+    return FALSE;
+  for (guint i = 0; i < spec->commands->len; i++)
+    {
+      const char *path = ((InfJobCommand *)spec->commands->pdata[i])->program;
+
+      if (inf_job_spec_is_local_program (spec, path)
+          && !add_needs (spec, path, path, &needs, error))
+        return FALSE;
+    }
+  return TRUE;
 }
 
 /**

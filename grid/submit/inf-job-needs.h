@@ -6,6 +6,7 @@
 
 #include <gio/gio.h>
 
+gboolean inf_job_needs_check (const InfJobSpec *spec, InfSoftware *software, GError **error);
 void inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,
                                GAsyncReadyCallback callback, gpointer user_data);
 char **inf_job_needs_find_finish (GAsyncResult *result, gboolean *ret_needs_mpi,

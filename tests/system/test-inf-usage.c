@@ -140,8 +140,12 @@ test_libraries (void)
       "cc -c main.c; cc -o plain main.o libfoo.so.3; cc -o mpich main.o libmpich.so.12\n"
       "cc -o origin main.o libfoo.so.3 '-Wl,-rpath,$ORIGIN'",
       "");
-  grid_assert_prints (grid, "infinity run --env LD_LIBRARY_PATH=$PWD ./mpich; echo $?",
+  grid_assert_prints (grid, "infinity run -n 1 --env LD_LIBRARY_PATH=$PWD ./mpich; echo $?",
+                      "* finished *\n0\n");
+  grid_assert_prints (grid, "infinity run --no-software ./mpich; echo $?",
                       "*before it started*linked with MPICH*126\n");
+  grid_assert_prints (grid, "infinity run --dry-run --no-software ./mpich; echo $?",
+                      "*linked with MPICH*125\n");
   grid_assert_prints (grid, "infinity run ./plain; echo $?",
                       "*needs libfoo.so.3, which cannot be found on this machine*125\n");
   grid_assert_prints (

@@ -114,7 +114,9 @@ def wrong_architecture(case):
     case.write("root/bin/sh", "#!")
     (case.folder / "root/bin/sh").write_bytes(header)
     printed = case.type(f"tar -C root -cf root.tar .; ! {case.lab.infinity} run -n 1 --image root.tar sh -c true 2>&1")
-    assert "cost 0 credits" in printed and "s390x needed" in printed, printed
+    assert "Running" not in printed and "s390x needed" in printed, printed
+    printed = case.type(f"{case.lab.infinity} run --dry-run -n 1 --image root.tar sh -c true 2>&1")
+    assert "Would run" not in printed and "s390x needed" in printed, printed
 
 
 def paths(case):
