@@ -444,6 +444,7 @@
            id s          a hash, in hexadecimal
            kind s        layer (over this machine's /usr), root, partial or image
            origin s      the submitter's name, or the path of an image's archive
+           description s the first program that used it and its directories, or an image's name
            files u       the number of files
            size-bytes t  its disk space, including files that it shares with other entries
            used-unix x   when a job last started with it
@@ -619,6 +620,7 @@
            inputs aa{sv}   the inputs, and programs outside them that are not part of the software:
                            path s, files u, size-bytes t
            skipped as      as for Submit
+           plan a{sv}      as for Plan, but it also considers an image's architecture
            unsent as       local files that the arguments name, but that the job won't have -->
     <method name="Preview">
       <arg name="spec" type="a{sv}" direction="in"/>

@@ -9,6 +9,7 @@
 
 static const InfColumn columns[] = {
   { "id", "ID", INF_CELL_ID },
+  { "description", "SOFTWARE", INF_CELL_TEXT },
   { "kind", "KIND", INF_CELL_TEXT },
   { "origin", "FROM", INF_CELL_TEXT },
   { "files", "FILES", INF_CELL_NUMBER },

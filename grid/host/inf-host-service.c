@@ -504,6 +504,15 @@ find_leader (InfHostService *self, InfHostLease *lease, const InfLeasePrepare *p
   return NULL;
 }
 
+static guint64
+get_software_space (GObject *service)
+{
+  InfHostService *self = INF_HOST_SERVICE (service);
+  guint64 limit_bytes = self->policy.disk_bytes;
+
+  return limit_bytes == 0 ? G_MAXUINT64 : limit_bytes - MIN (count_disk_bytes (self), limit_bytes);
+}
+
 static void
 on_prepare (InfLinkCall *call, gpointer user_data)
 {
@@ -524,13 +533,11 @@ on_prepare (InfLinkCall *call, gpointer user_data)
       inf_link_call_return_error (call, error);
       return;
     }
-  guint64 input_bytes = inf_host_lease_count_files (&prepare);
   const InfSoftwareLimits limits = {
     .can_overlay = self->can_overlay,
-    .space_bytes = self->policy.disk_bytes == 0
-                       ? G_MAXUINT64
-                       : self->policy.disk_bytes - count_disk_bytes (self) - input_bytes,
-    .input_bytes = input_bytes,
+    .service = G_OBJECT (self),
+    .get_space_bytes = get_software_space,
+    .input_bytes = inf_host_lease_count_files (&prepare),
     .memory_bytes = inf_lease_get_terms (lease->lease)->memory_bytes,
   };
   inf_host_lease_prepare (lease, call, &limits, find_leader (self, lease, &prepare));

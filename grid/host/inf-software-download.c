@@ -63,7 +63,9 @@ struct _InfSoftwareDownload
   GPtrArray *other_hosts; /* of InfEndpoint, starting with the one after this host */
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   InfJobObject manifest_object;
-  InfSoftwareLimits limits;
+  char *program_name;
+  InfSoftwareLimits limits; /* its service is a weak pointer */
+  guint64 space_bytes;      /* for the cache and the packs, when the last thread was started */
 
   GTask *task; /* non-NULL while running; keeps this object alive */
   InfSoftwareDownload *leader;
@@ -77,7 +79,7 @@ struct _InfSoftwareDownload
   InfManifest *manifest;
   InfCachedSoftware *software;
   GPtrArray *batches;
-  guint64 pack_space_bytes;
+  guint64 largest_pack_bytes;
 
   InfStorePins *manifest_pins; /* non-NULL once the manifest had to be downloaded */
   gboolean is_open;
@@ -102,11 +104,13 @@ inf_software_download_finalize (GObject *object)
 {
   InfSoftwareDownload *self = INF_SOFTWARE_DOWNLOAD (object);
 
+  g_clear_weak_pointer (&self->limits.service);
   g_ptr_array_unref (self->batches);
   inf_store_pins_free (self->manifest_pins);
   inf_cached_software_free (self->software);
   inf_manifest_unref (self->manifest);
   g_clear_error (&self->error);
+  g_free (self->program_name);
   inf_copy_unref (self->verifying);
   inf_copy_unref (self->local);
   g_object_unref (self->cancellable);
@@ -155,7 +159,10 @@ inf_software_download_new (InfJobContext *context, InfEndpoint *submitter,
   self->submitter = inf_endpoint_ref (submitter);
   memcpy (self->job_id, prepare->job_id, sizeof self->job_id);
   self->manifest_object = prepare->manifest;
+  self->program_name = g_strdup (prepare->program_name);
   self->limits = *limits;
+  if (limits->service)
+    g_object_add_weak_pointer (limits->service, (gpointer *)&self->limits.service);
   for (guint i = 0; i < participants->len; i++)
     {
       const InfLeaseParticipant *other
@@ -167,6 +174,26 @@ inf_software_download_new (InfJobContext *context, InfEndpoint *submitter,
                          inf_endpoint_new (&info->id, (const char *const *)info->addresses));
     }
   return self;
+}
+
+/* Returns: the disk space for the whole cache and this download's packs. Other leases change it. */
+static guint64
+get_space (InfSoftwareDownload *self)
+{
+  guint64 space_bytes
+      = self->limits.service ? self->limits.get_space_bytes (self->limits.service) : G_MAXUINT64;
+
+  return space_bytes + MIN (inf_software_download_get_disk_bytes (self), G_MAXUINT64 - space_bytes);
+}
+
+/* Returns: the disk space for this download's packs. That of the largest one is reserved. */
+static guint64
+get_pack_space (InfSoftwareDownload *self)
+{
+  guint64 space_bytes = get_space (self);
+  guint64 used_bytes = inf_software_cache_get_used_bytes (self->context->software_cache);
+
+  return MAX (space_bytes - MIN (used_bytes, space_bytes), self->largest_pack_bytes);
 }
 
 static InfObject
@@ -480,7 +507,7 @@ advance (InfSoftwareDownload *self)
       if (batch->state == BATCH_NEW)
         request_batch (self, batch);
       if (batch->state == BATCH_PACKED && may_fetch && n_fetching < MAX_FETCHING
-          && drop_packs (self, self->pack_space_bytes - batch->reply.size_bytes))
+          && drop_packs (self, get_pack_space (self) - batch->reply.size_bytes))
         fetch_pack (self, batch);
       may_fetch = may_fetch && batch->state >= BATCH_FETCHING;
       n_fetching += batch->state == BATCH_FETCHING;
@@ -511,12 +538,20 @@ add_batches (InfSoftwareDownload *self, GArray *indexes, gboolean wants_proof)
   return largest_bytes;
 }
 
-/* Evicts environments until @needed_bytes fit beside the cache, and sets the space for packs. */
 static gboolean
-make_space (InfSoftwareDownload *self, guint64 needed_bytes, GError **error)
+has_space (InfSoftwareDownload *self, guint64 space_bytes)
+{
+  return inf_software_cache_get_used_bytes (self->context->software_cache)
+             + self->largest_pack_bytes
+         <= space_bytes;
+}
+
+/* Evicts environments until the largest pack fits beside the cache. */
+static gboolean
+make_space (InfSoftwareDownload *self, GError **error)
 {
   InfSoftwareCache *cache = self->context->software_cache;
-  guint64 space_bytes = self->limits.space_bytes;
+  guint64 space_bytes = self->space_bytes, needed_bytes = self->largest_pack_bytes;
   guint64 disk_bytes = self->limits.input_bytes + needed_bytes;
 
   if (space_bytes != G_MAXUINT64)
@@ -529,8 +564,7 @@ make_space (InfSoftwareDownload *self, guint64 needed_bytes, GError **error)
       inf_software_cache_trim (cache, before_bytes - MIN (disk_bytes, before_bytes));
     }
   guint64 used_bytes = inf_software_cache_get_used_bytes (cache);
-  self->pack_space_bytes = space_bytes - MIN (used_bytes, space_bytes);
-  if (used_bytes <= space_bytes && needed_bytes <= self->pack_space_bytes)
+  if (used_bytes + needed_bytes <= space_bytes)
     return TRUE;
   g_autofree char *missing = g_format_size (used_bytes + needed_bytes - space_bytes);
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
@@ -548,8 +582,8 @@ open_entry (InfSoftwareDownload *self, GError **error)
   const InfPeerId *submitter = inf_endpoint_get_peer_id (self->submitter);
   const guint8 *id = self->manifest_object.sha256;
 
-  if (!inf_job_object_is_known (&self->manifest_object))
-    return make_space (self, 0, error);
+  if (!inf_job_object_is_known (&self->manifest_object) || self->software)
+    return make_space (self, error);
   if (self->manifest_pins)
     self->manifest = inf_stored_manifest_get (self->context->store, &self->manifest_object, error);
   else
@@ -558,14 +592,15 @@ open_entry (InfSoftwareDownload *self, GError **error)
     return !self->manifest_pins;
   self->software
       = inf_software_cache_open (cache, id, self->manifest, submitter, self->limits.can_overlay,
-                                 self->limits.space_bytes, self->local, error);
+                                 self->space_bytes, self->local, error);
   if (!self->software)
     return FALSE;
+  inf_cached_software_describe (self->software, self->program_name);
   g_autoptr (GArray) missing = inf_cached_software_list_missing (self->software);
   g_autoptr (GArray) unproven = inf_cached_software_list_unproven (self->software);
-  guint64 largest_bytes = add_batches (self, missing, FALSE);
+  self->largest_pack_bytes = add_batches (self, missing, FALSE);
   add_batches (self, unproven, TRUE);
-  return make_space (self, largest_bytes, error);
+  return make_space (self, error);
 }
 
 static void
@@ -580,13 +615,20 @@ open_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 static void on_opened (GObject *source, GAsyncResult *result, gpointer user_data);
 
 static void
+start_opening (InfSoftwareDownload *self)
+{
+  self->space_bytes = get_space (self);
+  start_thread (self, open_in_thread, on_opened, self);
+}
+
+static void
 on_manifest_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   GError *error = NULL;
 
   inf_files_fetch_finish (INF_FILES (source), result, &error);
   if (end_step (user_data, error))
-    start_thread (user_data, open_in_thread, on_opened, user_data);
+    start_opening (user_data);
 }
 
 static void
@@ -595,7 +637,7 @@ fetch_manifest (InfSoftwareDownload *self)
   const InfObject object = object_of (&self->manifest_object);
 
   self->n_pending++;
-  if (object.size_bytes > self->limits.space_bytes
+  if (object.size_bytes > get_space (self)
       || object.size_bytes
              > MAX (self->limits.memory_bytes, MIN_MEMORY_BYTES) / MANIFEST_MEMORY_FACTOR)
     {
@@ -617,10 +659,14 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!end_thread (self, result))
     return;
-  if (!inf_job_object_is_known (&self->manifest_object))
-    finish (self);
-  else if (!self->software)
+  gboolean has_manifest = inf_job_object_is_known (&self->manifest_object);
+  if (has_manifest && !self->software)
     fetch_manifest (self);
+  /* Another lease may have taken the space while the thread ran. */
+  else if (!has_space (self, get_space (self)))
+    start_opening (self);
+  else if (!has_manifest)
+    finish (self);
   else
     {
       self->is_open = TRUE;
@@ -635,7 +681,7 @@ stop_waiting (InfSoftwareDownload *self)
   g_signal_handlers_disconnect_by_data (self->leader, self);
   g_clear_object (&self->leader);
   if (end_step (self, NULL))
-    start_thread (self, open_in_thread, on_opened, self);
+    start_opening (self);
 }
 
 /**
@@ -652,7 +698,7 @@ inf_software_download_run_async (InfSoftwareDownload *download, InfSoftwareDownl
   download->task = g_task_new (download, NULL, callback, user_data);
   if (!leader)
     {
-      start_thread (download, open_in_thread, on_opened, download);
+      start_opening (download);
       return;
     }
   download->n_pending++;
@@ -741,9 +787,10 @@ inf_software_download_get_progress (InfSoftwareDownload *download, InfFetchProgr
   return size_bytes;
 }
 
-/* Returns: the disk space of the packs that the download holds */
+/* Returns: the disk space of the packs that the download holds or has reserved */
 guint64
 inf_software_download_get_disk_bytes (InfSoftwareDownload *download)
 {
-  return download->pack_bytes;
+  return MAX (download->pack_bytes,
+              download->task && download->is_open ? download->largest_pack_bytes : 0);
 }

@@ -19,15 +19,17 @@ G_DECLARE_FINAL_TYPE (InfSoftwareDownload, inf_software_download, INF, SOFTWARE_
 /**
  * InfSoftwareLimits:
  * @can_overlay: whether sandboxes can use overlayfs
- * @space_bytes: the disk space that the owner's limit leaves for the whole cache and the packs;
- *   %G_MAXUINT64 if there is no limit
+ * @service: (nullable): the argument of @get_space_bytes, which is not called once it is gone
+ * @get_space_bytes: returns the disk space that the owner's limit leaves for the whole cache, after
+ *   the files and packs of all leases; %G_MAXUINT64 if there is no limit. Called in the main thread
  * @input_bytes: the size of the job's inputs, which are downloaded next
  * @memory_bytes: the lease's memory, which limits the size of the manifest
  */
 typedef struct
 {
   gboolean can_overlay;
-  guint64 space_bytes;
+  GObject *service;
+  guint64 (*get_space_bytes) (GObject *service);
   guint64 input_bytes;
   guint64 memory_bytes;
 } InfSoftwareLimits;

@@ -158,7 +158,7 @@ reserve_entry (InfCachedSoftware *software, GError **error)
   entry->record_bytes
       = inf_content_file_get_disk_bytes (1)
         + inf_content_file_get_disk_bytes (g_bytes_get_size (manifest))
-        + inf_content_file_get_disk_bytes ((entry->contents->len + 4) * sizeof (InfContentKey));
+        + inf_content_file_get_disk_bytes ((entry->contents->len + 5) * sizeof (InfContentKey));
   if (g_mkdir_with_parents (cache->entries_dir, 0700) != 0)
     return inf_content_file_set_error (error, errno);
   if (!inf_software_cache_make_space (cache, software->space_bytes, error))
@@ -389,6 +389,42 @@ inf_cached_software_free (InfCachedSoftware *software)
   g_free (software->plan.is_included);
   g_free (software->tree);
   g_free (software);
+}
+
+/**
+ * inf_cached_software_describe:
+ * @program_name: (nullable): untrusted
+ *
+ * Names the entry after the first program that uses it and the directories that its manifest
+ * mounts, as in "python3, venv". The name is no part of the manifest, which programs can share.
+ */
+void
+inf_cached_software_describe (InfCachedSoftware *software, const char *program_name)
+{
+  GPtrArray *points = software->manifest->mount_points;
+  char *description = software->entry->description;
+  g_autoptr (GString) text = g_string_new (program_name);
+
+  for (guint i = 0; i < points->len && text->len < INF_SOFTWARE_DESCRIPTION_SIZE_BYTES; i++)
+    if (inf_manifest_lookup (software->manifest, points->pdata[i])->kind == INF_MANIFEST_DIRECTORY)
+      g_string_append_printf (text, "%s%s", text->len > 0 ? ", " : "",
+                              strrchr (points->pdata[i], '/') + 1);
+  g_autofree char *valid = g_utf8_make_valid (text->str, -1);
+  g_string_truncate (text, 0);
+  for (const char *at = valid; *at; at = g_utf8_next_char (at))
+    {
+      gunichar character = g_unichar_isprint (g_utf8_get_char (at)) ? g_utf8_get_char (at) : '?';
+
+      if (text->len + (gsize)g_unichar_to_utf8 (character, NULL)
+          >= INF_SOFTWARE_DESCRIPTION_SIZE_BYTES)
+        break;
+      g_string_append_unichar (text, character);
+    }
+
+  g_autoptr (GMutexLocker) locker = inf_software_cache_lock (software->cache);
+  /* The record is saved again when the tree has been synced. */
+  if (!*description)
+    g_strlcpy (description, text->str, INF_SOFTWARE_DESCRIPTION_SIZE_BYTES);
 }
 
 static GArray *

@@ -60,6 +60,7 @@ typedef struct
   guint8 id[INF_SHA256_SIZE_BYTES];
   InfPeerId submitter;
   const char *owner;
+  char description[INF_SOFTWARE_DESCRIPTION_SIZE_BYTES];
   gboolean is_layer;
   InfCacheEntryState state;
   GPtrArray *contents;

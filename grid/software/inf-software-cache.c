@@ -34,6 +34,7 @@ typedef struct
   guint8 checksum[INF_SHA256_SIZE_BYTES]; /* of the rest of the record */
   guint8 id[INF_SHA256_SIZE_BYTES];
   InfPeerId submitter;
+  char description[INF_SOFTWARE_DESCRIPTION_SIZE_BYTES];
   guint64 record_bytes;
   guint64 tree_bytes;
   guint32 n_files;
@@ -245,6 +246,7 @@ inf_software_cache_save_entry (InfCacheEntry *entry, GError **error)
     .is_complete = entry->state == INF_CACHE_ENTRY_SYNCED,
   };
   memcpy (header->id, entry->id, sizeof header->id);
+  memcpy (header->description, entry->description, sizeof header->description);
   for (guint i = 0; i < entry->contents->len; i++)
     keys[i] = ((InfContent *)entry->contents->pdata[i])->key;
   inf_sha256_of_data ((guint8 *)header + sizeof header->checksum,
@@ -276,6 +278,9 @@ load_entry (InfSoftwareCache *cache, const char *name)
   InfCacheEntry *entry = inf_software_cache_add_entry (cache, name, header->id, &header->submitter);
   entry->state = header->is_complete ? INF_CACHE_ENTRY_SYNCED : INF_CACHE_ENTRY_INCOMPLETE;
   entry->is_layer = header->is_layer;
+  memcpy (entry->description, header->description, sizeof entry->description - 1);
+  if (!g_utf8_validate (entry->description, -1, NULL))
+    *entry->description = '\0';
   entry->n_files = header->n_files;
   entry->record_bytes = header->record_bytes;
   entry->tree_bytes = header->tree_bytes;
@@ -603,6 +608,7 @@ inf_software_cache_list (InfSoftwareCache *cache)
         .used_unix_us = entry->used_unix_us,
       };
       memcpy (item.id, entry->id, sizeof item.id);
+      memcpy (item.description, entry->description, sizeof item.description);
       g_array_append_val (items, item);
     }
   return items;

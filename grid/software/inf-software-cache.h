@@ -4,6 +4,8 @@
 #include "discovery/identity/inf-peer-id.h"
 #include "grid/software/inf-manifest.h"
 
+#define INF_SOFTWARE_DESCRIPTION_SIZE_BYTES 48
+
 /**
  * InfSoftwareCache:
  *
@@ -26,6 +28,7 @@ typedef gboolean (*InfSoftwareReadFunc) (void *buffer, gsize size_bytes, gpointe
 /**
  * InfSoftwareCacheItem:
  * @id: the hash of the manifest
+ * @description: printable UTF-8 that the submitter has chosen; see inf_cached_software_describe()
  * @n_files: the number of files in the tree
  * @size_bytes: the disk space of the entry, including content that it shares with others
  */
@@ -33,6 +36,7 @@ typedef struct
 {
   guint8 id[INF_SHA256_SIZE_BYTES];
   InfPeerId submitter;
+  char description[INF_SOFTWARE_DESCRIPTION_SIZE_BYTES];
   gboolean is_layer;
   gboolean is_complete;
   gboolean is_in_use;
@@ -60,6 +64,7 @@ guint64 inf_software_cache_trim (InfSoftwareCache *cache, guint64 space_bytes);
 GArray *inf_software_cache_list (InfSoftwareCache *cache);
 void inf_software_cache_sync (InfSoftwareCache *cache);
 
+void inf_cached_software_describe (InfCachedSoftware *software, const char *program_name);
 GArray *inf_cached_software_list_missing (InfCachedSoftware *software);
 GArray *inf_cached_software_list_unproven (InfCachedSoftware *software);
 gboolean inf_cached_software_add (InfCachedSoftware *software, guint index,

@@ -11,7 +11,7 @@ import sys
 import time
 
 sys.dont_write_bytecode = True
-from program_cases import SUBMITTER, LabGrid
+from program_cases import SUBMITTER, LabGrid, run
 
 MB = 1000 * 1000
 TIMEOUT_S = 60
@@ -35,9 +35,17 @@ def type_on(lab, host, line):
     return lab.on(host, "sh", "-ec", f"cd; infinity() {{ {lab.infinity} \"$@\"; }}; {line}")
 
 
-def count_received(lab, host):
+def count_bytes(lab, host, column):
     lines = pathlib.Path(f"/proc/{lab.pids[host]}/net/dev").read_text(encoding="utf-8").splitlines()[2:]
-    return sum(int(line.split(":")[1].split()[0]) for line in lines if "lo:" not in line)
+    return sum(int(line.split(":")[1].split()[column]) for line in lines if "lo:" not in line)
+
+
+def count_received(lab, host):
+    return count_bytes(lab, host, 0)
+
+
+def count_sent(lab, host):
+    return count_bytes(lab, host, 8)
 
 
 def wait_until(what, condition):
@@ -60,6 +68,22 @@ def content_is_downloaded_once(lab):
     assert count_received(lab, "ash") - first < 5 * MB
     wait_until("the packs are removed", lambda: not any(
         type_on(lab, host, "find $INFINITY_HOME/objects -type f -size +1M") for host in lab.hosts))
+
+
+def hosts_serve_packs(lab):
+    """The submitter's link is slow, so the hosts get part of the software from each other."""
+    directory, job = make_software(lab, "swarm", 12 * MB)
+    hosts = [host for host in lab.hosts if host != SUBMITTER]
+    set_rate = [lab.infinity, "lab", "rate", "--name", lab.name, SUBMITTER]
+    run([*set_rate, "50"])
+    before = sum(count_sent(lab, host) for host in hosts)
+    printed = type_on(lab, SUBMITTER, f"infinity run -q --host {','.join(hosts)} {job}")
+    served = sum(count_sent(lab, host) for host in hosts) - before
+    run([*set_rate, "0"])
+    assert printed.count(checksum(directory)) == len(hosts), printed
+    print(f"# the hosts sent {served} bytes")
+    assert served > 4 * MB, served
+    assert "sh, swarm" in type_on(lab, hosts[0], "infinity cache --json")
 
 
 def disk_limit_is_kept(lab):
@@ -99,7 +123,7 @@ def queued_jobs_survive_a_restart(lab):
 
 
 def main():
-    cases = [content_is_downloaded_once, disk_limit_is_kept, queued_jobs_survive_a_restart]
+    cases = [content_is_downloaded_once, hosts_serve_packs, disk_limit_is_kept, queued_jobs_survive_a_restart]
     print(f"1..{len(cases)}")
     with LabGrid(sys.argv[1], n_hosts=3, policy=["--slots", "2"]) as lab:
         for number, case in enumerate(cases, 1):

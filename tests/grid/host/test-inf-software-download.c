@@ -140,13 +140,21 @@ tear_down (Fixture *f, gconstpointer data)
   g_free (f->dir);
 }
 
+static guint64 space_bytes = G_MAXUINT64;
+
+static guint64
+get_space (GObject *service)
+{
+  return space_bytes;
+}
+
 static InfSoftwareDownload *
 start (Fixture *f, Submitter *submitter, Reply reply, InfSoftwareDownload *leader, Waiter *waiter)
 {
   g_autoptr (InfCopy) copy = inf_copy_new ();
-  InfSoftwareDownload *download
-      = inf_software_download_new (f->context, submitter->node->endpoint, &f->prepare,
-                                   &(InfSoftwareLimits){ .space_bytes = G_MAXUINT64 });
+  InfSoftwareDownload *download = inf_software_download_new (
+      f->context, submitter->node->endpoint, &f->prepare,
+      &(InfSoftwareLimits){ .service = G_OBJECT (f->host->links), .get_space_bytes = get_space });
 
   submitter->reply = reply;
   g_clear_object (&submitter->upload);
@@ -222,6 +230,24 @@ test_download_continues_after_its_leader_is_cancelled (Fixture *f, gconstpointer
   inf_link_call_return (ignored, NULL);
 }
 
+static void
+test_other_leases_take_the_space (Fixture *f, gconstpointer data)
+{
+  Waiter waiter = { 0 };
+  g_autoptr (InfSoftwareDownload) first = start (f, &f->elm, REPLY_HONEST, NULL, &waiter);
+
+  space_bytes = 4096;
+  g_assert_cmpint (finish (f, first, &waiter), ==, INF_ERROR_REFUSED);
+  space_bytes = G_MAXUINT64;
+  g_assert_cmpint (run (f, &f->elm, REPLY_HONEST), ==, -1);
+
+  /* Now the manifest is cached, so the thread that opens the entry has the old figure. */
+  g_autoptr (InfSoftwareDownload) second = start (f, &f->elm, REPLY_HONEST, NULL, &waiter);
+  space_bytes = 4096;
+  g_assert_cmpint (finish (f, second, &waiter), ==, INF_ERROR_REFUSED);
+  space_bytes = G_MAXUINT64;
+}
+
 #define ADD(path, func)                                                                            \
   g_test_add ("/software-download/" path, Fixture, NULL, set_up, func, tear_down)
 
@@ -231,6 +257,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("wrong-proof", test_wrong_proof_is_refused);
   ADD ("oversized-pack", test_oversized_pack_is_refused);
+  ADD ("other-leases-take-the-space", test_other_leases_take_the_space);
   ADD ("leader-is-cancelled", test_download_continues_after_its_leader_is_cancelled);
   return g_test_run ();
 }

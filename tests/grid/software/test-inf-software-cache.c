@@ -456,6 +456,21 @@ test_least_recently_used_is_evicted (void)
 }
 
 static void
+test_description_is_sanitized (void)
+{
+  InfCachedSoftware *software = stage (FILES ({ '-', "/a", "1" }), UNLIMITED);
+
+  inf_cached_software_describe (software, "l\033[2J\nmp€€€€€€€€€€€€€€€€€€€€\xff");
+  inf_cached_software_describe (software, "later");
+  inf_cached_software_free (software);
+  inf_software_cache_sync (cache);
+  restart ();
+  g_autoptr (GArray) items = inf_software_cache_list (cache);
+  g_assert_cmpstr (g_array_index (items, InfSoftwareCacheItem, 0).description, ==,
+                   "l?[2J?mp€€€€€€€€€€€€€");
+}
+
+static void
 test_space_is_reserved (void)
 {
   g_autoptr (InfManifest) a = make_manifest ("", FILES ({ '-', "/a", large[0] }));
@@ -686,6 +701,7 @@ main (int argc, char **argv)
   ADD ("other-submitters-need-proof", test_other_submitters_need_proof);
   ADD ("wrong-size-gains-nothing", test_wrong_size_gains_nothing);
   ADD ("least-recently-used-is-evicted", test_least_recently_used_is_evicted);
+  ADD ("description-is-sanitized", test_description_is_sanitized);
   ADD ("space-is-reserved", test_space_is_reserved);
   ADD ("empty-files-are-not-free", test_empty_files_are_not_free);
   ADD ("abandoned-entries-are-bounded", test_abandoned_entries_are_bounded);
