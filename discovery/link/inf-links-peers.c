@@ -336,11 +336,13 @@ inf_links_submit (InfLinks *links, InfLinksOp *op)
       return;
     }
   Peer *peer = ensure_peer (links, id);
-  if (peer->sessions->len > 0)
-    {
-      start_op (op, peer->sessions->pdata[peer->sessions->len - 1]);
-      return;
-    }
+  /* A failed call is reported before its session is removed, and a retry must not use that one. */
+  for (guint i = peer->sessions->len; i > 0; i--)
+    if (!inf_link_session_is_ending (peer->sessions->pdata[i - 1]))
+      {
+        start_op (op, peer->sessions->pdata[i - 1]);
+        return;
+      }
   g_queue_push_tail (&peer->waiting, inf_links_op_ref (op));
   if (!peer->dialing)
     peer->dialing = dial (links, op->endpoint, INF_LINK_SESSION_MEMBER, links->certificate);

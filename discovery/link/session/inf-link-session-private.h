@@ -45,6 +45,7 @@ struct _InfLinkSession
   GMutex lock;
   GCond cond;
   GQueue commands;
+  gboolean is_ending; /* set before the open calls and channels fail */
   gboolean is_ended;
   gboolean is_closing;
   char *close_reason;

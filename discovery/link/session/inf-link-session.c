@@ -142,6 +142,15 @@ inf_link_session_is_up (InfLinkSession *session)
   return session->is_up;
 }
 
+/* Returns whether the session has failed or closed, even if its owner has not been notified yet. */
+gboolean
+inf_link_session_is_ending (InfLinkSession *session)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->lock);
+
+  return session->is_ending;
+}
+
 InfLinkSessionMode
 inf_link_session_get_mode (InfLinkSession *session)
 {
@@ -441,6 +450,9 @@ run_thread (gpointer data)
     inf_link_session_fail (session, g_steal_pointer (&handshake_error));
 
   g_autoptr (GError) error = take_close_error (session);
+  g_mutex_lock (&session->lock);
+  session->is_ending = TRUE;
+  g_mutex_unlock (&session->lock);
   inf_link_exchange_fail_all (session, error);
   inf_link_port_fail_all (session, error);
   inf_link_loop_free (session);

@@ -59,6 +59,7 @@ void inf_link_session_unref (InfLinkSession *session);
 gpointer inf_link_session_get_owner (InfLinkSession *session);
 gboolean inf_link_session_is_dialed (InfLinkSession *session);
 gboolean inf_link_session_is_up (InfLinkSession *session);
+gboolean inf_link_session_is_ending (InfLinkSession *session);
 InfLinkSessionMode inf_link_session_get_mode (InfLinkSession *session);
 const InfPeerId *inf_link_session_get_peer_id (InfLinkSession *session);
 const InfPublicKey *inf_link_session_get_public_key (InfLinkSession *session);

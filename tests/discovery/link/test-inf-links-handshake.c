@@ -338,6 +338,49 @@ test_calls_fail_with_their_link (void)
   inf_link_call_return (pending, NULL);
 }
 
+typedef struct
+{
+  InfEndpoint *endpoint;
+  GAsyncResult *result;
+} Retry;
+
+static void
+retry_at_once (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Retry *retry = user_data;
+
+  g_assert_null (inf_links_call_finish (INF_LINKS (source), result, NULL));
+  inf_links_call_async (INF_LINKS (source), retry->endpoint, "echo", NULL, TIMEOUT_MS, NULL,
+                        on_result, &retry->result);
+}
+
+static void
+test_immediate_retry_gets_a_new_link (void)
+{
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = new_server ();
+  InfLinkCall *pending = NULL;
+
+  inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, store_call, &pending,
+                        NULL);
+  /* The failure races with the removal of the link, so try several times. */
+  for (guint i = 0; i < 20; i++)
+    {
+      Retry retry = { server->endpoint };
+      g_autoptr (GError) error = NULL;
+
+      inf_links_call_async (client->links, server->endpoint, "later", NULL, TIMEOUT_MS, NULL,
+                            retry_at_once, &retry);
+      wait_until (pending);
+      inf_links_disconnect (server->links, inf_keypair_get_peer_id (client->keypair));
+      wait_until (retry.result);
+      g_autoptr (GBytes) reply = inf_links_call_finish (client->links, retry.result, &error);
+      g_assert_no_error (error);
+      g_object_unref (retry.result);
+      inf_link_call_return (g_steal_pointer (&pending), NULL);
+    }
+}
+
 /* The 17th unauthenticated connection from one address is closed immediately. Members can
  * connect again after the others have closed. */
 static void
@@ -468,6 +511,7 @@ main (int argc, char **argv)
   g_test_add_func ("/links/handshake/both-dial-at-once", test_both_dial_at_once);
   g_test_add_func ("/links/handshake/reconnects-after-link-loss", test_reconnects_after_link_loss);
   g_test_add_func ("/links/handshake/calls-fail-with-their-link", test_calls_fail_with_their_link);
+  g_test_add_func ("/links/handshake/immediate-retry", test_immediate_retry_gets_a_new_link);
   g_test_add_func ("/links/handshake/unauthenticated-connections-are-limited",
                    test_unauthenticated_connections_are_limited);
   g_test_add_func ("/links/handshake/garbage-is-survived", test_garbage_is_survived);
