@@ -49,8 +49,8 @@ halt_in (const char *state, gboolean is_alone)
   else
     grid_write (grid, "oak", "halt-at", state);
   submitting = grid_spawn (grid, "oak", "submit", "submit", "--name", "walk", "--retries", "10",
-                           "--input", "/tmp/numbers", "--to", "/tmp/out", "--force", command[0],
-                           command[1], command[2], NULL);
+                           "--input", "/tmp/numbers=numbers", "--to", "/tmp/out", "--force",
+                           command[0], command[1], command[2], NULL);
   if (!g_str_equal (state, "queued"))
     {
       grid_poll (is_halted, NULL, GRID_TIMEOUT_MS, state);
