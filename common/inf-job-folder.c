@@ -42,9 +42,9 @@ inf_path_make_relative (const char *link_path, const char *path)
   GString *target = g_string_new (NULL);
   guint n_common = 0;
 
-  while (from[n_common + 1] && g_strcmp0 (from[n_common], to[n_common]) == 0)
+  while (from[0] && from[n_common + 1] && g_strcmp0 (from[n_common], to[n_common]) == 0)
     n_common++;
-  for (guint i = n_common; from[i + 1]; i++)
+  for (guint i = n_common; from[i] && from[i + 1]; i++)
     g_string_append (target, "../");
   for (guint i = n_common; to[i]; i++)
     g_string_append_printf (target, "%s/", to[i]);
