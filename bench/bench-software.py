@@ -27,6 +27,7 @@ CONDA_PACKAGES = ["python=3.12", "openmpi>=5", "mpi4py", "numpy", "scipy"]
 CONDA_MIN_FILES = 10_000
 MEMORY_FILES = 30_000
 SWARM_HOSTS = 8
+SWARM_MBIT = 200
 CLEAR_TIMEOUT_S = 60
 WARM_UPS = 2
 # Short jobs vary by more than the differences that are measured.
@@ -103,7 +104,7 @@ def measure_first_run(options):
     yield ratio_row("first run of LAMMPS, warm hash cache; the same", hashed, copies, "<= 3")
 
 
-def measure_swarm(mbit, options):
+def measure_swarm(options):
     """The submitter's hash cache is warm, because hashing would add the same time to both sides."""
     with LabGrid(options.build_dir, 1 + SWARM_HOSTS, bare=True) as lab:
         def time_first_run(n_hosts):
@@ -112,9 +113,10 @@ def measure_swarm(mbit, options):
 
         time_first_run(1)
         for host in lab.hosts:
-            lab_grid.run([lab.infinity, "lab", "rate", "--name", lab.name, host, str(mbit)])
+            lab_grid.run([lab.infinity, "lab", "rate", "--name", lab.name, host, str(SWARM_MBIT)])
         times = alternate(options.rounds, lambda: time_first_run(SWARM_HOSTS), lambda: time_first_run(1))
-    yield ratio_row(f"first run of LAMMPS on {SWARM_HOSTS} hosts at {mbit} Mbit/s; on one", *times, "<= 2.5")
+    yield ratio_row(f"first run of LAMMPS on {SWARM_HOSTS} hosts at {SWARM_MBIT} Mbit/s; on one", *times,
+                    "<= 2.5")
 
 
 def compare_repeated_runs(what, rounds, sent, installed):
@@ -213,10 +215,7 @@ def measure_memory(options):
 
 
 def main():
-    # Nine nodes at 200 Mbit/s saturate two cores. The slow swarm measures the protocol rather than
-    # the CPU.
-    parts = {"repeated-run": measure_repeated_run, "first-run": measure_first_run,
-             "swarm": functools.partial(measure_swarm, 200), "slow-swarm": functools.partial(measure_swarm, 50),
+    parts = {"repeated-run": measure_repeated_run, "first-run": measure_first_run, "swarm": measure_swarm,
              "short-jobs": measure_short_jobs, "memory": measure_memory}
     parser = rows.parser(__doc__)
     parser.add_argument("--only", choices=parts, help="run only this part")

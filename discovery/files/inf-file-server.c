@@ -217,6 +217,11 @@ on_upload_changed (gboolean is_finished, gpointer user_data)
         other->has_joined = FALSE;
     }
   served->has_joined = !is_finished;
+  /* Keep the leechers in join order. If a new one displaced others from their upload slots, it
+   * would request the same chunks as they did. */
+  guint position;
+  if (!is_finished && g_ptr_array_find (self->served, served, &position))
+    g_ptr_array_add (self->served, g_ptr_array_steal_index (self->served, position));
   g_autoptr (GPtrArray) leechers = list_leechers (self, &served->id);
   if (!is_finished)
     {

@@ -260,20 +260,28 @@ find_own_share (const InfSwarmPlan *plan, InfSwarmSource *seeder, gboolean is_al
   return FALSE;
 }
 
-/* Finds a chunk of a small object to request from its only seeder. The object is divided among this
- * node and its neighbors. */
+/* Finds a chunk of a small object to request from its only seeder. The chunks of this node's upload
+ * slot come first. Those of the vacant slots are divided among this node and its neighbors,
+ * starting with the last slot, because more leechers may be about to join. */
 static gboolean
 find_small_share (const InfSwarmPlan *plan, const InfSwarmSource *seeder, guint n_neighbors,
                   guint *ret_index)
 {
   guint n_shares = MIN (n_neighbors + 1, INF_UPLOAD_SLOTS);
 
-  for (guint index = seeder->position % n_shares; index < plan->n_chunks; index += n_shares)
-    if (is_unrequested (plan, index) && plan->chunks[index].n_neighbors == 0)
-      {
-        *ret_index = index;
-        return TRUE;
-      }
+  for (guint i = 0; i <= INF_UPLOAD_SLOTS - n_shares; i++)
+    {
+      gboolean is_own = i == 0;
+
+      for (guint index = is_own ? seeder->position : INF_UPLOAD_SLOTS - i; index < plan->n_chunks;
+           index += INF_UPLOAD_SLOTS)
+        if ((is_own || index % n_shares == seeder->position % n_shares)
+            && is_unrequested (plan, index) && plan->chunks[index].n_neighbors == 0)
+          {
+            *ret_index = index;
+            return TRUE;
+          }
+    }
   return FALSE;
 }
 
@@ -302,6 +310,19 @@ find_rarest (InfSwarmPlan *plan, const InfSwarmSource *source, guint *ret_index)
   return TRUE;
 }
 
+/* Returns whether @source has sent so much of chunk @index that a second download would be
+ * pointless, because the rest should take less than @timeout_us. */
+static gboolean
+is_about_to_arrive (const InfSwarmSource *source, guint index, gint64 timeout_us, gint64 now_us)
+{
+  gint64 elapsed_us = now_us - source->started_us, got_bytes = (gint64)source->got_bytes;
+
+  /* The limit on the elapsed time catches a source that stalls near the end. */
+  return index == GPOINTER_TO_UINT (source->requested.head->data) && got_bytes > 0
+         && elapsed_us < OVERDUE_FACTOR * timeout_us
+         && elapsed_us * ((gint64)INF_CHUNK_BYTES - got_bytes) / got_bytes < timeout_us;
+}
+
 static gboolean
 find_overdue (const InfSwarmPlan *plan, const InfSwarmSource *idle, gint64 now_us, guint *ret_index)
 {
@@ -314,7 +335,8 @@ find_overdue (const InfSwarmPlan *plan, const InfSwarmSource *idle, gint64 now_u
         guint index = GPOINTER_TO_UINT (requested->data);
         const Chunk *chunk = &plan->chunks[index];
         if (plan->is_present[index] || !has_chunk (idle, index)
-            || now_us - chunk->requested_us < timeout_us * chunk->n_requests * chunk->n_requests)
+            || now_us - chunk->requested_us < timeout_us * chunk->n_requests * chunk->n_requests
+            || is_about_to_arrive (plan->sources->pdata[i], index, timeout_us, now_us))
           continue;
         *ret_index = index;
         return TRUE;

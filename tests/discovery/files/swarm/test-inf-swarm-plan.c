@@ -48,6 +48,19 @@ test_overdue_chunk_is_requested_twice (void)
 }
 
 static void
+test_arriving_chunk_is_requested_twice_only_if_it_stalls (void)
+{
+  g_autoptr (InfSwarmPlan) plan = inf_swarm_plan_new (4 * INF_CHUNK_BYTES, all_but_one, 1, 0);
+  InfSwarmSource *slow = inf_swarm_plan_add_source (plan, TRUE, oak);
+
+  inf_swarm_plan_add_source (plan, TRUE, elm);
+  assert_requests (plan, 0, oak, 2);
+  inf_swarm_source_set_progress (slow, INF_CHUNK_BYTES - 1);
+  assert_requests (plan, 2 * G_USEC_PER_SEC, NULL, 0);
+  assert_requests (plan, 4 * G_USEC_PER_SEC, elm, 2);
+}
+
+static void
 test_reassigns_chunks_of_lost_source (void)
 {
   g_autoptr (InfSwarmPlan) plan = inf_swarm_plan_new (4 * INF_CHUNK_BYTES, all_but_one, 1, 0);
@@ -93,6 +106,22 @@ test_small_object_is_divided_among_neighbors (void)
   assert_requests (plan, 4 * chunk_us, oak, 2);
 }
 
+static void
+test_first_leecher_leaves_the_next_slots_for_last (void)
+{
+  const guint order[] = { 0, 8, 6, 4, 2, 10 };
+  g_autoptr (InfSwarmPlan) plan = inf_swarm_plan_new (12 * INF_CHUNK_BYTES, NULL, 1, 0);
+  InfSwarmSource *seeder = inf_swarm_plan_add_source (plan, TRUE, oak);
+
+  inf_swarm_plan_add_source (plan, FALSE, elm);
+  for (guint i = 0; i < G_N_ELEMENTS (order); i++)
+    {
+      assert_requests (plan, i * G_USEC_PER_SEC / 10, oak, order[i]);
+      inf_swarm_plan_arrived (plan, seeder, (i + 1) * G_USEC_PER_SEC / 10);
+    }
+  assert_requests (plan, G_N_ELEMENTS (order) * G_USEC_PER_SEC / 10, NULL, 0);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -106,5 +135,9 @@ main (int argc, char **argv)
                    test_choked_leecher_uses_seeder_when_starved);
   g_test_add_func ("/swarm-plan/small-object-is-divided-among-neighbors",
                    test_small_object_is_divided_among_neighbors);
+  g_test_add_func ("/swarm-plan/first-leecher-leaves-the-next-slots-for-last",
+                   test_first_leecher_leaves_the_next_slots_for_last);
+  g_test_add_func ("/swarm-plan/arriving-chunk-is-requested-twice-only-if-it-stalls",
+                   test_arriving_chunk_is_requested_twice_only_if_it_stalls);
   return g_test_run ();
 }
