@@ -40,6 +40,7 @@
 #define PART_SIZE_BYTES 4096
 #define INPUT_PART_BYTES 65536
 #define LOG_TIMEOUT_MS 1000
+#define DRAIN_TIMEOUT_MS 2000
 #define GATHER_US 500
 #define N_STREAMS 2
 
@@ -192,14 +193,16 @@ copy_in_background (Stream streams[N_STREAMS], const int writing[N_STREAMS], int
   return pid > 0 && waitpid (pid, &status, 0) == pid && status == 0;
 }
 
-/* Redirects standard output and error through the copying process. Changes nothing on failure. */
-static void
+/* Redirects standard output and error through the copying process. Changes nothing on failure.
+ * Returns a descriptor that reports end of file when that process has exited, or -1. */
+static int
 begin_copying (void)
 {
+  int lifetime[2] = { -1, -1 };
   Stream streams[N_STREAMS] = { { -1, -1 }, { -1, -1 } };
   int writing[N_STREAMS] = { -1, -1 };
   int log = open (INF_TEE_LOG_PATH, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
-  int is_ready = log >= 0;
+  int is_ready = log >= 0 && pipe2 (lifetime, O_CLOEXEC) == 0;
 
   for (int i = 0; i < N_STREAMS && is_ready; i++)
     {
@@ -218,6 +221,8 @@ begin_copying (void)
       close (streams[i].to);
     }
   close (log);
+  close (lifetime[1]);
+  return lifetime[0];
 }
 
 /* Signals to the process group are meant for the program. */
@@ -252,6 +257,8 @@ fetch_input (const char *place, int to)
   return n >= 0;
 }
 
+static pid_t input_pid; /* the process that fetches standard input, or 0 */
+
 /* Replaces standard input with a pipe that a child process fills. If the connection fails, the
  * child kills the rank's process group, so that the program cannot mistake partial input for all of
  * it. */
@@ -276,6 +283,7 @@ begin_fetching_input (const char *place)
       kill (0, SIGKILL);
       _exit (1);
     }
+  input_pid = pid;
   dup2 (fds[0], STDIN_FILENO);
   close (fds[0]);
   close (fds[1]);
@@ -412,8 +420,20 @@ run_selected (char **words)
   return EXIT_NOT_RUN;
 }
 
+/* Lets the copying process pass on the last output, because mpiexec may exit as soon as it learns
+ * that a rank has failed. The timeout applies if the program left processes behind. */
+static void
+drain_output (int copier_fd)
+{
+  if (input_pid > 0)
+    kill (input_pid, SIGKILL);
+  close (STDERR_FILENO);
+  if (copier_fd >= 0)
+    wait_for (copier_fd, POLLIN, DRAIN_TIMEOUT_MS);
+}
+
 static int
-run_rank (char **argv)
+run_rank (char **argv, int copier_fd)
 {
   int status;
 
@@ -427,13 +447,17 @@ run_rank (char **argv)
   ignore_signals ();
   close (STDIN_FILENO);
   close (STDOUT_FILENO);
+  copier_fd = dup (copier_fd); /* moves it below the descriptors that are closed next */
   closefrom (STDERR_FILENO + 1);
   if (waitpid (pid, &status, 0) != pid)
     return EXIT_NOT_RUN;
   while (is_in_grace)
     pause ();
-  if (WIFEXITED (status))
-    return check_launcher_calls (WEXITSTATUS (status));
+  int exit_status = WIFEXITED (status) ? check_launcher_calls (WEXITSTATUS (status)) : -1;
+  if (exit_status != 0)
+    drain_output (copier_fd);
+  if (exit_status >= 0)
+    return exit_status;
   signal (WTERMSIG (status), SIG_DFL);
   raise (WTERMSIG (status));
   return 128 + WTERMSIG (status);
@@ -492,6 +516,6 @@ main (int argc, char **argv)
   intercept_launchers ();
   if (argc > 2 && strcmp (argv[1], "--alone") == 0)
     return run_alone (argv + 2);
-  begin_copying ();
-  return open_input () ? run_rank (argv + 1) : EXIT_NOT_RUN;
+  int copier_fd = begin_copying ();
+  return open_input () ? run_rank (argv + 1, copier_fd) : EXIT_NOT_RUN;
 }
