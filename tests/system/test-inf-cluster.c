@@ -146,11 +146,11 @@ test_nohup (void)
       "infinity daemon stop >/dev/null 2>&1; mkfifo lines; : >out\n"
       "setsid sh -c 'echo $$ >group; trap : HUP; nohup infinity run --wait --host elm "
       "./waiter; echo status $?' <>lines >out 2>&1 &\n"
-      "await 'grep -q started out'; kill -HUP -$(cat group)",
+      "await 'grep -qs started out'; kill -HUP -$(cat group)",
       "");
   grid_assert_prints_on (grid, "elm", "kill -HUP -$(cat group)", "");
   grid_assert_prints (
-      grid, "echo it 1<>lines; await 'grep -q ^status out'; grep -e ancel -e ^got -e ^status out",
+      grid, "echo it 1<>lines; await 'grep -qs ^status out'; grep -e ancel -e ^got -e ^status out",
       "got it\nstatus 0\n");
 }
 

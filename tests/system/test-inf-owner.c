@@ -188,11 +188,11 @@ test_the_owner_declines (void)
 
   grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
   grid_assert_prints (
-      grid, "infinity run /bin/true >/tmp/asking 2>&1 & await 'grep -q ^Waiting /tmp/asking'", "");
+      grid, "infinity run /bin/true >/tmp/asking 2>&1 & await 'grep -qs ^Waiting /tmp/asking'", "");
   grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
   grid_must (grid, "elm", "host", "decline", id, NULL);
   grid_assert_prints (
-      grid, "await 'grep -q failed /tmp/asking'; cat /tmp/asking",
+      grid, "await 'grep -qs failed /tmp/asking'; cat /tmp/asking",
       "*Waiting: the owner of elm has not accepted the job yet.*elm: the owner declined the job*");
   g_autofree char *job = grid_submit (grid, "oak", payload, "try", NULL);
   grid_await_state (grid, "oak", job, "queued");
