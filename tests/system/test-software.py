@@ -58,6 +58,11 @@ def libraries(case):
               "mpicc -o solver solver.c ~/opt/lib/libscale.so.1; "
               "mpicc -o ~/opt/bin/solver solver.c ~/opt/lib/libscale.so.1 -Wl,-rpath,'$ORIGIN/../lib'; "
               "ln -s ~/opt/bin/solver linked")
+    # A retry could add the library too, so check that it is found before the job runs.
+    listed = case.type(f"LD_LIBRARY_PATH=~/opt/lib {case.lab.infinity} run --dry-run -n 4 ./solver")
+    assert "libscale.so.1.0" in listed, listed
+    seen = case.type(f"{case.lab.infinity} run -q -n 1 --with ~/opt/bin/solver ls ~/opt/lib")
+    assert seen.split() == ["libscale.so.1", "libscale.so.1.0"], seen
     expected = ["42"] * 4
     assert case.compare("-n 4 ./solver", r"sum (\d+)", first="export LD_LIBRARY_PATH=~/opt/lib") == expected
     assert case.compare("-n 4 ./linked", r"sum (\d+)") == expected
@@ -67,6 +72,9 @@ def libraries(case):
 def shell_script(case):
     case.write("count.sh", "#!/bin/sh -e\necho $OMPI_COMM_WORLD_RANK | awk '{print $1 * 3}' |\n"
                "  python3 -c 'import decimal; print(\"value\", decimal.Decimal(input()) + 1)'\n")
+    # A retry could add Python too, so check that it is found before the job runs.
+    listed = case.type(f"{case.lab.infinity} run --dry-run -n 4 ./count.sh")
+    assert re.search(r"^libpython3\S*-stdlib ", listed, re.MULTILINE), listed
     assert case.compare("-n 4 ./count.sh", r"value (\d+)") == ["1", "10", "4", "7"]
 
 
@@ -132,7 +140,7 @@ def paths(case):
 
 def hosts_are_bare(case):
     for host in case.lab.hosts[1:-1]:
-        assert case.lab.on(host, "sh", "-c", "command -v mpiexec python3 cc; ls /usr/lib/*/libmpi* || true") == ""
+        assert case.lab.on(host, "sh", "-c", "ls /usr/bin/mpiexec /usr/bin/python3 /usr/bin/cc /usr/lib/*/libmpi* || true") == ""
     assert "Open MPI" in case.type(f"! {case.lab.infinity} run --no-software -n 4 /bin/sh -c true 2>&1")
 
 
