@@ -8,6 +8,7 @@
 #include "daemon/session/inf-head-publisher.h"
 #include "daemon/session/inf-port-check.h"
 #include "daemon/session/inf-service-stack.h"
+#include "grid/submit/inf-settlement-sender.h"
 
 #include <string.h>
 
@@ -498,6 +499,12 @@ stop_jobs (gpointer jobs, const char *cause, guint timeout_ms, GAsyncReadyCallba
   inf_job_queue_stop_async (jobs, reason, callback, user_data);
 }
 
+static gpointer
+start_settlements (gpointer owner, GError **error)
+{
+  return inf_settlement_sender_new (inf_session_get_context (owner), inf_session_get_jobs (owner));
+}
+
 /* The "transfers" service: the owner's file downloads. */
 
 static GPtrArray *
@@ -615,6 +622,7 @@ static const InfSessionService services[] = {
   { "resources", start_resources, NULL, drop_resources },
   { "result writer", start_result_writer, NULL, drop_result_writer },
   { "jobs", start_jobs, stop_jobs, g_object_unref },
+  { "settlements", start_settlements, NULL, g_object_unref },
   { "transfers", start_transfers, NULL, drop_transfers },
   { "registry", start_registry, NULL, drop_registry },
   { "chat", start_chat, NULL, drop_chat },
@@ -659,7 +667,9 @@ inf_session_start (InfSession *session, GError **error)
 {
   if (!take_grant (session, error) || !inf_service_stack_start (session->services, error))
     return FALSE;
-  inf_job_queue_resume (inf_session_get_jobs (session));
+  if (inf_job_queue_resume (inf_session_get_jobs (session)))
+    inf_settlement_sender_settle_orphans (inf_service_stack_find (session->services, "settlements"),
+                                          inf_session_get_jobs (session));
   return TRUE;
 }
 

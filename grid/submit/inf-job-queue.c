@@ -10,15 +10,10 @@
 #include "grid/submit/inf-job-log.h"
 #include "grid/submit/inf-job-snapshot.h"
 #include "grid/submit/inf-job-software.h"
-#include "grid/submit/inf-lease-client.h"
-#include "grid/submit/plan/inf-job-planner.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
 
-#define DELIVER_TIMEOUT_MS 10000
-#define DELIVER_RETRY_MIN_S 2
-#define DELIVER_RETRY_MAX_S 30
 #define MAX_RESUMED 10000
 /* How long a shutdown waits for programs to stop and outputs to download. Unfinished work
  * resumes after the restart. */
@@ -34,9 +29,7 @@ struct _InfJobQueue
   gboolean is_closing; /* new jobs are refused */
   GHashTable *runners; /* job id text → InfJobRunner, for the active jobs */
   GPtrArray *waiters;  /* GTasks of pending cancel and stop calls */
-  guint deliver_timer; /* resends final payments that hosts haven't confirmed */
-  guint deliver_wait_s;
-  guint stop_timer; /* limits the wait for active jobs at shutdown */
+  guint stop_timer;    /* limits the wait for active jobs at shutdown */
 };
 
 G_DEFINE_FINAL_TYPE (InfJobQueue, inf_job_queue, G_TYPE_OBJECT)
@@ -55,7 +48,6 @@ inf_job_queue_finalize (GObject *object)
 {
   InfJobQueue *self = INF_JOB_QUEUE (object);
 
-  g_clear_handle_id (&self->deliver_timer, g_source_remove);
   g_clear_handle_id (&self->stop_timer, g_source_remove);
   inf_dispatcher_free (self->dispatcher);
   g_hash_table_unref (self->runners);
@@ -81,12 +73,11 @@ inf_job_queue_init (InfJobQueue *self)
 {
   self->runners = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_object_unref);
   self->waiters = g_ptr_array_new_with_free_func (g_object_unref);
-  self->deliver_wait_s = DELIVER_RETRY_MIN_S;
 }
 
 /* Returns: (transfer none) (nullable): the runner of the active job @job_id */
-static InfJobRunner *
-find_active (InfJobQueue *self, const guint8 *job_id)
+InfJobRunner *
+inf_job_queue_find_active (InfJobQueue *self, const guint8 *job_id)
 {
   GHashTableIter iter;
   gpointer runner;
@@ -107,8 +98,8 @@ on_software_requested (InfLinkCall *call, gpointer user_data)
   g_autoptr (InfJobQueue) self = g_weak_ref_get (user_data);
 
   if (inf_software_request_decode (&request, inf_link_call_get_request (call), &error))
-    inf_job_runner_serve_software (self ? find_active (self, request.job_id) : NULL, call,
-                                   &request);
+    inf_job_runner_serve_software (self ? inf_job_queue_find_active (self, request.job_id) : NULL,
+                                   call, &request);
   else
     inf_link_call_return_error (call, error);
 }
@@ -214,30 +205,6 @@ on_end_saved (gboolean is_saved, gpointer user_data)
   complete_waiters (self);
 }
 
-static void deliver_all_to (InfJobQueue *self, const InfPeerId *peer_id);
-
-static gboolean
-on_deliver_retry (gpointer user_data)
-{
-  InfJobQueue *self = user_data;
-
-  self->deliver_timer = 0;
-  deliver_all_to (self, NULL);
-  return G_SOURCE_REMOVE;
-}
-
-/* Schedules another attempt to send the final payments that hosts have not confirmed. A timer is
- * needed because a host may restart without gossip noticing, or be unreachable just after it
- * rejoins. */
-static void
-deliver_later (InfJobQueue *self)
-{
-  if (self->deliver_timer > 0 || self->is_closing)
-    return;
-  self->deliver_timer = g_timeout_add_seconds (self->deliver_wait_s, on_deliver_retry, self);
-  self->deliver_wait_s = MIN (2 * self->deliver_wait_s, DELIVER_RETRY_MAX_S);
-}
-
 /* Keeps the job active until its final state is on disk, so that a job reported as finished
  * stays finished after a power failure. */
 static void
@@ -249,9 +216,6 @@ on_finished (InfJobRunner *runner, gpointer user_data)
   ending->jobs = g_object_ref (self);
   ending->job = inf_job_ref (inf_job_runner_get_job (runner));
   inf_db_when_saved (on_end_saved, ending);
-  g_autoptr (GPtrArray) settlements = inf_ledger_list_settlements (self->context->ledger, NULL);
-  if (settlements && settlements->len > 0)
-    deliver_later (self);
 }
 
 static void
@@ -268,39 +232,14 @@ start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType t
   inf_job_runner_begin (runner, type);
 }
 
-/* Closes credit reservations (escrows) that belong to a finished or unknown job. They can remain
- * after a power failure or file damage, because the ledger and the job store are separate files. */
-static void
-settle_orphaned_escrows (InfJobQueue *self)
-{
-  g_autoptr (GPtrArray) escrows = inf_ledger_list_escrows (self->context->ledger, NULL);
-
-  for (guint i = 0; escrows && i < escrows->len; i++)
-    {
-      const InfLedgerEscrow *held = escrows->pdata[i];
-      g_autoptr (InfLease) lease = held->lease ? inf_lease_from_bytes (held->lease, NULL) : NULL;
-      g_autoptr (GError) error = NULL;
-      guint64 paid_ucredits;
-
-      if (!lease || find_active (self, held->job_id))
-        continue;
-      g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (&held->host, (const char *[]){ NULL });
-      g_autoptr (InfLeaseClient) client
-          = inf_lease_client_new_held (self->context, endpoint, &inf_lease_get_terms (lease)->host,
-                                       "a host", lease, held->signed_ucredits);
-      if (inf_lease_client_close_locally (client, &paid_ucredits, &error))
-        deliver_later (self);
-      else
-        g_warning ("cannot refund the credits reserved for a lost job: %s", error->message);
-    }
-}
-
 /**
  * inf_job_queue_resume:
  *
  * Resumes the jobs that were unfinished when this node last stopped.
+ *
+ * Returns: whether the job store could be read
  */
-void
+gboolean
 inf_job_queue_resume (InfJobQueue *jobs)
 {
   g_autofree char *launch_dir = g_build_filename (jobs->context->state_dir, "launch", NULL);
@@ -320,8 +259,7 @@ inf_job_queue_resume (InfJobQueue *jobs)
       if (job)
         start_runner (jobs, job, NULL, INF_JOB_EVENT_RESTARTED);
     }
-  if (unfinished)
-    settle_orphaned_escrows (jobs);
+  return unfinished != NULL;
 }
 
 static GPtrArray *
@@ -380,95 +318,6 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data
   inf_dispatcher_peers_changed (INF_JOB_QUEUE (user_data)->dispatcher);
 }
 
-/* A final payment (settlement) that is being resent to a host that never confirmed it. */
-typedef struct
-{
-  InfJobQueue *jobs;
-  guint8 lease_id[INF_ENTRY_ID_SIZE_BYTES];
-} Delivery;
-
-static void
-on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  Delivery *delivery = user_data;
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
-
-  if (!reply
-      || !inf_ledger_settlement_delivered (delivery->jobs->context->ledger, delivery->lease_id,
-                                           &error))
-    {
-      g_debug ("cannot deliver a settlement: %s", error->message);
-      /* If the host refused for a reason other than a full disk, retry only when it reconnects. */
-      if (inf_error_is_unreachable (error)
-          || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT)
-          || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
-        deliver_later (delivery->jobs);
-    }
-  g_object_unref (delivery->jobs);
-  g_free (delivery);
-}
-
-static void
-deliver (InfJobQueue *self, const InfLedgerSettlement *settlement)
-{
-  g_autoptr (InfEndpoint) endpoint
-      = inf_job_planner_endpoint (self->context, &settlement->host, NULL);
-  InfLeasePayload payload = { .payload = settlement->settlement };
-  Delivery *delivery;
-
-  if (!endpoint)
-    return;
-  delivery = g_new0 (Delivery, 1);
-  delivery->jobs = g_object_ref (self);
-  memcpy (payload.lease_id, settlement->lease_id, sizeof payload.lease_id);
-  memcpy (delivery->lease_id, settlement->lease_id, sizeof delivery->lease_id);
-  g_autoptr (GBytes) request = inf_lease_payload_encode (&payload, INF_KIND_LEASE_CLOSE);
-  inf_links_call_async (self->context->links, endpoint, INF_METHOD_LEASE_CLOSE, request,
-                        DELIVER_TIMEOUT_MS, NULL, on_delivered, delivery);
-}
-
-static gboolean
-is_peer_alive (InfJobQueue *self, const InfPeerId *peer_id)
-{
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, peer_id);
-
-  return info && (info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT);
-}
-
-/* Resends unconfirmed final payments to @peer_id, or to all live hosts if @peer_id is NULL. */
-static void
-deliver_all_to (InfJobQueue *self, const InfPeerId *peer_id)
-{
-  g_autoptr (GPtrArray) settlements = inf_ledger_list_settlements (self->context->ledger, NULL);
-
-  for (guint i = 0; settlements && i < settlements->len; i++)
-    {
-      const InfLedgerSettlement *settlement = settlements->pdata[i];
-      if (peer_id ? inf_peer_id_equal (&settlement->host, peer_id)
-                  : is_peer_alive (self, &settlement->host))
-        deliver (self, settlement);
-    }
-}
-
-/* Resends unconfirmed final payments when a host connects. A host that restarts within seconds
- * is never declared dead, so the new connection is the only sign of the restart. */
-static void
-on_link_up (InfLinks *links, const InfPeerId *peer_id, gpointer user_data)
-{
-  deliver_all_to (user_data, peer_id);
-}
-
-static void
-on_peer_joined (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
-{
-  InfJobQueue *self = user_data;
-
-  self->deliver_wait_s = DELIVER_RETRY_MIN_S;
-  deliver_all_to (self, peer_id);
-  on_peer_changed (gossip, peer_id, user_data);
-}
-
 /**
  * inf_job_queue_watch_peers:
  *
@@ -481,9 +330,8 @@ inf_job_queue_watch_peers (InfJobQueue *jobs)
 
   g_signal_connect_object (gossip, "peer-dead", G_CALLBACK (on_peer_dead), jobs, 0);
   g_signal_connect_object (gossip, "peer-left", G_CALLBACK (on_peer_left), jobs, 0);
-  g_signal_connect_object (gossip, "peer-joined", G_CALLBACK (on_peer_joined), jobs, 0);
+  g_signal_connect_object (gossip, "peer-joined", G_CALLBACK (on_peer_changed), jobs, 0);
   g_signal_connect_object (gossip, "peer-changed", G_CALLBACK (on_peer_changed), jobs, 0);
-  g_signal_connect_object (jobs->context->links, "link-up", G_CALLBACK (on_link_up), jobs, 0);
   g_signal_connect_object (jobs->context->links, "link-down", G_CALLBACK (on_link_down), jobs, 0);
 }
 

@@ -19,7 +19,7 @@ G_DECLARE_FINAL_TYPE (InfJobQueue, inf_job_queue, INF, JOB_QUEUE, GObject)
  */
 
 InfJobQueue *inf_job_queue_new (InfJobContext *context, const InfJobResultStore *result_store);
-void inf_job_queue_resume (InfJobQueue *jobs);
+gboolean inf_job_queue_resume (InfJobQueue *jobs);
 void inf_job_queue_watch_peers (InfJobQueue *jobs);
 
 InfPlan *inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec);
@@ -31,6 +31,7 @@ InfJobRows *inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint o
                                   guint *ret_total, GError **error);
 InfJob *inf_job_queue_read (InfJobQueue *jobs, const InfJobRows *rows, guint index);
 guint64 inf_job_queue_get_log_size_bytes (InfJobQueue *jobs, InfJob *job);
+InfJobRunner *inf_job_queue_find_active (InfJobQueue *self, const guint8 *job_id);
 InfJobRunner *inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error);
 gboolean inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error);
 gboolean inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job);
