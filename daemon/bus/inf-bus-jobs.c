@@ -164,8 +164,8 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
       g_dbus_method_invocation_take_error (invocation, error);
       return;
     }
-  GVariant *reply = g_variant_ref_sink (g_variant_new (
-      "(s@asu)", inf_job_get_id_text (job), inf_view_describe_skipped (skipped), skipped->len));
+  GVariant *reply = g_variant_ref_sink (
+      g_variant_new ("(s@asu)", job->id_text, inf_view_describe_skipped (skipped), skipped->len));
   g_object_set_data_full (G_OBJECT (invocation), "reply", reply, (GDestroyNotify)g_variant_unref);
   inf_db_when_saved (on_submission_saved, invocation);
 }
@@ -342,8 +342,7 @@ handle_get_spec (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, cons
   g_autoptr (InfJob) job = find_job (node, invocation, text);
 
   if (job)
-    inf_dbus_jobs1_complete_get_spec (skeleton, invocation,
-                                      inf_job_spec_to_dictionary (inf_job_get_spec (job)));
+    inf_dbus_jobs1_complete_get_spec (skeleton, invocation, inf_job_spec_to_dictionary (job->spec));
   return TRUE;
 }
 
@@ -461,7 +460,7 @@ handle_remove (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, const 
     return TRUE;
   if (inf_job_queue_remove (inf_node_get_jobs (node), job, &error))
     {
-      inf_dbus_jobs1_emit_job_removed (skeleton, inf_job_get_id_text (job));
+      inf_dbus_jobs1_emit_job_removed (skeleton, job->id_text);
       inf_dbus_jobs1_complete_remove (skeleton, invocation);
     }
   else
@@ -536,14 +535,13 @@ on_job_changed (InfJobQueue *jobs, InfJob *job, gpointer user_data)
 
   if (!g_dbus_interface_skeleton_get_connection (user_data))
     return;
-  inf_dbus_jobs1_emit_job_changed (skeleton, inf_job_get_id_text (job),
-                                   inf_view_describe_job (node, job));
+  inf_dbus_jobs1_emit_job_changed (skeleton, job->id_text, inf_view_describe_job (node, job));
 }
 
 static void
 on_log_grew (InfJobQueue *jobs, InfJob *job, guint64 size_bytes, gpointer user_data)
 {
-  inf_dbus_jobs1_emit_log_appended (user_data, inf_job_get_id_text (job), size_bytes);
+  inf_dbus_jobs1_emit_log_appended (user_data, job->id_text, size_bytes);
 }
 
 static void

@@ -222,8 +222,7 @@ handle_remove (InfDBusResults1 *skeleton, GDBusMethodInvocation *invocation, con
 static gboolean
 has_result (InfNode *node, InfJob *job)
 {
-  g_autofree char *folder
-      = inf_results_get_path (inf_node_get_results (node), inf_job_get_name (job));
+  g_autofree char *folder = inf_results_get_path (inf_node_get_results (node), job->name);
   g_autofree char *manifest = g_build_filename (folder, INF_RESULTS_MANIFEST, NULL);
 
   return g_file_test (manifest, G_FILE_TEST_EXISTS);
@@ -237,7 +236,7 @@ on_job_changed (InfJobQueue *jobs, InfJob *job, gpointer user_data)
 
   if (inf_job_is_finished (job) && !inf_job_queue_is_finishing (jobs, job)
       && has_result (node, job))
-    inf_dbus_results1_emit_result_changed (user_data, inf_job_get_name (job));
+    inf_dbus_results1_emit_result_changed (user_data, job->name);
 }
 
 static void

@@ -186,7 +186,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_http_call_respond_error (submission->call, error);
       return;
     }
-  g_autofree char *location = g_strconcat ("/api/jobs/", inf_job_get_id_text (job), NULL);
+  g_autofree char *location = g_strconcat ("/api/jobs/", job->id_text, NULL);
   g_autoptr (GVariant) described = g_variant_ref_sink (inf_view_describe_job (node, job));
   g_auto (GVariantDict) reply = G_VARIANT_DICT_INIT (described);
   g_variant_dict_insert_value (&reply, "skipped", inf_view_describe_skipped (skipped));

@@ -154,10 +154,10 @@ inf_result_writer_free (InfResultWriter *writer)
 static GPtrArray *
 list_parts (InfResultWriter *self, InfJob *job, GError **error)
 {
-  GPtrArray *parts = inf_job_store_list_parts (self->job_store, inf_job_get_id_text (job), error);
+  GPtrArray *parts = inf_job_store_list_parts (self->job_store, job->id_text, error);
 
   for (guint i = 0; parts && i < parts->len;)
-    if (((InfJobPart *)parts->pdata[i])->round != inf_job_get_round (job))
+    if (((InfJobPart *)parts->pdata[i])->round != job->round)
       g_ptr_array_remove_index (parts, i);
     else
       i++;
@@ -176,20 +176,19 @@ part_of (GPtrArray *parts, const InfPeerId *host)
 static void
 hold_inputs (InfJob *job, InfStorePins *pins, gpointer writer)
 {
-  g_hash_table_insert (((InfResultWriter *)writer)->input_pins,
-                       g_strdup (inf_job_get_id_text (job)), pins);
+  g_hash_table_insert (((InfResultWriter *)writer)->input_pins, g_strdup (job->id_text), pins);
 }
 
 static void
 release_inputs (InfJob *job, gpointer writer)
 {
-  g_hash_table_remove (((InfResultWriter *)writer)->input_pins, inf_job_get_id_text (job));
+  g_hash_table_remove (((InfResultWriter *)writer)->input_pins, job->id_text);
 }
 
 static void
 release_outputs (InfJob *job, gpointer writer)
 {
-  g_hash_table_remove (((InfResultWriter *)writer)->pins, inf_job_get_id_text (job));
+  g_hash_table_remove (((InfResultWriter *)writer)->pins, job->id_text);
 }
 
 static gboolean
@@ -197,7 +196,7 @@ has (InfJob *job, const InfJobHost *host, gpointer writer)
 {
   InfResultWriter *self = writer;
 
-  if (!g_hash_table_contains (self->pins, inf_job_get_id_text (job)))
+  if (!g_hash_table_contains (self->pins, job->id_text))
     return FALSE;
   g_autoptr (GPtrArray) parts = list_parts (self, job, NULL);
   return parts && part_of (parts, &host->peer_id);
@@ -209,9 +208,9 @@ take_outputs (InfJob *job, const InfJobHost *host, InfFileList *outputs, GBytes 
 {
   InfResultWriter *self = writer;
   g_autoptr (GBytes) encoded = inf_file_list_encode (outputs);
-  const InfJobPart part = { .job_id = (char *)inf_job_get_id_text (job),
+  const InfJobPart part = { .job_id = (char *)job->id_text,
                             .host = host->peer_id,
-                            .round = inf_job_get_round (job),
+                            .round = job->round,
                             .outputs = encoded,
                             .statement = statement };
 
@@ -225,14 +224,14 @@ static InfResultManifest *
 describe_job (InfJob *job)
 {
   InfResultManifest *manifest = inf_result_manifest_new ();
-  InfJobSpec *spec = inf_job_get_spec (job);
+  InfJobSpec *spec = job->spec;
   InfJobState state = inf_job_get_end_state (job);
 
-  manifest->job_id = g_strdup (inf_job_get_id_text (job));
-  manifest->job_name = g_strdup (inf_job_get_name (job));
+  manifest->job_id = g_strdup (job->id_text);
+  manifest->job_name = g_strdup (job->name);
   manifest->state = g_strdup (inf_job_state_to_text (state));
-  manifest->reason = state == INF_JOB_DONE ? NULL : g_strdup (inf_job_get_reason (job));
-  manifest->summary = g_strdup (inf_job_get_summary (job));
+  manifest->reason = state == INF_JOB_DONE ? NULL : g_strdup (job->reason);
+  manifest->summary = g_strdup (job->summary);
   manifest->program = g_strdup (spec->program);
   if (inf_job_object_is_known (&spec->object))
     manifest->program_sha256 = inf_sha256_to_hex (spec->object.sha256);
@@ -240,11 +239,11 @@ describe_job (InfJob *job)
   manifest->args = g_strdupv (spec->args);
   g_strfreev (manifest->output_patterns);
   manifest->output_patterns = g_strdupv (spec->outputs);
-  manifest->nodes = inf_job_get_hosts (job)->len;
+  manifest->nodes = job->hosts->len;
   manifest->slots = spec->slots;
-  manifest->submitted_unix_us = inf_job_get_submitted_unix_us (job);
-  manifest->started_unix_us = inf_job_get_step (job, INF_JOB_RUNNING)->began_unix_us;
-  manifest->ended_unix_us = inf_job_get_ended_unix_us (job);
+  manifest->submitted_unix_us = job->submitted_unix_us;
+  manifest->started_unix_us = job->steps[INF_JOB_RUNNING].began_unix_us;
+  manifest->ended_unix_us = job->ended_unix_us;
   manifest->spent_ucredits = inf_job_get_spent_ucredits (job);
   return manifest;
 }
@@ -598,7 +597,7 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   const Writing *writing = g_task_get_task_data (G_TASK (result));
   Saving *saving = user_data;
-  gboolean is_log_truncated = inf_job_is_log_truncated (saving->job);
+  gboolean is_log_truncated = saving->job->is_log_truncated;
 
   if (g_task_propagate_boolean (G_TASK (result), &saving->error))
     {
@@ -623,7 +622,7 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 describe_hosts (InfJob *job, Writing *writing)
 {
-  GPtrArray *hosts = inf_job_get_hosts (job);
+  GPtrArray *hosts = job->hosts;
 
   for (guint i = 0; i < hosts->len; i++)
     {
@@ -640,7 +639,7 @@ describe_hosts (InfJob *job, Writing *writing)
 static void
 describe_earlier_host (InfJob *job, const InfJobPart *part, InfResultManifest *manifest)
 {
-  const InfJobHost *host = inf_job_part_find_host (part, inf_job_get_past_hosts (job));
+  const InfJobHost *host = inf_job_part_find_host (part, job->past_hosts);
   g_autofree char *id = inf_peer_id_to_short (&part->host);
   InfResultManifestHost *entry
       = inf_result_manifest_add_host (manifest, &part->host, host ? host->name : id);
@@ -670,16 +669,16 @@ save_result (InfJob *job, GTask *task, gpointer writer)
   writing->results = inf_results_ref (self->results);
   writing->store = inf_store_ref (self->store);
   writing->manifest = describe_job (job);
-  writing->inputs = inf_job_store_get_inputs (self->job_store, inf_job_get_id_text (job), NULL);
+  writing->inputs = inf_job_store_get_inputs (self->job_store, job->id_text, NULL);
   writing->parts = g_ptr_array_ref (parts);
   writing->earlier = earlier;
   writing->rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  writing->log = g_strdup (inf_job_get_log_path (job));
-  writing->to = parts->len + earlier->len > 0 ? g_strdup (inf_job_get_spec (job)->to) : NULL;
-  writing->spec = inf_job_spec_ref (inf_job_get_spec (job));
-  writing->notice = g_string_new (inf_job_get_notice (job));
+  writing->log = g_strdup (job->log_path);
+  writing->to = parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
+  writing->spec = inf_job_spec_ref (job->spec);
+  writing->notice = g_string_new (job->notice);
   if (inf_job_get_end_state (job) == INF_JOB_DONE)
-    writing->puts = g_strdupv (inf_job_get_spec (job)->puts);
+    writing->puts = g_strdupv (job->spec->puts);
   writing->values
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_bytes_unref);
   describe_hosts (job, writing);

@@ -14,7 +14,7 @@ describe_steps (InfJob *job)
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(sxx)"));
   for (InfJobState state = 0; state < INF_JOB_N_STEPS; state++)
     {
-      const InfJobStep *step = inf_job_get_step (job, state);
+      const InfJobStep *step = &job->steps[state];
       if (step->began_unix_us)
         g_variant_builder_add (&builder, "(sxx)", inf_job_state_to_text (state),
                                step->began_unix_us, step->ended_unix_us);
@@ -25,7 +25,7 @@ describe_steps (InfJob *job)
 static GVariant *
 describe_hosts (InfJob *job)
 {
-  GPtrArray *hosts = inf_job_get_hosts (job);
+  GPtrArray *hosts = job->hosts;
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("as"));
@@ -37,7 +37,7 @@ describe_hosts (InfJob *job)
 static int
 exit_status (InfJob *job)
 {
-  int status = inf_job_get_exit_status (job);
+  int status = job->exit_status;
 
   if (status < 0)
     return -1;
@@ -54,8 +54,8 @@ static GVariant *
 describe_usage (InfJob *job)
 {
   g_autoptr (GPtrArray) hosts = inf_job_list_last_hosts (job);
-  gboolean is_running = inf_job_get_state (job) == INF_JOB_RUNNING;
-  gint64 running_us = g_get_real_time () - inf_job_get_step (job, INF_JOB_RUNNING)->began_unix_us;
+  gboolean is_running = job->state == INF_JOB_RUNNING;
+  gint64 running_us = g_get_real_time () - job->steps[INF_JOB_RUNNING].began_unix_us;
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
@@ -90,8 +90,7 @@ cause_or_none (GVariant *cause)
 static char *
 result_dir (InfNode *node, InfJob *job)
 {
-  g_autofree char *path
-      = inf_results_get_path (inf_node_get_results (node), inf_job_get_name (job));
+  g_autofree char *path = inf_results_get_path (inf_node_get_results (node), job->name);
   g_autofree char *manifest = g_build_filename (path, INF_RESULTS_MANIFEST, NULL);
 
   return g_strdup (g_file_test (manifest, G_FILE_TEST_EXISTS) ? path : "");
@@ -104,59 +103,56 @@ get_reported_state (InfNode *node, InfJob *job)
 {
   InfJobQueue *jobs = inf_node_get_jobs (node);
 
-  return jobs && inf_job_queue_is_finishing (jobs, job) ? INF_JOB_SAVING : inf_job_get_state (job);
+  return jobs && inf_job_queue_is_finishing (jobs, job) ? INF_JOB_SAVING : job->state;
 }
 
 GVariant *
 inf_view_describe_job (InfNode *node, InfJob *job)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  InfJobSpec *spec = inf_job_get_spec (job);
+  InfJobSpec *spec = job->spec;
   InfJobState state = get_reported_state (node, job);
   gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
   /* Only a finished job can have a result, so skip the file system check for others. */
   g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : g_strdup ("");
 
-  g_variant_dict_insert (&dict, "id", "s", inf_job_get_id_text (job));
-  g_variant_dict_insert (&dict, "name", "s", inf_job_get_name (job));
+  g_variant_dict_insert (&dict, "id", "s", job->id_text);
+  g_variant_dict_insert (&dict, "name", "s", job->name);
   g_variant_dict_insert (&dict, "program", "s", spec->program);
   g_variant_dict_insert (&dict, "state", "s", inf_job_state_to_text (state));
-  g_variant_dict_insert (&dict, "reason", "s", text_or_empty (inf_job_get_reason (job)));
-  g_variant_dict_insert_value (&dict, "cause", cause_or_none (inf_job_get_cause (job)));
+  g_variant_dict_insert (&dict, "reason", "s", text_or_empty (job->reason));
+  g_variant_dict_insert_value (&dict, "cause", cause_or_none (job->cause));
   g_variant_dict_insert (&dict, "failure", "s",
-                         failed ? inf_error_code_name (inf_job_get_error_code (job)) : "");
-  g_variant_dict_insert (&dict, "progress", "d", inf_job_get_progress (job));
+                         failed ? inf_error_code_name (job->error_code) : "");
+  g_variant_dict_insert (&dict, "progress", "d", job->progress);
   g_variant_dict_insert (&dict, "progress-text", "s",
                          text_or_empty (inf_job_get_progress_text (job)));
   g_variant_dict_insert (&dict, "transfer-progress", "d", inf_job_get_transfer_progress (job));
   g_variant_dict_insert (&dict, "blocked", "b", inf_job_is_blocked (job));
-  g_variant_dict_insert (&dict, "summary", "s", text_or_empty (inf_job_get_summary (job)));
-  g_variant_dict_insert (&dict, "answer", "s", text_or_empty (inf_job_get_answer (job)));
-  g_variant_dict_insert (&dict, "answer-label", "s",
-                         text_or_empty (inf_job_get_answer_label (job)));
+  g_variant_dict_insert (&dict, "summary", "s", text_or_empty (job->summary));
+  g_variant_dict_insert (&dict, "answer", "s", text_or_empty (job->answer));
+  g_variant_dict_insert (&dict, "answer-label", "s", text_or_empty (job->answer_label));
   g_variant_dict_insert (&dict, "exit-status", "i", exit_status (job));
-  g_variant_dict_insert (&dict, "nodes", "u",
-                         spec->nodes > 0 ? spec->nodes : inf_job_get_hosts (job)->len);
+  g_variant_dict_insert (&dict, "nodes", "u", spec->nodes > 0 ? spec->nodes : job->hosts->len);
   g_variant_dict_insert_value (&dict, "hosts", describe_hosts (job));
   g_variant_dict_insert_value (&dict, "usage", describe_usage (job));
   g_variant_dict_insert_value (&dict, "host-spent", inf_job_describe_spent (job));
   g_variant_dict_insert (&dict, "spent", "t", inf_job_get_spent_ucredits (job));
   g_variant_dict_insert (&dict, "price", "t", inf_job_get_price_ucredits (job));
-  if (inf_job_get_spec (job)->software)
-    g_variant_dict_insert_value (&dict, "software", inf_job_get_spec (job)->software);
+  if (job->spec->software)
+    g_variant_dict_insert_value (&dict, "software", job->spec->software);
   g_variant_dict_insert (&dict, "worst-case", "t", inf_job_get_worst_case_ucredits (job));
-  g_variant_dict_insert (&dict, "submitted-unix", "x", inf_job_get_submitted_unix_us (job));
-  g_variant_dict_insert (&dict, "started-unix", "x",
-                         inf_job_get_step (job, INF_JOB_RUNNING)->began_unix_us);
-  g_variant_dict_insert (&dict, "finished-unix", "x", inf_job_get_ended_unix_us (job));
+  g_variant_dict_insert (&dict, "submitted-unix", "x", job->submitted_unix_us);
+  g_variant_dict_insert (&dict, "started-unix", "x", job->steps[INF_JOB_RUNNING].began_unix_us);
+  g_variant_dict_insert (&dict, "finished-unix", "x", job->ended_unix_us);
   g_variant_dict_insert_value (&dict, "steps", describe_steps (job));
-  g_variant_dict_insert (&dict, "attempt", "u", inf_job_get_attempt (job));
+  g_variant_dict_insert (&dict, "attempt", "u", job->attempt);
   g_variant_dict_insert (&dict, "result", "s", result);
-  g_variant_dict_insert (&dict, "save-error", "s", text_or_empty (inf_job_get_save_error (job)));
-  g_variant_dict_insert (&dict, "copied-to", "s", text_or_empty (inf_job_get_copied_to (job)));
-  g_variant_dict_insert (&dict, "lost-outputs", "b", inf_job_has_lost_outputs (job));
-  g_variant_dict_insert (&dict, "to", "s", text_or_empty (inf_job_get_spec (job)->to));
-  g_variant_dict_insert (&dict, "notice", "s", text_or_empty (inf_job_get_notice (job)));
+  g_variant_dict_insert (&dict, "save-error", "s", text_or_empty (job->save_error));
+  g_variant_dict_insert (&dict, "copied-to", "s", text_or_empty (job->copied_to));
+  g_variant_dict_insert (&dict, "lost-outputs", "b", job->has_lost_outputs);
+  g_variant_dict_insert (&dict, "to", "s", text_or_empty (job->spec->to));
+  g_variant_dict_insert (&dict, "notice", "s", text_or_empty (job->notice));
   g_variant_dict_insert (&dict, "log-bytes", "t",
                          inf_job_queue_get_log_size_bytes (inf_node_get_jobs (node), job));
   return g_variant_dict_end (&dict);

@@ -12,7 +12,7 @@ may_write_job (InfNode *node, const char *key, GError **error)
   InfJobContext *context = inf_node_get_context (node);
   g_autoptr (InfJob) job = context ? inf_job_store_get (context->job_store, text, NULL) : NULL;
 
-  if (job && g_str_equal (inf_job_get_id_text (job), text) && !inf_job_is_finished (job))
+  if (job && g_str_equal (job->id_text, text) && !inf_job_is_finished (job))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
                "cannot write '%s': only the job's submitter can, and only while the job runs", key);

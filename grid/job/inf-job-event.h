@@ -30,7 +30,7 @@
  *   id is all zero; reply SETTLED or SETTLE_FAILED for each host
  * @INF_JOB_ACTION_ABANDON: close the lease of an unreachable host locally, at the amount of the
  *   last voucher; no reply
- * @INF_JOB_ACTION_FIND_SOFTWARE: search this node for inf_job_get_missing(), and add it to the job
+ * @INF_JOB_ACTION_FIND_SOFTWARE: search this node for #InfJob.missing, and add it to the job
  *   if inf_job_can_add_software(); reply SOFTWARE_ADDED or SOFTWARE_NOT_ADDED
  * @INF_JOB_ACTION_SAVE: write the result to the local disk; reply SAVED or SAVE_FAILED
  * @INF_JOB_ACTION_FINISHED: the job has reached its final state; no reply
@@ -76,7 +76,7 @@ typedef struct
  * @INF_JOB_EVENT_CANCEL_REQUESTED: text: the reason, or %NULL
  * @INF_JOB_EVENT_HOSTS_FOUND: hosts are available for a queued job, so it is planned again
  * @INF_JOB_EVENT_HOSTS_MISSING: code, text, cause: the current reason why a queued job is waiting
- * @INF_JOB_EVENT_TICK: the time from inf_job_get_deadline_us() has passed
+ * @INF_JOB_EVENT_TICK: the time from #InfJob.deadline_us has passed
  * @INF_JOB_EVENT_PLANNED: hosts; ucredits: the worst-case cost
  * @INF_JOB_EVENT_PLAN_IMPOSSIBLE: code, text, cause; flag: whether waiting can help
  * @INF_JOB_EVENT_PROGRAM_INCOMPATIBLE: no host can run the program, so no lease was requested;
@@ -184,7 +184,7 @@ typedef enum
  * @lease_id: (nullable): 16 bytes
  * @code: the error code; 0 is %INF_ERROR_FAILED
  * @text: (nullable): a one-line message for the user
- * @cause: (nullable): the machine-readable reason; see inf_job_get_cause()
+ * @cause: (nullable): the machine-readable reason; see #InfJob.cause
  * @missing: (nullable) (array zero-terminated=1): items for inf_missing_from_text()
  * @status: a wait status, as from waitpid()
  * @fraction: 0 to 1

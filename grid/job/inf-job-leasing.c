@@ -118,7 +118,10 @@ finish_leasing (InfJobTransition *transition)
       all_held = all_held && host->lease == INF_JOB_LEASE_HELD && !host->is_lost;
     }
   if (all_held)
-    inf_job_transition_stage (transition);
+    {
+      inf_job_transition_enter (transition, INF_JOB_STAGING, INF_JOB_STAGE_IDLE_TIMEOUT_US);
+      inf_job_transition_act_on_held (transition, INF_JOB_ACTION_STAGE);
+    }
   else if (job->refusals++ < MAX_REFUSED_ROUNDS)
     inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, job->problem_code, problem,
                             job->problem_cause);

@@ -9,29 +9,6 @@
 #define MAX_FIRST_REASON_BYTES 400
 
 /**
- * inf_job_get_missing:
- *
- * Returns: (transfer none): the software that the last attempt reported as missing and that has not
- *   been searched for yet, as items for inf_missing_from_text()
- */
-const char *const *
-inf_job_get_missing (const InfJob *job)
-{
-  return (const char *const *)job->missing;
-}
-
-/**
- * inf_job_get_added:
- *
- * Returns: (transfer none): like inf_job_get_missing(), the software that retries have added
- */
-const char *const *
-inf_job_get_added (const InfJob *job)
-{
-  return (const char *const *)job->added;
-}
-
-/**
  * inf_job_can_add_software:
  *
  * Returns: whether the attempt ended within its first minute, and the job has a software retry left

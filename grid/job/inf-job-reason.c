@@ -173,30 +173,6 @@ inf_job_cause_of_exit (int status, const char *last_output)
                                WEXITSTATUS (status), clean);
 }
 
-/**
- * inf_job_get_reason:
- *
- * Returns: (transfer none) (nullable): why the job is queued, has failed or was cancelled
- */
-const char *
-inf_job_get_reason (const InfJob *job)
-{
-  return job->reason;
-}
-
-/**
- * inf_job_get_error_code:
- *
- * Returns: the error code for inf_job_get_reason(). Callers usually distinguish
- *   %INF_ERROR_BAD_DATA, %INF_ERROR_NO_HOSTS, %INF_ERROR_NO_CREDITS and %INF_ERROR_REFUSED. A
- *   program or host failure is %INF_ERROR_JOB_FAILED
- */
-InfError
-inf_job_get_error_code (const InfJob *job)
-{
-  return job->error_code;
-}
-
 /* @cause: (nullable): the new machine-readable failure reason; a floating reference is consumed */
 static void
 take_cause (GVariant **field, GVariant *cause)
@@ -232,20 +208,6 @@ inf_job_set_problem (InfJob *job, InfError code, const char *text, GVariant *cau
   job->problem = copy;
   job->problem_code = code;
   take_cause (&job->problem_cause, cause);
-}
-
-/**
- * inf_job_get_cause:
- *
- * Returns the machine-readable form of inf_job_get_reason(): a dictionary with a `code` and further
- * fields that depend on the code. See docs/reference/exit-codes.md.
- *
- * Returns: (transfer none) (nullable): a value of type `a{sv}`
- */
-GVariant *
-inf_job_get_cause (const InfJob *job)
-{
-  return job->cause;
 }
 
 /* @cause: (nullable): the new machine-readable failure reason; a floating reference is consumed */

@@ -97,23 +97,6 @@ inf_job_unref (InfJob *job)
   g_free (job);
 }
 
-const guint8 *
-inf_job_get_id (const InfJob *job)
-{
-  return job->id;
-}
-
-/**
- * inf_job_get_id_text:
- *
- * Returns: (transfer none): the job id as 26 characters of base32
- */
-const char *
-inf_job_get_id_text (const InfJob *job)
-{
-  return job->id_text;
-}
-
 /**
  * inf_job_dup_short_id:
  *
@@ -123,24 +106,6 @@ char *
 inf_job_dup_short_id (const InfJob *job)
 {
   return g_strndup (job->id_text, SHORT_ID_LENGTH);
-}
-
-const char *
-inf_job_get_name (const InfJob *job)
-{
-  return job->name;
-}
-
-InfJobSpec *
-inf_job_get_spec (const InfJob *job)
-{
-  return job->spec;
-}
-
-InfJobState
-inf_job_get_state (const InfJob *job)
-{
-  return job->state;
 }
 
 gboolean
@@ -170,18 +135,6 @@ inf_job_get_end_state (const InfJob *job)
     }
 }
 
-/**
- * inf_job_get_save_error:
- *
- * Returns: (transfer none) (nullable): why the finished job's result could not be saved, or %NULL
- *   if it was saved or there is no result
- */
-const char *
-inf_job_get_save_error (const InfJob *job)
-{
-  return job->save_error;
-}
-
 void
 inf_job_set_save_error (InfJob *job, const char *text)
 {
@@ -189,23 +142,6 @@ inf_job_set_save_error (InfJob *job, const char *text)
 
   g_free (job->save_error);
   job->save_error = copy;
-}
-
-gint64
-inf_job_get_submitted_unix_us (const InfJob *job)
-{
-  return job->submitted_unix_us;
-}
-
-/**
- * inf_job_get_ended_unix_us:
- *
- * Returns: when the job first reached SAVING or a final state, or 0 if it has not yet
- */
-gint64
-inf_job_get_ended_unix_us (const InfJob *job)
-{
-  return job->ended_unix_us;
 }
 
 /**
@@ -228,61 +164,6 @@ inf_job_shift_times (InfJob *job, gint64 step_us)
       if (job->steps[i].ended_unix_us != 0)
         job->steps[i].ended_unix_us += step_us;
     }
-}
-
-guint
-inf_job_get_attempt (const InfJob *job)
-{
-  return job->attempt;
-}
-
-/**
- * inf_job_get_round:
- *
- * Returns: the current round, which counts how many times hosts have been chosen for the job. A
- *   retry or a refused lease starts a new round
- */
-guint
-inf_job_get_round (const InfJob *job)
-{
-  return job->round;
-}
-
-/**
- * inf_job_get_step:
- * @step: a non-final state
- *
- * Returns: (transfer none): when @step was last entered and left
- */
-const InfJobStep *
-inf_job_get_step (const InfJob *job, InfJobState step)
-{
-  g_return_val_if_fail ((guint)step < INF_JOB_N_STEPS, NULL);
-  return &job->steps[step];
-}
-
-/**
- * inf_job_get_hosts:
- *
- * Returns: (transfer none) (element-type InfJobHost): the hosts most recently chosen for the job,
- *   starting with the host of rank 0
- */
-GPtrArray *
-inf_job_get_hosts (const InfJob *job)
-{
-  return job->hosts;
-}
-
-/**
- * inf_job_get_past_hosts:
- *
- * Returns: (transfer none) (element-type InfJobHost): the hosts that were chosen for the job
- *   earlier, before a retry or a refused lease
- */
-GPtrArray *
-inf_job_get_past_hosts (const InfJob *job)
-{
-  return job->past_hosts;
 }
 
 /**
@@ -327,18 +208,6 @@ inf_job_get_host (const InfJob *job, const InfPeerId *peer_id)
   return NULL;
 }
 
-/**
- * inf_job_get_excluded:
- *
- * Returns: (transfer none) (element-type InfPeerId): the nodes that must not be chosen as hosts for
- *   this job again
- */
-GPtrArray *
-inf_job_get_excluded (const InfJob *job)
-{
-  return job->excluded;
-}
-
 /* Returns whether @peer_id is excluded because its owner declined the job. */
 gboolean
 inf_job_is_declined_by (const InfJob *job, const InfPeerId *peer_id)
@@ -356,24 +225,6 @@ gboolean
 inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id)
 {
   return g_ptr_array_find_with_equal_func (job->excluded, peer_id, inf_peer_id_equal, NULL);
-}
-
-/**
- * inf_job_get_exit_status:
- *
- * Returns: the wait status of the current attempt's program, or -1 until it exits
- */
-int
-inf_job_get_exit_status (const InfJob *job)
-{
-  return job->exit_status;
-}
-
-/* Returns the progress from 0 to 1, or -1 if the program has reported none. */
-double
-inf_job_get_progress (const InfJob *job)
-{
-  return job->progress;
 }
 
 /**
@@ -402,37 +253,11 @@ inf_job_get_transfer_progress (const InfJob *job)
   return job->step_status && !job->is_blocked && job->transferred > 0 ? job->transferred : -1;
 }
 
-const char *
-inf_job_get_summary (const InfJob *job)
-{
-  return job->summary;
-}
-
-/* Returns: (nullable): the short result that the program reported, such as a number */
-const char *
-inf_job_get_answer (const InfJob *job)
-{
-  return job->answer;
-}
-
-/* Returns: (nullable): the description of inf_job_get_answer() */
-const char *
-inf_job_get_answer_label (const InfJob *job)
-{
-  return job->answer_label;
-}
-
 void
 inf_job_exclude (InfJob *job, const InfPeerId *peer_id)
 {
   if (!inf_job_is_excluded (job, peer_id))
     g_ptr_array_add (job->excluded, inf_peer_id_copy (peer_id));
-}
-
-const char *
-inf_job_get_log_path (const InfJob *job)
-{
-  return job->log_path;
 }
 
 void
@@ -444,48 +269,11 @@ inf_job_set_log_path (InfJob *job, const char *path)
   job->log_path = copy;
 }
 
-/**
- * inf_job_get_copied_to:
- *
- * Returns: (nullable): the directory that the output files were copied to, or %NULL if they are
- *   only in the result folder
- */
-const char *
-inf_job_get_copied_to (const InfJob *job)
-{
-  return job->copied_to;
-}
-
-/**
- * inf_job_get_notice:
- *
- * Returns: (nullable): messages about the result, one per line, such as files that are missing,
- *   were replaced, or could not be written
- */
-const char *
-inf_job_get_notice (const InfJob *job)
-{
-  return job->notice;
-}
-
-/* Returns whether the job wrote output data that is missing from its result. */
-gboolean
-inf_job_has_lost_outputs (const InfJob *job)
-{
-  return job->has_lost_outputs;
-}
-
 /* Records that the log lacks some of the program's output. */
 void
 inf_job_mark_log_truncated (InfJob *job)
 {
   job->is_log_truncated = TRUE;
-}
-
-gboolean
-inf_job_is_log_truncated (const InfJob *job)
-{
-  return job->is_log_truncated;
 }
 
 /* Records where the output files were copied, whether any were lost, and messages about them for

@@ -143,7 +143,7 @@ run_for_job (InfJobStore *store, const char *sql, InfJob *job, GError **error)
 
   if (!statement)
     return FALSE;
-  sqlite3_bind_text (statement, 1, inf_job_get_id_text (job), -1, SQLITE_TRANSIENT);
+  sqlite3_bind_text (statement, 1, job->id_text, -1, SQLITE_TRANSIENT);
   return inf_db_step (store->db, statement, NULL, error);
 }
 
@@ -167,7 +167,7 @@ delete_parts (InfJobStore *store, InfJob *job, GError **error)
 gboolean
 inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
 {
-  g_autoptr (GVariant) spec = g_variant_ref_sink (inf_job_spec_to_variant (inf_job_get_spec (job)));
+  g_autoptr (GVariant) spec = g_variant_ref_sink (inf_job_spec_to_variant (job->spec));
   g_autoptr (GVariant) record = g_variant_ref_sink (inf_job_to_variant (job));
   g_autoptr (InfDbStatement) statement
       = inf_db_prepare (store->db,
@@ -178,25 +178,23 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
                         error);
   if (!statement)
     return FALSE;
-  sqlite3_bind_text (statement, 1, inf_job_get_id_text (job), -1, SQLITE_TRANSIENT);
-  sqlite3_bind_text (statement, 2, inf_job_get_name (job), -1, SQLITE_TRANSIENT);
-  sqlite3_bind_text (statement, 3, inf_job_state_to_text (inf_job_get_state (job)), -1,
-                     SQLITE_STATIC);
+  sqlite3_bind_text (statement, 1, job->id_text, -1, SQLITE_TRANSIENT);
+  sqlite3_bind_text (statement, 2, job->name, -1, SQLITE_TRANSIENT);
+  sqlite3_bind_text (statement, 3, inf_job_state_to_text (job->state), -1, SQLITE_STATIC);
   sqlite3_bind_int (statement, 4, inf_job_is_finished (job));
-  sqlite3_bind_text (statement, 5, inf_job_get_reason (job), -1, SQLITE_TRANSIENT);
-  sqlite3_bind_int64 (statement, 6, inf_job_get_submitted_unix_us (job));
+  sqlite3_bind_text (statement, 5, job->reason, -1, SQLITE_TRANSIENT);
+  sqlite3_bind_int64 (statement, 6, job->submitted_unix_us);
   sqlite3_bind_int64 (statement, 7, (gint64)inf_job_get_spent_ucredits (job));
   bind_variant (statement, 8, spec);
   bind_variant (statement, 9, record);
-  if (inf_job_get_cause (job))
-    bind_variant (statement, 10, inf_job_get_cause (job));
-  sqlite3_bind_text (statement, 11, inf_job_get_save_error (job), -1, SQLITE_TRANSIENT);
-  sqlite3_bind_text (statement, 12, inf_job_get_copied_to (job), -1, SQLITE_TRANSIENT);
-  sqlite3_bind_text (statement, 13, inf_job_get_notice (job), -1, SQLITE_TRANSIENT);
-  sqlite3_bind_int (statement, 14, inf_job_has_lost_outputs (job));
+  if (job->cause)
+    bind_variant (statement, 10, job->cause);
+  sqlite3_bind_text (statement, 11, job->save_error, -1, SQLITE_TRANSIENT);
+  sqlite3_bind_text (statement, 12, job->copied_to, -1, SQLITE_TRANSIENT);
+  sqlite3_bind_text (statement, 13, job->notice, -1, SQLITE_TRANSIENT);
+  sqlite3_bind_int (statement, 14, job->has_lost_outputs);
   return inf_db_step (store->db, statement, NULL, error)
-         && (!inf_job_is_finished (job) || inf_job_get_save_error (job)
-             || delete_parts (store, job, error));
+         && (!inf_job_is_finished (job) || job->save_error || delete_parts (store, job, error));
 }
 
 static GVariant *
@@ -343,7 +341,7 @@ name_candidates (GPtrArray *jobs)
   GString *names = g_string_new (NULL);
 
   for (guint i = 0; i < jobs->len && i < 4; i++)
-    g_string_append_printf (names, "%s%s", i ? ", " : "", inf_job_get_name (jobs->pdata[i]));
+    g_string_append_printf (names, "%s%s", i ? ", " : "", ((InfJob *)jobs->pdata[i])->name);
   if (jobs->len > 4)
     g_string_append (names, " …");
   return g_string_free (names, FALSE);
@@ -388,8 +386,7 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
       return NULL;
     }
   InfJob *first = jobs->pdata[0];
-  if (jobs->len == 1 || g_str_equal (inf_job_get_name (first), text)
-      || g_str_equal (inf_job_get_id_text (first), text))
+  if (jobs->len == 1 || g_str_equal (first->name, text) || g_str_equal (first->id_text, text))
     return inf_job_ref (first);
   g_autofree char *names = name_candidates (jobs);
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job '%s' is ambiguous: it matches %s", text,
@@ -461,7 +458,7 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
   if (!inf_job_is_finished (job))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
-                   inf_job_get_name (job));
+                   job->name);
       return FALSE;
     }
   return run_for_job (store, "DELETE FROM jobs WHERE id = ?1", job, error)
@@ -658,13 +655,13 @@ compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
 GPtrArray *
 inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error)
 {
-  if (!inf_job_get_spec (job)->checkpoint_files[0])
+  if (!job->spec->checkpoint_files[0])
     return g_ptr_array_new ();
-  GPtrArray *parts = inf_job_store_list_parts (store, inf_job_get_id_text (job), error);
+  GPtrArray *parts = inf_job_store_list_parts (store, job->id_text, error);
   if (!parts)
     return NULL;
-  g_ptr_array_sort_with_data (parts, compare_parts, inf_job_get_past_hosts (job));
-  while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->round == inf_job_get_round (job))
+  g_ptr_array_sort_with_data (parts, compare_parts, job->past_hosts);
+  while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->round == job->round)
     g_ptr_array_remove_index (parts, 0);
   return parts;
 }
@@ -684,7 +681,7 @@ inf_job_store_remove_last_parts (InfJobStore *store, InfJob *job, GError **error
 
   if (!statement)
     return FALSE;
-  sqlite3_bind_text (statement, 1, inf_job_get_id_text (job), -1, SQLITE_TRANSIENT);
-  sqlite3_bind_int64 (statement, 2, inf_job_get_round (job));
+  sqlite3_bind_text (statement, 1, job->id_text, -1, SQLITE_TRANSIENT);
+  sqlite3_bind_int64 (statement, 2, job->round);
   return inf_db_step (store->db, statement, NULL, error);
 }

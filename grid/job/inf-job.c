@@ -39,7 +39,6 @@
  *    replies. A refused lease starts a new round; a lost host also starts a new attempt.
  *  - The caller must store the job after inf_job_handle() and before performing the actions. */
 
-#define STAGE_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
 #define CHECK_TIMEOUT_US (30 * G_USEC_PER_SEC)
 #define LAUNCH_TIMEOUT_US (60 * G_USEC_PER_SEC)
 /* How many times in a row a job may choose new hosts before launch without using up one of its
@@ -74,13 +73,6 @@ begin_step (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
   inf_job_transition_act_on_held (transition, type);
 }
 
-/* Starts sending the program and input files to the hosts. All leases must have been granted. */
-void
-inf_job_transition_stage (InfJobTransition *transition)
-{
-  begin_step (transition, INF_JOB_STAGING, STAGE_IDLE_TIMEOUT_US, INF_JOB_ACTION_STAGE);
-}
-
 static void
 step_done (InfJobTransition *transition)
 {
@@ -109,7 +101,7 @@ host_ready (InfJobTransition *transition, InfJobHost *host)
     return;
   host->is_ready = TRUE;
   if (transition->job->state == INF_JOB_STAGING)
-    transition->job->deadline_us = transition->now_us + STAGE_IDLE_TIMEOUT_US;
+    transition->job->deadline_us = transition->now_us + INF_JOB_STAGE_IDLE_TIMEOUT_US;
   if (inf_job_are_hosts_ready (transition->job))
     step_done (transition);
 }
@@ -266,7 +258,7 @@ in_step (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *even
       return;
     case INF_JOB_EVENT_TRANSFER_PROGRESS:
       if (job->state == INF_JOB_STAGING)
-        inf_job_transition_note_progress (transition, event, STAGE_IDLE_TIMEOUT_US);
+        inf_job_transition_note_progress (transition, event, INF_JOB_STAGE_IDLE_TIMEOUT_US);
       return;
     case INF_JOB_EVENT_TICK:
       step_deadline (transition);
@@ -615,15 +607,4 @@ inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *e
   transition.actions = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_action_free);
   dispatch (&transition, event);
   return transition.actions;
-}
-
-/**
- * inf_job_get_deadline_us:
- *
- * Returns: the monotonic time at which %INF_JOB_EVENT_TICK is due, or %G_MAXINT64 for never
- */
-gint64
-inf_job_get_deadline_us (const InfJob *job)
-{
-  return job->deadline_us;
 }

@@ -54,7 +54,88 @@ typedef struct
   gint64 ended_unix_us;
 } InfJobStep;
 
-typedef struct _InfJob InfJob;
+/* How the job's use of its current hosts ended. This determines the job's next state once the
+ * leases are closed. */
+typedef enum
+{
+  INF_JOB_OUTCOME_NONE,
+  INF_JOB_OUTCOME_DONE,
+  INF_JOB_OUTCOME_FAILED,
+  INF_JOB_OUTCOME_CANCELLED,
+  INF_JOB_OUTCOME_RETRY,
+  INF_JOB_OUTCOME_REPLAN,
+  INF_JOB_OUTCOME_QUEUE,
+} InfJobOutcome;
+
+/**
+ * InfJob:
+ *
+ * A submitted job. Outside grid/job/, the fields are read-only. Texts are %NULL if unset.
+ */
+typedef struct _InfJob
+{
+  guint8 id[INF_JOB_ID_SIZE_BYTES];
+  char *id_text; /* 26 characters of base32 */
+  char *name;
+  InfJobSpec *spec;
+
+  InfJobState state;
+  guint attempt;
+  guint round; /* how often hosts were chosen; a retry or a refused lease starts a new round */
+  gint64 submitted_unix_us;
+  gint64 ended_unix_us; /* when the job first reached SAVING or a final state, or 0 */
+  InfJobStep steps[INF_JOB_N_STEPS];
+  gint64 deadline_us; /* the monotonic time at which a TICK is due, or G_MAXINT64 for never */
+
+  GPtrArray *hosts;      /* the InfJobHost items of this round, starting with that of rank 0 */
+  GPtrArray *past_hosts; /* those of earlier rounds */
+  GPtrArray *excluded;   /* the InfPeerId of each node that must not be chosen again */
+
+  InfError error_code; /* for `reason`; a program or host failure is INF_ERROR_JOB_FAILED */
+  char *reason;        /* why the job is queued, has failed or was cancelled */
+  GVariant *cause;     /* the machine-readable form of `reason`, or NULL */
+  char *save_error;    /* why the result was not saved */
+
+  /* Software, as items for inf_missing_from_text(). */
+  char **missing; /* reported by the last attempt, and not searched for yet */
+  char **added;   /* added by retries */
+
+  int exit_status; /* the wait status of this attempt's program, or -1 until it exits */
+  double progress; /* from 0 to 1, or -1 if the program has reported none */
+  char *summary;
+  char *answer; /* the short result that the program reported, such as a number */
+  char *answer_label;
+  char *log_path;
+  gboolean is_log_truncated; /* the log lacks some output; not saved */
+
+  /* These fields describe the job's downloaded output files. They are saved in their own
+   * database columns. */
+  char *copied_to;           /* a directory besides the result folder */
+  gboolean has_lost_outputs; /* the job wrote data that is missing from its result */
+  char *notice;              /* messages about the result, one per line */
+
+  /*< private >*/
+  gatomicrefcount ref_count;
+  guint refusals;
+  GPtrArray *decliners; /* the excluded hosts whose owners declined the job; not saved */
+  InfJobOutcome outcome;
+  /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
+  InfError problem_code;
+  char *problem;
+  GVariant *problem_cause;
+  gboolean is_stopping;
+  gboolean is_metered;
+  /* Whether the program exited with an error. If a host then turns out to be dead, the dead host
+   * is reported as the reason instead. */
+  gboolean has_failed_exit;
+  guint n_software_retries;     /* these are included in `attempt` */
+  gboolean is_finding_software; /* not saved; the search starts over after a restart */
+  char *progress_text;
+  char *step_status;   /* transfer progress, or why the job is blocked; not saved */
+  double transferred;  /* the completed part of the transfer in step_status, or 0 */
+  gboolean is_blocked; /* step_status says why the job is blocked */
+  guint64 worst_case_ucredits;
+} InfJob;
 
 InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec,
                      gint64 unix_us);
@@ -62,52 +143,27 @@ InfJob *inf_job_ref (InfJob *job);
 void inf_job_unref (InfJob *job);
 
 GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
-gint64 inf_job_get_deadline_us (const InfJob *job);
 gint64 inf_job_grace_us (gint64 limit_us);
 
-const guint8 *inf_job_get_id (const InfJob *job);
-const char *inf_job_get_id_text (const InfJob *job);
 char *inf_job_dup_short_id (const InfJob *job);
-const char *inf_job_get_name (const InfJob *job);
-InfJobSpec *inf_job_get_spec (const InfJob *job);
-InfJobState inf_job_get_state (const InfJob *job);
 gboolean inf_job_is_finished (const InfJob *job);
 InfJobState inf_job_get_end_state (const InfJob *job);
 void inf_job_shift_times (InfJob *job, gint64 step_us);
-gint64 inf_job_get_submitted_unix_us (const InfJob *job);
-gint64 inf_job_get_ended_unix_us (const InfJob *job);
-guint inf_job_get_attempt (const InfJob *job);
-guint inf_job_get_round (const InfJob *job);
-const InfJobStep *inf_job_get_step (const InfJob *job, InfJobState step);
 
-const char *const *inf_job_get_missing (const InfJob *job);
-const char *const *inf_job_get_added (const InfJob *job);
 gboolean inf_job_can_add_software (const InfJob *job);
 
-GPtrArray *inf_job_get_hosts (const InfJob *job);
-GPtrArray *inf_job_get_past_hosts (const InfJob *job);
 GPtrArray *inf_job_list_last_hosts (const InfJob *job);
 InfJobHost *inf_job_get_host (const InfJob *job, const InfPeerId *peer_id);
 void inf_job_set_paid (InfJob *job, guint round, const InfPeerId *peer_id, guint64 ucredits);
-GPtrArray *inf_job_get_excluded (const InfJob *job);
 gboolean inf_job_is_declined_by (const InfJob *job, const InfPeerId *peer_id);
 gboolean inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id);
 
-const char *inf_job_get_reason (const InfJob *job);
-GVariant *inf_job_get_cause (const InfJob *job);
 void inf_job_set_cause (InfJob *job, GVariant *cause);
-InfError inf_job_get_error_code (const InfJob *job);
-const char *inf_job_get_save_error (const InfJob *job);
 void inf_job_set_save_error (InfJob *job, const char *text);
 char *inf_job_dup_state_text (const InfJob *job);
-int inf_job_get_exit_status (const InfJob *job);
-double inf_job_get_progress (const InfJob *job);
 const char *inf_job_get_progress_text (const InfJob *job);
 double inf_job_get_transfer_progress (const InfJob *job);
 gboolean inf_job_is_blocked (const InfJob *job);
-const char *inf_job_get_summary (const InfJob *job);
-const char *inf_job_get_answer (const InfJob *job);
-const char *inf_job_get_answer_label (const InfJob *job);
 guint64 inf_job_get_spent_ucredits (const InfJob *job);
 guint64 inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id);
 GVariant *inf_job_describe_spent (const InfJob *job);
@@ -115,13 +171,8 @@ guint64 inf_job_get_worst_case_ucredits (const InfJob *job);
 guint64 inf_job_spec_get_worst_case_ucredits (const InfJobSpec *spec, guint64 attempt_ucredits);
 guint64 inf_job_get_price_ucredits (const InfJob *job);
 
-const char *inf_job_get_log_path (const InfJob *job);
 void inf_job_set_log_path (InfJob *job, const char *path);
-const char *inf_job_get_copied_to (const InfJob *job);
-const char *inf_job_get_notice (const InfJob *job);
 void inf_job_mark_log_truncated (InfJob *job);
-gboolean inf_job_is_log_truncated (const InfJob *job);
-gboolean inf_job_has_lost_outputs (const InfJob *job);
 void inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_outputs,
                          const char *notice);
 

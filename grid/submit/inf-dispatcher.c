@@ -88,11 +88,11 @@ entry_free (gpointer data)
 static void
 note_duration (InfDispatcher *self, InfJob *job)
 {
-  const InfJobStep *step = inf_job_get_step (job, INF_JOB_RUNNING);
+  const InfJobStep *step = &job->steps[INF_JOB_RUNNING];
   gint64 ran_us = step->ended_unix_us - step->began_unix_us;
 
-  if (inf_job_get_state (job) == INF_JOB_DONE && ran_us > 0)
-    g_hash_table_replace (self->durations, g_strdup (inf_job_get_spec (job)->program),
+  if (job->state == INF_JOB_DONE && ran_us > 0)
+    g_hash_table_replace (self->durations, g_strdup (job->spec->program),
                           g_memdup2 (&ran_us, sizeof ran_us));
 }
 
@@ -174,9 +174,9 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
   for (guint i = 0; i < self->entries->len; i++)
     {
       Entry *entry = self->entries->pdata[i];
-      InfJobSpec *spec = inf_job_get_spec (entry->job);
-      InfJobState state = inf_job_get_state (entry->job);
-      GPtrArray *hosts = inf_job_get_hosts (entry->job);
+      InfJobSpec *spec = entry->job->spec;
+      InfJobState state = entry->job->state;
+      GPtrArray *hosts = entry->job->hosts;
       gint64 left_us = state > INF_JOB_RUNNING ? 0 : expect_duration_us (self, spec);
 
       if (state == INF_JOB_RUNNING)
@@ -199,7 +199,7 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
 static void
 track_refusers (InfDispatcher *self, Entry *entry)
 {
-  GPtrArray *excluded = inf_job_get_excluded (entry->job);
+  GPtrArray *excluded = entry->job->excluded;
   GHashTable **refusers = &entry->scheduled.refusers;
 
   if (self->last_pass_us >= entry->refused_until_us)
@@ -228,9 +228,9 @@ update_waitlists (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule
   for (guint i = 0; i < self->entries->len; i++)
     {
       InfJob *job = ((Entry *)self->entries->pdata[i])->job;
-      GPtrArray *hosts = inf_job_get_hosts (job);
+      GPtrArray *hosts = job->hosts;
 
-      for (guint k = 0; inf_job_get_state (job) == INF_JOB_LEASING && k < hosts->len; k++)
+      for (guint k = 0; job->state == INF_JOB_LEASING && k < hosts->len; k++)
         g_hash_table_add (leasing_hosts, &((InfJobHost *)hosts->pdata[k])->peer_id);
     }
   for (guint i = 0; i < planner->n_candidates; i++)
@@ -273,7 +273,7 @@ place_jobs (InfDispatcher *self)
         continue;
       track_refusers (self, entry);
       g_autoptr (InfPlan) plan
-          = place_job (self, &planner, schedule, &entry->scheduled, inf_job_get_spec (entry->job));
+          = place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec);
       inf_job_runner_follow_plan (entry->runner, plan);
     }
   update_waitlists (self, &planner, schedule);
@@ -334,7 +334,7 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
   entry->dispatcher = dispatcher;
   entry->runner = g_object_ref (runner);
   entry->job = inf_job_runner_get_job (runner);
-  entry->scheduled.can_wait = inf_job_get_spec (entry->job)->wait_for_hosts;
+  entry->scheduled.can_wait = entry->job->spec->wait_for_hosts;
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
@@ -355,8 +355,7 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec, gboolean can_wait)
       Entry *entry = self->entries->pdata[i];
 
       if (inf_job_runner_wants_hosts (entry->runner))
-        inf_plan_unref (
-            place_job (self, &planner, schedule, &entry->scheduled, inf_job_get_spec (entry->job)));
+        inf_plan_unref (place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec));
     }
   return place_job (self, &planner, schedule, &job, spec);
 }

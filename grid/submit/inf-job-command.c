@@ -26,7 +26,7 @@ choose_thread_count (const InfJobSpec *spec)
 static char **
 make_rank_env (InfJob *job, gboolean has_stdin)
 {
-  const InfJobSpec *spec = inf_job_get_spec (job);
+  const InfJobSpec *spec = job->spec;
   g_autofree char *submitter = inf_sandbox_address_text (INF_SANDBOX_SUBMITTER_INDEX);
   g_autofree char *table
       = g_strdup_printf ("http://%s:%d/api/table", submitter, INF_JOB_TABLE_PORT);
@@ -34,7 +34,7 @@ make_rank_env (InfJob *job, gboolean has_stdin)
   g_autofree char *n_threads = g_strdup_printf ("%u", choose_thread_count (spec));
   char **env = g_strdupv (spec->env);
 
-  env = g_environ_setenv (env, "INFINITY_JOB", inf_job_get_id_text (job), FALSE);
+  env = g_environ_setenv (env, "INFINITY_JOB", job->id_text, FALSE);
   env = g_environ_setenv (env, "INFINITY_TABLE", table, FALSE);
   env = g_environ_setenv (env, "OMP_NUM_THREADS", n_threads, FALSE);
   /* glibc gives threads only 2 MiB of stack instead of the usual 8 MiB when the stack size limit
@@ -91,9 +91,9 @@ open_setups (const InfLaunch *launch, GError **error)
 GArray *
 inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, GError **error)
 {
-  const InfJobSpec *spec = inf_job_get_spec (job);
+  const InfJobSpec *spec = job->spec;
   const InfSoftware *software = options->software;
-  GPtrArray *job_hosts = inf_job_get_hosts (job);
+  GPtrArray *job_hosts = job->hosts;
   g_autofree InfLaunchHost *hosts = g_new (InfLaunchHost, job_hosts->len);
   g_autofree InfLaunchCommand *commands = g_new (InfLaunchCommand, spec->commands->len + 1);
   g_auto (GStrv) paths = g_new0 (char *, spec->commands->len + 2);

@@ -99,7 +99,7 @@ inf_job_launcher_new (InfJobContext *context, InfJob *job, InfSoftware *software
   self->job = inf_job_ref (job);
   self->software = software ? inf_software_ref (software) : NULL;
   self->needs_mpi = needs_mpi;
-  self->round = inf_job_get_round (job);
+  self->round = job->round;
   return self;
 }
 
@@ -288,7 +288,7 @@ on_step_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 start_step (InfJobLauncher *self, guint position, InfLeaseClient *client, const InfSplice *splice)
 {
-  const InfJobHost *host = inf_job_get_hosts (self->job)->pdata[position];
+  const InfJobHost *host = self->job->hosts->pdata[position];
   g_autoptr (GBytes) header = inf_lease_ref_encode (host->lease_id, INF_KIND_EXEC_HEADER);
   Step *step = g_new (Step, 1);
 

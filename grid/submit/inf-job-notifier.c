@@ -78,7 +78,7 @@ on_interval_over (gpointer user_data)
 void
 inf_job_notifier_add (InfJobNotifier *notifier, InfJobChange kind)
 {
-  InfJobState state = inf_job_get_state (notifier->job);
+  InfJobState state = notifier->job->state;
   /* Each payment causes several changes in quick succession, so combine them. */
   gboolean can_wait
       = notifier->timer > 0 || (state == INF_JOB_RUNNING && kind == INF_JOB_CHANGE_PROPERTIES);

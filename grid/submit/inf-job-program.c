@@ -84,8 +84,7 @@ inf_job_program_get_log (InfJobProgram *self)
 gboolean
 inf_job_program_can_repeat_stdin (InfJobProgram *self)
 {
-  return self->in ? !inf_job_stdin_is_consumed (self->in)
-                  : !inf_job_get_spec (self->job)->needs_stdin;
+  return self->in ? !inf_job_stdin_is_consumed (self->in) : !self->job->spec->needs_stdin;
 }
 
 guint64
@@ -230,10 +229,10 @@ inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, InfSoftwa
   self->launcher = inf_job_launcher_new (self->context, self->job, software, needs_mpi);
   g_signal_connect (self->launcher, "output", G_CALLBACK (on_output), self);
   g_signal_connect (self->launcher, "event", G_CALLBACK (on_event), self);
-  self->net_member = inf_job_net_join (self->context->net, inf_job_get_id (self->job),
+  self->net_member = inf_job_net_join (self->context->net, self->job->id,
                                        INF_SANDBOX_SUBMITTER_INDEX, participants, NULL, &error);
   if (error)
-    g_warning ("job %s: %s", inf_job_get_name (self->job), error->message);
+    g_warning ("job %s: %s", self->job->name, error->message);
 }
 
 /* Returns the name of the host whose rank failed, or NULL if unknown. If mpiexec did not name
@@ -243,8 +242,8 @@ inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, InfSoftwa
 static const char *
 find_failed_host (InfJob *job, const InfEpilogue *epilogue)
 {
-  const InfJobSpec *spec = inf_job_get_spec (job);
-  GPtrArray *hosts = inf_job_get_hosts (job);
+  const InfJobSpec *spec = job->spec;
+  GPtrArray *hosts = job->hosts;
   const char *name = NULL;
   guint capacity = 0;
 
@@ -308,7 +307,7 @@ stop_new (InfJobProgram *self)
   Stop *stop = g_rc_box_new0 (Stop);
 
   stop->program = hold_owner (self);
-  stop->round = inf_job_get_round (self->job);
+  stop->round = self->job->round;
   stop->wait_status = SIGTERM;
   return stop;
 }
@@ -380,7 +379,7 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 static gboolean
 open_stdin (InfJobProgram *self, GError **error)
 {
-  if (!self->in && !inf_job_get_spec (self->job)->needs_stdin)
+  if (!self->in && !self->job->spec->needs_stdin)
     return TRUE;
   if (!self->in)
     {
@@ -404,13 +403,13 @@ open_stdin (InfJobProgram *self, GError **error)
 void
 inf_job_program_launch (InfJobProgram *self)
 {
-  GPtrArray *hosts = inf_job_get_hosts (self->job);
+  GPtrArray *hosts = self->job->hosts;
   g_autoptr (GPtrArray) clients = g_ptr_array_new ();
   g_autoptr (GError) error = NULL;
 
   if (!open_stdin (self, &error))
     {
-      launch_failed (self, inf_job_get_round (self->job), error);
+      launch_failed (self, self->job->round, error);
       return;
     }
   for (guint i = 0; i < hosts->len; i++)
@@ -420,7 +419,7 @@ inf_job_program_launch (InfJobProgram *self)
     inf_job_log_begin_attempt (self->log);
   self->is_running = TRUE;
   inf_job_launcher_run_async (self->launcher, clients, self->in != NULL, on_program_ended,
-                              pending_call_new (self, inf_job_get_round (self->job), NULL));
+                              pending_call_new (self, self->job->round, NULL));
 }
 
 static void
@@ -433,7 +432,7 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
   /* If the request failed, there is nothing to wait for on that host. */
   if (!inf_lease_client_terminate_finish (INF_LEASE_CLIENT (source), result, &error))
     g_debug ("%s", error->message);
-  if (pending->round == inf_job_get_round (self->job) && --self->n_terminating == 0)
+  if (pending->round == self->job->round && --self->n_terminating == 0)
     report_event (self, &(InfJobEvent){ .type = INF_JOB_EVENT_TERMINATED,
                                         .round = pending->round,
                                         .host = &pending->host });
@@ -487,7 +486,7 @@ complete_stop_later (gpointer user_data)
 void
 inf_job_program_stop (InfJobProgram *self)
 {
-  GPtrArray *hosts = inf_job_get_hosts (self->job);
+  GPtrArray *hosts = self->job->hosts;
 
   if (self->stop)
     return; /* the stop in progress will report the exit */

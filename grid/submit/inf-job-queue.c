@@ -84,8 +84,7 @@ inf_job_queue_find_active (InfJobQueue *self, const guint8 *job_id)
 
   g_hash_table_iter_init (&iter, self->runners);
   while (g_hash_table_iter_next (&iter, NULL, &runner))
-    if (memcmp (inf_job_get_id (inf_job_runner_get_job (runner)), job_id, INF_JOB_ID_SIZE_BYTES)
-        == 0)
+    if (memcmp (inf_job_runner_get_job (runner)->id, job_id, INF_JOB_ID_SIZE_BYTES) == 0)
       return runner;
   return NULL;
 }
@@ -170,7 +169,7 @@ static void
 suspend_runner (InfJobQueue *self, InfJobRunner *runner)
 {
   inf_job_runner_suspend (runner);
-  g_hash_table_remove (self->runners, inf_job_get_id_text (inf_job_runner_get_job (runner)));
+  g_hash_table_remove (self->runners, inf_job_runner_get_job (runner)->id_text);
 }
 
 static void
@@ -200,7 +199,7 @@ on_end_saved (gboolean is_saved, gpointer user_data)
 
   if (is_saved)
     self->result_store.release_inputs (job, self->result_store.user_data);
-  g_hash_table_remove (self->runners, inf_job_get_id_text (job));
+  g_hash_table_remove (self->runners, job->id_text);
   g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, job);
   complete_waiters (self);
 }
@@ -223,7 +222,7 @@ start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType t
 {
   InfJobRunner *runner = inf_job_runner_new (self->context, job, &self->result_store);
 
-  g_hash_table_insert (self->runners, g_strdup (inf_job_get_id_text (job)), runner);
+  g_hash_table_insert (self->runners, g_strdup (job->id_text), runner);
   g_signal_connect_object (runner, "changed", G_CALLBACK (on_changed), self, 0);
   g_signal_connect_object (runner, "log-grew", G_CALLBACK (on_log_grew), self, 0);
   g_signal_connect_object (runner, "finished", G_CALLBACK (on_finished), self, 0);
@@ -441,7 +440,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   G_STATIC_ASSERT (sizeof id == INF_OWNED_ID_SIZE_BYTES);
   inf_owned_id_generate (inf_keypair_get_peer_id (self->context->keypair), id);
   InfJob *job = submission->job = inf_job_new (id, name, spec, g_get_real_time ());
-  if (!inf_job_store_put_inputs (store, inf_job_get_id_text (job), submission->snapshot, error)
+  if (!inf_job_store_put_inputs (store, job->id_text, submission->snapshot, error)
       || !inf_job_store_put (store, job, error))
     return FALSE;
   self->result_store.hold_inputs (job, g_steal_pointer (&submission->pins),
@@ -528,7 +527,7 @@ inf_job_queue_submit_finish (GAsyncResult *result, GPtrArray **ret_skipped, GErr
 static InfJob *
 running_job (InfJobQueue *self, const InfJob *stored)
 {
-  InfJobRunner *runner = g_hash_table_lookup (self->runners, inf_job_get_id_text (stored));
+  InfJobRunner *runner = g_hash_table_lookup (self->runners, stored->id_text);
 
   return runner ? inf_job_runner_get_job (runner) : NULL;
 }
@@ -583,7 +582,7 @@ inf_job_queue_read (InfJobQueue *jobs, const InfJobRows *rows, guint index)
 guint64
 inf_job_queue_get_log_size_bytes (InfJobQueue *jobs, InfJob *job)
 {
-  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, inf_job_get_id_text (job));
+  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, job->id_text);
   g_autofree char *path = inf_job_runner_dup_log_path (jobs->context, job);
   g_autoptr (GFile) file = g_file_new_for_path (path);
 
@@ -602,8 +601,7 @@ inf_job_queue_get_log_size_bytes (InfJobQueue *jobs, InfJob *job)
 gboolean
 inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job)
 {
-  return inf_job_is_finished (job)
-         && g_hash_table_contains (jobs->runners, inf_job_get_id_text (job));
+  return inf_job_is_finished (job) && g_hash_table_contains (jobs->runners, job->id_text);
 }
 
 /**
@@ -615,13 +613,13 @@ inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job)
 InfJobRunner *
 inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
 {
-  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, inf_job_get_id_text (job));
+  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, job->id_text);
 
   if (!runner || inf_job_is_finished (job))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "job %s has finished; run 'infinity results %s' to list its output files",
-                   inf_job_get_name (job), inf_job_get_name (job));
+                   job->name, job->name);
       return NULL;
     }
   return runner;
@@ -638,10 +636,10 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
 {
   g_autofree char *log = inf_job_runner_dup_log_path (jobs->context, job);
 
-  if (g_hash_table_contains (jobs->runners, inf_job_get_id_text (job)))
+  if (g_hash_table_contains (jobs->runners, job->id_text))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
-                   inf_job_get_name (job));
+                   job->name);
       return FALSE;
     }
   if (!inf_job_store_remove (jobs->context->job_store, job, error))
@@ -688,17 +686,16 @@ inf_job_queue_is_idle (InfJobQueue *jobs)
 gboolean
 inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error)
 {
-  if (g_hash_table_contains (jobs->runners, inf_job_get_id_text (job)))
+  if (g_hash_table_contains (jobs->runners, job->id_text))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "job %s is still active; its result will be saved when it finishes",
-                   inf_job_get_name (job));
+                   "job %s is still active; its result will be saved when it finishes", job->name);
       return FALSE;
     }
-  if (!inf_job_get_save_error (job))
+  if (!job->save_error)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "job %s has no unsaved result; see 'infinity results'", inf_job_get_name (job));
+                   "job %s has no unsaved result; see 'infinity results'", job->name);
       return FALSE;
     }
   if (!check_open (jobs, error))
@@ -718,9 +715,9 @@ inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
                             GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (jobs, NULL, callback, user_data);
-  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, inf_job_get_id_text (job));
+  InfJobRunner *runner = g_hash_table_lookup (jobs->runners, job->id_text);
 
-  g_task_set_task_data (task, g_strdup (inf_job_get_id_text (job)), g_free);
+  g_task_set_task_data (task, g_strdup (job->id_text), g_free);
   g_ptr_array_add (jobs->waiters, task);
   if (runner)
     inf_job_runner_cancel (runner, reason);

@@ -20,8 +20,8 @@ retry_collect (gpointer user_data)
   InfJobCall *call = user_data;
   InfJobRunner *self = call->runner;
 
-  if (!self->is_suspended && call->round == inf_job_get_round (self->job)
-      && inf_job_get_state (self->job) == INF_JOB_COLLECTING)
+  if (!self->is_suspended && call->round == self->job->round
+      && self->job->state == INF_JOB_COLLECTING)
     inf_lease_client_stop_async (inf_job_runner_get_client (self, &call->host),
                                  "the program has ended", on_stopped_to_collect, call);
   else
@@ -36,7 +36,7 @@ should_wait_for_space (InfJobRunner *self, InfLeaseClient *client, const GError 
   return inf_db_is_disk_full ()
          || (inf_lease_client_get_statement (client)
              && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
-             && inf_job_get_state (self->job) == INF_JOB_COLLECTING
+             && self->job->state == INF_JOB_COLLECTING
              && inf_job_runner_get_time_in_state_us (self) < MAX_DISK_WAIT_US);
 }
 
@@ -104,8 +104,7 @@ record_outputs (gpointer user_data)
   InfJobHost *host = inf_job_get_host (self->job, &collected->call->host);
   g_autoptr (GError) error = NULL;
 
-  if (!host || collected->call->round != inf_job_get_round (self->job)
-      || inf_job_get_state (self->job) != INF_JOB_COLLECTING)
+  if (!host || collected->call->round != self->job->round || self->job->state != INF_JOB_COLLECTING)
     return G_SOURCE_REMOVE;
   if (self->result_store.add_outputs (self->job, host, collected->outputs,
                                       inf_lease_client_get_statement (collected->client),
@@ -163,7 +162,7 @@ report_host_stop (InfJobCall *call, InfLeaseClient *client)
     .text = inf_lease_client_get_end_reason (client),
   };
 
-  if (event.text && call->round == inf_job_get_round (call->runner->job))
+  if (event.text && call->round == call->runner->job->round)
     inf_job_runner_handle (call->runner, &event);
 }
 
@@ -171,7 +170,7 @@ report_host_stop (InfJobCall *call, InfLeaseClient *client)
 static GPtrArray *
 list_clients (InfJobRunner *self)
 {
-  GPtrArray *hosts = inf_job_get_hosts (self->job);
+  GPtrArray *hosts = self->job->hosts;
   GPtrArray *clients = g_ptr_array_new_with_free_func (g_object_unref);
 
   for (guint i = 0; i < hosts->len; i++)
@@ -198,8 +197,8 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data
       g_signal_emit_by_name (self, "slots-changed");
       report_host_stop (call, client);
       g_autoptr (GPtrArray) clients = list_clients (self);
-      inf_lease_client_collect_async (client, inf_job_get_spec (self->job), clients,
-                                      self->cancellable, on_collected, call);
+      inf_lease_client_collect_async (client, self->job->spec, clients, self->cancellable,
+                                      on_collected, call);
       return;
     }
   collect_failed (call, client, error);
@@ -285,7 +284,7 @@ close_one (InfJobRunner *self, const InfJobAction *action, const InfJobHost *hos
   if (has_lease_id (host))
     inf_lease_client_release (self->context, &host->peer_id, host->lease_id);
   else
-    inf_lease_client_release_unknown (self->context, &host->peer_id, inf_job_get_id (self->job));
+    inf_lease_client_release_unknown (self->context, &host->peer_id, self->job->id);
   inf_job_call_complete_later (inf_job_call_new_for_action (self, action, host),
                                INF_JOB_EVENT_SETTLED, NULL);
 }
@@ -323,8 +322,7 @@ inf_job_runner_abandon (InfJobRunner *runner, const InfJobAction *action)
         g_warning ("cannot close the lease with %s locally: %s", host->name, error->message);
     }
   if (!inf_job_store_put (runner->context->job_store, runner->job, &store_error))
-    g_warning ("cannot write job %s to the job store: %s", inf_job_get_name (runner->job),
-               store_error->message);
+    g_warning ("cannot write job %s to the job store: %s", runner->job->name, store_error->message);
 }
 
 static void

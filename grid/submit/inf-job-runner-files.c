@@ -36,9 +36,9 @@ file_request_new (InfJobRunner *self, const char *host, const char *path, guint6
   GTask *task = g_task_new (self, self->cancellable, callback, user_data);
   FileRequest *request = g_new0 (FileRequest, 1);
 
-  request->host = g_strdup (inf_job_get_spec (self->job)->separate_folders ? host : "");
-  request->path = inf_job_spec_to_job_path (inf_job_get_spec (self->job),
-                                            g_str_has_prefix (path, "./") ? path + 2 : path);
+  request->host = g_strdup (self->job->spec->separate_folders ? host : "");
+  request->path
+      = inf_job_spec_to_job_path (self->job->spec, g_str_has_prefix (path, "./") ? path + 2 : path);
   request->offset = offset;
   g_variant_builder_init (&request->files, G_VARIANT_TYPE ("a(sts)"));
   g_task_set_task_data (task, request, file_request_free);
@@ -52,8 +52,7 @@ find_client (InfJobRunner *self, const InfJobHost *host)
 {
   InfLeaseClient *client = inf_job_runner_get_client (self, &host->peer_id);
 
-  if (!inf_job_get_spec (self->job)->separate_folders
-      && host != inf_job_get_hosts (self->job)->pdata[0])
+  if (!self->job->spec->separate_folders && host != self->job->hosts->pdata[0])
     return NULL;
   return client && inf_lease_client_get_lease (client) && !host->is_lost ? client : NULL;
 }
@@ -122,7 +121,7 @@ void
 inf_job_runner_list_files_async (InfJobRunner *runner, GAsyncReadyCallback callback,
                                  gpointer user_data)
 {
-  GPtrArray *hosts = inf_job_get_hosts (runner->job);
+  GPtrArray *hosts = runner->job->hosts;
   g_autoptr (GTask) task = file_request_new (runner, "", "", 0, callback, user_data);
   FileRequest *request = g_task_get_task_data (task);
 
@@ -174,7 +173,7 @@ try_next_host (GTask *task)
   g_autoptr (GTask) owned = task;
   InfJobRunner *self = g_task_get_source_object (task);
   FileRequest *request = g_task_get_task_data (task);
-  GPtrArray *hosts = inf_job_get_hosts (self->job);
+  GPtrArray *hosts = self->job->hosts;
 
   while (request->next < hosts->len)
     {

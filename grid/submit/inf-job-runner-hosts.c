@@ -87,7 +87,7 @@ planned_host (InfJobRunner *self, const InfPeerId *id)
 gboolean
 inf_job_runner_wants_hosts (InfJobRunner *runner)
 {
-  return inf_job_get_state (runner->job) <= INF_JOB_PLANNING && runner->restart_timer == 0
+  return runner->job->state <= INF_JOB_PLANNING && runner->restart_timer == 0
          && !runner->is_suspended;
 }
 
@@ -131,20 +131,20 @@ make_job_host (InfJobRunner *self, const InfPlanHost *planned)
 void
 inf_job_runner_follow_plan (InfJobRunner *runner, InfPlan *plan)
 {
-  gboolean is_queued = inf_job_get_state (runner->job) == INF_JOB_QUEUED;
+  gboolean is_queued = runner->job->state == INF_JOB_QUEUED;
 
   if (!inf_plan_is_possible (plan))
     {
       InfJobEvent event = {
         .type = is_queued ? INF_JOB_EVENT_HOSTS_MISSING : INF_JOB_EVENT_PLAN_IMPOSSIBLE,
-        .round = inf_job_get_round (runner->job),
+        .round = runner->job->round,
         .code = plan->code,
         .text = plan->reason,
         .cause = plan->cause,
         .flag = TRUE,
       };
 
-      if (!is_queued || g_strcmp0 (plan->reason, inf_job_get_reason (runner->job)) != 0)
+      if (!is_queued || g_strcmp0 (plan->reason, runner->job->reason) != 0)
         inf_job_runner_handle (runner, &event);
       return;
     }
@@ -154,7 +154,7 @@ inf_job_runner_follow_plan (InfJobRunner *runner, InfPlan *plan)
   g_autoptr (GPtrArray) hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PLANNED,
-    .round = inf_job_get_round (runner->job),
+    .round = runner->job->round,
     .hosts = hosts,
     .ucredits = plan->worst_case_ucredits,
   };
@@ -178,7 +178,7 @@ on_ended (InfLeaseClient *client, int code, const char *reason, gpointer user_da
 
   /* Ignore a payment (voucher) that the host refuses after the program has ended. A full local
    * disk can delay the action that stops payments, so this is not an error. */
-  if (code == INF_ERROR_REFUSED && inf_job_get_state (self->job) > INF_JOB_RUNNING)
+  if (code == INF_ERROR_REFUSED && self->job->state > INF_JOB_RUNNING)
     return;
   if (code == INF_ERROR_NO_CREDITS)
     event.type = INF_JOB_EVENT_OUT_OF_CREDITS;
@@ -225,7 +225,7 @@ on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, gpointer user_data
     .memory_bytes = usage->memory_bytes,
   };
 
-  if (inf_job_get_state (self->job) == INF_JOB_RUNNING)
+  if (self->job->state == INF_JOB_RUNNING)
     inf_job_runner_handle (self, &event);
 }
 
@@ -271,7 +271,7 @@ escrow (InfJobRunner *self, InfLeaseClient *client, GError **error)
     return TRUE;
   memcpy (held.lease_id, terms->lease_id, sizeof held.lease_id);
   memcpy (held.job_id, terms->job_id, sizeof held.job_id);
-  held.name = inf_job_get_name (self->job);
+  held.name = self->job->name;
   held.amount_ucredits = planned->escrow_ucredits;
   return inf_ledger_escrow (self->context->ledger, &held, 1, g_get_real_time (), error);
 }
@@ -304,7 +304,7 @@ accept_grant (gpointer user_data)
   g_autoptr (GError) error = NULL;
   InfJobEvent event = { .type = INF_JOB_EVENT_LEASED, .round = call->round, .host = &call->host };
 
-  if (call->round != inf_job_get_round (runner->job) || escrow (runner, grant->client, &error))
+  if (call->round != runner->job->round || escrow (runner, grant->client, &error))
     {
       event.lease_id = inf_lease_get_terms (inf_lease_client_get_lease (grant->client))->lease_id;
       inf_job_runner_handle (runner, &event);
@@ -337,8 +337,7 @@ retry_grant (gpointer user_data)
 {
   InfJobRunner *runner = ((Grant *)user_data)->call->runner;
 
-  return !runner->is_suspended && inf_job_get_state (runner->job) == INF_JOB_LEASING
-         && accept_grant (user_data);
+  return !runner->is_suspended && runner->job->state == INF_JOB_LEASING && accept_grant (user_data);
 }
 
 static void
@@ -387,14 +386,13 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfJobCall *call = user_data;
   InfJobRunner *self = call->runner;
-  GPtrArray *hosts = inf_job_get_hosts (self->job);
+  GPtrArray *hosts = self->job->hosts;
   g_autoptr (GError) error = NULL;
   g_autoptr (InfSoftware) software = NULL;
   g_auto (GStrv) libraries
       = inf_job_needs_find_finish (result, &self->needs_mpi, &software, &error);
 
-  if (call->round == inf_job_get_round (self->job)
-      && inf_job_get_state (self->job) == INF_JOB_LEASING)
+  if (call->round == self->job->round && self->job->state == INF_JOB_LEASING)
     {
       inf_software_unref (self->software);
       self->software = g_steal_pointer (&software);
@@ -411,12 +409,12 @@ inf_job_runner_lease (InfJobRunner *runner, const InfJobAction *action)
 {
   InfJobCall *call = inf_job_call_new (runner, action->round, NULL);
   GError *error = NULL;
-  g_autoptr (GBytes) snapshot = inf_job_store_get_inputs (
-      runner->context->job_store, inf_job_get_id_text (runner->job), &error);
+  g_autoptr (GBytes) snapshot
+      = inf_job_store_get_inputs (runner->context->job_store, runner->job->id_text, &error);
 
   if (snapshot)
-    inf_job_needs_find_async (inf_job_get_spec (runner->job), runner->context->store, snapshot,
-                              on_needs_found, call);
+    inf_job_needs_find_async (runner->job->spec, runner->context->store, snapshot, on_needs_found,
+                              call);
   else
     inf_job_call_complete_later (call, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE, error);
 }
@@ -427,7 +425,7 @@ list_participants (InfJobRunner *self)
 {
   GPtrArray *participants
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_lease_participant_free);
-  GPtrArray *hosts = inf_job_get_hosts (self->job);
+  GPtrArray *hosts = self->job->hosts;
   g_auto (GStrv) own = inf_gossip_dup_own_addresses (self->context->gossip);
 
   g_ptr_array_add (participants,
@@ -463,7 +461,7 @@ static void
 stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
 {
   InfLeaseClient *client = inf_job_runner_get_client (self, &host->peer_id);
-  InfJobSpec *spec = inf_job_get_spec (self->job);
+  InfJobSpec *spec = self->job->spec;
   InfLeasePrepare prepare;
 
   inf_store_pins_grant (self->staged->pins, &host->peer_id);
@@ -472,7 +470,7 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
   /* All fields are borrowed, so this struct must not be cleared. */
   memset (&prepare, 0, sizeof prepare);
   memcpy (prepare.lease_id, host->lease_id, sizeof prepare.lease_id);
-  memcpy (prepare.job_id, inf_job_get_id (self->job), sizeof prepare.job_id);
+  memcpy (prepare.job_id, self->job->id, sizeof prepare.job_id);
   g_autofree char *name = g_path_get_basename (spec->program);
   prepare.participants = self->participants;
   prepare.own_index = host->index;
@@ -490,7 +488,7 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
   prepare.manifest = self->staged->manifest;
   prepare.memory_bytes = spec->memory_bytes;
   prepare.time_limit_us = spec->time_limit_us;
-  prepare.shares_folder = !spec->separate_folders && inf_job_get_hosts (self->job)->len > 1;
+  prepare.shares_folder = !spec->separate_folders && self->job->hosts->len > 1;
   inf_lease_client_prepare_async (client, &prepare, self->cancellable, on_staged,
                                   inf_job_call_new (self, round, &host->peer_id));
 }
@@ -498,8 +496,7 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
 static gboolean
 is_still_staging (const InfJobCall *call)
 {
-  return call->round == inf_job_get_round (call->runner->job)
-         && inf_job_get_state (call->runner->job) == INF_JOB_STAGING;
+  return call->round == call->runner->job->round && call->runner->job->state == INF_JOB_STAGING;
 }
 
 static void
@@ -521,7 +518,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfStagedFiles) staged = inf_job_stager_hash_finish (result, &error);
 
   if (is_still_staging (call) && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
-      && inf_job_get_spec (self->job)->wait_for_hosts
+      && self->job->spec->wait_for_hosts
       && inf_job_runner_get_time_in_state_us (self) < MAX_DISK_WAIT_US)
     {
       g_autofree char *text = g_strdup_printf ("this node's disk is full: %s", error->message);
@@ -533,7 +530,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
   if (is_still_staging (call))
     {
       inf_job_runner_forget_hashing (self);
-      GPtrArray *hosts = inf_job_get_hosts (self->job);
+      GPtrArray *hosts = self->job->hosts;
       InfJobEvent event = { .type = INF_JOB_EVENT_STAGE_FAILED, .round = call->round };
 
       self->staged = g_steal_pointer (&staged);
@@ -554,11 +551,10 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
 {
-  InfJobSpec *spec = inf_job_get_spec (runner->job);
+  InfJobSpec *spec = runner->job->spec;
   InfJobStore *job_store = runner->context->job_store;
   GError *error = NULL;
-  g_autoptr (GBytes) snapshot
-      = inf_job_store_get_inputs (job_store, inf_job_get_id_text (runner->job), &error);
+  g_autoptr (GBytes) snapshot = inf_job_store_get_inputs (job_store, runner->job->id_text, &error);
   g_autoptr (GPtrArray) earlier
       = snapshot ? inf_job_store_list_earlier_parts (job_store, runner->job, &error) : NULL;
 
@@ -625,7 +621,7 @@ is_lease_of (InfJobRunner *self, const InfJobHost *host, const InfLedgerEscrow *
   if (memcmp (host->lease_id, unknown, sizeof unknown) != 0)
     return memcmp (held->lease_id, host->lease_id, sizeof held->lease_id) == 0;
   return inf_peer_id_equal (&held->host, &host->peer_id)
-         && memcmp (held->job_id, inf_job_get_id (self->job), sizeof held->job_id) == 0;
+         && memcmp (held->job_id, self->job->id, sizeof held->job_id) == 0;
 }
 
 /* Recreates a lease client after a node restart. The ledger stores every lease that has reserved
@@ -696,8 +692,7 @@ inf_job_runner_start_meter (InfJobRunner *runner, const InfJobAction *action)
 
       if (!inf_lease_client_start_paying (inf_job_runner_get_client (runner, &host->peer_id),
                                           planned ? planned->escrow_ucredits : 0,
-                                          (gint64)inf_job_get_spec (runner->job)->time_limit_us,
-                                          now_us, &error))
+                                          (gint64)runner->job->spec->time_limit_us, now_us, &error))
         {
           InfJobEvent event = { .type = INF_JOB_EVENT_OUT_OF_CREDITS, .text = error->message };
           inf_job_runner_handle (runner, &event);

@@ -41,7 +41,7 @@ learn (InfJobRunner *self, const char *const *still_missing)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
-  for (const char *const *item = inf_job_get_added (self->job); *item; item++)
+  for (char **item = self->job->added; *item; item++)
     if (!g_strv_contains (still_missing, *item))
       g_strv_builder_add (builder, *item);
 
@@ -51,7 +51,7 @@ learn (InfJobRunner *self, const char *const *still_missing)
   g_autoptr (GTask) task = g_task_new (NULL, NULL, NULL, NULL);
   Learning learning
       = { g_strdup (inf_software_finder_get_cache_dir (self->context->software_finder)),
-          inf_job_spec_ref (inf_job_get_spec (self->job)), g_steal_pointer (&items) };
+          inf_job_spec_ref (self->job->spec), g_steal_pointer (&items) };
   g_task_set_task_data (task, g_memdup2 (&learning, sizeof learning), learning_free);
   g_task_run_in_thread (task, learn_in_thread);
 }
@@ -66,8 +66,7 @@ inf_job_runner_handle_exit (InfJobRunner *runner, const InfJobEvent *event)
       = log ? inf_missing_reports_list (inf_job_log_get_missing (log), event->status == 0) : NULL;
 
   extended.missing = (const char *const *)missing;
-  if (missing && event->round == inf_job_get_round (runner->job)
-      && inf_job_get_state (runner->job) <= INF_JOB_RUNNING)
+  if (missing && event->round == runner->job->round && runner->job->state <= INF_JOB_RUNNING)
     learn (runner, extended.missing);
   inf_job_runner_handle (runner, &extended);
 }
@@ -91,7 +90,7 @@ retry (InfJobCall *call, InfSoftwareRepair *repair, GError **error)
   g_autofree char *message = g_strdup_printf ("retrying with the missing %s", repair->description);
   g_autofree char *reason = g_strdup_printf ("the program needs the %s", repair->description);
 
-  if (!inf_job_store_put_inputs (store, inf_job_get_id_text (self->job), repair->snapshot, error))
+  if (!inf_job_store_put_inputs (store, self->job->id_text, repair->snapshot, error))
     return FALSE;
   self->result_store.hold_inputs (self->job, g_steal_pointer (&repair->pins),
                                   self->result_store.user_data);
@@ -116,8 +115,7 @@ on_repaired (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfSoftwareRepair) repair = inf_software_repair_finish (result, &error);
 
   /* The search may have timed out, or the job may have been cancelled. */
-  if (!self->is_suspended && call->round == inf_job_get_round (self->job)
-      && *inf_job_get_missing (self->job))
+  if (!self->is_suspended && call->round == self->job->round && *self->job->missing)
     {
       inf_job_runner_forget_hashing (self);
       if (repair && !repair->snapshot)

@@ -11,7 +11,7 @@
 gboolean
 inf_job_runner_tolerates_outage (InfJobRunner *runner)
 {
-  return inf_job_get_state (runner->job) == INF_JOB_RUNNING && !inf_job_get_reason (runner->job);
+  return runner->job->state == INF_JOB_RUNNING && !runner->job->reason;
 }
 
 /* Reports which host is unresponsive, and marks hosts as dead when waiting for them is
@@ -19,7 +19,7 @@ inf_job_runner_tolerates_outage (InfJobRunner *runner)
 void
 inf_job_runner_check_outages (InfJobRunner *runner)
 {
-  GPtrArray *hosts = inf_job_get_hosts (runner->job);
+  GPtrArray *hosts = runner->job->hosts;
   g_autofree char *text = NULL;
 
   for (guint i = 0; i < hosts->len; i++)
@@ -41,6 +41,6 @@ inf_job_runner_check_outages (InfJobRunner *runner)
                                 (int)(outage_us / G_TIME_SPAN_SECOND));
     }
   InfJobEvent event = { .type = INF_JOB_EVENT_BLOCKED, .text = text };
-  if (inf_job_get_state (runner->job) == INF_JOB_RUNNING && !inf_db_is_disk_full ())
+  if (runner->job->state == INF_JOB_RUNNING && !inf_db_is_disk_full ())
     inf_job_runner_handle (runner, &event);
 }

@@ -16,8 +16,7 @@ report_progress (InfJobRunner *self, const char *text, double fraction)
   gpointer client;
 
   g_hash_table_iter_init (&iter, self->clients);
-  while (inf_job_get_state (self->job) == INF_JOB_STAGING
-         && g_hash_table_iter_next (&iter, NULL, &client))
+  while (self->job->state == INF_JOB_STAGING && g_hash_table_iter_next (&iter, NULL, &client))
     inf_lease_client_send_keepalive (client);
   inf_job_runner_handle (self, &event);
 }
@@ -86,8 +85,8 @@ inf_job_runner_forget_hashing (InfJobRunner *runner)
 void
 inf_job_runner_report_progress (InfJobRunner *runner)
 {
-  gboolean is_download = inf_job_get_state (runner->job) == INF_JOB_COLLECTING;
-  GPtrArray *hosts = inf_job_get_hosts (runner->job);
+  gboolean is_download = runner->job->state == INF_JOB_COLLECTING;
+  GPtrArray *hosts = runner->job->hosts;
   const char *name = NULL;
   guint64 done_bytes = 0, size_bytes = 0, rate = 0;
   guint n_moving = 0;
@@ -130,7 +129,7 @@ static gboolean
 on_status_timer (gpointer user_data)
 {
   g_autoptr (InfJobRunner) self = g_object_ref (user_data);
-  GPtrArray *hosts = inf_job_get_hosts (self->job);
+  GPtrArray *hosts = self->job->hosts;
   const char *text = inf_job_is_blocked (self->job) ? NULL : inf_job_get_progress_text (self->job);
 
   for (guint i = 0; i < hosts->len; i++)
@@ -141,12 +140,12 @@ on_status_timer (gpointer user_data)
       if (!client || host->is_lost || host->lease != INF_JOB_LEASE_HELD)
         continue;
       /* Keep the granted leases while other hosts wait for their owners. */
-      if (inf_job_get_state (self->job) == INF_JOB_LEASING)
+      if (self->job->state == INF_JOB_LEASING)
         {
           inf_lease_client_send_keepalive (client);
           continue;
         }
-      inf_lease_client_send_status (client, inf_job_get_progress (self->job), text);
+      inf_lease_client_send_status (client, self->job->progress, text);
       /* Payments are less frequent, so update the cost between them. */
       InfJobEvent spent = {
         .type = INF_JOB_EVENT_SPENT,
@@ -162,7 +161,7 @@ on_status_timer (gpointer user_data)
 void
 inf_job_runner_watch_hosts (InfJobRunner *runner)
 {
-  InfJobState state = inf_job_get_state (runner->job);
+  InfJobState state = runner->job->state;
   GHashTableIter iter;
   gpointer client;
 

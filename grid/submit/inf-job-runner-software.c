@@ -11,7 +11,7 @@ on_upload_failed (InfSoftwareUpload *upload, const GError *error, gpointer user_
   InfJobRunner *self = user_data;
   const InfJobEvent event = {
     .type = INF_JOB_EVENT_STAGE_FAILED,
-    .round = inf_job_get_round (self->job),
+    .round = self->job->round,
     .code = inf_job_event_code_for (error),
     .text = error->message,
   };

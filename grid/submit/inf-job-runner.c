@@ -136,8 +136,7 @@ static const InfJobProgramFuncs program_funcs
 static InfImagePin *
 pin_image (InfJobContext *context, InfJob *job)
 {
-  g_autoptr (GBytes) bytes
-      = inf_job_store_get_inputs (context->job_store, inf_job_get_id_text (job), NULL);
+  g_autoptr (GBytes) bytes = inf_job_store_get_inputs (context->job_store, job->id_text, NULL);
   g_autoptr (InfJobSnapshot) snapshot = bytes ? inf_job_snapshot_decode (bytes, NULL) : NULL;
 
   return snapshot && snapshot->software_fields
@@ -160,7 +159,7 @@ inf_job_runner_new (InfJobContext *context, InfJob *job, const InfJobResultStore
 
   self->context = inf_job_context_ref (context);
   self->job = inf_job_ref (job);
-  self->image = inf_job_get_spec (job)->image ? pin_image (context, job) : NULL;
+  self->image = job->spec->image ? pin_image (context, job) : NULL;
   self->result_store = *result_store;
   self->boot_unix_us = inf_clock_get_boot_unix_us ();
   self->notifier = inf_job_notifier_new (job, &notifier_funcs, G_OBJECT (self));
@@ -199,7 +198,7 @@ inf_job_runner_get_time_in_state_us (InfJobRunner *runner)
 {
   follow_clock (runner);
   return runner->boot_unix_us + inf_clock_get_boottime_us ()
-         - inf_job_get_step (runner->job, inf_job_get_state (runner->job))->began_unix_us;
+         - runner->job->steps[runner->job->state].began_unix_us;
 }
 
 guint64
@@ -211,7 +210,7 @@ inf_job_runner_get_log_size_bytes (InfJobRunner *runner)
 char *
 inf_job_runner_dup_log_path (const InfJobContext *context, const InfJob *job)
 {
-  g_autofree char *file = g_strconcat (inf_job_get_id_text (job), ".log", NULL);
+  g_autofree char *file = g_strconcat (job->id_text, ".log", NULL);
 
   return g_build_filename (context->state_dir, "logs", file, NULL);
 }
@@ -271,7 +270,7 @@ finish_job (InfJobRunner *self)
 static void
 take_action (InfJobRunner *self, const InfJobAction *action)
 {
-  g_debug ("job %s: %s", inf_job_get_name (self->job), inf_job_action_type_to_text (action->type));
+  g_debug ("job %s: %s", self->job->name, inf_job_action_type_to_text (action->type));
   switch (action->type)
     {
     case INF_JOB_ACTION_PLAN:
@@ -313,7 +312,7 @@ take_action (InfJobRunner *self, const InfJobAction *action)
       break;
     case INF_JOB_ACTION_RELEASE:
       /* Withdraw the requests that still wait for an owner's approval. */
-      if (action->round == inf_job_get_round (self->job))
+      if (action->round == self->job->round)
         g_cancellable_cancel (self->cancellable);
       inf_job_runner_release (self, action);
       break;
@@ -346,7 +345,7 @@ on_timer (gpointer user_data)
 static void
 arm_timer (InfJobRunner *self)
 {
-  gint64 deadline_us = inf_job_get_deadline_us (self->job);
+  gint64 deadline_us = self->job->deadline_us;
 
   g_clear_handle_id (&self->timer, g_source_remove);
   if (deadline_us == G_MAXINT64)
@@ -375,8 +374,7 @@ store_job (InfJobRunner *self)
 
   if (inf_job_store_put (self->context->job_store, self->job, &error))
     return TRUE;
-  g_warning ("cannot write job %s to the job store: %s", inf_job_get_name (self->job),
-             error->message);
+  g_warning ("cannot write job %s to the job store: %s", self->job->name, error->message);
   if (self->store_timer == 0)
     self->store_timer = g_timeout_add_seconds (STORE_RETRY_S, on_store_timer, self);
   return FALSE;
@@ -439,7 +437,7 @@ on_disk_timer (gpointer user_data)
   self->disk_timer = 0;
   /* Report progress, so that the download of the outputs does not time out. Hosts keep output
    * files for a day. */
-  if (text && inf_job_get_state (self->job) == INF_JOB_COLLECTING)
+  if (text && self->job->state == INF_JOB_COLLECTING)
     inf_job_runner_handle (self,
                            &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = text });
   if (text || self->is_disk_full)
@@ -462,7 +460,7 @@ inf_job_runner_watch_disk (InfJobRunner *runner)
 static gboolean
 is_fault_of_own_disk (InfJobRunner *self, const InfJobEvent *event)
 {
-  InfJobState state = inf_job_get_state (self->job);
+  InfJobState state = self->job->state;
 
   if (state < INF_JOB_LEASING || state > INF_JOB_RUNNING || !inf_db_is_disk_full ())
     return FALSE;
@@ -494,15 +492,15 @@ inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
   if (is_fault_of_own_disk (runner, event))
     event = &disk_full;
   follow_clock (runner);
-  InfJobState before = inf_job_get_state (runner->job);
+  InfJobState before = runner->job->state;
   g_autoptr (GPtrArray) actions
       = inf_job_handle (runner->job, g_get_monotonic_time (), g_get_real_time (), event);
   g_ptr_array_extend_and_steal (runner->waiting_actions, g_steal_pointer (&actions));
   arm_timer (runner);
   if (runner->waiting_actions->len > 0 || is_worth_storing (event->type))
     store_and_act (runner);
-  InfJobState after = inf_job_get_state (runner->job);
-  if (after != INF_JOB_STAGING && !*inf_job_get_missing (runner->job))
+  InfJobState after = runner->job->state;
+  if (after != INF_JOB_STAGING && !*runner->job->missing)
     inf_job_runner_forget_hashing (runner);
   if (after != INF_JOB_QUEUED)
     inf_job_runner_watch_disk (runner);
@@ -538,8 +536,8 @@ on_restart_timer (gpointer user_data)
 static gboolean
 are_hosts_known (InfJobRunner *self)
 {
-  GPtrArray *hosts = inf_job_get_hosts (self->job);
-  InfJobSpec *spec = inf_job_get_spec (self->job);
+  GPtrArray *hosts = self->job->hosts;
+  InfJobSpec *spec = self->job->spec;
 
   if (hosts->len == 0 && !spec->wait_for_hosts)
     {
@@ -570,8 +568,8 @@ inf_job_runner_begin (InfJobRunner *runner, InfJobEventType type)
   g_autofree char *path = inf_job_runner_dup_log_path (runner->context, runner->job);
 
   if (!inf_job_program_open_log (runner->program, path, &error))
-    g_warning ("cannot open the log of job %s: %s", inf_job_get_name (runner->job), error->message);
-  if (type != INF_JOB_EVENT_RESTARTED || inf_job_get_state (runner->job) == INF_JOB_SAVING
+    g_warning ("cannot open the log of job %s: %s", runner->job->name, error->message);
+  if (type != INF_JOB_EVENT_RESTARTED || runner->job->state == INF_JOB_SAVING
       || are_hosts_known (runner))
     begin_job (runner, type);
   else
@@ -587,7 +585,7 @@ inf_job_runner_cancel (InfJobRunner *runner, const char *reason)
     begin_job (runner, INF_JOB_EVENT_RESTARTED);
   /* Abort pending setup calls. A running program and the cleanup after it are left to the state
    * machine. */
-  if (inf_job_get_state (runner->job) < INF_JOB_RUNNING)
+  if (runner->job->state < INF_JOB_RUNNING)
     {
       g_cancellable_cancel (runner->cancellable);
       g_clear_object (&runner->cancellable);
@@ -604,7 +602,7 @@ inf_job_runner_cancel (InfJobRunner *runner, const char *reason)
 gboolean
 inf_job_runner_is_waiting (InfJobRunner *runner)
 {
-  return runner->restart_timer > 0 || inf_job_get_state (runner->job) <= INF_JOB_PLANNING;
+  return runner->restart_timer > 0 || runner->job->state <= INF_JOB_PLANNING;
 }
 
 /**

@@ -19,7 +19,7 @@ mark_program_package (InfSoftwareFinder *finder, InfSoftware *software, const ch
 /**
  * inf_job_software_find:
  * @spec: a valid job for which inf_job_spec_uses_host_software() is false
- * @added: (nullable): the items of inf_job_get_added()
+ * @added: (nullable): the items of #InfJob.added
  *
  * Calls inf_software_finder_find() with the job's programs, and with the software that retries of
  * earlier jobs have added for them. Blocks.

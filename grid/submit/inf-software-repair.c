@@ -220,7 +220,7 @@ repair_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
  *   this reason
  * @copy: counts the bytes that are hashed, and can cancel the search
  *
- * Searches this node for inf_job_get_missing() in a thread. Does not change the job.
+ * Searches this node for #InfJob.missing in a thread. Does not change the job.
  */
 void
 inf_software_repair_async (InfJobContext *context, InfJob *job, const char *no_retry_reason,
@@ -228,8 +228,7 @@ inf_software_repair_async (InfJobContext *context, InfJob *job, const char *no_r
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
   GError *error = NULL;
-  GBytes *snapshot
-      = inf_job_store_get_inputs (context->job_store, inf_job_get_id_text (job), &error);
+  GBytes *snapshot = inf_job_store_get_inputs (context->job_store, job->id_text, &error);
 
   if (!snapshot)
     {
@@ -239,10 +238,10 @@ inf_software_repair_async (InfJobContext *context, InfJob *job, const char *no_r
 
   const Query query = {
     .context = inf_job_context_ref (context),
-    .spec = inf_job_spec_ref (inf_job_get_spec (job)),
+    .spec = inf_job_spec_ref (job->spec),
     .snapshot = snapshot,
-    .missing = g_strdupv ((char **)inf_job_get_missing (job)),
-    .added_earlier = g_strdupv ((char **)inf_job_get_added (job)),
+    .missing = g_strdupv ((char **)job->missing),
+    .added_earlier = g_strdupv ((char **)job->added),
     .no_retry_reason = no_retry_reason,
     .copy = inf_copy_ref (copy),
   };

@@ -9,7 +9,7 @@
  * @snapshot: (nullable): the job's encoded #InfJobSnapshot with the extended software; %NULL if
  *   nothing was added
  * @pins: keeps the objects of @snapshot in the store
- * @added: (array zero-terminated=1): the items of inf_job_get_missing() that @snapshot adds
+ * @added: (array zero-terminated=1): the items of #InfJob.missing that @snapshot adds
  * @description: those in words, such as "Python module 'yaml' (python3-yaml)"
  * @advice: (nullable): without @snapshot, why nothing was added and what the user can do
  * @is_installed: whether this node has software that the job lacked

@@ -153,11 +153,11 @@ void
 inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
                               const InfJobHost *host, InfLeaseRequest *request)
 {
-  const InfJobSpec *spec = inf_job_get_spec ((InfJob *)job);
+  const InfJobSpec *spec = job->spec;
   g_autoptr (InfPeerInfo) self
       = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
 
-  memcpy (request->job_id, inf_job_get_id (job), sizeof request->job_id);
+  memcpy (request->job_id, job->id, sizeof request->job_id);
   request->slots = host->slots;
   request->memory_bytes = spec->memory_bytes;
   request->max_price_ucredits = host->price_ucredits;

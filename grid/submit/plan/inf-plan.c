@@ -709,7 +709,7 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
 
 /**
  * inf_plan_new_impossible:
- * @cause: the machine-readable code for the reason; see inf_job_get_cause()
+ * @cause: the machine-readable code for the reason; see #InfJob.cause
  * @reason: the message for the user
  *
  * Returns: (transfer full): an impossible plan whose reason concerns no particular host

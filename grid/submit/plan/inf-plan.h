@@ -124,7 +124,7 @@ typedef struct
 /**
  * InfPlanRejection:
  * @reason: why the node cannot be used, such as "1 of 4 slots free, 2 needed"
- * @cause: the machine-readable reason; see inf_job_get_cause()
+ * @cause: the machine-readable reason; see #InfJob.cause
  */
 typedef struct
 {
@@ -145,7 +145,7 @@ typedef struct
  * @is_underfunded: whether @funded_us is less than the time limit
  * @code: the error code, if the plan is impossible
  * @reason: (nullable): why the plan is impossible and what would help, or %NULL if it is possible
- * @cause: (nullable): the machine-readable reason; see inf_job_get_cause(). A possible plan has one
+ * @cause: (nullable): the machine-readable reason; see #InfJob.cause. A possible plan has one
  *   only if it comes from inf_dispatcher_plan()
  */
 typedef struct

@@ -114,10 +114,9 @@ keep (Fixture *f, InfJob *job, GError **error)
 static void
 assert_result (Fixture *f, InfJob *job)
 {
-  g_autofree char *folder = inf_results_get_path (f->results, inf_job_get_name (job));
+  g_autofree char *folder = inf_results_get_path (f->results, job->name);
   g_autofree char *path = g_build_filename (folder, "sum.txt", NULL);
-  g_autoptr (InfResultManifest) manifest
-      = inf_results_load (f->results, inf_job_get_name (job), NULL);
+  g_autoptr (InfResultManifest) manifest = inf_results_load (f->results, job->name, NULL);
   g_autofree char *text = NULL;
 
   g_assert_nonnull (manifest);
@@ -156,7 +155,7 @@ test_survives_in_every_state (Fixture *f, gconstpointer data)
       keep (f, j.job, &error);
       g_assert_no_error (error);
       assert_result (f, j.job);
-      g_assert_true (inf_results_remove (f->results, inf_job_get_name (j.job), NULL));
+      g_assert_true (inf_results_remove (f->results, j.job->name, NULL));
     }
 }
 

@@ -67,7 +67,7 @@ job_fixture_emit_text (JobFixture *fixture, InfJobEventType type, const char *ho
   InfPeerId id = job_fixture_peer (host ? host : "");
 
   return job_fixture_send (fixture, (InfJobEvent){ .type = type,
-                                                   .round = inf_job_get_round (fixture->job),
+                                                   .round = fixture->job->round,
                                                    .host = host ? &id : NULL,
                                                    .lease_id = (const guint8 *)"the lease of it.",
                                                    .code = code,
@@ -92,7 +92,7 @@ job_fixture_plan (JobFixture *fixture, const char *names)
       g_ptr_array_add (hosts, inf_job_host_new (&id, *word, 2, 10));
     }
   return job_fixture_send (fixture, (InfJobEvent){ .type = INF_JOB_EVENT_PLANNED,
-                                                   .round = inf_job_get_round (fixture->job),
+                                                   .round = fixture->job->round,
                                                    .hosts = hosts,
                                                    .ucredits = 1000 });
 }
@@ -101,8 +101,8 @@ job_fixture_plan (JobFixture *fixture, const char *names)
 const char *
 job_fixture_expire (JobFixture *fixture)
 {
-  g_assert_cmpint (inf_job_get_deadline_us (fixture->job), <, G_MAXINT64);
-  fixture->now_us = inf_job_get_deadline_us (fixture->job);
+  g_assert_cmpint (fixture->job->deadline_us, <, G_MAXINT64);
+  fixture->now_us = fixture->job->deadline_us;
   return job_fixture_emit (fixture, INF_JOB_EVENT_TICK, NULL);
 }
 
@@ -128,10 +128,10 @@ job_fixture_advance (JobFixture *fixture, InfJobState state)
     { INF_JOB_SAVING, INF_JOB_EVENT_SAVED, FALSE },
   };
 
-  for (guint i = 0; inf_job_get_state (fixture->job) != state; i++)
+  for (guint i = 0; fixture->job->state != state; i++)
     {
       g_assert_cmpuint (i, <, G_N_ELEMENTS (steps));
-      if (inf_job_get_state (fixture->job) != steps[i].state)
+      if (fixture->job->state != steps[i].state)
         continue;
       fixture->now_us += 10;
       if (steps[i].type == INF_JOB_EVENT_PLANNED)
@@ -149,7 +149,7 @@ job_fixture_restart (JobFixture *fixture)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) record = g_variant_ref_sink (inf_job_to_variant (fixture->job));
-  InfJob *job = inf_job_from_variant (record, inf_job_get_spec (fixture->job), &error);
+  InfJob *job = inf_job_from_variant (record, fixture->job->spec, &error);
 
   g_assert_no_error (error);
   inf_job_unref (fixture->job);

@@ -6,7 +6,7 @@ static const char *
 impossible (JobFixture *f, gboolean can_wait)
 {
   return job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_PLAN_IMPOSSIBLE,
-                                             .round = inf_job_get_round (f->job),
+                                             .round = f->job->round,
                                              .code = INF_ERROR_NO_HOSTS,
                                              .text = "2 hosts wanted, 1 matches",
                                              .flag = can_wait });
@@ -22,7 +22,7 @@ test_fails_without_hosts (void)
   assert_actions (impossible (&f, TRUE), "finished");
   assert_state (&f, "failed");
   assert_reason (&f, "2 hosts wanted, 1 matches");
-  g_assert_cmpint (inf_job_get_error_code (f.job), ==, INF_ERROR_NO_HOSTS);
+  g_assert_cmpint (f.job->error_code, ==, INF_ERROR_NO_HOSTS);
 }
 
 static void
@@ -35,7 +35,7 @@ test_waits_for_hosts_when_asked_to (void)
   assert_actions (impossible (&f, TRUE), "");
   assert_state (&f, "queued");
   assert_reason (&f, "2 hosts wanted, 1 matches");
-  g_assert_cmpint (inf_job_get_deadline_us (f.job), >, f.now_us + 6 * G_TIME_SPAN_DAY);
+  g_assert_cmpint (f.job->deadline_us, >, f.now_us + 6 * G_TIME_SPAN_DAY);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_HOSTS_FOUND, NULL), "plan");
   assert_actions (impossible (&f, FALSE), "finished");
 }
@@ -67,11 +67,11 @@ test_refused_lease_releases_the_others_and_replans (void)
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
   g_assert_true (inf_job_is_excluded (f.job, &oak));
   g_assert_false (inf_job_is_excluded (f.job, &ash));
-  g_assert_cmpuint (inf_job_get_attempt (f.job), ==, 1);
+  g_assert_cmpuint (f.job->attempt, ==, 1);
   assert_actions (impossible (&f, TRUE), "finished");
   assert_reason (&f, "oak: 1 of 4 slots free, 2 asked; cannot retry on other hosts: "
                      "2 hosts wanted, 1 matches");
-  g_assert_cmpint (inf_job_get_error_code (f.job), ==, INF_ERROR_REFUSED);
+  g_assert_cmpint (f.job->error_code, ==, INF_ERROR_REFUSED);
 }
 
 static void
@@ -179,7 +179,7 @@ test_retries_on_other_hosts (void)
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL), "settle oak ash");
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
-  g_assert_cmpuint (inf_job_get_attempt (f.job), ==, 2);
+  g_assert_cmpuint (f.job->attempt, ==, 2);
   g_assert_true (inf_job_is_excluded (f.job, &oak));
   job_fixture_plan (&f, "ash elm");
   job_fixture_emit_text (&f, INF_JOB_EVENT_LEASE_REFUSED, "elm", INF_ERROR_REFUSED,
@@ -187,8 +187,8 @@ test_retries_on_other_hosts (void)
   job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "ash");
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
   assert_actions (job_fixture_plan (&f, "ash yew"), "lease ash yew");
-  g_assert_cmpuint (inf_job_get_attempt (f.job), ==, 2);
-  g_assert_cmpuint (inf_job_get_past_hosts (f.job)->len, ==, 4);
+  g_assert_cmpuint (f.job->attempt, ==, 2);
+  g_assert_cmpuint (f.job->past_hosts->len, ==, 4);
 }
 
 static void
@@ -255,7 +255,7 @@ test_outputs_that_cannot_be_fetched_fail_the_job (void)
                          "sum.txt is not what was stated");
   job_fixture_advance (&f, INF_JOB_FAILED);
   assert_reason (&f, "oak: sum.txt is not what was stated");
-  g_assert_cmpint (inf_job_get_error_code (f.job), ==, INF_ERROR_CORRUPT);
+  g_assert_cmpint (f.job->error_code, ==, INF_ERROR_CORRUPT);
 }
 
 static void
@@ -333,7 +333,7 @@ test_host_without_space_is_replaced (void)
   assert_actions (job_fixture_emit_text (&f, INF_JOB_EVENT_STAGE_FAILED, "ash", INF_ERROR_REFUSED,
                                          "not enough disk space"),
                   "release oak ash");
-  g_assert_cmpuint (inf_job_get_excluded (f.job)->len, ==, 1);
+  g_assert_cmpuint (f.job->excluded->len, ==, 1);
 }
 
 static void
@@ -355,7 +355,7 @@ test_every_step_has_a_deadline (void)
       job_fixture_advance (&f, state);
       assert_actions (job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_TICK }), "");
       job_fixture_expire (&f);
-      while (inf_job_get_state (f.job) != INF_JOB_SAVING)
+      while (f.job->state != INF_JOB_SAVING)
         job_fixture_expire (&f);
       job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
       assert_state (&f, "failed");
@@ -380,11 +380,11 @@ test_progress_prevents_timeout (void)
           job_fixture_send (
               &f, (InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = "1 of 9 MB" });
           job_fixture_emit (&f, INF_JOB_EVENT_TICK, NULL);
-          g_assert_cmpint (inf_job_get_state (f.job), ==, steps[i]);
+          g_assert_cmpint (f.job->state, ==, steps[i]);
         }
       g_assert_cmpstr (inf_job_get_progress_text (f.job), ==, "1 of 9 MB");
       job_fixture_expire (&f);
-      g_assert_cmpint (inf_job_get_state (f.job), !=, steps[i]);
+      g_assert_cmpint (f.job->state, !=, steps[i]);
       g_assert_cmpstr (inf_job_get_progress_text (f.job), ==, NULL);
     }
 }
@@ -469,7 +469,7 @@ test_shutdown_has_a_short_grace_period (void)
         job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL);
       job_fixture_emit (&f, INF_JOB_EVENT_NODE_STOPPING, NULL);
       assert_state (&f, "running");
-      g_assert_cmpint (inf_job_get_deadline_us (f.job), ==, f.now_us + 10 * G_USEC_PER_SEC);
+      g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 10 * G_USEC_PER_SEC);
       assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL),
                       "stop-meter oak ash, stop-program");
       job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
@@ -519,12 +519,12 @@ test_waits_for_approval (void)
   g_assert_true (inf_job_is_blocked (f.job));
   g_assert_cmpstr (inf_job_get_progress_text (f.job), ==,
                    "the owners of oak and elm have not accepted the job yet");
-  g_assert_cmpint (inf_job_get_deadline_us (f.job), >, f.now_us + INF_JOB_APPROVAL_TIMEOUT_US);
+  g_assert_cmpint (f.job->deadline_us, >, f.now_us + INF_JOB_APPROVAL_TIMEOUT_US);
   job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "oak");
   assert_cause (&f, "{'code': <'awaiting-approval'>, 'hosts': <['elm']>}");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "elm"), "stage oak ash elm");
   g_assert_false (inf_job_is_blocked (f.job));
-  g_assert_null (inf_job_get_cause (f.job));
+  g_assert_null (f.job->cause);
 }
 
 static void
@@ -548,7 +548,7 @@ static void
 init_own_program (JobFixture *f, guint retries)
 {
   job_fixture_init (f, 2, retries, FALSE);
-  InfJobSpec *spec = inf_job_get_spec (f->job);
+  InfJobSpec *spec = f->job->spec;
   spec->kind = INF_PROGRAM_OWN;
   g_free (spec->program);
   spec->program = g_strdup ("/opt/solver");
@@ -561,7 +561,7 @@ exit_with_missing (JobFixture *f, int status, gint64 run_us)
   job_fixture_advance (f, INF_JOB_RUNNING);
   f->now_us += run_us;
   job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                      .round = inf_job_get_round (f->job),
+                                      .round = f->job->round,
                                       .status = status,
                                       .missing = (const char *const[]){ "command bc", NULL } });
   job_fixture_emit (f, INF_JOB_EVENT_COLLECTED, "oak");
@@ -574,9 +574,9 @@ static const char *
 end_search (JobFixture *f, InfJobEventType type, gboolean is_installed)
 {
   return job_fixture_send (f, (InfJobEvent){ .type = type,
-                                             .round = inf_job_get_round (f->job),
+                                             .round = f->job->round,
                                              .text = "use --with",
-                                             .missing = inf_job_get_missing (f->job),
+                                             .missing = (const char *const *)f->job->missing,
                                              .flag = is_installed });
 }
 
@@ -594,7 +594,7 @@ test_software_retries_are_separate (void)
       g_assert_true (inf_job_can_add_software (f.job));
       assert_actions (end_search (&f, INF_JOB_EVENT_SOFTWARE_ADDED, TRUE), "plan");
     }
-  g_assert_cmpstr (inf_job_get_added (f.job)[0], ==, "command bc");
+  g_assert_cmpstr (f.job->added[0], ==, "command bc");
 
   job_fixture_advance (&f, INF_JOB_STAGING);
   g_assert_false (inf_job_can_add_software (f.job));

@@ -81,7 +81,7 @@ static void
 plan (World *world, guint round)
 {
   g_autoptr (GPtrArray) hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
-  guint nodes = inf_job_get_spec (world->job)->nodes;
+  guint nodes = world->job->spec->nodes;
   guint start = (guint)g_rand_int_range (world->rand, 0, N_PEERS);
 
   for (guint i = 0; i < N_PEERS && hosts->len < nodes; i++)
@@ -259,7 +259,7 @@ assert_written_down (World *world)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) before = g_variant_ref_sink (inf_job_to_variant (world->job));
-  g_autoptr (InfJob) copy = inf_job_from_variant (before, inf_job_get_spec (world->job), &error);
+  g_autoptr (InfJob) copy = inf_job_from_variant (before, world->job->spec, &error);
   g_assert_no_error (error);
   g_autoptr (GVariant) after = g_variant_ref_sink (inf_job_to_variant (copy));
 
@@ -271,10 +271,8 @@ send (World *world, const InfJobEvent *event)
 {
   g_autoptr (GPtrArray) actions = inf_job_handle (world->job, world->now_us, world->now_us, event);
 
-  g_assert_true (inf_job_is_finished (world->job)
-                 || inf_job_get_state (world->job) == INF_JOB_QUEUED
-                 || inf_job_get_state (world->job) == INF_JOB_SAVING
-                 || inf_job_get_deadline_us (world->job) < G_MAXINT64);
+  g_assert_true (inf_job_is_finished (world->job) || world->job->state == INF_JOB_QUEUED
+                 || world->job->state == INF_JOB_SAVING || world->job->deadline_us < G_MAXINT64);
   assert_written_down (world);
   for (guint i = 0; i < actions->len; i++)
     act (world, actions->pdata[i]);
@@ -297,7 +295,7 @@ deliver (World *world, guint index)
   if (answer->event.type == INF_JOB_EVENT_LEASED)
     set_lease (world, answer->event.round, &answer->host, TRUE);
   if (answer->event.type == INF_JOB_EVENT_PROGRAM_EXITED
-      && answer->event.round == inf_job_get_round (world->job))
+      && answer->event.round == world->job->round)
     world->may_run = FALSE;
   send (world, &answer->event);
   answer_free (answer);
@@ -320,7 +318,7 @@ restart (World *world)
         world->n_finished++;
     }
   g_autoptr (GVariant) record = g_variant_ref_sink (inf_job_to_variant (world->job));
-  job = inf_job_from_variant (record, inf_job_get_spec (world->job), &error);
+  job = inf_job_from_variant (record, world->job->spec, &error);
   g_assert_no_error (error);
   inf_job_unref (world->job);
   world->job = job;
@@ -352,7 +350,7 @@ static const InfJobEventType faults[] = {
 static void
 inject_fault (World *world)
 {
-  guint round = inf_job_get_round (world->job);
+  guint round = world->job->round;
   InfPeerId id = peer ((guint)g_rand_int_range (world->rand, 0, N_PEERS));
   InfJobEvent event = {
     .type = faults[g_rand_int_range (world->rand, 0, G_N_ELEMENTS (faults))],
@@ -390,7 +388,7 @@ inject_fault (World *world)
 static void
 step (World *world)
 {
-  gint64 next_us = inf_job_get_deadline_us (world->job);
+  gint64 next_us = world->job->deadline_us;
   guint found = G_MAXUINT;
 
   if (world->n_faults > 0 && chance (world, 15))
@@ -398,7 +396,7 @@ step (World *world)
       inject_fault (world);
       return;
     }
-  if (inf_job_get_state (world->job) == INF_JOB_QUEUED && chance (world, 90))
+  if (world->job->state == INF_JOB_QUEUED && chance (world, 90))
     {
       send (world, &(InfJobEvent){ .type = INF_JOB_EVENT_HOSTS_FOUND });
       return;
@@ -466,7 +464,7 @@ live_one_life (guint32 seed)
   while (world.answers->len > 0)
     deliver (&world, 0);
   assert_all_is_over (&world);
-  InfJobState state = inf_job_get_state (world.job);
+  InfJobState state = world.job->state;
   inf_job_unref (world.job);
   return state;
 }

@@ -89,7 +89,7 @@ assert_found (Fixture *f, const char *text, const char *name)
   g_autoptr (InfJob) job = inf_job_store_get (f->store, text, &error);
 
   g_assert_no_error (error);
-  g_assert_cmpstr (inf_job_get_name (job), ==, name);
+  g_assert_cmpstr (job->name, ==, name);
 }
 
 static void
@@ -120,8 +120,8 @@ test_job_survives_reopening (Fixture *f, gconstpointer data)
   g_autoptr (GVariant) one = g_variant_ref_sink (inf_job_to_variant (job));
   g_autoptr (GVariant) two = g_variant_ref_sink (inf_job_to_variant (again));
   g_assert_true (g_variant_equal (one, two));
-  g_assert_cmpint (inf_job_get_state (again), ==, INF_JOB_PLANNING);
-  g_assert_cmpstr (inf_job_get_log_path (again), ==, "/some/log.txt");
+  g_assert_cmpint (again->state, ==, INF_JOB_PLANNING);
+  g_assert_cmpstr (again->log_path, ==, "/some/log.txt");
 }
 
 static void
@@ -157,7 +157,7 @@ assert_listed (Fixture *f, const char *filter, guint offset, guint limit, guint 
     {
       g_autoptr (InfJob) job = inf_job_rows_read (rows, i);
       if (job)
-        g_string_append_printf (names, "%s ", inf_job_get_name (job));
+        g_string_append_printf (names, "%s ", job->name);
     }
   g_assert_cmpstr (names->str, ==, wanted);
   g_assert_cmpuint (total, ==, wanted_total);
@@ -223,8 +223,7 @@ test_never_reuses_a_name (Fixture *f, gconstpointer data)
 static guint
 count_parts (Fixture *f, InfJob *job)
 {
-  g_autoptr (GPtrArray) parts
-      = inf_job_store_list_parts (f->store, inf_job_get_id_text (job), NULL);
+  g_autoptr (GPtrArray) parts = inf_job_store_list_parts (f->store, job->id_text, NULL);
 
   return parts->len;
 }
@@ -236,7 +235,7 @@ test_stores_parts_until_result_is_saved (Fixture *f, gconstpointer data)
   g_autoptr (InfJob) job = new_job (1, "a");
   g_autoptr (GBytes) outputs = g_bytes_new_static ("a list", 6);
   g_autoptr (GBytes) statement = g_bytes_new_static ("signed", 6);
-  InfJobPart part = { .job_id = (char *)inf_job_get_id_text (job),
+  InfJobPart part = { .job_id = (char *)job->id_text,
                       .host = { { 9 } },
                       .round = 2,
                       .outputs = outputs,
@@ -263,7 +262,7 @@ test_stores_parts_until_result_is_saved (Fixture *f, gconstpointer data)
   open_store (f);
   g_assert_cmpuint (count_parts (f, job), ==, 1);
   g_autoptr (InfJob) again = inf_job_store_get (f->store, "a", &error);
-  g_assert_cmpstr (inf_job_get_save_error (again), ==, "the disk is full");
+  g_assert_cmpstr (again->save_error, ==, "the disk is full");
 
   inf_job_set_save_error (job, NULL);
   put (f, job);
@@ -275,7 +274,7 @@ test_removes_parts_with_the_job (Fixture *f, gconstpointer data)
 {
   g_autoptr (InfJob) job = new_job (1, "a");
   g_autoptr (GBytes) list = g_bytes_new_static ("a list", 6);
-  const char *id = inf_job_get_id_text (job);
+  const char *id = job->id_text;
   InfJobPart part = { .job_id = (char *)id, .outputs = list, .statement = list };
 
   send (job, INF_JOB_EVENT_CANCEL_REQUESTED);
@@ -336,7 +335,7 @@ test_survives_a_crash (Fixture *f, gconstpointer data)
   open_store (f);
   assert_listed (f, INF_JOB_FILTER_ACTIVE, 0, 9, 1, "a ");
   g_autoptr (InfJob) job = inf_job_store_get (f->store, "a", NULL);
-  g_assert_cmpint (inf_job_get_state (job), ==, INF_JOB_PLANNING);
+  g_assert_cmpint (job->state, ==, INF_JOB_PLANNING);
 }
 
 static void
@@ -363,7 +362,7 @@ test_stores_the_cause (Fixture *f, gconstpointer data)
   open_store (f);
   g_autoptr (InfJob) again = inf_job_store_get (f->store, "taskadd-1", &error);
   g_assert_no_error (error);
-  text = g_variant_print (inf_job_get_cause (again), FALSE);
+  text = g_variant_print (again->cause, FALSE);
   g_assert_cmpstr (text, ==, "{'code': <'cancelled'>, 'host': <''>, 'detail': <''>}");
 }
 

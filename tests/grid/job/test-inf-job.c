@@ -30,7 +30,7 @@ test_runs_to_completion (void)
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL), "finished");
   assert_state (&f, "done");
   assert_reason (&f, NULL);
-  g_assert_cmpint (inf_job_get_deadline_us (f.job), ==, G_MAXINT64);
+  g_assert_cmpint (f.job->deadline_us, ==, G_MAXINT64);
 }
 
 static void
@@ -42,12 +42,11 @@ test_records_step_times (void)
   job_fixture_advance (&f, INF_JOB_DONE);
   for (guint i = INF_JOB_PLANNING; i < INF_JOB_N_STEPS; i++)
     {
-      const InfJobStep *step = inf_job_get_step (f.job, i);
+      const InfJobStep *step = &f.job->steps[i];
       g_assert_cmpint (step->ended_unix_us - step->began_unix_us, ==, 10);
-      g_assert_cmpint (step->began_unix_us, ==, inf_job_get_step (f.job, i - 1)->ended_unix_us);
+      g_assert_cmpint (step->began_unix_us, ==, f.job->steps[i - 1].ended_unix_us);
     }
-  g_assert_cmpint (inf_job_get_ended_unix_us (f.job), ==,
-                   inf_job_get_step (f.job, INF_JOB_SETTLING)->ended_unix_us);
+  g_assert_cmpint (f.job->ended_unix_us, ==, f.job->steps[INF_JOB_SETTLING].ended_unix_us);
 }
 
 static void
@@ -114,10 +113,10 @@ test_reports_progress_and_summary (void)
   job_fixture_send (
       &f,
       (InfJobEvent){ .type = INF_JOB_EVENT_PROGRESS, .fraction = 0.25, .text = "adding\033[2J\n" });
-  g_assert_cmpfloat (inf_job_get_progress (f.job), ==, 0.25);
+  g_assert_cmpfloat (f.job->progress, ==, 0.25);
   g_assert_cmpstr (inf_job_get_progress_text (f.job), ==, "adding [2J");
   job_fixture_emit_text (&f, INF_JOB_EVENT_SUMMARY, NULL, 0, "sum has 7 digits");
-  g_assert_cmpstr (inf_job_get_summary (f.job), ==, "sum has 7 digits");
+  g_assert_cmpstr (f.job->summary, ==, "sum has 7 digits");
 }
 
 static void
@@ -128,7 +127,7 @@ test_reports_answer_and_usage (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpfloat (inf_job_get_progress (f.job), ==, -1);
+  g_assert_cmpfloat (f.job->progress, ==, -1);
   job_fixture_send (&f,
                     (InfJobEvent){ .type = INF_JOB_EVENT_USAGE, .host = &oak, .cpu_milli = 1900 });
   g_assert_cmpint (inf_job_get_host (f.job, &oak)->cpu_milli, ==, 1900);
@@ -138,8 +137,8 @@ test_reports_answer_and_usage (void)
   g_assert_cmpint (inf_job_get_host (f.job, &oak)->cpu_milli, ==, -1);
 
   job_fixture_restart (&f);
-  g_assert_cmpstr (inf_job_get_answer (f.job), ==, "5050");
-  g_assert_cmpstr (inf_job_get_answer_label (f.job), ==, "Sum of 100 integers");
+  g_assert_cmpstr (f.job->answer, ==, "5050");
+  g_assert_cmpstr (f.job->answer_label, ==, "Sum of 100 integers");
   g_assert_cmpint (inf_job_get_host (f.job, &oak)->run_us, >=, G_USEC_PER_SEC);
 }
 
@@ -163,8 +162,8 @@ assert_exit_reason (int status, const char *words, InfError code, const char *re
   assert_state (&f, "failed");
   assert_reason (&f, reason);
   assert_cause (&f, cause);
-  g_assert_cmpint (inf_job_get_error_code (f.job), ==, (int)code);
-  g_assert_cmpint (inf_job_get_exit_status (f.job), ==, status);
+  g_assert_cmpint (f.job->error_code, ==, (int)code);
+  g_assert_cmpint (f.job->exit_status, ==, status);
 }
 
 static void
@@ -183,18 +182,18 @@ test_has_no_exit_status_until_the_program_exits (void)
   g_auto (JobFixture) f;
 
   job_fixture_init (&f, 2, 1, FALSE);
-  g_assert_cmpint (inf_job_get_exit_status (f.job), ==, -1);
+  g_assert_cmpint (f.job->exit_status, ==, -1);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpint (inf_job_get_exit_status (f.job), ==, -1);
+  g_assert_cmpint (f.job->exit_status, ==, -1);
 
   /* A retry discards the status of the failed attempt. */
   job_fixture_emit (&f, INF_JOB_EVENT_LINK_LOST, "oak");
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
-  g_assert_cmpint (inf_job_get_exit_status (f.job), ==, 0);
+  g_assert_cmpint (f.job->exit_status, ==, 0);
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
   assert_state (&f, "planning");
-  g_assert_cmpint (inf_job_get_exit_status (f.job), ==, -1);
+  g_assert_cmpint (f.job->exit_status, ==, -1);
 }
 
 static void
@@ -216,17 +215,17 @@ test_time_limit_stops_the_program (void)
   g_auto (JobFixture) f;
 
   job_fixture_init (&f, 2, 0, FALSE);
-  inf_job_get_spec (f.job)->time_limit_us = 1500000;
+  f.job->spec->time_limit_us = 1500000;
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  g_assert_cmpint (inf_job_get_deadline_us (f.job), ==, f.now_us + 1350000);
+  g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 1350000);
   assert_actions (job_fixture_expire (&f), "terminate oak ash");
-  g_assert_cmpint (inf_job_get_deadline_us (f.job), ==, f.now_us + 150000);
+  g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 150000);
   assert_actions (job_fixture_expire (&f), "stop-meter oak ash, stop-program");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL), "collect oak ash");
   job_fixture_advance (&f, INF_JOB_FAILED);
   assert_reason (&f, "time limit of 1.5 s exceeded");
   assert_cause (&f, "{'code': <'time-limit'>, 'us': <uint64 1500000>}");
-  g_assert_cmpint (inf_job_get_error_code (f.job), ==, INF_ERROR_TIMED_OUT);
+  g_assert_cmpint (f.job->error_code, ==, INF_ERROR_TIMED_OUT);
 }
 
 static void
@@ -241,7 +240,7 @@ test_credits_that_run_out_stop_the_program (void)
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
   job_fixture_advance (&f, INF_JOB_FAILED);
   assert_reason (&f, "out of credits");
-  g_assert_cmpint (inf_job_get_error_code (f.job), ==, INF_ERROR_NO_CREDITS);
+  g_assert_cmpint (f.job->error_code, ==, INF_ERROR_NO_CREDITS);
 }
 
 /* Checks the actions that a cancel causes in each state, and the replies needed to finish it. */
@@ -290,7 +289,7 @@ test_cancelled_program_has_time_to_end (void)
       job_fixture_init (&f, 2, 3, FALSE);
       job_fixture_advance (&f, INF_JOB_RUNNING);
       job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL);
-      g_assert_cmpint (inf_job_get_deadline_us (f.job), ==, f.now_us + 30 * G_USEC_PER_SEC);
+      g_assert_cmpint (f.job->deadline_us, ==, f.now_us + 30 * G_USEC_PER_SEC);
       if (i == 0)
         job_fixture_expire (&f);
       else if (i == 1)
@@ -366,12 +365,12 @@ test_is_done_when_result_is_saved (void)
                   "finished");
   assert_state (&f, "failed");
   assert_reason (&f, disk_full_error);
-  g_assert_cmpstr (inf_job_get_save_error (f.job), ==, disk_full_error);
+  g_assert_cmpstr (f.job->save_error, ==, disk_full_error);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SAVE_REQUESTED, NULL), "save");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL), "finished");
   assert_state (&f, "done");
   assert_reason (&f, NULL);
-  g_assert_null (inf_job_get_save_error (f.job));
+  g_assert_null (f.job->save_error);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SAVE_REQUESTED, NULL), "");
 }
 
@@ -388,7 +387,7 @@ test_failed_job_keeps_its_own_reason (void)
   job_fixture_emit_text (&f, INF_JOB_EVENT_SAVE_FAILED, NULL, INF_ERROR_FAILED, disk_full_error);
   assert_state (&f, "failed");
   assert_reason (&f, "the program exited with status 7");
-  g_assert_cmpstr (inf_job_get_save_error (f.job), ==, disk_full_error);
+  g_assert_cmpstr (f.job->save_error, ==, disk_full_error);
 }
 
 static void
