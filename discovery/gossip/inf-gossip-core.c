@@ -145,7 +145,7 @@ learn_session (InfGossipCore *core, const InfPeerId *id)
   const InfPeer *peer = inf_roster_find (inf_swim_get_roster (core->swim), hint);
 
   if (peer)
-    inf_sealer_learn_session (core->sealer, hint, inf_record_get_session (peer->record));
+    inf_sealer_learn_session (core->sealer, hint, inf_peer_record_get_session (peer->record));
 }
 
 /**

@@ -46,10 +46,10 @@ inf_gossip_deliver (InfGossip *self, const InfSwimAction *action)
 static gboolean
 is_published_address (InfGossip *self, const InfPeerId *id, const InfAddress *address)
 {
-  InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
+  InfAddress addresses[INF_PEER_RECORD_MAX_ADDRESSES];
   const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
   const InfPeer *peer = inf_roster_find (roster, inf_peer_hint (id));
-  guint n_addresses = peer ? inf_record_get_addresses (peer->record, addresses) : 0;
+  guint n_addresses = peer ? inf_peer_record_get_addresses (peer->record, addresses) : 0;
 
   for (guint i = 0; i < n_addresses; i++)
     if (inf_address_equal (&addresses[i], address))
@@ -78,12 +78,12 @@ inf_gossip_tcp_probed (const InfPeerId *peer, const InfAddress *address, InfSwim
 void
 inf_gossip_tcp_probe (InfGossip *self, const InfSwimAction *action)
 {
-  InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
+  InfAddress addresses[INF_PEER_RECORD_MAX_ADDRESSES];
   const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
   const InfPeer *peer = inf_roster_find (roster, inf_peer_hint (&action->peer));
 
   if (!inf_address_is_link (&action->address))
     inf_tcp_prober_start (self->prober, &action->peer, &action->address);
-  else if (peer && inf_record_get_addresses (peer->record, addresses) > 0)
+  else if (peer && inf_peer_record_get_addresses (peer->record, addresses) > 0)
     inf_tcp_prober_start (self->prober, &action->peer, &addresses[0]);
 }

@@ -135,7 +135,7 @@ inf_gossip_lookup (InfGossip *self, const InfPeerId *id)
     return NULL;
   const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
   const InfPeer *peer = inf_roster_find (roster, inf_peer_hint (id));
-  if (!peer || !inf_peer_id_equal (inf_record_get_peer_id (peer->record), id))
+  if (!peer || !inf_peer_id_equal (inf_peer_record_get_peer_id (peer->record), id))
     return NULL;
   return inf_peer_to_info (peer, roster);
 }

@@ -195,7 +195,7 @@ append_peer (GArray *peers, const InfPeer *peer)
     .has_address = contact->is_confirmed && !inf_address_is_link (&contact->address),
     .address = contact->address,
     .certificate = g_bytes_ref (inf_certificate_get_bytes (peer->certificate)),
-    .record = g_bytes_ref (inf_record_get_bytes (peer->record)),
+    .record = g_bytes_ref (inf_peer_record_get_bytes (peer->record)),
   };
 
   g_array_append_val (peers, saved);

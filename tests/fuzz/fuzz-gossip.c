@@ -1,6 +1,6 @@
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-messages.h"
-#include "discovery/gossip/message/inf-record.h"
+#include "discovery/gossip/message/inf-peer-record.h"
 #include "discovery/gossip/swim/inf-swim.h"
 #include "fuzz-grid.h"
 
@@ -15,17 +15,17 @@ hello_of (guint8 number)
   g_autoptr (InfGrid) grid = fuzz_grid ();
   g_autoptr (InfCertificate) certificate = fuzz_certificate (number);
   g_autoptr (InfPeerInfo) capacity = inf_peer_info_new ();
-  const InfRecordDraft draft = {
+  const InfPeerRecordDraft draft = {
     .incarnation = 1,
     .sequence = 1,
     .signed_unix_us = FUZZ_NOW_UNIX_US,
     .capacity = capacity,
   };
-  g_autoptr (InfRecord) record = inf_record_new (keypair, grid, &draft);
+  g_autoptr (InfPeerRecord) record = inf_peer_record_new (keypair, grid, &draft);
   const InfHello hello = {
     .type = INF_HELLO_REQUEST,
     .certificate = inf_certificate_get_bytes (certificate),
-    .record = inf_record_get_bytes (record),
+    .record = inf_peer_record_get_bytes (record),
   };
 
   return inf_hello_encode (&hello);

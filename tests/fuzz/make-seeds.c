@@ -6,7 +6,7 @@
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-messages.h"
 #include "discovery/gossip/message/inf-heartbeat.h"
-#include "discovery/gossip/message/inf-record.h"
+#include "discovery/gossip/message/inf-peer-record.h"
 #include "discovery/gossip/swim/inf-rumor-queue.h"
 #include "discovery/identity/inf-enrollment.h"
 #include "discovery/identity/inf-grid-command.h"
@@ -68,7 +68,7 @@ make_record (guint8 number)
   capacity->os = g_strdup ("Debian GNU/Linux 12");
   g_strfreev (capacity->offers);
   capacity->offers = g_strdupv ((char **)offers);
-  const InfRecordDraft draft = {
+  const InfPeerRecordDraft draft = {
     .incarnation = 3,
     .sequence = 5,
     .session = 7,
@@ -82,8 +82,8 @@ make_record (guint8 number)
     .neighbors = neighbors,
     .capacity = capacity,
   };
-  g_autoptr (InfRecord) record = inf_record_new (keypair, grid, &draft);
-  return g_bytes_ref (inf_record_get_bytes (record));
+  g_autoptr (InfPeerRecord) record = inf_peer_record_new (keypair, grid, &draft);
+  return g_bytes_ref (inf_peer_record_get_bytes (record));
 }
 
 static guint64

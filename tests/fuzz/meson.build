@@ -52,7 +52,7 @@ fuzz_targets = {
   'outside-address': grid_internet_dep,
   'progress-line': [grid_job_dep, grid_mpi_dep],
   'proxy-request': grid_internet_dep,
-  'record': fuzz_grid_dep,
+  'peer-record': fuzz_grid_dep,
   'registry': registry_dep,
   'robots': tasks_fetch_dep,
   'sandbox-message': grid_sandbox_dep,

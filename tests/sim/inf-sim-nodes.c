@@ -58,7 +58,7 @@ inf_sim_add_seed (InfSim *sim, guint number, guint seed)
 typedef struct
 {
   InfCertificate *certificate;
-  InfRecord *record;
+  InfPeerRecord *record;
   guint number;
 } Identity;
 

@@ -15,7 +15,7 @@
  * @signature: the peer's signature over the fields above and the grid ID
  *
  * A peer's signed statement that it is alive, sent when other nodes suspect that it has failed. It
- * corresponds to SWIM's Alive message and is much shorter than an #InfRecord.
+ * corresponds to SWIM's Alive message and is much shorter than an #InfPeerRecord.
  */
 typedef struct
 {

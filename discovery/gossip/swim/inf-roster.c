@@ -38,7 +38,7 @@ static void
 peer_free (InfPeer *peer)
 {
   inf_certificate_unref (peer->certificate);
-  inf_record_unref (peer->record);
+  inf_peer_record_unref (peer->record);
   g_free (peer->contact);
   g_slice_free (InfPeer, peer);
 }
@@ -233,8 +233,8 @@ mix (guint64 value)
 static guint64
 hash_peer (const InfPeer *peer)
 {
-  guint64 version = (guint64)inf_record_get_incarnation (peer->record) << 32
-                    | inf_record_get_sequence (peer->record);
+  guint64 version = (guint64)inf_peer_record_get_incarnation (peer->record) << 32
+                    | inf_peer_record_get_sequence (peer->record);
 
   if (peer->state == INF_PEER_DEAD || peer->state == INF_PEER_LEFT)
     return 0;
@@ -328,14 +328,14 @@ insert_into_leaf (Leaf *leaf, InfPeer *peer)
  * Returns: (transfer none): the new peer
  */
 InfPeer *
-inf_roster_add (InfRoster *roster, InfCertificate *certificate, InfRecord *record,
+inf_roster_add (InfRoster *roster, InfCertificate *certificate, InfPeerRecord *record,
                 InfPeerState state)
 {
   InfPeer *peer = g_slice_new0 (InfPeer);
 
-  peer->hint = inf_peer_hint (inf_record_get_peer_id (record));
+  peer->hint = inf_peer_hint (inf_peer_record_get_peer_id (record));
   peer->certificate = inf_certificate_ref (certificate);
-  peer->record = inf_record_ref (record);
+  peer->record = inf_peer_record_ref (record);
   peer->state = state;
   insert_into_leaf (&roster->leaves[leaf_of (peer->hint)], peer);
   roster->n_peers++;
@@ -382,11 +382,11 @@ inf_roster_set_state (InfRoster *roster, InfPeer *peer, InfPeerState state)
  * Changes #InfPeer.record and updates the hashes. Never assign the field directly.
  */
 void
-inf_roster_set_record (InfRoster *roster, InfPeer *peer, InfRecord *record)
+inf_roster_set_record (InfRoster *roster, InfPeer *peer, InfPeerRecord *record)
 {
   toggle_hash (roster, peer);
-  inf_record_ref (record);
-  inf_record_unref (peer->record);
+  inf_peer_record_ref (record);
+  inf_peer_record_unref (peer->record);
   peer->record = record;
   toggle_hash (roster, peer);
 }
@@ -438,8 +438,8 @@ static char **
 list_addresses (const InfPeer *peer)
 {
   const InfContact *contact = inf_peer_get_contact (peer);
-  InfAddress addresses[INF_RECORD_MAX_TARGETS];
-  guint n_addresses = inf_record_get_targets (peer->record, addresses);
+  InfAddress addresses[INF_PEER_RECORD_MAX_TARGETS];
+  guint n_addresses = inf_peer_record_get_targets (peer->record, addresses);
   GPtrArray *texts = g_ptr_array_new ();
 
   if (contact->has_address && contact->is_confirmed)
@@ -456,14 +456,14 @@ list_addresses (const InfPeer *peer)
  * peers, and spend most of their time here. The result is therefore cached, unless the grid is
  * so large that this would take too much memory. */
 static InfPeerInfo *
-read_record (InfRecord *record, const InfRoster *roster)
+read_record (InfPeerRecord *record, const InfRoster *roster)
 {
   const guint max_decoded = 256;
 
   if (inf_roster_count_live (roster) <= max_decoded)
-    return inf_peer_info_copy (inf_record_get_info (record));
+    return inf_peer_info_copy (inf_peer_record_get_info (record));
   InfPeerInfo *info = inf_peer_info_new ();
-  inf_record_fill_info (record, info);
+  inf_peer_record_fill_info (record, info);
   return info;
 }
 
@@ -478,8 +478,8 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
 {
   InfPeerInfo *info = read_record (peer->record, roster);
   const InfContact *contact = inf_peer_get_contact (peer);
-  InfRecordNeighbor neighbors[INF_RECORD_MAX_NEIGHBORS];
-  guint n_neighbors = inf_record_get_neighbors (peer->record, neighbors);
+  InfPeerRecordNeighbor neighbors[INF_PEER_RECORD_MAX_NEIGHBORS];
+  guint n_neighbors = inf_peer_record_get_neighbors (peer->record, neighbors);
 
   info->certificate = inf_certificate_ref (peer->certificate);
   g_free (info->name);
@@ -496,7 +496,7 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
       const InfPeer *neighbor = inf_roster_find (roster, neighbors[i].hint);
       if (!neighbor)
         continue;
-      InfNeighbor entry = { .id = *inf_record_get_peer_id (neighbor->record),
+      InfNeighbor entry = { .id = *inf_peer_record_get_peer_id (neighbor->record),
                             .rtt_us = neighbors[i].rtt_us,
                             .loss_permille = neighbors[i].loss_permille };
       g_array_append_val (info->neighbors, entry);

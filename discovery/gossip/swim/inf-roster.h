@@ -2,7 +2,7 @@
 
 #include "discovery/gossip/message/inf-address.h"
 #include "discovery/gossip/message/inf-peer-info.h"
-#include "discovery/gossip/message/inf-record.h"
+#include "discovery/gossip/message/inf-peer-record.h"
 #include "discovery/gossip/swim/inf-rtt.h"
 #include "discovery/identity/inf-certificate.h"
 
@@ -50,7 +50,7 @@ typedef struct
 {
   guint64 hint;
   InfCertificate *certificate;
-  InfRecord *record;
+  InfPeerRecord *record;
   InfContact *contact;
   gint64 state_since_us;
   guint index_in_state;
@@ -93,11 +93,11 @@ guint64 inf_roster_get_leaf_hash (const InfRoster *roster, guint leaf);
 void inf_roster_iter_init (InfRosterIter *iter, const InfRoster *roster, guint64 first);
 InfPeer *inf_roster_iter_next (InfRosterIter *iter);
 
-InfPeer *inf_roster_add (InfRoster *roster, InfCertificate *certificate, InfRecord *record,
+InfPeer *inf_roster_add (InfRoster *roster, InfCertificate *certificate, InfPeerRecord *record,
                          InfPeerState state);
 void inf_roster_remove (InfRoster *roster, InfPeer *peer);
 void inf_roster_set_state (InfRoster *roster, InfPeer *peer, InfPeerState state);
-void inf_roster_set_record (InfRoster *roster, InfPeer *peer, InfRecord *record);
+void inf_roster_set_record (InfRoster *roster, InfPeer *peer, InfPeerRecord *record);
 
 gboolean inf_peer_is_live (const InfPeer *peer);
 const InfContact *inf_peer_get_contact (const InfPeer *peer);

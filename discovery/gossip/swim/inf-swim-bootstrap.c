@@ -102,7 +102,7 @@ make_hello (InfSwim *swim, InfHelloType type, guint64 recipient_session)
     .summary = inf_swim_get_summary (swim),
     .recipient_session = recipient_session,
     .certificate = inf_certificate_get_bytes (self->certificate),
-    .record = inf_record_get_bytes (self->record),
+    .record = inf_peer_record_get_bytes (self->record),
   };
 
   return inf_hello_encode (&hello);
@@ -124,9 +124,9 @@ static void
 send_to_peer (InfSwim *swim, InfHelloType type, const InfPeer *peer, const InfAddress *address)
 {
   InfSwimAction *action
-      = push_hello (swim, INF_SWIM_SEND_FIRST, type, inf_record_get_session (peer->record));
+      = push_hello (swim, INF_SWIM_SEND_FIRST, type, inf_peer_record_get_session (peer->record));
 
-  action->peer = *inf_record_get_peer_id (peer->record);
+  action->peer = *inf_peer_record_get_peer_id (peer->record);
   action->address = *address;
 }
 
@@ -136,8 +136,8 @@ void
 inf_swim_send_hello (InfSwim *swim, const InfPeer *peer)
 {
   const InfContact *contact = inf_peer_get_contact (peer);
-  InfAddress addresses[INF_RECORD_MAX_TARGETS];
-  guint n_addresses = inf_record_get_targets (peer->record, addresses);
+  InfAddress addresses[INF_PEER_RECORD_MAX_TARGETS];
+  guint n_addresses = inf_peer_record_get_targets (peer->record, addresses);
 
   if (contact->has_address)
     send_to_peer (swim, INF_HELLO_REQUEST, peer, &contact->address);
@@ -155,8 +155,8 @@ find_id (const InfSwim *swim, guint64 hint)
   const InfSwimSavedPeer *saved = inf_swim_get_saved_peer (swim, hint);
 
   if (peer)
-    return inf_record_get_peer_id (peer->record);
-  return saved ? inf_record_get_peer_id (saved->record) : NULL;
+    return inf_peer_record_get_peer_id (peer->record);
+  return saved ? inf_peer_record_get_peer_id (saved->record) : NULL;
 }
 
 /* Sends a hello message to @address. @hint is the short ID of the peer expected there, or 0 if
@@ -167,10 +167,10 @@ inf_swim_send_hello_to (InfSwim *swim, guint64 hint, const InfAddress *address, 
 {
   const InfSwimSavedPeer *saved = inf_swim_get_saved_peer (swim, hint);
   const InfPeer *peer = inf_roster_find (swim->roster, hint);
-  const InfRecord *record = peer ? peer->record : saved ? saved->record : NULL;
+  const InfPeerRecord *record = peer ? peer->record : saved ? saved->record : NULL;
   InfGrid *grid = inf_membership_get_grid (swim->membership);
   InfSwimAction *action = push_hello (swim, INF_SWIM_SEND_FIRST, INF_HELLO_REQUEST,
-                                      record ? inf_record_get_session (record) : 0);
+                                      record ? inf_peer_record_get_session (record) : 0);
   const InfPeerId *id = find_id (swim, hint);
 
   action->address = *address;
@@ -362,7 +362,7 @@ try_to_revive_one (InfSwim *swim, gint64 now_us)
 static void
 try_udp (InfSwim *swim, gint64 now_us)
 {
-  InfAddress addresses[INF_RECORD_MAX_TARGETS];
+  InfAddress addresses[INF_PEER_RECORD_MAX_TARGETS];
 
   swim->bootstrap->next_udp_us = now_us + inf_swim_jitter (swim, UDP_GAP_US);
   while (swim->bootstrap->link_peers->len > 0)
@@ -372,7 +372,7 @@ try_udp (InfSwim *swim, gint64 now_us)
       const InfPeer *peer = inf_roster_find (swim->roster, hint);
       if (peer && inf_address_is_link (&inf_peer_get_contact (peer)->address))
         {
-          guint n_addresses = inf_record_get_targets (peer->record, addresses);
+          guint n_addresses = inf_peer_record_get_targets (peer->record, addresses);
           for (guint i = 0; i < n_addresses; i++)
             send_to_peer (swim, INF_HELLO_REQUEST, peer, &addresses[i]);
           return;

@@ -24,7 +24,7 @@ inf_introducer_add (InfIntroducer *introducer, const InfPeer *peer, gboolean wit
   const InfContact *contact = inf_peer_get_contact (peer);
   const InfIntroduction introduction = {
     .certificate = with_certificate ? inf_certificate_get_bytes (peer->certificate) : NULL,
-    .record = inf_record_get_bytes (peer->record),
+    .record = inf_peer_record_get_bytes (peer->record),
     .has_address = contact->has_address && contact->is_confirmed,
     .address = contact->address,
   };

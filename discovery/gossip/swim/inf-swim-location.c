@@ -17,10 +17,10 @@
 #define MAX_PUBLISHED_ERROR 0.7f
 
 static gboolean
-names_address (const InfRecord *record, const InfAddress *address)
+names_address (const InfPeerRecord *record, const InfAddress *address)
 {
-  InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
-  guint n_addresses = inf_record_get_addresses (record, addresses);
+  InfAddress addresses[INF_PEER_RECORD_MAX_ADDRESSES];
+  guint n_addresses = inf_peer_record_get_addresses (record, addresses);
 
   for (guint i = 0; i < n_addresses; i++)
     if (inf_address_equal (&addresses[i], address))
@@ -130,7 +130,7 @@ inf_swim_review_location (InfSwim *swim, gint64 now_us)
   const InfPeer *self = inf_roster_find (swim->roster, swim->self.hint);
   InfAddress seen = { 0 }, published = { 0 };
   gboolean is_seen = inf_swim_find_observed (swim, now_us, &seen);
-  gboolean is_published = inf_record_get_observed_address (self->record, &published);
+  gboolean is_published = inf_peer_record_get_observed_address (self->record, &published);
 
   if (is_seen != is_published || !inf_address_equal (&seen, &published))
     inf_swim_publish_later (swim, now_us);

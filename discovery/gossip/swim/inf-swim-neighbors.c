@@ -8,7 +8,7 @@
  *
  * Prospective neighbors get a few extra pings. The regular probes alone would take minutes to
  * measure them in a grid of 100, and nodes would keep publishing partial results. */
-#define N_SUCCESSORS (INF_RECORD_MAX_NEIGHBORS / 2)
+#define N_SUCCESSORS (INF_PEER_RECORD_MAX_NEIGHBORS / 2)
 #define MAX_STEPS_IN_RING 64
 #define N_CANDIDATES 16
 
@@ -72,11 +72,11 @@ static void
 add_neighbor (Choice *choice, const InfPeer *peer)
 {
   if (!is_neighbor (choice, peer)
-      || find_neighbor (choice->list, inf_record_get_peer_id (peer->record)))
+      || find_neighbor (choice->list, inf_peer_record_get_peer_id (peer->record)))
     return;
   const InfContact *contact = inf_peer_get_contact (peer);
   const InfNeighbor neighbor = {
-    .id = *inf_record_get_peer_id (peer->record),
+    .id = *inf_peer_record_get_peer_id (peer->record),
     .rtt_us = inf_rtt_get_min_us (&contact->rtt),
     .loss_permille = contact->n_pings >= MIN_PINGS ? contact->loss_permille : INF_LOSS_UNKNOWN,
   };
@@ -157,12 +157,12 @@ keep_nearest (Choice *choice, guint n_successors)
 {
   GArray *list = choice->list;
 
-  if (list->len <= INF_RECORD_MAX_NEIGHBORS)
+  if (list->len <= INF_PEER_RECORD_MAX_NEIGHBORS)
     return;
   g_qsort_with_data (&g_array_index (list, InfNeighbor, n_successors),
                      (int)(list->len - n_successors), sizeof (InfNeighbor), compare_rank,
                      choice->swim->neighbors);
-  g_array_set_size (list, INF_RECORD_MAX_NEIGHBORS);
+  g_array_set_size (list, INF_PEER_RECORD_MAX_NEIGHBORS);
 }
 
 /* Returns: (transfer full) (element-type InfNeighbor): the latency and loss measurements to
@@ -257,7 +257,7 @@ measure_neighbors (InfSwim *swim, GArray *neighbors, gint64 now_us)
 {
   guint n_live = inf_roster_count_live (swim->roster);
   guint own = inf_roster_rank_live (swim->roster, swim->self.hint);
-  InfPeer *others[INF_RECORD_MAX_NEIGHBORS];
+  InfPeer *others[INF_PEER_RECORD_MAX_NEIGHBORS];
 
   for (guint i = 1; i <= N_SUCCESSORS && i < n_live; i++)
     measure_if_needed (swim, inf_roster_get_live (swim->roster, (own + i) % n_live), now_us);
@@ -267,7 +267,7 @@ measure_neighbors (InfSwim *swim, GArray *neighbors, gint64 now_us)
       measure_if_needed (swim, inf_roster_find (swim->roster, hint), now_us);
     }
   guint n_others
-      = inf_swim_choose_live (swim, 0, INF_RECORD_MAX_NEIGHBORS - neighbors->len, others);
+      = inf_swim_choose_live (swim, 0, INF_PEER_RECORD_MAX_NEIGHBORS - neighbors->len, others);
   for (guint i = 0; i < n_others; i++)
     measure_if_needed (swim, others[i], now_us);
 }

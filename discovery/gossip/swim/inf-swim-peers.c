@@ -47,12 +47,12 @@ inf_swim_set_state (InfSwim *swim, InfPeer *peer, InfPeerState state, gint64 now
 
 /* Parses a peer record without verifying its signature. Expired records are rejected, because
  * other nodes would drop them and the nodes' peer lists would never converge. */
-static InfRecord *
+static InfPeerRecord *
 read_record (InfSwim *swim, GBytes *bytes, gint64 now_us)
 {
-  g_autoptr (InfRecord) record = inf_verify_cache_read_record (swim->verify_cache, bytes);
+  g_autoptr (InfPeerRecord) record = inf_verify_cache_read_record (swim->verify_cache, bytes);
 
-  if (!record || inf_record_has_expired (record, now_us + swim->unix_offset_us))
+  if (!record || inf_peer_record_has_expired (record, now_us + swim->unix_offset_us))
     return NULL;
   return g_steal_pointer (&record);
 }
@@ -61,21 +61,21 @@ read_record (InfSwim *swim, GBytes *bytes, gint64 now_us)
  * which happens after the state directory was lost. This node then publishes a record with an
  * even higher version. */
 static void
-supersede_old_record (InfSwim *swim, InfRecord *record, gint64 now_us)
+supersede_old_record (InfSwim *swim, InfPeerRecord *record, gint64 now_us)
 {
   const InfPeer *self = inf_roster_find (swim->roster, swim->self.hint);
 
-  if (inf_record_is_newer (record, self->record) && inf_record_verify (record))
-    inf_swim_supersede_incarnation (swim, inf_record_get_incarnation (record), now_us);
+  if (inf_peer_record_is_newer (record, self->record) && inf_peer_record_verify (record))
+    inf_swim_supersede_incarnation (swim, inf_peer_record_get_incarnation (record), now_us);
 }
 
 /* Returns the state that a peer claims in its record. */
 static InfPeerState
-claimed_state (const InfSwim *swim, const InfRecord *record, gint64 now_us)
+claimed_state (const InfSwim *swim, const InfPeerRecord *record, gint64 now_us)
 {
-  gint64 until_unix_us = inf_record_get_away_until_unix_us (record);
+  gint64 until_unix_us = inf_peer_record_get_away_until_unix_us (record);
 
-  if (inf_record_has_left (record))
+  if (inf_peer_record_has_left (record))
     return INF_PEER_LEFT;
   return until_unix_us + AWAY_GRACE_US > now_us + swim->unix_offset_us ? INF_PEER_AWAY
                                                                        : INF_PEER_ALIVE;
@@ -83,11 +83,11 @@ claimed_state (const InfSwim *swim, const InfRecord *record, gint64 now_us)
 
 /* Replaces the record of @peer with a newer, verified one. */
 static void
-replace_record (InfSwim *swim, InfPeer *peer, InfRecord *record, InfSwimUrgency urgency,
+replace_record (InfSwim *swim, InfPeer *peer, InfPeerRecord *record, InfSwimUrgency urgency,
                 gint64 now_us)
 {
   gboolean has_new_incarnation
-      = inf_record_get_incarnation (record) > inf_record_get_incarnation (peer->record);
+      = inf_peer_record_get_incarnation (record) > inf_peer_record_get_incarnation (peer->record);
 
   inf_roster_set_record (swim->roster, peer, record);
   inf_swim_drop_superseded_evidence (swim, peer);
@@ -105,7 +105,7 @@ replace_record (InfSwim *swim, InfPeer *peer, InfRecord *record, InfSwimUrgency 
 }
 
 static InfPeer *
-add_peer (InfSwim *swim, InfCertificate *certificate, InfRecord *record, gint64 now_us)
+add_peer (InfSwim *swim, InfCertificate *certificate, InfPeerRecord *record, gint64 now_us)
 {
   InfPeerState state = claimed_state (swim, record, now_us);
   InfPeer *peer = inf_roster_add (swim->roster, certificate, record, state);
@@ -129,10 +129,10 @@ add_peer (InfSwim *swim, InfCertificate *certificate, InfRecord *record, gint64 
  * nothing if the peer is already known.
  */
 void
-inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfRecord *record,
+inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfPeerRecord *record,
                     const InfAddress *address, gint64 now_us)
 {
-  if (inf_roster_find (swim->roster, inf_peer_hint (inf_record_get_peer_id (record))))
+  if (inf_roster_find (swim->roster, inf_peer_hint (inf_peer_record_get_peer_id (record))))
     return;
 
   InfPeerState state = claimed_state (swim, record, now_us);
@@ -168,13 +168,13 @@ inf_swim_check_member (InfSwim *swim, GBytes *bytes, gint64 now_us)
 }
 
 static InfCertificate *
-check_certificate (InfSwim *swim, GBytes *bytes, const InfRecord *record, gint64 now_us)
+check_certificate (InfSwim *swim, GBytes *bytes, const InfPeerRecord *record, gint64 now_us)
 {
   g_autoptr (InfCertificate) certificate = inf_swim_check_member (swim, bytes, now_us);
 
   if (!certificate
       || !inf_peer_id_equal (inf_certificate_get_peer_id (certificate),
-                             inf_record_get_peer_id (record)))
+                             inf_peer_record_get_peer_id (record)))
     return NULL;
   return g_steal_pointer (&certificate);
 }
@@ -186,11 +186,12 @@ InfPeer *
 inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, gint64 now_us,
                 gboolean *ret_is_new)
 {
-  g_autoptr (InfRecord) record = read_record (swim, record_bytes, now_us);
+  g_autoptr (InfPeerRecord) record = read_record (swim, record_bytes, now_us);
   if (!record)
     return NULL;
 
-  InfPeer *peer = inf_roster_find (swim->roster, inf_peer_hint (inf_record_get_peer_id (record)));
+  InfPeer *peer
+      = inf_roster_find (swim->roster, inf_peer_hint (inf_peer_record_get_peer_id (record)));
   *ret_is_new = FALSE;
   if (peer && peer->is_self)
     {
@@ -208,8 +209,8 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
                           : check_certificate (swim, certificate_bytes, record, now_us);
   if (!certificate)
     return NULL;
-  gboolean is_newer = !peer || inf_record_is_newer (record, peer->record);
-  g_autoptr (InfRecord) verified
+  gboolean is_newer = !peer || inf_peer_record_is_newer (record, peer->record);
+  g_autoptr (InfPeerRecord) verified
       = is_newer ? inf_verify_cache_check_record (swim->verify_cache, record) : NULL;
   if (is_newer && !verified)
     return NULL;
@@ -234,21 +235,22 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
 void
 inf_swim_admit_record (InfSwim *swim, const InfPeer *sender, GBytes *record_bytes, gint64 now_us)
 {
-  g_autoptr (InfRecord) record = read_record (swim, record_bytes, now_us);
+  g_autoptr (InfPeerRecord) record = read_record (swim, record_bytes, now_us);
   if (!record)
     return;
 
-  guint64 hint = inf_peer_hint (inf_record_get_peer_id (record));
+  guint64 hint = inf_peer_hint (inf_peer_record_get_peer_id (record));
   InfPeer *peer = inf_roster_find (swim->roster, hint);
   if (!peer)
     inf_swim_add_want (swim, hint, sender->hint, now_us);
   else if (peer->is_self)
     supersede_old_record (swim, record, now_us);
-  else if (inf_peer_id_equal (inf_record_get_peer_id (record),
-                              inf_record_get_peer_id (peer->record))
-           && inf_record_is_newer (record, peer->record))
+  else if (inf_peer_id_equal (inf_peer_record_get_peer_id (record),
+                              inf_peer_record_get_peer_id (peer->record))
+           && inf_peer_record_is_newer (record, peer->record))
     {
-      g_autoptr (InfRecord) verified = inf_verify_cache_check_record (swim->verify_cache, record);
+      g_autoptr (InfPeerRecord) verified
+          = inf_verify_cache_check_record (swim->verify_cache, record);
       if (verified)
         replace_record (swim, peer, verified, INF_SWIM_URGENT, now_us);
     }
@@ -275,7 +277,7 @@ is_former_member (InfSwim *swim, const InfPeer *peer, gint64 now_us)
 {
   return !peer->is_self
          && (is_certificate_void (swim, peer->certificate, now_us)
-             || inf_record_has_expired (peer->record, now_us + swim->unix_offset_us));
+             || inf_peer_record_has_expired (peer->record, now_us + swim->unix_offset_us));
 }
 
 static gboolean

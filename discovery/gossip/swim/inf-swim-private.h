@@ -25,7 +25,7 @@ typedef struct
 {
   guint64 hint;
   InfCertificate *certificate;
-  InfRecord *record;
+  InfPeerRecord *record;
 } InfSwimSavedPeer;
 
 /* The description that this node publishes about itself (its record), and when to publish it
@@ -36,7 +36,7 @@ typedef struct
   guint64 session; /* identifies this run; normally its start time */
   InfPeerInfo *capacity;
   InfPeerInfo *published;
-  InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
+  InfAddress addresses[INF_PEER_RECORD_MAX_ADDRESSES];
   guint n_addresses;
   guint16 port;
   guint32 incarnation;

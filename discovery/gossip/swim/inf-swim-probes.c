@@ -290,13 +290,13 @@ void
 inf_swim_tcp_probe (InfSwim *swim, const InfPeer *peer)
 {
   const InfContact *contact = inf_peer_get_contact (peer);
-  InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
+  InfAddress addresses[INF_PEER_RECORD_MAX_ADDRESSES];
 
-  if (!contact->has_address && inf_record_get_addresses (peer->record, addresses) == 0)
+  if (!contact->has_address && inf_peer_record_get_addresses (peer->record, addresses) == 0)
     return;
   InfSwimAction *action = g_new0 (InfSwimAction, 1);
   action->type = INF_SWIM_TCP_PROBE;
-  action->peer = *inf_record_get_peer_id (peer->record);
+  action->peer = *inf_peer_record_get_peer_id (peer->record);
   action->address = contact->has_address ? contact->address : addresses[0];
   g_queue_push_tail (&swim->actions, action);
 }

@@ -50,7 +50,7 @@ saved_peer_free (gpointer data)
   InfSwimSavedPeer *saved = data;
 
   inf_certificate_unref (saved->certificate);
-  inf_record_unref (saved->record);
+  inf_peer_record_unref (saved->record);
   g_free (saved);
 }
 
@@ -134,18 +134,18 @@ static InfSwimSavedPeer *
 check_saved_peer (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, gint64 now_us)
 {
   gint64 now_unix_us = now_us + swim->unix_offset_us;
-  g_autoptr (InfRecord) record
-      = inf_record_from_bytes (record_bytes, inf_membership_get_grid (swim->membership), NULL);
+  g_autoptr (InfPeerRecord) record
+      = inf_peer_record_from_bytes (record_bytes, inf_membership_get_grid (swim->membership), NULL);
   g_autoptr (InfCertificate) certificate
       = inf_membership_check (swim->membership, certificate_bytes, now_unix_us, NULL);
 
-  if (!record || !certificate || !inf_record_verify (record)
-      || !inf_peer_id_equal (inf_record_get_peer_id (record),
+  if (!record || !certificate || !inf_peer_record_verify (record)
+      || !inf_peer_id_equal (inf_peer_record_get_peer_id (record),
                              inf_certificate_get_peer_id (certificate))
-      || inf_peer_hint (inf_record_get_peer_id (record)) == swim->self.hint)
+      || inf_peer_hint (inf_peer_record_get_peer_id (record)) == swim->self.hint)
     return NULL;
   InfSwimSavedPeer *saved = g_new0 (InfSwimSavedPeer, 1);
-  saved->hint = inf_peer_hint (inf_record_get_peer_id (record));
+  saved->hint = inf_peer_hint (inf_peer_record_get_peer_id (record));
   saved->certificate = g_steal_pointer (&certificate);
   saved->record = g_steal_pointer (&record);
   return saved;
@@ -162,7 +162,7 @@ void
 inf_swim_add_saved_peer (InfSwim *swim, GBytes *certificate, GBytes *record,
                          const InfAddress *address, gint64 now_us)
 {
-  InfAddress addresses[INF_RECORD_MAX_TARGETS];
+  InfAddress addresses[INF_PEER_RECORD_MAX_TARGETS];
   guint n_known = g_hash_table_size (swim->seeds->saved);
   gint64 delay_us = n_known / BATCH * BATCH_GAP_US;
 
@@ -175,7 +175,7 @@ inf_swim_add_saved_peer (InfSwim *swim, GBytes *certificate, GBytes *record,
   inf_swim_delay_first_multicast (swim, now_us + HEAD_START_US);
   if (address)
     add_seed (swim, address, saved->hint, delay_us, now_us);
-  else if (inf_record_get_targets (saved->record, addresses) > 0)
+  else if (inf_peer_record_get_targets (saved->record, addresses) > 0)
     add_seed (swim, &addresses[0], saved->hint, delay_us, now_us);
 }
 
@@ -196,7 +196,7 @@ inf_swim_restore_peer (InfSwim *swim, guint64 hint, gint64 now_us)
   if (!saved)
     return NULL;
   g_autoptr (GBytes) certificate = g_bytes_ref (inf_certificate_get_bytes (saved->certificate));
-  g_autoptr (GBytes) record = g_bytes_ref (inf_record_get_bytes (saved->record));
+  g_autoptr (GBytes) record = g_bytes_ref (inf_peer_record_get_bytes (saved->record));
   g_hash_table_remove (swim->seeds->saved, &hint);
   return inf_swim_admit (swim, certificate, record, now_us, &is_new);
 }

@@ -20,7 +20,7 @@
 #define MAJOR_GAP_US (INF_SWIM_SECOND_US / 2)
 /* Records are renewed long before they expire, so that a node that is suspended or partitioned
  * for some hours is not forgotten. */
-#define RENEWAL_US (INF_RECORD_DEFAULT_LIFETIME_S / 3 * INF_SWIM_SECOND_US)
+#define RENEWAL_US (INF_PEER_RECORD_DEFAULT_LIFETIME_S / 3 * INF_SWIM_SECOND_US)
 #define MINOR_LOAD_MILLI 250
 #define SUPERSEDE_FANOUT 4
 
@@ -31,8 +31,8 @@ lifetime_s (const InfSwim *swim, gint64 now_us)
 {
   gint64 away_us = MAX (swim->self.away_until_unix_us - (now_us + swim->unix_offset_us), 0);
 
-  return (guint32)MIN (INF_RECORD_DEFAULT_LIFETIME_S + away_us / INF_SWIM_SECOND_US,
-                       INF_RECORD_MAX_LIFETIME_S);
+  return (guint32)MIN (INF_PEER_RECORD_DEFAULT_LIFETIME_S + away_us / INF_SWIM_SECOND_US,
+                       INF_PEER_RECORD_MAX_LIFETIME_S);
 }
 
 static gboolean
@@ -54,7 +54,7 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
   g_array_unref (published->neighbors);
   published->neighbors = inf_swim_choose_neighbors (swim, now_us);
   published->coordinate = inf_swim_get_coordinate (swim);
-  const InfRecordDraft draft = {
+  const InfPeerRecordDraft draft = {
     .incarnation = swim->self.incarnation,
     .sequence = ++swim->self.sequence,
     .session = swim->self.session,
@@ -71,9 +71,9 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
     .neighbors = published->neighbors,
     .capacity = published,
   };
-  g_autoptr (InfRecord) record
-      = inf_record_new (inf_membership_get_keypair (swim->membership),
-                        inf_membership_get_grid (swim->membership), &draft);
+  g_autoptr (InfPeerRecord) record
+      = inf_peer_record_new (inf_membership_get_keypair (swim->membership),
+                             inf_membership_get_grid (swim->membership), &draft);
   if (urgency == INF_SWIM_PIGGYBACK && load_has_changed (swim->self.published, published))
     swim->self.n_load_records = MIN (swim->self.n_load_records + 1, MAX_DOUBLINGS);
   g_clear_pointer (&swim->self.published, inf_peer_info_unref);
@@ -304,13 +304,13 @@ inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gint64 now_us)
 /**
  * inf_swim_set_addresses:
  * @addresses: (array length=n_addresses): this node's addresses, best first; truncated to
- *   %INF_RECORD_MAX_ADDRESSES
+ *   %INF_PEER_RECORD_MAX_ADDRESSES
  */
 void
 inf_swim_set_addresses (InfSwim *swim, const InfAddress *addresses, guint n_addresses,
                         gint64 now_us)
 {
-  guint n = MIN (n_addresses, INF_RECORD_MAX_ADDRESSES);
+  guint n = MIN (n_addresses, INF_PEER_RECORD_MAX_ADDRESSES);
 
   if (n == swim->self.n_addresses)
     {

@@ -69,8 +69,8 @@ static GBytes *
 make_brief (const InfPeer *peer)
 {
   guint64 hint = GUINT64_TO_LE (peer->hint);
-  guint32 incarnation = GUINT32_TO_LE (inf_record_get_incarnation (peer->record));
-  guint32 sequence = GUINT32_TO_LE (inf_record_get_sequence (peer->record));
+  guint32 incarnation = GUINT32_TO_LE (inf_peer_record_get_incarnation (peer->record));
+  guint32 sequence = GUINT32_TO_LE (inf_peer_record_get_sequence (peer->record));
   guint8 data[BRIEF_SIZE_BYTES];
 
   memcpy (data, &hint, sizeof hint);
@@ -121,7 +121,7 @@ inf_swim_queue_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgenc
   const InfRumor rumor = {
     .class = INF_RUMOR_RECORDS,
     .subject = peer->hint,
-    .full = urgency == INF_SWIM_URGENT ? inf_record_get_bytes (peer->record) : NULL,
+    .full = urgency == INF_SWIM_URGENT ? inf_peer_record_get_bytes (peer->record) : NULL,
     .brief = brief,
     .is_urgent = urgency != INF_SWIM_PIGGYBACK,
   };
@@ -178,7 +178,7 @@ add_recent (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
         continue;
       g_autoptr (GBytes) brief = make_brief (peer);
       if (probe->records->len == 0)
-        g_ptr_array_add (probe->records, g_bytes_ref (inf_record_get_bytes (peer->record)));
+        g_ptr_array_add (probe->records, g_bytes_ref (inf_peer_record_get_bytes (peer->record)));
       else if (briefs->len == 0)
         g_byte_array_append (briefs, &(guint8){ INF_RUMOR_BRIEFS }, 1);
       if (briefs->len > 0)

@@ -216,7 +216,7 @@ inf_swim_emit (InfSwim *swim, InfSwimActionType type, const InfPeer *peer)
 
   action->type = type;
   if (peer)
-    action->peer = *inf_record_get_peer_id (peer->record);
+    action->peer = *inf_peer_record_get_peer_id (peer->record);
   if (type == INF_SWIM_DEAD)
     inf_swim_note_loss (swim);
   g_queue_push_tail (&swim->actions, action);
@@ -228,7 +228,7 @@ inf_swim_send_to (InfSwim *swim, const InfPeer *peer, const InfAddress *address,
   InfSwimAction *action = g_new0 (InfSwimAction, 1);
 
   action->type = INF_SWIM_SEND;
-  action->peer = *inf_record_get_peer_id (peer->record);
+  action->peer = *inf_peer_record_get_peer_id (peer->record);
   action->recipient = *inf_certificate_get_subject (peer->certificate);
   action->address = *address;
   action->over_link = g_bytes_get_size (payload) > INF_PAYLOAD_MAX_SIZE_BYTES;
@@ -253,8 +253,8 @@ void
 inf_swim_send_everywhere (InfSwim *swim, const InfPeer *peer, GBytes *payload)
 {
   const InfContact *contact = inf_peer_get_contact (peer);
-  InfAddress addresses[INF_RECORD_MAX_TARGETS];
-  guint n_addresses = inf_record_get_targets (peer->record, addresses);
+  InfAddress addresses[INF_PEER_RECORD_MAX_TARGETS];
+  guint n_addresses = inf_peer_record_get_targets (peer->record, addresses);
 
   if (contact->has_address)
     inf_swim_send_to (swim, peer, &contact->address, payload);

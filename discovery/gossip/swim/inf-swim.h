@@ -113,7 +113,7 @@ const InfPublicKey *inf_swim_find_key (const InfSwim *swim, guint64 hint);
 void inf_swim_set_capacity (InfSwim *swim, const InfPeerInfo *capacity, gint64 now_us);
 void inf_swim_set_addresses (InfSwim *swim, const InfAddress *addresses, guint n_addresses,
                              gint64 now_us);
-void inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfRecord *record,
+void inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfPeerRecord *record,
                          const InfAddress *address, gint64 now_us);
 const InfPeer *inf_swim_find_seed_peer (const InfSwim *swim, const InfAddress *address);
 void inf_swim_add_seed (InfSwim *swim, const InfAddress *address, gint64 now_us);

@@ -55,8 +55,8 @@ inf_verify_cache_new (InfGrid *grid)
 
   g_atomic_ref_count_init (&cache->ref_count);
   cache->grid = inf_grid_ref (grid);
-  cache->records.by_bytes
-      = g_hash_table_new_full (hash_signed, g_bytes_equal, NULL, (GDestroyNotify)inf_record_unref);
+  cache->records.by_bytes = g_hash_table_new_full (hash_signed, g_bytes_equal, NULL,
+                                                   (GDestroyNotify)inf_peer_record_unref);
   cache->certificates.by_bytes = g_hash_table_new_full (hash_signed, g_bytes_equal, NULL,
                                                         (GDestroyNotify)inf_certificate_unref);
   cache->records.sweep_at = MIN_SWEEP;
@@ -97,7 +97,7 @@ inf_verify_cache_count_verified (const InfVerifyCache *cache)
 static gboolean
 record_is_unused (gpointer key, gpointer value, gpointer data)
 {
-  return inf_record_is_unshared (value);
+  return inf_peer_record_is_unshared (value);
 }
 
 static gboolean
@@ -126,12 +126,13 @@ pool_add (Pool *pool, GBytes *bytes, gpointer value, GHRFunc is_unused)
  *
  * Returns: (transfer full) (nullable): the record, or %NULL if it is malformed
  */
-InfRecord *
+InfPeerRecord *
 inf_verify_cache_read_record (InfVerifyCache *cache, GBytes *bytes)
 {
-  InfRecord *known = g_hash_table_lookup (cache->records.by_bytes, bytes);
+  InfPeerRecord *known = g_hash_table_lookup (cache->records.by_bytes, bytes);
 
-  return known ? inf_record_ref (known) : inf_record_from_bytes (bytes, cache->grid, NULL);
+  return known ? inf_peer_record_ref (known)
+               : inf_peer_record_from_bytes (bytes, cache->grid, NULL);
 }
 
 /**
@@ -140,19 +141,19 @@ inf_verify_cache_read_record (InfVerifyCache *cache, GBytes *bytes)
  *
  * Returns: (transfer full) (nullable): the cached instance, or %NULL if the signature is invalid
  */
-InfRecord *
-inf_verify_cache_check_record (InfVerifyCache *cache, InfRecord *record)
+InfPeerRecord *
+inf_verify_cache_check_record (InfVerifyCache *cache, InfPeerRecord *record)
 {
-  GBytes *bytes = inf_record_get_bytes (record);
-  InfRecord *known = g_hash_table_lookup (cache->records.by_bytes, bytes);
+  GBytes *bytes = inf_peer_record_get_bytes (record);
+  InfPeerRecord *known = g_hash_table_lookup (cache->records.by_bytes, bytes);
 
   if (known)
-    return inf_record_ref (known);
+    return inf_peer_record_ref (known);
   cache->n_verified++;
-  if (!inf_record_verify (record))
+  if (!inf_peer_record_verify (record))
     return NULL;
-  pool_add (&cache->records, bytes, inf_record_ref (record), record_is_unused);
-  return inf_record_ref (record);
+  pool_add (&cache->records, bytes, inf_peer_record_ref (record), record_is_unused);
+  return inf_peer_record_ref (record);
 }
 
 /**

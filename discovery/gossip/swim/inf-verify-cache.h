@@ -2,7 +2,7 @@
 
 #include "discovery/gossip/message/inf-accusation.h"
 #include "discovery/gossip/message/inf-heartbeat.h"
-#include "discovery/gossip/message/inf-record.h"
+#include "discovery/gossip/message/inf-peer-record.h"
 #include "discovery/identity/inf-certificate.h"
 
 #include <glib.h>
@@ -21,8 +21,8 @@ void inf_verify_cache_unref (InfVerifyCache *cache);
 
 guint inf_verify_cache_count_verified (const InfVerifyCache *cache);
 
-InfRecord *inf_verify_cache_read_record (InfVerifyCache *cache, GBytes *bytes);
-InfRecord *inf_verify_cache_check_record (InfVerifyCache *cache, InfRecord *record);
+InfPeerRecord *inf_verify_cache_read_record (InfVerifyCache *cache, GBytes *bytes);
+InfPeerRecord *inf_verify_cache_check_record (InfVerifyCache *cache, InfPeerRecord *record);
 InfCertificate *inf_verify_cache_check_certificate (InfVerifyCache *cache, GBytes *bytes);
 
 void inf_verify_cache_enable_liveness (InfVerifyCache *cache, guint n_claims);

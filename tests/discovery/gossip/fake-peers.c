@@ -9,7 +9,7 @@ keypair_number (guint number)
 }
 
 /* Signs a new record of typical size for @peer. */
-InfRecord *
+InfPeerRecord *
 fake_peers_sign (FakePeers *peers, guint peer, guint32 incarnation, guint32 sequence)
 {
   g_autoptr (InfPeerInfo) capacity = inf_peer_info_new ();
@@ -27,7 +27,7 @@ fake_peers_sign (FakePeers *peers, guint peer, guint32 incarnation, guint32 sequ
   capacity->arch = g_strdup ("x86_64");
   capacity->os = g_strdup ("Debian GNU/Linux 12");
   capacity->open_mpi_version = g_strdup ("4.1.4");
-  const InfRecordDraft draft = {
+  const InfPeerRecordDraft draft = {
     .incarnation = incarnation,
     .sequence = sequence,
     .signed_unix_us = FAKE_PEERS_NOW_UNIX_US,
@@ -36,7 +36,8 @@ fake_peers_sign (FakePeers *peers, guint peer, guint32 incarnation, guint32 sequ
     .n_addresses = G_N_ELEMENTS (addresses),
     .capacity = capacity,
   };
-  return inf_record_new (peers->keypairs[peer], inf_membership_get_grid (peers->founder), &draft);
+  return inf_peer_record_new (peers->keypairs[peer], inf_membership_get_grid (peers->founder),
+                              &draft);
 }
 
 FakePeers *
@@ -50,7 +51,7 @@ fake_peers_new (guint n_peers)
   peers->n_peers = n_peers;
   peers->keypairs = g_new0 (InfKeypair *, n_peers);
   peers->certificates = g_new0 (InfCertificate *, n_peers);
-  peers->records = g_new0 (InfRecord *, n_peers);
+  peers->records = g_new0 (InfPeerRecord *, n_peers);
   for (guint i = 0; i < n_peers; i++)
     {
       g_autofree char *name = g_strdup_printf ("node %u", i);
@@ -70,7 +71,7 @@ fake_peers_free (FakePeers *peers)
     {
       inf_keypair_unref (peers->keypairs[i]);
       inf_certificate_unref (peers->certificates[i]);
-      inf_record_unref (peers->records[i]);
+      inf_peer_record_unref (peers->records[i]);
     }
   g_free (peers->keypairs);
   g_free (peers->certificates);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/gossip/message/inf-record.h"
+#include "discovery/gossip/message/inf-peer-record.h"
 #include "discovery/identity/inf-membership.h"
 
 #include <glib.h>
@@ -14,12 +14,13 @@ typedef struct
   guint n_peers;
   InfKeypair **keypairs;
   InfCertificate **certificates;
-  InfRecord **records; /* incarnation 1, sequence 1 */
+  InfPeerRecord **records; /* incarnation 1, sequence 1 */
 } FakePeers;
 
 FakePeers *fake_peers_new (guint n_peers);
 void fake_peers_free (FakePeers *peers);
 
-InfRecord *fake_peers_sign (FakePeers *peers, guint peer, guint32 incarnation, guint32 sequence);
+InfPeerRecord *fake_peers_sign (FakePeers *peers, guint peer, guint32 incarnation,
+                                guint32 sequence);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (FakePeers, fake_peers_free)

@@ -3,7 +3,7 @@ fake_net = static_library('fake-net', 'fake-net.c', 'fake-peers.c', dependencies
 foreach path : ['inf-gossip', 'inf-gossip-core', 'inf-gossip-storage', 'inf-gossip-state', 'message/inf-accusation',
     'message/inf-address', 'message/inf-coordinate', 'message/inf-datagram-seal', 'message/inf-digest-message',
     'message/inf-heartbeat', 'message/inf-peer-info',
-    'message/inf-probe-message', 'message/inf-record', 'socket/inf-source-limiter',
+    'message/inf-probe-message', 'message/inf-peer-record', 'socket/inf-source-limiter',
     'socket/inf-tcp-prober', 'swim/inf-verify-cache', 'swim/inf-local-health', 'swim/inf-observed',
     'swim/inf-probe-schedule', 'swim/inf-roster', 'swim/inf-rtt', 'swim/inf-rumor-queue', 'swim/inf-suspicion',
     'swim/inf-swim', 'swim/inf-swim-bootstrap', 'swim/inf-swim-messages', 'swim/inf-swim-probes',

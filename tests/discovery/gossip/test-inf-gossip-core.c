@@ -1,6 +1,6 @@
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-messages.h"
-#include "discovery/gossip/message/inf-record.h"
+#include "discovery/gossip/message/inf-peer-record.h"
 #include "fake-net.h"
 
 /* Tests which datagrams are accepted and which get a reply. */
@@ -47,14 +47,14 @@ static GBytes *
 hello_from (InfKeypair *keypair, InfGrid *grid, GBytes *certificate)
 {
   g_autoptr (InfPeerInfo) capacity = inf_peer_info_new ();
-  const InfRecordDraft draft = {
+  const InfPeerRecordDraft draft = {
     .incarnation = 1, .sequence = 1, .signed_unix_us = FAKE_NET_NOW_UNIX_US, .capacity = capacity
   };
-  g_autoptr (InfRecord) record = inf_record_new (keypair, grid, &draft);
+  g_autoptr (InfPeerRecord) record = inf_peer_record_new (keypair, grid, &draft);
   const InfHello hello = {
     .type = INF_HELLO_REQUEST,
     .certificate = certificate,
-    .record = inf_record_get_bytes (record),
+    .record = inf_peer_record_get_bytes (record),
   };
   g_autoptr (GBytes) payload = inf_hello_encode (&hello);
   g_autoptr (InfSealer) sealer = inf_sealer_new (keypair, grid, 1);
@@ -187,16 +187,16 @@ test_forged_record_is_refused (Fixture *fixture, gconstpointer data)
   FakeNet *net = fixture->net;
   g_autoptr (InfPeerInfo) capacity = inf_peer_info_new ();
   capacity->price_ucredits = 1;
-  const InfRecordDraft draft = { .incarnation = 9,
-                                 .sequence = 1,
-                                 .signed_unix_us = FAKE_NET_NOW_UNIX_US,
-                                 .has_left = TRUE,
-                                 .capacity = capacity };
+  const InfPeerRecordDraft draft = { .incarnation = 9,
+                                     .sequence = 1,
+                                     .signed_unix_us = FAKE_NET_NOW_UNIX_US,
+                                     .has_left = TRUE,
+                                     .capacity = capacity };
   InfKeypair *forger = inf_membership_get_keypair (net->nodes[2].membership);
   InfKeypair *victim = inf_membership_get_keypair (net->nodes[1].membership);
-  g_autoptr (InfRecord) own = inf_record_new (forger, grid_of (net), &draft);
-  gsize size = g_bytes_get_size (inf_record_get_bytes (own));
-  guint8 *forged = g_memdup2 (g_bytes_get_data (inf_record_get_bytes (own), NULL), size);
+  g_autoptr (InfPeerRecord) own = inf_peer_record_new (forger, grid_of (net), &draft);
+  gsize size = g_bytes_get_size (inf_peer_record_get_bytes (own));
+  guint8 *forged = g_memdup2 (g_bytes_get_data (inf_peer_record_get_bytes (own), NULL), size);
   gboolean is_changed = FALSE;
 
   for (gsize i = 0; i + INF_PUBLIC_KEY_SIZE_BYTES <= size && !is_changed; i++)
@@ -216,7 +216,7 @@ test_forged_record_is_refused (Fixture *fixture, gconstpointer data)
   inf_swim_receive (fake_net_swim (net, 0), inf_peer_hint (inf_keypair_get_peer_id (forger)),
                     payload, &net->nodes[2].address, net->now_us);
   g_assert_true (fake_net_sees (net, 0, 1, INF_PEER_ALIVE));
-  g_assert_cmpuint (inf_record_get_incarnation (fake_net_peer (net, 0, 1)->record), ==, 1);
+  g_assert_cmpuint (inf_peer_record_get_incarnation (fake_net_peer (net, 0, 1)->record), ==, 1);
 }
 
 /* Sends random data, half from spoofed addresses and half from a member's address. */

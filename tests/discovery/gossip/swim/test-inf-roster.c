@@ -21,7 +21,8 @@ roster_of (FakePeers *peers, gboolean is_reversed)
 static InfPeer *
 find_number (const InfRoster *roster, const FakePeers *peers, guint number)
 {
-  return inf_roster_find (roster, inf_peer_hint (inf_record_get_peer_id (peers->records[number])));
+  return inf_roster_find (roster,
+                          inf_peer_hint (inf_peer_record_get_peer_id (peers->records[number])));
 }
 
 static void
@@ -53,7 +54,7 @@ test_summary_is_independent_of_history (void)
   g_autoptr (FakePeers) peers = fake_peers_new (N_PEERS);
   g_autoptr (InfRoster) one = roster_of (peers, FALSE);
   g_autoptr (InfRoster) other = roster_of (peers, TRUE);
-  g_autoptr (InfRecord) newer = fake_peers_sign (peers, 5, 1, 2);
+  g_autoptr (InfPeerRecord) newer = fake_peers_sign (peers, 5, 1, 2);
   guint64 summary = inf_roster_get_summary (one, 0);
 
   g_assert_cmpuint (summary, ==, inf_roster_get_summary (other, 0));

@@ -35,7 +35,7 @@ static void
 remember (FakeNet *net, guint at, const InfPeer *peer, const InfAddress *address)
 {
   inf_swim_add_saved_peer (fake_net_swim (net, at), inf_certificate_get_bytes (peer->certificate),
-                           inf_record_get_bytes (peer->record), address, net->now_us);
+                           inf_peer_record_get_bytes (peer->record), address, net->now_us);
 }
 
 static void
@@ -73,7 +73,7 @@ test_saved_non_member_is_rejected (void)
 
   inf_swim_add_saved_peer (
       fake_net_swim (other, 0), inf_certificate_get_bytes (fake_net_peer (net, 0, 1)->certificate),
-      inf_record_get_bytes (fake_net_peer (net, 0, 1)->record), NULL, other->now_us);
+      inf_peer_record_get_bytes (fake_net_peer (net, 0, 1)->record), NULL, other->now_us);
   const InfPublicKey *key
       = inf_keypair_get_public_key (inf_membership_get_keypair (net->nodes[1].membership));
   InfPeerId id;
@@ -208,9 +208,9 @@ receive_from (FakeNet *net, const InfAddress *from, gboolean is_answer)
   const InfPeer *self = fake_net_peer (net, 1, 1);
   const InfHello hello = {
     .type = is_answer ? INF_HELLO_REPLY : INF_HELLO_REQUEST,
-    .recipient_session = inf_record_get_session (fake_net_peer (net, 0, 0)->record),
+    .recipient_session = inf_peer_record_get_session (fake_net_peer (net, 0, 0)->record),
     .certificate = inf_certificate_get_bytes (self->certificate),
-    .record = inf_record_get_bytes (self->record),
+    .record = inf_peer_record_get_bytes (self->record),
   };
   g_autoptr (GBytes) payload = inf_hello_encode (&hello);
 

@@ -4,7 +4,7 @@
 #include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-hello-message.h"
-#include "discovery/gossip/message/inf-record-private.h"
+#include "discovery/gossip/message/inf-peer-record-private.h"
 #include "discovery/gossip/swim/inf-swim-private.h"
 #include "discovery/identity/inf-signed.h"
 
@@ -37,7 +37,7 @@ lone_core (FakePeers *peers)
                        FAKE_PEERS_NOW_UNIX_US);
 }
 
-static const InfRecord *
+static const InfPeerRecord *
 own_record (const InfSwim *swim)
 {
   return inf_roster_find (swim->roster, swim->self.hint)->record;
@@ -63,13 +63,13 @@ test_record_is_renewed_long_before_it_expires (void)
 
   while (now_us < 60 * HOUR_US)
     {
-      gint64 expires_us = inf_record_get_expires_unix_us (own_record (swim));
+      gint64 expires_us = inf_peer_record_get_expires_unix_us (own_record (swim));
       g_assert_cmpint (expires_us - FAKE_PEERS_NOW_UNIX_US - now_us, >, 13 * HOUR_US);
       now_us = MAX (now_us + SECOND_US, inf_swim_get_deadline_us (swim));
       inf_swim_tick (swim, now_us);
       drop_actions (swim);
     }
-  g_assert_cmpuint (inf_record_get_sequence (own_record (swim)), <, 15);
+  g_assert_cmpuint (inf_peer_record_get_sequence (own_record (swim)), <, 15);
 }
 
 static void
@@ -80,11 +80,11 @@ test_record_outlasts_an_absence (void)
   g_autoptr (InfSwim) swim = lone_core (peers);
 
   inf_swim_set_away (swim, back_us, 0);
-  g_assert_cmpint (inf_record_get_expires_unix_us (own_record (swim)), >, back_us);
+  g_assert_cmpint (inf_peer_record_get_expires_unix_us (own_record (swim)), >, back_us);
   inf_swim_set_away (swim, 0, SECOND_US);
-  g_assert_cmpint (inf_record_get_expires_unix_us (own_record (swim)), <, back_us);
+  g_assert_cmpint (inf_peer_record_get_expires_unix_us (own_record (swim)), <, back_us);
   inf_swim_set_away (swim, FAKE_PEERS_NOW_UNIX_US + 10000 * HOUR_US, 2 * SECOND_US);
-  g_assert_cmpint (inf_record_get_expires_unix_us (own_record (swim)), <=,
+  g_assert_cmpint (inf_peer_record_get_expires_unix_us (own_record (swim)), <=,
                    FAKE_PEERS_NOW_UNIX_US + 7 * 24 * HOUR_US + 2 * SECOND_US);
 }
 
@@ -95,13 +95,13 @@ greet (InfSwim *swim, FakePeers *peers, guint peer, gint64 now_us)
   const InfHello hello = {
     .type = INF_HELLO_REPLY,
     .certificate = inf_certificate_get_bytes (peers->certificates[peer]),
-    .record = inf_record_get_bytes (peers->records[peer]),
+    .record = inf_peer_record_get_bytes (peers->records[peer]),
   };
   g_autoptr (GBytes) payload = inf_hello_encode (&hello);
 
   inf_swim_receive_hello (swim, payload, &from, now_us);
   return inf_roster_find (swim->roster,
-                          inf_peer_hint (inf_record_get_peer_id (peers->records[peer])));
+                          inf_peer_hint (inf_peer_record_get_peer_id (peers->records[peer])));
 }
 
 static void
@@ -124,14 +124,14 @@ sign_with_unknown_extension (InfMembership *membership, gint64 now_us)
   const char *const no_texts[] = { NULL };
   GVariant *body
       = g_variant_new ("(ttttuuuuuuqqqy@aysss^as@ay@aay@a(yay))",
-                       inf_record_grid_hint (inf_membership_get_grid (membership)), (guint64)1,
+                       inf_peer_record_grid_hint (inf_membership_get_grid (membership)), (guint64)1,
                        (guint64)2, (guint64)3, 9u, 5u, now_s, 3600u, 8u, 9u, 10, 11, 12, 0,
                        inf_public_key_to_variant (inf_keypair_get_public_key (keypair)), "", "", "",
                        no_texts, inf_wire_variant_from_data (NULL, 0),
                        g_variant_new_array (G_VARIANT_TYPE_BYTESTRING, NULL, 0),
                        g_variant_new_parsed ("[(byte 77, b'of the future')]"));
 
-  return inf_signed_new (INF_KIND_RECORD, INF_RECORD_CONTEXT, keypair, body);
+  return inf_signed_new (INF_KIND_RECORD, INF_PEER_RECORD_CONTEXT, keypair, body);
 }
 
 static void
@@ -152,7 +152,8 @@ test_unknown_extension_is_forwarded (void)
   fake_net_collect (net, 0);
   fake_net_run (net, 2 * SECOND_US);
   for (guint i = 0; i < 4; i++)
-    g_assert_true (g_bytes_equal (inf_record_get_bytes (fake_net_peer (net, i, 4)->record), bytes));
+    g_assert_true (
+        g_bytes_equal (inf_peer_record_get_bytes (fake_net_peer (net, i, 4)->record), bytes));
   fake_net_free (net);
 }
 
@@ -179,7 +180,7 @@ test_peer_whose_record_expires_is_unknown (void)
 static guint32
 own_sequence (FakeNet *net)
 {
-  return inf_record_get_sequence (fake_net_peer (net, 0, 0)->record);
+  return inf_peer_record_get_sequence (fake_net_peer (net, 0, 0)->record);
 }
 
 /* Changes the load every second for @duration_s, and returns the number of records published. */
@@ -243,10 +244,11 @@ test_noise_is_not_published (void)
   for (guint i = 0; i < 30; i++)
     {
       for (guint j = 0; j < G_N_ELEMENTS (sequences); j++)
-        sequences[j] = inf_record_get_sequence (fake_net_peer (net, j, j)->record);
+        sequences[j] = inf_peer_record_get_sequence (fake_net_peer (net, j, j)->record);
       fake_net_run (net, 10 * SECOND_US);
       for (guint j = 0; j < G_N_ELEMENTS (sequences); j++)
-        n_published += inf_record_get_sequence (fake_net_peer (net, j, j)->record) != sequences[j];
+        n_published
+            += inf_peer_record_get_sequence (fake_net_peer (net, j, j)->record) != sequences[j];
     }
   g_test_message ("15 nodes that lose 10 %%: %u records in 300 s", n_published);
   g_assert_cmpuint (n_published, <, 45);
@@ -264,7 +266,7 @@ mark_reachable (FakeNet *net, guint node, gboolean *reached)
     for (guint j = 0; j < net->n_nodes; j++)
       if (!reached[j]
           && inf_peer_id_equal (&g_array_index (info->neighbors, InfNeighbor, i).id,
-                                inf_record_get_peer_id (fake_net_peer (net, 0, j)->record)))
+                                inf_peer_record_get_peer_id (fake_net_peer (net, 0, j)->record)))
         n += mark_reachable (net, j, reached);
   return n;
 }
@@ -281,7 +283,7 @@ test_neighbors_connect_the_whole_grid (void)
   for (guint i = 0; i < net->n_nodes; i++)
     {
       g_autoptr (InfPeerInfo) info = info_of (net, 0, i);
-      g_assert_cmpuint (info->neighbors->len, ==, INF_RECORD_MAX_NEIGHBORS);
+      g_assert_cmpuint (info->neighbors->len, ==, INF_PEER_RECORD_MAX_NEIGHBORS);
     }
   fake_net_free (net);
 }
@@ -292,7 +294,7 @@ count_records (FakeNet *net)
   guint n = 0;
 
   for (guint i = 0; i < net->n_nodes; i++)
-    n += inf_record_get_sequence (fake_net_peer (net, i, i)->record);
+    n += inf_peer_record_get_sequence (fake_net_peer (net, i, i)->record);
   return n;
 }
 
@@ -308,7 +310,7 @@ test_newcomers_measure_their_neighbors_soon (void)
   for (guint i = 0; i < net->n_nodes; i++)
     {
       g_autoptr (InfPeerInfo) info = info_of (net, 0, i);
-      g_assert_cmpuint (info->neighbors->len, ==, INF_RECORD_MAX_NEIGHBORS);
+      g_assert_cmpuint (info->neighbors->len, ==, INF_PEER_RECORD_MAX_NEIGHBORS);
       for (guint j = 0; j < info->neighbors->len; j++)
         g_assert_cmpuint (g_array_index (info->neighbors, InfNeighbor, j).loss_permille, ==, 0);
     }

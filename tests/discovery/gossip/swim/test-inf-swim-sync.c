@@ -27,7 +27,7 @@ typedef struct
 } Pair;
 
 static void
-add_known (Pair *pair, guint side, guint number, InfRecord *record)
+add_known (Pair *pair, guint side, guint number, InfPeerRecord *record)
 {
   inf_swim_add_known (pair->sides[side].swim, pair->peers->certificates[number],
                       record ? record : pair->peers->records[number], NULL, pair->now_us);
@@ -66,7 +66,7 @@ pair_new (guint n_peers)
     start_side (pair, i);
   for (guint i = 0; i < 2; i++)
     {
-      const InfPeerId *id = inf_record_get_peer_id (pair->peers->records[i]);
+      const InfPeerId *id = inf_peer_record_get_peer_id (pair->peers->records[i]);
       const InfPeer *self
           = inf_roster_find (inf_swim_get_roster (pair->sides[i].swim), inf_peer_hint (id));
       inf_swim_add_known (pair->sides[1 - i].swim, self->certificate, self->record,
@@ -91,7 +91,7 @@ pair_free (Pair *pair)
 static guint64
 hint_of (Pair *pair, guint number)
 {
-  return inf_peer_hint (inf_record_get_peer_id (pair->peers->records[number]));
+  return inf_peer_hint (inf_peer_record_get_peer_id (pair->peers->records[number]));
 }
 
 /* Delivers the datagrams from side @number to the other side, and drops those for other peers. */
@@ -155,8 +155,8 @@ agree (Pair *pair)
       first = inf_roster_iter_next (&iters[0]);
       second = inf_roster_iter_next (&iters[1]);
       if (!first || !second || first->hint != second->hint
-          || inf_record_is_newer (first->record, second->record)
-          || inf_record_is_newer (second->record, first->record))
+          || inf_peer_record_is_newer (first->record, second->record)
+          || inf_peer_record_is_newer (second->record, first->record))
         return !first && !second;
     }
   while (TRUE);
@@ -193,7 +193,7 @@ static void
 test_one_record_among_a_thousand_is_cheap (void)
 {
   Pair *pair = pair_new (1000);
-  g_autoptr (InfRecord) newer = fake_peers_sign (pair->peers, 500, 1, 2);
+  g_autoptr (InfPeerRecord) newer = fake_peers_sign (pair->peers, 500, 1, 2);
 
   for (guint i = 2; i < 1000; i++)
     {
@@ -232,7 +232,7 @@ exchange_halves (guint n_peers, guint loss_percent, gint64 at_most_us)
 
   for (guint i = 2; i < n_peers; i++)
     {
-      g_autoptr (InfRecord) newer = fake_peers_sign (pair->peers, i, 1, 2);
+      g_autoptr (InfPeerRecord) newer = fake_peers_sign (pair->peers, i, 1, 2);
       add_known (pair, 0, i, i % 3 == 0 ? newer : NULL);
       if (i % 3 != 2)
         add_known (pair, 1, i, i % 3 == 1 ? newer : NULL);

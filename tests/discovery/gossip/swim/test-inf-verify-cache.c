@@ -33,10 +33,10 @@ copy_of (GBytes *bytes, gsize flipped)
   return g_bytes_new_take (data, size);
 }
 
-static InfRecord *
+static InfPeerRecord *
 prove (Fixture *fixture, GBytes *bytes)
 {
-  g_autoptr (InfRecord) read = inf_verify_cache_read_record (fixture->verify_cache, bytes);
+  g_autoptr (InfPeerRecord) read = inf_verify_cache_read_record (fixture->verify_cache, bytes);
 
   return read ? inf_verify_cache_check_record (fixture->verify_cache, read) : NULL;
 }
@@ -44,12 +44,12 @@ prove (Fixture *fixture, GBytes *bytes)
 static void
 test_items_are_verified_once (Fixture *fixture, gconstpointer data)
 {
-  GBytes *record_bytes = inf_record_get_bytes (fixture->peers->records[0]);
+  GBytes *record_bytes = inf_peer_record_get_bytes (fixture->peers->records[0]);
   GBytes *certificate_bytes = inf_certificate_get_bytes (fixture->peers->certificates[0]);
   g_autoptr (GBytes) record_copy = copy_of (record_bytes, 0);
   g_autoptr (GBytes) certificate_copy = copy_of (certificate_bytes, 0);
-  g_autoptr (InfRecord) record = prove (fixture, record_bytes);
-  g_autoptr (InfRecord) same_record = prove (fixture, record_copy);
+  g_autoptr (InfPeerRecord) record = prove (fixture, record_bytes);
+  g_autoptr (InfPeerRecord) same_record = prove (fixture, record_copy);
   g_autoptr (InfCertificate) certificate
       = inf_verify_cache_check_certificate (fixture->verify_cache, certificate_bytes);
   g_autoptr (InfCertificate) same_certificate
@@ -65,13 +65,13 @@ test_items_are_verified_once (Fixture *fixture, gconstpointer data)
 static void
 test_forgeries_are_never_cached (Fixture *fixture, gconstpointer data)
 {
-  GBytes *record_bytes = inf_record_get_bytes (fixture->peers->records[0]);
+  GBytes *record_bytes = inf_peer_record_get_bytes (fixture->peers->records[0]);
   GBytes *certificate_bytes = inf_certificate_get_bytes (fixture->peers->certificates[0]);
 
   /* Try the forgeries first with an empty cache, then with the genuine items cached. */
   for (guint round = 0; round < 2; round++)
     {
-      g_autoptr (InfRecord) true_record = round == 0 ? NULL : prove (fixture, record_bytes);
+      g_autoptr (InfPeerRecord) true_record = round == 0 ? NULL : prove (fixture, record_bytes);
       g_autoptr (InfCertificate) true_certificate
           = round == 0
                 ? NULL
@@ -92,22 +92,22 @@ test_forgeries_are_never_cached (Fixture *fixture, gconstpointer data)
 static void
 test_unused_items_are_evicted (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (InfRecord) used = NULL;
+  g_autoptr (InfPeerRecord) used = NULL;
   guint n_before;
 
   for (guint32 sequence = 2; sequence < 2000; sequence++)
     {
-      g_autoptr (InfRecord) record = fake_peers_sign (fixture->peers, 0, 1, sequence);
-      g_autoptr (InfRecord) proven = prove (fixture, inf_record_get_bytes (record));
+      g_autoptr (InfPeerRecord) record = fake_peers_sign (fixture->peers, 0, 1, sequence);
+      g_autoptr (InfPeerRecord) proven = prove (fixture, inf_peer_record_get_bytes (record));
       if (sequence == 2)
-        used = inf_record_ref (proven);
+        used = inf_peer_record_ref (proven);
     }
   n_before = inf_verify_cache_count_verified (fixture->verify_cache);
-  g_autoptr (InfRecord) again = prove (fixture, inf_record_get_bytes (used));
+  g_autoptr (InfPeerRecord) again = prove (fixture, inf_peer_record_get_bytes (used));
   g_assert_true (again == used);
   g_assert_cmpuint (inf_verify_cache_count_verified (fixture->verify_cache), ==, n_before);
-  g_autoptr (InfRecord) unused = fake_peers_sign (fixture->peers, 0, 1, 3);
-  g_autoptr (InfRecord) proven = prove (fixture, inf_record_get_bytes (unused));
+  g_autoptr (InfPeerRecord) unused = fake_peers_sign (fixture->peers, 0, 1, 3);
+  g_autoptr (InfPeerRecord) proven = prove (fixture, inf_peer_record_get_bytes (unused));
   g_assert_nonnull (proven);
   g_assert_cmpuint (inf_verify_cache_count_verified (fixture->verify_cache), ==, n_before + 1);
 }

@@ -1,7 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
-#include "discovery/gossip/message/inf-record-private.h"
+#include "discovery/gossip/message/inf-peer-record-private.h"
 #include "discovery/identity/inf-signed.h"
 
 #include <string.h>
@@ -29,17 +29,17 @@ tear_down (Fixture *fixture, gconstpointer data)
   inf_peer_info_unref (fixture->capacity);
 }
 
-static InfRecord *
+static InfPeerRecord *
 record_with (Fixture *fixture, guint32 incarnation, guint32 sequence)
 {
-  const InfRecordDraft draft = {
+  const InfPeerRecordDraft draft = {
     .incarnation = incarnation,
     .sequence = sequence,
     .port = 7848,
     .capacity = fixture->capacity,
   };
 
-  return inf_record_new (fixture->keypair, fixture->grid, &draft);
+  return inf_peer_record_new (fixture->keypair, fixture->grid, &draft);
 }
 
 static void
@@ -51,32 +51,32 @@ test_round_trip (Fixture *fixture, gconstpointer data)
   fixture->capacity->memory_bytes = G_MAXUINT64;
   fixture->capacity->load_milli = 1500;
   fixture->capacity->slots_total = 100000;
-  g_autoptr (InfRecord) record = record_with (fixture, 4, 2);
-  g_autoptr (InfRecord) read
-      = inf_record_from_bytes (inf_record_get_bytes (record), fixture->grid, &error);
+  g_autoptr (InfPeerRecord) record = record_with (fixture, 4, 2);
+  g_autoptr (InfPeerRecord) read
+      = inf_peer_record_from_bytes (inf_peer_record_get_bytes (record), fixture->grid, &error);
   g_assert_no_error (error);
-  g_assert_true (inf_record_verify (read));
-  inf_record_fill_info (read, info);
+  g_assert_true (inf_peer_record_verify (read));
+  inf_peer_record_fill_info (read, info);
   g_assert_cmpuint (info->memory_bytes, ==, G_MAXUINT64);
   g_assert_cmpuint (info->load_milli, ==, 1500);
   g_assert_cmpuint (info->slots_total, ==, G_MAXUINT16);
   g_assert_cmpuint (info->incarnation, ==, 4);
   g_assert_cmpuint (info->port, ==, 7848);
-  g_assert_false (inf_record_has_left (read));
+  g_assert_false (inf_peer_record_has_left (read));
 }
 
 static void
 test_order_of_versions (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (InfRecord) first = record_with (fixture, 1, 9);
-  g_autoptr (InfRecord) second = record_with (fixture, 2, 1);
-  g_autoptr (InfRecord) third = record_with (fixture, 2, 2);
+  g_autoptr (InfPeerRecord) first = record_with (fixture, 1, 9);
+  g_autoptr (InfPeerRecord) second = record_with (fixture, 2, 1);
+  g_autoptr (InfPeerRecord) third = record_with (fixture, 2, 2);
 
-  g_assert_true (inf_record_is_newer (first, NULL));
-  g_assert_true (inf_record_is_newer (second, first));
-  g_assert_true (inf_record_is_newer (third, second));
-  g_assert_false (inf_record_is_newer (first, third));
-  g_assert_false (inf_record_is_newer (third, third));
+  g_assert_true (inf_peer_record_is_newer (first, NULL));
+  g_assert_true (inf_peer_record_is_newer (second, first));
+  g_assert_true (inf_peer_record_is_newer (third, second));
+  g_assert_false (inf_peer_record_is_newer (first, third));
+  g_assert_false (inf_peer_record_is_newer (third, third));
 }
 
 /* A record fits in a datagram and passes validation, whatever the machine reports. */
@@ -101,7 +101,7 @@ test_long_fields_are_truncated (Fixture *fixture, gconstpointer data)
   fixture->capacity->arch = g_strdup ("x86\033[2J");
   g_free (fixture->capacity->open_mpi_version);
   fixture->capacity->open_mpi_version = g_strdup_printf ("%0100d", 1);
-  const InfRecordDraft draft = {
+  const InfPeerRecordDraft draft = {
     .incarnation = 1,
     .away_until_unix_us = G_USEC_PER_SEC,
     .supernode = INF_SUPERNODE_ALWAYS,
@@ -112,12 +112,12 @@ test_long_fields_are_truncated (Fixture *fixture, gconstpointer data)
     .neighbors = neighbors,
     .capacity = fixture->capacity,
   };
-  g_autoptr (InfRecord) record = inf_record_new (fixture->keypair, fixture->grid, &draft);
+  g_autoptr (InfPeerRecord) record = inf_peer_record_new (fixture->keypair, fixture->grid, &draft);
   g_test_message ("the longest record: %zu bytes",
-                  g_bytes_get_size (inf_record_get_bytes (record)));
-  g_assert_cmpuint (g_bytes_get_size (inf_record_get_bytes (record)), <=,
-                    INF_RECORD_MAX_SIZE_BYTES);
-  inf_record_fill_info (record, info);
+                  g_bytes_get_size (inf_peer_record_get_bytes (record)));
+  g_assert_cmpuint (g_bytes_get_size (inf_peer_record_get_bytes (record)), <=,
+                    INF_PEER_RECORD_MAX_SIZE_BYTES);
+  inf_peer_record_fill_info (record, info);
   g_assert_true (g_utf8_validate (info->os, -1, NULL));
   g_assert_cmpuint (strlen (info->os), ==, 39);
   g_assert_cmpstr (info->arch, ==, "");
@@ -134,14 +134,14 @@ test_optional_fields_round_trip (Fixture *fixture, gconstpointer data)
   const InfNeighbor near = { .id.bytes = { 1, 2 }, .rtt_us = 250, .loss_permille = 120 };
   const InfNeighbor far
       = { .id.bytes = { 3 }, .rtt_us = 90000000, .loss_permille = INF_LOSS_UNKNOWN };
-  InfRecordNeighbor read[INF_RECORD_MAX_NEIGHBORS];
+  InfPeerRecordNeighbor read[INF_PEER_RECORD_MAX_NEIGHBORS];
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
 
   g_assert_true (inf_address_from_text ("192.0.2.7", 7848, &address));
   g_array_append_val (neighbors, near);
   g_array_append_val (neighbors, far);
   fixture->capacity->is_reclaimed = TRUE;
-  const InfRecordDraft draft = {
+  const InfPeerRecordDraft draft = {
     .incarnation = 1,
     .session = G_MAXUINT64,
     .away_until_unix_us = G_GINT64_CONSTANT (2000000000000000),
@@ -151,8 +151,8 @@ test_optional_fields_round_trip (Fixture *fixture, gconstpointer data)
     .neighbors = neighbors,
     .capacity = fixture->capacity,
   };
-  g_autoptr (InfRecord) record = inf_record_new (fixture->keypair, fixture->grid, &draft);
-  inf_record_fill_info (record, info);
+  g_autoptr (InfPeerRecord) record = inf_peer_record_new (fixture->keypair, fixture->grid, &draft);
+  inf_peer_record_fill_info (record, info);
   g_assert_true (info->is_reclaimed);
   g_assert_cmpint (info->supernode, ==, INF_SUPERNODE_ELECTED);
   g_assert_cmpmem (&info->protocols, sizeof info->protocols, inf_protocols_get_own (),
@@ -162,7 +162,7 @@ test_optional_fields_round_trip (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (info->observed_address, ==, "192.0.2.7:7848");
   g_assert_cmpfloat (info->coordinate.x_us, ==, -1200);
   g_assert_cmpfloat (info->coordinate.error, ==, 1);
-  g_assert_cmpuint (inf_record_get_neighbors (record, read), ==, 2);
+  g_assert_cmpuint (inf_peer_record_get_neighbors (record, read), ==, 2);
   g_assert_cmpuint (read[0].hint, ==, inf_peer_hint (&near.id));
   g_assert_cmpuint (read[0].rtt_us, ==, 250);
   g_assert_cmpuint (read[0].loss_permille, ==, 120);
@@ -173,12 +173,12 @@ test_optional_fields_round_trip (Fixture *fixture, gconstpointer data)
 static void
 test_absent_fields_are_unknown (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (InfRecord) record = record_with (fixture, 1, 1);
+  g_autoptr (InfPeerRecord) record = record_with (fixture, 1, 1);
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
 
   info->away_until_unix_us = 5;
   info->coordinate.error = 1;
-  inf_record_fill_info (record, info);
+  inf_peer_record_fill_info (record, info);
   g_assert_cmpint (info->away_until_unix_us, ==, 0);
   g_assert_cmpstr (info->observed_address, ==, "");
   g_assert_false (inf_coordinate_is_known (&info->coordinate));
@@ -191,17 +191,17 @@ test_records_expire (Fixture *fixture, gconstpointer data)
 {
   const gint64 day_us = G_GINT64_CONSTANT (86400000000);
   const gint64 now_us = G_GINT64_CONSTANT (1800000000000000);
-  const InfRecordDraft draft
+  const InfPeerRecordDraft draft
       = { .incarnation = 1, .signed_unix_us = now_us, .capacity = fixture->capacity };
-  g_autoptr (InfRecord) record = inf_record_new (fixture->keypair, fixture->grid, &draft);
+  g_autoptr (InfPeerRecord) record = inf_peer_record_new (fixture->keypair, fixture->grid, &draft);
 
-  g_assert_cmpint (inf_record_get_expires_unix_us (record), ==, now_us + day_us);
-  g_assert_false (inf_record_has_expired (record, now_us));
-  g_assert_false (inf_record_has_expired (record, now_us + day_us - 1));
-  g_assert_true (inf_record_has_expired (record, now_us + day_us));
+  g_assert_cmpint (inf_peer_record_get_expires_unix_us (record), ==, now_us + day_us);
+  g_assert_false (inf_peer_record_has_expired (record, now_us));
+  g_assert_false (inf_peer_record_has_expired (record, now_us + day_us - 1));
+  g_assert_true (inf_peer_record_has_expired (record, now_us + day_us));
   /* A clock that is hours ahead is tolerated, but one that is a year ahead is not. */
-  g_assert_false (inf_record_has_expired (record, now_us - day_us / 2));
-  g_assert_true (inf_record_has_expired (record, now_us - 365 * day_us));
+  g_assert_false (inf_peer_record_has_expired (record, now_us - day_us / 2));
+  g_assert_true (inf_peer_record_has_expired (record, now_us - 365 * day_us));
 }
 
 static GBytes *
@@ -209,13 +209,13 @@ sign_with_lifetime_and_extensions (Fixture *fixture, guint32 lifetime_s, GVarian
 {
   const char *const no_texts[] = { NULL };
   GVariant *body = g_variant_new (
-      "(ttttuuuuuuqqqy@aysss^as@ay@aay@a(yay))", inf_record_grid_hint (fixture->grid), (guint64)1,
-      (guint64)2, (guint64)3, 4u, 5u, 6u, lifetime_s, 8u, 9u, 10, 11, 12, 0,
+      "(ttttuuuuuuqqqy@aysss^as@ay@aay@a(yay))", inf_peer_record_grid_hint (fixture->grid),
+      (guint64)1, (guint64)2, (guint64)3, 4u, 5u, 6u, lifetime_s, 8u, 9u, 10, 11, 12, 0,
       inf_public_key_to_variant (inf_keypair_get_public_key (fixture->keypair)), "", "", "",
       no_texts, inf_wire_variant_from_data (NULL, 0),
       g_variant_new_array (G_VARIANT_TYPE_BYTESTRING, NULL, 0), extensions);
 
-  return inf_signed_new (INF_KIND_RECORD, INF_RECORD_CONTEXT, fixture->keypair, body);
+  return inf_signed_new (INF_KIND_RECORD, INF_PEER_RECORD_CONTEXT, fixture->keypair, body);
 }
 
 /* A newer version may add extensions or change the format of existing ones. */
@@ -227,13 +227,13 @@ test_unknown_extensions_are_preserved (Fixture *fixture, gconstpointer data)
                               " (200, b''), (0, b'')]");
   g_autoptr (GBytes) bytes = sign_with_lifetime_and_extensions (fixture, 60, extensions);
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfRecord) record = inf_record_from_bytes (bytes, fixture->grid, &error);
+  g_autoptr (InfPeerRecord) record = inf_peer_record_from_bytes (bytes, fixture->grid, &error);
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
 
   g_assert_no_error (error);
-  g_assert_true (inf_record_verify (record));
-  g_assert_true (g_bytes_equal (bytes, inf_record_get_bytes (record)));
-  inf_record_fill_info (record, info);
+  g_assert_true (inf_peer_record_verify (record));
+  g_assert_true (g_bytes_equal (bytes, inf_peer_record_get_bytes (record)));
+  inf_peer_record_fill_info (record, info);
   g_assert_cmpuint (info->cores, ==, 8);
   g_assert_cmpint (info->away_until_unix_us, ==, 0);
   g_assert_false (inf_coordinate_is_known (&info->coordinate));
@@ -244,11 +244,11 @@ test_lifetime_is_limited (Fixture *fixture, gconstpointer data)
 {
   for (guint i = 0; i < 2; i++)
     {
-      guint32 lifetime_s = i ? 0 : INF_RECORD_MAX_LIFETIME_S + 1;
+      guint32 lifetime_s = i ? 0 : INF_PEER_RECORD_MAX_LIFETIME_S + 1;
       g_autoptr (GBytes) bytes = sign_with_lifetime_and_extensions (
           fixture, lifetime_s, g_variant_new_array (G_VARIANT_TYPE ("(yay)"), NULL, 0));
       g_autoptr (GError) error = NULL;
-      g_assert_null (inf_record_from_bytes (bytes, fixture->grid, &error));
+      g_assert_null (inf_peer_record_from_bytes (bytes, fixture->grid, &error));
       g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
     }
 }
@@ -256,12 +256,12 @@ test_lifetime_is_limited (Fixture *fixture, gconstpointer data)
 static void
 test_record_of_another_grid_is_refused (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (InfRecord) record = record_with (fixture, 1, 1);
+  g_autoptr (InfPeerRecord) record = record_with (fixture, 1, 1);
   g_autoptr (InfGrid) other
       = inf_grid_create (inf_keypair_get_public_key (fixture->keypair), "lab", NULL);
   g_autoptr (GError) error = NULL;
 
-  g_assert_null (inf_record_from_bytes (inf_record_get_bytes (record), other, &error));
+  g_assert_null (inf_peer_record_from_bytes (inf_peer_record_get_bytes (record), other, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
 }
 

@@ -1,12 +1,12 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
-#include "discovery/gossip/message/inf-record-private.h"
+#include "discovery/gossip/message/inf-peer-record-private.h"
 #include "discovery/identity/inf-signed.h"
 
 #include <string.h>
 
-struct _InfRecord
+struct _InfPeerRecord
 {
   gatomicrefcount ref_count;
   GBytes *bytes;
@@ -19,13 +19,13 @@ struct _InfRecord
   guint32 away_until_s;
   guint64 session;
   guint8 flags;
-  InfPeerInfo *info; /* the decoded fields, cached by inf_record_get_info() */
+  InfPeerInfo *info; /* the decoded fields, cached by inf_peer_record_get_info() */
 };
 
 gboolean
-inf_record_text_is_acceptable (const char *text)
+inf_peer_record_text_is_acceptable (const char *text)
 {
-  if (strlen (text) > INF_RECORD_TEXT_MAX_BYTES)
+  if (strlen (text) > INF_PEER_RECORD_TEXT_MAX_BYTES)
     return FALSE;
   for (const char *c = text; *c; c = g_utf8_next_char (c))
     if (!g_unichar_isprint (g_utf8_get_char (c)))
@@ -34,7 +34,7 @@ inf_record_text_is_acceptable (const char *text)
 }
 
 guint64
-inf_record_grid_hint (const InfGrid *grid)
+inf_peer_record_grid_hint (const InfGrid *grid)
 {
   guint64 hint;
 
@@ -45,19 +45,19 @@ inf_record_grid_hint (const InfGrid *grid)
 static gboolean
 texts_are_acceptable (GVariant *body)
 {
-  for (guint i = INF_RECORD_FIELD_ARCH; i <= INF_RECORD_FIELD_OPEN_MPI; i++)
+  for (guint i = INF_PEER_RECORD_FIELD_ARCH; i <= INF_PEER_RECORD_FIELD_OPEN_MPI; i++)
     {
       const char *text;
       g_variant_get_child (body, i, "&s", &text);
-      if (!inf_record_text_is_acceptable (text))
+      if (!inf_peer_record_text_is_acceptable (text))
         return FALSE;
     }
-  g_autoptr (GVariant) offers = g_variant_get_child_value (body, INF_RECORD_FIELD_OFFERS);
+  g_autoptr (GVariant) offers = g_variant_get_child_value (body, INF_PEER_RECORD_FIELD_OFFERS);
   for (gsize i = 0; i < g_variant_n_children (offers); i++)
     {
       const char *offer;
       g_variant_get_child (offers, i, "&s", &offer);
-      if (!inf_record_text_is_acceptable (offer))
+      if (!inf_peer_record_text_is_acceptable (offer))
         return FALSE;
     }
   return TRUE;
@@ -66,13 +66,13 @@ texts_are_acceptable (GVariant *body)
 /* Rarely used fields are parsed on demand to save memory, because a node may hold the records of
  * 10,000 peers. */
 static GVariant *
-read_body (const InfRecord *record)
+read_body (const InfPeerRecord *record)
 {
-  return inf_signed_reopen (record->bytes, INF_RECORD_TYPE);
+  return inf_signed_reopen (record->bytes, INF_PEER_RECORD_TYPE);
 }
 
 static GVariant *
-read_field (const InfRecord *record, InfRecordField field)
+read_field (const InfPeerRecord *record, InfPeerRecordField field)
 {
   g_autoptr (GVariant) body = read_body (record);
 
@@ -85,7 +85,7 @@ read_field (const InfRecord *record, InfRecordField field)
 static GVariant *
 find_extension (GVariant *body, guint8 number)
 {
-  g_autoptr (GVariant) list = g_variant_get_child_value (body, INF_RECORD_FIELD_EXTENSIONS);
+  g_autoptr (GVariant) list = g_variant_get_child_value (body, INF_PEER_RECORD_FIELD_EXTENSIONS);
 
   for (gsize i = 0; i < g_variant_n_children (list); i++)
     {
@@ -108,7 +108,7 @@ extension_data (GVariant *value, gsize *ret_size)
 static guint32
 read_away_until_s (GVariant *body)
 {
-  g_autoptr (GVariant) value = find_extension (body, INF_RECORD_EXTENSION_AWAY);
+  g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_AWAY);
   gsize size;
   const guint8 *data = extension_data (value, &size);
   guint32 until_s;
@@ -120,42 +120,42 @@ read_away_until_s (GVariant *body)
 }
 
 /**
- * inf_record_from_bytes:
+ * inf_peer_record_from_bytes:
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_DENIED if the record belongs to
  *   another grid
  *
- * Parses an untrusted record. Use inf_record_verify() to check its signature.
+ * Parses an untrusted record. Use inf_peer_record_verify() to check its signature.
  *
  * Returns: (transfer full) (nullable): the record
  */
-InfRecord *
-inf_record_from_bytes (GBytes *bytes, const InfGrid *grid, GError **error)
+InfPeerRecord *
+inf_peer_record_from_bytes (GBytes *bytes, const InfGrid *grid, GError **error)
 {
-  g_autoptr (GVariant) body = inf_signed_parse (bytes, INF_KIND_RECORD, INF_RECORD_TYPE,
-                                                INF_RECORD_MAX_SIZE_BYTES, error);
+  g_autoptr (GVariant) body = inf_signed_parse (bytes, INF_KIND_RECORD, INF_PEER_RECORD_TYPE,
+                                                INF_PEER_RECORD_MAX_SIZE_BYTES, error);
   if (!body)
     return NULL;
 
-  g_autoptr (GVariant) subject = g_variant_get_child_value (body, INF_RECORD_FIELD_SUBJECT);
-  g_autoptr (InfRecord) record = g_new0 (InfRecord, 1);
+  g_autoptr (GVariant) subject = g_variant_get_child_value (body, INF_PEER_RECORD_FIELD_SUBJECT);
+  g_autoptr (InfPeerRecord) record = g_new0 (InfPeerRecord, 1);
   guint64 grid_field;
   g_atomic_ref_count_init (&record->ref_count);
-  g_variant_get_child (body, INF_RECORD_FIELD_GRID, "t", &grid_field);
-  g_variant_get_child (body, INF_RECORD_FIELD_SESSION, "t", &record->session);
-  g_variant_get_child (body, INF_RECORD_FIELD_INCARNATION, "u", &record->incarnation);
-  g_variant_get_child (body, INF_RECORD_FIELD_SEQUENCE, "u", &record->sequence);
-  g_variant_get_child (body, INF_RECORD_FIELD_SIGNED_S, "u", &record->signed_s);
-  g_variant_get_child (body, INF_RECORD_FIELD_LIFETIME_S, "u", &record->lifetime_s);
-  g_variant_get_child (body, INF_RECORD_FIELD_FLAGS, "y", &record->flags);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_GRID, "t", &grid_field);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_SESSION, "t", &record->session);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_INCARNATION, "u", &record->incarnation);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_SEQUENCE, "u", &record->sequence);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_SIGNED_S, "u", &record->signed_s);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_LIFETIME_S, "u", &record->lifetime_s);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_FLAGS, "y", &record->flags);
   record->bytes = g_bytes_ref (bytes);
   if (!inf_public_key_from_variant (subject, &record->subject) || record->incarnation == 0
-      || record->lifetime_s == 0 || record->lifetime_s > INF_RECORD_MAX_LIFETIME_S
+      || record->lifetime_s == 0 || record->lifetime_s > INF_PEER_RECORD_MAX_LIFETIME_S
       || !texts_are_acceptable (body))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "invalid peer record");
       return NULL;
     }
-  if (grid_field != inf_record_grid_hint (grid))
+  if (grid_field != inf_peer_record_grid_hint (grid))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                            "the peer record belongs to another grid");
@@ -166,15 +166,15 @@ inf_record_from_bytes (GBytes *bytes, const InfGrid *grid, GError **error)
   return g_steal_pointer (&record);
 }
 
-InfRecord *
-inf_record_ref (InfRecord *record)
+InfPeerRecord *
+inf_peer_record_ref (InfPeerRecord *record)
 {
   g_atomic_ref_count_inc (&record->ref_count);
   return record;
 }
 
 void
-inf_record_unref (InfRecord *record)
+inf_peer_record_unref (InfPeerRecord *record)
 {
   if (!record || !g_atomic_ref_count_dec (&record->ref_count))
     return;
@@ -184,113 +184,113 @@ inf_record_unref (InfRecord *record)
 }
 
 /**
- * inf_record_is_unshared:
+ * inf_peer_record_is_unshared:
  *
  * Returns whether the caller holds the only reference.
  */
 gboolean
-inf_record_is_unshared (const InfRecord *record)
+inf_peer_record_is_unshared (const InfPeerRecord *record)
 {
   return g_atomic_ref_count_compare ((gatomicrefcount *)&record->ref_count, 1);
 }
 
 /**
- * inf_record_get_bytes:
+ * inf_peer_record_get_bytes:
  *
  * Returns: (transfer none): the signed wire form
  */
 GBytes *
-inf_record_get_bytes (const InfRecord *record)
+inf_peer_record_get_bytes (const InfPeerRecord *record)
 {
   return record->bytes;
 }
 
 const InfPublicKey *
-inf_record_get_subject (const InfRecord *record)
+inf_peer_record_get_subject (const InfPeerRecord *record)
 {
   return &record->subject;
 }
 
 const InfPeerId *
-inf_record_get_peer_id (const InfRecord *record)
+inf_peer_record_get_peer_id (const InfPeerRecord *record)
 {
   return &record->peer_id;
 }
 
 guint32
-inf_record_get_incarnation (const InfRecord *record)
+inf_peer_record_get_incarnation (const InfPeerRecord *record)
 {
   return record->incarnation;
 }
 
 guint32
-inf_record_get_sequence (const InfRecord *record)
+inf_peer_record_get_sequence (const InfPeerRecord *record)
 {
   return record->sequence;
 }
 
 gboolean
-inf_record_has_left (const InfRecord *record)
+inf_peer_record_has_left (const InfPeerRecord *record)
 {
-  return (record->flags & INF_RECORD_FLAG_LEFT) != 0;
+  return (record->flags & INF_PEER_RECORD_FLAG_LEFT) != 0;
 }
 
 guint64
-inf_record_get_session (const InfRecord *record)
+inf_peer_record_get_session (const InfPeerRecord *record)
 {
   return record->session;
 }
 
 gint64
-inf_record_get_signed_unix_us (const InfRecord *record)
+inf_peer_record_get_signed_unix_us (const InfPeerRecord *record)
 {
   return (gint64)record->signed_s * G_USEC_PER_SEC;
 }
 
 gint64
-inf_record_get_expires_unix_us (const InfRecord *record)
+inf_peer_record_get_expires_unix_us (const InfPeerRecord *record)
 {
   return ((gint64)record->signed_s + record->lifetime_s) * G_USEC_PER_SEC;
 }
 
 /**
- * inf_record_has_expired:
+ * inf_peer_record_has_expired:
  *
  * Returns whether @record has expired. A record that is dated more than the maximum lifetime in the
  * future also counts as expired.
  */
 gboolean
-inf_record_has_expired (const InfRecord *record, gint64 now_unix_us)
+inf_peer_record_has_expired (const InfPeerRecord *record, gint64 now_unix_us)
 {
-  const gint64 max_us = (gint64)INF_RECORD_MAX_LIFETIME_S * G_USEC_PER_SEC;
+  const gint64 max_us = (gint64)INF_PEER_RECORD_MAX_LIFETIME_S * G_USEC_PER_SEC;
 
-  return now_unix_us >= inf_record_get_expires_unix_us (record)
-         || inf_record_get_signed_unix_us (record) > now_unix_us + max_us;
+  return now_unix_us >= inf_peer_record_get_expires_unix_us (record)
+         || inf_peer_record_get_signed_unix_us (record) > now_unix_us + max_us;
 }
 
 /**
- * inf_record_get_away_until_unix_us:
+ * inf_peer_record_get_away_until_unix_us:
  *
  * Returns when the node that signed @record expects to be back from an announced absence, such as a
  * suspend, or 0 if it is not away.
  */
 gint64
-inf_record_get_away_until_unix_us (const InfRecord *record)
+inf_peer_record_get_away_until_unix_us (const InfPeerRecord *record)
 {
   return (gint64)record->away_until_s * G_USEC_PER_SEC;
 }
 
 /**
- * inf_record_get_coordinate:
+ * inf_peer_record_get_coordinate:
  *
  * Gets the node's Vivaldi network coordinate. Returns %FALSE, leaving @ret_coordinate unchanged, if
  * the record has none.
  */
 gboolean
-inf_record_get_coordinate (const InfRecord *record, InfCoordinate *ret_coordinate)
+inf_peer_record_get_coordinate (const InfPeerRecord *record, InfCoordinate *ret_coordinate)
 {
   g_autoptr (GVariant) body = read_body (record);
-  g_autoptr (GVariant) value = find_extension (body, INF_RECORD_EXTENSION_COORDINATE);
+  g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_COORDINATE);
   gsize size;
   const guint8 *data = extension_data (value, &size);
 
@@ -300,7 +300,7 @@ inf_record_get_coordinate (const InfRecord *record, InfCoordinate *ret_coordinat
 static void
 read_protocols (GVariant *body, InfProtocols *ret_protocols)
 {
-  g_autoptr (GVariant) value = find_extension (body, INF_RECORD_EXTENSION_PROTOCOLS);
+  g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_PROTOCOLS);
   gsize size;
   const guint8 *data = extension_data (value, &size);
 
@@ -310,7 +310,7 @@ read_protocols (GVariant *body, InfProtocols *ret_protocols)
 static void
 read_version (GVariant *body, InfPeerInfo *info)
 {
-  g_autoptr (GVariant) value = find_extension (body, INF_RECORD_EXTENSION_VERSION);
+  g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_VERSION);
   gsize size, length = 0;
   const guint8 *data = extension_data (value, &size);
 
@@ -324,7 +324,7 @@ read_version (GVariant *body, InfPeerInfo *info)
 static InfSupernode
 read_supernode (GVariant *body)
 {
-  g_autoptr (GVariant) value = find_extension (body, INF_RECORD_EXTENSION_SUPERNODE);
+  g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_SUPERNODE);
   gsize size;
   const guint8 *data = extension_data (value, &size);
 
@@ -334,7 +334,7 @@ read_supernode (GVariant *body)
 static gboolean
 read_observed_address (GVariant *body, InfAddress *ret_address)
 {
-  g_autoptr (GVariant) value = find_extension (body, INF_RECORD_EXTENSION_OBSERVED);
+  g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_OBSERVED);
   gsize size;
   const guint8 *data = extension_data (value, &size);
 
@@ -342,12 +342,12 @@ read_observed_address (GVariant *body, InfAddress *ret_address)
 }
 
 static guint
-read_addresses (GVariant *body, InfAddress ret_addresses[INF_RECORD_MAX_ADDRESSES])
+read_addresses (GVariant *body, InfAddress ret_addresses[INF_PEER_RECORD_MAX_ADDRESSES])
 {
-  g_autoptr (GVariant) list = g_variant_get_child_value (body, INF_RECORD_FIELD_ADDRESSES);
+  g_autoptr (GVariant) list = g_variant_get_child_value (body, INF_PEER_RECORD_FIELD_ADDRESSES);
   guint n = 0;
 
-  for (gsize i = 0; i < g_variant_n_children (list) && n < INF_RECORD_MAX_ADDRESSES; i++)
+  for (gsize i = 0; i < g_variant_n_children (list) && n < INF_PEER_RECORD_MAX_ADDRESSES; i++)
     {
       g_autoptr (GVariant) child = g_variant_get_child_value (list, i);
       gsize size;
@@ -358,13 +358,13 @@ read_addresses (GVariant *body, InfAddress ret_addresses[INF_RECORD_MAX_ADDRESSE
 }
 
 /**
- * inf_record_get_observed_address:
+ * inf_peer_record_get_observed_address:
  *
  * Gets the public address at which peers see the node, if it is behind NAT. Returns %FALSE, leaving
  * @ret_address unchanged, if the record has none.
  */
 gboolean
-inf_record_get_observed_address (const InfRecord *record, InfAddress *ret_address)
+inf_peer_record_get_observed_address (const InfPeerRecord *record, InfAddress *ret_address)
 {
   g_autoptr (GVariant) body = read_body (record);
 
@@ -372,14 +372,14 @@ inf_record_get_observed_address (const InfRecord *record, InfAddress *ret_addres
 }
 
 /**
- * inf_record_get_addresses:
+ * inf_peer_record_get_addresses:
  *
  * Gets the interface addresses of the node that signed @record, best first, and returns their
  * number.
  */
 guint
-inf_record_get_addresses (const InfRecord *record,
-                          InfAddress ret_addresses[INF_RECORD_MAX_ADDRESSES])
+inf_peer_record_get_addresses (const InfPeerRecord *record,
+                               InfAddress ret_addresses[INF_PEER_RECORD_MAX_ADDRESSES])
 {
   g_autoptr (GVariant) body = read_body (record);
 
@@ -387,13 +387,14 @@ inf_record_get_addresses (const InfRecord *record,
 }
 
 /**
- * inf_record_get_targets:
+ * inf_peer_record_get_targets:
  *
  * Gets all addresses at which the node may be reachable, and returns their number. Its interface
  * addresses come first, followed by its public address if it is behind NAT.
  */
 guint
-inf_record_get_targets (const InfRecord *record, InfAddress ret_addresses[INF_RECORD_MAX_TARGETS])
+inf_peer_record_get_targets (const InfPeerRecord *record,
+                             InfAddress ret_addresses[INF_PEER_RECORD_MAX_TARGETS])
 {
   g_autoptr (GVariant) body = read_body (record);
   guint n = read_addresses (body, ret_addresses);
@@ -402,29 +403,30 @@ inf_record_get_targets (const InfRecord *record, InfAddress ret_addresses[INF_RE
 }
 
 /**
- * inf_record_get_neighbors:
+ * inf_peer_record_get_neighbors:
  *
  * Gets the node's latency and loss measurements to other nodes (its neighbors), nearest first, and
  * returns their number.
  */
 guint
-inf_record_get_neighbors (const InfRecord *record,
-                          InfRecordNeighbor ret_neighbors[INF_RECORD_MAX_NEIGHBORS])
+inf_peer_record_get_neighbors (const InfPeerRecord *record,
+                               InfPeerRecordNeighbor ret_neighbors[INF_PEER_RECORD_MAX_NEIGHBORS])
 {
-  g_autoptr (GVariant) list = read_field (record, INF_RECORD_FIELD_NEIGHBORS);
+  g_autoptr (GVariant) list = read_field (record, INF_PEER_RECORD_FIELD_NEIGHBORS);
   gsize size;
   const guint8 *data = g_variant_get_fixed_array (list, &size, 1);
-  guint n = (guint)MIN (size / INF_RECORD_NEIGHBOR_SIZE_BYTES, INF_RECORD_MAX_NEIGHBORS);
+  guint n = (guint)MIN (size / INF_PEER_RECORD_NEIGHBOR_SIZE_BYTES, INF_PEER_RECORD_MAX_NEIGHBORS);
 
-  for (guint i = 0; i < n; i++, data += INF_RECORD_NEIGHBOR_SIZE_BYTES)
+  for (guint i = 0; i < n; i++, data += INF_PEER_RECORD_NEIGHBOR_SIZE_BYTES)
     {
-      guint loss = MIN (data[11], INF_RECORD_LOSS_MAX) * INF_RECORD_LOSS_STEP_PERMILLE;
+      guint loss = MIN (data[11], INF_PEER_RECORD_LOSS_MAX) * INF_PEER_RECORD_LOSS_STEP_PERMILLE;
       guint64 hint;
       memcpy (&hint, data, sizeof hint);
-      ret_neighbors[i] = (InfRecordNeighbor){
+      ret_neighbors[i] = (InfPeerRecordNeighbor){
         .hint = GUINT64_FROM_LE (hint),
         .rtt_us = data[8] | (guint)data[9] << 8 | (guint)data[10] << 16,
-        .loss_permille = data[11] == INF_RECORD_LOSS_UNKNOWN ? INF_LOSS_UNKNOWN : (guint16)loss,
+        .loss_permille
+        = data[11] == INF_PEER_RECORD_LOSS_UNKNOWN ? INF_LOSS_UNKNOWN : (guint16)loss,
       };
     }
   return n;
@@ -438,12 +440,12 @@ take_string (char **field, GVariant *body, guint index)
 }
 
 /**
- * inf_record_fill_info:
+ * inf_peer_record_fill_info:
  *
  * Copies the fields of @record into @info, except for the addresses and neighbors.
  */
 void
-inf_record_fill_info (const InfRecord *record, InfPeerInfo *info)
+inf_peer_record_fill_info (const InfPeerRecord *record, InfPeerInfo *info)
 {
   g_autoptr (GVariant) body = read_body (record);
   guint16 slots_total, slots_free;
@@ -453,79 +455,81 @@ inf_record_fill_info (const InfRecord *record, InfPeerInfo *info)
   info->public_key = record->subject;
   info->incarnation = record->incarnation;
   info->session = record->session;
-  info->signed_unix_us = inf_record_get_signed_unix_us (record);
-  info->expires_unix_us = inf_record_get_expires_unix_us (record);
-  info->away_until_unix_us = inf_record_get_away_until_unix_us (record);
-  info->hosting = (record->flags & INF_RECORD_FLAG_HOSTING) != 0;
-  info->is_reclaimed = (record->flags & INF_RECORD_FLAG_RECLAIMED) != 0;
-  info->asks_owner = (record->flags & INF_RECORD_FLAG_ASKS_OWNER) != 0;
-  info->can_share_folder = (record->flags & INF_RECORD_FLAG_SHARED_FOLDER) != 0;
-  info->internet = record->flags & INF_RECORD_FLAG_ALL_INTERNET    ? INF_PEER_INTERNET_ALL
-                   : record->flags & INF_RECORD_FLAG_SOME_INTERNET ? INF_PEER_INTERNET_SOME
-                                                                   : INF_PEER_INTERNET_NONE;
-  if (!inf_record_get_coordinate (record, &info->coordinate))
+  info->signed_unix_us = inf_peer_record_get_signed_unix_us (record);
+  info->expires_unix_us = inf_peer_record_get_expires_unix_us (record);
+  info->away_until_unix_us = inf_peer_record_get_away_until_unix_us (record);
+  info->hosting = (record->flags & INF_PEER_RECORD_FLAG_HOSTING) != 0;
+  info->is_reclaimed = (record->flags & INF_PEER_RECORD_FLAG_RECLAIMED) != 0;
+  info->asks_owner = (record->flags & INF_PEER_RECORD_FLAG_ASKS_OWNER) != 0;
+  info->can_share_folder = (record->flags & INF_PEER_RECORD_FLAG_SHARED_FOLDER) != 0;
+  info->internet = record->flags & INF_PEER_RECORD_FLAG_ALL_INTERNET    ? INF_PEER_INTERNET_ALL
+                   : record->flags & INF_PEER_RECORD_FLAG_SOME_INTERNET ? INF_PEER_INTERNET_SOME
+                                                                        : INF_PEER_INTERNET_NONE;
+  if (!inf_peer_record_get_coordinate (record, &info->coordinate))
     info->coordinate = (InfCoordinate){ 0 };
   g_free (info->observed_address);
-  info->observed_address = inf_record_get_observed_address (record, &observed)
+  info->observed_address = inf_peer_record_get_observed_address (record, &observed)
                                ? inf_address_to_text (&observed)
                                : g_strdup ("");
   read_version (body, info);
   read_protocols (body, &info->protocols);
   info->supernode = read_supernode (body);
-  g_variant_get_child (body, INF_RECORD_FIELD_MEMORY, "t", &info->memory_bytes);
-  g_variant_get_child (body, INF_RECORD_FIELD_PRICE, "t", &info->price_ucredits);
-  g_variant_get_child (body, INF_RECORD_FIELD_CORES, "u", &info->cores);
-  g_variant_get_child (body, INF_RECORD_FIELD_LOAD, "u", &info->load_milli);
-  g_variant_get_child (body, INF_RECORD_FIELD_SLOTS_TOTAL, "q", &slots_total);
-  g_variant_get_child (body, INF_RECORD_FIELD_SLOTS_FREE, "q", &slots_free);
-  g_variant_get_child (body, INF_RECORD_FIELD_PORT, "q", &info->port);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_MEMORY, "t", &info->memory_bytes);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_PRICE, "t", &info->price_ucredits);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_CORES, "u", &info->cores);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_LOAD, "u", &info->load_milli);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_SLOTS_TOTAL, "q", &slots_total);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_SLOTS_FREE, "q", &slots_free);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_PORT, "q", &info->port);
   info->slots_total = slots_total;
   info->slots_free = slots_free;
-  take_string (&info->arch, body, INF_RECORD_FIELD_ARCH);
-  take_string (&info->os, body, INF_RECORD_FIELD_OS);
-  take_string (&info->open_mpi_version, body, INF_RECORD_FIELD_OPEN_MPI);
+  take_string (&info->arch, body, INF_PEER_RECORD_FIELD_ARCH);
+  take_string (&info->os, body, INF_PEER_RECORD_FIELD_OS);
+  take_string (&info->open_mpi_version, body, INF_PEER_RECORD_FIELD_OPEN_MPI);
   g_strfreev (info->offers);
-  g_variant_get_child (body, INF_RECORD_FIELD_OFFERS, "^as", &info->offers);
+  g_variant_get_child (body, INF_PEER_RECORD_FIELD_OFFERS, "^as", &info->offers);
 }
 
 /**
- * inf_record_get_info:
+ * inf_peer_record_get_info:
  *
- * Decodes @record with inf_record_fill_info() and caches the result, which takes about a kilobyte.
+ * Decodes @record with inf_peer_record_fill_info() and caches the result, which takes about a
+ * kilobyte.
  *
  * Returns: (transfer none): the cached info
  */
 const InfPeerInfo *
-inf_record_get_info (InfRecord *record)
+inf_peer_record_get_info (InfPeerRecord *record)
 {
   if (!record->info)
     {
       record->info = inf_peer_info_new ();
-      inf_record_fill_info (record, record->info);
+      inf_peer_record_fill_info (record, record->info);
     }
   return record->info;
 }
 
 /**
- * inf_record_verify:
+ * inf_peer_record_verify:
  *
  * Checks that @record was signed by the node that it describes. This does not check that the node
  * is a member of the grid.
  */
 gboolean
-inf_record_verify (const InfRecord *record)
+inf_peer_record_verify (const InfPeerRecord *record)
 {
-  return inf_signed_verify (record->bytes, INF_KIND_RECORD, INF_RECORD_CONTEXT, &record->subject);
+  return inf_signed_verify (record->bytes, INF_KIND_RECORD, INF_PEER_RECORD_CONTEXT,
+                            &record->subject);
 }
 
 /**
- * inf_record_is_newer:
+ * inf_peer_record_is_newer:
  * @than: (nullable): another record of the same node
  *
  * Returns whether @record supersedes @than.
  */
 gboolean
-inf_record_is_newer (const InfRecord *record, const InfRecord *than)
+inf_peer_record_is_newer (const InfPeerRecord *record, const InfPeerRecord *than)
 {
   if (!than || record->incarnation != than->incarnation)
     return !than || record->incarnation > than->incarnation;

@@ -2,7 +2,7 @@
 #include "common/inf-wire.h"
 #include "config.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
-#include "discovery/gossip/message/inf-record-private.h"
+#include "discovery/gossip/message/inf-peer-record-private.h"
 #include "discovery/identity/inf-signed.h"
 
 #include <string.h>
@@ -16,14 +16,14 @@ make_acceptable (const char *text)
 {
   g_autofree char *valid = g_utf8_make_valid (text, -1);
 
-  if (strlen (valid) > INF_RECORD_TEXT_MAX_BYTES)
+  if (strlen (valid) > INF_PEER_RECORD_TEXT_MAX_BYTES)
     {
-      char *end = valid + INF_RECORD_TEXT_MAX_BYTES;
+      char *end = valid + INF_PEER_RECORD_TEXT_MAX_BYTES;
       while (end > valid && ((guint8)*end & 0xc0) == 0x80)
         end--;
       *end = '\0';
     }
-  return inf_record_text_is_acceptable (valid) ? g_steal_pointer (&valid) : g_strdup ("");
+  return inf_peer_record_text_is_acceptable (valid) ? g_steal_pointer (&valid) : g_strdup ("");
 }
 
 static GVariant *
@@ -37,7 +37,7 @@ offers_to_variant (char **offers)
     {
       gsize size = strlen (offers[i]) + 2;
       if (total_bytes + size > OFFERS_MAX_BYTES || !g_utf8_validate (offers[i], -1, NULL)
-          || !inf_record_text_is_acceptable (offers[i]))
+          || !inf_peer_record_text_is_acceptable (offers[i]))
         continue;
       total_bytes += size;
       g_variant_builder_add (&builder, "s", offers[i]);
@@ -48,24 +48,24 @@ offers_to_variant (char **offers)
 static GVariant *
 neighbors_to_variant (GArray *neighbors)
 {
-  guint8 data[INF_RECORD_MAX_NEIGHBORS * INF_RECORD_NEIGHBOR_SIZE_BYTES];
-  guint n = neighbors ? MIN (neighbors->len, INF_RECORD_MAX_NEIGHBORS) : 0;
+  guint8 data[INF_PEER_RECORD_MAX_NEIGHBORS * INF_PEER_RECORD_NEIGHBOR_SIZE_BYTES];
+  guint n = neighbors ? MIN (neighbors->len, INF_PEER_RECORD_MAX_NEIGHBORS) : 0;
 
   for (guint i = 0; i < n; i++)
     {
       const InfNeighbor *neighbor = &g_array_index (neighbors, InfNeighbor, i);
-      guint8 *entry = data + i * INF_RECORD_NEIGHBOR_SIZE_BYTES;
+      guint8 *entry = data + i * INF_PEER_RECORD_NEIGHBOR_SIZE_BYTES;
       guint64 hint = GUINT64_TO_LE (inf_peer_hint (&neighbor->id));
-      guint32 rtt_us = GUINT32_TO_LE (MIN (neighbor->rtt_us, INF_RECORD_NEIGHBOR_MAX_RTT_US));
-      guint loss = (neighbor->loss_permille + INF_RECORD_LOSS_STEP_PERMILLE / 2)
-                   / INF_RECORD_LOSS_STEP_PERMILLE;
+      guint32 rtt_us = GUINT32_TO_LE (MIN (neighbor->rtt_us, INF_PEER_RECORD_NEIGHBOR_MAX_RTT_US));
+      guint loss = (neighbor->loss_permille + INF_PEER_RECORD_LOSS_STEP_PERMILLE / 2)
+                   / INF_PEER_RECORD_LOSS_STEP_PERMILLE;
       memcpy (entry, &hint, 8);
       memcpy (entry + 8, &rtt_us, 3);
       entry[11] = neighbor->loss_permille == INF_LOSS_UNKNOWN
-                      ? INF_RECORD_LOSS_UNKNOWN
-                      : (guint8)MIN (loss, INF_RECORD_LOSS_MAX);
+                      ? INF_PEER_RECORD_LOSS_UNKNOWN
+                      : (guint8)MIN (loss, INF_PEER_RECORD_LOSS_MAX);
     }
-  return inf_wire_variant_from_data (data, n * INF_RECORD_NEIGHBOR_SIZE_BYTES);
+  return inf_wire_variant_from_data (data, n * INF_PEER_RECORD_NEIGHBOR_SIZE_BYTES);
 }
 
 static GVariant *
@@ -74,7 +74,7 @@ addresses_to_variant (const InfAddress *addresses, guint n_addresses)
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aay"));
-  for (guint i = 0; i < MIN (n_addresses, INF_RECORD_MAX_ADDRESSES); i++)
+  for (guint i = 0; i < MIN (n_addresses, INF_PEER_RECORD_MAX_ADDRESSES); i++)
     {
       guint8 data[18];
       gsize size = inf_address_to_bytes (&addresses[i], data);
@@ -90,76 +90,77 @@ add_extension (GVariantBuilder *builder, guint8 number, const void *data, gsize 
 }
 
 static GVariant *
-extensions_to_variant (const InfRecordDraft *draft)
+extensions_to_variant (const InfPeerRecordDraft *draft)
 {
   GVariantBuilder builder;
   guint8 protocols[INF_PROTOCOLS_SIZE_BYTES];
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(yay)"));
   inf_protocols_to_bytes (inf_protocols_get_own (), protocols);
-  add_extension (&builder, INF_RECORD_EXTENSION_PROTOCOLS, protocols, sizeof protocols);
-  add_extension (&builder, INF_RECORD_EXTENSION_VERSION, INF_VERSION, sizeof INF_VERSION - 1);
+  add_extension (&builder, INF_PEER_RECORD_EXTENSION_PROTOCOLS, protocols, sizeof protocols);
+  add_extension (&builder, INF_PEER_RECORD_EXTENSION_VERSION, INF_VERSION, sizeof INF_VERSION - 1);
   if (draft->supernode != INF_SUPERNODE_NEVER)
     {
       guint8 supernode = (guint8)draft->supernode;
-      add_extension (&builder, INF_RECORD_EXTENSION_SUPERNODE, &supernode, sizeof supernode);
+      add_extension (&builder, INF_PEER_RECORD_EXTENSION_SUPERNODE, &supernode, sizeof supernode);
     }
   if (draft->away_until_unix_us > 0)
     {
       guint32 until_s = GUINT32_TO_LE ((guint32)(draft->away_until_unix_us / G_USEC_PER_SEC));
-      add_extension (&builder, INF_RECORD_EXTENSION_AWAY, &until_s, sizeof until_s);
+      add_extension (&builder, INF_PEER_RECORD_EXTENSION_AWAY, &until_s, sizeof until_s);
     }
   if (draft->coordinate && inf_coordinate_is_known (draft->coordinate))
     {
       guint8 data[INF_COORDINATE_SIZE_BYTES];
       inf_coordinate_to_bytes (draft->coordinate, data);
-      add_extension (&builder, INF_RECORD_EXTENSION_COORDINATE, data, sizeof data);
+      add_extension (&builder, INF_PEER_RECORD_EXTENSION_COORDINATE, data, sizeof data);
     }
   if (draft->observed_address)
     {
       guint8 data[18];
       gsize size = inf_address_to_bytes (draft->observed_address, data);
-      add_extension (&builder, INF_RECORD_EXTENSION_OBSERVED, data, size);
+      add_extension (&builder, INF_PEER_RECORD_EXTENSION_OBSERVED, data, size);
     }
   return g_variant_builder_end (&builder);
 }
 
 static guint8
-flags_of (const InfRecordDraft *draft)
+flags_of (const InfPeerRecordDraft *draft)
 {
   static const guint8 internet[] = {
     [INF_PEER_INTERNET_NONE] = 0,
-    [INF_PEER_INTERNET_SOME] = INF_RECORD_FLAG_SOME_INTERNET,
-    [INF_PEER_INTERNET_ALL] = INF_RECORD_FLAG_ALL_INTERNET,
+    [INF_PEER_INTERNET_SOME] = INF_PEER_RECORD_FLAG_SOME_INTERNET,
+    [INF_PEER_INTERNET_ALL] = INF_PEER_RECORD_FLAG_ALL_INTERNET,
   };
 
-  return internet[draft->capacity->internet] | (draft->has_left ? INF_RECORD_FLAG_LEFT : 0)
-         | (draft->capacity->hosting ? INF_RECORD_FLAG_HOSTING : 0)
-         | (draft->capacity->can_share_folder ? INF_RECORD_FLAG_SHARED_FOLDER : 0)
-         | (draft->capacity->asks_owner ? INF_RECORD_FLAG_ASKS_OWNER : 0)
-         | (draft->capacity->is_reclaimed ? INF_RECORD_FLAG_RECLAIMED : 0);
+  return internet[draft->capacity->internet] | (draft->has_left ? INF_PEER_RECORD_FLAG_LEFT : 0)
+         | (draft->capacity->hosting ? INF_PEER_RECORD_FLAG_HOSTING : 0)
+         | (draft->capacity->can_share_folder ? INF_PEER_RECORD_FLAG_SHARED_FOLDER : 0)
+         | (draft->capacity->asks_owner ? INF_PEER_RECORD_FLAG_ASKS_OWNER : 0)
+         | (draft->capacity->is_reclaimed ? INF_PEER_RECORD_FLAG_RECLAIMED : 0);
 }
 
 /**
- * inf_record_new:
+ * inf_peer_record_new:
  *
  * Creates and signs a node's description of itself. So that it fits in a datagram, strings are
  * truncated to 40 bytes and the list of installed programs to about 160 bytes.
  *
- * Returns: (transfer full): the record, at most %INF_RECORD_MAX_SIZE_BYTES long
+ * Returns: (transfer full): the record, at most %INF_PEER_RECORD_MAX_SIZE_BYTES long
  */
-InfRecord *
-inf_record_new (const InfKeypair *keypair, const InfGrid *grid, const InfRecordDraft *draft)
+InfPeerRecord *
+inf_peer_record_new (const InfKeypair *keypair, const InfGrid *grid,
+                     const InfPeerRecordDraft *draft)
 {
   const InfPeerInfo *capacity = draft->capacity;
   g_autofree char *arch = make_acceptable (capacity->arch);
   g_autofree char *os = make_acceptable (capacity->os);
   g_autofree char *open_mpi = make_acceptable (capacity->open_mpi_version);
-  guint32 lifetime_s = draft->lifetime_s ? MIN (draft->lifetime_s, INF_RECORD_MAX_LIFETIME_S)
-                                         : INF_RECORD_DEFAULT_LIFETIME_S;
+  guint32 lifetime_s = draft->lifetime_s ? MIN (draft->lifetime_s, INF_PEER_RECORD_MAX_LIFETIME_S)
+                                         : INF_PEER_RECORD_DEFAULT_LIFETIME_S;
 
   GVariant *body = g_variant_new (
-      INF_RECORD_FORMAT, inf_record_grid_hint (grid), capacity->memory_bytes,
+      INF_PEER_RECORD_FORMAT, inf_peer_record_grid_hint (grid), capacity->memory_bytes,
       capacity->price_ucredits, draft->session, draft->incarnation, draft->sequence,
       (guint32)(draft->signed_unix_us / G_USEC_PER_SEC), lifetime_s, capacity->cores,
       capacity->load_milli, MIN (capacity->slots_total, G_MAXUINT16),
@@ -167,8 +168,9 @@ inf_record_new (const InfKeypair *keypair, const InfGrid *grid, const InfRecordD
       inf_public_key_to_variant (inf_keypair_get_public_key (keypair)), arch, os, open_mpi,
       offers_to_variant (capacity->offers), neighbors_to_variant (draft->neighbors),
       addresses_to_variant (draft->addresses, draft->n_addresses), extensions_to_variant (draft));
-  g_autoptr (GBytes) bytes = inf_signed_new (INF_KIND_RECORD, INF_RECORD_CONTEXT, keypair, body);
-  InfRecord *record = inf_record_from_bytes (bytes, grid, NULL);
+  g_autoptr (GBytes) bytes
+      = inf_signed_new (INF_KIND_RECORD, INF_PEER_RECORD_CONTEXT, keypair, body);
+  InfPeerRecord *record = inf_peer_record_from_bytes (bytes, grid, NULL);
   g_assert (record);
   return record;
 }
