@@ -4,7 +4,7 @@
 #include "common/inf-job-folder.h"
 #include "common/inf-wire.h"
 #include "grid/job/inf-job-name.h"
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -172,7 +172,7 @@ inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason
   if (list->missing->len >= INF_FILE_LIST_MAX_MISSING)
     return;
   InfMissingFile *file = g_new0 (InfMissingFile, 1);
-  file->path = inf_job_text_clean (path, -1, MAX_MISSING_PATH_BYTES);
+  file->path = inf_sanitize_line (path, -1, MAX_MISSING_PATH_BYTES);
   file->reason = reason;
   g_ptr_array_add (list->missing, file);
 }

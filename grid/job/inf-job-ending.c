@@ -1,6 +1,6 @@
 #include "grid/job/inf-job-private.h"
 
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 
 /* The part of the state machine that ends an attempt. See the diagram in inf-job.c.
  *
@@ -22,7 +22,7 @@ static void
 set_note (InfJobHost *host, const char *text)
 {
   g_free (host->note);
-  host->note = inf_job_text_clean (text, -1, MAX_NOTE_BYTES);
+  host->note = inf_sanitize_line (text, -1, MAX_NOTE_BYTES);
 }
 
 static gboolean

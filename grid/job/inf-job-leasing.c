@@ -1,6 +1,6 @@
 #include "grid/job/inf-job-private.h"
 
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 
 #include <string.h>
 
@@ -162,7 +162,7 @@ refused (InfJobTransition *transition, InfJobHost *host, InfError code, const ch
     is_first = is_first && !((InfJobHost *)job->hosts->pdata[i])->note;
   g_free (host->note);
   g_autofree char *note = inf_job_reason_of_host (host, text, "refused the lease");
-  host->note = inf_job_text_clean (note, -1, MAX_NOTE_BYTES);
+  host->note = inf_sanitize_line (note, -1, MAX_NOTE_BYTES);
   if (is_first)
     inf_job_set_problem (job, code, host->note, cause_of_refusal (host, code, text));
   if (is_clear_refusal (code))

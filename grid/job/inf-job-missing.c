@@ -1,6 +1,6 @@
 #include "grid/job/inf-job-private.h"
 
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 
 /* The part of the state machine that retries a job with the software that its output reports as
  * missing. The search is the last phase of SETTLING, so that no host waits for it. */
@@ -92,7 +92,7 @@ software_not_added (InfJob *job, const char *advice, gboolean is_result_wrong)
   if (advice && job->outcome == INF_JOB_OUTCOME_FAILED)
     {
       g_autofree char *first
-          = inf_job_text_clean (job->reason ? job->reason : "", -1, MAX_FIRST_REASON_BYTES);
+          = inf_sanitize_line (job->reason ? job->reason : "", -1, MAX_FIRST_REASON_BYTES);
       g_autofree char *reason = g_strdup_printf ("%s; %s", first, advice);
 
       inf_job_set_reason (job, job->error_code, reason, job->cause);

@@ -1,6 +1,6 @@
 #include "grid/job/inf-job-private.h"
 
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 
 #include <string.h>
 #include <sys/wait.h>
@@ -134,7 +134,7 @@ inf_job_cause (const char *code)
 GVariant *
 inf_job_cause_of_host (const char *code, const InfJobHost *host, const char *detail)
 {
-  g_autofree char *clean = inf_job_text_clean (detail ? detail : "", -1, MAX_DETAIL_BYTES);
+  g_autofree char *clean = inf_sanitize_line (detail ? detail : "", -1, MAX_DETAIL_BYTES);
 
   return g_variant_new_parsed ("{'code': <%s>, 'host': <%s>, 'detail': <%s>}", code,
                                host ? host->name : "", clean);
@@ -148,8 +148,7 @@ inf_job_cause_of_loss (const InfJob *job, const InfJobHost *host, const InfJobEv
   const char *code = event->type == INF_JOB_EVENT_HOST_DEAD   ? "host-died"
                      : event->type == INF_JOB_EVENT_LINK_LOST ? "link-lost"
                                                               : "host-stopped";
-  g_autofree char *clean
-      = inf_job_text_clean (event->text ? event->text : "", -1, MAX_DETAIL_BYTES);
+  g_autofree char *clean = inf_sanitize_line (event->text ? event->text : "", -1, MAX_DETAIL_BYTES);
 
   return g_variant_new_parsed ("{'code': <%s>, 'host': <%s>, 'phase': <%s>, 'detail': <%s>}", code,
                                host->name, inf_job_state_to_text (job->state), clean);
@@ -160,8 +159,7 @@ inf_job_cause_of_loss (const InfJob *job, const InfJobHost *host, const InfJobEv
 GVariant *
 inf_job_cause_of_exit (int status, const char *last_output)
 {
-  g_autofree char *clean
-      = inf_job_text_clean (last_output ? last_output : "", -1, MAX_DETAIL_BYTES);
+  g_autofree char *clean = inf_sanitize_line (last_output ? last_output : "", -1, MAX_DETAIL_BYTES);
 
   if (WIFSIGNALED (status))
     return g_variant_new_parsed ("{'code': <'killed'>, 'signal': <%i>, 'detail': <%s>}",
@@ -189,7 +187,7 @@ take_cause (GVariant **field, GVariant *cause)
 void
 inf_job_set_reason (InfJob *job, InfError code, const char *text, GVariant *cause)
 {
-  char *clean = text ? inf_job_text_clean (text, -1, MAX_REASON_BYTES) : NULL;
+  char *clean = text ? inf_sanitize_line (text, -1, MAX_REASON_BYTES) : NULL;
 
   g_free (job->reason);
   job->reason = clean;

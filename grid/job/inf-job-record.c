@@ -2,7 +2,7 @@
 
 #include "common/inf-base32.h"
 #include "common/inf-wire.h"
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 
 #include <string.h>
 
@@ -138,7 +138,7 @@ inf_job_get_end_state (const InfJob *job)
 void
 inf_job_set_save_error (InfJob *job, const char *text)
 {
-  char *copy = text ? inf_job_text_clean (text, -1, MAX_SAVE_ERROR_BYTES) : NULL;
+  char *copy = text ? inf_sanitize_line (text, -1, MAX_SAVE_ERROR_BYTES) : NULL;
 
   g_free (job->save_error);
   job->save_error = copy;

@@ -1,6 +1,6 @@
 #include "grid/job/inf-job-private.h"
 
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 
 #include <string.h>
 
@@ -57,7 +57,7 @@ inf_job_transition_note_progress (InfJobTransition *transition, const InfJobEven
   job->deadline_us = transition->now_us + timeout_us;
   g_free (job->step_status);
   job->transferred = event->fraction;
-  job->step_status = inf_job_text_clean (event->text, -1, MAX_STEP_STATUS_BYTES);
+  job->step_status = inf_sanitize_line (event->text, -1, MAX_STEP_STATUS_BYTES);
   job->is_blocked = event->flag;
 }
 

@@ -1,6 +1,6 @@
 #include "grid/job/inf-job-private.h"
 
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 
 #include <string.h>
 
@@ -420,7 +420,7 @@ node_failed (InfJobTransition *transition, const char *text)
 static void
 record_answer (InfJob *job, const char *text)
 {
-  g_autofree char *line = inf_job_text_clean (text, -1, MAX_PROGRESS_BYTES);
+  g_autofree char *line = inf_sanitize_line (text, -1, MAX_PROGRESS_BYTES);
   const char *space = strchr (line, ' ');
 
   g_free (job->answer);
@@ -446,7 +446,7 @@ record_status (InfJob *job, const InfJobEvent *event)
   if (event->type == INF_JOB_EVENT_SUMMARY && event->text)
     {
       g_free (job->summary);
-      job->summary = inf_job_text_clean (event->text, -1, MAX_PROGRESS_BYTES);
+      job->summary = inf_sanitize_line (event->text, -1, MAX_PROGRESS_BYTES);
     }
   if (event->type != INF_JOB_EVENT_PROGRESS)
     return;
@@ -454,8 +454,7 @@ record_status (InfJob *job, const InfJobEvent *event)
       && event->fraction <= 1)
     job->progress = event->fraction;
   g_free (job->progress_text);
-  job->progress_text
-      = event->text ? inf_job_text_clean (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
+  job->progress_text = event->text ? inf_sanitize_line (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
 }
 
 static gboolean
@@ -544,7 +543,7 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
     {
       g_free (job->step_status);
       job->step_status
-          = event->text ? inf_job_text_clean (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
+          = event->text ? inf_sanitize_line (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
       job->is_blocked = TRUE;
       return;
     }

@@ -1,7 +1,7 @@
 #include "grid/job/inf-progress-line.h"
 
 #include "common/inf-report-filter.h"
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 
 #include <math.h>
 #include <string.h>
@@ -79,7 +79,7 @@ parse_fraction (const char *text, double *ret_fraction, const char **ret_rest)
 static void
 report_special (InfProgressParser *parser, InfProgressKind kind, double fraction, const char *rest)
 {
-  g_autofree char *text = inf_job_text_clean (rest, -1, INF_PROGRESS_TEXT_MAX_BYTES);
+  g_autofree char *text = inf_sanitize_line (rest, -1, INF_PROGRESS_TEXT_MAX_BYTES);
   InfProgressLine line = { .kind = kind, .fraction = fraction, .text = text };
 
   parser->func (&line, parser->user_data);
@@ -122,7 +122,7 @@ report_line (InfProgressParser *parser, gboolean is_cut)
   GByteArray *bytes = parser->line;
   /* Each invalid byte is replaced by U+FFFD, which takes three bytes. */
   g_autofree char *text
-      = inf_job_text_clean ((const char *)bytes->data, (gssize)bytes->len, (gsize)3 * bytes->len);
+      = inf_sanitize_line ((const char *)bytes->data, (gssize)bytes->len, (gsize)3 * bytes->len);
 
   if (is_cut || parser->is_continued || !try_special (parser, text))
     {

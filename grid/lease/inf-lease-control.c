@@ -1,7 +1,7 @@
 #include "grid/lease/inf-lease-control.h"
 
 #include "grid/job/inf-job-name.h"
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 #include "grid/job/inf-progress-line.h"
 #include "grid/lease/inf-message-private.h"
 
@@ -90,7 +90,7 @@ GBytes *
 inf_lease_checked_encode (const InfLeaseChecked *checked)
 {
   g_autofree char *reason
-      = inf_job_text_clean (checked->reason ? checked->reason : "", -1, MAX_CHECK_REASON_BYTES);
+      = inf_sanitize_line (checked->reason ? checked->reason : "", -1, MAX_CHECK_REASON_BYTES);
   GVariant *id = checked->unreachable ? inf_peer_id_to_variant (checked->unreachable)
                                       : inf_wire_variant_from_bytes (NULL);
 
@@ -121,7 +121,7 @@ inf_lease_checked_decode (InfLeaseChecked *checked, GBytes *bytes, GError **erro
   if (has_id && !inf_peer_id_from_variant (field, &id))
     return inf_message_invalid (error, "invalid peer id in the reply to a check");
   checked->unreachable = has_id ? inf_peer_id_copy (&id) : NULL;
-  checked->reason = inf_job_text_clean (reason, -1, MAX_CHECK_REASON_BYTES);
+  checked->reason = inf_sanitize_line (reason, -1, MAX_CHECK_REASON_BYTES);
   return TRUE;
 }
 
@@ -223,7 +223,7 @@ inf_lease_status_decode (InfLeaseStatus *status, GBytes *bytes, GError **error)
   if (!inf_message_get_fixed (id, status->lease_id, sizeof status->lease_id, "lease id", error))
     return FALSE;
   status->progress = progress < 0 ? -1 : progress;
-  status->text = inf_job_text_clean (text, -1, INF_PROGRESS_TEXT_MAX_BYTES);
+  status->text = inf_sanitize_line (text, -1, INF_PROGRESS_TEXT_MAX_BYTES);
   return TRUE;
 }
 
@@ -273,7 +273,7 @@ GBytes *
 inf_lease_stop_encode (const InfLeaseStop *stop)
 {
   g_autofree char *reason
-      = inf_job_text_clean (stop->reason ? stop->reason : "", -1, INF_LEASE_MAX_REASON_BYTES);
+      = inf_sanitize_line (stop->reason ? stop->reason : "", -1, INF_LEASE_MAX_REASON_BYTES);
 
   return inf_wire_encode (INF_KIND_LEASE_STOP,
                           g_variant_new ("(@ays)", id_to_variant (stop->lease_id), reason));
@@ -299,7 +299,7 @@ inf_lease_stop_decode (InfLeaseStop *stop, GBytes *bytes, GError **error)
   g_variant_get (body, "(@ay&s)", &id, &reason);
   if (!inf_message_get_fixed (id, stop->lease_id, sizeof stop->lease_id, "lease id", error))
     return FALSE;
-  stop->reason = inf_job_text_clean (reason, -1, INF_LEASE_MAX_REASON_BYTES);
+  stop->reason = inf_sanitize_line (reason, -1, INF_LEASE_MAX_REASON_BYTES);
   return TRUE;
 }
 
@@ -326,7 +326,7 @@ GBytes *
 inf_lease_stopped_encode (const InfLeaseStopped *stopped)
 {
   g_autofree char *reason
-      = inf_job_text_clean (stopped->reason ? stopped->reason : "", -1, INF_LEASE_MAX_REASON_BYTES);
+      = inf_sanitize_line (stopped->reason ? stopped->reason : "", -1, INF_LEASE_MAX_REASON_BYTES);
 
   return inf_wire_encode (INF_KIND_LEASE_STOPPED,
                           g_variant_new ("(@ay@ays)", id_to_variant (stopped->lease_id),
@@ -358,7 +358,7 @@ inf_lease_stopped_decode (InfLeaseStopped *stopped, GBytes *bytes, GError **erro
   if (!inf_message_get_fixed (id, stopped->lease_id, sizeof stopped->lease_id, "lease id", error))
     return FALSE;
   stopped->bill = inf_wire_bytes_from_variant (bill);
-  stopped->reason = *reason ? inf_job_text_clean (reason, -1, INF_LEASE_MAX_REASON_BYTES) : NULL;
+  stopped->reason = *reason ? inf_sanitize_line (reason, -1, INF_LEASE_MAX_REASON_BYTES) : NULL;
   return TRUE;
 }
 

@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-job-folder.h"
 #include "grid/job/inf-job-name.h"
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 #include "grid/submit/inf-input-filter.h"
 #include "grid/submit/inf-job-layout.h"
 
@@ -501,7 +501,7 @@ list_skipped (Walk *walk)
     if (!g_hash_table_contains (walk->entries, place))
       {
         g_autofree char *job_path = to_job_path (walk, place);
-        g_autofree char *clean = inf_job_text_clean (job_path, -1, MAX_SKIPPED_PATH_BYTES);
+        g_autofree char *clean = inf_sanitize_line (job_path, -1, MAX_SKIPPED_PATH_BYTES);
         g_ptr_array_add (walk->scan->skipped, g_strconcat (clean, is_directory ? "/" : "", NULL));
       }
   g_ptr_array_sort (walk->scan->skipped, compare_skipped);

@@ -1,9 +1,9 @@
-#include "grid/job/inf-job-text.h"
+#include "common/inf-sanitize.h"
 
 #include <string.h>
 
 /**
- * inf_job_text_clean:
+ * inf_sanitize_line:
  * @text: (array length=size_bytes) (nullable): untrusted bytes from a job or a peer
  * @size_bytes: the length, or -1 if @text is NUL-terminated
  *
@@ -14,7 +14,7 @@
  *   or trailing spaces
  */
 char *
-inf_job_text_clean (const char *text, gssize size_bytes, gsize max_bytes)
+inf_sanitize_line (const char *text, gssize size_bytes, gsize max_bytes)
 {
   gsize size = size_bytes < 0 ? strlen (text) : (gsize)size_bytes;
 

@@ -1,0 +1,5 @@
+#pragma once
+
+#include <glib.h>
+
+char *inf_sanitize_line (const char *text, gssize size_bytes, gsize max_bytes);
