@@ -14,8 +14,9 @@
 #define VERSION 1
 #define LARGE_BODY_BYTES (16 * 1024)
 
-static GVariant *
-to_little_endian (GVariant *value)
+/* Returns: (transfer full): @value in the other byte order on a big-endian machine */
+GVariant *
+inf_wire_to_little_endian (GVariant *value)
 {
 #if G_BYTE_ORDER == G_BIG_ENDIAN
   return g_variant_byteswap (value);
@@ -35,7 +36,7 @@ GBytes *
 inf_wire_encode (guint8 kind, GVariant *body)
 {
   g_autoptr (GVariant) sunk = g_variant_ref_sink (body);
-  g_autoptr (GVariant) little = to_little_endian (sunk);
+  g_autoptr (GVariant) little = inf_wire_to_little_endian (sunk);
   gsize body_size = g_variant_get_size (little);
   guint8 *data = g_malloc (HEADER_SIZE_BYTES + body_size);
 
@@ -51,7 +52,7 @@ inf_wire_encode (guint8 kind, GVariant *body)
 static GVariant *
 open_body (const guint8 *data, gsize size, const GVariantType *type, gboolean is_trusted)
 {
-  g_autoptr (GBytes) aligned = g_bytes_new (data + HEADER_SIZE_BYTES, size - HEADER_SIZE_BYTES);
+  g_autoptr (GBytes) aligned = g_bytes_new (data, size);
 
   return g_variant_ref_sink (g_variant_new_from_bytes (type, aligned, is_trusted));
 }
@@ -90,6 +91,21 @@ validate (GVariant *body)
                  && memcmp (g_variant_get_data (copy), g_variant_get_data (body), size_bytes) == 0
              ? g_steal_pointer (&copy)
              : NULL;
+}
+
+/**
+ * inf_wire_read_variant:
+ * @data: (array length=size_bytes): an untrusted, little-endian GVariant; it need not be aligned
+ *
+ * Returns: (transfer full) (nullable): the value, or %NULL if it is not in normal form
+ */
+GVariant *
+inf_wire_read_variant (const GVariantType *type, const void *data, gsize size_bytes)
+{
+  g_autoptr (GVariant) untrusted = open_body (data, size_bytes, type, FALSE);
+  g_autoptr (GVariant) body = validate (untrusted);
+
+  return body ? inf_wire_to_little_endian (body) : NULL;
 }
 
 /**
@@ -135,20 +151,12 @@ inf_wire_decode (GBytes *bytes, guint8 kind, const GVariantType *type, gsize max
       return NULL;
     }
 
-  g_autoptr (GVariant) untrusted = open_body (data, size, type, FALSE);
-  g_autoptr (GVariant) body = validate (untrusted);
+  GVariant *body = inf_wire_read_variant (type, data + HEADER_SIZE_BYTES, size - HEADER_SIZE_BYTES);
   if (!body)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "message of kind %u is not a well-formed %.*s", kind,
-                   (int)g_variant_type_get_string_length (type), g_variant_type_peek_string (type));
-      return NULL;
-    }
-#if G_BYTE_ORDER == G_BIG_ENDIAN
-  return g_variant_byteswap (body);
-#else
-  return g_steal_pointer (&body);
-#endif
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "message of kind %u is not a well-formed %.*s", kind,
+                 (int)g_variant_type_get_string_length (type), g_variant_type_peek_string (type));
+  return body;
 }
 
 /**
@@ -166,8 +174,9 @@ inf_wire_reopen (GBytes *bytes, const GVariantType *type)
   const guint8 *data = g_bytes_get_data (bytes, &size);
 
   g_return_val_if_fail (size >= HEADER_SIZE_BYTES, NULL);
-  g_autoptr (GVariant) body = open_body (data, size, type, TRUE);
-  return to_little_endian (body);
+  g_autoptr (GVariant) body
+      = open_body (data + HEADER_SIZE_BYTES, size - HEADER_SIZE_BYTES, type, TRUE);
+  return inf_wire_to_little_endian (body);
 }
 
 /**

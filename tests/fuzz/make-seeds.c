@@ -490,7 +490,7 @@ main (int argc, char **argv)
     }
   corpus_dir = argv[1];
   g_autoptr (GBytes) record = make_record (2);
-  write_seed ("record", "record", record);
+  write_seed ("peer-record", "record", record);
   write_probe (INF_PROBE_PING);
   write_probe (INF_PROBE_PING_REQUEST);
   write_probe (INF_PROBE_ACK);

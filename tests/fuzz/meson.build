@@ -53,6 +53,7 @@ fuzz_targets = {
   'progress-line': [grid_job_dep, grid_mpi_dep],
   'proxy-request': grid_internet_dep,
   'peer-record': fuzz_grid_dep,
+  'record': common_dep,
   'registry': registry_dep,
   'robots': tasks_fetch_dep,
   'sandbox-message': grid_sandbox_dep,

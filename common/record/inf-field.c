@@ -1,0 +1,340 @@
+#include "common/record/inf-field.h"
+
+#include "common/inf-error.h"
+#include "common/inf-sanitize.h"
+
+#include <string.h>
+
+/* The field types that contain no records, and the limits that a table can set on a value. */
+
+/**
+ * inf_field_reject:
+ * @error: set to #INF_ERROR_INVALID
+ * @format: what the value must be, such as "must be a host name"; the codec adds the field's name
+ *
+ * Returns: %FALSE
+ */
+gboolean
+inf_field_reject (GError **error, const char *format, ...)
+{
+  va_list arguments;
+
+  va_start (arguments, format);
+  g_propagate_error (error, g_error_new_valist (INF_ERROR, INF_ERROR_INVALID, format, arguments));
+  va_end (arguments);
+  return FALSE;
+}
+
+/* A serialized number is the C value, so one pair of functions serves all of them. */
+static GVariant *
+pack_number (const InfField *field, gconstpointer member)
+{
+  gpointer copy = g_memdup2 (member, field->size);
+
+  return g_variant_new_from_data (G_VARIANT_TYPE (field->type->signature), copy, field->size, TRUE,
+                                  g_free, copy);
+}
+
+static gboolean
+unpack_number (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  g_variant_get (value, field->type->signature, member);
+  return TRUE;
+}
+
+static void
+init_integer (const InfField *field, gpointer member)
+{
+  if (field->size == sizeof (gint64))
+    *(gint64 *)member = field->initial;
+  else if (field->size == sizeof (gint32))
+    *(gint32 *)member = (gint32)field->initial;
+  else if (field->size == sizeof (guint16))
+    *(guint16 *)member = (guint16)field->initial;
+  else
+    *(guint8 *)member = (guint8)field->initial;
+}
+
+static void
+init_double (const InfField *field, gpointer member)
+{
+  *(double *)member = (double)field->initial;
+}
+
+static GVariant *
+pack_boolean (const InfField *field, gconstpointer member)
+{
+  return g_variant_new_boolean (*(const gboolean *)member != FALSE);
+}
+
+const InfFieldType inf_field_boolean = { "b", pack_boolean, unpack_number, NULL, init_integer };
+const InfFieldType inf_field_uint8 = { "y", pack_number, unpack_number, NULL, init_integer };
+const InfFieldType inf_field_uint16 = { "q", pack_number, unpack_number, NULL, init_integer };
+const InfFieldType inf_field_int32 = { "i", pack_number, unpack_number, NULL, init_integer };
+const InfFieldType inf_field_uint32 = { "u", pack_number, unpack_number, NULL, init_integer };
+const InfFieldType inf_field_int64 = { "x", pack_number, unpack_number, NULL, init_integer };
+const InfFieldType inf_field_uint64 = { "t", pack_number, unpack_number, NULL, init_integer };
+const InfFieldType inf_field_double = { "d", pack_number, unpack_number, NULL, init_double };
+
+/**
+ * inf_enum_from_name:
+ * @names: (array zero-terminated=1): the names of the values 0, 1, …
+ * @ret_value: (out): unchanged if @name is unknown
+ */
+gboolean
+inf_enum_from_name (const char *const *names, const char *name, guint *ret_value)
+{
+  for (guint i = 0; names[i]; i++)
+    if (g_str_equal (names[i], name))
+      {
+        *ret_value = i;
+        return TRUE;
+      }
+  return FALSE;
+}
+
+static GVariant *
+pack_enum (const InfField *field, gconstpointer member)
+{
+  guint value = *(const guint *)member;
+
+  return g_variant_new_string (value < g_strv_length ((char **)field->names) ? field->names[value]
+                                                                             : "");
+}
+
+static gboolean
+unpack_enum (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  if (inf_enum_from_name (field->names, g_variant_get_string (value, NULL), member))
+    return TRUE;
+  g_autofree char *names = g_strjoinv (", ", (char **)field->names);
+  return inf_field_reject (error, "must be one of: %s", names);
+}
+
+const InfFieldType inf_field_enum = { "s", pack_enum, unpack_enum, NULL, init_integer };
+
+static char *
+copy_string (const InfField *field, const char *text)
+{
+  if (field->flags & INF_FIELD_SANITIZED)
+    return inf_sanitize_line (text, -1, field->max ? (gsize)field->max : G_MAXSSIZE);
+  return g_strdup (text);
+}
+
+static GVariant *
+pack_string (const InfField *field, gconstpointer member)
+{
+  const char *text = *(char *const *)member;
+
+  return g_variant_new_take_string (copy_string (field, text ? text : ""));
+}
+
+static gboolean
+unpack_string (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  g_autofree char *text = copy_string (field, g_variant_get_string (value, NULL));
+
+  if (*text || !(field->flags & INF_FIELD_NULLABLE))
+    *(char **)member = g_steal_pointer (&text);
+  return TRUE;
+}
+
+static void
+clear_string (const InfField *field, gpointer member)
+{
+  g_free (*(char **)member);
+}
+
+static void
+init_string (const InfField *field, gpointer member)
+{
+  if (field->initial_text || !(field->flags & INF_FIELD_NULLABLE))
+    *(char **)member = g_strdup (field->initial_text ? field->initial_text : "");
+}
+
+const InfFieldType inf_field_string
+    = { "s", pack_string, unpack_string, clear_string, init_string };
+
+static GVariant *
+pack_strv (const InfField *field, gconstpointer member)
+{
+  const char *const *items = *(const char *const *const *)member;
+
+  return g_variant_new_strv (items, items ? -1 : 0);
+}
+
+static gboolean
+unpack_strv (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  *(char ***)member = g_variant_dup_strv (value, NULL);
+  return TRUE;
+}
+
+static void
+clear_strv (const InfField *field, gpointer member)
+{
+  g_strfreev (*(char ***)member);
+}
+
+static void
+init_strv (const InfField *field, gpointer member)
+{
+  *(char ***)member = g_new0 (char *, 1);
+}
+
+const InfFieldType inf_field_strv = { "as", pack_strv, unpack_strv, clear_strv, init_strv };
+
+static GVariant *
+pack_bytes (const InfField *field, gconstpointer member)
+{
+  GBytes *bytes = *(GBytes *const *)member;
+
+  return bytes ? g_variant_new_from_bytes (G_VARIANT_TYPE_BYTESTRING, bytes, TRUE)
+               : g_variant_new_array (G_VARIANT_TYPE_BYTE, NULL, 0);
+}
+
+static gboolean
+unpack_bytes (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  gsize size_bytes;
+  gconstpointer data = g_variant_get_fixed_array (value, &size_bytes, 1);
+
+  /* A copy, so that a small field doesn't keep a large message in memory. */
+  if (size_bytes > 0 || !(field->flags & INF_FIELD_NULLABLE))
+    *(GBytes **)member = g_bytes_new (data, size_bytes);
+  return TRUE;
+}
+
+static void
+clear_bytes (const InfField *field, gpointer member)
+{
+  g_bytes_unref (*(GBytes **)member);
+}
+
+static void
+init_bytes (const InfField *field, gpointer member)
+{
+  if (!(field->flags & INF_FIELD_NULLABLE))
+    *(GBytes **)member = g_bytes_new (NULL, 0);
+}
+
+const InfFieldType inf_field_bytes = { "ay", pack_bytes, unpack_bytes, clear_bytes, init_bytes };
+
+static GVariant *
+pack_fixed_bytes (const InfField *field, gconstpointer member)
+{
+  return g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, member, field->size, 1);
+}
+
+static gboolean
+unpack_fixed_bytes (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  gsize size_bytes;
+  gconstpointer data = g_variant_get_fixed_array (value, &size_bytes, 1);
+
+  if (size_bytes != field->size)
+    return inf_field_reject (error, "must be %zu bytes long", field->size);
+  memcpy (member, data, size_bytes);
+  return TRUE;
+}
+
+const InfFieldType inf_field_fixed_bytes = { "ay", pack_fixed_bytes, unpack_fixed_bytes };
+
+/* A long double holds every 64-bit integer exactly. */
+static long double
+get_number (GVariant *value)
+{
+  switch (g_variant_classify (value))
+    {
+    case G_VARIANT_CLASS_BYTE:
+      return g_variant_get_byte (value);
+    case G_VARIANT_CLASS_UINT16:
+      return g_variant_get_uint16 (value);
+    case G_VARIANT_CLASS_INT32:
+      return g_variant_get_int32 (value);
+    case G_VARIANT_CLASS_UINT32:
+      return g_variant_get_uint32 (value);
+    case G_VARIANT_CLASS_INT64:
+      return g_variant_get_int64 (value);
+    case G_VARIANT_CLASS_UINT64:
+      return g_variant_get_uint64 (value);
+    default:
+      return g_variant_get_double (value);
+    }
+}
+
+static gboolean
+check_number (const InfField *field, long double number, GError **error)
+{
+  gint64 max = field->max ? field->max : G_MAXINT64;
+
+  if ((!field->min && !field->max) || (number == 0 && field->flags & INF_FIELD_NULLABLE)
+      || (number >= field->min && number <= max))
+    return TRUE;
+  if (number < field->min && max == G_MAXINT64)
+    return inf_field_reject (error, "must be at least %" G_GINT64_FORMAT, field->min);
+  return inf_field_reject (error, "must be between %" G_GINT64_FORMAT " and %" G_GINT64_FORMAT,
+                           field->min, max);
+}
+
+static gboolean
+check_length (const InfField *field, gsize length, const char *unit, GError **error)
+{
+  if (field->max && length > (guint64)field->max)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                   "must have at most %" G_GINT64_FORMAT " %s", field->max, unit);
+      return FALSE;
+    }
+  if (length >= (guint64)field->min || (length == 0 && field->flags & INF_FIELD_NULLABLE))
+    return TRUE;
+  if (field->min == 1)
+    return inf_field_reject (error, "must not be empty");
+  return inf_field_reject (error, "must have at least %" G_GINT64_FORMAT " %s", field->min, unit);
+}
+
+static gboolean
+check_text (const InfField *field, const char *text, GError **error)
+{
+  if (!field->is_valid || field->is_valid (text))
+    return TRUE;
+  g_autofree char *shown = inf_sanitize_line (text, -1, 80);
+  return inf_field_reject (error, "cannot be '%s'", shown);
+}
+
+/**
+ * inf_field_check:
+ * @value: untrusted, of the field's type
+ * @error: #INF_ERROR_INVALID, or #INF_ERROR_TOO_LARGE for too many bytes or items. The message
+ *   doesn't name the field.
+ *
+ * Returns: whether @value is within the limits of @field
+ */
+gboolean
+inf_field_check (const InfField *field, GVariant *value, GError **error)
+{
+  const char *signature = g_variant_get_type_string (value);
+
+  if (strchr ("yqiuxtd", *signature))
+    return check_number (field, get_number (value), error);
+  if (*signature == 's')
+    {
+      gsize length;
+      const char *text = g_variant_get_string (value, &length);
+
+      if (field->flags & INF_FIELD_SANITIZED || (!length && field->flags & INF_FIELD_NULLABLE))
+        return TRUE;
+      return check_length (field, length, "bytes", error) && check_text (field, text, error);
+    }
+  if (*signature != 'a')
+    return TRUE;
+  if (!check_length (field, g_variant_n_children (value), signature[1] == 'y' ? "bytes" : "items",
+                     error))
+    return FALSE;
+  g_autofree const char **items
+      = signature[1] == 's' && field->is_valid ? g_variant_get_strv (value, NULL) : NULL;
+  for (gsize i = 0; items && items[i]; i++)
+    if (!check_text (field, items[i], error))
+      return FALSE;
+  return TRUE;
+}

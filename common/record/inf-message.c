@@ -1,0 +1,110 @@
+#include "common/record/inf-message.h"
+
+#include "common/inf-error.h"
+#include "common/inf-wire.h"
+
+#include <string.h>
+
+/* A message is a record as bytes, for a link, a socket, a file or a database:
+ *
+ *   record name, NUL, GVariant type string, NUL, the GVariant (little-endian, in normal form)
+ *
+ * The name identifies the message, so a signature over one kind is not valid for another. The type
+ * string lets a receiver skip the fields that a newer sender has appended. */
+
+#define DEFAULT_MAX_SIZE_BYTES 4096
+/* The sender chooses the type string, and the time to check a value grows with its nesting. */
+#define MAX_SIGNATURE_BYTES 255
+#define MAX_DEPTH 8
+
+/**
+ * inf_message_encode:
+ * @record: as for inf_record_to_variant(); it is not validated
+ *
+ * Returns: (transfer full): the message
+ */
+GBytes *
+inf_message_encode (const InfRecordType *type, gconstpointer record)
+{
+  g_autoptr (GVariant) native = g_variant_ref_sink (inf_record_to_variant (type, record));
+  g_autoptr (GVariant) body = inf_wire_to_little_endian (native);
+  const char *signature = g_variant_get_type_string (body);
+  GByteArray *message = g_byte_array_new ();
+
+  g_byte_array_append (message, (const guint8 *)type->name, strlen (type->name) + 1);
+  g_byte_array_append (message, (const guint8 *)signature, strlen (signature) + 1);
+  g_byte_array_append (message, g_variant_get_data (body), g_variant_get_size (body));
+  return g_byte_array_free_to_bytes (message);
+}
+
+/* Returns: whether the untrusted @bytes claim to be a message of @type */
+gboolean
+inf_message_has_type (const InfRecordType *type, GBytes *bytes)
+{
+  gsize size_bytes, name_bytes = strlen (type->name) + 1;
+  gconstpointer data = g_bytes_get_data (bytes, &size_bytes);
+
+  return size_bytes > name_bytes && memcmp (data, type->name, name_bytes) == 0;
+}
+
+static gboolean
+is_shallow (const GVariantType *type, guint depth)
+{
+  if (depth > MAX_DEPTH || g_variant_type_is_maybe (type))
+    return FALSE;
+  if (g_variant_type_is_array (type))
+    return is_shallow (g_variant_type_element (type), depth + 1);
+  if (g_variant_type_is_tuple (type) || g_variant_type_is_dict_entry (type))
+    for (type = g_variant_type_first (type); type; type = g_variant_type_next (type))
+      if (!is_shallow (type, depth + 1))
+        return FALSE;
+  return TRUE;
+}
+
+static gboolean
+is_acceptable_signature (const InfRecordType *type, const char *signature)
+{
+  if (!g_variant_type_string_is_valid (signature)
+      || !g_variant_type_is_definite (G_VARIANT_TYPE (signature))
+      || !is_shallow (G_VARIANT_TYPE (signature), 0))
+    return FALSE;
+  /* A variant can hide any nesting, so only records that contain dictionaries may have one. */
+  g_autofree char *own = strchr (signature, 'v') ? inf_record_dup_signature (type) : NULL;
+  return !own || strchr (own, 'v');
+}
+
+/**
+ * inf_message_decode:
+ * @bytes: untrusted
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE, or as for inf_record_update()
+ *
+ * Returns: (transfer full) (nullable): a valid record; release it with inf_record_unref()
+ */
+gpointer
+inf_message_decode (const InfRecordType *type, GBytes *bytes, GError **error)
+{
+  gsize size_bytes;
+  const char *data = g_bytes_get_data (bytes, &size_bytes);
+  gsize max_bytes = type->max_size_bytes ? type->max_size_bytes : DEFAULT_MAX_SIZE_BYTES;
+  g_autoptr (GVariant) body = NULL;
+
+  if (size_bytes > max_bytes)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                   "%s is too large: %zu bytes, but the limit is %zu", type->name, size_bytes,
+                   max_bytes);
+      return NULL;
+    }
+  if (inf_message_has_type (type, bytes))
+    {
+      const char *signature = data + strlen (type->name) + 1, *end = data + size_bytes;
+      const char *nul = memchr (signature, '\0', MIN (end - signature, MAX_SIGNATURE_BYTES + 1));
+
+      if (nul && is_acceptable_signature (type, signature))
+        body = inf_wire_read_variant (G_VARIANT_TYPE (signature), nul + 1, end - (nul + 1));
+    }
+  if (body)
+    return inf_record_from_variant (type, body, error);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "malformed %s", type->name);
+  return NULL;
+}

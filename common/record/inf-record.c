@@ -1,0 +1,450 @@
+#include "common/record/inf-record.h"
+
+#include "common/inf-error.h"
+#include "common/inf-sanitize.h"
+
+#include <string.h>
+
+/* Converts a struct to a GVariant and back by walking its field table. Every other form of a record
+ * is derived from that GVariant. */
+
+/* An allocated record follows this header, so that inf_record_unref() needs no type argument. */
+typedef struct
+{
+  const InfRecordType *type;
+  gatomicrefcount ref_count;
+  _Alignas(16) char record[];
+} Header;
+
+static Header *
+get_header (gpointer record)
+{
+  return (Header *)((char *)record - offsetof (Header, record));
+}
+
+static gpointer
+get_member (const InfField *field, gconstpointer record)
+{
+  return (char *)record + field->offset;
+}
+
+static gboolean *
+get_presence (const InfField *field, gconstpointer record)
+{
+  return field->presence ? (gboolean *)((char *)record + field->presence - 1) : NULL;
+}
+
+static void
+clear_member (const InfField *field, gpointer member)
+{
+  if (field->type->clear)
+    field->type->clear (field, member);
+  memset (member, 0, field->size);
+}
+
+/* Sets the fields of a struct that the caller allocated to their defaults, and the rest to zero. */
+void
+inf_record_init (const InfRecordType *type, gpointer record)
+{
+  memset (record, 0, type->size);
+  for (const InfField *field = type->fields; field < type->fields + type->n_fields; field++)
+    if (field->type->init)
+      field->type->init (field, get_member (field, record));
+}
+
+/* Frees the members of @record, and sets its fields to zero. */
+void
+inf_record_clear (const InfRecordType *type, gpointer record)
+{
+  if (type->clear)
+    type->clear (record);
+  for (const InfField *field = type->fields; field < type->fields + type->n_fields; field++)
+    clear_member (field, get_member (field, record));
+}
+
+/* Returns: (transfer full): a record with default values; release it with inf_record_unref() */
+gpointer
+inf_record_new (const InfRecordType *type)
+{
+  Header *header = g_malloc (sizeof *header + type->size);
+
+  header->type = type;
+  g_atomic_ref_count_init (&header->ref_count);
+  inf_record_init (type, header->record);
+  return header->record;
+}
+
+/* @record must have been allocated by the codec. */
+gpointer
+inf_record_ref (gpointer record)
+{
+  g_atomic_ref_count_inc (&get_header (record)->ref_count);
+  return record;
+}
+
+/* @record must have been allocated by the codec, or be %NULL. */
+void
+inf_record_unref (gpointer record)
+{
+  if (!record || !g_atomic_ref_count_dec (&get_header (record)->ref_count))
+    return;
+  inf_record_clear (get_header (record)->type, record);
+  g_free (get_header (record));
+}
+
+/* Returns: (transfer full): an empty array that owns the records that are added to it */
+GPtrArray *
+inf_record_list_new (void)
+{
+  return g_ptr_array_new_with_free_func (inf_record_unref);
+}
+
+const InfField *
+inf_record_find_field (const InfRecordType *type, const char *name)
+{
+  for (guint i = 0; i < type->n_fields; i++)
+    if (g_str_equal (type->fields[i].name, name))
+      return &type->fields[i];
+  return NULL;
+}
+
+/* Returns: (transfer full): the GVariant type string of @field */
+char *
+inf_field_dup_signature (const InfField *field)
+{
+  if (field->type->signature)
+    return g_strdup (field->type->signature);
+  g_autofree char *item = inf_record_dup_signature (field->record);
+  return g_strconcat (field->type == &inf_field_record ? "" : "a", item, NULL);
+}
+
+/* Returns: (transfer full): the GVariant type string of @type */
+char *
+inf_record_dup_signature (const InfRecordType *type)
+{
+  if (type->form != INF_RECORD_TUPLE)
+    return g_strdup ("a{sv}");
+  GString *signature = g_string_new ("(");
+  for (guint i = 0; i < type->n_fields; i++)
+    {
+      g_autofree char *member = inf_field_dup_signature (&type->fields[i]);
+      g_string_append (signature, member);
+    }
+  return g_string_free (g_string_append_c (signature, ')'), FALSE);
+}
+
+/* Returns: (transfer full): the value of @field in @record; not floating */
+GVariant *
+inf_field_get (const InfField *field, gconstpointer record)
+{
+  return g_variant_take_ref (field->type->pack (field, get_member (field, record)));
+}
+
+static gboolean
+is_omitted (const InfField *field, gconstpointer record, GVariant *value)
+{
+  if (field->presence)
+    return !*get_presence (field, record);
+  if (!(field->flags & INF_FIELD_OPTIONAL))
+    return FALSE;
+
+  g_autofree gpointer member = g_malloc0 (field->size);
+  if (field->type->init)
+    field->type->init (field, member);
+  g_autoptr (GVariant) initial = g_variant_take_ref (field->type->pack (field, member));
+  clear_member (field, member);
+  return g_variant_equal (value, initial);
+}
+
+/**
+ * inf_record_to_variant:
+ * @record: may be on the stack, with borrowed members. Its strings must be UTF-8.
+ *
+ * Returns: (transfer floating): a tuple or an `a{sv}`, depending on the form of @type
+ */
+GVariant *
+inf_record_to_variant (const InfRecordType *type, gconstpointer record)
+{
+  gboolean is_tuple = type->form == INF_RECORD_TUPLE;
+  GVariantBuilder builder;
+
+  g_variant_builder_init (&builder, is_tuple ? G_VARIANT_TYPE_TUPLE : G_VARIANT_TYPE_VARDICT);
+  for (const InfField *field = type->fields; field < type->fields + type->n_fields; field++)
+    {
+      g_autoptr (GVariant) value = inf_field_get (field, record);
+
+      if (is_tuple)
+        g_variant_builder_add_value (&builder, value);
+      else if (!is_omitted (field, record, value))
+        g_variant_builder_add_value (&builder,
+                                     g_variant_new_dict_entry (g_variant_new_string (field->name),
+                                                               g_variant_new_variant (value)));
+    }
+  return g_variant_builder_end (&builder);
+}
+
+static gboolean
+check_type (GVariant *value, const char *signature, GError **error)
+{
+  return g_variant_is_of_type (value, G_VARIANT_TYPE (signature))
+         || inf_field_reject (error, "must have type %s, not %.40s", signature,
+                              g_variant_get_type_string (value));
+}
+
+/**
+ * inf_field_set:
+ * @record: owns its members; unchanged on failure
+ * @value: untrusted, of any type
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE. The message continues the field's name, as in
+ *   "must be at least 1".
+ */
+gboolean
+inf_field_set (const InfField *field, gpointer record, GVariant *value, GError **error)
+{
+  /* A nested record checks its own type, because it may have more fields than its table. */
+  const char *signature = field->type->signature             ? field->type->signature
+                          : field->type == &inf_field_record ? "*"
+                                                             : "a*";
+  gpointer member = g_alloca0 (field->size);
+
+  if (!check_type (value, signature, error) || !inf_field_check (field, value, error))
+    return FALSE;
+  if (!field->type->unpack (field, member, value, error))
+    {
+      clear_member (field, member);
+      return FALSE;
+    }
+  clear_member (field, get_member (field, record));
+  memcpy (get_member (field, record), member, field->size);
+  if (field->presence)
+    *get_presence (field, record) = TRUE;
+  return TRUE;
+}
+
+static gboolean
+read_field (const InfField *field, gpointer record, GVariant *value, GError **error)
+{
+  if (inf_field_set (field, record, value, error))
+    return TRUE;
+  g_prefix_error (error, "'%s' ", field->name);
+  return FALSE;
+}
+
+/* Members beyond the table are ignored. They come from a newer release. */
+static gboolean
+read_tuple (const InfRecordType *type, gpointer record, GVariant *tuple, GError **error)
+{
+  gsize n_members = g_variant_n_children (tuple);
+
+  for (guint i = 0; i < type->n_fields; i++)
+    {
+      const InfField *field = &type->fields[i];
+      g_autoptr (GVariant) value = i < n_members ? g_variant_get_child_value (tuple, i) : NULL;
+
+      if (value && !read_field (field, record, value, error))
+        return FALSE;
+      if (!value && !(field->flags & INF_FIELD_OPTIONAL))
+        return inf_field_reject (error, "'%s' is missing", field->name);
+    }
+  return TRUE;
+}
+
+static gboolean
+read_dictionary (const InfRecordType *type, gpointer record, GVariant *dictionary, GError **error)
+{
+  gsize n_entries = g_variant_n_children (dictionary);
+  g_autofree gboolean *is_read = g_new0 (gboolean, type->n_fields);
+
+  for (gsize i = 0; i < n_entries; i++)
+    {
+      g_autoptr (GVariant) entry = g_variant_get_child_value (dictionary, i);
+      g_autoptr (GVariant) key = g_variant_get_child_value (entry, 0);
+      g_autoptr (GVariant) box = g_variant_get_child_value (entry, 1);
+      g_autoptr (GVariant) value = g_variant_get_variant (box);
+      const InfField *field = inf_record_find_field (type, g_variant_get_string (key, NULL));
+
+      if (!field && type->form == INF_RECORD_STRICT_DICTIONARY)
+        {
+          g_autofree char *name = inf_sanitize_line (g_variant_get_string (key, NULL), -1, 80);
+          return inf_field_reject (error, "unknown key '%s'", name);
+        }
+      if (field && !read_field (field, record, value, error))
+        return FALSE;
+      if (field)
+        is_read[field - type->fields] = TRUE;
+    }
+  for (guint i = 0; i < type->n_fields; i++)
+    if (!is_read[i] && type->fields[i].flags & INF_FIELD_REQUIRED)
+      return inf_field_reject (error, "'%s' is missing", type->fields[i].name);
+  return TRUE;
+}
+
+static gboolean
+read_record (const InfRecordType *type, gpointer record, GVariant *value, GError **error)
+{
+  gboolean is_read
+      = type->form == INF_RECORD_TUPLE
+            ? check_type (value, "r", error) && read_tuple (type, record, value, error)
+            : check_type (value, "a{sv}", error) && read_dictionary (type, record, value, error);
+
+  return is_read && (!type->check || type->check (record, error));
+}
+
+/**
+ * inf_record_update:
+ * @record: owns its members; may be partly changed on failure
+ * @value: untrusted, of any type; a floating reference is consumed
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE, naming the record and the field; or the error
+ *   of the type's check function
+ *
+ * Sets the fields that @value has, and leaves the others.
+ */
+gboolean
+inf_record_update (const InfRecordType *type, gpointer record, GVariant *value, GError **error)
+{
+  g_autoptr (GVariant) owned = g_variant_ref_sink (value);
+
+  if (read_record (type, record, owned, error))
+    return TRUE;
+  g_prefix_error (error, "invalid %s: ", type->name);
+  return FALSE;
+}
+
+/**
+ * inf_record_from_variant:
+ * @value: as for inf_record_update()
+ * @error: as for inf_record_update()
+ *
+ * Returns: (transfer full) (nullable): a new record, with defaults for the fields that are missing
+ */
+gpointer
+inf_record_from_variant (const InfRecordType *type, GVariant *value, GError **error)
+{
+  gpointer record = inf_record_new (type);
+
+  if (!inf_record_update (type, record, value, error))
+    g_clear_pointer (&record, inf_record_unref);
+  return record;
+}
+
+/* Returns: whether @record would be accepted when it is decoded; see inf_record_update() */
+gboolean
+inf_record_validate (const InfRecordType *type, gconstpointer record, GError **error)
+{
+  gpointer copy = inf_record_from_variant (type, inf_record_to_variant (type, record), error);
+
+  inf_record_unref (copy);
+  return copy != NULL;
+}
+
+/* Returns: (transfer full) (nullable): a deep copy of the fields, or %NULL if @record is invalid */
+gpointer
+inf_record_copy (const InfRecordType *type, gconstpointer record)
+{
+  return inf_record_from_variant (type, inf_record_to_variant (type, record), NULL);
+}
+
+/* Returns: (transfer floating): an array of the records in @list, which may be %NULL */
+GVariant *
+inf_record_list_to_variant (const InfRecordType *type, const GPtrArray *list)
+{
+  g_autofree char *signature = inf_record_dup_signature (type);
+  guint n_items = list ? list->len : 0;
+  g_autofree GVariant **items = g_new (GVariant *, n_items);
+
+  for (guint i = 0; i < n_items; i++)
+    items[i] = inf_record_to_variant (type, list->pdata[i]);
+  return g_variant_new_array (G_VARIANT_TYPE (signature), items, n_items);
+}
+
+/**
+ * inf_record_list_from_variant:
+ * @value: as for inf_record_update()
+ * @error: as for inf_record_update()
+ *
+ * Returns: (transfer full) (nullable): the records in the array @value
+ */
+GPtrArray *
+inf_record_list_from_variant (const InfRecordType *type, GVariant *value, GError **error)
+{
+  g_autoptr (GVariant) array = g_variant_ref_sink (value);
+  g_autoptr (GPtrArray) list = inf_record_list_new ();
+
+  if (!check_type (array, "a*", error))
+    {
+      g_prefix_error (error, "a %s list ", type->name);
+      return NULL;
+    }
+  for (gsize i = 0, n_items = g_variant_n_children (array); i < n_items; i++)
+    {
+      g_autoptr (GVariant) item = g_variant_get_child_value (array, i);
+      gpointer record = inf_record_from_variant (type, item, error);
+
+      if (!record)
+        return NULL;
+      g_ptr_array_add (list, record);
+    }
+  return g_steal_pointer (&list);
+}
+
+static GVariant *
+pack_record (const InfField *field, gconstpointer member)
+{
+  return inf_record_to_variant (field->record, member);
+}
+
+static void
+init_record (const InfField *field, gpointer member)
+{
+  g_assert (field->size == field->record->size);
+  inf_record_init (field->record, member);
+}
+
+static gboolean
+unpack_record (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  init_record (field, member);
+  if (inf_record_update (field->record, member, value, error))
+    return TRUE;
+  g_prefix_error (error, "is an ");
+  return FALSE;
+}
+
+static void
+clear_record (const InfField *field, gpointer member)
+{
+  inf_record_clear (field->record, member);
+}
+
+const InfFieldType inf_field_record
+    = { NULL, pack_record, unpack_record, clear_record, init_record };
+
+static GVariant *
+pack_list (const InfField *field, gconstpointer member)
+{
+  return inf_record_list_to_variant (field->record, *(GPtrArray *const *)member);
+}
+
+static gboolean
+unpack_list (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  *(GPtrArray **)member = inf_record_list_from_variant (field->record, value, error);
+  if (*(GPtrArray **)member)
+    return TRUE;
+  g_prefix_error (error, "has an ");
+  return FALSE;
+}
+
+static void
+clear_list (const InfField *field, gpointer member)
+{
+  g_clear_pointer ((GPtrArray **)member, g_ptr_array_unref);
+}
+
+static void
+init_list (const InfField *field, gpointer member)
+{
+  *(GPtrArray **)member = inf_record_list_new ();
+}
+
+const InfFieldType inf_field_list = { NULL, pack_list, unpack_list, clear_list, init_list };
