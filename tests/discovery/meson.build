@@ -1,6 +1,7 @@
 subdir('identity')
 subdir('gossip')
 subdir('link')
+subdir('rpc')
 subdir('files')
 subdir('table')
 subdir('registry')
