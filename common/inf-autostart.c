@@ -46,16 +46,6 @@ start_clear (Start *start)
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Start, start_clear)
 
-static gboolean
-fail_errno (GError **error, const char *action, const char *path)
-{
-  int saved = errno;
-
-  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "cannot %s '%s': %s", action, path,
-               g_strerror (saved));
-  return FALSE;
-}
-
 /* Ensures that concurrent commands start only one infinityd. The others wait here and then find
  * it running. */
 static gboolean
@@ -65,11 +55,11 @@ take_lock (Start *start, gint64 deadline_us, GError **error)
 
   start->lock_fd = open (path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
   if (start->lock_fd < 0)
-    return fail_errno (error, "open", path);
+    return inf_error_set_errno (error, INF_ERROR_UNREACHABLE, "cannot open '%s'", path);
   while (flock (start->lock_fd, LOCK_EX | LOCK_NB) != 0)
     {
       if (errno != EWOULDBLOCK && errno != EINTR)
-        return fail_errno (error, "lock", path);
+        return inf_error_set_errno (error, INF_ERROR_UNREACHABLE, "cannot lock '%s'", path);
       if (g_get_monotonic_time () > deadline_us)
         {
           g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
@@ -93,12 +83,13 @@ open_log (Start *start, GError **error)
     {
       g_autofree char *older = g_strconcat (start->log_path, ".1", NULL);
       if (g_rename (start->log_path, older) != 0)
-        return fail_errno (error, "rename", start->log_path);
+        return inf_error_set_errno (error, INF_ERROR_UNREACHABLE, "cannot rename '%s'",
+                                    start->log_path);
     }
   start->log_fd
       = open (start->log_path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600);
   if (start->log_fd < 0 || fstat (start->log_fd, &info) != 0)
-    return fail_errno (error, "open", start->log_path);
+    return inf_error_set_errno (error, INF_ERROR_UNREACHABLE, "cannot open '%s'", start->log_path);
   start->log_start = info.st_size;
   return TRUE;
 }
@@ -143,7 +134,7 @@ spawn (Start *start, GError **error)
   gboolean is_spawned;
 
   if (null_fd < 0)
-    return fail_errno (error, "open", "/dev/null");
+    return inf_error_set_errno (error, INF_ERROR_UNREACHABLE, "cannot open '/dev/null'");
   is_spawned = g_spawn_async_with_pipes_and_fds (
       "/", argv, (const char *const *)env, G_SPAWN_DO_NOT_REAP_CHILD, enter_own_session, NULL,
       null_fd, start->log_fd, start->log_fd, NULL, NULL, 0, &start->pid, NULL, NULL, NULL, &reason);
@@ -304,7 +295,7 @@ inf_autostart (InfAutostartConnect connect, gpointer user_data, GError **error)
   start.state_dir = inf_paths_state_dir ();
   if (g_mkdir_with_parents (start.state_dir, 0700) != 0)
     {
-      fail_errno (error, "create", start.state_dir);
+      inf_error_set_errno (error, INF_ERROR_UNREACHABLE, "cannot create '%s'", start.state_dir);
       return NULL;
     }
   if (!take_lock (&start, deadline_us, error))

@@ -74,11 +74,7 @@ inf_damaged_file_quarantine (const char *path, const char *reason, GError **erro
   g_autofree char *wal = g_strconcat (path, WAL_SUFFIX, NULL);
   g_autofree char *moved_wal = g_strconcat (moved, WAL_SUFFIX, NULL);
   if (g_rename (path, moved) != 0 || (g_rename (wal, moved_wal) != 0 && errno != ENOENT))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot rename damaged file '%s': %s", path,
-                   g_strerror (errno));
-      return FALSE;
-    }
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot rename damaged file '%s'", path);
   g_autofree char *warning = format_warning (moved);
   g_warning ("%s; %s", reason, warning);
   return TRUE;

@@ -1,5 +1,6 @@
 #include "common/inf-error.h"
 
+#include <errno.h>
 #include <gio/gio.h>
 
 /* These names are part of the protocol. They appear in D-Bus errors and in replies from peers. */
@@ -37,6 +38,40 @@ inf_error_quark (void)
   g_dbus_error_register_error_domain ("inf-error-quark", &quark, error_entries,
                                       G_N_ELEMENTS (error_entries));
   return (GQuark)quark;
+}
+
+/**
+ * inf_error_set_from_errno:
+ * @format: what failed, such as "cannot read '%s'"
+ *
+ * Sets @error to the formatted text, a colon and the description of errno. Preserves errno.
+ */
+void
+inf_error_set_from_errno (GError **error, InfError code, const char *format, ...)
+{
+  int saved = errno;
+  va_list args;
+
+  va_start (args, format);
+  char *what = g_strdup_vprintf (format, args);
+  va_end (args);
+  g_set_error (error, INF_ERROR, code, "%s: %s", what, g_strerror (saved));
+  g_free (what);
+  errno = saved;
+}
+
+/* Returns: #INF_ERROR_NOT_FOUND if @error_number means a missing file, or else #INF_ERROR_FAILED */
+InfError
+inf_error_code_for_read (int error_number)
+{
+  return error_number == ENOENT ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED;
+}
+
+/* Returns: #INF_ERROR_TOO_LARGE if @error_number means a full disk, or else #INF_ERROR_FAILED */
+InfError
+inf_error_code_for_write (int error_number)
+{
+  return error_number == ENOSPC || error_number == EDQUOT ? INF_ERROR_TOO_LARGE : INF_ERROR_FAILED;
 }
 
 /**

@@ -55,6 +55,24 @@ typedef enum
 
 GQuark inf_error_quark (void);
 
+void inf_error_set_from_errno (GError **error, InfError code, const char *format, ...)
+    G_GNUC_PRINTF (3, 4);
+
+/* These set an #INF_ERROR and evaluate to %FALSE, for use in a return statement. They are macros so
+ * that the compiler knows the value, and doesn't warn about unset outputs on the error path. */
+#define inf_error_set(error, code, ...)                                                            \
+  G_GNUC_EXTENSION ({                                                                              \
+    g_set_error (error, INF_ERROR, code, __VA_ARGS__);                                             \
+    FALSE;                                                                                         \
+  })
+#define inf_error_set_errno(error, code, ...)                                                      \
+  G_GNUC_EXTENSION ({                                                                              \
+    inf_error_set_from_errno (error, code, __VA_ARGS__);                                           \
+    FALSE;                                                                                         \
+  })
+
+InfError inf_error_code_for_read (int error_number);
+InfError inf_error_code_for_write (int error_number);
 const char *inf_error_code_name (InfError code);
 gboolean inf_error_code_parse (const char *name, InfError *ret_code);
 

@@ -58,17 +58,6 @@ inf_sparse_hash_zeros (InfSha256 *hash, guint64 n_bytes)
 }
 
 static gboolean
-fail_with_errno (GError **error, const char *action)
-{
-  int saved = errno;
-
-  g_set_error (error, INF_ERROR,
-               saved == ENOSPC || saved == EDQUOT ? INF_ERROR_TOO_LARGE : INF_ERROR_FAILED,
-               "cannot %s the file: %s", action, g_strerror (saved));
-  return FALSE;
-}
-
-static gboolean
 write_at (int fd, const guint8 *data, gsize n_bytes, guint64 offset, GError **error)
 {
   while (n_bytes > 0)
@@ -77,7 +66,8 @@ write_at (int fd, const guint8 *data, gsize n_bytes, guint64 offset, GError **er
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
-        return fail_with_errno (error, "write");
+        return inf_error_set_errno (error, inf_error_code_for_write (errno),
+                                    "cannot write the file");
       data += n;
       offset += (guint64)n;
       n_bytes -= (gsize)n;
@@ -134,7 +124,7 @@ copy_data (int from_fd, int to_fd, guint64 offset, guint64 end, guint8 *buffer, 
     n = pread (from_fd, buffer, n_bytes, (off_t)offset);
   while (n < 0 && errno == EINTR);
   if (n < 0)
-    fail_with_errno (error, "read");
+    inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot read the file");
   else if (hash)
     inf_sha256_update (hash, buffer, (gsize)n);
   return n > 0 && to_fd >= 0 && !write_at (to_fd, buffer, (gsize)n, offset, error) ? -1 : n;
@@ -195,7 +185,7 @@ inf_sparse_copy_hashing (int from_fd, int to_fd, guint64 max_bytes, InfCopy *cop
         offset += (guint64)n;
       }
   if (to_fd >= 0 && ftruncate (to_fd, (off_t)offset) != 0)
-    return fail_with_errno (error, "write");
+    return inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot write the file");
   if (ret_size_bytes)
     *ret_size_bytes = offset;
   return TRUE;

@@ -117,7 +117,5 @@ inf_tree_remove (const char *path, GError **error)
 {
   if (remove_tree (path))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot remove '%s': %s", path,
-               g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot remove '%s'", path);
 }

@@ -126,9 +126,7 @@ back_up (const char *state_dir, const char *name, GError **error)
   if ((g_rename (path, backup) == 0 || errno == ENOENT)
       && (g_rename (wal, backup_wal) == 0 || errno == ENOENT))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot back up '%s': %s", path,
-               g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot back up '%s'", path);
 }
 
 /**

@@ -310,10 +310,7 @@ inf_identity_reclaim (InfIdentity *self, GError **error)
   if (!self->is_moved)
     return TRUE;
   if (g_unlink (moved) != 0 && errno != ENOENT)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", moved, g_strerror (errno));
-      return FALSE;
-    }
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", moved);
   self->is_moved = FALSE;
   return TRUE;
 }

@@ -258,8 +258,7 @@ main (int argc, char **argv)
   if (ok)
     {
       execv (path ? path : argv[0], arguments);
-      g_set_error (&error, INF_ERROR, INF_ERROR_FAILED, "cannot start the new version: %s",
-                   g_strerror (errno));
+      inf_error_set_errno (&error, INF_ERROR_FAILED, "cannot start the new version");
     }
   g_printerr ("infinityd: %s\n", error->message);
   gboolean is_permanent = g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS)

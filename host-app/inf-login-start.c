@@ -1,5 +1,6 @@
 #include "host-app/inf-login-start.h"
 
+#include "common/inf-error.h"
 #include "host-app/inf-host-application.h"
 
 #include <errno.h>
@@ -60,12 +61,7 @@ write_file (const char *path, GError **error)
   const char *group = G_KEY_FILE_DESKTOP_GROUP;
 
   if (g_mkdir_with_parents (dir, 0700) != 0)
-    {
-      int saved = errno;
-      g_set_error (error, G_IO_ERROR, g_io_error_from_errno (saved), "%s: %s", dir,
-                   g_strerror (saved));
-      return FALSE;
-    }
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", dir);
   g_key_file_set_string (file, group, G_KEY_FILE_DESKTOP_KEY_TYPE, "Application");
   g_key_file_set_string (file, group, G_KEY_FILE_DESKTOP_KEY_NAME, _ ("Infinity Host"));
   g_key_file_set_string (file, group, G_KEY_FILE_DESKTOP_KEY_ICON, INF_HOST_APPLICATION_ID);
@@ -86,11 +82,6 @@ inf_login_start_set (gboolean is_on, GError **error)
   if (is_on)
     return write_file (path, error);
   if (g_remove (path) != 0 && errno != ENOENT)
-    {
-      int saved = errno;
-      g_set_error (error, G_IO_ERROR, g_io_error_from_errno (saved), "%s: %s", path,
-                   g_strerror (saved));
-      return FALSE;
-    }
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
   return TRUE;
 }

@@ -102,10 +102,7 @@ follow (Attachment *attachment, int *ret_status, GError **error)
                 0 } };
 
       if (poll (fds, G_N_ELEMENTS (fds), -1) < 0 && errno != EINTR)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "poll: %s", g_strerror (errno));
-          return FALSE;
-        }
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "poll");
       if (fds[1].revents)
         forward_signals (attachment);
       if (fds[2].revents & POLLIN)
@@ -140,8 +137,7 @@ open_terminal (int *ret_master_fd, int *ret_slave_fd, GError **error)
   *ret_master_fd = master_fd;
   if (*ret_slave_fd >= 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot open a pseudoterminal: %s",
-               g_strerror (errno));
+  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open a pseudoterminal");
   if (master_fd >= 0)
     close (master_fd);
   return FALSE;

@@ -27,13 +27,6 @@
  * hold the lock for a long time while it removes a large lab. */
 #define BASE_LOCK_TIMEOUT_US (60 * G_USEC_PER_SEC)
 
-static gboolean
-fail_errno (GError **error, const char *path)
-{
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
-  return FALSE;
-}
-
 /**
  * inf_lab_dirs_base:
  *
@@ -58,7 +51,7 @@ check_base (const char *base, GError **error)
   struct stat info;
 
   if (lstat (base, &info) < 0)
-    return fail_errno (error, base);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", base);
   if (S_ISDIR (info.st_mode) && info.st_uid == getuid () && (info.st_mode & 022) == 0)
     return TRUE;
   g_set_error (
@@ -115,7 +108,7 @@ lock_base (gboolean create, GError **error)
   do
     {
       if (create && g_mkdir_with_parents (base, 0700) < 0)
-        return fail_errno (error, base) - 1;
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", base) - 1;
       if (!create && !g_file_test (base, G_FILE_TEST_EXISTS))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "'%s' does not exist", base);
@@ -134,7 +127,7 @@ lock_base (gboolean create, GError **error)
       return -1;
     }
   errno = code;
-  return fd >= 0 ? fd : fail_errno (error, base) - 1;
+  return fd >= 0 ? fd : inf_error_set_errno (error, INF_ERROR_FAILED, "%s", base) - 1;
 }
 
 /**
@@ -184,7 +177,7 @@ claim_locked (const char *lab_dir, GError **error)
   int fd;
 
   if (mkdir (lab_dir, 0700) < 0 && errno != EEXIST)
-    return fail_errno (error, lab_dir) - 1;
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", lab_dir) - 1;
   fd = try_lock (lab_dir, O_CREAT);
   if (fd < 0 && errno == EWOULDBLOCK)
     {
@@ -193,7 +186,7 @@ claim_locked (const char *lab_dir, GError **error)
       return -1;
     }
   if (fd < 0)
-    return fail_errno (error, lab_dir) - 1;
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", lab_dir) - 1;
   if (!inf_lab_dirs_remove_tree (hosts, error))
     {
       close (fd);
@@ -374,16 +367,16 @@ remove_entry (int dir_fd, const char *name, GError **error)
   if (unlinkat (dir_fd, name, 0) == 0 || errno == ENOENT)
     return TRUE;
   if (errno != EISDIR && errno != EPERM)
-    return fail_errno (error, name);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", name);
   fd = openat (dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (fd < 0 && errno == EACCES && fchmodat (dir_fd, name, 0700, 0) == 0)
     fd = openat (dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (fd < 0)
-    return fail_errno (error, name);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", name);
   fchmod (fd, 0700);
   removed = empty_dir (fd, error);
   if (removed && unlinkat (dir_fd, name, AT_REMOVEDIR) < 0)
-    removed = fail_errno (error, name);
+    removed = inf_error_set_errno (error, INF_ERROR_FAILED, "%s", name);
   return removed;
 }
 
@@ -398,7 +391,7 @@ empty_dir (int dir_fd, GError **error)
   if (!dir)
     {
       close (dir_fd);
-      return fail_errno (error, "fdopendir");
+      return inf_error_set_errno (error, INF_ERROR_FAILED, "fdopendir");
     }
   while (removed && (entry = readdir (dir)))
     if (g_strcmp0 (entry->d_name, ".") != 0 && g_strcmp0 (entry->d_name, "..") != 0)
@@ -428,5 +421,5 @@ inf_lab_dirs_empty (const char *path, GError **error)
 {
   int fd = open (path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
-  return fd < 0 ? fail_errno (error, path) : empty_dir (fd, error);
+  return fd < 0 ? inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path) : empty_dir (fd, error);
 }

@@ -73,7 +73,7 @@ inf_lab_launch (const char *name, const InfLabConfig *config, GPid *ret_pid, GEr
 
   if (socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) < 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "socketpair: %s", g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "socketpair");
       return -1;
     }
   g_ptr_array_add (argv, program);

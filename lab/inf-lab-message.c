@@ -60,9 +60,7 @@ inf_lab_message_send (int fd, GVariant *message, const int *fds, guint n_fds, GE
   while (sent < 0 && errno == EINTR);
   if (sent >= 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "cannot send a request to the lab: %s",
-               g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_UNREACHABLE, "cannot send a request to the lab");
 }
 
 static gboolean
@@ -85,10 +83,7 @@ wait_readable (int fd, int timeout_ms, GError **error)
           return FALSE;
         }
       if (errno != EINTR)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "poll: %s", g_strerror (errno));
-          return FALSE;
-        }
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "poll");
     }
 }
 
@@ -186,7 +181,7 @@ unix_socket (const char *path, struct sockaddr_un *ret_address, GError **error)
   strcpy (ret_address->sun_path, path);
   fd = socket (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
   if (fd < 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "socket: %s", g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "socket");
   return fd;
 }
 
@@ -205,8 +200,7 @@ inf_lab_message_connect (const char *path, GError **error)
     return -1;
   if (connect (fd, (struct sockaddr *)&address, sizeof address) == 0)
     return fd;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "cannot connect to '%s': %s", path,
-               g_strerror (errno));
+  inf_error_set_errno (error, INF_ERROR_UNREACHABLE, "cannot connect to '%s'", path);
   close (fd);
   return -1;
 }
@@ -231,7 +225,7 @@ inf_lab_message_listen (const char *path, GError **error)
       && g_unix_set_fd_nonblocking (fd, TRUE, error))
     return fd;
   if (error && !*error)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
   close (fd);
   return -1;
 }

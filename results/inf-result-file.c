@@ -16,16 +16,6 @@
 #define MAX_TREE_DEPTH 64
 #define MAX_SYNCED_ALONE 16
 
-static gboolean
-set_errno_error (GError **error, const char *action, const char *path)
-{
-  int saved = errno;
-
-  g_set_error (error, INF_ERROR, saved == ENOENT ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED,
-               "%s '%s': %s", action, path, g_strerror (saved));
-  return FALSE;
-}
-
 /* Opens the parent directory of @path. Creates missing directories if @make is set. */
 static int
 open_parent (int dir_fd, const char *path, gboolean make, const char **ret_base)
@@ -76,7 +66,7 @@ inf_result_file_open (int dir_fd, const char *path, GError **error)
       errno = ENOENT;
     }
   if (fd < 0)
-    set_errno_error (error, "cannot open", path);
+    inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot open '%s'", path);
   return fd;
 }
 
@@ -135,11 +125,13 @@ put_file (const InfResultManifestOutput *output, int from_fd, int parent, const 
                    output->is_executable ? 0777 : 0666);
 
   if (fd < 0)
-    return set_errno_error (error, "cannot write", output->path);
+    return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'",
+                                output->path);
   gboolean ok
       = copy_verified (from_fd, fd, output->path, output->sha256, output->size_bytes, copy, error);
   if (close (fd) != 0 && ok)
-    ok = set_errno_error (error, "cannot write", output->path);
+    ok = inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'",
+                              output->path);
   return ok;
 }
 
@@ -157,7 +149,8 @@ inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir
   int parent = open_parent (dir_fd, path, TRUE, &base);
 
   if (parent < 0)
-    return set_errno_error (error, "cannot create the parent directories of", output->path);
+    return inf_error_set_errno (error, inf_error_code_for_read (errno),
+                                "cannot create the parent directories of '%s'", output->path);
   if (is_directory)
     {
       inf_file_time_set (parent, ".", output->mtime_unix_ns);
@@ -170,12 +163,14 @@ inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir
       = output->kind == INF_LISTED_FILE
             ? put_file (output, from_fd, parent, temporary, copy, error)
             : symlinkat (output->target, parent, temporary) == 0
-                  || set_errno_error (error, "cannot create the symbolic link", output->path);
+                  || inf_error_set_errno (error, inf_error_code_for_read (errno),
+                                          "cannot create the symbolic link '%s'", output->path);
   /* Some network file systems refuse to set times, so a failure is only logged. */
   if (ok && !inf_file_time_set (parent, temporary, output->mtime_unix_ns))
     g_message ("cannot set the modification time of '%s': %s", output->path, g_strerror (errno));
   if (ok && renameat (parent, temporary, parent, base) != 0)
-    ok = set_errno_error (error, "cannot write", output->path);
+    ok = inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'",
+                              output->path);
   if (!ok)
     unlinkat (parent, temporary, 0);
   close (parent);
@@ -231,9 +226,7 @@ inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error)
     {
       if (syncfs (dir_fd) == 0)
         return TRUE;
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write the output files to disk: %s",
-                   g_strerror (errno));
-      return FALSE;
+      return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write the output files to disk");
     }
   for (guint i = 0; i < outputs->len && ok; i++)
     {
@@ -243,7 +236,9 @@ inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error)
       int fd = inf_result_file_open (dir_fd, output->path, error);
       if (fd < 0)
         return FALSE;
-      ok = fsync (fd) == 0 || set_errno_error (error, "cannot write", output->path);
+      ok = fsync (fd) == 0
+           || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'",
+                                   output->path);
       close (fd);
     }
   return ok;
@@ -279,7 +274,7 @@ inf_result_file_move (int from_fd, int to_fd, const char *path, GError **error)
                 && renameat (from, base, to, base) == 0;
 
   if (!ok)
-    set_errno_error (error, "cannot write", path);
+    inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'", path);
   if (from >= 0)
     close (from);
   if (to >= 0)
@@ -315,5 +310,5 @@ inf_result_file_remove_tree (int dir_fd, const char *name, GError **error)
 {
   if (remove_entry (dir_fd, name, 0))
     return TRUE;
-  return set_errno_error (error, "cannot remove", name);
+  return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot remove '%s'", name);
 }

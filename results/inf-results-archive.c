@@ -141,11 +141,7 @@ write_content (Archiving *archiving, int fd, const InfResultManifestOutput *outp
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot read '%s': %s", output->path,
-                       g_strerror (errno));
-          return FALSE;
-        }
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read '%s'", output->path);
       total += (guint64)n;
       if (total > output->size_bytes)
         break;
@@ -318,14 +314,6 @@ find_kind (const char *file, guint *ret_kind, GError **error)
   return FALSE;
 }
 
-static gboolean
-set_file_error (const char *file, GError **error)
-{
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write '%s': %s", file,
-               g_strerror (errno));
-  return FALSE;
-}
-
 static void
 expect (Archiving *archiving)
 {
@@ -351,15 +339,15 @@ write_file (Archiving *archiving, GBytes *json, guint kind, const char *file, GE
   gboolean ok;
 
   if (fd < 0)
-    return set_file_error (file, error);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", file);
   archiving->to_fd = fd;
   expect (archiving);
   ok = write_all (archiving, json, kind, error);
   if (ok && fsync (fd) != 0)
-    ok = set_file_error (file, error);
+    ok = inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", file);
   ok = ok && inf_copy_advance (archiving->copy, 0, error);
   if (ok && g_rename (temporary, file) != 0)
-    ok = set_file_error (file, error);
+    ok = inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", file);
   close (fd);
   if (!ok)
     g_unlink (temporary);

@@ -361,11 +361,8 @@ write_items (Export *export, GPtrArray *items, GError **error)
             : -1;
 
   if (staging_fd < 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write to '%s': %s",
-                   export->report->directory, g_strerror (errno));
-      return FALSE;
-    }
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write to '%s'",
+                                export->report->directory);
   gboolean ok
       = copy_to_staging (export, items, staging_fd, error) && back_up_inputs (export, items, error);
   G_LOCK (moving);
@@ -490,10 +487,7 @@ open_destination (Export *export, const char *to_dir, GError **error)
     }
   if (export->to_fd >= 0)
     return TRUE;
-  int saved = errno;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot use directory '%s': %s", to_dir,
-               g_strerror (saved));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot use directory '%s'", to_dir);
 }
 
 static gboolean

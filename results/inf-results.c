@@ -128,9 +128,7 @@ inf_results_prepare (InfResults *results, const char *name, GError **error)
   g_autofree char *manifest = g_build_filename (path, INF_RESULTS_MANIFEST, NULL);
   if (g_mkdir_with_parents (path, 0700) != 0)
     {
-      int saved = errno;
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", path,
-                   g_strerror (saved));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
       return NULL;
     }
   if (g_file_test (manifest, G_FILE_TEST_EXISTS))

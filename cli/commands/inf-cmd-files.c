@@ -282,8 +282,7 @@ run_send (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   if (access (path, R_OK) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot read '%s': %s", path,
-                   g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read '%s'", path);
       return INF_EXIT_FAILURE;
     }
   inf_terminal_message (

@@ -136,9 +136,8 @@ make_file (const char *path, GError **error)
       close (fd);
       return TRUE;
     }
-  g_set_error (error, INF_ERROR, errno == EEXIST ? INF_ERROR_EXISTS : INF_ERROR_FAILED,
-               "cannot create '%s': %s", path, g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, errno == EEXIST ? INF_ERROR_EXISTS : INF_ERROR_FAILED,
+                              "cannot create '%s'", path);
 }
 
 static gboolean

@@ -484,7 +484,7 @@ read_log (const char *path, guint64 offset, GError **error)
     n = -1;
   if (n < 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
       return NULL;
     }
   return g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, data, (gsize)n, 1);

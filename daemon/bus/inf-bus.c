@@ -88,7 +88,7 @@ take_lock (const char *socket_path, GError **error)
 
   if (fd < 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", lock_path, g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "%s", lock_path);
       return -1;
     }
   if (flock (fd, LOCK_EX | LOCK_NB) != 0)

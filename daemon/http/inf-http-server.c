@@ -822,8 +822,7 @@ inf_http_server_connect (InfHttpServer *server, GError **error)
 
   if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "cannot create a socket pair: %s",
-                   g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_REFUSED, "cannot create a socket pair");
       return -1;
     }
   run_in (server->context, accept_own, g_memdup2 (&(Arrival){ server, fds[0] }, sizeof (Arrival)));

@@ -123,12 +123,8 @@ write_data (InfDownload *self, const guint8 *data, guint64 n_bytes, GError **err
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
-        {
-          g_set_error (error, INF_ERROR,
-                       errno == ENOSPC || errno == EDQUOT ? INF_ERROR_TOO_LARGE : INF_ERROR_FAILED,
-                       "cannot write the downloaded file: %s", g_strerror (errno));
-          return FALSE;
-        }
+        return inf_error_set_errno (error, inf_error_code_for_write (errno),
+                                    "cannot write the downloaded file");
       data += n;
       n_bytes -= (guint64)n;
       incoming->offset += (guint64)n;
@@ -162,8 +158,7 @@ end_object (InfDownload *self, GError **error)
                  "checksum mismatch in a downloaded file of %" G_GUINT64_FORMAT " bytes",
                  expected->size_bytes);
   else if (ftruncate (incoming->fd, (off_t)incoming->offset) != 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write the downloaded file: %s",
-                 g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write the downloaded file");
   else
     {
       close (incoming->fd);
@@ -286,8 +281,7 @@ inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, InfDo
 
   if (pipe2 (fds, O_CLOEXEC) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create a pipe: %s",
-                   g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create a pipe");
       return NULL;
     }
   fcntl (fds[0], F_SETPIPE_SZ, PIPE_SIZE_BYTES);

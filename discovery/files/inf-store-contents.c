@@ -350,8 +350,7 @@ copy_verified (int from, int to, const InfObjectId *id, const char *path, InfCop
     }
   if (fsync (to) == 0)
     return inf_copy_advance (copy, 0, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
 }
 
 /**
@@ -380,12 +379,11 @@ inf_store_save (InfStore *store, const InfObjectId *id, const char *path, InfCop
   to = g_mkstemp_full (temporary, O_WRONLY | O_CLOEXEC, 0666);
   ok = to >= 0 && copy_verified (from, to, id, path, copy, error);
   if (to < 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write '%s': %s", path,
-                 g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", path);
   if (ok && !name_without_replacing (temporary, path))
     {
-      g_set_error (error, INF_ERROR, errno == EEXIST ? INF_ERROR_EXISTS : INF_ERROR_FAILED,
-                   "%s: %s", path, g_strerror (errno));
+      inf_error_set_errno (error, errno == EEXIST ? INF_ERROR_EXISTS : INF_ERROR_FAILED, "%s",
+                           path);
       ok = FALSE;
     }
   if (to >= 0)

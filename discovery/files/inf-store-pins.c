@@ -115,8 +115,7 @@ inf_store_pins_sync (InfStorePins *pins, GError **error)
   int fd = open (pins->store->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   gboolean is_synced = fd >= 0 && syncfs (fd) == 0;
   if (!is_synced)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", pins->store->dir,
-                 g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", pins->store->dir);
   if (fd >= 0)
     close (fd);
   return is_synced;

@@ -89,7 +89,7 @@ inf_store_new (const char *dir, GError **error)
 
   if (g_mkdir_with_parents (tmp_dir, 0700) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", tmp_dir, g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "%s", tmp_dir);
       return NULL;
     }
   InfStore *store = g_new0 (InfStore, 1);
@@ -210,7 +210,7 @@ inf_store_create_temporary (InfStore *store, char **ret_path, GError **error)
   int fd = open (path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
 
   if (fd < 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
   else
     *ret_path = g_steal_pointer (&path);
   return fd;
@@ -315,7 +315,7 @@ inf_store_adopt (InfStore *store, char *path, const InfObjectId *id, GBytes *lis
   if (is_stored)
     g_hash_table_add (store->verified, g_memdup2 (id, sizeof *id));
   else
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", to, g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", to);
   g_mutex_unlock (&store->lock);
   /* rename() leaves the source in place if both paths are hard links to the same file. */
   if (!is_new || !is_stored)
@@ -563,7 +563,7 @@ inf_store_add_reference (InfStore *store, const char *path, InfCopy *copy, InfOb
     is_added = hash_and_adopt (store, link, fd, -1, copy, ret_id, NULL, error);
   else
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
       inf_store_discard (store, link);
     }
   if (fd >= 0)
@@ -636,11 +636,7 @@ inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectI
   int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
   if (fd < 0)
-    {
-      g_set_error (error, INF_ERROR, errno == ENOENT ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED,
-                   "%s: %s", path, g_strerror (errno));
-      return FALSE;
-    }
+    return inf_error_set_errno (error, inf_error_code_for_read (errno), "%s", path);
   if (fstat (fd, &info) != 0 || !S_ISREG (info.st_mode))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not a regular file", path);
@@ -806,9 +802,8 @@ inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_s
     }
   if (fd >= 0)
     errno = ENOENT;
-  g_set_error (error, INF_ERROR, errno == ENOENT ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED,
-               "cannot open object %.12s…: %s", hex,
-               errno == ENOENT ? "not in the store" : g_strerror (errno));
+  g_set_error (error, INF_ERROR, inf_error_code_for_read (errno), "cannot open object %.12s…: %s",
+               hex, errno == ENOENT ? "not in the store" : g_strerror (errno));
   if (fd >= 0)
     close (fd);
   return -1;
@@ -868,6 +863,5 @@ inf_store_sync (InfStore *store, const InfObjectId *id, GError **error)
 
   if (sync_path (path, 0) && sync_path (dir, O_DIRECTORY) && sync_path (store->dir, O_DIRECTORY))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
 }

@@ -533,8 +533,7 @@ check_request (InfTransferQueue *self, const char *name, const char *to, GError 
     g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
                  "'%s' already exists; choose another destination", to);
   else if (to && access (folder, W_OK | X_OK) != 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "cannot write to '%s': %s", folder,
-                 g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_INVALID, "cannot write to '%s'", folder);
   else if (!self->links)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
                          "this node is not connected to its grid");

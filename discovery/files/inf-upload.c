@@ -219,8 +219,7 @@ inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean ob
 
   if (pipe2 (fds, O_CLOEXEC) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create a pipe: %s",
-                   g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create a pipe");
       return NULL;
     }
   fcntl (fds[1], F_SETPIPE_SZ, PIPE_SIZE_BYTES);

@@ -112,8 +112,7 @@ inf_lockout_save (const InfLockout *lockout, const char *state_dir, GError **err
     {
       if (g_unlink (path) == 0 || errno == ENOENT)
         return TRUE;
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
-      return FALSE;
+      return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
     }
   g_autofree char *text
       = g_strdup_printf ("%u %" G_GINT64_FORMAT "\n", lockout->failures, lockout->last_unix_us);

@@ -44,10 +44,7 @@ inf_secret_file_save (const char *state_dir, const char *name, GBytes *bytes, GE
   const char *data = g_bytes_get_data (bytes, &size);
 
   if (g_mkdir_with_parents (state_dir, 0700) != 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", state_dir, g_strerror (errno));
-      return FALSE;
-    }
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", state_dir);
   if (!g_file_set_contents_full (path, data, (gssize)size,
                                  G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600,
                                  &local_error))

@@ -125,7 +125,7 @@ listen_in (const char *dir, GError **error)
   ok = ok && bind (fd, (struct sockaddr *)&address, sizeof address) == 0
        && g_chmod (path, 0666) == 0 && g_chmod (dir, 0711) == 0 && listen (fd, BACKLOG) == 0;
   if (!ok)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
   if (dir_fd >= 0)
     close (dir_fd);
   if (!ok && fd >= 0)

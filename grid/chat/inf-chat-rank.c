@@ -127,7 +127,7 @@ listen_in (const char *dir, GError **error)
                 && bind (fd, (struct sockaddr *)&address, sizeof address) == 0
                 && g_chmod (path, 0666) == 0 && g_chmod (dir, 0711) == 0 && listen (fd, 1) == 0;
   if (!ok)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
   if (dir_fd >= 0)
     close (dir_fd);
   if (!ok && fd >= 0)
@@ -218,7 +218,7 @@ inf_chat_rank_new (InfJobContext *context, const guint8 job_id[INF_JOB_ID_SIZE_B
   g_autofree char *wire_dir = rank->dir ? g_build_filename (rank->dir, "wire", NULL) : NULL;
   if (!rank->dir || g_mkdir (job_dir, 0700) != 0 || g_mkdir (wire_dir, 0700) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", parent, g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "%s", parent);
       return NULL;
     }
   rank->listen_fd = listen_in (wire_dir, error);

@@ -47,8 +47,7 @@ inf_host_lease_open_log (InfHostLease *lease, GError **error)
     lease->log_fd = open (path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
   if (lease->log_fd < 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", path,
-                   g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
       return NULL;
     }
   lease->log = inf_lease_log_new ();

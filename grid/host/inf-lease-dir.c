@@ -75,8 +75,7 @@ inf_lease_dir_new (const char *path, GError **error)
 
   if (g_mkdir_with_parents (job_path, 0700) != 0 || g_mkdir_with_parents (program_dir, 0700) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", path,
-                   g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
       return NULL;
     }
   InfLeaseDir *dir = g_new0 (InfLeaseDir, 1);
@@ -151,9 +150,7 @@ place_object (InfStore *store, const InfJobObject *object, const char *path, mod
     {
       if (chmod (path, mode) == 0)
         return inf_copy_advance (copy, object->size_bytes, error);
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", path,
-                   g_strerror (errno));
-      return FALSE;
+      return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
     }
   int from = inf_store_open_object (store, &id, &size, error);
   if (from < 0)
@@ -161,8 +158,7 @@ place_object (InfStore *store, const InfJobObject *object, const char *path, mod
   int to = open (path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, mode);
   gboolean is_placed = to >= 0 && fchmod (to, mode) == 0;
   if (!is_placed)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", path,
-                 g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
   else
     is_placed = inf_sparse_copy (from, to, G_MAXUINT64, copy, NULL, NULL, error);
 
@@ -170,14 +166,6 @@ place_object (InfStore *store, const InfJobObject *object, const char *path, mod
   if (to >= 0)
     close (to);
   return is_placed;
-}
-
-static gboolean
-set_place_error (const InfListedFile *file, GError **error)
-{
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", file->path,
-               g_strerror (errno));
-  return FALSE;
 }
 
 /* Returns: (transfer full): the path on this host of the file with the job path @job_path */
@@ -227,13 +215,13 @@ place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCop
     return FALSE;
   if (g_mkdir_with_parents (file->kind == INF_LISTED_DIRECTORY ? path : parent, 0755) != 0
       || (file->kind == INF_LISTED_LINK && symlink (target, path) != 0))
-    return set_place_error (file, error);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", file->path);
   if (file->kind == INF_LISTED_FILE
       && !place_object (store, &file->object, path, file->mode | 0400, copy, error))
     return FALSE;
   /* Each path has its own inode, so files with the same content can have different times. */
   if (!inf_file_time_set (AT_FDCWD, path, file->mtime_unix_ns) || lstat (path, &info) != 0)
-    return set_place_error (file, error);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", file->path);
   const Staged staged
       = { file, inf_file_time_from_timespec (&info.st_mtim), g_steal_pointer (&target) };
   g_hash_table_insert (dir->staged, file->path, g_memdup2 (&staged, sizeof staged));
@@ -309,9 +297,7 @@ make_directory (InfLeaseDir *dir, const char *place, GError **error)
   g_hash_table_add (dir->made, g_strdup (place));
   if (g_mkdir_with_parents (path, 0755) == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", place,
-               g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", place);
 }
 
 /* Returns whether HOME is one of the links among the inputs, or is outside the job folder. */

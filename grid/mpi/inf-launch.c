@@ -241,8 +241,7 @@ open_frame (const GString *setup, GError **error)
   if (fd >= 0 && pwrite (fd, &header, sizeof header, 0) == sizeof header
       && pwrite (fd, setup->str, setup->len, sizeof header) == (gssize)setup->len)
     return fd;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot prepare the job's command: %s",
-               g_strerror (errno));
+  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot prepare the job's command");
   if (fd >= 0)
     close (fd);
   return -1;

@@ -213,11 +213,8 @@ add_streams (InfSandboxMessage *message, const int fds[3], GError **error)
       int fd = fds[i] >= 0 ? fcntl (fds[i], F_DUPFD_CLOEXEC, 3)
                            : open ("/dev/null", O_RDWR | O_CLOEXEC);
       if (fd < 0)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-                       "cannot set up standard stream %u for a command: %s", i, g_strerror (errno));
-          return FALSE;
-        }
+        return inf_error_set_errno (error, INF_ERROR_FAILED,
+                                    "cannot set up standard stream %u for a command", i);
       inf_sandbox_message_add_fd (message, fd);
     }
   return TRUE;

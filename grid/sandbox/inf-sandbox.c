@@ -412,11 +412,8 @@ spawn (InfSandbox *self, GError **error)
   int fds[2];
 
   if (socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, fds) < 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-                   "cannot create the sandbox's control socket: %s", g_strerror (errno));
-      return FALSE;
-    }
+    return inf_error_set_errno (error, INF_ERROR_FAILED,
+                                "cannot create the sandbox's control socket");
   g_subprocess_launcher_take_stdin_fd (launcher, fds[1]);
   self->supervisor = g_subprocess_launcher_spawn (launcher, error, program, NULL);
   if (!self->supervisor)

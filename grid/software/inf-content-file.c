@@ -46,8 +46,7 @@ inf_content_file_get_disk_bytes (guint64 size_bytes)
 gboolean
 inf_content_file_set_error (GError **error, int code)
 {
-  g_set_error (error, INF_ERROR,
-               code == ENOSPC || code == EDQUOT ? INF_ERROR_TOO_LARGE : INF_ERROR_FAILED,
+  g_set_error (error, INF_ERROR, inf_error_code_for_write (code),
                "cannot write to the software cache: %s", g_strerror (code));
   return FALSE;
 }

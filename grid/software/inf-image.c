@@ -394,8 +394,7 @@ inf_image_read (const char *path, const char *cache_dir, InfCopy *copy, GError *
   struct stat info;
 
   if (fd < 0 || fstat (fd, &info) != 0)
-    g_set_error_literal (error, INF_ERROR, errno == ENOENT ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED,
-                         g_strerror (errno));
+    g_set_error_literal (error, INF_ERROR, inf_error_code_for_read (errno), g_strerror (errno));
   else if (!S_ISREG (info.st_mode))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "it is not a regular file");
   else

@@ -175,12 +175,8 @@ write_all (int fd, const guint8 *data, gsize size_bytes, GError **error)
       gssize n = TEMP_FAILURE_RETRY (write (fd, data + done_bytes, size_bytes - done_bytes));
 
       if (n < 0)
-        {
-          g_set_error (error, INF_ERROR,
-                       errno == ENOSPC || errno == EDQUOT ? INF_ERROR_TOO_LARGE : INF_ERROR_FAILED,
-                       "cannot pack the job's software: %s", g_strerror (errno));
-          return FALSE;
-        }
+        return inf_error_set_errno (error, inf_error_code_for_write (errno),
+                                    "cannot pack the job's software");
       done_bytes += (gsize)n;
     }
   return TRUE;

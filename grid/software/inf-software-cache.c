@@ -125,8 +125,7 @@ inf_software_cache_new_for_system (const char *dir, const char *usr_dir, const c
   /* The files in the trees are world-readable, so this directory keeps other users out. */
   if (g_mkdir_with_parents (dir, 0700) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", dir,
-                   g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dir);
       return NULL;
     }
   InfSoftwareCache *cache = g_new0 (InfSoftwareCache, 1);

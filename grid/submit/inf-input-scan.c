@@ -44,14 +44,6 @@ inf_input_scan_free (InfInputScan *scan)
   g_free (scan);
 }
 
-static gboolean
-set_read_error (const char *source, GError **error)
-{
-  g_set_error (error, INF_ERROR, errno == ENOENT ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED,
-               "cannot read input '%s': %s", source, g_strerror (errno));
-  return FALSE;
-}
-
 static char *
 to_job_path (const Walk *walk, const char *place)
 {
@@ -122,7 +114,9 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
       || g_hash_table_contains (walk->aliases, place))
     return TRUE;
   if (lstat (source, &own) != 0)
-    return errno == ENOENT || set_read_error (source, error);
+    return errno == ENOENT
+           || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
+                                   source);
   gboolean is_link = S_ISLNK (own.st_mode);
   int stat_errno = is_link && stat (source, &info) != 0 ? errno : 0;
   if (!is_link || stat_errno != 0)
@@ -148,7 +142,8 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
     }
   errno = stat_errno;
   if (stat_errno != 0)
-    return set_read_error (source, error);
+    return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
+                                source);
   if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
     return TRUE;
   *ret_is_added = TRUE;
@@ -248,7 +243,8 @@ add_named (Walk *walk, const char *source, const char *place, GError **error)
   struct stat info;
 
   if (stat (source, &info) != 0)
-    return set_read_error (source, error);
+    return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
+                                source);
   if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,

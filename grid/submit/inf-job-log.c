@@ -95,7 +95,7 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
   if (fd < 0 || fstat (fd, &info) != 0
       || (turns_fd = open_turns (path, O_WRONLY | O_CREAT, &n_turns)) < 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
       if (fd >= 0)
         close (fd);
       return NULL;

@@ -110,10 +110,7 @@ inf_job_program_open_log (InfJobProgram *self, const char *path, GError **error)
   g_autofree char *dir = g_path_get_dirname (path);
 
   if (g_mkdir_with_parents (dir, 0700) != 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", dir, g_strerror (errno));
-      return FALSE;
-    }
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", dir);
   self->log = inf_job_log_open (path, on_line, self->notifier, error);
   if (self->log)
     inf_job_set_log_path (self->job, path);

@@ -122,8 +122,7 @@ open_file (InfJobStdin *in, GError **error)
     fd = fcntl (in->fd, F_DUPFD_CLOEXEC, 3);
   if (fd >= 0 && lseek (fd, in->begin, SEEK_SET) >= 0)
     return fd;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot read standard input: %s",
-               g_strerror (errno));
+  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read standard input");
   if (fd >= 0)
     close (fd);
   return -1;

@@ -83,11 +83,7 @@ set_up_host (Init *init, GVariant *config, GError **error)
   crashes = g_build_filename (dir, INF_LAB_CRASHES_FILE, NULL);
   init->crashes_fd = open (crashes, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (init->crashes_fd < 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", crashes,
-                   g_strerror (errno));
-      return FALSE;
-    }
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", crashes);
   address = inf_lab_names_address (index);
   if (sethostname (init->name, strlen (init->name)) < 0)
     g_warning ("sethostname: %s", g_strerror (errno));

@@ -18,7 +18,7 @@ open_socket (GError **error)
   int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
   if (fd < 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "socket: %s", g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "socket");
   return fd;
 }
 
@@ -35,8 +35,8 @@ static gboolean
 finish_change (int fd, gboolean done, const char *interface, GError **error)
 {
   if (!done)
-    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot configure interface '%s': %s",
-                 interface, g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot configure interface '%s'",
+                         interface);
   close (fd);
   return done;
 }

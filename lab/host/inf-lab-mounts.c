@@ -13,19 +13,11 @@
 static const char *const private_dirs[] = { "/tmp", "/var/tmp", "/run", "/dev/shm", INF_LAB_HOME };
 
 static gboolean
-fail_errno (GError **error, const char *what)
-{
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot mount %s: %s", what,
-               g_strerror (errno));
-  return FALSE;
-}
-
-static gboolean
 mount_tmpfs (const char *path, const char *options, GError **error)
 {
   if (mount ("tmpfs", path, "tmpfs", MS_NOSUID | MS_NODEV, options) == 0)
     return TRUE;
-  return fail_errno (error, path);
+  return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot mount %s", path);
 }
 
 static gboolean
@@ -33,7 +25,7 @@ bind (const char *from, const char *to, GError **error)
 {
   if (mount (from, to, NULL, MS_BIND | MS_REC, NULL) == 0)
     return TRUE;
-  return fail_errno (error, to);
+  return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot mount %s", to);
 }
 
 /* Bind-mounts the entries of /home into @stage. Entries that cannot be mounted, such as
@@ -76,10 +68,12 @@ mount_home (const char *host_dir, GError **error)
   copy_home_entries (stage);
   umount2 (owner, MNT_DETACH);
   if ((mkdir (owner, 0700) < 0 && errno != EEXIST) || !bind (home, owner, error))
-    return error && *error ? FALSE : fail_errno (error, owner);
+    return error && *error
+               ? FALSE
+               : inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot mount %s", owner);
   if (mount (stage, "/home", NULL, MS_MOVE, NULL) == 0)
     return TRUE;
-  return fail_errno (error, "/home");
+  return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot mount /home");
 }
 
 static gboolean
@@ -89,7 +83,7 @@ mount_run (GError **error)
     return FALSE;
   if (mkdir ("/run/lock", 01777) < 0 || mkdir ("/run/user", 0755) < 0
       || mkdir (INF_LAB_RUNTIME_DIR, 0700) < 0)
-    return fail_errno (error, "/run");
+    return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot mount /run");
   return TRUE;
 }
 
@@ -191,7 +185,7 @@ mount_share (const char *path, int fd, GError **error)
   if (stat (path, &found) == 0 && found.st_dev == wanted.st_dev && found.st_ino == wanted.st_ino)
     return TRUE;
   if (!make_mount_point (path, S_ISDIR (wanted.st_mode)))
-    return fail_errno (error, path);
+    return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot mount %s", path);
   snprintf (from, sizeof from, "/proc/self/fd/%d", fd);
   return bind (from, path, error);
 }
@@ -218,7 +212,7 @@ mount_all (const char *host_dir, const char *etc_hosts, GError **error)
   if (mount ("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0)
     {
       close (dir_fd);
-      return fail_errno (error, "/proc");
+      return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot mount /proc");
     }
   mount_sys (host_dir);
   mount_fuse (host_dir);
@@ -247,7 +241,7 @@ inf_lab_mounts_set_up (const char *host_dir, const char *etc_hosts, const char *
   gboolean mounted;
 
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
-    return fail_errno (error, "/ as private");
+    return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot mount / as private");
   for (guint i = 0; share[i]; i++)
     fds[i] = open (share[i], O_PATH | O_CLOEXEC);
   mounted = (!bare_dir || mount_bare_system (bare_dir, error))

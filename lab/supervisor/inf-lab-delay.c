@@ -85,8 +85,7 @@ open_interface (const char *name, GError **error)
       enlarge_buffer (fd, SO_SNDBUFFORCE, SO_SNDBUF);
       return fd;
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot add a delay on '%s': %s", name,
-               g_strerror (errno));
+  inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot add a delay on '%s'", name);
   if (fd >= 0)
     close (fd);
   return -1;
@@ -190,7 +189,7 @@ inf_lab_delay_start (const char *one, const char *other, double delay_ms, GError
       forward_frames (3, 4, (gint64)(delay_ms * 1e6));
     }
   if (pid < 0 && other_fd >= 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "fork: %s", g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "fork");
   if (one_fd >= 0)
     close (one_fd);
   if (other_fd >= 0)

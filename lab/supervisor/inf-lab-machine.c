@@ -46,7 +46,7 @@ make_dir (const char *parent, const char *name, mode_t mode, gboolean empty, GEr
       || chmod (path, mode) < 0)
     {
       if (error && !*error)
-        g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+        inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
       return FALSE;
     }
   return TRUE;
@@ -110,8 +110,8 @@ inf_lab_machine_spawn (InfLabMachine *machine, GError **error)
   machine->init_fd = pair[0];
   if (machine->pid > 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot create namespaces for %s: %s",
-               machine->name, g_strerror (errno));
+  inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot create namespaces for %s",
+                       machine->name);
   inf_lab_machine_mark_down (machine);
   return FALSE;
 }

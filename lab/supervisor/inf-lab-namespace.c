@@ -19,7 +19,7 @@ write_proc (const char *path, const char *text, GError **error)
   gboolean written = fd >= 0 && write (fd, text, strlen (text)) == (gssize)strlen (text);
 
   if (!written)
-    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "%s: %s", path, g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "%s", path);
   if (fd >= 0)
     close (fd);
   return written;
@@ -56,9 +56,7 @@ enter (GError **error)
     }
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot make the mounts private: %s",
-               g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot make the mounts private");
 }
 
 /**

@@ -20,8 +20,7 @@ inf_chunk_socket_open (InfSplice *ret_splice, GError **error)
 
   if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create a socket pair: %s",
-                   g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create a socket pair");
       return -1;
     }
   /* Buffer a whole chunk, so that the link stays busy while the thread hashes or waits for a

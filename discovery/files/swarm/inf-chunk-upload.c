@@ -242,7 +242,7 @@ inf_chunk_upload_accept (InfLinkIncoming *incoming, const InfChunkUploadSpec *sp
   self->file_fd = spec->partial_fd >= 0 ? fcntl (spec->partial_fd, F_DUPFD_CLOEXEC, 3) : -1;
   self->wake_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
   if (self->wake_fd < 0 || (spec->partial_fd >= 0 && self->file_fd < 0))
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot send a file: %s", g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot send a file");
   else if ((self->fd = inf_chunk_socket_open (&splice, error)) >= 0)
     thread = g_thread_try_new ("chunks out", upload_in_thread, self, error);
   if (!thread)

@@ -193,8 +193,7 @@ inf_partial_set_list (InfPartial *partial, GBytes *list, GError **error)
   if ((lseek (partial->fd, 0, SEEK_END) == 0 || ftruncate (partial->fd, 0) == 0)
       && ftruncate (partial->fd, (off_t)partial->object.size_bytes) == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", partial->path, g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", partial->path);
 }
 
 /**

@@ -76,8 +76,7 @@ inf_multicast_group_new (int family, GError **error)
   group->interfaces = g_array_new (FALSE, FALSE, sizeof (int));
   if (!open_and_bind (group))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot bind UDP port %d: %s", GROUP_PORT,
-                   g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot bind UDP port %d", GROUP_PORT);
       return NULL;
     }
   inf_multicast_group_refresh (group);

@@ -181,11 +181,8 @@ inf_cgroup_enter (InfCgroup *cgroup, GError **error)
 {
   for (guint i = 0; i < G_N_ELEMENTS (cgroup->dirs); i++)
     if (cgroup->dirs[i] && !write_value (cgroup->dirs[i], "cgroup.procs", "0"))
-      {
-        g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot enter control group '%s': %s",
-                     cgroup->dirs[i], g_strerror (errno));
-        return FALSE;
-      }
+      return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot enter control group '%s'",
+                                  cgroup->dirs[i]);
   return TRUE;
 }
 

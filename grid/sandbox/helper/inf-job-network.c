@@ -44,14 +44,6 @@
  * backlog does not reply, and the kernel then gives up after 1 + 2 + 4 s. */
 #define SYN_RETRIES 2
 
-static gboolean
-fail_with_errno (GError **error, const char *message_prefix)
-{
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", message_prefix,
-               g_strerror (errno));
-  return FALSE;
-}
-
 /* Opens a raw socket that receives SYNs from the job. AF_PACKET is avoided, because closing such
  * a socket waits about 10 ms for RCU at the end of every job. */
 static int
@@ -72,7 +64,7 @@ open_packet_socket (GError **error)
   if (fd >= 0 && setsockopt (fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0
       && setsockopt (fd, IPPROTO_IP, IP_HDRINCL, &one, sizeof one) == 0)
     return fd;
-  fail_with_errno (error, "cannot open a raw socket");
+  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open a raw socket");
   if (fd >= 0)
     close (fd);
   return -1;
@@ -119,7 +111,7 @@ request_socket (InfJobNetwork *network, GError **error)
   if (made >= 0)
     return made;
   errno = -made;
-  fail_with_errno (error, "cannot create a socket");
+  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create a socket");
   return -1;
 }
 
@@ -129,7 +121,7 @@ start_making_sockets (InfJobNetwork *network, GError **error)
   int fds[2];
 
   if (socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0)
-    return fail_with_errno (error, "cannot create a socket pair");
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create a socket pair");
   GThread *thread = g_thread_try_new ("sockets", make_sockets, GINT_TO_POINTER (fds[1]), error);
   if (!thread)
     return FALSE;
@@ -178,7 +170,7 @@ set_up_outside (InfJobNetwork *network, int inside_fd, GError **error)
 /**
  * inf_job_network_set_up:
  * @network: (out): must stay valid until the process exits
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Creates the job network in this thread's network namespace, which must be new. The process must
  * not have other threads yet.
@@ -194,10 +186,10 @@ inf_job_network_set_up (InfJobNetwork *network, guint own_index, GError **error)
   if (!netlink || !inf_netlink_set_up (netlink, "lo", error))
     ok = FALSE;
   else if (inside_fd < 0 || unshare (CLONE_NEWNET) < 0)
-    fail_with_errno (error, "cannot switch network namespace");
+    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot switch network namespace");
   else if (set_up_outside (network, inside_fd, error))
     ok = setns (inside_fd, CLONE_NEWNET) == 0
-         || fail_with_errno (error, "cannot switch network namespace");
+         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot switch network namespace");
   if (inside_fd >= 0)
     close (inside_fd);
   if (ok)
@@ -255,7 +247,7 @@ inf_job_network_refuse (InfJobNetwork *network, const InfTcpSyn *syn)
  * inf_job_network_connect:
  * @src_index: the number of the job's sandbox whose address is used as the source
  * @dst_port: a local port on which a process is listening or waiting in connect()
- * @error: #INF_ERROR_INVALID if @src_index is not another sandbox's number, or a G_IO_ERROR
+ * @error: #INF_ERROR_INVALID if @src_index is not another sandbox's number, or #INF_ERROR_FAILED
  *
  * Starts a connection into the sandbox. The socket becomes writable within 7 s; then call
  * inf_job_network_connected().
@@ -284,7 +276,8 @@ inf_job_network_connect (InfJobNetwork *network, guint src_index, guint src_port
   if (bind (fd, (const struct sockaddr *)&from, sizeof from) == 0
       && (connect (fd, (const struct sockaddr *)&to, sizeof to) == 0 || errno == EINPROGRESS))
     return fd;
-  fail_with_errno (error, "cannot connect to the job's port");
+  inf_error_set_errno (error, errno == ECONNREFUSED ? INF_ERROR_REFUSED : INF_ERROR_FAILED,
+                       "cannot connect to the job's port");
   close (fd);
   return -1;
 }
@@ -292,7 +285,7 @@ inf_job_network_connect (InfJobNetwork *network, guint src_index, guint src_port
 /**
  * inf_job_network_connected:
  * @fd: a socket from inf_job_network_connect() that is writable or has an error
- * @error: a G_IO_ERROR; %G_IO_ERROR_CONNECTION_REFUSED if no process is listening or waiting
+ * @error: %INF_ERROR_REFUSED if no process is listening or waiting
  *
  * Returns: whether the connection succeeded
  */
@@ -303,5 +296,6 @@ inf_job_network_connected (int fd, GError **error)
 
   if (getsockopt (fd, SOL_SOCKET, SO_ERROR, &errno, &length) == 0 && errno == 0)
     return TRUE;
-  return fail_with_errno (error, "cannot connect to the job's port");
+  return inf_error_set_errno (error, errno == ECONNREFUSED ? INF_ERROR_REFUSED : INF_ERROR_FAILED,
+                              "cannot connect to the job's port");
 }

@@ -50,10 +50,7 @@ inf_lease_uid_take (InfLeaseUid *ret_lease, GError **error)
   guint first = (guint)getpid () % n;
 
   if (mkdir (LOCK_DIR, 0700) < 0 && errno != EEXIST)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, LOCK_DIR ": %s", g_strerror (errno));
-      return FALSE;
-    }
+    return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, LOCK_DIR "");
   for (guint i = 0; i < n; i++)
     {
       uid_t uid = FIRST_UID + (first + i) % n;
@@ -88,7 +85,7 @@ inf_lease_uid_release (InfLeaseUid *lease)
 
 /**
  * inf_lease_uid_drop:
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Switches permanently to the uid reserved for the job, dropping all capabilities and supplementary
  * groups.
@@ -102,9 +99,7 @@ inf_lease_uid_drop (const InfLeaseUid *lease, GError **error)
   if (setgroups (0, NULL) == 0 && setresgid (uid, uid, uid) == 0 && setresuid (uid, uid, uid) == 0
       && prctl (PR_SET_DUMPABLE, 1, 0, 0, 0) == 0)
     return TRUE;
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "cannot switch to user %u: %s",
-               uid, g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot switch to user %u", uid);
 }
 
 /* Changes the ownership of everything below @dir_fd, and closes @dir_fd. This uses descriptors
@@ -144,7 +139,7 @@ chown_below (int dir_fd, uid_t uid, gid_t gid, guint depth)
 
 /**
  * inf_lease_uid_chown_tree:
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Changes the ownership of @dir recursively, without following symbolic links.
  */
@@ -166,7 +161,7 @@ inf_lease_uid_chown_tree (const char *dir, uid_t uid, gid_t gid, GError **error)
       if (fd >= 0)
         close (fd);
     }
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (code),
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
                "cannot change the ownership of '%s' to user %u: %s", dir, uid, g_strerror (code));
   return FALSE;
 }

@@ -1,5 +1,6 @@
 #include "grid/sandbox/helper/inf-mount-tree.h"
 
+#include "common/inf-error.h"
 #include "grid/sandbox/helper/inf-path-fd.h"
 
 #include <errno.h>
@@ -144,12 +145,12 @@ inf_mount_tree_find_writable (InfMountTree *tree, const char *path)
 }
 
 static gboolean
-fail_with_errno (const Node *node, GError **error)
+fail_to_mount (const Node *node, GError **error)
 {
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "cannot mount '%s': %s",
-               node->path,
-               errno == E2BIG ? "the directory has too many entries" : g_strerror (errno));
-  return FALSE;
+  if (errno == E2BIG)
+    return inf_error_set (error, INF_ERROR_FAILED,
+                          "cannot mount '%s': the directory has too many entries", node->path);
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount '%s'", node->path);
 }
 
 /* Returns the type of the mount point that @node needs. */
@@ -259,11 +260,11 @@ split (InfMountTree *self, InfPathFd dir_fd, InfPathFd source_fd, const Node *no
                       : inf_path_fd_list (source_fd, MAX_SPLIT_ENTRIES - self->n_split_entries);
 
   if (!names)
-    return fail_with_errno (node, error);
+    return fail_to_mount (node, error);
   self->n_split_entries += g_strv_length (names);
   for (char **name = names; *name; name++)
     if (!g_hash_table_contains (node->children, *name) && !copy_entry (&parent, *name))
-      return fail_with_errno (node, error);
+      return fail_to_mount (node, error);
   return place_children (self, &parent, node, error);
 }
 
@@ -275,12 +276,12 @@ split_on_new_tmpfs (InfMountTree *self, InfPathFd point_fd, InfPathFd source_fd,
   g_auto (InfPathFd) fd = mount_tmpfs (point_fd);
 
   if (fd < 0)
-    return fail_with_errno (node, error);
+    return fail_to_mount (node, error);
   if (!split (self, fd, source_fd, node, error))
     return FALSE;
   /* A job could otherwise fill memory by writing there. */
   return mount_setattr (fd, "", AT_EMPTY_PATH, &read_only, sizeof read_only) == 0
-         || fail_with_errno (node, error);
+         || fail_to_mount (node, error);
 }
 
 /* Shows @source_fd, which is -1 for an empty directory, and the children of @node at @point_fd. */
@@ -296,7 +297,7 @@ place_source (InfMountTree *self, const Parent *parent, InfPathFd point_fd, InfP
                : split_on_new_tmpfs (self, point_fd, source_fd, node, error);
   g_auto (InfPathFd) fd = bind_mount (source_fd, node->access, point_fd);
   if (fd < 0)
-    return fail_with_errno (node, error);
+    return fail_to_mount (node, error);
   const Parent mounted = { is_writable ? PARENT_WRITABLE : PARENT_READ_ONLY, fd, -1 };
   return place_children (self, &mounted, node, error);
 }
@@ -309,11 +310,11 @@ place_node (InfMountTree *self, const Parent *parent, const char *name, const No
   mode_t type = get_needed_type (node);
 
   if (point_fd < 0)
-    return fail_with_errno (node, error);
+    return fail_to_mount (node, error);
   if (inf_path_fd_get_type (point_fd) != type
       || (type != S_IFDIR && g_hash_table_size (node->children) > 0))
     {
-      g_set_error (error, G_IO_ERROR, G_IO_ERROR_EXISTS,
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
                    "cannot mount '%s': a file of another type is at that path", node->path);
       return FALSE;
     }
@@ -335,7 +336,7 @@ place_node (InfMountTree *self, const Parent *parent, const char *name, const No
 /**
  * inf_mount_tree_mount:
  * @target: a trusted path of a directory
- * @error: a G_IO_ERROR that names the path in the tree
+ * @error: names the path in the tree
  *
  * Mounts the tree, nosuid and nodev. Needs CAP_SYS_ADMIN. After a failure, some mounts remain.
  */
@@ -345,6 +346,6 @@ inf_mount_tree_mount (InfMountTree *tree, const char *target, GError **error)
   g_auto (InfPathFd) fd = open (target, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
   if (fd < 0)
-    return fail_with_errno (tree->root, error);
+    return fail_to_mount (tree->root, error);
   return split_on_new_tmpfs (tree, fd, tree->root->fd, tree->root, error);
 }

@@ -1,5 +1,7 @@
 #include "grid/sandbox/helper/inf-namespaces.h"
 
+#include "common/inf-error.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
@@ -12,14 +14,6 @@
 #define JOB_UID 1000
 
 static gboolean
-fail_with_errno (GError **error, const char *message_prefix)
-{
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", message_prefix,
-               g_strerror (errno));
-  return FALSE;
-}
-
-static gboolean
 write_map (const char *path, guint inside, guint outside, GError **error)
 {
   g_autofree char *text = g_strdup_printf ("%u %u 1", inside, outside);
@@ -27,7 +21,7 @@ write_map (const char *path, guint inside, guint outside, GError **error)
   gboolean ok = fd >= 0 && write (fd, text, strlen (text)) > 0;
 
   if (!ok)
-    fail_with_errno (error, path);
+    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
   if (fd >= 0)
     close (fd);
   return ok;
@@ -35,7 +29,7 @@ write_map (const char *path, guint inside, guint outside, GError **error)
 
 /**
  * inf_namespaces_enter:
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Enters new user, mount, network, PID and IPC namespaces, without needing privileges. The caller
  * becomes uid 1000 and has all capabilities until it drops them. Only its children are in the new
@@ -50,11 +44,11 @@ inf_namespaces_enter (GError **error)
   int fd;
 
   if (unshare (CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWPID | CLONE_NEWIPC) < 0)
-    return fail_with_errno (error, "cannot create namespaces");
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create namespaces");
   fd = open ("/proc/self/setgroups", O_WRONLY | O_CLOEXEC);
   ok = fd >= 0 && write (fd, "deny", 4) == 4;
   if (!ok)
-    fail_with_errno (error, "/proc/self/setgroups");
+    inf_error_set_errno (error, INF_ERROR_FAILED, "/proc/self/setgroups");
   if (fd >= 0)
     close (fd);
   return ok && write_map ("/proc/self/uid_map", JOB_UID, uid, error)
@@ -64,7 +58,7 @@ inf_namespaces_enter (GError **error)
 /**
  * inf_namespaces_drop_capabilities:
  * @retained: a mask of the capabilities to retain, among the first 32
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Drops all other capabilities of the calling thread and its future children, and sets
  * no_new_privs.
@@ -78,5 +72,5 @@ inf_namespaces_drop_capabilities (guint32 retained, GError **error)
 
   if (prctl (PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && syscall (SYS_capset, &header, left) == 0)
     return TRUE;
-  return fail_with_errno (error, "cannot drop capabilities");
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot drop capabilities");
 }

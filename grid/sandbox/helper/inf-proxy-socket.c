@@ -1,5 +1,6 @@
 #include "grid/sandbox/helper/inf-proxy-socket.h"
 
+#include "common/inf-error.h"
 #include "grid/sandbox/helper/inf-netlink.h"
 #include "grid/sandbox/inf-sandbox-config.h"
 
@@ -14,7 +15,7 @@
 
 /**
  * inf_proxy_socket_new:
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Adds %INF_SANDBOX_PROXY_ADDRESS to the job's network namespace, which this thread must be in, and
  * listens there. infinityd serves the proxy on this socket.
@@ -37,8 +38,7 @@ inf_proxy_socket_new (GError **error)
   if (fd >= 0 && bind (fd, (const struct sockaddr *)&address, sizeof address) == 0
       && listen (fd, BACKLOG) == 0)
     return fd;
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno),
-               "cannot create the proxy socket: %s", g_strerror (errno));
+  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create the proxy socket");
   if (fd >= 0)
     close (fd);
   return -1;

@@ -130,16 +130,14 @@ start_bubblewrap (InfSandboxConfig *config, InfSandboxRoot *root, char **argv, c
   int seccomp_fd = open (INF_STAGING_SECCOMP, O_RDONLY | O_CLOEXEC);
   if (seccomp_fd < 0)
     {
-      g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno),
-                   "cannot open the seccomp filter: %s", g_strerror (errno));
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open the seccomp filter");
       return -1;
     }
   pid_t pid = fork ();
   if (pid == 0)
     run_child (config, root, argv, fds, seccomp_fd);
   if (pid < 0)
-    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "cannot start a command: %s",
-                 g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot start a command");
   close (seccomp_fd);
   return pid;
 }
@@ -158,7 +156,7 @@ check_request (const char *const *argv, const char *cwd, GError **error)
  * inf_sandbox_command_start:
  * @request: the body of an EXEC message
  * @fds: (array fixed-size=3): stdin, stdout and stderr; all must be open
- * @error: #INF_ERROR_INVALID or a G_IO_ERROR
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_FAILED
  *
  * Returns: the pid of the bubblewrap process that runs the command, or -1 on failure
  */
@@ -181,7 +179,7 @@ inf_sandbox_command_start (InfSandboxConfig *config, InfSandboxRoot *root, GVari
 /**
  * inf_sandbox_command_start_folder:
  * @fd: (transfer full): the mounted FUSE device, or the listening socket on the first host
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Starts `infinity-folder`, the shared folder's client or server. Call this before any other
  * command, while the job's input files are still unchanged.

@@ -190,7 +190,7 @@ handle_refuse (Helper *helper, GVariant *body)
 static void
 reply_to_connect (Helper *helper, guint id, int fd, const GError *error)
 {
-  gboolean is_refused = g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CONNECTION_REFUSED);
+  gboolean is_refused = inf_error_is_refused (error);
 
   send_fd (helper, INF_SANDBOX_CONNECTED,
            g_variant_new ("(ubs)", id, is_refused, error ? error->message : ""), fd);
@@ -548,9 +548,7 @@ mount_proc (GError **error)
 {
   if (mount ("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) == 0)
     return TRUE;
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "cannot mount /proc: %s",
-               g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount /proc");
 }
 
 static gboolean
@@ -568,8 +566,7 @@ watch_everything (Helper *helper, GError **error)
        && watch_fd (helper, helper->children_fd, CHILDREN, EPOLLIN)
        && watch_fd (helper, helper->network.packet_fd, NETWORK, EPOLLIN);
   if (!ok)
-    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno),
-                 "cannot set up the event loop: %s", g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot set up the event loop");
   return ok;
 }
 

@@ -1,5 +1,6 @@
 #include "grid/sandbox/helper/inf-sandbox-root.h"
 
+#include "common/inf-error.h"
 #include "grid/sandbox/helper/inf-mount-tree.h"
 #include "grid/sandbox/helper/inf-path-fd.h"
 #include "grid/sandbox/helper/inf-shared-paths.h"
@@ -34,14 +35,6 @@ static const char *const sys_paths[] = { "/sys/devices/system", "/sys/kernel/mm"
 
 static const char *const etc_names[] = { "passwd", "group", "nsswitch.conf", "hosts" };
 
-static gboolean
-fail_with_errno (GError **error, const char *message_prefix)
-{
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", message_prefix,
-               g_strerror (errno));
-  return FALSE;
-}
-
 /* @from is a trusted path. */
 static gboolean
 add_path (InfMountTree *tree, const char *from, const char *to, InfMountAccess access,
@@ -50,7 +43,7 @@ add_path (InfMountTree *tree, const char *from, const char *to, InfMountAccess a
   InfPathFd fd = open (from, O_PATH | O_CLOEXEC);
 
   if (fd < 0)
-    return fail_with_errno (error, from);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", from);
   inf_mount_tree_add (tree, to, access, fd);
   return TRUE;
 }
@@ -100,7 +93,7 @@ assemble (InfSandboxConfig *config, GError **error)
   InfPathFd base_fd = inf_path_fd_open (system_fd, "/");
 
   if (base_fd < 0)
-    return fail_with_errno (error, "cannot open the software environment");
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open the software environment");
   g_autoptr (InfMountTree) tree = inf_mount_tree_new (base_fd);
   for (guint i = 0; i < G_N_ELEMENTS (reserved_dirs); i++)
     inf_mount_tree_add (tree, reserved_dirs[i], INF_MOUNT_READ_ONLY, -1);
@@ -132,7 +125,7 @@ assemble_on_demand (InfSandboxRoot *self, InfSandboxConfig *config, int fd)
 
 /**
  * inf_sandbox_root_new:
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Assembles the root, or prepares to. Needs CAP_SYS_ADMIN, and the shared folder must be mounted.
  *
@@ -148,7 +141,7 @@ inf_sandbox_root_new (InfSandboxConfig *config, GError **error)
 
   if (self == MAP_FAILED)
     {
-      fail_with_errno (error, "cannot allocate memory");
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot allocate memory");
       return NULL;
     }
   *self = (InfSandboxRoot){ -1, FALSE, "the process that mounts the job's folder was killed" };
@@ -161,7 +154,8 @@ inf_sandbox_root_new (InfSandboxConfig *config, GError **error)
     }
   if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) < 0 || (pid = fork ()) < 0)
     {
-      fail_with_errno (error, "cannot start the process that mounts the job's folder");
+      inf_error_set_errno (error, INF_ERROR_FAILED,
+                           "cannot start the process that mounts the job's folder");
       return NULL;
     }
   if (pid == 0)
@@ -173,7 +167,7 @@ inf_sandbox_root_new (InfSandboxConfig *config, GError **error)
 
 /**
  * inf_sandbox_root_wait:
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Blocks until the root is complete, which can take as long as any access to the shared folder.
  * Call it in a command's own process, never in the helper.
@@ -187,6 +181,6 @@ inf_sandbox_root_wait (InfSandboxRoot *root, GError **error)
     while (recv (root->child_fd, &byte, 1, 0) < 0 && errno == EINTR)
       ;
   if (!root->is_ready)
-    g_set_error_literal (error, G_IO_ERROR, G_IO_ERROR_FAILED, root->problem);
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, root->problem);
   return root->is_ready;
 }

@@ -1,5 +1,6 @@
 #include "grid/sandbox/helper/inf-shared-paths.h"
 
+#include "common/inf-error.h"
 #include "common/inf-job-folder.h"
 #include "grid/folder/inf-placeholder.h"
 #include "grid/sandbox/helper/inf-path-fd.h"
@@ -86,8 +87,8 @@ resolve_links (InfPathFd system_fd, const char *path)
 static gboolean
 fail_to_share (const char *path, const char *reason, GError **error)
 {
-  g_set_error (error, G_IO_ERROR, G_IO_ERROR_FAILED, "cannot put the job's folder at '%s': %s",
-               path, reason);
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot put the job's folder at '%s': %s", path,
+               reason);
   return FALSE;
 }
 
@@ -168,7 +169,7 @@ is_software_file (InfPathFd system_fd, InfPathFd folder_fd, const Mount *mount)
  * @tree: already has the job's scratch directories
  * @system_fd: the job's software
  * @folder_fd: the job's folder, which mirrors the root directory
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Adds the shared paths to @tree, and the software mounts that a writable directory would cover.
  * Shared paths that the folder lacks are created as directories.

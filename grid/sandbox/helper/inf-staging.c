@@ -50,8 +50,7 @@ open_source (const char *path, GError **error)
   int fd = open (path, O_PATH | O_CLOEXEC);
 
   if (fd < 0)
-    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "cannot open '%s': %s", path,
-                 g_strerror (errno));
+    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open '%s'", path);
   return fd;
 }
 
@@ -93,35 +92,27 @@ open_sources (Sources *staging, GError **error)
 }
 
 static gboolean
-fail_with_errno (GError **error, const char *message_prefix, const char *path)
-{
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s '%s': %s", message_prefix,
-               path, g_strerror (errno));
-  return FALSE;
-}
-
-static gboolean
 mount_one (int fd, const char *target, GError **error)
 {
   g_autofree char *source = g_strdup_printf ("/proc/self/fd/%d", fd);
   struct stat info;
 
   if (fstat (fd, &info) < 0)
-    return fail_with_errno (error, "cannot stat", target);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot stat '%s'", target);
   if (S_ISDIR (info.st_mode))
     {
       if (mkdir (target, 0755) < 0)
-        return fail_with_errno (error, "cannot create", target);
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", target);
     }
   else
     {
       int made = open (target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
       if (made < 0)
-        return fail_with_errno (error, "cannot create", target);
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", target);
       close (made);
     }
   if (mount (source, target, NULL, MS_BIND | MS_REC, NULL) < 0)
-    return fail_with_errno (error, "cannot bind", target);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot bind '%s'", target);
   return TRUE;
 }
 
@@ -131,7 +122,7 @@ write_text (const char *path, const char *text, GError **error)
   if (!g_file_set_contents_full (path, text, -1, G_FILE_SET_CONTENTS_NONE, 0644, error))
     return FALSE;
   if (g_str_has_prefix (text, "#!") && chmod (path, 0755) < 0)
-    return fail_with_errno (error, "cannot set the mode of", path);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot set the mode of '%s'", path);
   return TRUE;
 }
 
@@ -164,7 +155,8 @@ write_files (Sources *staging, GError **error)
   g_autofree char *passwd = g_strdup_printf ("job:x:1000:1000:job:%s:/bin/bash\n", home);
 
   if (mkdir (INF_STAGING_DIR "/etc", 0755) < 0)
-    return fail_with_errno (error, "cannot create", INF_STAGING_DIR "/etc");
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'",
+                                INF_STAGING_DIR "/etc");
   return write_text (INF_STAGING_DIR "/etc/passwd", passwd, error)
          && write_text (INF_STAGING_DIR "/etc/group", "job:x:1000:\n", error)
          && write_text (INF_STAGING_DIR "/etc/nsswitch.conf",
@@ -179,7 +171,7 @@ write_filter (gboolean memory_is_accounted, GError **error)
   int fd = open (INF_STAGING_SECCOMP, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 
   if (fd < 0)
-    return fail_with_errno (error, "cannot create", INF_STAGING_SECCOMP);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", INF_STAGING_SECCOMP);
   gboolean written = inf_seccomp_write (fd, memory_is_accounted, error);
   close (fd);
   return written;
@@ -204,7 +196,7 @@ bind_sources (Sources *staging, GError **error)
     return FALSE;
   for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
     if (mkdir (dirs[i], 0755) < 0 && errno != EEXIST)
-      return fail_with_errno (error, "cannot create", dirs[i]);
+      return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dirs[i]);
   for (guint i = 4; i < staging->fds->len; i++)
     {
       g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i - 4);
@@ -226,7 +218,7 @@ mount_scratch (const InfSandboxLimits *limits, GError **error)
   for (guint i = 0; i < G_N_ELEMENTS (scratch_dirs); i++)
     if (mkdir (scratch_dirs[i], 0755) < 0
         || mount ("scratch", scratch_dirs[i], "tmpfs", MS_NOSUID | MS_NODEV, options) < 0)
-      return fail_with_errno (error, "cannot mount", scratch_dirs[i]);
+      return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount '%s'", scratch_dirs[i]);
   return TRUE;
 }
 
@@ -252,7 +244,7 @@ inf_staging_count_scratch_bytes (void)
 /**
  * inf_staging_mount:
  * @memory_is_accounted: whether a cgroup accounts for the job's memory
- * @error: a G_IO_ERROR that names the path
+ * @error: names the path
  *
  * Populates %INF_STAGING_DIR. The calling thread must have its own mount namespace, which this
  * function makes private.
@@ -265,11 +257,12 @@ inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GErro
 
   g_array_set_clear_func (fds, close_source);
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
-    return fail_with_errno (error, "cannot stop mount propagation for", "/");
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot stop mount propagation for '%s'",
+                                "/");
   if (!open_sources (&staging, error))
     return FALSE;
   if (mount ("staging", INF_STAGING_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=4m") < 0)
-    return fail_with_errno (error, "cannot mount", INF_STAGING_DIR);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount '%s'", INF_STAGING_DIR);
   return bind_sources (&staging, error) && write_files (&staging, error)
          && mount_scratch (&config->limits, error) && write_filter (memory_is_accounted, error);
 }

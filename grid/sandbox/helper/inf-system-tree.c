@@ -1,5 +1,6 @@
 #include "grid/sandbox/helper/inf-system-tree.h"
 
+#include "common/inf-error.h"
 #include "grid/sandbox/helper/inf-mount-tree.h"
 #include "grid/sandbox/helper/inf-path-fd.h"
 #include "grid/sandbox/helper/inf-staging.h"
@@ -117,7 +118,7 @@ hide_module_dirs (InfMountTree *tree, InfPathFd layer_fd, gboolean overlays_usr)
 /**
  * inf_system_tree_overlay_usr:
  * @layer_usr_fd: a directory
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Mounts the union of @layer_usr_fd and the host's /usr on @target, read-only.
  */
@@ -129,9 +130,7 @@ inf_system_tree_overlay_usr (int layer_usr_fd, const char *target, GError **erro
 
   if (mount ("software", target, "overlay", MS_RDONLY | MS_NOSUID | MS_NODEV, options) == 0)
     return TRUE;
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno),
-               "cannot mount an overlay on /usr: %s", g_strerror (errno));
-  return FALSE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount an overlay on /usr");
 }
 
 static gboolean
@@ -141,7 +140,7 @@ add_usr (InfMountTree *tree, InfPathFd layer_fd, gboolean overlays_usr, GError *
 
   if (overlays_usr && inf_path_fd_get_type (usr_fd) != S_IFDIR)
     {
-      g_set_error_literal (error, G_IO_ERROR, G_IO_ERROR_NOT_DIRECTORY,
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
                            "the software environment's /usr is not a directory");
       return FALSE;
     }
@@ -160,7 +159,7 @@ add_usr (InfMountTree *tree, InfPathFd layer_fd, gboolean overlays_usr, GError *
 
 /**
  * inf_system_tree_mount:
- * @error: a G_IO_ERROR
+ * @error: #INF_ERROR_FAILED
  *
  * Makes the job's software available at %INF_STAGING_SYSTEM. Needs CAP_SYS_ADMIN.
  */

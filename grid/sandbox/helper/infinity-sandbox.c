@@ -59,14 +59,6 @@ report_failure (int control_fd, const char *reason)
 }
 
 static gboolean
-fail_with_errno (GError **error, const char *message_prefix)
-{
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", message_prefix,
-               g_strerror (errno));
-  return FALSE;
-}
-
-static gboolean
 isolate (Supervisor *supervisor, GError **error)
 {
   gboolean accounted = inf_cgroup_limits_memory (supervisor->cgroup);
@@ -78,7 +70,7 @@ isolate (Supervisor *supervisor, GError **error)
   /* Mount before changing the uid, while the job directory is still accessible. The mount
    * namespace that inf_namespaces_enter() creates afterwards inherits the mounts. */
   if (unshare (CLONE_NEWNS) < 0)
-    return fail_with_errno (error, "cannot create a mount namespace");
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create a mount namespace");
   return inf_staging_mount (supervisor->config, accounted, error)
          && inf_lease_uid_drop (&supervisor->lease_uid, error) && inf_namespaces_enter (error);
 }
@@ -171,7 +163,7 @@ take_user (Supervisor *supervisor, GError **error)
   if (!supervisor->drops_user)
     return TRUE;
   if (stat (supervisor->config->job_dir, &info) < 0)
-    return fail_with_errno (error, supervisor->config->job_dir);
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", supervisor->config->job_dir);
   supervisor->owner_uid = info.st_uid;
   supervisor->owner_gid = info.st_gid;
   if (!inf_lease_uid_take (&supervisor->lease_uid, error))
