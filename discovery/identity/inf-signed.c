@@ -3,9 +3,68 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 
-/* A signed statement is the pair (content, signature), encoded with inf_wire_encode(). The
- * content is stored as the exact bytes that were signed and is never serialized again, so
- * differences in serialization cannot affect verification. */
+/* A signed message is a message (see inf-message.c) followed by an Ed25519 signature of it. A
+ * message starts with its record's name, so a signature for one type is invalid for any other.
+ * Store and forward the exact bytes: a record that is encoded again may differ from them. */
+#define MESSAGE_CONTEXT "infinity message"
+
+/**
+ * inf_signed_encode:
+ * @record: as for inf_message_encode()
+ *
+ * Returns: (transfer full): the signed message
+ */
+GBytes *
+inf_signed_encode (const InfRecordType *type, gconstpointer record, const InfKeypair *signer)
+{
+  GByteArray *message = g_bytes_unref_to_array (inf_message_encode (type, record));
+  guint8 signature[INF_SIGNATURE_SIZE_BYTES];
+
+  inf_keypair_sign (signer, MESSAGE_CONTEXT, message->data, message->len, signature);
+  return g_byte_array_free_to_bytes (g_byte_array_append (message, signature, sizeof signature));
+}
+
+static GBytes *
+strip_signature (GBytes *bytes)
+{
+  gsize size_bytes = MAX (g_bytes_get_size (bytes), INF_SIGNATURE_SIZE_BYTES);
+
+  return g_bytes_new_from_bytes (bytes, 0, size_bytes - INF_SIGNATURE_SIZE_BYTES);
+}
+
+/**
+ * inf_signed_decode:
+ * @bytes: untrusted; the signature doesn't count toward the size limit of @type
+ * @error: as for inf_message_decode()
+ *
+ * Does not check the signature, so that the caller can find out which key should have made it. Do
+ * not trust the record until inf_signed_is_from() succeeds.
+ *
+ * Returns: (transfer full) (nullable): a valid record; release it with inf_record_unref()
+ */
+gpointer
+inf_signed_decode (const InfRecordType *type, GBytes *bytes, GError **error)
+{
+  g_autoptr (GBytes) message = strip_signature (bytes);
+
+  return inf_message_decode (type, message, error);
+}
+
+/* Returns: whether the untrusted @bytes are a message of @type that @key has signed */
+gboolean
+inf_signed_is_from (const InfRecordType *type, GBytes *bytes, const InfPublicKey *key)
+{
+  g_autoptr (GBytes) message = strip_signature (bytes);
+  const guint8 *data = g_bytes_get_data (bytes, NULL);
+  gsize size_bytes = g_bytes_get_size (message);
+
+  return inf_message_has_type (type, message)
+         && inf_public_key_verify (key, MESSAGE_CONTEXT, data, size_bytes, data + size_bytes,
+                                   INF_SIGNATURE_SIZE_BYTES);
+}
+
+/* A signed statement is the compact form, for datagrams and the DHT. It is the pair (content,
+ * signature), encoded with inf_wire_encode(). The content is the exact bytes that were signed. */
 #define SIGNED_TYPE G_VARIANT_TYPE ("(ayay)")
 
 /**

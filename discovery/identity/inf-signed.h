@@ -1,9 +1,14 @@
 #pragma once
 
+#include "common/record/inf-message.h"
 #include "discovery/identity/inf-keypair.h"
 
-#include <glib.h>
+GBytes *inf_signed_encode (const InfRecordType *type, gconstpointer record,
+                           const InfKeypair *signer);
+gpointer inf_signed_decode (const InfRecordType *type, GBytes *bytes, GError **error);
+gboolean inf_signed_is_from (const InfRecordType *type, GBytes *bytes, const InfPublicKey *key);
 
+/* The compact form, only for gossip datagrams and the DHT. */
 GBytes *inf_signed_new (guint8 kind, const char *context, const InfKeypair *keypair,
                         GVariant *body);
 GVariant *inf_signed_parse (GBytes *bytes, guint8 kind, const GVariantType *type,
