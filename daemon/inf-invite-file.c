@@ -1,5 +1,6 @@
 #include "daemon/inf-invite-file.h"
 
+#include "daemon/inf-node-grid.h"
 #include "common/inf-error.h"
 #include "discovery/identity/inf-name.h"
 
@@ -105,7 +106,7 @@ inf_invite_file_new (InfNode *node)
 
   g_atomic_ref_count_init (&file->ref_count);
   file->node = node;
-  file->path = g_build_filename (inf_node_get_state_dir (node), FILE_NAME, NULL);
+  file->path = g_build_filename (inf_node_get_storage (node)->state_dir, FILE_NAME, NULL);
   file->name_path = g_strconcat (file->path, "-name", NULL);
   try_join (file);
   return file;

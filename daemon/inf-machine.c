@@ -1,5 +1,7 @@
 #include "daemon/inf-machine.h"
 
+#include "grid/mpi/inf-open-mpi.h"
+
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
@@ -57,6 +59,7 @@ inf_machine_init (InfMachine *machine)
   struct utsname names;
   cpu_set_t allowed;
 
+  *machine = (InfMachine){ 0 };
   /* GLib 2.74 also counts processors that this process may not use. */
   machine->cores = sched_getaffinity (0, sizeof allowed, &allowed) == 0
                        ? (guint)CPU_COUNT (&allowed)
@@ -67,11 +70,56 @@ inf_machine_init (InfMachine *machine)
   inf_machine_confine (machine, "/sys/fs/cgroup");
 }
 
+static char *
+describe_blocked_reason (const InfSandboxReport *report)
+{
+  for (guint i = 0; i < report->capabilities->len; i++)
+    {
+      const InfSandboxCapability *capability = report->capabilities->pdata[i];
+      if (capability->needed && !capability->works)
+        return g_strdup_printf ("%s: %s%s%s", capability->name, capability->found,
+                                *capability->remedy ? "; run: " : "", capability->remedy);
+    }
+  return g_strdup ("the job sandbox does not work on this machine");
+}
+
+/* Logs each missing capability, why it is needed and how to fix it. */
+static void
+log_missing_capabilities (const InfSandboxReport *report)
+{
+  for (guint i = 0; i < report->capabilities->len; i++)
+    {
+      const InfSandboxCapability *each = report->capabilities->pdata[i];
+      if (!each->works)
+        g_message ("%s: missing (%s); %s%s%s", each->name, each->found, each->purpose,
+                   *each->remedy ? "; to fix it, run: " : "", each->remedy);
+    }
+}
+
+/**
+ * inf_machine_probe:
+ *
+ * Tests which sandbox and MPI features work, and logs those that are missing. Call it once.
+ */
+void
+inf_machine_probe (InfMachine *machine, const char *state_dir)
+{
+  machine->report = inf_sandbox_probe (state_dir);
+  inf_open_mpi_probe (machine->report);
+  log_missing_capabilities (machine->report);
+  if (machine->report->can_sandbox)
+    return;
+  machine->blocked_reason = describe_blocked_reason (machine->report);
+  g_message ("this node cannot host jobs: %s", machine->blocked_reason);
+}
+
 void
 inf_machine_clear (InfMachine *machine)
 {
   g_clear_pointer (&machine->arch, g_free);
   g_clear_pointer (&machine->os, g_free);
+  g_clear_pointer (&machine->report, inf_sandbox_report_free);
+  g_clear_pointer (&machine->blocked_reason, g_free);
 }
 
 /**

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "grid/sandbox/inf-sandbox-probe.h"
 
 /**
  * InfMachine:
@@ -8,6 +8,8 @@
  * @memory_bytes: physical memory, or the container's limit
  * @arch: for example "x86_64"
  * @os: the distribution's name and version
+ * @report: which sandbox and MPI features work; %NULL before inf_machine_probe()
+ * @blocked_reason: (nullable): why this machine cannot host jobs
  *
  * Properties of this machine that do not change while the node runs.
  */
@@ -17,10 +19,13 @@ typedef struct
   guint64 memory_bytes;
   char *arch;
   char *os;
+  InfSandboxReport *report;
+  char *blocked_reason;
 } InfMachine;
 
 void inf_machine_init (InfMachine *machine);
 void inf_machine_confine (InfMachine *machine, const char *cgroup_dir);
+void inf_machine_probe (InfMachine *machine, const char *state_dir);
 void inf_machine_clear (InfMachine *machine);
 
 guint inf_machine_load_milli (void);

@@ -1,4 +1,4 @@
-#include "daemon/inf-node-private.h"
+#include "daemon/inf-node-export.h"
 
 #include "daemon/inf-identity-export.h"
 #include "discovery/identity/inf-sealed-identity.h"
@@ -38,7 +38,7 @@ on_exported (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   if (wanted->moves)
-    inf_node_drop_membership (g_task_get_source_object (task));
+    inf_connector_drop_membership (inf_node_get_connector (g_task_get_source_object (task)));
   g_task_return_pointer (task, g_steal_pointer (&data), (GDestroyNotify)g_bytes_unref);
 }
 
@@ -46,11 +46,13 @@ static void
 export_now (InfNode *self, GTask *task)
 {
   const Export *wanted = g_task_get_task_data (task);
+  const InfAccount *account = inf_node_get_account (self);
   GError *error = NULL;
-  g_autoptr (GVariant) files = inf_identity_export_pack (self->state_dir, self->ledger, &error);
+  g_autoptr (GVariant) files
+      = inf_identity_export_pack (inf_node_get_storage (self)->state_dir, account->ledger, &error);
 
   if (files)
-    inf_identity_export_async (self->identity, files, wanted->passphrase, on_exported,
+    inf_identity_export_async (account->identity, files, wanted->passphrase, on_exported,
                                g_object_ref (task));
   else
     g_task_return_error (task, error);
@@ -62,8 +64,8 @@ on_down (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = user_data;
   GError *error = NULL;
 
-  if (inf_node_down_finish (INF_NODE (source), result, &error))
-    export_now (INF_NODE (source), task);
+  if (inf_connector_finish (result, &error))
+    export_now (g_task_get_source_object (task), task);
   else
     g_task_return_error (task, error);
 }
@@ -77,12 +79,11 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
 
   /* The node may have been locked or disconnected while the passphrase was being checked. */
   if (!inf_identity_finish (INF_IDENTITY (source), result, &error)
-      || !inf_identity_require_unlocked (self->identity, &error))
+      || !inf_identity_require_unlocked (INF_IDENTITY (source), &error))
     g_task_return_error (task, error);
-  else if (self->session)
-    inf_node_go_down_async (self, "", on_down, g_steal_pointer (&task));
   else
-    export_now (self, task);
+    inf_connector_disconnect_async (inf_node_get_connector (self), "", on_down,
+                                    g_steal_pointer (&task));
 }
 
 /**
@@ -96,9 +97,10 @@ inf_node_export_async (InfNode *node, const char *passphrase, gboolean moves,
                        GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (node, NULL, callback, user_data);
+  InfIdentity *identity = inf_node_get_account (node)->identity;
   GError *error = NULL;
 
-  if (!inf_identity_require_unlocked (node->identity, &error))
+  if (!inf_identity_require_unlocked (identity, &error))
     {
       g_task_return_error (task, error);
       return;
@@ -106,9 +108,8 @@ inf_node_export_async (InfNode *node, const char *passphrase, gboolean moves,
   Export *wanted = g_new (Export, 1);
   *wanted = (Export){ g_strdup (passphrase), moves };
   g_task_set_task_data (task, wanted, export_free);
-  if (moves && node->session)
-    inf_identity_check_export_async (node->identity, passphrase, on_checked,
-                                     g_steal_pointer (&task));
+  if (moves && inf_node_get_gossip (node))
+    inf_identity_check_export_async (identity, passphrase, on_checked, g_steal_pointer (&task));
   else
     export_now (node, task);
 }

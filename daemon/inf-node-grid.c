@@ -1,23 +1,19 @@
-#include "daemon/inf-node-private.h"
+#include "daemon/inf-node-grid.h"
 
 #include "common/inf-error.h"
-#include "daemon/session/inf-enrollment-service.h"
-#include "daemon/session/inf-port-check.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
 
 #include <string.h>
 
-/* Creates, joins and leaves grids, and sends administrative requests to the founder's node. */
-
 #define FOUNDER_TIMEOUT_MS 10000
 
 /* Returns the identity's name, else the short host name if that is valid, else "node". */
 static char *
-default_name (InfNode *self)
+default_name (InfIdentity *identity)
 {
-  if (*inf_identity_get_name (self->identity))
-    return g_strdup (inf_identity_get_name (self->identity));
+  if (*inf_identity_get_name (identity))
+    return g_strdup (inf_identity_get_name (identity));
   g_autofree char *name = g_ascii_strdown (g_get_host_name (), -1);
   char *dot = strchr (name, '.');
 
@@ -26,38 +22,18 @@ default_name (InfNode *self)
   return inf_name_is_valid (name) ? g_steal_pointer (&name) : g_strdup ("node");
 }
 
-/* Returns whether no other node has joined this node's grid. Counts the issued membership
- * certificates, because gossip does not know about members that are switched off. */
-gboolean
-inf_node_is_only_member (InfNode *self)
-{
-  if (!self->membership || !inf_membership_is_founder (self->membership))
-    return FALSE;
-  g_autoptr (GPtrArray) issued = inf_membership_list_issued (self->membership);
-  return issued->len <= 1;
-}
-
-/* Returns whether the node has no active jobs and no leases. Stopped leases count too, because
- * they may still be hashing their output files. */
-static gboolean
-is_idle (InfNode *self)
-{
-  g_autoptr (GPtrArray) leases
-      = inf_host_service_list (inf_session_get_host_service (self->session));
-
-  return inf_job_queue_count_active (inf_session_get_jobs (self->session)) == 0 && leases->len == 0;
-}
-
 /* Leaves the current grid without confirmation if no other node has joined it, because such a
  * grid only served to run jobs locally. Fails for any other grid. */
 static gboolean
 leave_if_alone (InfNode *self, GError **error)
 {
-  if (!self->membership)
+  const InfAccount *account = inf_node_get_account (self);
+
+  if (!account->membership)
     return TRUE;
-  if (!self->session || !inf_node_is_only_member (self))
+  if (!inf_node_get_gossip (self) || !inf_account_is_only_member (account))
     {
-      InfGrid *grid = inf_membership_get_grid (self->membership);
+      InfGrid *grid = inf_membership_get_grid (account->membership);
       g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
                    "this node is already in the grid '%s'; run 'infinity grid leave' first",
                    inf_grid_get_name (grid));
@@ -77,15 +53,15 @@ gboolean
 inf_node_create_grid (InfNode *node, const char *grid_name, const char *node_name,
                       guint64 grant_ucredits, GError **error)
 {
-  g_autofree char *name = *node_name ? g_strdup (node_name) : default_name (node);
-  if (!inf_identity_ensure (node->identity, error))
+  const InfAccount *account = inf_node_get_account (node);
+  g_autofree char *name = *node_name ? g_strdup (node_name) : default_name (account->identity);
+  if (!inf_identity_ensure (account->identity, error))
     return FALSE;
   g_autoptr (InfMembership) membership
-      = inf_membership_create_grid (inf_identity_get_keypair (node->identity), grid_name, name,
+      = inf_membership_create_grid (inf_identity_get_keypair (account->identity), grid_name, name,
                                     grant_ucredits, g_get_real_time (), error);
 
   return membership && leave_if_alone (node, error)
-         && inf_membership_save (membership, node->state_dir, error)
          && inf_node_enter_grid (node, membership, error);
 }
 
@@ -98,11 +74,9 @@ inf_node_create_grid (InfNode *node, const char *grid_name, const char *node_nam
 gboolean
 inf_node_ensure_grid (InfNode *node, GError **error)
 {
-  const guint64 grant_ucredits = INF_NODE_DEFAULT_GRANT_UCREDITS;
-
-  if (node->membership)
-    return inf_node_require_session (node, error);
-  return inf_node_create_grid (node, "solo", "", grant_ucredits, error);
+  if (inf_node_get_account (node)->membership)
+    return inf_connector_require_session (inf_node_get_connector (node), error);
+  return inf_node_create_grid (node, "solo", "", INF_NODE_DEFAULT_GRANT_UCREDITS, error);
 }
 
 /**
@@ -112,24 +86,25 @@ inf_node_ensure_grid (InfNode *node, GError **error)
 gboolean
 inf_node_leave_grid (InfNode *node, GError **error)
 {
-  if (!node->membership)
+  InfSession *session = inf_connector_get_session (inf_node_get_connector (node));
+
+  if (!inf_node_get_account (node)->membership)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "this node is not in a grid");
       return FALSE;
     }
-  if (node->session && !is_idle (node))
+  /* Stopped leases count too, because they may still be hashing their output files. */
+  if (session
+      && inf_job_queue_count_active (session->jobs) + inf_session_count_leases (session) > 0)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
                            "cannot leave the grid while jobs or leases are active; cancel them or "
                            "wait for them to finish");
       return FALSE;
     }
-  if (!inf_membership_delete (node->state_dir, error))
+  if (!inf_membership_delete (inf_node_get_storage (node)->state_dir, error))
     return FALSE;
-  if (node->session)
-    inf_node_close_session (node);
-  inf_node_drop_membership (node);
-  inf_node_update_state (node);
+  inf_connector_drop_membership (inf_node_get_connector (node));
   return TRUE;
 }
 
@@ -137,7 +112,7 @@ inf_node_leave_grid (InfNode *node, GError **error)
 static void
 seed_gossip (InfNode *self, const char *const *addresses)
 {
-  InfGossip *gossip = inf_session_get_gossip (self->session);
+  InfGossip *gossip = inf_node_get_gossip (self);
 
   for (guint i = 0; addresses[i]; i++)
     inf_gossip_add_invited_address (gossip, addresses[i], NULL);
@@ -153,7 +128,6 @@ on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfMembership) membership = inf_enrollment_join_finish (result, &addresses, &error);
 
   if (!membership || !leave_if_alone (self, &error)
-      || !inf_membership_save (membership, self->state_dir, &error)
       || !inf_node_enter_grid (self, membership, &error))
     {
       g_task_return_error (task, error);
@@ -174,30 +148,31 @@ inf_node_join_async (InfNode *node, const char *token, const char *node_name,
                      GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (node, NULL, callback, user_data);
-  g_autofree char *name = *node_name ? g_strdup (node_name) : default_name (node);
+  const InfAccount *account = inf_node_get_account (node);
+  g_autofree char *name = *node_name ? g_strdup (node_name) : default_name (account->identity);
 
   GError *error = NULL;
-  if (!inf_identity_ensure (node->identity, &error))
+  if (!inf_identity_ensure (account->identity, &error))
     {
       g_task_return_error (task, error);
       return;
     }
   g_autoptr (InfInvite) invite = inf_invite_from_text (token, NULL);
-  if (invite && node->membership && inf_membership_is_founder (node->membership)
+  if (invite && account->membership && inf_membership_is_founder (account->membership)
       && inf_grid_id_equal (inf_invite_get_grid_id (invite),
-                            inf_grid_get_id (inf_membership_get_grid (node->membership))))
+                            inf_grid_get_id (inf_membership_get_grid (account->membership))))
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
                                "this node created that grid; use the invite on another machine");
       return;
     }
-  if (node->membership && !(node->session && inf_node_is_only_member (node)))
+  if (account->membership && !(inf_node_get_gossip (node) && inf_account_is_only_member (account)))
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
                                "this node is already in a grid; run 'infinity grid leave' first");
       return;
     }
-  inf_enrollment_join_async (inf_identity_get_keypair (node->identity), token, name, on_joined,
+  inf_enrollment_join_async (inf_identity_get_keypair (account->identity), token, name, on_joined,
                              g_steal_pointer (&task));
 }
 
@@ -219,9 +194,9 @@ inf_node_find_peer (InfNode *node, const char *text, GError **error)
 {
   InfPeerInfo *found = NULL;
 
-  if (!inf_node_require_session (node, error))
+  if (!inf_connector_require_session (inf_node_get_connector (node), error))
     return NULL;
-  g_autoptr (GPtrArray) peers = inf_gossip_list (inf_session_get_gossip (node->session));
+  g_autoptr (GPtrArray) peers = inf_gossip_list (inf_node_get_gossip (node));
   for (guint i = 0; i < peers->len; i++)
     {
       InfPeerInfo *peer = peers->pdata[i];
@@ -272,13 +247,15 @@ inf_node_call_founder_async (InfNode *node, const InfGridCommand *command,
   GError *error = NULL;
   InfPeerId id;
 
-  if (!inf_node_require_session (node, &error))
+  if (!inf_connector_require_session (inf_node_get_connector (node), &error))
     {
       g_task_return_error (task, error);
       return;
     }
-  InfJobContext *context = inf_session_get_context (node->session);
-  inf_peer_id_of_key (inf_grid_get_founder (inf_membership_get_grid (node->membership)), &id);
+  InfJobContext *context = inf_node_get_context (node);
+  inf_peer_id_of_key (
+      inf_grid_get_founder (inf_membership_get_grid (inf_node_get_account (node)->membership)),
+      &id);
   g_autoptr (InfPeerInfo) founder = inf_gossip_lookup (context->gossip, &id);
   if (!founder)
     {
@@ -296,7 +273,7 @@ inf_node_call_founder_async (InfNode *node, const InfGridCommand *command,
 
 /**
  * inf_node_call_founder_finish:
- * @error: any error of inf_node_require_session(), inf_links_call_finish() or
+ * @error: any error of inf_connector_require_session(), inf_links_call_finish() or
  *   inf_grid_command_execute()
  *
  * Returns: (transfer full) (nullable): the founder's reply, decoded by
@@ -306,17 +283,4 @@ GVariant *
 inf_node_call_founder_finish (InfNode *node, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
-}
-
-/**
- * inf_node_check_port_async:
- * @node: a connected node
- * @callback: must call inf_port_check_finish()
- */
-void
-inf_node_check_port_async (InfNode *node, GAsyncReadyCallback callback, gpointer user_data)
-{
-  InfJobContext *context = inf_session_get_context (node->session);
-
-  inf_port_check_async (context->links, context->gossip, callback, user_data);
 }

@@ -81,7 +81,7 @@ on_updated (gboolean is_removed, gpointer user_data)
 {
   Program *program = user_data;
 
-  if (!is_removed && inf_identity_is_sealed (inf_node_get_identity (program->node)))
+  if (!is_removed && inf_identity_is_sealed (inf_node_get_account (program->node)->identity))
     {
       g_message (
           "Infinity was updated; restart infinityd and unlock the identity to use the new version");

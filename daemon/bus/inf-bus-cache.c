@@ -125,9 +125,9 @@ serve_in_thread (InfNode *node, GDBusMethodInvocation *invocation, GTaskThreadFu
   g_autoptr (GTask) task = g_task_new (node, NULL, callback, invocation);
   Request *request = g_new0 (Request, 1);
 
-  request->cache = inf_software_cache_ref (inf_node_get_software_cache (node));
+  request->cache = inf_software_cache_ref (inf_node_get_storage (node)->software_cache);
   request->finder_dir
-      = g_strdup (inf_software_finder_get_cache_dir (inf_node_get_software_finder (node)));
+      = g_strdup (inf_software_finder_get_cache_dir (inf_node_get_storage (node)->software_finder));
   g_task_set_task_data (task, request, request_free);
   g_task_run_in_thread (task, func);
   return TRUE;

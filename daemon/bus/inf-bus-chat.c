@@ -262,9 +262,10 @@ handle_list (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, InfNode 
   InfChat *chat = require_chat (node, invocation);
 
   if (chat)
-    inf_chat_find_async (inf_node_get_context (node), NULL,
-                         inf_grid_get_id (inf_membership_get_grid (inf_node_get_membership (node))),
-                         NULL, on_listed, call_new (skeleton, invocation, chat));
+    inf_chat_find_async (
+        inf_node_get_context (node), NULL,
+        inf_grid_get_id (inf_membership_get_grid (inf_node_get_account (node)->membership)), NULL,
+        on_listed, call_new (skeleton, invocation, chat));
   return TRUE;
 }
 

@@ -11,8 +11,9 @@ InfCopy *
 inf_bus_begin_copy (InfNode *node, GDBusMethodInvocation *invocation, const char *id)
 {
   GError *error = NULL;
-  InfCopy *copy = inf_copy_tracker_begin (
-      inf_node_get_copies (node), g_dbus_method_invocation_get_connection (invocation), id, &error);
+  InfCopy *copy
+      = inf_copy_tracker_begin (inf_node_get_storage (node)->copies,
+                                g_dbus_method_invocation_get_connection (invocation), id, &error);
 
   if (!copy)
     g_dbus_method_invocation_take_error (invocation, error);
@@ -25,7 +26,7 @@ handle_cancel (InfDBusCopies1 *skeleton, GDBusMethodInvocation *invocation, cons
 {
   GError *error = NULL;
 
-  if (inf_copy_tracker_cancel (inf_node_get_copies (node),
+  if (inf_copy_tracker_cancel (inf_node_get_storage (node)->copies,
                                g_dbus_method_invocation_get_connection (invocation), id, &error))
     inf_dbus_copies1_complete_cancel (skeleton, invocation);
   else
@@ -50,7 +51,7 @@ inf_bus_copies_new (InfNode *node)
   InfDBusCopies1 *skeleton = inf_dbus_copies1_skeleton_new ();
 
   g_signal_connect (skeleton, "handle-cancel", G_CALLBACK (handle_cancel), node);
-  g_signal_connect_object (inf_node_get_copies (node), "progress", G_CALLBACK (on_progress),
-                           skeleton, 0);
+  g_signal_connect_object (inf_node_get_storage (node)->copies, "progress",
+                           G_CALLBACK (on_progress), skeleton, 0);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

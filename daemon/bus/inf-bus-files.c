@@ -1,5 +1,6 @@
 #include "daemon/bus/inf-bus-views.h"
 
+#include "daemon/inf-node-grid.h"
 #include "common/inf-error.h"
 #include "discovery/files/inf-file-find-message.h"
 #include "discovery/files/inf-store-pins.h"
@@ -47,7 +48,7 @@ emit_file_added (InfDBusFiles1 *skeleton, InfNode *node, const InfObjectId *id)
 {
   InfStoreObject object;
 
-  if (inf_store_stat (inf_node_get_store (node), id, &object))
+  if (inf_store_stat (inf_node_get_storage (node)->store, id, &object))
     inf_dbus_files1_emit_file_added (skeleton, inf_view_describe_file (node, &object));
 }
 
@@ -74,7 +75,7 @@ copying_new (InfDBusFiles1 *skeleton, InfNode *node, GDBusMethodInvocation *invo
   copying->skeleton = g_object_ref (skeleton);
   copying->node = g_object_ref (node);
   copying->invocation = invocation;
-  copying->store = inf_store_ref (inf_node_get_store (node));
+  copying->store = inf_store_ref (inf_node_get_storage (node)->store);
   copying->copy = copy;
   copying->path = g_strdup (path);
   return copying;
@@ -83,7 +84,7 @@ copying_new (InfDBusFiles1 *skeleton, InfNode *node, GDBusMethodInvocation *invo
 static void
 copying_free (Copying *copying)
 {
-  inf_copy_tracker_end (inf_node_get_copies (copying->node), copying->copy);
+  inf_copy_tracker_end (inf_node_get_storage (copying->node)->copies, copying->copy);
   g_object_unref (copying->skeleton);
   g_object_unref (copying->node);
   inf_store_unref (copying->store);
@@ -140,7 +141,7 @@ on_added (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
   gboolean is_stored = g_task_propagate_boolean (G_TASK (result), &error);
   gboolean is_added = is_stored
-                      && inf_owner_files_put (inf_node_get_owner_files (copying->node),
+                      && inf_owner_files_put (inf_node_get_storage (copying->node)->owner_files,
                                               &copying->id, name, g_get_real_time (), &error);
 
   if (is_stored)
@@ -170,7 +171,8 @@ handle_add (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const ch
 static gboolean
 handle_list_transfers (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, InfNode *node)
 {
-  g_autoptr (GPtrArray) transfers = inf_transfer_queue_list (inf_node_get_transfers (node));
+  g_autoptr (GPtrArray) transfers
+      = inf_transfer_queue_list (inf_node_get_storage (node)->transfers);
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
@@ -210,7 +212,7 @@ handle_cancel_transfer (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocati
   /* No transfer has id 0, so invalid text is reported as not found. */
   if (!g_ascii_string_to_unsigned (text, 10, 0, G_MAXUINT, &id, NULL))
     id = 0;
-  if (inf_transfer_queue_cancel (inf_node_get_transfers (node), (guint)id, &error))
+  if (inf_transfer_queue_cancel (inf_node_get_storage (node)->transfers, (guint)id, &error))
     inf_dbus_files1_complete_cancel_transfer (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -223,7 +225,7 @@ find_file (InfNode *node, GDBusMethodInvocation *invocation, const char *text, I
 {
   GError *error = NULL;
 
-  if (inf_owner_files_find (inf_node_get_owner_files (node), text, ret_id, &error))
+  if (inf_owner_files_find (inf_node_get_storage (node)->owner_files, text, ret_id, &error))
     return TRUE;
   g_dbus_method_invocation_take_error (invocation, error);
   return FALSE;
@@ -274,16 +276,16 @@ static gboolean
 handle_remove (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const char *file,
                InfNode *node)
 {
-  InfOwnerFiles *owner_files = inf_node_get_owner_files (node);
+  InfOwnerFiles *owner_files = inf_node_get_storage (node)->owner_files;
   GError *error = NULL;
   InfObjectId id;
 
   if (!find_file (node, invocation, file, &id))
     return TRUE;
-  inf_shared_folders_rescan (inf_node_get_folders (node));
+  inf_shared_folders_rescan (inf_node_get_storage (node)->folders);
   if (inf_owner_files_lookup (owner_files, &id)
           ? inf_owner_files_remove (owner_files, &id, &error)
-          : inf_store_remove_unneeded (inf_node_get_store (node), &id, &error))
+          : inf_store_remove_unneeded (inf_node_get_storage (node)->store, &id, &error))
     inf_dbus_files1_complete_remove (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -306,7 +308,7 @@ handle_set_shared (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, c
                    gboolean is_shared, InfNode *node)
 {
   if (require_absolute (invocation, path))
-    inf_shared_folders_set_async (inf_node_get_folders (node), path, is_shared, on_shared,
+    inf_shared_folders_set_async (inf_node_get_storage (node)->folders, path, is_shared, on_shared,
                                   invocation);
   return TRUE;
 }
@@ -317,7 +319,7 @@ handle_get_sharing (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, 
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   InfSharingState state;
 
-  inf_shared_folders_get_state (inf_node_get_folders (node), &state);
+  inf_shared_folders_get_state (inf_node_get_storage (node)->folders, &state);
   g_variant_dict_insert (&dict, "paths", "^as", state.roots);
   g_variant_dict_insert (&dict, "files", "u", state.n_files);
   g_variant_dict_insert (&dict, "skipped", "u", state.n_skipped);
@@ -363,7 +365,7 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (Copying) copying = checking->copying;
   g_autoptr (GArray) damaged = checking->suspects;
   g_autoptr (GPtrArray) names = g_ptr_array_new_null_terminated (1, g_free, TRUE);
-  InfOwnerFiles *owner_files = inf_node_get_owner_files (copying->node);
+  InfOwnerFiles *owner_files = inf_node_get_storage (copying->node)->owner_files;
   GError *error = NULL;
 
   if (!g_task_propagate_boolean (G_TASK (result), &error))
@@ -391,7 +393,7 @@ static gboolean
 handle_check (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const char *copy_id,
               InfNode *node)
 {
-  g_autoptr (GPtrArray) files = inf_owner_files_list (inf_node_get_owner_files (node));
+  g_autoptr (GPtrArray) files = inf_owner_files_list (inf_node_get_storage (node)->owner_files);
   InfCopy *copy = inf_bus_begin_copy (node, invocation, copy_id);
 
   if (!copy)
@@ -570,7 +572,7 @@ handle_accept (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const
   guint64 id = 0;
 
   g_ascii_string_to_unsigned (text, 10, 0, G_MAXUINT, &id, NULL);
-  if (inf_transfer_queue_accept (inf_node_get_transfers (node), (guint)id, to, &error))
+  if (inf_transfer_queue_accept (inf_node_get_storage (node)->transfers, (guint)id, to, &error))
     inf_dbus_files1_complete_accept (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -626,8 +628,8 @@ GDBusInterfaceSkeleton *
 inf_bus_files_new (InfNode *node)
 {
   InfDBusFiles1 *skeleton = inf_dbus_files1_skeleton_new ();
-  InfTransferQueue *transfers = inf_node_get_transfers (node);
-  InfStore *store = inf_node_get_store (node);
+  InfTransferQueue *transfers = inf_node_get_storage (node)->transfers;
+  InfStore *store = inf_node_get_storage (node)->store;
 
   g_object_set_data (G_OBJECT (skeleton), "node", node);
   g_signal_connect (skeleton, "handle-list", G_CALLBACK (handle_list), node);

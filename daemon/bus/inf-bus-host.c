@@ -37,11 +37,11 @@ static void
 export_properties (InfNode *node, gpointer user_data)
 {
   InfDBusHost1 *skeleton = user_data;
-  const char *blocked_reason = inf_node_get_blocked_reason (node);
+  const char *blocked_reason = inf_node_get_machine (node)->blocked_reason;
 
   inf_dbus_host1_set_policy (skeleton, inf_policy_to_dictionary (inf_node_get_settings (node)));
   inf_dbus_host1_set_blocked_reason (skeleton, blocked_reason ? blocked_reason : "");
-  inf_dbus_host1_set_state (skeleton, inf_node_describe_sharing (node));
+  inf_dbus_host1_set_state (skeleton, inf_sharing_describe (inf_node_get_sharing (node)));
 }
 
 static void
@@ -90,9 +90,9 @@ handle_set_policy (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, GV
   GError *error = NULL;
 
   /* A node that cannot host still accepts other settings, but turning hosting on is an error. */
-  if (enables_hosting (policy) && inf_node_get_blocked_reason (node))
+  if (enables_hosting (policy) && inf_node_get_machine (node)->blocked_reason)
     g_set_error (&error, INF_ERROR, INF_ERROR_UNSUPPORTED, "this node cannot host jobs: %s",
-                 inf_node_get_blocked_reason (node));
+                 inf_node_get_machine (node)->blocked_reason);
   if (!error && inf_policy_apply_dictionary (&settings, policy, &error)
       && inf_node_set_settings (node, &settings, &error))
     inf_dbus_host1_complete_set_policy (skeleton, invocation);
@@ -123,6 +123,17 @@ read_until (const char *until, guint seconds, gint64 *ret_unix_us, GError **erro
   return TRUE;
 }
 
+/* Sets the owner's manual pause, which overrides all rules. 0 resumes now. */
+static gboolean
+set_pause (InfNode *node, gint64 until_unix_us, gboolean stops, GError **error)
+{
+  InfSettings settings = *inf_node_get_settings (node);
+
+  settings.rules.snoozed_until_unix_us = until_unix_us;
+  settings.snooze_stops = stops;
+  return inf_node_set_settings (node, &settings, error);
+}
+
 static gboolean
 handle_pause (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, const char *until,
               guint seconds, const char *running, InfNode *node)
@@ -136,7 +147,7 @@ handle_pause (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, const c
     g_set_error (&error, INF_ERROR, INF_ERROR_INVALID,
                  "invalid action '%s' for running jobs; use 'finish' or 'stop'", running);
   if (!error && read_until (until, seconds, &until_unix_us, &error)
-      && inf_node_pause (node, until_unix_us, stops, &error))
+      && set_pause (node, until_unix_us, stops, &error))
     inf_dbus_host1_complete_pause (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -148,7 +159,7 @@ handle_resume (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, InfNod
 {
   GError *error = NULL;
 
-  if (inf_node_pause (node, 0, FALSE, &error))
+  if (set_pause (node, 0, FALSE, &error))
     inf_dbus_host1_complete_resume (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -158,7 +169,8 @@ handle_resume (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, InfNod
 static gboolean
 handle_get_sensors (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, InfNode *node)
 {
-  inf_dbus_host1_complete_get_sensors (skeleton, invocation, inf_node_describe_sensors (node));
+  inf_dbus_host1_complete_get_sensors (skeleton, invocation,
+                                       inf_sharing_describe_sensors (inf_node_get_sharing (node)));
   return TRUE;
 }
 
@@ -226,6 +238,28 @@ handle_list_requests (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation,
   return TRUE;
 }
 
+/* The response "always" accepts the request and adds its submitter to the allow list. */
+static gboolean
+respond (InfNode *node, guint64 id, const char *response, GError **error)
+{
+  const InfRequest *request = inf_approval_get (inf_node_get_requests (node), id);
+  InfSettings settings = *inf_node_get_settings (node);
+
+  if (!g_str_equal (response, "accept") && !g_str_equal (response, "decline")
+      && !g_str_equal (response, "always"))
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "invalid response '%s'; use accept, decline or always", response);
+      return FALSE;
+    }
+  if (request && g_str_equal (response, "always")
+      && (!inf_settings_allow (&settings, &request->submitter, error)
+          || !inf_node_set_settings (node, &settings, error)))
+    return FALSE;
+  return inf_approval_decide (inf_node_get_requests (node), id, !g_str_equal (response, "decline"),
+                              error);
+}
+
 static gboolean
 handle_respond_to_request (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation,
                            const char *id, const char *response, InfNode *node)
@@ -235,7 +269,7 @@ handle_respond_to_request (InfDBusHost1 *skeleton, GDBusMethodInvocation *invoca
 
   /* No request has id 0, so invalid text is reported as not found. */
   g_ascii_string_to_unsigned (id, 10, 1, G_MAXUINT64, &number, NULL);
-  if (inf_node_respond_to_request (node, number, response, &error))
+  if (respond (node, number, response, &error))
     inf_dbus_host1_complete_respond_to_request (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);

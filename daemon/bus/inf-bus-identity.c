@@ -2,16 +2,16 @@
 
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
+#include "daemon/inf-node-export.h"
 #include "inf-dbus.h"
 
 /* This file stores no passphrases. A passphrase is in memory twice: in the D-Bus message, which
  * GDBus frees without wiping, and in the node's own copy, which is wiped after use. */
 
 static void
-export_properties (InfNode *node, gpointer user_data)
+export_properties (InfIdentity *identity, gpointer user_data)
 {
   InfDBusIdentity1 *skeleton = user_data;
-  InfIdentity *identity = inf_node_get_identity (node);
   g_autofree char *id = inf_identity_dup_peer_id_text (identity);
 
   inf_dbus_identity1_set_state (skeleton,
@@ -39,7 +39,8 @@ static gboolean
 handle_register (InfDBusIdentity1 *skeleton, GDBusMethodInvocation *invocation, const char *name,
                  const char *passphrase, InfNode *node)
 {
-  inf_identity_register_async (inf_node_get_identity (node), name, passphrase, on_done, invocation);
+  inf_identity_register_async (inf_node_get_account (node)->identity, name, passphrase, on_done,
+                               invocation);
   return TRUE;
 }
 
@@ -77,7 +78,7 @@ handle_unlock (InfDBusIdentity1 *skeleton, GDBusMethodInvocation *invocation,
   gboolean reclaims;
 
   if (take_option (invocation, options, "reclaim", &reclaims))
-    inf_identity_unlock_async (inf_node_get_identity (node), passphrase, reclaims, on_done,
+    inf_identity_unlock_async (inf_node_get_account (node)->identity, passphrase, reclaims, on_done,
                                invocation);
   return TRUE;
 }
@@ -88,7 +89,7 @@ on_locked (GObject *source, GAsyncResult *result, gpointer user_data)
   GDBusMethodInvocation *invocation = user_data;
   GError *error = NULL;
 
-  if (inf_node_down_finish (INF_NODE (source), result, &error))
+  if (inf_connector_finish (result, &error))
     g_dbus_method_invocation_return_value (invocation, NULL);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -98,7 +99,7 @@ static gboolean
 handle_lock (InfDBusIdentity1 *skeleton, GDBusMethodInvocation *invocation, const char *mode,
              InfNode *node)
 {
-  inf_node_lock_async (node, mode, on_locked, invocation);
+  inf_connector_lock_async (inf_node_get_connector (node), mode, on_locked, invocation);
   return TRUE;
 }
 
@@ -106,7 +107,7 @@ static gboolean
 handle_change (InfDBusIdentity1 *skeleton, GDBusMethodInvocation *invocation,
                const char *old_passphrase, const char *new_passphrase, InfNode *node)
 {
-  inf_identity_change_passphrase_async (inf_node_get_identity (node), old_passphrase,
+  inf_identity_change_passphrase_async (inf_node_get_account (node)->identity, old_passphrase,
                                         new_passphrase, on_done, invocation);
   return TRUE;
 }
@@ -141,7 +142,8 @@ handle_import (InfDBusIdentity1 *skeleton, GDBusMethodInvocation *invocation, GV
 {
   g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (data);
 
-  inf_identity_import_async (inf_node_get_identity (node), bytes, passphrase, on_done, invocation);
+  inf_identity_import_async (inf_node_get_account (node)->identity, bytes, passphrase, on_done,
+                             invocation);
   return TRUE;
 }
 
@@ -149,6 +151,7 @@ GDBusInterfaceSkeleton *
 inf_bus_identity_new (InfNode *node)
 {
   InfDBusIdentity1 *skeleton = inf_dbus_identity1_skeleton_new ();
+  InfIdentity *identity = inf_node_get_account (node)->identity;
 
   g_signal_connect (skeleton, "handle-register", G_CALLBACK (handle_register), node);
   g_signal_connect (skeleton, "handle-unlock", G_CALLBACK (handle_unlock), node);
@@ -156,7 +159,7 @@ inf_bus_identity_new (InfNode *node)
   g_signal_connect (skeleton, "handle-change-passphrase", G_CALLBACK (handle_change), node);
   g_signal_connect (skeleton, "handle-export", G_CALLBACK (handle_export), node);
   g_signal_connect (skeleton, "handle-import", G_CALLBACK (handle_import), node);
-  g_signal_connect_object (node, "identity-changed", G_CALLBACK (export_properties), skeleton, 0);
-  export_properties (node, skeleton);
+  g_signal_connect_object (identity, "changed", G_CALLBACK (export_properties), skeleton, 0);
+  export_properties (identity, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

@@ -1,5 +1,6 @@
 #include "daemon/bus/inf-bus-views.h"
 
+#include "daemon/inf-node-grid.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "inf-dbus.h"
@@ -89,7 +90,7 @@ on_previewed (GObject *source, GAsyncResult *result, gpointer user_data)
 
   g_signal_handler_disconnect (g_dbus_method_invocation_get_connection (preview->invocation),
                                preview->closed_handler);
-  inf_copy_tracker_end (inf_node_get_copies (node), preview->copy);
+  inf_copy_tracker_end (inf_node_get_storage (node)->copies, preview->copy);
   if (value)
     g_dbus_method_invocation_return_value (
         preview->invocation, g_variant_new ("(@a{sv})", add_plan (node, spec, value)));
@@ -109,7 +110,7 @@ handle_preview (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, GVari
   Preview *preview = g_new (Preview, 1);
   *preview = (Preview){
     .node = g_object_ref (node),
-    .finder = inf_node_get_software_finder (node),
+    .finder = inf_node_get_storage (node)->software_finder,
     .spec = g_steal_pointer (&spec),
     .invocation = invocation,
     .copy = copy,
@@ -158,7 +159,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
 
   g_signal_handler_disconnect (g_dbus_method_invocation_get_connection (invocation),
                                submission->closed_handler);
-  inf_copy_tracker_end (inf_node_get_copies (node), submission->copy);
+  inf_copy_tracker_end (inf_node_get_storage (node)->copies, submission->copy);
   if (!job)
     {
       g_dbus_method_invocation_take_error (invocation, error);

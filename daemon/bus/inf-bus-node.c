@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "config.h"
+#include "daemon/inf-node-grid.h"
 #include "daemon/session/inf-port-check.h"
 #include "inf-dbus.h"
 
@@ -28,7 +29,7 @@ static void
 export_properties (InfNode *node, gpointer user_data)
 {
   InfDBusNode1 *skeleton = user_data;
-  InfMembership *membership = inf_node_get_membership (node);
+  InfMembership *membership = inf_node_get_account (node)->membership;
   InfGrid *grid = membership ? inf_membership_get_grid (membership) : NULL;
   g_autofree char *grid_id = grid ? inf_grid_id_to_text (inf_grid_get_id (grid)) : g_strdup ("");
 
@@ -47,14 +48,15 @@ update_state (InfNode *node, gpointer user_data)
 {
   InfDBusNode1 *skeleton = user_data;
 
-  inf_dbus_node1_set_state (skeleton, inf_node_get_state (node));
-  inf_dbus_node1_set_state_detail (skeleton, inf_node_describe_state (node));
+  inf_dbus_node1_set_state (skeleton, inf_connector_get_state (inf_node_get_connector (node)));
+  inf_dbus_node1_set_state_detail (skeleton,
+                                   inf_connector_describe_state (inf_node_get_connector (node)));
 }
 
 static void
-on_identity_changed (InfNode *node, gpointer user_data)
+on_identity_changed (InfIdentity *identity, gpointer user_data)
 {
-  g_autofree char *id = inf_identity_dup_peer_id_text (inf_node_get_identity (node));
+  g_autofree char *id = inf_identity_dup_peer_id_text (identity);
 
   inf_dbus_node1_set_peer_id (user_data, id);
 }
@@ -207,8 +209,10 @@ on_port_checked (GObject *source, GAsyncResult *result, gpointer invocation)
 static gboolean
 handle_check_port (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, View *view)
 {
+  InfJobContext *context = inf_node_get_context (view->node);
+
   if (inf_bus_require_grid (view->node, invocation))
-    inf_node_check_port_async (view->node, on_port_checked, invocation);
+    inf_port_check_async (context->links, context->gossip, on_port_checked, invocation);
   return TRUE;
 }
 
@@ -284,7 +288,7 @@ on_disconnected (GObject *source, GAsyncResult *result, gpointer user_data)
   GDBusMethodInvocation *invocation = user_data;
   GError *error = NULL;
 
-  if (inf_node_down_finish (INF_NODE (source), result, &error))
+  if (inf_connector_finish (result, &error))
     g_dbus_method_invocation_return_value (invocation, NULL);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -304,7 +308,7 @@ handle_set_away (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, gint
 {
   GError *error = NULL;
 
-  if (inf_node_set_away (view->node, until_unix_us, &error))
+  if (inf_connector_set_away (inf_node_get_connector (view->node), until_unix_us, &error))
     inf_dbus_node1_complete_set_away (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -335,13 +339,14 @@ GDBusInterfaceSkeleton *
 inf_bus_node_new (InfNode *node, GMainLoop *loop)
 {
   InfDBusNode1 *skeleton = inf_dbus_node1_skeleton_new ();
+  InfIdentity *identity = inf_node_get_account (node)->identity;
   View *view = g_new0 (View, 1);
 
   view->node = node;
   view->loop = loop;
   g_object_set_data_full (G_OBJECT (skeleton), "view", view, g_free);
   inf_dbus_node1_set_version (skeleton, INF_VERSION);
-  inf_dbus_node1_set_state_directory (skeleton, inf_node_get_state_dir (node));
+  inf_dbus_node1_set_state_directory (skeleton, inf_node_get_storage (node)->state_dir);
   g_signal_connect (skeleton, "handle-create-grid", G_CALLBACK (handle_create_grid), view);
   g_signal_connect (skeleton, "handle-invite", G_CALLBACK (handle_invite), view);
   g_signal_connect (skeleton, "handle-withdraw-invites", G_CALLBACK (handle_withdraw_invites),
@@ -368,9 +373,9 @@ inf_bus_node_new (InfNode *node, GMainLoop *loop)
   g_signal_connect_object (node, "peer-gone", G_CALLBACK (on_peer), skeleton, 0);
   inf_bus_peers_watch (node, G_DBUS_INTERFACE_SKELETON (skeleton));
   g_signal_connect_object (node, "state-changed", G_CALLBACK (update_state), skeleton, 0);
-  g_signal_connect_object (node, "identity-changed", G_CALLBACK (on_identity_changed), skeleton, 0);
+  g_signal_connect_object (identity, "changed", G_CALLBACK (on_identity_changed), skeleton, 0);
   export_properties (node, skeleton);
   update_state (node, skeleton);
-  on_identity_changed (node, skeleton);
+  on_identity_changed (identity, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

@@ -37,7 +37,7 @@ on_sample (const InfSample *sample, gpointer user_data)
 
   inf_bus_subscribers_emit (view->subscribers, INTERFACE, "Sample",
                             g_variant_new ("(@a{sv})", describe_sample (view, sample)));
-  inf_node_emit_leases_used (view->node);
+  g_signal_emit_by_name (view->node, "leases-used");
 }
 
 static void
@@ -158,7 +158,7 @@ inf_bus_resources_new (InfNode *node)
   g_object_set_data_full (G_OBJECT (skeleton), "view", view, view_free);
   inf_dbus_resources1_set_cores (skeleton, inf_node_get_machine (node)->cores);
   inf_dbus_resources1_set_memory_total (skeleton, inf_node_get_machine (node)->memory_bytes);
-  if (statvfs (inf_node_get_state_dir (node), &disk) == 0)
+  if (statvfs (inf_node_get_storage (node)->state_dir, &disk) == 0)
     inf_dbus_resources1_set_disk_total (skeleton, (guint64)disk.f_blocks * disk.f_frsize);
   g_signal_connect (skeleton, "handle-get-history", G_CALLBACK (handle_get_history), view);
   g_signal_connect (skeleton, "handle-get-earnings", G_CALLBACK (handle_get_earnings), view);

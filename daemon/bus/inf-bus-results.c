@@ -62,9 +62,9 @@ serve_in_thread (InfNode *node, GDBusMethodInvocation *invocation, const char *n
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, invocation);
   Request *request = g_new0 (Request, 1);
 
-  request->copies = inf_node_get_copies (node);
+  request->copies = inf_node_get_storage (node)->copies;
   request->copy = copy;
-  request->results = inf_results_ref (inf_node_get_results (node));
+  request->results = inf_results_ref (inf_node_get_storage (node)->results);
   request->name = g_strdup (name);
   request->outputs = g_strdupv ((char **)outputs);
   request->to = g_strdup (to);
@@ -222,7 +222,7 @@ handle_remove (InfDBusResults1 *skeleton, GDBusMethodInvocation *invocation, con
 static gboolean
 has_result (InfNode *node, InfJob *job)
 {
-  g_autofree char *folder = inf_results_get_path (inf_node_get_results (node), job->name);
+  g_autofree char *folder = inf_results_get_path (inf_node_get_storage (node)->results, job->name);
   g_autofree char *manifest = g_build_filename (folder, INF_RESULTS_MANIFEST, NULL);
 
   return g_file_test (manifest, G_FILE_TEST_EXISTS);
@@ -264,7 +264,7 @@ on_folder_changed (GFileMonitor *monitor, GFile *file, GFile *other, GFileMonito
 static void
 watch_folders (InfNode *node, InfDBusResults1 *skeleton)
 {
-  g_autofree char *path = inf_results_get_path (inf_node_get_results (node), "");
+  g_autofree char *path = inf_results_get_path (inf_node_get_storage (node)->results, "");
   g_autoptr (GFile) file = g_file_new_for_path (path);
   g_autoptr (GError) error = NULL;
   GFileMonitor *monitor = g_file_monitor_directory (file, G_FILE_MONITOR_WATCH_MOVES, NULL, &error);

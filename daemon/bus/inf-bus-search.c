@@ -147,7 +147,7 @@ choose_path (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
 static const char *
 choose_name (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
 {
-  if (*fetch->name || inf_owner_files_lookup (inf_node_get_owner_files (fetch->node), id))
+  if (*fetch->name || inf_owner_files_lookup (inf_node_get_storage (fetch->node)->owner_files, id))
     return fetch->name;
   for (guint i = 0; i < findings->len; i++)
     if (g_str_equal (((InfSearchMatch *)findings->pdata[i])->resource->name, fetch->file))
@@ -159,7 +159,7 @@ static void
 on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Fetch) fetch = user_data;
-  InfTransferQueue *transfers = inf_node_get_transfers (fetch->node);
+  InfTransferQueue *transfers = inf_node_get_storage (fetch->node)->transfers;
   const InfTransfer *transfer = NULL;
   g_autoptr (GHashTable) sources = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   GError *error = NULL;

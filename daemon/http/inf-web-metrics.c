@@ -37,7 +37,7 @@ escape (const char *text)
 static void
 add_info (GString *out, InfNode *node)
 {
-  InfMembership *membership = inf_node_get_membership (node);
+  InfMembership *membership = inf_node_get_account (node)->membership;
   g_autofree char *name = escape (inf_node_get_name (node));
   g_autofree char *grid
       = escape (membership ? inf_grid_get_name (inf_membership_get_grid (membership)) : "");
@@ -96,7 +96,7 @@ add_jobs (GString *out, InfNode *node)
 static void
 add_credits (GString *out, InfNode *node)
 {
-  InfLedger *ledger = inf_node_get_ledger (node);
+  InfLedger *ledger = inf_node_get_account (node)->ledger;
   InfLedgerTotals totals = inf_ledger_get_totals (ledger, g_get_monotonic_time ());
 
   if (!ledger)
@@ -116,7 +116,7 @@ add_credits (GString *out, InfNode *node)
 static void
 add_files (GString *out, InfNode *node)
 {
-  g_autoptr (GPtrArray) files = inf_owner_files_list (inf_node_get_owner_files (node));
+  g_autoptr (GPtrArray) files = inf_owner_files_list (inf_node_get_storage (node)->owner_files);
   double size_bytes = 0;
 
   for (guint i = 0; i < files->len; i++)

@@ -35,7 +35,7 @@ void
 inf_web_handle_resources (InfHttpCall *call, gpointer web)
 {
   g_autoptr (GPtrArray) files
-      = inf_owner_files_list (inf_node_get_owner_files (((InfWeb *)web)->node));
+      = inf_owner_files_list (inf_node_get_storage (((InfWeb *)web)->node)->owner_files);
   g_auto (GVariantBuilder) listed = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   guint offset = 0, limit = MAX_LISTED;
   GError *error = NULL;
@@ -68,7 +68,7 @@ read_hash (const char *text, InfObjectId *ret_id, GError **error)
 void
 inf_web_handle_find_resources (InfHttpCall *call, gpointer web)
 {
-  InfOwnerFiles *owner_files = inf_node_get_owner_files (((InfWeb *)web)->node);
+  InfOwnerFiles *owner_files = inf_node_get_storage (((InfWeb *)web)->node)->owner_files;
   const char *text = inf_http_call_get_query (call, "hash_ids");
   g_auto (GStrv) hashes = g_strsplit (text ? text : "", ",", MAX_IDS);
   g_auto (GVariantBuilder) found = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
@@ -151,7 +151,7 @@ send_content (InfHttpCall *call, InfNode *node, const InfOwnerFile *file)
   GTask *task = g_task_new (NULL, NULL, on_opened, call);
   Opening *opening = g_new0 (Opening, 1);
 
-  opening->store = inf_store_ref (inf_node_get_store (node));
+  opening->store = inf_store_ref (inf_node_get_storage (node)->store);
   opening->id = file->id;
   opening->name = g_strdup (file->name);
   g_task_set_task_data (task, opening, opening_free);
@@ -200,7 +200,7 @@ inf_web_handle_resource (InfHttpCall *call, gpointer web)
       inf_http_call_respond_error (call, error);
       return;
     }
-  const InfOwnerFile *file = inf_owner_files_lookup (inf_node_get_owner_files (node), &id);
+  const InfOwnerFile *file = inf_owner_files_lookup (inf_node_get_storage (node)->owner_files, &id);
   if (file && wants_bytes)
     send_content (call, node, file);
   else if (file)

@@ -2,6 +2,7 @@
 #include "daemon/http/inf-web-private.h"
 #include "daemon/http/inf-web-upload.h"
 
+#include "daemon/inf-node-grid.h"
 #include "common/inf-db.h"
 #include "common/inf-activation.h"
 #include "common/inf-error.h"
@@ -179,7 +180,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GPtrArray) skipped = NULL;
   g_autoptr (InfJob) job = inf_job_queue_submit_finish (result, &skipped, &error);
 
-  inf_copy_tracker_end (inf_node_get_copies (node), submission->copy);
+  inf_copy_tracker_end (inf_node_get_storage (node)->copies, submission->copy);
   g_clear_pointer (&submission->upload, inf_web_upload_free);
   if (!job)
     {
@@ -245,7 +246,8 @@ submit (Submission *submission, GVariant *dictionary, GError *error)
                                     : NULL;
 
   submission->copy
-      = spec ? inf_copy_tracker_begin (inf_node_get_copies (node), NULL, "", &error) : NULL;
+      = spec ? inf_copy_tracker_begin (inf_node_get_storage (node)->copies, NULL, "", &error)
+             : NULL;
   if (submission->copy)
     {
       inf_job_queue_submit_async (inf_node_get_jobs (node), spec, NULL, submission->copy,
@@ -374,7 +376,7 @@ handle_output (InfHttpCall *call, gpointer web)
   const char *path = inf_http_call_get_query (call, "name");
   GError *error = NULL;
   guint64 size_bytes = 0;
-  int fd = inf_results_open_output (inf_node_get_results (node_of (web)),
+  int fd = inf_results_open_output (inf_node_get_storage (node_of (web))->results,
                                     inf_http_call_get_name (call), path ? path : "", &size_bytes,
                                     &error);
 

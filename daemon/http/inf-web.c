@@ -55,7 +55,8 @@ start_server (InfWeb *web, GError **error)
   web->address = g_strdup ("");
   web->fingerprint = g_strdup ("");
   if (!is_plain
-      && !(certificate = inf_web_certificate_load (inf_node_get_state_dir (web->node), error)))
+      && !(certificate
+           = inf_web_certificate_load (inf_node_get_storage (web->node)->state_dir, error)))
     return FALSE;
   const InfHttpListenOptions listen_options = { .address = is_local ? NULL : settings->web_address,
                                                 .port = settings->web_port,
@@ -87,7 +88,7 @@ start_server (InfWeb *web, GError **error)
 InfWeb *
 inf_web_new (InfNode *node, GError **error)
 {
-  g_autoptr (InfWebKey) key = inf_web_key_load (inf_node_get_state_dir (node), error);
+  g_autoptr (InfWebKey) key = inf_web_key_load (inf_node_get_storage (node)->state_dir, error);
   g_autoptr (GError) local_error = NULL;
 
   if (!key)

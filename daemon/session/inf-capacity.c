@@ -7,15 +7,12 @@
 struct _InfCapacity
 {
   const InfMachine *machine;
+  const InfSettings *settings;
   InfHostService *host;
   InfGossip *gossip;
   InfCapacityChanged changed;
   gpointer user_data;
 
-  InfSettings settings;
-  char *blocked_reason; /* why this node cannot host, or NULL */
-  char *open_mpi_version;
-  gboolean can_share_folder;
   char **offers;
   GHashTable *allowed;       /* of InfPeerId: the allow list */
   const char *paused_reason; /* why sharing is paused; NULL if it is not */
@@ -29,14 +26,14 @@ struct _InfCapacity
 static guint
 slots_of (InfCapacity *self)
 {
-  return self->settings.slots ? self->settings.slots : self->machine->cores;
+  return self->settings->slots ? self->settings->slots : self->machine->cores;
 }
 
 static guint64
 memory_of (InfCapacity *self)
 {
-  return self->settings.memory_bytes ? self->settings.memory_bytes
-                                     : self->machine->memory_bytes / 4 * 3;
+  return self->settings->memory_bytes ? self->settings->memory_bytes
+                                      : self->machine->memory_bytes / 4 * 3;
 }
 
 static void
@@ -51,7 +48,7 @@ publish (InfCapacity *self)
 {
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
   const InfMachine *machine = self->machine;
-  gboolean hosting = self->settings.hosting && !self->blocked_reason && !self->is_draining;
+  gboolean hosting = self->settings->hosting && !machine->blocked_reason && !self->is_draining;
   gboolean is_paused = hosting && self->paused_reason;
   guint used = inf_host_service_get_slots_used (self->host);
 
@@ -62,15 +59,16 @@ publish (InfCapacity *self)
   info->load_milli = self->announced_load_milli = inf_machine_load_milli ();
   set_text (&info->arch, machine->arch);
   set_text (&info->os, machine->os);
-  set_text (&info->open_mpi_version, self->open_mpi_version ? self->open_mpi_version : "");
-  info->price_ucredits = self->settings.price_ucredits;
+  set_text (&info->open_mpi_version,
+            machine->report->open_mpi_version ? machine->report->open_mpi_version : "");
+  info->price_ucredits = self->settings->price_ucredits;
   info->hosting = hosting && !is_paused;
   info->is_reclaimed = is_paused;
-  info->asks_owner = self->settings.submitters == INF_ADMIT_ASK;
-  info->can_share_folder = self->can_share_folder;
-  info->internet = inf_name_list_has_all (self->settings.internet.names) ? INF_PEER_INTERNET_ALL
-                   : *self->settings.internet.names                      ? INF_PEER_INTERNET_SOME
-                                                                         : INF_PEER_INTERNET_NONE;
+  info->asks_owner = self->settings->submitters == INF_ADMIT_ASK;
+  info->can_share_folder = machine->report->can_share_folder;
+  info->internet = inf_name_list_has_all (self->settings->internet.names) ? INF_PEER_INTERNET_ALL
+                   : *self->settings->internet.names                      ? INF_PEER_INTERNET_SOME
+                                                                          : INF_PEER_INTERNET_NONE;
   if (self->offers)
     {
       g_strfreev (info->offers);
@@ -112,18 +110,20 @@ on_load_timer (gpointer user_data)
 
 /**
  * inf_capacity_new:
- * @machine: (transfer none): must outlive the returned object
+ * @machine: a probed machine; must outlive the returned object
+ * @settings: must outlive the returned object
  * @changed: called after each announcement to peers
  *
  * Returns: (transfer full): a capacity that offers nothing until inf_capacity_apply()
  */
 InfCapacity *
-inf_capacity_new (const InfMachine *machine, InfHostService *host, InfGossip *gossip,
-                  InfCapacityChanged changed, gpointer user_data)
+inf_capacity_new (const InfMachine *machine, const InfSettings *settings, InfHostService *host,
+                  InfGossip *gossip, InfCapacityChanged changed, gpointer user_data)
 {
   InfCapacity *self = g_new0 (InfCapacity, 1);
 
   self->machine = machine;
+  self->settings = settings;
   self->host = g_object_ref (host);
   self->gossip = g_object_ref (gossip);
   self->changed = changed;
@@ -148,8 +148,6 @@ inf_capacity_free (InfCapacity *capacity)
   g_object_unref (capacity->gossip);
   g_hash_table_unref (capacity->allowed);
   g_strfreev (capacity->offers);
-  g_free (capacity->open_mpi_version);
-  g_free (capacity->blocked_reason);
   g_free (capacity);
 }
 
@@ -157,25 +155,25 @@ static void
 fill_allowed (InfCapacity *self)
 {
   g_hash_table_remove_all (self->allowed);
-  for (guint i = 0; i < self->settings.n_allowed; i++)
-    g_hash_table_add (self->allowed, inf_peer_id_copy (&self->settings.allowed[i]));
+  for (guint i = 0; i < self->settings->n_allowed; i++)
+    g_hash_table_add (self->allowed, inf_peer_id_copy (&self->settings->allowed[i]));
 }
 
 static void
 apply_policy (InfCapacity *self)
 {
   InfHostPolicy policy = {
-    .hosting = self->settings.hosting,
+    .hosting = self->settings->hosting,
     .paused_reason = self->paused_reason,
     .slots = slots_of (self),
     .memory_bytes = memory_of (self),
-    .disk_bytes = self->settings.disk_bytes,
-    .price_ucredits = self->settings.price_ucredits,
-    .max_duration_us = (gint64)self->settings.max_lease_s * G_USEC_PER_SEC,
-    .notice_s = self->settings.grace_s,
-    .grace_us = (gint64)self->settings.submitter_timeout_s * G_USEC_PER_SEC,
-    .allowed_submitters = self->settings.submitters == INF_ADMIT_LISTED ? self->allowed : NULL,
-    .internet = &self->settings.internet,
+    .disk_bytes = self->settings->disk_bytes,
+    .price_ucredits = self->settings->price_ucredits,
+    .max_duration_us = (gint64)self->settings->max_lease_s * G_USEC_PER_SEC,
+    .notice_s = self->settings->grace_s,
+    .grace_us = (gint64)self->settings->submitter_timeout_s * G_USEC_PER_SEC,
+    .allowed_submitters = self->settings->submitters == INF_ADMIT_LISTED ? self->allowed : NULL,
+    .internet = &self->settings->internet,
   };
 
   inf_host_service_set_policy (self->host, &policy);
@@ -183,24 +181,21 @@ apply_policy (InfCapacity *self)
 
 /**
  * inf_capacity_apply:
- * @settings: the owner's settings, which are copied
- * @blocked_reason: (nullable): why this node cannot host jobs
+ *
+ * Applies the settings. Call it whenever they change.
  */
 void
-inf_capacity_apply (InfCapacity *capacity, const InfSettings *settings,
-                    const InfSandboxReport *report, const char *blocked_reason)
+inf_capacity_apply (InfCapacity *capacity)
 {
-  capacity->settings = *settings;
-  set_text (&capacity->blocked_reason, blocked_reason);
-  set_text (&capacity->open_mpi_version, report->open_mpi_version);
-  capacity->can_share_folder = report->can_share_folder;
+  const InfMachine *machine = capacity->machine;
+
   g_strfreev (capacity->offers);
-  capacity->offers = inf_machine_list_offers (settings->offers);
+  capacity->offers = inf_machine_list_offers (capacity->settings->offers);
   fill_allowed (capacity);
   apply_policy (capacity);
-  inf_host_service_set_machine (capacity->host, capacity->machine->arch, capacity->open_mpi_version,
-                                (const char *const *)capacity->offers, report->can_overlay,
-                                blocked_reason);
+  inf_host_service_set_machine (capacity->host, machine->arch, machine->report->open_mpi_version,
+                                (const char *const *)capacity->offers, machine->report->can_overlay,
+                                machine->blocked_reason);
   publish (capacity);
   publish_soon (capacity);
 }

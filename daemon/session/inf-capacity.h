@@ -4,7 +4,6 @@
 #include "daemon/inf-settings.h"
 #include "discovery/gossip/inf-gossip.h"
 #include "grid/host/inf-host-service.h"
-#include "grid/sandbox/inf-sandbox-probe.h"
 
 /**
  * InfCapacity:
@@ -21,11 +20,11 @@ typedef struct _InfCapacity InfCapacity;
  */
 typedef void (*InfCapacityChanged) (gpointer user_data);
 
-InfCapacity *inf_capacity_new (const InfMachine *machine, InfHostService *host, InfGossip *gossip,
-                               InfCapacityChanged changed, gpointer user_data);
+InfCapacity *inf_capacity_new (const InfMachine *machine, const InfSettings *settings,
+                               InfHostService *host, InfGossip *gossip, InfCapacityChanged changed,
+                               gpointer user_data);
 void inf_capacity_free (InfCapacity *capacity);
 
-void inf_capacity_apply (InfCapacity *capacity, const InfSettings *settings,
-                         const InfSandboxReport *report, const char *blocked_reason);
+void inf_capacity_apply (InfCapacity *capacity);
 void inf_capacity_set_paused (InfCapacity *capacity, const char *reason);
 void inf_capacity_set_draining (InfCapacity *capacity, gboolean is_draining);

@@ -1,85 +1,84 @@
 #pragma once
 
-#include "daemon/inf-machine.h"
-#include "daemon/inf-settings.h"
+#include "daemon/inf-storage.h"
 #include "daemon/owner/inf-approval.h"
-#include "daemon/session/inf-result-writer.h"
+#include "daemon/session/inf-capacity.h"
+#include "daemon/session/inf-disk-watch.h"
+#include "daemon/session/inf-enrollment-service.h"
+#include "daemon/session/inf-gossip-carrier.h"
+#include "daemon/session/inf-head-publisher.h"
 #include "daemon/usage/inf-usage-monitor.h"
-#include "discovery/files/inf-transfer-queue.h"
 #include "discovery/registry/inf-registry.h"
-#include "discovery/table/inf-dht.h"
 #include "grid/chat/inf-chat.h"
-#include "grid/host/inf-host-service.h"
-#include "grid/sandbox/inf-sandbox-probe.h"
-#include "grid/submit/inf-job-queue.h"
-
-#include <gio/gio.h>
+#include "grid/submit/inf-settlement-sender.h"
 
 /* How long a stopping host waits for submitters to download their output files and pay. */
 #define INF_SESSION_STOP_TIMEOUT_MS 10000
+
+/**
+ * InfSessionParts:
+ *
+ * The objects that a session borrows until it is closed.
+ */
+typedef struct
+{
+  const InfStorage *storage;
+  const InfMachine *machine;
+  const InfSettings *settings;
+  InfApproval *requests;
+  InfUsageMonitor *resources;
+  InfKeypair *keypair;
+  InfMembership *membership;
+  InfLedger *ledger;
+} InfSessionParts;
 
 #define INF_TYPE_SESSION (inf_session_get_type ())
 G_DECLARE_FINAL_TYPE (InfSession, inf_session, INF, SESSION, GObject)
 
 /**
  * InfSession:
+ * @context: the objects that leases and jobs share
+ * @enrollment: (nullable): admits new members; only on the founder's node
+ * @chat: (nullable): %NULL if chat failed to start
+ * @is_removed: whether this node appears to have been removed from the grid: no peer responds, and
+ *   the last peer tried rejected this node's certificate
  *
- * The services that run while a node is connected to its grid. To add one, extend the list in
- * inf-session.c.
+ * The services that run while a node is connected to its grid, in start order. Each may use those
+ * above it. The fields are read-only, and %NULL once the session is closed.
  *
  * Signals:
  * `peer-changed` (InfPeerId *peer), `peer-gone` (InfPeerId *peer)
- * `capacity-changed`
+ * `capacity-changed`: the capacity was announced to peers
+ * `removed-changed`: @is_removed has changed
  */
-
-/**
- * InfSessionParts:
- * @report: the machine's capabilities
- * @blocked_reason: (nullable): why this node cannot host jobs
- *
- * The objects that a session borrows from the node until it is closed.
- */
-typedef struct
+struct _InfSession
 {
-  const char *state_dir;
-  InfKeypair *keypair;
-  InfMembership *membership;
-  const InfMachine *machine;
-  const InfSettings *settings;
-  const InfSandboxReport *report;
-  const char *blocked_reason;
-  InfStore *store;
-  InfLedger *ledger;
-  InfJobStore *job_store;
-  InfSoftwareFinder *software_finder;
-  InfSoftwareCache *software_cache;
-  InfResultWriter *result_writer;
-  InfOwnerFiles *owner_files;
-  InfTraffic *traffic;
-  InfTransferQueue *transfers;
-  InfApproval *requests;
-  InfUsageMonitor *resources;
-} InfSessionParts;
+  GObject parent;
 
-InfSession *inf_session_new (const InfSessionParts *parts);
-gboolean inf_session_start (InfSession *session, GError **error);
+  InfSessionParts parts;
+  InfLinks *links;
+  InfGossip *gossip;
+  InfGossipCarrier *carrier;
+  InfDht *table;
+  InfHeadPublisher *heads;
+  InfJobContext *context;
+  InfEnrollmentService *enrollment;
+  InfHostService *host;
+  InfCapacity *capacity;
+  InfDiskWatch *disk_watch;
+  InfJobQueue *jobs;
+  InfSettlementSender *settlements;
+  InfRegistry *registry;
+  InfChat *chat;
+  gboolean is_announced; /* gossip has started */
+  gboolean is_removed;
+};
+
+InfSession *inf_session_open (const InfSessionParts *parts, GError **error);
 void inf_session_stop_async (InfSession *session, const char *cause, guint timeout_ms,
                              GAsyncReadyCallback callback, gpointer user_data);
 void inf_session_close (InfSession *session);
 
-void inf_session_apply (InfSession *session);
-void inf_session_set_draining (InfSession *session, gboolean is_draining);
-void inf_session_ledger_changed (InfSession *session);
-void inf_session_set_paused (InfSession *session, const char *reason);
-gboolean inf_session_is_removed (InfSession *session);
+void inf_session_apply_settings (InfSession *session);
 gboolean inf_session_is_idle (InfSession *session);
 guint inf_session_count_leases (InfSession *session);
-
-InfGossip *inf_session_get_gossip (InfSession *session);
-InfDht *inf_session_get_table (InfSession *session);
-InfHostService *inf_session_get_host_service (InfSession *session);
-InfJobQueue *inf_session_get_jobs (InfSession *session);
-InfRegistry *inf_session_get_registry (InfSession *session);
-InfJobContext *inf_session_get_context (InfSession *session);
-InfChat *inf_session_get_chat (InfSession *session);
-guint16 inf_session_get_port (InfSession *session);

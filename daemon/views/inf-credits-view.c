@@ -44,7 +44,7 @@ describe_transaction (InfNode *node, const InfTransaction *transaction)
 InfLedgerTotals
 inf_view_get_credits (InfNode *node)
 {
-  return inf_ledger_get_totals (inf_node_get_ledger (node), g_get_monotonic_time ());
+  return inf_ledger_get_totals (inf_node_get_account (node)->ledger, g_get_monotonic_time ());
 }
 
 GVariant *
@@ -69,10 +69,10 @@ inf_view_list_transactions (InfNode *node, guint offset, guint limit, GError **e
 {
   g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
 
-  if (!inf_node_get_ledger (node) && !inf_view_require_grid (node, error))
+  if (!inf_node_get_account (node)->ledger && !inf_view_require_grid (node, error))
     return NULL;
   g_autoptr (GPtrArray) transactions = inf_ledger_list_transactions (
-      inf_node_get_ledger (node), offset, limit, g_get_monotonic_time (), error);
+      inf_node_get_account (node)->ledger, offset, limit, g_get_monotonic_time (), error);
   if (!transactions)
     return NULL;
   for (guint i = 0; i < transactions->len; i++)

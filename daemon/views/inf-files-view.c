@@ -4,7 +4,8 @@ GVariant *
 inf_view_describe_file (InfNode *node, const InfStoreObject *object)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  const InfOwnerFile *file = inf_owner_files_lookup (inf_node_get_owner_files (node), &object->id);
+  const InfOwnerFile *file
+      = inf_owner_files_lookup (inf_node_get_storage (node)->owner_files, &object->id);
   g_autofree char *hex = inf_sha256_to_hex (object->id.bytes);
 
   g_variant_dict_insert (&dict, "sha256", "s", hex);
@@ -41,7 +42,7 @@ compare_newest_first (gconstpointer a, gconstpointer b)
 GVariant *
 inf_view_list_files (InfNode *node)
 {
-  g_autoptr (GArray) objects = inf_store_list (inf_node_get_store (node));
+  g_autoptr (GArray) objects = inf_store_list (inf_node_get_storage (node)->store);
   g_autoptr (GPtrArray) files = g_ptr_array_new_with_free_func ((GDestroyNotify)g_variant_unref);
   GVariantBuilder builder;
 

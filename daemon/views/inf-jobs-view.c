@@ -90,7 +90,7 @@ cause_or_none (GVariant *cause)
 static char *
 result_dir (InfNode *node, InfJob *job)
 {
-  g_autofree char *path = inf_results_get_path (inf_node_get_results (node), job->name);
+  g_autofree char *path = inf_results_get_path (inf_node_get_storage (node)->results, job->name);
   g_autofree char *manifest = g_build_filename (path, INF_RESULTS_MANIFEST, NULL);
 
   return g_strdup (g_file_test (manifest, G_FILE_TEST_EXISTS) ? path : "");

@@ -5,20 +5,21 @@
 
 /**
  * inf_view_require_grid:
- * @error: as inf_node_require_session()
+ * @error: as inf_connector_require_session()
  *
- * Like inf_node_require_session(), but also succeeds while the node is disconnecting.
+ * Like inf_connector_require_session(), but also succeeds while the node is disconnecting.
  */
 gboolean
 inf_view_require_grid (InfNode *node, GError **error)
 {
-  return inf_node_get_gossip (node) || inf_node_require_session (node, error);
+  return inf_node_get_gossip (node)
+         || inf_connector_require_session (inf_node_get_connector (node), error);
 }
 
 GVariant *
 inf_view_describe_capabilities (InfNode *node)
 {
-  InfSandboxReport *report = inf_node_get_report (node);
+  InfSandboxReport *report = inf_node_get_machine (node)->report;
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(sbsss)"));
@@ -61,24 +62,26 @@ GVariant *
 inf_view_describe_node (InfNode *node)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  InfMembership *membership = inf_node_get_membership (node);
+  InfMembership *membership = inf_node_get_account (node)->membership;
   InfGrid *grid = membership ? inf_membership_get_grid (membership) : NULL;
-  g_autofree char *id = inf_identity_dup_peer_id_text (inf_node_get_identity (node));
+  g_autofree char *id = inf_identity_dup_peer_id_text (inf_node_get_account (node)->identity);
   g_autofree char *grid_id = grid ? inf_grid_id_to_text (inf_grid_get_id (grid)) : g_strdup ("");
-  const char *blocked_reason = inf_node_get_blocked_reason (node);
+  const char *blocked_reason = inf_node_get_machine (node)->blocked_reason;
   InfHostService *host = inf_node_get_host_service (node);
   g_autoptr (GPtrArray) leases = host ? inf_host_service_list (host) : g_ptr_array_new ();
   InfLedgerTotals credits = inf_view_get_credits (node);
 
   g_variant_dict_insert (&dict, "name", "s", inf_node_get_name (node));
   g_variant_dict_insert (&dict, "id", "s", id);
-  g_variant_dict_insert (&dict, "connection", "s", inf_node_get_state (node));
-  g_variant_dict_insert_value (&dict, "connection-detail", inf_node_describe_state (node));
+  g_variant_dict_insert (&dict, "connection", "s",
+                         inf_connector_get_state (inf_node_get_connector (node)));
+  g_variant_dict_insert_value (&dict, "connection-detail",
+                               inf_connector_describe_state (inf_node_get_connector (node)));
   g_variant_dict_insert (&dict, "grid", "s", grid ? inf_grid_get_name (grid) : "");
   g_variant_dict_insert (&dict, "grid-id", "s", grid_id);
   g_variant_dict_insert (&dict, "version", "s", INF_VERSION);
-  g_variant_dict_insert (&dict, "state-directory", "s", inf_node_get_state_dir (node));
-  g_auto (GStrv) warnings = inf_damaged_file_list_warnings (inf_node_get_state_dir (node));
+  g_variant_dict_insert (&dict, "state-directory", "s", inf_node_get_storage (node)->state_dir);
+  g_auto (GStrv) warnings = inf_damaged_file_list_warnings (inf_node_get_storage (node)->state_dir);
   g_variant_dict_insert (&dict, "warnings", "^as", warnings);
   g_variant_dict_insert (&dict, "is-founder", "b",
                          membership && inf_membership_is_founder (membership));
@@ -87,7 +90,8 @@ inf_view_describe_node (InfNode *node)
   g_variant_dict_insert_value (&dict, "capabilities", inf_view_describe_capabilities (node));
   g_variant_dict_insert (&dict, "hosting", "b", inf_node_get_settings (node)->hosting);
   g_variant_dict_insert (&dict, "blocked-reason", "s", blocked_reason ? blocked_reason : "");
-  g_variant_dict_insert_value (&dict, "sharing", inf_node_describe_sharing (node));
+  g_variant_dict_insert_value (&dict, "sharing",
+                               inf_sharing_describe (inf_node_get_sharing (node)));
   g_variant_dict_insert (&dict, "leases", "u", leases->len);
   g_variant_dict_insert (&dict, "jobs-active", "u", count_active_jobs (node));
   g_variant_dict_insert (&dict, "balance", "x", credits.balance);

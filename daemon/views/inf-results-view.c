@@ -52,7 +52,8 @@ static GVariant *
 describe_manifest (InfNode *node, const InfResultManifest *manifest)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  g_autofree char *path = inf_results_get_path (inf_node_get_results (node), manifest->job_name);
+  g_autofree char *path
+      = inf_results_get_path (inf_node_get_storage (node)->results, manifest->job_name);
   g_autoptr (GString) notice = g_string_new (NULL);
 
   inf_result_notice_add_patterns (notice, manifest);
@@ -79,7 +80,7 @@ describe_manifest (InfNode *node, const InfResultManifest *manifest)
 GVariant *
 inf_view_list_results (InfNode *node, guint limit, GError **error)
 {
-  InfResults *results = inf_node_get_results (node);
+  InfResults *results = inf_node_get_storage (node)->results;
   g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   g_auto (GStrv) names = inf_results_list (results, error);
 
@@ -107,7 +108,7 @@ GVariant *
 inf_view_describe_result (InfNode *node, const char *name, GError **error)
 {
   g_autoptr (InfResultManifest) manifest
-      = inf_results_load (inf_node_get_results (node), name, error);
+      = inf_results_load (inf_node_get_storage (node)->results, name, error);
 
   return manifest ? describe_manifest (node, manifest) : NULL;
 }

@@ -38,8 +38,8 @@ test_clear_keeps_entries_in_use (NodeFixture *fixture, gconstpointer data)
   inf_manifest_add (manifest, &(InfManifestEntry){ .path = "/empty" });
   g_assert_true (inf_manifest_finish (manifest, NULL));
   InfCachedSoftware *software = inf_software_cache_open (
-      inf_node_get_software_cache (fixture->node), (guint8[INF_SHA256_SIZE_BYTES]){ 1 }, manifest,
-      &(InfPeerId){ { 2 } }, FALSE, G_MAXUINT64, NULL, NULL);
+      inf_node_get_storage (fixture->node)->software_cache, (guint8[INF_SHA256_SIZE_BYTES]){ 1 },
+      manifest, &(InfPeerId){ { 2 } }, FALSE, G_MAXUINT64, NULL, NULL);
   assert_entry (fixture, "partial", TRUE);
   g_assert_true (inf_cached_software_commit (software, NULL, NULL));
   assert_clear_keeps (fixture, 1);
@@ -52,7 +52,7 @@ static void
 test_clear_forgets_learned_software (NodeFixture *fixture, gconstpointer data)
 {
   const char *dir
-      = inf_software_finder_get_cache_dir (inf_node_get_software_finder (fixture->node));
+      = inf_software_finder_get_cache_dir (inf_node_get_storage (fixture->node)->software_finder);
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/opt/solver");
 
   g_assert_true (

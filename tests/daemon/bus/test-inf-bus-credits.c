@@ -1,3 +1,4 @@
+#include "daemon/inf-node-grid.h"
 #include "grid/ledger/inf-ledger.h"
 #include "tests/daemon/node-fixture.h"
 
@@ -62,7 +63,7 @@ test_follows_the_ledger (NodeFixture *fixture, gconstpointer data)
 
   received.n_signals = 0;
   for (guint8 i = 1; i <= N_LEASES; i++)
-    escrow (inf_node_get_ledger (fixture->node), i);
+    escrow (inf_node_get_account (fixture->node)->ledger, i);
   while (received.escrowed != N_LEASES * ESCROW)
     g_main_context_iteration (NULL, TRUE);
   g_assert_cmpint (received.balance, ==, 5 * N_LEASES * ESCROW);
@@ -77,7 +78,7 @@ test_follows_the_grid (NodeFixture *fixture, gconstpointer data)
   g_autoptr (GError) error = NULL;
 
   g_assert_true (inf_node_create_grid (fixture->node, "wood", "oak", 5000, &error));
-  g_assert_cmpint (inf_ledger_get_balance (inf_node_get_ledger (fixture->node)), ==, 5000);
+  g_assert_cmpint (inf_ledger_get_balance (inf_node_get_account (fixture->node)->ledger), ==, 5000);
   g_assert_true (inf_node_leave_grid (fixture->node, &error));
   g_assert_no_error (error);
   g_autoptr (GVariant) balance = node_fixture_get (fixture, "Credits1.Balance");

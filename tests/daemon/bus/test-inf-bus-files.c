@@ -1,3 +1,4 @@
+#include "daemon/inf-node-grid.h"
 #include "common/inf-error.h"
 #include "tests/daemon/node-fixture.h"
 
@@ -98,7 +99,7 @@ static void
 test_a_job_uses_a_file (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *sha256 = add (fixture, "numbers.txt");
-  InfStore *store = inf_node_get_store (fixture->node);
+  InfStore *store = inf_node_get_storage (fixture->node)->store;
   InfObjectId id;
 
   g_assert_true (inf_sha256_from_hex (sha256, id.bytes));

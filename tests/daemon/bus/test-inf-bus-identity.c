@@ -349,8 +349,8 @@ test_an_import_backs_up_what_it_replaces (NodeFixture *fixture, gconstpointer da
   do_register (fixture, PASSPHRASE);
   create_grid (fixture);
   g_autoptr (GVariant) file = export_from (fixture, NO_OPTIONS);
-  g_autofree char *backup = g_strconcat (inf_ledger_get_path (inf_node_get_ledger (fixture->node)),
-                                         ".before-import-1", NULL);
+  g_autofree char *backup = g_strconcat (
+      inf_ledger_get_path (inf_node_get_account (fixture->node)->ledger), ".before-import-1", NULL);
   g_assert_cmpint (g_unlink (identity), ==, 0);
   node_fixture_restart (fixture);
   node_fixture_must (fixture, "Identity1.Import", g_variant_new ("(@ays)", file, PASSPHRASE));

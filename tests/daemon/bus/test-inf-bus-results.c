@@ -12,7 +12,7 @@
 static void
 make_result (NodeFixture *fixture, const char *name)
 {
-  InfResults *results = inf_node_get_results (fixture->node);
+  InfResults *results = inf_node_get_storage (fixture->node)->results;
   g_autoptr (InfResultManifest) manifest = inf_result_manifest_new ();
   g_autofree char *folder = inf_results_prepare (results, name, NULL);
   g_autoptr (GError) error = NULL;
@@ -94,7 +94,7 @@ test_signals_a_removed_result (NodeFixture *fixture, gconstpointer data)
                                       G_DBUS_SIGNAL_FLAGS_NONE, on_signal, &received, NULL);
   /* A round trip ensures that the client receives signals. */
   node_fixture_must (fixture, "Results1.Get", g_variant_new ("(s)", "sum-1"));
-  path = inf_results_get_path (inf_node_get_results (fixture->node), "sum-1");
+  path = inf_results_get_path (inf_node_get_storage (fixture->node)->results, "sum-1");
   g_assert_true (inf_tree_remove (path, NULL));
   while (!received)
     g_main_context_iteration (NULL, TRUE);

@@ -20,7 +20,7 @@ typedef struct
   InfMachine machine;
   InfSettings settings;
   InfSandboxReport report;
-  InfResults *results;
+  InfStorage *storage;
   InfSessionParts parts;
   InfSession *session;
   InfEndpoint *self;
@@ -37,30 +37,15 @@ static void
 make_parts (Fixture *fixture)
 {
   InfSessionParts *parts = &fixture->parts;
-  g_autofree char *objects = in_dir (fixture, "objects");
-  g_autofree char *jobs = in_dir (fixture, "jobs.db");
   g_autofree char *ledger = in_dir (fixture, "ledger.db");
-  g_autofree char *files = in_dir (fixture, "files");
-  g_autofree char *results = in_dir (fixture, "results");
-  g_autofree char *software = in_dir (fixture, "software");
-  g_autofree char *local_software = in_dir (fixture, "local-software");
 
-  parts->state_dir = fixture->dir;
+  parts->storage = fixture->storage = inf_storage_open (fixture->dir, NULL);
   parts->keypair = inf_keypair_generate ();
   parts->membership
       = inf_membership_create_grid (parts->keypair, "solo", "oak", 0, g_get_real_time (), NULL);
   parts->machine = &fixture->machine;
   parts->settings = &fixture->settings;
-  parts->report = &fixture->report;
-  parts->store = inf_store_new (objects, NULL);
   parts->ledger = inf_ledger_open (ledger, parts->keypair, NULL);
-  parts->job_store = inf_job_store_open (jobs, NULL);
-  parts->software_finder = inf_software_finder_new (local_software);
-  parts->software_cache = inf_software_cache_new (software, NULL);
-  fixture->results = inf_results_new (results);
-  parts->result_writer = inf_result_writer_new (fixture->results, parts->store, parts->job_store);
-  parts->owner_files = inf_owner_files_new (files, parts->store);
-  parts->transfers = inf_transfer_queue_new (parts->store, parts->owner_files);
   parts->requests = inf_approval_new (&fixture->settings);
   parts->resources = inf_usage_monitor_new (fixture->dir, NULL);
 }
@@ -78,11 +63,11 @@ set_up (Fixture *fixture, gconstpointer data)
   g_strlcpy (fixture->settings.offers, "true", sizeof fixture->settings.offers);
   fixture->report = (InfSandboxReport){ .can_sandbox = TRUE };
   fixture->report.open_mpi_version = g_strdup ("4.1.4");
+  fixture->machine.report = &fixture->report;
   make_parts (fixture);
   fixture->key = *inf_keypair_get_public_key (fixture->parts.keypair);
   fixture->self = inf_endpoint_new (inf_keypair_get_peer_id (fixture->parts.keypair), NULL);
-  fixture->session = inf_session_new (&fixture->parts);
-  inf_session_start (fixture->session, &error);
+  fixture->session = inf_session_open (&fixture->parts, &error);
   g_assert_no_error (error);
 }
 
@@ -95,15 +80,8 @@ disconnect_and_lock (Fixture *fixture)
   g_clear_object (&fixture->session);
   g_clear_pointer (&parts->resources, inf_usage_monitor_free);
   g_clear_pointer (&parts->requests, inf_approval_free);
-  g_clear_object (&parts->transfers);
-  g_clear_pointer (&parts->owner_files, inf_owner_files_free);
-  g_clear_pointer (&parts->result_writer, inf_result_writer_free);
-  g_clear_pointer (&fixture->results, inf_results_unref);
-  g_clear_pointer (&parts->software_cache, inf_software_cache_unref);
-  g_clear_pointer (&parts->software_finder, inf_software_finder_unref);
-  g_clear_pointer (&parts->job_store, inf_job_store_unref);
+  g_clear_pointer (&fixture->storage, inf_storage_free);
   g_clear_pointer (&parts->ledger, inf_ledger_close);
-  g_clear_pointer (&parts->store, inf_store_unref);
   g_clear_pointer (&parts->membership, inf_membership_unref);
   g_clear_pointer (&parts->keypair, inf_keypair_unref);
 }
@@ -113,6 +91,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 {
   disconnect_and_lock (fixture);
   inf_endpoint_unref (fixture->self);
+  fixture->machine.report = NULL;
   inf_machine_clear (&fixture->machine);
   g_free (fixture->report.open_mpi_version);
   g_assert_true (inf_tree_remove (fixture->dir, NULL));
@@ -130,8 +109,8 @@ on_result (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 begin_call (Fixture *fixture, const char *method, GBytes *request, GAsyncResult **ret_result)
 {
-  inf_links_call_async (inf_session_get_context (fixture->session)->links, fixture->self, method,
-                        request, CALL_TIMEOUT_MS, NULL, on_result, ret_result);
+  inf_links_call_async (fixture->session->context->links, fixture->self, method, request,
+                        CALL_TIMEOUT_MS, NULL, on_result, ret_result);
 }
 
 static GBytes *
@@ -196,7 +175,7 @@ prepare (Fixture *fixture, InfLease *lease)
   g_autoptr (GBytes) asked = inf_lease_prepare_encode (&prepare);
   g_autoptr (GBytes) prepared = call (fixture, INF_METHOD_LEASE_PREPARE, asked);
   g_assert_nonnull (prepared);
-  return inf_host_service_lookup (inf_session_get_host_service (fixture->session), terms->lease_id);
+  return inf_host_service_lookup (fixture->session->host, terms->lease_id);
 }
 
 static void
@@ -288,7 +267,7 @@ test_stops_when_the_last_lease_is_closed (Fixture *fixture, gconstpointer data)
   gboolean is_stopped = FALSE;
 
   inf_session_stop_async (fixture->session, "leaves", 3600 * 1000, on_stopped, &is_stopped);
-  while (inf_host_service_get_slots_used (inf_session_get_host_service (fixture->session)) > 0)
+  while (inf_host_service_get_slots_used (fixture->session->host) > 0)
     g_main_context_iteration (NULL, TRUE);
   g_assert_false (is_stopped);
   close_unpaid (fixture, lease);
@@ -314,13 +293,41 @@ static void
 test_frees_the_slots_of_a_dead_submitter (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfLease) lease = take_lease (fixture);
-  InfHostService *host_service = inf_session_get_host_service (fixture->session);
+  InfHostService *host_service = fixture->session->host;
 
   g_assert_cmpuint (inf_host_service_get_slots_used (host_service), ==, 1);
-  g_signal_emit_by_name (inf_session_get_gossip (fixture->session), "peer-dead",
+  g_signal_emit_by_name (fixture->session->gossip, "peer-dead",
                          inf_endpoint_get_peer_id (fixture->self));
   while (inf_host_service_get_slots_used (host_service) > 0)
     g_main_context_iteration (NULL, TRUE);
+}
+
+static void
+test_may_be_closed_while_it_stops (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfLease) lease = take_lease (fixture);
+  gboolean is_stopped = FALSE;
+
+  inf_session_stop_async (fixture->session, "leaves", 3600 * 1000, on_stopped, &is_stopped);
+  inf_session_close (fixture->session);
+  g_assert_null (fixture->session->host);
+  while (!is_stopped)
+    g_main_context_iteration (NULL, TRUE);
+}
+
+static void
+test_failed_start_releases_earlier_services (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *invites = in_dir (fixture, "invites");
+  g_autoptr (GError) error = NULL;
+
+  g_clear_object (&fixture->session);
+  g_assert_no_errno (g_mkdir_with_parents (invites, 0700));
+  g_assert_null (inf_session_open (&fixture->parts, &error));
+  g_assert_nonnull (error);
+  g_assert_no_errno (rmdir (invites));
+  fixture->session = inf_session_open (&fixture->parts, NULL);
+  g_assert_nonnull (fixture->session);
 }
 
 #define ADD(name, function)                                                                        \
@@ -336,5 +343,7 @@ main (int argc, char **argv)
   ADD ("frees-the-slots-of-a-dead-submitter", test_frees_the_slots_of_a_dead_submitter);
   ADD ("stops-without-waiting-for-absent-submitters",
        test_stops_without_waiting_for_absent_submitters);
+  ADD ("may-be-closed-while-it-stops", test_may_be_closed_while_it_stops);
+  ADD ("failed-start-releases-earlier-services", test_failed_start_releases_earlier_services);
   return g_test_run ();
 }
