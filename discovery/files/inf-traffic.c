@@ -1,5 +1,6 @@
 #include "discovery/files/inf-traffic.h"
 
+#include "common/inf-rate-limiter.h"
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 
@@ -10,7 +11,7 @@
 /* After each portion of data, a transfer records the bytes and sleeps until the average rate is
  * within the limit. The delays accumulate in order, so transfers share the rate evenly. */
 
-#define BURST_US (100 * 1000)
+#define BURST_S 0.1
 #define PORTIONS_A_SECOND 50
 #define MIN_PORTION_BYTES 256
 #define MAX_PORTION_BYTES (256 * 1024)
@@ -23,8 +24,8 @@ struct _InfTraffic
   char *path;
   GMutex lock;
   InfTrafficLimits limits;
-  gint64 busy_until_us[2];
-  guint month; /* the month being counted, as YYYYMM */
+  InfRateLimiter limiters[2]; /* by direction */
+  guint month;                /* the month being counted, as YYYYMM */
   guint64 month_bytes;
   guint64 unsaved_bytes;
 };
@@ -132,16 +133,14 @@ inf_traffic_record (InfTraffic *traffic, InfTrafficDirection direction, gsize n_
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&traffic->lock);
   guint64 rate = get_rate_locked (traffic, direction);
-  gint64 *until_us = &traffic->busy_until_us[direction];
 
   turn_month_locked (traffic);
   traffic->month_bytes += n_bytes;
   traffic->unsaved_bytes += n_bytes;
   if (rate == 0)
     return 0;
-  *until_us
-      = MAX (*until_us, now_us - BURST_US) + (gint64)((guint64)n_bytes * G_USEC_PER_SEC / rate);
-  return MAX (*until_us - now_us, 0);
+  return inf_rate_limiter_reserve (&traffic->limiters[direction], (InfRate){ rate, rate * BURST_S },
+                                   n_bytes, now_us);
 }
 
 /* Saves the monthly traffic count if more than @n_bytes are unsaved. The line has a fixed length

@@ -1,22 +1,22 @@
 #include "discovery/registry/inf-registrar.h"
 
+#include "common/inf-rate-limiter.h"
 #include "common/inf-error.h"
 
 /* Rate limits for incoming searches, in search terms per second, for one node and for all nodes
  * together. The total limit keeps the main loop responsive. Excess queries are dropped and the
- * sender retries them shortly. The limits therefore work like token buckets that refill
- * continuously; otherwise a search could run out of retries before the limit resets. */
-#define TERMS_PER_S 500
-#define ALL_TERMS_PER_S 4000
+ * sender retries them shortly. */
+static const InfRate node_rate = { .per_s = 500, .burst = 500 };
+static const InfRate total_rate = { .per_s = 4000, .burst = 4000 };
 
 struct _InfRegistrar
 {
   InfResourceTable *table;
   GHashTable *last_update_us; /* InfPeerId → gint64: when the node last sent an update */
 
-  GHashTable *refilled_us; /* InfPeerId → gint64: when its token bucket is full */
-  gint64 all_refilled_us;  /* when the token bucket for all nodes is full */
-  gint64 last_refilled_us; /* the latest of the times in @refilled_us */
+  GHashTable *limiters; /* InfPeerId → InfRateLimiter */
+  gint64 all_full_us;   /* when all of @limiters are full again, and can be dropped */
+  InfRateLimiter total;
 };
 
 /**
@@ -33,8 +33,7 @@ inf_registrar_new (InfResourceTable *table)
   registrar->table = table;
   registrar->last_update_us
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
-  registrar->refilled_us
-      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
+  registrar->limiters = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   return registrar;
 }
 
@@ -44,7 +43,7 @@ inf_registrar_free (InfRegistrar *registrar)
   if (!registrar)
     return;
   g_hash_table_unref (registrar->last_update_us);
-  g_hash_table_unref (registrar->refilled_us);
+  g_hash_table_unref (registrar->limiters);
   g_free (registrar);
 }
 
@@ -128,20 +127,16 @@ inf_registrar_expire (InfRegistrar *registrar, gint64 before_us)
 static gboolean
 check_rate_limit (InfRegistrar *registrar, const InfPeerId *from, guint n_terms, gint64 now_us)
 {
-  if (now_us >= registrar->last_refilled_us)
-    g_hash_table_remove_all (registrar->refilled_us);
-  const gint64 *refilled_us = g_hash_table_lookup (registrar->refilled_us, from);
-  gint64 own_us
-      = MAX (refilled_us ? *refilled_us : 0, now_us) + n_terms * G_TIME_SPAN_SECOND / TERMS_PER_S;
-  gint64 all_us
-      = MAX (registrar->all_refilled_us, now_us) + n_terms * G_TIME_SPAN_SECOND / ALL_TERMS_PER_S;
+  if (now_us >= registrar->all_full_us)
+    g_hash_table_remove_all (registrar->limiters);
+  const InfRateLimiter *known = g_hash_table_lookup (registrar->limiters, from);
+  InfRateLimiter own = known ? *known : (InfRateLimiter){ 0 };
 
-  if (MAX (own_us, all_us) > now_us + G_TIME_SPAN_SECOND)
+  if (!inf_rate_limiter_take (&own, node_rate, n_terms, now_us)
+      || !inf_rate_limiter_take (&registrar->total, total_rate, n_terms, now_us))
     return FALSE;
-  g_hash_table_replace (registrar->refilled_us, inf_peer_id_copy (from),
-                        g_memdup2 (&own_us, sizeof own_us));
-  registrar->all_refilled_us = all_us;
-  registrar->last_refilled_us = MAX (registrar->last_refilled_us, own_us);
+  g_hash_table_replace (registrar->limiters, inf_peer_id_copy (from), g_memdup2 (&own, sizeof own));
+  registrar->all_full_us = MAX (registrar->all_full_us, own.full_us);
   return TRUE;
 }
 

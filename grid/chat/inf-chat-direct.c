@@ -157,7 +157,6 @@ use_conversation (InfChatDirect *direct, const InfPeerId *peer)
       self = g_rc_box_new0 (Conversation);
       self->direct = direct;
       self->peer = *peer;
-      inf_chat_rate_limit_init (&self->rate_limit, g_get_monotonic_time ());
       g_hash_table_insert (direct->conversations, &self->peer, self);
     }
   g_clear_handle_id (&self->idle_timer, g_source_remove);

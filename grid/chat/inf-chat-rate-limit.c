@@ -2,17 +2,9 @@
 
 #include "grid/chat/inf-chat-frame.h"
 
-/* The burst size and the sustained rate. */
-#define BURST_MESSAGES 20
-#define MESSAGES_PER_S 5
-#define BURST_BYTES (4 * INF_CHAT_MAX_TEXT_BYTES)
-#define BYTES_PER_S (INF_CHAT_MAX_TEXT_BYTES / 4)
-
-void
-inf_chat_rate_limit_init (InfChatRateLimit *rate_limit, gint64 now_us)
-{
-  *rate_limit = (InfChatRateLimit){ BURST_MESSAGES, BURST_BYTES, now_us };
-}
+static const InfRate message_rate = { .per_s = 5, .burst = 20 };
+static const InfRate byte_rate
+    = { .per_s = INF_CHAT_MAX_TEXT_BYTES / 4, .burst = 4 * INF_CHAT_MAX_TEXT_BYTES };
 
 /**
  * inf_chat_rate_limit_take:
@@ -23,14 +15,7 @@ inf_chat_rate_limit_init (InfChatRateLimit *rate_limit, gint64 now_us)
 gboolean
 inf_chat_rate_limit_take (InfChatRateLimit *rate_limit, gsize size_bytes, gint64 now_us)
 {
-  double passed_s = MAX (now_us - rate_limit->filled_us, 0) / (double)G_USEC_PER_SEC;
-
-  rate_limit->filled_us = now_us;
-  rate_limit->messages = MIN (rate_limit->messages + passed_s * MESSAGES_PER_S, BURST_MESSAGES);
-  rate_limit->bytes = MIN (rate_limit->bytes + passed_s * BYTES_PER_S, BURST_BYTES);
-  if (rate_limit->messages < 1 || rate_limit->bytes < size_bytes)
-    return FALSE;
-  rate_limit->messages -= 1;
-  rate_limit->bytes -= size_bytes;
-  return TRUE;
+  return inf_rate_limiter_allows (rate_limit->bytes, byte_rate, size_bytes, now_us)
+         && inf_rate_limiter_take (&rate_limit->messages, message_rate, 1, now_us)
+         && inf_rate_limiter_take (&rate_limit->bytes, byte_rate, size_bytes, now_us);
 }

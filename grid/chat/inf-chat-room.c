@@ -517,14 +517,13 @@ enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
 }
 
 static InfChatRateLimit *
-ensure_rate_limit (InfChatRoom *room, const InfPeerId *peer, gint64 now_us)
+ensure_rate_limit (InfChatRoom *room, const InfPeerId *peer)
 {
   InfChatRateLimit *rate_limit = g_hash_table_lookup (room->rate_limits, peer);
 
   if (rate_limit)
     return rate_limit;
-  rate_limit = g_new (InfChatRateLimit, 1);
-  inf_chat_rate_limit_init (rate_limit, now_us);
+  rate_limit = g_new0 (InfChatRateLimit, 1);
   g_hash_table_insert (room->rate_limits, inf_peer_id_copy (peer), rate_limit);
   return rate_limit;
 }
@@ -642,7 +641,7 @@ inf_chat_room_import_moderation (InfChatRoom *room, const InfChatEntry *mod_entr
     return FALSE;
   if (!inf_membership_check_certificate (room->membership, entry->author,
                                          now_us + room->unix_offset_us, NULL)
-      || !inf_chat_rate_limit_take (ensure_rate_limit (room, &entry->message->author_id, now_us),
+      || !inf_chat_rate_limit_take (ensure_rate_limit (room, &entry->message->author_id),
                                     strlen (entry->message->text), now_us))
     return FALSE;
   add_entry (room, entry);
@@ -682,7 +681,7 @@ publish (InfChatRoom *room, Guest *guest, InfChatMessage *queued, gint64 now_us)
 static void
 publish_held (InfChatRoom *room, Guest *guest, gint64 now_us)
 {
-  InfChatRateLimit *rate_limit = ensure_rate_limit (room, &guest->peer, now_us);
+  InfChatRateLimit *rate_limit = ensure_rate_limit (room, &guest->peer);
   InfChatMessage *message;
 
   while (guest->state == ENTERED && (message = g_queue_peek_head (&guest->held)))

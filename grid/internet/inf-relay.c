@@ -1,5 +1,7 @@
 #include "grid/internet/inf-relay.h"
 
+#include "common/inf-rate-limiter.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -29,7 +31,7 @@ struct _InfRelayBudget
   guint64 rate_bytes_s; /* the rate limit, or 0 for unlimited */
   gboolean has_volume;
   guint64 left_bytes;
-  gint64 next_us; /* time at which the rate limit allows sending more */
+  InfRateLimiter limiter;
 };
 
 /**
@@ -90,11 +92,8 @@ inf_relay_budget_take (InfRelayBudget *budget, gsize size_bytes, gint64 now_us)
   else if (budget->has_volume)
     budget->left_bytes -= size_bytes;
   if (wait_us == 0 && budget->rate_bytes_s > 0)
-    {
-      budget->next_us = MAX (budget->next_us, now_us)
-                        + (gint64)(size_bytes * G_USEC_PER_SEC / budget->rate_bytes_s);
-      wait_us = budget->next_us - now_us;
-    }
+    wait_us = inf_rate_limiter_reserve (
+        &budget->limiter, (InfRate){ .per_s = budget->rate_bytes_s }, size_bytes, now_us);
   g_mutex_unlock (&budget->mutex);
   return wait_us;
 }

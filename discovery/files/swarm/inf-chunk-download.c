@@ -1,5 +1,6 @@
 #include "discovery/files/swarm/inf-chunk-download.h"
 
+#include "common/inf-rate-limiter.h"
 #include "common/inf-error.h"
 #include "discovery/files/swarm/inf-chunk-socket.h"
 
@@ -13,9 +14,8 @@
  * context. */
 #define MAX_PENDING_EVENTS 64
 /* An assignment is a seeder's list of other peers to download from. Each one can make this node
- * open new channels, so assignments are rate-limited after this many. */
-#define ASSIGNMENT_BURST 64
-#define ASSIGNMENT_INTERVAL_US (200 * 1000)
+ * open new channels, so assignments are rate-limited. */
+static const InfRate assignment_rate = { .per_s = 5, .burst = 64 };
 
 typedef struct
 {
@@ -46,7 +46,7 @@ struct _InfChunkDownload
   guint8 *chunk;
   gsize got_bytes;
   gint64 progress_posted_us;
-  guint n_assignments;
+  InfRateLimiter assignments;
   gboolean write_failed;
 };
 
@@ -156,8 +156,8 @@ read_assignment (InfChunkDownload *self, const InfChunkFrame *frame)
   if (!inf_chunk_socket_read (self->fd, assignment.neighbors, frame->body_bytes))
     return FALSE;
   post_event (self, (InfChunkEvent){ INF_CHUNK_EVENT_ASSIGN, .assignment = assignment });
-  if (++self->n_assignments > ASSIGNMENT_BURST)
-    g_usleep (ASSIGNMENT_INTERVAL_US);
+  g_usleep ((gulong)inf_rate_limiter_reserve (&self->assignments, assignment_rate, 1,
+                                              g_get_monotonic_time ()));
   return TRUE;
 }
 

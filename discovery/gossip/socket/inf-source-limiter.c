@@ -1,5 +1,7 @@
 #include "discovery/gossip/socket/inf-source-limiter.h"
 
+#include "common/inf-rate-limiter.h"
+
 #include <sodium.h>
 #include <string.h>
 
@@ -13,12 +15,9 @@
  * least recently used entry of its set. An evicted source returns with a full bucket, but the
  * shared bucket still limits it. The hash is keyed, so an attacker cannot target a particular
  * entry. */
-#define UNKNOWN_PER_S 400
-#define UNKNOWN_BURST 400
-#define TRUSTED_PER_S 4000
-#define TRUSTED_BURST 2000
-#define SHARED_PER_S 10000
-#define SHARED_BURST 2000
+static const InfRate unknown_rate = { .per_s = 400, .burst = 400 };
+static const InfRate trusted_rate = { .per_s = 4000, .burst = 2000 };
+static const InfRate shared_rate = { .per_s = 10000, .burst = 2000 };
 
 /* The extra tokens charged for an invalid hello message from a new peer, because rejecting it
  * takes two signature checks. */
@@ -27,30 +26,18 @@
 #define N_UNKNOWN 4096
 #define N_TRUSTED 16384
 #define N_WAYS 4
-#define MILLI 1000u
 
-/* Tokens are counted in thousandths, so a rate per second can be multiplied by milliseconds. */
 typedef struct
 {
   guint64 key; /* a hash of the source address, or 0 if unused */
-  guint32 filled_ms;
-  guint32 tokens_milli;
+  gint64 used_us;
+  InfRateLimiter tokens;
 } Bucket;
-
-typedef struct
-{
-  guint per_s;
-  guint burst;
-} Rate;
-
-static const Rate unknown_rate = { UNKNOWN_PER_S, UNKNOWN_BURST };
-static const Rate trusted_rate = { TRUSTED_PER_S, TRUSTED_BURST };
-static const Rate shared_rate = { SHARED_PER_S, SHARED_BURST };
 
 struct _InfSourceLimiter
 {
   guint8 key[crypto_shorthash_KEYBYTES];
-  Bucket shared; /* shared by all unknown sources */
+  InfRateLimiter shared; /* shared by all unknown sources */
   Bucket *unknown_sources;
   Bucket *trusted_sources;
 };
@@ -67,7 +54,6 @@ inf_source_limiter_new (guint64 seed)
   InfSourceLimiter *limiter = g_new0 (InfSourceLimiter, 1);
 
   memcpy (limiter->key, &seed, sizeof seed);
-  limiter->shared.tokens_milli = SHARED_BURST * MILLI;
   limiter->unknown_sources = g_new0 (Bucket, N_UNKNOWN);
   limiter->trusted_sources = g_new0 (Bucket, N_TRUSTED);
   return limiter;
@@ -81,12 +67,6 @@ inf_source_limiter_free (InfSourceLimiter *limiter)
   g_free (limiter->unknown_sources);
   g_free (limiter->trusted_sources);
   g_free (limiter);
-}
-
-static guint32
-to_ms (gint64 now_us)
-{
-  return (guint32)(now_us / 1000);
 }
 
 static guint64
@@ -114,73 +94,46 @@ trusted_key (const InfSourceLimiter *limiter, const InfAddress *from)
   return hash (limiter, data, sizeof data);
 }
 
-static void
-fill (Bucket *bucket, const Rate *rate, guint32 now_ms)
-{
-  guint32 passed_ms = now_ms - bucket->filled_ms;
-  guint64 tokens_milli = bucket->tokens_milli + (guint64)passed_ms * rate->per_s;
-
-  bucket->tokens_milli = (guint32)MIN (tokens_milli, (guint64)rate->burst * MILLI);
-  bucket->filled_ms = now_ms;
-}
-
-static gboolean
-take_token (Bucket *bucket)
-{
-  if (bucket->tokens_milli < MILLI)
-    return FALSE;
-  bucket->tokens_milli -= MILLI;
-  return TRUE;
-}
-
-static void
-refund (Bucket *bucket, const Rate *rate)
-{
-  bucket->tokens_milli = MIN (bucket->tokens_milli + MILLI, rate->burst * MILLI);
-}
-
 static Bucket *
-find (Bucket *table, guint n_buckets, guint64 key, const Rate *rate, guint32 now_ms)
+find (Bucket *table, guint n_buckets, guint64 key, gint64 now_us)
 {
   Bucket *set = table + key % (n_buckets / N_WAYS) * N_WAYS;
 
   for (guint i = 0; i < N_WAYS; i++)
     if (set[i].key == key)
       {
-        fill (&set[i], rate, now_ms);
+        set[i].used_us = now_us;
         return &set[i];
       }
   return NULL;
 }
 
 static Bucket *
-find_or_add (Bucket *table, guint n_buckets, guint64 key, const Rate *rate, guint32 now_ms)
+find_or_add (Bucket *table, guint n_buckets, guint64 key, gint64 now_us)
 {
   Bucket *set = table + key % (n_buckets / N_WAYS) * N_WAYS;
-  Bucket *bucket = find (table, n_buckets, key, rate, now_ms);
+  Bucket *bucket = find (table, n_buckets, key, now_us);
   guint oldest = 0;
 
   if (bucket)
     return bucket;
   for (guint i = 0; i < N_WAYS && set[oldest].key != 0; i++)
-    if (set[i].key == 0 || now_ms - set[i].filled_ms > now_ms - set[oldest].filled_ms)
+    if (set[i].key == 0 || set[i].used_us < set[oldest].used_us)
       oldest = i;
-  set[oldest] = (Bucket){ .key = key, .filled_ms = now_ms, .tokens_milli = rate->burst * MILLI };
+  set[oldest] = (Bucket){ .key = key, .used_us = now_us };
   return &set[oldest];
 }
 
 static Bucket *
-find_trusted (InfSourceLimiter *limiter, const InfAddress *from, guint32 now_ms)
+find_trusted (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us)
 {
-  return find (limiter->trusted_sources, N_TRUSTED, trusted_key (limiter, from), &trusted_rate,
-               now_ms);
+  return find (limiter->trusted_sources, N_TRUSTED, trusted_key (limiter, from), now_us);
 }
 
 static Bucket *
-find_unknown (InfSourceLimiter *limiter, const InfAddress *from, guint32 now_ms)
+find_unknown (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us)
 {
-  return find_or_add (limiter->unknown_sources, N_UNKNOWN, unknown_key (limiter, from),
-                      &unknown_rate, now_ms);
+  return find_or_add (limiter->unknown_sources, N_UNKNOWN, unknown_key (limiter, from), now_us);
 }
 
 /**
@@ -191,13 +144,13 @@ find_unknown (InfSourceLimiter *limiter, const InfAddress *from, guint32 now_ms)
 gboolean
 inf_source_limiter_admit (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us)
 {
-  guint32 now_ms = to_ms (now_us);
-  Bucket *trusted = find_trusted (limiter, from, now_ms);
+  Bucket *trusted = find_trusted (limiter, from, now_us);
 
   if (trusted)
-    return take_token (trusted);
-  fill (&limiter->shared, &shared_rate, now_ms);
-  return take_token (find_unknown (limiter, from, now_ms)) && take_token (&limiter->shared);
+    return inf_rate_limiter_take (&trusted->tokens, trusted_rate, 1, now_us);
+  Bucket *unknown = find_unknown (limiter, from, now_us);
+  return inf_rate_limiter_take (&unknown->tokens, unknown_rate, 1, now_us)
+         && inf_rate_limiter_take (&limiter->shared, shared_rate, 1, now_us);
 }
 
 /**
@@ -209,24 +162,24 @@ inf_source_limiter_admit (InfSourceLimiter *limiter, const InfAddress *from, gin
 void
 inf_source_limiter_trust (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us)
 {
-  guint32 now_ms = to_ms (now_us);
-  Bucket *trusted = find_trusted (limiter, from, now_ms);
+  Bucket *trusted = find_trusted (limiter, from, now_us);
 
   if (trusted)
     {
-      refund (trusted, &trusted_rate);
+      inf_rate_limiter_refund (&trusted->tokens, trusted_rate, 1);
       return;
     }
-  refund (find_unknown (limiter, from, now_ms), &unknown_rate);
-  refund (&limiter->shared, &shared_rate);
-  find_or_add (limiter->trusted_sources, N_TRUSTED, trusted_key (limiter, from), &trusted_rate,
-               now_ms);
+  inf_rate_limiter_refund (&find_unknown (limiter, from, now_us)->tokens, unknown_rate, 1);
+  inf_rate_limiter_refund (&limiter->shared, shared_rate, 1);
+  find_or_add (limiter->trusted_sources, N_TRUSTED, trusted_key (limiter, from), now_us);
 }
 
+/* A penalty empties a bucket at most, so that it cannot lock a source out for long. */
 static void
-charge (Bucket *bucket)
+charge (InfRateLimiter *tokens, InfRate rate, gint64 now_us)
 {
-  bucket->tokens_milli -= MIN (bucket->tokens_milli, PENALTY * MILLI);
+  for (guint i = 0; i < PENALTY; i++)
+    inf_rate_limiter_take (tokens, rate, 1, now_us);
 }
 
 /**
@@ -237,14 +190,13 @@ charge (Bucket *bucket)
 void
 inf_source_limiter_penalize (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us)
 {
-  guint32 now_ms = to_ms (now_us);
-  Bucket *trusted = find_trusted (limiter, from, now_ms);
+  Bucket *trusted = find_trusted (limiter, from, now_us);
 
   if (trusted)
     {
-      charge (trusted);
+      charge (&trusted->tokens, trusted_rate, now_us);
       return;
     }
-  charge (find_unknown (limiter, from, now_ms));
-  charge (&limiter->shared);
+  charge (&find_unknown (limiter, from, now_us)->tokens, unknown_rate, now_us);
+  charge (&limiter->shared, shared_rate, now_us);
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-rate-limiter.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-messages.h"
 #include "discovery/gossip/message/inf-heartbeat.h"
@@ -43,7 +44,7 @@ typedef struct
   guint32 sequence;
   gint64 published_us;
   gint64 publish_us;         /* when to publish the next record */
-  gint64 measured_us;        /* when the rate limit on measurement updates resets */
+  InfRateLimiter measured;   /* limits updates that only contain measurements */
   guint n_load_records;      /* consecutive load updates; each doubles the delay */
   gboolean has_major_change; /* whether the pending record is urgent */
   InfSupernode supernode;

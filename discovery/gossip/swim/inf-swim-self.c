@@ -219,12 +219,12 @@ inf_swim_publish_measured (InfSwim *swim, gint64 now_us)
 {
   gint64 gap_us
       = MAX (MEASURED_GAP_US, inf_roster_count_live (swim->roster) * MEASURED_GAP_PER_PEER_US);
+  const InfRate rate
+      = { .per_s = (double)INF_SWIM_SECOND_US / gap_us, .burst = N_MEASURED_AT_ONCE };
 
-  if (swim->self.measured_us > now_us + (N_MEASURED_AT_ONCE - 1) * gap_us
-      || is_due_after (swim, get_minor_gap_us (swim)))
-    return;
-  swim->self.measured_us = MAX (swim->self.measured_us, now_us) + gap_us;
-  inf_swim_publish_later (swim, now_us);
+  if (!is_due_after (swim, get_minor_gap_us (swim))
+      && inf_rate_limiter_take (&swim->self.measured, rate, 1, now_us))
+    inf_swim_publish_later (swim, now_us);
 }
 
 static void
