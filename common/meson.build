@@ -1,6 +1,7 @@
 common_lib = static_library('inf-common',
   'inf-activation.c',
   'inf-autostart.c',
+  'inf-backoff.c',
   'inf-base32.c',
   'inf-batch-script.c',
   'inf-clock.c',

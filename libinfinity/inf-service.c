@@ -1,16 +1,17 @@
 #include "libinfinity/inf-service.h"
 
+#include "common/inf-backoff.h"
 #include "libinfinity/inf-contract.h"
 #include "common/inf-autostart.h"
 #include "common/inf-error.h"
 
 #include <glib/gi18n.h>
 
-/* The delay between attempts doubles. If nothing is listening when it reaches WATCH_AFTER_MS, the
- * attempts stop until its socket changes, so that an app in the background has no timer. */
-#define FIRST_RETRY_MS 100
-#define WATCH_AFTER_MS 400
-#define LAST_RETRY_MS 2000
+/* If nothing is listening after WATCH_AFTER_RETRIES, the attempts stop until the socket changes, so
+ * that an app in the background has no timer. */
+#define WATCH_AFTER_RETRIES 3
+static const InfBackoff backoff
+    = { .first_us = 100 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = 2 * G_TIME_SPAN_SECOND };
 
 /* State transitions:
  *
@@ -30,7 +31,7 @@ struct _InfService
   GCancellable *attempt; /* cancels the current connection attempt */
   guint timeout_id;
   guint retry_id;
-  guint retry_ms;
+  guint n_retries;
   GFileMonitor *socket_monitor;
   guint n_pending;           /* proxies still being initialized */
   gboolean should_autostart; /* start infinityd if it is not running */
@@ -103,16 +104,14 @@ on_retry (gpointer user_data)
 static void
 retry_later (InfService *self)
 {
-  if (self->retry_id)
-    return;
-  self->retry_ms = CLAMP (self->retry_ms * 2, FIRST_RETRY_MS, LAST_RETRY_MS);
-  self->retry_id = g_timeout_add (self->retry_ms, on_retry, self);
+  if (!self->retry_id)
+    self->retry_id = inf_backoff_add_timeout (&backoff, &self->n_retries, on_retry, self);
 }
 
 static void
 on_socket_changed (InfService *self)
 {
-  self->retry_ms = 0;
+  self->n_retries = 0;
   if (self->state == INF_SERVICE_DOWN && !self->attempt)
     retry_later (self);
 }
@@ -151,7 +150,7 @@ on_closed (GDBusConnection *connection, gboolean remote_vanished, GError *error,
 {
   InfService *self = user_data;
 
-  self->retry_ms = 0;
+  self->n_retries = 0;
   go_down (self, NULL);
 }
 
@@ -174,7 +173,7 @@ on_proxy_made (GObject *source, GAsyncResult *result, gpointer user_data)
   if (--self->n_pending > 0)
     return;
   g_clear_handle_id (&self->timeout_id, g_source_remove);
-  self->retry_ms = 0;
+  self->n_retries = 0;
   self->should_autostart = FALSE;
   g_clear_object (&self->socket_monitor);
   if (self->n_holds)
@@ -219,7 +218,7 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
         inf_service_start (self);
       else if (!is_absent)
         go_down (self, error->message);
-      else if (watch_socket (self) && self->retry_ms >= WATCH_AFTER_MS)
+      else if (watch_socket (self) && self->n_retries >= WATCH_AFTER_RETRIES)
         drop_connection (self);
       else /* Keep the error from a failed start. */
         go_down (self, self->error_message);
@@ -294,7 +293,7 @@ on_started (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!is_started)
     {
       set_state (self, INF_SERVICE_DOWN, error->message);
-      self->retry_ms = 0;
+      self->n_retries = 0;
       retry_later (self);
       return;
     }
@@ -503,7 +502,7 @@ void
 inf_service_open (InfService *self)
 {
   g_clear_handle_id (&self->retry_id, g_source_remove);
-  self->retry_ms = 0;
+  self->n_retries = 0;
   try_to_connect (self);
 }
 

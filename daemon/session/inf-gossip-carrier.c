@@ -1,14 +1,16 @@
 #include "daemon/session/inf-gossip-carrier.h"
 
+#include "common/inf-backoff.h"
+
 /* Each datagram is sent as a call with an empty reply. Datagrams are dropped when too many calls
  * to a peer are pending, and during the backoff after a failed call. */
 #define METHOD "gossip"
 #define TIMEOUT_MS 10000
 #define MAX_PENDING 32
-#define FIRST_PAUSE_US (2 * G_USEC_PER_SEC)
-#define MAX_PAUSE_US (120 * G_USEC_PER_SEC)
-#define MAX_DOUBLINGS 6
 #define MAX_PEERS 4096
+
+static const InfBackoff backoff
+    = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 2, .max_us = 120 * G_TIME_SPAN_SECOND };
 
 typedef struct
 {
@@ -77,8 +79,8 @@ note_result (Peer *peer, gboolean is_delivered)
       peer->paused_until_us = 0;
       return;
     }
-  gint64 pause_us = FIRST_PAUSE_US << MIN (peer->n_failures++, MAX_DOUBLINGS);
-  peer->paused_until_us = g_get_monotonic_time () + MIN (pause_us, MAX_PAUSE_US);
+  peer->paused_until_us
+      = g_get_monotonic_time () + inf_backoff_get_delay_us (&backoff, peer->n_failures++);
 }
 
 static void

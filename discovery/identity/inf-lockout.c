@@ -1,5 +1,6 @@
 #include "discovery/identity/inf-lockout.h"
 
+#include "common/inf-backoff.h"
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "discovery/identity/inf-secret-file.h"
@@ -11,17 +12,16 @@
 
 #define FILE_NAME "identity.failures"
 #define FREE_FAILURES 3
-#define FIRST_WAIT_US (5 * (gint64)G_USEC_PER_SEC)
-#define LONGEST_WAIT_US (3600 * (gint64)G_USEC_PER_SEC)
-/* The delay after a wrong passphrase doubles with each further failure, at most this many times. */
-#define MAX_DOUBLINGS 10
+
+static const InfBackoff backoff
+    = { .first_us = 5 * G_TIME_SPAN_SECOND, .factor = 2, .max_us = G_TIME_SPAN_HOUR };
 
 static gint64
 wait_us (guint failures)
 {
   if (failures < FREE_FAILURES)
     return 0;
-  return MIN (FIRST_WAIT_US << MIN (failures - FREE_FAILURES, MAX_DOUBLINGS), LONGEST_WAIT_US);
+  return inf_backoff_get_delay_us (&backoff, failures - FREE_FAILURES);
 }
 
 /**

@@ -1,5 +1,6 @@
 #include "grid/chat/inf-chat-session.h"
 
+#include "common/inf-backoff.h"
 #include "common/inf-wire.h"
 #include "grid/chat/inf-chat-response.h"
 #include "grid/chat/inf-chat-event.h"
@@ -39,8 +40,8 @@
 #define TAKEOVER_TURN_US (3 * G_USEC_PER_SEC)
 /* The delay before starting the MPI connection to the server, which a very short session does
  * not need. Each retry with the same server waits four times as long, up to about an hour. */
-#define PAIR_DELAY_MS 1000
-#define MAX_PAIR_DOUBLINGS 12
+static const InfBackoff pair_backoff
+    = { .first_us = G_TIME_SPAN_SECOND, .factor = 4, .max_us = 4096 * G_TIME_SPAN_SECOND };
 /* After the room gets a new server, a member that has not reconnected within this time is
  * reported as having left. */
 #define RECONNECT_TIMEOUT_MS 5000
@@ -767,7 +768,7 @@ start_pair (gpointer user_data)
 static void
 start_pair_later (InfChatSession *self)
 {
-  guint wait_ms = PAIR_DELAY_MS << MIN (2 * self->n_pairs, MAX_PAIR_DOUBLINGS);
+  guint wait_ms = (guint)(inf_backoff_get_delay_us (&pair_backoff, self->n_pairs) / 1000);
 
   if (self->chat && !self->pair_timer)
     self->pair_timer = g_timeout_add (wait_ms, start_pair, self);

@@ -1,5 +1,6 @@
 #include "grid/submit/inf-dispatcher.h"
 
+#include "common/inf-backoff.h"
 #include "grid/submit/plan/inf-host-metrics.h"
 #include "grid/submit/plan/inf-host-offers.h"
 #include "grid/submit/plan/inf-job-planner.h"
@@ -20,8 +21,9 @@
 #define UNREACHABLE_EXPIRY_US G_TIME_SPAN_HOUR
 /* The delay before asking a host again after it refused a job. It doubles each time. The first
  * few refusals most likely mean that another submitter just took the slots. */
-#define FIRST_REFUSAL_PAUSE_US (250 * G_TIME_SPAN_MILLISECOND)
-#define MAX_RACE_PAUSE_US G_TIME_SPAN_SECOND
+static const InfBackoff refusal_backoff
+    = { .first_us = 250 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = MAX_PAUSE_US };
+#define MAX_RACE_REFUSALS 3
 
 typedef struct
 {
@@ -30,7 +32,7 @@ typedef struct
   InfJob *job;
   InfScheduleJob scheduled;
   guint64 ticket; /* number on hosts' waitlists; 0 until needed */
-  gint64 refusal_pause_us;
+  guint n_refusals;
   gint64 refused_until_us;
 } Entry;
 
@@ -207,15 +209,14 @@ track_refusers (InfDispatcher *self, Entry *entry)
   if (excluded->len > 0 && !*refusers)
     {
       *refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
-      entry->refusal_pause_us
-          = CLAMP (2 * entry->refusal_pause_us, FIRST_REFUSAL_PAUSE_US, MAX_PAUSE_US);
-      entry->refused_until_us = self->last_pass_us + entry->refusal_pause_us;
+      entry->refused_until_us
+          = self->last_pass_us + inf_backoff_get_delay_us (&refusal_backoff, entry->n_refusals++);
     }
   for (guint i = 0; i < excluded->len; i++)
     g_hash_table_insert (*refusers, inf_peer_id_copy (excluded->pdata[i]),
                          GINT_TO_POINTER (inf_job_is_declined_by (entry->job, excluded->pdata[i])));
   entry->scheduled.waits_for_refusers
-      = entry->scheduled.can_wait && entry->refusal_pause_us <= MAX_RACE_PAUSE_US;
+      = entry->scheduled.can_wait && entry->n_refusals <= MAX_RACE_REFUSALS;
   if (*refusers)
     schedule_pass (self, entry->refused_until_us);
 }

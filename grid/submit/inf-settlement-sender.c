@@ -1,5 +1,6 @@
 #include "grid/submit/inf-settlement-sender.h"
 
+#include "common/inf-backoff.h"
 #include "common/inf-error.h"
 #include "grid/submit/inf-lease-client.h"
 #include "grid/submit/plan/inf-job-planner.h"
@@ -7,8 +8,9 @@
 #include <string.h>
 
 #define DELIVER_TIMEOUT_MS 10000
-#define RETRY_MIN_S 2
-#define RETRY_MAX_S 30
+
+static const InfBackoff backoff
+    = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 2, .max_us = 30 * G_TIME_SPAN_SECOND };
 
 struct _InfSettlementSender
 {
@@ -16,7 +18,7 @@ struct _InfSettlementSender
 
   InfJobContext *context;
   guint retry_timer;
-  guint retry_s;
+  guint n_retries;
 };
 
 G_DEFINE_FINAL_TYPE (InfSettlementSender, inf_settlement_sender, G_TYPE_OBJECT)
@@ -40,7 +42,6 @@ inf_settlement_sender_class_init (InfSettlementSenderClass *klass)
 static void
 inf_settlement_sender_init (InfSettlementSender *self)
 {
-  self->retry_s = RETRY_MIN_S;
 }
 
 static void deliver_all_to (InfSettlementSender *self, const InfPeerId *peer_id);
@@ -62,8 +63,7 @@ deliver_later (InfSettlementSender *self)
 {
   if (self->retry_timer > 0)
     return;
-  self->retry_timer = g_timeout_add_seconds (self->retry_s, on_retry_timer, self);
-  self->retry_s = MIN (2 * self->retry_s, RETRY_MAX_S);
+  self->retry_timer = inf_backoff_add_timeout (&backoff, &self->n_retries, on_retry_timer, self);
 }
 
 /* A settlement that is being resent. */
@@ -150,7 +150,7 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 {
   InfSettlementSender *self = user_data;
 
-  self->retry_s = RETRY_MIN_S;
+  self->n_retries = 0;
   deliver_all_to (self, peer_id);
 }
 

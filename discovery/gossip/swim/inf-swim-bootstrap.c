@@ -1,5 +1,7 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
+#include "common/inf-backoff.h"
+
 /* Makes the first contact between nodes. A hello message carries the sender's certificate and
  * signed description (record), encrypted so that only members can read it. After exchanging
  * hellos, two nodes can use a key that only they share. Hellos are multicast, and are sent to
@@ -77,20 +79,6 @@ inf_swim_delay_first_multicast (InfSwim *swim, gint64 until_us)
 {
   if (swim->bootstrap->n_multicasts == 0)
     swim->bootstrap->next_multicast_us = MAX (swim->bootstrap->next_multicast_us, until_us);
-}
-
-/* Returns a retry delay that starts at 0.2 s and grows by 50% per attempt, up to @max_us. */
-static gint64
-back_off (InfSwim *swim, guint n_tries, gint64 max_us)
-{
-  gint64 gap_us = FIRST_GAP_US;
-
-  /* Doubling the delay would make joining too slow. At 10% packet loss, one in five exchanges of
-   * hello messages fails. When 100 nodes join at once, one of them is therefore likely to fail
-   * four times in a row. */
-  for (guint i = 0; i < n_tries && gap_us < max_us; i++)
-    gap_us += gap_us / 2;
-  return inf_swim_jitter (swim, MIN (gap_us, max_us));
 }
 
 static GBytes *
@@ -310,11 +298,17 @@ static void
 multicast_hello (InfSwim *swim, gint64 now_us)
 {
   guint n_live = inf_roster_count_live (swim->roster);
-  gint64 max_us = MAX_GAP_US * MAX (n_live, N_MULTICASTERS) / N_MULTICASTERS;
+  /* Doubling the delay would make joining too slow. At 10% packet loss, one in five exchanges of
+   * hello messages fails. When 100 nodes join at once, one of them is therefore likely to fail
+   * four times in a row. */
+  const InfBackoff backoff
+      = { .first_us = FIRST_GAP_US,
+          .factor = 1.5,
+          .max_us = MAX_GAP_US * MAX (n_live, N_MULTICASTERS) / N_MULTICASTERS };
+  gint64 gap_us = inf_backoff_get_delay_us (&backoff, swim->bootstrap->n_multicasts++);
 
   push_hello (swim, INF_SWIM_MULTICAST, INF_HELLO_IF_NEEDED, 0);
-  swim->bootstrap->next_multicast_us
-      = now_us + back_off (swim, swim->bootstrap->n_multicasts++, max_us);
+  swim->bootstrap->next_multicast_us = now_us + inf_swim_jitter (swim, gap_us);
 }
 
 static InfPeer *

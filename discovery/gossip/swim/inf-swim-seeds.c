@@ -1,14 +1,17 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
+#include "common/inf-backoff.h"
+
 /* Seeds are addresses at which members may be found: peers from the last run, addresses in the
  * invite, and addresses that the user added. A new seed is tried immediately, then with
  * exponential backoff from 0.2 s. After N_QUICK attempts it is retried slowly but indefinitely,
  * because it may lead to the other side of a partition. A seed is skipped while its peer is
  * alive. */
-#define FIRST_GAP_US (INF_SWIM_SECOND_US / 5)
 #define SLOW_GAP_US (60 * INF_SWIM_SECOND_US)
 #define N_QUICK 8
 #define MAX_SEEDS 256
+static const InfBackoff backoff
+    = { .first_us = INF_SWIM_SECOND_US / 5, .factor = 2, .max_us = SLOW_GAP_US };
 
 /* After a restart, the first multicast is delayed this long, so that the peers saved by the last
  * run are tried first. */
@@ -261,7 +264,8 @@ try_seed (InfSwim *swim, Seed *seed, gint64 now_us)
     }
   seed->can_wait = FALSE;
   inf_swim_send_hello_to (swim, seed->hint, &seed->address, seed->n_tries >= N_BEFORE_LINK);
-  gint64 gap_us = seed->n_tries < N_QUICK ? FIRST_GAP_US << seed->n_tries : slow_us;
+  gint64 gap_us
+      = seed->n_tries < N_QUICK ? inf_backoff_get_delay_us (&backoff, seed->n_tries) : slow_us;
   seed->next_us = now_us + inf_swim_jitter (swim, gap_us);
   seed->n_tries = MIN (seed->n_tries + 1, N_QUICK);
 }

@@ -1,5 +1,7 @@
 #include "discovery/gossip/swim/inf-want-list.h"
 
+#include "common/inf-backoff.h"
+
 /* A want is a peer record that this node is missing. It goes through these states:
  *
  *   announced ──→ waiting ──→ requested ──→ received, or dropped after MAX_TRIES
@@ -10,8 +12,10 @@
  * overloaded, because replies then take seconds and many sources announce the same record. */
 #define MAX_OUTSTANDING 64
 #define RETRY_US (500 * G_GINT64_CONSTANT (1000))
-#define MIN_WAIT_US (150 * G_GINT64_CONSTANT (1000))
 #define MAX_TRIES 5
+static const InfBackoff min_wait = { .first_us = 150 * G_TIME_SPAN_MILLISECOND,
+                                     .factor = 2,
+                                     .max_us = 2400 * G_TIME_SPAN_MILLISECOND };
 
 /* The most missing records that are tracked. Further ones are ignored until a later comparison
  * of peer lists finds them again. */
@@ -88,7 +92,7 @@ requeue (InfWantList *wants, Want *want)
 static gint64
 min_wait_us (const Want *want)
 {
-  return MIN_WAIT_US << MIN (want->n_tries - 1, MAX_TRIES - 1);
+  return inf_backoff_get_delay_us (&min_wait, want->n_tries - 1);
 }
 
 /**

@@ -1,5 +1,6 @@
 #include "discovery/registry/file-search/inf-search.h"
 
+#include "common/inf-backoff.h"
 #include "discovery/registry/inf-registry-messages.h"
 
 /* A search has two rounds. It first queries the supernodes, which index the grid's shared files,
@@ -12,7 +13,8 @@ typedef enum
   N_ROUNDS,
 } Round;
 
-#define INITIAL_TIMEOUT_US (100 * G_TIME_SPAN_MILLISECOND)
+static const InfBackoff backoff
+    = { .first_us = 100 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = G_TIME_SPAN_MINUTE };
 static const guint max_attempts[N_ROUNDS] = { [ROUND_SUPERNODES] = 4, [ROUND_MEMBERS] = 3 };
 
 typedef struct
@@ -171,8 +173,7 @@ query_pending_peers (InfSearch *search, gint64 now_us, GArray *to, gboolean *ret
           && !(*ret_is_multicast && peer->receives_multicast))
         g_array_append_val (to, peer->id);
     }
-  search->next_us = now_us + (INITIAL_TIMEOUT_US << search->n_attempts);
-  search->n_attempts++;
+  search->next_us = now_us + inf_backoff_get_delay_us (&backoff, search->n_attempts++);
 }
 
 static gboolean
