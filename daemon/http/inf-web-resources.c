@@ -1,5 +1,6 @@
 #include "daemon/http/inf-web-private.h"
 
+#include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
 #include "daemon/views/inf-views.h"
 
@@ -114,10 +115,12 @@ opening_free (gpointer data)
   g_free (opening);
 }
 
+static InfThreadPool openers = { .name = "open", .max_threads = 16 };
+
 /* Opens a stored file for download. Few HTTP clients verify what they download, so the store
  * checks each file's hash on its first use after startup. That can take minutes, so it runs in a
- * dedicated thread and leaves GLib's thread pool free for jobs. */
-static gpointer
+ * separate pool and leaves GLib's thread pool free for jobs. */
+static void
 open_in_thread (gpointer data)
 {
   g_autoptr (GTask) task = data;
@@ -129,7 +132,6 @@ open_in_thread (gpointer data)
     g_task_return_int (task, fd);
   else
     g_task_return_error (task, error);
-  return NULL;
 }
 
 static void
@@ -155,7 +157,7 @@ send_content (InfHttpCall *call, InfNode *node, const InfOwnerFile *file)
   opening->id = file->id;
   opening->name = g_strdup (file->name);
   g_task_set_task_data (task, opening, opening_free);
-  g_thread_unref (g_thread_new ("open", open_in_thread, task));
+  inf_thread_pool_push (&openers, open_in_thread, task);
 }
 
 /* This node does not have the requested file, so respond with the peers that have it. */

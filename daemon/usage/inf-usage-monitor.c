@@ -1,5 +1,6 @@
 #include "daemon/usage/inf-usage-monitor.h"
 
+#include "common/inf-thread-pool.h"
 #include "common/inf-base32.h"
 #include "common/inf-error.h"
 #include "daemon/owner/inf-sensors.h"
@@ -98,12 +99,13 @@ usage_of (InfUsageMonitor *self, InfHostLease *lease)
   return usage;
 }
 
-static gpointer
+static InfThreadPool reader = { .name = "processes", .max_threads = 1 };
+
+static void
 read_processes_in_thread (gpointer queue)
 {
   g_async_queue_push (queue, inf_process_tree_read ("/proc"));
   g_async_queue_unref (queue);
-  return NULL;
 }
 
 /* Reads /proc in a thread, because reading blocks on a process that is in exec(), which may
@@ -117,8 +119,7 @@ read_processes (InfUsageMonitor *self)
   if (!self->reading)
     {
       self->reading = g_async_queue_new_full ((GDestroyNotify)inf_process_tree_free);
-      g_thread_unref (
-          g_thread_new ("processes", read_processes_in_thread, g_async_queue_ref (self->reading)));
+      inf_thread_pool_push (&reader, read_processes_in_thread, g_async_queue_ref (self->reading));
     }
   InfProcessTree *tree = g_async_queue_timeout_pop (self->reading, timeout_us);
   if (tree)

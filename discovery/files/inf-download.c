@@ -1,5 +1,6 @@
 #include "discovery/files/inf-download.h"
 
+#include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
 #include "discovery/files/inf-object-stream.h"
@@ -17,6 +18,8 @@
 /* Each time this many bytes are processed, the download rechecks the free disk space or, in a
  * sparse file's hole, updates its progress. */
 #define STEP_BYTES (16 * 1024 * 1024)
+
+static InfThreadPool pool = { .name = "download", .max_threads = 1024 };
 
 /* The object that is being received. */
 typedef struct
@@ -249,7 +252,7 @@ notify_ended (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-static gpointer
+static void
 download_in_thread (gpointer data)
 {
   InfDownload *self = data;
@@ -261,7 +264,6 @@ download_in_thread (gpointer data)
   drop_incoming (self);
   close (self->fd);
   g_idle_add_full (G_PRIORITY_DEFAULT, notify_ended, self, NULL);
-  return NULL;
 }
 
 /**
@@ -271,7 +273,7 @@ download_in_thread (gpointer data)
  * @ended: called once
  * @ret_fd: (out) (transfer full): accepts the stream described in inf-object-stream.c; closing it
  *   ends the download
- * @error: #INF_ERROR_FAILED if the process is out of descriptors or threads
+ * @error: set if the process is out of descriptors or threads
  */
 InfDownload *
 inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, InfDownloadEnded ended,
@@ -295,8 +297,7 @@ inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, InfDo
   download->ended = ended;
   download->user_data = user_data;
   g_atomic_ref_count_inc (&download->ref_count);
-  GThread *thread = g_thread_try_new ("download", download_in_thread, download, error);
-  if (!thread)
+  if (!inf_thread_pool_try_run (&pool, download_in_thread, download, error))
     {
       close (fds[0]);
       close (fds[1]);
@@ -304,7 +305,6 @@ inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, InfDo
       inf_download_unref (download);
       return NULL;
     }
-  g_thread_unref (thread);
   *ret_fd = fds[1];
   return download;
 }

@@ -11,6 +11,8 @@
 /* Each upload has a thread, which blocks while the peer does not read. A well-behaved peer needs
  * two uploads for small objects, plus one for each large object. */
 #define MAX_UPLOADS_PER_PEER 128
+/* The limit once half of the threads are in use, so that a few peers cannot take all of them. */
+#define MAX_UPLOADS_PER_PEER_IF_BUSY 8
 /* Downloading peers (leechers) that join within this time are assigned their neighbors in one
  * batch. */
 #define ASSIGN_DELAY_MS 20
@@ -83,7 +85,8 @@ admit_peer (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
       else
         n += inf_peer_id_equal (&served->peer_id, &admitted.peer_id);
     }
-  if (n < MAX_UPLOADS_PER_PEER)
+  gboolean is_busy = self->served->len >= INF_UPLOAD_MAX_THREADS / 2;
+  if (n < (is_busy ? MAX_UPLOADS_PER_PEER_IF_BUSY : MAX_UPLOADS_PER_PEER))
     return g_memdup2 (&admitted, sizeof admitted);
   g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "too many concurrent file requests");
   return NULL;

@@ -220,16 +220,6 @@ inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64 lacking_
   return g_unlink (oldest) == 0;
 }
 
-static gpointer
-remove_in_thread (gpointer data)
-{
-  g_autoptr (GPtrArray) paths = data;
-
-  for (guint i = 0; i < paths->len; i++)
-    g_unlink (paths->pdata[i]);
-  return NULL;
-}
-
 /**
  * inf_store_sweep:
  * @store: a store to which nothing has been added in this run
@@ -241,22 +231,18 @@ void
 inf_store_sweep (InfStore *store)
 {
   g_autoptr (GArray) ids = list_ids (store);
-  GPtrArray *paths = g_ptr_array_new_with_free_func (g_free);
 
   g_mutex_lock (&store->lock);
   for (guint i = 0; i < ids->len; i++)
     {
       const InfObjectId *id = &g_array_index (ids, InfObjectId, i);
-      char *detached
-          = g_hash_table_contains (store->pins, id) ? NULL : inf_store_detach_locked (store, id);
-      if (detached)
-        g_ptr_array_add (paths, detached);
+      if (!g_hash_table_contains (store->pins, id))
+        inf_store_delete_detached (inf_store_detach_locked (store, id));
     }
   g_mutex_unlock (&store->lock);
   while (
       inf_store_evict_partial (store, g_get_real_time () / G_USEC_PER_SEC - PARTIAL_MAX_AGE_S, 0))
     ;
-  g_thread_unref (g_thread_new ("sweep", remove_in_thread, paths));
 }
 
 /* Renames @temporary to @path, unless @path exists. */

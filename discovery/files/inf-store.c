@@ -1,5 +1,6 @@
 #include "discovery/files/inf-store-private.h"
 
+#include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
 #include "discovery/files/inf-chunk-list.h"
@@ -380,12 +381,13 @@ inf_store_detach_locked (InfStore *store, const InfObjectId *id)
   return g_steal_pointer (&detached);
 }
 
-static gpointer
+static InfThreadPool removers = { .name = "remove", .max_threads = 4 };
+
+static void
 remove_in_thread (gpointer path)
 {
   g_unlink (path);
   g_free (path);
-  return NULL;
 }
 
 /* @path: (transfer full) (nullable): from inf_store_detach_locked()
@@ -395,7 +397,7 @@ void
 inf_store_delete_detached (char *path)
 {
   if (path)
-    g_thread_unref (g_thread_new ("remove", remove_in_thread, path));
+    inf_thread_pool_push (&removers, remove_in_thread, path);
 }
 
 /**
@@ -423,7 +425,7 @@ typedef struct
 
 /* Deletes objects whose use count reached zero. Skips those that have come into use (been
  * pinned) again in the meantime. */
-static gpointer
+static void
 remove_unneeded_in_thread (gpointer data)
 {
   Unneeded *unneeded = data;
@@ -444,7 +446,6 @@ remove_unneeded_in_thread (gpointer data)
   g_array_unref (unneeded->ids);
   inf_store_unref (store);
   g_free (unneeded);
-  return NULL;
 }
 
 /**
@@ -466,7 +467,7 @@ inf_store_unpin_all (InfStore *store, GArray *ids)
       g_array_append_val (unneeded->ids, g_array_index (ids, InfObjectId, i));
   g_mutex_unlock (&store->lock);
   g_array_unref (ids);
-  g_thread_unref (g_thread_new ("remove", remove_unneeded_in_thread, unneeded));
+  inf_thread_pool_push (&removers, remove_unneeded_in_thread, unneeded);
 }
 
 /* @path: (transfer full): a temporary file whose hash is @id

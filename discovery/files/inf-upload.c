@@ -1,20 +1,23 @@
 #include "discovery/files/inf-upload.h"
 
+#include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
 #include "discovery/files/inf-object-stream.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
+#include <poll.h>
 #include <string.h>
 #include <unistd.h>
 
 /* The thread writes to a pipe that a link channel reads, so it blocks while the peer does not
- * read. It exits when all data is written or the channel closes the pipe. */
+ * read. It ends when all data is written, the channel closes the pipe, or the peer is idle. */
 
 #define PIPE_SIZE_BYTES (256 * 1024)
 #define BUFFER_SIZE_BYTES (64 * 1024)
+
+static InfThreadPool pool = { .name = "upload", .max_threads = INF_UPLOAD_MAX_THREADS };
 
 struct _InfUpload
 {
@@ -58,7 +61,8 @@ flush (InfUpload *self)
     {
       gsize portion = inf_traffic_get_portion (self->traffic, INF_TRAFFIC_UP);
       gssize n = write (self->fd, data, MIN (self->n_buffered, portion));
-      if (n < 0 && errno == EINTR)
+      struct pollfd writable = { self->fd, POLLOUT };
+      if (n < 0 && errno == EAGAIN && poll (&writable, 1, INF_UPLOAD_IDLE_TIMEOUT_S * 1000) > 0)
         continue;
       if (n < 0)
         return FALSE;
@@ -176,16 +180,12 @@ check_all (InfUpload *self)
     }
 }
 
-static gpointer
+static void
 upload_in_thread (gpointer data)
 {
   InfUpload *self = data;
-  sigset_t broken_pipe;
   gboolean is_sent = TRUE;
 
-  sigemptyset (&broken_pipe);
-  sigaddset (&broken_pipe, SIGPIPE);
-  pthread_sigmask (SIG_BLOCK, &broken_pipe, NULL);
   for (guint i = 0; i < self->ids->len && is_sent; i++)
     {
       self->sending = &g_array_index (self->ids, InfObjectId, i);
@@ -200,7 +200,6 @@ upload_in_thread (gpointer data)
   g_atomic_int_set (&self->is_finished, TRUE);
   check_all (self);
   inf_upload_unref (self);
-  return NULL;
 }
 
 /**
@@ -209,7 +208,7 @@ upload_in_thread (gpointer data)
  * @obeys_monthly_limit: whether to stop when the monthly limit is reached
  * @ret_fd: (out) (transfer full): yields the stream described in inf-object-stream.c; closing it
  *   cancels the upload
- * @error: #INF_ERROR_FAILED if the process is out of descriptors or threads
+ * @error: set if the process is out of descriptors or threads
  */
 InfUpload *
 inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean obeys_monthly_limit,
@@ -223,6 +222,7 @@ inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean ob
       return NULL;
     }
   fcntl (fds[1], F_SETPIPE_SZ, PIPE_SIZE_BYTES);
+  fcntl (fds[1], F_SETFL, O_NONBLOCK);
   InfUpload *upload = g_new0 (InfUpload, 1);
   g_atomic_ref_count_init (&upload->ref_count);
   upload->store = inf_store_ref (store);
@@ -233,8 +233,7 @@ inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean ob
   upload->buffer = g_malloc (BUFFER_SIZE_BYTES);
   record_activity (upload);
   g_atomic_ref_count_inc (&upload->ref_count);
-  GThread *thread = g_thread_try_new ("upload", upload_in_thread, upload, error);
-  if (!thread)
+  if (!inf_thread_pool_try_run (&pool, upload_in_thread, upload, error))
     {
       close (fds[0]);
       close (fds[1]);
@@ -242,7 +241,6 @@ inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean ob
       inf_upload_unref (upload);
       return NULL;
     }
-  g_thread_unref (thread);
   *ret_fd = fds[0];
   return upload;
 }

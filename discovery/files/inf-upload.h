@@ -3,6 +3,12 @@
 #include "discovery/files/inf-store.h"
 #include "discovery/files/inf-traffic.h"
 
+/* The most uploads of whole objects, and separately of chunks. */
+#define INF_UPLOAD_MAX_THREADS 2048
+/* A peer that neither sends nor reads for this long is disconnected, to release the file and the
+ * thread. It may reconnect. */
+#define INF_UPLOAD_IDLE_TIMEOUT_S 600
+
 /**
  * InfUpload:
  *

@@ -1,5 +1,6 @@
 #include "discovery/link/inf-link-relay.h"
 
+#include "common/inf-thread-pool.h"
 #include "discovery/link/inf-link-channel-private.h"
 #include "discovery/link/session/inf-link-pump.h"
 
@@ -17,6 +18,8 @@
 #define BUFFER_BYTES 65536
 #define MAX_EVENTS 8
 #define MAX_COPIES 16 /* max reads per direction in one loop iteration */
+
+static InfThreadPool pool = { .name = "infinity-relay", .max_threads = 16384 };
 
 enum
 {
@@ -87,14 +90,19 @@ wake (Relay *relay)
     ;
 }
 
-static gpointer relay_thread (gpointer data);
+static void relay_thread (gpointer data);
 
 static void
 start_relay (Relay *relay)
 {
-  if (!relay->is_started)
-    g_thread_unref (g_thread_new ("infinity-relay", relay_thread, relay));
+  if (relay->is_started)
+    return;
   relay->is_started = TRUE;
+  if (inf_thread_pool_try_run (&pool, relay_thread, relay, NULL))
+    return;
+  /* Without a thread, close the channel. That does not block. */
+  relay->is_closing = TRUE;
+  relay_thread (relay);
 }
 
 static void
@@ -344,7 +352,7 @@ set_direction (Relay *relay, Direction *direction, int from, gboolean is_error)
   direction->is_input_ended = get_input (direction)->fd < 0;
 }
 
-static gpointer
+static void
 relay_thread (gpointer data)
 {
   Relay *relay = data;
@@ -372,7 +380,6 @@ relay_thread (gpointer data)
   g_source_set_priority (source, G_PRIORITY_DEFAULT);
   g_source_set_callback (source, notify_closed, relay, (GDestroyNotify)relay_unref);
   g_source_attach (source, relay->context);
-  return NULL;
 }
 
 static InfLinkChannel *

@@ -1,5 +1,6 @@
 #include "grid/internet/inf-proxy.h"
 
+#include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
 #include "common/inf-name-list.h"
 #include "grid/internet/inf-outside-address.h"
@@ -19,10 +20,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* One thread accepts connections. Each connection gets a thread that reads the request, resolves
- * the name, checks the addresses, connects and relays data. A name is resolved only once and the
- * proxy connects to the address that it checked, which defeats DNS rebinding. Further requests
- * for the same host and port reuse the connection. */
+/* One thread accepts connections. Each connection takes a thread from a pool. It reads the request,
+ * resolves the name, checks the addresses, connects and relays data. A name is resolved only once
+ * and the proxy connects to the address that it checked, which defeats DNS rebinding. Further
+ * requests for the same host and port reuse the connection. */
 
 #define REQUEST_TIMEOUT_MS 30000
 #define CONNECT_TIMEOUT_MS 10000
@@ -42,6 +43,9 @@
  * job could otherwise make any number of them. */
 #define ATTEMPT_BYTES 1024
 #define MAX_NONCE_DIGITS 64
+
+/* Shared by the proxies of all jobs, each of which has a lower limit of its own. */
+static InfThreadPool pool = { .name = "internet", .max_threads = 8192 };
 
 struct _InfProxy
 {
@@ -485,7 +489,7 @@ release_slot (InfProxy *self)
   g_mutex_unlock (&self->mutex);
 }
 
-static gpointer
+static void
 serve_connection (gpointer data)
 {
   g_autofree Connection *connection = data;
@@ -496,6 +500,8 @@ serve_connection (gpointer data)
   const int one = 1;
   InfRelayEnd end;
 
+  /* This thread wakes for every packet and should not preempt other processes. */
+  sched_setscheduler (0, SCHED_BATCH, &(struct sched_param){ 0 });
   setsockopt (relay->client_fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
   do
     end = serve_request (connection);
@@ -507,7 +513,6 @@ serve_connection (gpointer data)
     drain_connection (self, relay->client_fd);
   close (relay->client_fd);
   release_slot (self);
-  return NULL;
 }
 
 /* Waits until the number of connections is below the limit, and meanwhile makes idle connections
@@ -539,14 +544,10 @@ accept_all (gpointer data)
 {
   g_autoptr (InfProxy) self = data;
 
-  /* The connection threads inherit this scheduling policy. They wake for every packet and should
-   * not preempt other processes. */
-  sched_setscheduler (0, SCHED_BATCH, &(struct sched_param){ 0 });
   while (wait_for (self, self->listening_fd, POLLIN, -1, NULL) && acquire_slot (self))
     {
       int fd = accept4 (self->listening_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
       Connection *connection;
-      GThread *thread;
 
       if (fd < 0)
         {
@@ -565,10 +566,8 @@ accept_all (gpointer data)
                    .overload_fd = self->overload_fd,
                    .budget = self->budget },
       };
-      thread = g_thread_try_new ("internet", serve_connection, connection, NULL);
-      if (thread)
-        g_thread_unref (thread);
-      else /* No thread is available, so serve the connection here. */
+      /* If no thread is available, serve the connection here. Further clients wait meanwhile. */
+      if (!inf_thread_pool_try_run (&pool, serve_connection, connection, NULL))
         serve_connection (connection);
     }
   return NULL;

@@ -1,5 +1,6 @@
 #include "discovery/files/swarm/inf-chunk-download.h"
 
+#include "common/inf-thread-pool.h"
 #include "common/inf-rate-limiter.h"
 #include "common/inf-error.h"
 #include "discovery/files/swarm/inf-chunk-socket.h"
@@ -16,6 +17,8 @@
 /* An assignment is a seeder's list of other peers to download from. Each one can make this node
  * open new channels, so assignments are rate-limited. */
 static const InfRate assignment_rate = { .per_s = 5, .burst = 64 };
+
+static InfThreadPool pool = { .name = "chunks in", .max_threads = 1024 };
 
 typedef struct
 {
@@ -236,7 +239,7 @@ read_frame (InfChunkDownload *self)
   return TRUE;
 }
 
-static gpointer
+static void
 download_in_thread (gpointer data)
 {
   InfChunkDownload *self = data;
@@ -256,7 +259,6 @@ download_in_thread (gpointer data)
                                                         : INF_CHUNK_EVENT_ENDED,
                                      .error = self->error });
   download_unref (self);
-  return NULL;
 }
 
 static void
@@ -265,11 +267,9 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   InfChunkDownload *self = user_data;
   g_autoptr (InfLinkChannel) channel
       = inf_links_open_channel_finish (INF_LINKS (source), result, &self->error);
-  g_autoptr (GThread) thread = NULL;
 
-  if (channel && self->func)
-    thread = g_thread_try_new ("chunks in", download_in_thread, self, &self->error);
-  if (thread)
+  if (channel && self->func
+      && inf_thread_pool_try_run (&pool, download_in_thread, self, &self->error))
     {
       self->channel = g_steal_pointer (&channel);
       return;

@@ -1,5 +1,7 @@
 #include "discovery/files/swarm/inf-chunk-upload.h"
 
+#include "common/inf-thread-pool.h"
+#include "discovery/files/inf-upload.h"
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
 #include "discovery/files/swarm/inf-chunk-socket.h"
@@ -7,16 +9,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <sys/eventfd.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A peer that neither sends nor reads for this long is disconnected, to release the file. It may
- * reconnect. */
-#define IDLE_TIMEOUT_S 600
+static InfThreadPool pool = { .name = "chunks out", .max_threads = INF_UPLOAD_MAX_THREADS };
 
 struct _InfChunkUpload
 {
@@ -191,22 +190,18 @@ handle_frame (InfChunkUpload *self)
   return TRUE;
 }
 
-static gpointer
+static void
 upload_in_thread (gpointer data)
 {
   InfChunkUpload *self = data;
-  const struct timeval idle_timeout = { .tv_sec = IDLE_TIMEOUT_S };
-  sigset_t all;
+  const struct timeval idle_timeout = { .tv_sec = INF_UPLOAD_IDLE_TIMEOUT_S };
 
-  /* Block signals, because sendfile() can raise SIGPIPE and has no equivalent of MSG_NOSIGNAL. */
-  sigfillset (&all);
-  pthread_sigmask (SIG_BLOCK, &all, NULL);
   setsockopt (self->fd, SOL_SOCKET, SO_SNDTIMEO, &idle_timeout, sizeof idle_timeout);
   setsockopt (self->fd, SOL_SOCKET, SO_RCVTIMEO, &idle_timeout, sizeof idle_timeout);
   for (gboolean is_running = self->file_fd >= 0 || send_list (self); is_running;)
     {
       struct pollfd ready[] = { { self->wake_fd, POLLIN }, { self->fd, POLLIN } };
-      is_running = poll (ready, G_N_ELEMENTS (ready), IDLE_TIMEOUT_S * 1000) > 0
+      is_running = poll (ready, G_N_ELEMENTS (ready), INF_UPLOAD_IDLE_TIMEOUT_S * 1000) > 0
                    && (!ready[0].revents || send_outbox (self))
                    && (!ready[1].revents || handle_frame (self));
     }
@@ -214,7 +209,6 @@ upload_in_thread (gpointer data)
   if (self->file_fd >= 0)
     close (g_steal_fd (&self->file_fd));
   g_idle_add_full (G_PRIORITY_DEFAULT, notify_finished, self, upload_unref);
-  return NULL;
 }
 
 /**
@@ -229,7 +223,7 @@ inf_chunk_upload_accept (InfLinkIncoming *incoming, const InfChunkUploadSpec *sp
 {
   InfChunkUpload *self = g_atomic_rc_box_new0 (InfChunkUpload);
   InfSplice splice = { .in_fd = -1, .out_fd = -1, .err_fd = -1 };
-  g_autoptr (GThread) thread = NULL;
+  gboolean is_running = FALSE;
 
   self->spec = *spec;
   inf_store_ref (spec->store);
@@ -244,8 +238,8 @@ inf_chunk_upload_accept (InfLinkIncoming *incoming, const InfChunkUploadSpec *sp
   if (self->wake_fd < 0 || (spec->partial_fd >= 0 && self->file_fd < 0))
     inf_error_set_errno (error, INF_ERROR_FAILED, "cannot send a file");
   else if ((self->fd = inf_chunk_socket_open (&splice, error)) >= 0)
-    thread = g_thread_try_new ("chunks out", upload_in_thread, self, error);
-  if (!thread)
+    is_running = inf_thread_pool_try_run (&pool, upload_in_thread, self, error);
+  if (!is_running)
     {
       inf_splice_close (&splice);
       upload_unref (self);

@@ -33,10 +33,19 @@ static Peer *const origin = &peers[0];
 static guint8 content[SIZE_BYTES];
 static InfObject object;
 
+#define POLL_TIMEOUT_US (120 * G_TIME_SPAN_SECOND)
 #define poll_until(condition)                                                                      \
-  while (!(condition))                                                                             \
-    if (!g_main_context_iteration (NULL, FALSE))                                                   \
-  g_usleep (1000)
+  for (gint64 poll_start_us = g_get_monotonic_time (); !(condition);)                              \
+  poll_once (poll_start_us, #condition)
+
+static void
+poll_once (gint64 start_us, const char *condition)
+{
+  if (g_get_monotonic_time () - start_us > POLL_TIMEOUT_US)
+    g_error ("timed out waiting for %s", condition);
+  if (!g_main_context_iteration (NULL, FALSE))
+    g_usleep (1000);
+}
 
 static InfEndpoint *
 locate (const InfPeerId *peer_id, gpointer user_data)
