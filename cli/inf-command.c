@@ -113,18 +113,37 @@ inf_command_is_group (const char *word)
   return FALSE;
 }
 
-static gboolean
-parse_options (const InfCommand *command, char ***words, gboolean *ret_wants_help, GError **error)
+/* Returns: (transfer container) (array zero-terminated=1): all options of @command */
+GOptionEntry *
+inf_command_dup_options (const InfCommand *command)
 {
+  GArray *entries = g_array_new (TRUE, TRUE, sizeof (GOptionEntry));
+  const GOptionEntry *entry
+      = command->record_options ? inf_record_options_get_entries (command->record_options) : NULL;
+
+  for (; entry && entry->long_name; entry++)
+    g_array_append_vals (entries, entry, 1);
+  for (entry = command->options; entry && entry->long_name; entry++)
+    g_array_append_vals (entries, entry, 1);
+  return (GOptionEntry *)(gpointer)g_array_free (entries, FALSE);
+}
+
+/* Stores the options in @argv. Returns the command's name and the other arguments, or NULL. */
+static char **
+parse_options (const InfCommand *command, char **argv, gboolean *ret_wants_help, GError **error)
+{
+  g_autofree GOptionEntry *entries = inf_command_dup_options (command);
+  g_auto (GStrv) words
+      = inf_argv_normalize (argv, entries, command->foreign_options, command->is_strict, error);
   g_autoptr (GOptionContext) context = g_option_context_new (NULL);
   const GOptionEntry help[] = { { "help", .arg_data = ret_wants_help }, G_OPTION_ENTRY_NULL };
 
   g_option_context_set_help_enabled (context, FALSE);
   g_option_context_set_strict_posix (context, command->is_strict);
   g_option_context_add_main_entries (context, help, NULL);
-  if (command->options)
-    g_option_context_add_main_entries (context, command->options, NULL);
-  return g_option_context_parse_strv (context, words, error);
+  g_option_context_add_main_entries (context, entries, NULL);
+  return words && g_option_context_parse_strv (context, &words, error) ? g_steal_pointer (&words)
+                                                                       : NULL;
 }
 
 static gboolean
@@ -213,10 +232,8 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
   if (command->main)
     return command->main (argc, argv);
 
-  words = inf_argv_normalize (argv, command->options, command->foreign_options, command->is_strict,
-                              &error);
-  gboolean is_parsed = words && parse_options (command, &words, &wants_help, &error);
-  if (is_parsed && wants_help)
+  words = parse_options (command, argv, &wants_help, &error);
+  if (words && wants_help)
     {
       g_autofree char *help = inf_help_format_command (command);
       inf_terminal_print (help);
@@ -224,14 +241,14 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
     }
   /* Remove the "--" that ends the options. GLib leaves it in if an argument that starts with a
    * dash follows it. */
-  for (guint i = 1; is_parsed && !command->is_strict && words[i]; i++)
+  for (guint i = 1; words && !command->is_strict && words[i]; i++)
     if (g_str_equal (words[i], "--"))
       {
         g_free (words[i]);
         memmove (words + i, words + i + 1, (g_strv_length (words + i + 1) + 1) * sizeof *words);
         break;
       }
-  if (is_parsed && check_arguments (command, words + 1, &error))
+  if (words && check_arguments (command, words + 1, &error))
     status = command->is_strict
                  ? run_strict (command, argc, argv, g_strv_length (words + 1), &error)
                  : command->run (words + 1, &error);

@@ -2,6 +2,7 @@
 
 #include "cli/inf-argv.h"
 #include "cli/inf-exit.h"
+#include "common/record/inf-record-options.h"
 
 #include <glib.h>
 
@@ -33,7 +34,8 @@ typedef enum
  * @summary: a one-line description
  * @details: (nullable): further help text. Each line is wrapped, unless it is indented
  * @examples: command lines for the help, one per line
- * @options: (nullable) (array zero-terminated=1): the command's options
+ * @record_options: (nullable): receives the options that a field table declares
+ * @options: (nullable) (array zero-terminated=1): the command's other options
  * @foreign_options: (nullable): options of other programs to translate or explain
  * @min_arguments: the minimum number of positional arguments
  * @max_arguments: the maximum number of positional arguments
@@ -54,6 +56,7 @@ typedef struct
   const char *summary;
   const char *details;
   const char *examples;
+  InfRecordOptions *record_options;
   const GOptionEntry *options;
   const InfForeignOption *foreign_options;
   guint min_arguments;
@@ -91,6 +94,7 @@ extern const InfCommand inf_commands_help[];
 const InfCommand *inf_command_lookup (const char *name);
 const InfCommand *inf_command_find (char **words, guint *ret_n_words);
 const InfCommand *inf_command_next (const InfCommand *command);
+GOptionEntry *inf_command_dup_options (const InfCommand *command);
 gboolean inf_command_is_group (const char *word);
 gboolean inf_command_is_in_group (const InfCommand *command, const char *group);
 

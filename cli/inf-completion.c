@@ -53,8 +53,9 @@ char **
 inf_completion_get_options (const InfCommand *command)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+  g_autofree GOptionEntry *entries = inf_command_dup_options (command);
 
-  for (const GOptionEntry *entry = command->options; entry && entry->long_name; entry++)
+  for (const GOptionEntry *entry = entries; entry->long_name; entry++)
     {
       g_autofree char *option = g_strconcat ("--", entry->long_name, NULL);
       g_strv_builder_add (builder, option);
@@ -173,11 +174,12 @@ complete_command (GPtrArray *candidates, const InfCommand *command, char **words
                   const char *prefix)
 {
   g_autoptr (GPtrArray) arguments = g_ptr_array_new ();
+  g_autofree GOptionEntry *entries = inf_command_dup_options (command);
   const GOptionEntry *incomplete = NULL;
 
   while (*words)
     if (words[0][0] == '-' && words[0][1])
-      words = inf_argv_skip_option (words, command->options, command->foreign_options, &incomplete);
+      words = inf_argv_skip_option (words, entries, command->foreign_options, &incomplete);
     else if (command->is_strict)
       return;
     else

@@ -1,7 +1,7 @@
 #include "cli/inf-copy-call.h"
 
 #include "cli/inf-progress.h"
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 #include "cli/inf-signal-trap.h"
 #include "common/inf-error.h"
 

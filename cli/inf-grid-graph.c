@@ -1,6 +1,6 @@
 #include "cli/inf-grid-graph.h"
 
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 #include "cli/inf-text.h"
 #include "common/inf-json.h"
 

@@ -137,8 +137,10 @@ append_subcommands (GString *out, const char *group)
 static void
 append_options (GString *out, const InfCommand *command)
 {
+  g_autofree GOptionEntry *entries = inf_command_dup_options (command);
+
   g_string_append (out, "\nOptions:\n");
-  for (const GOptionEntry *entry = command->options; entry && entry->long_name; entry++)
+  for (const GOptionEntry *entry = entries; entry->long_name; entry++)
     {
       g_autoptr (GString) label = g_string_new ("    ");
 
@@ -235,8 +237,8 @@ inf_help_format_command (const InfCommand *command)
   GString *out = g_string_new (NULL);
 
   g_string_printf (out, "Usage: infinity %s%s%s%s\n", command->name,
-                   command->options ? " [OPTION…]" : "", command->arguments ? " " : "",
-                   command->arguments ? command->arguments : "");
+                   command->options || command->record_options ? " [OPTION…]" : "",
+                   command->arguments ? " " : "", command->arguments ? command->arguments : "");
   append_details (out, summary);
   if (command->details)
     append_details (out, command->details);

@@ -1,6 +1,6 @@
 #include "cli/inf-peer-columns.h"
 
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 
 #include <math.h>
 #include <string.h>

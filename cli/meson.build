@@ -44,7 +44,6 @@ cli_src = files(
   'inf-peer-columns.c',
   'inf-passphrase.c',
   'inf-progress.c',
-  'inf-quantity.c',
   'job/inf-path-warnings.c',
   'job/inf-run-input.c',
   'job/inf-software-request.c',

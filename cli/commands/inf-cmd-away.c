@@ -1,6 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 
 #include <stdio.h>

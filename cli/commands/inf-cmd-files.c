@@ -3,7 +3,7 @@
 #include "cli/inf-copy-call.h"
 #include "cli/inf-list.h"
 #include "cli/inf-progress.h"
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/inf-transfer-watch.h"

@@ -3,7 +3,7 @@
 #include "cli/inf-hours-text.h"
 #include "cli/inf-list.h"
 #include "cli/job/inf-log-output.h"
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 

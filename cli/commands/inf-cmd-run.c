@@ -10,7 +10,7 @@
 #include "cli/job/inf-path-warnings.h"
 #include "cli/inf-help.h"
 #include "cli/inf-list.h"
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-batch-script.h"
 #include "common/inf-error.h"

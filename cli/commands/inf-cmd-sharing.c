@@ -1,7 +1,7 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 
 static gboolean opt_stop;

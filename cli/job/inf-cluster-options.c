@@ -1,6 +1,6 @@
 #include "cli/job/inf-cluster-options.h"
 
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 
 #include <string.h>
 

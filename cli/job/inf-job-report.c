@@ -1,6 +1,6 @@
 #include "cli/job/inf-job-report.h"
 
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 

@@ -1,6 +1,6 @@
 #include "cli/job/inf-job-request.h"
 
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/job/inf-cluster-options.h"
 #include "cli/job/inf-host-list.h"

@@ -1,6 +1,6 @@
 #include "cli/job/inf-job-status.h"
 
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 #include "cli/inf-text.h"
 
 /* Describes an active job: the status line for a terminal, and the messages about retries and

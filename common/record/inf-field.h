@@ -31,6 +31,8 @@ typedef struct
  *   before it. To extend a message, append a field with this flag.
  * @INF_FIELD_NULLABLE: zero or empty means unset, and is valid whatever the range. An empty string
  *   or byte array is stored as %NULL.
+ * @INF_FIELD_PATH: a local path, which is relative to the current directory in an option, and to
+ *   the file's folder in a key file. The record's module resolves it.
  * @INF_FIELD_SANITIZED: the string is reduced to one printable line of at most `max` bytes, instead
  *   of being rejected
  */
@@ -40,6 +42,7 @@ typedef enum
   INF_FIELD_OPTIONAL = 1 << 1,
   INF_FIELD_NULLABLE = 1 << 2,
   INF_FIELD_SANITIZED = 1 << 3,
+  INF_FIELD_PATH = 1 << 8,
 } InfFieldFlags;
 
 typedef enum
@@ -52,6 +55,9 @@ typedef enum
   INF_UNIT_UNIX_MICROSECONDS,
   INF_UNIT_MICROCREDITS,
 } InfUnit;
+
+/* Converts untrusted UTF-8 to a floating value of a field's type. Returns %NULL on error. */
+typedef GVariant *(*InfParseFunc) (const char *text, GError **error);
 
 /**
  * InfField:
@@ -67,6 +73,13 @@ typedef enum
  * @initial: the default of a number, boolean or enum
  * @initial_text: (nullable): the default of a string
  * @help: (nullable): the description in help and reference pages
+ * @default_help: (nullable): the default in words, such as "one per slot", if the value isn't clear
+ * @key: (nullable): the place in a key file, as "GROUP/KEY" or "KEY"; see inf-record-key-file.c
+ * @parse_key: (nullable): replaces the usual syntax of @key, together with @format_key
+ * @option: (nullable): the long command-line option; see inf-record-options.c
+ * @short_option: its letter, or 0
+ * @placeholder: (nullable): the option's value in help, if the type and unit don't imply it
+ * @parse_option: (nullable): replaces the usual syntax of the option's value
  *
  * One row of a field table.
  */
@@ -87,6 +100,14 @@ struct _InfField
   const char *initial_text;
   InfUnit unit;
   const char *help;
+  const char *default_help;
+  const char *key;
+  InfParseFunc parse_key;
+  char *(*format_key) (GVariant *value);
+  const char *option;
+  char short_option;
+  const char *placeholder;
+  InfParseFunc parse_option;
 };
 
 /* Locates a struct member. It fails to compile unless @has_type. */

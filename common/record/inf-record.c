@@ -140,8 +140,9 @@ inf_field_get (const InfField *field, gconstpointer record)
   return g_variant_take_ref (field->type->pack (field, get_member (field, record)));
 }
 
-static gboolean
-is_omitted (const InfField *field, gconstpointer record, GVariant *value)
+/* Returns: whether dictionaries and key files leave out @field of @record */
+gboolean
+inf_field_is_omitted (const InfField *field, gconstpointer record)
 {
   if (field->presence)
     return !*get_presence (field, record);
@@ -152,6 +153,7 @@ is_omitted (const InfField *field, gconstpointer record, GVariant *value)
   if (field->type->init)
     field->type->init (field, member);
   g_autoptr (GVariant) initial = g_variant_take_ref (field->type->pack (field, member));
+  g_autoptr (GVariant) value = inf_field_get (field, record);
   clear_member (field, member);
   return g_variant_equal (value, initial);
 }
@@ -175,7 +177,7 @@ inf_record_to_variant (const InfRecordType *type, gconstpointer record)
 
       if (is_tuple)
         g_variant_builder_add_value (&builder, value);
-      else if (!is_omitted (field, record, value))
+      else if (!inf_field_is_omitted (field, record))
         g_variant_builder_add_value (&builder,
                                      g_variant_new_dict_entry (g_variant_new_string (field->name),
                                                                g_variant_new_variant (value)));

@@ -73,4 +73,5 @@ const InfField *inf_record_find_field (const InfRecordType *type, const char *na
 char *inf_record_dup_signature (const InfRecordType *type);
 char *inf_field_dup_signature (const InfField *field);
 GVariant *inf_field_get (const InfField *field, gconstpointer record);
+gboolean inf_field_is_omitted (const InfField *field, gconstpointer record);
 gboolean inf_field_set (const InfField *field, gpointer record, GVariant *value, GError **error);

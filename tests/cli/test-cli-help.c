@@ -90,9 +90,10 @@ test_options_have_defaults (void)
        command = inf_command_next (command))
     {
       g_autofree char *help = inf_help_format_command (command);
+      g_autofree GOptionEntry *entries = inf_command_dup_options (command);
 
       assert_fits_80_columns (help);
-      for (const GOptionEntry *entry = command->options; entry && entry->long_name; entry++)
+      for (const GOptionEntry *entry = entries; entry->long_name; entry++)
         {
           g_autofree char *option = g_strconcat (" --", entry->long_name, NULL);
 
@@ -113,16 +114,16 @@ run_nothing (char **arguments, GError **error)
 static int
 parse_only (const InfCommand *command, char **argv)
 {
-  GOptionEntry entries[MAX_OPTIONS + 1] = { G_OPTION_ENTRY_NULL };
+  g_autofree GOptionEntry *entries = inf_command_dup_options (command);
   gpointer values[MAX_OPTIONS] = { NULL };
   InfCommand copy = *command;
 
-  for (guint i = 0; command->options && command->options[i].long_name; i++)
+  for (guint i = 0; entries[i].long_name; i++)
     {
       g_assert_cmpuint (i, <, MAX_OPTIONS);
-      entries[i] = command->options[i];
       entries[i].arg_data = &values[i];
     }
+  copy.record_options = NULL;
   copy.options = entries;
   copy.run = run_nothing;
   copy.main = NULL;

@@ -3,3 +3,6 @@ test('docs-dev-run', find_program('test-dev-run.sh'), suite: 'unit')
 
 test('docs-commands', find_program('test-commands.py'), args: meson.project_build_root(),
   suite: 'lab', protocol: 'tap', env: test_env, timeout: 180, depends: grid_programs)
+
+test('docs-generated', executable('generate-docs', 'generate-docs.c', dependencies: cli_dep),
+  args: ['--check', meson.project_source_root()], suite: 'unit')

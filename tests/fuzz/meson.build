@@ -54,6 +54,7 @@ fuzz_targets = {
   'proxy-request': grid_internet_dep,
   'peer-record': fuzz_grid_dep,
   'record': common_dep,
+  'record-text': common_dep,
   'registry': registry_dep,
   'robots': tasks_fetch_dep,
   'sandbox-message': grid_sandbox_dep,

@@ -1,4 +1,4 @@
-#include "cli/inf-quantity.h"
+#include "common/inf-quantity.h"
 
 static void
 test_formats_sizes (void)

@@ -1,0 +1,323 @@
+#include "cli/inf-command.h"
+#include "common/record/inf-field-text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Writes the parts of the documentation that come from field tables and command-line options.
+ * `./dev docs` runs it. With --check, it changes nothing and fails if a file is out of date.
+ *
+ * A generated region lies between a line that contains "BEGIN GENERATED FORM: SUBJECT" and one that
+ * contains "END GENERATED". The forms are:
+ *
+ *   options: COMMAND        a Markdown table of the command's options
+ *   manual: COMMAND         the same in roff. Lines after the description of an option are written
+ *                           by hand, and are kept.
+ *   key-file: RECORD        a Markdown table of the record's keys, with their limits
+ *   settings: GROUP         a Markdown table of all keys in this group of a key file
+ *   dictionary: RECORD      the record's D-Bus keys and types, indented like the marker */
+
+#define WIDTH 100
+
+static const InfRecordType *const records[] = {
+  NULL,
+};
+
+static const char *const paths[] = {
+  "assets/org.infinitygrid.xml", "cli/infinity.1",
+  "docs/reference/commands.md",  "docs/reference/job-file.md",
+  "docs/reference/settings.md",
+};
+
+static const InfRecordType *
+find_record (const char *name)
+{
+  for (guint i = 0; records[i]; i++)
+    if (g_str_equal (records[i]->name, name))
+      return records[i];
+  g_error ("the record '%s' is not listed in " __FILE__, name);
+}
+
+static char *
+replace (const char *text, const char *pattern, const char *replacement)
+{
+  g_autoptr (GRegex) regex = g_regex_new (pattern, 0, 0, NULL);
+
+  return g_regex_replace (regex, text, -1, 0, replacement, 0, NULL);
+}
+
+/* Appends a cell of a Markdown table. Options and 'quoted text' become code. */
+static void G_GNUC_PRINTF (2, 3) append_cell (GString *out, const char *format, ...)
+{
+  va_list arguments;
+
+  va_start (arguments, format);
+  g_autofree char *text = g_strdup_vprintf (format, arguments);
+  va_end (arguments);
+  g_autofree char *code = replace (
+      text, "`([^`]*)`|(?<!\\w)'([^']*)'(?!\\w)|(?<![\\w-])(--?[a-zA-Z][a-z-]*)", "`\\1\\2\\3`");
+  g_autofree char *escaped = replace (code, "\\|", "\\\\|");
+  g_string_append_printf (out, " %s%s|", escaped, *escaped ? " " : "");
+}
+
+static void
+write_options (GString *out, const char *command)
+{
+  g_autofree GOptionEntry *entries = inf_command_dup_options (inf_command_lookup (command));
+
+  g_string_append (out, "| option | purpose | default |\n| --- | --- | --- |\n");
+  for (const GOptionEntry *entry = entries; entry->long_name; entry++)
+    {
+      g_autofree char *letter = g_strdup_printf ("`-%c`, ", entry->short_name);
+      g_auto (GStrv) parts
+          = g_regex_split_simple (" \\(default: (.*)\\)$", entry->description, 0, 0);
+
+      g_string_append_c (out, '|');
+      append_cell (out, "%s`--%s%s%s`", entry->short_name ? letter : "", entry->long_name,
+                   entry->arg_description ? " " : "", entry->arg_description ?: "");
+      append_cell (out, "%s", parts[0]);
+      append_cell (out, "%s", parts[1] ?: "");
+      g_string_append_c (out, '\n');
+    }
+}
+
+/* Sets options in bold, and the words of @placeholder in italics. */
+static char *
+format_roff (const char *text, const char *placeholder)
+{
+  g_autofree char *words = replace (placeholder ?: "", "[^A-Z]+", "|");
+  g_autofree char *pattern = g_strdup_printf ("(?<![\\w-])(?=[A-Z])(%s)(?<=[A-Z])\\b", words);
+  g_autofree char *italic = replace (text, pattern, "\\\\fI\\1\\\\fR");
+  g_autofree char *bold = replace (italic, "(?<![\\w-])--?[a-zA-Z][a-z-]*", "\\\\fB\\0\\\\fR");
+  GString *roff = g_string_new (bold);
+
+  g_string_replace (roff, "-", "\\-", 0);
+  g_string_replace (roff, "…", "...", 0);
+  g_string_replace (roff, "'", "\\(aq", 0);
+  return g_string_free (roff, FALSE);
+}
+
+static void
+write_manual (GString *out, const char *command, const char *old)
+{
+  g_autofree GOptionEntry *entries = inf_command_dup_options (inf_command_lookup (command));
+  g_auto (GStrv) old_entries = g_strsplit (old, ".TP\n", -1);
+
+  for (const GOptionEntry *entry = entries; entry->long_name; entry++)
+    {
+      g_autofree char *letter = g_strdup_printf ("-%c, ", entry->short_name);
+      g_autofree char *option = g_strconcat ("--", entry->long_name, NULL);
+      g_autofree char *text = g_strdup_printf ("%s%s%s%s\n%s.\n", entry->short_name ? letter : "",
+                                               option, entry->arg_description ? " " : "",
+                                               entry->arg_description ?: "", entry->description);
+      g_autofree char *roff = format_roff (text, entry->arg_description);
+      g_autofree char *name = format_roff (option, NULL);
+
+      g_string_append_printf (out, ".TP\n%s", roff);
+      for (char **old_entry = old_entries; *old_entry; old_entry++)
+        {
+          g_auto (GStrv) lines = g_strsplit (*old_entry, "\n", 3);
+
+          if (g_strv_length (lines) == 3 && strstr (lines[0], name))
+            g_string_append (out, lines[2]);
+        }
+    }
+}
+
+static const char *
+get_unit (const InfField *field)
+{
+  static const char *const units[] = {
+    [INF_UNIT_BYTES] = "bytes",
+    [INF_UNIT_BYTES_PER_SECOND] = "bytes per second",
+    [INF_UNIT_SECONDS] = "seconds",
+    [INF_UNIT_MICROSECONDS] = "microseconds",
+    [INF_UNIT_UNIX_MICROSECONDS] = "microseconds since 1970",
+    [INF_UNIT_MICROCREDITS] = "micro-credits",
+  };
+
+  return field->unit < G_N_ELEMENTS (units) ? units[field->unit] : NULL;
+}
+
+/* Describes the values that a key accepts, such as "5 to 90 seconds". */
+static char *
+format_values (const InfField *field)
+{
+  const char *signature = field->type->signature ?: "a";
+  gboolean has_max = field->max > 0 && field->max != G_MAXINT32 && field->max != G_MAXINT64;
+  GString *text = g_string_new (NULL);
+
+  for (guint i = 0; field->names && field->names[i]; i++)
+    g_string_append_printf (text, "%s`%s`", i ? ", " : "", field->names[i]);
+  if (*signature == 'b')
+    g_string_append (text, "boolean");
+  else if (*signature == 'a')
+    g_string_append_printf (text, has_max ? "list of up to %" G_GINT64_FORMAT : "list", field->max);
+  else if (*signature != 's' && has_max)
+    g_string_append_printf (text, "%" G_GINT64_FORMAT " to %" G_GINT64_FORMAT, field->min,
+                            field->max);
+  else if (*signature != 's' && field->min > 0)
+    g_string_append_printf (text, "at least %" G_GINT64_FORMAT, field->min);
+  if (get_unit (field))
+    g_string_append_printf (text, "%s%s", text->len ? " " : "", get_unit (field));
+  return g_string_free (text, FALSE);
+}
+
+/* Returns: (transfer full): the default as it is written in a key file, or in words */
+static char *
+format_default (const InfField *field)
+{
+  if (!field->default_help && field->type == &inf_field_boolean)
+    return g_strdup (field->initial ? "`true`" : "`false`");
+  if (!field->default_help && field->unit)
+    return g_strdup_printf ("%" G_GINT64_FORMAT, field->initial);
+  return inf_field_format_default (field);
+}
+
+static void
+append_name_cell (GString *out, const char *name)
+{
+  append_cell (out, name ? "`%s`" : "%s", name ?: "");
+}
+
+/* A field with an option refers to it, because the command reference describes that. */
+static void
+write_key_file (GString *out, const InfRecordType *type)
+{
+  g_string_append (out, "| key | spec key | meaning | values |\n| --- | --- | --- | --- |\n");
+  for (const InfField *field = type->fields; field < type->fields + type->n_fields; field++)
+    {
+      g_autofree char *values = format_values (field);
+
+      if (!field->help)
+        continue;
+      g_string_append_c (out, '|');
+      append_name_cell (out, field->key);
+      append_name_cell (out, field->name);
+      if (field->option)
+        append_cell (out, "--%s", field->option);
+      else
+        append_cell (out, field->default_help ? "%s (default: %s)" : "%s", field->help,
+                     field->default_help);
+      append_cell (out, "%s", values);
+      g_string_append_c (out, '\n');
+    }
+}
+
+static void
+write_settings (GString *out, const char *group)
+{
+  g_autofree char *prefix = g_strconcat (group, "/", NULL);
+
+  g_string_append (out, "| key | option | meaning | values | default |\n"
+                        "| --- | --- | --- | --- | --- |\n");
+  for (const InfRecordType *const *type = records; *type; type++)
+    for (const InfField *field = (*type)->fields; field < (*type)->fields + (*type)->n_fields;
+         field++)
+      if (field->key && g_str_has_prefix (field->key, prefix))
+        {
+          g_autofree char *values = format_values (field), *initial = format_default (field);
+
+          g_string_append_c (out, '|');
+          append_name_cell (out, field->key + strlen (prefix));
+          append_cell (out, "%s%s", field->option ? "--" : "", field->option ?: "");
+          append_cell (out, "%s", field->help);
+          append_cell (out, "%s", values);
+          append_cell (out, "%s", initial);
+          g_string_append_c (out, '\n');
+        }
+}
+
+/* Continues the current line with @text, wrapped to start at @column. */
+static void
+append_wrapped (GString *out, const char *text, int column)
+{
+  g_auto (GStrv) words = g_strsplit (text, " ", -1);
+
+  for (char **word = words; *word; word++)
+    {
+      const char *newline = strrchr (out->str, '\n');
+      int used = (int)g_utf8_strlen (newline ? newline + 1 : out->str, -1);
+
+      if (used + 1 + g_utf8_strlen (*word, -1) > WIDTH)
+        g_string_append_printf (out, "\n%*s%s", column, "", *word);
+      else
+        g_string_append_printf (out, "%*s%s", MAX (column - used, 1), "", *word);
+    }
+  g_string_append_c (out, '\n');
+}
+
+static void
+write_dictionary (GString *out, const InfRecordType *type, int indent)
+{
+  for (const InfField *field = type->fields; field < type->fields + type->n_fields; field++)
+    {
+      g_autofree char *signature = inf_field_dup_signature (field);
+      g_autofree char *names = field->names ? g_strjoinv (", ", (char **)field->names) : NULL;
+      const char *values = names ?: get_unit (field);
+      g_autoptr (GString) text = g_string_new (field->help);
+
+      if (values)
+        g_string_append_printf (text, text->len ? " (%s)" : "%s", values);
+      /* An XML comment cannot contain two dashes. */
+      g_string_replace (text, "--", "", 0);
+      g_string_append_printf (out, "%*s%s %s", indent, "", field->name, signature);
+      append_wrapped (out, text->str, indent + 22);
+    }
+}
+
+static gboolean
+write_region (const GMatchInfo *match, GString *out, gpointer user_data)
+{
+  g_auto (GStrv) parts = g_match_info_fetch_all (match);
+  const char *begin = parts[1], *form = parts[2], *subject = parts[3], *old = parts[4];
+
+  g_string_append (out, begin);
+  if (g_str_equal (form, "options"))
+    write_options (out, subject);
+  else if (g_str_equal (form, "manual"))
+    write_manual (out, subject, old);
+  else if (g_str_equal (form, "key-file"))
+    write_key_file (out, find_record (subject));
+  else if (g_str_equal (form, "settings"))
+    write_settings (out, subject);
+  else if (g_str_equal (form, "dictionary"))
+    write_dictionary (out, find_record (subject), (int)strspn (begin, " "));
+  else
+    g_error ("unknown form '%s'", form);
+  g_string_append (out, parts[5]);
+  return FALSE;
+}
+
+int
+main (int argc, char **argv)
+{
+  gboolean is_check = argc == 3 && g_str_equal (argv[1], "--check");
+  g_autoptr (GRegex) region = g_regex_new (
+      "^(.*BEGIN GENERATED ([\\w-]+): (\\w+(?:[ -]\\w+)*).*\\n)((?:.*\\n)*?)(.*END GENERATED)",
+      G_REGEX_MULTILINE, 0, NULL);
+  int status = 0;
+
+  if (argc != 2 && !is_check)
+    {
+      fputs ("Usage: generate-docs [--check] SOURCE_DIR\n", stderr);
+      return 2;
+    }
+  for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
+    {
+      g_autofree char *path = g_build_filename (argv[argc - 1], paths[i], NULL);
+      g_autofree char *old = NULL, *text = NULL;
+      g_autoptr (GError) error = NULL;
+
+      if (g_file_get_contents (path, &old, NULL, &error))
+        text = g_regex_replace_eval (region, old, -1, 0, 0, write_region, NULL, &error);
+      if (text && g_str_equal (old, text))
+        continue;
+      if (text && !is_check && g_file_set_contents (path, text, -1, &error))
+        continue;
+      fprintf (stderr, "%s: %s\n", paths[i],
+               error ? error->message : "out of date; run ./dev docs");
+      status = 1;
+    }
+  return status;
+}
