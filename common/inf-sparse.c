@@ -1,5 +1,6 @@
 #include "common/inf-sparse.h"
 
+#include "common/inf-fd.h"
 #include "common/inf-error.h"
 
 #include <errno.h>
@@ -60,19 +61,8 @@ inf_sparse_hash_zeros (InfSha256 *hash, guint64 n_bytes)
 static gboolean
 write_at (int fd, const guint8 *data, gsize n_bytes, guint64 offset, GError **error)
 {
-  while (n_bytes > 0)
-    {
-      gssize n = pwrite (fd, data, n_bytes, (off_t)offset);
-      if (n < 0 && errno == EINTR)
-        continue;
-      if (n < 0)
-        return inf_error_set_errno (error, inf_error_code_for_write (errno),
-                                    "cannot write the file");
-      data += n;
-      offset += (guint64)n;
-      n_bytes -= (gsize)n;
-    }
-  return TRUE;
+  return inf_fd_pwrite_all (fd, data, n_bytes, offset)
+         || inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot write the file");
 }
 
 /**

@@ -1,5 +1,6 @@
 #include "lab/inf-lab-attach.h"
 
+#include "common/inf-fd.h"
 #include "common/inf-error.h"
 #include "common/inf-signal.h"
 #include "lab/inf-lab-display.h"
@@ -68,14 +69,7 @@ copy_some (int from_fd, int to_fd)
   char buffer[4096];
   gssize n = read (from_fd, buffer, sizeof buffer);
 
-  for (gssize done = 0; done < n;)
-    {
-      gssize written = write (to_fd, buffer + done, (gsize)(n - done));
-      if (written < 0 && errno != EINTR)
-        return FALSE;
-      done += MAX (written, 0);
-    }
-  return n > 0 || (n < 0 && errno == EINTR);
+  return n > 0 ? inf_fd_write_all (to_fd, buffer, (gsize)n) : n < 0 && errno == EINTR;
 }
 
 /* Copies any output that is still buffered after the command has exited. */

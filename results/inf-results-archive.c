@@ -1,5 +1,6 @@
 #include "results/inf-results-private.h"
 
+#include "common/inf-fd.h"
 #include "common/inf-error.h"
 #include "results/inf-result-file.h"
 
@@ -48,21 +49,11 @@ static la_ssize_t
 on_write (struct archive *archive, void *user_data, const void *data, size_t size_bytes)
 {
   Archiving *archiving = user_data;
-  const guint8 *rest = data;
 
-  for (size_t left = size_bytes; left > 0 && !archiving->has_failed;)
+  if (!archiving->has_failed && !inf_fd_write_all (archiving->to_fd, data, size_bytes))
     {
-      gssize n = write (archiving->to_fd, rest, left);
-      if (n < 0 && errno == EINTR)
-        continue;
-      if (n < 0)
-        {
-          archiving->write_errno = errno;
-          archiving->has_failed = TRUE;
-          break;
-        }
-      rest += n;
-      left -= (size_t)n;
+      archiving->write_errno = errno;
+      archiving->has_failed = TRUE;
     }
   return (la_ssize_t)size_bytes;
 }

@@ -1,5 +1,6 @@
 #include "discovery/files/inf-download.h"
 
+#include "common/inf-fd.h"
 #include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
@@ -120,18 +121,10 @@ write_data (InfDownload *self, const guint8 *data, guint64 n_bytes, GError **err
     }
   inf_sha256_update (incoming->hash, data, (gsize)n_bytes);
   advance (self, n_bytes);
-  while (n_bytes > 0)
-    {
-      gssize n = pwrite (incoming->fd, data, (gsize)n_bytes, (off_t)incoming->offset);
-      if (n < 0 && errno == EINTR)
-        continue;
-      if (n < 0)
-        return inf_error_set_errno (error, inf_error_code_for_write (errno),
-                                    "cannot write the downloaded file");
-      data += n;
-      n_bytes -= (guint64)n;
-      incoming->offset += (guint64)n;
-    }
+  if (!inf_fd_pwrite_all (incoming->fd, data, (gsize)n_bytes, incoming->offset))
+    return inf_error_set_errno (error, inf_error_code_for_write (errno),
+                                "cannot write the downloaded file");
+  incoming->offset += n_bytes;
   return TRUE;
 }
 

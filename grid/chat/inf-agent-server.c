@@ -1,5 +1,6 @@
 #include "grid/chat/inf-agent-server.h"
 
+#include "grid/chat/inf-sandbox-listener.h"
 #include "common/inf-error.h"
 #include "grid/chat/inf-agent-call-private.h"
 #include "grid/chat/inf-agent-protocol.h"
@@ -10,7 +11,6 @@
 #include <glib/gstdio.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #define SOCKET_NAME "socket"
@@ -108,31 +108,6 @@ on_connection (int fd, GIOCondition condition, gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* Binds through the directory's descriptor, because its path may not fit into a socket address. */
-static int
-listen_in (const char *dir, GError **error)
-{
-  struct sockaddr_un address = { .sun_family = AF_UNIX };
-  g_autofree char *path = g_build_filename (dir, SOCKET_NAME, NULL);
-  int dir_fd = open (dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-  int fd = socket (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  gboolean ok = dir_fd >= 0 && fd >= 0;
-
-  g_snprintf (address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d/" SOCKET_NAME, dir_fd);
-  if (ok)
-    g_unlink (path);
-  /* The sandbox may run as another user, who is not known yet. */
-  ok = ok && bind (fd, (struct sockaddr *)&address, sizeof address) == 0
-       && g_chmod (path, 0666) == 0 && g_chmod (dir, 0711) == 0 && listen (fd, BACKLOG) == 0;
-  if (!ok)
-    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
-  if (dir_fd >= 0)
-    close (dir_fd);
-  if (!ok && fd >= 0)
-    close (fd);
-  return ok ? fd : -1;
-}
-
 /**
  * inf_agent_server_new:
  * @dir: an existing directory for the socket and nothing else, in a place that only this user can
@@ -147,7 +122,7 @@ InfAgentServer *
 inf_agent_server_new (const char *dir, InfAgentFunc func, gpointer user_data,
                       GDestroyNotify destroy, GError **error)
 {
-  int fd = listen_in (dir, error);
+  int fd = inf_sandbox_listener_open (dir, SOCKET_NAME, SOCK_SEQPACKET, BACKLOG, error);
   InfAgentServer *self;
 
   if (fd < 0)

@@ -1,5 +1,6 @@
 #include "grid/chat/inf-chat-rank.h"
 
+#include "grid/chat/inf-sandbox-listener.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 #include "common/inf-tree.h"
@@ -11,7 +12,6 @@
 #include <glib-unix.h>
 #include <glib/gstdio.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -111,30 +111,6 @@ inf_chat_rank_list_participants (InfJobContext *context, const InfPeerId *room,
   return g_steal_pointer (&participants);
 }
 
-/* Returns a listening Unix socket in @dir, or -1. The socket is bound through the directory's
- * file descriptor, because the full path may not fit in a socket address. It is world-writable
- * because the rank may run as a separate sandbox user. */
-static int
-listen_in (const char *dir, GError **error)
-{
-  struct sockaddr_un address = { .sun_family = AF_UNIX };
-  g_autofree char *path = g_build_filename (dir, SOCKET_NAME, NULL);
-  int dir_fd = open (dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-
-  g_snprintf (address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d/" SOCKET_NAME, dir_fd);
-  gboolean ok = dir_fd >= 0 && fd >= 0
-                && bind (fd, (struct sockaddr *)&address, sizeof address) == 0
-                && g_chmod (path, 0666) == 0 && g_chmod (dir, 0711) == 0 && listen (fd, 1) == 0;
-  if (!ok)
-    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
-  if (dir_fd >= 0)
-    close (dir_fd);
-  if (!ok && fd >= 0)
-    close (fd);
-  return ok ? fd : -1;
-}
-
 static gboolean
 on_process (int fd, GIOCondition condition, gpointer user_data)
 {
@@ -221,7 +197,7 @@ inf_chat_rank_new (InfJobContext *context, const guint8 job_id[INF_JOB_ID_SIZE_B
       inf_error_set_errno (error, INF_ERROR_FAILED, "%s", parent);
       return NULL;
     }
-  rank->listen_fd = listen_in (wire_dir, error);
+  rank->listen_fd = inf_sandbox_listener_open (wire_dir, SOCKET_NAME, SOCK_STREAM, 1, error);
   if (rank->listen_fd < 0)
     return NULL;
   rank->source = g_unix_fd_add (rank->listen_fd, G_IO_IN, on_process, rank);

@@ -23,6 +23,7 @@ grid_chat_lib = static_library('inf-grid-chat',
   'inf-chat-wire.c',
   'inf-chat.c',
   'inf-daemon-command.c',
+  'inf-sandbox-listener.c',
   c_pch: gio_pch,
   dependencies: [job_context_dep, grid_mpi_dep, table_dep, db_dep, sodium_dep])
 

@@ -1,5 +1,6 @@
 #include "grid/software/inf-content-file.h"
 
+#include "common/inf-fd.h"
 #include "common/inf-error.h"
 #include "discovery/files/inf-store.h"
 
@@ -75,16 +76,7 @@ inf_content_file_read_fd (void *buffer, gsize size_bytes, gpointer fd, GError **
 static gboolean
 write_all (int fd, const char *buffer, gsize size_bytes, GError **error)
 {
-  for (gsize done_bytes = 0; done_bytes < size_bytes;)
-    {
-      gssize n_bytes
-          = TEMP_FAILURE_RETRY (write (fd, buffer + done_bytes, size_bytes - done_bytes));
-
-      if (n_bytes < 0)
-        return inf_content_file_set_error (error, errno);
-      done_bytes += (gsize)n_bytes;
-    }
-  return TRUE;
+  return inf_fd_write_all (fd, buffer, size_bytes) || inf_content_file_set_error (error, errno);
 }
 
 /**

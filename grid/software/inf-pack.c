@@ -1,5 +1,6 @@
 #include "grid/software/inf-pack.h"
 
+#include "common/inf-fd.h"
 #include "common/inf-error.h"
 
 #include <errno.h>
@@ -167,21 +168,6 @@ typedef struct
   guint8 buffer[BUFFER_BYTES];
 } Writer;
 
-static gboolean
-write_all (int fd, const guint8 *data, gsize size_bytes, GError **error)
-{
-  for (gsize done_bytes = 0; done_bytes < size_bytes;)
-    {
-      gssize n = TEMP_FAILURE_RETRY (write (fd, data + done_bytes, size_bytes - done_bytes));
-
-      if (n < 0)
-        return inf_error_set_errno (error, inf_error_code_for_write (errno),
-                                    "cannot pack the job's software");
-      done_bytes += (gsize)n;
-    }
-  return TRUE;
-}
-
 /* @data: (nullable): %NULL ends the frame */
 static gboolean
 compress (gpointer consumer, const void *data, gsize size_bytes, GError **error)
@@ -202,8 +188,9 @@ compress (gpointer consumer, const void *data, gsize size_bytes, GError **error)
                        ZSTD_getErrorName (result));
           return FALSE;
         }
-      if (!write_all (writer->fd, writer->buffer, out.pos, error))
-        return FALSE;
+      if (!inf_fd_write_all (writer->fd, writer->buffer, out.pos))
+        return inf_error_set_errno (error, inf_error_code_for_write (errno),
+                                    "cannot pack the job's software");
     }
   while (data ? in.pos < in.size : result > 0);
   return TRUE;

@@ -1,0 +1,33 @@
+#include "common/inf-fd.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+/* Writes all of @data to the blocking descriptor @fd. Sets errno on failure, after which a part may
+ * have been written. */
+gboolean
+inf_fd_write_all (int fd, const void *data, gsize size_bytes)
+{
+  for (gsize done = 0; done < size_bytes;)
+    {
+      gssize n = write (fd, (const char *)data + done, size_bytes - done);
+      if (n < 0 && errno != EINTR)
+        return FALSE;
+      done += (gsize)MAX (n, 0);
+    }
+  return TRUE;
+}
+
+/* Like inf_fd_write_all(), but at @offset bytes from the start of a file. */
+gboolean
+inf_fd_pwrite_all (int fd, const void *data, gsize size_bytes, guint64 offset)
+{
+  for (gsize done = 0; done < size_bytes;)
+    {
+      gssize n = pwrite (fd, (const char *)data + done, size_bytes - done, (off_t)(offset + done));
+      if (n < 0 && errno != EINTR)
+        return FALSE;
+      done += (gsize)MAX (n, 0);
+    }
+  return TRUE;
+}
