@@ -61,12 +61,9 @@ take_lock (Start *start, gint64 deadline_us, GError **error)
       if (errno != EWOULDBLOCK && errno != EINTR)
         return inf_error_set_errno (error, INF_ERROR_UNREACHABLE, "cannot lock '%s'", path);
       if (g_get_monotonic_time () > deadline_us)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                       "timed out after %d s waiting for another command to start infinityd",
-                       START_TIMEOUT_S);
-          return FALSE;
-        }
+        return inf_error_set (error, INF_ERROR_UNREACHABLE,
+                              "timed out after %d s waiting for another command to start infinityd",
+                              START_TIMEOUT_S);
       g_usleep (POLL_US);
     }
   return TRUE;

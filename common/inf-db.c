@@ -60,17 +60,11 @@ inf_db_fail (InfDb *db, GError **error)
   InfError code = INF_ERROR_FAILED;
 
   if (!db)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, "the database is closed");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_FAILED, "the database is closed");
   if (sqlite3_extended_errcode (db->db) == SQLITE_CONSTRAINT_COMMITHOOK)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-                   "cannot save '%s' after a disk error; check the disk and restart infinityd",
-                   db->path);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_FAILED,
+        "cannot save '%s' after a disk error; check the disk and restart infinityd", db->path);
   if (is_out_of_space (db))
     {
       code = INF_ERROR_TOO_LARGE;
@@ -97,9 +91,8 @@ inf_db_fail (InfDb *db, GError **error)
     default:
       break;
     }
-  g_set_error (error, INF_ERROR, code, "%s %s: %s", db->schema->label, db->path,
-               sqlite3_errmsg (db->db));
-  return FALSE;
+  return inf_error_set (error, code, "%s %s: %s", db->schema->label, db->path,
+                        sqlite3_errmsg (db->db));
 }
 
 /**
@@ -334,9 +327,8 @@ create_if_missing (InfDb *template, GError **error)
           template->path, g_bytes_get_data (bytes, NULL), (gssize)g_bytes_get_size (bytes),
           G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600, &local_error))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", template->path,
-               local_error->message);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_FAILED, "cannot create '%s': %s", template->path,
+                        local_error->message);
 }
 
 /* Returns: (transfer full) (nullable): the first value that @sql selects */
@@ -354,9 +346,7 @@ read_text (InfDb *db, const char *sql, GError **error)
 static gboolean
 report_damage (InfDb *db, const char *reason, GError **error)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "%s %s: %s", db->schema->label, db->path,
-               reason);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_CORRUPT, "%s %s: %s", db->schema->label, db->path, reason);
 }
 
 /* Verifies the file's schema and integrity, which reads the whole file. Damage is reported as
@@ -374,12 +364,9 @@ check_file (InfDb *db, InfDb *template, GError **error)
   if (application_id != db->schema->application_id || version <= 0)
     return report_damage (db, "the file is empty or is the wrong kind of database", error);
   if (version != SCHEMA_VERSION)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                   "%s '%s' was written by another version of Infinity", db->schema->label,
-                   db->path);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_UNSUPPORTED,
+                          "%s '%s' was written by another version of Infinity", db->schema->label,
+                          db->path);
   g_autofree char *expected = read_text (template, list_schema, error);
   g_autofree char *found = expected ? read_text (db, list_schema, error) : NULL;
   if (!found)

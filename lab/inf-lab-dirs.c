@@ -54,11 +54,10 @@ check_base (const char *base, GError **error)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", base);
   if (S_ISDIR (info.st_mode) && info.st_uid == getuid () && (info.st_mode & 022) == 0)
     return TRUE;
-  g_set_error (
-      error, INF_ERROR, INF_ERROR_DENIED,
+  return inf_error_set (
+      error, INF_ERROR_DENIED,
       "'%s' must be a directory that only you can write to; set INFINITY_LAB_DIR to use another",
       base);
-  return FALSE;
 }
 
 static gboolean

@@ -40,12 +40,9 @@ inf_lab_message_send (int fd, GVariant *message, const int *fds, guint n_fds, GE
   g_return_val_if_fail (n_fds <= INF_LAB_MESSAGE_MAX_FDS, FALSE);
 
   if (vector.iov_len > MAX_SIZE_BYTES)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "the command line and environment are too large: %zu bytes, limit %d",
-                   vector.iov_len, MAX_SIZE_BYTES);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "the command line and environment are too large: %zu bytes, limit %d",
+                          vector.iov_len, MAX_SIZE_BYTES);
   if (n_fds > 0)
     {
       header.msg_control = control.bytes;
@@ -77,11 +74,8 @@ wait_readable (int fd, int timeout_ms, GError **error)
       if (n > 0)
         return TRUE;
       if (n == 0)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_TIMED_OUT,
-                       "the lab did not respond within %d ms", timeout_ms);
-          return FALSE;
-        }
+        return inf_error_set (error, INF_ERROR_TIMED_OUT, "the lab did not respond within %d ms",
+                              timeout_ms);
       if (errno != EINTR)
         return inf_error_set_errno (error, INF_ERROR_FAILED, "poll");
     }

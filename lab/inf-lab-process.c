@@ -66,9 +66,8 @@ await_start (InfLabProcess *process, const char *host_dir, const char *program, 
       process->pid = value;
       return TRUE;
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s cannot run '%s': %s", host, program,
-               g_strerror (value));
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_NOT_FOUND, "%s cannot run '%s': %s", host, program,
+                        g_strerror (value));
 }
 
 /**
@@ -114,11 +113,8 @@ static gboolean
 send_signal (InfLabProcess *process, int signal_number, gboolean group, GError **error)
 {
   if (process->exited)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "process %d has already exited",
-                   process->pid);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "process %d has already exited",
+                          process->pid);
   return inf_lab_message_send (process->fd, g_variant_new ("(ib)", signal_number, group), NULL, 0,
                                error);
 }
@@ -222,10 +218,9 @@ inf_lab_process_run (const char *host_dir, const char *const *argv, const char *
   if (ended && !ret_status && status != 0)
     {
       g_autofree char *host = g_path_get_basename (host_dir);
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_FAILED, "'%s' on %s exited with status %d: %s", argv[0], host,
+      return inf_error_set (
+          error, INF_ERROR_FAILED, "'%s' on %s exited with status %d: %s", argv[0], host,
           WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status), g_strchomp (err));
-      return FALSE;
     }
   if (!ended)
     return FALSE;

@@ -46,24 +46,18 @@ static gboolean
 check_config (const InfLabConfig *config, GError **error)
 {
   if (config->n_hosts < 1 || config->n_hosts > INF_LAB_MAX_HOSTS)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a lab must have 1 to %d hosts, not %u",
-                   INF_LAB_MAX_HOSTS, config->n_hosts);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "a lab must have 1 to %d hosts, not %u",
+                          INF_LAB_MAX_HOSTS, config->n_hosts);
   for (guint i = 0; config->outside && config->outside[i]; i++)
     if (!inf_lab_names_is_outside (config->outside[i]))
-      {
-        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "invalid outside host '%s': expected NAME=ADDRESS with an IPv4 address",
-                     config->outside[i]);
-        return FALSE;
-      }
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid outside host '%s': expected NAME=ADDRESS with an IPv4 address",
+                            config->outside[i]);
   if (!config->name || inf_lab_names_is_valid_lab (config->name))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "invalid lab name '%s': use 1 to 32 letters, digits, '-' or '_'", config->name);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "invalid lab name '%s': use 1 to 32 letters, digits, '-' or '_'",
+                        config->name);
 }
 
 static gboolean
@@ -245,9 +239,8 @@ inf_lab_stop (InfLab *lab, GError **error)
     return FALSE;
   if (crashes->len == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "the lab is stopped, but a node crashed:\n%s",
-               g_strchomp (crashes->str));
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_FAILED, "the lab is stopped, but a node crashed:\n%s",
+                        g_strchomp (crashes->str));
 }
 
 /**

@@ -258,9 +258,8 @@ get_peer (Reader *reader, const char *name, InfPeerId *ret_id)
     return FALSE;
   if (inf_peer_id_from_text (text, ret_id))
     return TRUE;
-  g_set_error (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-               "invalid manifest: %s has a malformed peer id '%s'", reader->where, text);
-  return FALSE;
+  return inf_error_set (reader->error, INF_ERROR_CORRUPT,
+                        "invalid manifest: %s has a malformed peer id '%s'", reader->where, text);
 }
 
 static JsonArray *
@@ -290,11 +289,8 @@ get_strings (Reader *reader, const char *name, char ***values)
     {
       JsonNode *node = json_array_get_element (array, i);
       if (!JSON_NODE_HOLDS_VALUE (node) || json_node_get_value_type (node) != G_TYPE_STRING)
-        {
-          g_set_error (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-                       "invalid manifest: '%s' must contain only strings", name);
-          return FALSE;
-        }
+        return inf_error_set (reader->error, INF_ERROR_CORRUPT,
+                              "invalid manifest: '%s' must contain only strings", name);
       g_strv_builder_add (args, json_node_get_string (node));
     }
   g_strfreev (*values);
@@ -367,12 +363,9 @@ read_input (Reader *reader, InfResultManifest *manifest)
     return FALSE;
   if (!inf_job_path_is_safe (path) || inf_result_manifest_find_input (manifest, path)
       || !inf_sha256_from_hex (hex, sha256))
-    {
-      g_set_error_literal (
-          reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-          "invalid manifest: an input is listed twice, or has an invalid path or hash");
-      return FALSE;
-    }
+    return inf_error_set (
+        reader->error, INF_ERROR_CORRUPT,
+        "invalid manifest: an input is listed twice, or has an invalid path or hash");
   inf_result_manifest_add_input (manifest, path, sha256, (guint64)size_bytes);
   return TRUE;
 }
@@ -455,11 +448,8 @@ read_objects (Reader *reader, const char *name, guint max, const char *where,
       JsonNode *node = json_array_get_element (array, i);
       Reader inner = { .where = where, .error = reader->error };
       if (!JSON_NODE_HOLDS_OBJECT (node))
-        {
-          g_set_error (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-                       "invalid manifest: '%s' must contain only objects", name);
-          return FALSE;
-        }
+        return inf_error_set (reader->error, INF_ERROR_CORRUPT,
+                              "invalid manifest: '%s' must contain only objects", name);
       inner.object = json_node_get_object (node);
       if (!read_one (&inner, manifest))
         return FALSE;

@@ -64,9 +64,8 @@ set_archive_error (Archiving *archiving, GError **error)
   const char *text = archiving->write_errno ? g_strerror (archiving->write_errno)
                                             : archive_error_string (archiving->archive);
 
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write the archive: %s",
-               text ? text : "unknown error");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_FAILED, "cannot write the archive: %s",
+                        text ? text : "unknown error");
 }
 
 static gboolean
@@ -144,9 +143,9 @@ write_content (Archiving *archiving, int fd, const InfResultManifestOutput *outp
   inf_sha256_finish (hash, sha256);
   if (total == output->size_bytes && memcmp (sha256, output->sha256, sizeof sha256) == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-               "'%s' was changed after the job ended; the archive was not written", output->path);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_CORRUPT,
+                        "'%s' was changed after the job ended; the archive was not written",
+                        output->path);
 }
 
 /* Adds entries for the parents of @path that are not parents of @previous, to preserve their
@@ -290,19 +289,16 @@ static gboolean
 find_kind (const char *file, guint *ret_kind, GError **error)
 {
   if (!g_path_is_absolute (file))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not an absolute path", file);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path", file);
   for (guint i = 0; i < G_N_ELEMENTS (kinds); i++)
     if (g_str_has_suffix (file, kinds[i].ending))
       {
         *ret_kind = i;
         return TRUE;
       }
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "unsupported archive name '%s'; it must end in .zip, .tar.gz or .tar.zst", file);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "unsupported archive name '%s'; it must end in .zip, .tar.gz or .tar.zst",
+                        file);
 }
 
 static void

@@ -553,12 +553,10 @@ add_seed (InfGossip *self, const char *address, gboolean is_manual, GError **err
   InfGossipStateSeed seed = { .is_manual = is_manual };
 
   if (!inf_address_from_text (address, INF_GOSSIP_DEFAULT_PORT, &seed.address))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "invalid address '%s'; use a form like '192.0.2.1:%d' or '[2001:db8::1]:%d'",
-                   address, INF_GOSSIP_DEFAULT_PORT, INF_GOSSIP_DEFAULT_PORT);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "invalid address '%s'; use a form like '192.0.2.1:%d' or '[2001:db8::1]:%d'", address,
+        INF_GOSSIP_DEFAULT_PORT, INF_GOSSIP_DEFAULT_PORT);
   inf_gossip_storage_add_seed (self->storage, &seed);
   if (!self->core)
     return TRUE;

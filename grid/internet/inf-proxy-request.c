@@ -20,8 +20,7 @@ static const char *const dropped[]
 static gboolean
 refuse_request (GError **error, const char *detail)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid proxy request: %s", detail);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID, "invalid proxy request: %s", detail);
 }
 
 /**

@@ -152,9 +152,8 @@ check_port (InfProxy *self, const InfProxyRequest *request, GError **error)
   if (request->is_tunnel ? inf_name_list_has (self->policy.ports, port)
                          : request->port == HTTP_PORT || request->port >= FIRST_FREE_PORT)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "jobs may not connect to port %s%s", port,
-               request->is_tunnel ? " with CONNECT" : "");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_DENIED, "jobs may not connect to port %s%s", port,
+                        request->is_tunnel ? " with CONNECT" : "");
 }
 
 static gboolean
@@ -176,10 +175,9 @@ charge_attempt (const InfRelay *relay, GError **error)
 {
   if (inf_relay_charge (relay, ATTEMPT_BYTES))
     return TRUE;
-  g_set_error_literal (
-      error, INF_ERROR, INF_ERROR_DENIED,
+  return inf_error_set (
+      error, INF_ERROR_DENIED,
       "the job has reached the internet traffic limit set by this machine's owner");
-  return FALSE;
 }
 
 /* Checks that jobs may connect to @address. The error message omits the address, so that a job

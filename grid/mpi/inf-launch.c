@@ -54,26 +54,20 @@ check_launch (const InfLaunch *launch, GError **error)
   guint n_ranks = count_ranks (launch->commands, launch->n_commands);
 
   if (n_ranks == 0 || n_ranks > count_capacity (launch->hosts, launch->n_hosts))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "cannot place %u ranks on %u hosts",
-                   n_ranks, launch->n_hosts);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "cannot place %u ranks on %u hosts", n_ranks,
+                          launch->n_hosts);
   if (n_ranks > 1 && !launch->launcher)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "cannot start %u ranks without Open MPI",
-                   n_ranks);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "cannot start %u ranks without Open MPI",
+                          n_ranks);
   for (guint i = 0; i < launch->n_commands; i++)
     {
       const char *program = launch->commands[i].program;
 
       if (*program && *program != '-' && (*program == '/' || !strchr (program, '/')))
         continue;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "invalid program '%s': expected an absolute path or a program name", program);
-      return FALSE;
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid program '%s': expected an absolute path or a program name",
+                            program);
     }
   return TRUE;
 }

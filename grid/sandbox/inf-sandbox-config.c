@@ -397,8 +397,7 @@ check_paths (GPtrArray *paths, GError **error)
       {
         g_autofree char *name = g_filename_display_name (paths->pdata[i]);
 
-        g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not a valid mount point", name);
-        return FALSE;
+        return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not a valid mount point", name);
       }
   return TRUE;
 }
@@ -407,37 +406,30 @@ static gboolean
 check_config (InfSandboxConfig *config, GError **error)
 {
   if (!inf_sandbox_index_is_valid (config->own_index))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "participant %u is out of range for a job network", config->own_index);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "participant %u is out of range for a job network", config->own_index);
   if (!g_path_is_absolute (config->job_dir)
       || (*config->agent_dir && !g_path_is_absolute (config->agent_dir)))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not an absolute path",
-                   g_path_is_absolute (config->job_dir) ? config->agent_dir : config->job_dir);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path",
+                          g_path_is_absolute (config->job_dir) ? config->agent_dir
+                                                               : config->job_dir);
   if (config->binds->len > MAX_BINDS || config->env->len > MAX_ENV
       || config->participants->len > INF_SANDBOX_MAX_INDEX)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "too many bind mounts (%u), environment variables (%u) or participants (%u) for "
-                   "one sandbox",
-                   config->binds->len, config->env->len, config->participants->len);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_TOO_LARGE,
+        "too many bind mounts (%u), environment variables (%u) or participants (%u) for "
+        "one sandbox",
+        config->binds->len, config->env->len, config->participants->len);
   for (guint i = 0; i < config->binds->len; i++)
     {
       InfSandboxBind *each = g_ptr_array_index (config->binds, i);
 
       if (g_path_is_absolute (each->host_path) && is_inside (each->sandbox_path))
         continue;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "cannot bind '%s' to '%s': paths must be absolute and must not contain '..'",
-                   each->host_path, each->sandbox_path);
-      return FALSE;
+      return inf_error_set (
+          error, INF_ERROR_INVALID,
+          "cannot bind '%s' to '%s': paths must be absolute and must not contain '..'",
+          each->host_path, each->sandbox_path);
     }
   return check_paths (config->software_mounts, error) && check_paths (config->shared_paths, error);
 }

@@ -230,9 +230,8 @@ copy_verified (const InfManifestEntry *file, InfSoftwareReadFunc read, gpointer 
   if (memcmp (sha256, file->sha256, sizeof sha256) == 0)
     return TRUE;
   g_autofree char *escaped = g_strescape (file->path, NULL);
-  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-               "'%.200s' does not match its hash in the software environment", escaped);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_CORRUPT,
+                        "'%.200s' does not match its hash in the software environment", escaped);
 }
 
 /* Reads and verifies the content of @need, which proves that the submitter has it. Stores it if the
@@ -493,11 +492,8 @@ inf_cached_software_add (InfCachedSoftware *software, guint index, InfSoftwareRe
 {
   if (index >= software->manifest->entries->len
       || get_file (software, index)->kind != INF_MANIFEST_FILE)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "entry %u of the software environment is not a file", index);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "entry %u of the software environment is not a file", index);
   Need *need = find_need (software, get_file (software, index));
   return need ? receive (software, need, read, data, NULL, error)
               : copy_verified (get_file (software, index), read, data, -1, NULL, error);
@@ -678,11 +674,8 @@ inf_cached_software_commit (InfCachedSoftware *software, InfCopy *copy, GError *
         }
     }
   if (software->was_complete)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                           "the software environment was removed from the cache");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "the software environment was removed from the cache");
 
   entry->state = INF_CACHE_ENTRY_BUILDING;
   g_mutex_unlock (&cache->lock);

@@ -47,9 +47,8 @@ inf_content_file_get_disk_bytes (guint64 size_bytes)
 gboolean
 inf_content_file_set_error (GError **error, int code)
 {
-  g_set_error (error, INF_ERROR, inf_error_code_for_write (code),
-               "cannot write to the software cache: %s", g_strerror (code));
-  return FALSE;
+  return inf_error_set (error, inf_error_code_for_write (code),
+                        "cannot write to the software cache: %s", g_strerror (code));
 }
 
 /* An #InfSoftwareReadFunc for a descriptor in GINT_TO_POINTER(). It fails with #INF_ERROR_CORRUPT.
@@ -63,11 +62,8 @@ inf_content_file_read_fd (void *buffer, gsize size_bytes, gpointer fd, GError **
           read (GPOINTER_TO_INT (fd), (char *)buffer + done_bytes, size_bytes - done_bytes));
 
       if (n_bytes <= 0)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "cannot read a cached file: %s",
-                       n_bytes < 0 ? g_strerror (errno) : "it is truncated");
-          return FALSE;
-        }
+        return inf_error_set (error, INF_ERROR_CORRUPT, "cannot read a cached file: %s",
+                              n_bytes < 0 ? g_strerror (errno) : "it is truncated");
       done_bytes += (gsize)n_bytes;
     }
   return TRUE;

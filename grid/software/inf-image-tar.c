@@ -52,9 +52,8 @@ charge (InfImageUnpacker *unpacker, guint64 *total_bytes, guint64 more_bytes, GE
       return TRUE;
     }
   g_autofree char *limit = g_format_size (unpacker->max_bytes);
-  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "it unpacks to more than %s, the limit for an archive of its size", limit);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                        "it unpacks to more than %s, the limit for an archive of its size", limit);
 }
 
 static la_ssize_t

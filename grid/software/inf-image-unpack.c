@@ -37,9 +37,8 @@ apply_layer (InfImageUnpacker *unpacker, const InfImageLayer *layer, InfImageTre
   if (!is_ok || is_verified || memcmp (sha256, layer->sha256, sizeof sha256) == 0)
     return is_ok;
   g_autofree char *escaped = g_strescape (layer->file->path + 1, NULL);
-  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "its layer '%.200s' does not match its digest",
-               escaped);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_CORRUPT, "its layer '%.200s' does not match its digest",
+                        escaped);
 }
 
 static InfManifest *
@@ -74,12 +73,9 @@ detect_arch (const InfImageUnpacker *unpacker, InfManifest *manifest, GError **e
   for (guint i = 0; !arch && i < manifest->entries->len; i++)
     arch = dup_arch_of (unpacker, &g_array_index (manifest->entries, InfManifestEntry, i));
   if (!arch)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "it contains no programs; use an archive from 'docker save' or 'podman "
-                           "save', or a root file system as a tar file");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "it contains no programs; use an archive from 'docker save' or 'podman "
+                          "save', or a root file system as a tar file");
   g_free (manifest->arch);
   manifest->arch = arch;
   return TRUE;

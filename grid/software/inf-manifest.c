@@ -191,19 +191,18 @@ refuse (GError **error, const char *path, const char *problem)
 {
   g_autofree char *escaped = g_strescape (path, NULL);
 
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid software environment: '%.200s' %s",
-               escaped, problem);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID, "invalid software environment: '%.200s' %s",
+                        escaped, problem);
 }
 
 static gboolean
 refuse_size (GError **error)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "the software environment is too large: the limits are %u files, 1 TiB, and %u "
-               "separate directories or files outside packages",
-               INF_MANIFEST_MAX_ENTRIES, INF_MANIFEST_MAX_MOUNT_POINTS);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_TOO_LARGE,
+      "the software environment is too large: the limits are %u files, 1 TiB, and %u "
+      "separate directories or files outside packages",
+      INF_MANIFEST_MAX_ENTRIES, INF_MANIFEST_MAX_MOUNT_POINTS);
 }
 
 static gboolean

@@ -183,11 +183,8 @@ compress (gpointer consumer, const void *data, gsize size_bytes, GError **error)
       result
           = ZSTD_compressStream2 (writer->context, &out, &in, data ? ZSTD_e_continue : ZSTD_e_end);
       if (ZSTD_isError (result))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot pack the job's software: %s",
-                       ZSTD_getErrorName (result));
-          return FALSE;
-        }
+        return inf_error_set (error, INF_ERROR_FAILED, "cannot pack the job's software: %s",
+                              ZSTD_getErrorName (result));
       if (!inf_fd_write_all (writer->fd, writer->buffer, out.pos))
         return inf_error_set_errno (error, inf_error_code_for_write (errno),
                                     "cannot pack the job's software");
@@ -307,23 +304,17 @@ inf_pack_reader_read (InfPackReader *reader, void *buffer, gsize size_bytes, GEr
       gsize result = ZSTD_decompressStream (reader->context, &out, &reader->in);
 
       if (ZSTD_isError (result))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "cannot unpack the job's software: %s",
-                       ZSTD_getErrorName (result));
-          return FALSE;
-        }
+        return inf_error_set (error, INF_ERROR_CORRUPT, "cannot unpack the job's software: %s",
+                              ZSTD_getErrorName (result));
       if (!inf_copy_advance (reader->copy, out.pos - before, error))
         return FALSE;
       if (out.pos > before || reader->in.pos < reader->in.size)
         continue;
       gssize n = TEMP_FAILURE_RETRY (read (reader->fd, reader->buffer, sizeof reader->buffer));
       if (n <= 0)
-        {
-          g_set_error (error, INF_ERROR, n < 0 ? INF_ERROR_FAILED : INF_ERROR_CORRUPT,
-                       "cannot unpack the job's software: %s",
-                       n < 0 ? g_strerror (errno) : "the data is incomplete");
-          return FALSE;
-        }
+        return inf_error_set (error, n < 0 ? INF_ERROR_FAILED : INF_ERROR_CORRUPT,
+                              "cannot unpack the job's software: %s",
+                              n < 0 ? g_strerror (errno) : "the data is incomplete");
       reader->in = (ZSTD_inBuffer){ reader->buffer, (gsize)n, 0 };
     }
   return TRUE;

@@ -514,11 +514,10 @@ refuse_space (GError **error, const char *limit, guint64 needed_bytes, guint64 a
   g_autofree char *needed = g_format_size (needed_bytes);
   g_autofree char *available = g_format_size (available_bytes);
 
-  g_set_error (
-      error, INF_ERROR, INF_ERROR_TOO_LARGE,
+  return inf_error_set (
+      error, INF_ERROR_TOO_LARGE,
       "not enough disk space for the software environment: the host needs %s, and %s is %s", needed,
       limit, available);
-  return FALSE;
 }
 
 /**

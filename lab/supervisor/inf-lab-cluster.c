@@ -266,11 +266,8 @@ static gboolean
 handle_loss (InfLabCluster *machines, guint i, guint other, double percent, GError **error)
 {
   if (!(percent >= 0 && percent <= 100))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "packet loss must be 0 to 100 percent, not %g", percent);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "packet loss must be 0 to 100 percent, not %g",
+                          percent);
   machines->wires[i].loss_percent = percent;
   for (guint j = 0; j < machines->n; j++)
     if (!apply_rules (machines, j, error))
@@ -284,11 +281,9 @@ handle_rate (InfLabCluster *machines, guint i, guint other, double mbit, GError 
   gboolean limited = machines->links[i].rate_mbit > 0;
 
   if (!(mbit == 0 || (mbit >= 0.01 && mbit <= 100000)))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "the rate must be 0.01 to 100000 Mbit/s, or 0 for no limit, not %g", mbit);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the rate must be 0.01 to 100000 Mbit/s, or 0 for no limit, not %g",
+                          mbit);
   machines->links[i].rate_mbit = mbit;
   return (mbit == 0 && !limited) || apply_rate (machines, i, mbit, error);
 }
@@ -297,11 +292,8 @@ static gboolean
 handle_delay (InfLabCluster *machines, guint i, guint other, double delay_ms, GError **error)
 {
   if (!(delay_ms >= 0 && delay_ms <= 10000))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the delay must be 0 to 10000 ms, not %g",
-                   delay_ms);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "the delay must be 0 to 10000 ms, not %g",
+                          delay_ms);
   machines->links[i].delay_ms = delay_ms;
   return apply_delay (machines, i, error);
 }
@@ -354,9 +346,8 @@ inf_lab_cluster_handle (InfLabCluster *machines, const char *verb, guint host, g
         break;
       return verbs[i].handle (machines, host - 1, other - 1, value, error);
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "invalid host number %u or unknown request '%s'", host, verb);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID, "invalid host number %u or unknown request '%s'",
+                        host, verb);
 }
 
 /**

@@ -64,9 +64,8 @@ run_tool (const char *const *argv, const char *input, GError **error)
   output = g_strchomp (inf_lab_text_fd_take (err_fd));
   if (status == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "%s %s: %s", argv[0],
-               argv[1] ? argv[1] : "", output);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_UNSUPPORTED, "%s %s: %s", argv[0], argv[1] ? argv[1] : "",
+                        output);
 }
 
 static gboolean

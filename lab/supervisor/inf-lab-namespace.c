@@ -77,10 +77,9 @@ inf_lab_namespace_enter (GError **error)
   if (enter (&cause))
     return TRUE;
   remedy = inf_namespaces_remedy ();
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-               "this machine does not allow unprivileged user namespaces (%s)%s%s", cause->message,
-               *remedy ? "; to allow them: " : "", remedy);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_UNSUPPORTED,
+                        "this machine does not allow unprivileged user namespaces (%s)%s%s",
+                        cause->message, *remedy ? "; to allow them: " : "", remedy);
 }
 
 /**

@@ -77,9 +77,8 @@ make_bare_system (const char *lab_dir, GError **error)
     return FALSE;
   if (wait_status == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot create a minimal Debian: %s",
-               g_strstrip (messages));
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_UNSUPPORTED, "cannot create a minimal Debian: %s",
+                        g_strstrip (messages));
 }
 
 static gboolean

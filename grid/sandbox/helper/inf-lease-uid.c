@@ -66,8 +66,7 @@ inf_lease_uid_take (InfLeaseUid *ret_lease, GError **error)
       if (fd >= 0)
         close (fd);
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "all %u user ids for jobs are in use", n);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_TOO_LARGE, "all %u user ids for jobs are in use", n);
 }
 
 /**
@@ -161,7 +160,7 @@ inf_lease_uid_chown_tree (const char *dir, uid_t uid, gid_t gid, GError **error)
       if (fd >= 0)
         close (fd);
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-               "cannot change the ownership of '%s' to user %u: %s", dir, uid, g_strerror (code));
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_FAILED,
+                        "cannot change the ownership of '%s' to user %u: %s", dir, uid,
+                        g_strerror (code));
 }

@@ -313,11 +313,8 @@ place_node (InfMountTree *self, const Parent *parent, const char *name, const No
     return fail_to_mount (node, error);
   if (inf_path_fd_get_type (point_fd) != type
       || (type != S_IFDIR && g_hash_table_size (node->children) > 0))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-                   "cannot mount '%s': a file of another type is at that path", node->path);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_FAILED,
+                          "cannot mount '%s': a file of another type is at that path", node->path);
   if (type == S_IFLNK)
     return TRUE;
   if (node->is_added)

@@ -147,9 +147,8 @@ check_request (const char *const *argv, const char *cwd, GError **error)
 {
   if (argv[0] && *argv[0] && g_path_is_absolute (cwd))
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                       "a command needs a program name and an absolute working directory");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "a command needs a program name and an absolute working directory");
 }
 
 /**

@@ -176,7 +176,6 @@ inf_seccomp_write (int fd, gboolean memory_is_accounted, GError **error)
     seccomp_release (filter);
   if (result == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot build the seccomp filter: %s",
-               g_strerror (-result));
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_UNSUPPORTED, "cannot build the seccomp filter: %s",
+                        g_strerror (-result));
 }

@@ -54,8 +54,7 @@ wait_for (int fd, short events, GError **error)
 
   if (poll (&wait, 1, CONNECT_TIMEOUT_MS) == 1)
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_TIMED_OUT, "the test connection timed out");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_TIMED_OUT, "the test connection timed out");
 }
 
 /* Simulates a connection from a process in the job's sandbox number 2 to sandbox number 3. */
@@ -68,11 +67,7 @@ try_connecting (InfJobNetwork *network, int fd, GError **error)
   InfTcpSyn syn;
 
   if (connect (fd, (const struct sockaddr *)&peer, sizeof peer) == 0 || errno != EINPROGRESS)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                           "the test connection was not intercepted");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_UNSUPPORTED, "the test connection was not intercepted");
   if (!wait_for (network->packet_fd, POLLIN, error) || !inf_job_network_receive (network, &syn))
     return FALSE;
   int remote_fd
@@ -112,9 +107,8 @@ try_cgroup (char **ret_found, GError **error)
   *ret_found = inf_cgroup_describe (cgroup);
   if (inf_cgroup_limits_memory (cgroup))
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                       "the memory controller is not delegated to this user");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_UNSUPPORTED,
+                        "the memory controller is not delegated to this user");
 }
 
 static gboolean

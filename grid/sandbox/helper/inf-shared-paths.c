@@ -87,9 +87,8 @@ resolve_links (InfPathFd system_fd, const char *path)
 static gboolean
 fail_to_share (const char *path, const char *reason, GError **error)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot put the job's folder at '%s': %s", path,
-               reason);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_FAILED, "cannot put the job's folder at '%s': %s", path,
+                        reason);
 }
 
 /* Keeps the software's entries visible if @path is both a software mount and a shared path. They

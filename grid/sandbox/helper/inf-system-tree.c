@@ -139,11 +139,8 @@ add_usr (InfMountTree *tree, InfPathFd layer_fd, gboolean overlays_usr, GError *
   g_auto (InfPathFd) usr_fd = inf_path_fd_open (layer_fd, "/usr");
 
   if (overlays_usr && inf_path_fd_get_type (usr_fd) != S_IFDIR)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
-                           "the software environment's /usr is not a directory");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_FAILED,
+                          "the software environment's /usr is not a directory");
   if (overlays_usr && !inf_system_tree_overlay_usr (usr_fd, INF_STAGING_USR, error))
     return FALSE;
   add_from_host (tree, overlays_usr ? INF_STAGING_USR : "/usr", "/usr", 0);

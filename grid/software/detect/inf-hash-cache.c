@@ -123,9 +123,8 @@ fail_to_read (const InfFile *file, const char *reason, GError **error)
 {
   g_autofree char *path = g_filename_display_name (file->path);
 
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-               "cannot read '%s', which is part of the job's software: %s", path, reason);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_FAILED,
+                        "cannot read '%s', which is part of the job's software: %s", path, reason);
 }
 
 /* Sets the file's hash, and its version to the one that was hashed. */

@@ -187,11 +187,11 @@ check_interpreter (const char *program, GError **error)
   if (*interpreter != '/' || g_file_test (interpreter, G_FILE_TEST_EXISTS))
     return TRUE;
   g_autofree char *shown = g_filename_display_name (interpreter);
-  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-               "'%s' needs the interpreter '%s', which is not installed on this machine; install "
-               "it, or change the script's first line",
-               program, shown);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_NOT_FOUND,
+      "'%s' needs the interpreter '%s', which is not installed on this machine; install "
+      "it, or change the script's first line",
+      program, shown);
 }
 
 /* The shell and the launcher are this machine's, so the programs must have its architecture. */
@@ -207,19 +207,14 @@ check_programs (Search *search, const char *const *programs, GError **error)
       const InfExecutable *elf = inf_loader_read (search->loader, file);
 
       if (!file || !S_ISREG (file->mode))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "cannot read '%s': %s", *path,
-                       g_strerror (file ? EISDIR : ENOENT));
-          return FALSE;
-        }
+        return inf_error_set (error, INF_ERROR_NOT_FOUND, "cannot read '%s': %s", *path,
+                              g_strerror (file ? EISDIR : ENOENT));
       if (shell && (elf ? elf->machine != shell->machine : has_elf_magic (file->path)))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                       "'%s' was built for a different processor architecture; rebuild it on this "
-                       "machine",
-                       *path);
-          return FALSE;
-        }
+        return inf_error_set (
+            error, INF_ERROR_UNSUPPORTED,
+            "'%s' was built for a different processor architecture; rebuild it on this "
+            "machine",
+            *path);
       if (!elf && !check_interpreter (*path, error))
         return FALSE;
     }
@@ -233,20 +228,17 @@ add_named (Search *search, const char *name, GError **error)
     {
       if (inf_closure_add_package (search->closure, name, INF_USE_NAMED))
         return TRUE;
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                   "cannot add '%s' to the job's software: no such package is installed on this "
-                   "machine; for a directory, write './%s'",
-                   name, name);
-      return FALSE;
+      return inf_error_set (
+          error, INF_ERROR_NOT_FOUND,
+          "cannot add '%s' to the job's software: no such package is installed on this "
+          "machine; for a directory, write './%s'",
+          name, name);
     }
   const InfFile *file = inf_file_tree_resolve (search->tree, NULL, name, NULL);
   if (!file || !file->parent || inf_file_is_virtual (file))
-    {
-      g_set_error (error, INF_ERROR, file ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
-                   "cannot add '%s' to the job's software: %s", name,
-                   file ? "each host has its own" : g_strerror (ENOENT));
-      return FALSE;
-    }
+    return inf_error_set (error, file ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
+                          "cannot add '%s' to the job's software: %s", name,
+                          file ? "each host has its own" : g_strerror (ENOENT));
   inf_closure_add_path (search->closure, name, INF_USE_NAMED);
   return TRUE;
 }
@@ -351,24 +343,18 @@ add_launcher (Search *search, GError **error)
   InfFile *mpich = inf_closure_get_mpich (search->closure);
 
   if (mpich && !library && !inf_job_spec_is_one_process (search->spec))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                   "the program uses '%s', which is not Open MPI; rebuild it with Open MPI",
-                   mpich->path);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_UNSUPPORTED,
+                          "the program uses '%s', which is not Open MPI; rebuild it with Open MPI",
+                          mpich->path);
   char *launcher
       = library ? inf_find_launcher_of_library (search->tree, search->loader, library) : NULL;
   if (!launcher)
     launcher = inf_find_launcher_in_path (search->tree, search->loader,
                                           g_environ_getenv (search->env, "PATH"));
   if (!launcher && (library || !inf_job_spec_is_one_process (search->spec)))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                           "cannot find Open MPI's mpiexec on this machine; install the package "
-                           "openmpi-bin, or use the hosts' software with --no-software");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "cannot find Open MPI's mpiexec on this machine; install the package "
+                          "openmpi-bin, or use the hosts' software with --no-software");
   if (launcher)
     inf_closure_add_path (search->closure, launcher, INF_USE_SUPPORT);
   search->software->launcher = launcher;
