@@ -45,11 +45,11 @@ daemon_lib = static_library('inf-daemon', http_resources,
   'http/inf-http-body.c',
   'http/inf-http-call.c',
   'http/inf-http-connections.c',
-  'http/inf-http-file.c',
+  'http/inf-http-listener.c',
+  'http/inf-http-router.c',
   'http/inf-http-problem.c',
   'http/inf-http-server.c',
   'http/inf-web.c',
-  'http/inf-soup-leaks.c',
   'http/inf-web-certificate.c',
   'http/inf-web-key.c',
   'http/inf-web-metrics.c',
@@ -89,11 +89,11 @@ daemon_lib = static_library('inf-daemon', http_resources,
   'views/inf-results-view.c',
   'views/inf-table-view.c',
   c_pch: gio_pch,
-  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, table_dep, dbus_dep, json_dep, soup_dep, db_dep])
+  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, table_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
 
 daemon_dep = declare_dependency(
   link_with: daemon_lib,
-  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, table_dep, dbus_dep, json_dep, soup_dep, db_dep])
+  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, table_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
 
 infinityd = executable('infinityd', 'infinityd.c',
   dependencies: daemon_dep,

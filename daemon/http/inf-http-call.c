@@ -1,28 +1,35 @@
 #include "daemon/http/inf-http-private.h"
 #include "daemon/http/inf-http-problem.h"
 
-#include "common/inf-error.h"
-
+#include <microhttpd.h>
 #include <string.h>
 #include <unistd.h>
 
 /* The request accessors and response functions that route handlers use in the main context. */
 
+InfHttpCall *
+inf_http_call_new (void)
+{
+  InfHttpCall *call = g_new0 (InfHttpCall, 1);
+
+  call->query = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  call->headers = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  call->response_headers = g_ptr_array_new_with_free_func (g_free);
+  call->fd = -1;
+  return call;
+}
+
 void
 inf_http_call_free (InfHttpCall *call)
 {
-  g_clear_object (&call->message);
   g_free (call->name);
-  g_clear_pointer (&call->query, g_hash_table_unref);
-  g_free (call->accept);
-  g_free (call->if_match);
-  g_free (call->if_none_match);
-  g_free (call->content_type);
+  g_hash_table_unref (call->query);
+  g_hash_table_unref (call->headers);
   g_free (call->remote_address);
   g_free (call->node);
   g_clear_pointer (&call->object, json_object_unref);
   g_clear_pointer (&call->body, g_bytes_unref);
-  g_clear_pointer (&call->headers, g_ptr_array_unref);
+  g_ptr_array_unref (call->response_headers);
   g_clear_pointer (&call->value, g_variant_unref);
   g_clear_pointer (&call->text, g_bytes_unref);
   if (call->fd >= 0)
@@ -41,25 +48,16 @@ inf_http_call_get_name (InfHttpCall *call)
   return call->name;
 }
 
-/* Returns the raw header value, or %NULL. */
+/**
+ * inf_http_call_get_header:
+ * @name: in lowercase
+ *
+ * Returns: (nullable): the raw value, which need not be UTF-8
+ */
 const char *
-inf_http_call_get_if_match (InfHttpCall *call)
+inf_http_call_get_header (InfHttpCall *call, const char *name)
 {
-  return call->if_match;
-}
-
-/* Returns the raw header value, or %NULL. */
-const char *
-inf_http_call_get_if_none_match (InfHttpCall *call)
-{
-  return call->if_none_match;
-}
-
-/* Returns the Content-Type header with its parameters, or %NULL. */
-const char *
-inf_http_call_get_content_type (InfHttpCall *call)
-{
-  return call->content_type;
+  return g_hash_table_lookup (call->headers, name);
 }
 
 /**
@@ -70,7 +68,7 @@ inf_http_call_get_content_type (InfHttpCall *call)
 const char *
 inf_http_call_get_query (InfHttpCall *call, const char *key)
 {
-  return call->query ? g_hash_table_lookup (call->query, key) : NULL;
+  return g_hash_table_lookup (call->query, key);
 }
 
 static gboolean
@@ -131,7 +129,9 @@ inf_http_call_get_object (InfHttpCall *call)
 gboolean
 inf_http_call_accepts (InfHttpCall *call, const char *type)
 {
-  return call->accept && strstr (call->accept, type);
+  const char *accept = inf_http_call_get_header (call, "accept");
+
+  return accept && strstr (accept, type);
 }
 
 InfWebCaller
@@ -158,10 +158,8 @@ inf_http_call_get_remote_address (InfHttpCall *call)
 void
 inf_http_call_set_header (InfHttpCall *call, const char *name, const char *value)
 {
-  if (!call->headers)
-    call->headers = g_ptr_array_new_with_free_func (g_free);
-  g_ptr_array_add (call->headers, g_strdup (name));
-  g_ptr_array_add (call->headers, g_strdup (value));
+  g_ptr_array_add (call->response_headers, g_strdup (name));
+  g_ptr_array_add (call->response_headers, g_strdup (value));
 }
 
 /**
@@ -174,7 +172,7 @@ inf_http_call_respond (InfHttpCall *call, guint status, GVariant *value)
 {
   call->status = status;
   call->value = g_variant_ref_sink (value);
-  inf_http_server_return (call->server, call);
+  call->on_response (call);
 }
 
 /**
@@ -189,7 +187,38 @@ inf_http_call_respond_text (InfHttpCall *call, guint status, const char *type, G
   call->status = status;
   call->type = type;
   call->text = text;
-  inf_http_server_return (call->server, call);
+  call->on_response (call);
+}
+
+/* Sets the response to a problem document, but doesn't send it. */
+void
+inf_http_call_set_problem (InfHttpCall *call, guint status, InfError code, const char *detail)
+{
+  char *json = inf_http_problem_to_json (status, inf_error_code_name (code), detail);
+
+  call->status = status;
+  call->type = INF_HTTP_PROBLEM_TYPE;
+  call->text = g_bytes_new_take (json, strlen (json));
+}
+
+/* Parses a Range header with one range (RFC 9110, section 14.1.2). Returns %FALSE for any other
+ * header, which a server may ignore. */
+static gboolean
+parse_range (const char *header, guint64 size_bytes, guint64 *ret_first, guint64 *ret_end)
+{
+  g_auto (GStrv) ends = header && g_str_has_prefix (header, "bytes=")
+                            ? g_strsplit (header + strlen ("bytes="), "-", 2)
+                            : NULL;
+  guint64 first = 0, last = G_MAXINT64;
+
+  if (!ends || g_strv_length (ends) != 2 || (!*ends[0] && !*ends[1])
+      || (*ends[0] && !g_ascii_string_to_unsigned (ends[0], 10, 0, G_MAXINT64, &first, NULL))
+      || (*ends[1] && !g_ascii_string_to_unsigned (ends[1], 10, first, G_MAXINT64, &last, NULL)))
+    return FALSE;
+  /* "-N" means the last N bytes. */
+  *ret_first = *ends[0] ? first : size_bytes - MIN (last, size_bytes);
+  *ret_end = *ends[0] ? MIN (last + 1, size_bytes) : size_bytes;
+  return TRUE;
 }
 
 /**
@@ -203,11 +232,30 @@ inf_http_call_respond_text (InfHttpCall *call, guint status, const char *type, G
 void
 inf_http_call_respond_file (InfHttpCall *call, const char *type, int fd, guint64 size_bytes)
 {
-  call->type = type;
-  call->status = SOUP_STATUS_OK;
+  guint64 first = 0, end = size_bytes;
+  gboolean has_range
+      = parse_range (inf_http_call_get_header (call, "range"), size_bytes, &first, &end);
+  g_autofree char *range = first < end
+                               ? g_strdup_printf ("bytes %" G_GUINT64_FORMAT "-%" G_GUINT64_FORMAT
+                                                  "/%" G_GUINT64_FORMAT,
+                                                  first, end - 1, size_bytes)
+                               : g_strdup_printf ("bytes */%" G_GUINT64_FORMAT, size_bytes);
+
+  inf_http_call_set_header (call, "Accept-Ranges", "bytes");
+  if (has_range)
+    inf_http_call_set_header (call, "Content-Range", range);
   call->fd = fd;
-  call->size_bytes = size_bytes;
-  inf_http_server_return (call->server, call);
+  if (has_range && first >= end)
+    inf_http_call_set_problem (call, MHD_HTTP_RANGE_NOT_SATISFIABLE, INF_ERROR_INVALID,
+                               "the range starts beyond the end of the file");
+  else
+    {
+      call->status = has_range ? MHD_HTTP_PARTIAL_CONTENT : MHD_HTTP_OK;
+      call->type = type;
+      call->offset = first;
+      call->size_bytes = end - first;
+    }
+  call->on_response (call);
 }
 
 /**
@@ -219,10 +267,8 @@ void
 inf_http_call_respond_error (InfHttpCall *call, GError *error)
 {
   g_autoptr (GError) owned = error;
-  guint status = inf_http_problem_get_status (error);
   InfError code = error->domain == INF_ERROR ? (InfError)error->code : INF_ERROR_FAILED;
-  char *json = inf_http_problem_to_json (status, inf_error_code_name (code), error->message);
 
-  inf_http_call_respond_text (call, status, INF_HTTP_PROBLEM_TYPE,
-                              g_bytes_new_take (json, strlen (json)));
+  inf_http_call_set_problem (call, inf_http_problem_get_status (error), code, error->message);
+  call->on_response (call);
 }

@@ -7,18 +7,16 @@
 /**
  * InfHttpConnections:
  *
- * The server's connections, each with a deadline. A connection is closed when its deadline passes.
+ * The server's connections, each with a deadline. A connection is aborted when its deadline passes.
  * If there are too many, the one with the earliest deadline is evicted.
  *
- * Use this object only in the thread that created it.
+ * Use this object only in the thread that runs its context.
  */
 typedef struct _InfHttpConnections InfHttpConnections;
 
-InfHttpConnections *inf_http_connections_new (void);
+InfHttpConnections *inf_http_connections_new (GMainContext *context);
 void inf_http_connections_free (InfHttpConnections *connections);
 
-void inf_http_connections_set_timeout (InfHttpConnections *connections, GSocket *socket,
-                                       guint seconds);
-void inf_http_connections_abort (GSocket *socket);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHttpConnections, inf_http_connections_free)
+void inf_http_connections_add (InfHttpConnections *connections, int fd, guint timeout_s);
+void inf_http_connections_remove (InfHttpConnections *connections, int fd);
+void inf_http_connections_set_timeout (InfHttpConnections *connections, int fd, guint timeout_s);

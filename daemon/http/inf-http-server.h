@@ -69,9 +69,7 @@ guint16 inf_http_server_get_port (InfHttpServer *server);
 int inf_http_server_connect (InfHttpServer *server, GError **error);
 
 const char *inf_http_call_get_name (InfHttpCall *call);
-const char *inf_http_call_get_if_match (InfHttpCall *call);
-const char *inf_http_call_get_if_none_match (InfHttpCall *call);
-const char *inf_http_call_get_content_type (InfHttpCall *call);
+const char *inf_http_call_get_header (InfHttpCall *call, const char *name);
 const char *inf_http_call_get_query (InfHttpCall *call, const char *key);
 gboolean inf_http_call_get_number (InfHttpCall *call, const char *key, guint *value,
                                    GError **error);

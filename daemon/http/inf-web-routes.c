@@ -287,8 +287,9 @@ on_upload_read (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 handle_upload (InfHttpCall *call, gpointer web)
 {
-  inf_web_upload_read_async (inf_http_call_get_content_type (call), inf_http_call_get_body (call),
-                             on_upload_read, submission_new (call, web));
+  inf_web_upload_read_async (inf_http_call_get_header (call, "content-type"),
+                             inf_http_call_get_body (call), on_upload_read,
+                             submission_new (call, web));
 }
 
 static void

@@ -65,7 +65,7 @@ send_entry (Query *query, const InfDhtEntry *entry)
     inf_http_call_respond_error (call,
                                  g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "key '%s' not found",
                                               inf_http_call_get_name (call)));
-  else if (g_strcmp0 (inf_http_call_get_if_none_match (call), tag) == 0)
+  else if (g_strcmp0 (inf_http_call_get_header (call, "if-none-match"), tag) == 0)
     inf_http_call_respond_text (call, 304, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
   else if (inf_http_call_accepts (call, INF_WEB_BYTES_TYPE))
     inf_http_call_respond_text (call, 200, INF_WEB_BYTES_TYPE, g_bytes_ref (value));
@@ -186,8 +186,8 @@ on_deleted (GObject *source, GAsyncResult *result, gpointer call)
 static gboolean
 read_condition (InfHttpCall *call, guint64 *version, const guint64 **ret_version, GError **error)
 {
-  const char *match = inf_http_call_get_if_match (call),
-             *none_match = inf_http_call_get_if_none_match (call);
+  const char *match = inf_http_call_get_header (call, "if-match"),
+             *none_match = inf_http_call_get_header (call, "if-none-match");
   guint n_conditions = !!match + !!none_match + !!inf_http_call_get_query (call, "if-version");
 
   *ret_version = n_conditions > 0 ? version : NULL;

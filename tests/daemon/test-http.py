@@ -307,8 +307,7 @@ def test_slow_and_many_clients(node):
 
 
 def test_unauthenticated_bodies_are_discarded(node):
-    """Unauthenticated bodies are discarded, even if libsoup rejects the request itself or treats
-    it as unbounded."""
+    """Unauthenticated bodies are discarded, even if the target or the length is invalid."""
     for target, length in (("*", 1 << 40), ("/%", 1 << 40), ("/", -1)):
         before_mib = node.read_memory_mib()
         with node.connect() as client, contextlib.suppress(ConnectionError):
