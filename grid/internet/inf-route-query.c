@@ -2,75 +2,39 @@
 
 #include <errno.h>
 #include <gio/gio.h>
-#include <linux/netlink.h>
+#include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
-#define RESPONSE_BYTES 8192
+#define MESSAGE_BYTES 8192
 
-typedef struct
+static int
+read_gateway (const struct nlattr *attribute, void *user_data)
 {
-  struct nlmsghdr header;
-  struct rtmsg route;
-  struct rtattr attribute;
-  guint8 destination[16];
-} Query;
+  InfOutsideRoute *found = user_data;
+  gsize size = mnl_attr_get_payload_len (attribute);
 
-static Query
-make_query (const InfAddress *address)
-{
-  gboolean is_ipv4 = inf_address_is_ipv4 (address);
-  gsize size = is_ipv4 ? 4 : 16;
-  Query query = {
-    .header = { .nlmsg_len = (guint32)(offsetof (Query, destination) + size),
-                .nlmsg_type = RTM_GETROUTE,
-                .nlmsg_flags = NLM_F_REQUEST },
-    /* Request the matching routing table entry, not the resolved route. */
-    .route = { .rtm_family = is_ipv4 ? AF_INET : AF_INET6,
-               .rtm_dst_len = (guint8)(size * 8),
-               .rtm_flags = RTM_F_FIB_MATCH },
-    .attribute = { .rta_len = (unsigned short)RTA_LENGTH (size), .rta_type = RTA_DST },
-  };
-
-  memcpy (query.destination, address->ip + 16 - size, size);
-  return query;
+  if (mnl_attr_get_type (attribute) == RTA_GATEWAY && (size == 4 || size == 16))
+    {
+      found->gateway = (InfAddress){ .ip = { [10] = 0xff, [11] = 0xff } }; /* IPv4-mapped */
+      memcpy (found->gateway.ip + 16 - size, mnl_attr_get_payload (attribute), size);
+      found->has_gateway = TRUE;
+    }
+  return MNL_CB_OK;
 }
 
-/* Returns 0 or an errno. */
 static int
-read_response (const struct nlmsghdr *response, gsize size, InfOutsideRoute *ret_route)
+read_route (const struct nlmsghdr *response, void *user_data)
 {
-  static const guint8 mapped[12] = { [10] = 0xff, [11] = 0xff };
-  const struct rtmsg *route = NLMSG_DATA (response);
-  InfOutsideRoute found = { 0 };
+  const struct rtmsg *route = mnl_nlmsg_get_payload (response);
+  InfOutsideRoute *found = user_data;
 
-  if (!NLMSG_OK (response, size))
-    return EBADMSG;
-  if (response->nlmsg_type == NLMSG_ERROR && response->nlmsg_len >= NLMSG_LENGTH (sizeof (int)))
-    {
-      int code = -((const struct nlmsgerr *)NLMSG_DATA (response))->error;
-      return code ? code : EBADMSG;
-    }
-  if (response->nlmsg_type != RTM_NEWROUTE || response->nlmsg_len < NLMSG_LENGTH (sizeof *route))
-    return EBADMSG;
-  found.prefix_length = route->rtm_dst_len;
-  found.is_unicast = route->rtm_type == RTN_UNICAST;
-  int left = (int)RTM_PAYLOAD (response);
-  for (const struct rtattr *each = RTM_RTA (route); RTA_OK (each, left);
-       each = RTA_NEXT (each, left))
-    {
-      gsize length = RTA_PAYLOAD (each);
-
-      if (each->rta_type != RTA_GATEWAY || (length != 4 && length != 16))
-        continue;
-      memcpy (found.gateway.ip, mapped, sizeof mapped);
-      memcpy (found.gateway.ip + 16 - length, RTA_DATA (each), length);
-      found.has_gateway = TRUE;
-    }
-  *ret_route = found;
-  return 0;
+  errno = EBADMSG;
+  if (response->nlmsg_type != RTM_NEWROUTE || mnl_nlmsg_get_payload_len (response) < sizeof *route)
+    return MNL_CB_ERROR;
+  *found = (InfOutsideRoute){ .prefix_length = route->rtm_dst_len,
+                              .is_unicast = route->rtm_type == RTN_UNICAST };
+  return mnl_attr_parse (response, sizeof *route, read_gateway, found);
 }
 
 /**
@@ -81,22 +45,27 @@ read_response (const struct nlmsghdr *response, gsize size, InfOutsideRoute *ret
 gboolean
 inf_route_query (const InfAddress *address, InfOutsideRoute *ret_route, GError **error)
 {
-  const Query query = make_query (address);
-  union
-  {
-    struct nlmsghdr header;
-    guint8 bytes[RESPONSE_BYTES];
-  } response;
-  int fd = socket (AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
-  gssize size = -1;
-  int code;
+  _Alignas(struct nlmsghdr) char buffer[MESSAGE_BYTES] = { 0 };
+  struct nlmsghdr *request = mnl_nlmsg_put_header (buffer);
+  struct rtmsg *route = mnl_nlmsg_put_extra_header (request, sizeof *route);
+  gsize ip_bytes = inf_address_is_ipv4 (address) ? 4 : 16;
+  gssize size;
 
-  if (fd >= 0 && send (fd, &query, query.header.nlmsg_len, 0) >= 0)
-    size = recv (fd, &response, sizeof response, 0);
-  code = size < 0 ? errno : read_response (&response.header, (gsize)size, ret_route);
-  if (fd >= 0)
-    close (fd);
-  if (code == 0)
+  request->nlmsg_type = RTM_GETROUTE;
+  request->nlmsg_flags = NLM_F_REQUEST;
+  route->rtm_family = ip_bytes == 4 ? AF_INET : AF_INET6;
+  route->rtm_dst_len = (guint8)(ip_bytes * 8);
+  /* Request the matching routing table entry, not the resolved route. */
+  route->rtm_flags = RTM_F_FIB_MATCH;
+  mnl_attr_put (request, RTA_DST, ip_bytes, address->ip + 16 - ip_bytes);
+
+  struct mnl_socket *netlink = mnl_socket_open2 (NETLINK_ROUTE, SOCK_CLOEXEC);
+  gboolean is_found = netlink && mnl_socket_sendto (netlink, request, request->nlmsg_len) >= 0
+                      && (size = mnl_socket_recvfrom (netlink, buffer, sizeof buffer)) > 0
+                      && mnl_cb_run (buffer, (gsize)size, 0, 0, read_route, ret_route) == MNL_CB_OK;
+  int code = errno;
+  g_clear_pointer (&netlink, mnl_socket_close);
+  if (is_found)
     return TRUE;
   g_set_error (error, G_IO_ERROR, g_io_error_from_errno (code),
                "cannot find a route to the address: %s", g_strerror (code));

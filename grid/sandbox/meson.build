@@ -40,8 +40,8 @@ grid_sandbox_helper_lib = static_library('inf-grid-sandbox-helper',
   'helper/inf-system-tree.c',
   include_directories: root_inc,
   c_pch: gio_pch,
-  dependencies: [common_dep, grid_folder_dep, seccomp_dep, systemd_dep])
+  dependencies: [common_dep, grid_folder_dep, mnl_dep, seccomp_dep, systemd_dep])
 
 grid_sandbox_helper_dep = declare_dependency(
   link_with: grid_sandbox_helper_lib,
-  dependencies: [grid_sandbox_dep, grid_folder_dep, seccomp_dep, systemd_dep])
+  dependencies: [grid_sandbox_dep, grid_folder_dep, mnl_dep, seccomp_dep, systemd_dep])

@@ -10,27 +10,21 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
-#include <unistd.h>
 
 /* The few rtnetlink requests that a job network needs. Running `ip` for each of them would take
  * longer than the rest of the sandbox's startup. */
 
-#define MAX_REQUEST_BYTES 512
+/* Fits the largest request, or an error reply that repeats it. */
+#define MESSAGE_BYTES 1024
 #define REPLY_TIMEOUT_S 5
 /* Use the largest MTU, because these packets never reach a physical network. */
 #define VETH_MTU_BYTES 65535
 
-struct _InfNetlink
-{
-  int fd;
-  guint32 sequence;
-};
-
-typedef struct
+typedef union
 {
   struct nlmsghdr header;
-  char body[MAX_REQUEST_BYTES];
-} Request;
+  char bytes[MESSAGE_BYTES];
+} Message;
 
 /**
  * inf_netlink_open:
@@ -43,106 +37,56 @@ InfNetlink *
 inf_netlink_open (GError **error)
 {
   struct timeval timeout = { .tv_sec = REPLY_TIMEOUT_S };
-  int fd = socket (AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+  InfNetlink *netlink = mnl_socket_open2 (NETLINK_ROUTE, SOCK_CLOEXEC);
 
-  if (fd < 0)
+  if (!netlink)
     {
       g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno),
                    "cannot open a netlink socket: %s", g_strerror (errno));
       return NULL;
     }
-  setsockopt (fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-  InfNetlink *netlink = g_new0 (InfNetlink, 1);
-  netlink->fd = fd;
+  setsockopt (mnl_socket_get_fd (netlink), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   return netlink;
 }
 
-void
-inf_netlink_close (InfNetlink *netlink)
+static struct nlmsghdr *
+begin_request (Message *buffer, guint16 type, guint16 flags, const void *body, gsize size_bytes)
 {
-  if (!netlink)
-    return;
-  close (netlink->fd);
-  g_free (netlink);
+  struct nlmsghdr *request = mnl_nlmsg_put_header (memset (buffer, 0, sizeof *buffer));
+
+  request->nlmsg_type = type;
+  request->nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK | flags;
+  memcpy (mnl_nlmsg_put_extra_header (request, size_bytes), body, size_bytes);
+  return request;
 }
 
-static void
-request_init (Request *request, guint16 type, guint16 flags, const void *body, gsize size_bytes)
-{
-  memset (request, 0, sizeof *request);
-  request->header.nlmsg_type = type;
-  request->header.nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK | flags;
-  request->header.nlmsg_len = NLMSG_LENGTH (size_bytes);
-  memcpy (NLMSG_DATA (&request->header), body, size_bytes);
-}
-
-static struct rtattr *
-request_append (Request *request, guint16 type, const void *data, gsize size_bytes)
-{
-  struct rtattr *attribute
-      = (void *)((char *)&request->header + NLMSG_ALIGN (request->header.nlmsg_len));
-
-  g_assert (NLMSG_ALIGN (request->header.nlmsg_len) + RTA_SPACE (size_bytes) <= sizeof *request);
-  attribute->rta_type = type;
-  attribute->rta_len = RTA_LENGTH (size_bytes);
-  if (size_bytes > 0)
-    memcpy (RTA_DATA (attribute), data, size_bytes);
-  request->header.nlmsg_len = NLMSG_ALIGN (request->header.nlmsg_len) + RTA_SPACE (size_bytes);
-  return attribute;
-}
-
-static void
-request_end_nest (Request *request, struct rtattr *nest)
-{
-  nest->rta_len = (char *)&request->header + request->header.nlmsg_len - (char *)nest;
-}
-
+/* The kernel handles a request while it is being sent, so the next message is its reply. */
 static gboolean
-request_run (InfNetlink *netlink, Request *request, const char *message_prefix, GError **error)
+run_request (InfNetlink *netlink, const struct nlmsghdr *request, const char *message_prefix,
+             GError **error)
 {
-  struct sockaddr_nl kernel = { .nl_family = AF_NETLINK };
-  struct
-  {
-    struct nlmsghdr header;
-    struct nlmsgerr result;
-    char echo[sizeof (Request)];
-  } reply;
-  int code = 0;
+  Message reply;
+  gssize size;
 
-  request->header.nlmsg_seq = ++netlink->sequence;
-  if (sendto (netlink->fd, request, request->header.nlmsg_len, 0, (struct sockaddr *)&kernel,
-              sizeof kernel)
-      < 0)
-    code = errno;
-  while (code == 0)
-    {
-      gssize size = recv (netlink->fd, &reply, sizeof reply, 0);
-
-      if (size < 0 && errno != EINTR)
-        code = errno;
-      if (size < (gssize)(sizeof reply.header + sizeof reply.result)
-          || reply.header.nlmsg_seq != netlink->sequence || reply.header.nlmsg_type != NLMSG_ERROR)
-        continue;
-      code = -reply.result.error;
-      break;
-    }
-  if (code == 0)
+  if (mnl_socket_sendto (netlink, request, request->nlmsg_len) >= 0
+      && (size = mnl_socket_recvfrom (netlink, &reply, sizeof reply)) >= 0
+      && mnl_cb_run (&reply, (gsize)size, 0, 0, NULL, NULL) == MNL_CB_STOP)
     return TRUE;
+  int code = errno;
   g_set_error (error, G_IO_ERROR, g_io_error_from_errno (code), "%s: %s", message_prefix,
                g_strerror (code));
   return FALSE;
 }
 
 static void
-describe_end (Request *request, const char *name)
+describe_end (struct nlmsghdr *request, const char *name)
 {
   /* Both ends have the same MAC address, so that each accepts the other's frames without ARP. */
   static const guint8 address[] = { 2, 0, 0, 0, 0, 1 };
-  const guint32 mtu = VETH_MTU_BYTES;
 
-  request_append (request, IFLA_IFNAME, name, strlen (name) + 1);
-  request_append (request, IFLA_ADDRESS, address, sizeof address);
-  request_append (request, IFLA_MTU, &mtu, sizeof mtu);
+  mnl_attr_put_strz (request, IFLA_IFNAME, name);
+  mnl_attr_put (request, IFLA_ADDRESS, sizeof address, address);
+  mnl_attr_put_u32 (request, IFLA_MTU, VETH_MTU_BYTES);
 }
 
 /**
@@ -158,21 +102,22 @@ inf_netlink_add_veth (InfNetlink *netlink, const char *name, const char *peer_na
                       int peer_namespace_fd, GError **error)
 {
   const struct ifinfomsg link = { .ifi_flags = IFF_NOARP, .ifi_change = IFF_NOARP };
-  const guint32 namespace_fd = (guint32)peer_namespace_fd;
-  Request request;
+  Message buffer;
+  struct nlmsghdr *request
+      = begin_request (&buffer, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, &link, sizeof link);
 
-  request_init (&request, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, &link, sizeof link);
-  describe_end (&request, name);
-  struct rtattr *info = request_append (&request, IFLA_LINKINFO, NULL, 0);
-  request_append (&request, IFLA_INFO_KIND, "veth", strlen ("veth"));
-  struct rtattr *data = request_append (&request, IFLA_INFO_DATA, NULL, 0);
-  struct rtattr *other = request_append (&request, VETH_INFO_PEER, &link, sizeof link);
-  describe_end (&request, peer_name);
-  request_append (&request, IFLA_NET_NS_FD, &namespace_fd, sizeof namespace_fd);
-  request_end_nest (&request, other);
-  request_end_nest (&request, data);
-  request_end_nest (&request, info);
-  return request_run (netlink, &request, "cannot add a veth pair", error);
+  describe_end (request, name);
+  struct nlattr *info = mnl_attr_nest_start (request, IFLA_LINKINFO);
+  mnl_attr_put_str (request, IFLA_INFO_KIND, "veth");
+  struct nlattr *data = mnl_attr_nest_start (request, IFLA_INFO_DATA);
+  struct nlattr *other = mnl_attr_nest_start (request, VETH_INFO_PEER);
+  memcpy (mnl_nlmsg_put_extra_header (request, sizeof link), &link, sizeof link);
+  describe_end (request, peer_name);
+  mnl_attr_put_u32 (request, IFLA_NET_NS_FD, (guint32)peer_namespace_fd);
+  mnl_attr_nest_end (request, other);
+  mnl_attr_nest_end (request, data);
+  mnl_attr_nest_end (request, info);
+  return run_request (netlink, request, "cannot add a veth pair", error);
 }
 
 /**
@@ -187,10 +132,10 @@ inf_netlink_set_up (InfNetlink *netlink, const char *name, GError **error)
                             .ifi_index = (int)if_nametoindex (name),
                             .ifi_flags = IFF_UP,
                             .ifi_change = IFF_UP };
-  Request request;
+  Message buffer;
+  struct nlmsghdr *request = begin_request (&buffer, RTM_NEWLINK, 0, &link, sizeof link);
 
-  request_init (&request, RTM_NEWLINK, 0, &link, sizeof link);
-  return request_run (netlink, &request, "cannot bring up a network interface", error);
+  return run_request (netlink, request, "cannot bring up a network interface", error);
 }
 
 /**
@@ -206,13 +151,13 @@ inf_netlink_add_address (InfNetlink *netlink, const char *name, guint32 address,
                             .ifa_prefixlen = (guint8)prefix_length,
                             .ifa_scope = RT_SCOPE_UNIVERSE,
                             .ifa_index = if_nametoindex (name) };
-  guint32 wire_address = htonl (address);
-  Request request;
+  Message buffer;
+  struct nlmsghdr *request
+      = begin_request (&buffer, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, &body, sizeof body);
 
-  request_init (&request, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, &body, sizeof body);
-  request_append (&request, IFA_LOCAL, &wire_address, sizeof wire_address);
-  request_append (&request, IFA_ADDRESS, &wire_address, sizeof wire_address);
-  return request_run (netlink, &request, "cannot add a network address", error);
+  mnl_attr_put_u32 (request, IFA_LOCAL, htonl (address));
+  mnl_attr_put_u32 (request, IFA_ADDRESS, htonl (address));
+  return run_request (netlink, request, "cannot add a network address", error);
 }
 
 /**
@@ -233,13 +178,13 @@ inf_netlink_add_route (InfNetlink *netlink, const char *name, guint32 network, g
                               .rtm_protocol = RTPROT_BOOT,
                               .rtm_scope = RT_SCOPE_LINK,
                               .rtm_type = type };
-  const guint32 wire_network = htonl (network), interface = if_nametoindex (name);
-  Request request;
+  Message buffer;
+  struct nlmsghdr *request
+      = begin_request (&buffer, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL, &body, sizeof body);
 
-  request_init (&request, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL, &body, sizeof body);
-  request_append (&request, RTA_DST, &wire_network, sizeof wire_network);
-  request_append (&request, RTA_OIF, &interface, sizeof interface);
-  return request_run (netlink, &request, "cannot add a route", error);
+  mnl_attr_put_u32 (request, RTA_DST, htonl (network));
+  mnl_attr_put_u32 (request, RTA_OIF, if_nametoindex (name));
+  return run_request (netlink, request, "cannot add a route", error);
 }
 
 /**
@@ -252,9 +197,10 @@ gboolean
 inf_netlink_add_unreachable (InfNetlink *netlink, guint8 protocol, GError **error)
 {
   const struct fib_rule_hdr body = { .family = AF_INET, .action = FR_ACT_UNREACHABLE };
-  Request request;
+  Message buffer;
+  struct nlmsghdr *request
+      = begin_request (&buffer, RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, &body, sizeof body);
 
-  request_init (&request, RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, &body, sizeof body);
-  request_append (&request, FRA_IP_PROTO, &protocol, sizeof protocol);
-  return request_run (netlink, &request, "cannot add a routing rule", error);
+  mnl_attr_put_u8 (request, FRA_IP_PROTO, protocol);
+  return run_request (netlink, request, "cannot add a routing rule", error);
 }

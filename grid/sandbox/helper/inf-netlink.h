@@ -1,11 +1,11 @@
 #pragma once
 
 #include <gio/gio.h>
+#include <libmnl/libmnl.h>
 
-typedef struct _InfNetlink InfNetlink;
+typedef struct mnl_socket InfNetlink;
 
 InfNetlink *inf_netlink_open (GError **error);
-void inf_netlink_close (InfNetlink *netlink);
 
 gboolean inf_netlink_add_veth (InfNetlink *netlink, const char *name, const char *peer_name,
                                int peer_namespace_fd, GError **error);
@@ -16,4 +16,4 @@ gboolean inf_netlink_add_route (InfNetlink *netlink, const char *name, guint32 n
                                 guint prefix_length, guint8 type, GError **error);
 gboolean inf_netlink_add_unreachable (InfNetlink *netlink, guint8 protocol, GError **error);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfNetlink, inf_netlink_close)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfNetlink, mnl_socket_close)
