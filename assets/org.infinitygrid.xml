@@ -698,11 +698,14 @@
         <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
       </arg>
     </method>
-    <!-- Like ReadLog, but split into pieces. Each piece says whether it went to standard error. -->
-    <method name="ReadOutput">
+    <!-- Returns two read-only files, or none if the job has no log yet. The first is the log. The
+         second has the offsets, as little-endian 64-bit integers, at which the log switches
+         between standard output, which comes first, and standard error. An offset is written
+         before the data that follows it. LogAppended announces new output. -->
+    <method name="OpenLog">
+      <annotation name="org.gtk.GDBus.C.UnixFD" value="true"/>
       <arg name="job" type="s" direction="in"/>
-      <arg name="offset" type="t" direction="in"/>
-      <arg name="pieces" type="a(bay)" direction="out"/>
+      <arg name="files" type="ah" direction="out"/>
     </method>
     <!-- Lists the files of a running job: name, size in bytes and host. Returns at most
          20,000 per host. -->

@@ -41,6 +41,7 @@ cli_src = files(
   'chat/inf-line-editor.c',
   'inf-list.c',
   'job/inf-log-output.c',
+  'job/inf-log-reader.c',
   'inf-peer-columns.c',
   'inf-passphrase.c',
   'inf-progress.c',

@@ -4,12 +4,23 @@
 
 #define PREFIX_BYTES (sizeof INF_REPORT_PREFIX - 1)
 
+/* Returns: the size of @data up to and including the first occurrence of @end, or all of it */
 static gsize
-count_rest_of_line (const guint8 *data, gsize size_bytes)
+count_through (const guint8 *data, gsize size_bytes, char end)
 {
-  const guint8 *end = memchr (data, '\n', size_bytes);
+  const guint8 *found = memchr (data, end, size_bytes);
 
-  return end ? (gsize)(end - data) + 1 : size_bytes;
+  return found ? (gsize)(found - data) + 1 : size_bytes;
+}
+
+/* Returns: how much of @data, which starts inside an ordinary line, cannot be a report. A job may
+ *   print millions of lines, so this doesn't stop at each. */
+static gsize
+count_text (const guint8 *data, gsize size_bytes)
+{
+  gsize n_bytes = count_through (data, size_bytes, INF_REPORT_PREFIX[0]);
+
+  return n_bytes > 1 && data[n_bytes - 2] == '\n' ? n_bytes - 1 : n_bytes;
 }
 
 /**
@@ -37,7 +48,8 @@ inf_report_filter_feed (InfReportFilter *self, const guint8 *data, gsize size_by
           g_byte_array_append (out, (const guint8 *)INF_REPORT_PREFIX, (guint)self->n_matched);
           self->is_text = TRUE;
         }
-      n_rest = count_rest_of_line (data + at, size_bytes - at);
+      n_rest = self->is_text ? count_text (data + at, size_bytes - at)
+                             : count_through (data + at, size_bytes - at, '\n');
       if (self->is_text)
         g_byte_array_append (out, data + at, (guint)n_rest);
       at += n_rest;

@@ -4,6 +4,7 @@
 #include "cli/job/inf-job-watch.h"
 #include "cli/inf-list.h"
 #include "cli/job/inf-log-output.h"
+#include "cli/job/inf-log-reader.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
@@ -177,8 +178,7 @@ run_log (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
   g_autoptr (InfLogOutput) output = inf_log_output_new (STDOUT_FILENO);
-  guint64 offset = 0;
-  gsize size_bytes;
+  gboolean is_error;
   InfDBusJobs1 *jobs;
 
   if (opt_follow)
@@ -186,20 +186,16 @@ run_log (char **arguments, GError **error)
   jobs = open_jobs (&client, error);
   if (!jobs)
     return INF_EXIT_FAILURE;
-  do
+  g_autoptr (InfLogReader) reader = inf_log_reader_new (jobs, arguments[0]);
+  for (;;)
     {
-      g_autoptr (GVariant) data = NULL;
+      g_autoptr (GBytes) bytes = inf_log_reader_next (reader, &is_error, error);
 
-      if (!inf_dbus_jobs1_call_read_log_sync (jobs, arguments[0], offset, &data, NULL, error))
+      if (!bytes || !inf_log_output_write (output, bytes, error))
         return INF_EXIT_FAILURE;
-      g_autoptr (GBytes) bytes = g_variant_get_data_as_bytes (data);
-      if (!inf_log_output_write (output, bytes, error))
-        return INF_EXIT_FAILURE;
-      size_bytes = g_bytes_get_size (bytes);
-      offset += size_bytes;
+      if (g_bytes_get_size (bytes) == 0)
+        return inf_log_output_finish (output, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
     }
-  while (size_bytes);
-  return inf_log_output_finish (output, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
 /* Jobs are cancelled in parallel, because each program may take a while to exit. */

@@ -1,6 +1,7 @@
 #include "cli/job/inf-job-watch.h"
 
 #include "cli/job/inf-log-output.h"
+#include "cli/job/inf-log-reader.h"
 #include "cli/inf-copy-call.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-status.h"
@@ -48,10 +49,8 @@ struct _InfJobWatch
   InfLogOutput *output;
   InfLogOutput *errors; /* for the job's stderr; NULL if that goes to @output */
   GString *error_tail;
-  guint64 log_offset;
-  guint64 log_size;
-  gboolean is_reading;
-  gboolean was_final_at_read;
+  InfLogReader *reader; /* NULL without @output, or until the job is known */
+  guint read_source;
   gboolean is_drained;
 
   int signal; /* the first signal received, or 0 */
@@ -62,7 +61,15 @@ struct _InfJobWatch
   gulong closed_handler;
 };
 
-static void read_log (InfJobWatch *watch);
+static gboolean on_read_log (gpointer user_data);
+
+/* Prints the log up to its current end, one piece per main loop iteration. */
+static void
+read_log (InfJobWatch *watch)
+{
+  if (watch->reader && !watch->read_source && !watch->is_drained)
+    watch->read_source = g_idle_add (on_read_log, watch);
+}
 
 /* Ends the wait and takes ownership of @error. Only the first error is kept. */
 static void
@@ -142,8 +149,6 @@ report_status (InfJobWatch *watch)
 static void
 take_job (InfJobWatch *watch, GVariant *job)
 {
-  guint64 log_bytes = 0;
-
   /* An update that arrives after the final state is stale. */
   if (watch->is_final)
     return;
@@ -151,12 +156,9 @@ take_job (InfJobWatch *watch, GVariant *job)
   g_clear_pointer (&watch->job, g_variant_unref);
   watch->job = job;
   watch->is_final = is_final_state (job);
-  g_variant_lookup (job, "log-bytes", "t", &log_bytes);
-  watch->log_size = MAX (watch->log_size, log_bytes);
   /* The caller prints the final state. */
   if (watch->status && !watch->is_final)
     report_status (watch);
-  read_log (watch);
   check_over (watch);
 }
 
@@ -174,10 +176,8 @@ on_log_appended (InfDBusJobs1 *jobs, const char *id, guint64 size_bytes, gpointe
 {
   InfJobWatch *watch = user_data;
 
-  if (g_strcmp0 (id, watch->id) != 0)
-    return;
-  watch->log_size = MAX (watch->log_size, size_bytes);
-  read_log (watch);
+  if (g_strcmp0 (id, watch->id) == 0)
+    read_log (watch);
 }
 
 static void
@@ -185,6 +185,9 @@ on_closed (GDBusConnection *connection, gboolean peer_vanished, GError *error, g
 {
   InfJobWatch *watch = user_data;
 
+  /* The rest of the log can be read without infinityd. */
+  if (watch->is_final)
+    return;
   end_wait (watch, watch->id
                        ? g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
                                       "infinityd exited while the job was active; run 'infinity "
@@ -195,43 +198,20 @@ on_closed (GDBusConnection *connection, gboolean peer_vanished, GError *error, g
                            "infinityd exited before it accepted the job; submit the job again"));
 }
 
-/* Ends the wait with @error, unless inf_job_watch_free() cancelled the call. */
-static void
-end_with_call_error (InfJobWatch *watch, GError *error)
-{
-  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-    g_error_free (error);
-  else
-    end_wait (watch, error);
-}
-
 static void send_cancel (InfJobWatch *watch);
 
 static gboolean
-write_log (InfJobWatch *watch, GVariant *pieces, GError **error)
+write_log (InfJobWatch *watch, GBytes *bytes, gboolean is_error, GError **error)
 {
-  gboolean is_written = TRUE;
-
+  if (is_error)
+    g_string_append_len (watch->error_tail, g_bytes_get_data (bytes, NULL),
+                         (gssize)g_bytes_get_size (bytes));
+  if (watch->error_tail->len > ERROR_TAIL_BYTES)
+    g_string_erase (watch->error_tail, 0, (gssize)(watch->error_tail->len - ERROR_TAIL_BYTES));
   if (watch->progress)
     inf_progress_hide (watch->progress);
-  for (gsize i = 0; is_written && i < g_variant_n_children (pieces); i++)
-    {
-      g_autoptr (GVariant) data = NULL;
-      gboolean is_error;
-
-      g_variant_get_child (pieces, i, "(b@ay)", &is_error, &data);
-      g_autoptr (GBytes) bytes = g_variant_get_data_as_bytes (data);
-      watch->log_offset += g_bytes_get_size (bytes);
-      if (is_error)
-        g_string_append_len (watch->error_tail, g_bytes_get_data (bytes, NULL),
-                             (gssize)g_bytes_get_size (bytes));
-      if (watch->error_tail->len > ERROR_TAIL_BYTES)
-        g_string_erase (watch->error_tail, 0, (gssize)(watch->error_tail->len - ERROR_TAIL_BYTES));
-      is_written = inf_log_output_write (is_error && watch->errors ? watch->errors : watch->output,
-                                         bytes, error);
-    }
-  show_progress (watch);
-  return is_written;
+  return inf_log_output_write (is_error && watch->errors ? watch->errors : watch->output, bytes,
+                               error);
 }
 
 /* Handles a write error, usually a closed pipe. Like any program in a pipeline, `run` then stops
@@ -252,45 +232,32 @@ give_up_output (InfJobWatch *watch, GError *error)
   send_cancel (watch);
 }
 
-static void
-on_log_read (GObject *source, GAsyncResult *result, gpointer user_data)
+static gboolean
+on_read_log (gpointer user_data)
 {
   InfJobWatch *watch = user_data;
   GError *error = NULL;
-  g_autoptr (GVariant) pieces = NULL;
+  gboolean is_error;
+  g_autoptr (GBytes) bytes = inf_log_reader_next (watch->reader, &is_error, &error);
 
-  watch->n_pending--;
-  watch->is_reading = FALSE;
-  if (!inf_dbus_jobs1_call_read_output_finish (watch->jobs, &pieces, result, &error))
+  if (!bytes)
     {
-      end_with_call_error (watch, error);
-      return;
+      /* on_closed() has a better message for a lost connection. */
+      if (!watch->is_final && g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CLOSED))
+        g_error_free (error);
+      else
+        end_wait (watch, error);
     }
-  if (g_variant_n_children (pieces) == 0)
-    {
-      /* An empty reply marks the end of the log only if the job had already ended when the read
-       * started. */
-      watch->log_size = watch->log_offset;
-      watch->is_drained = watch->is_final && watch->was_final_at_read;
-    }
-  else if (!write_log (watch, pieces, &error))
+  else if (g_bytes_get_size (bytes) == 0)
+    watch->is_drained = watch->is_final;
+  else if (write_log (watch, bytes, is_error, &error))
+    return G_SOURCE_CONTINUE;
+  else
     give_up_output (watch, error);
-  read_log (watch);
+  show_progress (watch);
   check_over (watch);
-}
-
-static void
-read_log (InfJobWatch *watch)
-{
-  if (!watch->output || !watch->id || watch->is_reading || watch->is_drained || watch->is_over)
-    return;
-  if (watch->log_offset >= watch->log_size && !watch->is_final)
-    return;
-  watch->is_reading = TRUE;
-  watch->was_final_at_read = watch->is_final;
-  watch->n_pending++;
-  inf_dbus_jobs1_call_read_output (watch->jobs, watch->id, watch->log_offset, watch->cancellable,
-                                   on_log_read, watch);
+  watch->read_source = 0;
+  return G_SOURCE_REMOVE;
 }
 
 static gboolean
@@ -419,6 +386,7 @@ inf_job_watch_free (InfJobWatch *watch)
   inf_signal_trap_free (watch->trap);
   g_clear_handle_id (&watch->timeout_source, g_source_remove);
   g_clear_handle_id (&watch->redraw_source, g_source_remove);
+  g_clear_handle_id (&watch->read_source, g_source_remove);
   watch->is_over = TRUE;
   g_cancellable_cancel (watch->cancellable);
   while (watch->n_pending)
@@ -426,6 +394,7 @@ inf_job_watch_free (InfJobWatch *watch)
 
   g_clear_pointer (&watch->status, inf_job_status_free);
   g_clear_pointer (&watch->progress, inf_progress_free);
+  g_clear_pointer (&watch->reader, inf_log_reader_free);
   g_clear_pointer (&watch->output, inf_log_output_free);
   g_clear_pointer (&watch->errors, inf_log_output_free);
   g_clear_pointer (&watch->job, g_variant_unref);
@@ -448,7 +417,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
   watch->n_pending--;
   if (!reply)
     {
-      end_with_call_error (watch, error);
+      end_wait (watch, error);
       return;
     }
   g_variant_get_child (reply, 0, "s", &watch->id);
@@ -579,9 +548,10 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
       inf_job_report_start (watch->plan, watch->flags & INF_JOB_WATCH_SOFTWARE ? info : NULL,
                             FALSE);
     }
-  /* No D-Bus signal announces the output that was written before this client connected, so force
-   * at least one read. */
-  watch->log_size = MAX (watch->log_size, 1);
+  if (watch->output)
+    watch->reader = inf_log_reader_new (watch->jobs, id);
+  /* No D-Bus signal announces the output that was written before this client connected. */
+  read_log (watch);
   take_job (watch, info);
   return TRUE;
 }

@@ -492,8 +492,8 @@ read_log (const char *path, guint64 offset, GError **error)
 }
 
 static gboolean
-handle_read_output (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, const char *text,
-                    guint64 offset, InfNode *node)
+handle_open_log (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, GUnixFDList *received,
+                 const char *text, InfNode *node)
 {
   g_autoptr (InfJob) job = find_job (node, invocation, text);
   GError *error = NULL;
@@ -501,10 +501,11 @@ handle_read_output (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, c
   if (!job)
     return TRUE;
   g_autofree char *path = inf_job_runner_dup_log_path (inf_node_get_context (node), job);
-  g_autoptr (GVariant) data = read_log (path, offset, &error);
-  if (data)
-    inf_dbus_jobs1_complete_read_output (skeleton, invocation,
-                                         inf_job_log_split (path, offset, data));
+  g_autoptr (GUnixFDList) fds = inf_job_log_open_files (path, &error);
+  if (fds)
+    inf_dbus_jobs1_complete_open_log (
+        skeleton, invocation, fds,
+        g_variant_new_parsed (g_unix_fd_list_get_length (fds) ? "@ah [0, 1]" : "@ah []"));
   else
     g_dbus_method_invocation_take_error (invocation, error);
   return TRUE;
@@ -578,7 +579,7 @@ inf_bus_jobs_new (InfNode *node)
   g_signal_connect (skeleton, "handle-read-file", G_CALLBACK (handle_read_file), node);
   g_signal_connect (skeleton, "handle-remove", G_CALLBACK (handle_remove), node);
   g_signal_connect (skeleton, "handle-read-log", G_CALLBACK (handle_read_log), node);
-  g_signal_connect (skeleton, "handle-read-output", G_CALLBACK (handle_read_output), node);
+  g_signal_connect (skeleton, "handle-open-log", G_CALLBACK (handle_open_log), node);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (on_grid_changed), skeleton, 0);
   on_grid_changed (node, skeleton);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

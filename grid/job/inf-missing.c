@@ -9,6 +9,7 @@
 #define COMMAND "(?:(?:/usr)?/s?bin/)?([A-Za-z0-9_.+-]++)"
 #define OPEN_QUOTE "(?:['\"`]|\xe2\x80\x98)"
 #define CLOSE_QUOTE "(?:['\"]|\xe2\x80\x99)"
+#define SUBPROCESS_FRAME ", in _execute_child"
 
 static const struct
 {
@@ -133,7 +134,7 @@ read_python_traceback (InfMissingReports *reports, const char *line)
 {
   static const char exception[] = "FileNotFoundError: [Errno 2] No such file or directory: '";
 
-  if (strstr (line, ", in _execute_child"))
+  if (strstr (line, SUBPROCESS_FRAME))
     reports->is_in_subprocess_traceback = TRUE;
   else if (reports->is_in_subprocess_traceback && g_str_has_prefix (line, exception))
     {
@@ -145,6 +146,17 @@ read_python_traceback (InfMissingReports *reports, const char *line)
       add_report (reports, INF_MISSING_COMMAND, name, TRUE);
       reports->is_in_subprocess_traceback = FALSE;
     }
+}
+
+/* Returns FALSE if inf_missing_reports_add_line() would ignore every line of @text. */
+gboolean
+inf_missing_has_keyword (const char *text, gsize size_bytes)
+{
+  for (gsize i = 0; i < G_N_ELEMENTS (messages); i++)
+    if ((i == 0 || !g_str_equal (messages[i].keyword, messages[i - 1].keyword))
+        && memmem (text, size_bytes, messages[i].keyword, strlen (messages[i].keyword)))
+      return TRUE;
+  return memmem (text, size_bytes, SUBPROCESS_FRAME, strlen (SUBPROCESS_FRAME)) != NULL;
 }
 
 /**

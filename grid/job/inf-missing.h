@@ -44,5 +44,6 @@ typedef struct
 gboolean inf_missing_from_text (const char *text, InfMissing *ret_missing);
 char *inf_missing_describe (const InfMissing *missing);
 
+gboolean inf_missing_has_keyword (const char *text, gsize size_bytes);
 void inf_missing_reports_add_line (InfMissingReports *reports, const char *line);
 char **inf_missing_reports_list (const InfMissingReports *reports, gboolean only_errors);

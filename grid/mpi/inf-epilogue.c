@@ -58,8 +58,8 @@ read_mpiexec (InfEpilogue *self, const char *line)
 }
 
 /* Returns FALSE for a row of punctuation, and for Open MPI's own "[host:pid] …" lines. */
-static gboolean
-is_informative (const char *line)
+gboolean
+inf_epilogue_is_informative (const char *line)
 {
   const char *colon = line + strcspn (line, " :");
 
@@ -76,7 +76,7 @@ read_program (InfEpilogue *self, const char *line, gboolean is_error)
 {
   char **last_output = &self->last_output[is_error ? 1 : 0];
 
-  if (!is_informative (line))
+  if (!inf_epilogue_is_informative (line))
     return;
   g_free (*last_output);
   *last_output = g_strdup (line);
@@ -91,6 +91,16 @@ find_frame (const char *line)
   while (dashes > line && dashes[-1] == '-')
     dashes--;
   return end - dashes == N_DASHES ? dashes : NULL;
+}
+
+/* Returns FALSE if @text, the next lines of standard error, has no message of mpiexec. */
+gboolean
+inf_epilogue_may_be_from_mpiexec (const InfEpilogue *self, const char *text, gsize size_bytes)
+{
+  char frame[N_DASHES];
+
+  return self->is_framed
+         || memmem (text, size_bytes, memset (frame, '-', sizeof frame), sizeof frame);
 }
 
 /**

@@ -29,6 +29,9 @@ typedef struct
 gssize inf_epilogue_find_lost_daemon (const char *text, gsize size_bytes);
 
 void inf_epilogue_clear (InfEpilogue *self);
+gboolean inf_epilogue_is_informative (const char *line);
+gboolean inf_epilogue_may_be_from_mpiexec (const InfEpilogue *self, const char *text,
+                                           gsize size_bytes);
 void inf_epilogue_add_line (InfEpilogue *self, const char *line, gboolean is_error);
 char *inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host);
 

@@ -1,6 +1,8 @@
 #include "grid/submit/inf-job-log.h"
 
 #include "common/inf-error.h"
+#include "common/inf-report-filter.h"
+#include "common/inf-sanitize.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -44,7 +46,8 @@ take_line (InfJobLog *log, const InfProgressLine *line, gboolean is_error)
       inf_epilogue_add_line (&log->epilogue, line->text, is_error);
       inf_missing_reports_add_line (&log->missing, line->text);
     }
-  log->func (line, log->user_data);
+  else
+    log->func (line, log->user_data);
 }
 
 static void
@@ -79,7 +82,7 @@ get_used_bytes (const InfJobLog *log)
 /**
  * inf_job_log_open:
  * @path: the log file, which is opened for appending
- * @func: called for each line
+ * @func: called for each report line
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): the log
@@ -255,6 +258,43 @@ inf_job_log_get_missing (const InfJobLog *log)
   return &log->missing;
 }
 
+/* Returns: the start of the last complete line in @text that could explain a failure, or @text */
+static const char *
+find_last_output (const char *text, gsize size_bytes)
+{
+  const char *end = memrchr (text, '\n', size_bytes), *before;
+
+  for (; end && (before = memrchr (text, '\n', (gsize)(end - text))); end = before)
+    {
+      g_autofree char *line = inf_sanitize_line (before + 1, end - before - 1, G_MAXSIZE);
+
+      if (inf_epilogue_is_informative (line))
+        return before + 1;
+    }
+  return text;
+}
+
+/* Parsing every line would limit a job's output to a few MB/s. Most chunks contain no report and no
+ * known message, and then only their first and last lines matter. */
+static void
+parse (InfJobLog *log, const char *text, gsize size_bytes, gboolean is_error)
+{
+  InfProgressParser *parser = log->parsers[is_error ? 1 : 0];
+  const char *end = text + size_bytes, *first_end = memchr (text, '\n', size_bytes);
+
+  if (first_end)
+    {
+      inf_progress_parser_feed (parser, text, (gsize)(first_end + 1 - text));
+      text = first_end + 1;
+      size_bytes = (gsize)(end - text);
+      if (!memmem (text, size_bytes, INF_REPORT_PREFIX, strlen (INF_REPORT_PREFIX))
+          && !inf_missing_has_keyword (text, size_bytes)
+          && !(is_error && inf_epilogue_may_be_from_mpiexec (&log->epilogue, text, size_bytes)))
+        text = find_last_output (text, size_bytes);
+    }
+  inf_progress_parser_feed (parser, text, (gsize)(end - text));
+}
+
 /**
  * inf_job_log_add:
  * @is_error: whether @data is from standard error
@@ -269,8 +309,10 @@ inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error)
   gsize size_bytes;
   const char *bytes = g_bytes_get_data (data, &size_bytes);
 
-  inf_progress_parser_feed (log->parsers[is_error ? 1 : 0], bytes, size_bytes);
-  gsize n_repeated = is_error || size_bytes == 0 ? 0 : count_repeated (log, bytes, size_bytes);
+  if (size_bytes == 0)
+    return;
+  parse (log, bytes, size_bytes, is_error);
+  gsize n_repeated = is_error ? 0 : count_repeated (log, bytes, size_bytes);
   if (log->is_truncated || n_repeated == size_bytes)
     return;
   bytes += n_repeated;
@@ -308,54 +350,28 @@ inf_job_log_get_epilogue (InfJobLog *log)
   return &log->epilogue;
 }
 
-static guint64
-read_turn (int fd, guint64 index)
-{
-  guint64 position;
-
-  if (pread (fd, &position, sizeof position, (off_t)(index * sizeof position)) != sizeof position)
-    return G_MAXUINT64;
-  return GUINT64_FROM_LE (position);
-}
-
 /**
- * inf_job_log_split:
+ * inf_job_log_open_files:
  * @path: the log file
- * @data: its contents from @offset on, of type `ay`
+ * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer floating): @data split by stream (`a(bay)`); the boolean is true for standard
- *   error
+ * Returns: (transfer full) (nullable): read-only descriptors of the log and of its offsets; an
+ *   empty list if there is no log
  */
-GVariant *
-inf_job_log_split (const char *path, guint64 offset, GVariant *data)
+GUnixFDList *
+inf_job_log_open_files (const char *path, GError **error)
 {
-  GVariantBuilder pieces = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(bay)"));
-  gsize size_bytes;
-  const guint8 *bytes = g_variant_get_fixed_array (data, &size_bytes, 1);
-  guint64 next = 0, high;
-  int fd = open_turns (path, O_RDONLY, &high);
+  guint64 n_turns;
+  int fds[2] = { open (path, O_RDONLY | O_CLOEXEC), -1 };
 
-  while (next < high)
-    {
-      guint64 middle = next + (high - next) / 2;
-      if (read_turn (fd, middle) <= offset)
-        next = middle + 1;
-      else
-        high = middle;
-    }
-  for (gsize at = 0; at < size_bytes; next++)
-    {
-      guint64 turn = read_turn (fd, next);
-      gsize end = (gsize)(CLAMP (turn, offset + at, offset + size_bytes) - offset);
-
-      g_variant_builder_add (
-          &pieces, "(b@ay)", next % 2 == 1,
-          g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, bytes + at, end - at, 1));
-      at = end;
-    }
-  if (fd >= 0)
-    close (fd);
-  return g_variant_builder_end (&pieces);
+  if (fds[0] < 0 && errno == ENOENT)
+    return g_unix_fd_list_new ();
+  if (fds[0] >= 0 && (fds[1] = open_turns (path, O_RDONLY | O_CREAT, &n_turns)) >= 0)
+    return g_unix_fd_list_new_from_array (fds, 2);
+  inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
+  if (fds[0] >= 0)
+    close (fds[0]);
+  return NULL;
 }
 
 /**

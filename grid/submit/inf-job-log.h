@@ -4,7 +4,7 @@
 #include "grid/job/inf-progress-line.h"
 #include "grid/mpi/inf-epilogue.h"
 
-#include <glib.h>
+#include <gio/gunixfdlist.h>
 
 typedef struct _InfJobLog InfJobLog;
 
@@ -22,7 +22,7 @@ const InfMissingReports *inf_job_log_get_missing (const InfJobLog *log);
 void inf_job_log_begin_attempt (InfJobLog *log);
 void inf_job_log_announce_retry (InfJobLog *log, const char *message);
 
-GVariant *inf_job_log_split (const char *path, guint64 offset, GVariant *data);
+GUnixFDList *inf_job_log_open_files (const char *path, GError **error);
 void inf_job_log_remove (const char *path);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobLog, inf_job_log_close)

@@ -4,11 +4,10 @@
 
 #include <gio/gunixfdlist.h>
 #include <glib-unix.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 /* Implements Jobs1. */
-
-#define LOG_PART_BYTES 65536
 
 static gboolean
 on_plan (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec, InfFakeNode *fake)
@@ -160,31 +159,14 @@ on_cancel (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *jo
 }
 
 static gboolean
-on_read_log (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *job, guint64 offset,
-             InfFakeNode *fake)
+on_open_log (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GUnixFDList *received,
+             const char *job, InfFakeNode *fake)
 {
-  gsize begin = MIN (offset, fake->log->len);
-  gsize size = MIN (fake->log->len - begin, LOG_PART_BYTES);
-
-  if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_reply (invocation, g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE,
-                                                                fake->log->data + begin, size, 1));
-  return TRUE;
-}
-
-static gboolean
-on_read_output (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *job,
-                guint64 offset, InfFakeNode *fake)
-{
-  g_auto (GVariantBuilder) pieces = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(bay)"));
-
-  if (offset < fake->log->len)
-    g_variant_builder_add (&pieces, "(b@ay)", FALSE,
-                           g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, fake->log->data + offset,
-                                                      MIN (fake->log->len - offset, LOG_PART_BYTES),
-                                                      1));
-  if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_reply (invocation, g_variant_builder_end (&pieces));
+  if (inf_fake_node_fails (fake, invocation))
+    return TRUE;
+  inf_dbus_jobs1_complete_open_log (
+      jobs, invocation, fake->log_files,
+      g_variant_new_parsed (fake->log_files ? "@ah [0, 1]" : "@ah []"));
   return TRUE;
 }
 
@@ -201,8 +183,7 @@ inf_fake_node_connect_jobs (InfFakeNode *fake)
     { fake->jobs, "handle-list-range", G_CALLBACK (on_list_job_range) },
     { fake->jobs, "handle-get", G_CALLBACK (on_get_job) },
     { fake->jobs, "handle-cancel", G_CALLBACK (on_cancel) },
-    { fake->jobs, "handle-read-log", G_CALLBACK (on_read_log) },
-    { fake->jobs, "handle-read-output", G_CALLBACK (on_read_output) },
+    { fake->jobs, "handle-open-log", G_CALLBACK (on_open_log) },
   };
 
   inf_fake_node_connect (fake, methods, G_N_ELEMENTS (methods));
@@ -230,6 +211,21 @@ inf_fake_node_set_state (InfFakeNode *fake, const char *state, const char *more)
 void
 inf_fake_node_log (InfFakeNode *fake, const void *data, gsize size_bytes)
 {
+  if (!fake->log_files)
+    fake->log_files = g_unix_fd_list_new_from_array (
+        (int[]){ memfd_create ("log", MFD_CLOEXEC), memfd_create ("turns", MFD_CLOEXEC) }, 2);
+  int fd = g_unix_fd_list_peek_fds (fake->log_files, NULL)[0];
+  g_assert_cmpint (pwrite (fd, data, size_bytes, fake->log->len), ==, size_bytes);
   g_byte_array_append (fake->log, data, size_bytes);
   inf_dbus_jobs1_emit_log_appended (fake->jobs, "jobid234567", fake->log->len);
+}
+
+/* Switches the log between standard output and standard error. */
+void
+inf_fake_node_switch_stream (InfFakeNode *fake)
+{
+  guint64 offset = GUINT64_TO_LE (fake->log->len);
+  int fd = g_unix_fd_list_peek_fds (fake->log_files, NULL)[1];
+
+  g_assert_cmpint (write (fd, &offset, sizeof offset), ==, sizeof offset);
 }

@@ -386,6 +386,7 @@ inf_fake_node_free (InfFakeNode *fake)
   inf_fake_node_take (&fake->spec, NULL);
   inf_fake_node_take (&fake->plan, NULL);
   inf_fake_node_take (&fake->job, NULL);
+  g_clear_object (&fake->log_files);
   g_byte_array_unref (fake->log);
   if (fake->input_source)
     g_source_remove (fake->input_source);

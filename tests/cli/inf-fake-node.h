@@ -54,6 +54,7 @@ struct _InfFakeNode
   guint input_source;
   GVariant *plan;
   GVariant *job;
+  GUnixFDList *log_files;
   GByteArray *log;
   GError *failure;
   gboolean ignores_cancel;
@@ -71,6 +72,7 @@ void inf_fake_node_take (GVariant **slot, GVariant *value);
 gboolean inf_fake_node_was_called (InfFakeNode *fake, const char *call);
 void inf_fake_node_set_state (InfFakeNode *fake, const char *state, const char *more);
 void inf_fake_node_transfer (InfFakeNode *fake, const char *state, const char *more);
+void inf_fake_node_switch_stream (InfFakeNode *fake);
 void inf_fake_node_log (InfFakeNode *fake, const void *data, gsize size_bytes);
 void inf_fake_node_hang_up (InfFakeNode *fake);
 void inf_fake_node_say_in_chat (InfFakeNode *fake, const char *text);

@@ -570,6 +570,33 @@ test_job_log (Fixture *fixture, gconstpointer data)
 }
 
 static void
+log_to_both_streams (InfFakeNode *fake)
+{
+  g_autofree char *lines = g_strnfill (200000, '\n');
+
+  inf_fake_node_log (fake, "out ", 4);
+  inf_fake_node_switch_stream (fake);
+  inf_fake_node_log (fake, "error\n", 6);
+  inf_fake_node_switch_stream (fake);
+  inf_fake_node_log (fake, lines, strlen (lines));
+  inf_fake_node_log (fake, "@infinity summary x\na@infinity b", 32);
+  inf_fake_node_switch_stream (fake);
+  inf_fake_node_set_state (fake, "done", "");
+}
+
+static void
+test_streams_stay_apart (Fixture *fixture, gconstpointer data)
+{
+  fixture->fake->on_submitted = log_to_both_streams;
+  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "run", "--quiet", "taskadd", NULL);
+
+  g_assert_cmpint (run->status, ==, 0);
+  g_assert_cmpstr (run->err->str, ==, "error\n");
+  g_assert_cmpuint (run->out->len, ==, 4 + 200000 + 12);
+  g_assert_true (g_str_has_suffix (run->out->str, "\na@infinity b"));
+}
+
+static void
 test_follow_prints_new_output (Fixture *fixture, gconstpointer data)
 {
   const char *const arguments[] = { "job", "log", "-f", "sum-1", NULL };
@@ -834,6 +861,7 @@ main (int argc, char **argv)
   ADD ("closed-pipe-cancels", test_closed_pipe_cancels);
   ADD ("daemon-exit", test_daemon_exit);
   ADD ("refused-submission", test_refused_submission);
+  ADD ("streams-stay-apart", test_streams_stay_apart);
   ADD ("job-log", test_job_log);
   ADD ("follow-prints-new-output", test_follow_prints_new_output);
   ADD ("interrupted-follower-leaves-the-job", test_interrupted_follower_leaves_the_job);

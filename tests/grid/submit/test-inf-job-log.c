@@ -208,9 +208,8 @@ test_last_output_may_be_unterminated (Fixture *fixture, gconstpointer data)
 static void
 test_stderr_is_separated_from_stdout (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (GVariant) part = g_variant_new_parsed ("[byte 2, 3, 4, 5]");
-  g_autoptr (GVariant) expected
-      = g_variant_new_parsed ("[(false, [byte 2]), (true, [3, 4]), (false, [5])]");
+  guint64 turns[5];
+  char text[8] = "";
 
   add_error (fixture, "0");
   add (fixture, "12");
@@ -219,8 +218,41 @@ test_stderr_is_separated_from_stdout (Fixture *fixture, gconstpointer data)
   open_log (fixture);
   add_error (fixture, "4");
   add (fixture, "56");
-  g_autoptr (GVariant) pieces = inf_job_log_split (fixture->path, 2, part);
-  g_assert_cmpvariant (pieces, expected);
+  g_autoptr (GUnixFDList) files = inf_job_log_open_files (fixture->path, NULL);
+  const int *fds = g_unix_fd_list_peek_fds (files, NULL);
+  g_assert_cmpint (read (fds[0], text, sizeof text), ==, 7);
+  g_assert_cmpstr (text, ==, "0123456");
+  g_assert_cmpint (read (fds[1], turns, sizeof turns), ==, 4 * sizeof *turns);
+  for (guint i = 0; i < 4; i++)
+    g_assert_cmpuint (GUINT64_FROM_LE (turns[i]), ==, ((guint[]){ 0, 1, 3, 5 })[i]);
+  g_assert_cmpint (write (fds[0], "x", 1), ==, -1);
+}
+
+/* Ordinary lines are skipped, which must not depend on where the chunks end. */
+static void
+test_messages_are_found_in_any_chunk (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *dashes = g_strnfill (74, '-');
+  g_autofree char *text = g_strdup_printf (
+      "a\nb\n@infinity summary one\nc\nd\nsh: 1: bc: not found\ne\nf\nlast\n==\n[oak:1] x\n%s\n"
+      "g\nh\nmpiexec noticed that process rank 3 failed\ni\nj\n%s\n\n",
+      dashes, dashes);
+
+  for (gsize step = 1; step <= strlen (text); step++)
+    {
+      inf_job_log_begin_attempt (fixture->log);
+      g_string_truncate (fixture->received, 0);
+      for (gsize at = 0; at < strlen (text); at += step)
+        {
+          g_autofree char *chunk = g_strndup (text + at, step);
+          add_error (fixture, chunk);
+        }
+      const InfEpilogue *epilogue = inf_job_log_get_epilogue (fixture->log);
+      g_assert_cmpstr (fixture->received->str, ==, "summary:one;");
+      g_assert_cmpuint (inf_job_log_get_missing (fixture->log)->n_items, ==, 1);
+      g_assert_cmpstr (epilogue->last_output[1], ==, "last");
+      g_assert_cmpuint (epilogue->rank, ==, 3);
+    }
 }
 
 static void
@@ -264,6 +296,7 @@ main (int argc, char **argv)
   ADD ("only-mpiexec-reports-a-lost-daemon", test_only_mpiexec_reports_a_lost_daemon);
   ADD ("last-output-may-be-unterminated", test_last_output_may_be_unterminated);
   ADD ("stderr-is-separated-from-stdout", test_stderr_is_separated_from_stdout);
+  ADD ("messages-are-found-in-any-chunk", test_messages_are_found_in_any_chunk);
   ADD ("truncation-is-reported", test_truncation_is_reported);
   ADD ("missing-directory-is-an-error", test_missing_directory_is_an_error);
   return g_test_run ();

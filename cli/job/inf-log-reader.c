@@ -1,0 +1,89 @@
+#include "cli/job/inf-log-reader.h"
+
+#include "common/inf-error.h"
+
+#include <errno.h>
+#include <gio/gunixfdlist.h>
+#include <unistd.h>
+
+#define READ_SIZE_BYTES 65536
+
+struct _InfLogReader
+{
+  InfDBusJobs1 *jobs;
+  char *job;
+  GUnixFDList *files; /* the log and its offsets; NULL until the job has a log */
+  guint64 offset;
+  guint64 n_turns; /* how often the log has switched streams before @offset */
+};
+
+/* @jobs must outlive the reader. @job is a name or id prefix. */
+InfLogReader *
+inf_log_reader_new (InfDBusJobs1 *jobs, const char *job)
+{
+  InfLogReader *reader = g_new0 (InfLogReader, 1);
+
+  reader->jobs = jobs;
+  reader->job = g_strdup (job);
+  return reader;
+}
+
+void
+inf_log_reader_free (InfLogReader *reader)
+{
+  g_clear_object (&reader->files);
+  g_free (reader->job);
+  g_free (reader);
+}
+
+/* Returns: the offset at which the current stream ends, if that is known yet */
+static guint64
+read_turn (int fd, guint64 index)
+{
+  guint64 offset;
+
+  if (pread (fd, &offset, sizeof offset, (off_t)(index * sizeof offset)) != sizeof offset)
+    return G_MAXUINT64;
+  return GUINT64_FROM_LE (offset);
+}
+
+/**
+ * inf_log_reader_next:
+ * @ret_is_error: (out): whether the piece is from standard error
+ * @error: #INF_ERROR_FAILED, or the error of Jobs1.OpenLog
+ *
+ * Returns: (transfer full) (nullable): the next piece of the log; empty at its current end
+ */
+GBytes *
+inf_log_reader_next (InfLogReader *reader, gboolean *ret_is_error, GError **error)
+{
+  g_autoptr (GUnixFDList) files = NULL;
+  guint64 turn;
+
+  if (!reader->files
+      && !inf_dbus_jobs1_call_open_log_sync (reader->jobs, reader->job, NULL, NULL, &files, NULL,
+                                             error))
+    return NULL;
+  if (files && g_unix_fd_list_get_length (files) == 2)
+    reader->files = g_steal_pointer (&files);
+  if (!reader->files)
+    return g_bytes_new (NULL, 0);
+
+  const int *fds = g_unix_fd_list_peek_fds (reader->files, NULL);
+  /* Get the size first, because only the offsets below it are certain to have been written. */
+  off_t log_bytes = lseek (fds[0], 0, SEEK_END);
+  guint64 end = (guint64)MAX (log_bytes, (off_t)reader->offset);
+  while ((turn = read_turn (fds[1], reader->n_turns)) <= reader->offset)
+    reader->n_turns++;
+  gsize size_bytes = (gsize)MIN (MIN (end, turn) - reader->offset, READ_SIZE_BYTES);
+  g_autofree char *data = g_malloc (size_bytes);
+  gssize n_read = pread (fds[0], data, size_bytes, (off_t)reader->offset);
+  if (n_read < 0)
+    {
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read the job's log");
+      return NULL;
+    }
+  reader->offset += (guint64)n_read;
+  *ret_is_error = reader->n_turns % 2 == 1;
+  return g_bytes_new_take (g_steal_pointer (&data), (gsize)n_read);
+}
