@@ -76,22 +76,6 @@ inf_text_get_width (const char *text)
 }
 
 /**
- * inf_text_get_end:
- * @text: valid UTF-8
- *
- * Returns: (transfer none): the longest suffix of @text that fits in @width columns
- */
-const char *
-inf_text_get_end (const char *text, gsize width)
-{
-  gsize left = inf_text_get_width (text);
-
-  for (; left > width; text = g_utf8_next_char (text))
-    left -= character_width (g_utf8_get_char (text));
-  return text;
-}
-
-/**
  * inf_text_fit:
  * @text: valid UTF-8
  * @width: at least 1

@@ -4,7 +4,6 @@
 
 char *inf_text_make_safe (const char *text);
 gsize inf_text_get_width (const char *text);
-const char *inf_text_get_end (const char *text, gsize width);
 char *inf_text_fit (const char *text, gsize width);
 
 typedef struct _InfTextFilter InfTextFilter;

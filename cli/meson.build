@@ -38,7 +38,6 @@ cli_src = files(
   'job/inf-job-review.c',
   'job/inf-job-status.c',
   'job/inf-job-watch.c',
-  'chat/inf-line-editor.c',
   'inf-list.c',
   'job/inf-log-output.c',
   'job/inf-log-reader.c',
@@ -56,7 +55,7 @@ cli_src = files(
   'inf-transfer-watch.c')
 # Apart from `infinity lab`, the CLI is a client of infinityd and uses only common/ and
 # libinfinity/.
-cli_deps = [node_client_dep, json_dep, lab_dep, math_dep]
+cli_deps = [node_client_dep, edit_dep, json_dep, lab_dep, math_dep]
 
 cli_lib = static_library('inf-cli', cli_src,
   c_pch: gio_pch,

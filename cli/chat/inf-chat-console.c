@@ -529,8 +529,10 @@ inf_chat_console (InfClient *client, const char *room, gboolean is_json, GError 
   console.input = g_string_new (NULL);
   if (!is_json && isatty (STDIN_FILENO) && inf_terminal_is_stdout ())
     console.screen = inf_chat_screen_new (on_screen, &console);
-  guint signals[] = { inf_signal_add_unless_ignored (SIGTERM, on_signal, console.loop),
-                      inf_signal_add_unless_ignored (SIGHUP, on_signal, console.loop) };
+  guint signals[]
+      = { inf_signal_add_unless_ignored (SIGTERM, on_signal, console.loop),
+          inf_signal_add_unless_ignored (SIGHUP, on_signal, console.loop),
+          console.screen ? inf_signal_add_unless_ignored (SIGINT, on_signal, console.loop) : 0 };
   g_main_loop_run (console.loop);
   for (guint i = 0; i < G_N_ELEMENTS (signals); i++)
     g_clear_handle_id (&signals[i], g_source_remove);

@@ -3,7 +3,9 @@
 
 #include "common/inf-error.h"
 
+#include <signal.h>
 #include <string.h>
+#include <termios.h>
 #include <unistd.h>
 
 typedef struct
@@ -101,16 +103,92 @@ test_messages_appear_above_input (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) run = inf_cli_run_start_on_terminal (fixture->dir, 60, NULL, arguments);
 
   press (run, "", "lobby> ");
-  press (run, "good mornin\177\177ing", "\r\033[Klobby> good morning\r\033[19C");
-  press (run, "\r", "oak: good morning\r\n\r\033[Klobby> ");
+  press (run, "good mornin\177\177ing\r", "oak: good morning\r\nlobby> ");
   press (run, "/who\r", "· ash (");
   press (run, "/nothing\r", "unknown command");
-  press (run, "draft", "> draft");
+  press (run, "draft", "draft");
   inf_fake_node_say_in_chat (fixture->fake, "hello");
-  press (run, "", "ash: hello\r\n\r\033[Klobby ✓> draft");
+  press (run, "", "ash: hello\r\nlobby ✓> draft");
   press (run, "\003", "\033[?2004l");
   inf_cli_run_wait (run);
   g_assert_cmpint (run->status, ==, 0);
+}
+
+static InfCliRun *
+start_on_terminal (Fixture *fixture)
+{
+  static const char *const arguments[] = { "chat", "lobby", NULL };
+  InfCliRun *run = inf_cli_run_start_on_terminal (fixture->dir, 60, NULL, arguments);
+
+  press (run, "", "lobby> ");
+  return run;
+}
+
+static void
+assert_sent (InfCliRun *run, const char *keys, const char *line)
+{
+  g_autofree char *shown = g_strdup_printf ("oak: %s\r\n", line);
+
+  g_string_truncate (run->out, 0);
+  press (run, keys, shown);
+}
+
+static void
+test_keys_edit_the_line (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) run = start_on_terminal (fixture);
+
+  assert_sent (run, "grün\177\177üße 日本\r", "grüße 日本");
+  assert_sent (run, "ab\033[Dx\033[H1\033[F2\r", "1axb2");
+  assert_sent (run, "one two \027three\r", "one three");
+  assert_sent (run, "gone!\033[D\025new\r", "new!");
+  assert_sent (run, "\räbc\001\033[3~\004\r", "c");
+  /* Unknown keys, invalid bytes and a lone Esc are ignored. */
+  assert_sent (run, "a\033[15~\033x\022\026\030\377\303b\r", "ab");
+  press (run, "#\033", "#");
+  assert_sent (run, "c\r", "#c");
+  assert_sent (run, "\033[A\033[A\r", "ab");
+  assert_sent (run, "draft\033[A\033[A\033[B\033[B\033[B\r", "draft");
+  assert_sent (run, "\033[200~one\rtwo\003\033[201~\r", "one\r\n    two");
+  press (run, "\004", "\033[?2004l");
+  inf_cli_run_wait (run);
+  g_assert_cmpint (run->status, ==, 0);
+}
+
+static void
+test_random_input_is_survived (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) run = start_on_terminal (fixture);
+  char keys[2000] = "";
+
+  for (guint i = 0; i < sizeof keys - 1; i++)
+    do
+      keys[i] = (char)g_test_rand_int_range (1, 256);
+    while (strchr ("\003\004", keys[i]));
+  press (run, keys, "");
+  assert_sent (run, "xxx\005\025end\r", "end");
+}
+
+static void
+test_signals_restore_the_terminal (Fixture *fixture, gconstpointer data)
+{
+  static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
+
+  for (guint i = 0; i < G_N_ELEMENTS (signals); i++)
+    {
+      g_autoptr (InfCliRun) run = start_on_terminal (fixture);
+      int terminal = dup (run->terminal);
+      struct termios mode;
+
+      g_assert_cmpint (tcgetattr (terminal, &mode), ==, 0);
+      g_assert_cmpuint (mode.c_lflag & (ICANON | ECHO | ISIG), ==, 0);
+      g_subprocess_send_signal (run->process, signals[i]);
+      inf_cli_run_wait (run);
+      g_assert_cmpint (tcgetattr (terminal, &mode), ==, 0);
+      g_assert_cmpuint (mode.c_lflag & (ICANON | ECHO | ISIG), ==, ICANON | ECHO | ISIG);
+      inf_cli_assert_contains (run->out->str, "\033[?2004l");
+      close (terminal);
+    }
 }
 
 static void
@@ -158,6 +236,9 @@ main (int argc, char **argv)
 #define ADD(name, func) g_test_add ("/cli/chat/" name, Fixture, NULL, set_up, func, tear_down)
   ADD ("pipe", test_each_piped_line_is_sent);
   ADD ("escapes", test_control_characters_are_escaped);
+  ADD ("keys", test_keys_edit_the_line);
+  ADD ("random-input", test_random_input_is_survived);
+  ADD ("signals", test_signals_restore_the_terminal);
   ADD ("terminal", test_messages_appear_above_input);
   ADD ("refusal", test_refused_message_fails);
   ADD ("no-room", test_missing_room);
