@@ -88,9 +88,11 @@ inf_result_file_stat (int dir_fd, const char *path, struct stat *ret_status)
 }
 
 static gboolean
-copy_verified (int from_fd, int to_fd, const char *path, const guint8 *sha256, guint64 size_bytes,
-               InfCopy *copy, GError **error)
+copy_verified (int from_fd, int to_fd, const InfResultManifestOutput *output, InfCopy *copy,
+               GError **error)
 {
+  const char *path = output->path;
+  guint64 size_bytes = output->size_bytes;
   guint8 found[INF_SHA256_SIZE_BYTES];
   guint64 found_size;
 
@@ -99,7 +101,7 @@ copy_verified (int from_fd, int to_fd, const char *path, const guint8 *sha256, g
       g_prefix_error (error, "%s: ", path);
       return FALSE;
     }
-  if (found_size != size_bytes || memcmp (found, sha256, sizeof found) != 0)
+  if (found_size != size_bytes || memcmp (found, output->sha256, sizeof found) != 0)
     {
       g_autofree char *found_hex = inf_sha256_to_hex (found);
       if (found_size > size_bytes)
@@ -116,19 +118,48 @@ copy_verified (int from_fd, int to_fd, const char *path, const guint8 *sha256, g
   return inf_copy_advance (copy, 0, error);
 }
 
+/* Returns: the ctime of @fd, or -1 */
+gint64
+inf_result_file_get_ctime_ns (int fd)
+{
+  struct stat status;
+
+  return fstat (fd, &status) == 0 ? inf_file_time_from_timespec (&status.st_ctim) : -1;
+}
+
+/* Hashes the content unless @from_fd is unchanged since it was verified. */
+static gboolean
+copy_content (const InfResultManifestOutput *output, int from_fd, int to_fd, InfCopy *copy,
+              GError **error)
+{
+  guint64 size_bytes;
+
+  if (!output->verified_ctime_ns
+      || output->verified_ctime_ns != inf_result_file_get_ctime_ns (from_fd))
+    return copy_verified (from_fd, to_fd, output, copy, error);
+  if (!inf_sparse_copy (from_fd, to_fd, output->size_bytes, copy, NULL, &size_bytes, error))
+    {
+      g_prefix_error (error, "%s: ", output->path);
+      return FALSE;
+    }
+  /* The source may have changed during the copy. */
+  return (size_bytes == output->size_bytes
+          && output->verified_ctime_ns == inf_result_file_get_ctime_ns (from_fd))
+         || copy_verified (to_fd, -1, output, NULL, error);
+}
+
 /* Writes and verifies the content under a temporary name, which the caller renames on success. */
 static gboolean
 put_file (const InfResultManifestOutput *output, int from_fd, int parent, const char *temporary,
           InfCopy *copy, GError **error)
 {
-  int fd = openat (parent, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
+  int fd = openat (parent, temporary, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
                    output->is_executable ? 0777 : 0666);
 
   if (fd < 0)
     return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'",
                                 output->path);
-  gboolean ok
-      = copy_verified (from_fd, fd, output->path, output->sha256, output->size_bytes, copy, error);
+  gboolean ok = copy_content (output, from_fd, fd, copy, error);
   if (close (fd) != 0 && ok)
     ok = inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'",
                               output->path);

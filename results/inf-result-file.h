@@ -10,6 +10,7 @@
 
 int inf_result_file_open (int dir_fd, const char *path, GError **error);
 gboolean inf_result_file_stat (int dir_fd, const char *path, struct stat *ret_status);
+gint64 inf_result_file_get_ctime_ns (int fd);
 gboolean inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir_fd,
                               InfCopy *copy, GError **error);
 void inf_result_file_set_directory_time (int dir_fd, const char *path, gint64 mtime_unix_ns);

@@ -45,6 +45,8 @@ typedef struct
  * @sha256: the expected hash of a regular file
  * @target: (nullable): the target of a symbolic link
  * @mtime_unix_ns: the modification time on the host, 0 to %INF_FILE_TIME_MAX_UNIX_NS
+ * @verified_ctime_ns: the ctime at which the file was known to match @sha256; 0 if unknown. It is
+ *   not saved, because a disk can damage a file later without changing its ctime
  */
 typedef struct
 {
@@ -56,6 +58,7 @@ typedef struct
   gboolean is_executable;
   char *target;
   gint64 mtime_unix_ns;
+  gint64 verified_ctime_ns;
 } InfResultManifestOutput;
 
 /**

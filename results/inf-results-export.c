@@ -34,7 +34,7 @@ typedef struct
 
 typedef struct
 {
-  InfResultManifest *manifest;
+  const InfResultManifest *manifest;
   int from_fd;
   int to_fd;
   gboolean is_new; /* this export created the destination directory */
@@ -522,6 +522,30 @@ run_export (Export *export, const char *const *outputs, GError **error)
   return ok;
 }
 
+static InfExportReport *
+export_result (InfResults *results, const char *name, const InfResultManifest *manifest,
+               const char *const *outputs, const char *to_dir, gboolean force, InfCopy *copy,
+               GError **error)
+{
+  int from_fd = inf_results_open_folder (results, name, error);
+
+  if (from_fd < 0)
+    return NULL;
+  g_autofree char *folder = inf_results_get_path (results, name);
+  g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, NULL);
+  g_autoptr (InfExportReport) report = inf_export_report_new (name, to_dir, backup);
+  Export export = { .manifest = manifest,
+                    .from_fd = from_fd,
+                    .to_fd = -1,
+                    .force = force,
+                    .copy = copy,
+                    .report = report };
+  gboolean ok = run_export (&export, outputs, error);
+
+  close (from_fd);
+  return ok ? g_steal_pointer (&report) : NULL;
+}
+
 /**
  * inf_results_export:
  * @name: a job's name
@@ -544,22 +568,22 @@ InfExportReport *
 inf_results_export (InfResults *results, const char *name, const char *const *outputs,
                     const char *to_dir, gboolean force, InfCopy *copy, GError **error)
 {
-  int from_fd = inf_results_open_folder (results, name, error);
+  g_autoptr (InfResultManifest) manifest = inf_results_load (results, name, error);
 
-  if (from_fd < 0)
-    return NULL;
-  g_autofree char *folder = inf_results_get_path (results, name);
-  g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, NULL);
-  g_autoptr (InfResultManifest) manifest = inf_results_load_from (from_fd, NULL, error);
-  g_autoptr (InfExportReport) report = inf_export_report_new (name, to_dir, backup);
-  Export export = { .manifest = manifest,
-                    .from_fd = from_fd,
-                    .to_fd = -1,
-                    .force = force,
-                    .copy = copy,
-                    .report = report };
-  gboolean ok = manifest && run_export (&export, outputs, error);
+  return manifest ? export_result (results, name, manifest, outputs, to_dir, force, copy, error)
+                  : NULL;
+}
 
-  close (from_fd);
-  return ok ? g_steal_pointer (&report) : NULL;
+/**
+ * inf_results_export_new:
+ * @manifest: the one that was just passed to inf_results_finish()
+ *
+ * Like inf_results_export() for all outputs, but hashes only those that have changed since
+ * inf_results_add() wrote them.
+ */
+InfExportReport *
+inf_results_export_new (InfResults *results, const InfResultManifest *manifest, const char *to_dir,
+                        gboolean force, GError **error)
+{
+  return export_result (results, manifest->job_name, manifest, NULL, to_dir, force, NULL, error);
 }

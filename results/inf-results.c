@@ -177,6 +177,7 @@ has_already (const InfResultManifest *manifest, const InfResultManifestHost *hos
  * @host: one of @manifest's hosts. Add hosts in order, starting with the host of rank 0.
  * @file: the entry in the host's list of outputs
  * @fd: the content of a regular file, or -1 for other kinds
+ * @is_verified: whether @fd is known to match @file, so that it need not be hashed
  * @error: #INF_ERROR_CORRUPT if the content does not match, #INF_ERROR_INVALID for an unsafe path,
  *   #INF_ERROR_FAILED
  *
@@ -187,7 +188,7 @@ has_already (const InfResultManifest *manifest, const InfResultManifestHost *hos
 gboolean
 inf_results_add (InfResults *results, const char *name, InfResultManifest *manifest,
                  const InfResultManifestHost *host, const InfListedFile *file, int fd,
-                 GError **error)
+                 gboolean is_verified, GError **error)
 {
   if (has_already (manifest, host, file))
     return TRUE;
@@ -207,12 +208,15 @@ inf_results_add (InfResults *results, const char *name, InfResultManifest *manif
     .is_executable = (file->mode & 0111) != 0,
     .target = target,
     .mtime_unix_ns = file->mtime_unix_ns,
+    .verified_ctime_ns = is_verified ? inf_result_file_get_ctime_ns (fd) : 0,
   };
   memcpy (output.sha256, file->object.sha256, sizeof output.sha256);
   int dir_fd = inf_results_open_folder (results, name, error);
   if (dir_fd < 0)
     return FALSE;
   gboolean ok = inf_result_file_put (&output, fd, dir_fd, NULL, error);
+  struct stat written;
+  inf_result_file_stat (dir_fd, result_path, &written);
   close (dir_fd);
   if (!ok)
     {
@@ -223,6 +227,7 @@ inf_results_add (InfResults *results, const char *name, InfResultManifest *manif
       manifest, result_path, &host->peer_id, output.sha256, output.size_bytes);
   added->kind = output.kind;
   added->mtime_unix_ns = output.mtime_unix_ns;
+  added->verified_ctime_ns = inf_file_time_from_timespec (&written.st_ctim);
   added->is_executable = output.is_executable;
   added->target = g_strdup (output.target);
   return TRUE;

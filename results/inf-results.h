@@ -47,7 +47,7 @@ char *inf_results_get_path (InfResults *results, const char *name);
 char *inf_results_prepare (InfResults *results, const char *name, GError **error);
 gboolean inf_results_add (InfResults *results, const char *name, InfResultManifest *manifest,
                           const InfResultManifestHost *host, const InfListedFile *file, int fd,
-                          GError **error);
+                          gboolean is_verified, GError **error);
 gboolean inf_results_add_log (InfResults *results, const char *name, const char *path,
                               GError **error);
 void inf_results_set_parent_times (InfResults *results, const char *name,
@@ -63,6 +63,8 @@ int inf_results_open_output (InfResults *results, const char *name, const char *
 InfExportReport *inf_results_export (InfResults *results, const char *name,
                                      const char *const *outputs, const char *to_dir, gboolean force,
                                      InfCopy *copy, GError **error);
+InfExportReport *inf_results_export_new (InfResults *results, const InfResultManifest *manifest,
+                                         const char *to_dir, gboolean force, GError **error);
 gboolean inf_results_archive (InfResults *results, const char *name, const char *file,
                               InfCopy *copy, GError **error);
 gboolean inf_results_remove (InfResults *results, const char *name, GError **error);

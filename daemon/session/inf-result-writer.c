@@ -305,8 +305,9 @@ add_output (Writing *writing, const InfResultManifestHost *host, const InfListed
       g_prefix_error (error, "%s: ", file->path);
       return FALSE;
     }
+  gboolean is_verified = fd >= 0 && inf_store_is_verified (writing->store, &id, fd);
   gboolean added = inf_results_add (writing->results, writing->manifest->job_name,
-                                    writing->manifest, host, file, fd, error);
+                                    writing->manifest, host, file, fd, is_verified, error);
   if (fd >= 0)
     close (fd);
   return added;
@@ -503,9 +504,8 @@ static void
 copy_outputs (Writing *writing)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfExportReport) report
-      = inf_results_export (writing->results, writing->manifest->job_name, NULL, writing->to,
-                            writing->spec->replaces, NULL, &error);
+  g_autoptr (InfExportReport) report = inf_results_export_new (
+      writing->results, writing->manifest, writing->to, writing->spec->replaces, &error);
 
   writing->is_copied = report && inf_export_report_is_complete (report);
   if (report)

@@ -285,6 +285,37 @@ inf_store_is_current (const char *path, const struct stat *file)
          && (!S_ISLNK (name.st_mode) || is_same_time (&name.st_mtim, &file->st_ctim));
 }
 
+typedef struct
+{
+  InfObjectId id;
+  struct timespec mtime; /* of the object when it was verified */
+} Verified;
+
+static void
+mark_verified_locked (InfStore *store, const InfObjectId *id)
+{
+  g_autofree char *path = inf_store_get_path (store, id);
+  struct stat info = { 0 };
+
+  stat (path, &info);
+  Verified verified = { *id, info.st_mtim };
+  g_hash_table_add (store->verified, g_memdup2 (&verified, sizeof verified));
+}
+
+/* Returns: whether the object @id, open as @fd, was verified and has not been written since */
+gboolean
+inf_store_is_verified (InfStore *store, const InfObjectId *id, int fd)
+{
+  struct stat info;
+
+  g_mutex_lock (&store->lock);
+  const Verified *verified = g_hash_table_lookup (store->verified, id);
+  gboolean is_verified
+      = verified && fstat (fd, &info) == 0 && is_same_time (&verified->mtime, &info.st_mtim);
+  g_mutex_unlock (&store->lock);
+  return is_verified;
+}
+
 /**
  * inf_store_adopt:
  * @path: (transfer full): a complete file from inf_store_create_temporary()
@@ -314,7 +345,7 @@ inf_store_adopt (InfStore *store, char *path, const InfObjectId *id, GBytes *lis
   is_stored = g_rename (from, to) == 0
               || (errno == ENOENT && g_mkdir (to_dir, 0700) == 0 && g_rename (from, to) == 0);
   if (is_stored)
-    g_hash_table_add (store->verified, g_memdup2 (id, sizeof *id));
+    mark_verified_locked (store, id);
   else
     inf_error_set_errno (error, INF_ERROR_FAILED, "%s", to);
   g_mutex_unlock (&store->lock);
@@ -708,7 +739,7 @@ verify (InfStore *store, const InfObjectId *id, int fd, InfCopy *copy, GError **
     write_list (store, id, list);
   g_mutex_lock (&store->lock);
   if (is_whole)
-    g_hash_table_add (store->verified, g_memdup2 (id, sizeof *id));
+    mark_verified_locked (store, id);
   else if (!g_hash_table_contains (store->verified, id))
     detached = inf_store_detach_locked (store, id);
   g_mutex_unlock (&store->lock);

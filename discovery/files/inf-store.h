@@ -102,6 +102,7 @@ gboolean inf_store_has (InfStore *store, const InfObjectId *id);
 gboolean inf_store_owns (InfStore *store, const InfObjectId *id);
 int inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,
                               GError **error);
+gboolean inf_store_is_verified (InfStore *store, const InfObjectId *id, int fd);
 int inf_store_open_object (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,
                            GError **error);
 char *inf_store_get_path (InfStore *store, const InfObjectId *id);

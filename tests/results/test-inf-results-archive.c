@@ -35,7 +35,7 @@ add (Fixture *f, InfResultManifest *manifest, InfResultManifestHost *host, const
   g_assert_cmpint (write (fd, text, strlen (text)), ==, (gssize)strlen (text));
   g_assert_cmpint (lseek (fd, 0, SEEK_SET), ==, 0);
   inf_sha256_of_data (text, strlen (text), file.object.sha256);
-  inf_results_add (f->results, "job-1", manifest, host, &file, fd, &error);
+  inf_results_add (f->results, "job-1", manifest, host, &file, fd, FALSE, &error);
   g_assert_no_error (error);
   close (fd);
 }

@@ -57,7 +57,7 @@ add_output (Fixture *f, const char *path, guint mode)
 
   g_assert_cmpint (pwrite (fd, "new", 3, 0), ==, 3);
   inf_sha256_of_data ("new", 3, file.object.sha256);
-  g_assert_true (inf_results_add (f->results, "job", f->manifest, f->host, &file, fd, NULL));
+  g_assert_true (inf_results_add (f->results, "job", f->manifest, f->host, &file, fd, FALSE, NULL));
   close (fd);
 }
 
@@ -67,7 +67,7 @@ add_link (Fixture *f, const char *path)
   const InfListedFile file
       = { .path = (char *)path, .kind = INF_LISTED_LINK, .target = (char *)"x" };
 
-  g_assert_true (inf_results_add (f->results, "job", f->manifest, f->host, &file, -1, NULL));
+  g_assert_true (inf_results_add (f->results, "job", f->manifest, f->host, &file, -1, FALSE, NULL));
 }
 
 static void

@@ -1,4 +1,5 @@
 #include "common/inf-error.h"
+#include "results/inf-result-file.h"
 #include "results/inf-results.h"
 #include "tests/isolated-dirs.h"
 
@@ -82,7 +83,7 @@ add_stated (Fixture *f, InfResultManifestHost *host, const char *path, const cha
   int fd = memory_file (content);
 
   inf_sha256_of_data (stated, strlen (stated), file.object.sha256);
-  gboolean ok = inf_results_add (f->results, "job-1", f->manifest, host, &file, fd, error);
+  gboolean ok = inf_results_add (f->results, "job-1", f->manifest, host, &file, fd, FALSE, error);
   close (fd);
   return ok;
 }
@@ -103,7 +104,7 @@ add_link (Fixture *f, InfResultManifestHost *host, const char *path, const char 
       = { .path = (char *)path, .kind = INF_LISTED_LINK, .target = (char *)target };
   g_autoptr (GError) error = NULL;
 
-  inf_results_add (f->results, "job-1", f->manifest, host, &file, -1, &error);
+  inf_results_add (f->results, "job-1", f->manifest, host, &file, -1, FALSE, &error);
   g_assert_no_error (error);
 }
 
@@ -113,7 +114,7 @@ add_directory (Fixture *f, InfResultManifestHost *host, const char *path)
   const InfListedFile file = { .path = (char *)path, .kind = INF_LISTED_DIRECTORY };
   g_autoptr (GError) error = NULL;
 
-  inf_results_add (f->results, "job-1", f->manifest, host, &file, -1, &error);
+  inf_results_add (f->results, "job-1", f->manifest, host, &file, -1, FALSE, &error);
   g_assert_no_error (error);
 }
 
@@ -324,6 +325,49 @@ test_detects_changed_outputs (Fixture *f, gconstpointer data)
   assert_checks (f, "a changed, b missing, c verified, ");
 }
 
+/* The wrong hash shows that neither copy computes one. */
+static void
+test_verified_outputs_are_not_hashed (Fixture *f, gconstpointer data)
+{
+  const InfListedFile file = { .path = (char *)"a", .object.size_bytes = 3 };
+  g_autofree char *to = g_build_filename (f->dir, "to", NULL);
+  g_autoptr (GError) error = NULL;
+  int fd = memory_file ("one"), longer_fd = memory_file ("four");
+
+  g_assert_false (
+      inf_results_add (f->results, "job-1", f->manifest, f->oak, &file, longer_fd, TRUE, NULL));
+  g_assert_true (inf_results_add (f->results, "job-1", f->manifest, f->oak, &file, fd, TRUE, NULL));
+  close (fd);
+  close (longer_fd);
+  finish (f);
+  g_assert_false (export(f, NULL, to, FALSE, NULL, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
+  assert_checks (f, "a changed, ");
+  g_autoptr (InfExportReport) report
+      = inf_results_export_new (f->results, f->manifest, to, FALSE, NULL);
+  assert_content (f, "to/a", "one");
+}
+
+static void
+test_changed_new_output_is_not_exported (Fixture *f, gconstpointer data)
+{
+  g_autofree char *a = g_build_filename (f->dir, "job-1", "a", NULL);
+  g_autofree char *to = g_build_filename (f->dir, "to", NULL);
+  g_autoptr (GError) error = NULL;
+
+  add (f, f->oak, "a", "one");
+  finish (f);
+  const InfResultManifestOutput *output = f->manifest->outputs->pdata[0];
+  int fd = g_open (a, O_WRONLY, 0);
+  /* Repeat until the file system's clock has advanced. */
+  do
+    g_assert_cmpint (pwrite (fd, "ONE", 3, 0), ==, 3);
+  while (inf_result_file_get_ctime_ns (fd) == output->verified_ctime_ns);
+  close (fd);
+  g_assert_null (inf_results_export_new (f->results, f->manifest, to, FALSE, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
+}
+
 static void
 test_notices_a_changed_manifest (Fixture *f, gconstpointer data)
 {
@@ -470,6 +514,8 @@ main (int argc, char **argv)
   ADD ("/results/links", test_links_are_not_followed);
   ADD ("/results/links-and-directories", test_keeps_links_and_empty_directories);
   ADD ("/results/changed-files", test_detects_changed_outputs);
+  ADD ("/results/verified-files", test_verified_outputs_are_not_hashed);
+  ADD ("/results/changed-new-file", test_changed_new_output_is_not_exported);
   ADD ("/results/changed-manifest", test_notices_a_changed_manifest);
   ADD ("/results/export", test_exports_verified_copies);
   ADD ("/results/export-rollback", test_failed_export_is_rolled_back);

@@ -32,7 +32,7 @@ make_result (NodeFixture *fixture, const char *name)
       g_assert_cmpint (write (fd, text, 3), ==, 3);
       g_assert_cmpint (lseek (fd, 0, SEEK_SET), ==, 0);
       inf_sha256_of_data (text, 3, file.object.sha256);
-      g_assert_true (inf_results_add (results, name, manifest, oak, &file, fd, NULL));
+      g_assert_true (inf_results_add (results, name, manifest, oak, &file, fd, FALSE, NULL));
       close (fd);
     }
   inf_results_finish (results, name, manifest, &error);

@@ -1,8 +1,10 @@
+#include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "daemon/session/inf-result-writer.h"
 #include "discovery/files/inf-owner-files.h"
 #include "tests/grid/job/job-fixture.h"
 
+#include <fcntl.h>
 #include <glib/gstdio.h>
 #include <string.h>
 
@@ -159,6 +161,26 @@ test_survives_in_every_state (Fixture *f, gconstpointer data)
     }
 }
 
+static void
+test_changed_object_is_not_saved (Fixture *f, gconstpointer data)
+{
+  g_auto (JobFixture) j;
+  g_autoptr (GError) error = NULL;
+  InfObjectId id;
+
+  job_fixture_init (&j, 2, 0, FALSE);
+  job_fixture_advance (&j, INF_JOB_COLLECTING);
+  deliver_outputs (f, j.job, "oak", "42");
+  job_fixture_advance (&j, INF_JOB_SAVING);
+  inf_sha256_of_data ("42", 2, id.bytes);
+  g_autofree char *path = inf_store_get_path (f->store, &id);
+  g_assert_true (g_file_set_contents (path, "43", -1, NULL));
+  /* The file system's clock may not have advanced yet. */
+  g_assert_true (inf_file_time_set (AT_FDCWD, path, 1));
+  g_assert_false (keep (f, j.job, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
+}
+
 /* A file blocks the results directory, like a full disk. The outputs must survive until it is
  * removed. */
 static void
@@ -231,6 +253,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("survives-in-every-state", test_survives_in_every_state);
   ADD ("unwritten-is-not-lost", test_outputs_survive_a_failed_write);
+  ADD ("changed-object", test_changed_object_is_not_saved);
   ADD ("no-outputs", test_result_without_outputs);
   ADD ("earlier-attempt", test_an_earlier_attempt_does_not_count);
   return g_test_run ();
