@@ -325,45 +325,49 @@
   -->
   <interface name="org.infinitygrid.Host1">
     <!-- The owner's hosting settings. infinityd enforces them whether or not an app is running.
-           hosting b             accept jobs; cannot be turned on while BlockedReason is set
-           slots u               concurrent ranks; 0: the number of cores
-           memory-bytes t        memory for all jobs together; 0: three quarters of the
-                                 machine's
-           disk-bytes t          disk space for all jobs together; 0: no limit
-           upload-rate t         file uploads in bytes per second; 0: no limit
-           download-rate t       file downloads in bytes per second; 0: no limit
-           monthly-bytes t       uploads plus downloads per month; 0: no limit
-           price t               the price
-           max-seconds u         the longest lease; 0: no limit
-           grace-seconds u       the time that a job has to exit after SIGTERM when the owner
-                                 reclaims the machine; 5 to 90
-           submitter-timeout-seconds u
-                                 how long a job keeps running while its submitter is
-                                 unreachable; at most 600; 0: 60
-           offers s              comma-separated installed programs that jobs may run by name
-           hours a(uuu)          the schedule in local time: weekday (1 is Monday, 7 is Sunday),
-                                 start and end in minutes (0 to 1440). A day can have several
-                                 ranges. Empty: always
-           idle-minutes u        share only after the machine has been idle this long; 0: no
-                                 restriction
-           mains-only b          do not share on battery power
-           busy-percent u        pause while other programs use more than this percentage of the
-                                 CPU; 0: no restriction
-           internet s            the internet hosts that jobs may reach on request: "" for none,
-                                 "*" for all, or comma-separated names such as example.org and
-                                 *.example.org
-           internet-inside s     the names among these that may resolve to this machine's local
-                                 networks; no wildcards
-           internet-ports s      comma-separated ports that jobs may CONNECT to, such as "443"
-           internet-rate t       internet traffic per job in bytes per second; 0: no limit
-           internet-volume t     total internet traffic per job in bytes; 0: no limit
-           submitters s          whose jobs to accept: "all", "listed" (the allow list only), or
-                                 "ask" (the owner must approve those not on the allow list)
-           allowed as            the allow list, as full peer ids
-           when-paused s         what a pause does to running jobs: "finish" or "stop"
-           inhibit-suspend b     keep the machine awake while it hosts a job
-           supernode s           hold a registry of shared files: "yes", "no", or "auto" (while
-                                 the grid needs it) -->
+           BEGIN GENERATED dictionary: settings
+           hosting b             Accept jobs; set by 'host start' and 'host stop'
+           slots u               Run up to N ranks at once; 0: one per core
+           memory-bytes t        Limit the memory of all jobs to SIZE (bytes); 0: 75% of physical
+                                 memory
+           price t               Charge each job CREDITS per second (micro-credits)
+           max-seconds u         Limit each lease to DURATION (seconds); 0: unlimited
+           grace-seconds u       Give a stopped program DURATION to exit, 5s to 90s (seconds)
+           submitter-timeout-seconds u Stop a job whose submitter is unreachable for DURATION, up to
+                                 10m (seconds); 0: 1m00s
+           offers s              Let jobs run these installed programs, comma-separated; empty: none
+           disk-bytes t          Limit the disk space of all jobs to SIZE (bytes); 0: unlimited
+           upload-rate t         Limit file uploads to SIZE per second (bytes per second); 0:
+                                 unlimited
+           download-rate t       Limit file downloads to SIZE per second (bytes per second); 0:
+                                 unlimited
+           monthly-bytes t       Limit uploads plus downloads to SIZE per month (bytes); 0:
+                                 unlimited
+           hours a(uuu)          Host only during HOURS, such as 'mon-fri 18:00-8:00, sat sun';
+                                 empty: always
+           idle-minutes u        Host only after N minutes without user activity; 0: not required
+           mains-only b          Host only on AC power
+           busy-percent u        Pause while other programs use over N percent of the CPU; 0: none
+           submitters s          Accept all submitters, only those in allow, or ask about others
+                                 (all, listed, ask)
+           allowed as            Allowed submitters as full node ids, comma-separated
+           when-paused s         Let running jobs finish or stop them when hosting pauses (finish,
+                                 stop)
+           inhibit-suspend b     Prevent suspend while jobs are running
+           internet s            Let jobs access the internet, or only these comma-separated
+                                 domains; empty: none
+           internet-inside s     Allow these domains even if they resolve to a local network
+           internet-ports s      Allow HTTP CONNECT to these ports, comma-separated
+           internet-rate t       Limit a job's internet traffic to SIZE per second; 0 is unlimited
+                                 (bytes per second)
+           internet-volume t     Limit a job's total internet traffic to SIZE; 0 is unlimited
+                                 (bytes)
+           supernode s           Serve the registry of shared files; auto serves it when needed
+                                 (auto, yes, no)
+           END GENERATED
+         hosting cannot be turned on while BlockedReason is set. Each range in hours is a weekday
+         (1 is Monday, 7 is Sunday), a start and an end in minutes of local time (0 to 1440).
+         internet is "*" for all domains; a name such as *.example.org covers subdomains. -->
     <property name="Policy" type="a{sv}" access="read"/>
     <!-- A one-line message that says why this node cannot host jobs, or "" if it can. -->
     <property name="BlockedReason" type="s" access="read"/>

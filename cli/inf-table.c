@@ -64,8 +64,9 @@ format_text (InfCell cell, GVariant *value)
   return g_variant_dup_string (value, NULL);
 }
 
-static char *
-format_value (InfCell cell, GVariant *value)
+/* Returns: (transfer full) (nullable): the text of @value, or %NULL if it has the wrong type */
+char *
+inf_table_format_value (InfCell cell, GVariant *value)
 {
   gint64 number;
 
@@ -101,7 +102,7 @@ format_cell (const InfColumn *column, GVariant *row, gboolean is_short)
     {
       InfCell cell = column->cell == INF_CELL_ID && !is_short ? INF_CELL_TEXT : column->cell;
       value = g_variant_lookup_value (row, column->key, NULL);
-      text = value ? format_value (cell, value) : NULL;
+      text = value ? inf_table_format_value (cell, value) : NULL;
     }
   return text && *text ? inf_text_make_safe (text) : g_strdup ("-");
 }

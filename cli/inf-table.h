@@ -52,5 +52,6 @@ typedef struct
 
 char *inf_table_render (const InfColumn *columns, GVariant *rows, const char *selection,
                         gsize width, GError **error);
+char *inf_table_format_value (InfCell cell, GVariant *value);
 char *inf_table_get_text (const InfColumn *columns, const char *key, GVariant *row);
 char *inf_table_render_record (const InfColumn *columns, GVariant *row);

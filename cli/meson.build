@@ -29,7 +29,6 @@ cli_src = files(
   'inf-exit.c',
   'inf-grid-graph.c',
   'inf-help.c',
-  'inf-hours-text.c',
   'job/inf-cluster-options.c',
   'job/inf-host-list.c',
   'job/inf-job-preview.c',

@@ -1,4 +1,6 @@
 common_lib = static_library('inf-common',
+  'host/inf-hours-text.c',
+  'host/inf-settings.c',
   'inf-activation.c',
   'inf-autostart.c',
   'inf-backoff.c',

@@ -1,6 +1,7 @@
 #include "daemon/inf-node.h"
 
 #include "common/inf-paths.h"
+#include "daemon/inf-settings-file.h"
 
 struct _InfNode
 {

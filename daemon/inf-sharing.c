@@ -36,7 +36,8 @@ get_month_bytes (gpointer user_data)
 static gboolean
 pause_stops (InfSharing *self, InfOwnerReason reason)
 {
-  return reason == INF_OWNER_SNOOZED ? self->settings->snooze_stops : self->settings->pause_stops;
+  return reason == INF_OWNER_SNOOZED ? self->settings->snooze_stops
+                                     : self->settings->when_paused == INF_PAUSE_STOP;
 }
 
 /* Pauses or resumes hosting according to the rules. A pause also ends running leases if the
@@ -157,8 +158,11 @@ void
 inf_sharing_apply_settings (InfSharing *self)
 {
   InfSession *session = inf_connector_get_session (self->connector);
+  const InfTrafficLimits limits
+      = { self->settings->upload_bytes_s, self->settings->download_bytes_s,
+          self->settings->rules.month_bytes };
 
-  inf_traffic_set_limits (self->traffic, &self->settings->rules.traffic);
+  inf_traffic_set_limits (self->traffic, &limits);
   inf_owner_set_rules (self->owner, &self->settings->rules);
   if (session)
     inf_session_apply_settings (session);

@@ -139,6 +139,8 @@ inf_field_format_default (const InfField *field)
   if (*signature == 'b')
     return g_strdup (field->initial ? "yes" : "no");
   if (strchr ("as", *signature))
-    return g_strdup (field->initial_text ?: "none");
+    return g_strdup (field->initial_text ?: field->zero_help ?: "none");
+  if (field->zero_help && field->initial == 0)
+    return g_strconcat ("0, which means ", field->zero_help, NULL);
   return inf_field_format_quantity (field, field->initial);
 }

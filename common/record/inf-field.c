@@ -156,6 +156,27 @@ const InfFieldType inf_field_string
     = { "s", pack_string, unpack_string, clear_string, init_string };
 
 static GVariant *
+pack_chars (const InfField *field, gconstpointer member)
+{
+  return g_variant_new_string (member);
+}
+
+static gboolean
+unpack_chars (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  g_strlcpy (member, g_variant_get_string (value, NULL), field->size);
+  return TRUE;
+}
+
+static void
+init_chars (const InfField *field, gpointer member)
+{
+  g_strlcpy (member, field->initial_text ? field->initial_text : "", field->size);
+}
+
+const InfFieldType inf_field_chars = { "s", pack_chars, unpack_chars, NULL, init_chars };
+
+static GVariant *
 pack_strv (const InfField *field, gconstpointer member)
 {
   const char *const *items = *(const char *const *const *)member;

@@ -33,6 +33,7 @@ typedef struct
  *   or byte array is stored as %NULL.
  * @INF_FIELD_PATH: a local path, which is relative to the current directory in an option, and to
  *   the file's folder in a key file. The record's module resolves it.
+ * @INF_FIELD_KEY_FILE_ONLY: a dictionary never has the field, so inf_record_copy() loses it
  * @INF_FIELD_SANITIZED: the string is reduced to one printable line of at most `max` bytes, instead
  *   of being rejected
  */
@@ -43,6 +44,7 @@ typedef enum
   INF_FIELD_NULLABLE = 1 << 2,
   INF_FIELD_SANITIZED = 1 << 3,
   INF_FIELD_PATH = 1 << 8,
+  INF_FIELD_KEY_FILE_ONLY = 1 << 9,
 } InfFieldFlags;
 
 typedef enum
@@ -74,6 +76,8 @@ typedef GVariant *(*InfParseFunc) (const char *text, GError **error);
  * @initial_text: (nullable): the default of a string
  * @help: (nullable): the description in help and reference pages
  * @default_help: (nullable): the default in words, such as "one per slot", if the value isn't clear
+ * @zero_help: (nullable): what zero or empty stands for, such as "unlimited"
+ * @label: (nullable): the title of the value in a command's output
  * @key: (nullable): the place in a key file, as "GROUP/KEY" or "KEY"; see inf-record-key-file.c
  * @parse_key: (nullable): replaces the usual syntax of @key, together with @format_key
  * @option: (nullable): the long command-line option; see inf-record-options.c
@@ -101,6 +105,8 @@ struct _InfField
   InfUnit unit;
   const char *help;
   const char *default_help;
+  const char *zero_help;
+  const char *label;
   const char *key;
   InfParseFunc parse_key;
   char *(*format_key) (GVariant *value);
@@ -132,6 +138,9 @@ struct _InfField
  * nullable. */
 #define INF_STRING(S, m)                                                                           \
   INF_MEMBER (S, m, inf_field_string, INF_IS (S, m, char *) || INF_IS (S, m, const char *))
+/* A string in a char array, which limits its length. */
+#define INF_CHARS(S, m)                                                                            \
+  INF_MEMBER (S, m, inf_field_chars, INF_IS (S, m, char[])), .max = sizeof (((S *)0)->m) - 1
 #define INF_STRV(S, m) INF_MEMBER (S, m, inf_field_strv, INF_IS (S, m, char **))
 #define INF_BYTES(S, m) INF_MEMBER (S, m, inf_field_bytes, INF_IS (S, m, GBytes *))
 /* An id, key or hash: an array of bytes, or a struct that holds only one. */
@@ -142,7 +151,7 @@ struct _InfField
 
 extern const InfFieldType inf_field_boolean, inf_field_uint8, inf_field_uint16, inf_field_int32,
     inf_field_uint32, inf_field_int64, inf_field_uint64, inf_field_double, inf_field_enum,
-    inf_field_string, inf_field_strv, inf_field_bytes, inf_field_fixed_bytes;
+    inf_field_string, inf_field_chars, inf_field_strv, inf_field_bytes, inf_field_fixed_bytes;
 
 gboolean inf_field_check (const InfField *field, GVariant *value, GError **error);
 gboolean inf_field_reject (GError **error, const char *format, ...) G_GNUC_PRINTF (2, 3);

@@ -177,7 +177,7 @@ inf_record_to_variant (const InfRecordType *type, gconstpointer record)
 
       if (is_tuple)
         g_variant_builder_add_value (&builder, value);
-      else if (!inf_field_is_omitted (field, record))
+      else if (!(field->flags & INF_FIELD_KEY_FILE_ONLY) && !inf_field_is_omitted (field, record))
         g_variant_builder_add_value (&builder,
                                      g_variant_new_dict_entry (g_variant_new_string (field->name),
                                                                g_variant_new_variant (value)));
@@ -265,6 +265,8 @@ read_dictionary (const InfRecordType *type, gpointer record, GVariant *dictionar
       g_autoptr (GVariant) value = g_variant_get_variant (box);
       const InfField *field = inf_record_find_field (type, g_variant_get_string (key, NULL));
 
+      if (field && field->flags & INF_FIELD_KEY_FILE_ONLY)
+        field = NULL;
       if (!field && type->form == INF_RECORD_STRICT_DICTIONARY)
         {
           g_autofree char *name = inf_sanitize_line (g_variant_get_string (key, NULL), -1, 80);

@@ -2,7 +2,7 @@
 
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
-#include "daemon/bus/inf-policy-dictionary.h"
+#include "daemon/owner/inf-owner-rules.h"
 #include "inf-dbus.h"
 
 #define READ_SIZE_BYTES 65536
@@ -39,7 +39,8 @@ export_properties (InfNode *node, gpointer user_data)
   InfDBusHost1 *skeleton = user_data;
   const char *blocked_reason = inf_node_get_machine (node)->blocked_reason;
 
-  inf_dbus_host1_set_policy (skeleton, inf_policy_to_dictionary (inf_node_get_settings (node)));
+  inf_dbus_host1_set_policy (
+      skeleton, inf_record_to_variant (&inf_settings_type, inf_node_get_settings (node)));
   inf_dbus_host1_set_blocked_reason (skeleton, blocked_reason ? blocked_reason : "");
   inf_dbus_host1_set_state (skeleton, inf_sharing_describe (inf_node_get_sharing (node)));
 }
@@ -93,7 +94,7 @@ handle_set_policy (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, GV
   if (enables_hosting (policy) && inf_node_get_machine (node)->blocked_reason)
     g_set_error (&error, INF_ERROR, INF_ERROR_UNSUPPORTED, "this node cannot host jobs: %s",
                  inf_node_get_machine (node)->blocked_reason);
-  if (!error && inf_policy_apply_dictionary (&settings, policy, &error)
+  if (!error && inf_record_update (&inf_settings_type, &settings, policy, &error)
       && inf_node_set_settings (node, &settings, &error))
     inf_dbus_host1_complete_set_policy (skeleton, invocation);
   else
@@ -138,8 +139,8 @@ static gboolean
 handle_pause (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, const char *until,
               guint seconds, const char *running, InfNode *node)
 {
-  gboolean stops
-      = *running ? g_str_equal (running, "stop") : inf_node_get_settings (node)->pause_stops;
+  gboolean stops = *running ? g_str_equal (running, "stop")
+                            : inf_node_get_settings (node)->when_paused == INF_PAUSE_STOP;
   gint64 until_unix_us;
   GError *error = NULL;
 
@@ -253,7 +254,7 @@ respond (InfNode *node, guint64 id, const char *response, GError **error)
       return FALSE;
     }
   if (request && g_str_equal (response, "always")
-      && (!inf_settings_allow (&settings, &request->submitter, error)
+      && (!inf_allow_list_add (&settings.allowed, request->submitter.bytes, error)
           || !inf_node_set_settings (node, &settings, error)))
     return FALSE;
   return inf_approval_decide (inf_node_get_requests (node), id, !g_str_equal (response, "decline"),

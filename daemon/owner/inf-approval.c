@@ -170,7 +170,7 @@ on_lease_requested (InfLinkCall *call, const InfLeaseRequest *lease, const char 
   };
 
   if (self->settings->submitters != INF_ADMIT_ASK
-      || inf_settings_allows (self->settings, submitter))
+      || inf_allow_list_has (&self->settings->allowed, submitter->bytes))
     return TRUE;
   memcpy (incoming.job_id, lease->job_id, sizeof incoming.job_id);
   InfRequestVerdict verdict

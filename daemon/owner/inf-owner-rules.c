@@ -1,11 +1,8 @@
 #include "daemon/owner/inf-owner-rules.h"
 
-#include "common/inf-error.h"
-
 /* Decides whether to share the machine, from the rules, the time and the sensor readings. Does
  * no I/O. */
 
-#define MAX_IDLE_MINUTES (24 * 60)
 /* A pause "until tomorrow" ends at 06:00, before most people start work. */
 #define TOMORROW_HOUR 6
 /* Hysteresis: sharing resumes only when the load falls to 80% of the limit, so that it does not
@@ -28,11 +25,11 @@ minute_of (GDateTime *time)
 static gboolean
 is_within (const InfOwnerRules *rules, guint weekday, guint minute)
 {
-  for (guint i = 0; i < rules->n_hours; i++)
-    if (rules->hours[i].weekday == weekday && minute >= rules->hours[i].from
-        && minute < rules->hours[i].to)
+  for (guint i = 0; i < rules->hours.n_ranges; i++)
+    if (rules->hours.ranges[i].weekday == weekday && minute >= rules->hours.ranges[i].from
+        && minute < rules->hours.ranges[i].to)
       return TRUE;
-  return rules->n_hours == 0;
+  return rules->hours.n_ranges == 0;
 }
 
 /* Returns the time of @minute on the day @days after @now. Uses the calendar, because not all
@@ -54,13 +51,13 @@ next_begin_unix_us (const InfOwnerRules *rules, GDateTime *now)
 {
   gint64 now_us = to_unix_us (now), next = G_MAXINT64;
 
-  for (guint i = 0; i < rules->n_hours; i++)
+  for (guint i = 0; i < rules->hours.n_ranges; i++)
     for (int days = 0; days <= 7; days++)
       {
         guint weekday = (guint)((g_date_time_get_day_of_week (now) - 1 + days) % 7 + 1);
         gint64 begin = 0;
-        if (rules->hours[i].weekday == weekday)
-          begin = minute_to_unix_us (now, days, rules->hours[i].from);
+        if (rules->hours.ranges[i].weekday == weekday)
+          begin = minute_to_unix_us (now, days, rules->hours.ranges[i].from);
         if (begin > now_us)
           next = MIN (next, begin);
       }
@@ -117,7 +114,7 @@ inf_owner_rules_evaluate (const InfOwnerRules *rules, const InfOwnerSensors *sen
                          now_us + (rules->idle_minutes * 60 - sensors->idle_s) * G_USEC_PER_SEC);
   if (rules->busy_percent > 0 && are_others_busy (rules, sensors->busy_percent, before))
     return make_verdict (INF_OWNER_BUSY, 0);
-  if (rules->traffic.month_bytes > 0 && sensors->month_bytes >= rules->traffic.month_bytes)
+  if (rules->month_bytes > 0 && sensors->month_bytes >= rules->month_bytes)
     return make_verdict (INF_OWNER_TRAFFIC_LIMIT, 0);
   if (sensors->is_shared_by_other_node)
     return make_verdict (INF_OWNER_SHARED_BY_OTHER_NODE, 0);
@@ -136,37 +133,6 @@ inf_owner_rules_tomorrow_unix_us (GDateTime *now)
   int days = g_date_time_get_hour (now) < TOMORROW_HOUR ? 0 : 1;
 
   return minute_to_unix_us (now, days, TOMORROW_HOUR * 60);
-}
-
-/**
- * inf_owner_rules_check:
- * @rules: untrusted rules
- * @error: #INF_ERROR_INVALID, naming the invalid value
- */
-gboolean
-inf_owner_rules_check (const InfOwnerRules *rules, GError **error)
-{
-  for (guint i = 0; i < rules->n_hours; i++)
-    {
-      const InfOwnerHours *each = &rules->hours[i];
-      if (each->weekday >= 1 && each->weekday <= 7 && each->from < each->to
-          && each->to <= INF_OWNER_MINUTES_PER_DAY)
-        continue;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "invalid time range %u:%u-%u; the weekday must be 1 to 7, and the start before "
-                   "the end, both in minutes up to 1440",
-                   each->weekday, each->from, each->to);
-      return FALSE;
-    }
-  if (rules->idle_minutes > MAX_IDLE_MINUTES)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the idle time must be at most %u minutes",
-                 MAX_IDLE_MINUTES);
-  else if (rules->busy_percent > 100)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                         "the CPU load limit must be at most 100 percent");
-  else
-    return TRUE;
-  return FALSE;
 }
 
 /**

@@ -1,46 +1,6 @@
 #pragma once
 
-#include "discovery/files/inf-traffic.h"
-
-#define INF_OWNER_MAX_HOURS 64
-#define INF_OWNER_MINUTES_PER_DAY 1440
-/* The value of InfOwnerRules.snoozed_until_unix_us for a pause without an end time. */
-#define INF_OWNER_SNOOZED_UNTIL_RESUMED G_MAXINT64
-
-/**
- * InfOwnerHours:
- * @weekday: 1 (Monday) to 7 (Sunday)
- * @from: the start, in minutes since midnight
- * @to: the end, after @from and at most 1440
- */
-typedef struct
-{
-  guint weekday;
-  guint from;
-  guint to;
-} InfOwnerHours;
-
-/**
- * InfOwnerRules:
- * @hours: the schedule, in local time; no restriction if @n_hours is 0
- * @idle_minutes: how long the machine must have been idle; 0 for no restriction
- * @mains_only: whether to pause on battery power
- * @busy_percent: pause while other programs use more CPU than this; 0 for no restriction
- * @snoozed_until_unix_us: the end of the owner's manual pause; 0 if not paused
- * @traffic: limits for file transfers; sharing pauses when the monthly limit is reached
- *
- * The rules for when the machine is shared.
- */
-typedef struct
-{
-  InfOwnerHours hours[INF_OWNER_MAX_HOURS];
-  guint n_hours;
-  guint idle_minutes;
-  gboolean mains_only;
-  guint busy_percent;
-  gint64 snoozed_until_unix_us;
-  InfTrafficLimits traffic;
-} InfOwnerRules;
+#include "common/host/inf-settings.h"
 
 typedef enum
 {
@@ -101,6 +61,5 @@ InfOwnerVerdict inf_owner_rules_evaluate (const InfOwnerRules *rules,
                                           const InfOwnerSensors *sensors, GDateTime *now,
                                           InfOwnerReason before);
 gint64 inf_owner_rules_tomorrow_unix_us (GDateTime *now);
-gboolean inf_owner_rules_check (const InfOwnerRules *rules, GError **error);
 const char *inf_owner_reason_to_text (InfOwnerReason reason);
 const char *inf_owner_reason_describe (InfOwnerReason reason);

@@ -95,9 +95,9 @@ needs_timer (const InfOwner *self)
   const InfOwnerRules *rules = &self->rules;
 
   return self->verdict.reason == INF_OWNER_SHARED_BY_OTHER_NODE
-         || (self->claim && !inf_machine_claim_is_listening (self->claim)) || rules->n_hours > 0
-         || rules->idle_minutes > 0 || rules->mains_only || rules->busy_percent > 0
-         || rules->traffic.month_bytes > 0
+         || (self->claim && !inf_machine_claim_is_listening (self->claim))
+         || rules->hours.n_ranges > 0 || rules->idle_minutes > 0 || rules->mains_only
+         || rules->busy_percent > 0 || rules->month_bytes > 0
          || (rules->snoozed_until_unix_us > 0
              && rules->snoozed_until_unix_us != INF_OWNER_SNOOZED_UNTIL_RESUMED);
 }

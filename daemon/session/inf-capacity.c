@@ -1,5 +1,7 @@
 #include "daemon/session/inf-capacity.h"
 
+G_STATIC_ASSERT (sizeof (InfPeerId) == INF_SETTINGS_NODE_ID_SIZE_BYTES);
+
 #define LOAD_INTERVAL_S 15
 /* The smallest change of the load average, in thousandths, that is announced to peers. */
 #define LOAD_CHANGE_MILLI 250
@@ -23,19 +25,6 @@ struct _InfCapacity
   guint publish_source;
 };
 
-static guint
-slots_of (InfCapacity *self)
-{
-  return self->settings->slots ? self->settings->slots : self->machine->cores;
-}
-
-static guint64
-memory_of (InfCapacity *self)
-{
-  return self->settings->memory_bytes ? self->settings->memory_bytes
-                                      : self->machine->memory_bytes / 4 * 3;
-}
-
 static void
 set_text (char **dest, const char *text)
 {
@@ -53,8 +42,8 @@ publish (InfCapacity *self)
   guint used = inf_host_service_get_slots_used (self->host);
 
   info->cores = machine->cores;
-  info->memory_bytes = memory_of (self);
-  info->slots_total = hosting ? slots_of (self) : 0;
+  info->memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes);
+  info->slots_total = hosting ? inf_settings_get_slots (self->settings, self->machine->cores) : 0;
   info->slots_free = info->slots_total > used && !is_paused ? info->slots_total - used : 0;
   info->load_milli = self->announced_load_milli = inf_machine_load_milli ();
   set_text (&info->arch, machine->arch);
@@ -155,8 +144,9 @@ static void
 fill_allowed (InfCapacity *self)
 {
   g_hash_table_remove_all (self->allowed);
-  for (guint i = 0; i < self->settings->n_allowed; i++)
-    g_hash_table_add (self->allowed, inf_peer_id_copy (&self->settings->allowed[i]));
+  for (guint i = 0; i < self->settings->allowed.n_ids; i++)
+    g_hash_table_add (self->allowed,
+                      g_memdup2 (self->settings->allowed.ids[i], sizeof (InfPeerId)));
 }
 
 static void
@@ -165,8 +155,8 @@ apply_policy (InfCapacity *self)
   InfHostPolicy policy = {
     .hosting = self->settings->hosting,
     .paused_reason = self->paused_reason,
-    .slots = slots_of (self),
-    .memory_bytes = memory_of (self),
+    .slots = inf_settings_get_slots (self->settings, self->machine->cores),
+    .memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes),
     .disk_bytes = self->settings->disk_bytes,
     .price_ucredits = self->settings->price_ucredits,
     .max_duration_us = (gint64)self->settings->max_lease_s * G_USEC_PER_SEC,

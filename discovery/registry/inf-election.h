@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/host/inf-settings.h"
 #include "discovery/gossip/message/inf-peer-info.h"
 
 /**
@@ -10,21 +11,6 @@
  * gossip spreads to every node, so all nodes reach the same result. It does no I/O.
  */
 typedef struct _InfElection InfElection;
-
-/**
- * InfSupernodeMode:
- * @INF_SUPERNODE_MODE_AUTO: act as a supernode when the grid needs one
- * @INF_SUPERNODE_MODE_YES: always act as a supernode
- * @INF_SUPERNODE_MODE_NO: never act as a supernode
- *
- * The owner's choice of whether this node indexes other nodes' shared files (acts as a supernode).
- */
-typedef enum
-{
-  INF_SUPERNODE_MODE_AUTO,
-  INF_SUPERNODE_MODE_YES,
-  INF_SUPERNODE_MODE_NO,
-} InfSupernodeMode;
 
 InfElection *inf_election_new (const InfPeerId *self);
 void inf_election_free (InfElection *election);

@@ -2,7 +2,7 @@
 
 #include "grid/host/inf-software-download.h"
 #include "grid/inf-job-context.h"
-#include "grid/internet/inf-internet-policy.h"
+#include "common/host/inf-internet-policy.h"
 #include "grid/lease/inf-job-messages.h"
 #include "grid/lease/inf-lease.h"
 

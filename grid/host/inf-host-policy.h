@@ -1,15 +1,10 @@
 #pragma once
 
 #include "grid/host/pay/inf-pay-deadlines.h"
-#include "grid/internet/inf-internet-policy.h"
+#include "common/host/inf-settings.h"
 #include "grid/lease/inf-lease.h"
 
 #include <glib.h>
-
-/* The time between SIGTERM and the forced stop when the owner reclaims the machine. */
-#define INF_HOST_POLICY_MIN_NOTICE_S 5
-#define INF_HOST_POLICY_NOTICE_S 30
-#define INF_HOST_POLICY_MAX_NOTICE_S 90
 
 /**
  * InfHostPolicy:

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/gossip/message/inf-address.h"
-#include "grid/internet/inf-internet-policy.h"
+#include "common/host/inf-internet-policy.h"
 
 #include <glib.h>
 

@@ -283,6 +283,7 @@ test_host_show (Fixture *fixture, gconstpointer data)
                    "Memory:               75% of physical memory\n"
                    "Credits per second:   0.002\n"
                    "Maximum job time:     unlimited\n"
+                   "Grace period (s):     30\n"
                    "Submitter timeout:    1m00s\n"
                    "Offered programs:     none\n"
                    "Disk:                 unlimited\n"
@@ -291,9 +292,25 @@ test_host_show (Fixture *fixture, gconstpointer data)
                    "Transfer per month:   unlimited\n"
                    "Hours:                mon 9:00-18:00\n"
                    "Idle minutes:         not required\n"
+                   "Only on AC power:     no\n"
                    "CPU threshold (%):    none\n"
-                   "Internet access:      none\n");
+                   "Submitters:           all\n"
+                   "Jobs when paused:     finish\n"
+                   "Inhibit suspend:      no\n"
+                   "Internet access:      none\n"
+                   "Supernode:            auto\n");
   g_assert_cmpint (json_object_get_int_member (json_node_get_object (node), "price"), ==, 2000);
+}
+
+static void
+test_host_set_errors (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) malformed = inf_cli_run (fixture->dir, "host", "set", "--slots=x", NULL);
+  g_autoptr (InfCliRun) large = inf_cli_run (fixture->dir, "host", "set", "--slots=2000", NULL);
+
+  g_assert_cmpint (malformed->status, ==, 2);
+  g_assert_cmpint (large->status, ==, 1);
+  g_assert_nonnull (strstr (large->err->str, "1024"));
 }
 
 static void
@@ -452,6 +469,7 @@ main (int argc, char **argv)
   ADD ("errors", test_errors);
   ADD ("invite-prints-the-token-alone", test_invite_prints_the_token_alone);
   ADD ("host-show", test_host_show);
+  ADD ("host-set-errors", test_host_set_errors);
   ADD ("job-cancel", test_job_cancel);
   ADD ("job-cancel-continues-after-error", test_job_cancel_continues_after_error);
   ADD ("help", test_help);

@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "daemon/inf-settings.h"
+#include "daemon/inf-settings-file.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -84,6 +84,11 @@ test_error_names_the_invalid_key (Fixture *fixture, gconstpointer data)
     { "[host]\nmax-seconds=1e9\n", "max-seconds" },
     { "[host]\nhosting=perhaps\n", "hosting" },
     { "[node]\nsupernode=perhaps\n", "supernode" },
+    { "[rules]\nhours=monday;\n", "hours" },
+    { "[rules]\npause-stops=stop\n", "pause-stops" },
+    { "[host]\nallowed=oak;\n", "allowed" },
+    { "[internet]\ninside=*\n", "inside" },
+    { "[web]\naddress=oak\n", "address" },
     { "[host]\nsubmiters=listed\n", "[host] submiters" },
     { "[hots]\nsubmitters=listed\n", "[hots] submitters" },
     { "[join]\nnmae=a\n", "[join] nmae" },
@@ -133,7 +138,7 @@ test_a_truncated_file_turns_hosting_off (Fixture *fixture, gconstpointer data)
 static void
 test_offers_that_are_too_long_are_refused (Fixture *fixture, gconstpointer data)
 {
-  g_autofree char *name = g_strnfill (INF_SETTINGS_MAX_OFFERS_BYTES, 'a');
+  g_autofree char *name = g_strnfill (INF_SETTINGS_MAX_OFFERS_BYTES + 1, 'a');
   g_autofree char *content = g_strdup_printf ("[host]\noffers=%s\n", name);
   g_autoptr (GError) error = NULL;
   InfSettings settings;
@@ -156,6 +161,26 @@ test_join_group_is_accepted (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_keys_with_their_own_syntax (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *text = NULL;
+  InfSettings settings;
+
+  g_assert_true (g_file_set_contents (fixture->path,
+                                      "[host]\ngrace-seconds=1\nupload-rate=5\n[rules]\nhours=1:"
+                                      "540-1080;7:0-60\npause-stops=true\n",
+                                      -1, NULL));
+  g_assert_true (inf_settings_load (&settings, fixture->dir, NULL));
+  g_assert_cmpuint (settings.grace_s, ==, 5);
+  g_assert_cmpuint (settings.when_paused, ==, INF_PAUSE_STOP);
+  g_assert_true (inf_settings_save (&settings, fixture->dir, NULL));
+  g_assert_true (g_file_get_contents (fixture->path, &text, NULL, NULL));
+  g_assert_nonnull (strstr (text, "\nhours=1:540-1080;7:0-60;\n"));
+  g_assert_nonnull (strstr (text, "\npause-stops=true\n"));
+  g_assert_nonnull (strstr (text, "\nports=443\n"));
+}
+
+static void
 test_limits_are_checked (Fixture *fixture, gconstpointer data)
 {
   const InfSettings good = { .slots = 1024, .grace_s = 30 };
@@ -166,13 +191,21 @@ test_limits_are_checked (Fixture *fixture, gconstpointer data)
     { .price_ucredits = G_MAXUINT64, .grace_s = 30 },
     { .memory_bytes = G_MAXUINT64, .grace_s = 30 },
     { .max_lease_s = G_MAXUINT, .grace_s = 30 },
+    { .upload_bytes_s = 1023, .grace_s = 30 },
+    { .rules.hours = { { { 0, 0, 1 } }, 1 }, .grace_s = 30 },
+    { .rules.hours = { { { 8, 0, 1 } }, 1 }, .grace_s = 30 },
+    { .rules.hours = { { { 1, 5, 5 } }, 1 }, .grace_s = 30 },
+    { .rules.hours = { { { 1, 6, 5 } }, 1 }, .grace_s = 30 },
+    { .rules.hours = { { { 1, 0, 1441 } }, 1 }, .grace_s = 30 },
+    { .rules.idle_minutes = 1441, .grace_s = 30 },
+    { .rules.busy_percent = 101, .grace_s = 30 },
   };
 
-  g_assert_true (inf_settings_check (&good, NULL));
+  g_assert_true (inf_record_validate (&inf_settings_type, &good, NULL));
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     {
       g_autoptr (GError) error = NULL;
-      g_assert_false (inf_settings_check (&bad[i], &error));
+      g_assert_false (inf_record_validate (&inf_settings_type, &bad[i], &error));
       g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
     }
 }
@@ -199,6 +232,7 @@ main (int argc, char **argv)
   ADD ("truncated-file", test_a_truncated_file_turns_hosting_off);
   ADD ("offers-that-are-too-long-are-refused", test_offers_that_are_too_long_are_refused);
   ADD ("join-group-is-accepted", test_join_group_is_accepted);
+  ADD ("keys-with-their-own-syntax", test_keys_with_their_own_syntax);
   ADD ("limits-are-checked", test_limits_are_checked);
   ADD ("missing-directory-is-an-error", test_missing_directory_is_an_error);
   return g_test_run ();

@@ -1,4 +1,5 @@
 #include "cli/inf-command.h"
+#include "common/host/inf-settings.h"
 #include "common/record/inf-field-text.h"
 
 #include <stdio.h>
@@ -20,6 +21,7 @@
 #define WIDTH 100
 
 static const InfRecordType *const records[] = {
+  &inf_settings_type,
   NULL,
 };
 
@@ -139,6 +141,16 @@ get_unit (const InfField *field)
   return field->unit < G_N_ELEMENTS (units) ? units[field->unit] : NULL;
 }
 
+/* Returns: (transfer full): an enum's @value as it is written in a key file, in backquotes */
+static char *
+format_name (const InfField *field, guint value)
+{
+  g_autoptr (GVariant) name = g_variant_ref_sink (g_variant_new_string (field->names[value]));
+  g_autofree char *text = field->format_key ? field->format_key (name) : NULL;
+
+  return g_strdup_printf ("`%s`", text ?: field->names[value]);
+}
+
 /* Describes the values that a key accepts, such as "5 to 90 seconds". */
 static char *
 format_values (const InfField *field)
@@ -148,7 +160,10 @@ format_values (const InfField *field)
   GString *text = g_string_new (NULL);
 
   for (guint i = 0; field->names && field->names[i]; i++)
-    g_string_append_printf (text, "%s`%s`", i ? ", " : "", field->names[i]);
+    {
+      g_autofree char *name = format_name (field, i);
+      g_string_append_printf (text, "%s%s", i ? ", " : "", name);
+    }
   if (*signature == 'b')
     g_string_append (text, "boolean");
   else if (*signature == 'a')
@@ -169,6 +184,10 @@ format_default (const InfField *field)
 {
   if (!field->default_help && field->type == &inf_field_boolean)
     return g_strdup (field->initial ? "`true`" : "`false`");
+  if (field->zero_help && !field->initial && strchr ("ut", *field->type->signature))
+    return g_strconcat ("0: ", field->zero_help, NULL);
+  if (field->names)
+    return format_name (field, field->initial);
   if (!field->default_help && field->unit)
     return g_strdup_printf ("%" G_GINT64_FORMAT, field->initial);
   return inf_field_format_default (field);
@@ -257,8 +276,13 @@ write_dictionary (GString *out, const InfRecordType *type, int indent)
       const char *values = names ?: get_unit (field);
       g_autoptr (GString) text = g_string_new (field->help);
 
+      if (field->flags & INF_FIELD_KEY_FILE_ONLY)
+        continue;
       if (values)
         g_string_append_printf (text, text->len ? " (%s)" : "%s", values);
+      if (field->zero_help && !field->initial)
+        g_string_append_printf (text, "; %s: %s", strchr ("as", *signature) ? "empty" : "0",
+                                field->zero_help);
       /* An XML comment cannot contain two dashes. */
       g_string_replace (text, "--", "", 0);
       g_string_append_printf (out, "%*s%s %s", indent, "", field->name, signature);

@@ -1,5 +1,6 @@
 #include "widgets/app/inf-sharing-switch.h"
 
+#include "common/host/inf-settings.h"
 #include "widgets/inf-toast.h"
 
 #include <adwaita.h>
@@ -17,10 +18,10 @@ show_policy (GtkSwitch *toggle)
 {
   InfDBusHost1 *host = get_host (toggle);
   GVariant *policy = host ? inf_dbus_host1_get_policy (host) : NULL;
-  gboolean is_hosting = FALSE;
+  InfSettings settings;
 
-  if (policy)
-    g_variant_lookup (policy, "hosting", "b", &is_hosting);
+  inf_settings_init_from_policy (&settings, policy);
+  gboolean is_hosting = policy && settings.hosting;
   g_signal_handlers_block_by_func (toggle, on_state_set, NULL);
   gtk_switch_set_active (toggle, is_hosting);
   gtk_switch_set_state (toggle, is_hosting);

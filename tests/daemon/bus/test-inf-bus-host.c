@@ -93,6 +93,7 @@ test_invalid_policy_changes_nothing (NodeFixture *fixture, gconstpointer data)
     InfError code;
   } bad[] = {
     { "{'slots': <uint32 4>, 'nonsense': <true>}", INF_ERROR_INVALID },
+    { "{'slots': <uint32 4>, 'web-plain': <true>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'mains-only': <'yes'>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'hours': <[(uint32 8, uint32 0, uint32 1)]>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'hours': <[(uint32 1, uint32 60, uint32 60)]>}", INF_ERROR_INVALID },

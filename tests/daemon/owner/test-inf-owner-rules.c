@@ -1,4 +1,3 @@
-#include "common/inf-error.h"
 #include "daemon/owner/inf-owner-rules.h"
 
 #define NINE (9 * 60)
@@ -82,7 +81,7 @@ test_a_snooze_until_resumed_does_not_end (void)
 static void
 test_hours_begin_and_end (void)
 {
-  InfOwnerRules rules = { .hours = { { 1, NINE, SIX_PM } }, .n_hours = 1 };
+  InfOwnerRules rules = { .hours = { { { 1, NINE, SIX_PM } }, 1 } };
 
   assert_verdict (&rules, calm, at (1, 8, 59), INF_OWNER_OUTSIDE_HOURS, unix_us_of (1, 9, 0));
   assert_verdict (&rules, calm, at (1, 9, 0), INF_OWNER_SHARING, 0);
@@ -94,7 +93,7 @@ static void
 test_the_nearest_hours_come_next (void)
 {
   InfOwnerRules rules
-      = { .hours = { { 1, NINE, SIX_PM }, { 6, 0, 1440 }, { 5, 22 * 60, 1440 } }, .n_hours = 3 };
+      = { .hours = { { { 1, NINE, SIX_PM }, { 6, 0, 1440 }, { 5, 22 * 60, 1440 } }, 3 } };
 
   assert_verdict (&rules, calm, at (2, 12, 0), INF_OWNER_OUTSIDE_HOURS, unix_us_of (5, 22, 0));
   assert_verdict (&rules, calm, at (5, 23, 59), INF_OWNER_SHARING, 0);
@@ -162,8 +161,7 @@ test_busy_limit_has_hysteresis (void)
 static void
 test_manual_pause_takes_precedence (void)
 {
-  InfOwnerRules rules = { .hours = { { 1, NINE, SIX_PM } },
-                          .n_hours = 1,
+  InfOwnerRules rules = { .hours = { { { 1, NINE, SIX_PM } }, 1 },
                           .mains_only = TRUE,
                           .snoozed_until_unix_us = INF_OWNER_SNOOZED_UNTIL_RESUMED };
   InfOwnerSensors sensors = { .power = INF_POWER_BATTERY };
@@ -190,27 +188,6 @@ test_tomorrow_begins_at_six (void)
   assert_tomorrow (at (2, 6, 0), unix_us_of (3, 6, 0));
 }
 
-static void
-test_invalid_rules_are_refused (void)
-{
-  static const InfOwnerRules bad[] = {
-    { .hours = { { 0, 0, 1 } }, .n_hours = 1 },
-    { .hours = { { 8, 0, 1 } }, .n_hours = 1 },
-    { .hours = { { 1, 5, 5 } }, .n_hours = 1 },
-    { .hours = { { 1, 6, 5 } }, .n_hours = 1 },
-    { .hours = { { 1, 0, 1441 } }, .n_hours = 1 },
-    { .idle_minutes = 1441 },
-    { .busy_percent = 101 },
-  };
-
-  for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
-    {
-      g_autoptr (GError) error = NULL;
-      g_assert_false (inf_owner_rules_check (&bad[i], &error));
-      g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
-    }
-}
-
 int
 main (int argc, char **argv)
 {
@@ -228,6 +205,5 @@ main (int argc, char **argv)
   ADD ("busy-limit-has-hysteresis", test_busy_limit_has_hysteresis);
   ADD ("manual-pause-takes-precedence", test_manual_pause_takes_precedence);
   ADD ("tomorrow-begins-at-six", test_tomorrow_begins_at_six);
-  ADD ("invalid-rules-are-refused", test_invalid_rules_are_refused);
   return g_test_run ();
 }

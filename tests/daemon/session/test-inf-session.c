@@ -1,6 +1,7 @@
 #include "daemon/session/inf-session.h"
 
 #include "common/inf-tree.h"
+#include "daemon/inf-settings-file.h"
 #include "grid/lease/inf-job-messages.h"
 #include "grid/lease/inf-voucher.h"
 

@@ -1,4 +1,4 @@
-#include "cli/inf-hours-text.h"
+#include "common/host/inf-hours-text.h"
 
 static void
 assert_hours (const char *text, const char *expected)

@@ -4,10 +4,6 @@
 
 #include <glib.h>
 
-#define INF_INTERNET_POLICY_DEFAULT_PORTS "443"
-#define INF_INTERNET_POLICY_DEFAULT_RATE_BYTES_S ((guint64)10 << 20)
-#define INF_INTERNET_POLICY_DEFAULT_VOLUME_BYTES ((guint64)10 << 30)
-
 /**
  * InfInternetPolicy:
  * @names: the internet hostnames that jobs may reach, see common/inf-name-list.c; empty allows none
