@@ -2,6 +2,8 @@
 
 #include "daemon/inf-copy-tracker.h"
 #include "daemon/session/inf-result-writer.h"
+#include "grid/software/detect/inf-software-finder.h"
+#include "grid/software/inf-software-cache.h"
 #include "discovery/files/inf-shared-folders.h"
 #include "discovery/files/inf-transfer-queue.h"
 

@@ -4,6 +4,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "inf-dbus.h"
+#include "grid/submit/inf-job-files.h"
 #include "grid/submit/inf-job-log.h"
 
 #include <errno.h>
@@ -391,7 +392,7 @@ on_files_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   GDBusMethodInvocation *invocation = user_data;
   GError *error = NULL;
-  g_autoptr (GVariant) files = inf_job_runner_list_files_finish (result, &error);
+  g_autoptr (GVariant) files = inf_job_files_list_finish (result, &error);
 
   if (files)
     g_dbus_method_invocation_return_value (invocation, g_variant_new ("(@a(sts))", files));
@@ -404,7 +405,7 @@ on_file_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   GDBusMethodInvocation *invocation = user_data;
   GError *error = NULL;
-  g_autoptr (GBytes) bytes = inf_job_runner_read_file_finish (result, &error);
+  g_autoptr (GBytes) bytes = inf_job_files_read_finish (result, &error);
 
   if (bytes)
     g_dbus_method_invocation_return_value (
@@ -435,7 +436,7 @@ handle_list_files (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, co
   InfJobRunner *runner = find_runner (node, invocation, text);
 
   if (runner)
-    inf_job_runner_list_files_async (runner, on_files_listed, invocation);
+    inf_job_files_list_async (runner->hosts, on_files_listed, invocation);
   return TRUE;
 }
 
@@ -446,7 +447,7 @@ handle_read_file (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, con
   InfJobRunner *runner = find_runner (node, invocation, text);
 
   if (runner)
-    inf_job_runner_read_file_async (runner, host, file, offset, on_file_read, invocation);
+    inf_job_files_read_async (runner->hosts, host, file, offset, on_file_read, invocation);
   return TRUE;
 }
 

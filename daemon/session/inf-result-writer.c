@@ -174,27 +174,26 @@ part_of (GPtrArray *parts, const InfPeerId *host)
 }
 
 static void
-hold_inputs (InfJob *job, InfStorePins *pins, gpointer writer)
+hold_inputs (InfResultWriter *self, InfJob *job, InfStorePins *pins)
 {
-  g_hash_table_insert (((InfResultWriter *)writer)->input_pins, g_strdup (job->id_text), pins);
+  g_hash_table_insert (self->input_pins, g_strdup (job->id_text), pins);
 }
 
 static void
-release_inputs (InfJob *job, gpointer writer)
+release_inputs (InfResultWriter *self, InfJob *job)
 {
-  g_hash_table_remove (((InfResultWriter *)writer)->input_pins, job->id_text);
+  g_hash_table_remove (self->input_pins, job->id_text);
 }
 
 static void
-release_outputs (InfJob *job, gpointer writer)
+release_outputs (InfResultWriter *self, InfJob *job)
 {
-  g_hash_table_remove (((InfResultWriter *)writer)->pins, job->id_text);
+  g_hash_table_remove (self->pins, job->id_text);
 }
 
 static gboolean
-has (InfJob *job, const InfJobHost *host, gpointer writer)
+has (InfResultWriter *self, InfJob *job, const InfJobHost *host)
 {
-  InfResultWriter *self = writer;
 
   if (!g_hash_table_contains (self->pins, job->id_text))
     return FALSE;
@@ -203,10 +202,9 @@ has (InfJob *job, const InfJobHost *host, gpointer writer)
 }
 
 static gboolean
-take_outputs (InfJob *job, const InfJobHost *host, InfFileList *outputs, GBytes *statement,
-              gpointer writer, GError **error)
+take_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfFileList *outputs,
+              GBytes *statement, GError **error)
 {
-  InfResultWriter *self = writer;
   g_autoptr (GBytes) encoded = inf_file_list_encode (outputs);
   const InfJobPart part = { .job_id = (char *)job->id_text,
                             .host = host->peer_id,
@@ -563,7 +561,7 @@ finish_saving (Saving *saving)
     g_task_return_error (saving->task, saving->error);
   else
     {
-      release_outputs (saving->job, saving->writer);
+      release_outputs (saving->writer, saving->job);
       g_task_return_boolean (saving->task, TRUE);
     }
   inf_job_unref (saving->job);
@@ -651,9 +649,8 @@ describe_earlier_host (InfJob *job, const InfJobPart *part, InfResultManifest *m
 
 /* Writes the result in a thread, because copying and hashing can take a long time. */
 static void
-save_result (InfJob *job, GTask *task, gpointer writer)
+save_result (InfResultWriter *self, InfJob *job, GTask *task)
 {
-  InfResultWriter *self = writer;
   GError *error = NULL;
   g_autoptr (GPtrArray) parts = list_parts (self, job, &error);
   GPtrArray *earlier
@@ -696,10 +693,9 @@ save_result (InfJob *job, GTask *task, gpointer writer)
 }
 
 static gboolean
-has_result (const char *name, gpointer user_data)
+has_result (InfResultWriter *self, const char *name)
 {
-  InfResultWriter *writer = user_data;
-  g_autofree char *path = inf_results_get_path (writer->results, name);
+  g_autofree char *path = inf_results_get_path (self->results, name);
 
   return g_file_test (path, G_FILE_TEST_EXISTS);
 }
@@ -719,7 +715,7 @@ inf_result_writer_get_store (InfResultWriter *writer)
                               .release_outputs = release_outputs,
                               .save = save_result,
                               .has_result = has_result,
-                              .user_data = writer };
+                              .writer = writer };
 }
 
 /**

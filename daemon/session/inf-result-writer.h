@@ -2,12 +2,11 @@
 
 #include "discovery/files/inf-store.h"
 #include "discovery/table/inf-dht.h"
-#include "grid/submit/inf-job-runner.h"
+#include "grid/job/inf-job-store.h"
+#include "grid/submit/inf-job-result-store.h"
 #include "results/inf-results.h"
 
 #include <glib.h>
-
-typedef struct _InfResultWriter InfResultWriter;
 
 InfResultWriter *inf_result_writer_new (InfResults *results, InfStore *store,
                                         InfJobStore *job_store);

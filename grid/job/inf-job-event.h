@@ -88,7 +88,7 @@ typedef struct
  * @INF_JOB_EVENT_STAGE_FAILED: host (%NULL for a local error), code, text
  * @INF_JOB_EVENT_CHECKED: host
  * @INF_JOB_EVENT_CHECK_FAILED: host, code, text; flag: whether the host cannot reach another host
- *   of the job, in which case the next plan avoids that pair
+ *   of the job, in which case the next plan avoids that pair; other: that host
  * @INF_JOB_EVENT_LAUNCHED: the program is running
  * @INF_JOB_EVENT_LAUNCH_FAILED: host (or %NULL), code, text
  * @INF_JOB_EVENT_PROGRAM_EXITED: status; host: the host at fault, or %NULL; text: what happened on
@@ -104,9 +104,10 @@ typedef struct
  * @INF_JOB_EVENT_USAGE: host, cpu_milli, memory_bytes: the resources that the program uses there
  * @INF_JOB_EVENT_SPENT: host, ucredits: the total paid to the host in this attempt
  * @INF_JOB_EVENT_HOST_DEAD: host, text: how the death was detected, or %NULL
- * @INF_JOB_EVENT_LINK_LOST: host, text: as above, but the host may still be running
- * @INF_JOB_EVENT_HOST_STOPPED: host, text: the host ended the lease, for example at its owner's
- *   request or for lack of payment
+ * @INF_JOB_EVENT_LINK_LOST: host, text: as above, but the host may still be running; flag: whether
+ *   the host has not responded for the lease's whole grace period
+ * @INF_JOB_EVENT_HOST_STOPPED: host, text, flag: as above, but the host ended the lease, for
+ *   example at its owner's request or for lack of payment
  * @INF_JOB_EVENT_CREDITS_LOW: the reserved credits only cover a grace period
  * @INF_JOB_EVENT_OUT_OF_CREDITS: text (or %NULL)
  * @INF_JOB_EVENT_NODE_FAILED: text: a local failure, such as a payment that cannot be recorded
@@ -199,6 +200,7 @@ typedef struct
   InfJobEventType type;
   guint round;
   const InfPeerId *host;
+  const InfPeerId *other;
   GPtrArray *hosts;
   const guint8 *lease_id;
   InfError code;

@@ -82,7 +82,7 @@ entry_free (gpointer data)
 {
   g_autofree Entry *entry = data;
 
-  g_signal_handlers_disconnect_by_data (entry->runner, entry->dispatcher);
+  g_signal_handlers_disconnect_by_data (entry->runner->driver, entry->dispatcher);
   g_clear_pointer (&entry->scheduled.refusers, g_hash_table_unref);
   g_object_unref (entry->runner);
 }
@@ -182,12 +182,12 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
       gint64 left_us = state > INF_JOB_RUNNING ? 0 : expect_duration_us (self, spec);
 
       if (state == INF_JOB_RUNNING)
-        left_us -= inf_job_runner_get_time_in_state_us (entry->runner);
+        left_us -= inf_job_driver_get_time_in_state_us (entry->runner->driver);
       for (guint k = 0; k < hosts->len; k++)
         {
           const InfJobHost *host = hosts->pdata[k];
 
-          if (inf_job_runner_holds_slots (entry->runner, host))
+          if (inf_job_hosts_holds_slots (entry->runner->hosts, host))
             inf_schedule_add_lease (schedule, &host->peer_id, host->slots, spec->memory_bytes,
                                     left_us);
         }
@@ -270,12 +270,12 @@ place_jobs (InfDispatcher *self)
     {
       Entry *entry = self->entries->pdata[i];
 
-      if (!inf_job_runner_wants_hosts (entry->runner))
+      if (!inf_job_driver_wants_hosts (entry->runner->driver))
         continue;
       track_refusers (self, entry);
       g_autoptr (InfPlan) plan
           = place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec);
-      inf_job_runner_follow_plan (entry->runner, plan);
+      inf_job_leaser_follow_plan (entry->runner->leaser, plan);
     }
   update_waitlists (self, &planner, schedule);
 }
@@ -292,7 +292,7 @@ on_pass_due (gpointer user_data)
     {
       Entry *entry = self->entries->pdata[i];
 
-      is_needed = is_needed || inf_job_runner_wants_hosts (entry->runner);
+      is_needed = is_needed || inf_job_driver_wants_hosts (entry->runner->driver);
       if (!inf_job_is_finished (entry->job))
         continue;
       note_duration (self, entry->job);
@@ -311,13 +311,13 @@ on_pass_due (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
+/* Remembers two hosts that cannot reach each other. */
 static void
-on_hosts_unreachable (InfJobRunner *runner, const InfPeerId *one, const InfPeerId *other,
-                      gpointer user_data)
+on_handled (InfJobDriver *driver, const InfJobEvent *event, InfDispatcher *self)
 {
-  InfDispatcher *self = user_data;
-  Pair pair = { *one, *other, g_get_monotonic_time () + UNREACHABLE_EXPIRY_US };
-
+  if (event->type != INF_JOB_EVENT_CHECK_FAILED || !event->other)
+    return;
+  Pair pair = { *event->host, *event->other, g_get_monotonic_time () + UNREACHABLE_EXPIRY_US };
   g_array_append_val (self->unreachable_pairs, pair);
 }
 
@@ -334,12 +334,12 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
 
   entry->dispatcher = dispatcher;
   entry->runner = g_object_ref (runner);
-  entry->job = inf_job_runner_get_job (runner);
+  entry->job = runner->driver->job;
   entry->scheduled.can_wait = entry->job->spec->wait_for_hosts;
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
-  g_signal_connect_swapped (runner, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
-  g_signal_connect (runner, "hosts-unreachable", G_CALLBACK (on_hosts_unreachable), dispatcher);
+  g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
+  g_signal_connect (runner->driver, "handled", G_CALLBACK (on_handled), dispatcher);
 }
 
 /* Places @spec at the end of the queue, without starting any job. */
@@ -355,7 +355,7 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec, gboolean can_wait)
     {
       Entry *entry = self->entries->pdata[i];
 
-      if (inf_job_runner_wants_hosts (entry->runner))
+      if (inf_job_driver_wants_hosts (entry->runner->driver))
         inf_plan_unref (place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec));
     }
   return place_job (self, &planner, schedule, &job, spec);

@@ -4,6 +4,7 @@
 #include "grid/mpi/inf-step-protocol.h"
 #include "grid/net/inf-job-net.h"
 #include "grid/submit/inf-job-launcher.h"
+#include "grid/submit/inf-software-repair.h"
 
 #include <errno.h>
 #include <glib/gstdio.h>
@@ -11,19 +12,29 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#define LINES_INTERVAL_MS 50
+
 typedef struct _Stop Stop;
 
 struct _InfJobProgram
 {
-  InfJobContext *context;
+  GObject parent;
+
+  InfJobHosts *hosts;
+  InfJobDriver *driver;
   InfJob *job;
-  InfJobNotifier *notifier;
-  const InfJobProgramFuncs *funcs;
-  GObject *owner;
   InfJobLog *log;  /* the job's log; NULL if it could not be opened */
   InfJobStdin *in; /* NULL if the program has no standard input */
 
+  /* The latest progress, summary and answer texts; NULL once the job has them. */
+  char *step;
+  char *summary;
+  char *answer;
+  double fraction;
+  guint lines_timer;
+
   /* The following fields are reset whenever the job chooses new hosts. */
+  guint round; /* of the launcher */
   InfJobLauncher *launcher;
   InfJobNetMember *net_member;
   gboolean is_running;
@@ -33,44 +44,32 @@ struct _InfJobProgram
   gboolean has_lost_daemon; /* mpiexec reported that it lost a host */
 };
 
-/* The context of an asynchronous call to a host. @round counts how often the job had chosen
- * hosts when the call was made. It identifies a reply that arrives after the job has chosen new
- * hosts. */
-typedef struct
-{
-  InfJobProgram *program;
-  guint round;
-  InfPeerId host;
-} PendingCall;
+G_DEFINE_FINAL_TYPE (InfJobProgram, inf_job_program, G_TYPE_OBJECT)
 
-/**
- * inf_job_program_new:
- * @context: the node's services; @owner must keep it alive, as well as @job and @notifier
- * @funcs: callbacks, which must be in static storage
- * @owner: passed to the callbacks; must free the result when it is finalized. Every pending call
- *   holds a reference to @owner
- */
-InfJobProgram *
-inf_job_program_new (InfJobContext *context, InfJob *job, InfJobNotifier *notifier,
-                     const InfJobProgramFuncs *funcs, GObject *owner)
+static void
+inf_job_program_finalize (GObject *object)
 {
-  InfJobProgram *self = g_new0 (InfJobProgram, 1);
+  InfJobProgram *self = INF_JOB_PROGRAM (object);
 
-  self->context = context;
-  self->job = job;
-  self->notifier = notifier;
-  self->funcs = funcs;
-  self->owner = owner;
-  return self;
+  g_clear_pointer (&self->log, inf_job_log_close);
+  g_clear_handle_id (&self->lines_timer, g_source_remove);
+  g_free (self->step);
+  g_free (self->summary);
+  g_free (self->answer);
+  inf_job_program_close_stdin (self);
+  g_object_unref (self->hosts);
+  G_OBJECT_CLASS (inf_job_program_parent_class)->finalize (object);
 }
 
-void
-inf_job_program_free (InfJobProgram *self)
+static void
+inf_job_program_class_init (InfJobProgramClass *klass)
 {
-  inf_job_program_reset (self);
-  g_clear_pointer (&self->log, inf_job_log_close);
-  g_clear_pointer (&self->in, inf_job_stdin_free);
-  g_free (self);
+  G_OBJECT_CLASS (klass)->finalize = inf_job_program_finalize;
+}
+
+static void
+inf_job_program_init (InfJobProgram *self)
+{
 }
 
 /* Returns: (transfer none) (nullable): the log, unless it could not be opened */
@@ -93,25 +92,64 @@ inf_job_program_get_log_size_bytes (InfJobProgram *self)
   return self->log ? inf_job_log_get_size_bytes (self->log) : 0;
 }
 
+/* Passes the pending report lines to the job. */
+static void
+flush_lines (InfJobProgram *self)
+{
+  g_autofree char *step = g_steal_pointer (&self->step);
+  g_autofree char *summary = g_steal_pointer (&self->summary);
+  g_autofree char *answer = g_steal_pointer (&self->answer);
+
+  g_clear_handle_id (&self->lines_timer, g_source_remove);
+  if (step)
+    inf_job_driver_handle (
+        self->driver,
+        &(InfJobEvent){ .type = INF_JOB_EVENT_PROGRESS, .text = step, .fraction = self->fraction });
+  if (summary)
+    inf_job_driver_handle (self->driver,
+                           &(InfJobEvent){ .type = INF_JOB_EVENT_SUMMARY, .text = summary });
+  if (answer)
+    inf_job_driver_handle (self->driver,
+                           &(InfJobEvent){ .type = INF_JOB_EVENT_ANSWER, .text = answer });
+}
+
+static void
+on_lines_timer (gpointer user_data)
+{
+  g_autoptr (InfJobProgram) self = g_object_ref (user_data);
+
+  flush_lines (self);
+}
+
+/* A program may print millions of report lines. Only the last one of each kind in an interval is
+ * passed to the job. */
 static void
 on_line (const InfProgressLine *line, gpointer user_data)
 {
-  inf_job_notifier_add_line (user_data, line);
+  InfJobProgram *self = user_data;
+  char **text = line->kind == INF_PROGRESS_STEP     ? &self->step
+                : line->kind == INF_PROGRESS_ANSWER ? &self->answer
+                                                    : &self->summary;
+
+  if (line->kind == INF_PROGRESS_PLAIN)
+    return;
+  g_free (*text);
+  *text = g_strdup (line->text ? line->text : "");
+  if (line->kind == INF_PROGRESS_STEP)
+    self->fraction = line->fraction;
+  if (self->lines_timer == 0)
+    self->lines_timer = g_timeout_add_once (LINES_INTERVAL_MS, on_lines_timer, self);
 }
 
-/**
- * inf_job_program_open_log:
- *
- * Opens the log at @path, creating its directory. The program can still run if this fails.
- */
-gboolean
-inf_job_program_open_log (InfJobProgram *self, const char *path, GError **error)
+/* Opens the log at @path, creating its directory. */
+static gboolean
+open_log (InfJobProgram *self, const char *path, GError **error)
 {
   g_autofree char *dir = g_path_get_dirname (path);
 
   if (g_mkdir_with_parents (dir, 0700) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", dir);
-  self->log = inf_job_log_open (path, on_line, self->notifier, error);
+  self->log = inf_job_log_open (path, on_line, self, error);
   if (self->log)
     inf_job_set_log_path (self->job, path);
   if (self->log && inf_job_log_is_truncated (self->log))
@@ -120,56 +158,38 @@ inf_job_program_open_log (InfJobProgram *self, const char *path, GError **error)
 }
 
 /**
- * inf_job_program_take_stdin:
- * @in: (nullable) (transfer full): the new standard input; the previous one is closed
+ * inf_job_program_new:
+ * @log_path: the job's log. The program can still run if it cannot be opened
+ * @in: (nullable) (transfer full): the program's standard input
+ *
+ * Returns: (transfer full): the program. Call inf_job_program_reset() before releasing it
  */
-void
-inf_job_program_take_stdin (InfJobProgram *self, InfJobStdin *in)
+InfJobProgram *
+inf_job_program_new (InfJobHosts *hosts, const char *log_path, InfJobStdin *in)
 {
-  g_clear_pointer (&self->in, inf_job_stdin_free);
-  self->in = in;
-}
+  InfJobProgram *self = g_object_new (INF_TYPE_JOB_PROGRAM, NULL);
+  g_autoptr (GError) error = NULL;
 
-static InfJobProgram *
-hold_owner (InfJobProgram *self)
-{
-  g_object_ref (self->owner);
+  self->hosts = g_object_ref (hosts);
+  self->driver = hosts->driver;
+  self->job = hosts->driver->job;
+  self->in = in;
+  if (!open_log (self, log_path, &error))
+    g_warning ("cannot open the log of job %s: %s", self->job->name, error->message);
   return self;
 }
 
-static PendingCall *
-pending_call_new (InfJobProgram *self, guint round, const InfPeerId *host)
+void
+inf_job_program_close_stdin (InfJobProgram *self)
 {
-  PendingCall *pending = g_new0 (PendingCall, 1);
-
-  pending->program = hold_owner (self);
-  pending->round = round;
-  if (host)
-    pending->host = *host;
-  return pending;
+  g_clear_pointer (&self->in, inf_job_stdin_free);
 }
 
 static void
-pending_call_free (PendingCall *pending)
+on_event (InfJobLauncher *launcher, const InfJobEvent *event, InfJobProgram *self)
 {
-  g_object_unref (pending->program->owner);
-  g_free (pending);
-}
-
-static void
-report_event (InfJobProgram *self, const InfJobEvent *event)
-{
-  self->funcs->handle (self->owner, event);
-}
-
-static void
-on_event (InfJobLauncher *launcher, const InfJobEvent *event, gpointer user_data)
-{
-  InfJobProgram *self = user_data;
-  g_autoptr (GObject) owner = g_object_ref (self->owner);
-
   if (!self->is_stopping)
-    report_event (self, event);
+    inf_job_hosts_report (self->hosts, event);
 }
 
 static void
@@ -193,40 +213,27 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
     inf_job_log_get_epilogue (self->log)->has_lost_daemon = TRUE;
   if (!self->log || inf_job_log_is_truncated (self->log))
     inf_job_mark_log_truncated (self->job);
-  inf_job_notifier_add (self->notifier, INF_JOB_CHANGE_LOG);
-}
-
-static void
-launch_failed (InfJobProgram *self, guint round, const GError *error)
-{
-  InfJobEvent event = {
-    .type = INF_JOB_EVENT_LAUNCH_FAILED,
-    .round = round,
-    .code = inf_job_event_code_for (error),
-    .text = error->message,
-  };
-
-  report_event (self, &event);
+  inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
 }
 
 /**
  * inf_job_program_prepare:
- * @participants: (element-type InfLeaseParticipant): this node, then the hosts
  * @software: (nullable): the job's environment
  * @needs_mpi: whether even a single process needs mpiexec
  *
  * Joins the job's network, on which this node serves the DHT and standard input.
  */
 void
-inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, InfSoftware *software,
-                         gboolean needs_mpi)
+inf_job_program_prepare (InfJobProgram *self, InfSoftware *software, gboolean needs_mpi)
 {
+  g_autoptr (GPtrArray) participants = inf_job_hosts_list_participants (self->hosts);
   g_autoptr (GError) error = NULL;
 
-  self->launcher = inf_job_launcher_new (self->context, self->job, software, needs_mpi);
-  g_signal_connect (self->launcher, "output", G_CALLBACK (on_output), self);
-  g_signal_connect (self->launcher, "event", G_CALLBACK (on_event), self);
-  self->net_member = inf_job_net_join (self->context->net, self->job->id,
+  self->round = self->job->round;
+  self->launcher = inf_job_launcher_new (self->driver->context, self->job, software, needs_mpi);
+  g_signal_connect_object (self->launcher, "output", G_CALLBACK (on_output), self, 0);
+  g_signal_connect_object (self->launcher, "event", G_CALLBACK (on_event), self, 0);
+  self->net_member = inf_job_net_join (self->driver->context->net, self->job->id,
                                        INF_SANDBOX_SUBMITTER_INDEX, participants, NULL, &error);
   if (error)
     g_warning ("job %s: %s", self->job->name, error->message);
@@ -267,16 +274,22 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
       = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
   g_autofree char *text = inf_epilogue_explain (epilogue, WEXITSTATUS (wait_status),
                                                 find_failed_host (self->job, epilogue));
+  g_auto (GStrv) missing
+      = self->log ? inf_missing_reports_list (inf_job_log_get_missing (self->log), wait_status == 0)
+                  : NULL;
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PROGRAM_EXITED,
     .round = round,
     .status = wait_status,
     .text = text,
+    .missing = (const char *const *)missing,
     .flag = epilogue->is_aborted,
   };
 
-  inf_job_notifier_flush_lines (self->notifier);
-  report_event (self, &event);
+  flush_lines (self);
+  if (missing && round == self->job->round && self->job->state <= INF_JOB_RUNNING)
+    inf_software_repair_learn (self->driver->context, self->job, event.missing);
+  inf_job_driver_handle (self->driver, &event);
 }
 
 /* The state of stopping the program. Replies from the launcher and from the
@@ -295,7 +308,7 @@ stop_clear (gpointer data)
 {
   Stop *stop = data;
 
-  g_object_unref (stop->program->owner);
+  g_object_unref (stop->program);
 }
 
 static Stop *
@@ -303,7 +316,7 @@ stop_new (InfJobProgram *self)
 {
   Stop *stop = g_rc_box_new0 (Stop);
 
-  stop->program = hold_owner (self);
+  stop->program = g_object_ref (self);
   stop->round = self->job->round;
   stop->wait_status = SIGTERM;
   return stop;
@@ -338,8 +351,7 @@ stop_reply_received (Stop *stop)
 static void
 on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  PendingCall *pending = user_data;
-  InfJobProgram *self = pending->program;
+  g_autoptr (InfJobProgram) self = user_data;
   g_autoptr (GError) error = NULL;
   int wait_status = SIGKILL;
   gboolean ran
@@ -363,11 +375,10 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
           stop_reply_received (self->stop);
         }
       else if (ran)
-        report_exit (self, pending->round, wait_status);
+        report_exit (self, self->round, wait_status);
       else
-        launch_failed (self, pending->round, error);
+        inf_job_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, self->round, NULL, error);
     }
-  pending_call_free (pending);
 }
 
 /* Opens the standard input of rank 0. It is not sent through mpiexec, which reads ahead without
@@ -406,34 +417,30 @@ inf_job_program_launch (InfJobProgram *self)
 
   if (!open_stdin (self, &error))
     {
-      launch_failed (self, self->job->round, error);
+      inf_job_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, self->round, NULL, error);
       return;
     }
   for (guint i = 0; i < hosts->len; i++)
-    g_ptr_array_add (
-        clients, self->funcs->get_client (self->owner, &((InfJobHost *)hosts->pdata[i])->peer_id));
+    g_ptr_array_add (clients, inf_job_hosts_get_client (self->hosts, hosts->pdata[i]));
   if (self->log)
     inf_job_log_begin_attempt (self->log);
   self->is_running = TRUE;
   inf_job_launcher_run_async (self->launcher, clients, self->in != NULL, on_program_ended,
-                              pending_call_new (self, self->job->round, NULL));
+                              g_object_ref (self));
 }
 
 static void
 on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  PendingCall *pending = user_data;
-  InfJobProgram *self = pending->program;
+  g_autoptr (InfJobProgram) self = user_data;
   g_autoptr (GError) error = NULL;
 
   /* If the request failed, there is nothing to wait for on that host. */
   if (!inf_lease_client_terminate_finish (INF_LEASE_CLIENT (source), result, &error))
     g_debug ("%s", error->message);
-  if (pending->round == self->job->round && --self->n_terminating == 0)
-    report_event (self, &(InfJobEvent){ .type = INF_JOB_EVENT_TERMINATED,
-                                        .round = pending->round,
-                                        .host = &pending->host });
-  pending_call_free (pending);
+  /* The requests of an earlier round are cancelled, and the reset has cleared their count. */
+  if (self->n_terminating > 0 && --self->n_terminating == 0)
+    inf_job_driver_reply (self->driver, INF_JOB_EVENT_TERMINATED, self->round, NULL, NULL);
 }
 
 /**
@@ -446,12 +453,9 @@ inf_job_program_terminate (InfJobProgram *self, const InfJobAction *action)
 {
   self->n_terminating = action->hosts->len;
   for (guint i = 0; i < action->hosts->len; i++)
-    {
-      const InfJobHost *host = action->hosts->pdata[i];
-      inf_lease_client_terminate_async (self->funcs->get_client (self->owner, &host->peer_id),
-                                        self->funcs->get_cancellable (self->owner), on_terminated,
-                                        pending_call_new (self, action->round, &host->peer_id));
-    }
+    inf_lease_client_terminate_async (
+        inf_job_hosts_get_client (self->hosts, action->hosts->pdata[i]), self->driver->cancellable,
+        on_terminated, g_object_ref (self));
 }
 
 static void
@@ -498,7 +502,7 @@ inf_job_program_stop (InfJobProgram *self)
       const InfJobHost *host = hosts->pdata[i];
       if (host->is_lost || host->lease != INF_JOB_LEASE_HELD)
         continue;
-      InfLeaseClient *client = self->funcs->need_client (self->owner, host);
+      InfLeaseClient *client = inf_job_hosts_need_client (self->hosts, host);
       if (client && inf_lease_client_get_lease (client))
         inf_lease_client_stop_async (client, "the job was stopped", on_host_stopped,
                                      stop_add_pending (stop));
@@ -506,32 +510,22 @@ inf_job_program_stop (InfJobProgram *self)
 }
 
 /**
- * inf_job_program_drop_launcher:
- *
- * Closes the channels to the hosts and leaves the job's network at the end of an attempt.
- */
-void
-inf_job_program_drop_launcher (InfJobProgram *self)
-{
-  g_clear_pointer (&self->net_member, inf_job_net_member_leave);
-  if (!self->launcher)
-    return;
-  g_signal_handlers_disconnect_by_data (self->launcher, self);
-  inf_job_launcher_stop (self->launcher);
-  g_clear_object (&self->launcher);
-}
-
-/**
  * inf_job_program_reset:
  *
- * Resets the state before the job runs on new hosts. Late replies to an earlier stop request are
- * ignored.
+ * Closes the channels to the hosts and leaves the job's network at the end of a round. Late replies
+ * to a stop request are ignored.
  */
 void
 inf_job_program_reset (InfJobProgram *self)
 {
   g_clear_pointer (&self->stop, stop_unref);
-  inf_job_program_drop_launcher (self);
+  g_clear_pointer (&self->net_member, inf_job_net_member_leave);
+  if (self->launcher)
+    {
+      g_signal_handlers_disconnect_by_data (self->launcher, self);
+      inf_job_launcher_stop (self->launcher);
+      g_clear_object (&self->launcher);
+    }
   self->is_stopping = self->is_running = self->has_lost_daemon = FALSE;
   self->n_terminating = 0;
 }

@@ -80,11 +80,11 @@ InfJobRunner *
 inf_job_queue_find_active (InfJobQueue *self, const guint8 *job_id)
 {
   GHashTableIter iter;
-  gpointer runner;
+  InfJobRunner *runner;
 
   g_hash_table_iter_init (&iter, self->runners);
-  while (g_hash_table_iter_next (&iter, NULL, &runner))
-    if (memcmp (inf_job_runner_get_job (runner)->id, job_id, INF_JOB_ID_SIZE_BYTES) == 0)
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
+    if (memcmp (runner->driver->job->id, job_id, INF_JOB_ID_SIZE_BYTES) == 0)
       return runner;
   return NULL;
 }
@@ -97,8 +97,11 @@ on_software_requested (InfLinkCall *call, gpointer user_data)
   g_autoptr (InfJobQueue) self = g_weak_ref_get (user_data);
 
   if (inf_software_request_decode (&request, inf_link_call_get_request (call), &error))
-    inf_job_runner_serve_software (self ? inf_job_queue_find_active (self, request.job_id) : NULL,
-                                   call, &request);
+    {
+      InfJobRunner *runner = self ? inf_job_queue_find_active (self, request.job_id) : NULL;
+
+      inf_staging_serve_software (runner ? runner->staging : NULL, call, &request);
+    }
   else
     inf_link_call_return_error (call, error);
 }
@@ -133,10 +136,10 @@ inf_job_queue_new (InfJobContext *context, const InfJobResultStore *result_store
 }
 
 static void
-on_log_grew (InfJobRunner *runner, gpointer user_data)
+on_log_grew (InfJobDriver *driver, InfJobQueue *self)
 {
-  g_signal_emit (user_data, signals[SIGNAL_LOG_GREW], 0, inf_job_runner_get_job (runner),
-                 inf_job_runner_get_log_size_bytes (runner));
+  g_signal_emit (self, signals[SIGNAL_LOG_GREW], 0, driver->job,
+                 inf_job_queue_get_log_size_bytes (self, driver->job));
 }
 
 /* Returns whether the job that @waiter waits for is no longer active. The task data of @waiter
@@ -169,16 +172,15 @@ static void
 suspend_runner (InfJobQueue *self, InfJobRunner *runner)
 {
   inf_job_runner_suspend (runner);
-  g_hash_table_remove (self->runners, inf_job_runner_get_job (runner)->id_text);
+  g_hash_table_remove (self->runners, runner->driver->job->id_text);
 }
 
 static void
-on_changed (InfJobRunner *runner, gpointer user_data)
+on_changed (InfJobDriver *driver, InfJobQueue *self)
 {
-  InfJobQueue *self = user_data;
-
-  g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, inf_job_runner_get_job (runner));
-  if (!self->is_closing || !inf_job_runner_is_waiting (runner))
+  g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, inf_job_driver_sync_clock (driver));
+  InfJobRunner *runner = g_hash_table_lookup (self->runners, driver->job->id_text);
+  if (!self->is_closing || !runner || !inf_job_driver_is_waiting (driver))
     return;
   suspend_runner (self, runner);
   complete_waiters (self);
@@ -198,7 +200,7 @@ on_end_saved (gboolean is_saved, gpointer user_data)
   g_autoptr (InfJob) job = ending->job;
 
   if (is_saved)
-    self->result_store.release_inputs (job, self->result_store.user_data);
+    self->result_store.release_inputs (self->result_store.writer, job);
   g_hash_table_remove (self->runners, job->id_text);
   g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, job);
   complete_waiters (self);
@@ -207,28 +209,26 @@ on_end_saved (gboolean is_saved, gpointer user_data)
 /* Keeps the job active until its final state is on disk, so that a job reported as finished
  * stays finished after a power failure. */
 static void
-on_finished (InfJobRunner *runner, gpointer user_data)
+on_finished (InfJobDriver *driver, InfJobQueue *self)
 {
-  InfJobQueue *self = user_data;
   Ending *ending = g_new0 (Ending, 1);
 
   ending->jobs = g_object_ref (self);
-  ending->job = inf_job_ref (inf_job_runner_get_job (runner));
+  ending->job = inf_job_ref (driver->job);
   inf_db_when_saved (on_end_saved, ending);
 }
 
 static void
 start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type)
 {
-  InfJobRunner *runner = inf_job_runner_new (self->context, job, &self->result_store);
+  InfJobRunner *runner = inf_job_runner_new (self->context, job, in, &self->result_store);
 
   g_hash_table_insert (self->runners, g_strdup (job->id_text), runner);
-  g_signal_connect_object (runner, "changed", G_CALLBACK (on_changed), self, 0);
-  g_signal_connect_object (runner, "log-grew", G_CALLBACK (on_log_grew), self, 0);
-  g_signal_connect_object (runner, "finished", G_CALLBACK (on_finished), self, 0);
-  inf_job_runner_take_stdin (runner, in);
+  g_signal_connect_object (runner->driver, "changed", G_CALLBACK (on_changed), self, 0);
+  g_signal_connect_object (runner->driver, "log-grew", G_CALLBACK (on_log_grew), self, 0);
+  g_signal_connect_object (runner->driver, "finished", G_CALLBACK (on_finished), self, 0);
   inf_dispatcher_add (self->dispatcher, runner);
-  inf_job_runner_begin (runner, type);
+  inf_job_driver_begin (runner->driver, type);
 }
 
 /**
@@ -266,10 +266,10 @@ list_runners (InfJobQueue *self)
 {
   GPtrArray *runners = g_ptr_array_new_with_free_func (g_object_unref);
   GHashTableIter iter;
-  gpointer runner;
+  InfJobRunner *runner;
 
   g_hash_table_iter_init (&iter, self->runners);
-  while (g_hash_table_iter_next (&iter, NULL, &runner))
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
     g_ptr_array_add (runners, g_object_ref (runner));
   return runners;
 }
@@ -280,7 +280,7 @@ report_loss (InfJobQueue *self, const InfPeerId *peer_id, gboolean is_dead, cons
   g_autoptr (GPtrArray) runners = list_runners (self);
 
   for (guint i = 0; i < runners->len; i++)
-    inf_job_runner_host_lost (runners->pdata[i], peer_id, is_dead, detail);
+    inf_job_hosts_report_loss (INF_JOB_RUNNER (runners->pdata[i])->hosts, peer_id, is_dead, detail);
   inf_dispatcher_peers_changed (self->dispatcher);
 }
 
@@ -290,8 +290,8 @@ on_peer_dead (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
   g_autoptr (GPtrArray) runners = list_runners (user_data);
 
   for (guint i = 0; i < runners->len; i++)
-    if (!inf_job_runner_tolerates_outage (runners->pdata[i]))
-      inf_job_runner_host_lost (runners->pdata[i], peer_id, TRUE, NULL);
+    if (!inf_job_driver_tolerates_outage (INF_JOB_RUNNER (runners->pdata[i])->driver))
+      inf_job_hosts_report_loss (INF_JOB_RUNNER (runners->pdata[i])->hosts, peer_id, TRUE, NULL);
   inf_dispatcher_peers_changed (INF_JOB_QUEUE (user_data)->dispatcher);
 }
 
@@ -313,7 +313,7 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data
   g_autoptr (GPtrArray) runners = list_runners (user_data);
 
   for (guint i = 0; i < runners->len; i++)
-    inf_job_runner_hosts_changed (runners->pdata[i]);
+    inf_job_driver_peers_changed (INF_JOB_RUNNER (runners->pdata[i])->driver);
   inf_dispatcher_peers_changed (INF_JOB_QUEUE (user_data)->dispatcher);
 }
 
@@ -430,7 +430,7 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   guint8 id[INF_JOB_ID_SIZE_BYTES];
 
   /* If the job store was recreated after corruption, a result with this name may still exist. */
-  while (name && self->result_store.has_result (name, self->result_store.user_data))
+  while (name && self->result_store.has_result (self->result_store.writer, name))
     {
       g_free (name);
       name = inf_job_store_next_name (store, base, error);
@@ -443,8 +443,8 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   if (!inf_job_store_put_inputs (store, job->id_text, submission->snapshot, error)
       || !inf_job_store_put (store, job, error))
     return FALSE;
-  self->result_store.hold_inputs (job, g_steal_pointer (&submission->pins),
-                                  self->result_store.user_data);
+  self->result_store.hold_inputs (self->result_store.writer, job,
+                                  g_steal_pointer (&submission->pins));
   start_runner (self, job, g_steal_pointer (&submission->in), INF_JOB_EVENT_SUBMITTED);
   return TRUE;
 }
@@ -529,7 +529,7 @@ running_job (InfJobQueue *self, const InfJob *stored)
 {
   InfJobRunner *runner = g_hash_table_lookup (self->runners, stored->id_text);
 
-  return runner ? inf_job_runner_get_job (runner) : NULL;
+  return runner ? inf_job_driver_sync_clock (runner->driver) : NULL;
 }
 
 /**
@@ -583,14 +583,12 @@ guint64
 inf_job_queue_get_log_size_bytes (InfJobQueue *jobs, InfJob *job)
 {
   InfJobRunner *runner = g_hash_table_lookup (jobs->runners, job->id_text);
-  g_autofree char *path = inf_job_runner_dup_log_path (jobs->context, job);
-  g_autoptr (GFile) file = g_file_new_for_path (path);
+  GStatBuf info;
 
   if (runner)
-    return inf_job_runner_get_log_size_bytes (runner);
-  g_autoptr (GFileInfo) info = g_file_query_info (file, G_FILE_ATTRIBUTE_STANDARD_SIZE,
-                                                  G_FILE_QUERY_INFO_NONE, NULL, NULL);
-  return info ? (guint64)g_file_info_get_size (info) : 0;
+    return inf_job_program_get_log_size_bytes (runner->program);
+  g_autofree char *path = inf_job_runner_dup_log_path (jobs->context, job);
+  return g_stat (path, &info) == 0 ? (guint64)info.st_size : 0;
 }
 
 /**
@@ -644,7 +642,7 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
     }
   if (!inf_job_store_remove (jobs->context->job_store, job, error))
     return FALSE;
-  jobs->result_store.release_outputs (job, jobs->result_store.user_data);
+  jobs->result_store.release_outputs (jobs->result_store.writer, job);
   inf_job_log_remove (log);
   return TRUE;
 }
@@ -665,11 +663,11 @@ gboolean
 inf_job_queue_is_idle (InfJobQueue *jobs)
 {
   GHashTableIter iter;
-  gpointer runner;
+  InfJobRunner *runner;
 
   g_hash_table_iter_init (&iter, jobs->runners);
-  while (g_hash_table_iter_next (&iter, NULL, &runner))
-    if (!inf_job_runner_is_waiting (runner))
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&runner))
+    if (!inf_job_driver_is_waiting (runner->driver))
       return FALSE;
   return TRUE;
 }
@@ -720,7 +718,7 @@ inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
   g_task_set_task_data (task, g_strdup (job->id_text), g_free);
   g_ptr_array_add (jobs->waiters, task);
   if (runner)
-    inf_job_runner_cancel (runner, reason);
+    inf_job_driver_cancel (runner->driver, reason);
   complete_waiters (jobs);
 }
 
@@ -762,10 +760,15 @@ inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCall
   jobs->is_closing = TRUE;
   g_ptr_array_add (jobs->waiters, g_task_new (jobs, NULL, callback, user_data));
   for (guint i = 0; i < runners->len; i++)
-    if (inf_job_runner_is_waiting (runners->pdata[i]))
-      suspend_runner (jobs, runners->pdata[i]);
-    else
-      inf_job_runner_node_stopping (runners->pdata[i], reason);
+    {
+      InfJobRunner *runner = runners->pdata[i];
+
+      if (inf_job_driver_is_waiting (runner->driver))
+        suspend_runner (jobs, runner);
+      else
+        inf_job_driver_handle (
+            runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_STOPPING, .text = reason });
+    }
   if (g_hash_table_size (jobs->runners) > 0 && jobs->stop_timer == 0)
     jobs->stop_timer = g_timeout_add_seconds (STOP_TIMEOUT_S, on_stop_timeout, jobs);
   complete_waiters (jobs);

@@ -121,6 +121,12 @@ inf_lease_client_get_endpoint (InfLeaseClient *client)
   return client->endpoint;
 }
 
+const InfPeerId *
+inf_lease_client_get_host_id (InfLeaseClient *client)
+{
+  return inf_endpoint_get_peer_id (client->endpoint);
+}
+
 const InfPublicKey *
 inf_lease_client_get_host_key (InfLeaseClient *client)
 {

@@ -33,6 +33,7 @@ InfLeaseClient *inf_lease_client_new_held (InfJobContext *context, InfEndpoint *
                                            InfLease *lease, guint64 signed_ucredits);
 
 InfEndpoint *inf_lease_client_get_endpoint (InfLeaseClient *client);
+const InfPeerId *inf_lease_client_get_host_id (InfLeaseClient *client);
 const InfPublicKey *inf_lease_client_get_host_key (InfLeaseClient *client);
 const char *inf_lease_client_get_host_name (InfLeaseClient *client);
 InfLease *inf_lease_client_get_lease (InfLeaseClient *client);

@@ -1,6 +1,7 @@
 #include "grid/submit/inf-software-repair.h"
 
 #include "common/inf-job-folder.h"
+#include "grid/software/detect/inf-learned-software.h"
 #include "grid/software/detect/inf-script-scan.h"
 #include "grid/submit/inf-job-snapshot.h"
 #include "grid/submit/inf-job-software.h"
@@ -259,4 +260,54 @@ InfSoftwareRepair *
 inf_software_repair_finish (GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
+}
+
+typedef struct
+{
+  char *cache_dir;
+  InfJobSpec *spec;
+  char **items;
+} Learning;
+
+static void
+learning_free (gpointer data)
+{
+  Learning *learning = data;
+
+  g_free (learning->cache_dir);
+  inf_job_spec_unref (learning->spec);
+  g_strfreev (learning->items);
+  g_free (learning);
+}
+
+static void
+learn_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  const Learning *learning = task_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_learned_software_add (learning->cache_dir, learning->spec,
+                                 (const char *const *)learning->items, &error))
+    g_warning ("cannot save the list of a program's software: %s", error->message);
+  g_task_return_boolean (task, TRUE);
+}
+
+/* Remembers the added software that helped: the program got past it, and no longer reports it. */
+void
+inf_software_repair_learn (InfJobContext *context, InfJob *job, const char *const *still_missing)
+{
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
+
+  for (char **item = job->added; *item; item++)
+    if (!g_strv_contains (still_missing, *item))
+      g_strv_builder_add (builder, *item);
+
+  g_auto (GStrv) items = g_strv_builder_end (builder);
+  if (!*items)
+    return;
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, NULL, NULL);
+  Learning learning = { g_strdup (inf_software_finder_get_cache_dir (context->software_finder)),
+                        inf_job_spec_ref (job->spec), g_steal_pointer (&items) };
+  g_task_set_task_data (task, g_memdup2 (&learning, sizeof learning), learning_free);
+  g_task_run_in_thread (task, learn_in_thread);
 }

@@ -31,4 +31,7 @@ void inf_software_repair_async (InfJobContext *context, InfJob *job, const char 
 InfSoftwareRepair *inf_software_repair_finish (GAsyncResult *result, GError **error);
 void inf_software_repair_free (InfSoftwareRepair *repair);
 
+void inf_software_repair_learn (InfJobContext *context, InfJob *job,
+                                const char *const *still_missing);
+
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftwareRepair, inf_software_repair_free)

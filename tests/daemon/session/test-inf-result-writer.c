@@ -91,8 +91,8 @@ deliver_outputs (Fixture *f, InfJob *job, const char *name, const char *text)
   file->mode = 0644;
   file->object.size_bytes = size_bytes;
   memcpy (file->object.sha256, object.bytes, sizeof object.bytes);
-  g_assert_true (f->result_store.add_outputs (job, inf_job_get_host (job, &id), outputs, statement,
-                                              f->result_store.user_data, &error));
+  g_assert_true (f->result_store.add_outputs (
+      f->result_store.writer, job, inf_job_get_host (job, &id), outputs, statement, &error));
   inf_store_unpin (f->store, &object);
 }
 
@@ -107,7 +107,7 @@ keep (Fixture *f, InfJob *job, GError **error)
 {
   g_autoptr (GAsyncResult) result = NULL;
 
-  f->result_store.save (job, g_task_new (NULL, NULL, on_saved, &result), f->result_store.user_data);
+  f->result_store.save (f->result_store.writer, job, g_task_new (NULL, NULL, on_saved, &result));
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   return g_task_propagate_boolean (G_TASK (result), error);
@@ -143,10 +143,10 @@ test_survives_in_every_state (Fixture *f, gconstpointer data)
       g_assert_true (inf_job_store_put (f->job_store, j.job, NULL));
       restart (f);
       job_fixture_restart (&j);
-      g_assert_true (f->result_store.has_outputs (j.job, inf_job_get_host (j.job, &oak),
-                                                  f->result_store.user_data));
-      g_assert_false (f->result_store.has_outputs (j.job, inf_job_get_host (j.job, &ash),
-                                                   f->result_store.user_data));
+      g_assert_true (f->result_store.has_outputs (f->result_store.writer, j.job,
+                                                  inf_job_get_host (j.job, &oak)));
+      g_assert_false (f->result_store.has_outputs (f->result_store.writer, j.job,
+                                                   inf_job_get_host (j.job, &ash)));
       job_fixture_emit (&j, INF_JOB_EVENT_RESTARTED, NULL);
       job_fixture_advance (&j, INF_JOB_SAVING);
       keep (f, j.job, &error);
@@ -218,11 +218,11 @@ test_result_without_outputs (Fixture *f, gconstpointer data)
 
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_COLLECTING);
-  f->result_store.add_outputs (j.job, inf_job_get_host (j.job, &oak), none, statement,
-                               f->result_store.user_data, &error);
+  f->result_store.add_outputs (f->result_store.writer, j.job, inf_job_get_host (j.job, &oak), none,
+                               statement, &error);
   g_assert_no_error (error);
-  g_assert_true (f->result_store.has_outputs (j.job, inf_job_get_host (j.job, &oak),
-                                              f->result_store.user_data));
+  g_assert_true (
+      f->result_store.has_outputs (f->result_store.writer, j.job, inf_job_get_host (j.job, &oak)));
   job_fixture_advance (&j, INF_JOB_SAVING);
   g_assert_true (keep (f, j.job, NULL));
 }
@@ -241,8 +241,8 @@ test_an_earlier_attempt_does_not_count (Fixture *f, gconstpointer data)
   job_fixture_emit (&j, INF_JOB_EVENT_SETTLED, "oak");
   assert_state (&j, "planning");
   job_fixture_plan (&j, "oak elm");
-  g_assert_false (f->result_store.has_outputs (j.job, inf_job_get_host (j.job, &oak),
-                                               f->result_store.user_data));
+  g_assert_false (
+      f->result_store.has_outputs (f->result_store.writer, j.job, inf_job_get_host (j.job, &oak)));
 }
 
 #define ADD(name, func) g_test_add ("/result-writer/" name, Fixture, NULL, set_up, func, tear_down)

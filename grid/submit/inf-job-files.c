@@ -1,4 +1,4 @@
-#include "grid/submit/inf-job-runner-private.h"
+#include "grid/submit/inf-job-files.h"
 
 #include "common/inf-error.h"
 #include "grid/job/inf-job-name.h"
@@ -30,15 +30,15 @@ file_request_free (gpointer data)
 }
 
 static GTask *
-file_request_new (InfJobRunner *self, const char *host, const char *path, guint64 offset,
+file_request_new (InfJobHosts *self, const char *host, const char *path, guint64 offset,
                   GAsyncReadyCallback callback, gpointer user_data)
 {
-  GTask *task = g_task_new (self, self->cancellable, callback, user_data);
+  GTask *task = g_task_new (self, self->driver->cancellable, callback, user_data);
   FileRequest *request = g_new0 (FileRequest, 1);
 
-  request->host = g_strdup (self->job->spec->separate_folders ? host : "");
-  request->path
-      = inf_job_spec_to_job_path (self->job->spec, g_str_has_prefix (path, "./") ? path + 2 : path);
+  request->host = g_strdup (self->driver->job->spec->separate_folders ? host : "");
+  request->path = inf_job_spec_to_job_path (self->driver->job->spec,
+                                            g_str_has_prefix (path, "./") ? path + 2 : path);
   request->offset = offset;
   g_variant_builder_init (&request->files, G_VARIANT_TYPE ("a(sts)"));
   g_task_set_task_data (task, request, file_request_free);
@@ -48,11 +48,11 @@ file_request_new (InfJobRunner *self, const char *host, const char *path, guint6
 /* Returns: (nullable): the client for @host, or %NULL if it has no lease, is lost, or mounts
  *   the folder of another host */
 static InfLeaseClient *
-find_client (InfJobRunner *self, const InfJobHost *host)
+find_client (InfJobHosts *self, const InfJobHost *host)
 {
-  InfLeaseClient *client = inf_job_runner_get_client (self, &host->peer_id);
+  InfLeaseClient *client = inf_job_hosts_get_client (self, host);
 
-  if (!self->job->spec->separate_folders && host != self->job->hosts->pdata[0])
+  if (!self->driver->job->spec->separate_folders && host != self->driver->job->hosts->pdata[0])
     return NULL;
   return client && inf_lease_client_get_lease (client) && !host->is_lost ? client : NULL;
 }
@@ -113,26 +113,25 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /**
- * inf_job_runner_list_files_async:
+ * inf_job_files_list_async:
  *
  * Lists the job's files on all hosts.
  */
 void
-inf_job_runner_list_files_async (InfJobRunner *runner, GAsyncReadyCallback callback,
-                                 gpointer user_data)
+inf_job_files_list_async (InfJobHosts *self, GAsyncReadyCallback callback, gpointer user_data)
 {
-  GPtrArray *hosts = runner->job->hosts;
-  g_autoptr (GTask) task = file_request_new (runner, "", "", 0, callback, user_data);
+  GPtrArray *hosts = self->driver->job->hosts;
+  g_autoptr (GTask) task = file_request_new (self, "", "", 0, callback, user_data);
   FileRequest *request = g_task_get_task_data (task);
 
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
-      InfLeaseClient *client = find_client (runner, host);
+      InfLeaseClient *client = find_client (self, host);
       if (!client)
         continue;
       request->n_pending++;
-      inf_lease_client_read_async (client, "", 0, runner->cancellable, on_listed,
+      inf_lease_client_read_async (client, "", 0, self->driver->cancellable, on_listed,
                                    g_object_ref (task));
     }
   if (request->n_pending == 0)
@@ -141,7 +140,7 @@ inf_job_runner_list_files_async (InfJobRunner *runner, GAsyncReadyCallback callb
 
 /* Returns: (transfer full) (nullable): (path, size, host) of each file, `a(sts)` */
 GVariant *
-inf_job_runner_list_files_finish (GAsyncResult *result, GError **error)
+inf_job_files_list_finish (GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
 }
@@ -171,9 +170,9 @@ static void
 try_next_host (GTask *task)
 {
   g_autoptr (GTask) owned = task;
-  InfJobRunner *self = g_task_get_source_object (task);
+  InfJobHosts *self = g_task_get_source_object (task);
   FileRequest *request = g_task_get_task_data (task);
-  GPtrArray *hosts = self->job->hosts;
+  GPtrArray *hosts = self->driver->job->hosts;
 
   while (request->next < hosts->len)
     {
@@ -181,25 +180,25 @@ try_next_host (GTask *task)
       InfLeaseClient *client = find_client (self, host);
       if (!client || (*request->host && !g_str_equal (request->host, host->name)))
         continue;
-      inf_lease_client_read_async (client, request->path, request->offset, self->cancellable,
-                                   on_read, g_steal_pointer (&owned));
+      inf_lease_client_read_async (client, request->path, request->offset,
+                                   self->driver->cancellable, on_read, g_steal_pointer (&owned));
       return;
     }
   return_error (task);
 }
 
 /**
- * inf_job_runner_read_file_async:
+ * inf_job_files_read_async:
  * @host: a host's name, or "" for the first host that has the file
  * @path: as for inf_job_spec_to_job_path()
  *
  * Reads one chunk of a file, starting at @offset.
  */
 void
-inf_job_runner_read_file_async (InfJobRunner *runner, const char *host, const char *path,
-                                guint64 offset, GAsyncReadyCallback callback, gpointer user_data)
+inf_job_files_read_async (InfJobHosts *self, const char *host, const char *path, guint64 offset,
+                          GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GTask) task = file_request_new (runner, host, path, offset, callback, user_data);
+  g_autoptr (GTask) task = file_request_new (self, host, path, offset, callback, user_data);
   const FileRequest *request = g_task_get_task_data (task);
 
   if (inf_job_path_is_safe (request->path))
@@ -211,7 +210,7 @@ inf_job_runner_read_file_async (InfJobRunner *runner, const char *host, const ch
 
 /* Returns: (transfer full) (nullable): the chunk, which is empty at the end of the file */
 GBytes *
-inf_job_runner_read_file_finish (GAsyncResult *result, GError **error)
+inf_job_files_read_finish (GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
 }

@@ -1,0 +1,215 @@
+#include "grid/submit/inf-job-collector.h"
+
+#include "common/inf-db.h"
+
+/* Downloads the output files of one host and records them. The job is stopped on the host first, so
+ * that no process is still writing them. */
+
+/* The retry interval while the local disk is full. */
+#define WRITE_RETRY_MS 2000
+#define MAX_DISK_WAIT_US G_TIME_SPAN_HOUR
+
+typedef struct
+{
+  InfJobDriver *driver;
+  InfJobHosts *hosts;
+  InfJobResultStore result_store;
+  guint round;
+  InfLeaseClient *client;
+  InfFileList *outputs; /* NULL until downloaded */
+  GAsyncResult *result; /* keeps the downloaded files in the store */
+} Collector;
+
+static void
+collector_free (Collector *self)
+{
+  g_clear_object (&self->result);
+  g_clear_pointer (&self->outputs, inf_file_list_unref);
+  g_object_unref (self->client);
+  g_object_unref (self->hosts);
+  g_free (self);
+}
+
+static void collect (gpointer user_data);
+
+/* Reports that the download is blocked, and retries it later. Takes ownership of @self and @text.
+ */
+static void
+wait_for_space (Collector *self, char *text)
+{
+  InfJobEvent event = {
+    .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .round = self->round, .text = text, .flag = TRUE
+  };
+
+  inf_job_driver_handle (self->driver, &event);
+  g_timeout_add_once (WRITE_RETRY_MS, collect, self);
+  g_free (text);
+}
+
+/* Returns whether to wait for disk space instead of failing. The outputs are already paid for,
+ * and the host deletes its copy when the lease closes. */
+static gboolean
+should_wait_for_space (Collector *self, const GError *error)
+{
+  return inf_db_is_disk_full ()
+         || (inf_lease_client_get_statement (self->client)
+             && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
+             && self->driver->job->state == INF_JOB_COLLECTING
+             && inf_job_driver_get_time_in_state_us (self->driver) < MAX_DISK_WAIT_US);
+}
+
+/* Handles a failed download, and takes ownership of @self. A timeout counts as an unreachable host,
+ * even if the connection has not failed yet. */
+static void
+collect_failed (Collector *self, const GError *error)
+{
+  InfError code = inf_job_event_code_for (error);
+  InfJobEvent event = {
+    .type = INF_JOB_EVENT_COLLECT_FAILED,
+    .round = self->round,
+    .host = inf_lease_client_get_host_id (self->client),
+    .code = code == INF_ERROR_TIMED_OUT ? INF_ERROR_UNREACHABLE : code,
+    .text = error->message,
+    /* Blame the host only if its file list never arrived. */
+    .flag = !inf_lease_client_get_statement (self->client),
+  };
+
+  if (should_wait_for_space (self, error))
+    {
+      wait_for_space (self, g_strdup_printf ("this node's disk is too full to download from %s: %s",
+                                             inf_lease_client_get_host_name (self->client),
+                                             error->message));
+      return;
+    }
+  inf_job_driver_handle (self->driver, &event);
+  collector_free (self);
+}
+
+/* Records the outputs, after which the host may delete them. If the local disk is full, retries
+ * instead of blaming the host. Takes ownership of @self. */
+static void
+record_outputs (Collector *self)
+{
+  const InfPeerId *id = inf_lease_client_get_host_id (self->client);
+  g_autoptr (GError) error = NULL;
+  gboolean is_added = self->result_store.add_outputs (
+      self->result_store.writer, self->driver->job, inf_job_get_host (self->driver->job, id),
+      self->outputs, inf_lease_client_get_statement (self->client), &error);
+
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
+    {
+      wait_for_space (self, g_strdup_printf ("this node's disk is full: %s", error->message));
+      return;
+    }
+  inf_job_driver_reply (self->driver,
+                        is_added ? INF_JOB_EVENT_COLLECTED : INF_JOB_EVENT_COLLECT_FAILED,
+                        self->round, id, error);
+  collector_free (self);
+}
+
+static void
+on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Collector *self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  self->outputs = inf_lease_client_collect_finish (self->client, result, &error);
+  if (!self->outputs)
+    {
+      collect_failed (self, error);
+      return;
+    }
+  self->result = g_object_ref (result);
+  collect (self);
+}
+
+/* Sends %INF_JOB_EVENT_HOST_STOPPED to the job if the host itself ended the program, for example
+ * because the program exceeded its memory limit. */
+static void
+report_host_stop (Collector *self)
+{
+  InfJobEvent event = {
+    .type = INF_JOB_EVENT_HOST_STOPPED,
+    .host = inf_lease_client_get_host_id (self->client),
+    .code = INF_ERROR_REFUSED,
+    .text = inf_lease_client_get_end_reason (self->client),
+  };
+
+  if (event.text && self->round == self->driver->job->round)
+    inf_job_driver_handle (self->driver, &event);
+}
+
+/* Returns: (transfer full) (element-type InfLeaseClient): the hosts that can still list outputs */
+static GPtrArray *
+list_clients (Collector *self)
+{
+  GPtrArray *hosts = self->driver->job->hosts;
+  GPtrArray *clients = g_ptr_array_new_with_free_func (g_object_unref);
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      InfLeaseClient *client = inf_job_hosts_get_client (self->hosts, host);
+
+      if (client && !host->is_lost)
+        g_ptr_array_add (clients, g_object_ref (client));
+    }
+  return clients;
+}
+
+static void
+on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Collector *self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_lease_client_stop_finish (self->client, result, &error))
+    {
+      collect_failed (self, error);
+      return;
+    }
+  inf_job_driver_notify_slots (self->driver);
+  report_host_stop (self);
+  g_autoptr (GPtrArray) clients = list_clients (self);
+  inf_lease_client_collect_async (self->client, self->driver->job->spec, clients,
+                                  self->driver->cancellable, on_collected, self);
+}
+
+/* Takes the next step, unless the job has moved on. Takes ownership of the collector. */
+static void
+collect (gpointer user_data)
+{
+  Collector *self = user_data;
+
+  if (!inf_job_driver_is_at (self->driver, self->round, INF_JOB_COLLECTING))
+    collector_free (self);
+  else if (self->outputs)
+    record_outputs (self);
+  else
+    inf_lease_client_stop_async (self->client, "the program has ended", on_stopped, self);
+}
+
+/* Performs %INF_JOB_ACTION_COLLECT for @host. */
+void
+inf_job_collector_start (InfJobHosts *hosts, const InfJobResultStore *result_store, guint round,
+                         const InfJobHost *host)
+{
+  InfJobDriver *driver = hosts->driver;
+  InfLeaseClient *client = inf_job_hosts_need_client (hosts, host);
+
+  /* The outputs may have been collected before this node restarted. */
+  if (result_store->has_outputs (result_store->writer, driver->job, host))
+    inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECTED, round, &host->peer_id, NULL);
+  else if (!client || !inf_lease_client_get_lease (client))
+    inf_job_driver_reply_later (driver, INF_JOB_EVENT_COLLECT_FAILED, round, &host->peer_id,
+                                g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
+                                             "the lease was lost when this node restarted"));
+  else
+    {
+      Collector *self = g_new (Collector, 1);
+
+      *self = (Collector){ driver, g_object_ref (hosts), *result_store, round,
+                           g_object_ref (client) };
+      collect (self);
+    }
+}

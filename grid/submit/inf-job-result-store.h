@@ -1,0 +1,39 @@
+#pragma once
+
+#include "discovery/files/inf-store-pins.h"
+#include "grid/job/inf-file-list.h"
+#include "grid/job/inf-job.h"
+
+#include <gio/gio.h>
+
+/* Implemented by the daemon, because grid/ cannot depend on results/. */
+typedef struct _InfResultWriter InfResultWriter;
+
+/**
+ * InfJobResultStore:
+ * @hold_inputs: takes ownership of the pins that keep a new job's input files in the store. The
+ *   pins outlast the session and, while the job is unfinished, a restart
+ * @release_inputs: frees those pins
+ * @has_outputs: returns whether @add_outputs was called for @host since the job last chose hosts
+ * @add_outputs: records a host's output files, which are verified objects in the store, and its
+ *   signed list of them. The host deletes its copy afterwards. Hosts are added in any order
+ * @save: builds the result from the recorded outputs. The task (transfer full) returns %TRUE when
+ *   the result is on disk, or an error
+ * @release_outputs: deletes the output files of a job whose result was not saved
+ * @has_result: returns whether a result with this job name exists
+ *
+ * The interface that turns a job's output files into a saved result. Recorded outputs must survive
+ * a crash.
+ */
+typedef struct
+{
+  void (*hold_inputs) (InfResultWriter *writer, InfJob *job, InfStorePins *pins);
+  void (*release_inputs) (InfResultWriter *writer, InfJob *job);
+  gboolean (*has_outputs) (InfResultWriter *writer, InfJob *job, const InfJobHost *host);
+  gboolean (*add_outputs) (InfResultWriter *writer, InfJob *job, const InfJobHost *host,
+                           InfFileList *outputs, GBytes *statement, GError **error);
+  void (*save) (InfResultWriter *writer, InfJob *job, GTask *task);
+  void (*release_outputs) (InfResultWriter *writer, InfJob *job);
+  gboolean (*has_result) (InfResultWriter *writer, const char *name);
+  InfResultWriter *writer;
+} InfJobResultStore;
