@@ -311,17 +311,19 @@
 
     A request is a lease that awaits the owner's approval. Requests exist only if the policy key
     "submitters" is "ask". A request is an a{sv}:
-      id s              the request id
-      submitter s       the submitter's peer id
-      submitter-name s  the submitter's name
-      program s         an installed program, or "" if the submitter sends its own
-      slots u           the number of ranks
-      memory-bytes t    the requested memory
-      seconds u         the maximum duration
-      price t           the price
-      max-earnings t    the price times the maximum duration
-      requested-unix x  when it arrived
-      expires-unix x    when it is declined automatically
+      BEGIN GENERATED dictionary: pending request
+      id s                  the request id
+      submitter s           the submitter's peer id
+      submitter-name s      the submitter's name
+      program s             an installed program; empty if the submitter sends its own
+      slots u               the number of ranks
+      memory-bytes t        the requested memory (bytes)
+      seconds u             the maximum duration (seconds)
+      price t               the price per second (micro-credits)
+      max-earnings t        the price times the maximum duration (micro-credits)
+      requested-unix x      when it arrived (microseconds since 1970)
+      expires-unix x        when it is declined automatically (microseconds since 1970)
+      END GENERATED
   -->
   <interface name="org.infinitygrid.Host1">
     <!-- The owner's hosting settings. infinityd enforces them whether or not an app is running.
@@ -398,16 +400,19 @@
       <arg name="lease" type="a{sv}"/>
     </signal>
     <!-- The sharing state:
-           state s       hosting (a job is running), ready, paused (by a rule or the owner),
-                         off, or unable
-           reason s      a code that depends on state. hosting and ready: "". off: sharing-off.
-                         unable: no-sandbox (see BlockedReason), or Node1.State if the node is
-                         not connected. paused: snoozed (by the owner), outside-hours,
-                         on-battery, power-unknown, in-use, idle-unknown, busy,
-                         shared-by-other-node, traffic-limit
-           until-unix x  when the pause is expected to end; 0 if unknown
-           leases u      the number of jobs hosted now
-           running s     "finish" or "stop" while paused with leases; else "" -->
+           BEGIN GENERATED dictionary: sharing state
+           state s               hosting (a job is running), ready, paused (by a rule or the owner),
+                                 off, or unable
+           reason s              a code that depends on state. hosting and ready: empty. off:
+                                 sharing-off. unable: no-sandbox (see BlockedReason), or Node1.State
+                                 if the node is not connected. paused: snoozed (by the owner),
+                                 outside-hours, on-battery, power-unknown, in-use, idle-unknown,
+                                 busy, shared-by-other-node, traffic-limit
+           until-unix x          when the pause is expected to end (microseconds since 1970); 0:
+                                 unknown
+           leases u              the number of jobs hosted now
+           running s             finish or stop while paused with leases; else empty
+           END GENERATED -->
     <property name="State" type="a{sv}" access="read"/>
     <!-- Stops accepting jobs temporarily, even across restarts. UNTIL is "time" (SECONDS from
          now), "tomorrow" (the next 06:00) or "resumed" (until Resume). RUNNING says what
@@ -420,10 +425,12 @@
     <!-- Ends a pause that Pause started. The policy's rules still apply. -->
     <method name="Resume"/>
     <!-- Returns the readings that the policy's rules use:
-           idle-seconds x  the machine's idle time; -1 if unknown
-           idle-source s   logind, terminals or ""
-           power s         mains, battery or unknown
-           busy-percent i  the CPU use of everything except jobs; -1 if not known yet -->
+           BEGIN GENERATED dictionary: sensor readings
+           idle-seconds x        the machine's idle time; -1 if unknown
+           idle-source s         logind, terminals or empty
+           power s               the power source (unknown, mains, battery)
+           busy-percent i        the CPU use of everything except jobs; -1 if not known yet
+           END GENERATED -->
     <method name="GetSensors">
       <arg name="sensors" type="a{sv}" direction="out"/>
     </method>
@@ -445,14 +452,18 @@
     </method>
     <!-- Returns the cached software: the environments of hosted jobs, then this node's unpacked
          images, each most recently used first. An entry has:
-           id s          a hash, in hexadecimal
-           kind s        layer (over this machine's /usr), root, partial or image
-           origin s      the submitter's name, or the path of an image's archive
-           description s the first program that used it and its directories, or an image's name
-           files u       the number of files
-           size-bytes t  its disk space, including files that it shares with other entries
-           used-unix x   when a job last started with it
-           in-use b      whether a job is using it -->
+           BEGIN GENERATED dictionary: cache entry
+           id s                  a hash, in hexadecimal
+           description s         the first program that used it and its directories, or an image's
+                                 name
+           kind s                layer (over this machine's /usr), root, partial or image
+           origin s              the submitter's name, or the path of an image's archive
+           files u               the number of files
+           size-bytes t          its disk space, including files that it shares with other entries
+                                 (bytes)
+           used-unix x           when a job last started with it (microseconds since 1970)
+           in-use b              whether a job is using it
+           END GENERATED -->
     <method name="ListCache">
       <arg name="entries" type="aa{sv}" direction="out"/>
     </method>

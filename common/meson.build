@@ -1,4 +1,5 @@
 common_lib = static_library('inf-common',
+  'host/inf-host-views.c',
   'host/inf-hours-text.c',
   'host/inf-settings.c',
   'inf-activation.c',

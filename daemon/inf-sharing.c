@@ -169,29 +169,6 @@ inf_sharing_apply_settings (InfSharing *self)
   on_capacity_changed (self);
 }
 
-static const char *
-compute_sharing_state (InfSharing *self, guint leases, const char **ret_reason)
-{
-  InfOwnerVerdict verdict = inf_owner_get_verdict (self->owner);
-
-  *ret_reason = "";
-  if (self->machine->blocked_reason)
-    *ret_reason = "no-sandbox";
-  else if (!inf_connector_require_session (self->connector, NULL))
-    *ret_reason = inf_connector_get_state (self->connector);
-  if (**ret_reason)
-    return "unable";
-  if (!self->settings->hosting)
-    {
-      *ret_reason = "sharing-off";
-      return "off";
-    }
-  *ret_reason = inf_owner_reason_to_text (verdict.reason);
-  if (verdict.reason != INF_OWNER_SHARING)
-    return "paused";
-  return leases > 0 ? "hosting" : "ready";
-}
-
 /**
  * inf_sharing_describe:
  *
@@ -200,20 +177,35 @@ compute_sharing_state (InfSharing *self, guint leases, const char **ret_reason)
 GVariant *
 inf_sharing_describe (InfSharing *self)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   InfOwnerVerdict verdict = inf_owner_get_verdict (self->owner);
-  guint leases = count_leases (inf_connector_get_session (self->connector));
-  const char *reason;
-  const char *state = compute_sharing_state (self, leases, &reason);
-  gboolean is_paused = g_str_equal (state, "paused");
-  const char *running = pause_stops (self, verdict.reason) ? "stop" : "finish";
+  InfSharingView view = { .n_leases = count_leases (inf_connector_get_session (self->connector)) };
 
-  g_variant_dict_insert (&dict, "state", "s", state);
-  g_variant_dict_insert (&dict, "reason", "s", reason);
-  g_variant_dict_insert (&dict, "until-unix", "x", is_paused ? verdict.until_unix_us : 0);
-  g_variant_dict_insert (&dict, "leases", "u", leases);
-  g_variant_dict_insert (&dict, "running", "s", is_paused && leases > 0 ? running : "");
-  return g_variant_dict_end (&dict);
+  if (self->machine->blocked_reason)
+    {
+      view.state = "unable";
+      view.reason = "no-sandbox";
+    }
+  else if (!inf_connector_require_session (self->connector, NULL))
+    {
+      view.state = "unable";
+      view.reason = inf_connector_get_state (self->connector);
+    }
+  else if (!self->settings->hosting)
+    {
+      view.state = "off";
+      view.reason = "sharing-off";
+    }
+  else if (verdict.reason != INF_OWNER_SHARING)
+    {
+      view.state = "paused";
+      view.reason = inf_owner_reason_to_text (verdict.reason);
+      view.until_unix_us = verdict.until_unix_us;
+      if (view.n_leases > 0)
+        view.running = pause_stops (self, verdict.reason) ? "stop" : "finish";
+    }
+  else
+    view.state = view.n_leases > 0 ? "hosting" : "ready";
+  return inf_record_to_variant (&inf_sharing_view_type, &view);
 }
 
 /**
@@ -224,15 +216,10 @@ inf_sharing_describe (InfSharing *self)
 GVariant *
 inf_sharing_describe_sensors (InfSharing *self)
 {
-  static const char *const powers[] = { "unknown", "mains", "battery" };
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   InfOwnerSensors sensors;
   const char *idle_source;
 
   inf_owner_read_sensors (self->owner, &sensors, &idle_source);
-  g_variant_dict_insert (&dict, "idle-seconds", "x", sensors.idle_s);
-  g_variant_dict_insert (&dict, "idle-source", "s", idle_source);
-  g_variant_dict_insert (&dict, "power", "s", powers[sensors.power]);
-  g_variant_dict_insert (&dict, "busy-percent", "i", sensors.busy_percent);
-  return g_variant_dict_end (&dict);
+  const InfSensorsView view = { sensors.idle_s, idle_source, sensors.power, sensors.busy_percent };
+  return inf_record_to_variant (&inf_sensors_view_type, &view);
 }

@@ -5,6 +5,7 @@
 #include "cli/job/inf-log-output.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
+#include "common/host/inf-host-views.h"
 #include "common/host/inf-settings.h"
 
 #include <string.h>
@@ -34,18 +35,17 @@ set_hosting (gboolean hosting, GError **error)
 
 /* Formats the hosting state, such as "paused (in-use) until 2026-01-05 18:00:00". */
 static char *
-format_state (GVariant *row)
+format_state (InfDBusHost1 *host)
 {
-  const char *state = "", *reason = "";
-  gint64 until_unix_us = 0;
-  g_autofree char *until = NULL;
+  g_autoptr (InfSharingView) view = inf_sharing_view_new (inf_dbus_host1_get_state (host));
+  g_autofree char *until = inf_quantity_format_time (view->until_unix_us);
+  GString *text = g_string_new (view->state);
 
-  g_variant_lookup (row, "state", "&s", &state);
-  g_variant_lookup (row, "reason", "&s", &reason);
-  g_variant_lookup (row, "until-unix", "x", &until_unix_us);
-  until = until_unix_us > 0 ? inf_quantity_format_time (until_unix_us) : NULL;
-  return g_strdup_printf ("%s%s%s%s%s%s", state, *reason ? " (" : "", reason, *reason ? ")" : "",
-                          until ? " until " : "", until ? until : "");
+  if (*view->reason)
+    g_string_append_printf (text, " (%s)", view->reason);
+  if (view->until_unix_us > 0)
+    g_string_append_printf (text, " until %s", until);
+  return g_string_free (text, FALSE);
 }
 
 static int
@@ -55,14 +55,13 @@ run_start (char **arguments, GError **error)
   /* Open a new D-Bus connection, so that the proxy's cached State property shows that hosting
    * has started. */
   InfDBusHost1 *host = set_hosting (TRUE, error) ? open_host (&client, error) : NULL;
-  GVariant *state = host ? inf_dbus_host1_get_state (host) : NULL;
-  const char *reason = "";
 
   if (!host)
     return INF_EXIT_FAILURE;
-  if (state && g_variant_lookup (state, "reason", "&s", &reason) && *reason)
+  g_autoptr (InfSharingView) view = inf_sharing_view_new (inf_dbus_host1_get_state (host));
+  if (*view->reason)
     {
-      g_autofree char *text = format_state (state);
+      g_autofree char *text = format_state (host);
       inf_terminal_message ("Hosting is enabled, but this node cannot accept jobs right now: %s.",
                             text);
     }
@@ -146,7 +145,7 @@ add_line (GArray *columns, GVariantDict *row, const char *label, const char *tex
 static void
 add_lines (GArray *columns, GVariantDict *row, InfDBusHost1 *host, const char *blocked_reason)
 {
-  g_autofree char *state = format_state (inf_dbus_host1_get_state (host));
+  g_autofree char *state = format_state (host);
   InfSettings settings;
 
   inf_settings_init_from_policy (&settings, inf_dbus_host1_get_policy (host));

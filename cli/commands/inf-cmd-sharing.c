@@ -3,6 +3,7 @@
 #include "cli/inf-list.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
+#include "common/host/inf-host-views.h"
 
 static gboolean opt_stop;
 static gboolean opt_finish;
@@ -174,26 +175,15 @@ static const InfColumn earning_columns[] = {
   { NULL },
 };
 
+/* Converts the tuples in @days to dictionaries. */
 static GVariant *
 make_earning_rows (GVariant *days)
 {
-  GVariantBuilder builder;
-  GVariantIter iter;
-  gint64 begin_unix_us;
-  guint64 earned;
-  guint leases;
+  g_autoptr (GPtrArray) list = inf_record_list_from_variant (&inf_earning_day_type, days, NULL);
+  InfRecordType row_type = inf_earning_day_type;
 
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
-  g_variant_iter_init (&iter, days);
-  while (g_variant_iter_next (&iter, "(xtu)", &begin_unix_us, &earned, &leases))
-    {
-      g_variant_builder_open (&builder, G_VARIANT_TYPE ("a{sv}"));
-      g_variant_builder_add (&builder, "{sv}", "day-unix", g_variant_new_int64 (begin_unix_us));
-      g_variant_builder_add (&builder, "{sv}", "leases", g_variant_new_uint32 (leases));
-      g_variant_builder_add (&builder, "{sv}", "earned", g_variant_new_uint64 (earned));
-      g_variant_builder_close (&builder);
-    }
-  return g_variant_ref_sink (g_variant_builder_end (&builder));
+  row_type.form = INF_RECORD_DICTIONARY;
+  return g_variant_ref_sink (inf_record_list_to_variant (&row_type, list));
 }
 
 static int

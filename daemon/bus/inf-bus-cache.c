@@ -48,19 +48,6 @@ clear_in_thread (GTask *task, gpointer source, gpointer data, GCancellable *canc
   list_in_thread (task, source, data, cancellable);
 }
 
-static void
-add_row (GVariantBuilder *rows, const char *id, const char *description, const char *kind,
-         const char *origin, guint n_files, guint64 size_bytes, gint64 used_unix_us,
-         gboolean is_in_use)
-{
-  g_variant_builder_add_parsed (rows,
-                                "{'id': <%s>, 'description': <%s>, 'kind': <%s>, 'origin': <%s>, "
-                                "'files': <%u>, "
-                                "'size-bytes': <%t>, 'used-unix': <%x>, 'in-use': <%b>}",
-                                id, description, kind, origin, n_files, size_bytes, used_unix_us,
-                                is_in_use);
-}
-
 static int
 compare_last_use (gconstpointer a, gconstpointer b)
 {
@@ -83,18 +70,34 @@ describe_entries (InfNode *node, Request *request)
       g_autofree char *id = inf_sha256_to_hex (item->id);
       g_autofree char *submitter = inf_view_get_peer_name (node, &item->submitter);
       const char *kind = item->is_layer ? "layer" : "root";
+      const InfCacheEntryView view = { id,
+                                       item->description,
+                                       item->is_complete ? kind : "partial",
+                                       submitter,
+                                       item->n_files,
+                                       item->size_bytes,
+                                       item->used_unix_us,
+                                       item->is_in_use };
 
-      add_row (&rows, id, item->description, item->is_complete ? kind : "partial", submitter,
-               item->n_files, item->size_bytes, item->used_unix_us, item->is_in_use);
+      g_variant_builder_add_value (&rows,
+                                   inf_record_to_variant (&inf_cache_entry_view_type, &view));
     }
   for (guint i = 0; i < request->images->len; i++)
     {
       const InfUnpackedImage *image = request->images->pdata[i];
       g_autofree char *path = g_filename_display_name (image->path);
       g_autofree char *name = g_path_get_basename (path);
+      const InfCacheEntryView view = { image->key,
+                                       name,
+                                       "image",
+                                       path,
+                                       image->n_files,
+                                       image->size_bytes,
+                                       image->used_unix_us,
+                                       image->is_in_use };
 
-      add_row (&rows, image->key, name, "image", path, image->n_files, image->size_bytes,
-               image->used_unix_us, image->is_in_use);
+      g_variant_builder_add_value (&rows,
+                                   inf_record_to_variant (&inf_cache_entry_view_type, &view));
     }
   return g_variant_builder_end (&rows);
 }

@@ -206,24 +206,25 @@ handle_list_past_leases (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocati
 static GVariant *
 describe_request (const InfRequest *request)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *id = g_strdup_printf ("%" G_GUINT64_FORMAT, request->id);
   g_autofree char *submitter = inf_peer_id_to_text (&request->submitter);
   guint64 seconds = (guint64)((request->duration_us + G_USEC_PER_SEC - 1) / G_USEC_PER_SEC);
-
-  g_variant_dict_insert (&dict, "id", "s", id);
-  g_variant_dict_insert (&dict, "submitter", "s", submitter);
-  g_variant_dict_insert (&dict, "submitter-name", "s", request->submitter_name);
-  g_variant_dict_insert (&dict, "program", "s", request->program);
-  g_variant_dict_insert (&dict, "slots", "u", request->slots);
-  g_variant_dict_insert (&dict, "memory-bytes", "t", request->memory_bytes);
-  g_variant_dict_insert (&dict, "seconds", "u", (guint32)MIN (seconds, G_MAXUINT32));
-  g_variant_dict_insert (&dict, "price", "t", request->price_ucredits);
-  g_variant_dict_insert (&dict, "max-earnings", "t", request->price_ucredits * seconds);
   gint64 boot_unix_us = inf_clock_get_boot_unix_us ();
-  g_variant_dict_insert (&dict, "requested-unix", "x", boot_unix_us + request->requested_us);
-  g_variant_dict_insert (&dict, "expires-unix", "x", boot_unix_us + request->expires_us);
-  return g_variant_dict_end (&dict);
+  const InfRequestView view = {
+    .id = id,
+    .submitter = submitter,
+    .submitter_name = request->submitter_name,
+    .program = request->program,
+    .slots = request->slots,
+    .memory_bytes = request->memory_bytes,
+    .duration_s = MIN (seconds, G_MAXUINT32),
+    .price_ucredits = request->price_ucredits,
+    .max_earnings_ucredits = request->price_ucredits * seconds,
+    .requested_unix_us = boot_unix_us + request->requested_us,
+    .expires_unix_us = boot_unix_us + request->expires_us,
+  };
+
+  return inf_record_to_variant (&inf_request_view_type, &view);
 }
 
 static gboolean

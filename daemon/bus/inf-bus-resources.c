@@ -16,27 +16,18 @@ typedef struct
   InfBusSubscribers *subscribers;
 } View;
 
-static GVariant *
-describe_sample (View *view, const InfSample *sample)
-{
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-
-  g_variant_dict_insert (&dict, "time-unix", "x", sample->time_unix_us);
-  for (guint i = 0; i < INF_N_SAMPLE_KINDS; i++)
-    g_variant_dict_insert (&dict, inf_sample_kind_to_text (i), "d", sample->values[i]);
-  g_variant_dict_insert (&dict, "earned-today", "t",
-                         inf_usage_monitor_get_earned_today (inf_node_get_resources (view->node)));
-  return g_variant_dict_end (&dict);
-}
-
 /* Sends a resource usage sample to the D-Bus clients that subscribed to samples. */
 static void
 on_sample (const InfSample *sample, gpointer user_data)
 {
   View *view = user_data;
+  InfSample shown = *sample;
 
-  inf_bus_subscribers_emit (view->subscribers, INTERFACE, "Sample",
-                            g_variant_new ("(@a{sv})", describe_sample (view, sample)));
+  shown.earned_today_ucredits
+      = inf_usage_monitor_get_earned_today (inf_node_get_resources (view->node));
+  inf_bus_subscribers_emit (
+      view->subscribers, INTERFACE, "Sample",
+      g_variant_new ("(@a{sv})", inf_record_to_variant (&inf_sample_type, &shown)));
   g_signal_emit_by_name (view->node, "leases-used");
 }
 
@@ -127,11 +118,9 @@ handle_get_earnings (InfDBusResources1 *skeleton, GDBusMethodInvocation *invocat
     }
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(xtu)"));
   for (guint i = 0; i < days->len; i++)
-    {
-      const InfEarningDay *day = &g_array_index (days, InfEarningDay, i);
-      g_variant_builder_add (&builder, "(xtu)", day->begin_unix_us, day->amount_ucredits,
-                             day->n_leases);
-    }
+    g_variant_builder_add_value (
+        &builder,
+        inf_record_to_variant (&inf_earning_day_type, &g_array_index (days, InfEarningDay, i)));
   inf_dbus_resources1_complete_get_earnings (skeleton, invocation,
                                              g_variant_builder_end (&builder));
   return TRUE;

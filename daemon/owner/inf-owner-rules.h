@@ -1,13 +1,7 @@
 #pragma once
 
+#include "common/host/inf-host-views.h"
 #include "common/host/inf-settings.h"
-
-typedef enum
-{
-  INF_POWER_UNKNOWN,
-  INF_POWER_MAINS,
-  INF_POWER_BATTERY,
-} InfPower;
 
 /**
  * InfOwnerSensors:

@@ -1,30 +1,5 @@
 #include "daemon/usage/inf-sample.h"
 
-static const char *const kind_texts[INF_N_SAMPLE_KINDS]
-    = { "cpu", "cpu-jobs", "memory", "memory-jobs", "earned" };
-
-const char *
-inf_sample_kind_to_text (InfSampleKind kind)
-{
-  return kind_texts[kind];
-}
-
-/**
- * inf_sample_kind_from_text:
- * @ret_kind: (out): unchanged if @text is invalid
- */
-gboolean
-inf_sample_kind_from_text (const char *text, InfSampleKind *ret_kind)
-{
-  for (guint i = 0; i < INF_N_SAMPLE_KINDS; i++)
-    if (g_str_equal (text, kind_texts[i]))
-      {
-        *ret_kind = (InfSampleKind)i;
-        return TRUE;
-      }
-  return FALSE;
-}
-
 /**
  * inf_sample_ring_add:
  *

@@ -1,4 +1,5 @@
 #include "cli/inf-command.h"
+#include "common/host/inf-host-views.h"
 #include "common/host/inf-settings.h"
 #include "common/record/inf-field-text.h"
 
@@ -21,8 +22,8 @@
 #define WIDTH 100
 
 static const InfRecordType *const records[] = {
-  &inf_settings_type,
-  NULL,
+  &inf_settings_type,     &inf_sharing_view_type,     &inf_sensors_view_type,
+  &inf_request_view_type, &inf_cache_entry_view_type, NULL,
 };
 
 static const char *const paths[] = {

@@ -1,0 +1,106 @@
+#pragma once
+
+#include "common/record/inf-record.h"
+
+/* The records of the D-Bus interfaces Host1 and Resources1. The tables in inf-host-views.c describe
+ * their fields. */
+
+/* The property Host1.State. */
+typedef struct
+{
+  const char *state;
+  const char *reason;
+  gint64 until_unix_us;
+  guint n_leases;
+  const char *running;
+} InfSharingView;
+
+typedef enum
+{
+  INF_POWER_UNKNOWN,
+  INF_POWER_MAINS,
+  INF_POWER_BATTERY,
+} InfPower;
+
+typedef struct
+{
+  gint64 idle_s;
+  const char *idle_source;
+  InfPower power;
+  int busy_percent;
+} InfSensorsView;
+
+/* A lease that awaits the owner's approval. */
+typedef struct
+{
+  const char *id;
+  const char *submitter;
+  const char *submitter_name;
+  const char *program;
+  guint slots;
+  guint64 memory_bytes;
+  guint duration_s;
+  guint64 price_ucredits;
+  guint64 max_earnings_ucredits;
+  gint64 requested_unix_us;
+  gint64 expires_unix_us;
+} InfRequestView;
+
+typedef struct
+{
+  const char *id;
+  const char *description;
+  const char *kind;
+  const char *origin;
+  guint n_files;
+  guint64 size_bytes;
+  gint64 used_unix_us;
+  gboolean is_in_use;
+} InfCacheEntryView;
+
+/**
+ * InfSampleKind:
+ * @INF_SAMPLE_CPU: total CPU use, in percent of all processors
+ * @INF_SAMPLE_CPU_JOBS: the CPU use of hosted jobs, in percent of all processors
+ * @INF_SAMPLE_MEMORY: total memory use, in bytes
+ * @INF_SAMPLE_MEMORY_JOBS: the memory use of hosted jobs, in bytes
+ * @INF_SAMPLE_EARNED: earnings, in micro-credits per second
+ */
+typedef enum
+{
+  INF_SAMPLE_CPU,
+  INF_SAMPLE_CPU_JOBS,
+  INF_SAMPLE_MEMORY,
+  INF_SAMPLE_MEMORY_JOBS,
+  INF_SAMPLE_EARNED,
+  INF_N_SAMPLE_KINDS,
+} InfSampleKind;
+
+/* The first fields of its table are the @values, so a kind is also the index of its field. */
+typedef struct
+{
+  gint64 time_unix_us;
+  double values[INF_N_SAMPLE_KINDS];
+  guint64 earned_today_ucredits;
+} InfSample;
+
+/**
+ * InfEarningDay:
+ * @begin_unix_us: the start of the day, in local time
+ * @amount_ucredits: the amount earned that day
+ * @n_leases: the number of leases that earned it
+ */
+typedef struct
+{
+  gint64 begin_unix_us;
+  guint64 amount_ucredits;
+  guint n_leases;
+} InfEarningDay;
+
+extern const InfRecordType inf_sharing_view_type, inf_sensors_view_type, inf_request_view_type,
+    inf_cache_entry_view_type, inf_sample_type, inf_earning_day_type;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSharingView, inf_record_unref)
+
+InfSharingView *inf_sharing_view_new (GVariant *state);
+gboolean inf_sample_kind_from_text (const char *text, InfSampleKind *ret_kind);
