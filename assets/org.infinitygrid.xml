@@ -588,25 +588,30 @@
 
     A task is a built-in program, described by its NAME.task file (see tasks/README.md). It is an
     a{sv}:
-      name s             the program name
-      title s            the display name, translated if possible
-      description s      one or two sentences
-      icon s             the name of a symbolic icon, or ""
-      internet b         whether its jobs request internet access by default
-      parameters aa{sv}  the fields of its form, in order
+      BEGIN GENERATED dictionary: task
+      name s                the program name
+      title s               the display name, translated if possible
+      description s         one or two sentences
+      icon s                the name of a symbolic icon, or ""
+      internet b            whether its jobs request internet access by default
+      parameters aa{sv}     the fields of its form, in order
+      END GENERATED
 
     A parameter is an a{sv}:
+      BEGIN GENERATED dictionary: task parameter
       name s                unique within the task
       title s               the label
       description s         help text, or ""
-      type s                file, integer, size, text, choice or boolean
+      type s                file, integer, size, text, choice, boolean
       required b            whether it must be given
       default s             the default as a user would type it, or ""
-      minimum x, maximum x  the range of an integer or a size
+      minimum x             the lowest integer or size
+      maximum x             the highest integer or size
       choices a(ss)         the values and labels of a choice
       option s              the argument that precedes the value, or "". A true boolean passes only
                             the option
       excludes s            a parameter that cannot be combined with this one, or ""
+      END GENERATED
   -->
   <interface name="org.infinitygrid.Jobs1">
     <!-- Returns what Submit would do now, without spending or reserving anything:

@@ -17,7 +17,7 @@
 #include "common/inf-job-file.h"
 #include "common/inf-job-paths.h"
 #include "common/inf-json.h"
-#include "common/inf-task-arguments.h"
+#include "common/inf-task.h"
 
 #include <string.h>
 
@@ -27,21 +27,18 @@ static gboolean opt_dry_run;
 /* Looks up the built-in task named @program. If there is none, succeeds without setting
  * @ret_task. */
 static gboolean
-find_task (InfClient *client, const char *program, GVariant **ret_task, GError **error)
+find_task (InfClient *client, const char *program, InfTask **ret_task, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
-  g_autoptr (GVariant) tasks = NULL;
+  g_autoptr (GVariant) reply = NULL;
+  g_autoptr (GPtrArray) tasks = NULL;
 
-  if (!jobs || !inf_dbus_jobs1_call_list_tasks_sync (jobs, "", &tasks, NULL, error))
+  if (!jobs || !inf_dbus_jobs1_call_list_tasks_sync (jobs, "", &reply, NULL, error)
+      || !(tasks = inf_record_list_from_variant (&inf_task_type, reply, error)))
     return FALSE;
-  for (gsize i = 0; i < g_variant_n_children (tasks); i++)
-    {
-      g_autoptr (GVariant) task = g_variant_get_child_value (tasks, i);
-      const char *name;
-
-      if (g_variant_lookup (task, "name", "&s", &name) && g_str_equal (name, program))
-        *ret_task = g_steal_pointer (&task);
-    }
+  InfTask *task = inf_task_find (tasks, program);
+  if (task)
+    *ret_task = inf_record_ref (task);
   return TRUE;
 }
 
@@ -97,7 +94,7 @@ build_program_spec (char **arguments, GError **error)
 
 /* Like build_spec(), for the job file in @arguments. */
 static GVariant *
-build_file_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, GError **error)
+build_file_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, GError **error)
 {
   const char *program = "", *kind = "builtin";
 
@@ -133,9 +130,10 @@ build_file_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, 
  *
  * @ret_task: (out) (nullable): set if the program is a built-in task */
 static GVariant *
-build_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, GError **error)
+build_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, GError **error)
 {
-  g_autoptr (GVariant) task = NULL, spec = NULL;
+  g_autoptr (InfTask) task = NULL;
+  g_autoptr (GVariant) spec = NULL;
 
   opt.is_literal = g_str_equal (arguments[0], "--");
   if (opt.is_literal)
@@ -158,7 +156,7 @@ build_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, GErro
     }
   if (!task)
     return build_program_spec (arguments, error);
-  *ret_task = g_variant_ref (task);
+  *ret_task = inf_record_ref (task);
   return inf_job_request_build (&opt, task, arguments, error);
 }
 
@@ -181,14 +179,14 @@ check_unread_input (const char *reason, GError **error)
 }
 
 static InfTaskSource
-find_task_source (GVariant *task, GVariant *spec)
+find_task_source (const InfTask *task, GVariant *spec)
 {
   g_autoptr (GVariant) inputs = g_variant_lookup_value (spec, "inputs", NULL);
   gboolean has_inputs = inputs && g_variant_n_children (inputs) > 0;
   g_auto (GStrv) args = NULL;
 
   g_variant_lookup (spec, "args", "^as", &args);
-  InfTaskSource source = inf_task_arguments_find_source (task, args);
+  InfTaskSource source = inf_task_find_source (task, args);
   /* If the task's arguments name no input, infinityd uses the --input file. */
   return source == INF_TASK_SOURCE_MISSING && has_inputs ? INF_TASK_SOURCE_FILE : source;
 }
@@ -199,7 +197,7 @@ find_task_source (GVariant *task, GVariant *spec)
  * @spec: (inout): the job specification
  * @ret_reads: (out): whether the task reads standard input */
 static gboolean
-connect_task_input (GVariant *task, GVariant **spec, gboolean *ret_reads, GError **error)
+connect_task_input (const InfTask *task, GVariant **spec, gboolean *ret_reads, GError **error)
 {
   InfTaskSource source = find_task_source (task, *spec);
   gboolean has_other = source == INF_TASK_SOURCE_FILE || source == INF_TASK_SOURCE_OTHER;
@@ -214,7 +212,7 @@ connect_task_input (GVariant *task, GVariant **spec, gboolean *ret_reads, GError
       g_auto (GStrv) old_args = NULL;
 
       g_variant_lookup (old_spec, "args", "^as", &old_args);
-      g_auto (GStrv) args = inf_task_arguments_add_input (task, old_args, "-");
+      g_auto (GStrv) args = inf_task_add_input (task, old_args, "-");
       g_variant_dict_insert (&dict, "args", "^as", args);
       *spec = g_variant_ref_sink (g_variant_dict_end (&dict));
     }
@@ -223,7 +221,7 @@ connect_task_input (GVariant *task, GVariant **spec, gboolean *ret_reads, GError
 
 /* A submitted job outlives this command, so it cannot read the command's standard input. */
 static gboolean
-check_submit_input (GVariant *task, GVariant *spec, GError **error)
+check_submit_input (const InfTask *task, GVariant *spec, GError **error)
 {
   static const char reason[]
       = "only 'infinity run' forwards it; use that command, or send a file with --input";
@@ -414,7 +412,8 @@ run_run (char **arguments, GError **error)
   g_autoptr (InfClient) client = NULL;
   g_autoptr (InfJobWatch) watch = NULL;
   g_autoptr (InfRunInput) input = NULL;
-  g_autoptr (GVariant) task = NULL, plan = NULL, job = NULL;
+  g_autoptr (InfTask) task = NULL;
+  g_autoptr (GVariant) plan = NULL, job = NULL;
   g_autoptr (GVariant) spec = build_spec (arguments, &client, &task, error);
   gboolean reads_input = TRUE;
 
@@ -439,7 +438,8 @@ run_run (char **arguments, GError **error)
 static int
 run_submit (char **arguments, GError **error)
 {
-  g_autoptr (GVariant) spec = NULL, task = NULL, plan = NULL, job = NULL;
+  g_autoptr (InfTask) task = NULL;
+  g_autoptr (GVariant) spec = NULL, plan = NULL, job = NULL;
   g_autoptr (InfClient) client = NULL;
   g_autofree char *id = NULL, *line = NULL;
   InfDBusJobs1 *jobs;

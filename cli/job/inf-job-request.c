@@ -251,23 +251,17 @@ typedef enum
 } OptionKind;
 
 static OptionKind
-find_option (GVariant *task, const char *option)
+find_option (const InfTask *task, const char *option)
 {
-  g_autoptr (GVariant) parameters
-      = g_variant_lookup_value (task, "parameters", G_VARIANT_TYPE ("aa{sv}"));
-
-  for (gsize i = 0; parameters && i < g_variant_n_children (parameters); i++)
+  for (guint i = 0; i < task->parameters->len; i++)
     {
-      g_autoptr (GVariant) parameter = g_variant_get_child_value (parameters, i);
-      const char *type = "", *own = "";
+      const InfTaskParameter *parameter = task->parameters->pdata[i];
 
-      g_variant_lookup (parameter, "type", "&s", &type);
-      g_variant_lookup (parameter, "option", "&s", &own);
-      if (!g_str_equal (own, option))
+      if (!g_str_equal (parameter->option, option))
         continue;
-      if (g_str_equal (type, "file"))
+      if (parameter->type == INF_TASK_FILE)
         return OPTION_FILE;
-      return g_str_equal (type, "boolean") ? OPTION_ALONE : OPTION_VALUE;
+      return parameter->type == INF_TASK_BOOLEAN ? OPTION_ALONE : OPTION_VALUE;
     }
   return OPTION_UNKNOWN;
 }
@@ -275,24 +269,16 @@ find_option (GVariant *task, const char *option)
 /* Checks whether @task treats positional arguments as files: it has a file parameter and no
  * positional parameter of another type. */
 static gboolean
-takes_bare_file (GVariant *task)
+takes_bare_file (const InfTask *task)
 {
-  g_autoptr (GVariant) parameters
-      = g_variant_lookup_value (task, "parameters", G_VARIANT_TYPE ("aa{sv}"));
-  gboolean takes_file = FALSE;
-
-  for (gsize i = 0; parameters && i < g_variant_n_children (parameters); i++)
+  for (guint i = 0; i < task->parameters->len; i++)
     {
-      g_autoptr (GVariant) parameter = g_variant_get_child_value (parameters, i);
-      const char *type = "", *option = "";
+      const InfTaskParameter *parameter = task->parameters->pdata[i];
 
-      g_variant_lookup (parameter, "type", "&s", &type);
-      g_variant_lookup (parameter, "option", "&s", &option);
-      if (!*option && !g_str_equal (type, "file"))
+      if (!*parameter->option && parameter->type != INF_TASK_FILE)
         return FALSE;
-      takes_file = takes_file || g_str_equal (type, "file");
     }
-  return takes_file;
+  return task->input != NULL;
 }
 
 /* Adds the file @value to the job's inputs, and adds its name on the hosts to @args. The
@@ -311,7 +297,7 @@ take_file (const char *option, const char *value, GPtrArray *args, Inputs *input
  * task's description does not list short options, so an argument after a short option counts as
  * a file if such a file exists. */
 static gboolean
-take_task_arguments (const char *program, GVariant *task, char **arguments, GPtrArray *args,
+take_task_arguments (const char *program, const InfTask *task, char **arguments, GPtrArray *args,
                      Inputs *inputs, GError **error)
 {
   gboolean takes_bare = takes_bare_file (task);
@@ -350,7 +336,7 @@ take_task_arguments (const char *program, GVariant *task, char **arguments, GPtr
  * Returns: whether @arguments request the task's help
  */
 gboolean
-inf_job_request_is_help (GVariant *task, char **arguments)
+inf_job_request_is_help (const InfTask *task, char **arguments)
 {
   return find_option (task, "--help") == OPTION_UNKNOWN
          && (g_strv_contains ((const char *const *)arguments, "--help")
@@ -725,7 +711,7 @@ put_other_options (GVariantDict *spec, const InfJobOptions *options, GError **er
 /* Consumes one program's arguments from @words, up to the ":" that starts the next program.
  * After a "--", a ":" is an ordinary argument. Returns a floating `as`, or NULL on error. */
 static GVariant *
-take_arguments (const char *program, GVariant *task, gboolean is_literal, char ***words,
+take_arguments (const char *program, const InfTask *task, gboolean is_literal, char ***words,
                 Inputs *inputs, GError **error)
 {
   g_autoptr (GPtrArray) written = g_ptr_array_new ();
@@ -761,8 +747,8 @@ find_further_program (GVariantDict *spec, const char *first, const char *written
 
 /* Parses the additional programs in @words, each of the form ": -n N PROGRAM ARGUMENT…". */
 static gboolean
-put_commands (GVariantDict *spec, const char *first, GVariant *task, char **words, Inputs *inputs,
-              GError **error)
+put_commands (GVariantDict *spec, const char *first, const InfTask *task, char **words,
+              Inputs *inputs, GError **error)
 {
   static const char *const rank_options[] = { "-n", "-np", "--np", "--ranks", NULL };
   g_auto (GVariantBuilder) commands = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
@@ -822,7 +808,7 @@ put_working_dir (GVariantDict *spec, const char *dir)
  *   with absolute paths
  */
 GVariant *
-inf_job_request_build (const InfJobOptions *options, GVariant *task, char **arguments,
+inf_job_request_build (const InfJobOptions *options, const InfTask *task, char **arguments,
                        GError **error)
 {
   g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (NULL);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "common/inf-task.h"
 
 /**
  * InfJobOptions:
@@ -71,9 +71,9 @@ typedef struct
   gboolean is_literal;
 } InfJobOptions;
 
-gboolean inf_job_request_is_help (GVariant *task, char **arguments);
-GVariant *inf_job_request_build (const InfJobOptions *options, GVariant *task, char **arguments,
-                                 GError **error);
+gboolean inf_job_request_is_help (const InfTask *task, char **arguments);
+GVariant *inf_job_request_build (const InfJobOptions *options, const InfTask *task,
+                                 char **arguments, GError **error);
 GVariant *inf_job_request_override (const InfJobOptions *options, GVariant *file_spec,
                                     gboolean is_task, GError **error);
 char *inf_job_request_split_input (const char *text, const char **ret_name);

@@ -1,5 +1,6 @@
 #include "client-app/jobs/inf-job-list.h"
 
+#include "common/inf-task.h"
 #include "common/inf-error.h"
 
 /* Jobs per call; more would stall the main loop. */
@@ -230,19 +231,18 @@ static void
 on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfJobList) self = user_data;
-  g_autoptr (GVariant) tasks = NULL;
+  g_autoptr (GVariant) reply = NULL;
+  g_autoptr (GPtrArray) tasks = NULL;
 
   /* After an error, jobs are shown by their names. */
-  if (!inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &tasks, result, NULL))
+  if (!inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &reply, result, NULL)
+      || !(tasks = inf_record_list_from_variant (&inf_task_type, reply, NULL)))
     return;
-  for (gsize i = 0; i < g_variant_n_children (tasks); i++)
+  for (guint i = 0; i < tasks->len; i++)
     {
-      g_autoptr (GVariant) task = g_variant_get_child_value (tasks, i);
-      const char *name, *title;
+      const InfTask *task = tasks->pdata[i];
 
-      if (g_variant_lookup (task, "name", "&s", &name)
-          && g_variant_lookup (task, "title", "&s", &title))
-        g_hash_table_replace (self->task_titles, g_strdup (name), g_strdup (title));
+      g_hash_table_replace (self->task_titles, g_strdup (task->name), g_strdup (task->title));
     }
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self)); i++)
     {

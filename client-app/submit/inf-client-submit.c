@@ -133,7 +133,7 @@ on_draft_edited (InfClientSubmit *self)
 static void
 create_parameter_rows (InfClientSubmit *self)
 {
-  const InfTaskInfo *task = inf_job_draft_get_task (self->draft);
+  const InfTask *task = inf_job_draft_get_task (self->draft);
   GtkListBox *lists[]
       = { self->parameter_list, self->generator_list, self->advanced_parameter_list };
   GtkListBoxRow *row;
@@ -143,9 +143,9 @@ create_parameter_rows (InfClientSubmit *self)
       while ((row = gtk_list_box_get_row_at_index (lists[i], 0)))
         gtk_list_box_remove (lists[i], GTK_WIDGET (row));
     }
-  for (guint i = 0; task && i < task->n_parameters; i++)
+  for (guint i = 0; task && i < task->parameters->len; i++)
     {
-      const InfTaskParameter *parameter = &task->parameters[i];
+      const InfTaskParameter *parameter = task->parameters->pdata[i];
       GtkListBox *list = parameter == task->generator ? self->generator_list
                          : parameter->is_required || !*parameter->option
                              ? self->parameter_list
@@ -201,8 +201,10 @@ on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfClientSubmit) self = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) reply = NULL;
+  g_autoptr (GPtrArray) tasks = NULL;
 
-  if (!inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &reply, result, &error))
+  if (!inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &reply, result, &error)
+      || !(tasks = inf_record_list_from_variant (&inf_task_type, reply, &error)))
     {
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
         return;
@@ -212,7 +214,6 @@ on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
       gtk_stack_set_visible_child_name (self->stack, "error");
       return;
     }
-  g_autoptr (GPtrArray) tasks = inf_task_info_parse_list (reply);
   g_autoptr (GVariant) spec = g_steal_pointer (&self->pending);
   gboolean is_reload = has_tasks (self);
 

@@ -349,21 +349,21 @@ add_choice (InfFormRow *self, const char *value, const char *title)
 GtkWidget *
 inf_form_row_new_for_parameter (InfJobDraft *draft, const InfTaskParameter *parameter)
 {
-  InfFormRow *self
-      = g_object_new (INF_TYPE_FORM_ROW, "field", parameter->field, "kind", parameter->type,
-                      "title", parameter->title, "description", parameter->description, NULL);
+  InfFormRow *self = g_object_new (INF_TYPE_FORM_ROW, "field", parameter->id, "kind",
+                                   inf_task_parameter_type_names[parameter->type], "title",
+                                   parameter->title, "description", parameter->description, NULL);
 
-  if (GTK_IS_DROP_DOWN (self->control) && parameter->choices)
+  if (GTK_IS_DROP_DOWN (self->control))
     {
-      const char *value, *title;
-      GVariantIter iter;
-
       if (!*parameter->initial)
         /* Translators: no option is selected */
         add_choice (self, "", _ ("None"));
-      g_variant_iter_init (&iter, parameter->choices);
-      while (g_variant_iter_next (&iter, "(&s&s)", &value, &title))
-        add_choice (self, value, title);
+      for (guint i = 0; i < parameter->choices->len; i++)
+        {
+          const InfTaskChoice *choice = parameter->choices->pdata[i];
+
+          add_choice (self, choice->value, choice->title);
+        }
     }
   g_object_set (self, "draft", draft, NULL);
   return GTK_WIDGET (self);

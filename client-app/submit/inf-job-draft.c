@@ -27,7 +27,7 @@ struct _InfJobDraft
 {
   InfItem parent_instance;
 
-  GPtrArray *tasks;   /* InfTaskInfo */
+  GPtrArray *tasks;   /* InfTask */
   char *id;           /* "builtin:NAME", "installed:NAME", "own", or "" before the tasks are set */
   GHashTable *values; /* field to text */
   GListStore *inputs; /* InfInputFile */
@@ -142,12 +142,11 @@ find_input (InfJobDraft *self, const char *property, const char *value)
 static const InfTaskParameter *
 find_parameter (InfJobDraft *self, const char *field)
 {
-  const InfTaskInfo *task = inf_job_draft_get_task (self);
+  const InfTask *task = inf_job_draft_get_task (self);
 
-  for (guint i = 0; task && i < task->n_parameters; i++)
-    if (g_str_equal (task->parameters[i].field, field))
-      return &task->parameters[i];
-  return NULL;
+  return task && g_str_has_prefix (field, "parameter:")
+             ? inf_task_find_parameter (task, strchr (field, ':') + 1)
+             : NULL;
 }
 
 /* Takes @message. An empty field is not marked, so @field may be %NULL. */
@@ -179,11 +178,11 @@ static void
 write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GVariantBuilder *args,
                  GVariantBuilder *inputs)
 {
-  const char *text = inf_job_draft_get (self, parameter->field);
-  gboolean is_switch = g_str_equal (parameter->type, "boolean");
+  const char *text = inf_job_draft_get (self, parameter->id);
+  gboolean is_switch = parameter->type == INF_TASK_BOOLEAN;
   char *error = NULL;
 
-  if (inf_job_draft_is_excluded (self, parameter->field))
+  if (inf_job_draft_is_excluded (self, parameter->id))
     return;
   if (!*text && parameter->is_required)
     /* Translators: %s is the name of an empty form field */
@@ -193,10 +192,10 @@ write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GVariantB
   g_autofree char *argument = inf_job_field_parse_parameter (parameter, text, &error);
   if (!argument)
     {
-      add_error (self, parameter->field, error);
+      add_error (self, parameter->id, error);
       return;
     }
-  if (g_str_equal (parameter->type, "file") && parameter != inf_job_draft_get_task (self)->input)
+  if (parameter->type == INF_TASK_FILE && parameter != inf_job_draft_get_task (self)->input)
     {
       g_free (argument);
       argument = g_path_get_basename (text);
@@ -290,7 +289,7 @@ write_software (InfJobDraft *self, GVariantDict *spec)
 static GVariant *
 build_spec (InfJobDraft *self)
 {
-  const InfTaskInfo *task = inf_job_draft_get_task (self);
+  const InfTask *task = inf_job_draft_get_task (self);
   g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (NULL);
   g_auto (GVariantBuilder) args = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("as"));
   g_auto (GVariantBuilder) inputs = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
@@ -298,8 +297,8 @@ build_spec (InfJobDraft *self)
 
   write_program (self, &spec);
   gboolean is_checked = (task && !task->input) || write_inputs (self, &inputs);
-  for (guint i = 0; task && i < task->n_parameters; i++)
-    write_parameter (self, &task->parameters[i], &args, &inputs);
+  for (guint i = 0; task && i < task->parameters->len; i++)
+    write_parameter (self, task->parameters->pdata[i], &args, &inputs);
   /* infinityd has other defaults for these keys than the form shows. */
   g_variant_dict_insert (&spec, "nodes", "u", 0);
   g_variant_dict_insert (&spec, "retries", "u", 0);
@@ -371,7 +370,7 @@ summarize (InfJobDraft *self)
 static void
 update (InfJobDraft *self)
 {
-  const InfTaskInfo *task = inf_job_draft_get_task (self);
+  const InfTask *task = inf_job_draft_get_task (self);
   g_autofree char *summary = summarize (self);
   g_autofree char *use_generator = NULL;
 
@@ -381,7 +380,7 @@ update (InfJobDraft *self)
   g_clear_pointer (&self->problem, g_free);
   g_clear_pointer (&self->spec, g_variant_unref);
   self->spec = build_spec (self);
-  if (task && task->generator && inf_job_draft_is_excluded (self, task->generator->field))
+  if (task && task->generator && inf_job_draft_is_excluded (self, task->generator->id))
     /* Translators: a button; %s is a field name, such as “Random Integers” */
     use_generator = g_strdup_printf (_ ("Use %s"), task->generator->title);
   /* Once shown, the row for a task's extra arguments stays while the user edits it. */
@@ -440,11 +439,11 @@ remove_all_inputs (InfJobDraft *self)
 static void
 connect_input (InfJobDraft *self)
 {
-  const InfTaskInfo *task = inf_job_draft_get_task (self);
+  const InfTask *task = inf_job_draft_get_task (self);
   InfInputFile *first = get_input (self, 0);
 
   if (task && task->input)
-    set_value (self, task->input->field, first ? inf_item_get_string (first, "name") : "");
+    set_value (self, task->input->id, first ? inf_item_get_string (first, "name") : "");
 }
 
 static void
@@ -484,7 +483,7 @@ inf_job_draft_init (InfJobDraft *self)
   self->environment = g_get_environ ();
 }
 
-/* @tasks is an array of #InfTaskInfo. The first call selects the first task. */
+/* @tasks is an array of #InfTask. The first call selects the first task. */
 void
 inf_job_draft_set_tasks (InfJobDraft *self, GPtrArray *tasks)
 {
@@ -493,19 +492,18 @@ inf_job_draft_set_tasks (InfJobDraft *self, GPtrArray *tasks)
   if (*self->id)
     update (self);
   else
-    inf_job_draft_select (self, tasks->len ? ((InfTaskInfo *)tasks->pdata[0])->id : "own");
+    inf_job_draft_select (self, tasks->len ? ((InfTask *)tasks->pdata[0])->id : "own");
 }
 
 /* @id is "builtin:NAME", "installed:NAME" or "own". Inputs and general settings stay. */
 void
 inf_job_draft_select (InfJobDraft *self, const char *id)
 {
-  const InfTaskInfo *task = inf_task_info_find (self->tasks, id);
-
   if (g_str_equal (self->id, id))
     return;
   g_free (self->id);
   self->id = g_strdup (id);
+  const InfTask *task = inf_job_draft_get_task (self);
   g_hash_table_remove (self->values, "args");
   g_hash_table_remove (self->values, "commands");
   set_value (self, "internet", task && task->uses_internet ? "true" : "");
@@ -514,10 +512,12 @@ inf_job_draft_select (InfJobDraft *self, const char *id)
 }
 
 /* Returns (transfer none) the selected built-in task, or %NULL for any other program. */
-const InfTaskInfo *
+const InfTask *
 inf_job_draft_get_task (InfJobDraft *self)
 {
-  return inf_task_info_find (self->tasks, self->id);
+  return g_str_has_prefix (self->id, "builtin:")
+             ? inf_task_find (self->tasks, strchr (self->id, ':') + 1)
+             : NULL;
 }
 
 /* Returns (transfer none) the text of @field, or its default. */
@@ -615,7 +615,7 @@ read_id (InfJobDraft *self, GVariant *spec)
   g_variant_lookup (spec, "kind", "&s", &kind);
   g_variant_lookup (spec, "program", "&s", &program);
   g_autofree char *builtin = g_strconcat ("builtin:", program, NULL);
-  if (g_str_equal (kind, "builtin") || (!*kind && inf_task_info_find (self->tasks, builtin)))
+  if (g_str_equal (kind, "builtin") || (!*kind && inf_task_find (self->tasks, program)))
     return g_steal_pointer (&builtin);
   if (g_str_equal (kind, "installed") && !g_variant_lookup (spec, "image", "&s", NULL))
     return g_strconcat ("installed:", program, NULL);
@@ -634,8 +634,8 @@ read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, const char
   if (!g_str_has_prefix (args[0], parameter->option))
     return 0;
   if (length == 0)
-    value = *rest == '-' || g_hash_table_contains (self->values, parameter->field) ? NULL : rest;
-  else if (g_str_equal (parameter->type, "boolean"))
+    value = *rest == '-' || g_hash_table_contains (self->values, parameter->id) ? NULL : rest;
+  else if (parameter->type == INF_TASK_BOOLEAN)
     value = *rest ? NULL : "true";
   else if (*rest)
     value = *rest == '=' ? rest + 1 : NULL;
@@ -643,23 +643,23 @@ read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, const char
     value = args[n_used++];
   if (!value)
     return 0;
-  if (!g_str_equal (parameter->type, "file") || parameter == inf_job_draft_get_task (self)->input)
+  if (parameter->type != INF_TASK_FILE || parameter == inf_job_draft_get_task (self)->input)
     {
-      set_value (self, parameter->field, value);
+      set_value (self, parameter->id, value);
       return n_used;
     }
   /* An argument alone must never cause a file to be sent; only inputs are reviewed. */
   InfInputFile *input = find_input (self, "name", value);
   if (!input)
     return 0;
-  set_value (self, parameter->field, inf_item_get_string (input, "path"));
+  set_value (self, parameter->id, inf_item_get_string (input, "path"));
   remove_input (self, input);
   return n_used;
 }
 
 /* Moves the arguments that belong to a parameter of @task to its field. */
 static void
-read_task_arguments (InfJobDraft *self, const InfTaskInfo *task, GVariant *spec)
+read_task_arguments (InfJobDraft *self, const InfTask *task, GVariant *spec)
 {
   g_autofree const char **args = NULL;
   GVariantBuilder builder;
@@ -670,8 +670,8 @@ read_task_arguments (InfJobDraft *self, const InfTaskInfo *task, GVariant *spec)
     {
       guint n_used = 0;
 
-      for (guint i = 0; n_used == 0 && i < task->n_parameters; i++)
-        n_used = read_parameter (self, &task->parameters[i], next);
+      for (guint i = 0; n_used == 0 && i < task->parameters->len; i++)
+        n_used = read_parameter (self, task->parameters->pdata[i], next);
       if (n_used == 0)
         g_variant_builder_add (&builder, "s", *next);
       next += MAX (n_used, 1);
@@ -682,8 +682,8 @@ read_task_arguments (InfJobDraft *self, const InfTaskInfo *task, GVariant *spec)
   if (*text)
     set_value (self, "args", text);
   /* As in infinityd, an input that no argument names is the main input. */
-  else if (task->input && !g_hash_table_contains (self->values, task->input->field)
-           && !(task->generator && g_hash_table_contains (self->values, task->generator->field)))
+  else if (task->input && !g_hash_table_contains (self->values, task->input->id)
+           && !(task->generator && g_hash_table_contains (self->values, task->generator->id)))
     connect_input (self);
 }
 
@@ -733,7 +733,7 @@ inf_job_draft_load (InfJobDraft *self, GVariant *spec)
   /* The form shows this only for the user's own program, which must not inherit it. */
   if (!g_str_equal (self->id, "own"))
     g_hash_table_remove (self->values, "no-software");
-  const InfTaskInfo *task = inf_job_draft_get_task (self);
+  const InfTask *task = inf_job_draft_get_task (self);
   if (task)
     {
       read_task_arguments (self, task, spec);

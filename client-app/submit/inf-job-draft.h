@@ -1,7 +1,7 @@
 #pragma once
 
 #include "client-app/submit/inf-input-file.h"
-#include "client-app/submit/inf-task-info.h"
+#include "common/inf-task.h"
 
 #include <gio/gio.h>
 
@@ -10,7 +10,7 @@ G_DECLARE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF, JOB_DRAFT, InfItem)
 
 void inf_job_draft_set_tasks (InfJobDraft *self, GPtrArray *tasks);
 void inf_job_draft_select (InfJobDraft *self, const char *id);
-const InfTaskInfo *inf_job_draft_get_task (InfJobDraft *self);
+const InfTask *inf_job_draft_get_task (InfJobDraft *self);
 
 const char *inf_job_draft_get (InfJobDraft *self, const char *field);
 void inf_job_draft_set (InfJobDraft *self, const char *field, const char *text);

@@ -221,7 +221,7 @@ inf_job_field_format (InfJobFieldType type, GVariant *value)
 static char *
 describe_range (const InfTaskParameter *parameter)
 {
-  gboolean is_size = g_str_equal (parameter->type, "size");
+  gboolean is_size = parameter->type == INF_TASK_SIZE;
   g_autofree char *least = is_size ? inf_size_text_format (MAX (parameter->minimum, 0))
                                    : g_strdup_printf ("%" G_GINT64_FORMAT, parameter->minimum);
   g_autofree char *most = is_size ? inf_size_text_format (MAX (parameter->maximum, 0))
@@ -268,7 +268,7 @@ inf_job_field_parse_parameter (const InfTaskParameter *parameter, const char *te
 
   if (!g_utf8_validate (text, -1, NULL))
     return fail (ret_error, _ ("This file name is not allowed in a job. Rename the file."));
-  if (g_str_equal (parameter->type, "size"))
+  if (parameter->type == INF_TASK_SIZE)
     {
       if (!inf_size_text_parse (text, &size_bytes))
         return fail (ret_error, _ ("Enter a size, such as 512 MiB."));
@@ -277,7 +277,7 @@ inf_job_field_parse_parameter (const InfTaskParameter *parameter, const char *te
       if (is_valid)
         return g_strdup_printf ("%" G_GUINT64_FORMAT, size_bytes);
     }
-  else if (g_str_equal (parameter->type, "integer"))
+  else if (parameter->type == INF_TASK_INTEGER)
     {
       g_autofree char *digits = ungroup_digits (text);
 

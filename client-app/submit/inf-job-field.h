@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client-app/submit/inf-task-info.h"
+#include "common/inf-task.h"
 
 /* How the text of a form field maps to a value in a job specification. */
 typedef enum

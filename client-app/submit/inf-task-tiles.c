@@ -89,7 +89,7 @@ static void
 show_selection (InfTaskTiles *self)
 {
   const char *id = inf_item_get_string (self->draft, "task");
-  const InfTaskInfo *task = inf_job_draft_get_task (self->draft);
+  const InfTask *task = inf_job_draft_get_task (self->draft);
 
   g_simple_action_set_state (self->select, g_variant_new_string (id));
   if (!*id || has_tile (self, id))
@@ -161,7 +161,7 @@ inf_task_tiles_set_draft (InfTaskTiles *self, InfJobDraft *draft)
                            G_CONNECT_SWAPPED);
 }
 
-/* @tasks is an array of #InfTaskInfo. */
+/* @tasks is an array of #InfTask. */
 void
 inf_task_tiles_set_tasks (InfTaskTiles *self, GPtrArray *tasks)
 {
@@ -173,7 +173,7 @@ inf_task_tiles_set_tasks (InfTaskTiles *self, GPtrArray *tasks)
   g_menu_remove_all (self->task_menu);
   for (guint i = 0; i < tasks->len; i++)
     {
-      const InfTaskInfo *task = tasks->pdata[i];
+      const InfTask *task = tasks->pdata[i];
 
       if (task->generator && n_tiles++ < MAX_TASK_TILES)
         gtk_widget_insert_before (

@@ -113,6 +113,22 @@ unpack_enum (const InfField *field, gpointer member, GVariant *value, GError **e
 
 const InfFieldType inf_field_enum = { "s", pack_enum, unpack_enum, NULL, init_integer };
 
+/* Replaces a string that a record owns. Takes @text. */
+void
+inf_set_string (char **member, char *text)
+{
+  g_free (*member);
+  *member = text;
+}
+
+/* Replaces a list of strings that a record owns. Takes @items. */
+void
+inf_set_strv (char ***member, char **items)
+{
+  g_strfreev (*member);
+  *member = items;
+}
+
 static char *
 copy_string (const InfField *field, const char *text)
 {

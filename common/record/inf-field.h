@@ -156,4 +156,7 @@ extern const InfFieldType inf_field_boolean, inf_field_uint8, inf_field_uint16, 
 gboolean inf_field_check (const InfField *field, GVariant *value, GError **error);
 gboolean inf_field_reject (GError **error, const char *format, ...) G_GNUC_PRINTF (2, 3);
 
+void inf_set_string (char **member, char *text);
+void inf_set_strv (char ***member, char **items);
+
 gboolean inf_enum_from_name (const char *const *names, const char *name, guint *ret_value);

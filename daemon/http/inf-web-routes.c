@@ -220,7 +220,7 @@ read_spec (GVariant *dictionary, const InfTaskCatalog *tasks, GError **error)
   const char *program = "";
 
   g_variant_lookup (dictionary, "program", "&s", &program);
-  if (inf_activation_is_used (&dict) && !inf_task_catalog_has (tasks, program))
+  if (inf_activation_is_used (&dict) && !inf_task_catalog_find (tasks, program))
     {
       if (g_variant_dict_contains (&dict, "activate") && !inf_activation_put (&dict, empty, error))
         return NULL;

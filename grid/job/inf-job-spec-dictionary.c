@@ -2,7 +2,7 @@
 #include "common/inf-error.h"
 #include "common/inf-host-slots.h"
 #include "common/inf-name-list.h"
-#include "common/inf-task-arguments.h"
+#include "common/inf-task.h"
 #include "grid/job/inf-executable.h"
 #include "grid/job/inf-job-spec.h"
 
@@ -152,7 +152,7 @@ find_kind (GVariant *dictionary, const char *program, const InfTaskCatalog *task
            InfProgramKind *ret_kind, GError **error)
 {
   const char *text;
-  gboolean is_task = tasks && inf_task_catalog_has (tasks, program);
+  gboolean is_task = tasks && inf_task_catalog_find (tasks, program);
 
   if (g_variant_lookup (dictionary, "kind", "&s", &text))
     {
@@ -216,7 +216,7 @@ read_internet (InfJobSpec *spec, GVariant *dictionary, const InfTaskCatalog *tas
   const char *text = "";
 
   if (!g_variant_lookup (dictionary, "internet", "&s", &text) && spec->kind == INF_PROGRAM_BUILTIN
-      && tasks && inf_task_catalog_uses_internet (tasks, spec->program))
+      && tasks && inf_task_catalog_find (tasks, spec->program)->uses_internet)
     text = INF_NAME_LIST_ALL;
   g_autofree char *names = inf_name_list_parse (text, error);
   if (names && *names)
@@ -355,12 +355,12 @@ is_input_used (const InfJobSpec *spec, const InfJobInput *input)
 static gboolean
 connect_task_inputs (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error)
 {
-  g_autoptr (GVariant) task = inf_task_catalog_describe_task (tasks, spec->program);
+  const InfTask *task = inf_task_catalog_find (tasks, spec->program);
 
   for (guint i = 0; i < spec->inputs->len; i++)
     {
       const InfJobInput *input = spec->inputs->pdata[i];
-      InfTaskSource source = inf_task_arguments_find_source (task, spec->args);
+      InfTaskSource source = inf_task_find_source (task, spec->args);
       gboolean is_top = g_str_equal (input->name, INF_JOB_INPUT_TOP);
 
       /* If a folder's contents are placed in the working directory, the argument may name any
@@ -376,7 +376,7 @@ connect_task_inputs (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **err
           return FALSE;
         }
       g_auto (GStrv) old_args = spec->args;
-      spec->args = inf_task_arguments_add_input (task, old_args, input->name);
+      spec->args = inf_task_add_input (task, old_args, input->name);
     }
   return TRUE;
 }
@@ -450,8 +450,8 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalog *tasks,
   if (!spec->checkpoint_files[0] && spec->kind == INF_PROGRAM_BUILTIN && tasks)
     {
       g_strfreev (spec->checkpoint_files);
-      spec->checkpoint_files
-          = g_strsplit (inf_task_catalog_get_checkpoint_files (tasks, spec->program), ";", 1);
+      spec->checkpoint_files = g_strsplit (
+          inf_task_catalog_find (tasks, spec->program)->checkpoint_files ?: "", ";", 1);
     }
   if (!g_variant_lookup (dictionary, "retries", "u", &spec->retries) && spec->checkpoint_files[0])
     spec->retries = RETRIES_WITH_CHECKPOINT_FILES;

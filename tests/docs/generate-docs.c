@@ -1,6 +1,7 @@
 #include "cli/inf-command.h"
 #include "common/host/inf-host-views.h"
 #include "common/host/inf-settings.h"
+#include "common/inf-task.h"
 #include "common/record/inf-field-text.h"
 
 #include <stdio.h>
@@ -24,6 +25,10 @@
 static const InfRecordType *const records[] = {
   &inf_settings_type,     &inf_sharing_view_type,     &inf_sensors_view_type,
   &inf_request_view_type, &inf_cache_entry_view_type, NULL,
+  &inf_settings_type,
+  &inf_task_type,
+  &inf_task_parameter_type,
+  NULL,
 };
 
 static const char *const paths[] = {

@@ -6,9 +6,8 @@ int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
-  g_autoptr (InfTaskForm) form = inf_task_form_parse ("task", (const char *)data, size, NULL);
+  g_autoptr (InfTask) task = inf_task_form_parse ("task", (const char *)data, size, "de", NULL);
 
-  if (form)
-    g_variant_unref (g_variant_ref_sink (inf_task_form_describe (form, "de")));
+  g_assert_true (!task || inf_record_validate (&inf_task_type, task, NULL));
   return 0;
 }

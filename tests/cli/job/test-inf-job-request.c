@@ -35,7 +35,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 }
 
 static GVariant *
-build_valist (const InfJobOptions *options, GVariant *task, GError **error, const char *first,
+build_valist (const InfJobOptions *options, const InfTask *task, GError **error, const char *first,
               va_list args)
 {
   static const InfJobOptions none = { .retries = -1 };
@@ -63,11 +63,13 @@ build (const InfJobOptions *options, GError **error, const char *first, ...)
 static GVariant *
 build_task (GError **error, const char *first, ...)
 {
-  g_autoptr (GVariant) task = g_variant_ref_sink (
+  g_autoptr (InfTask) task = inf_record_from_variant (
+      &inf_task_type,
       g_variant_new_parsed ("{'parameters': <[{'type': <'file'>, 'option': <'--input'>},"
                             " {'type': <'integer'>, 'option': <'--seed'>},"
                             " {'type': <'integer'>, 'option': <'--retries'>},"
-                            " {'type': <'file'>, 'option': <'--with'>}]>}"));
+                            " {'type': <'file'>, 'option': <'--with'>}]>}"),
+      NULL);
   GVariant *spec;
   va_list args;
 

@@ -26,7 +26,7 @@ static void
 set_up (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) reply = g_variant_ref_sink (g_variant_new_parsed (tasks_text));
-  g_autoptr (GPtrArray) tasks = inf_task_info_parse_list (reply);
+  g_autoptr (GPtrArray) tasks = inf_record_list_from_variant (&inf_task_type, reply, NULL);
 
   fixture->dir = g_dir_make_tmp ("inf-draft-XXXXXX", NULL);
   fixture->draft = g_object_new (INF_TYPE_JOB_DRAFT, NULL);

@@ -12,10 +12,10 @@ static GVariant *
 describe (const char *text, const char *language)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfTaskForm) form = inf_task_form_parse ("taskadd", text, strlen (text), &error);
+  g_autoptr (InfTask) task = inf_task_form_parse ("taskadd", text, strlen (text), language, &error);
 
   g_assert_no_error (error);
-  return g_variant_ref_sink (inf_task_form_describe (form, language));
+  return g_variant_ref_sink (inf_record_to_variant (&inf_task_type, task));
 }
 
 static GVariant *
@@ -94,7 +94,7 @@ assert_refused (const char *text, const char *part)
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_null (inf_task_form_parse ("taskadd", text, strlen (text), &error));
+  g_assert_null (inf_task_form_parse ("taskadd", text, strlen (text), "", &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   g_assert_true (g_str_has_prefix (error->message, "taskadd.task: "));
   if (!strstr (error->message, part))
@@ -114,8 +114,8 @@ test_error_messages (void)
     { TASK "[Parameter ../x]\nName=a\nType=text\n", "invalid name" },
     { TASK "[Parameter n]\nType=text\n", "Name is required" },
     { TASK "[Parameter n]\nName=N\n", "Type is required" },
-    { TASK "[Parameter n]\nName=N\nType=color\n", "'color'" },
-    { TASK NUMBER "Required=perhaps\n", "'perhaps'" },
+    { TASK "[Parameter n]\nName=N\nType=color\n", "Type must be one of: file," },
+    { TASK NUMBER "Required=perhaps\n", "Required must be true or false" },
     { TASK NUMBER "Minimum=few\n", "Minimum" },
     { TASK NUMBER "Maximum=99999999999999999999\n", "Maximum" },
     { TASK NUMBER "Minimum=3\nMaximum=2\n", "greater" },
@@ -152,14 +152,14 @@ test_has_limits (void)
   g_autofree char *spaces = g_strnfill (INF_TASK_FORM_MAX_SIZE_BYTES + 1, '\n');
   g_autoptr (GError) error = NULL;
 
-  for (guint i = 0; i <= INF_TASK_FORM_MAX_PARAMETERS; i++)
+  for (guint i = 0; i <= INF_TASK_MAX_PARAMETERS; i++)
     g_string_append_printf (many, "[Parameter n%u]\nName=N\nType=text\n", i);
   assert_refused (many->str, "parameters");
   assert_refused (long_text, "Name[fr]");
-  g_assert_null (inf_task_form_parse ("taskadd", spaces, strlen (spaces), &error));
+  g_assert_null (inf_task_form_parse ("taskadd", spaces, strlen (spaces), "", &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   g_clear_error (&error);
-  g_assert_null (inf_task_form_parse ("../taskadd", TASK, strlen (TASK), &error));
+  g_assert_null (inf_task_form_parse ("../taskadd", TASK, strlen (TASK), "", &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
@@ -186,8 +186,8 @@ test_one_bad_file_hides_no_other (void)
   g_test_assert_expected_messages ();
   listed = inf_task_catalog_dup_names (catalog);
   g_assert_cmpstr (listed, ==, "a, b");
-  g_assert_true (inf_task_catalog_has (catalog, "b"));
-  g_assert_false (inf_task_catalog_has (catalog, "bad"));
+  g_assert_nonnull (inf_task_catalog_find (catalog, "b"));
+  g_assert_null (inf_task_catalog_find (catalog, "bad"));
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
     {
       g_autofree char *path = g_build_filename (directory, names[i], NULL);
