@@ -2,7 +2,7 @@
 
 #include "common/inf-quantity.h"
 #include "cli/inf-text.h"
-#include "common/inf-json.h"
+#include "common/record/inf-record-json.h"
 
 #define NEIGHBORS_TYPE G_VARIANT_TYPE ("a(sxi)")
 #define LOSSY_PERMILLE 50
@@ -342,5 +342,5 @@ inf_grid_graph_to_json (const InfGridGraph *graph)
   g_variant_dict_insert_value (&whole, "peers", graph->peers);
   g_variant_dict_insert_value (&whole, "edges", g_variant_builder_end (&edges));
   g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_dict_end (&whole));
-  return inf_json_from_variant (value);
+  return inf_record_json_write (NULL, value);
 }

@@ -1,7 +1,7 @@
 #include "cli/inf-list.h"
 
 #include "cli/inf-terminal.h"
-#include "common/inf-json.h"
+#include "common/record/inf-record-json.h"
 
 #include <unistd.h>
 
@@ -87,7 +87,7 @@ inf_list_print (const InfColumn *columns, const char *id_key, GVariant *rows,
       return INF_EXIT_SUCCESS;
     }
   if (inf_list_options.is_json)
-    text = inf_json_from_variant (rows);
+    text = inf_record_json_write (NULL, rows);
   else if (g_variant_n_children (rows) == 0)
     {
       inf_terminal_message ("%s", empty_text);
@@ -112,7 +112,7 @@ inf_list_print (const InfColumn *columns, const char *id_key, GVariant *rows,
 int
 inf_list_print_record (const InfColumn *columns, GVariant *row)
 {
-  g_autofree char *text = inf_list_options.is_json ? inf_json_from_variant (row)
+  g_autofree char *text = inf_list_options.is_json ? inf_record_json_write (NULL, row)
                                                    : inf_table_render_record (columns, row);
 
   inf_terminal_print (text);

@@ -2,8 +2,7 @@
 
 #include <json-glib/json-glib.h>
 
-char *inf_json_from_variant (GVariant *value);
-char *inf_json_line_from_variant (GVariant *value);
+char *inf_json_format (JsonNode *node, gboolean is_indented);
 GVariant *inf_json_add_value (GVariant *info, const char *data, gsize size_bytes);
 
 JsonObject *inf_json_parse_object (const char *text, gsize size_bytes);

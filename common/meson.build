@@ -43,6 +43,8 @@ common_lib = static_library('inf-common',
   'record/inf-record.c',
   'record/inf-record-key-file.c',
   'record/inf-record-options.c',
+  'record/inf-record-json.c',
+  'record/inf-record-schema.c',
   include_directories: root_inc,
   c_pch: gio_pch,
   dependencies: [gio_dep, crypto_dep, json_dep])

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "common/record/inf-record.h"
+
 #include <glib-object.h>
 
 #define INF_TYPE_ITEM (inf_item_get_type ())
@@ -26,20 +28,33 @@ typedef struct
 /**
  * InfItem:
  *
- * The base class of objects that mirror an `a{sv}` from infinityd as read-only properties, so that
- * `.ui` files can bind to them. A subclass lists its fields in one table.
+ * The base class of objects that mirror a record from infinityd as read-only properties, so that
+ * `.ui` files can bind to them. A subclass embeds the record in its instance struct, where C code
+ * reads it.
+ *
+ * Numbers, booleans and strings become the matching basic GTypes, an enum becomes its name, a list
+ * of strings becomes #GStrv, and any other field becomes #GVariant.
  */
 struct _InfItemClass
 {
   GObjectClass parent_class;
 
   /*< private >*/
+  const InfRecordType *record;
+  gsize record_offset;
+  const InfField *derived;
+  guint n_derived;
+  void (*derive) (gpointer item);
+
   const InfItemField *fields;
   GParamSpec **properties;
   GVariant **initial_values;
   guint n_fields;
 };
 
+void inf_item_class_set_record (gpointer klass, const InfRecordType *type, gsize offset);
+void inf_item_class_set_derived (gpointer klass, const InfField *fields, guint n_fields,
+                                 void (*derive) (gpointer item));
 void inf_item_class_set_fields (InfItemClass *klass, const InfItemField *fields, guint n_fields);
 void inf_item_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec);
 

@@ -3,10 +3,10 @@
 #include "cli/chat/inf-chat-screen.h"
 #include "cli/chat/inf-chat-text.h"
 #include "cli/inf-exit.h"
-#include "common/inf-json.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 #include "common/inf-signal.h"
+#include "common/record/inf-record-json.h"
 
 #include <errno.h>
 #include <glib-unix.h>
@@ -213,7 +213,7 @@ on_event (InfDBusChat1 *chat, guint session, GVariant *event, gpointer user_data
   g_variant_lookup (event, "history", "b", &is_history);
   g_variant_lookup (event, "text", "&s", &event_text);
   update_state (console, kind, event);
-  g_autofree char *text = console->is_json ? inf_json_line_from_variant (event)
+  g_autofree char *text = console->is_json ? inf_record_json_write_line (NULL, event)
                                            : inf_chat_text_of_event (event, g_get_real_time ());
   if (console->is_json)
     {

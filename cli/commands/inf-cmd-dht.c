@@ -1,3 +1,4 @@
+#include "common/record/inf-record-json.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
@@ -126,7 +127,7 @@ print_value (GVariant *value, GVariant *info, gboolean ends_line)
   if (inf_list_options.is_json)
     {
       g_autoptr (GVariant) all = g_variant_ref_sink (inf_json_add_value (info, data, size));
-      g_autofree char *json = inf_json_from_variant (all);
+      g_autofree char *json = inf_record_json_write (NULL, all);
       inf_terminal_print (json);
       return;
     }

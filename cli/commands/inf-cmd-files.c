@@ -1,3 +1,4 @@
+#include "common/record/inf-record-json.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-copy-call.h"
@@ -8,7 +9,6 @@
 #include "cli/inf-text.h"
 #include "cli/inf-transfer-watch.h"
 #include "common/inf-error.h"
-#include "common/inf-json.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -222,7 +222,7 @@ report_transfer (GVariant *transfer, int number, GError **error)
   g_variant_lookup (transfer, "to", "&s", &to);
   if (inf_list_options.is_json)
     {
-      g_autofree char *json = inf_json_from_variant (transfer);
+      g_autofree char *json = inf_record_json_write (NULL, transfer);
       inf_terminal_print (json);
     }
   if (g_str_equal (state, "done"))

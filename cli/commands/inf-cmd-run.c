@@ -1,3 +1,4 @@
+#include "common/record/inf-record-json.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-copy-call.h"
@@ -16,7 +17,6 @@
 #include "common/inf-error.h"
 #include "common/inf-job-file.h"
 #include "common/inf-job-paths.h"
-#include "common/inf-json.h"
 #include "common/inf-task.h"
 
 #include <string.h>
@@ -392,7 +392,7 @@ report_job (InfJobWatch *watch, GVariant *job)
   g_variant_lookup (job, "state", "&s", &state);
   if (inf_list_options.is_json)
     {
-      g_autofree char *json = inf_json_from_variant (job);
+      g_autofree char *json = inf_record_json_write (NULL, job);
       inf_terminal_print (json);
     }
   if (!inf_list_options.is_quiet || !g_str_equal (state, "done"))
@@ -477,7 +477,7 @@ run_submit (char **arguments, GError **error)
     }
   if (!job && !inf_dbus_jobs1_call_get_sync (jobs, id, &job, NULL, error))
     return INF_EXIT_FAILURE;
-  line = inf_json_from_variant (job);
+  line = inf_record_json_write (NULL, job);
   inf_terminal_print (line);
   return INF_EXIT_SUCCESS;
 }

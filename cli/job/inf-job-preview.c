@@ -5,7 +5,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-job-report.h"
-#include "common/inf-json.h"
+#include "common/record/inf-record-json.h"
 
 /* --dry-run: lists everything that a job would send to its hosts. */
 
@@ -76,7 +76,7 @@ inf_job_preview_print (InfClient *client, GVariant *spec, GVariant *plan, GError
   g_autoptr (GString) text = g_string_new (NULL);
   if (inf_list_options.is_json)
     {
-      g_autofree char *json = inf_json_from_variant (preview);
+      g_autofree char *json = inf_record_json_write (NULL, preview);
       inf_terminal_print (json);
       inf_job_report_start (inf_list_options.is_quiet ? NULL : plan, NULL, TRUE);
       return TRUE;

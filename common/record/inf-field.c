@@ -277,6 +277,40 @@ unpack_fixed_bytes (const InfField *field, gpointer member, GVariant *value, GEr
 
 const InfFieldType inf_field_fixed_bytes = { "ay", pack_fixed_bytes, unpack_fixed_bytes };
 
+static GVariant *
+pack_dictionary (const InfField *field, gconstpointer member)
+{
+  GVariant *value = *(GVariant *const *)member;
+
+  return value ? g_variant_ref (value) : g_variant_new_array (G_VARIANT_TYPE ("{sv}"), NULL, 0);
+}
+
+static gboolean
+unpack_dictionary (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  /* A copy, as for bytes. */
+  g_autoptr (GBytes) copy = g_bytes_new (g_variant_get_data (value), g_variant_get_size (value));
+
+  *(GVariant **)member
+      = g_variant_ref_sink (g_variant_new_from_bytes (G_VARIANT_TYPE_VARDICT, copy, FALSE));
+  return TRUE;
+}
+
+static void
+clear_dictionary (const InfField *field, gpointer member)
+{
+  g_clear_pointer ((GVariant **)member, g_variant_unref);
+}
+
+static void
+init_dictionary (const InfField *field, gpointer member)
+{
+  *(GVariant **)member = g_variant_ref_sink (pack_dictionary (field, member));
+}
+
+const InfFieldType inf_field_dictionary
+    = { "a{sv}", pack_dictionary, unpack_dictionary, clear_dictionary, init_dictionary };
+
 /* A long double holds every 64-bit integer exactly. */
 static long double
 get_number (GVariant *value)

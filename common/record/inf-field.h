@@ -146,12 +146,15 @@ struct _InfField
 /* An id, key or hash: an array of bytes, or a struct that holds only one. */
 #define INF_FIXED_BYTES(S, m)                                                                      \
   INF_MEMBER (S, m, inf_field_fixed_bytes, _Alignof(typeof (((S *)0)->m)) == 1)
+/* An `a{sv}` whose keys vary. NULL is encoded as empty; a decoded one is never NULL. */
+#define INF_DICTIONARY(S, m) INF_MEMBER (S, m, inf_field_dictionary, INF_IS (S, m, GVariant *))
 /* A gboolean that says whether the dictionary has the key, for when no value can mean "unset". */
 #define INF_PRESENCE(S, m) .presence = offsetof (S, m) + 1
 
 extern const InfFieldType inf_field_boolean, inf_field_uint8, inf_field_uint16, inf_field_int32,
     inf_field_uint32, inf_field_int64, inf_field_uint64, inf_field_double, inf_field_enum,
-    inf_field_string, inf_field_chars, inf_field_strv, inf_field_bytes, inf_field_fixed_bytes;
+    inf_field_string, inf_field_chars, inf_field_strv, inf_field_bytes, inf_field_fixed_bytes,
+    inf_field_dictionary;
 
 gboolean inf_field_check (const InfField *field, GVariant *value, GError **error);
 gboolean inf_field_reject (GError **error, const char *format, ...) G_GNUC_PRINTF (2, 3);

@@ -19,6 +19,7 @@ typedef enum
  * InfRecordType:
  * @name: a unique noun, such as "lease request". It appears in errors and identifies a message.
  * @size: the size of the struct, set by INF_FIELDS() together with @fields and @n_fields
+ * @is_json_array: whether a tuple is an array in JSON, instead of an object
  * @max_size_bytes: the limit for inf_message_decode(); 0 for 4 KiB
  * @check: (nullable): checks rules that involve several fields, after a record is decoded. It may
  *   also set the members that are not fields.
@@ -33,6 +34,7 @@ struct _InfRecordType
   const InfField *fields;
   guint n_fields;
   InfRecordForm form;
+  gboolean is_json_array;
   gsize max_size_bytes;
   gboolean (*check) (gpointer record, GError **error);
   void (*clear) (gpointer record);

@@ -1,9 +1,9 @@
 #include "daemon/http/inf-http-body.h"
 
 #include "common/inf-error.h"
+#include "common/inf-sha256.h"
 #include "discovery/files/inf-file-find-message.h"
 #include "common/inf-json.h"
-#include "discovery/registry/inf-resource.h"
 #include "grid/job/inf-job-spec.h"
 
 /**
@@ -88,89 +88,37 @@ inf_http_body_read_job (JsonObject *object, GError **error)
   return g_variant_ref_sink (g_variant_dict_end (&spec));
 }
 
-/**
- * inf_http_body_read_text:
- * @text: (inout) (transfer none): unchanged if @object has no member @name
- * @error: #INF_ERROR_INVALID if the member is not a string
- */
-gboolean
-inf_http_body_read_text (JsonObject *object, const char *name, const char **text, GError **error)
+static gboolean
+is_sha256 (const char *text)
 {
-  JsonNode *node = json_object_get_member (object, name);
+  guint8 hash[INF_SHA256_SIZE_BYTES];
 
-  if (node && json_node_get_value_type (node) != G_TYPE_STRING)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' must be a string", name);
-      return FALSE;
-    }
-  if (node)
-    *text = json_node_get_string (node);
-  return TRUE;
+  return inf_sha256_from_hex (text, hash);
 }
 
-/* Parses the description of a shared file, {"hash_id": …, "file_name": …, "size": …}, into a new
- * #InfResource. The last two members are optional. */
-static InfResource *
-read_resource (JsonNode *node, GError **error)
-{
-  const char *hash = "";
-  InfResource draft = { 0 };
+static const InfField guest_file_fields[] = {
+  { "hash_id", INF_STRING (InfGuestFile, sha256), .is_valid = is_sha256,
+    .flags = INF_FIELD_REQUIRED, .help = "The SHA-256 hash, as 64 hexadecimal digits" },
+  { "file_name", INF_STRING (InfGuestFile, name), .is_valid = inf_file_name_is_safe,
+    .flags = INF_FIELD_NULLABLE, .help = "A plain file name" },
+  { "size", INF_UINT64 (InfGuestFile, size_bytes), .unit = INF_UNIT_BYTES },
+};
+static const InfRecordType guest_file_type
+    = { "resource", INF_FIELDS (InfGuestFile, guest_file_fields), INF_RECORD_DICTIONARY };
 
-  if (!JSON_NODE_HOLDS_OBJECT (node))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "each resource must be an object with 'hash_id' and 'file_name'");
-      return NULL;
-    }
-  JsonObject *object = json_node_get_object (node);
-  if (!inf_http_body_read_text (object, "hash_id", &hash, error)
-      || !inf_http_body_read_text (object, "file_name", &draft.name, error))
-    return NULL;
-  if (!inf_sha256_from_hex (hash, draft.id.bytes))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "'%s' is not a SHA-256 hash; expected 64 hexadecimal digits", hash);
-      return NULL;
-    }
-  if (draft.name && *draft.name && !inf_file_name_is_safe (draft.name))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "invalid 'file_name' for %s; it must be a plain file name", hash);
-      return NULL;
-    }
-  JsonNode *size = json_object_get_member (object, "size");
-  if (size && json_node_get_value_type (size) == G_TYPE_INT64)
-    draft.size_bytes = (guint64)MAX (json_node_get_int (size), 0);
-  return inf_resource_new (&draft);
-}
+static const InfField registration_fields[] = {
+  { "name", INF_STRING (InfRegistration, name), INF_PRESENCE (InfRegistration, has_name),
+    .help = "The guest's name. Defaults to the name in the node token, and must match it" },
+  { "location", INF_STRING (InfRegistration, location), .flags = INF_FIELD_REQUIRED,
+    .help = "The guest's base URL, http://HOST:PORT" },
+  { "resources", INF_LIST (InfRegistration, files, guest_file_type) },
+};
+const InfRecordType inf_registration_type
+    = { "registration", INF_FIELDS (InfRegistration, registration_fields), INF_RECORD_DICTIONARY };
 
-/**
- * inf_http_body_read_resources:
- * @error: #INF_ERROR_INVALID
- *
- * Returns: (transfer full) (element-type InfResource) (nullable): the shared files listed in the
- *   JSON member "resources"; empty if that member is missing
- */
-GPtrArray *
-inf_http_body_read_resources (JsonObject *object, GError **error)
-{
-  g_autoptr (GPtrArray) resources
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
-  JsonNode *list = json_object_get_member (object, "resources");
-
-  if (list && !JSON_NODE_HOLDS_ARRAY (list))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "'resources' must be an array");
-      return NULL;
-    }
-  guint n = list ? json_array_get_length (json_node_get_array (list)) : 0;
-  for (guint i = 0; i < n; i++)
-    {
-      InfResource *resource
-          = read_resource (json_array_get_element (json_node_get_array (list), i), error);
-      if (!resource)
-        return NULL;
-      g_ptr_array_add (resources, resource);
-    }
-  return g_steal_pointer (&resources);
-}
+static const InfField health_check_fields[] = {
+  { "node_name", INF_STRING (InfHealthCheck, name), INF_PRESENCE (InfHealthCheck, has_name),
+    .help = "The guest to check (default: all)" },
+};
+const InfRecordType inf_health_check_type
+    = { "health check", INF_FIELDS (InfHealthCheck, health_check_fields), INF_RECORD_DICTIONARY };

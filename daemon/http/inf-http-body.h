@@ -1,12 +1,37 @@
 #pragma once
 
-#include <json-glib/json-glib.h>
+#include "common/record/inf-record-json.h"
 
 /* Parsers for request bodies. All input is untrusted. */
 
 JsonObject *inf_http_body_parse (GBytes *body, GError **error);
 
 GVariant *inf_http_body_read_job (JsonObject *object, GError **error);
-gboolean inf_http_body_read_text (JsonObject *object, const char *name, const char **text,
-                                  GError **error);
-GPtrArray *inf_http_body_read_resources (JsonObject *object, GError **error);
+
+typedef struct
+{
+  char *sha256;
+  char *name;
+  guint64 size_bytes;
+} InfGuestFile;
+
+/* POST /api/supernode/register */
+typedef struct
+{
+  char *name;
+  gboolean has_name;
+  char *location;
+  GPtrArray *files; /* of InfGuestFile */
+} InfRegistration;
+
+/* POST /api/supernode/alive */
+typedef struct
+{
+  char *name;
+  gboolean has_name;
+} InfHealthCheck;
+
+extern const InfRecordType inf_registration_type, inf_health_check_type;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRegistration, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHealthCheck, inf_record_unref)

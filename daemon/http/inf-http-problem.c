@@ -1,7 +1,7 @@
 #include "daemon/http/inf-http-problem.h"
 
 #include "common/inf-error.h"
-#include "common/inf-json.h"
+#include "common/record/inf-record-json.h"
 
 #include <microhttpd.h>
 
@@ -58,5 +58,5 @@ inf_http_problem_to_json (guint status, const char *code, const char *detail)
   g_variant_dict_insert (&dict, "detail", "s", text);
   g_variant_dict_insert (&dict, "code", "s", code);
   g_autoptr (GVariant) problem = g_variant_ref_sink (g_variant_dict_end (&dict));
-  return inf_json_from_variant (problem);
+  return inf_record_json_write (NULL, problem);
 }

@@ -2,7 +2,7 @@
 #include "daemon/http/inf-http-listener.h"
 #include "daemon/http/inf-http-router.h"
 
-#include "common/inf-json.h"
+#include "common/record/inf-record-json.h"
 
 #include <errno.h>
 #include <glib-unix.h>
@@ -153,7 +153,7 @@ send_response (Request *request)
 
   if (call->value)
     {
-      char *json = inf_json_from_variant (call->value);
+      char *json = inf_record_json_write (NULL, call->value);
 
       call->type = INF_HTTP_JSON_TYPE;
       call->text = g_bytes_new_take (json, strlen (json));

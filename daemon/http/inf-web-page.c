@@ -1,6 +1,9 @@
 #include "daemon/http/inf-web-private.h"
 
 #include "common/inf-error.h"
+#include "common/inf-json.h"
+#include "common/record/inf-record-schema.h"
+#include "daemon/http/inf-http-body.h"
 #include "inf-http-resources.h"
 
 #include <string.h>
@@ -89,9 +92,31 @@ inf_web_handle_asset (InfHttpCall *call, gpointer web)
       call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "no page asset named '%s'", name));
 }
 
+/* The schemas that come from field tables. */
+static const struct
+{
+  const char *name;
+  const InfRecordType *type;
+  gboolean is_request;
+} schemas[] = {
+  { "HealthCheck", &inf_health_check_type, TRUE },
+  { "Registration", &inf_registration_type, TRUE },
+};
+
 /* GET /api/openapi.json */
 void
 inf_web_handle_openapi (InfHttpCall *call, gpointer web)
 {
-  inf_http_call_respond_text (call, 200, "application/json", load ("openapi.json"));
+  g_autoptr (GBytes) resource = load ("openapi.json");
+  g_autoptr (JsonNode) root = json_from_string (g_bytes_get_data (resource, NULL), NULL);
+  JsonObject *components
+      = json_object_get_object_member (json_node_get_object (root), "components");
+
+  for (guint i = 0; i < G_N_ELEMENTS (schemas); i++)
+    json_object_set_object_member (json_object_get_object_member (components, "schemas"),
+                                   schemas[i].name,
+                                   inf_record_schema_new (schemas[i].type, schemas[i].is_request));
+  char *text = inf_json_format (root, TRUE);
+  inf_http_call_respond_text (call, 200, "application/json",
+                              g_bytes_new_take (text, strlen (text)));
 }

@@ -21,12 +21,11 @@ is_live (const InfPeerInfo *info)
 /* Returns the name under which a guest registers. A guest's token contains the only name that it
  * may use. The owner may register any guest, and must supply the name. */
 static const char *
-read_name (InfHttpCall *call, JsonObject *object, GError **error)
+read_name (InfHttpCall *call, const InfRegistration *request, GError **error)
 {
-  const char *own = inf_http_call_get_node (call), *name = own ? own : "";
+  const char *own = inf_http_call_get_node (call);
+  const char *name = own && !request->has_name ? own : request->name;
 
-  if (!inf_http_body_read_text (object, "name", &name, error))
-    return NULL;
   if (own && !g_str_equal (name, own))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "this token is for %s, not for '%s'", own,
@@ -41,6 +40,22 @@ read_name (InfHttpCall *call, JsonObject *object, GError **error)
   return name;
 }
 
+static GPtrArray *
+list_resources (const InfRegistration *request)
+{
+  GPtrArray *resources = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
+
+  for (guint i = 0; i < request->files->len; i++)
+    {
+      const InfGuestFile *file = request->files->pdata[i];
+      InfResource draft = { .name = file->name, .size_bytes = file->size_bytes };
+
+      inf_sha256_from_hex (file->sha256, draft.id.bytes);
+      g_ptr_array_add (resources, inf_resource_new (&draft));
+    }
+  return resources;
+}
+
 /* POST /api/supernode/register */
 void
 inf_web_handle_register (InfHttpCall *call, gpointer user_data)
@@ -48,16 +63,18 @@ inf_web_handle_register (InfHttpCall *call, gpointer user_data)
   InfWeb *web = user_data;
   JsonObject *object = inf_http_call_get_object (call);
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  const char *location = "", *name;
+  g_autoptr (InfRegistration) request = NULL;
+  const char *name;
   g_autofree char *address = NULL;
   g_autoptr (GPtrArray) resources = NULL;
   GError *error = NULL;
 
-  if (!inf_view_require_grid (web->node, &error) || !(name = read_name (call, object, &error))
-      || !inf_http_body_read_text (object, "location", &location, &error)
-      || !(address
-           = inf_guests_make_address (location, inf_http_call_get_remote_address (call), &error))
-      || !(resources = inf_http_body_read_resources (object, &error))
+  if (!inf_view_require_grid (web->node, &error)
+      || !(request = inf_record_json_read (&inf_registration_type, object, &error))
+      || !(name = read_name (call, request, &error))
+      || !(address = inf_guests_make_address (request->location,
+                                              inf_http_call_get_remote_address (call), &error))
+      || !(resources = list_resources (request))
       || !inf_guests_register (web->guests, name, address, resources, &error))
     {
       inf_http_call_respond_error (call, error);
@@ -278,10 +295,11 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_web_handle_check_alive (InfHttpCall *call, gpointer web)
 {
-  const char *name = NULL;
   GError *error = NULL;
+  g_autoptr (InfHealthCheck) request
+      = inf_record_json_read (&inf_health_check_type, inf_http_call_get_object (call), &error);
 
-  if (!inf_http_body_read_text (inf_http_call_get_object (call), "node_name", &name, &error))
+  if (!request)
     {
       inf_http_call_respond_error (call, error);
       return;
@@ -289,5 +307,6 @@ inf_web_handle_check_alive (InfHttpCall *call, gpointer web)
   Check *check = g_new0 (Check, 1);
   check->call = call;
   check->web = web;
-  inf_guests_check_async (((InfWeb *)web)->guests, name, on_checked, check);
+  inf_guests_check_async (((InfWeb *)web)->guests, request->has_name ? request->name : NULL,
+                          on_checked, check);
 }

@@ -1,4 +1,8 @@
+#include "common/inf-error.h"
 #include "common/inf-json.h"
+#include "common/record/inf-record-json.h"
+#include "common/record/inf-record-schema.h"
+#include "tests/common/sample-record.h"
 
 #include <json-glib/json-glib.h>
 #include <math.h>
@@ -8,7 +12,7 @@ static JsonNode *
 render (GVariant *value)
 {
   g_autoptr (GVariant) owned = g_variant_ref_sink (value);
-  g_autofree char *json = inf_json_from_variant (owned);
+  g_autofree char *json = inf_record_json_write (NULL, owned);
   g_autoptr (GError) error = NULL;
   JsonNode *node;
 
@@ -64,13 +68,124 @@ test_escapes_control_characters (void)
 {
   static const char hostile[] = "a\x1b[2J\"\\\xc2\x9b\x7f\xe2\x80\xae\xf3\xa0\x80\x81 ä";
   g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_new_string (hostile));
-  g_autofree char *json = inf_json_from_variant (value);
+  g_autofree char *json = inf_record_json_write (NULL, value);
   g_autoptr (JsonNode) node = json_from_string (json, NULL);
 
   for (const char *p = json; *p; p = g_utf8_next_char (p))
     g_assert_true (*p == '\n' || g_unichar_isprint (g_utf8_get_char (p)));
   g_assert_nonnull (node);
   g_assert_cmpstr (json_node_get_string (node), ==, hostile);
+}
+
+#define STRICT (&sample_types[INF_RECORD_STRICT_DICTIONARY])
+
+typedef struct
+{
+  Host host;
+} Pair;
+
+static const InfRecordType host_array_type
+    = { "host", INF_FIELDS (Host, host_fields), .is_json_array = TRUE };
+static const InfField pair_fields[] = { { "host", INF_RECORD (Pair, host, host_array_type) } };
+static const InfRecordType pair_type
+    = { "pair", INF_FIELDS (Pair, pair_fields), INF_RECORD_DICTIONARY };
+
+static gpointer
+parse (const InfRecordType *type, const char *text, GError **error)
+{
+  g_autoptr (JsonObject) object = inf_json_parse_object (text, strlen (text));
+
+  g_assert_nonnull (object);
+  return inf_record_json_read (type, object, error);
+}
+
+static void
+assert_round_trip (const InfRecordType *type, const char *text)
+{
+  g_autoptr (GError) error = NULL;
+  gpointer record = parse (type, text, &error);
+
+  g_assert_no_error (error);
+  g_autoptr (GVariant) value = g_variant_ref_sink (inf_record_to_variant (type, record));
+  g_autofree char *line = inf_record_json_write_line (type, value);
+  g_assert_cmpstr (g_strchomp (line), ==, text);
+  inf_record_unref (record);
+}
+
+static void
+test_round_trip (void)
+{
+  for (guint i = 0; i < G_N_ELEMENTS (sample_types); i++)
+    assert_round_trip (
+        &sample_types[i],
+        "{\"flag\":false,\"byte\":5,\"port\":65535,\"status\":-1,\"count\":10,"
+        "\"offset\":-9007199254740993,\"size-bytes\":9223372036854775807,\"progress\":0.5,"
+        "\"color\":\"red\",\"text\":\"größe\",\"word\":\"\",\"reason\":\"\",\"words\":[\"a\"],"
+        "\"data\":[255],\"id\":[1,2,3,4],\"first\":{\"name\":\"ada\",\"slots\":4},"
+        "\"hosts\":[{\"name\":\"bo\",\"slots\":1}],\"retries\":4294967295,\"added\":9}");
+  assert_round_trip (&pair_type, "{\"host\":[\"ada\",4]}");
+}
+
+static void
+test_errors_name_the_field (void)
+{
+  static const struct
+  {
+    const InfRecordType *type;
+    const char *text, *message;
+  } cases[] = {
+    { STRICT, "{}", "'text' is missing" },
+    { STRICT, "{\"txet\": 1}", "unknown key 'txet'" },
+    { STRICT, "{\"text\": null}", "'text' must be a string" },
+    { STRICT, "{\"flag\": 1}", "'flag' must be true or false" },
+    { STRICT, "{\"count\": 1.5}", "'count' must be an integer" },
+    { STRICT, "{\"count\": 11}", "'count' must be between 1 and 10" },
+    { STRICT, "{\"count\": 4294967297}", "'count' cannot be 4294967297" },
+    { STRICT, "{\"byte\": 256}", "'byte' cannot be 256" },
+    { STRICT, "{\"size-bytes\": -1}", "'size-bytes' cannot be -1" },
+    { STRICT, "{\"progress\": \"1\"}", "'progress' must be a number" },
+    { STRICT, "{\"words\": \"a\"}", "'words' must be an array" },
+    { STRICT, "{\"words\": [\"a\", 1]}", "'words' item 2 must be a string" },
+    { STRICT, "{\"first\": [\"a\", 1]}", "'first' must be an object" },
+    { STRICT, "{\"hosts\": [{\"name\": \"a\"}]}",
+      "'hosts' item 1 is an invalid host: 'slots' is missing" },
+    { &pair_type, "{\"host\": [\"a\"]}", "'host' must be an array of 2 values" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autoptr (GError) error = NULL;
+
+      g_assert_null (parse (cases[i].type, cases[i].text, &error));
+      g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+      g_assert_cmpstr (strstr (error->message, ": ") + 2, ==, cases[i].message);
+    }
+}
+
+static char *
+format_schema (const InfRecordType *type, gboolean is_request)
+{
+  g_autoptr (JsonObject) schema = inf_record_schema_new (type, is_request);
+  g_autoptr (JsonNode) node = json_node_init_object (json_node_alloc (), schema);
+
+  return g_strdelimit (json_to_string (node, FALSE), "\"", '\'');
+}
+
+static void
+test_schema (void)
+{
+  g_autofree char *pair = format_schema (&pair_type, FALSE);
+  g_autofree char *request = format_schema (STRICT, TRUE);
+  g_autofree char *reply = format_schema (STRICT, FALSE);
+
+  g_assert_cmpstr (pair, ==,
+                   "{'type':'object','required':['host'],'properties':{'host':{'type':'array',"
+                   "'prefixItems':[{'type':'string'},{'type':'integer','minimum':1,'maximum':4}],"
+                   "'minItems':2,'maxItems':2}}}");
+  g_assert_nonnull (strstr (request, "'required':['text']"));
+  g_assert_nonnull (strstr (request, "'color':{'type':'string','enum':['red','green']}"));
+  g_assert_nonnull (strstr (request, "'hosts':{'type':'array','items':{'type':'object'"));
+  g_assert_nonnull (strstr (reply, "'first','hosts'],"));
 }
 
 int
@@ -81,5 +196,8 @@ main (int argc, char **argv)
   g_test_add_func ("/json/names-tuple-fields", test_names_tuple_fields);
   g_test_add_func ("/json/writes-nan-as-null", test_writes_nan_as_null);
   g_test_add_func ("/json/escapes-control-characters", test_escapes_control_characters);
+  g_test_add_func ("/json/round-trip", test_round_trip);
+  g_test_add_func ("/json/errors-name-the-field", test_errors_name_the_field);
+  g_test_add_func ("/json/schema", test_schema);
   return g_test_run ();
 }

@@ -55,6 +55,7 @@ fuzz_targets = {
   'peer-record': fuzz_grid_dep,
   'record': common_dep,
   'record-text': common_dep,
+  'record-json': common_dep,
   'registry': registry_dep,
   'robots': tasks_fetch_dep,
   'sandbox-message': grid_sandbox_dep,

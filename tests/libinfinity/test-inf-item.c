@@ -3,28 +3,55 @@
 #define TEST_TYPE_JOB (test_job_get_type ())
 G_DECLARE_FINAL_TYPE (TestJob, test_job, TEST, JOB, InfItem)
 
+typedef struct
+{
+  char *state;
+  double progress;
+  guint64 spent;
+  char **hosts;
+  GVariant *cause;
+} JobView;
+
 struct _TestJob
 {
   InfItem parent_instance;
+
+  JobView view;
+  gboolean is_running;
+  char *label;
 };
 
 G_DEFINE_FINAL_TYPE (TestJob, test_job, INF_TYPE_ITEM)
 
-static GVariant *
-derive_running (InfItem *job)
+static const InfField view_fields[] = {
+  { "state", INF_STRING (JobView, state) },
+  { "progress", INF_DOUBLE (JobView, progress), .initial = -1 },
+  { "spent", INF_UINT64 (JobView, spent) },
+  { "hosts", INF_STRV (JobView, hosts) },
+  { "cause", INF_DICTIONARY (JobView, cause) },
+};
+static const InfRecordType view_type
+    = { "job", INF_FIELDS (JobView, view_fields), INF_RECORD_DICTIONARY };
+
+static void
+derive (gpointer item)
 {
-  return g_variant_new_boolean (g_str_equal (inf_item_get_string (job, "state"), "running"));
+  TestJob *self = item;
+
+  self->is_running = g_str_equal (self->view.state, "running");
+  self->label = g_ascii_strup (self->view.state, -1);
 }
 
 static void
 test_job_class_init (TestJobClass *klass)
 {
-  static const InfItemField fields[] = {
-    { "state", "s" },  { "progress", "d", "-1" }, { "spent", "t" },
-    { "hosts", "as" }, { "cause", "a{sv}" },      { "running", "b", NULL, derive_running },
+  static const InfField derived[] = {
+    { "running", INF_BOOLEAN (TestJob, is_running) },
+    { "label", INF_STRING (TestJob, label) },
   };
 
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_record (klass, &view_type, offsetof (TestJob, view));
+  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
 }
 
 static void
@@ -62,11 +89,14 @@ test_notifies_only_changes (void)
   g_autoptr (TestJob) job = g_object_new (TEST_TYPE_JOB, NULL);
   g_autoptr (GString) names = g_string_new ("");
 
-  inf_item_set (job, "state", g_variant_new_string ("running"));
+  inf_item_update (job, g_variant_new_parsed ("{'state': <'running'>}"));
   g_signal_connect (job, "notify", G_CALLBACK (append_name), names);
   inf_item_update (job, g_variant_new_parsed ("{'state': <'running'>, 'spent': <@t 7>}"));
   g_assert_cmpstr (names->str, ==, "spent ");
-  g_assert_cmpint (inf_item_get_integer (job, "spent"), ==, 7);
+  g_assert_cmpint (job->view.spent, ==, 7);
+  inf_item_update (job, g_variant_new_parsed ("{'state': <'RUNNING'>}"));
+  g_assert_nonnull (strstr (names->str, "running "));
+  g_assert_null (strstr (names->str, "label "));
 }
 
 static void
@@ -75,8 +105,8 @@ test_ignores_invalid_entries (void)
   g_autoptr (TestJob) job = g_object_new (TEST_TYPE_JOB, NULL);
 
   inf_item_update (job, g_variant_new_parsed ("{'state': <3>, 'x': <1>, 'running': <true>}"));
-  g_assert_cmpstr (inf_item_get_string (job, "state"), ==, "");
-  g_assert_false (inf_item_get_boolean (job, "running"));
+  g_assert_cmpstr (job->view.state, ==, "");
+  g_assert_false (job->is_running);
 }
 
 int
