@@ -23,11 +23,14 @@
 #define WIDTH 100
 
 static const InfRecordType *const records[] = {
-  &inf_settings_type,     &inf_sharing_view_type,     &inf_sensors_view_type,
-  &inf_request_view_type, &inf_cache_entry_view_type, NULL,
+  &inf_cache_entry_view_type,
+  &inf_request_view_type,
+  &inf_sensors_view_type,
   &inf_settings_type,
-  &inf_task_type,
+  &inf_sharing_view_type,
   &inf_task_parameter_type,
+  &inf_task_type,
+  /* Add new records above. */
   NULL,
 };
 
