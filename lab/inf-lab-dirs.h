@@ -7,6 +7,8 @@
 
 /* A file in each host's directory, with one line for each crash of its node. */
 #define INF_LAB_CRASHES_FILE "crashes"
+/* The `$INFINITY_HOME` of a host, relative to the host's directory. */
+#define INF_LAB_STATE_DIR "home/infinity"
 
 char *inf_lab_dirs_base (void);
 char *inf_lab_dirs_lab (const char *name);

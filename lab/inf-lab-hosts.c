@@ -5,8 +5,6 @@
 #include "lab/inf-lab-names.h"
 #include "lab/inf-lab-process-private.h"
 
-#include <string.h>
-
 /* Controls a lab's hosts and runs commands in them. Network faults are in inf-lab-wires.c. */
 
 static guint
@@ -65,7 +63,7 @@ inf_lab_dup_home (InfLab *lab, const char *host)
 char *
 inf_lab_dup_infinity_home (InfLab *lab, const char *host)
 {
-  return host_path (lab, host, "home/infinity");
+  return host_path (lab, host, INF_LAB_STATE_DIR);
 }
 
 /**
@@ -79,16 +77,6 @@ inf_lab_dup_tmp (InfLab *lab, const char *host)
   return host_path (lab, host, "tmp");
 }
 
-void
-inf_lab_host_status_free (InfLabHostStatus *status)
-{
-  if (!status)
-    return;
-  g_free (status->name);
-  g_free (status->address);
-  g_free (status);
-}
-
 /**
  * inf_lab_get_status:
  *
@@ -98,25 +86,16 @@ inf_lab_host_status_free (InfLabHostStatus *status)
 GPtrArray *
 inf_lab_get_status (InfLab *lab, GError **error)
 {
-  g_autoptr (GVariant) reply = inf_lab_request (lab, "status", 0, 0, 0, error);
-  g_autoptr (GVariantIter) iter = NULL;
-  InfLabHostStatus *status;
-  GPtrArray *hosts;
+  g_autoptr (InfLabReply) reply = inf_lab_request (lab, &(InfLabRequest){ "status" }, error);
 
-  if (!reply)
-    return NULL;
-  hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_lab_host_status_free);
-  g_variant_get_child (reply, 3, "a(ssbbdddi)", &iter);
-  status = g_new0 (InfLabHostStatus, 1);
-  while (g_variant_iter_next (iter, "(ssbbdddi)", &status->name, &status->address, &status->up,
-                              &status->cut, &status->loss_percent, &status->rate_mbit,
-                              &status->delay_ms, &status->pid))
+  /* The reply leaves out the paths, because those of 1000 hosts would not fit into a message. */
+  for (guint i = 0; reply && i < reply->hosts->len; i++)
     {
-      g_ptr_array_add (hosts, status);
-      status = g_new0 (InfLabHostStatus, 1);
+      InfLabHostStatus *status = reply->hosts->pdata[i];
+
+      status->infinity_home = inf_lab_dup_infinity_home (lab, status->name);
     }
-  g_free (status);
-  return hosts;
+  return reply ? g_ptr_array_ref (reply->hosts) : NULL;
 }
 
 gboolean
@@ -125,11 +104,11 @@ inf_lab_request_host (InfLab *lab, const char *verb, const char *host, const cha
 {
   guint index = find_host (lab, host, error);
   guint other_index = index && other ? find_host (lab, other, error) : 0;
-  g_autoptr (GVariant) reply = NULL;
+  g_autoptr (InfLabReply) reply = NULL;
 
   if (!index || (other && !other_index))
     return FALSE;
-  reply = inf_lab_request (lab, verb, index, other_index, value, error);
+  reply = inf_lab_request (lab, &(InfLabRequest){ verb, index, other_index, value }, error);
   return reply != NULL;
 }
 
@@ -197,18 +176,17 @@ inf_lab_run (InfLab *lab, const char *host, const char *const *argv, guint timeo
          && inf_lab_process_run (dir, argv, NULL, timeout_ms, ret_out, ret_err, ret_status, error);
 }
 
-/* Returns the ID, state and name of each process except init. The list is empty if the host is
- * down. */
-static GVariant *
+/* Returns an #InfLabProcessInfo for each process except init, and none if the host is down. */
+static GPtrArray *
 list_processes (InfLab *lab, const char *host, GError **error)
 {
   guint index = find_host (lab, host, error);
   g_autofree char *dir = index ? inf_lab_dirs_host (lab->dir, lab->hosts[index - 1]) : NULL;
   g_autoptr (GError) local = NULL;
-  GVariant *list = dir ? inf_lab_process_list (dir, &local) : NULL;
+  GPtrArray *list = dir ? inf_lab_process_list (dir, &local) : NULL;
 
   if (!list && inf_error_is_unreachable (local) && inf_lab_dirs_is_alive (lab->dir))
-    return g_variant_ref_sink (g_variant_new_array (G_VARIANT_TYPE ("(iss)"), NULL, 0));
+    return inf_record_list_new ();
   if (local)
     g_propagate_error (error, g_steal_pointer (&local));
   return list;
@@ -225,16 +203,13 @@ list_processes (InfLab *lab, const char *host, GError **error)
 int
 inf_lab_count_processes (InfLab *lab, const char *host, GError **error)
 {
-  g_autoptr (GVariant) list = list_processes (lab, host, error);
-  GVariantIter iter;
-  const char *state;
+  g_autoptr (GPtrArray) list = list_processes (lab, host, error);
   int n = 0;
 
   if (!list)
     return -1;
-  g_variant_iter_init (&iter, list);
-  while (g_variant_iter_next (&iter, "(i&s&s)", NULL, &state, NULL))
-    n += strcmp (state, "Z") != 0;
+  for (guint i = 0; i < list->len; i++)
+    n += !((InfLabProcessInfo *)list->pdata[i])->is_zombie;
   return n;
 }
 
@@ -247,17 +222,12 @@ inf_lab_count_processes (InfLab *lab, const char *host, GError **error)
 char *
 inf_lab_describe_processes (InfLab *lab, const char *host, GError **error)
 {
-  g_autoptr (GVariant) list = list_processes (lab, host, error);
-  GString *text;
-  GVariantIter iter;
-  const char *state, *name;
-  int pid;
+  g_autoptr (GPtrArray) list = list_processes (lab, host, error);
 
   if (!list)
     return NULL;
-  text = g_string_new (NULL);
-  g_variant_iter_init (&iter, list);
-  while (g_variant_iter_next (&iter, "(i&s&s)", &pid, &state, &name))
-    g_string_append_printf (text, "%d %s %s\n", pid, state, name);
+  GString *text = g_string_new (NULL);
+  for (guint i = 0; i < list->len; i++)
+    g_string_append_printf (text, "%s\n", ((InfLabProcessInfo *)list->pdata[i])->description);
   return g_string_free (text, FALSE);
 }

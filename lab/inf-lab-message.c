@@ -1,8 +1,11 @@
 #include "lab/inf-lab-message.h"
 
 #include "common/inf-error.h"
+#include "common/record/inf-field-filename.h"
+#include "lab/inf-lab.h"
 
 #include <errno.h>
+#include <gio/gio.h>
 #include <glib-unix.h>
 #include <poll.h>
 #include <string.h>
@@ -10,54 +13,115 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* The maximum message size. It is large enough for an environment and a command line, and close
- * to the default socket send buffer. */
-#define MAX_SIZE_BYTES (192 * 1024)
+static const InfField request_fields[] = {
+  { "verb", INF_STRING (InfLabRequest, verb) },
+  { "host", INF_UINT32 (InfLabRequest, host) },
+  { "other", INF_UINT32 (InfLabRequest, other) },
+  { "value", INF_DOUBLE (InfLabRequest, value) },
+};
+const InfRecordType inf_lab_request_type
+    = { "lab request", INF_FIELDS (InfLabRequest, request_fields) };
+
+static const InfField config_fields[] = {
+  { "index", INF_UINT32 (InfLabHostConfig, index) },
+  { "name", INF_STRING (InfLabHostConfig, name) },
+  { "directory", INF_FILENAME (InfLabHostConfig, dir) },
+  { "etc-hosts", INF_FILENAME (InfLabHostConfig, etc_hosts) },
+  { "bare-directory", INF_FILENAME (InfLabHostConfig, bare_dir), .flags = INF_FIELD_NULLABLE },
+  { "share", INF_FILENAMES (InfLabHostConfig, share) },
+  { "router", INF_UINT32 (InfLabHostConfig, router) },
+  { "outside", INF_FILENAMES (InfLabHostConfig, outside) },
+};
+const InfRecordType inf_lab_host_config_type
+    = { "lab host configuration", INF_FIELDS (InfLabHostConfig, config_fields),
+        .max_size_bytes = INF_SOCKET_MESSAGE_MAX_SIZE_BYTES };
+
+static const InfField exec_fields[] = {
+  { "argv", INF_FILENAMES (InfLabExec, argv), .min = 1 },
+  { "environment", INF_FILENAMES (InfLabExec, env) },
+  { "overrides", INF_FILENAMES (InfLabExec, overrides) },
+  { "directory", INF_FILENAME (InfLabExec, cwd), .flags = INF_FIELD_NULLABLE },
+  { "terminal", INF_BOOLEAN (InfLabExec, terminal) },
+};
+const InfRecordType inf_lab_exec_type = { "lab command", INF_FIELDS (InfLabExec, exec_fields),
+                                          .max_size_bytes = INF_SOCKET_MESSAGE_MAX_SIZE_BYTES };
+
+static const InfField signal_fields[] = {
+  { "number", INF_INT32 (InfLabSignal, number) },
+  { "group", INF_BOOLEAN (InfLabSignal, is_for_group) },
+};
+const InfRecordType inf_lab_signal_type
+    = { "lab signal", INF_FIELDS (InfLabSignal, signal_fields) };
+
+const InfRecordType inf_lab_list_processes_type = { "lab process list request" };
+
+/* The names are the keys in `infinity lab status --json`. */
+static const InfField status_fields[] = {
+  { "name", INF_STRING (InfLabHostStatus, name), .flags = INF_FIELD_NULLABLE },
+  { "address", INF_STRING (InfLabHostStatus, address), .flags = INF_FIELD_NULLABLE },
+  { "up", INF_BOOLEAN (InfLabHostStatus, up) },
+  { "cut", INF_BOOLEAN (InfLabHostStatus, cut) },
+  { "loss_percent", INF_DOUBLE (InfLabHostStatus, loss_percent) },
+  { "rate_mbit", INF_DOUBLE (InfLabHostStatus, rate_mbit) },
+  { "delay_ms", INF_DOUBLE (InfLabHostStatus, delay_ms) },
+  { "pid", INF_INT32 (InfLabHostStatus, pid) },
+  { "infinity_home", INF_STRING (InfLabHostStatus, infinity_home), .flags = INF_FIELD_NULLABLE },
+};
+const InfRecordType inf_lab_host_status_type
+    = { "lab host status", INF_FIELDS (InfLabHostStatus, status_fields) };
+
+static const InfField process_fields[] = {
+  { "zombie", INF_BOOLEAN (InfLabProcessInfo, is_zombie) },
+  { "description", INF_STRING (InfLabProcessInfo, description),
+    .flags = INF_FIELD_NULLABLE | INF_FIELD_SANITIZED },
+};
+const InfRecordType inf_lab_process_info_type
+    = { "lab process", INF_FIELDS (InfLabProcessInfo, process_fields) };
+
+static const InfField reply_fields[] = {
+  { "problem", INF_FILENAME (InfLabReply, problem), .flags = INF_FIELD_NULLABLE },
+  { "value", INF_INT32 (InfLabReply, value) },
+  { "hosts", INF_LIST (InfLabReply, hosts, inf_lab_host_status_type) },
+  { "processes", INF_LIST (InfLabReply, processes, inf_lab_process_info_type) },
+};
+const InfRecordType inf_lab_reply_type = { "lab reply", INF_FIELDS (InfLabReply, reply_fields),
+                                           .max_size_bytes = INF_SOCKET_MESSAGE_MAX_SIZE_BYTES };
+
+static gboolean
+set_unreachable (GError **error, const GError *cause)
+{
+  return inf_error_set (error, INF_ERROR_UNREACHABLE, "lost the connection to the lab: %s",
+                        cause->message);
+}
 
 /**
  * inf_lab_message_send:
- * @fd: a SOCK_SEQPACKET socket
- * @message: a floating reference is consumed
- * @fds: (array length=n_fds) (nullable): descriptors to pass; the caller still owns them
- * @n_fds: at most %INF_LAB_MESSAGE_MAX_FDS
- *
- * Returns: %FALSE with %INF_ERROR_TOO_LARGE above 192 KiB, or %INF_ERROR_UNREACHABLE if the other
- *   end is closed
+ * @streams: (nullable): as for inf_socket_message_add_streams()
+ * @error: %INF_ERROR_TOO_LARGE, or %INF_ERROR_UNREACHABLE if the other end is closed
  */
 gboolean
-inf_lab_message_send (int fd, GVariant *message, const int *fds, guint n_fds, GError **error)
+inf_lab_message_send (int fd, const InfRecordType *type, gconstpointer record, const int *streams,
+                      GError **error)
 {
-  g_autoptr (GVariant) owned = g_variant_ref_sink (message);
-  union
-  {
-    struct cmsghdr header;
-    char bytes[CMSG_SPACE (sizeof (int) * INF_LAB_MESSAGE_MAX_FDS)];
-  } control = { 0 };
-  struct iovec vector = { (void *)g_variant_get_data (owned), g_variant_get_size (owned) };
-  struct msghdr header = { .msg_iov = &vector, .msg_iovlen = 1 };
-  gssize sent;
+  g_autoptr (InfSocketMessage) message = inf_socket_message_new (type, record);
+  g_autoptr (GError) local = NULL;
 
-  g_return_val_if_fail (n_fds <= INF_LAB_MESSAGE_MAX_FDS, FALSE);
-
-  if (vector.iov_len > MAX_SIZE_BYTES)
+  if (g_bytes_get_size (message->bytes) > INF_SOCKET_MESSAGE_MAX_SIZE_BYTES)
     return inf_error_set (error, INF_ERROR_TOO_LARGE,
                           "the command line and environment are too large: %zu bytes, limit %d",
-                          vector.iov_len, MAX_SIZE_BYTES);
-  if (n_fds > 0)
-    {
-      header.msg_control = control.bytes;
-      header.msg_controllen = CMSG_SPACE (sizeof (int) * n_fds);
-      control.header.cmsg_level = SOL_SOCKET;
-      control.header.cmsg_type = SCM_RIGHTS;
-      control.header.cmsg_len = CMSG_LEN (sizeof (int) * n_fds);
-      memcpy (CMSG_DATA (&control.header), fds, sizeof (int) * n_fds);
-    }
-  do
-    sent = sendmsg (fd, &header, MSG_NOSIGNAL);
-  while (sent < 0 && errno == EINTR);
-  if (sent >= 0)
-    return TRUE;
-  return inf_error_set_errno (error, INF_ERROR_UNREACHABLE, "cannot send a request to the lab");
+                          g_bytes_get_size (message->bytes), INF_SOCKET_MESSAGE_MAX_SIZE_BYTES);
+  if (streams && !inf_socket_message_add_streams (message, streams, error))
+    return FALSE;
+  return inf_socket_message_send (message, fd, &local) || set_unreachable (error, local);
+}
+
+/* Sends an #InfLabReply for @failure, which may be %NULL. Returns whether the other end is open. */
+gboolean
+inf_lab_message_send_result (int fd, const GError *failure)
+{
+  const InfLabReply reply = { failure ? failure->message : NULL, failure ? failure->code : 0 };
+
+  return inf_lab_message_send (fd, &inf_lab_reply_type, &reply, NULL, NULL);
 }
 
 static gboolean
@@ -81,83 +145,38 @@ wait_readable (int fd, int timeout_ms, GError **error)
     }
 }
 
-/* Stores the received descriptors in @ret_fds and closes any that do not fit. */
-static void
-take_fds (struct msghdr *header, int ret_fds[INF_LAB_MESSAGE_MAX_FDS])
+/**
+ * inf_lab_message_receive_any:
+ * @types: (array zero-terminated=1): the expected messages
+ * @timeout_ms: negative to wait forever
+ * @error: %INF_ERROR_UNREACHABLE at end of stream, %INF_ERROR_TIMED_OUT, or %INF_ERROR_INVALID
+ *
+ * Returns: (transfer full) (nullable): the next message
+ */
+InfSocketMessage *
+inf_lab_message_receive_any (int fd, const InfRecordType *const *types, int timeout_ms,
+                             GError **error)
 {
-  for (guint i = 0; ret_fds && i < INF_LAB_MESSAGE_MAX_FDS; i++)
-    ret_fds[i] = -1;
-  for (struct cmsghdr *part = CMSG_FIRSTHDR (header); part; part = CMSG_NXTHDR (header, part))
-    {
-      guint n;
+  g_autoptr (GError) local = NULL;
+  InfSocketMessage *message = wait_readable (fd, timeout_ms, &local)
+                                  ? inf_socket_message_receive (fd, types, &local)
+                                  : NULL;
 
-      if (part->cmsg_level != SOL_SOCKET || part->cmsg_type != SCM_RIGHTS)
-        continue;
-      n = (part->cmsg_len - CMSG_LEN (0)) / sizeof (int);
-      for (guint i = 0; i < n; i++)
-        {
-          int fd;
-
-          memcpy (&fd, CMSG_DATA (part) + i * sizeof (int), sizeof fd);
-          if (ret_fds && i < INF_LAB_MESSAGE_MAX_FDS)
-            ret_fds[i] = fd;
-          else
-            close (fd);
-        }
-    }
+  if (local && local->domain == G_IO_ERROR)
+    set_unreachable (error, local);
+  else if (local)
+    g_propagate_error (error, g_steal_pointer (&local));
+  return message;
 }
 
-/**
- * inf_lab_message_receive:
- * @fd: a SOCK_SEQPACKET socket
- * @type: the expected GVariant type
- * @timeout_ms: negative to wait forever
- * @ret_fds: (out) (nullable): the received descriptors, padded with -1
- *
- * Returns: (transfer full) (nullable): the message, or %NULL with %INF_ERROR_UNREACHABLE at end of
- *   stream, %INF_ERROR_TIMED_OUT, or %INF_ERROR_INVALID if the type does not match
- */
-GVariant *
-inf_lab_message_receive (int fd, const char *type, int timeout_ms,
-                         int ret_fds[INF_LAB_MESSAGE_MAX_FDS], GError **error)
+/* Like inf_lab_message_receive_any(), but returns only the record, which the caller owns. */
+gpointer
+inf_lab_message_receive (int fd, const InfRecordType *type, int timeout_ms, GError **error)
 {
-  g_autofree char *buffer = NULL;
-  g_autoptr (GVariant) message = NULL;
-  g_autoptr (GBytes) bytes = NULL;
-  char control[CMSG_SPACE (sizeof (int) * INF_LAB_MESSAGE_MAX_FDS)];
-  struct iovec vector;
-  struct msghdr header = {
-    .msg_iov = &vector, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof control
-  };
-  gssize size;
+  g_autoptr (InfSocketMessage) message = inf_lab_message_receive_any (
+      fd, (const InfRecordType *[]){ type, NULL }, timeout_ms, error);
 
-  if (!wait_readable (fd, timeout_ms, error))
-    return NULL;
-  buffer = g_malloc (MAX_SIZE_BYTES);
-  vector = (struct iovec){ buffer, MAX_SIZE_BYTES };
-  do
-    size = recvmsg (fd, &header, MSG_CMSG_CLOEXEC);
-  while (size < 0 && errno == EINTR);
-  if (size <= 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "the lab closed the connection%s%s",
-                   size < 0 ? ": " : "", size < 0 ? g_strerror (errno) : "");
-      return NULL;
-    }
-  take_fds (&header, ret_fds);
-  bytes = g_bytes_new (buffer, (gsize)size);
-  message = g_variant_ref_sink (g_variant_new_from_bytes (G_VARIANT_TYPE (type), bytes, FALSE));
-  if (!(header.msg_flags & MSG_TRUNC) && g_variant_is_normal_form (message))
-    return g_steal_pointer (&message);
-  for (guint i = 0; ret_fds && i < INF_LAB_MESSAGE_MAX_FDS; i++)
-    if (ret_fds[i] >= 0)
-      {
-        close (ret_fds[i]);
-        ret_fds[i] = -1;
-      }
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a lab message of %zd bytes is not of type %s",
-               size, type);
-  return NULL;
+  return message ? inf_record_ref (message->record) : NULL;
 }
 
 static int

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "lab/inf-lab-message.h"
 #include "lab/inf-lab.h"
 
 struct _InfLab
@@ -12,7 +13,6 @@ struct _InfLab
   GPid supervisor_pid; /* the process that runs the lab; 0 unless it is our child */
 };
 
-GVariant *inf_lab_request (InfLab *lab, const char *verb, guint host, guint other, double value,
-                           GError **error);
+InfLabReply *inf_lab_request (InfLab *lab, const InfLabRequest *request, GError **error);
 gboolean inf_lab_request_host (InfLab *lab, const char *verb, const char *host, const char *other,
                                double value, GError **error);

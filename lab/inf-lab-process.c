@@ -1,7 +1,6 @@
 #include "lab/inf-lab-process-private.h"
 
 #include "common/inf-error.h"
-#include "lab/host/inf-lab-init.h"
 #include "lab/inf-lab-message.h"
 #include "lab/inf-lab-text-fd.h"
 
@@ -20,8 +19,6 @@ struct _InfLabProcess
   int status;
 };
 
-static const char *const empty_strv[] = { NULL };
-
 /* Connects to a host's init process. */
 static int
 connect_host (const char *host_dir, GError **error)
@@ -37,37 +34,20 @@ connect_host (const char *host_dir, GError **error)
   return fd;
 }
 
-static GVariant *
-make_request (const char *kind, const InfLabCommand *command)
-{
-  g_auto (GStrv) env = g_get_environ ();
-
-  return g_variant_new (
-      "(s@aay@aay@aay@ayb)", kind, g_variant_new_bytestring_array (command->argv, -1),
-      g_variant_new_bytestring_array ((const char *const *)env, -1),
-      g_variant_new_bytestring_array (command->env ? command->env : empty_strv, -1),
-      g_variant_new_bytestring (command->cwd ? command->cwd : ""), command->terminal);
-}
-
 static gboolean
 await_start (InfLabProcess *process, const char *host_dir, const char *program, GError **error)
 {
   g_autofree char *host = g_path_get_basename (host_dir);
-  g_autoptr (GVariant) event = inf_lab_message_receive (process->fd, INF_LAB_INIT_EVENT_TYPE,
-                                                        REPLY_TIMEOUT_MS, NULL, error);
-  const char *kind;
-  int value;
+  g_autoptr (InfLabReply) reply
+      = inf_lab_message_receive (process->fd, &inf_lab_reply_type, REPLY_TIMEOUT_MS, error);
 
-  if (!event)
+  if (!reply)
     return FALSE;
-  g_variant_get (event, "(&si)", &kind, &value);
-  if (strcmp (kind, "started") == 0)
-    {
-      process->pid = value;
-      return TRUE;
-    }
-  return inf_error_set (error, INF_ERROR_NOT_FOUND, "%s cannot run '%s': %s", host, program,
-                        g_strerror (value));
+  if (reply->problem)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "%s cannot run '%s': %s", host, program,
+                          reply->problem);
+  process->pid = reply->value;
+  return TRUE;
 }
 
 /**
@@ -80,20 +60,17 @@ InfLabProcess *
 inf_lab_process_start (const char *host_dir, const InfLabCommand *command, GError **error)
 {
   g_autoptr (InfLabProcess) process = g_new0 (InfLabProcess, 1);
-  const int given[] = { command->in_fd, command->out_fd, command->err_fd };
-  int null_fd = inf_lab_text_fd_null ();
-  int fds[3];
-  gboolean sent;
+  g_auto (GStrv) env = g_get_environ ();
+  const InfLabExec request
+      = { (char **)command->argv, env, (char **)command->env, command->cwd, command->terminal };
+  const int streams[] = { command->in_fd, command->out_fd, command->err_fd };
 
   g_return_val_if_fail (command->argv && command->argv[0], NULL);
 
-  for (guint i = 0; i < 3; i++)
-    fds[i] = given[i] >= 0 ? given[i] : null_fd;
   process->fd = connect_host (host_dir, error);
-  sent = process->fd >= 0
-         && inf_lab_message_send (process->fd, make_request ("exec", command), fds, 3, error);
-  close (null_fd);
-  if (!sent || !await_start (process, host_dir, command->argv[0], error))
+  if (process->fd < 0
+      || !inf_lab_message_send (process->fd, &inf_lab_exec_type, &request, streams, error)
+      || !await_start (process, host_dir, command->argv[0], error))
     return NULL;
   return g_steal_pointer (&process);
 }
@@ -115,8 +92,8 @@ send_signal (InfLabProcess *process, int signal_number, gboolean group, GError *
   if (process->exited)
     return inf_error_set (error, INF_ERROR_NOT_FOUND, "process %d has already exited",
                           process->pid);
-  return inf_lab_message_send (process->fd, g_variant_new ("(ib)", signal_number, group), NULL, 0,
-                               error);
+  return inf_lab_message_send (process->fd, &inf_lab_signal_type,
+                               &(InfLabSignal){ signal_number, group }, NULL, error);
 }
 
 /**
@@ -152,15 +129,14 @@ inf_lab_process_signal_group (InfLabProcess *process, int signal_number, GError 
 gboolean
 inf_lab_process_wait (InfLabProcess *process, int timeout_ms, int *ret_status, GError **error)
 {
-  g_autoptr (GVariant) event = NULL;
-
   if (!process->exited)
     {
-      event
-          = inf_lab_message_receive (process->fd, INF_LAB_INIT_EVENT_TYPE, timeout_ms, NULL, error);
-      if (!event)
+      g_autoptr (InfLabReply) reply
+          = inf_lab_message_receive (process->fd, &inf_lab_reply_type, timeout_ms, error);
+
+      if (!reply)
         return FALSE;
-      g_variant_get (event, "(&si)", NULL, &process->status);
+      process->status = reply->value;
       process->exited = TRUE;
     }
   if (ret_status)
@@ -236,20 +212,19 @@ inf_lab_process_run (const char *host_dir, const char *const *argv, const char *
 /**
  * inf_lab_process_list:
  *
- * Returns: (transfer full) (nullable): all processes except init in the host's PID namespace and
- *   nested ones, as %INF_LAB_INIT_PROCESSES_TYPE
+ * Returns: (transfer full) (nullable) (element-type InfLabProcessInfo): all processes except init
+ *   in the host's PID namespace and nested ones
  */
-GVariant *
+GPtrArray *
 inf_lab_process_list (const char *host_dir, GError **error)
 {
-  InfLabCommand nothing = { .argv = empty_strv };
+  g_autoptr (InfLabReply) reply = NULL;
   int fd = connect_host (host_dir, error);
-  GVariant *list = NULL;
 
   if (fd < 0)
     return NULL;
-  if (inf_lab_message_send (fd, make_request ("processes", &nothing), NULL, 0, error))
-    list = inf_lab_message_receive (fd, INF_LAB_INIT_PROCESSES_TYPE, REPLY_TIMEOUT_MS, NULL, error);
+  if (inf_lab_message_send (fd, &inf_lab_list_processes_type, NULL, NULL, error))
+    reply = inf_lab_message_receive (fd, &inf_lab_reply_type, REPLY_TIMEOUT_MS, error);
   close (fd);
-  return list;
+  return reply ? g_ptr_array_ref (reply->processes) : NULL;
 }

@@ -2,7 +2,6 @@
 
 #include "common/inf-error.h"
 #include "lab/inf-lab-dirs.h"
-#include "lab/supervisor/inf-lab-supervisor.h"
 #include "lab/inf-lab-launch.h"
 #include "lab/inf-lab-message.h"
 #include "lab/inf-lab-names.h"
@@ -60,24 +59,20 @@ check_config (const InfLabConfig *config, GError **error)
                         config->name);
 }
 
-static gboolean
-await_supervisor (int fd, GError **error)
+/* Returns: (transfer full) (nullable): the supervisor's reply, unless it reports an error */
+static InfLabReply *
+receive_reply (int fd, int timeout_ms, const char *error_prefix, GError **error)
 {
-  g_autoptr (GVariant) ready
-      = inf_lab_message_receive (fd, INF_LAB_SUPERVISOR_READY_TYPE, START_TIMEOUT_MS, NULL, error);
-  gboolean up;
-  int code;
-  const char *message;
+  g_autoptr (InfLabReply) reply
+      = inf_lab_message_receive (fd, &inf_lab_reply_type, timeout_ms, error);
 
-  if (!ready)
-    {
-      g_prefix_error (error, "cannot start the lab: ");
-      return FALSE;
-    }
-  g_variant_get (ready, "(bi&s)", &up, &code, &message);
-  if (!up)
-    g_set_error_literal (error, INF_ERROR, code, message);
-  return up;
+  if (reply && !reply->problem)
+    return g_steal_pointer (&reply);
+  if (reply)
+    g_set_error_literal (error, INF_ERROR, reply->value, reply->problem);
+  else
+    g_prefix_error (error, "%s", error_prefix);
+  return NULL;
 }
 
 /**
@@ -105,7 +100,9 @@ inf_lab_start (const InfLabConfig *config, GError **error)
   if (fd < 0)
     return NULL;
   lab->owner_fd = fd;
-  if (!await_supervisor (fd, error))
+  g_autoptr (InfLabReply) ready
+      = receive_reply (fd, START_TIMEOUT_MS, "cannot start the lab: ", error);
+  if (!ready)
     return NULL;
   if (config->keep)
     {
@@ -116,18 +113,13 @@ inf_lab_start (const InfLabConfig *config, GError **error)
 }
 
 /* Sends a request to the supervisor, the process that runs the lab, and waits for the reply. */
-GVariant *
-inf_lab_request (InfLab *lab, const char *verb, guint host, guint other, double value,
-                 GError **error)
+InfLabReply *
+inf_lab_request (InfLab *lab, const InfLabRequest *request, GError **error)
 {
   g_autofree char *path = g_build_filename (lab->dir, "control", NULL);
-  g_autoptr (GVariant) reply = NULL;
-  g_autoptr (GError) local = NULL;
-  gboolean done;
-  int code;
-  const char *message;
-  int timeout_ms = g_str_equal (verb, "stop") ? STOP_TIMEOUT_MS : REQUEST_TIMEOUT_MS;
-  int fd = inf_lab_message_connect (path, &local);
+  int timeout_ms = g_str_equal (request->verb, "stop") ? STOP_TIMEOUT_MS : REQUEST_TIMEOUT_MS;
+  int fd = inf_lab_message_connect (path, NULL);
+  InfLabReply *reply = NULL;
 
   if (fd < 0)
     {
@@ -136,16 +128,10 @@ inf_lab_request (InfLab *lab, const char *verb, guint host, guint other, double 
                    lab->name, lab->name);
       return NULL;
     }
-  if (inf_lab_message_send (fd, g_variant_new ("(suud)", verb, host, other, value), NULL, 0, error))
-    reply = inf_lab_message_receive (fd, INF_LAB_SUPERVISOR_REPLY_TYPE, timeout_ms, NULL, error);
+  if (inf_lab_message_send (fd, &inf_lab_request_type, request, NULL, error))
+    reply = receive_reply (fd, timeout_ms, "", error);
   close (fd);
-  if (!reply)
-    return NULL;
-  g_variant_get (reply, "(bi&s@a(ssbbdddi))", &done, &code, &message, NULL);
-  if (done)
-    return g_steal_pointer (&reply);
-  g_set_error_literal (error, INF_ERROR, code, message);
-  return NULL;
+  return reply;
 }
 
 /**
@@ -159,8 +145,7 @@ InfLab *
 inf_lab_open (const char *name, GError **error)
 {
   g_autoptr (InfLab) probe = NULL;
-  g_autoptr (GVariant) reply = NULL;
-  g_autoptr (GVariant) status = NULL;
+  g_autoptr (InfLabReply) reply = NULL;
 
   if (!inf_lab_names_is_valid_lab (name))
     {
@@ -168,11 +153,8 @@ inf_lab_open (const char *name, GError **error)
       return NULL;
     }
   probe = lab_new (name, 0);
-  reply = inf_lab_request (probe, "status", 0, 0, 0, error);
-  if (!reply)
-    return NULL;
-  status = g_variant_get_child_value (reply, 3);
-  return lab_new (name, (guint)g_variant_n_children (status));
+  reply = inf_lab_request (probe, &(InfLabRequest){ "status" }, error);
+  return reply ? lab_new (name, reply->hosts->len) : NULL;
 }
 
 /* Returns the line of @log at which the first sanitizer report starts, or %NULL. */
@@ -199,9 +181,8 @@ static void
 append_crashes (InfLab *lab, const char *host, GString *report)
 {
   g_autofree char *dir = inf_lab_dirs_host (lab->dir, host);
-  g_autofree char *home = inf_lab_dup_infinity_home (lab, host);
   g_autofree char *crashes_path = g_build_filename (dir, INF_LAB_CRASHES_FILE, NULL);
-  g_autofree char *log_path = g_build_filename (home, "daemon.log", NULL);
+  g_autofree char *log_path = g_build_filename (dir, INF_LAB_STATE_DIR, "daemon.log", NULL);
   g_autofree char *crashes = NULL, *log = NULL;
   const char *excerpt = NULL;
   gsize log_size = 0;
@@ -229,11 +210,11 @@ gboolean
 inf_lab_stop (InfLab *lab, GError **error)
 {
   g_autoptr (GString) crashes = g_string_new (NULL);
-  g_autoptr (GVariant) reply = NULL;
+  g_autoptr (InfLabReply) reply = NULL;
 
   for (guint i = 0; i < lab->n_hosts; i++)
     append_crashes (lab, lab->hosts[i], crashes);
-  reply = inf_lab_request (lab, "stop", 0, 0, 0, error);
+  reply = inf_lab_request (lab, &(InfLabRequest){ "stop" }, error);
   inf_lab_dirs_sweep ();
   if (!reply)
     return FALSE;

@@ -56,6 +56,7 @@ char *inf_lab_dup_tmp (InfLab *lab, const char *host);
  * @rate_mbit: bandwidth limit in each direction, or 0 for none
  * @delay_ms: added one-way latency
  * @pid: the host's init process as seen from outside the lab, or 0 if the host is down
+ * @infinity_home: as from inf_lab_dup_infinity_home()
  */
 typedef struct
 {
@@ -67,9 +68,9 @@ typedef struct
   double rate_mbit;
   double delay_ms;
   GPid pid;
+  char *infinity_home;
 } InfLabHostStatus;
 
-void inf_lab_host_status_free (InfLabHostStatus *status);
 GPtrArray *inf_lab_get_status (InfLab *lab, GError **error);
 
 gboolean inf_lab_cut (InfLab *lab, const char *host, GError **error);
@@ -90,4 +91,3 @@ int inf_lab_count_processes (InfLab *lab, const char *host, GError **error);
 char *inf_lab_describe_processes (InfLab *lab, const char *host, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLab, inf_lab_free)
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLabHostStatus, inf_lab_host_status_free)

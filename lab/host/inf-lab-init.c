@@ -28,7 +28,8 @@
  * socket closes.
  *
  * Each connection to its socket runs one command. Init receives a request with three
- * descriptors, replies "started" or "failed", forwards signals, and finally sends "exited". */
+ * descriptors, replies with the process ID or an error, forwards signals, and finally sends the
+ * wait status. */
 
 typedef struct
 {
@@ -67,29 +68,23 @@ connect_outside (guint index, guint router, const char *const *outside, GError *
 }
 
 static gboolean
-set_up_host (Init *init, GVariant *config, GError **error)
+set_up_host (Init *init, const InfLabHostConfig *config, GError **error)
 {
-  guint32 index, router;
-  const char *dir, *etc_hosts, *bare_dir;
-  g_autofree const char **share = NULL;
-  g_autofree const char **outside = NULL;
-  g_autofree char *address = NULL;
-  g_autofree char *crashes = NULL;
+  g_autofree char *address = inf_lab_names_address (config->index);
+  g_autofree char *crashes = g_build_filename (config->dir, INF_LAB_CRASHES_FILE, NULL);
 
-  g_variant_get (config, "(u&s&s&s&s^a&su^a&s)", &index, &init->name, &dir, &etc_hosts, &bare_dir,
-                 &share, &router, &outside);
-  init->name = g_strdup (init->name);
+  init->name = g_strdup (config->name);
   /* Open the crash log now, because the host's mounts will hide its directory. */
-  crashes = g_build_filename (dir, INF_LAB_CRASHES_FILE, NULL);
   init->crashes_fd = open (crashes, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (init->crashes_fd < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", crashes);
-  address = inf_lab_names_address (index);
   if (sethostname (init->name, strlen (init->name)) < 0)
     g_warning ("sethostname: %s", g_strerror (errno));
-  return inf_lab_mounts_set_up (dir, etc_hosts, *bare_dir ? bare_dir : NULL, share, error)
+  return inf_lab_mounts_set_up (config->dir, config->etc_hosts, config->bare_dir, config->share,
+                                error)
          && inf_lab_link_up ("lo", error) && inf_lab_link_configure ("eth0", address, error)
-         && (router == 0 || connect_outside (index, router, outside, error));
+         && (config->router == 0
+             || connect_outside (config->index, config->router, config->outside, error));
 }
 
 /* Waits for the configuration, which the supervisor sends once eth0 exists. Then sets up the
@@ -98,40 +93,36 @@ static gboolean
 start_up (Init *init)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) config = inf_lab_message_receive (
-      init->supervisor_fd, INF_LAB_INIT_CONFIG_TYPE, CONFIG_TIMEOUT_MS, NULL, &error);
+  g_autoptr (InfLabHostConfig) config = inf_lab_message_receive (
+      init->supervisor_fd, &inf_lab_host_config_type, CONFIG_TIMEOUT_MS, &error);
   gboolean ready = config && set_up_host (init, config, &error);
 
-  return inf_lab_message_send (init->supervisor_fd,
-                               g_variant_new ("(bs)", ready, ready ? "" : error->message), NULL, 0,
-                               NULL)
-         && ready;
+  return inf_lab_message_send_result (init->supervisor_fd, error) && ready;
 }
 
 static void
-send_event (int fd, const char *event, int value)
+send_reply (int fd, const InfLabReply *reply)
 {
   g_autoptr (GError) error = NULL;
 
-  if (!inf_lab_message_send (fd, g_variant_new ("(si)", event, value), NULL, 0, &error))
-    g_debug ("%s: %s", event, error->message);
+  if (!inf_lab_message_send (fd, &inf_lab_reply_type, reply, NULL, &error))
+    g_debug ("%s", error->message);
 }
 
 static void
-start_command (Init *init, int fd, GVariant *request, const int fds[3])
+start_command (Init *init, int fd, const InfLabExec *request, const int fds[3])
 {
-  g_autoptr (GError) error = NULL;
   int spawn_errno = 0;
   GPid pid = inf_lab_spawn (init->name, request, fds, &spawn_errno);
   Command command = { fd, pid };
 
   if (pid < 0)
     {
-      send_event (fd, "failed", spawn_errno);
+      send_reply (fd, &(InfLabReply){ g_strerror (spawn_errno) });
       close (fd);
       return;
     }
-  send_event (fd, "started", pid);
+  send_reply (fd, &(InfLabReply){ .value = pid });
   g_array_append_val (init->commands, command);
 }
 
@@ -139,15 +130,13 @@ static void
 list_processes (int fd)
 {
   g_autoptr (GDir) dir = g_dir_open ("/proc", 0, NULL);
-  GVariantBuilder builder;
+  g_autoptr (GPtrArray) processes = inf_record_list_new ();
   const char *entry;
 
-  g_variant_builder_init (&builder, G_VARIANT_TYPE (INF_LAB_INIT_PROCESSES_TYPE));
   while (dir && (entry = g_dir_read_name (dir)))
     {
       g_autofree char *path = g_build_filename ("/proc", entry, "stat", NULL);
       g_autofree char *text = NULL;
-      g_autofree char *name = NULL;
       char *start, *end;
       int pid = atoi (entry);
 
@@ -155,41 +144,37 @@ list_processes (int fd)
       if (pid <= 1 || !g_file_get_contents (path, &text, NULL, NULL)
           || !(start = strchr (text, '(')) || !(end = strrchr (start, ')')) || strlen (end) < 3)
         continue;
-      name = g_utf8_make_valid (start + 1, end - start - 1);
-      g_variant_builder_add (&builder, "(iss)", pid, (char[]){ end[2], 0 }, name);
+      InfLabProcessInfo *process = inf_record_new (&inf_lab_process_info_type);
+      process->is_zombie = end[2] == 'Z';
+      process->description
+          = g_strdup_printf ("%d %c %.*s", pid, end[2], (int)(end - start - 1), start + 1);
+      g_ptr_array_add (processes, process);
     }
-  if (!inf_lab_message_send (fd, g_variant_builder_end (&builder), NULL, 0, NULL))
-    g_debug ("cannot send the process list");
+  send_reply (fd, &(InfLabReply){ .processes = processes });
   close (fd);
 }
 
 static void
 accept_command (Init *init)
 {
-  int fds[INF_LAB_MESSAGE_MAX_FDS] = { -1, -1, -1, -1 };
-  g_autoptr (GVariant) request = NULL;
+  static const InfRecordType *const types[]
+      = { &inf_lab_exec_type, &inf_lab_list_processes_type, NULL };
   g_autoptr (GError) error = NULL;
-  const char *kind;
   int fd = accept4 (init->listen_fd, NULL, NULL, SOCK_CLOEXEC);
 
   if (fd < 0)
     return;
-  request
-      = inf_lab_message_receive (fd, INF_LAB_INIT_REQUEST_TYPE, REQUEST_TIMEOUT_MS, fds, &error);
-  if (!request)
-    {
-      g_debug ("invalid request: %s", error->message);
-      close (fd);
-      return;
-    }
-  g_variant_get_child (request, 0, "&s", &kind);
-  if (strcmp (kind, "processes") == 0)
+  g_autoptr (InfSocketMessage) request
+      = inf_lab_message_receive_any (fd, types, REQUEST_TIMEOUT_MS, &error);
+  if (request && request->type == &inf_lab_list_processes_type)
     list_processes (fd);
+  else if (request && request->n_fds == 3)
+    start_command (init, fd, request->record, request->fds);
   else
-    start_command (init, fd, request, fds);
-  for (guint i = 0; i < G_N_ELEMENTS (fds); i++)
-    if (fds[i] >= 0)
-      close (fds[i]);
+    {
+      g_debug ("invalid request: %s", error ? error->message : "it has no standard streams");
+      close (fd);
+    }
 }
 
 /* Forwards a signal to a command. If the client has disconnected, sends SIGHUP, as a closed
@@ -198,14 +183,11 @@ static void
 handle_command (Init *init, guint index)
 {
   Command *command = &g_array_index (init->commands, Command, index);
-  g_autoptr (GVariant) message
-      = inf_lab_message_receive (command->fd, INF_LAB_INIT_SIGNAL_TYPE, 0, NULL, NULL);
-  int number = SIGHUP;
-  gboolean group = TRUE;
+  g_autoptr (InfLabSignal) message
+      = inf_lab_message_receive (command->fd, &inf_lab_signal_type, 0, NULL);
+  gboolean group = !message || message->is_for_group;
 
-  if (message)
-    g_variant_get (message, "(ib)", &number, &group);
-  if (kill (group ? -command->pid : command->pid, number) < 0)
+  if (kill (group ? -command->pid : command->pid, message ? message->number : SIGHUP) < 0)
     g_debug ("kill %d: %s", command->pid, g_strerror (errno));
   if (!message)
     {
@@ -239,7 +221,7 @@ report_exit (Init *init, GPid pid, int status)
 
       if (command->pid != pid)
         continue;
-      send_event (command->fd, "exited", status);
+      send_reply (command->fd, &(InfLabReply){ .value = status });
       close (command->fd);
       g_array_remove_index_fast (init->commands, i);
       return;

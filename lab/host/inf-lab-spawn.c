@@ -107,38 +107,30 @@ read_failure (int fd)
 
 /**
  * inf_lab_spawn:
- * @request: an "exec" request, see inf-lab-init.h
- * @fds: stdin, stdout and stderr; -1 for /dev/null
+ * @fds: stdin, stdout and stderr
  *
  * Starts a command in a new session, with no signals blocked or ignored.
  *
  * Returns: the process ID, or -1 with @ret_errno set
  */
 GPid
-inf_lab_spawn (const char *host, GVariant *request, const int fds[3], int *ret_errno)
+inf_lab_spawn (const char *host, const InfLabExec *request, const int fds[3], int *ret_errno)
 {
-  g_auto (GStrv) argv = NULL, base = NULL, settings = NULL, env = NULL;
-  g_autofree char *cwd = NULL;
-  gboolean terminal;
-  int null_fd, pipe_fds[2], use[3];
-  GPid pid;
+  int pipe_fds[2];
 
-  g_variant_get (request, "(&s^aay^aay^aay^ayb)", NULL, &argv, &base, &settings, &cwd, &terminal);
-  if (!argv[0] || pipe2 (pipe_fds, O_CLOEXEC) < 0)
+  if (pipe2 (pipe_fds, O_CLOEXEC) < 0)
     {
-      *ret_errno = argv[0] ? errno : EINVAL;
+      *ret_errno = errno;
       return -1;
     }
-  env = make_environment (host, g_steal_pointer (&base), (const char *const *)settings);
-  null_fd = open ("/dev/null", O_RDWR | O_CLOEXEC);
-  for (int i = 0; i < 3; i++)
-    use[i] = fds[i] >= 0 ? fds[i] : null_fd;
-  pid = fork ();
+  g_auto (GStrv) env
+      = make_environment (host, g_strdupv (request->env), (const char *const *)request->overrides);
+  GPid pid = fork ();
   if (pid == 0)
-    exec_command (argv, env, *cwd ? cwd : INF_LAB_HOME, terminal, use, pipe_fds[1]);
+    exec_command (request->argv, env, request->cwd ? request->cwd : INF_LAB_HOME, request->terminal,
+                  fds, pipe_fds[1]);
   *ret_errno = pid < 0 ? errno : 0;
   close (pipe_fds[1]);
-  close (null_fd);
   if (pid > 0 && (*ret_errno = read_failure (pipe_fds[0])) != 0)
     pid = -1; /* the main loop reaps the child */
   close (pipe_fds[0]);

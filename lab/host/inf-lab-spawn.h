@@ -1,5 +1,5 @@
 #pragma once
 
-#include <glib.h>
+#include "lab/inf-lab-message.h"
 
-GPid inf_lab_spawn (const char *host, GVariant *request, const int fds[3], int *ret_errno);
+GPid inf_lab_spawn (const char *host, const InfLabExec *request, const int fds[3], int *ret_errno);

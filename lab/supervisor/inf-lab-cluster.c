@@ -4,6 +4,8 @@
 #include "lab/supervisor/inf-lab-delay.h"
 #include "lab/supervisor/inf-lab-lan.h"
 #include "lab/supervisor/inf-lab-machine.h"
+#include "lab/inf-lab.h"
+#include "lab/inf-lab-message.h"
 #include "lab/inf-lab-names.h"
 #include "lab/inf-lab-process-private.h"
 #include "lab/inf-lab-rules.h"
@@ -350,28 +352,28 @@ inf_lab_cluster_handle (InfLabCluster *machines, const char *verb, guint host, g
                         host, verb);
 }
 
-/**
- * inf_lab_cluster_status:
- *
- * Returns: (transfer floating): the fields of #InfLabHostStatus for each host
- */
-GVariant *
+/* Returns: (transfer full) (element-type InfLabHostStatus): the status of each host */
+GPtrArray *
 inf_lab_cluster_status (InfLabCluster *machines)
 {
-  GVariantBuilder builder;
+  GPtrArray *hosts = inf_record_list_new ();
 
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(ssbbdddi)"));
   for (guint i = 0; i < machines->n; i++)
     {
       InfLabMachine *machine = &machines->machines[i];
-      g_autofree char *address = inf_lab_names_address (i + 1);
+      InfLabHostStatus *status = inf_record_new (&inf_lab_host_status_type);
 
-      g_variant_builder_add (&builder, "(ssbbdddi)", machine->name, address, machine->pid > 0,
-                             machines->links[i].cut, machines->wires[i].loss_percent,
-                             machines->links[i].rate_mbit, machines->links[i].delay_ms,
-                             machine->pid);
+      *status = (InfLabHostStatus){ g_strdup (machine->name),
+                                    inf_lab_names_address (i + 1),
+                                    machine->pid > 0,
+                                    machines->links[i].cut,
+                                    machines->wires[i].loss_percent,
+                                    machines->links[i].rate_mbit,
+                                    machines->links[i].delay_ms,
+                                    machine->pid };
+      g_ptr_array_add (hosts, status);
     }
-  return g_variant_builder_end (&builder);
+  return hosts;
 }
 
 /**

@@ -2,7 +2,6 @@
 
 #include "common/inf-error.h"
 #include "lab/inf-lab-dirs.h"
-#include "lab/host/inf-lab-init.h"
 #include "lab/inf-lab-message.h"
 #include "lab/inf-lab-names.h"
 #include "lab/supervisor/inf-lab-namespace.h"
@@ -60,7 +59,7 @@ make_dirs (InfLabMachine *machine, GError **error)
   g_autofree char *line = g_strdup_printf ("%s\n", machine->name);
 
   return make_dir (machine->dir, "home", 0700, FALSE, error)
-         && make_dir (machine->dir, "home/infinity", 0700, FALSE, error)
+         && make_dir (machine->dir, INF_LAB_STATE_DIR, 0700, FALSE, error)
          && make_dir (machine->dir, "tmp", 01777, TRUE, error)
          && make_dir (machine->dir, "var-tmp", 01777, TRUE, error)
          && make_dir (machine->dir, "stage", 0700, FALSE, error)
@@ -134,12 +133,11 @@ inf_lab_machine_configure (InfLabMachine *machine, const char *lab_dir, const ch
   g_autofree char *bare_dir = g_build_filename (lab_dir, INF_LAB_BARE_DIR, NULL);
   /* The first host keeps this machine's software, so that it has programs to submit. */
   gboolean is_bare = machine->index > 1 && g_file_test (bare_dir, G_FILE_TEST_IS_DIR);
+  const InfLabHostConfig config
+      = { machine->index, machine->name, machine->dir, etc_hosts, is_bare ? bare_dir : NULL,
+          share,          router,        outside };
 
-  return inf_lab_message_send (machine->init_fd,
-                               g_variant_new ("(ussss^asu^as)", machine->index, machine->name,
-                                              machine->dir, etc_hosts, is_bare ? bare_dir : "",
-                                              share, router, outside),
-                               NULL, 0, error);
+  return inf_lab_message_send (machine->init_fd, &inf_lab_host_config_type, &config, NULL, error);
 }
 
 /**
@@ -150,21 +148,17 @@ inf_lab_machine_configure (InfLabMachine *machine, const char *lab_dir, const ch
 gboolean
 inf_lab_machine_await (InfLabMachine *machine, GError **error)
 {
-  g_autoptr (GVariant) ready = inf_lab_message_receive (machine->init_fd, INF_LAB_INIT_READY_TYPE,
-                                                        READY_TIMEOUT_MS, NULL, error);
-  const char *message;
-  gboolean up;
+  g_autoptr (InfLabReply) ready
+      = inf_lab_message_receive (machine->init_fd, &inf_lab_reply_type, READY_TIMEOUT_MS, error);
 
   if (!ready)
     {
       g_prefix_error (error, "%s did not start: ", machine->name);
       return FALSE;
     }
-  g_variant_get (ready, "(b&s)", &up, &message);
-  if (!up)
-    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "%s did not start: %s", machine->name,
-                 message);
-  return up;
+  return !ready->problem
+         || inf_error_set (error, INF_ERROR_UNSUPPORTED, "%s did not start: %s", machine->name,
+                           ready->problem);
 }
 
 /* Waits for a killed host's init process to exit. The wait has a timeout, because a process

@@ -128,61 +128,39 @@ stop_lab (Supervisor *supervisor)
   supervisor->lock_fd = -1;
 }
 
-static gboolean
-send_reply (int fd, const GError *failure, GVariant *status)
-{
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) hosts = g_variant_ref_sink (
-      status ? status : g_variant_new_array (G_VARIANT_TYPE ("(ssbbdddi)"), NULL, 0));
-
-  if (inf_lab_message_send (fd,
-                            g_variant_new ("(bis@a(ssbbdddi))", !failure,
-                                           failure ? failure->code : 0,
-                                           failure ? failure->message : "", hosts),
-                            NULL, 0, &error))
-    return TRUE;
-  g_debug ("cannot send the reply: %s", error->message);
-  return FALSE;
-}
-
 /* Performs a request and sends the reply. Returns %FALSE if the supervisor should exit. */
 static gboolean
-handle_request (Supervisor *supervisor, int fd, GVariant *request)
+handle_request (Supervisor *supervisor, int fd, const InfLabRequest *request)
 {
   g_autoptr (GError) error = NULL;
-  const char *verb;
-  guint32 host, other;
-  double value;
 
-  g_variant_get (request, "(&suud)", &verb, &host, &other, &value);
-  if (strcmp (verb, "stop") == 0)
+  if (strcmp (request->verb, "status") == 0)
     {
-      stop_lab (supervisor);
-      send_reply (fd, NULL, NULL);
-      return FALSE;
-    }
-  if (strcmp (verb, "status") == 0)
-    {
-      send_reply (fd, NULL, inf_lab_cluster_status (supervisor->machines));
+      g_autoptr (GPtrArray) hosts = inf_lab_cluster_status (supervisor->machines);
+
+      inf_lab_message_send (fd, &inf_lab_reply_type, &(InfLabReply){ .hosts = hosts }, NULL, NULL);
       return TRUE;
     }
-  inf_lab_cluster_handle (supervisor->machines, verb, host, other, value, &error);
-  send_reply (fd, error, NULL);
-  return TRUE;
+  if (strcmp (request->verb, "stop") == 0)
+    stop_lab (supervisor);
+  else
+    inf_lab_cluster_handle (supervisor->machines, request->verb, request->host, request->other,
+                            request->value, &error);
+  inf_lab_message_send_result (fd, error);
+  return supervisor->machines != NULL;
 }
 
 static gboolean
 accept_request (Supervisor *supervisor)
 {
-  g_autoptr (GVariant) request = NULL;
+  g_autoptr (InfLabRequest) request = NULL;
   g_autoptr (GError) error = NULL;
   gboolean running = TRUE;
   int fd = accept4 (supervisor->control_fd, NULL, NULL, SOCK_CLOEXEC);
 
   if (fd < 0)
     return TRUE;
-  request = inf_lab_message_receive (fd, INF_LAB_SUPERVISOR_REQUEST_TYPE, REQUEST_TIMEOUT_MS, NULL,
-                                     &error);
+  request = inf_lab_message_receive (fd, &inf_lab_request_type, REQUEST_TIMEOUT_MS, &error);
   if (request)
     running = handle_request (supervisor, fd, request);
   else
@@ -227,22 +205,6 @@ serve (Supervisor *supervisor)
     }
 }
 
-/* Reports the result of startup to the process that started the lab. Returns %FALSE if that
- * process has exited. */
-static gboolean
-report_start (int owner_fd, const GError *failure)
-{
-  g_autoptr (GError) error = NULL;
-
-  if (inf_lab_message_send (owner_fd,
-                            g_variant_new ("(bis)", !failure, failure ? failure->code : 0,
-                                           failure ? failure->message : ""),
-                            NULL, 0, &error))
-    return TRUE;
-  g_debug ("cannot report the result of startup: %s", error->message);
-  return FALSE;
-}
-
 /**
  * inf_lab_supervisor_run:
  * @keep: whether the lab keeps running after the process that started it exits
@@ -271,7 +233,7 @@ inf_lab_supervisor_run (const char *name, guint n_hosts, gboolean keep, gboolean
             && start_lab (&supervisor, name, n_hosts, bare, share, outside, &error);
   if (!started && supervisor.lock_fd >= 0)
     stop_lab (&supervisor);
-  if (!report_start (owner_fd, error) && started)
+  if (!inf_lab_message_send_result (owner_fd, error) && started)
     {
       stop_lab (&supervisor);
       started = FALSE;
