@@ -1,6 +1,6 @@
 #include "grid/sandbox/inf-bubblewrap.h"
 
-#include "grid/sandbox/inf-sandbox-config-private.h"
+#include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/helper/inf-staging.h"
 
 static void
@@ -65,8 +65,8 @@ add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
     add_variable (argv, "INFINITY_AGENT_SOCKET", INF_SANDBOX_AGENT_DIR "/socket");
   for (guint i = 0; i < config->env->len; i++)
     {
-      InfSandboxBind *variable = g_ptr_array_index (config->env, i);
-      add_variable (argv, variable->host_path, variable->sandbox_path);
+      InfSandboxVariable *variable = g_ptr_array_index (config->env, i);
+      add_variable (argv, variable->name, variable->value);
     }
   for (; *extra; extra++)
     {
@@ -80,11 +80,11 @@ static void
 add_isolation (GPtrArray *argv, InfSandboxConfig *config, int seccomp_fd)
 {
   g_autofree char *seccomp = g_strdup_printf ("%d", seccomp_fd);
-  g_autofree char *host_name = inf_sandbox_config_dup_name (config, config->own_index);
+  const InfSandboxHost *own = config->hosts->pdata[0];
 
   add_args (argv, INF_BUBBLEWRAP_PROGRAM, "--unshare-user", "--uid", "1000", "--gid", "1000",
             "--unshare-pid", "--unshare-ipc", "--unshare-uts", "--unshare-cgroup-try", "--hostname",
-            host_name, "--die-with-parent", "--new-session", "--cap-drop", "ALL", "--seccomp",
+            own->name, "--die-with-parent", "--new-session", "--cap-drop", "ALL", "--seccomp",
             seccomp, NULL);
 }
 

@@ -1,7 +1,7 @@
-#include "grid/sandbox/inf-sandbox-config-private.h"
+#include "grid/sandbox/inf-sandbox-config.h"
 
-#include "common/inf-error.h"
 #include "common/inf-paths.h"
+#include "common/record/inf-field-filename.h"
 #include "grid/software/inf-manifest.h"
 
 #include <arpa/inet.h>
@@ -12,6 +12,74 @@
 #define MAX_BINDS 64
 #define MAX_ENV 256
 #define MAX_NAME_BYTES 63
+#define NAME_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "-"
+
+static gboolean
+is_hostname (const char *name)
+{
+  return g_ascii_isalpha (*name) && !name[strspn (name, NAME_CHARACTERS)];
+}
+
+static gboolean
+is_empty_or_absolute (const char *path)
+{
+  return !*path || g_path_is_absolute (path);
+}
+
+static gboolean
+is_inside (const char *sandbox_path)
+{
+  return g_path_is_absolute (sandbox_path) && !strstr (sandbox_path, "..");
+}
+
+static const InfField host_fields[] = {
+  { "index", INF_UINT32 (InfSandboxHost, index), .min = INF_SANDBOX_SUBMITTER_INDEX,
+    .max = INF_SANDBOX_MAX_INDEX },
+  { "name", INF_STRING (InfSandboxHost, name), .max = MAX_NAME_BYTES, .is_valid = is_hostname },
+};
+static const InfRecordType host_type = { "participant", INF_FIELDS (InfSandboxHost, host_fields) };
+
+static const InfField bind_fields[] = {
+  { "host-path", INF_FILENAME (InfSandboxBind, host_path), .is_valid = g_path_is_absolute },
+  { "sandbox-path", INF_FILENAME (InfSandboxBind, sandbox_path), .is_valid = is_inside },
+};
+static const InfRecordType bind_type = { "bind mount", INF_FIELDS (InfSandboxBind, bind_fields) };
+
+static const InfField variable_fields[] = {
+  { "name", INF_FILENAME (InfSandboxVariable, name) },
+  { "value", INF_FILENAME (InfSandboxVariable, value) },
+};
+static const InfRecordType variable_type
+    = { "environment variable", INF_FIELDS (InfSandboxVariable, variable_fields) };
+
+static const InfField config_fields[] = {
+  { "job-dir", INF_FILENAME (InfSandboxConfig, job_dir), .is_valid = g_path_is_absolute },
+  { "index", INF_UINT32 (InfSandboxConfig, own_index), .min = INF_SANDBOX_SUBMITTER_INDEX,
+    .max = INF_SANDBOX_MAX_INDEX },
+  { "participants", INF_LIST (InfSandboxConfig, hosts, host_type), .min = 1,
+    .max = INF_SANDBOX_MAX_INDEX },
+  { "binds", INF_LIST (InfSandboxConfig, binds, bind_type), .max = MAX_BINDS },
+  { "environment", INF_LIST (InfSandboxConfig, env, variable_type), .max = MAX_ENV },
+  { "memory-bytes", INF_UINT64 (InfSandboxConfig, limits.memory_bytes) },
+  { "scratch-bytes", INF_UINT64 (InfSandboxConfig, limits.scratch_bytes) },
+  { "processes", INF_UINT32 (InfSandboxConfig, limits.n_processes) },
+  { "file-bytes", INF_UINT64 (InfSandboxConfig, limits.file_bytes) },
+  { "lowest-priority", INF_BOOLEAN (InfSandboxConfig, limits.lowest_priority), .initial = TRUE },
+  { "agent-dir", INF_FILENAME (InfSandboxConfig, agent_dir), .is_valid = is_empty_or_absolute },
+  { "folder-program", INF_FILENAME (InfSandboxConfig, folder_program) },
+  { "one-slot", INF_BOOLEAN (InfSandboxConfig, has_one_slot) },
+  { "software-tree", INF_FILENAME (InfSandboxConfig, software_tree) },
+  { "layer", INF_BOOLEAN (InfSandboxConfig, is_layer) },
+  { "overlays-usr", INF_BOOLEAN (InfSandboxConfig, overlays_usr) },
+  { "software-mounts", INF_FILENAMES (InfSandboxConfig, software_mounts),
+    .is_valid = inf_manifest_path_is_valid },
+  { "shared-paths", INF_FILENAMES (InfSandboxConfig, shared_paths),
+    .is_valid = inf_manifest_path_is_valid },
+  { "home", INF_FILENAME (InfSandboxConfig, home), .initial_text = INF_SANDBOX_JOB_DIR },
+};
+const InfRecordType inf_sandbox_config_type
+    = { "sandbox configuration", INF_FIELDS (InfSandboxConfig, config_fields),
+        .max_size_bytes = INF_SANDBOX_MAX_MESSAGE_BYTES };
 
 gboolean
 inf_sandbox_index_is_valid (guint index)
@@ -61,13 +129,31 @@ inf_sandbox_index_from_address (guint32 address, guint *ret_index)
 }
 
 static void
-bind_free (gpointer data)
+set_string (char **member, const char *text)
 {
-  InfSandboxBind *bind = data;
+  g_free (*member);
+  *member = g_strdup (text);
+}
 
-  g_free (bind->host_path);
-  g_free (bind->sandbox_path);
-  g_free (bind);
+static void
+append_string (char ***list, const char *text)
+{
+  guint length = g_strv_length (*list);
+
+  *list = g_renew (char *, *list, length + 2);
+  (*list)[length] = g_strdup (text);
+  (*list)[length + 1] = NULL;
+}
+
+static void
+add_host (InfSandboxConfig *config, guint index)
+{
+  InfSandboxHost *host = inf_record_new (&host_type);
+  g_autofree char *name = g_strdup_printf ("job-%u", index);
+
+  host->index = index;
+  set_string (&host->name, name);
+  g_ptr_array_add (config->hosts, host);
 }
 
 /**
@@ -81,41 +167,12 @@ bind_free (gpointer data)
 InfSandboxConfig *
 inf_sandbox_config_new (const char *job_dir, guint own_index)
 {
-  InfSandboxConfig *config = g_new0 (InfSandboxConfig, 1);
+  InfSandboxConfig *config = inf_record_new (&inf_sandbox_config_type);
 
-  config->job_dir = g_strdup (job_dir);
+  set_string (&config->job_dir, job_dir);
   config->own_index = own_index;
-  config->participants = g_array_new (FALSE, FALSE, sizeof (guint));
-  config->names = g_hash_table_new_full (NULL, NULL, NULL, g_free);
-  config->binds = g_ptr_array_new_with_free_func (bind_free);
-  config->env = g_ptr_array_new_with_free_func (bind_free);
-  config->agent_dir = g_strdup ("");
-  config->folder_program = g_strdup ("");
-  config->software_tree = g_strdup ("");
-  config->software_mounts = g_ptr_array_new_with_free_func (g_free);
-  config->shared_paths = g_ptr_array_new_with_free_func (g_free);
-  config->home = g_strdup (INF_SANDBOX_JOB_DIR);
-  config->limits.lowest_priority = TRUE;
+  add_host (config, own_index);
   return config;
-}
-
-void
-inf_sandbox_config_free (InfSandboxConfig *config)
-{
-  if (!config)
-    return;
-  g_free (config->job_dir);
-  g_array_unref (config->participants);
-  g_hash_table_unref (config->names);
-  g_ptr_array_unref (config->binds);
-  g_ptr_array_unref (config->env);
-  g_free (config->agent_dir);
-  g_free (config->folder_program);
-  g_free (config->software_tree);
-  g_ptr_array_unref (config->software_mounts);
-  g_ptr_array_unref (config->shared_paths);
-  g_free (config->home);
-  g_free (config);
 }
 
 /**
@@ -128,18 +185,12 @@ void
 inf_sandbox_config_add_participant (InfSandboxConfig *config, guint index)
 {
   if (index != config->own_index)
-    g_array_append_val (config->participants, index);
-}
-
-static gboolean
-is_same_name (gpointer index, gpointer name, gpointer other)
-{
-  return g_ascii_strcasecmp (name, other) == 0;
+    add_host (config, index);
 }
 
 /**
  * inf_sandbox_config_set_name:
- * @index: the number of any sandbox of the job, including this one
+ * @index: the number of this sandbox, or of a participant that was added
  * @name: the name of that sandbox's node, in UTF-8
  *
  * Derives the hostname of sandbox @index from @name. Open MPI treats equal hostnames as one
@@ -150,32 +201,21 @@ void
 inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const char *name)
 {
   g_autofree char *ascii = g_str_to_ascii (name, "C");
-  g_autofree char *plain = g_strcanon (g_strndup (ascii, MAX_NAME_BYTES),
-                                       G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS, '-');
+  g_autofree char *plain = g_strcanon (g_strndup (ascii, MAX_NAME_BYTES), NAME_CHARACTERS, '-');
+  InfSandboxHost *named = NULL;
 
-  if (g_ascii_isalpha (*plain) && g_ascii_strcasecmp (plain, "localhost") != 0
-      && g_ascii_strncasecmp (plain, "job-", strlen ("job-")) != 0
-      && !g_hash_table_find (config->names, is_same_name, plain))
-    g_hash_table_insert (config->names, GUINT_TO_POINTER (index), g_steal_pointer (&plain));
-}
+  for (guint i = 0; i < config->hosts->len; i++)
+    {
+      InfSandboxHost *host = config->hosts->pdata[i];
 
-/* Returns a newly allocated copy of the hostname of the job's sandbox number @index. */
-char *
-inf_sandbox_config_dup_name (InfSandboxConfig *config, guint index)
-{
-  const char *name = g_hash_table_lookup (config->names, GUINT_TO_POINTER (index));
-
-  return name ? g_strdup (name) : g_strdup_printf ("job-%u", index);
-}
-
-static void
-add_pair (GPtrArray *array, const char *first, const char *second)
-{
-  InfSandboxBind *bind = g_new0 (InfSandboxBind, 1);
-
-  bind->host_path = g_strdup (first);
-  bind->sandbox_path = g_strdup (second);
-  g_ptr_array_add (array, bind);
+      if (g_ascii_strcasecmp (host->name, plain) == 0)
+        return;
+      if (host->index == index)
+        named = host;
+    }
+  if (named && is_hostname (plain) && g_ascii_strcasecmp (plain, "localhost") != 0
+      && g_ascii_strncasecmp (plain, "job-", strlen ("job-")) != 0)
+    set_string (&named->name, plain);
 }
 
 /**
@@ -189,7 +229,11 @@ void
 inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_path,
                              const char *sandbox_path)
 {
-  add_pair (config->binds, host_path, sandbox_path);
+  InfSandboxBind *bind = inf_record_new (&bind_type);
+
+  set_string (&bind->host_path, host_path);
+  set_string (&bind->sandbox_path, sandbox_path);
+  g_ptr_array_add (config->binds, bind);
 }
 
 /**
@@ -201,7 +245,11 @@ inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_path,
 void
 inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const char *value)
 {
-  add_pair (config->env, name, value);
+  InfSandboxVariable *variable = inf_record_new (&variable_type);
+
+  set_string (&variable->name, name);
+  set_string (&variable->value, value);
+  g_ptr_array_add (config->env, variable);
 }
 
 void
@@ -219,8 +267,7 @@ inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits 
 void
 inf_sandbox_config_set_agent_dir (InfSandboxConfig *config, const char *host_dir)
 {
-  g_free (config->agent_dir);
-  config->agent_dir = g_strdup (host_dir);
+  set_string (&config->agent_dir, host_dir);
 }
 
 /**
@@ -258,8 +305,7 @@ void
 inf_sandbox_config_set_software (InfSandboxConfig *config, const char *tree, gboolean is_layer,
                                  gboolean overlays_usr)
 {
-  g_free (config->software_tree);
-  config->software_tree = g_strdup (tree);
+  set_string (&config->software_tree, tree);
   config->is_layer = is_layer;
   config->overlays_usr = overlays_usr;
 }
@@ -274,7 +320,7 @@ inf_sandbox_config_set_software (InfSandboxConfig *config, const char *tree, gbo
 void
 inf_sandbox_config_add_software_mount (InfSandboxConfig *config, const char *path)
 {
-  g_ptr_array_add (config->software_mounts, g_strdup (path));
+  append_string (&config->software_mounts, path);
 }
 
 /**
@@ -288,206 +334,20 @@ inf_sandbox_config_add_software_mount (InfSandboxConfig *config, const char *pat
 void
 inf_sandbox_config_add_shared_path (InfSandboxConfig *config, const char *path)
 {
-  g_ptr_array_add (config->shared_paths, g_strdup (path));
+  append_string (&config->shared_paths, path);
 }
 
 /* Sets $HOME and the home directory in /etc/passwd. The default is /job. */
 void
 inf_sandbox_config_set_home (InfSandboxConfig *config, const char *path)
 {
-  g_free (config->home);
-  config->home = g_strdup (path);
+  set_string (&config->home, path);
 }
 
 /* Returns the job's $TMPDIR, which is never shared with other hosts. */
 const char *
 inf_sandbox_config_get_scratch_dir (InfSandboxConfig *config)
 {
-  return g_ptr_array_find_with_equal_func (config->shared_paths, "/tmp", g_str_equal, NULL)
-             ? "/infinity/tmp"
-             : "/tmp";
-}
-
-/* Returns a floating reference. */
-static GVariant *
-write_paths (GPtrArray *paths)
-{
-  return g_variant_new_bytestring_array ((const char *const *)paths->pdata, paths->len);
-}
-
-/* Returns a floating reference. */
-static GVariant *
-write_root (InfSandboxConfig *config)
-{
-  return g_variant_new ("(^aybb@aay@aay^ay)", config->software_tree, config->is_layer,
-                        config->overlays_usr, write_paths (config->software_mounts),
-                        write_paths (config->shared_paths), config->home);
-}
-
-static void
-read_root (InfSandboxConfig *config, GVariant *root)
-{
-  g_autofree const char **mounts = NULL;
-  g_autofree const char **shared = NULL;
-  gboolean is_layer, overlays_usr;
-  const char *tree, *home;
-
-  g_variant_get (root, "(^&aybb^a&ay^a&ay^&ay)", &tree, &is_layer, &overlays_usr, &mounts, &shared,
-                 &home);
-  inf_sandbox_config_set_software (config, tree, is_layer, overlays_usr);
-  for (const char **path = mounts; *path; path++)
-    inf_sandbox_config_add_software_mount (config, *path);
-  for (const char **path = shared; *path; path++)
-    inf_sandbox_config_add_shared_path (config, *path);
-  inf_sandbox_config_set_home (config, home);
-}
-
-/* Returns a floating reference. */
-static GVariant *
-write_pairs (GPtrArray *array)
-{
-  GVariantBuilder pairs = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
-
-  for (guint i = 0; i < array->len; i++)
-    {
-      InfSandboxBind *each = g_ptr_array_index (array, i);
-      g_variant_builder_add (&pairs, "(ss)", each->host_path, each->sandbox_path);
-    }
-  return g_variant_builder_end (&pairs);
-}
-
-/**
- * inf_sandbox_config_to_variant:
- *
- * Returns: (transfer floating): the configuration to send to infinity-sandbox, of type
- *   %INF_SANDBOX_CONFIG_TYPE
- */
-GVariant *
-inf_sandbox_config_to_variant (InfSandboxConfig *config)
-{
-  const InfSandboxLimits *limits = &config->limits;
-  g_auto (GVariantBuilder) participants = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("au"));
-  g_auto (GVariantBuilder) names = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a{us}"));
-  GHashTableIter iter;
-  gpointer index, name;
-
-  for (guint i = 0; i < config->participants->len; i++)
-    g_variant_builder_add (&participants, "u", g_array_index (config->participants, guint, i));
-  g_hash_table_iter_init (&iter, config->names);
-  while (g_hash_table_iter_next (&iter, &index, &name))
-    g_variant_builder_add (&names, "{us}", GPOINTER_TO_UINT (index), name);
-  return g_variant_new (
-      "(suaua{us}@a(ss)@a(ss)(ttutb)s(sb)@r)", config->job_dir, config->own_index, &participants,
-      &names, write_pairs (config->binds), write_pairs (config->env), limits->memory_bytes,
-      limits->scratch_bytes, limits->n_processes, limits->file_bytes, limits->lowest_priority,
-      config->agent_dir, config->folder_program, config->has_one_slot, write_root (config));
-}
-
-static gboolean
-is_inside (const char *sandbox_path)
-{
-  return g_path_is_absolute (sandbox_path) && !strstr (sandbox_path, "..");
-}
-
-static gboolean
-check_paths (GPtrArray *paths, GError **error)
-{
-  for (guint i = 0; i < paths->len; i++)
-    if (!inf_manifest_path_is_valid (paths->pdata[i]))
-      {
-        g_autofree char *name = g_filename_display_name (paths->pdata[i]);
-
-        return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not a valid mount point", name);
-      }
-  return TRUE;
-}
-
-static gboolean
-check_config (InfSandboxConfig *config, GError **error)
-{
-  if (!inf_sandbox_index_is_valid (config->own_index))
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "participant %u is out of range for a job network", config->own_index);
-  if (!g_path_is_absolute (config->job_dir)
-      || (*config->agent_dir && !g_path_is_absolute (config->agent_dir)))
-    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an absolute path",
-                          g_path_is_absolute (config->job_dir) ? config->agent_dir
-                                                               : config->job_dir);
-  if (config->binds->len > MAX_BINDS || config->env->len > MAX_ENV
-      || config->participants->len > INF_SANDBOX_MAX_INDEX)
-    return inf_error_set (
-        error, INF_ERROR_TOO_LARGE,
-        "too many bind mounts (%u), environment variables (%u) or participants (%u) for "
-        "one sandbox",
-        config->binds->len, config->env->len, config->participants->len);
-  for (guint i = 0; i < config->binds->len; i++)
-    {
-      InfSandboxBind *each = g_ptr_array_index (config->binds, i);
-
-      if (g_path_is_absolute (each->host_path) && is_inside (each->sandbox_path))
-        continue;
-      return inf_error_set (
-          error, INF_ERROR_INVALID,
-          "cannot bind '%s' to '%s': paths must be absolute and must not contain '..'",
-          each->host_path, each->sandbox_path);
-    }
-  return check_paths (config->software_mounts, error) && check_paths (config->shared_paths, error);
-}
-
-static void
-read_pairs (GVariantIter *iter, GPtrArray *array)
-{
-  const char *first, *second;
-
-  while (g_variant_iter_next (iter, "(&s&s)", &first, &second))
-    add_pair (array, first, second);
-}
-
-/**
- * inf_sandbox_config_from_variant:
- * @variant: of type %INF_SANDBOX_CONFIG_TYPE, in normal form
- * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- *
- * Returns: (transfer full) (nullable): the validated configuration
- */
-InfSandboxConfig *
-inf_sandbox_config_from_variant (GVariant *variant, GError **error)
-{
-  g_autoptr (InfSandboxConfig) config = NULL;
-  g_autoptr (GVariantIter) participants = NULL;
-  g_autoptr (GVariantIter) names = NULL;
-  g_autoptr (GVariantIter) binds = NULL;
-  g_autoptr (GVariantIter) env = NULL;
-  g_autoptr (GVariant) root = NULL;
-  const char *job_dir, *agent_dir, *folder_program, *name;
-  gboolean has_one_slot;
-  InfSandboxLimits limits;
-  guint own_index, index;
-
-  g_variant_get (variant, "(&suaua{us}a(ss)a(ss)(ttutb)&s(&sb)@r)", &job_dir, &own_index,
-                 &participants, &names, &binds, &env, &limits.memory_bytes, &limits.scratch_bytes,
-                 &limits.n_processes, &limits.file_bytes, &limits.lowest_priority, &agent_dir,
-                 &folder_program, &has_one_slot, &root);
-  config = inf_sandbox_config_new (job_dir, own_index);
-  while (g_variant_iter_next (participants, "u", &index))
-    {
-      if (!inf_sandbox_index_is_valid (index))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "participant %u is out of range for a job network", index);
-          return NULL;
-        }
-      inf_sandbox_config_add_participant (config, index);
-    }
-  while (g_variant_iter_next (names, "{u&s}", &index, &name))
-    inf_sandbox_config_set_name (config, index, name);
-  read_root (config, root);
-  read_pairs (binds, config->binds);
-  read_pairs (env, config->env);
-  inf_sandbox_config_set_limits (config, &limits);
-  inf_sandbox_config_set_agent_dir (config, agent_dir);
-  g_free (config->folder_program);
-  config->folder_program = g_strdup (folder_program);
-  config->has_one_slot = has_one_slot;
-  return check_config (config, error) ? g_steal_pointer (&config) : NULL;
+  return g_strv_contains ((const char *const *)config->shared_paths, "/tmp") ? "/infinity/tmp"
+                                                                             : "/tmp";
 }

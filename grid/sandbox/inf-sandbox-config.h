@@ -1,5 +1,7 @@
 #pragma once
 
+#include "common/record/inf-record.h"
+
 #include <gio/gio.h>
 
 /* Each job has a virtual network, whose participants are its sandboxes. Participant 1 is the
@@ -8,6 +10,7 @@
 #define INF_SANDBOX_SUBMITTER_INDEX 1
 #define INF_SANDBOX_FIRST_HOST_INDEX 2
 #define INF_SANDBOX_MAX_INDEX 65533
+#define INF_SANDBOX_MAX_MESSAGE_BYTES (128 * 1024)
 #define INF_SANDBOX_JOB_DIR "/job"
 /* The address and port of the internet proxy in a job's virtual network. The address is the
  * first one above all sandbox addresses. */
@@ -34,7 +37,45 @@ typedef struct
   gboolean lowest_priority;
 } InfSandboxLimits;
 
-typedef struct _InfSandboxConfig InfSandboxConfig;
+typedef struct
+{
+  guint index;
+  char *name; /* its hostname */
+} InfSandboxHost;
+
+typedef struct
+{
+  char *host_path;
+  char *sandbox_path;
+} InfSandboxBind;
+
+typedef struct
+{
+  char *name;
+  char *value;
+} InfSandboxVariable;
+
+/* A record. Change it with the functions below, which describe the fields. */
+typedef struct _InfSandboxConfig
+{
+  char *job_dir;
+  guint own_index;
+  GPtrArray *hosts; /* of InfSandboxHost: the job's sandboxes, starting with this one */
+  GPtrArray *binds; /* of InfSandboxBind */
+  GPtrArray *env;   /* of InfSandboxVariable */
+  InfSandboxLimits limits;
+  char *agent_dir;      /* socket directory for mpiexec's launch agent, or "" */
+  char *folder_program; /* path of infinity-folder; "" if /job is not shared */
+  gboolean has_one_slot;
+  char *software_tree; /* "" if the job uses the host's software */
+  gboolean is_layer;
+  gboolean overlays_usr;
+  char **software_mounts;
+  char **shared_paths;
+  char *home;
+} InfSandboxConfig;
+
+extern const InfRecordType inf_sandbox_config_type;
 
 gboolean inf_sandbox_index_is_valid (guint index);
 guint32 inf_sandbox_address (guint index);
@@ -42,7 +83,6 @@ char *inf_sandbox_address_text (guint index);
 gboolean inf_sandbox_index_from_address (guint32 address, guint *ret_index);
 
 InfSandboxConfig *inf_sandbox_config_new (const char *job_dir, guint own_index);
-void inf_sandbox_config_free (InfSandboxConfig *config);
 
 void inf_sandbox_config_add_participant (InfSandboxConfig *config, guint index);
 void inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const char *name);
@@ -59,7 +99,7 @@ void inf_sandbox_config_add_software_mount (InfSandboxConfig *config, const char
 void inf_sandbox_config_add_shared_path (InfSandboxConfig *config, const char *path);
 void inf_sandbox_config_set_home (InfSandboxConfig *config, const char *path);
 
-GVariant *inf_sandbox_config_to_variant (InfSandboxConfig *config);
-InfSandboxConfig *inf_sandbox_config_from_variant (GVariant *variant, GError **error);
+const char *inf_sandbox_config_get_scratch_dir (InfSandboxConfig *config);
+gboolean inf_sandbox_config_mounts_folder (InfSandboxConfig *config);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSandboxConfig, inf_sandbox_config_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSandboxConfig, inf_record_unref)

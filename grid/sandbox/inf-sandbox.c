@@ -1,8 +1,8 @@
-#include "grid/sandbox/inf-sandbox-private.h"
+#include "grid/sandbox/inf-sandbox.h"
 
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
-#include "grid/sandbox/inf-sandbox-config-private.h"
+#include "grid/sandbox/inf-sandbox-requests.h"
 
 #include <glib-unix.h>
 #include <signal.h>
@@ -11,14 +11,53 @@
 
 /* The states of a sandbox in the daemon:
  *
- *   NEW ──start──▶ STARTING ──READY──▶ RUNNING ──stop──▶ STOPPING ──supervisor exits──▶ ENDED
+ *   NEW ──start──▶ STARTING ──ready──▶ RUNNING ──stop──▶ STOPPING ──supervisor exits──▶ ENDED
  *                     └────────── supervisor exits ──────────┴────────────────────────────▲
  *
  * Only the supervisor's exit proves that all processes have ended. The last message does not. */
 
 #define START_TIMEOUT_S 20
 #define STOP_STEP_S 3
-#define ENVELOPE_BYTES 16 /* an upper bound for the header of a message */
+
+typedef enum
+{
+  STATE_NEW,
+  STATE_STARTING,
+  STATE_RUNNING,
+  STATE_STOPPING,
+  STATE_ENDED,
+} State;
+
+struct _InfSandbox
+{
+  GObject parent_instance;
+
+  InfSandboxConfig *config;
+  State state;
+  GMainContext *context;
+  GSubprocess *supervisor;
+  int control_fd;
+  GSource *reading;
+  GSource *writing;
+  GSource *timer;      /* start timeout, later the stop timeout */
+  GSource *cancelling; /* stops the sandbox if its startup is cancelled */
+  guint stop_signals_sent;
+  GQueue outgoing; /* of InfSocketMessage: not sent yet */
+  InfSandboxRequests *requests;
+  guint last_request_id;
+  GTask *start;
+  GPtrArray *terminating; /* GTasks waiting for the job to exit after SIGTERM */
+  GTask *stop;
+  char *reason;                   /* why the sandbox ended by itself */
+  InfSandboxDiscarded *discarded; /* nullable */
+
+  InfSandboxConnectFunc connect_func;
+  gpointer connect_data;
+  GDestroyNotify connect_destroy;
+
+  InfSandboxProxyFunc proxy_func;
+  gpointer proxy_data;
+};
 
 G_DEFINE_FINAL_TYPE (InfSandbox, inf_sandbox, G_TYPE_OBJECT)
 
@@ -70,14 +109,14 @@ inf_sandbox_finalize (GObject *object)
 {
   InfSandbox *self = INF_SANDBOX (object);
 
-  g_queue_clear_full (&self->outgoing, (GDestroyNotify)inf_sandbox_message_free);
-  g_hash_table_unref (self->requests);
+  g_queue_clear_full (&self->outgoing, (GDestroyNotify)inf_socket_message_free);
+  inf_sandbox_requests_free (self->requests);
   g_ptr_array_unref (self->terminating);
   g_clear_object (&self->supervisor);
   g_clear_pointer (&self->context, g_main_context_unref);
-  inf_sandbox_config_free (self->config);
+  inf_record_unref (self->config);
   g_free (self->reason);
-  g_strfreev (self->discarded);
+  inf_record_unref (self->discarded);
   G_OBJECT_CLASS (inf_sandbox_parent_class)->finalize (object);
 }
 
@@ -124,7 +163,7 @@ inf_sandbox_get_index (InfSandbox *self)
 gboolean
 inf_sandbox_is_running (InfSandbox *self)
 {
-  return self->state == INF_SANDBOX_STATE_RUNNING;
+  return self->state == STATE_RUNNING;
 }
 
 /**
@@ -151,7 +190,7 @@ inf_sandbox_get_pid (InfSandbox *self)
 const char *const *
 inf_sandbox_get_discarded (InfSandbox *self)
 {
-  return (const char *const *)self->discarded;
+  return self->discarded ? (const char *const *)self->discarded->paths : NULL;
 }
 
 /**
@@ -189,16 +228,14 @@ inf_sandbox_set_proxy_func (InfSandbox *self, InfSandboxProxyFunc func, gpointer
 static void
 set_reason (InfSandbox *self, const char *reason)
 {
-  if (self->reason)
-    return;
-  self->reason = g_str_to_ascii (reason, "C");
-  g_strdelimit (self->reason, "\r\n", ' ');
+  if (!self->reason)
+    self->reason = g_str_to_ascii (reason, "C");
 }
 
-GError *
-inf_sandbox_new_ended_error (InfSandbox *self)
+static GError *
+new_ended_error (InfSandbox *self)
 {
-  if (self->state == INF_SANDBOX_STATE_STOPPING || self->stop)
+  if (self->state == STATE_STOPPING || self->stop)
     return g_error_new (INF_ERROR, INF_ERROR_CANCELLED, "the sandbox was stopped");
   return g_error_new (INF_ERROR, INF_ERROR_FAILED, "the sandbox ended: %s",
                       self->reason ? self->reason : "the helper process exited unexpectedly");
@@ -209,18 +246,8 @@ static gboolean on_writable (int fd, GIOCondition condition, gpointer user_data)
 static void
 flush (InfSandbox *self)
 {
-  InfSandboxMessage *message;
-
-  while (self->control_fd >= 0 && (message = g_queue_peek_head (&self->outgoing)))
-    {
-      g_autoptr (GError) error = NULL;
-
-      if (!inf_sandbox_message_send (message, self->control_fd, &error)
-          && g_error_matches (error, G_IO_ERROR, G_IO_ERROR_WOULD_BLOCK))
-        break;
-      /* A broken socket is detected by the next read. */
-      inf_sandbox_message_free (g_queue_pop_head (&self->outgoing));
-    }
+  /* A broken socket is detected by the next read. */
+  inf_socket_message_flush (&self->outgoing, self->control_fd);
   if (g_queue_is_empty (&self->outgoing))
     clear_source (&self->writing);
   else if (!self->writing)
@@ -235,34 +262,31 @@ on_writable (int fd, GIOCondition condition, gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-void
-inf_sandbox_send (InfSandbox *self, InfSandboxMessage *message)
+static void
+send_message (InfSandbox *self, InfSocketMessage *message)
 {
   g_queue_push_tail (&self->outgoing, message);
   flush (self);
 }
 
 static void
-handle_ready (InfSandbox *self, InfSandboxMessage *message)
+send_record (InfSandbox *self, const InfRecordType *type, gconstpointer record)
 {
-  if (self->state != INF_SANDBOX_STATE_STARTING)
-    return;
-  if (self->proxy_func && message->n_fds == 1)
-    self->proxy_func (self, inf_sandbox_message_steal_fd (message, 0), self->proxy_data);
-  g_autoptr (GTask) start = g_steal_pointer (&self->start);
-  clear_source (&self->timer);
-  clear_source (&self->cancelling);
-  self->state = INF_SANDBOX_STATE_RUNNING;
-  g_task_return_boolean (start, TRUE);
+  send_message (self, inf_socket_message_new (type, record));
 }
 
 static void
-handle_syn (InfSandbox *self, GVariant *body)
+handle_ready (InfSandbox *self, InfSocketMessage *message)
 {
-  const InfTcpSyn syn = inf_tcp_syn_from_variant (body);
-
-  if (self->connect_func && self->state == INF_SANDBOX_STATE_RUNNING)
-    self->connect_func (self, &syn, self->connect_data);
+  if (self->state != STATE_STARTING)
+    return;
+  if (self->proxy_func && message->n_fds == 1)
+    self->proxy_func (self, inf_socket_message_steal_fd (message), self->proxy_data);
+  g_autoptr (GTask) start = g_steal_pointer (&self->start);
+  clear_source (&self->timer);
+  clear_source (&self->cancelling);
+  self->state = STATE_RUNNING;
+  g_task_return_boolean (start, TRUE);
 }
 
 static void
@@ -276,37 +300,25 @@ complete_terminating (InfSandbox *self)
 }
 
 static gboolean
-handle_message (InfSandbox *self, InfSandboxMessage *message)
+handle_message (InfSandbox *self, InfSocketMessage *message)
 {
-  const char *reason;
-
-  switch (message->kind)
+  if (message->type == &inf_sandbox_reply_type)
+    return inf_sandbox_requests_complete (self->requests, message);
+  if (message->type == &inf_sandbox_ready_type)
+    handle_ready (self, message);
+  else if (message->type == &inf_sandbox_terminated_type)
+    complete_terminating (self);
+  else if (message->type == &inf_sandbox_failure_type)
+    set_reason (self, ((InfSandboxFailure *)message->record)->reason);
+  else if (message->type == &inf_sandbox_discarded_type)
     {
-    case INF_SANDBOX_READY:
-      handle_ready (self, message);
-      return TRUE;
-    case INF_SANDBOX_SYN:
-      handle_syn (self, message->body);
-      return TRUE;
-    case INF_SANDBOX_CONNECTED:
-      return inf_sandbox_requests_handle_connected (self, message);
-    case INF_SANDBOX_EXITED:
-      inf_sandbox_requests_handle_exited (self, message);
-      return TRUE;
-    case INF_SANDBOX_TERMINATED:
-      complete_terminating (self);
-      return TRUE;
-    case INF_SANDBOX_DISCARDED:
-      g_strfreev (self->discarded);
-      g_variant_get (message->body, "(^as)", &self->discarded);
-      return TRUE;
-    case INF_SANDBOX_FAILED:
-      g_variant_get (message->body, "(&s)", &reason);
-      set_reason (self, reason);
-      return TRUE;
-    default:
-      return FALSE;
+      inf_record_unref (self->discarded);
+      self->discarded = inf_record_ref (message->record);
     }
+  else if (message->type == &inf_sandbox_syn_type && self->connect_func
+           && inf_sandbox_is_running (self))
+    self->connect_func (self, message->record, self->connect_data);
+  return TRUE;
 }
 
 static gboolean
@@ -317,14 +329,14 @@ on_readable (int fd, GIOCondition condition, gpointer user_data)
   while (self->control_fd >= 0)
     {
       g_autoptr (GError) error = NULL;
-      g_autoptr (InfSandboxMessage) message
-          = inf_sandbox_message_receive (self->control_fd, &error);
+      g_autoptr (InfSocketMessage) message
+          = inf_socket_message_receive (self->control_fd, inf_sandbox_event_types, &error);
 
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_WOULD_BLOCK))
         return G_SOURCE_CONTINUE;
       if (message && handle_message (self, message))
         continue;
-      if ((message || error->domain == INF_ERROR) && self->state != INF_SANDBOX_STATE_STOPPING)
+      if ((message || error->domain == INF_ERROR) && self->state != STATE_STOPPING)
         set_reason (self, "the helper process violated the protocol");
       /* After a closed socket or a protocol error, terminate the infinity-sandbox process. The
        * sandbox counts as ended once that process has exited. */
@@ -343,7 +355,7 @@ finish_ended (InfSandbox *self)
 {
   g_autoptr (GTask) start = g_steal_pointer (&self->start);
   g_autoptr (GTask) stop = g_steal_pointer (&self->stop);
-  gboolean wanted = self->state == INF_SANDBOX_STATE_STOPPING;
+  gboolean wanted = self->state == STATE_STOPPING;
 
   clear_source (&self->timer);
   clear_source (&self->cancelling);
@@ -353,9 +365,10 @@ finish_ended (InfSandbox *self)
     close (self->control_fd);
   self->control_fd = -1;
   if (start)
-    g_task_return_error (start, inf_sandbox_new_ended_error (self));
-  inf_sandbox_requests_fail_all (self);
-  self->state = INF_SANDBOX_STATE_ENDED;
+    g_task_return_error (start, new_ended_error (self));
+  g_autoptr (GError) error = new_ended_error (self);
+  inf_sandbox_requests_fail_all (self->requests, error);
+  self->state = STATE_ENDED;
   complete_terminating (self);
   /* Report the reason for ending even after a requested stop, because the job may have exceeded
    * a limit first. */
@@ -384,7 +397,7 @@ on_supervisor_exited (GObject *source, GAsyncResult *result, gpointer user_data)
 
   g_subprocess_wait_finish (G_SUBPROCESS (source), result, NULL);
   g_weak_ref_clear (weak);
-  if (!self || self->state == INF_SANDBOX_STATE_ENDED)
+  if (!self || self->state == STATE_ENDED)
     return;
   drain (self);
   finish_ended (self);
@@ -449,10 +462,10 @@ on_stop_timeout (gpointer user_data)
 static void
 begin_stop (InfSandbox *self)
 {
-  self->state = INF_SANDBOX_STATE_STOPPING;
+  self->state = STATE_STOPPING;
   clear_source (&self->timer);
   clear_source (&self->cancelling);
-  inf_sandbox_send (self, inf_sandbox_message_new (INF_SANDBOX_STOP, g_variant_new ("()")));
+  send_record (self, &inf_sandbox_stop_type, NULL);
   add_source (self, &self->timer, g_timeout_source_new_seconds (STOP_STEP_S),
               G_SOURCE_FUNC (on_stop_timeout));
 }
@@ -489,15 +502,16 @@ inf_sandbox_start_async (InfSandbox *self, GCancellable *cancellable, GAsyncRead
   g_autoptr (GError) error = NULL;
 
   g_task_set_source_tag (task, inf_sandbox_start_async);
-  if (self->state != INF_SANDBOX_STATE_NEW)
+  if (self->state != STATE_NEW)
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
                                "the sandbox has already been started");
       return;
     }
   bind_agent (self);
-  g_autoptr (GVariant) config = g_variant_ref_sink (inf_sandbox_config_to_variant (self->config));
-  if (g_variant_get_size (config) > INF_SANDBOX_MAX_MESSAGE_BYTES - ENVELOPE_BYTES)
+  g_autoptr (InfSocketMessage) config
+      = inf_socket_message_new (&inf_sandbox_config_type, self->config);
+  if (g_bytes_get_size (config->bytes) > INF_SANDBOX_MAX_MESSAGE_BYTES)
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_TOO_LARGE,
                                "the job has too many inputs or mount points");
@@ -508,7 +522,7 @@ inf_sandbox_start_async (InfSandbox *self, GCancellable *cancellable, GAsyncRead
       g_task_return_error (task, g_steal_pointer (&error));
       return;
     }
-  self->state = INF_SANDBOX_STATE_STARTING;
+  self->state = STATE_STARTING;
   self->start = g_steal_pointer (&task);
   self->context = g_main_context_ref_thread_default ();
   add_source (self, &self->reading, g_unix_fd_source_new (self->control_fd, G_IO_IN),
@@ -521,13 +535,148 @@ inf_sandbox_start_async (InfSandbox *self, GCancellable *cancellable, GAsyncRead
   GWeakRef *weak = g_new0 (GWeakRef, 1);
   g_weak_ref_init (weak, self);
   g_subprocess_wait_async (self->supervisor, NULL, on_supervisor_exited, weak);
-  inf_sandbox_send (self, inf_sandbox_message_new (INF_SANDBOX_CONFIGURE, config));
+  send_message (self, g_steal_pointer (&config));
 }
 
 gboolean
 inf_sandbox_start_finish (InfSandbox *self, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+static gboolean
+require_running (InfSandbox *self, GTask *task)
+{
+  if (self->state == STATE_RUNNING)
+    return TRUE;
+  if (self->state == STATE_NEW || self->state == STATE_STARTING)
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED, "the sandbox has not started");
+  else
+    g_task_return_error (task, new_ended_error (self));
+  return FALSE;
+}
+
+/**
+ * inf_sandbox_refuse:
+ *
+ * Makes the connect() call that sent @syn fail with ECONNREFUSED.
+ */
+void
+inf_sandbox_refuse (InfSandbox *self, const InfTcpSyn *syn)
+{
+  send_record (self, &inf_sandbox_syn_type, syn);
+}
+
+/**
+ * inf_sandbox_connect_async:
+ * @src_index: the number of the job's sandbox that the connection comes from
+ * @src_port: the source port that the sandboxed process sees
+ * @dst_port: a port on which a sandboxed process is listening or waiting in connect()
+ * @cancellable: (nullable): does not abort the request
+ * @callback: called within 10 s
+ *
+ * Opens a TCP connection to a process in the sandbox.
+ */
+void
+inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, guint dst_port,
+                           GCancellable *cancellable, GAsyncReadyCallback callback,
+                           gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (self, cancellable, callback, user_data);
+  const InfSandboxConnect request = { ++self->last_request_id, src_index, src_port, dst_port };
+
+  g_task_set_source_tag (task, inf_sandbox_connect_async);
+  g_task_set_check_cancellable (task, FALSE); /* Otherwise cancelling would leak the socket. */
+  if (!require_running (self, task))
+    return;
+  inf_sandbox_requests_add_connection (self->requests, request.id, task, self->context);
+  send_record (self, &inf_sandbox_connect_type, &request);
+}
+
+/**
+ * inf_sandbox_connect_finish:
+ * @error: #INF_ERROR_REFUSED if nothing is listening, #INF_ERROR_UNREACHABLE or
+ *   #INF_ERROR_TIMED_OUT
+ *
+ * Returns: (transfer full): a connected, non-blocking TCP socket in the job's virtual network,
+ *   bound to the address of the connecting sandbox, or -1 on failure
+ */
+int
+inf_sandbox_connect_finish (InfSandbox *self, GAsyncResult *result, GError **error)
+{
+  return (int)g_task_propagate_int (G_TASK (result), error);
+}
+
+static void
+on_exec_cancelled (GCancellable *cancellable, gpointer user_data)
+{
+  GTask *task = user_data;
+
+  send_record (g_task_get_source_object (task), &inf_sandbox_kill_type,
+               &(InfSandboxKill){ GPOINTER_TO_UINT (g_task_get_task_data (task)) });
+}
+
+/**
+ * inf_sandbox_exec_async:
+ * @argv: (array zero-terminated=1): a program name without a slash is looked up in the sandbox's
+ *   $PATH
+ * @env: (nullable) (array zero-terminated=1): additional NAME=VALUE pairs
+ * @cwd: (nullable): the working directory in the sandbox; defaults to /job
+ * @fds: (array fixed-size=3): stdin, stdout and stderr, borrowed; -1 means /dev/null
+ * @cancellable: (nullable): kills the command; cancel it only from the sandbox's main context
+ * @callback: called after the command and all its descendants have exited
+ */
+void
+inf_sandbox_exec_async (InfSandbox *self, const char *const *argv, const char *const *env,
+                        const char *cwd, const int fds[3], GCancellable *cancellable,
+                        GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (self, cancellable, callback, user_data);
+  const InfSandboxExec request
+      = { ++self->last_request_id, argv, env, cwd ? cwd : INF_SANDBOX_JOB_DIR };
+  g_autoptr (InfSocketMessage) message = inf_socket_message_new (&inf_sandbox_exec_type, &request);
+  g_autoptr (GError) error = NULL;
+
+  g_task_set_source_tag (task, inf_sandbox_exec_async);
+  if (!require_running (self, task) || g_task_return_error_if_cancelled (task))
+    return;
+  if (g_bytes_get_size (message->bytes) > INF_SANDBOX_MAX_MESSAGE_BYTES / 2)
+    inf_error_set (&error, INF_ERROR_TOO_LARGE, "command line is too long (%zu bytes)",
+                   g_bytes_get_size (message->bytes));
+  if (error || !inf_socket_message_add_streams (message, fds, &error))
+    {
+      g_task_return_error (task, g_steal_pointer (&error));
+      return;
+    }
+  inf_sandbox_requests_add_command (self->requests, request.id, task);
+  send_message (self, g_steal_pointer (&message));
+  g_task_set_task_data (task, GUINT_TO_POINTER (request.id), NULL);
+  if (cancellable)
+    g_signal_connect_object (cancellable, "cancelled", G_CALLBACK (on_exec_cancelled), task, 0);
+}
+
+/**
+ * inf_sandbox_exec_finish:
+ * @ret_wait_status: (out): as from waitpid(2), except that death by a signal appears as exit status
+ *   128 + signal
+ * @error: #INF_ERROR_CANCELLED or #INF_ERROR_FAILED
+ *
+ * Returns: whether the command exited by itself
+ */
+gboolean
+inf_sandbox_exec_finish (InfSandbox *self, GAsyncResult *result, int *ret_wait_status,
+                         GError **error)
+{
+  g_autoptr (GError) failed = NULL;
+  gssize status = g_task_propagate_int (G_TASK (result), &failed);
+
+  if (failed)
+    {
+      g_propagate_error (error, g_steal_pointer (&failed));
+      return FALSE;
+    }
+  *ret_wait_status = (int)status;
+  return TRUE;
 }
 
 /**
@@ -544,13 +693,13 @@ inf_sandbox_terminate_async (InfSandbox *self, GAsyncReadyCallback callback, gpo
   g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
 
   g_task_set_source_tag (task, inf_sandbox_terminate_async);
-  if (self->state != INF_SANDBOX_STATE_RUNNING)
+  if (self->state != STATE_RUNNING)
     {
       g_task_return_boolean (task, TRUE);
       return;
     }
   g_ptr_array_add (self->terminating, g_steal_pointer (&task));
-  inf_sandbox_send (self, inf_sandbox_message_new (INF_SANDBOX_TERMINATE, g_variant_new ("()")));
+  send_record (self, &inf_sandbox_terminate_type, NULL);
 }
 
 gboolean
@@ -573,9 +722,9 @@ inf_sandbox_stop_async (InfSandbox *self, GCancellable *cancellable, GAsyncReady
   g_autoptr (GTask) task = g_task_new (self, cancellable, callback, user_data);
 
   g_task_set_source_tag (task, inf_sandbox_stop_async);
-  if (self->state == INF_SANDBOX_STATE_NEW || self->state == INF_SANDBOX_STATE_ENDED)
+  if (self->state == STATE_NEW || self->state == STATE_ENDED)
     {
-      self->state = INF_SANDBOX_STATE_ENDED;
+      self->state = STATE_ENDED;
       g_task_return_boolean (task, TRUE);
       return;
     }
@@ -586,7 +735,7 @@ inf_sandbox_stop_async (InfSandbox *self, GCancellable *cancellable, GAsyncReady
       return;
     }
   self->stop = g_steal_pointer (&task);
-  if (self->state != INF_SANDBOX_STATE_STOPPING)
+  if (self->state != STATE_STOPPING)
     begin_stop (self);
 }
 

@@ -7,23 +7,6 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
-GVariant *
-inf_tcp_syn_to_variant (const InfTcpSyn *syn)
-{
-  return g_variant_new (INF_TCP_SYN_TYPE, syn->peer_index, syn->peer_port, syn->own_port,
-                        syn->sequence);
-}
-
-InfTcpSyn
-inf_tcp_syn_from_variant (GVariant *variant)
-{
-  InfTcpSyn syn;
-
-  g_variant_get (variant, INF_TCP_SYN_TYPE, &syn.peer_index, &syn.peer_port, &syn.own_port,
-                 &syn.sequence);
-  return syn;
-}
-
 /**
  * inf_tcp_syn_decode:
  * @ret_syn: (out): unchanged on failure

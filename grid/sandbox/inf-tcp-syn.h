@@ -2,7 +2,6 @@
 
 #include <glib.h>
 
-#define INF_TCP_SYN_TYPE "(uuuu)"
 #define INF_TCP_RESET_BYTES 40
 
 /**
@@ -21,9 +20,6 @@ typedef struct
   guint own_port;
   guint32 sequence;
 } InfTcpSyn;
-
-GVariant *inf_tcp_syn_to_variant (const InfTcpSyn *syn);
-InfTcpSyn inf_tcp_syn_from_variant (GVariant *variant);
 
 gboolean inf_tcp_syn_decode (InfTcpSyn *ret_syn, guint own_index, const guint8 *packet,
                              gsize size_bytes);

@@ -4,7 +4,7 @@
 #include "grid/folder/inf-folder-fd.h"
 #include "grid/folder/inf-folder-inputs.h"
 #include "grid/sandbox/inf-bubblewrap.h"
-#include "grid/sandbox/inf-sandbox-config-private.h"
+#include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/helper/inf-staging.h"
 
 #include <errno.h>
@@ -153,25 +153,19 @@ check_request (const char *const *argv, const char *cwd, GError **error)
 
 /**
  * inf_sandbox_command_start:
- * @request: the body of an EXEC message
  * @fds: (array fixed-size=3): stdin, stdout and stderr; all must be open
  * @error: #INF_ERROR_INVALID or #INF_ERROR_FAILED
  *
  * Returns: the pid of the bubblewrap process that runs the command, or -1 on failure
  */
 pid_t
-inf_sandbox_command_start (InfSandboxConfig *config, InfSandboxRoot *root, GVariant *request,
-                           const int fds[3], GError **error)
+inf_sandbox_command_start (InfSandboxConfig *config, InfSandboxRoot *root,
+                           const InfSandboxExec *request, const int fds[3], GError **error)
 {
-  g_autofree const char **command = NULL;
-  g_autofree const char **extra_env = NULL;
-  const char *cwd;
-  guint id;
-
-  g_variant_get (request, "(u^a&s^a&s&s)", &id, &command, &extra_env, &cwd);
-  if (!check_request (command, cwd, error))
+  if (!check_request (request->argv, request->cwd, error))
     return -1;
-  g_auto (GStrv) argv = inf_bubblewrap_argv (config, cwd, SECCOMP_FD, extra_env, command);
+  g_auto (GStrv) argv
+      = inf_bubblewrap_argv (config, request->cwd, SECCOMP_FD, request->env, request->argv);
   return start_bubblewrap (config, root, argv, fds, error);
 }
 

@@ -11,7 +11,6 @@
 #include "grid/sandbox/helper/inf-proxy-socket.h"
 #include "grid/sandbox/helper/inf-sandbox-command.h"
 #include "grid/sandbox/helper/inf-scratch.h"
-#include "grid/sandbox/inf-sandbox-config-private.h"
 #include "grid/sandbox/inf-sandbox-message.h"
 #include "grid/sandbox/helper/inf-staging.h"
 
@@ -30,7 +29,7 @@
  * processes when it exits. It runs without capabilities, creates the job's connections, and
  * starts commands in bubblewrap.
  *
- *   set up ──READY──▶ serving ──STOP, control socket closed, limit exceeded──▶ exit */
+ *   set up ──ready──▶ serving ──stop, control socket closed, limit exceeded──▶ exit */
 
 #define MAX_WAITING_MESSAGES 4096
 #define MAX_EVENTS 64
@@ -68,12 +67,12 @@ typedef struct
   const InfHelperSetup *setup;
   InfSandboxRoot *root;
   InfJobNetwork network;
-  GHashTable *commands;   /* running commands: pid → request id + 1 */
+  GHashTable *commands;   /* running commands: pid → request id */
   GHashTable *connecting; /* sockets that are connecting: descriptor → request id */
-  GQueue outgoing;        /* of InfSandboxMessage: not sent to infinityd yet */
+  GQueue outgoing;        /* of InfSocketMessage: not sent to infinityd yet */
   int epoll_fd;
   int children_fd;
-  int proxy_fd;     /* the internet proxy's socket, sent to infinityd with READY */
+  int proxy_fd;     /* the internet proxy's socket, sent to infinityd when ready */
   pid_t folder_pid; /* the shared folder process, or 0 */
   pid_t flush_pid;  /* the process that flushes the shared folder, or 0 */
   gint64 next_check_us;
@@ -81,7 +80,7 @@ typedef struct
   gboolean has_host_connection;
   gboolean waits_to_send;
   GArray *signalled;       /* of gint64: pids sent SIGTERM; NULL before it is sent */
-  gboolean is_terminating; /* infinityd awaits the INF_SANDBOX_TERMINATED message */
+  gboolean is_terminating; /* infinityd awaits the "terminated" message */
   gint64 gone_us;          /* when the last process that got SIGTERM exited, or 0 */
   gboolean ended;
 } Helper;
@@ -108,46 +107,32 @@ want_to_send (Helper *helper, gboolean wanted)
 static void
 flush (Helper *helper)
 {
-  InfSandboxMessage *message;
-
-  while ((message = g_queue_peek_head (&helper->outgoing)))
-    {
-      g_autoptr (GError) error = NULL;
-
-      if (!inf_sandbox_message_send (message, helper->setup->control_fd, &error))
-        {
-          if (!g_error_matches (error, G_IO_ERROR, G_IO_ERROR_WOULD_BLOCK))
-            helper->ended = TRUE;
-          break;
-        }
-      inf_sandbox_message_free (g_queue_pop_head (&helper->outgoing));
-    }
+  if (!inf_socket_message_flush (&helper->outgoing, helper->setup->control_fd))
+    helper->ended = TRUE;
   want_to_send (helper, !g_queue_is_empty (&helper->outgoing));
 }
 
 static void
-send_fd (Helper *helper, InfSandboxMessageKind kind, GVariant *body, int fd)
+send_fd (Helper *helper, const InfRecordType *type, gconstpointer record, int fd)
 {
-  InfSandboxMessage *message = inf_sandbox_message_new (kind, body);
+  InfSocketMessage *message = inf_socket_message_new (type, record);
 
   if (fd >= 0)
-    inf_sandbox_message_add_fd (message, fd);
+    inf_socket_message_add_fd (message, fd);
   g_queue_push_tail (&helper->outgoing, message);
   flush (helper);
 }
 
 static void
-send_plain (Helper *helper, InfSandboxMessageKind kind, GVariant *body)
+send_plain (Helper *helper, const InfRecordType *type, gconstpointer record)
 {
-  send_fd (helper, kind, body, -1);
+  send_fd (helper, type, record, -1);
 }
 
 static void
 end_with_reason (Helper *helper, const char *reason)
 {
-  g_autofree char *valid = g_utf8_make_valid (reason, -1); /* It may contain a path. */
-
-  send_plain (helper, INF_SANDBOX_FAILED, g_variant_new ("(s)", valid));
+  send_plain (helper, &inf_sandbox_failure_type, &(InfSandboxFailure){ reason });
   helper->ended = TRUE;
 }
 
@@ -175,40 +160,31 @@ report_syns (Helper *helper)
     {
       note_connection (helper, syn.peer_port);
       if (g_queue_get_length (&helper->outgoing) < MAX_WAITING_MESSAGES)
-        send_plain (helper, INF_SANDBOX_SYN, inf_tcp_syn_to_variant (&syn));
+        send_plain (helper, &inf_sandbox_syn_type, &syn);
     }
-}
-
-static void
-handle_refuse (Helper *helper, GVariant *body)
-{
-  const InfTcpSyn syn = inf_tcp_syn_from_variant (body);
-
-  inf_job_network_refuse (&helper->network, &syn);
 }
 
 static void
 reply_to_connect (Helper *helper, guint id, int fd, const GError *error)
 {
-  gboolean is_refused = inf_error_is_refused (error);
+  const InfSandboxReply reply = { id, .is_refused = inf_error_is_refused (error),
+                                  .problem = error ? error->message : NULL };
 
-  send_fd (helper, INF_SANDBOX_CONNECTED,
-           g_variant_new ("(ubs)", id, is_refused, error ? error->message : ""), fd);
+  send_fd (helper, &inf_sandbox_reply_type, &reply, fd);
 }
 
 static void
-handle_connect (Helper *helper, GVariant *body)
+handle_connect (Helper *helper, const InfSandboxConnect *request)
 {
   g_autoptr (GError) error = NULL;
-  guint id, src_index, src_port, dst_port;
 
-  g_variant_get (body, "(uuuu)", &id, &src_index, &src_port, &dst_port);
-  note_connection (helper, dst_port);
-  int fd = inf_job_network_connect (&helper->network, src_index, src_port, dst_port, &error);
+  note_connection (helper, request->dst_port);
+  int fd = inf_job_network_connect (&helper->network, request->src_index, request->src_port,
+                                    request->dst_port, &error);
   if (fd < 0 || !watch_fd (helper, fd, CONNECTING + (guint32)fd, EPOLLOUT))
-    reply_to_connect (helper, id, fd, error);
+    reply_to_connect (helper, request->id, fd, error);
   else
-    g_hash_table_insert (helper->connecting, GINT_TO_POINTER (fd), GUINT_TO_POINTER (id));
+    g_hash_table_insert (helper->connecting, GINT_TO_POINTER (fd), GUINT_TO_POINTER (request->id));
 }
 
 static void
@@ -229,36 +205,34 @@ finish_connect (Helper *helper, int fd)
 }
 
 static void
-handle_exec (Helper *helper, InfSandboxMessage *message)
+handle_exec (Helper *helper, InfSocketMessage *message)
 {
   g_autoptr (GError) error = NULL;
-  guint id;
+  const InfSandboxExec *request = message->record;
   pid_t pid = -1;
 
-  g_variant_get_child (message->body, 0, "u", &id);
   if (message->n_fds == 3)
-    pid = inf_sandbox_command_start (helper->setup->config, helper->root, message->body,
-                                     message->fds, &error);
+    pid = inf_sandbox_command_start (helper->setup->config, helper->root, request, message->fds,
+                                     &error);
   else
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID,
                          "a command needs three standard streams");
   if (pid < 0)
-    send_plain (helper, INF_SANDBOX_EXITED, g_variant_new ("(uis)", id, 0, error->message));
+    send_plain (helper, &inf_sandbox_reply_type,
+                &(InfSandboxReply){ request->id, .problem = error->message });
   else
-    g_hash_table_insert (helper->commands, GINT_TO_POINTER (pid), GUINT_TO_POINTER (id + 1));
+    g_hash_table_insert (helper->commands, GINT_TO_POINTER (pid), GUINT_TO_POINTER (request->id));
 }
 
 static void
-handle_kill (Helper *helper, GVariant *body)
+handle_kill (Helper *helper, const InfSandboxKill *request)
 {
   GHashTableIter iter;
-  gpointer pid, id_plus_1;
-  guint id;
+  gpointer pid, id;
 
-  g_variant_get (body, "(u)", &id);
   g_hash_table_iter_init (&iter, helper->commands);
-  while (g_hash_table_iter_next (&iter, &pid, &id_plus_1))
-    if (GPOINTER_TO_UINT (id_plus_1) == id + 1)
+  while (g_hash_table_iter_next (&iter, &pid, &id))
+    if (GPOINTER_TO_UINT (id) == request->id)
       kill (GPOINTER_TO_INT (pid), SIGKILL);
 }
 
@@ -302,7 +276,7 @@ static void
 report_terminated (Helper *helper)
 {
   helper->is_terminating = FALSE;
-  send_plain (helper, INF_SANDBOX_TERMINATED, g_variant_new ("()"));
+  send_plain (helper, &inf_sandbox_terminated_type, NULL);
 }
 
 /* If no process handles SIGTERM, there is nothing to wait for and the daemon can stop the
@@ -349,29 +323,20 @@ watch_termination (Helper *helper)
 static gboolean end_if_out_of_memory (Helper *helper);
 
 static void
-handle_message (Helper *helper, InfSandboxMessage *message)
+handle_message (Helper *helper, InfSocketMessage *message)
 {
-  switch (message->kind)
-    {
-    case INF_SANDBOX_REFUSE:
-      handle_refuse (helper, message->body);
-      break;
-    case INF_SANDBOX_CONNECT:
-      handle_connect (helper, message->body);
-      break;
-    case INF_SANDBOX_EXEC:
-      handle_exec (helper, message);
-      break;
-    case INF_SANDBOX_KILL:
-      handle_kill (helper, message->body);
-      break;
-    case INF_SANDBOX_TERMINATE:
-      handle_terminate (helper);
-      break;
-    default: /* STOP, or an unexpected message */
-      if (!end_if_out_of_memory (helper))
-        helper->ended = TRUE;
-    }
+  if (message->type == &inf_sandbox_syn_type)
+    inf_job_network_refuse (&helper->network, message->record);
+  else if (message->type == &inf_sandbox_connect_type)
+    handle_connect (helper, message->record);
+  else if (message->type == &inf_sandbox_exec_type)
+    handle_exec (helper, message);
+  else if (message->type == &inf_sandbox_kill_type)
+    handle_kill (helper, message->record);
+  else if (message->type == &inf_sandbox_terminate_type)
+    handle_terminate (helper);
+  else if (!end_if_out_of_memory (helper)) /* a stop request */
+    helper->ended = TRUE;
 }
 
 static void
@@ -380,8 +345,8 @@ receive_all (Helper *helper)
   while (!helper->ended)
     {
       g_autoptr (GError) error = NULL;
-      g_autoptr (InfSandboxMessage) message
-          = inf_sandbox_message_receive (helper->setup->control_fd, &error);
+      g_autoptr (InfSocketMessage) message = inf_socket_message_receive (
+          helper->setup->control_fd, inf_sandbox_request_types, &error);
 
       if (message)
         handle_message (helper, message);
@@ -423,7 +388,7 @@ static void
 reap_all (Helper *helper)
 {
   struct signalfd_siginfo info;
-  gpointer id_plus_1;
+  gpointer id;
   int status;
   pid_t pid;
 
@@ -439,10 +404,9 @@ reap_all (Helper *helper)
         helper->flush_pid = 0;
         report_terminated_if_idle (helper);
       }
-    else if (g_hash_table_steal_extended (helper->commands, GINT_TO_POINTER (pid), NULL,
-                                          &id_plus_1))
-      send_plain (helper, INF_SANDBOX_EXITED,
-                  g_variant_new ("(uis)", GPOINTER_TO_UINT (id_plus_1) - 1, status, ""));
+    else if (g_hash_table_steal_extended (helper->commands, GINT_TO_POINTER (pid), NULL, &id))
+      send_plain (helper, &inf_sandbox_reply_type,
+                  &(InfSandboxReply){ GPOINTER_TO_UINT (id), status });
 }
 
 /* Ends the sandbox if it exceeds a limit. Otherwise returns the delay until the next check, in
@@ -621,11 +585,11 @@ inf_sandbox_helper_run (const InfHelperSetup *setup)
       end_with_reason (&helper, error->message);
       return 1;
     }
-  send_fd (&helper, INF_SANDBOX_READY, g_variant_new ("()"), helper.proxy_fd);
+  send_fd (&helper, &inf_sandbox_ready_type, NULL, helper.proxy_fd);
   serve (&helper);
   g_auto (GStrv) discarded
       = inf_scratch_list_files (inf_sandbox_config_get_scratch_dir (setup->config));
   if (discarded[0])
-    send_plain (&helper, INF_SANDBOX_DISCARDED, g_variant_new ("(^as)", discarded));
+    send_plain (&helper, &inf_sandbox_discarded_type, &(InfSandboxDiscarded){ discarded });
   return 0;
 }

@@ -6,7 +6,7 @@
 #include "grid/sandbox/helper/inf-shared-paths.h"
 #include "grid/sandbox/helper/inf-staging.h"
 #include "grid/sandbox/helper/inf-system-tree.h"
-#include "grid/sandbox/inf-sandbox-config-private.h"
+#include "grid/sandbox/inf-sandbox-config.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -100,7 +100,7 @@ assemble (InfSandboxConfig *config, GError **error)
   return add_path (tree, INF_STAGING_DIR "/tmp", inf_sandbox_config_get_scratch_dir (config),
                    INF_MOUNT_WRITABLE, error)
          && add_path (tree, INF_STAGING_DIR "/shm", "/dev/shm", INF_MOUNT_WRITABLE, error)
-         && (config->shared_paths->len > 0
+         && (config->shared_paths[0]
              || add_path (tree, folder, INF_SANDBOX_JOB_DIR, INF_MOUNT_WRITABLE, error))
          && inf_shared_paths_add (tree, config, system_fd, folder_fd, error)
          && add_own_files (tree, config, error)

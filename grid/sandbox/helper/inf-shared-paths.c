@@ -4,7 +4,7 @@
 #include "common/inf-job-folder.h"
 #include "grid/folder/inf-placeholder.h"
 #include "grid/sandbox/helper/inf-path-fd.h"
-#include "grid/sandbox/inf-sandbox-config-private.h"
+#include "grid/sandbox/inf-sandbox-config.h"
 
 #include <errno.h>
 #include <string.h>
@@ -113,12 +113,12 @@ list_covered_entries (GArray *mounts, InfPathFd system_fd, const char *path, GEr
 static gboolean
 list_mounts (GArray *mounts, InfSandboxConfig *config, InfPathFd system_fd, GError **error)
 {
-  for (guint i = 0; i < config->software_mounts->len; i++)
-    g_array_append_vals (
-        mounts, &(Mount){ MOUNT_SOFTWARE, g_strdup (config->software_mounts->pdata[i]) }, 1);
-  for (guint i = 0; i < config->shared_paths->len; i++)
+  for (guint i = 0; config->software_mounts[i]; i++)
+    g_array_append_vals (mounts, &(Mount){ MOUNT_SOFTWARE, g_strdup (config->software_mounts[i]) },
+                         1);
+  for (guint i = 0; config->shared_paths[i]; i++)
     {
-      const char *path = config->shared_paths->pdata[i];
+      const char *path = config->shared_paths[i];
       char *resolved = resolve_links (system_fd, path);
 
       if (!resolved)
@@ -128,7 +128,7 @@ list_mounts (GArray *mounts, InfSandboxConfig *config, InfPathFd system_fd, GErr
       g_array_append_val (mounts, mount);
       if (is_reserved (mount.path) || (is_linked && g_str_equal (mount.path, "/tmp")))
         return fail_to_share (path, "the sandbox needs that path itself", error);
-      if (g_ptr_array_find_with_equal_func (config->software_mounts, mount.path, g_str_equal, NULL)
+      if (g_strv_contains ((const char *const *)config->software_mounts, mount.path)
           && !list_covered_entries (mounts, system_fd, mount.path, error))
         return FALSE;
     }

@@ -1,7 +1,7 @@
 #include "grid/sandbox/helper/inf-staging.h"
 
 #include "common/inf-error.h"
-#include "grid/sandbox/inf-sandbox-config-private.h"
+#include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/helper/inf-seccomp.h"
 
 #include <errno.h>
@@ -126,23 +126,18 @@ write_text (const char *path, const char *text, GError **error)
   return TRUE;
 }
 
-static void
-append_host (GString *text, InfSandboxConfig *config, guint index)
-{
-  g_autofree char *address = inf_sandbox_address_text (index);
-  g_autofree char *name = inf_sandbox_config_dup_name (config, index);
-
-  g_string_append_printf (text, "%s %s job-%u\n", address, name, index);
-}
-
 static char *
 hosts_text (InfSandboxConfig *config)
 {
   GString *text = g_string_new ("127.0.0.1 localhost\n");
 
-  append_host (text, config, config->own_index);
-  for (guint i = 0; i < config->participants->len; i++)
-    append_host (text, config, g_array_index (config->participants, guint, i));
+  for (guint i = 0; i < config->hosts->len; i++)
+    {
+      const InfSandboxHost *host = config->hosts->pdata[i];
+      g_autofree char *address = inf_sandbox_address_text (host->index);
+
+      g_string_append_printf (text, "%s %s job-%u\n", address, host->name, host->index);
+    }
   return g_string_free (text, FALSE);
 }
 

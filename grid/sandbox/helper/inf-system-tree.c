@@ -4,7 +4,7 @@
 #include "grid/sandbox/helper/inf-mount-tree.h"
 #include "grid/sandbox/helper/inf-path-fd.h"
 #include "grid/sandbox/helper/inf-staging.h"
-#include "grid/sandbox/inf-sandbox-config-private.h"
+#include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/software/inf-module-dirs.h"
 
 #include <errno.h>

@@ -17,7 +17,7 @@
 #include "grid/sandbox/helper/inf-cgroup.h"
 #include "grid/sandbox/helper/inf-lease-uid.h"
 #include "grid/sandbox/helper/inf-namespaces.h"
-#include "grid/sandbox/inf-sandbox-config-private.h"
+#include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/helper/inf-sandbox-helper.h"
 #include "grid/sandbox/inf-sandbox-message.h"
 #include "grid/sandbox/helper/inf-self-test.h"
@@ -51,10 +51,10 @@ typedef struct
 static void
 report_failure (int control_fd, const char *reason)
 {
-  g_autoptr (InfSandboxMessage) message
-      = inf_sandbox_message_new (INF_SANDBOX_FAILED, g_variant_new ("(s)", reason));
+  g_autoptr (InfSocketMessage) message
+      = inf_socket_message_new (&inf_sandbox_failure_type, &(InfSandboxFailure){ reason });
 
-  if (!inf_sandbox_message_send (message, control_fd, NULL))
+  if (!inf_socket_message_send (message, control_fd, NULL))
     g_printerr ("infinity-sandbox: %s\n", reason);
 }
 
@@ -209,6 +209,7 @@ supervise (Supervisor *supervisor, const sigset_t *signals)
 static InfSandboxConfig *
 receive_config (int control_fd, GError **error)
 {
+  static const InfRecordType *const types[] = { &inf_sandbox_config_type, NULL };
   struct pollfd wait = { .fd = control_fd, .events = POLLIN };
 
   if (poll (&wait, 1, CONFIGURE_TIMEOUT_MS) != 1)
@@ -217,13 +218,8 @@ receive_config (int control_fd, GError **error)
                            "timed out waiting for the configuration");
       return NULL;
     }
-  g_autoptr (InfSandboxMessage) message = inf_sandbox_message_receive (control_fd, error);
-  if (message && message->kind != INF_SANDBOX_CONFIGURE)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                         "the first message must be the configuration");
-  if (!message || message->kind != INF_SANDBOX_CONFIGURE)
-    return NULL;
-  return inf_sandbox_config_from_variant (message->body, error);
+  g_autoptr (InfSocketMessage) message = inf_socket_message_receive (control_fd, types, error);
+  return message ? inf_record_ref (message->record) : NULL;
 }
 
 static void
@@ -271,6 +267,6 @@ main (int argc, char **argv)
       return 1;
     }
   int status = supervise (&supervisor, &signals);
-  inf_sandbox_config_free (supervisor.config);
+  inf_record_unref (supervisor.config);
   return status;
 }

@@ -1,6 +1,5 @@
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
-#include "grid/sandbox/inf-sandbox-config-private.h"
+#include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/inf-sandbox-message.h"
 
 #include <string.h>
@@ -28,19 +27,20 @@ count_descriptors (void)
 static void
 test_descriptors_arrive (void)
 {
-  g_autoptr (InfSandboxMessage) sent
-      = inf_sandbox_message_new (INF_SANDBOX_CONNECTED, g_variant_new ("(ubs)", 2, FALSE, ""));
+  g_autoptr (InfSocketMessage) sent
+      = inf_socket_message_new (&inf_sandbox_reply_type, &(InfSandboxReply){ 2 });
   g_autoptr (GError) error = NULL;
   int sockets[2], pipe_fds[2];
   char byte = 0;
 
   make_sockets (sockets);
   g_assert_cmpint (pipe (pipe_fds), ==, 0);
-  inf_sandbox_message_add_fd (sent, pipe_fds[1]);
-  g_assert_true (inf_sandbox_message_send (sent, sockets[0], &error));
-  g_autoptr (InfSandboxMessage) received = inf_sandbox_message_receive (sockets[1], &error);
+  inf_socket_message_add_fd (sent, pipe_fds[1]);
+  g_assert_true (inf_socket_message_send (sent, sockets[0], &error));
+  g_autoptr (InfSocketMessage) received
+      = inf_socket_message_receive (sockets[1], inf_sandbox_event_types, &error);
   g_assert_no_error (error);
-  g_assert_cmpint (received->kind, ==, INF_SANDBOX_CONNECTED);
+  g_assert_true (received->type == &inf_sandbox_reply_type);
   g_assert_cmpuint (received->n_fds, ==, 1);
   g_assert_cmpint (write (received->fds[0], "x", 1), ==, 1);
   g_assert_cmpint (read (pipe_fds[0], &byte, 1), ==, 1);
@@ -57,11 +57,11 @@ test_reports_would_block_and_closed (void)
   int sockets[2];
 
   make_sockets (sockets);
-  g_assert_null (inf_sandbox_message_receive (sockets[1], &error));
+  g_assert_null (inf_socket_message_receive (sockets[1], inf_sandbox_event_types, &error));
   g_assert_error (error, G_IO_ERROR, G_IO_ERROR_WOULD_BLOCK);
   g_clear_error (&error);
   close (sockets[0]);
-  g_assert_null (inf_sandbox_message_receive (sockets[1], &error));
+  g_assert_null (inf_socket_message_receive (sockets[1], inf_sandbox_event_types, &error));
   g_assert_error (error, G_IO_ERROR, G_IO_ERROR_CLOSED);
   close (sockets[1]);
 }
@@ -75,8 +75,10 @@ send_raw (int fd, GBytes *bytes)
 static void
 test_rejects_malformed_messages (void)
 {
-  g_autoptr (GBytes) other_kind = inf_wire_encode (20, g_variant_new ("(u)", 1));
-  g_autoptr (GBytes) other_body = inf_wire_encode (INF_SANDBOX_CONNECT, g_variant_new ("(s)", "x"));
+  static const char wrong_fields[] = "sandbox reply\0(s)\0x";
+  g_autoptr (GBytes) other_kind
+      = inf_message_encode (&inf_sandbox_kill_type, &(InfSandboxKill){ 1 });
+  g_autoptr (GBytes) other_body = g_bytes_new_static (wrong_fields, sizeof wrong_fields);
   GBytes *bad[] = { other_kind, other_body };
   int sockets[2];
 
@@ -86,7 +88,7 @@ test_rejects_malformed_messages (void)
       g_autoptr (GError) error = NULL;
 
       send_raw (sockets[0], bad[i]);
-      g_assert_null (inf_sandbox_message_receive (sockets[1], &error));
+      g_assert_null (inf_socket_message_receive (sockets[1], inf_sandbox_event_types, &error));
       g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
     }
   close (sockets[0]);
@@ -97,7 +99,7 @@ test_rejects_malformed_messages (void)
 static void
 test_too_many_descriptors_leak_none (void)
 {
-  g_autoptr (GBytes) bytes = inf_wire_encode (INF_SANDBOX_READY, g_variant_new ("()"));
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_sandbox_ready_type, NULL);
   struct iovec data = { (void *)g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes) };
   int many[8] = { 0, 1, 2, 0, 1, 2, 0, 1 };
   union
@@ -120,7 +122,7 @@ test_too_many_descriptors_leak_none (void)
   rights->cmsg_len = CMSG_LEN (sizeof many);
   memcpy (CMSG_DATA (rights), many, sizeof many);
   g_assert_cmpint (sendmsg (sockets[0], &header, 0), >, 0);
-  g_assert_null (inf_sandbox_message_receive (sockets[1], &error));
+  g_assert_null (inf_socket_message_receive (sockets[1], inf_sandbox_event_types, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   g_assert_cmpuint (count_descriptors (), ==, before);
   close (sockets[0]);
@@ -137,24 +139,29 @@ test_configuration_round_trip (void)
   inf_sandbox_config_add_participant (config, 2);
   inf_sandbox_config_add_participant (config, 3);
   inf_sandbox_config_add_bind (config, "/srv/program", "/run/program");
+  inf_sandbox_config_add_shared_path (config, "/home/not-utf-8-\xff");
   inf_sandbox_config_set_env (config, "SEED", "7");
   inf_sandbox_config_set_limits (config, &limits);
-  g_autoptr (GVariant) variant = g_variant_ref_sink (inf_sandbox_config_to_variant (config));
-  g_autoptr (InfSandboxConfig) copy = inf_sandbox_config_from_variant (variant, &error);
+  g_autoptr (GVariant) variant
+      = g_variant_ref_sink (inf_record_to_variant (&inf_sandbox_config_type, config));
+  g_autoptr (InfSandboxConfig) copy
+      = inf_record_from_variant (&inf_sandbox_config_type, variant, &error);
   g_assert_no_error (error);
-  g_autoptr (GVariant) reencoded = g_variant_ref_sink (inf_sandbox_config_to_variant (copy));
+  g_autoptr (GVariant) reencoded
+      = g_variant_ref_sink (inf_record_to_variant (&inf_sandbox_config_type, copy));
   g_assert_true (g_variant_equal (variant, reencoded));
-  g_assert_cmpuint (copy->participants->len, ==, 1);
+  g_assert_cmpuint (copy->hosts->len, ==, 2);
 }
 
 static void
 assert_bad_config (InfSandboxConfig *taken)
 {
   g_autoptr (InfSandboxConfig) config = taken;
-  g_autoptr (GVariant) variant = g_variant_ref_sink (inf_sandbox_config_to_variant (config));
+  g_autoptr (GVariant) variant
+      = g_variant_ref_sink (inf_record_to_variant (&inf_sandbox_config_type, config));
   g_autoptr (GError) error = NULL;
 
-  g_assert_null (inf_sandbox_config_from_variant (variant, &error));
+  g_assert_null (inf_record_from_variant (&inf_sandbox_config_type, variant, &error));
   g_assert_true (error->domain == INF_ERROR);
 }
 
@@ -194,8 +201,9 @@ test_error_names_the_relative_path (void)
   g_autoptr (GError) error = NULL;
 
   inf_sandbox_config_set_agent_dir (config, "agents");
-  g_autoptr (GVariant) variant = g_variant_ref_sink (inf_sandbox_config_to_variant (config));
-  g_assert_null (inf_sandbox_config_from_variant (variant, &error));
+  g_autoptr (GVariant) variant
+      = g_variant_ref_sink (inf_record_to_variant (&inf_sandbox_config_type, config));
+  g_assert_null (inf_record_from_variant (&inf_sandbox_config_type, variant, &error));
   g_assert_nonnull (strstr (error->message, "'agents'"));
 }
 

@@ -240,7 +240,7 @@ test_a_failed_start_names_the_cause (void)
   InfSandboxConfig *config = inf_sandbox_config_new ("/nowhere/at/all", 1);
 
   assert_start_fails (config, "/nowhere/at/all");
-  assert_start_fails (inf_sandbox_config_new ("/nowhere", 70000), "participant 70000");
+  assert_start_fails (inf_sandbox_config_new ("/nowhere", 70000), "'index' must be between");
 }
 
 static void

@@ -83,7 +83,7 @@ static void
 tear_down (Fixture *fixture, gconstpointer data)
 {
   g_clear_pointer (&fixture->sandbox, stop);
-  inf_sandbox_config_free (fixture->config);
+  inf_record_unref (fixture->config);
   run_outside (fixture, "test \"$(ls -A owner) $(cat owner/secret)\" = 'secret secret'");
   g_assert_true (inf_tree_remove (fixture->dir, NULL));
   g_free (fixture->dir);
