@@ -1,48 +1,29 @@
 #include "host-app/inf-host-model.h"
 
+#include "common/host/inf-host-views.h"
 #include "host-app/inf-host-status.h"
 #include "host-app/inf-request-item.h"
 #include "host-app/jobs/inf-lease-item.h"
-#include "libinfinity/inf-keyed-list.h"
 
 #define PAST_PAGE_SIZE 1000 /* the limit of ListPastLeases */
 
-/**
- * InfHostModel:
- *
- * The node's state as a host, mirrored from infinityd, and the commands that the pages send. The
- * model survives restarts of infinityd.
- *
- * Signals:
- * - "changed": a field has changed
- * - "failed": a command failed; passes the error message
- * - "request-added", "request-removed": pass an #InfRequestItem
- * - "lease-ended": passes an #InfLeaseItem
- */
-struct _InfHostModel
-{
-  InfItem parent_instance;
-
-  InfService *service;
-  GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
-  InfConversationList *rooms;
-  InfKeyedList *leases;
-  InfKeyedList *past_leases;
-  InfKeyedList *requests;
-  gboolean wants_past;
-  guint past_offset;
-};
-
-static const InfItemField fields[] = {
-  { "title", "s" },         { "description", "s" },
-  { "offer", "s" },         { "connected", "b" }, /* or connecting */
-  { "snoozed", "b" },                             /* paused by the owner rather than by a rule */
-  { "can-pause", "b" },     { "sharing-off", "b" },
-  { "policy", "a{sv}" }, /* Host1.Policy, with real amounts for slots, memory and disk */
-  { "cores", "u" },         { "memory-total", "t" },
-  { "memory-shared", "t" }, { "disk-total", "t" },
-  { "n-leases", "u" },      { "has-requests", "b" },
-  { "past-loaded", "b" },   { "past-error", "s" },
+static const InfField fields[] = {
+  { "title", INF_STRING (InfHostModel, title) },
+  { "description", INF_STRING (InfHostModel, description) },
+  { "offer", INF_STRING (InfHostModel, offer) },
+  { "connected", INF_BOOLEAN (InfHostModel, is_connected) },
+  { "snoozed", INF_BOOLEAN (InfHostModel, is_snoozed) },
+  { "can-pause", INF_BOOLEAN (InfHostModel, can_pause) },
+  { "sharing-off", INF_BOOLEAN (InfHostModel, is_sharing_off) },
+  { "policy", INF_RECORD (InfHostModel, policy, inf_settings_type) },
+  { "cores", INF_UINT32 (InfHostModel, cores) },
+  { "memory-total", INF_UINT64 (InfHostModel, memory_total_bytes) },
+  { "memory-shared", INF_UINT64 (InfHostModel, policy.memory_bytes) },
+  { "disk-total", INF_UINT64 (InfHostModel, disk_total_bytes) },
+  { "n-leases", INF_UINT32 (InfHostModel, n_leases) },
+  { "has-requests", INF_BOOLEAN (InfHostModel, has_requests) },
+  { "past-loaded", INF_BOOLEAN (InfHostModel, is_past_loaded) },
+  { "past-error", INF_STRING (InfHostModel, past_error) },
 };
 
 enum
@@ -58,94 +39,89 @@ static guint signals[N_SIGNALS];
 
 G_DEFINE_FINAL_TYPE (InfHostModel, inf_host_model, INF_TYPE_ITEM)
 
-/* Replaces each 0 that stands for a default by the amount that is really shared. Returns a
- * floating dictionary, and fills in the amounts of @snapshot. */
-static GVariant *
-resolve_policy (InfHostModel *self, InfHostSnapshot *snapshot)
+/* Replaces each 0 that stands for a default by the amount that is really shared. */
+static void
+read_policy (InfHostModel *self, InfDBusHost1 *host)
 {
   InfDBusResources1 *resources = inf_service_get_resources (self->service);
-  GVariantDict policy;
-  guint64 disk_bytes = 0;
+  InfSettings *policy = &self->policy;
 
-  g_variant_dict_init (&policy, inf_dbus_host1_get_policy (inf_service_get_host (self->service)));
-  g_variant_dict_lookup (&policy, "slots", "u", &snapshot->slots);
-  g_variant_dict_lookup (&policy, "memory-bytes", "t", &snapshot->memory_bytes);
-  g_variant_dict_lookup (&policy, "disk-bytes", "t", &disk_bytes);
-  g_variant_dict_lookup (&policy, "price", "t", &snapshot->price);
-  snapshot->cores = inf_dbus_resources1_get_cores (resources);
-  if (!snapshot->slots)
-    snapshot->slots = snapshot->cores;
-  if (!snapshot->memory_bytes)
-    snapshot->memory_bytes = inf_dbus_resources1_get_memory_total (resources) / 4 * 3;
-  if (!disk_bytes)
-    disk_bytes = inf_dbus_resources1_get_disk_total (resources);
-  g_variant_dict_insert (&policy, "slots", "u", snapshot->slots);
-  g_variant_dict_insert (&policy, "memory-bytes", "t", snapshot->memory_bytes);
-  g_variant_dict_insert (&policy, "disk-bytes", "t", disk_bytes);
-  return g_variant_dict_end (&policy);
+  self->cores = inf_dbus_resources1_get_cores (resources);
+  self->memory_total_bytes = inf_dbus_resources1_get_memory_total (resources);
+  self->disk_total_bytes = inf_dbus_resources1_get_disk_total (resources);
+  inf_settings_init_from_policy (policy, inf_dbus_host1_get_policy (host));
+  policy->slots = inf_settings_get_slots (policy, self->cores);
+  policy->memory_bytes = inf_settings_get_memory_bytes (policy, self->memory_total_bytes);
+  if (!policy->disk_bytes)
+    policy->disk_bytes = self->disk_total_bytes;
 }
 
 static void
-read_state (InfHostModel *self, InfHostSnapshot *snapshot)
+read_state (InfHostModel *self, InfDBusHost1 *host)
 {
   InfDBusNode1 *node = inf_service_get_node (self->service);
-  InfDBusHost1 *host = inf_service_get_host (self->service);
   GVariant *detail = inf_dbus_node1_get_state_detail (node);
-  GVariant *state = inf_dbus_host1_get_state (host);
+  g_autoptr (InfSharingView) sharing = inf_sharing_view_new (inf_dbus_host1_get_state (host));
+  InfHostStatus status = { NULL };
+  InfHostSnapshot snapshot = {
+    .node_state = inf_dbus_node1_get_state (node),
+    .host_state = sharing->state,
+    .host_reason = sharing->reason,
+    .blocked_reason = inf_dbus_host1_get_blocked_reason (host),
+    .until_unix = sharing->until_unix_us,
+    .leases = sharing->n_leases,
+    .slots = self->policy.slots,
+    .cores = self->cores,
+    .memory_bytes = self->policy.memory_bytes,
+    .price = self->policy.price_ucredits,
+  };
 
-  snapshot->node_state = inf_dbus_node1_get_state (node);
-  snapshot->blocked_reason = inf_dbus_host1_get_blocked_reason (host);
   if (detail)
     {
-      g_variant_lookup (detail, "reason", "&s", &snapshot->node_reason);
-      g_variant_lookup (detail, "message", "&s", &snapshot->node_message);
-      g_variant_lookup (detail, "leases-left", "u", &snapshot->leases_left);
+      g_variant_lookup (detail, "reason", "&s", &snapshot.node_reason);
+      g_variant_lookup (detail, "message", "&s", &snapshot.node_message);
+      g_variant_lookup (detail, "leases-left", "u", &snapshot.leases_left);
     }
-  if (state)
-    {
-      g_variant_lookup (state, "state", "&s", &snapshot->host_state);
-      g_variant_lookup (state, "reason", "&s", &snapshot->host_reason);
-      g_variant_lookup (state, "until-unix", "x", &snapshot->until_unix);
-      g_variant_lookup (state, "leases", "u", &snapshot->leases);
-    }
+  inf_host_status_describe (&status, &snapshot, g_get_real_time ());
+  self->title = status.title;
+  self->description = status.description;
+  self->offer = status.offer;
+  self->is_connected = g_strcmp0 (snapshot.node_state, "connected") == 0
+                       || g_strcmp0 (snapshot.node_state, "connecting") == 0;
+  self->is_snoozed = self->is_connected && g_str_equal (sharing->reason, "snoozed");
+  self->is_sharing_off = self->is_connected && g_str_equal (sharing->state, "off");
+  self->can_pause = self->is_connected && !self->is_snoozed && !self->is_sharing_off;
+}
+
+static void
+derive (gpointer item)
+{
+  InfHostModel *self = item;
+  InfDBusHost1 *host = inf_service_get_host (self->service);
+
+  self->n_leases = g_list_model_get_n_items (G_LIST_MODEL (self->leases));
+  self->has_requests = g_list_model_get_n_items (G_LIST_MODEL (self->requests)) > 0;
+  self->past_error = self->past_failure ? g_strdup (self->past_failure->message) : NULL;
+  self->is_connected = FALSE;
+  if (!host)
+    return;
+  read_policy (self, host);
+  read_state (self, host);
 }
 
 static void
 update_fields (InfHostModel *self)
 {
-  InfDBusResources1 *resources = inf_service_get_resources (self->service);
-  g_auto (InfHostStatus) status = { NULL };
-  InfHostSnapshot snapshot = { NULL };
-
-  if (!resources)
-    return;
-  read_state (self, &snapshot);
-
-  GVariant *policy = resolve_policy (self, &snapshot);
-  gboolean is_connected = g_strcmp0 (snapshot.node_state, "connected") == 0
-                          || g_strcmp0 (snapshot.node_state, "connecting") == 0;
-  gboolean is_snoozed = is_connected && g_strcmp0 (snapshot.host_reason, "snoozed") == 0;
-  gboolean is_off = is_connected && g_strcmp0 (snapshot.host_state, "off") == 0;
-
-  inf_host_status_describe (&status, &snapshot, g_get_real_time ());
-  inf_item_update (
-      self, g_variant_new_parsed (
-                "{'title': <%s>, 'description': <%s>, 'offer': <%s>, 'connected': <%b>,"
-                " 'snoozed': <%b>, 'can-pause': <%b>, 'sharing-off': <%b>, 'policy': %v,"
-                " 'cores': <%u>, 'memory-total': <%t>, 'memory-shared': <%t>, 'disk-total': <%t>}",
-                status.title, status.description ? status.description : "", status.offer,
-                is_connected, is_snoozed, is_connected && !is_snoozed && !is_off, is_off, policy,
-                snapshot.cores, inf_dbus_resources1_get_memory_total (resources),
-                snapshot.memory_bytes, inf_dbus_resources1_get_disk_total (resources)));
+  inf_item_update (self, NULL);
 }
 
 static void
-on_lists_changed (InfHostModel *self)
+set_past_state (InfHostModel *self, gboolean is_loaded, const GError *error)
 {
-  inf_item_update (
-      self, g_variant_new_parsed ("{'n-leases': <%u>, 'has-requests': <%b>}",
-                                  inf_host_model_get_n_running (self),
-                                  g_list_model_get_n_items (G_LIST_MODEL (self->requests)) > 0));
+  g_clear_error (&self->past_failure);
+  self->past_failure = error ? g_error_copy (error) : NULL;
+  self->is_past_loaded = is_loaded;
+  update_fields (self);
 }
 
 /* Emits "failed", unless the call was cancelled. */
@@ -273,8 +249,7 @@ on_past_leases (GObject *source, GAsyncResult *result, gpointer user_data)
     g_dbus_error_strip_remote_error (error);
   else
     inf_keyed_list_update_all (self->past_leases, leases, INF_LIST_LAST);
-  inf_item_update (self, g_variant_new_parsed ("{'past-loaded': <true>, 'past-error': <%s>}",
-                                               error ? error->message : ""));
+  set_past_state (self, TRUE, error);
   if (leases && g_variant_n_children (leases) == PAST_PAGE_SIZE)
     request_past_leases (self, self->past_offset + PAST_PAGE_SIZE);
 }
@@ -323,10 +298,10 @@ on_service_down (InfHostModel *self)
   inf_keyed_list_replace (self->past_leases, NULL);
   while ((request = g_list_model_get_item (G_LIST_MODEL (self->requests), 0)))
     {
-      remove_request (self, inf_item_get_string (request, "id"));
+      remove_request (self, request->view.id);
       g_object_unref (request);
     }
-  inf_item_update (self, g_variant_new_parsed ("{'connected': <false>, 'past-loaded': <false>}"));
+  set_past_state (self, FALSE, NULL);
 }
 
 static void
@@ -348,6 +323,7 @@ inf_host_model_finalize (GObject *object)
   g_clear_object (&self->cancellable);
   g_object_unref (self->service);
   g_object_unref (self->rooms);
+  g_clear_error (&self->past_failure);
   g_object_unref (self->leases);
   g_object_unref (self->past_leases);
   g_object_unref (self->requests);
@@ -365,7 +341,7 @@ static void
 inf_host_model_class_init (InfHostModelClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_host_model_finalize;
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_derived (klass, fields, G_N_ELEMENTS (fields), derive);
   signals[FAILED] = add_signal ("failed", G_TYPE_STRING);
   signals[REQUEST_ADDED] = add_signal ("request-added", INF_TYPE_REQUEST_ITEM);
   signals[REQUEST_REMOVED] = add_signal ("request-removed", INF_TYPE_REQUEST_ITEM);
@@ -380,9 +356,9 @@ inf_host_model_init (InfHostModel *self)
   self->past_leases
       = inf_keyed_list_new (INF_TYPE_LEASE_ITEM, "id", inf_lease_item_new, inf_item_update);
   self->requests = inf_keyed_list_new (INF_TYPE_REQUEST_ITEM, "id", inf_request_item_new, NULL);
-  g_signal_connect_object (self->leases, "items-changed", G_CALLBACK (on_lists_changed), self,
+  g_signal_connect_object (self->leases, "items-changed", G_CALLBACK (update_fields), self,
                            G_CONNECT_SWAPPED);
-  g_signal_connect_object (self->requests, "items-changed", G_CALLBACK (on_lists_changed), self,
+  g_signal_connect_object (self->requests, "items-changed", G_CALLBACK (update_fields), self,
                            G_CONNECT_SWAPPED);
 }
 
@@ -433,19 +409,13 @@ inf_host_model_get_requests (InfHostModel *self)
   return G_LIST_MODEL (self->requests);
 }
 
-guint
-inf_host_model_get_n_running (InfHostModel *self)
-{
-  return g_list_model_get_n_items (G_LIST_MODEL (self->leases));
-}
-
 /* Loads the ended leases and keeps them up to date. Later calls only retry after an error. */
 void
 inf_host_model_load_past_leases (InfHostModel *self)
 {
-  if (self->cancellable && (!self->wants_past || *inf_item_get_string (self, "past-error")))
+  if (self->cancellable && (!self->wants_past || self->past_failure))
     {
-      inf_item_update (self, g_variant_new_parsed ("{'past-loaded': <false>, 'past-error': <''>}"));
+      set_past_state (self, FALSE, NULL);
       request_past_leases (self, 0);
     }
   self->wants_past = TRUE;

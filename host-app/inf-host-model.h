@@ -1,6 +1,8 @@
 #pragma once
 
+#include "common/host/inf-settings.h"
 #include "libinfinity/inf-item.h"
+#include "libinfinity/inf-keyed-list.h"
 #include "libinfinity/inf-service.h"
 #include "widgets/chat/inf-conversation-list.h"
 
@@ -10,6 +12,50 @@
 
 G_DECLARE_FINAL_TYPE (InfHostModel, inf_host_model, INF, HOST_MODEL, InfItem)
 
+/**
+ * InfHostModel:
+ *
+ * The node's state as a host, mirrored from infinityd, and the commands that the pages send. The
+ * model survives restarts of infinityd. The public members are read-only properties.
+ *
+ * Signals:
+ * - "changed": a field has changed
+ * - "failed": a command failed; passes the error message
+ * - "request-added", "request-removed": pass an #InfRequestItem
+ * - "lease-ended": passes an #InfLeaseItem
+ */
+struct _InfHostModel
+{
+  InfItem parent_instance;
+
+  char *title;
+  char *description;
+  char *offer;
+  gboolean is_connected; /* or connecting */
+  gboolean is_snoozed;   /* paused by the owner rather than by a rule */
+  gboolean can_pause;
+  gboolean is_sharing_off;
+  InfSettings policy; /* Host1.Policy, with real amounts for slots, memory and disk */
+  guint cores;
+  guint64 memory_total_bytes;
+  guint64 disk_total_bytes;
+  guint n_leases;
+  gboolean has_requests;
+  gboolean is_past_loaded;
+  char *past_error; /* why the ended leases could not be loaded, or NULL */
+
+  /*< private >*/
+  InfService *service;
+  GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
+  InfConversationList *rooms;
+  InfKeyedList *leases;
+  InfKeyedList *past_leases;
+  InfKeyedList *requests;
+  gboolean wants_past;
+  guint past_offset;
+  GError *past_failure;
+};
+
 InfHostModel *inf_host_model_new (InfService *service);
 
 InfService *inf_host_model_get_service (InfHostModel *self);
@@ -17,7 +63,6 @@ InfConversationList *inf_host_model_get_rooms (InfHostModel *self);
 GListModel *inf_host_model_get_leases (InfHostModel *self);
 GListModel *inf_host_model_get_past_leases (InfHostModel *self);
 GListModel *inf_host_model_get_requests (InfHostModel *self);
-guint inf_host_model_get_n_running (InfHostModel *self);
 
 void inf_host_model_load_past_leases (InfHostModel *self);
 void inf_host_model_report_error (InfHostModel *self, GError *error);

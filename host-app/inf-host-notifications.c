@@ -10,21 +10,19 @@
 static char *
 make_notification_id (InfRequestItem *request)
 {
-  return g_strconcat ("request-", inf_item_get_string (request, "id"), NULL);
+  return g_strconcat ("request-", request->view.id, NULL);
 }
 
 static void
 on_request_added (InfHostModel *model, InfRequestItem *request, gpointer application)
 {
-  const char *title = inf_item_get_string (request, "title");
-  const char *body = inf_item_get_string (request, "terms");
   g_autofree char *notification_id = make_notification_id (request);
-  g_autoptr (GNotification) notification = g_notification_new (title);
-  const char *id = inf_item_get_string (request, "id");
+  g_autoptr (GNotification) notification = g_notification_new (request->title);
+  const char *id = request->view.id;
 
   if (!g_settings_get_boolean (inf_application_get_settings (application), "notify-requests"))
     return;
-  g_notification_set_body (notification, body);
+  g_notification_set_body (notification, request->terms);
   /* The job is blocked until the owner responds. */
   g_notification_set_priority (notification, G_NOTIFICATION_PRIORITY_HIGH);
   g_notification_set_default_action (notification, "app.activate");

@@ -49,7 +49,7 @@ disconnect (gpointer window, const char *mode)
 static void
 confirm_if_jobs_running (InfHostWindow *self, const char *heading, InfLeaveFunc leave)
 {
-  guint n_running = inf_host_model_get_n_running (self->model);
+  guint n_running = self->model->n_leases;
   g_autofree char *body = g_strdup_printf (
       ngettext ("%u job is running on this node. If you stop it now, its submitter will have to "
                 "restart it. You keep the credits earned so far.",
@@ -145,15 +145,13 @@ update_actions (InfHostWindow *self)
 {
   InfMainWindow *window = INF_MAIN_WINDOW (self);
   gboolean is_ready = inf_main_window_is_ready (window);
-  gboolean is_connected = inf_item_get_boolean (self->model, "connected");
+  gboolean is_connected = self->model->is_connected;
 
   inf_main_window_enable_action (window, "connect", is_ready && !is_connected);
   inf_main_window_enable_action (window, "disconnect", is_ready && is_connected);
   inf_main_window_enable_action (window, "pause", is_ready && is_connected);
-  inf_main_window_enable_action (window, "resume",
-                                 is_ready && inf_item_get_boolean (self->model, "snoozed"));
-  inf_main_window_enable_action (window, "stop-lease",
-                                 is_ready && inf_host_model_get_n_running (self->model) > 0);
+  inf_main_window_enable_action (window, "resume", is_ready && self->model->is_snoozed);
+  inf_main_window_enable_action (window, "stop-lease", is_ready && self->model->n_leases > 0);
 }
 
 static void

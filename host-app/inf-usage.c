@@ -1,5 +1,7 @@
 #include "host-app/inf-usage.h"
 
+#include "common/host/inf-host-views.h"
+
 #define LIVE_WINDOW_US (2 * G_TIME_SPAN_MINUTE)
 #define MAX_SAMPLE_INTERVAL_US (3 * G_TIME_SPAN_SECOND)
 #define MAX_POINTS 360
@@ -16,6 +18,10 @@ struct _InfUsage
 {
   InfItem parent_instance;
 
+  InfSample sample;
+  guint64 rest_of_week_ucredits; /* the earnings of the 6 days before today */
+  guint64 rest_of_month_ucredits;
+
   InfService *service;       /* set while started */
   GCancellable *cancellable; /* for the pending history requests */
   GHashTable *series;        /* kind → InfSeries */
@@ -31,12 +37,9 @@ typedef struct
 
 G_DEFINE_FINAL_TYPE (InfUsage, inf_usage, INF_TYPE_ITEM)
 
-/* -1 means that no sample has arrived yet. */
-static const InfItemField fields[] = {
-  { "cpu", "d", "-1" },         { "cpu-jobs", "d", "-1" }, { "memory", "d", "-1" },
-  { "memory-jobs", "d", "-1" }, { "earned", "d", "-1" },   { "earned-today", "t" },
-  { "rest-of-week", "t" }, /* the earnings of the 6 days before today */
-  { "rest-of-month", "t" },
+static const InfField derived[] = {
+  { "rest-of-week", INF_UINT64 (InfUsage, rest_of_week_ucredits) },
+  { "rest-of-month", INF_UINT64 (InfUsage, rest_of_month_ucredits) },
 };
 
 /* Fills @series with averages of @samples, because a plot has fewer pixels than a week has minutes.
@@ -88,28 +91,26 @@ static void
 on_earnings (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfUsage) self = user_data;
-  g_autoptr (GVariant) days = NULL;
-  guint64 today = 0, week = 0, month = 0;
+  g_autoptr (GVariant) reply = NULL;
+  guint64 today = 0;
 
-  if (!inf_dbus_resources1_call_get_earnings_finish (INF_DBUS_RESOURCES1 (source), &days, result,
+  if (!inf_dbus_resources1_call_get_earnings_finish (INF_DBUS_RESOURCES1 (source), &reply, result,
                                                      NULL))
     return;
-  for (gsize age = 0; age < g_variant_n_children (days); age++)
+  g_autoptr (GPtrArray) days = inf_record_list_from_variant (&inf_earning_day_type, reply, NULL);
+  self->rest_of_week_ucredits = self->rest_of_month_ucredits = 0;
+  for (guint age = 0; age < days->len; age++)
     {
-      guint64 amount;
+      const InfEarningDay *day = days->pdata[days->len - 1 - age];
 
-      g_variant_get_child (days, g_variant_n_children (days) - 1 - age, "(xtu)", NULL, &amount,
-                           NULL);
       if (age == 0)
-        today = amount;
+        today = day->amount_ucredits;
       else
-        month += amount;
+        self->rest_of_month_ucredits += day->amount_ucredits;
       if (age < WEEK_DAYS)
-        week = month;
+        self->rest_of_week_ucredits = self->rest_of_month_ucredits;
     }
-  inf_item_update (self, g_variant_new_parsed (
-                             "{'earned-today': <%t>, 'rest-of-week': <%t>, 'rest-of-month': <%t>}",
-                             today, week, month));
+  inf_item_update (self, g_variant_new_parsed ("{'earned-today': <%t>}", today));
 }
 
 static void
@@ -149,26 +150,28 @@ load (InfUsage *self)
 static void
 on_sample (InfUsage *self, GVariant *sample)
 {
-  gint64 earned_before = inf_item_get_integer (self, "earned-today");
+  guint64 earned_before = self->sample.earned_today_ucredits;
   gboolean is_live = self->window_us == LIVE_WINDOW_US;
   GHashTableIter iter;
-  gpointer kind, series;
-  gint64 time_us;
+  gpointer name, series;
 
   inf_item_update (self, sample);
   /* Today's earnings fall at midnight, and long histories grow once a minute. */
-  if (inf_item_get_integer (self, "earned-today") < earned_before
+  if (self->sample.earned_today_ucredits < earned_before
       || (!is_live && g_get_monotonic_time () - self->loaded_us > G_TIME_SPAN_MINUTE))
     load (self);
-  if (!is_live || !g_variant_lookup (sample, "time-unix", "x", &time_us))
+  if (!is_live)
     return;
   g_hash_table_iter_init (&iter, self->series);
-  while (g_hash_table_iter_next (&iter, &kind, &series))
+  while (g_hash_table_iter_next (&iter, &name, &series))
     {
-      inf_series_drop_before (series, time_us - LIVE_WINDOW_US);
-      inf_series_push (series, time_us,
-                       g_str_equal (kind, "earned-today") ? inf_item_get_integer (self, kind)
-                                                          : inf_item_get_double (self, kind));
+      InfSampleKind kind;
+
+      inf_series_drop_before (series, self->sample.time_unix_us - LIVE_WINDOW_US);
+      inf_series_push (series, self->sample.time_unix_us,
+                       inf_sample_kind_from_text (name, &kind)
+                           ? self->sample.values[kind]
+                           : self->sample.earned_today_ucredits);
     }
 }
 
@@ -194,7 +197,8 @@ static void
 inf_usage_class_init (InfUsageClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_usage_finalize;
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_record (klass, &inf_sample_type, offsetof (InfUsage, sample));
+  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), NULL);
 }
 
 static void

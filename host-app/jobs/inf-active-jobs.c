@@ -1,5 +1,6 @@
 #include "host-app/jobs/inf-active-jobs.h"
 
+#include "host-app/inf-request-item.h"
 #include "host-app/jobs/inf-lease-row.h"
 #include "host-app/jobs/inf-lease-window.h"
 
@@ -28,7 +29,7 @@ create_request_row (gpointer request, gpointer user_data)
   for (guint i = 0; i < G_N_ELEMENTS (responses); i++)
     gtk_actionable_set_action_target (
         GTK_ACTIONABLE (gtk_builder_get_object (builder, responses[i])), "(ss)",
-        inf_item_get_string (request, "id"), responses[i]);
+        INF_REQUEST_ITEM (request)->view.id, responses[i]);
   return GTK_WIDGET (g_object_ref (gtk_builder_get_object (builder, "row")));
 }
 

@@ -36,11 +36,11 @@ choose_past_page (InfHostJobs *self)
 
   if (!self->model)
     return;
-  if (*inf_item_get_string (self->model, "past-error"))
+  if (self->model->past_error)
     page = "error";
   else if (g_list_model_get_n_items (self->sorted_past))
     page = "list";
-  else if (!inf_item_get_boolean (self->model, "past-loaded"))
+  else if (!self->model->is_past_loaded)
     page = "loading";
   else if (g_list_model_get_n_items (inf_host_model_get_past_leases (self->model)))
     page = "no-match";

@@ -93,11 +93,9 @@ fit_slider (InfHostSharing *self, GtkAdjustment *slider, const char *key, double
 static void
 fit_sliders (InfHostSharing *self)
 {
-  fit_slider (self, self->slots, "slots", inf_item_get_integer (self->model, "cores"));
-  fit_slider (self, self->memory_bytes, "memory-bytes",
-              inf_item_get_integer (self->model, "memory-total") / GIB);
-  fit_slider (self, self->disk_bytes, "disk-bytes",
-              inf_item_get_integer (self->model, "disk-total") / GIB);
+  fit_slider (self, self->slots, "slots", self->model->cores);
+  fit_slider (self, self->memory_bytes, "memory-bytes", self->model->memory_total_bytes / GIB);
+  fit_slider (self, self->disk_bytes, "disk-bytes", self->model->disk_total_bytes / GIB);
 }
 
 static void

@@ -14,8 +14,9 @@
 /**
  * InfPolicyEditor:
  *
- * The keys of Host1.Policy as writable properties, in the units that controls show. An edit is
- * saved after a short delay, and reverted if infinityd rejects it.
+ * The fields of #InfSettings as writable properties. A number is a double in the unit that controls
+ * show, an enum is an index, and a string or a list is a #GVariant. An edit is saved after a short
+ * delay, and reverted if infinityd rejects it.
  */
 struct _InfPolicyEditor
 {
@@ -29,107 +30,108 @@ struct _InfPolicyEditor
   gboolean is_notifying;
 };
 
-/**
- * Setting:
- * @type: the GVariant type. Unless @unit or @choices is set, the property has a matching type.
- * @unit: makes the property a double that counts in this unit
- * @suggestion: marks a limit that 0 turns off. The property `KEY-enabled` says whether it is on,
- * and this is the value to offer while it is off.
- * @choices: makes the property an index into these strings
- */
-typedef struct
+/* The limits that 0 turns off, and the value to offer while they are off. Each has a second
+ * property, `KEY-enabled`. */
+static const struct
 {
-  const char *key;
-  const char *type;
-  double unit;
+  gsize offset;
   double suggestion;
-  const char *choices[4];
-} Setting;
-
-static const Setting settings[] = {
-  { "price", "t", INF_UCREDITS_PER_CREDIT },
-  { "hosting", "b" },
-  { "slots", "u", 1 },
-  { "memory-bytes", "t", GIB },
-  { "disk-bytes", "t", GIB },
-  { "idle-minutes", "u", 1, 10 },
-  { "mains-only", "b" },
-  { "hours", "a(uuu)" },
-  { "busy-percent", "u", 1, 25 },
-  { "submitters", "s", .choices = { "all", "listed", "ask" } },
-  { "allowed", "as" },
-  { "when-paused", "s", .choices = { "finish", "stop" } },
-  { "grace-seconds", "u", 1 },
-  { "inhibit-suspend", "b" },
-  { "internet", "s" },
-  { "max-seconds", "u", 3600, 4 },
-  { "upload-rate", "t", MIB, 10 },
-  { "download-rate", "t", MIB, 10 },
-  { "monthly-bytes", "t", GIB, 100 },
+} limits[] = {
+  { offsetof (InfSettings, rules.idle_minutes), 10 },
+  { offsetof (InfSettings, rules.busy_percent), 25 },
+  { offsetof (InfSettings, rules.month_bytes), 100 },
+  { offsetof (InfSettings, max_lease_s), 4 },
+  { offsetof (InfSettings, upload_bytes_s), 10 },
+  { offsetof (InfSettings, download_bytes_s), 10 },
 };
 
-/* Each setting has two property ids: one for its value, and one for `KEY-enabled`. */
+/* Each field has two property ids: one for its value, and one for `KEY-enabled`. */
 #define VALUE_ID(index) (2 * (index) + 1)
 #define ENABLED_ID(index) (2 * (index) + 2)
-#define INDEX_OF(id) (((id)-1) / 2)
-
-static GParamSpec *properties[ENABLED_ID (G_N_ELEMENTS (settings))];
+#define FIELD_OF(id) (&inf_settings_type.fields[((id)-1) / 2])
 
 G_DEFINE_FINAL_TYPE (InfPolicyEditor, inf_policy_editor, G_TYPE_OBJECT)
 
-static GVariant *
-lookup (GVariantDict *values, const Setting *setting)
+static double
+get_suggestion (const InfField *field)
 {
-  return g_variant_dict_lookup_value (values, setting->key, G_VARIANT_TYPE (setting->type));
+  for (guint i = 0; i < G_N_ELEMENTS (limits); i++)
+    if (limits[i].offset == field->offset)
+      return limits[i].suggestion;
+  return 0;
+}
+
+/* Returns the amount that a control shows as 1, or 0 if @field is not a number. */
+static double
+get_scale (const InfField *field)
+{
+  if (field->unit == INF_UNIT_BYTES)
+    return GIB;
+  if (field->unit == INF_UNIT_BYTES_PER_SECOND)
+    return MIB;
+  if (field->unit == INF_UNIT_MICROCREDITS)
+    return INF_UCREDITS_PER_CREDIT;
+  if (field->offset == offsetof (InfSettings, max_lease_s))
+    return 3600;
+  return field->type == &inf_field_uint32 ? 1 : 0;
+}
+
+static GVariant *
+lookup (InfPolicyEditor *self, const InfField *field)
+{
+  return g_variant_dict_lookup_value (self->values, field->name, NULL);
 }
 
 static double
-get_number (InfPolicyEditor *self, const Setting *setting)
+get_number (InfPolicyEditor *self, const InfField *field)
 {
-  g_autoptr (GVariant) value = lookup (self->values, setting);
+  g_autoptr (GVariant) value = lookup (self, field);
 
   if (!value)
     return 0;
-  return (*setting->type == 'u' ? g_variant_get_uint32 (value) : g_variant_get_uint64 (value))
-         / setting->unit;
+  return (field->type == &inf_field_uint32 ? g_variant_get_uint32 (value)
+                                           : g_variant_get_uint64 (value))
+         / get_scale (field);
 }
 
 static GVariant *
-create_number (const Setting *setting, double number)
+create_number (const InfField *field, double number)
 {
-  gint64 amount = llround (number * setting->unit);
+  gint64 amount = llround (number * get_scale (field));
 
-  return *setting->type == 'u' ? g_variant_new_uint32 (amount) : g_variant_new_uint64 (amount);
+  return field->type == &inf_field_uint32 ? g_variant_new_uint32 (amount)
+                                          : g_variant_new_uint64 (amount);
 }
 
 /* Stores @value, and notifies if it differs. */
 static void
-store (InfPolicyEditor *self, guint index, GVariant *value)
+store (InfPolicyEditor *self, const InfField *field, GVariant *value)
 {
-  g_autoptr (GVariant) old = lookup (self->values, &settings[index]);
+  g_autoptr (GVariant) old = lookup (self, field);
 
   if (old && g_variant_equal (old, value))
     return;
-  g_variant_dict_insert_value (self->values, settings[index].key, value);
+  g_autofree char *enabled = g_strconcat (field->name, "-enabled", NULL);
+  g_variant_dict_insert_value (self->values, field->name, value);
   self->is_notifying = TRUE;
-  g_object_notify_by_pspec (G_OBJECT (self), properties[VALUE_ID (index)]);
-  if (properties[ENABLED_ID (index)])
-    g_object_notify_by_pspec (G_OBJECT (self), properties[ENABLED_ID (index)]);
+  g_object_notify (G_OBJECT (self), field->name);
+  if (get_suggestion (field))
+    g_object_notify (G_OBJECT (self), enabled);
   self->is_notifying = FALSE;
 }
 
 static void
 load (InfPolicyEditor *self)
 {
-  if (self->edits || self->n_calls)
+  if (self->edits || self->n_calls
+      || !inf_service_get_host (inf_host_model_get_service (self->model)))
     return;
-  for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
+  for (guint i = 0; i < inf_settings_type.n_fields; i++)
     {
-      g_autoptr (GVariant) value = g_variant_lookup_value (
-          inf_item_get (self->model, "policy"), settings[i].key, G_VARIANT_TYPE (settings[i].type));
+      g_autoptr (GVariant) value
+          = inf_field_get (&inf_settings_type.fields[i], &self->model->policy);
 
-      if (value)
-        store (self, i, value);
+      store (self, &inf_settings_type.fields[i], value);
     }
 }
 
@@ -156,10 +158,7 @@ save (gpointer user_data)
 
   self->save_id = 0;
   if (!host)
-    {
-      load (self);
-      return;
-    }
+    return;
   self->n_calls++;
   inf_dbus_host1_call_set_policy (host, g_variant_dict_end (edits), NULL, on_saved,
                                   g_object_ref (self));
@@ -169,59 +168,55 @@ static void
 inf_policy_editor_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
 {
   InfPolicyEditor *self = INF_POLICY_EDITOR (object);
-  const Setting *setting = &settings[INDEX_OF (id)];
-  g_autoptr (GVariant) current = lookup (self->values, setting);
+  const InfField *field = FIELD_OF (id);
+  g_autoptr (GVariant) current = lookup (self, field);
+  double number = get_scale (field) ? get_number (self, field) : 0;
+  guint index;
 
-  if (setting->unit)
-    {
-      double number = get_number (self, setting);
-
-      if (G_VALUE_HOLDS_BOOLEAN (value))
-        g_value_set_boolean (value, number > 0);
-      else
-        g_value_set_double (value, number > 0 ? number : setting->suggestion);
-    }
+  if (G_VALUE_HOLDS_DOUBLE (value))
+    g_value_set_double (value, number > 0 ? number : get_suggestion (field));
+  else if (get_scale (field))
+    g_value_set_boolean (value, number > 0);
   else if (G_VALUE_HOLDS_VARIANT (value))
     g_value_set_variant (value, current);
   else if (G_VALUE_HOLDS_BOOLEAN (value))
     g_value_set_boolean (value, current && g_variant_get_boolean (current));
-  else
-    for (guint i = 0; current && setting->choices[i]; i++)
-      if (g_str_equal (setting->choices[i], g_variant_get_string (current, NULL)))
-        g_value_set_uint (value, i);
+  else if (current
+           && inf_enum_from_name (field->names, g_variant_get_string (current, NULL), &index))
+    g_value_set_uint (value, index);
 }
 
-/* Returns (transfer full) the policy's value for a property's @value, or %NULL if it is no edit. */
+/* Returns (transfer floating) the policy's value for a property's @value, or %NULL if it is no
+ * edit. */
 static GVariant *
-convert (InfPolicyEditor *self, const Setting *setting, const GValue *value)
+convert (InfPolicyEditor *self, const InfField *field, const GValue *value)
 {
-  double number = setting->unit ? get_number (self, setting) : 0;
-
   if (G_VALUE_HOLDS_VARIANT (value))
-    return g_value_dup_variant (value);
+    return g_value_get_variant (value);
   if (G_VALUE_HOLDS_UINT (value))
-    return g_value_get_uint (value) < g_strv_length ((char **)setting->choices)
-               ? g_variant_ref_sink (
-                   g_variant_new_string (setting->choices[g_value_get_uint (value)]))
+    return g_value_get_uint (value) < g_strv_length ((char **)field->names)
+               ? g_variant_new_string (field->names[g_value_get_uint (value)])
                : NULL;
-  if (!setting->unit)
-    return g_variant_ref_sink (g_variant_new_boolean (g_value_get_boolean (value)));
+  if (!get_scale (field))
+    return g_variant_new_boolean (g_value_get_boolean (value));
+
+  double number = get_number (self, field), suggestion = get_suggestion (field);
   if (G_VALUE_HOLDS_BOOLEAN (value))
-    return g_value_get_boolean (value) != (number > 0) ? g_variant_ref_sink (
-               create_number (setting, g_value_get_boolean (value) ? setting->suggestion : 0))
-                                                       : NULL;
-  if (fabs (g_value_get_double (value) - number) < ROUNDING_ERROR
-      || (setting->suggestion && number == 0))
+    return g_value_get_boolean (value) != (number > 0)
+               ? create_number (field, number > 0 ? 0 : suggestion)
+               : NULL;
+  if (fabs (g_value_get_double (value) - number) < ROUNDING_ERROR || (suggestion && number == 0))
     return NULL;
-  return g_variant_ref_sink (create_number (setting, g_value_get_double (value)));
+  return create_number (field, g_value_get_double (value));
 }
 
 static void
 inf_policy_editor_set_property (GObject *object, guint id, const GValue *value, GParamSpec *pspec)
 {
   InfPolicyEditor *self = INF_POLICY_EDITOR (object);
-  const Setting *setting = &settings[INDEX_OF (id)];
-  g_autoptr (GVariant) edited = convert (self, setting, value);
+  const InfField *field = FIELD_OF (id);
+  GVariant *converted = convert (self, field, value);
+  g_autoptr (GVariant) edited = converted ? g_variant_ref_sink (converted) : NULL;
 
   if (!edited || !self->model || self->is_notifying)
     return;
@@ -230,10 +225,10 @@ inf_policy_editor_set_property (GObject *object, guint id, const GValue *value, 
       self->edits = g_variant_dict_new (NULL);
       g_object_ref (self); /* until save() */
     }
-  g_variant_dict_insert_value (self->edits, setting->key, edited);
+  g_variant_dict_insert_value (self->edits, field->name, edited);
   g_clear_handle_id (&self->save_id, g_source_remove);
   self->save_id = g_timeout_add_once (SAVE_DELAY_MS, save, self);
-  store (self, INDEX_OF (id), edited);
+  store (self, field, edited);
 }
 
 static void
@@ -245,16 +240,16 @@ inf_policy_editor_finalize (GObject *object)
 }
 
 static GParamSpec *
-create_property (const Setting *setting, GParamFlags flags)
+create_property (const InfField *field, GParamFlags flags)
 {
-  if (setting->unit)
-    return g_param_spec_double (setting->key, NULL, NULL, 0, G_MAXDOUBLE, 0, flags);
-  if (setting->choices[0])
-    return g_param_spec_uint (setting->key, NULL, NULL, 0, G_MAXUINT, 0, flags);
-  if (*setting->type == 'b')
-    return g_param_spec_boolean (setting->key, NULL, NULL, FALSE, flags);
-  return g_param_spec_variant (setting->key, NULL, NULL, G_VARIANT_TYPE (setting->type), NULL,
-                               flags);
+  if (get_scale (field))
+    return g_param_spec_double (field->name, NULL, NULL, 0, G_MAXDOUBLE, 0, flags);
+  if (field->names)
+    return g_param_spec_uint (field->name, NULL, NULL, 0, G_MAXUINT, 0, flags);
+  if (field->type == &inf_field_boolean)
+    return g_param_spec_boolean (field->name, NULL, NULL, FALSE, flags);
+  return g_param_spec_variant (field->name, NULL, NULL, G_VARIANT_TYPE (field->type->signature),
+                               NULL, flags);
 }
 
 static void
@@ -266,16 +261,15 @@ inf_policy_editor_class_init (InfPolicyEditorClass *klass)
   object_class->get_property = inf_policy_editor_get_property;
   object_class->set_property = inf_policy_editor_set_property;
   object_class->finalize = inf_policy_editor_finalize;
-  for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
+  for (guint i = 0; i < inf_settings_type.n_fields; i++)
     {
-      g_autofree char *enabled = g_strconcat (settings[i].key, "-enabled", NULL);
+      const InfField *field = &inf_settings_type.fields[i];
+      g_autofree char *enabled = g_strconcat (field->name, "-enabled", NULL);
 
-      properties[VALUE_ID (i)] = create_property (&settings[i], flags);
-      g_object_class_install_property (object_class, VALUE_ID (i), properties[VALUE_ID (i)]);
-      if (!settings[i].suggestion)
-        continue;
-      properties[ENABLED_ID (i)] = g_param_spec_boolean (enabled, NULL, NULL, FALSE, flags);
-      g_object_class_install_property (object_class, ENABLED_ID (i), properties[ENABLED_ID (i)]);
+      g_object_class_install_property (object_class, VALUE_ID (i), create_property (field, flags));
+      if (get_suggestion (field))
+        g_object_class_install_property (object_class, ENABLED_ID (i),
+                                         g_param_spec_boolean (enabled, NULL, NULL, FALSE, flags));
     }
 }
 

@@ -2,6 +2,8 @@
 
 #include "tests/widgets/inf-desktop-node.h"
 
+#define INF_HOST_SCENARIO_ALLOWED_ID "abcdefghijklmnopqrstuvwxyz234567abcdefghijklmnopqrsa"
+
 void inf_host_scenario_register (InfDesktopNode *node);
 void inf_host_scenario_ready (InfDesktopNode *node);
 void inf_host_scenario_hosting (InfDesktopNode *node);

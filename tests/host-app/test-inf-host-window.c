@@ -301,7 +301,9 @@ static void
 test_rules_are_shown_and_set (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
-  inf_host_scenario_add_peers (fixture->node, 9);
+  inf_desktop_node_answer (
+      fixture->node, "Node1.ListPeers",
+      g_variant_new_parsed ("([{'id': <%s>, 'name': <'elm'>}],)", INF_HOST_SCENARIO_ALLOWED_ID));
   inf_host_fixture_open_page (fixture, "sharing");
   inf_host_fixture_shoot (fixture, "sharing");
   g_assert_true (inf_gui_test_shows (fixture->root, "6 of 8 cores"));
