@@ -14,6 +14,7 @@
   - Times whose name ends in "unix" are in microseconds since 1970. Durations have their unit in the
     name.
   - Dictionary keys are listed with their D-Bus type, and are always present unless noted.
+    common/views/KEYS.md lists those of the dictionaries that are called a "view" here.
 -->
 <node name="/org/infinitygrid">
 
@@ -530,61 +531,7 @@
     org.infinitygrid.Jobs1: the jobs submitted from this node.
 
     A job spec is an a{sv}; docs/reference/job-file.md lists its keys. A JOB argument is a job name
-    or a unique id prefix.
-
-    A job is an a{sv}:
-      id s              the full job id
-      name s            the name of the job and of its result
-      program s         the program that it runs
-      state s           queued, planning, leasing, staging, checking, launching, running,
-                        collecting, settling, saving, done, failed or cancelled
-      reason s          a message that says why it is waiting or has failed, or ""
-      cause a{sv}       the machine-readable reason: code s, plus keys that depend on the code;
-                        empty if there is none
-      failure s         the error name of a failed or cancelled job, or ""
-      progress d        0 to 1; -1 if unknown
-      progress-text s   the program's progress message, or the progress of its file transfers
-      transfer-progress d
-                        0 to 1 while software, inputs or outputs are transferred; otherwise -1
-      blocked b         whether progress-text instead says what the job is waiting for, such as an
-                        unreachable host, a full disk or the approval of a host's owner
-      summary s         the program's last summary line
-      answer s          the short result that the program reported, such as "5050", or ""
-      answer-label s    its description, such as "Sum of 100 integers", or ""
-      exit-status i     the program's exit status; -1 until it exits
-      nodes u           the number of hosts requested
-      hosts as          the host names, starting with the host of rank 0
-      usage aa{sv}      the hosts of the current or last attempt, in the same order; see below
-      price t           the price of all its hosts together, per second; 0 until they are leased
-      spent t           the cost so far
-      host-spent a(st)  the cost per host name, over all attempts
-      worst-case t      the maximum cost of all past and possible attempts; 0 until it is planned
-      software a{sv}    the software that is sent with the job, unless it uses the hosts' own:
-                        description s, arch s, files u, size-bytes t, warnings as
-      submitted-unix x  when it was submitted
-      started-unix x    when the program started, or 0
-      finished-unix x   when the job finished, or 0
-      steps a(sxx)      each step with its start and end time; the end is 0 while it lasts
-      attempt u         the current attempt, from 1
-      result s          the result directory, or "" until it exists
-      save-error s      why the result could not be saved, or ""; see RetrySave
-      to s              the directory to copy the output files to, or ""
-      copied-to s       the same directory, once all output files are copied; else ""
-      notice s          warnings about missing, replaced or unwritable files, one per line
-      lost-outputs b    whether the result lacks output data that the job wrote
-      log-bytes t       the size of the log
-
-    Each entry of "usage" is an a{sv}. JobChanged reports it about once a second while the job runs.
-      id s           the host's peer id
-      name s         its name
-      address s      its IP address, or ""
-      slots u        the number of slots leased
-      cores u        the number of cores of the machine
-      price t        its price per second
-      spent t        its cost over all attempts
-      cpu-milli x    the cores that the job uses there, times 1000; -1 if unknown or not running
-      memory-used x  the memory that the job uses there, in bytes; -1 if unknown or not running
-      run-us x       how long the program has run
+    or a unique id prefix. A job is the view "job".
 
     A task is a built-in program, described by its NAME.task file (see tasks/README.md). It is an
     a{sv}:
@@ -614,34 +561,14 @@
       END GENERATED
   -->
   <interface name="org.infinitygrid.Jobs1">
-    <!-- Returns what Submit would do now, without spending or reserving anything:
-           possible b            whether the job could start now
-           reason s, cause a{sv}
-                                 why it could not, as for a job. A possible plan has a cause if its
-                                 hosts were last seen busy, so that the job may wait or be refused
-           hosts a(sut)          the name, slots and price of each host
-           price t               the price of all hosts together, per second
-           worst-case t          the maximum cost, including all retries
-           time-limit-us t       the job's time limit
-           funded-us x           how long the balance would last; present only if that is less
-                                 than the time limit
-           separate-folders b    whether several hosts would each have their own folder; false for
-                                 tasks -->
+    <!-- Returns what Submit would do now, without spending or reserving anything: the view "plan". -->
     <method name="Plan">
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="plan" type="a{sv}" direction="out"/>
     </method>
     <!-- Returns what a job would send to its hosts, without sending or reserving anything. It
          hashes the software, so call it without a timeout. COPY is as for Submit.
-           software a{sv}  as for a job; missing if the job uses the hosts' software
-           parts aa{sv}    its origins: kind s (package, conda, venv, directory, file or image),
-                           name s (a package or a path), version s, files u, size-bytes t
-           variables as    the NAME=VALUE entries that the job gets from the submitter
-           inputs aa{sv}   the inputs, and programs outside them that are not part of the software:
-                           path s, files u, size-bytes t
-           skipped as      as for Submit
-           plan a{sv}      as for Plan, but it also considers an image's architecture
-           unsent as       local files that the arguments name, but that the job won't have -->
+         PREVIEW is the view "preview". -->
     <method name="Preview">
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="copy" type="s" direction="in"/>
@@ -766,18 +693,7 @@
   <!--
     org.infinitygrid.Results1: the output files of finished jobs.
 
-    A result is an a{sv}:
-      name s           the job name
-      job s            the job id
-      program s        the program that ran
-      directory s      the result directory
-      finished-unix x  when the job finished
-      complete b       whether the job succeeded and no output file is missing
-      outputs a(stss)  relative name, size in bytes, hexadecimal SHA-256 and host of each file;
-                       symbolic links have no size or hash
-      missing a(sss)   name, reason and host of each file that was not retrieved; may be truncated
-      missing-count t  the total number of missing files
-      notice s         a warning about output patterns that match no file, or ""
+    A result is the view "result".
   -->
   <interface name="org.infinitygrid.Results1">
     <method name="List">
@@ -794,18 +710,8 @@
       <arg name="outputs" type="a(ss)" direction="out"/>
     </method>
     <!-- Copies OUTPUTS (relative names; empty for all) to DIRECTORY, which is created if
-         needed. FORCE overwrites files that differ. COPY is described in Copies1. REPORT has:
-           complete b         whether there was no conflict or failure
-           notice s           the lists below as messages, one per line
-           replaced as        unchanged input files that were overwritten; the originals are in
-                              the result's replaced-inputs/
-           not-executable as  copied without the execute permission
-           withheld as        hidden files and symbolic links that were not copied
-           outside as         outputs outside the working directory, which were not copied
-           conflicts as       not copied because a different file exists
-           protected as       not copied because a different program or script exists
-           blocked as         not copied because a link, directory or file is in the way
-           failed as          could not be written -->
+         needed. FORCE overwrites files that differ. COPY is described in Copies1.
+         REPORT is the view "export report". -->
     <method name="Export">
       <arg name="name" type="s" direction="in"/>
       <arg name="outputs" type="as" direction="in"/>

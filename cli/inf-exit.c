@@ -82,42 +82,30 @@ inf_exit_avoid_program_range (InfExit status)
 /* Checks whether output files were lost or not copied to --to. A script that uses them next must
  * see a failure. */
 static gboolean
-lacks_outputs (GVariant *job)
+lacks_outputs (const InfJobView *job)
 {
-  const char *to = "", *copied_to = "";
-  gboolean has_lost_outputs = FALSE;
-
-  g_variant_lookup (job, "lost-outputs", "b", &has_lost_outputs);
-  g_variant_lookup (job, "to", "&s", &to);
-  g_variant_lookup (job, "copied-to", "&s", &copied_to);
-  return has_lost_outputs || (*to && !*copied_to);
+  return job->has_lost_outputs || (*job->to && !*job->copied_to);
 }
 
 /**
  * inf_exit_from_job:
- * @job: a job dictionary from org.infinitygrid.Jobs1
  *
  * Returns: the exit status of a command that waited for @job. If the program ended the job, this is
  *   the program's status, or 128 plus the signal number as in a shell
  */
 int
-inf_exit_from_job (GVariant *job)
+inf_exit_from_job (const InfJobView *job)
 {
-  const char *state = "", *code = "";
-  g_autoptr (GVariant) cause = NULL;
+  const char *code = "";
   gint32 number;
 
-  g_variant_lookup (job, "state", "&s", &state);
-  g_variant_lookup (job, "cause", "@a{sv}", &cause);
-
-  if (g_str_equal (state, "done"))
+  if (job->state == INF_JOB_DONE)
     return lacks_outputs (job) ? INF_EXIT_INFINITY_FAILED : INF_EXIT_SUCCESS;
-  if (cause && g_variant_lookup (cause, "status", "i", &number))
+  if (g_variant_lookup (job->cause, "status", "i", &number))
     return number;
-  if (cause && g_variant_lookup (cause, "signal", "i", &number))
+  if (g_variant_lookup (job->cause, "signal", "i", &number))
     return 128 + number;
-  if (cause)
-    g_variant_lookup (cause, "code", "&s", &code);
+  g_variant_lookup (job->cause, "code", "&s", &code);
   if (g_str_equal (code, "incompatible-program"))
     return INF_EXIT_NOT_EXECUTABLE;
   if (g_str_equal (code, "time-limit"))

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "common/views/inf-job-view.h"
 
 /**
  * InfExit:
@@ -30,4 +30,4 @@ GQuark inf_exit_error_quark (void);
 
 InfExit inf_exit_from_error (const GError *error);
 InfExit inf_exit_avoid_program_range (InfExit status);
-int inf_exit_from_job (GVariant *job);
+int inf_exit_from_job (const InfJobView *job);

@@ -67,7 +67,7 @@ inf_list_begin (const InfColumn *columns, int *ret_status, GError **error)
 /**
  * inf_list_print:
  * @id_key: the key of the value that `--quiet` prints
- * @rows: `aa{sv}`
+ * @rows: as for inf_table_render(), but not floating
  * @empty_text: the message to print if there are no rows
  * @error: %G_OPTION_ERROR_BAD_VALUE for an unknown column
  *
@@ -87,7 +87,7 @@ inf_list_print (const InfColumn *columns, const char *id_key, GVariant *rows,
       return INF_EXIT_SUCCESS;
     }
   if (inf_list_options.is_json)
-    text = inf_record_json_write (NULL, rows);
+    text = inf_record_json_write (inf_table_get_row_type (columns), rows);
   else if (g_variant_n_children (rows) == 0)
     {
       inf_terminal_message ("%s", empty_text);
@@ -112,9 +112,23 @@ inf_list_print (const InfColumn *columns, const char *id_key, GVariant *rows,
 int
 inf_list_print_record (const InfColumn *columns, GVariant *row)
 {
-  g_autofree char *text = inf_list_options.is_json ? inf_record_json_write (NULL, row)
-                                                   : inf_table_render_record (columns, row);
+  g_autofree char *text = inf_list_options.is_json
+                              ? inf_record_json_write (inf_table_get_row_type (columns), row)
+                              : inf_table_render_record (columns, row);
 
   inf_terminal_print (text);
   return INF_EXIT_SUCCESS;
+}
+
+/* Prints an empty line and a table of the records in @rows, unless there are none. */
+void
+inf_list_print_section (const InfColumn *columns, const GPtrArray *rows)
+{
+  if (rows->len == 0)
+    return;
+  g_autofree char *table = inf_table_render (
+      columns, inf_record_list_to_variant (inf_table_get_row_type (columns), rows), NULL,
+      inf_terminal_get_width (STDOUT_FILENO), NULL);
+  inf_terminal_print ("\n");
+  inf_terminal_print (table);
 }

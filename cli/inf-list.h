@@ -47,3 +47,4 @@ gboolean inf_list_begin (const InfColumn *columns, int *ret_status, GError **err
 int inf_list_print (const InfColumn *columns, const char *id_key, GVariant *rows,
                     const char *empty_text, GError **error);
 int inf_list_print_record (const InfColumn *columns, GVariant *row);
+void inf_list_print_section (const InfColumn *columns, const GPtrArray *rows);

@@ -9,6 +9,45 @@
 /* Text columns are never truncated below this width. */
 #define MIN_TEXT_WIDTH 8
 
+typedef struct
+{
+  GVariant *value;
+  const InfRecordType *type; /* nullable */
+  gpointer record;           /* NULL without a type, or if the row is invalid */
+} Row;
+
+const InfRecordType *
+inf_table_get_row_type (const InfColumn *columns)
+{
+  while (columns->title)
+    columns++;
+  return columns->row_type;
+}
+
+static Row
+decode_row (const InfColumn *columns, GVariant *value)
+{
+  const InfRecordType *type = inf_table_get_row_type (columns);
+
+  return (Row){ value, type, type ? inf_record_from_variant (type, value, NULL) : NULL };
+}
+
+static void
+row_clear (Row *row)
+{
+  inf_record_unref (row->record);
+}
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Row, row_clear)
+
+static GVariant *
+get_value (const Row *row, const char *key)
+{
+  if (!row->type)
+    return g_variant_lookup_value (row->value, key, NULL);
+  return row->record ? inf_field_get (inf_record_find_field (row->type, key), row->record) : NULL;
+}
+
 static gboolean
 read_integer (GVariant *value, gint64 *ret_number)
 {
@@ -31,13 +70,13 @@ format_integer (InfCell cell, gint64 number)
   switch (cell)
     {
     case INF_CELL_MILLI:
-      return g_strdup_printf ("%.2f", number / 1000.0);
+      return number < 0 ? NULL : g_strdup_printf ("%.2f", number / 1000.0);
     case INF_CELL_CREDITS:
       return inf_credits_format (number);
     case INF_CELL_PRICE:
       return inf_credits_format_exact (number);
     case INF_CELL_SIZE:
-      return inf_quantity_format_size ((guint64)MAX (number, 0));
+      return number < 0 ? NULL : inf_quantity_format_size ((guint64)number);
     case INF_CELL_RTT:
       return number < 0 ? g_strdup ("-") : inf_quantity_format_duration (number);
     case INF_CELL_TIME:
@@ -91,17 +130,19 @@ inf_table_format_value (InfCell cell, GVariant *value)
 
 /* Formats a cell. Returns "-" if the value is empty, missing or of an unexpected type. */
 static char *
-format_cell (const InfColumn *column, GVariant *row, gboolean is_short)
+format_cell (const InfColumn *column, const Row *row, gboolean is_short)
 {
   g_autoptr (GVariant) value = NULL;
   g_autofree char *text = NULL;
 
   if (column->format)
-    text = column->format (row);
+    text = column->format (row->value);
+  else if (column->format_record)
+    text = row->record ? column->format_record (row->record) : NULL;
   else
     {
       InfCell cell = column->cell == INF_CELL_ID && !is_short ? INF_CELL_TEXT : column->cell;
-      value = g_variant_lookup_value (row, column->key, NULL);
+      value = get_value (row, column->key);
       text = value ? inf_table_format_value (cell, value) : NULL;
     }
   return text && *text ? inf_text_make_safe (text) : g_strdup ("-");
@@ -234,19 +275,20 @@ title_cells (GPtrArray *columns)
 }
 
 static char **
-row_cells (GPtrArray *columns, GVariant *rows, gsize index)
+row_cells (const InfColumn *all, GPtrArray *columns, GVariant *rows, gsize index)
 {
-  g_autoptr (GVariant) row = g_variant_get_child_value (rows, index);
+  g_autoptr (GVariant) value = g_variant_get_child_value (rows, index);
+  g_auto (Row) row = decode_row (all, value);
   char **cells = g_new0 (char *, columns->len + 1);
 
   for (guint i = 0; i < columns->len; i++)
-    cells[i] = format_cell (g_ptr_array_index (columns, i), row, TRUE);
+    cells[i] = format_cell (g_ptr_array_index (columns, i), &row, TRUE);
   return cells;
 }
 
 /**
  * inf_table_render:
- * @rows: `aa{sv}`
+ * @rows: (transfer floating): an array of the row type, or else `aa{sv}`
  * @selection: (nullable): comma-separated headers or keys, or %NULL for the default columns
  * @width: the terminal width, or 0 for no limit
  * @error: %G_OPTION_ERROR_BAD_VALUE if @selection has an unknown column
@@ -257,6 +299,7 @@ char *
 inf_table_render (const InfColumn *columns, GVariant *rows, const char *selection, gsize width,
                   GError **error)
 {
+  G_GNUC_UNUSED g_autoptr (GVariant) owned = g_variant_ref_sink (rows);
   g_autoptr (GPtrArray) selected = select_columns (columns, selection, error);
   g_autoptr (GPtrArray) lines = g_ptr_array_new_with_free_func ((GDestroyNotify)g_strfreev);
   g_autofree gsize *widths = NULL;
@@ -266,7 +309,7 @@ inf_table_render (const InfColumn *columns, GVariant *rows, const char *selectio
     return NULL;
   g_ptr_array_add (lines, title_cells (selected));
   for (gsize i = 0; i < g_variant_n_children (rows); i++)
-    g_ptr_array_add (lines, row_cells (selected, rows, i));
+    g_ptr_array_add (lines, row_cells (columns, selected, rows, i));
 
   widths = g_new0 (gsize, selected->len);
   for (guint i = 0; i < lines->len; i++)
@@ -286,29 +329,31 @@ inf_table_render (const InfColumn *columns, GVariant *rows, const char *selectio
 
 /**
  * inf_table_get_text:
- * @row: `a{sv}`
+ * @value: a row
  *
  * Returns: (transfer full): the escaped text of the cell @key, or "-" if it is empty. Ids are not
  *   shortened
  */
 char *
-inf_table_get_text (const InfColumn *columns, const char *key, GVariant *row)
+inf_table_get_text (const InfColumn *columns, const char *key, GVariant *value)
 {
   const InfColumn *column = find_column (columns, key);
+  g_auto (Row) row = decode_row (columns, value);
 
-  return column ? format_cell (column, row, FALSE) : g_strdup ("-");
+  return column ? format_cell (column, &row, FALSE) : g_strdup ("-");
 }
 
 /**
  * inf_table_render_record:
- * @row: `a{sv}`
+ * @value: a row
  *
  * Returns: (transfer full): an escaped "Title: value" line for each field that has a value. Ids are
  *   not shortened
  */
 char *
-inf_table_render_record (const InfColumn *columns, GVariant *row)
+inf_table_render_record (const InfColumn *columns, GVariant *value)
 {
+  g_auto (Row) row = decode_row (columns, value);
   GString *out = g_string_new (NULL);
   gsize widest = 0;
 
@@ -316,7 +361,7 @@ inf_table_render_record (const InfColumn *columns, GVariant *row)
     widest = MAX (widest, inf_text_get_width (column->title));
   for (const InfColumn *column = columns; column->title; column++)
     {
-      g_autofree char *cell = format_cell (column, row, FALSE);
+      g_autofree char *cell = format_cell (column, &row, FALSE);
       if (!g_str_equal (cell, "-"))
         g_string_append_printf (out, "%s:%*s%s\n", column->title,
                                 (int)(widest - inf_text_get_width (column->title)) + GAP, "", cell);

@@ -1,16 +1,16 @@
 #pragma once
 
-#include <glib.h>
+#include "common/record/inf-record.h"
 
 /**
  * InfCell:
  * @INF_CELL_TEXT: a string or an array of strings; truncated if the terminal is too narrow
  * @INF_CELL_ID: an id; tables show only a prefix
  * @INF_CELL_NUMBER: an integer; -1 means unknown
- * @INF_CELL_MILLI: a number in thousandths
+ * @INF_CELL_MILLI: a number in thousandths; negative means unknown
  * @INF_CELL_CREDITS: micro-credits
  * @INF_CELL_PRICE: micro-credits per second
- * @INF_CELL_SIZE: bytes
+ * @INF_CELL_SIZE: bytes; negative means unknown
  * @INF_CELL_RTT: microseconds; -1 means unknown
  * @INF_CELL_TIME: microseconds since 1970; 0 means never
  * @INF_CELL_YES_NO: a boolean
@@ -38,6 +38,8 @@ typedef enum
  * @cell: how the value is formatted
  * @is_extra: whether the column is hidden unless `--columns` selects it
  * @format: (nullable): computes the cell's text from the whole row
+ * @format_record: (nullable): the same, from the decoded row
+ * @row_type: (nullable): the record type of the rows. It is set in the entry that ends the array
  *
  * A column of a table, or a field of a record.
  */
@@ -48,8 +50,11 @@ typedef struct
   InfCell cell;
   gboolean is_extra;
   char *(*format) (GVariant *row);
+  char *(*format_record) (gconstpointer record);
+  const InfRecordType *row_type;
 } InfColumn;
 
+const InfRecordType *inf_table_get_row_type (const InfColumn *columns);
 char *inf_table_render (const InfColumn *columns, GVariant *rows, const char *selection,
                         gsize width, GError **error);
 char *inf_table_format_value (InfCell cell, GVariant *value);

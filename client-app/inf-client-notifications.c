@@ -43,22 +43,20 @@ static void
 on_job_ended (InfJobList *jobs, InfJobItem *job, gpointer user_data)
 {
   InfClientNotifications *self = user_data;
-  const char *name = inf_item_get_string (job, "name");
-  gboolean is_done = inf_job_item_has_state (job, "done");
+  const char *name = job->view.name;
+  gboolean is_done = job->view.state == INF_JOB_DONE;
   /* Translators: %s is a job name */
   g_autofree char *title = g_strdup_printf (is_done ? _ ("%s finished") : _ ("%s failed"), name);
-  g_autofree char *body
-      = is_done ? g_strdup (inf_item_get_string (job, "status")) : inf_job_item_format_reason (job);
-  g_autofree char *notification_id = g_strconcat ("job-", inf_job_item_get_id (job), NULL);
+  g_autofree char *body = is_done ? g_strdup (job->status) : inf_job_item_format_reason (job);
+  g_autofree char *notification_id = g_strconcat ("job-", job->view.id, NULL);
   g_autoptr (GNotification) notification = g_notification_new (title);
 
   update_hold (self);
   if (!g_settings_get_boolean (self->settings, "notify-jobs")
-      || inf_job_item_has_state (job, "cancelled"))
+      || job->view.state == INF_JOB_CANCELLED)
     return;
   g_notification_set_body (notification, body);
-  g_notification_set_default_action_and_target (notification, "app.show-job", "s",
-                                                inf_job_item_get_id (job));
+  g_notification_set_default_action_and_target (notification, "app.show-job", "s", job->view.id);
   inf_notification_send (self->application, notification_id, notification);
 }
 

@@ -324,3 +324,20 @@ inf_client_wait_closed (InfClient *client, guint timeout_ms)
     g_source_remove (timeout);
   return !is_late;
 }
+
+/**
+ * inf_client_fetch_job:
+ * @name: a job name or id prefix
+ * @error: from Jobs1.Get, or #INF_ERROR_INVALID for a malformed reply
+ *
+ * Returns: (transfer full) (nullable): the job. The call blocks.
+ */
+InfJobView *
+inf_client_fetch_job (InfDBusJobs1 *jobs, const char *name, GError **error)
+{
+  g_autoptr (GVariant) reply = NULL;
+
+  if (!inf_dbus_jobs1_call_get_sync (jobs, name, &reply, NULL, error))
+    return NULL;
+  return inf_record_from_variant (&inf_job_view_type, reply, error);
+}

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/views/inf-job-view.h"
 #include "inf-dbus.h"
 
 #include <gio/gio.h>
@@ -25,5 +26,7 @@ InfDBusChat1 *inf_client_get_chat (InfClient *client, GError **error);
 
 GDBusConnection *inf_client_get_connection (InfClient *client);
 gboolean inf_client_wait_closed (InfClient *client, guint timeout_ms);
+
+InfJobView *inf_client_fetch_job (InfDBusJobs1 *jobs, const char *name, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfClient, inf_client_free)

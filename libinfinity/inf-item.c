@@ -51,7 +51,8 @@ inf_item_constructed (GObject *object)
     {
       const InfField *field = &klass->derived[i];
 
-      field->type->init (field, G_STRUCT_MEMBER_P (object, field->offset));
+      if (field->type->init)
+        field->type->init (field, G_STRUCT_MEMBER_P (object, field->offset));
       g_ptr_array_add (priv->notified, inf_field_get (field, object));
     }
 }
@@ -351,6 +352,16 @@ inf_item_update (gpointer item, GVariant *changes)
   g_object_thaw_notify (G_OBJECT (held));
   if (has_changed)
     g_signal_emit (self, changed_signal, 0);
+}
+
+/* Like inf_item_update(), with the fields of @record, which may borrow from the item's own. */
+void
+inf_item_set_record (gpointer item, gconstpointer record)
+{
+  InfRecordType type = *INF_ITEM_GET_CLASS (item)->record;
+
+  type.form = INF_RECORD_DICTIONARY;
+  inf_item_update (item, inf_record_to_variant (&type, record));
 }
 
 /**

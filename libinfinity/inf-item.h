@@ -59,6 +59,7 @@ void inf_item_class_set_fields (InfItemClass *klass, const InfItemField *fields,
 void inf_item_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec);
 
 void inf_item_update (gpointer item, GVariant *changes);
+void inf_item_set_record (gpointer item, gconstpointer record);
 void inf_item_set (gpointer item, const char *name, GVariant *value);
 
 GVariant *inf_item_get (gpointer item, const char *name);

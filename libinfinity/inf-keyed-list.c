@@ -109,6 +109,17 @@ inf_keyed_list_find (InfKeyedList *self, const char *key)
   return g_hash_table_lookup (get_private (self)->by_key, key);
 }
 
+/* Returns: (transfer none) (nullable): the item with the key that the `a{sv}` @info has */
+gpointer
+inf_keyed_list_find_item (InfKeyedList *self, GVariant *info)
+{
+  const char *key;
+
+  return g_variant_lookup (info, get_private (self)->key_name, "&s", &key)
+             ? inf_keyed_list_find (self, key)
+             : NULL;
+}
+
 /* Updates or creates the item for @info and returns it. A new item is also appended to @added. */
 static gpointer
 update_item (InfKeyedListPrivate *priv, GVariant *info, GPtrArray *added)

@@ -31,6 +31,7 @@ void inf_keyed_list_set_up (InfKeyedList *self, GType item_type, const char *key
                             InfItemNewFunc item_new, InfItemUpdateFunc item_update);
 
 gpointer inf_keyed_list_find (InfKeyedList *self, const char *key);
+gpointer inf_keyed_list_find_item (InfKeyedList *self, GVariant *info);
 
 gpointer inf_keyed_list_update (InfKeyedList *self, GVariant *info, InfListEnd end);
 void inf_keyed_list_update_all (InfKeyedList *self, GVariant *all, InfListEnd end);

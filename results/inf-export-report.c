@@ -1,5 +1,6 @@
 #include "results/inf-export-report.h"
 
+#include "common/views/inf-result-view.h"
 #include "results/inf-result-notice.h"
 
 InfExportReport *
@@ -11,7 +12,7 @@ inf_export_report_new (const char *name, const char *directory, const char *back
   report->directory = g_strdup (directory);
   report->backup_directory = g_strdup (backup_directory);
   for (guint i = 0; i < INF_EXPORT_N_NOTES; i++)
-    report->paths[i] = g_ptr_array_new_with_free_func (g_free);
+    report->paths[i] = g_ptr_array_new_null_terminated (0, g_free, TRUE);
   return report;
 }
 
@@ -44,26 +45,24 @@ inf_export_report_is_complete (const InfExportReport *report)
   return TRUE;
 }
 
-/**
- * inf_export_report_to_variant:
- *
- * Returns: (transfer floating): `a{sv}`, the reply to `Results1.Export`
- */
+/* Returns: (transfer floating): an #InfExportView */
 GVariant *
 inf_export_report_to_variant (const InfExportReport *report)
 {
-  static const char *const keys[INF_EXPORT_N_NOTES]
-      = { "replaced",  "not-executable", "withheld", "outside",
-          "conflicts", "protected",      "blocked",  "failed" };
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autoptr (GString) notice = g_string_new (NULL);
 
   inf_result_notice_add_export (notice, report);
-  g_variant_dict_insert (&dict, "complete", "b", inf_export_report_is_complete (report));
-  g_variant_dict_insert (&dict, "notice", "s", notice->str);
-  for (guint i = 0; i < INF_EXPORT_N_NOTES; i++)
-    g_variant_dict_insert_value (
-        &dict, keys[i],
-        g_variant_new_strv ((const char *const *)report->paths[i]->pdata, report->paths[i]->len));
-  return g_variant_dict_end (&dict);
+  const InfExportView view = {
+    .is_complete = inf_export_report_is_complete (report),
+    .notice = notice->str,
+    .replaced = (char **)report->paths[INF_EXPORT_REPLACED]->pdata,
+    .not_executable = (char **)report->paths[INF_EXPORT_NOT_EXECUTABLE]->pdata,
+    .withheld = (char **)report->paths[INF_EXPORT_WITHHELD]->pdata,
+    .outside = (char **)report->paths[INF_EXPORT_OUTSIDE]->pdata,
+    .conflicts = (char **)report->paths[INF_EXPORT_CONFLICT]->pdata,
+    .protected = (char **)report->paths[INF_EXPORT_PROTECTED]->pdata,
+    .blocked = (char **)report->paths[INF_EXPORT_BLOCKED]->pdata,
+    .failed = (char **)report->paths[INF_EXPORT_FAILED]->pdata,
+  };
+  return inf_record_to_variant (&inf_export_view_type, &view);
 }

@@ -27,15 +27,6 @@ struct _InfResults
   char *dir;
 };
 
-static const char *const check_texts[] = { "verified", "changed", "missing" };
-
-const char *
-inf_result_check_to_text (InfResultCheck check)
-{
-  g_return_val_if_fail ((guint)check < G_N_ELEMENTS (check_texts), NULL);
-  return check_texts[check];
-}
-
 void
 inf_result_file_free (InfResultFile *file)
 {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
+#include "common/views/inf-result-view.h"
 #include "results/inf-export-report.h"
 #include "results/inf-result-manifest.h"
 
@@ -13,19 +14,6 @@
 #define INF_RESULTS_BACKUP "replaced-inputs"
 
 typedef struct _InfResults InfResults;
-
-/**
- * InfResultCheck:
- * @INF_RESULT_VERIFIED: the file matches the manifest
- * @INF_RESULT_CHANGED: the file differs from the manifest
- * @INF_RESULT_MISSING: the file does not exist
- */
-typedef enum
-{
-  INF_RESULT_VERIFIED,
-  INF_RESULT_CHANGED,
-  INF_RESULT_MISSING,
-} InfResultCheck;
 
 /**
  * InfResultFile:
@@ -69,7 +57,6 @@ gboolean inf_results_archive (InfResults *results, const char *name, const char 
                               InfCopy *copy, GError **error);
 gboolean inf_results_remove (InfResults *results, const char *name, GError **error);
 
-const char *inf_result_check_to_text (InfResultCheck check);
 void inf_result_file_free (InfResultFile *file);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResults, inf_results_unref)

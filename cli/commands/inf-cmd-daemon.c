@@ -34,13 +34,11 @@ print_active_jobs (InfClient *client)
     return;
   for (gsize i = 0; i < g_variant_n_children (list); i++)
     {
-      g_autoptr (GVariant) job = g_variant_get_child_value (list, i);
-      const char *name = "", *state = "";
+      g_autoptr (GVariant) value = g_variant_get_child_value (list, i);
+      g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, value, NULL);
 
-      g_variant_lookup (job, "name", "&s", &name);
-      g_variant_lookup (job, "state", "&s", &state);
-      if (g_str_equal (state, "launching") || g_str_equal (state, "running"))
-        g_string_append_printf (stopped, "%s%s", stopped->len ? ", " : "", name);
+      if (job && (job->state == INF_JOB_LAUNCHING || job->state == INF_JOB_RUNNING))
+        g_string_append_printf (stopped, "%s%s", stopped->len ? ", " : "", job->name);
       else
         n_waiting++;
     }

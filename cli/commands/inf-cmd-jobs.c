@@ -6,7 +6,6 @@
 #include "cli/job/inf-log-output.h"
 #include "cli/job/inf-log-reader.h"
 #include "cli/inf-terminal.h"
-#include "cli/inf-text.h"
 #include "common/inf-error.h"
 
 #include <errno.h>
@@ -20,10 +19,6 @@ static gboolean opt_all;
 static char *opt_state;
 static gboolean opt_follow;
 static char *opt_host;
-
-static const char *const states[]
-    = { "queued",     "planning", "leasing", "staging", "checking", "launching", "running",
-        "collecting", "settling", "saving",  "done",    "failed",   "cancelled", NULL };
 
 static InfDBusJobs1 *
 open_jobs (InfClient **ret_client, GError **error)
@@ -41,9 +36,9 @@ choose_filter (GError **error)
                            "use either --all or --state");
       return NULL;
     }
-  if (opt_state && !g_strv_contains (states, opt_state))
+  if (opt_state && !g_strv_contains (inf_job_state_names, opt_state))
     {
-      g_autofree char *known = g_strjoinv (", ", (char **)states);
+      g_autofree char *known = g_strjoinv (", ", (char **)inf_job_state_names);
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
                    "unknown job state '%s'; valid states: %s", opt_state, known);
       return NULL;
@@ -108,52 +103,21 @@ run_jobs (char **arguments, GError **error)
                          error);
 }
 
-static void
-print_part (const InfColumn *columns, GVariant *rows)
-{
-  g_autofree char *table = NULL;
-
-  if (g_variant_n_children (rows) == 0)
-    return;
-  table = inf_table_render (columns, rows, NULL, inf_terminal_get_width (STDOUT_FILENO), NULL);
-  inf_terminal_print ("\n");
-  inf_terminal_print (table);
-}
-
-/* Prints the job's warnings (its "notice"). Each warning may end with a command to paste, so it
- * gets a line of its own. */
-static void
-print_notice (GVariant *job)
-{
-  const char *notice = "";
-
-  g_variant_lookup (job, "notice", "&s", &notice);
-  g_auto (GStrv) lines = g_strsplit (notice, "\n", -1);
-  for (guint i = 0; lines[i]; i++)
-    {
-      g_autofree char *safe = inf_text_make_safe (lines[i]);
-      g_autofree char *line = g_strconcat (i == 0 ? "\n" : "", safe, "\n", NULL);
-      inf_terminal_print (line);
-    }
-}
-
 static int
 run_show (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
-  g_autoptr (GVariant) job = NULL, steps = NULL, hosts = NULL;
+  g_autoptr (GVariant) reply = NULL;
   InfDBusJobs1 *jobs = open_jobs (&client, error);
 
-  if (!jobs || !inf_dbus_jobs1_call_get_sync (jobs, arguments[0], &job, NULL, error))
+  if (!jobs || !inf_dbus_jobs1_call_get_sync (jobs, arguments[0], &reply, NULL, error))
     return INF_EXIT_FAILURE;
-  inf_list_print_record (inf_job_record_columns, job);
-  if (inf_list_options.is_json)
-    return INF_EXIT_SUCCESS;
-  print_notice (job);
-  steps = inf_job_report_steps (job);
-  hosts = inf_job_report_hosts (job);
-  print_part (inf_job_step_columns, steps);
-  print_part (inf_job_host_columns, hosts);
+  g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, reply, error);
+  if (!job)
+    return INF_EXIT_FAILURE;
+  inf_list_print_record (inf_job_record_columns, reply);
+  if (!inf_list_options.is_json)
+    inf_job_report_details (job);
   return INF_EXIT_SUCCESS;
 }
 
@@ -163,7 +127,7 @@ follow_log (const char *job, GError **error)
   g_autoptr (InfClient) client = inf_client_connect (error);
   g_autoptr (InfJobWatch) watch
       = client ? inf_job_watch_new (client, INF_JOB_WATCH_LOG, error) : NULL;
-  g_autoptr (GVariant) info = NULL;
+  g_autoptr (InfJobView) info = NULL;
 
   if (!watch || !inf_job_watch_attach (watch, job, error))
     return INF_EXIT_FAILURE;
@@ -215,16 +179,13 @@ typedef struct
 static void
 print_cancel_outcome (InfDBusJobs1 *jobs, const char *name, GError **error)
 {
-  g_autoptr (GVariant) job = NULL;
-  const char *state = "cancelled";
+  g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, name, error);
 
-  if (!inf_dbus_jobs1_call_get_sync (jobs, name, &job, NULL, error))
-    return;
-  g_variant_lookup (job, "state", "&s", &state);
-  if (g_str_equal (state, "cancelled"))
+  if (job && job->state == INF_JOB_CANCELLED)
     inf_terminal_message ("Cancelled job %s.", name);
-  else
-    inf_terminal_message ("Job %s was not cancelled: its state is '%s'.", name, state);
+  else if (job)
+    inf_terminal_message ("Job %s was not cancelled: its state is '%s'.", name,
+                          inf_job_state_to_text (job->state));
 }
 
 static void
@@ -278,18 +239,14 @@ static const InfColumn file_columns[] = {
   { "name", "FILE", INF_CELL_TEXT },
   { "size-bytes", "SIZE", INF_CELL_SIZE },
   { "host", "HOST", INF_CELL_TEXT },
-  { NULL },
+  { .row_type = &inf_job_file_view_type },
 };
 
 static int
 run_ls (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
-  g_autoptr (GVariant) files = NULL, rows = NULL;
-  const char *name, *host;
-  GVariantBuilder builder;
-  GVariantIter iter;
-  guint64 size_bytes;
+  g_autoptr (GVariant) files = NULL;
   int status;
 
   if (!inf_list_begin (file_columns, &status, error))
@@ -297,13 +254,7 @@ run_ls (char **arguments, GError **error)
   InfDBusJobs1 *jobs = open_jobs (&client, error);
   if (!jobs || !inf_dbus_jobs1_call_list_files_sync (jobs, arguments[0], &files, NULL, error))
     return INF_EXIT_FAILURE;
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
-  g_variant_iter_init (&iter, files);
-  while (g_variant_iter_loop (&iter, "(&st&s)", &name, &size_bytes, &host))
-    g_variant_builder_add_parsed (&builder, "{'name': <%s>, 'size-bytes': <%t>, 'host': <%s>}",
-                                  name, size_bytes, host);
-  rows = g_variant_ref_sink (g_variant_builder_end (&builder));
-  return inf_list_print (file_columns, "name", rows, "The job has no files yet.", error);
+  return inf_list_print (file_columns, "name", files, "The job has no files yet.", error);
 }
 
 static gboolean
@@ -361,8 +312,7 @@ wait_for_job (InfClient *client, const char *name, GError **error)
 {
   g_autoptr (InfJobWatch) watch
       = inf_job_watch_new (client, inf_list_options.is_quiet ? 0 : INF_JOB_WATCH_PROGRESS, error);
-  g_autoptr (GVariant) job = NULL;
-  const char *notice;
+  g_autoptr (InfJobView) job = NULL;
 
   if (!watch || !inf_job_watch_attach (watch, name, error))
     return INF_EXIT_FAILURE;
@@ -372,14 +322,14 @@ wait_for_job (InfClient *client, const char *name, GError **error)
   if (inf_job_watch_get_signal (watch))
     return 128 + inf_job_watch_get_signal (watch);
   if (inf_list_options.is_json)
-    inf_list_print_record (inf_job_record_columns, job);
+    inf_job_report_json (job);
   if (!inf_list_options.is_quiet)
     {
       g_autofree char *text = inf_job_report_end (job, "");
       inf_terminal_message ("%s", text);
     }
-  else if (g_variant_lookup (job, "notice", "&s", &notice) && *notice)
-    inf_terminal_message ("%s", notice);
+  else if (*job->notice)
+    inf_terminal_message ("%s", job->notice);
   return inf_exit_from_job (job);
 }
 

@@ -1,3 +1,4 @@
+#include "common/views/inf-result-view.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-copy-call.h"
@@ -5,28 +6,22 @@
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 
-#include <unistd.h>
-
 static gboolean opt_verify;
 static gboolean opt_force;
 static char *opt_to;
 static char *opt_archive;
 
 static char *
-format_outputs (GVariant *row)
+format_outputs (gconstpointer result)
 {
-  g_autoptr (GVariant) outputs
-      = g_variant_lookup_value (row, "outputs", G_VARIANT_TYPE ("a(stss)"));
-
-  return outputs ? g_strdup_printf ("%" G_GSIZE_FORMAT, g_variant_n_children (outputs)) : NULL;
+  return g_strdup_printf ("%u", ((const InfResultView *)result)->outputs->len);
 }
 
 static char *
-format_missing (GVariant *row)
+format_missing (gconstpointer result)
 {
-  guint64 n_missing = 0;
+  guint64 n_missing = ((const InfResultView *)result)->n_missing;
 
-  g_variant_lookup (row, "missing-count", "t", &n_missing);
   return n_missing ? g_strdup_printf ("%" G_GUINT64_FORMAT, n_missing) : NULL;
 }
 
@@ -35,10 +30,10 @@ static const InfColumn list_columns[] = {
   { "program", "PROGRAM", INF_CELL_TEXT },
   { "finished-unix", "FINISHED", INF_CELL_TIME },
   { "complete", "COMPLETE", INF_CELL_YES_NO },
-  { "outputs", "FILES", INF_CELL_NUMBER, .format = format_outputs },
+  { "outputs", "FILES", INF_CELL_NUMBER, .format_record = format_outputs },
   { "directory", "DIRECTORY", INF_CELL_TEXT },
   { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
-  { NULL },
+  { .row_type = &inf_result_view_type },
 };
 
 static const InfColumn record_columns[] = {
@@ -47,150 +42,72 @@ static const InfColumn record_columns[] = {
   { "program", "Program", INF_CELL_TEXT },
   { "finished-unix", "Finished", INF_CELL_TIME },
   { "complete", "Complete", INF_CELL_YES_NO },
-  { "missing-count", "Missing", INF_CELL_NUMBER, .format = format_missing },
+  { "missing-count", "Missing", INF_CELL_NUMBER, .format_record = format_missing },
   { "directory", "Directory", INF_CELL_TEXT },
-  { NULL },
+  { .row_type = &inf_result_view_type },
 };
 
 static const InfColumn output_columns[] = {
-  { "name", "FILE", INF_CELL_TEXT },
-  { "size-bytes", "SIZE", INF_CELL_SIZE },
-  { "host", "HOST", INF_CELL_TEXT },
-  { "sha256", "SHA-256", INF_CELL_TEXT },
-  { NULL },
+  { "name", "FILE", INF_CELL_TEXT },          { "size-bytes", "SIZE", INF_CELL_SIZE },
+  { "host", "HOST", INF_CELL_TEXT },          { "sha256", "SHA-256", INF_CELL_TEXT },
+  { .row_type = &inf_output_file_view_type },
 };
 
 static const InfColumn missing_columns[] = {
   { "name", "MISSING", INF_CELL_TEXT },
   { "reason", "REASON", INF_CELL_TEXT },
   { "host", "HOST", INF_CELL_TEXT },
-  { NULL },
+  { .row_type = &inf_missing_output_view_type },
 };
 
 static const InfColumn verified_columns[] = {
   { "name", "FILE", INF_CELL_TEXT },
   { "state", "STATE", INF_CELL_TEXT },
-  { NULL },
+  { .row_type = &inf_output_check_view_type },
 };
-
-/* Returns the output files of @result as table rows, `aa{sv}`. */
-static GVariant *
-make_output_rows (GVariant *result)
-{
-  g_autoptr (GVariant) outputs
-      = g_variant_lookup_value (result, "outputs", G_VARIANT_TYPE ("a(stss)"));
-  const char *name, *sha256, *host;
-  guint64 size_bytes;
-  GVariantBuilder builder;
-  GVariantIter iter;
-
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
-  if (outputs)
-    g_variant_iter_init (&iter, outputs);
-  while (outputs && g_variant_iter_loop (&iter, "(&st&s&s)", &name, &size_bytes, &sha256, &host))
-    g_variant_builder_add_parsed (
-        &builder, "{'name': <%s>, 'size-bytes': <%t>, 'sha256': <%s>, 'host': <%s>}", name,
-        size_bytes, sha256, host);
-  return g_variant_ref_sink (g_variant_builder_end (&builder));
-}
-
-/* Returns the missing files of @result as table rows, `aa{sv}`. */
-static GVariant *
-make_missing_rows (GVariant *result)
-{
-  g_autoptr (GVariant) missing
-      = g_variant_lookup_value (result, "missing", G_VARIANT_TYPE ("a(sss)"));
-  const char *name, *reason, *host;
-  GVariantBuilder builder;
-  GVariantIter iter;
-
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
-  if (missing)
-    g_variant_iter_init (&iter, missing);
-  while (missing && g_variant_iter_loop (&iter, "(&s&s&s)", &name, &reason, &host))
-    g_variant_builder_add_parsed (&builder, "{'name': <%s>, 'reason': <%s>, 'host': <%s>}", name,
-                                  reason, host);
-  return g_variant_ref_sink (g_variant_builder_end (&builder));
-}
-
-/* Prints the warning text ("notice") of a result or an export report, if it has one. */
-static void
-print_notice (GVariant *dictionary)
-{
-  const char *notice;
-
-  if (g_variant_lookup (dictionary, "notice", "&s", &notice) && *notice)
-    inf_terminal_message ("%s", notice);
-}
 
 static int
 show_result (InfDBusResults1 *results, const char *name, GError **error)
 {
-  g_autoptr (GVariant) result = NULL, rows = NULL, missing = NULL;
+  g_autoptr (GVariant) reply = NULL;
+  g_autoptr (InfResultView) result = NULL;
 
-  if (!inf_dbus_results1_call_get_sync (results, name, &result, NULL, error))
+  if (!inf_dbus_results1_call_get_sync (results, name, &reply, NULL, error)
+      || !(result = inf_record_from_variant (&inf_result_view_type, reply, error)))
     return INF_EXIT_FAILURE;
   if (inf_list_options.is_json)
-    return inf_list_print_record (record_columns, result);
-  print_notice (result);
-  rows = make_output_rows (result);
-  missing = make_missing_rows (result);
+    return inf_list_print_record (record_columns, reply);
+  if (*result->notice)
+    inf_terminal_message ("%s", result->notice);
   if (!inf_list_options.is_quiet)
     {
-      inf_list_print_record (record_columns, result);
+      inf_list_print_record (record_columns, reply);
+      inf_list_print_section (missing_columns, result->missing);
       inf_terminal_print ("\n");
-      if (g_variant_n_children (missing) > 0)
-        {
-          g_autofree char *table = inf_table_render (missing_columns, missing, NULL,
-                                                     inf_terminal_get_width (STDOUT_FILENO), NULL);
-          inf_terminal_print (table);
-          inf_terminal_print ("\n");
-        }
     }
+  g_autoptr (GVariant) rows = g_variant_ref_sink (
+      inf_record_list_to_variant (&inf_output_file_view_type, result->outputs));
   return inf_list_print (output_columns, "name", rows, "The result has no files.", error);
-}
-
-/* Counts the output files that are missing or modified. */
-static guint
-count_wrong (GVariant *rows)
-{
-  guint n_wrong = 0;
-
-  for (gsize i = 0; i < g_variant_n_children (rows); i++)
-    {
-      g_autoptr (GVariant) row = g_variant_get_child_value (rows, i);
-      const char *state = "";
-      g_variant_lookup (row, "state", "&s", &state);
-      n_wrong += !g_str_equal (state, "verified");
-    }
-  return n_wrong;
 }
 
 static int
 verify (InfDBusResults1 *results, const char *name, GError **error)
 {
-  g_autoptr (GVariant) outputs = NULL, rows = NULL;
-  const char *file, *state;
-  GVariantBuilder builder;
-  GVariantIter iter;
-  guint n_wrong;
-  int status;
+  g_autoptr (GVariant) rows = NULL;
+  g_autoptr (GPtrArray) checks = NULL;
+  guint n_wrong = 0;
 
-  if (!inf_dbus_results1_call_verify_sync (results, name, &outputs, NULL, error))
+  if (!inf_dbus_results1_call_verify_sync (results, name, &rows, NULL, error)
+      || !(checks = inf_record_list_from_variant (&inf_output_check_view_type, rows, error)))
     return INF_EXIT_FAILURE;
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
-  g_variant_iter_init (&iter, outputs);
-  while (g_variant_iter_loop (&iter, "(&s&s)", &file, &state))
-    g_variant_builder_add_parsed (&builder, "{'name': <%s>, 'state': <%s>}", file, state);
-  rows = g_variant_ref_sink (g_variant_builder_end (&builder));
-
-  status = inf_list_print (verified_columns, "name", rows, "The result has no files.", error);
-  n_wrong = count_wrong (rows);
+  int status = inf_list_print (verified_columns, "name", rows, "The result has no files.", error);
+  for (guint i = 0; i < checks->len; i++)
+    n_wrong += ((const InfOutputCheckView *)checks->pdata[i])->state != INF_RESULT_VERIFIED;
   if (n_wrong)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "%u of %" G_GSIZE_FORMAT " files in result '%s' are missing or modified",
-                   n_wrong, g_variant_n_children (rows), name);
+                   "%u of %u files in result '%s' are missing or modified", n_wrong, checks->len,
+                   name);
       return INF_EXIT_FAILURE;
     }
   return status;
@@ -204,17 +121,18 @@ export_files (InfClient *client, InfDBusResults1 *results, const char *name, cha
   GVariant *values = g_variant_new ("(s^assbs)", name, files, directory, opt_force, INF_COPY_ID);
   g_autoptr (GVariant) reply
       = inf_copy_call (client, results, "Export", values, !inf_list_options.is_quiet, error);
-  gboolean is_complete = FALSE;
+  g_autoptr (GVariant) value = reply ? g_variant_get_child_value (reply, 0) : NULL;
+  g_autoptr (InfExportView) report
+      = value ? inf_record_from_variant (&inf_export_view_type, value, error) : NULL;
 
-  if (!reply)
+  if (!report)
     return INF_EXIT_FAILURE;
-  g_autoptr (GVariant) report = g_variant_get_child_value (reply, 0);
-  g_variant_lookup (report, "complete", "b", &is_complete);
-  if (is_complete)
+  if (report->is_complete)
     inf_terminal_message ("Copied the %sfiles of '%s' to %s.", files && *files ? "selected " : "",
                           name, directory);
-  print_notice (report);
-  return is_complete ? INF_EXIT_SUCCESS : INF_EXIT_INFINITY_FAILED;
+  if (*report->notice)
+    inf_terminal_message ("%s", report->notice);
+  return report->is_complete ? INF_EXIT_SUCCESS : INF_EXIT_INFINITY_FAILED;
 }
 
 static int
@@ -266,14 +184,12 @@ static char *
 resolve_name (InfClient *client, InfDBusResults1 *results, const char *text, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
-  g_autoptr (GVariant) job = NULL;
   g_autoptr (GError) local = NULL;
-  const char *name = text;
 
   if (!jobs)
     return NULL;
-  if (inf_dbus_jobs1_call_get_sync (jobs, text, &job, NULL, &local))
-    g_variant_lookup (job, "name", "&s", &name);
+  g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, text, &local);
+  const char *name = job ? job->name : text;
   gboolean is_ambiguous = g_error_matches (local, INF_ERROR, INF_ERROR_INVALID);
   if ((is_ambiguous || !g_str_equal (name, text)) && has_result (results, text))
     return g_strdup (text);

@@ -1,4 +1,3 @@
-#include "common/record/inf-record-json.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-copy-call.h"
@@ -243,13 +242,11 @@ check_submit_input (const InfTask *task, GVariant *spec, GError **error)
 /* Asks for confirmation if the balance does not cover the time limit. An endless loop on an
  * expensive host could empty the account in seconds. */
 static gboolean
-confirm_low_balance (GVariant *plan, GError **error)
+confirm_low_balance (const InfPlanView *plan, GError **error)
 {
-  gint64 last_us;
-
-  if (!g_variant_lookup (plan, "funded-us", "x", &last_us))
+  if (!plan->is_underfunded)
     return TRUE;
-  g_autofree char *last = inf_quantity_format_duration (last_us);
+  g_autofree char *last = inf_quantity_format_duration (plan->funded_us);
   if (!opt.max_price && !inf_list_options.is_quiet)
     inf_job_report_start (plan, NULL, TRUE);
   if (!opt.max_price || !inf_list_options.is_quiet)
@@ -297,47 +294,38 @@ warn_of_unknown_excluded (InfClient *client, GVariant *spec, GError **error)
   return TRUE;
 }
 
-static gboolean
-is_possible (GVariant *plan)
-{
-  gboolean possible = FALSE;
-
-  g_variant_lookup (plan, "possible", "b", &possible);
-  return possible;
-}
-
 /* Only Preview reads an image, whose architecture limits the hosts. */
-static GVariant *
+static InfPlanView *
 fetch_plan (InfClient *client, GVariant *spec, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
-  g_autoptr (GVariant) preview = NULL;
-  GVariant *plan = NULL;
+  g_autoptr (InfPreviewView) preview = NULL;
+  g_autoptr (GVariant) plan = NULL;
 
   if (!jobs
       || (g_variant_lookup (spec, "image", "&s", NULL)
           && !(preview = inf_job_preview_fetch (client, spec, error))))
     return NULL;
-  if (!preview || !g_variant_lookup (preview, "plan", "@a{sv}", &plan))
-    inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error);
-  return plan;
+  if (preview)
+    return inf_record_copy (&inf_plan_view_type, &preview->plan);
+  if (!inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error))
+    return NULL;
+  return inf_record_from_variant (&inf_plan_view_type, plan, error);
 }
 
 /* Returns the job's plan. Fails if the job cannot run now and is not allowed to wait for hosts. */
-static GVariant *
+static InfPlanView *
 check_plan (InfClient *client, GVariant *spec, GError **error)
 {
-  g_autoptr (GVariant) plan = fetch_plan (client, spec, error);
+  g_autoptr (InfPlanView) plan = fetch_plan (client, spec, error);
   gboolean may_wait = FALSE;
 
   if (!plan || !warn_of_unknown_excluded (client, spec, error))
     return NULL;
   g_variant_lookup (spec, "wait-for-hosts", "b", &may_wait);
-  if (!is_possible (plan) && !may_wait)
+  if (!plan->is_possible && !may_wait)
     {
-      g_autofree char *reason = inf_job_report_plan (plan, NULL, "Running");
-
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, reason);
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, inf_job_report_get_reason (plan));
       return NULL;
     }
   return confirm_low_balance (plan, error) ? g_steal_pointer (&plan) : NULL;
@@ -360,7 +348,7 @@ fail_submission (GVariant *spec, GError **error)
 static int
 run_dry (InfClient *client, GVariant *spec, GError **error)
 {
-  g_autoptr (GVariant) plan = fetch_plan (client, spec, error);
+  g_autoptr (InfPlanView) plan = fetch_plan (client, spec, error);
 
   return plan && inf_job_preview_print (client, spec, plan, error) ? INF_EXIT_SUCCESS
                                                                    : fail_submission (spec, error);
@@ -383,27 +371,21 @@ choose_flags (gboolean is_task, gboolean must_wait)
 }
 
 static int
-report_job (InfJobWatch *watch, GVariant *job)
+report_job (InfJobWatch *watch, const InfJobView *job)
 {
   int number = inf_job_watch_get_signal (watch);
-  const char *state = "", *notice = "";
 
-  g_variant_lookup (job, "notice", "&s", &notice);
-  g_variant_lookup (job, "state", "&s", &state);
   if (inf_list_options.is_json)
-    {
-      g_autofree char *json = inf_record_json_write (NULL, job);
-      inf_terminal_print (json);
-    }
-  if (!inf_list_options.is_quiet || !g_str_equal (state, "done"))
+    inf_job_report_json (job);
+  if (!inf_list_options.is_quiet || job->state != INF_JOB_DONE)
     {
       g_autofree char *text = inf_job_report_end (job, inf_job_watch_get_errors (watch));
       inf_terminal_message ("%s", text);
     }
-  else if (*notice)
-    inf_terminal_message ("%s", notice);
+  else if (*job->notice)
+    inf_terminal_message ("%s", job->notice);
   /* Follow the shell's convention for a process that was killed by a signal. */
-  return number && !g_str_equal (state, "done") ? 128 + number : inf_exit_from_job (job);
+  return number && job->state != INF_JOB_DONE ? 128 + number : inf_exit_from_job (job);
 }
 
 static int
@@ -413,7 +395,8 @@ run_run (char **arguments, GError **error)
   g_autoptr (InfJobWatch) watch = NULL;
   g_autoptr (InfRunInput) input = NULL;
   g_autoptr (InfTask) task = NULL;
-  g_autoptr (GVariant) plan = NULL, job = NULL;
+  g_autoptr (InfPlanView) plan = NULL;
+  g_autoptr (InfJobView) job = NULL;
   g_autoptr (GVariant) spec = build_spec (arguments, &client, &task, error);
   gboolean reads_input = TRUE;
 
@@ -426,7 +409,7 @@ run_run (char **arguments, GError **error)
   if ((task && !connect_task_input (task, &spec, &reads_input, error))
       || !(plan = check_plan (client, spec, error)))
     return fail_submission (spec, error);
-  watch = inf_job_watch_new (client, choose_flags (task != NULL, !is_possible (plan)), error);
+  watch = inf_job_watch_new (client, choose_flags (task != NULL, !plan->is_possible), error);
   input = reads_input ? inf_run_input_new () : NULL;
   if (!watch
       || !inf_job_watch_submit (watch, spec, inf_list_options.is_quiet ? NULL : plan, input, error))
@@ -439,7 +422,9 @@ static int
 run_submit (char **arguments, GError **error)
 {
   g_autoptr (InfTask) task = NULL;
-  g_autoptr (GVariant) spec = NULL, plan = NULL, job = NULL;
+  g_autoptr (GVariant) spec = NULL;
+  g_autoptr (InfPlanView) plan = NULL;
+  g_autoptr (InfJobView) job = NULL;
   g_autoptr (InfClient) client = NULL;
   g_autofree char *id = NULL, *line = NULL;
   InfDBusJobs1 *jobs;
@@ -467,18 +452,18 @@ run_submit (char **arguments, GError **error)
     inf_job_report_skipped (reply);
   /* The job exists, so its id must be printed even if this call fails. */
   if (!task)
-    inf_dbus_jobs1_call_get_sync (jobs, id, &job, NULL, NULL);
-  inf_job_report_start (inf_list_options.is_quiet ? NULL : plan, job, FALSE);
+    job = inf_client_fetch_job (jobs, id, NULL);
+  inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,
+                        job && job->has_software ? &job->software : NULL, FALSE);
   if (!inf_list_options.is_json)
     {
       line = g_strconcat (id, "\n", NULL);
       inf_terminal_print (line);
       return INF_EXIT_SUCCESS;
     }
-  if (!job && !inf_dbus_jobs1_call_get_sync (jobs, id, &job, NULL, error))
+  if (!job && !(job = inf_client_fetch_job (jobs, id, error)))
     return INF_EXIT_FAILURE;
-  line = inf_record_json_write (NULL, job);
-  inf_terminal_print (line);
+  inf_job_report_json (job);
   return INF_EXIT_SUCCESS;
 }
 

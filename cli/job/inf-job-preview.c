@@ -12,37 +12,34 @@
 static const InfColumn part_columns[] = {
   { "name", "SOFTWARE", INF_CELL_TEXT },   { "kind", "KIND", INF_CELL_TEXT },
   { "version", "VERSION", INF_CELL_TEXT }, { "files", "FILES", INF_CELL_NUMBER },
-  { "size-bytes", "SIZE", INF_CELL_SIZE }, { NULL },
+  { "size-bytes", "SIZE", INF_CELL_SIZE }, { .row_type = &inf_software_part_view_type },
 };
 
 static const InfColumn input_columns[] = {
   { "path", "INPUT", INF_CELL_TEXT },
   { "files", "FILES", INF_CELL_NUMBER },
   { "size-bytes", "SIZE", INF_CELL_SIZE },
-  { NULL },
+  { .row_type = &inf_input_view_type },
 };
 
 /* Paths are never truncated, because the user reads them to decide whether to send them. */
 static void
-append_table (GString *text, GVariant *preview, const char *key, const InfColumn *columns)
+append_table (GString *text, const InfColumn *columns, const GPtrArray *rows)
 {
-  g_autoptr (GVariant) rows = g_variant_lookup_value (preview, key, G_VARIANT_TYPE ("aa{sv}"));
-
-  if (!rows || g_variant_n_children (rows) == 0)
+  if (rows->len == 0)
     return;
-  g_autofree char *table = inf_table_render (columns, rows, NULL, 0, NULL);
+  g_autofree char *table = inf_table_render (
+      columns, inf_record_list_to_variant (inf_table_get_row_type (columns), rows), NULL, 0, NULL);
   g_string_append_printf (text, "%s%s", text->len > 0 ? "\n" : "", table);
 }
 
 static void
-append_list (GString *text, GVariant *preview, const char *key, const char *title)
+append_list (GString *text, const char *title, char **lines)
 {
-  g_autofree const char **lines = NULL;
-
-  if (!g_variant_lookup (preview, key, "^a&s", &lines) || !lines[0])
+  if (!lines[0])
     return;
   g_string_append_printf (text, "%s%s\n", text->len > 0 ? "\n" : "", title);
-  for (const char **line = lines; *line; line++)
+  for (char **line = lines; *line; line++)
     {
       g_autofree char *safe = inf_text_make_safe (*line);
 
@@ -51,7 +48,7 @@ append_list (GString *text, GVariant *preview, const char *key, const char *titl
 }
 
 /* Returns: (transfer full) (nullable): the reply of Jobs1.Preview. Shows a progress bar. */
-GVariant *
+InfPreviewView *
 inf_job_preview_fetch (InfClient *client, GVariant *spec, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
@@ -60,32 +57,35 @@ inf_job_preview_fetch (InfClient *client, GVariant *spec, GError **error)
                               g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
                               !inf_list_options.is_quiet && inf_terminal_is_stderr (), error)
              : NULL;
+  g_autoptr (GVariant) preview = reply ? g_variant_get_child_value (reply, 0) : NULL;
 
-  return reply ? g_variant_get_child_value (reply, 0) : NULL;
+  return preview ? inf_record_from_variant (&inf_preview_view_type, preview, error) : NULL;
 }
 
 /* Prints the software, variables and inputs of the job @spec, as tables or as JSON. Then prints
  * its @plan, from Jobs1.Plan. */
 gboolean
-inf_job_preview_print (InfClient *client, GVariant *spec, GVariant *plan, GError **error)
+inf_job_preview_print (InfClient *client, GVariant *spec, const InfPlanView *plan, GError **error)
 {
-  g_autoptr (GVariant) preview = inf_job_preview_fetch (client, spec, error);
+  g_autoptr (InfPreviewView) preview = inf_job_preview_fetch (client, spec, error);
 
   if (!preview)
     return FALSE;
   g_autoptr (GString) text = g_string_new (NULL);
   if (inf_list_options.is_json)
     {
-      g_autofree char *json = inf_record_json_write (NULL, preview);
+      g_autofree char *json = inf_record_json_write (
+          &inf_preview_view_type, inf_record_to_variant (&inf_preview_view_type, preview));
       inf_terminal_print (json);
       inf_job_report_start (inf_list_options.is_quiet ? NULL : plan, NULL, TRUE);
       return TRUE;
     }
-  append_table (text, preview, "parts", part_columns);
-  append_list (text, preview, "variables", "VARIABLES");
-  append_table (text, preview, "inputs", input_columns);
-  append_list (text, preview, "skipped", "SKIPPED");
+  append_table (text, part_columns, preview->parts);
+  append_list (text, "VARIABLES", preview->variables);
+  append_table (text, input_columns, preview->inputs);
+  append_list (text, "SKIPPED", preview->skipped);
   inf_terminal_print (text->str);
-  inf_job_report_start (inf_list_options.is_quiet ? NULL : plan, preview, TRUE);
+  inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,
+                        preview->has_software ? &preview->software : NULL, TRUE);
   return TRUE;
 }

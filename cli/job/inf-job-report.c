@@ -1,8 +1,10 @@
 #include "cli/job/inf-job-report.h"
 
+#include "cli/inf-list.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
+#include "common/record/inf-record-json.h"
 
 #include <string.h>
 
@@ -10,76 +12,71 @@
 
 #define MAX_PLAN_HOSTS 8
 
-static const char *
-lookup_text (GVariant *row, const char *key)
-{
-  const char *text = "";
-
-  g_variant_lookup (row, key, "&s", &text);
-  return text;
-}
-
 static char *
-lookup_credits (GVariant *row, const char *key)
+format_credits (guint64 ucredits)
 {
-  guint64 ucredits = 0;
-
-  g_variant_lookup (row, key, "t", &ucredits);
   return inf_credits_format ((gint64)MIN (ucredits, (guint64)G_MAXINT64));
 }
 
 /* Formats the job's running time. Returns NULL if it has not started. */
 static char *
-format_elapsed (GVariant *row)
+format_elapsed (gconstpointer record)
 {
-  gint64 started_us = 0, finished_us = 0;
+  const InfJobView *job = record;
+  gint64 end_unix = job->finished_unix > 0 ? job->finished_unix : g_get_real_time ();
 
-  g_variant_lookup (row, "started-unix", "x", &started_us);
-  g_variant_lookup (row, "finished-unix", "x", &finished_us);
-  if (started_us <= 0)
-    return NULL;
-  return inf_quantity_format_duration ((finished_us > 0 ? finished_us : g_get_real_time ())
-                                       - started_us);
+  return job->started_unix > 0 ? inf_quantity_format_duration (end_unix - job->started_unix) : NULL;
 }
 
 static char *
-format_exit_status (GVariant *row)
+format_attempt (gconstpointer record)
 {
-  gint32 status = -1;
+  const InfJobView *job = record;
 
-  g_variant_lookup (row, "exit-status", "i", &status);
-  return status < 0 ? NULL : g_strdup_printf ("%d", status);
+  return job->attempt > 1 ? g_strdup_printf ("%u", job->attempt) : NULL;
 }
 
 static char *
-format_attempt (GVariant *row)
+format_answer (gconstpointer record)
 {
-  guint32 attempt = 1;
+  const InfJobView *job = record;
 
-  g_variant_lookup (row, "attempt", "u", &attempt);
-  return attempt > 1 ? g_strdup_printf ("%u", attempt) : NULL;
+  return g_strconcat (job->answer_label, *job->answer_label ? ": " : "", job->answer, NULL);
+}
+
+/* Returns "163 packages (431 MiB)". */
+static char *
+describe_software (const InfSoftwareView *software)
+{
+  g_autofree char *size = inf_quantity_format_size (software->size_bytes);
+
+  return g_strdup_printf ("%s (%s)", software->description, size);
 }
 
 static char *
-format_answer (GVariant *row)
+format_software (gconstpointer record)
 {
-  const char *answer = lookup_text (row, "answer"), *label = lookup_text (row, "answer-label");
+  const InfJobView *job = record;
 
-  return *label ? g_strdup_printf ("%s: %s", label, answer) : g_strdup (answer);
+  return job->has_software ? describe_software (&job->software) : NULL;
 }
 
-/* Returns "163 packages (431 MiB)", or NULL if the job sends no software. */
 static char *
-format_software (GVariant *row)
+format_step_duration (gconstpointer record)
 {
-  g_autoptr (GVariant) software = g_variant_lookup_value (row, "software", G_VARIANT_TYPE_VARDICT);
-  guint64 size_bytes = 0;
+  const InfStepView *step = record;
+  gint64 end_unix = step->end_unix > 0 ? step->end_unix : g_get_real_time ();
 
-  if (!software)
-    return NULL;
-  g_variant_lookup (software, "size-bytes", "t", &size_bytes);
-  g_autofree char *size = inf_quantity_format_size (size_bytes);
-  return g_strdup_printf ("%s (%s)", lookup_text (software, "description"), size);
+  return inf_quantity_format_duration (MAX (end_unix - step->begin_unix, 0));
+}
+
+/* The hosts of earlier attempts have only a name and a cost. */
+static char *
+format_slots (gconstpointer record)
+{
+  const InfUsageView *host = record;
+
+  return host->slots ? g_strdup_printf ("%u", host->slots) : NULL;
 }
 
 const InfColumn inf_job_columns[] = {
@@ -88,7 +85,7 @@ const InfColumn inf_job_columns[] = {
   { "program", "PROGRAM", INF_CELL_TEXT },
   { "state", "STATE", INF_CELL_TEXT },
   { "progress", "PROGRESS", INF_CELL_PERCENT },
-  { "elapsed", "ELAPSED", INF_CELL_NUMBER, .format = format_elapsed },
+  { "elapsed", "ELAPSED", INF_CELL_NUMBER, .format_record = format_elapsed },
   { "hosts", "HOSTS", INF_CELL_TEXT },
   { "spent", "SPENT", INF_CELL_CREDITS },
   { "reason", "REASON", INF_CELL_TEXT },
@@ -99,114 +96,88 @@ const InfColumn inf_job_columns[] = {
   { "finished-unix", "FINISHED", INF_CELL_TIME, .is_extra = TRUE },
   { "summary", "SUMMARY", INF_CELL_TEXT, .is_extra = TRUE },
   { "result", "RESULT", INF_CELL_TEXT, .is_extra = TRUE },
-  { NULL },
+  { .row_type = &inf_job_view_type },
 };
 
 const InfColumn inf_job_record_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
   { "name", "Name", INF_CELL_TEXT },
   { "program", "Program", INF_CELL_TEXT },
-  { "software", "Software", INF_CELL_TEXT, .format = format_software },
+  { "software", "Software", INF_CELL_TEXT, .format_record = format_software },
   { "state", "State", INF_CELL_TEXT },
   { "reason", "Reason", INF_CELL_TEXT },
   { "progress", "Progress", INF_CELL_PERCENT },
   { "progress-text", "Activity", INF_CELL_TEXT },
   { "summary", "Summary", INF_CELL_TEXT },
-  { "answer", "Answer", INF_CELL_TEXT, .format = format_answer },
-  { "exit-status", "Exit status", INF_CELL_NUMBER, .format = format_exit_status },
+  { "answer", "Answer", INF_CELL_TEXT, .format_record = format_answer },
+  { "exit-status", "Exit status", INF_CELL_NUMBER },
   { "nodes", "Nodes", INF_CELL_NUMBER },
   { "hosts", "Hosts", INF_CELL_TEXT },
-  { "attempt", "Attempt", INF_CELL_NUMBER, .format = format_attempt },
+  { "attempt", "Attempt", INF_CELL_NUMBER, .format_record = format_attempt },
   { "spent", "Spent", INF_CELL_CREDITS },
   { "submitted-unix", "Submitted", INF_CELL_TIME },
   { "started-unix", "Started", INF_CELL_TIME },
   { "finished-unix", "Finished", INF_CELL_TIME },
-  { "elapsed", "Elapsed", INF_CELL_TEXT, .format = format_elapsed },
+  { "elapsed", "Elapsed", INF_CELL_TEXT, .format_record = format_elapsed },
   { "result", "Outputs", INF_CELL_TEXT },
   { "copied-to", "Copied to", INF_CELL_TEXT },
-  { NULL },
+  { .row_type = &inf_job_view_type },
 };
 
-const InfColumn inf_job_step_columns[] = {
+static const InfColumn step_columns[] = {
   { "step", "STEP", INF_CELL_TEXT },
   { "begin-unix", "STARTED", INF_CELL_TIME },
-  { "took", "DURATION", INF_CELL_RTT },
-  { NULL },
+  { "took", "DURATION", INF_CELL_RTT, .format_record = format_step_duration },
+  { .row_type = &inf_step_view_type },
 };
 
-const InfColumn inf_job_host_columns[] = {
+static const InfColumn host_columns[] = {
   { "name", "HOST", INF_CELL_TEXT },
   { "address", "ADDRESS", INF_CELL_TEXT },
-  { "slots", "SLOTS", INF_CELL_NUMBER },
+  { "slots", "SLOTS", INF_CELL_NUMBER, .format_record = format_slots },
   { "cpu-milli", "CORES USED", INF_CELL_MILLI },
   { "memory-used", "MEMORY USED", INF_CELL_SIZE },
   { "spent", "SPENT", INF_CELL_CREDITS },
-  { NULL },
+  { .row_type = &inf_usage_view_type },
 };
 
-/* Returns a sentence that states the time limit of @plan. */
-static char *
-format_time_limit (GVariant *plan)
-{
-  guint64 limit_us = 0;
-
-  g_variant_lookup (plan, "time-limit-us", "t", &limit_us);
-  g_autofree char *limit = inf_quantity_format_limit (limit_us);
-  return g_strdup_printf ("Time limit: %s.", limit);
-}
-
-/**
- * inf_job_report_plan:
- * @plan: the reply of Jobs1.Plan
- * @job: (nullable): the job or the reply of Jobs1.Preview, to name its software
- * @verb: the start of the text, such as "Running"
- *
- * Returns: (transfer full): the hosts, the software, the price per second, the maximum cost and the
- *   time limit, or the reason why the job cannot run
+/* Returns the hosts of a possible @plan, its software, the price per second and the maximum cost.
  */
-char *
-inf_job_report_plan (GVariant *plan, GVariant *job, const char *verb)
+static char *
+format_plan (const InfPlanView *plan, const char *software, const char *verb)
 {
-  g_autoptr (GVariant) hosts = g_variant_lookup_value (plan, "hosts", G_VARIANT_TYPE ("a(sut)"));
   g_autoptr (GString) names = g_string_new (NULL);
-  g_autofree char *worst_case = lookup_credits (plan, "worst-case");
-  gboolean possible = FALSE;
-  const char *name;
-  guint32 slots;
-  guint64 price, total_price = 0;
-  GVariantIter iter;
+  g_autofree char *worst_case = format_credits (plan->worst_case);
+  guint64 total_price = 0;
 
-  g_variant_lookup (plan, "possible", "b", &possible);
-  if (!possible || !hosts)
+  for (guint i = 0; i < plan->hosts->len; i++)
     {
-      const char *reason = lookup_text (plan, "reason");
-      return g_strdup (*reason ? reason : "no hosts match");
-    }
-  g_variant_iter_init (&iter, hosts);
-  gsize n_hosts = g_variant_n_children (hosts);
-  for (guint i = 0; g_variant_iter_next (&iter, "(&sut)", &name, &slots, &price); i++)
-    {
-      g_autofree char *safe = inf_text_make_safe (name);
+      const InfPlanHostView *host = plan->hosts->pdata[i];
+      g_autofree char *safe = inf_text_make_safe (host->name);
 
-      if (!g_uint64_checked_add (&total_price, total_price, price))
+      if (!g_uint64_checked_add (&total_price, total_price, host->price))
         total_price = G_MAXUINT64;
       if (i < MAX_PLAN_HOSTS)
-        g_string_append_printf (names, "%s%s (%u slot%s)", i > 0 ? ", " : "", safe, slots,
-                                slots == 1 ? "" : "s");
+        g_string_append_printf (names, "%s%s (%u slot%s)", i > 0 ? ", " : "", safe, host->slots,
+                                host->slots == 1 ? "" : "s");
     }
-  if (n_hosts > MAX_PLAN_HOSTS)
-    g_string_append_printf (names, " and %" G_GSIZE_FORMAT " more", n_hosts - MAX_PLAN_HOSTS);
+  if (plan->hosts->len > MAX_PLAN_HOSTS)
+    g_string_append_printf (names, " and %u more", plan->hosts->len - MAX_PLAN_HOSTS);
   g_autofree char *per_second
       = inf_credits_format_exact ((gint64)MIN (total_price, (guint64)G_MAXINT64));
-  g_autofree char *limit = format_time_limit (plan);
   g_autofree char *cost
-      = g_strdup_printf ("%s credit%s per second, at most %s in total. %s", per_second,
-                         g_str_equal (per_second, "1") ? "" : "s", worst_case, limit);
-  g_autofree char *software = job ? format_software (job) : NULL;
+      = g_strdup_printf ("%s credit%s per second, at most %s in total", per_second,
+                         g_str_equal (per_second, "1") ? "" : "s", worst_case);
   if (!software)
     return g_strdup_printf ("%s on %s for %s", verb, names->str, cost);
-  g_autofree char *safe_software = inf_text_make_safe (software);
-  return g_strdup_printf ("%s on %s with %s.\nPrice: %s", verb, names->str, safe_software, cost);
+  return g_strdup_printf ("%s on %s with %s.\nPrice: %s", verb, names->str, software, cost);
+}
+
+/* Returns: (transfer none): why the job of an impossible @plan cannot run */
+const char *
+inf_job_report_get_reason (const InfPlanView *plan)
+{
+  return *plan->reason ? plan->reason : "no hosts match";
 }
 
 static void
@@ -217,13 +188,13 @@ end_sentence (GString *text)
 }
 
 static const char *
-choose_verb (const char *state)
+choose_verb (InfJobState state)
 {
-  if (g_str_equal (state, "failed"))
+  if (state == INF_JOB_FAILED)
     return "failed";
-  if (g_str_equal (state, "cancelled"))
+  if (state == INF_JOB_CANCELLED)
     return "was cancelled";
-  return g_str_equal (state, "done") ? "finished" : "is still active";
+  return state == INF_JOB_DONE ? "finished" : "is still active";
 }
 
 /* Checks whether a result folder has files other than the manifest and the log. An unreadable
@@ -242,18 +213,16 @@ has_outputs (const char *result)
 }
 
 static void
-append_result (GString *text, GVariant *job)
+append_result (GString *text, const InfJobView *job)
 {
-  const char *path = lookup_text (job, "result");
-  const char *copied_to = lookup_text (job, "copied-to");
-  gboolean has_files = has_outputs (path);
-  g_autofree char *result = inf_text_make_safe (*copied_to && has_files ? copied_to : path);
-  const char *notice = lookup_text (job, "notice");
-  g_autofree char *name = inf_text_make_safe (lookup_text (job, "name"));
-  g_autofree char *save_error = inf_text_make_safe (lookup_text (job, "save-error"));
-  g_autoptr (GVariant) cause = g_variant_lookup_value (job, "cause", G_VARIANT_TYPE_VARDICT);
-  gboolean is_the_reason = cause && g_str_equal (lookup_text (cause, "code"), "saving-failed");
+  gboolean has_files = has_outputs (job->result);
+  g_autofree char *result
+      = inf_text_make_safe (*job->copied_to && has_files ? job->copied_to : job->result);
+  g_autofree char *name = inf_text_make_safe (job->name);
+  g_autofree char *save_error = inf_text_make_safe (job->save_error);
+  const char *code = "";
 
+  g_variant_lookup (job->cause, "code", "&s", &code);
   if (*save_error)
     g_string_append_printf (
         text,
@@ -263,10 +232,10 @@ append_result (GString *text, GVariant *job)
     g_string_append_printf (text, " Output files are in %s", result);
   else if (*result)
     g_string_append_printf (text, " No output files. The log is in %s", result);
-  if (*save_error && !is_the_reason)
+  if (*save_error && !g_str_equal (code, "saving-failed"))
     g_string_append_printf (text, "\nAnother error occurred: %s", save_error);
-  if (*notice)
-    g_string_append_printf (text, "\n%s", notice);
+  if (*job->notice)
+    g_string_append_printf (text, "\n%s", job->notice);
 }
 
 /* Returns the end of the line of @printed with which @text starts, or NULL. Advice may follow that
@@ -287,12 +256,10 @@ find_quote_end (const char *text, const char *printed)
 /* Returns why the job ended. The reason may quote the program's last output line; that quote is
  * removed if the line occurs in @printed, the error output that the user has just seen. */
 static char *
-remove_quote (GVariant *job, const char *printed)
+remove_quote (const char *reason, const char *printed)
 {
   static const char label[] = "; last output";
-  const char *reason = "";
 
-  g_variant_lookup (job, "reason", "&s", &reason);
   for (const char *colon = strstr (reason, ": "); colon; colon = strstr (colon + 1, ": "))
     {
       const char *end = find_quote_end (colon + 2, printed);
@@ -316,18 +283,18 @@ remove_quote (GVariant *job, const char *printed)
  * location, followed by a line for each warning
  */
 char *
-inf_job_report_end (GVariant *job, const char *printed)
+inf_job_report_end (const InfJobView *job, const char *printed)
 {
   GString *text = g_string_new (NULL);
   g_autofree char *elapsed = format_elapsed (job);
-  g_autofree char *spent = lookup_credits (job, "spent");
-  g_autofree char *new_part = remove_quote (job, printed);
+  g_autofree char *spent = format_credits (job->spent);
+  g_autofree char *new_part = remove_quote (job->reason, printed);
   /* Escape newlines too, so that untrusted text cannot imitate Infinity's own lines. */
-  g_autofree char *name = inf_text_make_safe (lookup_text (job, "name"));
+  g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *reason = inf_text_make_safe (new_part);
-  g_autofree char *summary = inf_text_make_safe (lookup_text (job, "summary"));
+  g_autofree char *summary = inf_text_make_safe (job->summary);
 
-  g_string_append_printf (text, "Job %s %s", name, choose_verb (lookup_text (job, "state")));
+  g_string_append_printf (text, "Job %s %s", name, choose_verb (job->state));
   if (elapsed)
     g_string_append_printf (text, " after %s", elapsed);
   else
@@ -343,133 +310,89 @@ inf_job_report_end (GVariant *job, const char *printed)
   return g_string_free (text, FALSE);
 }
 
-/**
- * inf_job_report_steps:
- *
- * Returns: (transfer full): the job's steps as rows for %inf_job_step_columns, `aa{sv}`
- */
-GVariant *
-inf_job_report_steps (GVariant *job)
+static gboolean
+has_name (gconstpointer usage, gconstpointer name)
 {
-  g_autoptr (GVariant) steps = g_variant_lookup_value (job, "steps", G_VARIANT_TYPE ("a(sxx)"));
-  gsize n_steps = steps ? g_variant_n_children (steps) : 0;
-  GVariantBuilder builder;
-
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
-  for (gsize i = 0; i < n_steps; i++)
-    {
-      const char *step;
-      gint64 begin_us, end_us;
-
-      g_variant_get_child (steps, i, "(&sxx)", &step, &begin_us, &end_us);
-      if (end_us <= 0)
-        end_us = g_get_real_time ();
-      if (begin_us > 0)
-        g_variant_builder_add_parsed (&builder, "{'step': <%s>, 'begin-unix': <%x>, 'took': <%x>}",
-                                      step, begin_us, MAX (end_us - begin_us, 0));
-    }
-  return g_variant_ref_sink (g_variant_builder_end (&builder));
+  return g_str_equal (((const InfUsageView *)usage)->name, name);
 }
 
-/* Returns: (transfer floating): @host without the measurements that are unknown */
-static GVariant *
-remove_unknown_usage (GVariant *host)
+/* Prints the job's warnings, its steps, and the hosts of all its attempts. */
+void
+inf_job_report_details (const InfJobView *job)
 {
-  static const char *const keys[] = { "cpu-milli", "memory-used" };
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (host);
-  gint64 value;
+  g_auto (GStrv) warnings = g_strsplit (job->notice, "\n", -1);
+  g_autoptr (GPtrArray) hosts = inf_record_list_new ();
 
-  for (guint i = 0; i < G_N_ELEMENTS (keys); i++)
-    if (g_variant_lookup (host, keys[i], "x", &value) && value < 0)
-      g_variant_dict_remove (&dict, keys[i]);
-  return g_variant_dict_end (&dict);
-}
-
-/**
- * inf_job_report_hosts:
- *
- * Returns: (transfer full): the job's hosts as rows for %inf_job_host_columns, `aa{sv}`. Hosts of
- *   earlier attempts have only a name and a cost
- */
-GVariant *
-inf_job_report_hosts (GVariant *job)
-{
-  g_autoptr (GVariant) usage = g_variant_lookup_value (job, "usage", G_VARIANT_TYPE ("aa{sv}"));
-  g_autoptr (GHashTable) listed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (GVariant) costs = g_variant_lookup_value (job, "host-spent", G_VARIANT_TYPE ("a(st)"));
-  gsize n_hosts = costs ? g_variant_n_children (costs) : 0;
-  GVariantBuilder builder;
-
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
-  for (gsize i = 0; usage && i < g_variant_n_children (usage); i++)
+  /* Each warning may end with a command to paste, so it gets a line of its own. */
+  for (guint i = 0; warnings[i]; i++)
     {
-      g_autoptr (GVariant) host = g_variant_get_child_value (usage, i);
-
-      g_hash_table_add (listed, g_strdup (lookup_text (host, "name")));
-      g_variant_builder_add_value (&builder, remove_unknown_usage (host));
+      g_autofree char *safe = inf_text_make_safe (warnings[i]);
+      g_autofree char *line = g_strconcat (i == 0 ? "\n" : "", safe, "\n", NULL);
+      inf_terminal_print (line);
     }
-  for (gsize i = 0; i < n_hosts; i++)
+  for (guint i = 0; i < job->usage->len; i++)
+    g_ptr_array_add (hosts, inf_record_ref (job->usage->pdata[i]));
+  for (guint i = 0; i < job->host_costs->len; i++)
     {
-      const char *host;
-      guint64 ucredits;
+      const InfHostCostView *cost = job->host_costs->pdata[i];
+      const InfUsageView earlier
+          = { .name = cost->host, .spent = cost->spent, .cpu_milli = -1, .memory_used_bytes = -1 };
 
-      g_variant_get_child (costs, i, "(&st)", &host, &ucredits);
-      if (!g_hash_table_contains (listed, host))
-        g_variant_builder_add_parsed (&builder, "{'name': <%s>, 'spent': <%t>}", host, ucredits);
+      if (!g_ptr_array_find_with_equal_func (job->usage, cost->host, has_name, NULL))
+        inf_record_list_add (hosts, &inf_usage_view_type, &earlier);
     }
-  return g_variant_ref_sink (g_variant_builder_end (&builder));
+  inf_list_print_section (step_columns, job->steps);
+  inf_list_print_section (host_columns, hosts);
 }
 
 static void
-print_plan (GVariant *plan, GVariant *job, gboolean is_dry_run)
+print_plan (const InfPlanView *plan, const InfSoftwareView *software, gboolean is_dry_run)
 {
-  g_autofree char *text = inf_job_report_plan (plan, job, is_dry_run ? "Would run" : "Running");
-  g_autofree char *limit = format_time_limit (plan);
-  g_autofree char *software = job ? format_software (job) : NULL;
-  gboolean possible = FALSE, has_separate_folders = FALSE;
+  g_autofree char *description = software ? describe_software (software) : NULL;
+  g_autofree char *safe = software ? inf_text_make_safe (description) : NULL;
+  g_autofree char *limit = inf_quantity_format_limit (plan->time_limit_us);
+  g_autofree char *text
+      = plan->is_possible
+            ? format_plan (plan, safe, is_dry_run ? "Would run" : "Running")
+            : g_strconcat (is_dry_run ? "The job cannot start now" : "Waiting for hosts", ": ",
+                           inf_job_report_get_reason (plan), NULL);
 
-  g_variant_lookup (plan, "possible", "b", &possible);
-  g_variant_lookup (plan, "separate-folders", "b", &has_separate_folders);
-  if (possible)
-    inf_terminal_message ("%s", text);
-  else
-    inf_terminal_message (
-        "%s: %s. %s", is_dry_run ? "The job cannot start now" : "Waiting for hosts", text, limit);
-  if (!possible && software)
-    {
-      g_autofree char *safe = inf_text_make_safe (software);
-      inf_terminal_message ("Software: %s.", safe);
-    }
-  if (has_separate_folders)
+  inf_terminal_message ("%s. Time limit: %s.", text, limit);
+  if (!plan->is_possible && software)
+    inf_terminal_message ("Software: %s.", safe);
+  if (plan->has_separate_folders)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
                           "other hosts or share a file with MPI-IO.");
 }
 
 /**
  * inf_job_report_start:
- * @plan: (nullable): the reply of Jobs1.Plan; %NULL prints only the warnings
- * @job: (nullable): a job or the reply of Jobs1.Preview; %NULL omits the software
+ * @plan: (nullable): %NULL prints only the warnings
+ * @software: (nullable): %NULL omits the software
  * @is_dry_run: whether the job was not submitted
  *
  * Prints a job's plan, and the warnings about its software.
  */
 void
-inf_job_report_start (GVariant *plan, GVariant *job, gboolean is_dry_run)
+inf_job_report_start (const InfPlanView *plan, const InfSoftwareView *software, gboolean is_dry_run)
 {
-  g_autoptr (GVariant) software
-      = job ? g_variant_lookup_value (job, "software", G_VARIANT_TYPE_VARDICT) : NULL;
-  g_autofree const char **warnings = NULL;
-
   if (plan)
-    print_plan (plan, job, is_dry_run);
-  if (!software)
-    return;
-  g_variant_lookup (software, "warnings", "^a&s", &warnings);
-  for (const char **warning = warnings; warning && *warning; warning++)
+    print_plan (plan, software, is_dry_run);
+  for (guint i = 0; software && software->warnings[i]; i++)
     {
-      g_autofree char *safe = inf_text_make_safe (*warning);
+      g_autofree char *safe = inf_text_make_safe (software->warnings[i]);
       inf_terminal_message ("Warning: %s", safe);
     }
+}
+
+/* Prints @job as JSON. */
+void
+inf_job_report_json (const InfJobView *job)
+{
+  g_autofree char *json
+      = inf_record_json_write (&inf_job_view_type, inf_record_to_variant (&inf_job_view_type, job));
+
+  inf_terminal_print (json);
 }
 
 /**

@@ -1,18 +1,17 @@
 #pragma once
 
 #include "cli/inf-table.h"
-
-#include <glib.h>
+#include "common/views/inf-job-view.h"
+#include "common/views/inf-plan-view.h"
 
 extern const InfColumn inf_job_columns[];
 extern const InfColumn inf_job_record_columns[];
 
-char *inf_job_report_plan (GVariant *plan, GVariant *job, const char *verb);
-char *inf_job_report_end (GVariant *job, const char *printed);
-GVariant *inf_job_report_steps (GVariant *job);
-GVariant *inf_job_report_hosts (GVariant *job);
+const char *inf_job_report_get_reason (const InfPlanView *plan);
+char *inf_job_report_end (const InfJobView *job, const char *printed);
 
-extern const InfColumn inf_job_step_columns[];
-extern const InfColumn inf_job_host_columns[];
-void inf_job_report_start (GVariant *plan, GVariant *job, gboolean is_dry_run);
+void inf_job_report_start (const InfPlanView *plan, const InfSoftwareView *software,
+                           gboolean is_dry_run);
+void inf_job_report_details (const InfJobView *job);
+void inf_job_report_json (const InfJobView *job);
 void inf_job_report_skipped (GVariant *reply);

@@ -18,16 +18,12 @@ struct _InfJobStatus
   gint64 wait_reported_us;
 };
 
-static const struct
-{
-  const char *state;
-  const char *label;
-} labels[] = {
-  { "queued", "Waiting for hosts" }, { "planning", "Reserving hosts" },
-  { "leasing", "Reserving hosts" },  { "staging", "Sending files" },
-  { "checking", "Starting" },        { "launching", "Starting" },
-  { "running", "Running" },          { "collecting", "Retrieving outputs" },
-  { "settling", "Finishing" },       { "saving", "Finishing" },
+static const char *const labels[INF_JOB_N_STEPS] = {
+  [INF_JOB_QUEUED] = "Waiting for hosts", [INF_JOB_PLANNING] = "Reserving hosts",
+  [INF_JOB_LEASING] = "Reserving hosts",  [INF_JOB_STAGING] = "Sending files",
+  [INF_JOB_CHECKING] = "Starting",        [INF_JOB_LAUNCHING] = "Starting",
+  [INF_JOB_RUNNING] = "Running",          [INF_JOB_COLLECTING] = "Retrieving outputs",
+  [INF_JOB_SETTLING] = "Finishing",       [INF_JOB_SAVING] = "Finishing",
 };
 
 /* @is_queue_reported: whether the caller has already printed why the job will be queued */
@@ -50,77 +46,53 @@ inf_job_status_free (InfJobStatus *status)
   g_free (status);
 }
 
-static const char *
-lookup_text (GVariant *job, const char *key)
-{
-  const char *text = "";
-
-  g_variant_lookup (job, key, "&s", &text);
-  return text;
-}
-
 static gboolean
-has_state (GVariant *job, const char *state)
+is_awaiting_approval (const InfJobView *job)
 {
-  return g_str_equal (lookup_text (job, "state"), state);
-}
+  const char *code = "";
 
-static gboolean
-is_awaiting_approval (GVariant *job)
-{
-  g_autoptr (GVariant) cause = g_variant_lookup_value (job, "cause", G_VARIANT_TYPE_VARDICT);
-
-  return cause && g_str_equal (lookup_text (cause, "code"), "awaiting-approval");
-}
-
-static gboolean
-lacks_software (GVariant *job)
-{
-  g_autoptr (GVariant) cause = g_variant_lookup_value (job, "cause", G_VARIANT_TYPE_VARDICT);
-
-  return cause && g_variant_lookup (cause, "missing", "as", NULL);
+  g_variant_lookup (job->cause, "code", "&s", &code);
+  return g_str_equal (code, "awaiting-approval");
 }
 
 /* Returns why the job is queued or blocked, or "" if it is neither. */
 static const char *
-lookup_wait_reason (GVariant *job)
+get_wait_reason (const InfJobView *job)
 {
-  gboolean is_blocked = FALSE;
-
-  g_variant_lookup (job, "blocked", "b", &is_blocked);
-  if (is_blocked)
-    return lookup_text (job, "progress-text");
-  return has_state (job, "queued") ? lookup_text (job, "reason") : "";
+  if (job->is_blocked)
+    return job->progress_text;
+  return job->state == INF_JOB_QUEUED ? job->reason : "";
 }
 
 /* Returns a "Retrying" message that says why the last attempt ended, or NULL. If no retry
  * follows, the job's final summary gives the reason instead. */
 static char *
-describe_retry (InfJobStatus *status, GVariant *job)
+describe_retry (InfJobStatus *status, const InfJobView *job)
 {
   g_autofree char *reason = g_steal_pointer (&status->end_reason);
 
-  if (has_state (job, "collecting") || has_state (job, "settling") || has_state (job, "saving"))
+  if (job->state == INF_JOB_COLLECTING || job->state == INF_JOB_SETTLING
+      || job->state == INF_JOB_SAVING)
     {
       /* A retry that adds software is announced in the job's log. */
-      if (!lacks_software (job))
-        status->end_reason = inf_text_make_safe (lookup_text (job, "reason"));
+      if (!g_variant_lookup (job->cause, "missing", "as", NULL))
+        status->end_reason = inf_text_make_safe (job->reason);
       return NULL;
     }
   return reason && *reason ? g_strdup_printf ("Retrying: %s.", reason) : NULL;
 }
 
 static char *
-describe_wait (InfJobStatus *status, GVariant *job, gint64 now_us)
+describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
 {
-  g_autofree char *reason = inf_text_make_safe (lookup_wait_reason (job));
-  gboolean is_queued = has_state (job, "queued");
+  g_autofree char *reason = inf_text_make_safe (get_wait_reason (job));
+  gboolean is_queued = job->state == INF_JOB_QUEUED;
 
   if (!*reason)
     {
       /* Keep the wait reason during planning and leasing. A queued job passes through these
        * states each time it tries to get hosts. */
-      if (!has_state (job, "planning") && !has_state (job, "leasing"))
+      if (job->state != INF_JOB_PLANNING && job->state != INF_JOB_LEASING)
         g_clear_pointer (&status->wait_reason, g_free);
       return NULL;
     }
@@ -139,14 +111,14 @@ describe_wait (InfJobStatus *status, GVariant *job, gint64 now_us)
 
 /**
  * inf_job_status_update:
- * @job: an active job from org.infinitygrid.Jobs1
+ * @job: an active job
  * @now_us: the monotonic time
  *
  * Returns: (transfer full) (nullable): a message to print, if the job is being retried or has a new
  *   reason to wait
  */
 char *
-inf_job_status_update (InfJobStatus *status, GVariant *job, gint64 now_us)
+inf_job_status_update (InfJobStatus *status, const InfJobView *job, gint64 now_us)
 {
   g_autofree char *retry = describe_retry (status, job);
   g_autofree char *wait = describe_wait (status, job, now_us);
@@ -156,46 +128,32 @@ inf_job_status_update (InfJobStatus *status, GVariant *job, gint64 now_us)
   return g_strdup (retry ? retry : wait);
 }
 
-static const char *
-find_label (GVariant *job)
-{
-  for (guint i = 0; i < G_N_ELEMENTS (labels); i++)
-    if (has_state (job, labels[i].state))
-      return labels[i].label;
-  return lookup_text (job, "state");
-}
-
 /* Draws the status line of the active @job. */
 void
-inf_job_status_draw (GVariant *job, InfProgress *progress)
+inf_job_status_draw (const InfJobView *job, InfProgress *progress)
 {
-  const char *wait_reason = lookup_wait_reason (job);
-  gint64 started_us = 0;
-  guint64 spent_ucredits = 0;
-  double fraction = 0;
+  const char *wait_reason = get_wait_reason (job);
+  double fraction
+      = job->state == INF_JOB_RUNNING && !*wait_reason ? job->progress : job->transfer_progress;
 
-  if (*wait_reason || !has_state (job, "running"))
+  if (*wait_reason || job->state != INF_JOB_RUNNING)
     {
-      gboolean is_transfer = has_state (job, "staging") || has_state (job, "collecting");
-      const char *detail = is_transfer ? lookup_text (job, "progress-text") : wait_reason;
+      gboolean is_transfer = job->state == INF_JOB_STAGING || job->state == INF_JOB_COLLECTING;
+      const char *detail = is_transfer ? job->progress_text : wait_reason;
 
       /* The label already says what is transferred, and the line must fit into 80 columns. */
       if (is_transfer && g_str_has_prefix (detail, "files "))
         detail += strlen ("files ");
-      g_variant_lookup (job, "transfer-progress", "d", &fraction);
-      inf_progress_update (progress, find_label (job),
+      inf_progress_update (progress, labels[job->state],
                            fraction > 0 ? fraction : INF_PROGRESS_UNKNOWN, detail);
       return;
     }
-  g_variant_lookup (job, "started-unix", "x", &started_us);
-  g_variant_lookup (job, "spent", "t", &spent_ucredits);
-  g_variant_lookup (job, "progress", "d", &fraction);
-  gint64 elapsed_s = MAX (g_get_real_time () - started_us, 0) / G_USEC_PER_SEC;
-  g_autofree char *spent = inf_credits_format ((gint64)MIN (spent_ucredits, (guint64)G_MAXINT64));
-  g_autofree char *detail = g_strdup_printf (
-      "%" G_GINT64_FORMAT ":%02d:%02d  %s credits  %s", elapsed_s / 3600,
-      (int)(elapsed_s / 60 % 60), (int)(elapsed_s % 60), spent, lookup_text (job, "progress-text"));
+  gint64 elapsed_s = MAX (g_get_real_time () - job->started_unix, 0) / G_USEC_PER_SEC;
+  g_autofree char *spent = inf_credits_format ((gint64)MIN (job->spent, (guint64)G_MAXINT64));
+  g_autofree char *detail = g_strdup_printf ("%" G_GINT64_FORMAT ":%02d:%02d  %s credits  %s",
+                                             elapsed_s / 3600, (int)(elapsed_s / 60 % 60),
+                                             (int)(elapsed_s % 60), spent, job->progress_text);
   /* Most programs never report progress, so an empty bar would be misleading. */
-  inf_progress_update (progress, find_label (job), fraction > 0 ? fraction : INF_PROGRESS_UNKNOWN,
+  inf_progress_update (progress, labels[job->state], fraction > 0 ? fraction : INF_PROGRESS_UNKNOWN,
                        g_strchomp (detail));
 }

@@ -37,8 +37,8 @@ struct _InfJobWatch
   guint n_pending;
 
   char *id;
-  GVariant *plan; /* not owned; set during inf_job_watch_submit() */
-  GVariant *job;
+  const InfPlanView *plan; /* not owned; set during inf_job_watch_submit() */
+  InfJobView *job;
   gboolean is_final;
   gboolean is_over;
   GError *error;
@@ -93,16 +93,6 @@ check_over (InfJobWatch *watch)
     end_wait (watch, NULL);
 }
 
-static gboolean
-is_final_state (GVariant *job)
-{
-  const char *state = "";
-
-  g_variant_lookup (job, "state", "&s", &state);
-  return g_str_equal (state, "done") || g_str_equal (state, "failed")
-         || g_str_equal (state, "cancelled");
-}
-
 static void
 show_progress (InfJobWatch *watch)
 {
@@ -147,15 +137,14 @@ report_status (InfJobWatch *watch)
 }
 
 static void
-take_job (InfJobWatch *watch, GVariant *job)
+take_job (InfJobWatch *watch, InfJobView *job)
 {
   /* An update that arrives after the final state is stale. */
   if (watch->is_final)
     return;
-  g_variant_ref (job);
-  g_clear_pointer (&watch->job, g_variant_unref);
-  watch->job = job;
-  watch->is_final = is_final_state (job);
+  inf_record_unref (watch->job);
+  watch->job = inf_record_ref (job);
+  watch->is_final = job->state >= INF_JOB_DONE;
   /* The caller prints the final state. */
   if (watch->status && !watch->is_final)
     report_status (watch);
@@ -166,9 +155,15 @@ static void
 on_job_changed (InfDBusJobs1 *jobs, const char *id, GVariant *info, gpointer user_data)
 {
   InfJobWatch *watch = user_data;
+  GError *error = NULL;
 
-  if (g_strcmp0 (id, watch->id) == 0)
-    take_job (watch, info);
+  if (g_strcmp0 (id, watch->id) != 0)
+    return;
+  g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, info, &error);
+  if (job)
+    take_job (watch, job);
+  else
+    end_wait (watch, error);
 }
 
 static void
@@ -397,7 +392,7 @@ inf_job_watch_free (InfJobWatch *watch)
   g_clear_pointer (&watch->reader, inf_log_reader_free);
   g_clear_pointer (&watch->output, inf_log_output_free);
   g_clear_pointer (&watch->errors, inf_log_output_free);
-  g_clear_pointer (&watch->job, g_variant_unref);
+  g_clear_pointer (&watch->job, inf_record_unref);
   g_clear_object (&watch->cancellable);
   g_clear_object (&watch->jobs);
   g_clear_error (&watch->error);
@@ -480,15 +475,15 @@ report_error (InfJobWatch *watch, GError **error)
  * inf_job_watch_submit:
  * @watch: a watch without a job
  * @spec: the specification for Jobs1.Submit
- * @plan: (nullable): the reply of Jobs1.Plan, to print once infinityd has accepted the job
+ * @plan: (nullable): the plan to print once infinityd has accepted the job
  * @input: (nullable): the program's standard input
  *
  * Submits a job and starts watching it. A signal during the call cancels the copying of the inputs,
  * or the job as soon as it has an id.
  */
 gboolean
-inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, GVariant *plan, InfRunInput *input,
-                      GError **error)
+inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, const InfPlanView *plan,
+                      InfRunInput *input, GError **error)
 {
   InfDBusCopies1 *copies = inf_client_get_copies (watch->client, error);
   gboolean is_copy_cancelled = FALSE;
@@ -527,29 +522,24 @@ inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, GVariant *plan, InfRun
 gboolean
 inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
 {
-  g_autoptr (GVariant) info = NULL;
-  char *id;
+  g_autoptr (InfJobView) info = inf_client_fetch_job (watch->jobs, job, error);
 
-  if (!inf_dbus_jobs1_call_get_sync (watch->jobs, job, &info, NULL, error))
+  if (!info)
     return FALSE;
-  if (!g_variant_lookup (info, "id", "s", &id))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "invalid reply from infinityd: job '%s' has no id", job);
-      return FALSE;
-    }
   g_free (watch->id);
-  watch->id = id;
+  watch->id = g_strdup (info->id);
   if (watch->signal)
     send_cancel (watch);
   if (watch->plan || (watch->flags & INF_JOB_WATCH_SOFTWARE))
     {
       prepare_message (watch);
-      inf_job_report_start (watch->plan, watch->flags & INF_JOB_WATCH_SOFTWARE ? info : NULL,
-                            FALSE);
+      inf_job_report_start (
+          watch->plan,
+          watch->flags & INF_JOB_WATCH_SOFTWARE && info->has_software ? &info->software : NULL,
+          FALSE);
     }
   if (watch->output)
-    watch->reader = inf_log_reader_new (watch->jobs, id);
+    watch->reader = inf_log_reader_new (watch->jobs, watch->id);
   /* No D-Bus signal announces the output that was written before this client connected. */
   read_log (watch);
   take_job (watch, info);
@@ -565,7 +555,7 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
  * Returns: (transfer full) (nullable): the job in its last known state, which is final unless a
  *   signal ended the wait (see inf_job_watch_get_signal())
  */
-GVariant *
+InfJobView *
 inf_job_watch_wait (InfJobWatch *watch, GError **error)
 {
   show_progress (watch);
@@ -577,7 +567,7 @@ inf_job_watch_wait (InfJobWatch *watch, GError **error)
     inf_log_output_finish (watch->output, &watch->error);
   if (watch->errors && watch->is_drained && !watch->error)
     inf_log_output_finish (watch->errors, &watch->error);
-  return report_error (watch, error) ? g_variant_ref (watch->job) : NULL;
+  return report_error (watch, error) ? inf_record_ref (watch->job) : NULL;
 }
 
 /* Returns: (transfer none): the end of the program's error output that the watch has printed. A

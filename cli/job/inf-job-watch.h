@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/views/inf-plan-view.h"
 #include "libinfinity/inf-client.h"
 #include "cli/job/inf-run-input.h"
 
@@ -33,11 +34,11 @@ typedef struct _InfJobWatch InfJobWatch;
 InfJobWatch *inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error);
 void inf_job_watch_free (InfJobWatch *watch);
 
-gboolean inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, GVariant *plan,
+gboolean inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, const InfPlanView *plan,
                                InfRunInput *input, GError **error);
 gboolean inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error);
 
-GVariant *inf_job_watch_wait (InfJobWatch *watch, GError **error);
+InfJobView *inf_job_watch_wait (InfJobWatch *watch, GError **error);
 const char *inf_job_watch_get_errors (InfJobWatch *watch);
 int inf_job_watch_get_signal (InfJobWatch *watch);
 

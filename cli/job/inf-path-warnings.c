@@ -11,18 +11,6 @@
 
 #define MAX_NAMED 5
 
-/* Only infinityd knows which files are part of the software. */
-static char **
-query_unsent (InfClient *client, GVariant *spec, GError **error)
-{
-  g_autoptr (GVariant) preview = inf_job_preview_fetch (client, spec, error);
-  char **unsent = NULL;
-
-  if (preview && !g_variant_lookup (preview, "unsent", "^as", &unsent))
-    unsent = g_new0 (char *, 1);
-  return unsent;
-}
-
 static void
 print_unsent (char **unsent)
 {
@@ -66,14 +54,15 @@ inf_path_warnings_print (InfClient *client, GVariant *spec, GError **error)
                           "directory is a system directory or has an unprintable name.");
   if (!unsent[0])
     return TRUE;
-  g_auto (GStrv) confirmed = query_unsent (client, spec, error);
-  if (!confirmed)
+  /* Only infinityd knows which files are part of the software. */
+  g_autoptr (InfPreviewView) preview = inf_job_preview_fetch (client, spec, error);
+  if (!preview)
     return FALSE;
   /* Without a working directory, infinityd cannot find the files with relative names. */
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
   for (char **name = unsent; *name; name++)
     if ((!has_working_dir && **name != '/')
-        || g_strv_contains ((const char *const *)confirmed, *name))
+        || g_strv_contains ((const char *const *)preview->unsent, *name))
       g_strv_builder_add (builder, *name);
   g_auto (GStrv) names = g_strv_builder_end (builder);
   print_unsent (names);

@@ -48,16 +48,15 @@ enum
 G_DEFINE_FINAL_TYPE (InfClientJobs, inf_client_jobs, ADW_TYPE_BIN)
 
 static gboolean
-matches (gpointer job, gpointer user_data)
+matches (gpointer item, gpointer user_data)
 {
-  /* In the order of the drop-down list. */
-  static const char *const states[] = { NULL, "active", "done", "failed", "cancelled" };
+  /* The drop-down list has all jobs, active jobs, and then the final states. */
   InfClientJobs *self = user_data;
-  const char *state = states[gtk_drop_down_get_selected (self->state)];
+  InfJobItem *job = item;
+  guint selected = gtk_drop_down_get_selected (self->state);
 
-  if (state
-      && !(g_str_equal (state, "active") ? inf_item_get_boolean (job, "active")
-                                         : inf_job_item_has_state (job, state)))
+  if ((selected == 1 && !job->is_active)
+      || (selected > 1 && (job->view.state != INF_JOB_DONE + selected - 2 || job->is_incomplete)))
     return FALSE;
   return !self->search_text || inf_job_item_matches (job, self->search_text);
 }
@@ -166,7 +165,7 @@ on_row_activated (InfClientJobs *self, guint position)
 {
   g_autoptr (InfJobItem) job = g_list_model_get_item (G_LIST_MODEL (self->selection), position);
 
-  inf_client_jobs_show_job (self, inf_job_item_get_id (job));
+  inf_client_jobs_show_job (self, job->view.id);
 }
 
 /* Opens the menu of the selected row, which is the row under the pointer, at a point of @widget. */
@@ -239,8 +238,10 @@ inf_client_jobs_get_property (GObject *object, guint id, GValue *value, GParamSp
 {
   InfJobPage *page = INF_CLIENT_JOBS (object)->page;
 
-  g_value_set_string (
-      value, page ? inf_item_get_string (inf_job_page_get_details (page), pspec->name) : "");
+  if (page)
+    g_object_get_property (inf_job_page_get_details (page), pspec->name, value);
+  else
+    g_value_set_string (value, "");
 }
 
 static void

@@ -2,6 +2,7 @@
 
 #include "client-app/inf-file-prompt.h"
 #include "common/inf-error.h"
+#include "common/views/inf-result-view.h"
 #include "libinfinity/inf-copy-op.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"
@@ -24,79 +25,69 @@ struct _InfDownload
   char *file; /* the only file to export; NULL for all */
   char *destination;
   InfCopyOp *copy; /* set while saving */
+
+  gboolean is_active;
+  double fraction;
+  char *status;
 };
 
 G_DEFINE_FINAL_TYPE (InfDownload, inf_download, INF_TYPE_ITEM)
 
-static GVariant *
-derive_active (InfItem *item)
+static void
+derive (gpointer item)
 {
-  return g_variant_new_boolean (INF_DOWNLOAD (item)->copy != NULL);
-}
+  InfDownload *self = item;
+  guint64 done_bytes = self->copy ? inf_copy_op_get_done_bytes (self->copy) : 0;
+  guint64 total_bytes = self->copy ? inf_copy_op_get_total_bytes (self->copy) : 0;
+  g_autofree char *done = inf_ui_format_size (done_bytes),
+                  *total = inf_ui_format_size (total_bytes);
 
-static GVariant *
-derive_fraction (InfItem *item)
-{
-  InfCopyOp *copy = INF_DOWNLOAD (item)->copy;
-  double total_bytes = copy ? inf_copy_op_get_total_bytes (copy) : 0;
-
-  return g_variant_new_double (
-      total_bytes > 0 ? MIN (inf_copy_op_get_done_bytes (copy) / total_bytes, 1) : -1);
-}
-
-static GVariant *
-derive_status (InfItem *item)
-{
-  InfCopyOp *copy = INF_DOWNLOAD (item)->copy;
-
-  if (inf_item_get_double (item, "fraction") < 0)
-    return g_variant_new_string (_ ("Saving…"));
-
-  g_autofree char *done = inf_ui_format_size (inf_copy_op_get_done_bytes (copy));
-  g_autofree char *total = inf_ui_format_size (inf_copy_op_get_total_bytes (copy));
-
+  self->is_active = self->copy != NULL;
+  self->fraction = total_bytes > 0 ? MIN ((double)done_bytes / total_bytes, 1) : -1;
   /* Translators: both are sizes */
-  return g_variant_new_printf (_ ("Saved %s of %s"), done, total);
+  self->status = total_bytes > 0 ? g_strdup_printf (_ ("Saved %s of %s"), done, total)
+                                 : g_strdup (_ ("Saving…"));
 }
 
-static const InfItemField fields[] = {
-  { "active", "b", NULL, derive_active },
-  { "fraction", "d", NULL, derive_fraction },
-  { "status", "s", NULL, derive_status },
+static const InfField derived[] = {
+  { "active", INF_BOOLEAN (InfDownload, is_active) },
+  { "fraction", INF_DOUBLE (InfDownload, fraction) },
+  { "status", INF_STRING (InfDownload, status) },
 };
 
 /* Lists the files that Results1.Export replaced or left out, with a paragraph for each reason.
  * Returns %NULL if there are none. */
 static char *
-format_report (GVariant *report)
+format_report (const InfExportView *report)
 {
-  static const struct
+  const struct
   {
-    const char *key;
+    char **paths;
     const char *heading;
   } lists[] = {
-    { "conflicts", N_ ("Different files with these names already exist:") },
-    { "protected", N_ ("These programs or scripts already exist and were not replaced:") },
-    { "blocked", N_ ("These files conflict with an existing link, folder, or file:") },
-    { "failed", N_ ("These files could not be written:") },
-    { "withheld", N_ ("For safety, hidden files, links, and names such as “-rf” are not saved to "
-                      "an existing folder. These files remain in the result:") },
-    { "outside", N_ ("These files were written outside the working folder, and remain in the "
-                     "result:") },
-    { "not-executable", N_ ("These files were saved without execute permission:") },
-    { "replaced", N_ ("The job modified these input files. The originals are in the result’s "
-                      "“replaced-inputs” folder:") },
+    { report->conflicts, N_ ("Different files with these names already exist:") },
+    { report->protected, N_ ("These programs or scripts already exist and were not replaced:") },
+    { report->blocked, N_ ("These files conflict with an existing link, folder, or file:") },
+    { report->failed, N_ ("These files could not be written:") },
+    { report->withheld,
+      N_ ("For safety, hidden files, links, and names such as “-rf” are not saved to "
+          "an existing folder. These files remain in the result:") },
+    { report->outside, N_ ("These files were written outside the working folder, and remain in the "
+                           "result:") },
+    { report->not_executable, N_ ("These files were saved without execute permission:") },
+    { report->replaced, N_ ("The job modified these input files. The originals are in the result’s "
+                            "“replaced-inputs” folder:") },
   };
   const guint max_listed = 5;
   g_autoptr (GString) text = g_string_new (NULL);
 
   for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
     {
-      g_autofree const char **paths = NULL;
+      char **paths = lists[i].paths;
+      guint n_paths = g_strv_length (paths);
 
-      if (!g_variant_lookup (report, lists[i].key, "^a&s", &paths) || !paths[0])
+      if (n_paths == 0)
         continue;
-      guint n_paths = g_strv_length ((char **)paths);
       g_string_append_printf (text, "%s%s", text->len > 0 ? "\n\n" : "", _ (lists[i].heading));
       for (guint k = 0; k < MIN (n_paths, max_listed); k++)
         g_string_append_printf (text, "\n%s", paths[k]);
@@ -119,19 +110,16 @@ on_report_response (AdwMessageDialog *dialog, const char *response, gpointer sel
 }
 
 static void
-show_report (InfDownload *self, GVariant *report, const char *text)
+show_report (InfDownload *self, const InfExportView *report, const char *text)
 {
-  g_autofree const char **conflicts = NULL;
-  gboolean is_complete = FALSE;
   AdwMessageDialog *dialog;
 
-  g_variant_lookup (report, "complete", "b", &is_complete);
-  g_variant_lookup (report, "conflicts", "^a&s", &conflicts);
   dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
-      self->window, is_complete ? _ ("Result Saved") : _ ("Some Files Were Not Saved"), text));
+      self->window, report->is_complete ? _ ("Result Saved") : _ ("Some Files Were Not Saved"),
+      text));
   adw_message_dialog_add_response (dialog, "close", _ ("_Close"));
   adw_message_dialog_set_default_response (dialog, "close");
-  if (conflicts && conflicts[0])
+  if (report->conflicts[0])
     {
       adw_message_dialog_add_response (dialog, "replace", _ ("_Replace"));
       adw_message_dialog_set_response_appearance (dialog, "replace", ADW_RESPONSE_DESTRUCTIVE);
@@ -151,8 +139,10 @@ static void
 on_saved (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
 {
   g_autoptr (InfDownload) self = user_data;
-  g_autoptr (GVariant) report
+  g_autoptr (GVariant) value
       = reply && g_variant_n_children (reply) > 0 ? g_variant_get_child_value (reply, 0) : NULL;
+  g_autoptr (InfExportView) report
+      = value ? inf_record_from_variant (&inf_export_view_type, value, NULL) : NULL;
   g_autofree char *text = report ? format_report (report) : NULL;
   g_autofree char *path = g_build_filename (self->destination, self->file, NULL);
   g_autofree char *shown = g_filename_display_name (path);
@@ -325,7 +315,7 @@ static void
 inf_download_class_init (InfDownloadClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_download_finalize;
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
 }
 
 static void

@@ -67,13 +67,11 @@ on_response (InfJobActions *self, const char *response, GObject *dialog)
   gboolean removes_all = g_str_equal (response, "remove-all");
 
   if (g_str_equal (response, "cancel-job"))
-    call (self, jobs, "Cancel", inf_job_item_get_id (job), on_called);
-  if ((removes_all || g_str_equal (response, "remove-job"))
-      && !inf_item_get_boolean (job, "removed"))
-    call (self, jobs, "Remove", inf_job_item_get_id (job), on_called);
+    call (self, jobs, "Cancel", job->view.id, on_called);
+  if ((removes_all || g_str_equal (response, "remove-job")) && !job->is_removed)
+    call (self, jobs, "Remove", job->view.id, on_called);
   if (removes_all)
-    call (self, inf_service_get_results (get_service (self)), "Remove",
-          inf_item_get_string (job, "name"), on_called);
+    call (self, inf_service_get_results (get_service (self)), "Remove", job->view.name, on_called);
 }
 
 static AdwMessageDialog *
@@ -101,8 +99,7 @@ static void
 activate_cancel (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   InfJobActions *self = user_data;
-  g_autofree char *heading
-      = g_strdup_printf (_ ("Cancel “%s”?"), inf_item_get_string (self->job, "name"));
+  g_autofree char *heading = g_strdup_printf (_ ("Cancel “%s”?"), self->job->view.name);
   const char *body = _ ("The job will be stopped on all nodes. Its output so far will be saved, "
                         "but credits already spent will not be refunded.");
 
@@ -114,15 +111,14 @@ static void
 activate_remove (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   InfJobActions *self = user_data;
-  gboolean has_result = *inf_item_get_string (self->job, "result");
-  g_autofree char *heading
-      = g_strdup_printf (_ ("Remove “%s”?"), inf_item_get_string (self->job, "name"));
+  gboolean has_result = *self->job->view.result;
+  g_autofree char *heading = g_strdup_printf (_ ("Remove “%s”?"), self->job->view.name);
   const char *body = has_result ? _ ("The job and its output files will be permanently deleted. "
                                      "Files that you downloaded are not affected.")
                                 : _ ("The job and its log will be permanently deleted.");
   AdwMessageDialog *dialog = create_dialog (self, heading, body, _ ("_Cancel"));
 
-  if (has_result && !inf_item_get_boolean (self->job, "removed"))
+  if (has_result && !self->job->is_removed)
     adw_message_dialog_add_response (dialog, "remove-job", _ ("Remove but _Keep Files"));
   present_dialog (dialog, has_result ? "remove-all" : "remove-job", _ ("_Remove"));
 }
@@ -132,8 +128,8 @@ activate_retry_save (GSimpleAction *action, GVariant *parameter, gpointer user_d
 {
   InfJobActions *self = user_data;
 
-  call (self, inf_service_get_jobs (get_service (self)), "RetrySave",
-        inf_job_item_get_id (self->job), on_called);
+  call (self, inf_service_get_jobs (get_service (self)), "RetrySave", self->job->view.id,
+        on_called);
 }
 
 static void
@@ -192,7 +188,7 @@ activate_run_again (GSimpleAction *action, GVariant *parameter, gpointer user_da
 {
   InfJobActions *self = user_data;
 
-  call (self, inf_service_get_jobs (get_service (self)), "GetSpec", inf_job_item_get_id (self->job),
+  call (self, inf_service_get_jobs (get_service (self)), "GetSpec", self->job->view.id,
         on_spec_to_submit);
 }
 
@@ -201,7 +197,7 @@ activate_edit (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   InfJobActions *self = user_data;
 
-  call (self, inf_service_get_jobs (get_service (self)), "GetSpec", inf_job_item_get_id (self->job),
+  call (self, inf_service_get_jobs (get_service (self)), "GetSpec", self->job->view.id,
         on_spec_to_edit);
 }
 
@@ -216,12 +212,11 @@ static void
 update_enabled (InfJobActions *self)
 {
   InfJobItem *job = self->job;
-  gboolean is_active = job && inf_item_get_boolean (job, "active");
-  gboolean exists = job && !inf_item_get_boolean (job, "removed");
+  gboolean is_active = job && job->is_active;
+  gboolean exists = job && !job->is_removed;
 
   enable (self, "cancel",
-          is_active && !inf_job_item_has_state (job, "settling")
-              && !inf_job_item_has_state (job, "saving"));
+          is_active && job->view.state != INF_JOB_SETTLING && job->view.state != INF_JOB_SAVING);
   enable (self, "remove", job && !is_active);
   enable (self, "retry-save", exists && !is_active);
   enable (self, "run-again", exists);

@@ -25,6 +25,28 @@ struct _InfJobDetails
 
   InfJobItem *job; /* set only during an update */
   gint64 now_unix;
+
+  char *title;
+  char *subtitle;
+  char *state_label;
+  char *headline;
+  char *message;
+  char *spent;
+  char *past_steps;
+  char *current_step;
+  char *next_steps;
+  char *time;
+  char *answer;
+  char *answer_label;
+  char **answer_classes;
+  char *advice;
+  char *action;
+  char *action_label;
+  char **action_classes;
+  gboolean offers_download;
+  char *nodes_heading;
+  gboolean has_log;
+  char *footer;
 };
 
 G_DEFINE_FINAL_TYPE (InfJobDetails, inf_job_details, INF_TYPE_ITEM)
@@ -32,13 +54,13 @@ G_DEFINE_FINAL_TYPE (InfJobDetails, inf_job_details, INF_TYPE_ITEM)
 static const struct
 {
   const char *label;
-  const char *states;
+  InfJobState last;
 } steps[] = {
   /* Translators: this and the next three are the steps of a job */
-  { NC_ ("step", "Reserve"), "queued planning leasing" },
-  { NC_ ("step", "Upload"), "staging" },
-  { NC_ ("step", "Run"), "checking launching running" },
-  { NC_ ("step", "Download"), "collecting settling saving" },
+  { NC_ ("step", "Reserve"), INF_JOB_LEASING },
+  { NC_ ("step", "Upload"), INF_JOB_STAGING },
+  { NC_ ("step", "Run"), INF_JOB_RUNNING },
+  { NC_ ("step", "Download"), INF_JOB_CANCELLED },
 };
 
 typedef struct
@@ -63,20 +85,14 @@ static const Remedy remedies[] = {
   { INF_ERROR_INVALID, "job.edit", N_ ("Correct the job’s settings.") },
 };
 
-static InfJobItem *
-get_job (InfItem *details)
-{
-  return INF_JOB_DETAILS (details)->job;
-}
-
 /* Returns (transfer none) the text @key of a failed job's cause, or "". */
 static const char *
 get_cause_text (InfJobItem *job, const char *key)
 {
   const char *text = "";
 
-  if (inf_job_item_has_state (job, "failed"))
-    g_variant_lookup (inf_item_get (job, "cause"), key, "&s", &text);
+  if (job->view.state == INF_JOB_FAILED)
+    g_variant_lookup (job->view.cause, key, "&s", &text);
   return text;
 }
 
@@ -86,189 +102,78 @@ find_remedy (InfJobItem *job)
 {
   InfError failure = INF_ERROR_FAILED;
 
-  if (inf_item_get_boolean (job, "removed"))
+  if (job->is_removed)
     return (Remedy){ failure, "", N_ ("The job was removed, but its output files were kept.") };
-  if (*inf_item_get_string (job, "save-error"))
+  if (*job->view.save_error)
     return (Remedy){
       failure, "job.retry-save",
       N_ ("The output files are not lost. Free some disk space, then press Save Result.")
     };
   if (g_str_equal (get_cause_text (job, "code"), "host-stopped"))
     return (Remedy){ failure, "job.run-again", NULL };
-  if (inf_job_item_has_state (job, "failed"))
-    inf_error_code_parse (inf_item_get_string (job, "failure"), &failure);
+  if (job->view.state == INF_JOB_FAILED)
+    inf_error_code_parse (job->view.failure, &failure);
   for (guint i = 0; i < G_N_ELEMENTS (remedies); i++)
     if (remedies[i].failure == failure)
       return remedies[i];
   return (Remedy){ failure, "job.run-again", NULL };
 }
 
-static GVariant *
-derive_title (InfItem *details)
-{
-  return g_variant_ref (inf_item_get (get_job (details), "title"));
-}
-
-static GVariant *
-derive_state_label (InfItem *details)
-{
-  return g_variant_new_string (inf_job_item_get_state_label (get_job (details)));
-}
-
 /* "Running · 3 nodes" or "Finished in 0.8 s" */
-static GVariant *
-derive_subtitle (InfItem *details)
+static char *
+format_subtitle (const InfJobView *job, const char *state)
 {
-  InfJobItem *job = get_job (details);
-  const char *state = inf_job_item_get_state_label (job);
-  guint n_nodes = g_variant_n_children (inf_item_get (job, "hosts"));
-  gint64 took_us
-      = inf_item_get_integer (job, "finished-unix") - inf_item_get_integer (job, "submitted-unix");
+  guint n_nodes = g_strv_length (job->hosts);
+  gint64 took_us = job->finished_unix - job->submitted_unix;
   g_autofree char *took = inf_ui_format_run_time (took_us);
 
-  if (inf_job_item_has_state (job, "done") && took_us > 0)
+  if (job->state == INF_JOB_DONE && took_us > 0)
     /* Translators: %s is a duration */
-    return g_variant_new_printf (_ ("Finished in %s"), took);
+    return g_strdup_printf (_ ("Finished in %s"), took);
   if (n_nodes == 0)
-    return g_variant_new_string (state);
+    return g_strdup (state);
   /* Translators: %s is the state of a job, such as “Running” */
-  return g_variant_new_printf (ngettext ("%s · %u node", "%s · %u nodes", n_nodes), state, n_nodes);
-}
-
-static GVariant *
-derive_headline (InfItem *details)
-{
-  double fraction = inf_item_get_double (get_job (details), "fraction");
-
-  if (fraction < 0)
-    return derive_state_label (details);
-  return g_variant_new_take_string (inf_ui_format_percent (fraction * 100));
-}
-
-/* Returns (transfer full) (nullable) why a job failed, without the details. */
-static char *
-summarize_failure (InfJobItem *job)
-{
-  return inf_job_item_has_state (job, "failed")
-             ? inf_job_cause_summarize (inf_item_get (job, "cause"))
-             : NULL;
-}
-
-/* An answer takes the place of the summary. */
-static GVariant *
-derive_message (InfItem *details)
-{
-  InfJobItem *job = get_job (details);
-
-  if (inf_job_item_has_state (job, "done") && *inf_item_get_string (job, "answer"))
-    return g_variant_new_string ("");
-  char *failure = summarize_failure (job);
-
-  return g_variant_new_take_string (failure ? failure : inf_job_item_format_reason (job));
-}
-
-static GVariant *
-derive_spent (InfItem *details)
-{
-  return g_variant_new_take_string (
-      inf_ui_format_balance (inf_item_get_integer (get_job (details), "spent")));
+  return g_strdup_printf (ngettext ("%s · %u node", "%s · %u nodes", n_nodes), state, n_nodes);
 }
 
 /* Lists the steps before the current one (@side is -1), the current one (0), or those after it. */
-static GVariant *
-list_steps (InfItem *details, int side, const char *mark)
+static char *
+list_steps (InfJobState state, int side, const char *mark)
 {
-  const char *state = inf_item_get_string (get_job (details), "state");
   GString *text = g_string_new (NULL);
   int current = 0;
 
-  while (current + 1 < (int)G_N_ELEMENTS (steps) && !strstr (steps[current].states, state))
+  while (state > steps[current].last)
     current++;
   for (int i = 0; i < (int)G_N_ELEMENTS (steps); i++)
     if (CLAMP (i - current, -1, 1) == side)
       g_string_append_printf (text, "%s%s\u00a0%s", text->len ? "   " : "", mark,
                               g_dpgettext2 (NULL, "step", steps[i].label));
-  return g_variant_new_take_string (g_string_free (text, FALSE));
-}
-
-static GVariant *
-derive_past_steps (InfItem *details)
-{
-  return list_steps (details, -1, "✓");
-}
-
-static GVariant *
-derive_current_step (InfItem *details)
-{
-  return list_steps (details, 0, "●");
-}
-
-static GVariant *
-derive_next_steps (InfItem *details)
-{
-  return list_steps (details, 1, "○");
+  return g_string_free (text, FALSE);
 }
 
 /* "4 seconds elapsed · about 2 seconds left" */
-static GVariant *
-derive_time (InfItem *details)
+static char *
+format_time (const InfJobView *job, double fraction, gint64 now_unix)
 {
-  InfJobItem *job = get_job (details);
-  gint64 now_unix = INF_JOB_DETAILS (details)->now_unix;
-  gint64 started_unix = inf_item_get_integer (job, "started-unix");
-  gint64 ran_us = now_unix - started_unix;
-  double fraction = inf_item_get_double (job, "fraction");
+  gint64 ran_us = now_unix - job->started_unix;
   double remaining_us = ran_us * (1 - fraction) / MAX (fraction, MIN_PROGRESS);
-  g_autofree char *elapsed
-      = inf_ui_format_duration (now_unix - inf_item_get_integer (job, "submitted-unix"));
-  g_autofree char *remaining = NULL;
+  g_autofree char *elapsed = inf_ui_format_duration (now_unix - job->submitted_unix);
 
-  if (!inf_job_item_has_state (job, "running") || started_unix <= 0 || ran_us < MIN_RUN_US
+  if (job->state != INF_JOB_RUNNING || job->started_unix <= 0 || ran_us < MIN_RUN_US
       || fraction < MIN_PROGRESS || remaining_us < G_TIME_SPAN_SECOND
       || remaining_us > MAX_REMAINING_US)
     /* Translators: %s is a duration */
-    return g_variant_new_printf (_ ("%s elapsed"), elapsed);
-  remaining = inf_ui_format_duration (remaining_us);
+    return g_strdup_printf (_ ("%s elapsed"), elapsed);
+  g_autofree char *remaining = inf_ui_format_duration (remaining_us);
   /* Translators: both are durations */
-  return g_variant_new_printf (_ ("%s elapsed · about %s left"), elapsed, remaining);
-}
-
-static GVariant *
-derive_answer (InfItem *details)
-{
-  InfJobItem *job = get_job (details);
-
-  if (!inf_job_item_has_state (job, "done"))
-    return g_variant_new_string ("");
-  return g_variant_new_take_string (inf_job_item_format_answer (job));
-}
-
-static GVariant *
-derive_answer_label (InfItem *details)
-{
-  gboolean has_answer = *inf_item_get_string (details, "answer");
-
-  return g_variant_new_string (has_answer ? inf_item_get_string (get_job (details), "answer-label")
-                                          : "");
-}
-
-static GVariant *
-derive_answer_classes (InfItem *details)
-{
-  gboolean is_long
-      = g_utf8_strlen (inf_item_get_string (details, "answer"), -1) > MAX_LARGE_ANSWER_CHARS;
-
-  return g_variant_new_strv (&(const char *){ is_long ? "long-answer" : "answer" }, 1);
+  return g_strdup_printf (_ ("%s elapsed · about %s left"), elapsed, remaining);
 }
 
 /* The details of a failure, and what to do about it. */
-static GVariant *
-derive_advice (InfItem *details)
+static char *
+format_advice (const char *detail, const char *advice)
 {
-  InfJobItem *job = get_job (details);
-  const char *advice = find_remedy (job).advice;
-  g_autofree char *failure = summarize_failure (job);
-  const char *detail = failure ? get_cause_text (job, "detail") : "";
   GString *text = g_string_new (NULL);
 
   if (*detail)
@@ -276,116 +181,107 @@ derive_advice (InfItem *details)
     g_string_printf (text, _ ("Details: %s"), detail);
   if (advice)
     g_string_append_printf (text, "%s%s", text->len ? "\n" : "", _ (advice));
-  return g_variant_new_take_string (g_string_free (text, FALSE));
+  return g_string_free (text, FALSE);
 }
 
-static GVariant *
-derive_action (InfItem *details)
+static char *
+format_footer (const InfJobView *job)
 {
-  return g_variant_new_string (find_remedy (get_job (details)).action);
-}
-
-static GVariant *
-derive_action_label (InfItem *details)
-{
-  const char *action = inf_item_get_string (details, "action");
-
-  if (g_str_equal (action, "job.retry-save"))
-    return g_variant_new_string (_ ("Sa_ve Result"));
-  return g_variant_new_string (g_str_equal (action, "job.edit") ? _ ("_Edit Job")
-                                                                : _ ("_Run Again"));
-}
-
-/* Download is the suggested action of a job that succeeded. */
-static GVariant *
-derive_action_classes (InfItem *details)
-{
-  static const char *const classes[] = { "pill", "suggested-action" };
-
-  return g_variant_new_strv (classes, inf_job_item_has_state (get_job (details), "failed") ? 2 : 1);
-}
-
-static GVariant *
-derive_offers_download (InfItem *details)
-{
-  InfJobItem *job = get_job (details);
-
-  return g_variant_new_boolean (inf_job_item_has_state (job, "done")
-                                || inf_item_get_boolean (job, "removed"));
-}
-
-static GVariant *
-derive_nodes_heading (InfItem *details)
-{
-  InfJobItem *job = get_job (details);
-  const char *cost = inf_item_get_string (job, "cost");
-
-  if (inf_item_get_boolean (job, "active") || !*cost)
-    return g_variant_new_string (_ ("Nodes"));
-  /* Translators: %s is a cost, such as “2.4 credits” */
-  return g_variant_new_printf (_ ("Nodes · %s"), cost);
-}
-
-static GVariant *
-derive_has_log (InfItem *details)
-{
-  InfJobItem *job = get_job (details);
-
-  return g_variant_new_boolean (
-      !inf_item_get_boolean (job, "removed")
-      && (inf_item_get_boolean (job, "active") || inf_item_get_integer (job, "log-bytes") > 0));
-}
-
-static GVariant *
-derive_footer (InfItem *details)
-{
-  InfJobItem *job = get_job (details);
-  gint64 worst_case = inf_item_get_integer (job, "worst-case");
-  guint attempt = inf_item_get_integer (job, "attempt");
-  g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (
-      inf_item_get_integer (job, "submitted-unix") / G_USEC_PER_SEC);
+  g_autoptr (GDateTime) time
+      = g_date_time_new_from_unix_local (job->submitted_unix / G_USEC_PER_SEC);
   g_autofree char *date = time ? g_date_time_format (time, "%c") : g_strdup ("");
-  g_autofree char *amount = inf_ui_format_credits (worst_case);
+  g_autofree char *amount = inf_ui_format_credits (MIN (job->worst_case, G_MAXINT64));
   GString *text = g_string_new (NULL);
 
   /* Translators: a program, a date and an ID */
-  g_string_printf (text, _ ("%s · %s · Job ID %s"), inf_item_get_string (job, "program"), date,
-                   inf_job_item_get_id (job));
-  if (attempt > 1)
-    g_string_append_printf (g_string_append (text, " · "), _ ("Attempt %u"), attempt);
-  if (worst_case > 0 && inf_item_get_boolean (job, "active"))
+  g_string_printf (text, _ ("%s · %s · Job ID %s"), job->program, date, job->id);
+  if (job->attempt > 1)
+    g_string_append_printf (g_string_append (text, " · "), _ ("Attempt %u"), job->attempt);
+  if (job->worst_case > 0 && job->state < INF_JOB_DONE)
     g_string_append_printf (g_string_append (text, " · "), _ ("Costs at most %s credits"), amount);
-  return g_variant_new_take_string (g_string_free (text, FALSE));
+  return g_string_free (text, FALSE);
 }
 
-static const InfItemField fields[] = {
-  { "title", "s", NULL, derive_title },
-  { "subtitle", "s", NULL, derive_subtitle },
-  { "state-label", "s", NULL, derive_state_label },
-  { "headline", "s", NULL, derive_headline },
-  { "message", "s", NULL, derive_message },
-  { "spent", "s", NULL, derive_spent },
-  { "past-steps", "s", NULL, derive_past_steps },
-  { "current-step", "s", NULL, derive_current_step },
-  { "next-steps", "s", NULL, derive_next_steps },
-  { "time", "s", NULL, derive_time },
-  { "answer", "s", NULL, derive_answer },
-  { "answer-label", "s", NULL, derive_answer_label },
-  { "answer-classes", "as", NULL, derive_answer_classes },
-  { "advice", "s", NULL, derive_advice },
-  { "action", "s", "'job.run-again'", derive_action },
-  { "action-label", "s", NULL, derive_action_label },
-  { "action-classes", "as", NULL, derive_action_classes },
-  { "offers-download", "b", NULL, derive_offers_download },
-  { "nodes-heading", "s", NULL, derive_nodes_heading },
-  { "has-log", "b", NULL, derive_has_log },
-  { "footer", "s", NULL, derive_footer },
+/* Sets the answer or the message, and the action that the page offers. */
+static void
+derive_outcome (InfJobDetails *self, InfJobItem *job)
+{
+  gboolean has_failed = job->view.state == INF_JOB_FAILED && !job->is_incomplete;
+  gboolean has_answer = job->view.state == INF_JOB_DONE && *job->view.answer;
+  char *failure = has_failed ? inf_job_cause_summarize (job->view.cause) : NULL;
+  Remedy remedy = find_remedy (job);
+
+  self->advice = format_advice (failure ? get_cause_text (job, "detail") : "", remedy.advice);
+  /* An answer takes the place of the summary. */
+  self->message = failure ? failure : has_answer ? g_strdup ("") : inf_job_item_format_reason (job);
+  self->answer = has_answer ? inf_ui_format_integer (job->view.answer) : g_strdup ("");
+  self->answer_label = g_strdup (has_answer ? job->view.answer_label : "");
+  self->answer_classes = g_strsplit (
+      g_utf8_strlen (self->answer, -1) > MAX_LARGE_ANSWER_CHARS ? "long-answer" : "answer", " ",
+      -1);
+  self->action = g_strdup (remedy.action);
+  self->action_label = g_strdup (g_str_equal (remedy.action, "job.retry-save") ? _ ("Sa_ve Result")
+                                 : g_str_equal (remedy.action, "job.edit")     ? _ ("_Edit Job")
+                                                                               : _ ("_Run Again"));
+  /* Download is the suggested action of a job that succeeded. */
+  self->action_classes = g_strsplit (has_failed ? "pill suggested-action" : "pill", " ", -1);
+  self->offers_download = job->view.state == INF_JOB_DONE || job->is_removed;
+}
+
+static void
+derive (gpointer item)
+{
+  InfJobDetails *self = item;
+  InfJobItem *job = self->job;
+  const char *state = inf_job_item_get_state_label (job);
+
+  self->title = g_strdup (job->title);
+  self->subtitle = format_subtitle (&job->view, state);
+  self->state_label = g_strdup (state);
+  self->headline
+      = job->fraction < 0 ? g_strdup (state) : inf_ui_format_percent (job->fraction * 100);
+  self->spent = inf_ui_format_balance (MIN (job->view.spent, G_MAXINT64));
+  self->past_steps = list_steps (job->view.state, -1, "✓");
+  self->current_step = list_steps (job->view.state, 0, "●");
+  self->next_steps = list_steps (job->view.state, 1, "○");
+  self->time = format_time (&job->view, job->fraction, self->now_unix);
+  self->nodes_heading = job->is_active || !*job->cost
+                            ? g_strdup (_ ("Nodes"))
+                            /* Translators: %s is a cost, such as “2.4 credits” */
+                            : g_strdup_printf (_ ("Nodes · %s"), job->cost);
+  self->has_log = !job->is_removed && (job->is_active || job->view.log_bytes > 0);
+  self->footer = format_footer (&job->view);
+  derive_outcome (self, job);
+}
+
+static const InfField derived[] = {
+  { "title", INF_STRING (InfJobDetails, title) },
+  { "subtitle", INF_STRING (InfJobDetails, subtitle) },
+  { "state-label", INF_STRING (InfJobDetails, state_label) },
+  { "headline", INF_STRING (InfJobDetails, headline) },
+  { "message", INF_STRING (InfJobDetails, message) },
+  { "spent", INF_STRING (InfJobDetails, spent) },
+  { "past-steps", INF_STRING (InfJobDetails, past_steps) },
+  { "current-step", INF_STRING (InfJobDetails, current_step) },
+  { "next-steps", INF_STRING (InfJobDetails, next_steps) },
+  { "time", INF_STRING (InfJobDetails, time) },
+  { "answer", INF_STRING (InfJobDetails, answer) },
+  { "answer-label", INF_STRING (InfJobDetails, answer_label) },
+  { "answer-classes", INF_STRV (InfJobDetails, answer_classes) },
+  { "advice", INF_STRING (InfJobDetails, advice) },
+  { "action", INF_STRING (InfJobDetails, action), .initial_text = "job.run-again" },
+  { "action-label", INF_STRING (InfJobDetails, action_label) },
+  { "action-classes", INF_STRV (InfJobDetails, action_classes) },
+  { "offers-download", INF_BOOLEAN (InfJobDetails, offers_download) },
+  { "nodes-heading", INF_STRING (InfJobDetails, nodes_heading) },
+  { "has-log", INF_BOOLEAN (InfJobDetails, has_log) },
+  { "footer", INF_STRING (InfJobDetails, footer) },
 };
 
 static void
 inf_job_details_class_init (InfJobDetailsClass *klass)
 {
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
 }
 
 static void

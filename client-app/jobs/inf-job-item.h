@@ -1,20 +1,46 @@
 #pragma once
 
+#include "common/views/inf-job-view.h"
 #include "libinfinity/inf-item.h"
+#include "libinfinity/inf-keyed-list.h"
 
 #include <gio/gio.h>
 
 #define INF_TYPE_JOB_ITEM (inf_job_item_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobItem, inf_job_item, INF, JOB_ITEM, InfItem)
 
+/**
+ * InfJobItem:
+ *
+ * A job as Jobs1 describes it, with the derived properties that its row in the list shows. The
+ * properties that only its page shows are in #InfJobDetails.
+ */
+struct _InfJobItem
+{
+  InfItem parent_instance;
+
+  InfJobView view;
+  char *task_title;       /* NULL unless the program is a built-in task */
+  gboolean is_incomplete; /* the job was removed, and its result is not complete */
+  InfKeyedList *nodes;    /* private; NULL until first use */
+
+  gboolean is_removed; /* only the job's result still exists */
+  gboolean is_active;
+  gboolean is_working;
+  char *title;
+  char *tag;       /* the job's name, unless that is its title already */
+  double fraction; /* negative if the progress is unknown */
+  char *status;
+  char *cost;
+  char *icon;
+  char **css_classes;
+};
+
 InfJobItem *inf_job_item_new (GVariant *job);
 void inf_job_item_update (InfJobItem *self, GVariant *changes);
 
-const char *inf_job_item_get_id (InfJobItem *self);
-gboolean inf_job_item_has_state (InfJobItem *self, const char *state);
 gboolean inf_job_item_matches (InfJobItem *self, const char *folded);
 GListModel *inf_job_item_get_nodes (InfJobItem *self);
 
 const char *inf_job_item_get_state_label (InfJobItem *self);
-char *inf_job_item_format_answer (InfJobItem *self);
 char *inf_job_item_format_reason (InfJobItem *self);

@@ -2,6 +2,7 @@
 
 #include "common/inf-task.h"
 #include "common/inf-error.h"
+#include "common/views/inf-result-view.h"
 
 /* Jobs per call; more would stall the main loop. */
 #define PAGE 200
@@ -46,24 +47,34 @@ G_DEFINE_FINAL_TYPE (InfJobList, inf_job_list, INF_TYPE_KEYED_LIST)
 static void
 set_task_title (InfJobList *self, InfJobItem *item)
 {
-  const char *title
-      = g_hash_table_lookup (self->task_titles, inf_item_get_string (item, "program"));
+  const char *title = g_hash_table_lookup (self->task_titles, item->view.program);
 
-  if (title && !g_str_equal (title, inf_item_get_string (item, "task-title")))
-    inf_item_set (item, "task-title", g_variant_new_string (title));
+  if (!title || g_strcmp0 (title, item->task_title) == 0)
+    return;
+  g_free (item->task_title);
+  item->task_title = g_strdup (title);
+  inf_item_update (item, NULL);
+}
+
+static void
+set_removed (InfJobItem *item, gboolean is_removed, gboolean is_incomplete)
+{
+  item->is_removed = is_removed;
+  item->is_incomplete = is_incomplete;
+  inf_item_update (item, NULL);
 }
 
 /* Called after infinityd has described the job. */
 static void
 track_job (InfJobList *self, InfJobItem *item, gboolean is_signal)
 {
-  gboolean is_over = !inf_item_get_boolean (item, "active");
+  gboolean is_over = !item->is_active;
   gboolean has_ended = is_over && g_hash_table_remove (self->active, item);
   gboolean was_known = self->unseen && g_hash_table_remove (self->unseen, item);
 
   set_task_title (self, item);
-  if (inf_item_get_boolean (item, "removed"))
-    inf_item_set (item, "removed", g_variant_new_boolean (FALSE));
+  if (item->is_removed)
+    set_removed (item, FALSE, FALSE);
   if (!is_over)
     g_hash_table_add (self->active, item);
   if (is_signal || was_known || has_ended)
@@ -87,7 +98,7 @@ remove_item (InfJobList *self, InfJobItem *item)
   if (self->unseen)
     g_hash_table_remove (self->unseen, item);
   g_hash_table_remove (self->active, item);
-  inf_keyed_list_remove (INF_KEYED_LIST (self), inf_job_item_get_id (item));
+  inf_keyed_list_remove (INF_KEYED_LIST (self), item->view.id);
 }
 
 static void
@@ -96,43 +107,34 @@ on_job_removed (InfDBusJobs1 *jobs, const char *id, gpointer user_data)
   InfJobList *self = user_data;
   InfJobItem *item = inf_job_list_find (self, id);
 
-  if (item && *inf_item_get_string (item, "result"))
-    inf_item_set (item, "removed", g_variant_new_boolean (TRUE));
+  if (item && *item->view.result)
+    set_removed (item, TRUE, FALSE);
   else if (item)
     remove_item (self, item);
 }
 
 /* Lists a result as a removed job, unless its job exists. */
 static void
-add_result (InfJobList *self, GVariant *result)
+add_result (InfJobList *self, const InfResultView *result)
 {
-  g_auto (GVariantDict) job = G_VARIANT_DICT_INIT (NULL);
-  g_autoptr (GVariant) info = NULL;
-  const char *id = "", *name = "", *program = "", *directory = "";
-  gboolean is_complete = FALSE;
-  gint64 finished_unix = 0;
-  InfJobItem *item;
+  InfJobItem *item = inf_job_list_find (self, result->job);
+  const InfJobView job = {
+    .id = result->job,
+    .name = result->name,
+    .program = result->program,
+    .state = result->is_complete ? INF_JOB_DONE : INF_JOB_FAILED,
+    .progress = -1,
+    .transfer_progress = -1,
+    .submitted_unix = result->finished_unix,
+    .result = result->directory,
+  };
 
-  g_variant_lookup (result, "job", "&s", &id);
-  item = inf_job_list_find (self, id);
-  if (!*id || (item && !(self->unseen && g_hash_table_remove (self->unseen, item))))
+  if (!*job.id || (item && !(self->unseen && g_hash_table_remove (self->unseen, item))))
     return;
-
-  g_variant_lookup (result, "name", "&s", &name);
-  g_variant_lookup (result, "program", "&s", &program);
-  g_variant_lookup (result, "directory", "&s", &directory);
-  g_variant_lookup (result, "complete", "b", &is_complete);
-  g_variant_lookup (result, "finished-unix", "x", &finished_unix);
-  g_variant_dict_insert (&job, "id", "s", id);
-  g_variant_dict_insert (&job, "name", "s", name);
-  g_variant_dict_insert (&job, "program", "s", program);
-  g_variant_dict_insert (&job, "result", "s", directory);
-  g_variant_dict_insert (&job, "state", "s", is_complete ? "done" : "incomplete");
-  g_variant_dict_insert (&job, "submitted-unix", "x", finished_unix);
-  g_variant_dict_insert (&job, "removed", "b", TRUE);
-  info = g_variant_ref_sink (g_variant_dict_end (&job));
+  g_autoptr (GVariant) info = g_variant_ref_sink (inf_record_to_variant (&inf_job_view_type, &job));
   item = inf_keyed_list_update (INF_KEYED_LIST (self), info, INF_LIST_LAST);
   g_hash_table_remove (self->active, item);
+  set_removed (item, TRUE, !result->is_complete);
   set_task_title (self, item);
 }
 
@@ -153,10 +155,12 @@ on_result_queried (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_dbus_results1_call_get_finish (INF_DBUS_RESULTS1 (source), NULL, result, &error);
   if (!inf_error_is_not_found (error))
     return;
-  if (inf_item_get_boolean (job, "removed"))
+  InfJobView view = job->view;
+  view.result = "";
+  if (job->is_removed)
     remove_item (self, job);
   else
-    inf_item_set (job, "result", g_variant_new_string (""));
+    inf_item_set_record (job, &view);
 }
 
 /* Checks whether a result was removed. A new result is reported by its job. */
@@ -167,8 +171,7 @@ on_result_changed (InfDBusResults1 *results, const char *name, InfJobList *self)
     {
       g_autoptr (InfJobItem) job = g_list_model_get_item (G_LIST_MODEL (self), i);
 
-      if (g_str_equal (inf_item_get_string (job, "name"), name)
-          && *inf_item_get_string (job, "result"))
+      if (g_str_equal (job->view.name, name) && *job->view.result)
         {
           ResultQuery query = { g_object_ref (self), g_steal_pointer (&job) };
 
@@ -211,19 +214,17 @@ on_results_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfJobList) self = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) results = NULL;
+  g_autoptr (GVariant) reply = NULL;
+  g_autoptr (GPtrArray) results = NULL;
 
-  if (!inf_dbus_results1_call_list_finish (INF_DBUS_RESULTS1 (source), &results, result, &error))
+  if (!inf_dbus_results1_call_list_finish (INF_DBUS_RESULTS1 (source), &reply, result, &error)
+      || !(results = inf_record_list_from_variant (&inf_result_view_type, reply, &error)))
     {
       fail_loading (self, error);
       return;
     }
-  for (gsize i = 0; i < g_variant_n_children (results); i++)
-    {
-      g_autoptr (GVariant) info = g_variant_get_child_value (results, i);
-
-      add_result (self, info);
-    }
+  for (guint i = 0; i < results->len; i++)
+    add_result (self, results->pdata[i]);
   finish_loading (self);
 }
 
@@ -261,10 +262,10 @@ add_page (InfJobList *self, GVariant *page)
   for (gsize i = 0; i < g_variant_n_children (page); i++)
     {
       g_autoptr (GVariant) job = g_variant_get_child_value (page, i);
-      const char *id;
+      InfJobItem *item = inf_keyed_list_find_item (INF_KEYED_LIST (self), job);
 
-      if (g_variant_lookup (job, "id", "&s", &id))
-        track_job (self, inf_job_list_find (self, id), FALSE);
+      if (item)
+        track_job (self, item, FALSE);
     }
 }
 

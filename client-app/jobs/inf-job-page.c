@@ -64,13 +64,13 @@ static gboolean
 update_details (gpointer user_data)
 {
   InfJobPage *self = user_data;
-  gboolean is_running = inf_job_item_has_state (self->job, "running");
+  gboolean is_running = self->job->view.state == INF_JOB_RUNNING;
 
   inf_job_details_update (self->details, self->job, g_get_real_time ());
   inf_live_file_group_set_job (self->live_files, self->model,
-                               is_running ? inf_job_item_get_id (self->job) : NULL);
+                               is_running ? self->job->view.id : NULL);
   g_clear_handle_id (&self->clock_id, g_source_remove);
-  if (gtk_widget_get_mapped (GTK_WIDGET (self)) && inf_item_get_boolean (self->job, "active"))
+  if (gtk_widget_get_mapped (GTK_WIDGET (self)) && self->job->is_active)
     self->clock_id = g_timeout_add (CLOCK_INTERVAL_MS, update_details, self);
   return G_SOURCE_REMOVE;
 }
@@ -78,10 +78,9 @@ update_details (gpointer user_data)
 static void
 load_result (InfJobPage *self)
 {
-  gboolean has_result = *inf_item_get_string (self->job, "result");
+  gboolean has_result = *self->job->view.result;
 
-  inf_job_result_load (self->result, self->model,
-                       has_result ? inf_item_get_string (self->job, "name") : NULL);
+  inf_job_result_load (self->result, self->model, has_result ? self->job->view.name : NULL);
 }
 
 static void
@@ -92,10 +91,9 @@ on_service_state (InfJobPage *self)
   g_clear_pointer (&self->log_reader, inf_client_log_free);
   if (inf_service_get_state (service) != INF_SERVICE_UP)
     return;
-  if (!inf_item_get_boolean (self->job, "removed"))
+  if (!self->job->is_removed)
     self->log_reader
-        = inf_client_log_new (service, inf_job_item_get_id (self->job),
-                              inf_item_get_integer (self->job, "log-bytes"), self->log);
+        = inf_client_log_new (service, self->job->view.id, self->job->view.log_bytes, self->log);
   load_result (self);
 }
 
@@ -103,8 +101,8 @@ static void
 on_result_changed (InfJobPage *self)
 {
   GtkWidget *widget = GTK_WIDGET (self);
-  gboolean exists = *inf_item_get_string (self->result, "name");
-  gboolean has_files = inf_item_get_boolean (self->result, "has-files");
+  gboolean exists = *self->result->view.name;
+  gboolean has_files = self->result->has_files;
 
   gtk_widget_action_set_enabled (widget, "result.download", has_files);
   gtk_widget_action_set_enabled (widget, "result.verify", has_files);
@@ -115,13 +113,13 @@ on_result_changed (InfJobPage *self)
 static GtkWidget *
 create_viewer (InfJobPage *self, const char *file)
 {
-  return inf_output_view_new (inf_item_get_string (self->result, "directory"), file);
+  return inf_output_view_new (self->result->view.directory, file);
 }
 
 static void
 on_report_changed (InfJobPage *self)
 {
-  const char *file = inf_item_get_string (self->result, "report");
+  const char *file = self->result->report;
 
   adw_bin_set_child (self->report, *file ? create_viewer (self, file) : NULL);
 }
@@ -171,7 +169,7 @@ on_file_activated (InfJobPage *self, guint position)
 {
   g_autoptr (InfOutputFile) file = g_list_model_get_item (G_LIST_MODEL (self->files), position);
 
-  open_file (self, inf_item_get_string (file, "name"));
+  open_file (self, file->view.name);
 }
 
 static void
@@ -188,15 +186,15 @@ static void
 activate_download (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfJobPage *self = INF_JOB_PAGE (widget);
-  GVariant *outputs = inf_item_get (self->result, "outputs");
+  const GPtrArray *outputs = self->result->view.outputs;
   const char *file = NULL;
 
   if (parameter)
     g_variant_get (parameter, "(&s)", &file);
-  else if (g_variant_n_children (outputs) == 1)
-    g_variant_get_child (outputs, 0, "(&stss)", &file, NULL, NULL, NULL);
-  inf_download_export (self->download, get_window (widget), self->model,
-                       inf_item_get_string (self->result, "name"), file);
+  else if (outputs->len == 1)
+    file = ((const InfOutputFileView *)outputs->pdata[0])->name;
+  inf_download_export (self->download, get_window (widget), self->model, self->result->view.name,
+                       file);
 }
 
 static void
@@ -204,8 +202,7 @@ activate_archive (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfJobPage *self = INF_JOB_PAGE (widget);
 
-  inf_download_archive (self->download, get_window (widget), self->model,
-                        inf_item_get_string (self->result, "name"),
+  inf_download_archive (self->download, get_window (widget), self->model, self->result->view.name,
                         g_variant_get_string (parameter, NULL));
 }
 
@@ -229,7 +226,7 @@ static void
 activate_open_folder (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfJobPage *self = INF_JOB_PAGE (widget);
-  g_autoptr (GFile) folder = g_file_new_for_path (inf_item_get_string (self->result, "directory"));
+  g_autoptr (GFile) folder = g_file_new_for_path (self->result->view.directory);
   g_autofree char *uri = g_file_get_uri (folder);
 
   g_app_info_launch_default_for_uri_async (uri, NULL, NULL, on_folder_opened,

@@ -4,68 +4,48 @@
 
 #include <glib/gi18n.h>
 
-/**
- * InfOutputFile:
- *
- * An output file of a job. Its `check` is "verifying", a reply of Results1.Verify, or "".
- */
-struct _InfOutputFile
-{
-  InfItem parent_instance;
-};
-
 G_DEFINE_FINAL_TYPE (InfOutputFile, inf_output_file, INF_TYPE_ITEM)
 
-static GVariant *
-derive_damaged (InfItem *file)
+static void
+derive (gpointer item)
 {
-  const char *check = inf_item_get_string (file, "check");
-
-  return g_variant_new_boolean (g_str_equal (check, "changed") || g_str_equal (check, "missing"));
-}
-
-static GVariant *
-derive_description (InfItem *file)
-{
-  static const char *const labels[][2] = {
-    /* Translators: this and the next three describe an output file */
-    { "verifying", N_ ("verifying…") },
-    { "verified", N_ ("checksum matches") },
-    { "changed", N_ ("checksum mismatch") },
-    { "missing", N_ ("missing") },
+  static const char *const labels[] = {
+    /* Translators: this and the next two describe an output file */
+    [INF_RESULT_VERIFIED] = N_ ("checksum matches"),
+    [INF_RESULT_CHANGED] = N_ ("checksum mismatch"),
+    [INF_RESULT_MISSING] = N_ ("missing"),
   };
-  g_autofree char *size = inf_ui_format_size (inf_item_get_integer (file, "size"));
-  const char *check = _ ("not verified");
+  InfOutputFile *self = item;
+  g_autofree char *size = inf_ui_format_size (self->view.size_bytes);
+  const char *check = self->is_verified    ? _ (labels[self->check])
+                      : self->is_verifying ? _ ("verifying…")
+                                           : _ ("not verified");
 
-  for (guint i = 0; i < G_N_ELEMENTS (labels); i++)
-    if (g_str_equal (labels[i][0], inf_item_get_string (file, "check")))
-      check = _ (labels[i][1]);
+  self->is_damaged = self->is_verified && self->check != INF_RESULT_VERIFIED;
   /* Translators: a size, a node, and a text such as “checksum matches” */
-  return g_variant_new_printf (_ ("%s · from %s · %s"), size, inf_item_get_string (file, "host"),
-                               check);
+  self->description = g_strdup_printf (_ ("%s · from %s · %s"), size, self->view.host, check);
 }
 
-/* The parameter of the actions for this file. */
+/* The name as the parameter of the actions for this file. */
 static GVariant *
-derive_target (InfItem *file)
+pack_target (const InfField *field, gconstpointer name)
 {
-  return g_variant_new ("(s)", inf_item_get_string (file, "name"));
+  return g_variant_new ("(s)", *(char *const *)name);
 }
 
-static const InfItemField fields[] = {
-  { "name", "s" },
-  { "size", "t" },
-  { "host", "s" },
-  { "check", "s" },
-  { "damaged", "b", NULL, derive_damaged },
-  { "description", "s", NULL, derive_description },
-  { "target", "(s)", NULL, derive_target },
+static const InfFieldType target_type = { "(s)", pack_target };
+
+static const InfField derived[] = {
+  { "damaged", INF_BOOLEAN (InfOutputFile, is_damaged) },
+  { "description", INF_STRING (InfOutputFile, description) },
+  { "target", INF_MEMBER (InfOutputFile, view.name, target_type, TRUE) },
 };
 
 static void
 inf_output_file_class_init (InfOutputFileClass *klass)
 {
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_record (klass, &inf_output_file_view_type, offsetof (InfOutputFile, view));
+  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
 }
 
 static void
@@ -74,16 +54,11 @@ inf_output_file_init (InfOutputFile *self)
 }
 
 InfOutputFile *
-inf_output_file_new (const char *name, guint64 size_bytes, const char *host)
+inf_output_file_new (const InfOutputFileView *output)
 {
   InfOutputFile *self = g_object_new (INF_TYPE_OUTPUT_FILE, NULL);
-  GVariantDict dict;
 
-  g_variant_dict_init (&dict, NULL);
-  g_variant_dict_insert (&dict, "name", "s", name);
-  g_variant_dict_insert (&dict, "size", "t", size_bytes);
-  g_variant_dict_insert (&dict, "host", "s", host);
-  g_variant_dict_insert (&dict, "check", "s", "verifying");
-  inf_item_update (self, g_variant_dict_end (&dict));
+  self->is_verifying = TRUE;
+  inf_item_set_record (self, output);
   return self;
 }

@@ -1,8 +1,23 @@
 #pragma once
 
+#include "common/views/inf-result-view.h"
 #include "libinfinity/inf-item.h"
 
 #define INF_TYPE_OUTPUT_FILE (inf_output_file_get_type ())
 G_DECLARE_FINAL_TYPE (InfOutputFile, inf_output_file, INF, OUTPUT_FILE, InfItem)
 
-InfOutputFile *inf_output_file_new (const char *name, guint64 size_bytes, const char *host);
+/* An output file of a job. */
+struct _InfOutputFile
+{
+  InfItem parent_instance;
+
+  InfOutputFileView view;
+  gboolean is_verifying;
+  gboolean is_verified; /* whether `check` is known */
+  InfResultCheck check;
+
+  gboolean is_damaged;
+  char *description;
+};
+
+InfOutputFile *inf_output_file_new (const InfOutputFileView *output);

@@ -85,7 +85,7 @@ static void
 on_plan_changed (InfClientSubmit *self)
 {
   g_signal_emit_by_name (self, "changed");
-  if (self->runs_when_planned && !inf_item_get_boolean (self->plan, "is-outdated"))
+  if (self->runs_when_planned && !self->plan->text.is_outdated)
     {
       self->runs_when_planned = FALSE;
       inf_client_submit_run (self);
@@ -273,12 +273,12 @@ on_retry_clicked (InfClientSubmit *self)
 static void
 on_plan_button_clicked (InfClientSubmit *self)
 {
-  const char *field = inf_item_get_string (self->plan, "button-field");
+  const char *field = self->plan->text.button_field;
 
   if (self->submitting)
     inf_copy_op_cancel (self->submitting);
   else if (*field)
-    inf_job_draft_set (self->draft, field, inf_item_get_string (self->plan, "button-value"));
+    inf_job_draft_set (self->draft, field, self->plan->text.button_value);
   else
     inf_client_model_connect (self->model);
 }
@@ -448,7 +448,7 @@ inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model, GSett
 gboolean
 inf_client_submit_can_run (InfClientSubmit *self)
 {
-  return inf_item_get_boolean (self->plan, "can-run") && !self->submitting;
+  return self->plan->text.can_run && !self->submitting;
 }
 
 /* Fills in the form from a job specification (`a{sv}`), as soon as the tasks are known. */
@@ -501,7 +501,7 @@ inf_client_submit_run (InfClientSubmit *self)
 {
   if (!inf_client_submit_can_run (self) || !inf_client_model_is_up (self->model))
     return;
-  self->runs_when_planned = inf_item_get_boolean (self->plan, "is-outdated");
+  self->runs_when_planned = self->plan->text.is_outdated;
   if (self->runs_when_planned)
     return;
   g_autofree char *text = inf_job_file_format (inf_job_draft_get_spec (self->draft), "/");

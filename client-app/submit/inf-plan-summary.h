@@ -1,10 +1,38 @@
 #pragma once
 
+#include "common/views/inf-plan-view.h"
 #include "libinfinity/inf-item.h"
 
 #define INF_TYPE_PLAN_SUMMARY (inf_plan_summary_get_type ())
 G_DECLARE_FINAL_TYPE (InfPlanSummary, inf_plan_summary, INF, PLAN_SUMMARY, InfItem)
 
-void inf_plan_summary_set_plan (InfPlanSummary *self, GVariant *plan, GVariant *spec);
+typedef struct
+{
+  const char *title;
+  const char *detail;
+  const char *warning;
+  const char *button;       /* the label of a button that helps, or empty */
+  const char *button_field; /* the field of the draft that it sets, or empty */
+  const char *button_value;
+  gboolean can_run;
+  guint n_nodes;         /* how many the job asks for or gets */
+  gboolean is_outdated;  /* the job was edited, and is being planned again */
+  const char *available; /* what the grid has free */
+} InfPlanText;
+
+/**
+ * InfPlanSummary:
+ *
+ * The text of the bar below the form: where the job would run and what it costs, or why it cannot
+ * run.
+ */
+struct _InfPlanSummary
+{
+  InfItem parent_instance;
+
+  InfPlanText text; /* change it with inf_item_set_record() */
+};
+
+void inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, GVariant *spec);
 void inf_plan_summary_set_message (InfPlanSummary *self, const char *title, const char *detail,
                                    const char *button);

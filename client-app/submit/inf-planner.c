@@ -119,16 +119,17 @@ on_planned (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfPlanner *self = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) plan = NULL;
+  g_autoptr (GVariant) reply = NULL;
+  g_autoptr (InfPlanView) plan = NULL;
 
-  if (!inf_dbus_jobs1_call_plan_finish (INF_DBUS_JOBS1 (source), &plan, result, &error))
+  if (!inf_dbus_jobs1_call_plan_finish (INF_DBUS_JOBS1 (source), &reply, result, &error)
+      || !(plan = inf_record_from_variant (&inf_plan_view_type, reply, &error)))
     {
       if (!g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
         fail_round (self, error);
       return;
     }
-  g_autoptr (GVariant) cause = g_variant_lookup_value (plan, "cause", G_VARIANT_TYPE_VARDICT);
-  guint n_found = cause ? get_count (cause, "found") : 0;
+  guint n_found = get_count (plan->cause, "found");
 
   if (chooses_nodes (self) && !g_variant_lookup (self->request, "hosts", "as", NULL) && n_found > 0
       && n_found < get_count (self->trial, "nodes"))
@@ -185,13 +186,12 @@ set_peers (InfPlanner *self, GVariant *peers)
       n_slots += get_count (peer, "slots-free");
     }
   replace (&self->hosts, g_variant_builder_end (&hosts));
-  inf_item_set (self->summary, "available",
-                n_hosts == 0
-                    ? g_variant_new_string (_ ("None available"))
-                    /* Translators: number of nodes, number of their free processor cores */
-                    : g_variant_new_printf (
-                        ngettext ("%u available · %u core", "%u available · %u cores", n_slots),
-                        n_hosts, n_slots));
+  /* Translators: number of nodes, number of their free processor cores */
+  g_autofree char *available = g_strdup_printf (
+      ngettext ("%u available · %u core", "%u available · %u cores", n_slots), n_hosts, n_slots);
+  InfPlanText text = self->summary->text;
+  text.available = n_hosts == 0 ? _ ("None available") : available;
+  inf_item_set_record (self->summary, &text);
   g_signal_emit_by_name (self, "hosts-changed", self->hosts);
 }
 
@@ -351,10 +351,12 @@ inf_planner_set_request (InfPlanner *self, GVariant *request)
   cancel_round (self);
   replace (&self->request, request);
   replace (&self->spec, request ? create_first_trial (self) : NULL);
+  InfPlanText text = self->summary->text;
   if (request)
-    inf_item_set (self->summary, "is-outdated", g_variant_new_boolean (TRUE));
+    text.is_outdated = TRUE;
   else
-    inf_item_set (self->summary, "can-run", g_variant_new_boolean (FALSE));
+    text.can_run = FALSE;
+  inf_item_set_record (self->summary, &text);
   schedule_round (self, request ? EDIT_INTERVAL_MS : 0);
 }
 

@@ -1,5 +1,6 @@
 #include "client-app/submit/inf-software-row.h"
 
+#include "common/views/inf-plan-view.h"
 #include "libinfinity/inf-copy-op.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
@@ -30,27 +31,13 @@ struct _InfSoftwareRow
 
 G_DEFINE_FINAL_TYPE (InfSoftwareRow, inf_software_row, ADW_TYPE_EXPANDER_ROW)
 
-static const struct
-{
-  const char *kind;
-  const char *label;
-} kinds[] = {
-  { "image", N_ ("Container image") },
-  { "conda", N_ ("Conda environment") },
-  { "venv", N_ ("Virtual environment") },
-  { "directory", N_ ("Folder") },
-  { "file", N_ ("File") },
+static const char *const kind_labels[] = {
+  [INF_SOFTWARE_PART_CONDA] = N_ ("Conda environment"),
+  [INF_SOFTWARE_PART_VENV] = N_ ("Virtual environment"),
+  [INF_SOFTWARE_PART_DIRECTORY] = N_ ("Folder"),
+  [INF_SOFTWARE_PART_FILE] = N_ ("File"),
+  [INF_SOFTWARE_PART_IMAGE] = N_ ("Container image"),
 };
-
-static const char *
-get_kind_label (const char *kind)
-{
-  guint i = 0;
-
-  while (i + 1 < G_N_ELEMENTS (kinds) && !g_str_equal (kinds[i].kind, kind))
-    i++;
-  return _ (kinds[i].label);
-}
 
 static void
 show_status (InfSoftwareRow *self, const char *text, gboolean is_error)
@@ -69,46 +56,31 @@ add_row (InfSoftwareRow *self, const char *title, const char *subtitle)
   g_ptr_array_add (self->rows, row);
 }
 
-static void
-add_list_row (InfSoftwareRow *self, const char *title, GVariant *dict, const char *key)
-{
-  g_autofree const char **lines = NULL;
-
-  if (!g_variant_lookup (dict, key, "^a&s", &lines) || !lines[0])
-    return;
-  g_autofree char *text = g_strjoinv ("\n", (char **)lines);
-  add_row (self, title, text);
-}
-
 /* Adds a row for each part, and one for all packages. Appends their short form to @summary. */
 static void
-add_parts (InfSoftwareRow *self, GVariant *parts, GString *summary)
+add_parts (InfSoftwareRow *self, const GPtrArray *parts, GString *summary)
 {
   g_autoptr (GString) packages = g_string_new (NULL);
   g_autoptr (GString) others = g_string_new (NULL);
   guint n_packages = 0;
 
-  for (gsize i = 0; parts && i < g_variant_n_children (parts); i++)
+  for (guint i = 0; i < parts->len; i++)
     {
-      g_autoptr (GVariant) part = g_variant_get_child_value (parts, i);
-      const char *kind = "", *name = "";
-      guint64 size_bytes = 0;
+      const InfSoftwarePartView *part = parts->pdata[i];
+      const char *name = part->name;
 
-      g_variant_lookup (part, "kind", "&s", &kind);
-      g_variant_lookup (part, "name", "&s", &name);
-      g_variant_lookup (part, "size-bytes", "t", &size_bytes);
-      if (g_str_equal (kind, "package"))
+      if (part->kind == INF_SOFTWARE_PART_PACKAGE)
         g_string_append_printf (packages, "%s%s", n_packages++ > 0 ? ", " : "", name);
       else if (self->rows->len >= MAX_PART_ROWS)
         g_string_append_printf (others, "%s%s", others->len > 0 ? "\n" : "", name);
       else
         {
-          g_autofree char *size = inf_ui_format_size (size_bytes);
-          g_autofree char *detail = g_strdup_printf ("%s · %s", get_kind_label (kind), size);
+          g_autofree char *size = inf_ui_format_size (part->size_bytes);
+          g_autofree char *detail = g_strdup_printf ("%s · %s", _ (kind_labels[part->kind]), size);
           g_autofree char *base = g_path_get_basename (name);
 
           add_row (self, name, detail);
-          if (!g_str_equal (kind, "file") && !g_str_equal (kind, "directory"))
+          if (part->kind != INF_SOFTWARE_PART_FILE && part->kind != INF_SOFTWARE_PART_DIRECTORY)
             g_string_append_printf (summary, "%s · ", base);
         }
     }
@@ -123,35 +95,29 @@ add_parts (InfSoftwareRow *self, GVariant *parts, GString *summary)
 }
 
 static void
-show_preview (InfSoftwareRow *self, GVariant *preview)
+show_preview (InfSoftwareRow *self, const InfPreviewView *preview)
 {
-  g_autoptr (GVariant) software
-      = g_variant_lookup_value (preview, "software", G_VARIANT_TYPE_VARDICT);
-  g_autoptr (GVariant) parts = g_variant_lookup_value (preview, "parts", G_VARIANT_TYPE ("aa{sv}"));
   g_autoptr (GString) summary = g_string_new (NULL);
-  g_autofree const char **warnings = NULL, **unsent = NULL;
-  guint64 size_bytes = 0;
+  g_autofree char *size = inf_ui_format_size (preview->software.size_bytes);
+  g_autofree char *variables = g_strjoinv ("\n", preview->variables);
 
-  if (!software)
+  if (!preview->has_software)
     {
       show_status (self, _ ("None; the job uses the nodes’ software"), FALSE);
       return;
     }
-  g_variant_lookup (software, "size-bytes", "t", &size_bytes);
-  g_autofree char *size = inf_ui_format_size (size_bytes);
-  add_parts (self, parts, summary);
-  add_list_row (self, _ ("Environment Variables"), preview, "variables");
+  add_parts (self, preview->parts, summary);
+  if (*variables)
+    add_row (self, _ ("Environment Variables"), variables);
   g_string_append (summary, size);
-  g_variant_lookup (software, "warnings", "^a&s", &warnings);
-  for (const char **warning = warnings; warning && *warning; warning++)
+  for (char **warning = preview->software.warnings; *warning; warning++)
     g_string_append_printf (summary, "\n%s", *warning);
-  g_variant_lookup (preview, "unsent", "^a&s", &unsent);
-  if (unsent && unsent[0])
+  if (preview->unsent[0])
     {
       g_string_append_c (summary, '\n');
       /* Translators: %s is a file name */
       g_string_append_printf (summary, _ ("“%s” is not sent. Add it if the program reads it."),
-                              unsent[0]);
+                              preview->unsent[0]);
     }
   show_status (self, summary->str, FALSE);
   adw_expander_row_set_enable_expansion (ADW_EXPANDER_ROW (self), TRUE);
@@ -185,7 +151,9 @@ on_previewed (InfCopyOp *preview, GVariant *reply, GError *error, gpointer user_
       return;
     }
   g_autoptr (GVariant) dict = g_variant_get_child_value (reply, 0);
-  show_preview (self, dict);
+  g_autoptr (InfPreviewView) view = inf_record_from_variant (&inf_preview_view_type, dict, NULL);
+  if (view)
+    show_preview (self, view);
 }
 
 static gboolean

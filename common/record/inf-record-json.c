@@ -19,13 +19,7 @@ typedef struct
 
 static const TupleNames tuple_names[] = {
   { "capabilities", "(sbsss)", { "name", "available", "found", "reason", "fix" } },
-  { "host-spent", "(st)", { "host", "spent" } },
-  { "hosts", "(sut)", { "name", "slots", "price" } },
-  { "missing", "(sss)", { "name", "reason", "host" } },
   { "neighbors", "(sxi)", { "peer", "rtt-us", "loss-permille" } },
-  { "outputs", "(stss)", { "name", "size-bytes", "sha256", "host" } },
-  { "steps", "(sxx)", { "step", "begin-unix", "end-unix" } },
-  { "verified", "(ss)", { "name", "state" } },
 };
 
 static const TupleNames *
@@ -126,14 +120,15 @@ build_node (const InfRecordType *type, GVariant *value, const char *key)
 /**
  * inf_record_json_write:
  * @type: (nullable): supplies the keys for tuples, which are written as arrays without it
- * @value: a record of @type as a GVariant, or an array of them
+ * @value: (transfer floating): a record of @type as a GVariant, or an array of them
  *
  * Returns: (transfer full): indented JSON, as from inf_json_format()
  */
 char *
 inf_record_json_write (const InfRecordType *type, GVariant *value)
 {
-  g_autoptr (JsonNode) node = build_node (type, value, NULL);
+  g_autoptr (GVariant) owned = g_variant_ref_sink (value);
+  g_autoptr (JsonNode) node = build_node (type, owned, NULL);
 
   return inf_json_format (node, TRUE);
 }

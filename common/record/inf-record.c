@@ -348,6 +348,16 @@ inf_record_copy (const InfRecordType *type, gconstpointer record)
   return inf_record_from_variant (type, inf_record_to_variant (type, record), NULL);
 }
 
+/* Appends a copy of @record, which must be valid, to a list from inf_record_list_new(). */
+void
+inf_record_list_add (GPtrArray *list, const InfRecordType *type, gconstpointer record)
+{
+  gpointer copy = inf_record_copy (type, record);
+
+  g_return_if_fail (copy);
+  g_ptr_array_add (list, copy);
+}
+
 /* Returns: (transfer floating): an array of the records in @list, which may be %NULL */
 GVariant *
 inf_record_list_to_variant (const InfRecordType *type, const GPtrArray *list)

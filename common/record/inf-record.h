@@ -57,6 +57,7 @@ gpointer inf_record_copy (const InfRecordType *type, gconstpointer record);
 gpointer inf_record_ref (gpointer record);
 void inf_record_unref (gpointer record);
 GPtrArray *inf_record_list_new (void);
+void inf_record_list_add (GPtrArray *list, const InfRecordType *type, gconstpointer record);
 
 void inf_record_init (const InfRecordType *type, gpointer record);
 void inf_record_clear (const InfRecordType *type, gpointer record);

@@ -58,26 +58,26 @@ preview_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellabl
 {
   const Preview *preview = task_data;
   GError *error = NULL;
-  GVariant *value
+  InfPreviewView *value
       = inf_view_describe_preview (preview->finder, preview->spec, preview->copy, &error);
 
   if (value)
-    g_task_return_pointer (task, value, (GDestroyNotify)g_variant_unref);
+    g_task_return_pointer (task, value, inf_record_unref);
   else
     g_task_return_error (task, error);
 }
 
 /* Returns: (transfer floating): @value with the plan, which needs the software's architecture */
 static GVariant *
-add_plan (InfNode *node, InfJobSpec *spec, GVariant *value)
+add_plan (InfNode *node, InfJobSpec *spec, InfPreviewView *value)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (value);
-
   g_clear_pointer (&spec->software, g_variant_unref);
-  spec->software = g_variant_lookup_value (value, "software", G_VARIANT_TYPE_VARDICT);
+  if (value->has_software)
+    spec->software
+        = g_variant_ref_sink (inf_record_to_variant (&inf_software_view_type, &value->software));
   g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (node), spec);
-  g_variant_dict_insert_value (&dict, "plan", inf_view_describe_plan (plan, spec));
-  return g_variant_dict_end (&dict);
+  inf_record_update (&inf_plan_view_type, &value->plan, inf_view_describe_plan (plan, spec), NULL);
+  return inf_record_to_variant (&inf_preview_view_type, value);
 }
 
 static void
@@ -87,7 +87,7 @@ on_previewed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfNode) node = preview->node;
   g_autoptr (InfJobSpec) spec = preview->spec;
   GError *error = NULL;
-  g_autoptr (GVariant) value = g_task_propagate_pointer (G_TASK (result), &error);
+  g_autoptr (InfPreviewView) value = g_task_propagate_pointer (G_TASK (result), &error);
 
   g_signal_handler_disconnect (g_dbus_method_invocation_get_connection (preview->invocation),
                                preview->closed_handler);
@@ -166,8 +166,9 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
       g_dbus_method_invocation_take_error (invocation, error);
       return;
     }
-  GVariant *reply = g_variant_ref_sink (
-      g_variant_new ("(s@asu)", job->id_text, inf_view_describe_skipped (skipped), skipped->len));
+  g_autofree char **paths = inf_view_list_skipped (skipped);
+  GVariant *reply
+      = g_variant_ref_sink (g_variant_new ("(s^asu)", job->id_text, paths, skipped->len));
   g_object_set_data_full (G_OBJECT (invocation), "reply", reply, (GDestroyNotify)g_variant_unref);
   inf_db_when_saved (on_submission_saved, invocation);
 }
@@ -333,7 +334,7 @@ handle_get (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, const cha
   g_autoptr (InfJob) job = find_job (node, invocation, text);
 
   if (job)
-    inf_dbus_jobs1_complete_get (skeleton, invocation, inf_view_describe_job (node, job));
+    inf_dbus_jobs1_complete_get (skeleton, invocation, inf_view_describe_job (node, job, NULL));
   return TRUE;
 }
 
@@ -538,7 +539,7 @@ on_job_changed (InfJobQueue *jobs, InfJob *job, gpointer user_data)
 
   if (!g_dbus_interface_skeleton_get_connection (user_data))
     return;
-  inf_dbus_jobs1_emit_job_changed (skeleton, job->id_text, inf_view_describe_job (node, job));
+  inf_dbus_jobs1_emit_job_changed (skeleton, job->id_text, inf_view_describe_job (node, job, NULL));
 }
 
 static void

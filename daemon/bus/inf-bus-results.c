@@ -103,7 +103,9 @@ on_verified (GObject *source, GAsyncResult *result, gpointer user_data)
   for (guint i = 0; i < files->len; i++)
     {
       const InfResultFile *file = files->pdata[i];
-      g_variant_builder_add (&builder, "(ss)", file->path, inf_result_check_to_text (file->check));
+      g_variant_builder_add_value (
+          &builder, inf_record_to_variant (&inf_output_check_view_type,
+                                           &(InfOutputCheckView){ file->path, file->check }));
     }
   g_dbus_method_invocation_return_value (
       invocation, g_variant_new ("(@a(ss))", g_variant_builder_end (&builder)));

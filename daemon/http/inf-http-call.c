@@ -175,6 +175,15 @@ inf_http_call_respond (InfHttpCall *call, guint status, GVariant *value)
   call->on_response (call);
 }
 
+/* Like inf_http_call_respond(), for a record of @type or a list of them. */
+void
+inf_http_call_respond_record (InfHttpCall *call, guint status, const InfRecordType *type,
+                              GVariant *value)
+{
+  call->record_type = type;
+  inf_http_call_respond (call, status, value);
+}
+
 /**
  * inf_http_call_respond_text:
  * @call: (transfer full)

@@ -21,9 +21,10 @@ struct _InfHttpCall
   JsonObject *object;
   GBytes *body;
 
-  guint status;                /* 0 until there is a response */
-  GPtrArray *response_headers; /* alternating names and values */
-  GVariant *value;             /* the response as JSON, unless @text or @fd is set */
+  guint status;                     /* 0 until there is a response */
+  GPtrArray *response_headers;      /* alternating names and values */
+  GVariant *value;                  /* the response as JSON, unless @text or @fd is set */
+  const InfRecordType *record_type; /* of @value; nullable */
   GBytes *text;
   int fd;
   const char *type; /* the media type of @text or @fd */

@@ -153,7 +153,7 @@ send_response (Request *request)
 
   if (call->value)
     {
-      char *json = inf_record_json_write (NULL, call->value);
+      char *json = inf_record_json_write (call->record_type, call->value);
 
       call->type = INF_HTTP_JSON_TYPE;
       call->text = g_bytes_new_take (json, strlen (json));

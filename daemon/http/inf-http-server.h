@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/record/inf-record.h"
 #include "daemon/http/inf-web-key.h"
 
 #include <gio/gio.h>
@@ -84,6 +85,8 @@ const char *inf_http_call_get_remote_address (InfHttpCall *call);
 
 void inf_http_call_set_header (InfHttpCall *call, const char *name, const char *value);
 void inf_http_call_respond (InfHttpCall *call, guint status, GVariant *value);
+void inf_http_call_respond_record (InfHttpCall *call, guint status, const InfRecordType *type,
+                                   GVariant *value);
 void inf_http_call_respond_text (InfHttpCall *call, guint status, const char *type, GBytes *text);
 void inf_http_call_respond_file (InfHttpCall *call, const char *type, int fd, guint64 size_bytes);
 void inf_http_call_respond_error (InfHttpCall *call, GError *error);

@@ -1,3 +1,5 @@
+#include "common/views/inf-job-view.h"
+#include "common/views/inf-result-view.h"
 #include "daemon/http/inf-web-private.h"
 
 #include "common/inf-error.h"
@@ -99,6 +101,8 @@ static const struct
   const InfRecordType *type;
   gboolean is_request;
 } schemas[] = {
+  { "Job", &inf_job_view_type },
+  { "Result", &inf_result_view_type },
   { "HealthCheck", &inf_health_check_type, TRUE },
   { "Registration", &inf_registration_type, TRUE },
 };

@@ -27,10 +27,10 @@ node_of (gpointer web)
 /* Responds with @value, or with @error if @value is %NULL. Consumes a floating @value and takes
  * @error. */
 static void
-respond_with_value (InfHttpCall *call, GVariant *value, GError *error)
+respond_with_value (InfHttpCall *call, const InfRecordType *type, GVariant *value, GError *error)
 {
   if (value)
-    inf_http_call_respond (call, 200, value);
+    inf_http_call_respond_record (call, 200, type, value);
   else
     inf_http_call_respond_error (call, error);
 }
@@ -66,7 +66,7 @@ handle_peers (InfHttpCall *call, gpointer web)
   GError *error = NULL;
   GVariant *peers = inf_view_list_peers (node_of (web), &error);
 
-  respond_with_value (call, peers, error);
+  respond_with_value (call, NULL, peers, error);
 }
 
 static void
@@ -76,7 +76,7 @@ handle_peer (InfHttpCall *call, gpointer web)
   g_autoptr (InfPeerInfo) info
       = inf_node_find_peer (node_of (web), inf_http_call_get_name (call), &error);
 
-  respond_with_value (call, info ? inf_view_describe_peer (info) : NULL, error);
+  respond_with_value (call, NULL, info ? inf_view_describe_peer (info) : NULL, error);
 }
 
 static void
@@ -98,7 +98,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
       g_autofree char *count = g_strdup_printf ("%u", total);
       inf_http_call_set_header (call, "X-Total-Count", count);
     }
-  respond_with_value (call, jobs, error);
+  respond_with_value (call, &inf_job_view_type, jobs, error);
 }
 
 static gboolean
@@ -135,7 +135,8 @@ handle_job (InfHttpCall *call, gpointer web)
   GError *error = NULL;
   g_autoptr (InfJob) job = find_job (call, node_of (web), &error);
 
-  respond_with_value (call, job ? inf_view_describe_job (node_of (web), job) : NULL, error);
+  respond_with_value (call, &inf_job_view_type,
+                      job ? inf_view_describe_job (node_of (web), job, NULL) : NULL, error);
 }
 
 static void
@@ -161,7 +162,7 @@ on_submission_saved (gboolean is_saved, gpointer user_data)
   g_autoptr (GVariant) job = submission->job;
 
   if (is_saved)
-    inf_http_call_respond (submission->call, 201, job);
+    inf_http_call_respond_record (submission->call, 201, &inf_job_view_type, job);
   else
     inf_http_call_respond_error (
         submission->call,
@@ -188,12 +189,8 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   g_autofree char *location = g_strconcat ("/api/jobs/", job->id_text, NULL);
-  g_autoptr (GVariant) described = g_variant_ref_sink (inf_view_describe_job (node, job));
-  g_auto (GVariantDict) reply = G_VARIANT_DICT_INIT (described);
-  g_variant_dict_insert_value (&reply, "skipped", inf_view_describe_skipped (skipped));
-  g_variant_dict_insert (&reply, "skipped-count", "u", skipped->len);
   inf_http_call_set_header (submission->call, "Location", location);
-  submission->job = g_variant_ref_sink (g_variant_dict_end (&reply));
+  submission->job = g_variant_ref_sink (inf_view_describe_job (node, job, skipped));
   inf_db_when_saved (on_submission_saved, g_steal_pointer (&submission));
 }
 
@@ -345,7 +342,7 @@ handle_results (InfHttpCall *call, gpointer web)
                           ? inf_view_list_results (node_of (web), limit, &error)
                           : NULL;
 
-  respond_with_value (call, results, error);
+  respond_with_value (call, &inf_result_view_type, results, error);
 }
 
 static void
@@ -355,7 +352,7 @@ handle_result (InfHttpCall *call, gpointer web)
   GVariant *result
       = inf_view_describe_result (node_of (web), inf_http_call_get_name (call), &error);
 
-  respond_with_value (call, result, error);
+  respond_with_value (call, &inf_result_view_type, result, error);
 }
 
 /* Sends the file as an attachment, so that a browser never renders a job's output as one of our
@@ -402,7 +399,7 @@ handle_credit_history (InfHttpCall *call, gpointer web)
                           ? inf_view_list_transactions (node_of (web), offset, limit, &error)
                           : NULL;
 
-  respond_with_value (call, entries, error);
+  respond_with_value (call, NULL, entries, error);
 }
 
 /* The first matching route is used. A test checks this list against openapi.json. */

@@ -5,33 +5,37 @@
 #include <sys/wait.h>
 
 #define MAX_LISTED 1000
+#define MAX_SKIPPED 100
 
-static GVariant *
-describe_steps (InfJob *job)
+/* Returns: (transfer container): @steps, filled with the steps that have begun */
+static GPtrArray *
+list_steps (InfJob *job, InfStepView steps[INF_JOB_N_STEPS])
 {
-  GVariantBuilder builder;
+  GPtrArray *list = g_ptr_array_sized_new (INF_JOB_N_STEPS);
 
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(sxx)"));
-  for (InfJobState state = 0; state < INF_JOB_N_STEPS; state++)
+  for (InfJobState i = 0; i < INF_JOB_N_STEPS; i++)
     {
-      const InfJobStep *step = &job->steps[state];
-      if (step->began_unix_us)
-        g_variant_builder_add (&builder, "(sxx)", inf_job_state_to_text (state),
-                               step->began_unix_us, step->ended_unix_us);
+      steps[i] = (InfStepView){ i, job->steps[i].began_unix_us, job->steps[i].ended_unix_us };
+      if (steps[i].begin_unix)
+        g_ptr_array_add (list, &steps[i]);
     }
-  return g_variant_builder_end (&builder);
+  return list;
 }
 
-static GVariant *
-describe_hosts (InfJob *job)
+static GPtrArray *
+list_costs (InfJob *job)
 {
-  GPtrArray *hosts = job->hosts;
-  GVariantBuilder builder;
+  g_autoptr (GPtrArray) hosts = inf_job_list_paid_hosts (job);
+  GPtrArray *costs = inf_record_list_new ();
 
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("as"));
   for (guint i = 0; i < hosts->len; i++)
-    g_variant_builder_add (&builder, "s", ((InfJobHost *)hosts->pdata[i])->name);
-  return g_variant_builder_end (&builder);
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      InfHostCostView cost = { host->name, inf_job_get_spent_on_ucredits (job, &host->peer_id) };
+
+      inf_record_list_add (costs, &inf_host_cost_view_type, &cost);
+    }
+  return costs;
 }
 
 static int
@@ -44,47 +48,34 @@ exit_status (InfJob *job)
   return WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
 }
 
-static const char *
-text_or_empty (const char *text)
-{
-  return text ? text : "";
-}
-
-static GVariant *
-describe_usage (InfJob *job)
+static GPtrArray *
+list_usage (InfJob *job)
 {
   g_autoptr (GPtrArray) hosts = inf_job_list_last_hosts (job);
   gboolean is_running = job->state == INF_JOB_RUNNING;
   gint64 running_us = g_get_real_time () - job->steps[INF_JOB_RUNNING].began_unix_us;
-  GVariantBuilder builder;
+  GPtrArray *list = inf_record_list_new ();
 
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
-      g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
       g_autofree char *id = inf_peer_id_to_text (&host->peer_id);
+      const InfUsageView usage = {
+        .id = id,
+        .name = host->name,
+        .address = host->address,
+        .slots = host->slots,
+        .cores = host->cores,
+        .price = host->price_ucredits,
+        .spent = inf_job_get_spent_on_ucredits (job, &host->peer_id),
+        .cpu_milli = host->cpu_milli,
+        .memory_used_bytes = host->memory_used_bytes,
+        .run_us = is_running ? MAX (running_us, 0) : host->run_us,
+      };
 
-      g_variant_dict_insert (&dict, "id", "s", id);
-      g_variant_dict_insert (&dict, "name", "s", host->name);
-      g_variant_dict_insert (&dict, "address", "s", text_or_empty (host->address));
-      g_variant_dict_insert (&dict, "slots", "u", host->slots);
-      g_variant_dict_insert (&dict, "cores", "u", host->cores);
-      g_variant_dict_insert (&dict, "price", "t", host->price_ucredits);
-      g_variant_dict_insert (&dict, "spent", "t",
-                             inf_job_get_spent_on_ucredits (job, &host->peer_id));
-      g_variant_dict_insert (&dict, "cpu-milli", "x", host->cpu_milli);
-      g_variant_dict_insert (&dict, "memory-used", "x", host->memory_used_bytes);
-      g_variant_dict_insert (&dict, "run-us", "x", is_running ? MAX (running_us, 0) : host->run_us);
-      g_variant_builder_add_value (&builder, g_variant_dict_end (&dict));
+      inf_record_list_add (list, &inf_usage_view_type, &usage);
     }
-  return g_variant_builder_end (&builder);
-}
-
-static GVariant *
-cause_or_none (GVariant *cause)
-{
-  return cause ? cause : g_variant_new_array (G_VARIANT_TYPE ("{sv}"), NULL, 0);
+  return list;
 }
 
 static char *
@@ -106,98 +97,114 @@ get_reported_state (InfNode *node, InfJob *job)
   return jobs && inf_job_queue_is_finishing (jobs, job) ? INF_JOB_SAVING : job->state;
 }
 
-GVariant *
-inf_view_describe_job (InfNode *node, InfJob *job)
+/**
+ * inf_view_list_skipped:
+ * @skipped: (element-type utf8): the input files that a submission skipped
+ *
+ * Returns: (transfer container): the first 100 of them
+ */
+char **
+inf_view_list_skipped (GPtrArray *skipped)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  InfJobSpec *spec = job->spec;
+  char **paths = g_new0 (char *, MAX_SKIPPED + 1);
+
+  for (guint i = 0; i < MIN (skipped->len, MAX_SKIPPED); i++)
+    paths[i] = skipped->pdata[i];
+  return paths;
+}
+
+/* @skipped: (nullable): as for inf_view_list_skipped(), if the job has just been submitted */
+GVariant *
+inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
+{
+  const InfJobSpec *spec = job->spec;
   InfJobState state = get_reported_state (node, job);
   gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
   /* Only a finished job can have a result, so skip the file system check for others. */
-  g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : g_strdup ("");
+  g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : NULL;
+  InfStepView step_views[INF_JOB_N_STEPS];
+  g_autoptr (GPtrArray) steps = list_steps (job, step_views);
+  g_autoptr (GPtrArray) usage = list_usage (job), costs = list_costs (job);
+  g_autofree char **hosts = g_new0 (char *, job->hosts->len + 1);
+  g_autofree char **skipped_paths = skipped ? inf_view_list_skipped (skipped) : NULL;
+  g_autoptr (InfSoftwareView) software
+      = spec->software ? inf_record_from_variant (&inf_software_view_type, spec->software, NULL)
+                       : NULL;
+  const InfJobView view = {
+    .id = job->id_text,
+    .name = job->name,
+    .program = spec->program,
+    .state = state,
+    .reason = job->reason,
+    .cause = job->cause,
+    .failure = failed ? inf_error_code_name (job->error_code) : "",
+    .progress = job->progress,
+    .progress_text = inf_job_get_progress_text (job),
+    .transfer_progress = inf_job_get_transfer_progress (job),
+    .is_blocked = inf_job_is_blocked (job),
+    .summary = job->summary,
+    .answer = job->answer,
+    .answer_label = job->answer_label,
+    .exit_status = exit_status (job),
+    .n_nodes = spec->nodes > 0 ? spec->nodes : job->hosts->len,
+    .hosts = hosts,
+    .usage = usage,
+    .price = inf_job_get_price_ucredits (job),
+    .spent = inf_job_get_spent_ucredits (job),
+    .host_costs = costs,
+    .worst_case = inf_job_get_worst_case_ucredits (job),
+    .software = software ? *software : (InfSoftwareView){ 0 },
+    .has_software = software != NULL,
+    .submitted_unix = job->submitted_unix_us,
+    .started_unix = job->steps[INF_JOB_RUNNING].began_unix_us,
+    .finished_unix = job->ended_unix_us,
+    .steps = steps,
+    .attempt = job->attempt,
+    .result = result,
+    .save_error = job->save_error,
+    .to = spec->to,
+    .copied_to = job->copied_to,
+    .notice = job->notice,
+    .has_lost_outputs = job->has_lost_outputs,
+    .log_bytes = inf_job_queue_get_log_size_bytes (inf_node_get_jobs (node), job),
+    .skipped = skipped_paths,
+    .has_skipped = skipped != NULL,
+    .n_skipped = skipped ? skipped->len : 0,
+  };
 
-  g_variant_dict_insert (&dict, "id", "s", job->id_text);
-  g_variant_dict_insert (&dict, "name", "s", job->name);
-  g_variant_dict_insert (&dict, "program", "s", spec->program);
-  g_variant_dict_insert (&dict, "state", "s", inf_job_state_to_text (state));
-  g_variant_dict_insert (&dict, "reason", "s", text_or_empty (job->reason));
-  g_variant_dict_insert_value (&dict, "cause", cause_or_none (job->cause));
-  g_variant_dict_insert (&dict, "failure", "s",
-                         failed ? inf_error_code_name (job->error_code) : "");
-  g_variant_dict_insert (&dict, "progress", "d", job->progress);
-  g_variant_dict_insert (&dict, "progress-text", "s",
-                         text_or_empty (inf_job_get_progress_text (job)));
-  g_variant_dict_insert (&dict, "transfer-progress", "d", inf_job_get_transfer_progress (job));
-  g_variant_dict_insert (&dict, "blocked", "b", inf_job_is_blocked (job));
-  g_variant_dict_insert (&dict, "summary", "s", text_or_empty (job->summary));
-  g_variant_dict_insert (&dict, "answer", "s", text_or_empty (job->answer));
-  g_variant_dict_insert (&dict, "answer-label", "s", text_or_empty (job->answer_label));
-  g_variant_dict_insert (&dict, "exit-status", "i", exit_status (job));
-  g_variant_dict_insert (&dict, "nodes", "u", spec->nodes > 0 ? spec->nodes : job->hosts->len);
-  g_variant_dict_insert_value (&dict, "hosts", describe_hosts (job));
-  g_variant_dict_insert_value (&dict, "usage", describe_usage (job));
-  g_variant_dict_insert_value (&dict, "host-spent", inf_job_describe_spent (job));
-  g_variant_dict_insert (&dict, "spent", "t", inf_job_get_spent_ucredits (job));
-  g_variant_dict_insert (&dict, "price", "t", inf_job_get_price_ucredits (job));
-  if (job->spec->software)
-    g_variant_dict_insert_value (&dict, "software", job->spec->software);
-  g_variant_dict_insert (&dict, "worst-case", "t", inf_job_get_worst_case_ucredits (job));
-  g_variant_dict_insert (&dict, "submitted-unix", "x", job->submitted_unix_us);
-  g_variant_dict_insert (&dict, "started-unix", "x", job->steps[INF_JOB_RUNNING].began_unix_us);
-  g_variant_dict_insert (&dict, "finished-unix", "x", job->ended_unix_us);
-  g_variant_dict_insert_value (&dict, "steps", describe_steps (job));
-  g_variant_dict_insert (&dict, "attempt", "u", job->attempt);
-  g_variant_dict_insert (&dict, "result", "s", result);
-  g_variant_dict_insert (&dict, "save-error", "s", text_or_empty (job->save_error));
-  g_variant_dict_insert (&dict, "copied-to", "s", text_or_empty (job->copied_to));
-  g_variant_dict_insert (&dict, "lost-outputs", "b", job->has_lost_outputs);
-  g_variant_dict_insert (&dict, "to", "s", text_or_empty (job->spec->to));
-  g_variant_dict_insert (&dict, "notice", "s", text_or_empty (job->notice));
-  g_variant_dict_insert (&dict, "log-bytes", "t",
-                         inf_job_queue_get_log_size_bytes (inf_node_get_jobs (node), job));
-  return g_variant_dict_end (&dict);
-}
-
-/**
- * inf_view_describe_skipped:
- * @skipped: (element-type utf8): the input files that a submission skipped
- *
- * Returns: (transfer floating): the first 100 of them, as `as`
- */
-GVariant *
-inf_view_describe_skipped (GPtrArray *skipped)
-{
-  return g_variant_new_strv ((const char *const *)skipped->pdata, MIN (skipped->len, 100));
+  for (guint i = 0; i < job->hosts->len; i++)
+    hosts[i] = ((InfJobHost *)job->hosts->pdata[i])->name;
+  return inf_record_to_variant (&inf_job_view_type, &view);
 }
 
 GVariant *
 inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  GVariantBuilder hosts;
+  g_autoptr (GPtrArray) hosts = inf_record_list_new ();
+  /* If the job cannot start now, the plan has no hosts, but the job may later run on several. */
+  gboolean may_span_hosts = inf_plan_is_possible (plan) ? plan->hosts->len > 1 : spec->nodes != 1;
+  const InfPlanView view = {
+    .is_possible = inf_plan_is_possible (plan),
+    .reason = plan->reason,
+    .cause = plan->cause,
+    .hosts = hosts,
+    .price = plan->price_per_second_ucredits,
+    .worst_case = inf_job_spec_get_worst_case_ucredits (spec, plan->worst_case_ucredits),
+    .time_limit_us = spec->time_limit_us,
+    .funded_us = plan->funded_us,
+    .is_underfunded = inf_plan_is_possible (plan) && plan->is_underfunded,
+    .has_separate_folders
+    = spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN && may_span_hosts,
+  };
 
-  g_variant_builder_init (&hosts, G_VARIANT_TYPE ("a(sut)"));
   for (guint i = 0; i < plan->hosts->len; i++)
     {
       const InfPlanHost *host = plan->hosts->pdata[i];
-      g_variant_builder_add (&hosts, "(sut)", host->name, host->slots, host->price_ucredits);
+
+      inf_record_list_add (hosts, &inf_plan_host_view_type,
+                           &(InfPlanHostView){ host->name, host->slots, host->price_ucredits });
     }
-  g_variant_dict_insert (&dict, "possible", "b", inf_plan_is_possible (plan));
-  g_variant_dict_insert (&dict, "reason", "s", text_or_empty (plan->reason));
-  g_variant_dict_insert_value (&dict, "cause", cause_or_none (plan->cause));
-  g_variant_dict_insert_value (&dict, "hosts", g_variant_builder_end (&hosts));
-  g_variant_dict_insert (&dict, "price", "t", plan->price_per_second_ucredits);
-  g_variant_dict_insert (&dict, "worst-case", "t",
-                         inf_job_spec_get_worst_case_ucredits (spec, plan->worst_case_ucredits));
-  g_variant_dict_insert (&dict, "time-limit-us", "t", spec->time_limit_us);
-  if (inf_plan_is_possible (plan) && plan->is_underfunded)
-    g_variant_dict_insert (&dict, "funded-us", "x", plan->funded_us);
-  /* If the job cannot start now, the plan has no hosts, but the job may later run on several. */
-  gboolean may_span_hosts = inf_plan_is_possible (plan) ? plan->hosts->len > 1 : spec->nodes != 1;
-  g_variant_dict_insert (&dict, "separate-folders", "b",
-                         spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN
-                             && may_span_hosts);
-  return g_variant_dict_end (&dict);
+  return inf_record_to_variant (&inf_plan_view_type, &view);
 }
 
 /* Jobs are listed in batches, because 1000 at once would block the main loop for too long. */
@@ -238,7 +245,8 @@ describe_some (gpointer user_data)
     {
       g_autoptr (InfJob) job = inf_job_queue_read (jobs, listing->rows, listing->next);
       if (job)
-        g_variant_builder_add_value (&listing->builder, inf_view_describe_job (listing->node, job));
+        g_variant_builder_add_value (&listing->builder,
+                                     inf_view_describe_job (listing->node, job, NULL));
     }
   if (listing->next < n_rows)
     return G_SOURCE_CONTINUE;
@@ -253,10 +261,9 @@ static gboolean
 select_rows (Listing *listing, const char *filter, guint offset, guint limit, GError **error)
 {
   InfJobQueue *jobs = inf_node_get_jobs (listing->node);
-  InfJobState state;
 
   if (!g_str_equal (filter, INF_JOB_FILTER_ALL) && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
-      && !inf_job_state_from_text (filter, &state))
+      && !g_strv_contains (inf_job_state_names, filter))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown job state '%s'", filter);
       return FALSE;

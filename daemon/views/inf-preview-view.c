@@ -10,24 +10,6 @@
 
 /* The reply of Jobs1.Preview: everything that a job would send to its hosts. */
 
-typedef struct
-{
-  guint n_files;
-  guint64 size_bytes;
-} Amount;
-
-static const char *const kind_names[] = {
-  [INF_SOFTWARE_PART_PACKAGE] = "package", [INF_SOFTWARE_PART_CONDA] = "conda",
-  [INF_SOFTWARE_PART_VENV] = "venv",       [INF_SOFTWARE_PART_DIRECTORY] = "directory",
-  [INF_SOFTWARE_PART_FILE] = "file",       [INF_SOFTWARE_PART_IMAGE] = "image",
-};
-
-static GVariant *
-new_text (const char *bytes)
-{
-  return g_variant_new_take_string (g_utf8_make_valid (bytes, -1));
-}
-
 /* Packages come first, so that the user's own files are at the end, next to the inputs. */
 static int
 compare_parts (gconstpointer a, gconstpointer b)
@@ -38,29 +20,30 @@ compare_parts (gconstpointer a, gconstpointer b)
                                   : strcmp (one->name, other->name);
 }
 
-static GVariant *
-describe_parts (InfSoftware *software)
+static GPtrArray *
+list_parts (InfSoftware *software)
 {
-  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  GPtrArray *parts = inf_record_list_new ();
 
   if (software)
     g_ptr_array_sort (software->parts, compare_parts);
   for (guint i = 0; software && i < software->parts->len; i++)
     {
       const InfSoftwarePart *part = software->parts->pdata[i];
+      g_autofree char *name = g_utf8_make_valid (part->name, -1);
+      g_autofree char *version = g_utf8_make_valid (part->version, -1);
+      const InfSoftwarePartView view
+          = { part->kind, name, version, part->n_files, part->size_bytes };
 
-      g_variant_builder_add_parsed (
-          &builder, "{'kind': <%s>, 'name': %v, 'version': %v, 'files': <%u>, 'size-bytes': <%t>}",
-          kind_names[part->kind], new_text (part->name), new_text (part->version), part->n_files,
-          part->size_bytes);
+      inf_record_list_add (parts, &inf_software_part_view_type, &view);
     }
-  return g_variant_builder_end (&builder);
+  return parts;
 }
 
-static GVariant *
-describe_variables (const InfJobSpec *spec, const InfSoftware *software)
+static char **
+list_variables (const InfJobSpec *spec, const InfSoftware *software)
 {
-  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_STRING_ARRAY);
+  GPtrArray *variables = g_ptr_array_new ();
 
   /* An image's variables come from the image, not from the submitter. */
   for (char **entry = software && !spec->image ? software->env : NULL; entry && *entry; entry++)
@@ -68,11 +51,12 @@ describe_variables (const InfJobSpec *spec, const InfSoftware *software)
       g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
 
       if (!g_environ_getenv (spec->env, name))
-        g_variant_builder_add_value (&builder, new_text (*entry));
+        g_ptr_array_add (variables, g_utf8_make_valid (*entry, -1));
     }
   for (char **entry = spec->env; *entry; entry++)
-    g_variant_builder_add_value (&builder, new_text (*entry));
-  return g_variant_builder_end (&builder);
+    g_ptr_array_add (variables, g_utf8_make_valid (*entry, -1));
+  g_ptr_array_add (variables, NULL);
+  return (char **)g_ptr_array_free (variables, FALSE);
 }
 
 /* Adds the local file @source to the amount of the nearest input that contains it, or lists it by
@@ -81,23 +65,24 @@ static void
 count_file (GTree *amounts, const char *source, guint64 size_bytes)
 {
   g_autofree char *parent = g_strdup (source);
-  Amount *amount;
+  InfInputView *amount;
 
   while (!(amount = g_tree_lookup (amounts, parent)) && strchr (parent, '/'))
     *strrchr (parent, '/') = '\0';
   if (!amount)
-    g_tree_insert (amounts, g_strdup (source), amount = g_new0 (Amount, 1));
+    g_tree_insert (amounts, g_strdup (source), amount = g_new0 (InfInputView, 1));
   amount->n_files++;
   amount->size_bytes += size_bytes;
 }
 
 static gboolean
-add_amount (gpointer path, gpointer value, gpointer builder)
+add_input (gpointer path, gpointer value, gpointer inputs)
 {
-  const Amount *amount = value;
+  InfInputView *input = value;
+  g_autofree char *text = g_utf8_make_valid (path, -1);
 
-  g_variant_builder_add_parsed (builder, "{'path': %v, 'files': <%u>, 'size-bytes': <%t>}",
-                                new_text (path), amount->n_files, amount->size_bytes);
+  input->path = text;
+  inf_record_list_add (inputs, &inf_input_view_type, input);
   return FALSE;
 }
 
@@ -107,16 +92,16 @@ compare_paths (gconstpointer a, gconstpointer b, gpointer user_data)
   return strcmp (a, b);
 }
 
-static GVariant *
-describe_inputs (const InfJobSpec *spec, const InfInputScan *scan)
+static GPtrArray *
+list_inputs (const InfJobSpec *spec, const InfInputScan *scan)
 {
-  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  GPtrArray *inputs = inf_record_list_new ();
   g_autoptr (GTree) amounts = g_tree_new_full (compare_paths, NULL, g_free, g_free);
   struct stat info;
 
   for (guint i = 0; i < spec->inputs->len; i++)
     g_tree_insert (amounts, g_strdup (((InfJobInput *)spec->inputs->pdata[i])->path),
-                   g_new0 (Amount, 1));
+                   g_new0 (InfInputView, 1));
   for (guint i = 0; i < scan->files->files->len; i++)
     {
       const InfListedFile *file = scan->files->files->pdata[i];
@@ -128,15 +113,15 @@ describe_inputs (const InfJobSpec *spec, const InfInputScan *scan)
   if (spec->kind == INF_PROGRAM_OWN && *(char *)scan->program_paths->pdata[0]
       && stat (spec->program, &info) == 0)
     count_file (amounts, spec->program, (guint64)info.st_size);
-  g_tree_foreach (amounts, add_amount, &builder);
-  return g_variant_builder_end (&builder);
+  g_tree_foreach (amounts, add_input, inputs);
+  return inputs;
 }
 
 /* Lists the local files that the arguments name, but that are neither inputs nor software. */
-static GVariant *
-describe_unsent (const InfJobSpec *spec, const InfSoftware *software)
+static char **
+list_unsent (const InfJobSpec *spec, const InfSoftware *software)
 {
-  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_STRING_ARRAY);
+  g_autoptr (GStrvBuilder) unsent = g_strv_builder_new ();
   g_autoptr (GVariant) dictionary = g_variant_ref_sink (inf_job_spec_to_dictionary (spec));
   const char *working_dir = inf_job_spec_get_working_dir (spec);
   g_auto (GStrv) names = inf_unsent_arguments_list (dictionary, working_dir);
@@ -146,9 +131,9 @@ describe_unsent (const InfJobSpec *spec, const InfSoftware *software)
       g_autofree char *path = g_canonicalize_filename (*name, working_dir);
 
       if (!software || !inf_manifest_resolve (software->manifest, path))
-        g_variant_builder_add (&builder, "s", *name);
+        g_strv_builder_add (unsent, *name);
     }
-  return g_variant_builder_end (&builder);
+  return g_strv_builder_end (unsent);
 }
 
 /**
@@ -158,13 +143,12 @@ describe_unsent (const InfJobSpec *spec, const InfSoftware *software)
  *
  * Blocks, and may be called from any thread.
  *
- * Returns: (transfer full) (nullable): an `a{sv}`
+ * Returns: (transfer full) (nullable): the preview, without its plan
  */
-GVariant *
+InfPreviewView *
 inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec, InfCopy *copy,
                            GError **error)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autoptr (InfSoftware) software = NULL;
 
   if (!inf_job_spec_uses_host_software (spec)
@@ -174,12 +158,17 @@ inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec, In
       = inf_input_scan_run (spec, software ? software->manifest : NULL, copy, error);
   if (!scan || !inf_job_needs_check (spec, software, error))
     return NULL;
-  if (software)
-    g_variant_dict_insert_value (&dict, "software", inf_software_summarize (software));
-  g_variant_dict_insert_value (&dict, "parts", describe_parts (software));
-  g_variant_dict_insert_value (&dict, "variables", describe_variables (spec, software));
-  g_variant_dict_insert_value (&dict, "inputs", describe_inputs (spec, scan));
-  g_variant_dict_insert_value (&dict, "skipped", inf_view_describe_skipped (scan->skipped));
-  g_variant_dict_insert_value (&dict, "unsent", describe_unsent (spec, software));
-  return g_variant_ref_sink (g_variant_dict_end (&dict));
+
+  g_autoptr (GPtrArray) parts = list_parts (software), inputs = list_inputs (spec, scan);
+  g_auto (GStrv) variables = list_variables (spec, software), unsent = list_unsent (spec, software);
+  g_autofree char **skipped = inf_view_list_skipped (scan->skipped);
+  const InfPreviewView view = {
+    .parts = parts, .variables = variables, .inputs = inputs, .skipped = skipped, .unsent = unsent
+  };
+  InfPreviewView *preview = inf_record_copy (&inf_preview_view_type, &view);
+
+  preview->has_software = software
+                          && inf_record_update (&inf_software_view_type, &preview->software,
+                                                inf_software_summarize (software), NULL);
+  return preview;
 }

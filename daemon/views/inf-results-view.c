@@ -14,28 +14,27 @@ name_host (const InfResultManifest *manifest, const InfPeerId *peer_id)
   return inf_peer_id_to_short (peer_id);
 }
 
-static GVariant *
-describe_missing (const InfResultManifest *manifest)
+static GPtrArray *
+list_missing (const InfResultManifest *manifest)
 {
-  GVariantBuilder builder;
+  GPtrArray *list = inf_record_list_new ();
 
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(sss)"));
   for (guint i = 0; i < manifest->missing->len; i++)
     {
       const InfResultManifestMissing *missing = manifest->missing->pdata[i];
       g_autofree char *host = name_host (manifest, &missing->host);
-      g_variant_builder_add (&builder, "(sss)", missing->path, missing->reason, host);
+      inf_record_list_add (list, &inf_missing_output_view_type,
+                           &(InfMissingOutputView){ missing->path, missing->reason, host });
     }
-  return g_variant_builder_end (&builder);
+  return list;
 }
 
 /* Lists files and symbolic links, but not directories. */
-static GVariant *
-describe_outputs (const InfResultManifest *manifest)
+static GPtrArray *
+list_outputs (const InfResultManifest *manifest)
 {
-  GVariantBuilder builder;
+  GPtrArray *list = inf_record_list_new ();
 
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(stss)"));
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
@@ -43,32 +42,34 @@ describe_outputs (const InfResultManifest *manifest)
       g_autofree char *hex = is_file ? inf_sha256_to_hex (output->sha256) : g_strdup ("");
       g_autofree char *host = name_host (manifest, &output->host);
       if (output->kind != INF_LISTED_DIRECTORY)
-        g_variant_builder_add (&builder, "(stss)", output->path, output->size_bytes, hex, host);
+        inf_record_list_add (list, &inf_output_file_view_type,
+                             &(InfOutputFileView){ output->path, output->size_bytes, hex, host });
     }
-  return g_variant_builder_end (&builder);
+  return list;
 }
 
 static GVariant *
 describe_manifest (InfNode *node, const InfResultManifest *manifest)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+  g_autoptr (GPtrArray) outputs = list_outputs (manifest), missing = list_missing (manifest);
   g_autofree char *path
       = inf_results_get_path (inf_node_get_storage (node)->results, manifest->job_name);
   g_autoptr (GString) notice = g_string_new (NULL);
 
   inf_result_notice_add_patterns (notice, manifest);
-  g_variant_dict_insert (&dict, "name", "s", manifest->job_name);
-  g_variant_dict_insert (&dict, "job", "s", manifest->job_id);
-  g_variant_dict_insert (&dict, "program", "s", manifest->program);
-  g_variant_dict_insert (&dict, "directory", "s", path);
-  g_variant_dict_insert (&dict, "finished-unix", "x", manifest->ended_unix_us);
-  g_variant_dict_insert (&dict, "complete", "b",
-                         g_str_equal (manifest->state, "done") && manifest->n_missing == 0);
-  g_variant_dict_insert_value (&dict, "outputs", describe_outputs (manifest));
-  g_variant_dict_insert_value (&dict, "missing", describe_missing (manifest));
-  g_variant_dict_insert (&dict, "missing-count", "t", manifest->n_missing);
-  g_variant_dict_insert (&dict, "notice", "s", notice->str);
-  return g_variant_dict_end (&dict);
+  const InfResultView view = {
+    .name = manifest->job_name,
+    .job = manifest->job_id,
+    .program = manifest->program,
+    .directory = path,
+    .finished_unix = manifest->ended_unix_us,
+    .is_complete = g_str_equal (manifest->state, "done") && manifest->n_missing == 0,
+    .outputs = outputs,
+    .missing = missing,
+    .n_missing = manifest->n_missing,
+    .notice = notice->str,
+  };
+  return inf_record_to_variant (&inf_result_view_type, &view);
 }
 
 /**

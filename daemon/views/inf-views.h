@@ -1,11 +1,13 @@
 #pragma once
 
+#include "common/views/inf-job-view.h"
+#include "common/views/inf-plan-view.h"
 #include "daemon/inf-node.h"
 
 #include <gio/gio.h>
 
-/* Builds the `a{sv}` dictionaries that D-Bus and HTTP clients receive. They are documented in
- * assets/org.infinitygrid.xml. Every returned GVariant is floating; lists are `aa{sv}`. */
+/* Builds the `a{sv}` dictionaries that D-Bus and HTTP clients receive. They are declared in
+ * common/views. Every returned GVariant is floating; lists are `aa{sv}`. */
 
 GVariant *inf_view_describe_node (InfNode *node);
 GVariant *inf_view_describe_capabilities (InfNode *node);
@@ -16,11 +18,11 @@ GVariant *inf_view_describe_peer (const InfPeerInfo *info);
 GVariant *inf_view_list_peers (InfNode *node, GError **error);
 char *inf_view_get_peer_name (InfNode *node, const InfPeerId *id);
 
-GVariant *inf_view_describe_job (InfNode *node, InfJob *job);
+GVariant *inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped);
 GVariant *inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec);
-GVariant *inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec,
-                                     InfCopy *copy, GError **error);
-GVariant *inf_view_describe_skipped (GPtrArray *skipped);
+InfPreviewView *inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec,
+                                           InfCopy *copy, GError **error);
+char **inf_view_list_skipped (GPtrArray *skipped);
 void inf_view_list_jobs_async (InfNode *node, const char *filter, guint offset, guint limit,
                                GAsyncReadyCallback callback, gpointer user_data);
 GVariant *inf_view_list_jobs_finish (GAsyncResult *result, guint *ret_total, GError **error);

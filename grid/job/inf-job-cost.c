@@ -77,16 +77,15 @@ inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id)
 }
 
 /**
- * inf_job_describe_spent:
+ * inf_job_list_paid_hosts:
  *
- * Returns: (transfer floating): the name and total payment (`a(st)`) of each current host and of
- *   each earlier host that was paid. The amounts add up to inf_job_get_spent_ucredits()
+ * Returns: (transfer container) (element-type InfJobHost): each current host, and each earlier host
+ *   that was paid. Their inf_job_get_spent_on_ucredits() add up to inf_job_get_spent_ucredits()
  */
-GVariant *
-inf_job_describe_spent (const InfJob *job)
+GPtrArray *
+inf_job_list_paid_hosts (const InfJob *job)
 {
-  g_autoptr (GPtrArray) listed = g_ptr_array_new ();
-  GVariantBuilder builder;
+  GPtrArray *listed = g_ptr_array_new ();
 
   for (guint i = 0; i < job->hosts->len; i++)
     g_ptr_array_add (listed, job->hosts->pdata[i]);
@@ -96,14 +95,7 @@ inf_job_describe_spent (const InfJob *job)
       if (host->spent_ucredits > 0 && !is_listed (listed, host))
         g_ptr_array_add (listed, host);
     }
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(st)"));
-  for (guint i = 0; i < listed->len; i++)
-    {
-      const InfJobHost *host = listed->pdata[i];
-      g_variant_builder_add (&builder, "(st)", host->name,
-                             inf_job_get_spent_on_ucredits (job, &host->peer_id));
-    }
-  return g_variant_builder_end (&builder);
+  return listed;
 }
 
 /* Returns: the cost of @n_attempts that reach the time limit, and of @n_software_retries that end

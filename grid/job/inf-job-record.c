@@ -11,32 +11,6 @@
 #define SHORT_ID_LENGTH 8
 #define MAX_SAVE_ERROR_BYTES 500
 
-static const char *const state_texts[] = {
-  "queued",     "planning", "leasing", "staging", "checking", "launching", "running",
-  "collecting", "settling", "saving",  "done",    "failed",   "cancelled",
-};
-
-G_STATIC_ASSERT (G_N_ELEMENTS (state_texts) == INF_JOB_N_STATES);
-
-const char *
-inf_job_state_to_text (InfJobState state)
-{
-  g_return_val_if_fail ((guint)state < INF_JOB_N_STATES, NULL);
-  return state_texts[state];
-}
-
-gboolean
-inf_job_state_from_text (const char *text, InfJobState *ret_state)
-{
-  for (guint i = 0; i < INF_JOB_N_STATES; i++)
-    if (g_str_equal (text, state_texts[i]))
-      {
-        *ret_state = (InfJobState)i;
-        return TRUE;
-      }
-  return FALSE;
-}
-
 InfJob *
 inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec)
 {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/inf-error.h"
+#include "common/inf-job-state.h"
 #include "grid/job/inf-job-event.h"
 #include "grid/job/inf-job-host.h"
 #include "grid/job/inf-job-spec.h"
@@ -14,34 +15,9 @@
 #define INF_JOB_TYPE                                                                               \
   "(aysyuuuxxa(xx)a" INF_JOB_HOST_TYPE "a" INF_JOB_HOST_TYPE "aay(yususbbb)(dssss)(tis)(uasas))"
 
-/**
- * InfJobState:
- *
- * The state of a job; see the diagram in inf-job.c. The non-final states are also called steps.
- */
-typedef enum
-{
-  INF_JOB_QUEUED,
-  INF_JOB_PLANNING,
-  INF_JOB_LEASING,
-  INF_JOB_STAGING,
-  INF_JOB_CHECKING,
-  INF_JOB_LAUNCHING,
-  INF_JOB_RUNNING,
-  INF_JOB_COLLECTING,
-  INF_JOB_SETTLING,
-  INF_JOB_SAVING,
-  INF_JOB_DONE,
-  INF_JOB_FAILED,
-  INF_JOB_CANCELLED,
-} InfJobState;
-
 /* Retries that add missing software. They are independent of the retries in the spec. */
 #define INF_JOB_MAX_SOFTWARE_RETRIES 3
 #define INF_JOB_MAX_SOFTWARE_RUN_US G_TIME_SPAN_MINUTE /* of an attempt that is retried */
-
-#define INF_JOB_N_STEPS (INF_JOB_SAVING + 1)
-#define INF_JOB_N_STATES (INF_JOB_CANCELLED + 1)
 
 /**
  * InfJobStep:
@@ -166,7 +142,7 @@ double inf_job_get_transfer_progress (const InfJob *job);
 gboolean inf_job_is_blocked (const InfJob *job);
 guint64 inf_job_get_spent_ucredits (const InfJob *job);
 guint64 inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id);
-GVariant *inf_job_describe_spent (const InfJob *job);
+GPtrArray *inf_job_list_paid_hosts (const InfJob *job);
 guint64 inf_job_get_worst_case_ucredits (const InfJob *job);
 guint64 inf_job_spec_get_worst_case_ucredits (const InfJobSpec *spec, guint64 attempt_ucredits);
 guint64 inf_job_get_price_ucredits (const InfJob *job);
@@ -178,8 +154,5 @@ void inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_o
 
 GVariant *inf_job_to_variant (const InfJob *job);
 InfJob *inf_job_from_variant (GVariant *value, InfJobSpec *spec, GError **error);
-
-const char *inf_job_state_to_text (InfJobState state);
-gboolean inf_job_state_from_text (const char *text, InfJobState *ret_state);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJob, inf_job_unref)

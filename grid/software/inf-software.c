@@ -144,29 +144,21 @@ describe (const InfSoftware *software)
   return g_utf8_make_valid (text->str, -1);
 }
 
-/**
- * inf_software_summarize:
- *
- * Returns: (transfer floating): an `a{sv}` with "description" (s), "arch" (s), "files" (u),
- *   "size-bytes" (t) and "warnings" (as)
- */
+/* Returns: (transfer floating): an #InfSoftwareView */
 GVariant *
 inf_software_summarize (const InfSoftware *software)
 {
   const InfManifest *manifest = software->manifest;
-  GVariantBuilder warnings = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_STRING_ARRAY);
+  g_auto (GStrv) warnings = g_new0 (char *, MAX_SUMMARY_WARNINGS + 1);
   g_autofree char *description = describe (software);
-  guint n_files = 0;
+  InfSoftwareView view = { description, manifest->arch, 0, manifest->content_bytes, warnings };
 
   for (guint i = 0; i < manifest->entries->len; i++)
-    n_files += g_array_index (manifest->entries, InfManifestEntry, i).kind == INF_MANIFEST_FILE;
+    view.n_files
+        += g_array_index (manifest->entries, InfManifestEntry, i).kind == INF_MANIFEST_FILE;
   for (guint i = 0; i < MAX_SUMMARY_WARNINGS && software->warnings[i]; i++)
-    g_variant_builder_add_value (
-        &warnings, g_variant_new_take_string (g_utf8_make_valid (software->warnings[i], -1)));
-  return g_variant_new_parsed ("{'description': <%s>, 'arch': <%s>, 'files': <%u>, "
-                               "'size-bytes': <%t>, 'warnings': <%@as>}",
-                               description, manifest->arch, n_files, manifest->content_bytes,
-                               g_variant_builder_end (&warnings));
+    warnings[i] = g_utf8_make_valid (software->warnings[i], -1);
+  return inf_record_to_variant (&inf_software_view_type, &view);
 }
 
 /* Returns: (transfer floating): everything but the manifest, as %INF_SOFTWARE_TYPE */

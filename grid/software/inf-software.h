@@ -1,21 +1,12 @@
 #pragma once
 
+#include "common/views/inf-software-view.h"
 #include "grid/software/inf-image-pin.h"
 #include "grid/software/inf-manifest.h"
 
 /* An #InfSoftware without its manifest: the parts (kind, name, version, files, size), the content
  * directory, the variables, the launcher and the warnings. */
 #define INF_SOFTWARE_TYPE "(a(yayayut)ayaayayaay)"
-
-typedef enum
-{
-  INF_SOFTWARE_PART_PACKAGE,
-  INF_SOFTWARE_PART_CONDA,
-  INF_SOFTWARE_PART_VENV,
-  INF_SOFTWARE_PART_DIRECTORY,
-  INF_SOFTWARE_PART_FILE,
-  INF_SOFTWARE_PART_IMAGE,
-} InfSoftwarePartKind;
 
 /**
  * InfSoftwarePart:

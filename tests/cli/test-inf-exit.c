@@ -54,7 +54,8 @@ test_jobs (void)
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
-      g_autoptr (GVariant) job = g_variant_ref_sink (g_variant_new_parsed (cases[i].job));
+      g_autoptr (InfJobView) job
+          = inf_record_from_variant (&inf_job_view_type, g_variant_new_parsed (cases[i].job), NULL);
       g_assert_cmpint (inf_exit_from_job (job), ==, cases[i].status);
     }
 }

@@ -2,6 +2,7 @@
 #include "common/inf-json.h"
 #include "common/record/inf-record-json.h"
 #include "common/record/inf-record-schema.h"
+#include "common/views/inf-job-view.h"
 #include "tests/common/sample-record.h"
 
 #include <json-glib/json-glib.h>
@@ -42,17 +43,16 @@ test_keeps_numbers_whole (void)
 static void
 test_names_tuple_fields (void)
 {
-  g_autoptr (JsonNode) node
-      = render (g_variant_new_parsed ("[{'hosts': <['oak']>, 'host-spent': <[('oak', @t 5)]>,"
-                                      " 'steps': <[('running', @x 1, @x 2)]>}]"));
-  JsonObject *job = json_array_get_object_element (json_node_get_array (node), 0);
-  JsonObject *spent
-      = json_array_get_object_element (json_object_get_array_member (job, "host-spent"), 0);
+  g_autofree char *json = inf_record_json_write (
+      &inf_job_view_type,
+      g_variant_new_parsed ("[{'hosts': <['oak']>, 'host-spent': <[('oak', @t 5)]>,"
+                            " 'steps': <[('running', @x 1, @x 2)]>}]"));
+  g_autoptr (JsonNode) node = json_from_string (json, NULL);
+  g_autofree char *line = g_strdelimit (json_to_string (node, FALSE), "\"", '\'');
 
-  g_assert_cmpstr (json_array_get_string_element (json_object_get_array_member (job, "hosts"), 0),
-                   ==, "oak");
-  g_assert_cmpstr (json_object_get_string_member (spent, "host"), ==, "oak");
-  g_assert_cmpint (json_object_get_int_member (spent, "spent"), ==, 5);
+  g_assert_cmpstr (line, ==,
+                   "[{'hosts':['oak'],'host-spent':[{'host':'oak','spent':5}],"
+                   "'steps':[{'step':'running','begin-unix':1,'end-unix':2}]}]");
 }
 
 static void

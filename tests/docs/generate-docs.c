@@ -3,6 +3,10 @@
 #include "common/host/inf-settings.h"
 #include "common/inf-task.h"
 #include "common/record/inf-field-text.h"
+#include "common/views/inf-job-view.h"
+#include "common/views/inf-plan-view.h"
+#include "common/views/inf-result-view.h"
+#include "common/views/inf-software-view.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -30,6 +34,22 @@ static const InfRecordType *const records[] = {
   &inf_sharing_view_type,
   &inf_task_parameter_type,
   &inf_task_type,
+  &inf_job_view_type,
+  &inf_usage_view_type,
+  &inf_host_cost_view_type,
+  &inf_step_view_type,
+  &inf_job_file_view_type,
+  &inf_software_view_type,
+  &inf_software_part_view_type,
+  &inf_plan_view_type,
+  &inf_plan_host_view_type,
+  &inf_input_view_type,
+  &inf_preview_view_type,
+  &inf_result_view_type,
+  &inf_output_file_view_type,
+  &inf_missing_output_view_type,
+  &inf_output_check_view_type,
+  &inf_export_view_type,
   /* Add new records above. */
   NULL,
 };
@@ -37,7 +57,7 @@ static const InfRecordType *const records[] = {
 static const char *const paths[] = {
   "assets/org.infinitygrid.xml", "cli/infinity.1",
   "docs/reference/commands.md",  "docs/reference/job-file.md",
-  "docs/reference/settings.md",
+  "docs/reference/settings.md",  "common/views/KEYS.md",
 };
 
 static const InfRecordType *

@@ -148,7 +148,7 @@ assert_checks (Fixture *f, const char *wanted)
   for (guint i = 0; i < files->len; i++)
     {
       const InfResultFile *file = files->pdata[i];
-      g_string_append_printf (text, "%s %s, ", file->path, inf_result_check_to_text (file->check));
+      g_string_append_printf (text, "%s %s, ", file->path, inf_result_check_names[file->check]);
     }
   g_assert_cmpstr (text->str, ==, wanted);
 }

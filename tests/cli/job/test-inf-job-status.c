@@ -16,9 +16,13 @@ assert_messages (gboolean is_queue_reported, const Step *steps, const char *expe
 
   for (; steps->state; steps++)
     {
-      g_autoptr (GVariant) job = g_variant_ref_sink (g_variant_new_parsed (
-          "{'state': <%s>, 'reason': <%s>, 'blocked': <%b>, 'progress-text': <%s>}", steps->state,
-          steps->reason, steps->blocked != NULL, steps->blocked ? steps->blocked : "adding"));
+      g_autoptr (InfJobView) job = inf_record_from_variant (
+          &inf_job_view_type,
+          g_variant_new_parsed (
+              "{'state': <%s>, 'reason': <%s>, 'blocked': <%b>, 'progress-text': <%s>}",
+              steps->state, steps->reason, steps->blocked != NULL,
+              steps->blocked ? steps->blocked : "adding"),
+          NULL);
       g_autofree char *message
           = inf_job_status_update (status, job, (gint64)steps->time_s * G_USEC_PER_SEC);
 

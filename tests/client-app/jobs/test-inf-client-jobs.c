@@ -41,7 +41,7 @@ dup_name (InfClientFixture *fixture, guint position)
   GListModel *model = G_LIST_MODEL (gtk_list_view_get_model (get_view (fixture)));
   g_autoptr (InfJobItem) item = g_list_model_get_item (model, position);
 
-  return item ? g_strdup (inf_item_get_string (item, "name")) : NULL;
+  return item ? g_strdup (INF_JOB_ITEM (item)->view.name) : NULL;
 }
 
 static void

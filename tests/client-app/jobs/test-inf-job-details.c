@@ -10,10 +10,12 @@ check (const char *info, const char *property, const char *expected)
   g_autoptr (InfJobDetails) details = g_object_new (INF_TYPE_JOB_DETAILS, NULL);
   gboolean is_detail
       = g_object_class_find_property (G_OBJECT_GET_CLASS (details), property) != NULL;
+  g_autofree char *text = NULL;
 
+  job->is_removed = strstr (info, "removed") != NULL;
   inf_job_details_update (details, job, 100 * SECOND);
-  g_assert_cmpstr (inf_item_get_string (is_detail ? (gpointer)details : job, property), ==,
-                   expected);
+  g_object_get (is_detail ? (gpointer)details : job, property, &text, NULL);
+  g_assert_cmpstr (text, ==, expected);
 }
 
 static void

@@ -107,8 +107,8 @@ test_loads_all_in_pages (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (count (fixture), ==, 1005);
   first = g_list_model_get_item (G_LIST_MODEL (fixture->list), 0);
   last = g_list_model_get_item (G_LIST_MODEL (fixture->list), 1004);
-  g_assert_cmpstr (inf_job_item_get_id (first), ==, "job01004");
-  g_assert_cmpstr (inf_job_item_get_id (last), ==, "job00000");
+  g_assert_cmpstr (first->view.id, ==, "job01004");
+  g_assert_cmpstr (last->view.id, ==, "job00000");
   g_assert_cmpuint (inf_job_list_get_n_active (fixture->list), ==, 2);
 }
 
@@ -127,7 +127,7 @@ test_applies_updates (Fixture *fixture, gconstpointer data)
   tell (fixture, 1005, "queued");
   INF_GUI_WAIT (count (fixture) == 1006);
   first = g_list_model_get_item (G_LIST_MODEL (fixture->list), 0);
-  g_assert_cmpstr (inf_job_item_get_id (first), ==, "job01005");
+  g_assert_cmpstr (first->view.id, ==, "job01005");
 }
 
 static void

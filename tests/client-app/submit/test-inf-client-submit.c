@@ -1,5 +1,6 @@
 #include "client-app/submit/inf-client-submit.h"
 #include "client-app/submit/inf-form-row.h"
+#include "client-app/submit/inf-plan-summary.h"
 #include "libinfinity/inf-item.h"
 #include "tests/client-app/inf-client-fixture.h"
 
@@ -57,9 +58,9 @@ can_run (InfClientFixture *fixture)
   GtkWidget *button = inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Run");
 
   return button && gtk_widget_is_sensitive (button)
-         && !inf_item_get_boolean (gtk_widget_get_template_child (GTK_WIDGET (get_page (fixture)),
-                                                                  INF_TYPE_CLIENT_SUBMIT, "plan"),
-                                   "is-outdated");
+         && !INF_PLAN_SUMMARY (gtk_widget_get_template_child (GTK_WIDGET (get_page (fixture)),
+                                                              INF_TYPE_CLIENT_SUBMIT, "plan"))
+                 ->text.is_outdated;
 }
 
 /* Returns: (transfer full): an existing file in the state directory of the node */

@@ -8,13 +8,14 @@ summarize (const char *plan_text, gboolean waits)
   g_autoptr (GVariant) spec
       = g_variant_ref_sink (g_variant_new_parsed ("{'wait-for-hosts': <%b>}", waits));
 
-  inf_plan_summary_set_plan (summary, plan, spec);
+  g_autoptr (InfPlanView) view = inf_record_from_variant (&inf_plan_view_type, plan, NULL);
+  inf_plan_summary_set_plan (summary, view, spec);
   return summary;
 }
 
 #define assert_text(summary, name, pattern)                                                        \
-  if (!g_pattern_match_simple (pattern, inf_item_get_string (summary, name)))                      \
-  g_assert_cmpstr (inf_item_get_string (summary, name), ==, pattern)
+  if (!g_pattern_match_simple (pattern, (summary)->text.name))                                     \
+  g_assert_cmpstr ((summary)->text.name, ==, pattern)
 
 static void
 test_hosts_and_cost (void)
@@ -24,10 +25,10 @@ test_hosts_and_cost (void)
                    " ('elm', @u 2, @t 1000000), ('ash', 2, 1000000), ('fir', 1, 1000000)]>}",
                    FALSE);
 
-  g_assert_true (inf_item_get_boolean (summary, "can-run"));
-  assert_text (summary, "title", "Runs on elm, ash and fir");
-  assert_text (summary, "detail", "3 credits per second · at most 180* · 5 slots");
-  assert_text (summary, "warning", "");
+  g_assert_true (summary->text.can_run);
+  assert_text (summary, title, "Runs on elm, ash and fir");
+  assert_text (summary, detail, "3 credits per second · at most 180* · 5 slots");
+  assert_text (summary, warning, "");
 }
 
 static void
@@ -38,10 +39,10 @@ test_busy_hosts_are_not_named (void)
   g_autoptr (InfPlanSummary) refused = summarize (plan, FALSE);
   g_autoptr (InfPlanSummary) queued = summarize (plan, TRUE);
 
-  assert_text (refused, "title", "The job cannot run now");
-  assert_text (refused, "button", "Queue Job");
-  assert_text (queued, "title", "The job will be queued until it can run");
-  g_assert_true (inf_item_get_boolean (queued, "can-run"));
+  assert_text (refused, title, "The job cannot run now");
+  assert_text (refused, button, "Queue Job");
+  assert_text (queued, title, "The job will be queued until it can run");
+  g_assert_true (queued->text.can_run);
 }
 
 static void
@@ -52,8 +53,8 @@ test_many_hosts_are_counted (void)
                    " ('d', 1, 0), ('e', 1, 0), ('f', 1, 0)]>}",
                    FALSE);
 
-  assert_text (summary, "title", "Runs on a, b, c, d and 2 more");
-  assert_text (summary, "detail", "Free · 6 slots");
+  assert_text (summary, title, "Runs on a, b, c, d and 2 more");
+  assert_text (summary, detail, "Free · 6 slots");
 }
 
 static void
@@ -64,7 +65,7 @@ test_warnings (void)
                    " 'funded-us': <@x 600000000>, 'separate-folders': <true>}",
                    FALSE);
 
-  assert_text (summary, "warning", "*run out after 10 minutes*separate folders*");
+  assert_text (summary, warning, "*run out after 10 minutes*separate folders*");
 }
 
 static void
@@ -86,11 +87,11 @@ test_advice_becomes_a_button (void)
                              cases[i][0]);
       g_autoptr (InfPlanSummary) summary = summarize (plan, FALSE);
 
-      g_assert_false (inf_item_get_boolean (summary, "can-run"));
-      assert_text (summary, "detail", "1 of 4 requested nodes are available.");
-      assert_text (summary, "button", cases[i][1]);
-      assert_text (summary, "button-field", cases[i][2]);
-      assert_text (summary, "button-value", cases[i][3]);
+      g_assert_false (summary->text.can_run);
+      assert_text (summary, detail, "1 of 4 requested nodes are available.");
+      assert_text (summary, button, cases[i][1]);
+      assert_text (summary, button_field, cases[i][2]);
+      assert_text (summary, button_value, cases[i][3]);
     }
 }
 
@@ -100,9 +101,9 @@ test_waiting_job_can_be_submitted (void)
   g_autoptr (InfPlanSummary) summary = summarize (
       "{'possible': <false>, 'reason': <'no host'>, 'cause': <{'code': <'unknown'>}>}", TRUE);
 
-  g_assert_true (inf_item_get_boolean (summary, "can-run"));
-  assert_text (summary, "detail", "no host");
-  assert_text (summary, "button", "");
+  g_assert_true (summary->text.can_run);
+  assert_text (summary, detail, "no host");
+  assert_text (summary, button, "");
 }
 
 int

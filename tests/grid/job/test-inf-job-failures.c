@@ -206,9 +206,15 @@ test_costs_by_host_add_up_after_a_retry (void)
   job_fixture_send (
       &f, (InfJobEvent){ .type = INF_JOB_EVENT_SETTLED, .round = 1, .host = &ash, .ucredits = 30 });
   job_fixture_plan (&f, "ash elm");
-  g_autoptr (GVariant) spent = g_variant_ref_sink (inf_job_describe_spent (f.job));
-  g_autofree char *text = g_variant_print (spent, FALSE);
-  g_assert_cmpstr (text, ==, "[('ash', 30), ('elm', 0), ('oak', 40)]");
+  g_autoptr (GPtrArray) paid = inf_job_list_paid_hosts (f.job);
+  g_autoptr (GString) text = g_string_new (NULL);
+  for (guint i = 0; i < paid->len; i++)
+    {
+      const InfJobHost *host = paid->pdata[i];
+      g_string_append_printf (text, "%s %u, ", host->name,
+                              (guint)inf_job_get_spent_on_ucredits (f.job, &host->peer_id));
+    }
+  g_assert_cmpstr (text->str, ==, "ash 30, elm 0, oak 40, ");
   g_assert_cmpuint (inf_job_get_spent_ucredits (f.job), ==, 70);
 }
 

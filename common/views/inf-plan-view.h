@@ -1,0 +1,51 @@
+#pragma once
+
+#include "common/views/inf-software-view.h"
+
+typedef struct
+{
+  const char *name;
+  guint slots;
+  guint64 price;
+} InfPlanHostView;
+
+/* Where a job would run now, and at what cost. */
+typedef struct
+{
+  gboolean is_possible;
+  const char *reason;
+  GVariant *cause;
+  GPtrArray *hosts; /* of InfPlanHostView */
+  guint64 price;
+  guint64 worst_case;
+  guint64 time_limit_us;
+  gint64 funded_us;
+  gboolean is_underfunded;
+  gboolean has_separate_folders;
+} InfPlanView;
+
+typedef struct
+{
+  const char *path;
+  guint n_files;
+  guint64 size_bytes;
+} InfInputView;
+
+/* Everything that a job would send to its hosts. */
+typedef struct
+{
+  InfSoftwareView software;
+  gboolean has_software;
+  GPtrArray *parts; /* of InfSoftwarePartView */
+  char **variables;
+  GPtrArray *inputs; /* of InfInputView */
+  char **skipped;
+  char **unsent;
+  InfPlanView plan;
+} InfPreviewView;
+
+extern const InfRecordType inf_plan_host_view_type, inf_plan_view_type, inf_input_view_type,
+    inf_preview_view_type;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPlanView, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPreviewView, inf_record_unref)

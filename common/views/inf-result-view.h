@@ -1,0 +1,75 @@
+#pragma once
+
+#include "common/record/inf-record.h"
+
+/**
+ * InfResultCheck:
+ * @INF_RESULT_VERIFIED: the file matches the manifest
+ * @INF_RESULT_CHANGED: the file differs from the manifest
+ * @INF_RESULT_MISSING: the file does not exist
+ */
+typedef enum
+{
+  INF_RESULT_VERIFIED,
+  INF_RESULT_CHANGED,
+  INF_RESULT_MISSING,
+} InfResultCheck;
+
+extern const char *const inf_result_check_names[];
+
+typedef struct
+{
+  const char *name;
+  guint64 size_bytes;
+  const char *sha256;
+  const char *host;
+} InfOutputFileView;
+
+typedef struct
+{
+  const char *name;
+  const char *reason;
+  const char *host;
+} InfMissingOutputView;
+
+/* The output files of a finished job. */
+typedef struct
+{
+  const char *name;
+  const char *job;
+  const char *program;
+  const char *directory;
+  gint64 finished_unix;
+  gboolean is_complete;
+  GPtrArray *outputs; /* of InfOutputFileView */
+  GPtrArray *missing; /* of InfMissingOutputView */
+  guint64 n_missing;
+  const char *notice;
+} InfResultView;
+
+typedef struct
+{
+  const char *name;
+  InfResultCheck state;
+} InfOutputCheckView;
+
+/* The outcome of copying a result to a directory. */
+typedef struct
+{
+  gboolean is_complete;
+  const char *notice;
+  char **replaced;
+  char **not_executable;
+  char **withheld;
+  char **outside;
+  char **conflicts;
+  char **protected;
+  char **blocked;
+  char **failed;
+} InfExportView;
+
+extern const InfRecordType inf_output_file_view_type, inf_missing_output_view_type,
+    inf_result_view_type, inf_output_check_view_type, inf_export_view_type;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultView, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportView, inf_record_unref)
