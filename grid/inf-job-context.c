@@ -1,7 +1,5 @@
 #include "grid/inf-job-context.h"
 
-#include "grid/lease/inf-job-messages.h"
-
 /**
  * inf_job_context_new:
  *
@@ -12,8 +10,6 @@ inf_job_context_new (const InfJobContext *parts)
 {
   InfJobContext *context = g_atomic_rc_box_new (InfJobContext);
 
-  /* Lease messages must not be sent until the ledger and the job store are on disk. */
-  inf_links_save_first (parts->links, INF_METHOD_LEASE_PREFIX);
   *context = (InfJobContext){
     .state_dir = g_strdup (parts->state_dir),
     .keypair = inf_keypair_ref (parts->keypair),

@@ -13,7 +13,7 @@ typedef struct
 {
   InfApproval *requests;
   guint64 id;
-  InfLinkCall *call;
+  InfRpcCall *call;
   GCancellable *cancellable;
   gulong cancelled_handler;
   guint withdraw_source;
@@ -43,25 +43,17 @@ waiting_free (gpointer data)
   g_free (waiting);
 }
 
-static void
-refuse (InfLinkCall *call, InfError code, const char *reason)
-{
-  g_autoptr (GError) error = g_error_new_literal (INF_ERROR, (int)code, reason);
-
-  inf_link_call_return_error (call, error);
-}
-
 /* Removes the pending request @id.
  *
  * Returns: (transfer full): its call, which must be answered */
-static InfLinkCall *
+static InfRpcCall *
 close_request (InfApproval *self, guint64 id, const char *outcome)
 {
   guint index = 0;
 
   while (((Waiting *)self->waiting->pdata[index])->id != id)
     index++;
-  InfLinkCall *call = ((Waiting *)self->waiting->pdata[index])->call;
+  InfRpcCall *call = ((Waiting *)self->waiting->pdata[index])->call;
   g_ptr_array_remove_index_fast (self->waiting, index);
   if (self->funcs.removed)
     self->funcs.removed (inf_request_queue_get (self->queue, id), outcome, self->user_data);
@@ -75,8 +67,8 @@ on_withdrawn (gpointer user_data)
   Waiting *waiting = user_data;
 
   waiting->withdraw_source = 0;
-  refuse (close_request (waiting->requests, waiting->id, "withdrawn"), INF_ERROR_CANCELLED,
-          "the submitter withdrew the request");
+  inf_rpc_return_new_error (close_request (waiting->requests, waiting->id, "withdrawn"),
+                            INF_ERROR_CANCELLED, "the submitter withdrew the request");
   return G_SOURCE_REMOVE;
 }
 
@@ -91,14 +83,14 @@ on_cancelled (GCancellable *cancellable, gpointer user_data)
 }
 
 static void
-hold_call (InfApproval *self, InfLinkCall *call, guint64 id)
+hold_call (InfApproval *self, InfRpcCall *call, guint64 id)
 {
   Waiting *waiting = g_new0 (Waiting, 1);
 
   waiting->requests = self;
   waiting->id = id;
   waiting->call = call;
-  waiting->cancellable = g_object_ref (inf_link_call_get_cancellable (call));
+  waiting->cancellable = g_object_ref (inf_rpc_get_cancellable (call));
   waiting->cancelled_handler
       = g_signal_connect (waiting->cancellable, "cancelled", G_CALLBACK (on_cancelled), waiting);
   g_ptr_array_add (self->waiting, waiting);
@@ -126,23 +118,24 @@ on_expiry (gpointer user_data)
   self->expiry_timer = 0;
   while (open->len > 0
          && ((InfRequest *)open->pdata[0])->expires_us <= inf_clock_get_boottime_us ())
-    refuse (close_request (self, ((InfRequest *)open->pdata[0])->id, "expired"), INF_ERROR_EXPIRED,
-            "the owner did not accept the job in time");
+    inf_rpc_return_new_error (close_request (self, ((InfRequest *)open->pdata[0])->id, "expired"),
+                              INF_ERROR_EXPIRED, "the owner did not accept the job in time");
   arm_expiry (self);
   return G_SOURCE_REMOVE;
 }
 
 static void
-ask_owner (InfApproval *self, InfLinkCall *call, const InfRequest *incoming)
+ask_owner (InfApproval *self, InfRpcCall *call, const InfRequest *incoming)
 {
   const InfRequest *request
       = inf_request_queue_add (self->queue, incoming, inf_clock_get_boottime_us ());
 
   if (!request)
     {
-      refuse (call, INF_ERROR_REFUSED,
-              "lease refused: too many requests are waiting for the owner; try later or use other "
-              "hosts");
+      inf_rpc_return_new_error (
+          call, INF_ERROR_REFUSED,
+          "lease refused: too many requests are waiting for the owner; try later or use other "
+          "hosts");
       return;
     }
   hold_call (self, call, request->id);
@@ -154,11 +147,11 @@ ask_owner (InfApproval *self, InfLinkCall *call, const InfRequest *incoming)
 /* Returns %TRUE if the lease needs no approval or is already approved. Otherwise takes ownership
  * of @call, and holds or refuses it. */
 static gboolean
-on_lease_requested (InfLinkCall *call, const InfLeaseRequest *lease, const char *submitter_name,
+on_lease_requested (InfRpcCall *call, const InfLeaseRequest *lease, const char *submitter_name,
                     gboolean can_wait, gpointer user_data)
 {
   InfApproval *self = user_data;
-  const InfPeerId *submitter = inf_link_call_get_peer_id (call);
+  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
   InfRequest incoming = {
     .submitter = *submitter,
     .submitter_name = (char *)submitter_name,
@@ -178,12 +171,12 @@ on_lease_requested (InfLinkCall *call, const InfLeaseRequest *lease, const char 
   if (verdict == INF_REQUEST_APPROVED)
     return TRUE;
   if (verdict == INF_REQUEST_DECLINED)
-    refuse (call, INF_ERROR_DECLINED,
-            "the owner declined a job from this node in the last five minutes");
+    inf_rpc_return_new_error (call, INF_ERROR_DECLINED,
+                              "the owner declined a job from this node in the last five minutes");
   else if (can_wait)
     ask_owner (self, call, &incoming);
   else
-    refuse (call, INF_ERROR_NEEDS_APPROVAL, "the owner must accept the job");
+    inf_rpc_return_new_error (call, INF_ERROR_NEEDS_APPROVAL, "the owner must accept the job");
   return FALSE;
 }
 
@@ -248,8 +241,9 @@ inf_approval_set_host (InfApproval *requests, InfHostService *host)
   GPtrArray *open = inf_request_queue_list (requests->queue);
 
   while (open->len > 0)
-    refuse (close_request (requests, ((InfRequest *)open->pdata[0])->id, "withdrawn"),
-            INF_ERROR_REFUSED, "lease refused: the host is disconnecting from the grid");
+    inf_rpc_return_new_error (
+        close_request (requests, ((InfRequest *)open->pdata[0])->id, "withdrawn"),
+        INF_ERROR_REFUSED, "lease refused: the host is disconnecting from the grid");
   g_clear_signal_handler (&requests->lease_handler, requests->host);
   g_clear_handle_id (&requests->expiry_timer, g_source_remove);
   if (requests->host)
@@ -298,8 +292,8 @@ inf_approval_decide (InfApproval *requests, guint64 id, gboolean accepts, GError
   if (accepts)
     inf_host_service_serve_request (requests->host, close_request (requests, id, "accepted"));
   else
-    refuse (close_request (requests, id, "declined"), INF_ERROR_DECLINED,
-            "the owner declined the job");
+    inf_rpc_return_new_error (close_request (requests, id, "declined"), INF_ERROR_DECLINED,
+                              "the owner declined the job");
   arm_expiry (requests);
   return TRUE;
 }

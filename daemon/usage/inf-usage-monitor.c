@@ -47,7 +47,7 @@ struct _InfUsageMonitor
   guint64 closed_ucredits;
   gint64 measured_us;
   GAsyncQueue *reading;            /* gets the result of a pending /proc scan, or NULL */
-  InfLinkCall *usage_request;      /* a submitter's request that waits for a scan, or NULL */
+  InfRpcCall *usage_request;       /* a submitter's request that waits for a scan, or NULL */
   GCancellable *usage_cancellable; /* cancels that scan */
 
   InfSampleRing ring;
@@ -181,13 +181,12 @@ measure_leases (InfUsageMonitor *self)
 }
 
 static void
-return_usage (InfUsageMonitor *self, InfHostLease *lease, InfLinkCall *call)
+return_usage (InfUsageMonitor *self, InfHostLease *lease, InfRpcCall *call)
 {
   const Usage *usage = g_hash_table_lookup (self->usages, lease);
   InfLeaseUsage reply = { usage ? usage->cpu_milli : -1, usage ? usage->memory_bytes : -1 };
-  g_autoptr (GBytes) bytes = inf_lease_usage_encode (&reply);
 
-  inf_link_call_return (call, bytes);
+  inf_rpc_return (call, &reply);
 }
 
 static void
@@ -215,7 +214,7 @@ on_read_for_request (GObject *lease, GAsyncResult *result, gpointer user_data)
 /* Reads /proc without blocking the main loop, which also relays the job's traffic. One reading
  * serves all leases, so other requests get the latest values. */
 static void
-on_usage_requested (InfHostLease *lease, InfLinkCall *call, gpointer user_data)
+on_usage_requested (InfHostLease *lease, InfRpcCall *call, gpointer user_data)
 {
   InfUsageMonitor *self = user_data;
 

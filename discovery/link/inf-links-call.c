@@ -1,6 +1,5 @@
 #include "discovery/link/inf-links-private.h"
 
-#include "common/inf-db.h"
 #include "common/inf-error.h"
 
 #include <string.h>
@@ -13,7 +12,6 @@ struct _InfLinkCall
   InfPeerId peer_id;
   InfPublicKey public_key;
   gboolean is_enrollment;
-  gboolean is_saved_first;
   GBytes *request;
   GCancellable *cancellable;
   InfLinkSession *session; /* set for a call over a link */
@@ -48,32 +46,6 @@ call_new (GBytes *request, const InfPublicKey *key)
   return call;
 }
 
-/**
- * inf_links_save_first:
- * @prefix: a prefix of method names
- *
- * Delays the requests and replies of matching methods until all earlier database commits are on
- * disk (see inf_db_when_saved()). Their order is preserved.
- */
-void
-inf_links_save_first (InfLinks *links, const char *prefix)
-{
-  g_free (links->saved_prefix);
-  links->saved_prefix = g_strdup (prefix);
-}
-
-static gboolean
-must_save_first (InfLinks *links, const char *method)
-{
-  return links->saved_prefix && g_str_has_prefix (method, links->saved_prefix);
-}
-
-static GError *
-save_error_new (void)
-{
-  return g_error_new_literal (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk");
-}
-
 static GError *
 check_method_access (InfLinks *links, const char *name, gboolean is_enrollment)
 {
@@ -94,7 +66,6 @@ dispatch (InfLinks *links, const char *name, InfLinkCall *call)
   const InfLinksMethod *method = g_hash_table_lookup (links->methods, name);
   g_autoptr (GError) error = check_method_access (links, name, call->is_enrollment);
 
-  call->is_saved_first = must_save_first (links, name);
   if (error)
     inf_link_call_return_error (call, error);
   else
@@ -191,38 +162,6 @@ complete_call (InfLinkCall *call, GBytes *reply, const GError *error)
   call_free (call);
 }
 
-/* A reply that is delayed until the database is on disk. */
-typedef struct
-{
-  InfLinkCall *call;
-  GBytes *reply;
-  GError *error;
-} PendingReply;
-
-static void
-on_reply_saved (gboolean is_saved, gpointer user_data)
-{
-  PendingReply *pending = user_data;
-
-  if (!is_saved && !pending->error)
-    pending->error = save_error_new ();
-  complete_call (pending->call, pending->reply, pending->error);
-  g_clear_pointer (&pending->reply, g_bytes_unref);
-  g_clear_error (&pending->error);
-  g_free (pending);
-}
-
-static void
-reply_when_saved (InfLinkCall *call, GBytes *reply, const GError *error)
-{
-  PendingReply *pending = g_new0 (PendingReply, 1);
-
-  pending->call = call;
-  pending->reply = reply ? g_bytes_ref (reply) : NULL;
-  pending->error = error ? g_error_copy (error) : NULL;
-  inf_db_when_saved (on_reply_saved, pending);
-}
-
 /**
  * inf_link_call_return:
  * @call: (transfer full): the call to complete
@@ -231,10 +170,7 @@ reply_when_saved (InfLinkCall *call, GBytes *reply, const GError *error)
 void
 inf_link_call_return (InfLinkCall *call, GBytes *reply)
 {
-  if (call->is_saved_first)
-    reply_when_saved (call, reply, NULL);
-  else
-    complete_call (call, reply, NULL);
+  complete_call (call, reply, NULL);
 }
 
 /**
@@ -245,10 +181,7 @@ inf_link_call_return (InfLinkCall *call, GBytes *reply)
 void
 inf_link_call_return_error (InfLinkCall *call, const GError *error)
 {
-  if (call->is_saved_first)
-    reply_when_saved (call, NULL, error);
-  else
-    complete_call (call, NULL, error);
+  complete_call (call, NULL, error);
 }
 
 static void
@@ -333,19 +266,6 @@ call_op_new (InfLinks *links, InfEndpoint *endpoint, const char *method, GBytes 
   return op;
 }
 
-static void
-on_request_saved (gboolean is_saved, gpointer user_data)
-{
-  InfLinksOp *op = user_data;
-  g_autoptr (GError) error = is_saved ? NULL : save_error_new ();
-
-  if (error)
-    inf_links_op_fail (op, error);
-  else if (op->task) /* not cancelled or timed out in the meantime */
-    inf_links_submit (op->links, op);
-  inf_links_op_unref (op);
-}
-
 /**
  * inf_links_call_async:
  * @endpoint: the peer to call; a call to this node itself needs no link
@@ -363,10 +283,9 @@ inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method
 
   if (!op)
     return;
-  if (must_save_first (links, method))
-    inf_db_when_saved (on_request_saved, op);
-  else
-    on_request_saved (TRUE, op);
+  if (op->task) /* not cancelled already */
+    inf_links_submit (links, op);
+  inf_links_op_unref (op);
 }
 
 /**

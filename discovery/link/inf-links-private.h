@@ -70,7 +70,6 @@ struct _InfLinks
   GMainContext *context;
   GBytes *certificate;
   guint64 rekey_bytes;
-  char *saved_prefix; /* method prefix for inf_links_save_first(), or NULL */
 
   InfLinksAuthorizeFunc authorize;
   gpointer authorize_data;

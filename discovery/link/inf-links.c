@@ -44,7 +44,6 @@ inf_links_finalize (GObject *object)
   g_ptr_array_unref (self->sessions);
   g_hash_table_unref (self->enrolling);
   g_clear_pointer (&self->certificate, g_bytes_unref);
-  g_free (self->saved_prefix);
   g_clear_pointer (&self->keypair, inf_keypair_unref);
   g_main_context_unref (self->context);
   G_OBJECT_CLASS (inf_links_parent_class)->finalize (object);

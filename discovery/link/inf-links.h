@@ -90,7 +90,6 @@ void inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer us
                            GDestroyNotify destroy);
 void inf_links_set_name_func (InfLinks *links, InfLinksNameFunc func, gpointer user_data);
 char *inf_links_dup_peer_name (InfLinks *links, const InfPeerId *peer_id);
-void inf_links_save_first (InfLinks *links, const char *prefix);
 void inf_links_disconnect (InfLinks *links, const InfPeerId *peer_id);
 
 typedef struct _InfLinkHold InfLinkHold;

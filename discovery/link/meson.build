@@ -27,8 +27,8 @@ link_lib = static_library('inf-link',
   'session/inf-ssh-channel.c',
   'session/inf-ssh-key.c',
   c_pch: gio_pch,
-  dependencies: [identity_dep, db_dep, gio_dep, ssh_dep, threads_dep])
+  dependencies: [identity_dep, gio_dep, ssh_dep, threads_dep])
 
 link_dep = declare_dependency(
   link_with: link_lib,
-  dependencies: [identity_dep, db_dep, gio_dep, threads_dep])
+  dependencies: [identity_dep, gio_dep, threads_dep])

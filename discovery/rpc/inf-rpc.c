@@ -218,6 +218,13 @@ inf_rpc_add_handler (InfLinks *links, const InfRpcMethod *method, InfRpcHandler 
       dispatch, g_memdup2 (&registration, sizeof registration), registration_free);
 }
 
+/* Returns: (transfer none): the request that the handler received */
+gpointer
+inf_rpc_get_request (InfRpcCall *call)
+{
+  return call->request;
+}
+
 /* Returns: (transfer none): the caller's id; all zero in an enrollment call */
 const InfPeerId *
 inf_rpc_get_peer_id (InfRpcCall *call)

@@ -97,8 +97,7 @@ inf_chat_rank_list_participants (InfJobContext *context, const InfPeerId *room,
                                  const InfPeerId *guest, GError **error)
 {
   const InfPeerId *ids[] = { guest, room, guest };
-  g_autoptr (GPtrArray) participants
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_lease_participant_free);
+  g_autoptr (GPtrArray) participants = inf_record_list_new ();
 
   for (guint i = 0; i < G_N_ELEMENTS (ids); i++)
     {

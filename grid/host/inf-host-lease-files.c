@@ -16,7 +16,7 @@
 typedef struct
 {
   InfHostLease *lease;
-  InfLinkCall *call;
+  InfRpcCall *call;
   InfFiles *files;
   gint64 inputs_began_us;
   GArray *objects; /* InfObject of each file to download; NULL until known */
@@ -40,8 +40,6 @@ staging_free (Staging *staging)
 static void
 staging_ended (Staging *staging, InfHostLeaseState state, const GError *error)
 {
-  g_autoptr (GBytes) reply = inf_lease_prepared_encode ();
-
   staging->lease->staged_us = g_get_monotonic_time () - staging->lease->staging_began_us;
   staging->lease->progress = (InfFetchProgress){ 0 };
   if (staging->lease->state == INF_HOST_LEASE_STAGING)
@@ -50,9 +48,9 @@ staging_ended (Staging *staging, InfHostLeaseState state, const GError *error)
   if (error && staging->lease->end_reason)
     inf_host_lease_refuse_if_ended (staging->lease, staging->call);
   else if (error)
-    inf_link_call_return_error (staging->call, error);
+    inf_rpc_return_error (staging->call, error);
   else
-    inf_link_call_return (staging->call, reply);
+    inf_rpc_return (staging->call, NULL);
   staging_free (staging);
 }
 
@@ -75,7 +73,7 @@ static gboolean
 is_cancelled (Staging *staging)
 {
   return staging->lease->state != INF_HOST_LEASE_STAGING
-         || g_cancellable_is_cancelled (inf_link_call_get_cancellable (staging->call));
+         || g_cancellable_is_cancelled (inf_rpc_get_cancellable (staging->call));
 }
 
 static void
@@ -85,7 +83,7 @@ fill_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   InfHostLease *self = staging->lease;
   GError *error = NULL;
 
-  if (inf_lease_dir_fill (self->dir, self->context->store, &self->prepare, staging->copy, &error))
+  if (inf_lease_dir_fill (self->dir, self->context->store, self->prepare, staging->copy, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -129,7 +127,7 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
 
       g_signal_emit_by_name (staging->lease, "inputs-fetched", &inputs);
       staging->copy = staging->lease->copying = inf_copy_new ();
-      inf_copy_expect (staging->copy, inf_host_lease_count_files (&staging->lease->prepare));
+      inf_copy_expect (staging->copy, inf_lease_prepare_count_bytes (staging->lease->prepare));
       g_task_set_task_data (task, staging, NULL);
       g_task_run_in_thread (task, fill_in_thread);
     }
@@ -153,30 +151,12 @@ add_object (GArray *objects, InfStorePins *pins, const InfJobObject *added)
   g_array_append_val (objects, object);
 }
 
-/**
- * inf_host_lease_count_files:
- *
- * Returns: the total size of the program and the input files, in bytes
- */
-guint64
-inf_host_lease_count_files (const InfLeasePrepare *prepare)
-{
-  guint64 size_bytes = inf_job_object_is_known (&prepare->list)
-                           ? prepare->list_content_bytes
-                           : inf_file_list_count_bytes (prepare->files);
-
-  if (inf_job_object_is_known (&prepare->program)
-      && !g_uint64_checked_add (&size_bytes, size_bytes, prepare->program.size_bytes))
-    return G_MAXUINT64;
-  return size_bytes;
-}
-
 /* Downloads the program and the input files from the submitter. */
 static void
 fetch (Staging *staging)
 {
   InfHostLease *self = staging->lease;
-  const InfLeasePrepare *prepare = &self->prepare;
+  const InfLeasePrepare *prepare = self->prepare;
   GArray *objects = staging->objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
 
   if (inf_job_object_is_known (&prepare->program))
@@ -197,7 +177,7 @@ read_list_in_thread (GTask *task, gpointer source, gpointer task_data, GCancella
 {
   const InfHostLease *self = ((Staging *)task_data)->lease;
   GError *error = NULL;
-  InfFileList *files = inf_stored_list_get (self->context->store, &self->prepare.list, &error);
+  InfFileList *files = inf_stored_list_get (self->context->store, &self->prepare->list, &error);
 
   if (files)
     g_task_return_pointer (task, files, (GDestroyNotify)inf_file_list_unref);
@@ -211,7 +191,7 @@ static void
 on_list_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Staging *staging = user_data;
-  InfLeasePrepare *prepare = &staging->lease->prepare;
+  InfLeasePrepare *prepare = staging->lease->prepare;
   g_autoptr (GError) error = NULL;
   g_autoptr (InfFileList) files = g_task_propagate_pointer (G_TASK (result), &error);
 
@@ -254,7 +234,7 @@ fetch_list (Staging *staging)
   InfHostLease *self = staging->lease;
   g_autoptr (GArray) objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
 
-  add_object (objects, self->staged, &self->prepare.list);
+  add_object (objects, self->staged, &self->prepare->list);
   inf_files_fetch_async (staging->files, self->submitter, (const InfObject *)objects->data, 1,
                          self->cancellable, on_progress, staging, on_list_fetched, staging);
 }
@@ -286,7 +266,7 @@ on_software_ready (GObject *source, GAsyncResult *result, gpointer user_data)
   /* Other hosts may lack all of the software, and this one has to wait for them. */
   inf_meter_host_expect (self->meter, staging->inputs_began_us,
                          self->disk_bytes + (self->manifest ? self->manifest->content_bytes : 0));
-  if (inf_job_object_is_known (&self->prepare.list))
+  if (inf_job_object_is_known (&self->prepare->list))
     fetch_list (staging);
   else
     fetch (staging);
@@ -298,7 +278,7 @@ static gboolean
 is_for_this_lease (InfHostLease *self, GError **error)
 {
   const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
-  const InfLeasePrepare *prepare = &self->prepare;
+  const InfLeasePrepare *prepare = self->prepare;
   const InfLeaseParticipant *submitter = prepare->participants->pdata[0];
   const InfLeaseParticipant *own = prepare->participants->pdata[prepare->own_index - 1];
   const char *problem = NULL;
@@ -333,27 +313,23 @@ make_dir (InfHostLease *self, GError **error)
  * @leader: (nullable): see inf_software_download_run_async()
  */
 void
-inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call, const InfSoftwareLimits *limits,
+inf_host_lease_prepare (InfHostLease *lease, InfRpcCall *call, const InfSoftwareLimits *limits,
                         InfSoftwareDownload *leader)
 {
   g_autoptr (GError) error = NULL;
-  InfLeasePrepare prepare;
 
   if (inf_host_lease_refuse_if_ended (lease, call))
     return;
   if (lease->state != INF_HOST_LEASE_SIGNED || lease->dir)
     {
-      inf_host_lease_refuse (call, INF_ERROR_INVALID, "the lease is already prepared");
+      inf_rpc_return_new_error (call, INF_ERROR_INVALID, "the lease is already prepared");
       return;
     }
-  if (inf_lease_prepare_decode (&prepare, inf_link_call_get_request (call), &error))
+  inf_record_unref (lease->prepare);
+  lease->prepare = inf_record_ref (inf_rpc_get_request (call));
+  if (!is_for_this_lease (lease, &error) || !make_dir (lease, &error))
     {
-      inf_lease_prepare_clear (&lease->prepare);
-      lease->prepare = prepare;
-    }
-  if (error || !is_for_this_lease (lease, &error) || !make_dir (lease, &error))
-    {
-      inf_link_call_return_error (call, error);
+      inf_rpc_return_error (call, error);
       return;
     }
   Staging *staging = g_new0 (Staging, 1);
@@ -363,19 +339,19 @@ inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call, const InfSoftwar
       = inf_files_ref_for_peer (lease->context->files, inf_endpoint_get_peer_id (lease->submitter));
   inf_host_lease_set_state (lease, INF_HOST_LEASE_STAGING);
   lease->staging_began_us = g_get_monotonic_time ();
-  lease->disk_bytes = inf_host_lease_count_files (&lease->prepare);
+  lease->disk_bytes = inf_lease_prepare_count_bytes (lease->prepare);
   inf_meter_host_expect (lease->meter, lease->staging_began_us, lease->disk_bytes);
   inf_host_lease_arm_timer (lease);
   lease->download
-      = inf_software_download_new (lease->context, lease->submitter, &lease->prepare, limits);
+      = inf_software_download_new (lease->context, lease->submitter, lease->prepare, limits);
   inf_software_download_run_async (lease->download, leader, on_software_ready, staging);
 }
 
 typedef struct
 {
   InfHostLease *lease;
-  InfLinkCall *call;
-  InfLeaseOutputs outputs;
+  InfRpcCall *call;
+  InfLeaseOutputs *outputs;
   InfStorePins *pins;
   InfCopy *copy;
 } Collecting;
@@ -389,7 +365,7 @@ collecting_free (Collecting *collecting)
     collecting->lease->copying = NULL;
   inf_copy_unref (collecting->copy);
   g_object_unref (collecting->lease);
-  inf_lease_outputs_clear (&collecting->outputs);
+  inf_record_unref (collecting->outputs);
   inf_store_pins_free (collecting->pins);
   g_free (collecting);
 }
@@ -403,11 +379,11 @@ collect_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellabl
   InfHostLease *self = collecting->lease;
   GError *error = NULL;
   gboolean has_inputs_only
-      = self->prepare.shares_folder && self->prepare.own_index != INF_SANDBOX_FIRST_HOST_INDEX;
+      = self->prepare->shares_folder && self->prepare->own_index != INF_SANDBOX_FIRST_HOST_INDEX;
 
   if (has_inputs_only
       || inf_lease_dir_collect (self->dir, self->context->store, collecting->pins, collecting->copy,
-                                &collecting->outputs, &error))
+                                collecting->outputs, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -422,26 +398,25 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!g_task_propagate_boolean (G_TASK (result), &error))
     {
-      inf_link_call_return_error (collecting->call, error);
+      inf_rpc_return_error (collecting->call, error);
       return;
     }
   g_clear_pointer (&self->collected, inf_store_pins_free);
   self->collected = g_steal_pointer (&collecting->pins);
   inf_store_pins_grant (self->collected, inf_endpoint_get_peer_id (self->submitter));
-  g_autoptr (GBytes) reply
-      = inf_lease_outputs_encode (&collecting->outputs, self->context->keypair);
-  inf_link_call_return (collecting->call, reply);
+  g_autoptr (GBytes) reply = inf_lease_outputs_sign (collecting->outputs, self->context->keypair);
+  inf_rpc_return (collecting->call, &(InfLeaseData){ reply });
 }
 
 static void
 on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfHostLease *self = INF_HOST_LEASE (source);
-  InfLinkCall *call = user_data;
+  InfRpcCall *call = user_data;
 
   if (!self->dir)
     {
-      inf_host_lease_refuse (call, INF_ERROR_NOT_FOUND, "the lease has no files");
+      inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the lease has no files");
       return;
     }
   Collecting *collecting = g_new0 (Collecting, 1);
@@ -451,12 +426,12 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data
   collecting->call = call;
   collecting->pins = inf_store_pins_new (self->context->store);
   collecting->copy = self->copying = inf_copy_new ();
-  inf_lease_outputs_init (&collecting->outputs);
+  collecting->outputs = inf_record_new (&inf_lease_outputs_type);
   const char *const *discarded = self->sandbox ? inf_sandbox_get_discarded (self->sandbox) : NULL;
   for (; discarded && *discarded; discarded++)
-    inf_file_list_add_missing (collecting->outputs.files, *discarded, INF_MISSING_TEMPORARY);
-  memcpy (collecting->outputs.lease_id, inf_host_lease_get_id (self),
-          sizeof collecting->outputs.lease_id);
+    inf_file_list_add_missing (collecting->outputs->files, *discarded, INF_MISSING_TEMPORARY);
+  memcpy (collecting->outputs->lease_id, inf_host_lease_get_id (self),
+          sizeof collecting->outputs->lease_id);
   g_task_set_task_data (task, collecting, NULL);
   g_task_run_in_thread (task, collect_in_thread);
 }
@@ -468,7 +443,7 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data
  * Stops the lease and collects its output files.
  */
 void
-inf_host_lease_outputs (InfHostLease *lease, InfLinkCall *call)
+inf_host_lease_outputs (InfHostLease *lease, InfRpcCall *call)
 {
   inf_host_lease_end_async (lease, NULL, on_stopped_to_collect, call);
 }
@@ -497,7 +472,7 @@ browse_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
 {
   const Browse *browse = task_data;
   GError *error = NULL;
-  GBytes *found = *browse->path
+  GBytes *found = browse->path
                       ? inf_live_files_read (browse->job_path, browse->working_dir, browse->path,
                                              browse->offset, &error)
                       : inf_live_files_list (browse->job_path, browse->working_dir, &error);
@@ -511,14 +486,14 @@ browse_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
 static void
 on_browsed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfLinkCall *call = user_data;
+  InfRpcCall *call = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) found = g_task_propagate_pointer (G_TASK (result), &error);
 
   if (found)
-    inf_link_call_return (call, found);
+    inf_rpc_return (call, &(InfLeaseData){ found });
   else
-    inf_link_call_return_error (call, error);
+    inf_rpc_return_error (call, error);
 }
 
 /**
@@ -527,18 +502,18 @@ on_browsed (GObject *source, GAsyncResult *result, gpointer user_data)
  *   part of one
  */
 void
-inf_host_lease_browse (InfHostLease *lease, InfLinkCall *call, const InfLeaseBrowse *browse)
+inf_host_lease_browse (InfHostLease *lease, InfRpcCall *call, const InfLeaseBrowse *browse)
 {
   g_autoptr (GTask) task = NULL;
 
   if (!lease->dir)
     {
-      inf_host_lease_refuse (call, INF_ERROR_NOT_FOUND, "the lease has no files");
+      inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the lease has no files");
       return;
     }
   Browse *copy = g_new0 (Browse, 1);
   copy->job_path = g_strdup (inf_lease_dir_get_job_path (lease->dir));
-  copy->working_dir = g_strdup (lease->prepare.working_dir);
+  copy->working_dir = g_strdup (lease->prepare->working_dir);
   copy->path = g_strdup (browse->path);
   copy->offset = browse->offset;
   task = g_task_new (NULL, NULL, on_browsed, call);
@@ -552,7 +527,7 @@ inf_host_lease_browse (InfHostLease *lease, InfLinkCall *call, const InfLeaseBro
  *   transfer
  */
 void
-inf_host_lease_report_progress (InfHostLease *lease, InfLinkCall *call)
+inf_host_lease_report_progress (InfHostLease *lease, InfRpcCall *call)
 {
   InfFetchProgress progress = lease->progress;
 
@@ -573,8 +548,7 @@ inf_host_lease_report_progress (InfHostLease *lease, InfLinkCall *call)
   if (lease->copying)
     inf_copy_get_progress (lease->copying, &progress_reply.done_bytes, &progress_reply.size_bytes);
   progress_reply.size_bytes = MAX (progress_reply.size_bytes, progress_reply.done_bytes);
-  g_autoptr (GBytes) reply = inf_lease_progress_encode (&progress_reply);
-  inf_link_call_return (call, reply);
+  inf_rpc_return (call, &progress_reply);
 }
 
 static void

@@ -29,7 +29,7 @@ struct _InfHostLease
   guint n_saving;     /* hosts still checkpointing, including this one */
   guint timer;        /* fires at the next payment deadline or at expiry */
 
-  InfLeasePrepare prepare; /* the job's program, files and nodes */
+  InfLeasePrepare *prepare; /* the job's program, files and nodes */
   InfLeaseDir *dir;
   /* The job's software environment, from READY until the lease stops; NULL if it has none. */
   InfCachedSoftware *software;
@@ -66,9 +66,7 @@ struct _InfHostLease
 
 const guint8 *inf_host_lease_get_id (InfHostLease *lease);
 void inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state);
-gboolean inf_host_lease_refuse_if_ended (InfHostLease *lease, InfLinkCall *call);
-void inf_host_lease_refuse (InfLinkCall *call, InfError code, const char *format, ...)
-    G_GNUC_PRINTF (3, 4);
+gboolean inf_host_lease_refuse_if_ended (InfHostLease *lease, InfRpcCall *call);
 
 /* Defined in pay/inf-host-lease-pay.c. */
 void inf_host_lease_note_progress (InfHostLease *lease);
@@ -88,4 +86,3 @@ void inf_host_lease_close_internet (InfHostLease *lease);
 
 /* Defined in inf-host-lease-files.c. */
 void inf_host_lease_drop_files (InfHostLease *lease);
-guint64 inf_host_lease_count_files (const InfLeasePrepare *prepare);

@@ -13,19 +13,15 @@
 
 /* Starts a lease's sandbox, checks connectivity and runs infinity-step in the sandbox. */
 
-#define GOSSIP_TIMEOUT_US (5 * G_USEC_PER_SEC)
+#define GOSSIP_TIMEOUT_US (INF_LEASE_GOSSIP_TIMEOUT_MS * 1000)
 #define GOSSIP_POLL_MS 20
-#define ROUND_TRIP_MS 2000 /* allowance for the request and its reply */
-/* The total time allowed for pinging another node of the job, including the one retry. */
-#define PING_TIMEOUT_MS (INF_LEASE_CHECK_TIMEOUT_MS - GOSSIP_TIMEOUT_US / 1000 - ROUND_TRIP_MS)
-G_STATIC_ASSERT (PING_TIMEOUT_MS > 0);
 
 /* The state of a `lease.check` request in progress. The check starts the sandbox and, in
  * parallel, pings each node that comes before this one in the job's list of nodes. */
 typedef struct
 {
   InfHostLease *lease;
-  InfLinkCall *call;
+  InfRpcCall *call;
   guint pending;
   InfLeaseChecked reply;
   GError *error; /* the first local failure */
@@ -41,13 +37,10 @@ check_step_done (Check *check, GError *error)
   if (inf_error_is_cancelled (check->error) && check->lease->end_reason)
     inf_host_lease_refuse_if_ended (check->lease, check->call);
   else if (check->error)
-    inf_link_call_return_error (check->call, check->error);
+    inf_rpc_return_error (check->call, check->error);
   else
-    {
-      g_autoptr (GBytes) reply = inf_lease_checked_encode (&check->reply);
-      inf_link_call_return (check->call, reply);
-    }
-  inf_lease_checked_clear (&check->reply);
+    inf_rpc_return (check->call, &check->reply);
+  g_free (check->reply.reason);
   g_clear_error (&check->error);
   g_object_unref (check->lease);
   g_free (check);
@@ -80,8 +73,8 @@ send_ping (Ping *ping, guint timeout_ms)
   InfHostLease *lease = ping->check->lease;
 
   ping->n_tries++;
-  inf_links_call_async (lease->context->links, ping->other, INF_METHOD_HOST_PING, NULL, timeout_ms,
-                        lease->cancellable, on_pinged, ping);
+  inf_rpc_call_with_timeout_async (lease->context->links, ping->other, &inf_method_host_ping, NULL,
+                                   timeout_ms, lease->cancellable, on_pinged, ping);
 }
 
 static void
@@ -90,9 +83,9 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
   Ping *ping = user_data;
   Check *check = ping->check;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
   gint64 left_ms = (ping->deadline_us - g_get_monotonic_time ()) / 1000;
 
+  inf_rpc_call_finish (result, NULL, &error);
   /* Retry once: an old link can fail after an outage has ended, because of TCP's backoff. */
   if (inf_error_is_unreachable (error) && ping->n_tries == 1 && left_ms > 0)
     {
@@ -107,8 +100,8 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
       g_autofree char *name = inf_links_dup_peer_name (check->lease->context->links, other);
 
       g_message ("cannot reach participant %s of a job: %s", name, error->message);
-      if (!check->reply.unreachable)
-        check->reply = (InfLeaseChecked){ inf_peer_id_copy (other), g_strdup (error->message) };
+      if (!check->reply.has_unreachable)
+        check->reply = (InfLeaseChecked){ TRUE, *other, g_strdup (error->message) };
       g_clear_error (&error);
     }
   check_step_done (check, error);
@@ -146,7 +139,7 @@ add_software (InfHostLease *self, InfSandboxConfig *config)
 static InfSandbox *
 make_sandbox (InfHostLease *self)
 {
-  InfLeasePrepare *prepare = &self->prepare;
+  InfLeasePrepare *prepare = self->prepare;
   InfSandboxConfig *config
       = inf_sandbox_config_new (inf_lease_dir_get_job_path (self->dir), prepare->own_index);
   const char *program = inf_lease_dir_get_program_path (self->dir);
@@ -210,9 +203,9 @@ find_participants (InfHostLease *self, GError **error)
 {
   const InfPeerId *own = inf_keypair_get_peer_id (self->context->keypair);
 
-  for (guint i = 0; i < self->prepare.participants->len; i++)
+  for (guint i = 0; i < self->prepare->participants->len; i++)
     {
-      InfLeaseParticipant *each = self->prepare.participants->pdata[i];
+      InfLeaseParticipant *each = self->prepare->participants->pdata[i];
       g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &each->peer_id);
       g_autofree char *name = inf_peer_id_to_short (&each->peer_id);
       if (inf_peer_id_equal (&each->peer_id, own))
@@ -236,22 +229,22 @@ find_participants (InfHostLease *self, GError **error)
 static void
 ping_others (InfHostLease *self, Check *check)
 {
-  for (guint i = 0; i < self->prepare.participants->len; i++)
+  for (guint i = 0; i < self->prepare->participants->len; i++)
     {
-      const InfLeaseParticipant *other = self->prepare.participants->pdata[i];
-      if (other->index >= self->prepare.own_index)
+      const InfLeaseParticipant *other = self->prepare->participants->pdata[i];
+      if (other->index >= self->prepare->own_index)
         continue;
       Ping *ping = g_new0 (Ping, 1);
       ping->check = check;
       ping->other = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
-      ping->deadline_us = g_get_monotonic_time () + PING_TIMEOUT_MS * 1000;
+      ping->deadline_us = g_get_monotonic_time () + inf_method_host_ping.timeout_ms * 1000;
       check->pending++;
-      send_ping (ping, PING_TIMEOUT_MS);
+      send_ping (ping, inf_method_host_ping.timeout_ms);
     }
 }
 
 static void
-start_check (InfHostLease *lease, InfLinkCall *call)
+start_check (InfHostLease *lease, InfRpcCall *call)
 {
   g_autoptr (GError) error = NULL;
 
@@ -259,7 +252,7 @@ start_check (InfHostLease *lease, InfLinkCall *call)
     return;
   if (lease->state != INF_HOST_LEASE_READY || lease->sandbox || lease->is_stopping)
     {
-      inf_host_lease_refuse (call, INF_ERROR_INVALID, "the lease is not ready to be checked");
+      inf_rpc_return_new_error (call, INF_ERROR_INVALID, "the lease is not ready to be checked");
       return;
     }
   /* All of the job's hosts have their software now, so none needs this host's packs. */
@@ -267,11 +260,11 @@ start_check (InfHostLease *lease, InfLinkCall *call)
   g_autoptr (InfSandbox) sandbox = make_sandbox (lease);
   if (find_participants (lease, &error) && inf_host_lease_open_claim (lease, &error))
     lease->net_member
-        = inf_job_net_join (lease->context->net, lease->prepare.job_id, lease->prepare.own_index,
-                            lease->prepare.participants, sandbox, &error);
+        = inf_job_net_join (lease->context->net, lease->prepare->job_id, lease->prepare->own_index,
+                            lease->prepare->participants, sandbox, &error);
   if (!lease->net_member)
     {
-      inf_link_call_return_error (call, error);
+      inf_rpc_return_error (call, error);
       return;
     }
   inf_meter_host_note_progress (lease->meter, g_get_monotonic_time ());
@@ -288,7 +281,7 @@ start_check (InfHostLease *lease, InfLinkCall *call)
 typedef struct
 {
   InfHostLease *lease;
-  InfLinkCall *call;
+  InfRpcCall *call;
   gint64 deadline_us;
 } WaitingCheck;
 
@@ -299,9 +292,9 @@ knows_all_addresses (InfHostLease *self)
 {
   if (!find_participants (self, NULL))
     return FALSE;
-  for (guint i = 0; i < self->prepare.participants->len; i++)
+  for (guint i = 0; i < self->prepare->participants->len; i++)
     {
-      const InfLeaseParticipant *each = self->prepare.participants->pdata[i];
+      const InfLeaseParticipant *each = self->prepare->participants->pdata[i];
 
       if (!inf_peer_id_equal (&each->peer_id, inf_keypair_get_peer_id (self->context->keypair))
           && !each->addresses[0])
@@ -334,7 +327,7 @@ check_once_all_are_known (gpointer user_data)
  *   job's other nodes have been pinged
  */
 void
-inf_host_lease_check (InfHostLease *lease, InfLinkCall *call)
+inf_host_lease_check (InfHostLease *lease, InfRpcCall *call)
 {
   WaitingCheck *waiting = g_new (WaitingCheck, 1);
 
@@ -417,9 +410,9 @@ hold_links (InfHostLease *self)
 {
   const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
 
-  for (guint i = 0; i < self->prepare.participants->len; i++)
+  for (guint i = 0; i < self->prepare->participants->len; i++)
     {
-      const InfLeaseParticipant *other = self->prepare.participants->pdata[i];
+      const InfLeaseParticipant *other = self->prepare->participants->pdata[i];
 
       self->holds
           = g_slist_prepend (self->holds, inf_links_hold (self->context->links, &other->peer_id,

@@ -52,7 +52,7 @@ inf_host_lease_finalize (GObject *object)
   g_clear_pointer (&self->log, inf_lease_log_free);
   release_software (self);
   inf_host_lease_drop_files (self);
-  inf_lease_prepare_clear (&self->prepare);
+  inf_record_unref (self->prepare);
   g_ptr_array_unref (self->stop_waiters);
   g_clear_pointer (&self->meter, inf_meter_host_free);
   g_clear_pointer (&self->last_voucher, g_bytes_unref);
@@ -82,7 +82,7 @@ inf_host_lease_init (InfHostLease *self)
   self->log_fd = -1;
   self->progress_fraction = -1;
   self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
-  inf_lease_prepare_init (&self->prepare);
+  self->prepare = inf_record_new (&inf_lease_prepare_type);
 }
 
 /**
@@ -145,7 +145,7 @@ inf_host_lease_get_submitter_name (InfHostLease *lease)
 const char *
 inf_host_lease_get_program (InfHostLease *lease)
 {
-  return lease->prepare.program_name ? lease->prepare.program_name : "";
+  return lease->prepare->program_name;
 }
 
 /**
@@ -157,7 +157,7 @@ inf_host_lease_get_program (InfHostLease *lease)
 GPtrArray *
 inf_host_lease_list_hosts (InfHostLease *lease)
 {
-  GPtrArray *participants = lease->prepare.participants;
+  GPtrArray *participants = lease->prepare->participants;
   GPtrArray *hosts = g_ptr_array_new ();
 
   for (guint i = 0; participants && i < participants->len; i++)
@@ -313,11 +313,11 @@ gboolean
 inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id, const InfPeerId *peer_id)
 {
   if (lease->state != INF_HOST_LEASE_RUNNING
-      || memcmp (lease->prepare.job_id, job_id, sizeof lease->prepare.job_id) != 0)
+      || memcmp (lease->prepare->job_id, job_id, sizeof lease->prepare->job_id) != 0)
     return FALSE;
-  for (guint i = 0; i < lease->prepare.participants->len; i++)
+  for (guint i = 0; i < lease->prepare->participants->len; i++)
     {
-      const InfLeaseParticipant *each = lease->prepare.participants->pdata[i];
+      const InfLeaseParticipant *each = lease->prepare->participants->pdata[i];
 
       if (inf_peer_id_equal (&each->peer_id, peer_id))
         return TRUE;
@@ -334,23 +334,12 @@ inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state)
   g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
 }
 
-void
-inf_host_lease_refuse (InfLinkCall *call, InfError code, const char *format, ...)
-{
-  va_list args;
-
-  va_start (args, format);
-  g_autoptr (GError) error = g_error_new_valist (INF_ERROR, (int)code, format, args);
-  va_end (args);
-  inf_link_call_return_error (call, error);
-}
-
 /* If this host has ended the lease, answers @call with the reason and returns %TRUE. */
 gboolean
-inf_host_lease_refuse_if_ended (InfHostLease *lease, InfLinkCall *call)
+inf_host_lease_refuse_if_ended (InfHostLease *lease, InfRpcCall *call)
 {
   if (lease->end_reason)
-    inf_host_lease_refuse (call, INF_ERROR_DECLINED, "%s", lease->end_reason);
+    inf_rpc_return_new_error (call, INF_ERROR_DECLINED, "%s", lease->end_reason);
   return lease->end_reason != NULL;
 }
 
@@ -454,8 +443,7 @@ on_host_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 terminate_on_all_hosts (InfHostLease *self)
 {
-  const InfLeasePrepare *prepare = &self->prepare;
-  g_autoptr (GBytes) notice = inf_lease_ref_encode (prepare->job_id, INF_KIND_LEASE_NOTICE);
+  const InfLeasePrepare *prepare = self->prepare;
 
   self->n_saving = 1;
   for (guint i = 0; self->state == INF_HOST_LEASE_RUNNING && i < prepare->participants->len; i++)
@@ -467,8 +455,8 @@ terminate_on_all_hosts (InfHostLease *self)
       g_autoptr (InfEndpoint) endpoint
           = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
       self->n_saving++;
-      inf_links_call_async (self->context->links, endpoint, INF_METHOD_LEASE_NOTICE, notice, 0,
-                            self->cancellable, on_host_saved, g_object_ref (self));
+      inf_rpc_call_async (self->context->links, endpoint, &inf_method_lease_notice, prepare->job_id,
+                          self->cancellable, on_host_saved, g_object_ref (self));
     }
   inf_sandbox_terminate_async (self->sandbox, on_host_saved, g_object_ref (self));
 }
@@ -515,10 +503,10 @@ inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint no
 static void
 on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfLinkCall *call = user_data;
+  InfRpcCall *call = user_data;
 
   inf_sandbox_terminate_finish (INF_SANDBOX (source), result, NULL);
-  inf_link_call_return (call, NULL);
+  inf_rpc_return (call, NULL);
 }
 
 /**
@@ -529,25 +517,23 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
  * Sends SIGTERM to the program.
  */
 void
-inf_host_lease_terminate (InfHostLease *lease, InfLinkCall *call)
+inf_host_lease_terminate (InfHostLease *lease, InfRpcCall *call)
 {
   if (lease->sandbox && !lease->is_stopping)
     inf_sandbox_terminate_async (lease->sandbox, on_terminated, call);
   else
-    inf_link_call_return (call, NULL);
+    inf_rpc_return (call, NULL);
 }
 
 static void
 on_stopped_for_call (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfHostLease *self = INF_HOST_LEASE (source);
-  InfLinkCall *call = user_data;
+  InfRpcCall *call = user_data;
   InfLeaseStopped stopped = { .bill = inf_host_lease_make_bill (self), .reason = self->end_reason };
 
-  memcpy (stopped.lease_id, inf_host_lease_get_id (self), sizeof stopped.lease_id);
-  g_autoptr (GBytes) reply = inf_lease_stopped_encode (&stopped);
+  inf_rpc_return (call, &stopped);
   g_bytes_unref (stopped.bill);
-  inf_link_call_return (call, reply);
 }
 
 /**
@@ -556,7 +542,7 @@ on_stopped_for_call (GObject *source, GAsyncResult *result, gpointer user_data)
  *   processes have ended
  */
 void
-inf_host_lease_stop (InfHostLease *lease, InfLinkCall *call)
+inf_host_lease_stop (InfHostLease *lease, InfRpcCall *call)
 {
   struct statvfs disk;
 
@@ -598,12 +584,12 @@ on_notice_over (gpointer user_data)
  * therefore hang if the other host does not stop, so a timer ends the lease.
  */
 void
-inf_host_lease_handle_notice (InfHostLease *lease, InfLinkCall *call)
+inf_host_lease_handle_notice (InfHostLease *lease, InfRpcCall *call)
 {
   if (!lease->notice_timer && !lease->is_stopping && lease->state < INF_HOST_LEASE_STOPPED)
     {
       g_autofree char *name
-          = inf_links_dup_peer_name (lease->context->links, inf_link_call_get_peer_id (call));
+          = inf_links_dup_peer_name (lease->context->links, inf_rpc_get_peer_id (call));
 
       g_message ("terminating a job because another of its hosts (%s) is stopping", name);
       lease->notice_timer

@@ -3,7 +3,7 @@
 #include "grid/host/inf-software-download.h"
 #include "grid/inf-job-context.h"
 #include "common/host/inf-internet-policy.h"
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-lease.h"
 
 #include <gio/gio.h>
@@ -34,7 +34,7 @@ G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
 /**
  * InfHostLease:
  *
- * The host's side of one lease. Each request handler takes ownership of its #InfLinkCall and
+ * The host's side of one lease. Each request handler takes ownership of its #InfRpcCall and
  * replies to it.
  *
  * Signals:
@@ -77,18 +77,18 @@ GBytes *inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_
 
 void inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint notice_s,
                                     GAsyncReadyCallback callback, gpointer user_data);
-void inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call,
-                             const InfSoftwareLimits *limits, InfSoftwareDownload *leader);
-void inf_host_lease_check (InfHostLease *lease, InfLinkCall *call);
+void inf_host_lease_prepare (InfHostLease *lease, InfRpcCall *call, const InfSoftwareLimits *limits,
+                             InfSoftwareDownload *leader);
+void inf_host_lease_check (InfHostLease *lease, InfRpcCall *call);
 void inf_host_lease_exec (InfHostLease *lease, InfLinkIncoming *incoming);
-void inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher);
-void inf_host_lease_handle_notice (InfHostLease *lease, InfLinkCall *call);
-void inf_host_lease_terminate (InfHostLease *lease, InfLinkCall *call);
-void inf_host_lease_stop (InfHostLease *lease, InfLinkCall *call);
-void inf_host_lease_outputs (InfHostLease *lease, InfLinkCall *call);
-void inf_host_lease_browse (InfHostLease *lease, InfLinkCall *call, const InfLeaseBrowse *browse);
-void inf_host_lease_report_progress (InfHostLease *lease, InfLinkCall *call);
-void inf_host_lease_close (InfHostLease *lease, InfLinkCall *call, GBytes *settlement);
+void inf_host_lease_pay (InfHostLease *lease, InfRpcCall *call, GBytes *voucher);
+void inf_host_lease_handle_notice (InfHostLease *lease, InfRpcCall *call);
+void inf_host_lease_terminate (InfHostLease *lease, InfRpcCall *call);
+void inf_host_lease_stop (InfHostLease *lease, InfRpcCall *call);
+void inf_host_lease_outputs (InfHostLease *lease, InfRpcCall *call);
+void inf_host_lease_browse (InfHostLease *lease, InfRpcCall *call, const InfLeaseBrowse *browse);
+void inf_host_lease_report_progress (InfHostLease *lease, InfRpcCall *call);
+void inf_host_lease_close (InfHostLease *lease, InfRpcCall *call, GBytes *settlement);
 
 void inf_host_lease_end_async (InfHostLease *lease, const char *reason,
                                GAsyncReadyCallback callback, gpointer user_data);

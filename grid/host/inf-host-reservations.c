@@ -14,7 +14,7 @@
 
 typedef struct
 {
-  InfLinkCall *call;
+  InfRpcCall *call;
   InfSlotOffer offer;
   gint64 due_us;
 } OpenCall;
@@ -32,9 +32,8 @@ static void
 reply_to_open_call (gpointer data)
 {
   g_autofree OpenCall *open = data;
-  g_autoptr (GBytes) reply = inf_slot_offer_encode (&open->offer);
 
-  inf_link_call_return (open->call, reply);
+  inf_rpc_return (open->call, &open->offer);
 }
 
 InfHostReservations *
@@ -116,25 +115,19 @@ inf_host_reservations_offer (InfHostReservations *reservations)
  * @max_slots: the most slots that the host would grant to the caller
  */
 void
-inf_host_reservations_serve (InfHostReservations *reservations, InfLinkCall *call, guint max_slots)
+inf_host_reservations_serve (InfHostReservations *reservations, InfRpcCall *call, guint max_slots)
 {
-  const InfPeerId *submitter = inf_link_call_get_peer_id (call);
+  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
   gint64 now_us = g_get_monotonic_time ();
-  g_autoptr (GError) error = NULL;
-  InfSlotReservation reservation;
-
-  if (!inf_slot_reservation_decode (&reservation, inf_link_call_get_request (call), &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
+  const InfSlotReservation *reservation = inf_rpc_get_request (call);
   OpenCall *open = g_new0 (OpenCall, 1);
+
   open->call = call;
-  open->offer.share = reservation.known_share;
+  open->offer.share = reservation->known_share;
   open->due_us = now_us + REPLY_WITHIN_US;
   g_hash_table_replace (reservations->calls, inf_peer_id_copy (submitter), open);
-  inf_waitlist_put (reservations->list, submitter, reservation.ticket,
-                    MIN (reservation.slots, max_slots), now_us);
+  inf_waitlist_put (reservations->list, submitter, reservation->ticket,
+                    MIN (reservation->slots, max_slots), now_us);
   inf_host_reservations_offer (reservations);
 }
 

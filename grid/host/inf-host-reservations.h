@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/link/inf-links.h"
+#include "discovery/rpc/inf-rpc.h"
 
 typedef struct _InfHostReservations InfHostReservations;
 
@@ -18,7 +18,7 @@ void inf_host_reservations_free (InfHostReservations *reservations);
 guint inf_host_reservations_count_ahead (InfHostReservations *reservations,
                                          const InfPeerId *submitter);
 
-void inf_host_reservations_serve (InfHostReservations *reservations, InfLinkCall *call,
+void inf_host_reservations_serve (InfHostReservations *reservations, InfRpcCall *call,
                                   guint max_slots);
 void inf_host_reservations_forget (InfHostReservations *reservations, const InfPeerId *submitter);
 void inf_host_reservations_offer (InfHostReservations *reservations);

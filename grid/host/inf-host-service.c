@@ -326,10 +326,10 @@ add_lease (InfHostService *self, InfLease *lease, const InfLeaseRequest *request
 
 /* The owner's own jobs never need approval. */
 static gboolean
-is_approved (InfHostService *self, InfLinkCall *call, const InfLeaseRequest *request,
+is_approved (InfHostService *self, InfRpcCall *call, const InfLeaseRequest *request,
              gboolean can_wait)
 {
-  const InfPeerId *submitter = inf_link_call_get_peer_id (call);
+  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, submitter);
   g_autofree char *shortened = inf_peer_id_to_short (submitter);
 
@@ -379,93 +379,86 @@ release_unused (InfHostService *self, const InfPeerId *submitter, const guint8 *
 }
 
 static void
-serve_request (InfHostService *self, InfLinkCall *call, gboolean can_wait)
+serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
 {
   InfHostState state = current_state (self);
-  g_auto (InfLeaseRequest) request = { 0 };
+  /* A copy, because a request that waits for approval is completed again afterward. */
+  InfLeaseRequest request = *(InfLeaseRequest *)inf_rpc_get_request (call);
   g_autoptr (GError) error = NULL;
 
-  inf_lease_request_init (&request);
   if (g_hash_table_size (self->leases) >= MAX_LEASES
-      || count_leases_of (self, inf_link_call_get_peer_id (call)) >= MAX_LEASES_PER_SUBMITTER)
+      || count_leases_of (self, inf_rpc_get_peer_id (call)) >= MAX_LEASES_PER_SUBMITTER)
     {
-      inf_host_lease_refuse (call, INF_ERROR_REFUSED,
-                             "lease refused: too many open leases; wait for other jobs to finish");
-      return;
-    }
-  if (!inf_lease_request_decode (&request, inf_link_call_get_request (call), &error))
-    {
-      inf_link_call_return_error (call, error);
+      inf_rpc_return_new_error (
+          call, INF_ERROR_REFUSED,
+          "lease refused: too many open leases; wait for other jobs to finish");
       return;
     }
   state.slots_reserved
-      = inf_host_reservations_count_ahead (self->reservations, inf_link_call_get_peer_id (call));
+      = inf_host_reservations_count_ahead (self->reservations, inf_rpc_get_peer_id (call));
   inf_host_policy_complete_request (&self->policy, &request);
-  if (!inf_host_policy_decide (&self->policy, &state, &request, inf_link_call_get_peer_id (call),
-                               &error))
+  if (!inf_host_policy_decide (&self->policy, &state, &request, inf_rpc_get_peer_id (call), &error))
     {
-      inf_link_call_return_error (call, error);
+      inf_rpc_return_error (call, error);
       return;
     }
   const char *missing = inf_libraries_find_missing (request.libraries);
   if (missing)
     {
-      inf_host_lease_refuse (call, INF_ERROR_REFUSED,
-                             "the program needs %s, which this host lacks; run it without "
-                             "--no-software",
-                             missing);
+      inf_rpc_return_new_error (call, INF_ERROR_REFUSED,
+                                "the program needs %s, which this host lacks; run it without "
+                                "--no-software",
+                                missing);
       return;
     }
   if (!is_approved (self, call, &request, can_wait))
     return;
-  g_autoptr (InfLease) lease
-      = sign_lease (self, &request, &state, inf_link_call_get_public_key (call));
+  g_autoptr (InfLease) lease = sign_lease (self, &request, &state, inf_rpc_get_public_key (call));
   /* Allow only one lease per job, so end any earlier unused lease. The submitter's lease.release
    * for it may have been lost in a disconnect. */
-  release_unused (self, inf_link_call_get_peer_id (call), request.job_id);
-  add_lease (self, lease, &request, inf_link_call_get_peer_id (call));
-  inf_link_call_return (call, inf_lease_get_bytes (lease));
+  release_unused (self, inf_rpc_get_peer_id (call), request.job_id);
+  add_lease (self, lease, &request, inf_rpc_get_peer_id (call));
+  inf_rpc_return (call, &(InfLeaseData){ inf_lease_get_bytes (lease) });
 }
 
 static void
-on_request (InfLinkCall *call, gpointer user_data)
+on_request (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   serve_request (user_data, call, FALSE);
 }
 
 static void
-on_ask_owner (InfLinkCall *call, gpointer user_data)
+on_ask_owner (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   serve_request (user_data, call, TRUE);
 }
 
 static void
-on_wait (InfLinkCall *call, gpointer user_data)
+on_wait (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostService *self = user_data;
   InfHostState state = current_state (self);
-  gboolean is_admitted
-      = inf_host_policy_admits (&self->policy, &state, inf_link_call_get_peer_id (call));
+  gboolean is_admitted = inf_host_policy_admits (&self->policy, &state, inf_rpc_get_peer_id (call));
 
   inf_host_reservations_serve (self->reservations, call, is_admitted ? self->policy.slots : 0);
 }
 
 static void
-on_ping (InfLinkCall *call, gpointer user_data)
+on_ping (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  inf_link_call_return (call, NULL);
+  inf_rpc_return (call, NULL);
 }
 
 /* Returns the lease if the caller is its submitter. Otherwise replies with an error and returns
  * NULL. */
 static InfHostLease *
-find_for (InfHostService *self, InfLinkCall *call, const guint8 *lease_id)
+find_for (InfHostService *self, InfRpcCall *call, const guint8 *lease_id)
 {
   InfHostLease *lease = inf_host_service_lookup (self, lease_id);
 
-  if (lease && inf_host_lease_is_submitter (lease, inf_link_call_get_peer_id (call)))
+  if (lease && inf_host_lease_is_submitter (lease, inf_rpc_get_peer_id (call)))
     return lease;
-  inf_host_lease_refuse (call, INF_ERROR_NOT_FOUND, "no such lease");
+  inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "no such lease");
   return NULL;
 }
 
@@ -473,7 +466,7 @@ find_for (InfHostService *self, InfLinkCall *call, const guint8 *lease_id)
 static gboolean
 has_space_for (InfHostService *self, const InfLeasePrepare *prepare, GError **error)
 {
-  guint64 needed_bytes = inf_host_lease_count_files (prepare);
+  guint64 needed_bytes = inf_lease_prepare_count_bytes (prepare);
   guint64 limit_bytes = self->policy.disk_bytes, used_bytes = count_disk_bytes (self);
 
   if (limit_bytes == 0 || (used_bytes <= limit_bytes && needed_bytes <= limit_bytes - used_bytes))
@@ -514,173 +507,128 @@ get_software_space (GObject *service)
 }
 
 static void
-on_prepare (InfLinkCall *call, gpointer user_data)
+on_prepare (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostService *self = user_data;
-  g_auto (InfLeasePrepare) prepare = { 0 };
+  const InfLeasePrepare *prepare = request;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_lease_prepare_decode (&prepare, inf_link_call_get_request (call), &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
-  InfHostLease *lease = find_for (self, call, prepare.lease_id);
+  InfHostLease *lease = find_for (self, call, prepare->lease_id);
   if (!lease)
     return;
-  if (!has_space_for (self, &prepare, &error))
+  if (!has_space_for (self, prepare, &error))
     {
-      inf_link_call_return_error (call, error);
+      inf_rpc_return_error (call, error);
       return;
     }
   const InfSoftwareLimits limits = {
     .can_overlay = self->can_overlay,
     .service = G_OBJECT (self),
     .get_space_bytes = get_software_space,
-    .input_bytes = inf_host_lease_count_files (&prepare),
+    .input_bytes = inf_lease_prepare_count_bytes (prepare),
     .memory_bytes = inf_lease_get_terms (lease->lease)->memory_bytes,
   };
-  inf_host_lease_prepare (lease, call, &limits, find_leader (self, lease, &prepare));
+  inf_host_lease_prepare (lease, call, &limits, find_leader (self, lease, prepare));
 }
 
 static void
-with_ref (InfHostService *self, InfLinkCall *call, guint8 kind,
-          void (*serve) (InfHostLease *, InfLinkCall *))
+with_ref (InfHostService *self, InfRpcCall *call, void (*serve) (InfHostLease *, InfRpcCall *))
 {
-  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
-  g_autoptr (GError) error = NULL;
+  const InfLeaseRef *ref = inf_rpc_get_request (call);
+  InfHostLease *lease = find_for (self, call, ref->lease_id);
 
-  if (!inf_lease_ref_decode (lease_id, inf_link_call_get_request (call), kind, &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
-  InfHostLease *lease = find_for (self, call, lease_id);
   if (lease)
     serve (lease, call);
 }
 
 static void
-on_check (InfLinkCall *call, gpointer user_data)
+on_check (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  with_ref (user_data, call, INF_KIND_LEASE_CHECK, inf_host_lease_check);
+  with_ref (user_data, call, inf_host_lease_check);
 }
 
 static void
-on_outputs (InfLinkCall *call, gpointer user_data)
+on_outputs (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  with_ref (user_data, call, INF_KIND_LEASE_OUTPUTS_REQUEST, inf_host_lease_outputs);
+  with_ref (user_data, call, inf_host_lease_outputs);
 }
 
 static void
-on_terminate (InfLinkCall *call, gpointer user_data)
+on_terminate (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  with_ref (user_data, call, INF_KIND_LEASE_TERMINATE, inf_host_lease_terminate);
+  with_ref (user_data, call, inf_host_lease_terminate);
 }
 
 static void
-on_notice (InfLinkCall *call, gpointer user_data)
+on_notice (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   g_autoptr (GPtrArray) leases = inf_host_service_list (user_data);
-  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
-  g_autoptr (GError) error = NULL;
+  const guint8 *job_id = ((InfJobRef *)request)->job_id;
 
-  if (!inf_lease_ref_decode (job_id, inf_link_call_get_request (call), INF_KIND_LEASE_NOTICE,
-                             &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
   for (guint i = 0; i < leases->len; i++)
-    if (inf_host_lease_runs_with (leases->pdata[i], job_id, inf_link_call_get_peer_id (call)))
+    if (inf_host_lease_runs_with (leases->pdata[i], job_id, inf_rpc_get_peer_id (call)))
       {
         inf_host_lease_handle_notice (leases->pdata[i], call);
         return;
       }
-  inf_host_lease_refuse (call, INF_ERROR_NOT_FOUND,
-                         "the sender is not a participant of a job with this id on this host");
+  inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND,
+                            "the sender is not a participant of a job with this id on this host");
 }
 
 static void
-on_browse (InfLinkCall *call, gpointer user_data)
+on_browse (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  g_auto (InfLeaseBrowse) browse = { 0 };
-  g_autoptr (GError) error = NULL;
+  const InfLeaseBrowse *browse = request;
 
-  if (!inf_lease_browse_decode (&browse, inf_link_call_get_request (call), &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
-  InfHostLease *lease = find_for (user_data, call, browse.lease_id);
+  InfHostLease *lease = find_for (user_data, call, browse->lease_id);
   if (lease)
-    inf_host_lease_browse (lease, call, &browse);
+    inf_host_lease_browse (lease, call, browse);
 }
 
 static void
-on_progress_request (InfLinkCall *call, gpointer user_data)
+on_progress_request (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  with_ref (user_data, call, INF_KIND_LEASE_PROGRESS_REQUEST, inf_host_lease_report_progress);
+  with_ref (user_data, call, inf_host_lease_report_progress);
 }
 
 static void
-on_status (InfLinkCall *call, gpointer user_data)
+on_status (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostService *self = user_data;
-  g_auto (InfLeaseStatus) status = { 0 };
-  g_autoptr (GError) error = NULL;
+  const InfLeaseStatus *status = request;
 
-  if (!inf_lease_status_decode (&status, inf_link_call_get_request (call), &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
-  InfHostLease *lease = find_for (self, call, status.lease_id);
+  InfHostLease *lease = find_for (self, call, status->lease_id);
   if (!lease)
     return;
-  inf_host_lease_set_status (lease, &status);
+  inf_host_lease_set_status (lease, status);
   /* Evict unused software before a running job fills the disk. */
   if (!inf_store_has_space (self->context->store, 0, 1, NULL))
     inf_host_service_trim_software (self, G_MAXUINT64);
   if (self->report_usage)
     self->report_usage (lease, call, self->report_usage_data);
   else
-    inf_host_lease_refuse (call, INF_ERROR_UNSUPPORTED, "this host does not measure its jobs");
+    inf_rpc_return_new_error (call, INF_ERROR_UNSUPPORTED, "this host does not measure its jobs");
 }
 
 static void
-on_stop (InfLinkCall *call, gpointer user_data)
+on_stop (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  g_auto (InfLeaseStop) stop = { 0 };
-  g_autoptr (GError) error = NULL;
+  const InfLeaseStop *stop = request;
 
-  inf_lease_stop_init (&stop);
-  if (!inf_lease_stop_decode (&stop, inf_link_call_get_request (call), &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
-  InfHostLease *lease = find_for (user_data, call, stop.lease_id);
+  InfHostLease *lease = find_for (user_data, call, stop->lease_id);
   if (lease)
     inf_host_lease_stop (lease, call);
 }
 
 static void
-on_pay (InfLinkCall *call, gpointer user_data)
+on_pay (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  g_auto (InfLeasePayload) payload = { 0 };
+  const InfLeasePayload *payload = request;
   g_autoptr (GError) error = NULL;
 
-  inf_lease_payload_init (&payload);
-  if (!inf_lease_payload_decode (&payload, inf_link_call_get_request (call), INF_KIND_LEASE_PAY,
-                                 &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
-  InfHostLease *lease = find_for (user_data, call, payload.lease_id);
+  InfHostLease *lease = find_for (user_data, call, payload->lease_id);
   if (lease)
-    inf_host_lease_pay (lease, call, payload.payload);
+    inf_host_lease_pay (lease, call, payload->payload);
 }
 
 /* Verifies and records the submitter's final payment (settlement) for a lease from before this
@@ -728,60 +676,45 @@ close_claim (InfHostService *self, const InfPeerId *submitter, const InfLeasePay
 }
 
 static void
-on_close (InfLinkCall *call, gpointer user_data)
+on_close (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostService *self = user_data;
-  g_auto (InfLeasePayload) payload = { 0 };
+  const InfLeasePayload *payload = request;
   g_autoptr (GError) error = NULL;
 
-  inf_lease_payload_init (&payload);
-  if (!inf_lease_payload_decode (&payload, inf_link_call_get_request (call), INF_KIND_LEASE_CLOSE,
-                                 &error))
+  InfHostLease *lease = inf_host_service_lookup (self, payload->lease_id);
+  if (lease && inf_host_lease_is_submitter (lease, inf_rpc_get_peer_id (call)))
+    inf_host_lease_close (lease, call, payload->payload);
+  else if (close_claim (self, inf_rpc_get_peer_id (call), payload, &error))
     {
-      inf_link_call_return_error (call, error);
-      return;
-    }
-  InfHostLease *lease = inf_host_service_lookup (self, payload.lease_id);
-  if (lease && inf_host_lease_is_submitter (lease, inf_link_call_get_peer_id (call)))
-    inf_host_lease_close (lease, call, payload.payload);
-  else if (close_claim (self, inf_link_call_get_peer_id (call), &payload, &error))
-    {
-      inf_link_call_return (call, NULL);
+      inf_rpc_return (call, NULL);
       /* The balance changed, and there is no lease object that could signal it. */
       g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
     }
   else
-    inf_link_call_return_error (call, error);
+    inf_rpc_return_error (call, error);
 }
 
 static void
-on_release (InfLinkCall *call, gpointer user_data)
+on_release (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostService *self = user_data;
-  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
-  g_autoptr (GError) error = NULL;
+  const guint8 *job_id = ((InfJobRef *)request)->job_id;
 
-  if (!inf_lease_ref_decode (job_id, inf_link_call_get_request (call), INF_KIND_LEASE_RELEASE,
-                             &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
-  release_unused (self, inf_link_call_get_peer_id (call), job_id);
-  inf_link_call_return (call, NULL);
+  release_unused (self, inf_rpc_get_peer_id (call), job_id);
+  inf_rpc_return (call, NULL);
 }
 
 static void
 on_exec (InfLinkIncoming *incoming, gpointer user_data)
 {
   InfHostService *self = user_data;
-  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   g_autoptr (GError) error = NULL;
-  InfHostLease *lease = NULL;
+  InfLeaseRef *header
+      = inf_message_decode (&inf_lease_ref_type, inf_link_incoming_get_header (incoming), &error);
+  InfHostLease *lease = header ? inf_host_service_lookup (self, header->lease_id) : NULL;
 
-  if (inf_lease_ref_decode (lease_id, inf_link_incoming_get_header (incoming), INF_KIND_EXEC_HEADER,
-                            &error))
-    lease = inf_host_service_lookup (self, lease_id);
+  inf_record_unref (header);
   if (lease && inf_host_lease_is_submitter (lease, inf_link_incoming_get_peer_id (incoming)))
     {
       inf_host_lease_exec (lease, incoming);
@@ -830,25 +763,25 @@ inf_host_service_new (InfJobContext *context)
 {
   static const struct
   {
-    const char *method;
-    InfLinkMethodFunc func;
+    const InfRpcMethod *method;
+    InfRpcHandler func;
   } methods[] = {
-    { INF_METHOD_LEASE_REQUEST, on_request },
-    { INF_METHOD_LEASE_ASK_OWNER, on_ask_owner },
-    { INF_METHOD_LEASE_PREPARE, on_prepare },
-    { INF_METHOD_LEASE_CHECK, on_check },
-    { INF_METHOD_LEASE_PAY, on_pay },
-    { INF_METHOD_LEASE_STOP, on_stop },
-    { INF_METHOD_LEASE_OUTPUTS, on_outputs },
-    { INF_METHOD_LEASE_CLOSE, on_close },
-    { INF_METHOD_LEASE_RELEASE, on_release },
-    { INF_METHOD_LEASE_PROGRESS, on_progress_request },
-    { INF_METHOD_LEASE_TERMINATE, on_terminate },
-    { INF_METHOD_LEASE_BROWSE, on_browse },
-    { INF_METHOD_SLOTS_WAIT, on_wait },
-    { INF_METHOD_LEASE_NOTICE, on_notice },
-    { INF_METHOD_HOST_PING, on_ping },
-    { INF_METHOD_JOB_STATUS, on_status },
+    { &inf_method_lease_request, on_request },
+    { &inf_method_lease_ask_owner, on_ask_owner },
+    { &inf_method_lease_prepare, on_prepare },
+    { &inf_method_lease_check, on_check },
+    { &inf_method_lease_pay, on_pay },
+    { &inf_method_lease_stop, on_stop },
+    { &inf_method_lease_outputs, on_outputs },
+    { &inf_method_lease_close, on_close },
+    { &inf_method_lease_release, on_release },
+    { &inf_method_lease_progress, on_progress_request },
+    { &inf_method_lease_terminate, on_terminate },
+    { &inf_method_lease_browse, on_browse },
+    { &inf_method_slots_wait, on_wait },
+    { &inf_method_lease_notice, on_notice },
+    { &inf_method_host_ping, on_ping },
+    { &inf_method_job_status, on_status },
   };
   InfHostService *self = g_object_new (INF_TYPE_HOST_SERVICE, NULL);
 
@@ -856,8 +789,7 @@ inf_host_service_new (InfJobContext *context)
   self->cache = inf_input_cache_new (context->store);
   sweep (self);
   for (guint i = 0; i < G_N_ELEMENTS (methods); i++)
-    inf_links_add_method (context->links, methods[i].method, INF_LINK_METHOD_MEMBERS,
-                          methods[i].func, self, NULL);
+    inf_rpc_add_handler (context->links, methods[i].method, methods[i].func, self, NULL);
   inf_links_add_service (context->links, INF_SERVICE_EXEC, on_exec, self, NULL);
   g_signal_connect_object (context->links, "link-down", G_CALLBACK (on_link_down), self, 0);
   g_signal_connect_object (context->gossip, "peer-dead", G_CALLBACK (on_submitter_gone), self, 0);
@@ -921,7 +853,7 @@ inf_host_service_set_approval_func (InfHostService *service, InfLeaseApprovalFun
  * Processes @call as if it had just arrived.
  */
 void
-inf_host_service_serve_request (InfHostService *service, InfLinkCall *call)
+inf_host_service_serve_request (InfHostService *service, InfRpcCall *call)
 {
   serve_request (service, call, TRUE);
 }

@@ -33,19 +33,19 @@ void inf_host_service_set_machine (InfHostService *service, const char *arch,
  *
  * Returns: whether the lease may be signed now
  */
-typedef gboolean (*InfLeaseApprovalFunc) (InfLinkCall *call, const InfLeaseRequest *request,
+typedef gboolean (*InfLeaseApprovalFunc) (InfRpcCall *call, const InfLeaseRequest *request,
                                           const char *submitter_name, gboolean can_wait,
                                           gpointer user_data);
 
 void inf_host_service_set_approval_func (InfHostService *service, InfLeaseApprovalFunc func,
                                          gpointer user_data);
-void inf_host_service_serve_request (InfHostService *service, InfLinkCall *call);
+void inf_host_service_serve_request (InfHostService *service, InfRpcCall *call);
 
 /**
  * InfLeaseUsageFunc:
  * @call: (transfer full): a `job.status` request, to be answered with the #InfLeaseUsage of @lease
  */
-typedef void (*InfLeaseUsageFunc) (InfHostLease *lease, InfLinkCall *call, gpointer user_data);
+typedef void (*InfLeaseUsageFunc) (InfHostLease *lease, InfRpcCall *call, gpointer user_data);
 
 void inf_host_service_set_usage_func (InfHostService *service, InfLeaseUsageFunc func,
                                       gpointer user_data);

@@ -26,7 +26,7 @@ is_in_search_path (const char *name)
 
 /**
  * inf_libraries_find_missing:
- * @names: (nullable) (array zero-terminated=1): shared library names without directories
+ * @names: (array zero-terminated=1): shared library names without directories
  *
  * Looks for libraries without loading them. This is fast, because every program start reads the
  * same files and they are in the page cache.
@@ -39,7 +39,7 @@ inf_libraries_find_missing (char **names)
   g_autofree char *cache = NULL;
   gsize size_bytes;
 
-  if (!names || !g_file_get_contents ("/etc/ld.so.cache", &cache, &size_bytes, NULL))
+  if (!*names || !g_file_get_contents ("/etc/ld.so.cache", &cache, &size_bytes, NULL))
     return NULL;
   for (; *names; names++)
     if (!memmem (cache, size_bytes, *names, strlen (*names) + 1) && !is_in_search_path (*names))

@@ -3,8 +3,7 @@
 #include "common/inf-error.h"
 #include "discovery/files/inf-chunk-list.h"
 #include "discovery/files/inf-store-pins.h"
-#include "grid/lease/inf-job-messages.h"
-#include "grid/lease/inf-software-request.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-stored-list.h"
 
 #include <sodium.h>
@@ -94,7 +93,7 @@ batch_free (gpointer data)
 {
   Batch *batch = data;
 
-  inf_software_request_clear (&batch->request);
+  g_array_unref (batch->request.indexes);
   inf_store_pins_free (batch->pins);
   g_free (batch);
 }
@@ -427,10 +426,12 @@ on_replied (GObject *source, GAsyncResult *result, gpointer user_data)
   Batch *batch = user_data;
   InfSoftwareDownload *self = batch->download;
   GError *error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
+  InfJobObject *reply = NULL;
 
-  if (reply && inf_software_reply_decode (&batch->reply, reply, &error)
-      && batch->reply.size_bytes > inf_pack_get_max_size (batch->content_bytes))
+  if (inf_rpc_call_finish (result, &reply, &error))
+    batch->reply = *reply;
+  inf_record_unref (reply);
+  if (!error && batch->reply.size_bytes > inf_pack_get_max_size (batch->content_bytes))
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID,
                          "the job's software is larger than the submitter declared");
   if (!end_step (self, error))
@@ -442,16 +443,13 @@ on_replied (GObject *source, GAsyncResult *result, gpointer user_data)
   advance (self);
 }
 
-/* Packing a huge file takes long, so the call has no timeout. The lease's unpaid wait limits it. */
 static void
 request_batch (InfSoftwareDownload *self, Batch *batch)
 {
-  g_autoptr (GBytes) request = inf_software_request_encode (&batch->request);
-
   batch->state = BATCH_REQUESTED;
   self->n_pending++;
-  inf_links_call_async (self->context->links, self->submitter, INF_METHOD_SOFTWARE_FILES, request,
-                        G_MAXINT32, self->cancellable, on_replied, batch);
+  inf_rpc_call_async (self->context->links, self->submitter, &inf_method_software_files,
+                      &batch->request, self->cancellable, on_replied, batch);
 }
 
 /* Removes unpacked packs, oldest first. Returns whether all packs now fit into @max_bytes. */

@@ -2,45 +2,98 @@
 
 #include "common/inf-error.h"
 #include "common/inf-job-folder.h"
-#include "common/inf-wire.h"
-#include "grid/job/inf-job-name.h"
 #include "common/inf-sanitize.h"
+#include "common/inf-wire.h"
+#include "common/record/inf-message.h"
+#include "grid/job/inf-job-name.h"
 
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
-
-/* A list consists of the files (path, kind, mode, sha256, size, link target, time) sorted by
- * path, the parent directories (path, time), the missing files (path, reason), their total
- * number, and the removed paths. */
-#define FILE_TYPE "(syqaytsx)"
-#define PARENT_TYPE "(sx)"
-#define MISSING_TYPE "(sy)"
-#define LIST_TYPE "(a" FILE_TYPE "a" PARENT_TYPE "a" MISSING_TYPE "tas)"
 
 #define NS_PER_S 1000000000
 #define MAX_MISSING_PATH_BYTES 1024
 /* The most bytes that one encoded list entry takes, not counting its strings. */
 #define ENTRY_OVERHEAD_BYTES 128
 
-static void
-listed_file_free (gpointer data)
-{
-  InfListedFile *file = data;
+static const InfField job_object_fields[] = {
+  { "sha256", INF_FIXED_BYTES (InfJobObject, sha256) },
+  { "size-bytes", INF_UINT64 (InfJobObject, size_bytes), .max = G_MAXINT64 },
+};
+const InfRecordType inf_job_object_type
+    = { "object", INF_FIELDS (InfJobObject, job_object_fields) };
 
-  g_free (file->path);
-  g_free (file->target);
-  g_free (file);
+static gboolean
+check_listed_file (gpointer record, GError **error)
+{
+  InfListedFile *file = record;
+
+  file->mtime_unix_ns = inf_file_time_clamp (file->mtime_unix_ns);
+  if (file->kind != INF_LISTED_FILE
+      && (file->mode || file->object.size_bytes || inf_job_object_is_known (&file->object)))
+    return inf_field_reject (error, "only a regular file has a mode and content");
+  if ((file->kind == INF_LISTED_LINK) != (file->target != NULL)
+      || (file->target && !inf_link_target_is_safe (file->path, file->target)))
+    return inf_field_reject (error, "the link target is missing, unexpected or unsafe");
+  return TRUE;
 }
 
-static void
-missing_file_free (gpointer data)
-{
-  InfMissingFile *file = data;
+static const InfField listed_file_fields[] = {
+  { "path", INF_STRING (InfListedFile, path), .is_valid = inf_job_path_is_safe },
+  { "kind", INF_UINT32 (InfListedFile, kind), .max = INF_LISTED_LINK },
+  { "mode", INF_UINT32 (InfListedFile, mode), .max = 0777 },
+  { "target", INF_STRING (InfListedFile, target), .flags = INF_FIELD_NULLABLE },
+  { "object", INF_RECORD (InfListedFile, object, inf_job_object_type) },
+  { "mtime-unix-ns", INF_INT64 (InfListedFile, mtime_unix_ns) },
+};
+static const InfRecordType listed_file_type
+    = { "listed file", INF_FIELDS (InfListedFile, listed_file_fields), .check = check_listed_file };
 
-  g_free (file->path);
-  g_free (file);
-}
+static const InfField missing_file_fields[] = {
+  { "path", INF_STRING (InfMissingFile, path), .max = MAX_MISSING_PATH_BYTES,
+    .flags = INF_FIELD_SANITIZED },
+  { "reason", INF_UINT32 (InfMissingFile, reason), .max = INF_N_MISSING_REASONS - 1 },
+};
+static const InfRecordType missing_file_type
+    = { "missing file", INF_FIELDS (InfMissingFile, missing_file_fields) };
+
+typedef struct
+{
+  char *path;
+  gint64 mtime_unix_ns;
+} ParentTime;
+
+static const InfField parent_time_fields[] = {
+  { "path", INF_STRING (ParentTime, path), .is_valid = inf_job_path_is_safe },
+  { "mtime-unix-ns", INF_INT64 (ParentTime, mtime_unix_ns) },
+};
+static const InfRecordType parent_time_type
+    = { "parent directory", INF_FIELDS (ParentTime, parent_time_fields) };
+
+/* An #InfFileList as it is encoded. The files and the parents are sorted by path. */
+typedef struct
+{
+  GPtrArray *files;
+  GPtrArray *parents;
+  GPtrArray *missing;
+  guint64 n_missing;
+  char **removed;
+} EncodedList;
+
+static const InfField encoded_list_fields[] = {
+  { "files", INF_LIST (EncodedList, files, listed_file_type), .max = INF_FILE_LIST_MAX_FILES },
+  { "parents", INF_LIST (EncodedList, parents, parent_time_type), .max = INF_FILE_LIST_MAX_FILES },
+  { "missing", INF_LIST (EncodedList, missing, missing_file_type),
+    .max = INF_FILE_LIST_MAX_MISSING },
+  { "n-missing", INF_UINT64 (EncodedList, n_missing), .max = G_MAXINT64 },
+  { "removed", INF_STRV (EncodedList, removed), .max = INF_FILE_LIST_MAX_FILES,
+    .is_valid = inf_job_path_is_safe },
+};
+static const InfRecordType encoded_list_type
+    = { "file list", INF_FIELDS (EncodedList, encoded_list_fields),
+        .max_size_bytes = INF_FILE_LIST_MAX_SIZE_BYTES };
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (EncodedList, inf_record_unref)
 
 InfFileList *
 inf_file_list_new (void)
@@ -48,9 +101,9 @@ inf_file_list_new (void)
   InfFileList *list = g_new0 (InfFileList, 1);
 
   g_atomic_ref_count_init (&list->ref_count);
-  list->files = g_ptr_array_new_with_free_func (listed_file_free);
+  list->files = inf_record_list_new ();
   list->parent_times = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-  list->missing = g_ptr_array_new_with_free_func (missing_file_free);
+  list->missing = inf_record_list_new ();
   list->removed = g_ptr_array_new_with_free_func (g_free);
   return list;
 }
@@ -83,8 +136,9 @@ inf_file_list_unref (InfFileList *list)
 InfListedFile *
 inf_file_list_add (InfFileList *list, const char *path, InfListedKind kind)
 {
-  InfListedFile *file = g_new0 (InfListedFile, 1);
+  InfListedFile *file = inf_record_new (&listed_file_type);
 
+  g_free (file->path);
   file->path = g_strdup (path);
   file->kind = kind;
   g_ptr_array_add (list->files, file);
@@ -171,7 +225,8 @@ inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason
   list->n_missing++;
   if (list->missing->len >= INF_FILE_LIST_MAX_MISSING)
     return;
-  InfMissingFile *file = g_new0 (InfMissingFile, 1);
+  InfMissingFile *file = inf_record_new (&missing_file_type);
+  g_free (file->path);
   file->path = inf_sanitize_line (path, -1, MAX_MISSING_PATH_BYTES);
   file->reason = reason;
   g_ptr_array_add (list->missing, file);
@@ -365,67 +420,6 @@ inf_file_list_fits_message (const InfFileList *list)
   return size_bytes <= INF_FILE_LIST_MAX_INLINE_BYTES;
 }
 
-/**
- * inf_file_list_to_field:
- * @list: the list to sort and include in the message; ignored if @stored is set
- * @stored: the hash and size of the encoded list in the sender's store, if it is too large for the
- *   message; otherwise all zero
- * @content_bytes: the total size of the files in the @stored list
- *
- * Returns: (transfer floating): a value of type %INF_FILE_LIST_FIELD_TYPE
- */
-GVariant *
-inf_file_list_to_field (InfFileList *list, const InfJobObject *stored, guint64 content_bytes)
-{
-  gboolean is_stored = inf_job_object_is_known (stored);
-  g_autoptr (GBytes) encoded = is_stored ? NULL : inf_file_list_encode (list);
-
-  return g_variant_new (
-      "(@ay@aytt)", inf_wire_variant_from_bytes (encoded),
-      inf_wire_variant_from_data (stored->sha256, is_stored ? sizeof stored->sha256 : 0),
-      is_stored ? stored->size_bytes : 0, is_stored ? content_bytes : 0);
-}
-
-/**
- * inf_file_list_from_field:
- * @field: of type %INF_FILE_LIST_FIELD_TYPE; untrusted
- * @ret_stored: (out): the stored list to download; all zero for an inline list
- * @ret_content_bytes: (out) (optional): the claimed total size of the files in @ret_stored
- * @error: #INF_ERROR_INVALID
- *
- * Returns: (transfer full) (nullable): the inline list, or an empty one if @ret_stored is set
- */
-InfFileList *
-inf_file_list_from_field (GVariant *field, InfJobObject *ret_stored, guint64 *ret_content_bytes,
-                          GError **error)
-{
-  g_autoptr (GVariant) encoded = NULL, digest = NULL;
-  InfJobObject stored = { 0 };
-  guint64 content_bytes;
-  InfFileList *list = NULL;
-
-  g_variant_get (field, "(@ay@aytt)", &encoded, &digest, &stored.size_bytes, &content_bytes);
-  if (g_variant_get_size (digest) == sizeof stored.sha256)
-    g_variant_store (digest, stored.sha256);
-  if (inf_job_object_is_known (&stored) && stored.size_bytes <= INF_FILE_LIST_MAX_SIZE_BYTES
-      && g_variant_get_size (encoded) == 0)
-    list = inf_file_list_new ();
-  else if (g_variant_get_size (digest) == 0 && stored.size_bytes == 0 && content_bytes == 0
-           && g_variant_get_size (encoded) <= INF_FILE_LIST_MAX_INLINE_BYTES)
-    {
-      g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (encoded);
-      list = inf_file_list_decode (bytes, error);
-    }
-  else
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "invalid file list in a message");
-  if (!list)
-    return NULL;
-  *ret_stored = stored;
-  if (ret_content_bytes)
-    *ret_content_bytes = content_bytes;
-  return list;
-}
-
 static int
 compare_paths (gconstpointer a, gconstpointer b)
 {
@@ -444,55 +438,22 @@ compare_paths (gconstpointer a, gconstpointer b)
 GBytes *
 inf_file_list_encode (InfFileList *list)
 {
-  g_autoptr (GList) parent_paths
+  g_autoptr (GList) paths
       = g_list_sort (g_hash_table_get_keys (list->parent_times), (GCompareFunc)strcmp);
-  GVariantBuilder files, parents, missing, removed;
+  g_autoptr (GPtrArray) parents = g_ptr_array_new_with_free_func (g_free);
+  g_autofree char **removed = g_new0 (char *, list->removed->len + 1);
 
   g_ptr_array_sort (list->files, compare_paths);
-  g_variant_builder_init (&files, G_VARIANT_TYPE ("a" FILE_TYPE));
-  for (guint i = 0; i < list->files->len; i++)
+  for (GList *path = paths; path; path = path->next)
     {
-      const InfListedFile *file = list->files->pdata[i];
-      gboolean has_content = file->kind == INF_LISTED_FILE;
-      g_variant_builder_add (
-          &files, "(syq@aytsx)", file->path, (guint8)file->kind, (guint16)file->mode,
-          inf_wire_variant_from_data (file->object.sha256,
-                                      has_content ? sizeof file->object.sha256 : 0),
-          file->object.size_bytes, file->target ? file->target : "", file->mtime_unix_ns);
+      ParentTime parent
+          = { path->data, *(gint64 *)g_hash_table_lookup (list->parent_times, path->data) };
+      g_ptr_array_add (parents, g_memdup2 (&parent, sizeof parent));
     }
-  g_variant_builder_init (&parents, G_VARIANT_TYPE ("a" PARENT_TYPE));
-  for (GList *path = parent_paths; path; path = path->next)
-    g_variant_builder_add (&parents, PARENT_TYPE, path->data,
-                           *(gint64 *)g_hash_table_lookup (list->parent_times, path->data));
-  g_variant_builder_init (&missing, G_VARIANT_TYPE ("a" MISSING_TYPE));
-  for (guint i = 0; i < list->missing->len; i++)
-    {
-      const InfMissingFile *file = list->missing->pdata[i];
-      g_variant_builder_add (&missing, MISSING_TYPE, file->path, (guint8)file->reason);
-    }
-  g_variant_builder_init (&removed, G_VARIANT_TYPE_STRING_ARRAY);
   for (guint i = 0; i < list->removed->len; i++)
-    g_variant_builder_add (&removed, "s", list->removed->pdata[i]);
-  return inf_wire_encode (INF_KIND_FILE_LIST, g_variant_new (LIST_TYPE, &files, &parents, &missing,
-                                                             list->n_missing, &removed));
-}
-
-static gboolean
-is_consistent (const InfListedFile *file, gsize digest_size)
-{
-  switch (file->kind)
-    {
-    case INF_LISTED_FILE:
-      return digest_size == sizeof file->object.sha256 && file->object.size_bytes <= G_MAXINT64
-             && file->mode <= 0777 && !file->target;
-    case INF_LISTED_DIRECTORY:
-      return digest_size == 0 && file->object.size_bytes == 0 && file->mode == 0 && !file->target;
-    case INF_LISTED_LINK:
-      return digest_size == 0 && file->object.size_bytes == 0 && file->mode == 0 && file->target
-             && inf_link_target_is_safe (file->path, file->target);
-    default:
-      return FALSE;
-    }
+    removed[i] = list->removed->pdata[i];
+  const EncodedList encoded = { list->files, parents, list->missing, list->n_missing, removed };
+  return inf_message_encode (&encoded_list_type, &encoded);
 }
 
 /* Returns whether one of the parents of @path is listed as a file or a link. */
@@ -511,103 +472,22 @@ is_below_a_file (GHashTable *not_directories, const char *path)
 }
 
 static gboolean
-read_files (GVariant *value, InfFileList *list)
+has_conflicting_paths (const GPtrArray *files)
 {
   g_autoptr (GHashTable) not_directories = g_hash_table_new (g_str_hash, g_str_equal);
-  gsize n = g_variant_n_children (value);
   const char *last = "";
 
-  if (n > INF_FILE_LIST_MAX_FILES)
-    return FALSE;
-  for (gsize i = 0; i < n; i++)
+  for (guint i = 0; i < files->len; i++)
     {
-      g_autoptr (GVariant) digest = NULL;
-      const char *path, *target;
-      guint8 kind;
-      guint16 mode;
-      guint64 size_bytes;
-      gint64 mtime_unix_ns;
-      gsize digest_size;
+      const InfListedFile *file = files->pdata[i];
 
-      g_variant_get_child (value, i, "(&syq@ayt&sx)", &path, &kind, &mode, &digest, &size_bytes,
-                           &target, &mtime_unix_ns);
-      if (!inf_job_path_is_safe (path) || strcmp (last, path) >= 0)
-        return FALSE;
-      InfListedFile *file = inf_file_list_add (list, path, (InfListedKind)kind);
-      const void *data = g_variant_get_fixed_array (digest, &digest_size, 1);
-      file->mode = mode;
-      file->mtime_unix_ns = inf_file_time_clamp (mtime_unix_ns);
-      file->object.size_bytes = size_bytes;
-      file->target = *target ? g_strdup (target) : NULL;
-      if (!is_consistent (file, digest_size) || is_below_a_file (not_directories, path))
-        return FALSE;
-      if (digest_size > 0)
-        memcpy (file->object.sha256, data, digest_size);
+      if (strcmp (last, file->path) >= 0 || is_below_a_file (not_directories, file->path))
+        return TRUE;
       if (file->kind != INF_LISTED_DIRECTORY)
         g_hash_table_add (not_directories, file->path);
       last = file->path;
     }
-  return TRUE;
-}
-
-static gboolean
-read_parents (GVariant *value, InfFileList *list)
-{
-  gsize n = g_variant_n_children (value);
-
-  if (n > INF_FILE_LIST_MAX_FILES)
-    return FALSE;
-  for (gsize i = 0; i < n; i++)
-    {
-      const char *path;
-      gint64 mtime_unix_ns;
-
-      g_variant_get_child (value, i, "(&sx)", &path, &mtime_unix_ns);
-      if (!inf_job_path_is_safe (path))
-        return FALSE;
-      inf_file_list_set_parent_time (list, path, inf_file_time_clamp (mtime_unix_ns));
-    }
-  return TRUE;
-}
-
-static gboolean
-read_missing (GVariant *value, guint64 n_missing, InfFileList *list)
-{
-  gsize n = g_variant_n_children (value);
-
-  if (n > INF_FILE_LIST_MAX_MISSING || n_missing < n || n_missing > G_MAXINT64)
-    return FALSE;
-  for (gsize i = 0; i < n; i++)
-    {
-      const char *path;
-      guint8 reason;
-
-      g_variant_get_child (value, i, "(&sy)", &path, &reason);
-      if (reason >= INF_N_MISSING_REASONS)
-        return FALSE;
-      inf_file_list_add_missing (list, path, (InfMissingReason)reason);
-    }
-  list->n_missing = n_missing;
-  return TRUE;
-}
-
-static gboolean
-read_removed (GVariant *value, InfFileList *list)
-{
-  gsize n = g_variant_n_children (value);
-
-  if (n > INF_FILE_LIST_MAX_FILES)
-    return FALSE;
-  for (gsize i = 0; i < n; i++)
-    {
-      const char *path;
-
-      g_variant_get_child (value, i, "&s", &path);
-      if (!inf_job_path_is_safe (path))
-        return FALSE;
-      g_ptr_array_add (list->removed, g_strdup (path));
-    }
-  return TRUE;
+  return FALSE;
 }
 
 /**
@@ -623,20 +503,74 @@ read_removed (GVariant *value, InfFileList *list)
 InfFileList *
 inf_file_list_decode (GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) body = inf_wire_decode (
-      bytes, INF_KIND_FILE_LIST, G_VARIANT_TYPE (LIST_TYPE), INF_FILE_LIST_MAX_SIZE_BYTES, error);
-  g_autoptr (InfFileList) list = inf_file_list_new ();
-  g_autoptr (GVariant) files = NULL, parents = NULL, missing = NULL, removed = NULL;
-  guint64 n_missing;
+  g_autoptr (EncodedList) encoded = inf_message_decode (&encoded_list_type, bytes, error);
 
-  if (!body)
+  if (!encoded)
     return NULL;
-  g_variant_get (body, "(@a" FILE_TYPE "@a" PARENT_TYPE "@a" MISSING_TYPE "t@as)", &files, &parents,
-                 &missing, &n_missing, &removed);
-  if (read_files (files, list) && read_parents (parents, list)
-      && read_missing (missing, n_missing, list) && read_removed (removed, list))
-    return g_steal_pointer (&list);
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                       "invalid file list: unsafe, duplicate or conflicting paths");
-  return NULL;
+  if (has_conflicting_paths (encoded->files) || encoded->n_missing < encoded->missing->len)
+    {
+      inf_field_reject (error, "invalid file list: duplicate or conflicting paths");
+      return NULL;
+    }
+  InfFileList *list = inf_file_list_new ();
+  g_ptr_array_extend_and_steal (list->files, g_steal_pointer (&encoded->files));
+  g_ptr_array_extend_and_steal (list->missing, g_steal_pointer (&encoded->missing));
+  list->n_missing = encoded->n_missing;
+  for (guint i = 0; i < encoded->parents->len; i++)
+    {
+      const ParentTime *dir = encoded->parents->pdata[i];
+      inf_file_list_set_parent_time (list, dir->path, inf_file_time_clamp (dir->mtime_unix_ns));
+    }
+  for (char **path = encoded->removed; *path; path++)
+    g_ptr_array_add (list->removed, g_strdup (*path));
+  return list;
+}
+
+static GVariant *
+pack_list (const InfField *field, gconstpointer member)
+{
+  InfFileList *list = *(InfFileList *const *)member;
+  g_autoptr (GBytes) bytes = list ? inf_file_list_encode (list) : NULL;
+
+  return inf_wire_variant_from_bytes (bytes);
+}
+
+static gboolean
+unpack_list (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  g_autoptr (GBytes) bytes = g_variant_get_data_as_bytes (value);
+
+  *(InfFileList **)member
+      = g_bytes_get_size (bytes) > 0 ? inf_file_list_decode (bytes, error) : inf_file_list_new ();
+  return *(InfFileList **)member != NULL;
+}
+
+static void
+clear_list (const InfField *field, gpointer member)
+{
+  inf_file_list_unref (*(InfFileList **)member);
+}
+
+static void
+init_list (const InfField *field, gpointer member)
+{
+  *(InfFileList **)member = inf_file_list_new ();
+}
+
+const InfFieldType inf_field_file_list = { "ay", pack_list, unpack_list, clear_list, init_list };
+
+/**
+ * inf_file_list_check_stored:
+ * @list: the list inside a message
+ * @stored: the object that the same message names instead of a long list; all zero for none
+ * @error: #INF_ERROR_INVALID if the message has both, or if @stored is too large
+ */
+gboolean
+inf_file_list_check_stored (const InfFileList *list, const InfJobObject *stored, GError **error)
+{
+  gboolean is_valid = inf_job_object_is_known (stored)
+                          ? stored->size_bytes <= INF_FILE_LIST_MAX_SIZE_BYTES && !list->files->len
+                          : stored->size_bytes == 0;
+
+  return is_valid || inf_field_reject (error, "the stored file list is too large or unexpected");
 }

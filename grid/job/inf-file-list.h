@@ -1,13 +1,10 @@
 #pragma once
 
+#include "common/record/inf-record.h"
 #include "grid/job/inf-job-spec.h"
 
 #include <glib.h>
 #include <time.h>
-
-/* The message kind of an encoded file list. It must differ from the kinds in
- * grid/lease/inf-job-messages.h. */
-#define INF_KIND_FILE_LIST 117
 
 #define INF_FILE_LIST_MAX_FILES 250000
 #define INF_FILE_LIST_MAX_SIZE_BYTES (128 * 1024 * 1024)
@@ -16,9 +13,7 @@
 /* Modification times are clamped to the years 1970 to 2106, which archives can represent. */
 #define INF_FILE_TIME_MAX_UNIX_NS ((gint64)G_MAXUINT32 * 1000000000)
 
-/* The GVariant type of a file list inside a message. It holds either the encoded list itself, or
- * the hash, size and total file size of a list that must be downloaded separately. */
-#define INF_FILE_LIST_FIELD_TYPE "(ayaytt)"
+/* A larger list is not sent inside a message, but downloaded as a stored object. */
 #define INF_FILE_LIST_MAX_INLINE_BYTES (128 * 1024)
 
 /**
@@ -102,6 +97,14 @@ typedef struct
   gatomicrefcount ref_count;
 } InfFileList;
 
+/* A list inside a message. %NULL is decoded as an empty list. */
+#define INF_FILE_LIST(S, m)                                                                        \
+  INF_MEMBER (S, m, inf_field_file_list, INF_IS (S, m, InfFileList *)),                            \
+      .max = INF_FILE_LIST_MAX_INLINE_BYTES
+
+extern const InfFieldType inf_field_file_list;
+extern const InfRecordType inf_job_object_type;
+
 InfFileList *inf_file_list_new (void);
 InfFileList *inf_file_list_ref (InfFileList *list);
 void inf_file_list_unref (InfFileList *list);
@@ -127,10 +130,8 @@ char *inf_link_target_from_list (const char *working_dir, const InfListedFile *l
 
 guint64 inf_file_list_count_bytes (const InfFileList *list);
 gboolean inf_file_list_fits_message (const InfFileList *list);
-GVariant *inf_file_list_to_field (InfFileList *list, const InfJobObject *stored,
-                                  guint64 content_bytes);
-InfFileList *inf_file_list_from_field (GVariant *field, InfJobObject *ret_stored,
-                                       guint64 *ret_content_bytes, GError **error);
+gboolean inf_file_list_check_stored (const InfFileList *list, const InfJobObject *stored,
+                                     GError **error);
 GBytes *inf_file_list_encode (InfFileList *list);
 InfFileList *inf_file_list_decode (GBytes *bytes, GError **error);
 

@@ -1,9 +1,7 @@
 #pragma once
 
-#include "grid/job/inf-job-host.h"
-#include "grid/job/inf-job.h"
-
-#include <glib.h>
+#include "common/record/inf-record.h"
+#include "grid/job/inf-job-id.h"
 
 /**
  * InfNetHeader:
@@ -12,16 +10,17 @@
  * @destination_index: the listening node's number in that network
  *
  * The header that opens an `infinity-net` channel, which carries one TCP connection between two
- * sandboxes of a job.
+ * sandboxes of a job. The receiver must check that the sender really is the source participant.
  */
 typedef struct
 {
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   guint source_index;
-  guint source_port;
+  guint16 source_port;
   guint destination_index;
-  guint destination_port;
+  guint16 destination_port;
 } InfNetHeader;
 
-GBytes *inf_net_header_encode (const InfNetHeader *header);
-gboolean inf_net_header_decode (InfNetHeader *header, GBytes *bytes, GError **error);
+extern const InfRecordType inf_net_header_type;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfNetHeader, inf_record_unref)

@@ -1,32 +1,41 @@
 #pragma once
 
+#include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
 #include "grid/job/inf-job-host.h"
+#include "grid/job/inf-job-id.h"
 
-#include <glib.h>
+/* A request that only names a lease. Every other request about a lease starts with the same member,
+ * so it can be read as this type. So can a bare lease id, and a job id as an #InfJobRef. */
+typedef struct
+{
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+} InfLeaseRef;
+
+typedef struct
+{
+  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
+} InfJobRef;
+
+/* A reply that holds a signed message or file data. The receiver must validate @data. */
+typedef struct
+{
+  GBytes *data;
+} InfLeaseData;
 
 /**
  * InfLeaseChecked:
- * @unreachable: (nullable): a participant of the job that the host cannot reach; %NULL if it
- *   reaches all
- * @reason: (nullable): the error message for @unreachable
+ * @unreachable: a participant of the job that the host cannot reach, if @has_unreachable
+ * @reason: the error message for @unreachable
  *
  * The reply to `lease.check` from a host whose sandbox is running.
  */
 typedef struct
 {
-  InfPeerId *unreachable;
+  gboolean has_unreachable;
+  InfPeerId unreachable;
   char *reason;
 } InfLeaseChecked;
-
-void inf_lease_checked_clear (InfLeaseChecked *checked);
-GBytes *inf_lease_checked_encode (const InfLeaseChecked *checked);
-gboolean inf_lease_checked_decode (InfLeaseChecked *checked, GBytes *bytes, GError **error);
-
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseChecked, inf_lease_checked_clear)
-
-#define INF_LEASE_MAX_PAYLOAD_BYTES 65536
-#define INF_LEASE_MAX_REASON_BYTES 1024
 
 /**
  * InfLeasePayload:
@@ -68,14 +77,13 @@ typedef struct
 
 /**
  * InfLeaseStopped:
- * @bill: the signed bill; empty if the host never received a payment
+ * @bill: (nullable): the signed bill; %NULL if the host never received a payment
  * @reason: (nullable): why the host ended the lease; %NULL if the submitter ended it
  *
  * The reply to `lease.stop`.
  */
 typedef struct
 {
-  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   GBytes *bill;
   char *reason;
 } InfLeaseStopped;
@@ -86,7 +94,7 @@ typedef struct
  * @size_bytes: the total; 0 while the host is neither downloading nor hashing
  * @rate: bytes per second
  *
- * The reply to %INF_METHOD_LEASE_PROGRESS. It shows the submitter that a slow request is still
+ * The reply to `lease.progress`. It shows the submitter that a slow request is still
  * making progress.
  */
 typedef struct
@@ -129,7 +137,7 @@ typedef struct
 
 /**
  * InfLeaseBrowse:
- * @path: a job path, or "" to list the files
+ * @path: (nullable): a job path, or %NULL to list the files
  * @offset: where to start reading
  *
  * A request to list or read the files of a running job. The reply is either file data from @offset,
@@ -142,45 +150,14 @@ typedef struct
   guint64 offset;
 } InfLeaseBrowse;
 
-void inf_lease_payload_init (InfLeasePayload *payload);
-void inf_lease_payload_clear (InfLeasePayload *payload);
-GBytes *inf_lease_payload_encode (const InfLeasePayload *payload, guint8 kind);
-gboolean inf_lease_payload_decode (InfLeasePayload *payload, GBytes *bytes, guint8 kind,
-                                   GError **error);
+extern const InfRecordType inf_lease_ref_type, inf_job_ref_type, inf_lease_data_type,
+    inf_lease_checked_type, inf_lease_pay_type, inf_lease_close_type, inf_lease_paid_type,
+    inf_lease_stop_type, inf_lease_stopped_type, inf_lease_progress_type, inf_lease_status_type,
+    inf_lease_usage_type, inf_lease_browse_type;
 
-GBytes *inf_lease_paid_encode (const InfLeasePaid *paid);
-gboolean inf_lease_paid_decode (InfLeasePaid *paid, GBytes *bytes, GError **error);
-
-GBytes *inf_lease_progress_encode (const InfLeaseProgress *progress);
-gboolean inf_lease_progress_decode (InfLeaseProgress *progress, GBytes *bytes, GError **error);
-
-void inf_lease_status_clear (InfLeaseStatus *status);
-GBytes *inf_lease_status_encode (const InfLeaseStatus *status);
-gboolean inf_lease_status_decode (InfLeaseStatus *status, GBytes *bytes, GError **error);
-
-GBytes *inf_lease_usage_encode (const InfLeaseUsage *usage);
-gboolean inf_lease_usage_decode (InfLeaseUsage *usage, GBytes *bytes, GError **error);
-
-void inf_lease_stop_init (InfLeaseStop *stop);
-void inf_lease_stop_clear (InfLeaseStop *stop);
-GBytes *inf_lease_stop_encode (const InfLeaseStop *stop);
-gboolean inf_lease_stop_decode (InfLeaseStop *stop, GBytes *bytes, GError **error);
-
-void inf_lease_stopped_init (InfLeaseStopped *stopped);
-void inf_lease_stopped_clear (InfLeaseStopped *stopped);
-GBytes *inf_lease_stopped_encode (const InfLeaseStopped *stopped);
-gboolean inf_lease_stopped_decode (InfLeaseStopped *stopped, GBytes *bytes, GError **error);
-
-GBytes *inf_lease_ref_encode (const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES], guint8 kind);
-gboolean inf_lease_ref_decode (guint8 ret_lease_id[INF_LEASE_ID_SIZE_BYTES], GBytes *bytes,
-                               guint8 kind, GError **error);
-
-void inf_lease_browse_clear (InfLeaseBrowse *browse);
-GBytes *inf_lease_browse_encode (const InfLeaseBrowse *browse);
-gboolean inf_lease_browse_decode (InfLeaseBrowse *browse, GBytes *bytes, GError **error);
-
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseBrowse, inf_lease_browse_clear)
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeasePayload, inf_lease_payload_clear)
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseStatus, inf_lease_status_clear)
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseStop, inf_lease_stop_clear)
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseStopped, inf_lease_stopped_clear)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseData, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseChecked, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeasePaid, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseStopped, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseProgress, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseUsage, inf_record_unref)

@@ -4,8 +4,6 @@
 #include "grid/job/inf-file-list.h"
 #include "grid/job/inf-job-host.h"
 
-#include <glib.h>
-
 /**
  * InfLeaseOutputs:
  * @files: the files that the job created or changed, including those that cannot be retrieved
@@ -21,10 +19,9 @@ typedef struct
   InfJobObject list;
 } InfLeaseOutputs;
 
-void inf_lease_outputs_init (InfLeaseOutputs *outputs);
-void inf_lease_outputs_clear (InfLeaseOutputs *outputs);
-GBytes *inf_lease_outputs_encode (const InfLeaseOutputs *outputs, const InfKeypair *host);
-gboolean inf_lease_outputs_decode (InfLeaseOutputs *outputs, GBytes *bytes,
-                                   const InfPublicKey *host, GError **error);
+extern const InfRecordType inf_lease_outputs_type;
 
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseOutputs, inf_lease_outputs_clear)
+GBytes *inf_lease_outputs_sign (const InfLeaseOutputs *outputs, const InfKeypair *host);
+InfLeaseOutputs *inf_lease_outputs_verify (GBytes *bytes, const InfPublicKey *host, GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseOutputs, inf_record_unref)

@@ -2,93 +2,12 @@
 
 #include "common/inf-job-folder.h"
 #include "grid/job/inf-job-name.h"
-#include "grid/lease/inf-message-private.h"
 #include "grid/software/inf-manifest.h"
 
-#define PARTICIPANT_TYPE "(uayasu)"
-#define PREPARE_TYPE "(ayaya" PARTICIPANT_TYPE "u(yssaytx)(ssas)" INF_FILE_LIST_FIELD_TYPE "aytttb)"
-#define PREPARE_MAX_SIZE_BYTES (512 * 1024)
-#define PREPARED_MAX_SIZE_BYTES 64
+#include <string.h>
+
+#define MAX_ADDRESSES 16
 #define MAX_ADDRESS_BYTES 64
-
-InfLeaseParticipant *
-inf_lease_participant_new (guint index, const InfPublicKey *public_key,
-                           const char *const *addresses, guint slots)
-{
-  InfLeaseParticipant *participant = g_new0 (InfLeaseParticipant, 1);
-
-  participant->index = index;
-  participant->public_key = *public_key;
-  inf_peer_id_of_key (public_key, &participant->peer_id);
-  participant->addresses = g_strdupv ((char **)addresses);
-  participant->slots = slots;
-  return participant;
-}
-
-void
-inf_lease_participant_free (InfLeaseParticipant *participant)
-{
-  if (!participant)
-    return;
-  g_strfreev (participant->addresses);
-  g_free (participant);
-}
-
-void
-inf_lease_prepare_init (InfLeasePrepare *prepare)
-{
-  *prepare = (InfLeasePrepare){ 0 };
-  prepare->participants
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_lease_participant_free);
-  prepare->files = inf_file_list_new ();
-  prepare->working_dir = g_strdup (INF_JOB_FOLDER_DEFAULT_DIR);
-  prepare->shared_paths = g_strsplit (INF_JOB_FOLDER_DEFAULT_DIR, ":", 1);
-}
-
-void
-inf_lease_prepare_clear (InfLeasePrepare *prepare)
-{
-  g_clear_pointer (&prepare->participants, g_ptr_array_unref);
-  g_clear_pointer (&prepare->files, inf_file_list_unref);
-  g_clear_pointer (&prepare->program_name, g_free);
-  g_clear_pointer (&prepare->program_path, g_free);
-  g_clear_pointer (&prepare->working_dir, g_free);
-  g_clear_pointer (&prepare->home_dir, g_free);
-  g_clear_pointer (&prepare->shared_paths, g_strfreev);
-}
-
-static GVariant *
-digest_of (const InfJobObject *object)
-{
-  return inf_wire_variant_from_data (object->sha256, sizeof object->sha256);
-}
-
-GBytes *
-inf_lease_prepare_encode (const InfLeasePrepare *prepare)
-{
-  GVariantBuilder participants;
-
-  g_variant_builder_init (&participants, G_VARIANT_TYPE ("a" PARTICIPANT_TYPE));
-  for (guint i = 0; i < prepare->participants->len; i++)
-    {
-      const InfLeaseParticipant *one = prepare->participants->pdata[i];
-      g_variant_builder_add (&participants, "(u@ay^asu)", one->index,
-                             inf_public_key_to_variant (&one->public_key), one->addresses,
-                             one->slots);
-    }
-  GVariant *body = g_variant_new (
-      "(@ay@aya" PARTICIPANT_TYPE "u(yss@aytx)(ss^as)@" INF_FILE_LIST_FIELD_TYPE "@aytttb)",
-      inf_wire_variant_from_data (prepare->lease_id, sizeof prepare->lease_id),
-      inf_wire_variant_from_data (prepare->job_id, sizeof prepare->job_id), &participants,
-      prepare->own_index, (guint8)prepare->program_kind, prepare->program_name,
-      prepare->program_path ? prepare->program_path : "", digest_of (&prepare->program),
-      prepare->program.size_bytes, prepare->program_mtime_unix_ns, prepare->working_dir,
-      prepare->home_dir ? prepare->home_dir : prepare->working_dir, prepare->shared_paths,
-      inf_file_list_to_field (prepare->files, &prepare->list, prepare->list_content_bytes),
-      digest_of (&prepare->manifest), prepare->manifest.size_bytes, prepare->memory_bytes,
-      prepare->time_limit_us, prepare->shares_folder);
-  return inf_wire_encode (INF_KIND_LEASE_PREPARE, body);
-}
 
 /* Accepts "ip:port" or "[ip]:port". Host names are rejected, because resolving one would let the
  * sender make this node contact an arbitrary DNS server. */
@@ -110,172 +29,126 @@ is_address (const char *text)
 }
 
 static gboolean
-read_participants (GVariant *value, InfLeasePrepare *prepare, GError **error)
+check_participant (gpointer record, GError **error)
 {
-  gsize n = g_variant_n_children (value);
+  InfLeaseParticipant *participant = record;
 
-  if (n < 2 || n > INF_LEASE_MAX_PARTICIPANTS)
-    return inf_message_invalid (error, "job has too few or too many participants");
-  for (gsize i = 0; i < n; i++)
-    {
-      guint32 index, slots;
-      g_autoptr (GVariant) key = NULL;
-      g_auto (GStrv) addresses = NULL;
-      InfPublicKey public_key;
+  inf_peer_id_of_key (&participant->public_key, &participant->peer_id);
+  return (participant->slots == 0) == (participant->index == 1)
+         || inf_field_reject (error, "a host must have slots, and the submitter must have none");
+}
 
-      g_variant_get_child (value, i, "(u@ay^asu)", &index, &key, &addresses, &slots);
-      if (index != i + 1 || slots > INF_JOB_SPEC_MAX_SLOTS || (slots == 0) != (index == 1))
-        return inf_message_invalid (error, "invalid index or slot count for a participant");
-      if (!inf_public_key_from_variant (key, &public_key))
-        return inf_message_invalid (error, "invalid public key for a participant");
-      if (g_strv_length (addresses) > INF_LEASE_MAX_ADDRESSES)
-        return inf_message_invalid (error, "too many addresses for a participant");
-      for (char **address = addresses; *address; address++)
-        if (!is_address (*address))
-          return inf_message_invalid (error, "invalid address for a participant: expected ip:port");
-      g_ptr_array_add (
-          prepare->participants,
-          inf_lease_participant_new (index, &public_key, (const char *const *)addresses, slots));
-    }
-  return TRUE;
+static const InfField participant_fields[] = {
+  { "index", INF_UINT32 (InfLeaseParticipant, index) },
+  { "public-key", INF_FIXED_BYTES (InfLeaseParticipant, public_key) },
+  { "addresses", INF_STRV (InfLeaseParticipant, addresses), .max = MAX_ADDRESSES,
+    .is_valid = is_address },
+  { "slots", INF_UINT32 (InfLeaseParticipant, slots), .max = INF_JOB_SPEC_MAX_SLOTS },
+};
+static const InfRecordType participant_type
+    = { "job participant", INF_FIELDS (InfLeaseParticipant, participant_fields),
+        .check = check_participant };
+
+/* Returns: (transfer full): a record for a list from inf_record_list_new() */
+InfLeaseParticipant *
+inf_lease_participant_new (guint index, const InfPublicKey *public_key,
+                           const char *const *addresses, guint slots)
+{
+  InfLeaseParticipant *participant = inf_record_new (&participant_type);
+
+  participant->index = index;
+  participant->public_key = *public_key;
+  inf_peer_id_of_key (public_key, &participant->peer_id);
+  g_strfreev (participant->addresses);
+  participant->addresses = g_strdupv ((char **)addresses);
+  participant->slots = slots;
+  return participant;
 }
 
 static gboolean
-read_object (GVariant *digest, guint64 size_bytes, InfJobObject *object, GError **error)
+check_program (const InfLeasePrepare *prepare, GError **error)
 {
-  object->size_bytes = size_bytes;
-  if (size_bytes > G_MAXINT64)
-    return inf_message_invalid (error, "file size is out of range");
-  return inf_message_get_fixed (digest, object->sha256, sizeof object->sha256, "object id", error);
-}
+  gboolean is_own = prepare->program_kind == INF_PROGRAM_OWN;
+  gboolean has_path = *prepare->program_path != '\0';
 
-static gboolean
-read_program (GVariant *value, InfLeasePrepare *prepare, GError **error)
-{
-  g_autoptr (GVariant) digest = NULL;
-  guint64 size_bytes;
-  gint64 mtime_unix_ns;
-  guint8 kind;
-
-  g_variant_get (value, "(yss@aytx)", &kind, &prepare->program_name, &prepare->program_path,
-                 &digest, &size_bytes, &mtime_unix_ns);
-  prepare->program_mtime_unix_ns = inf_file_time_clamp (mtime_unix_ns);
-  if (kind > INF_PROGRAM_INSTALLED || !inf_job_name_is_safe (prepare->program_name)
-      || (*prepare->program_path
-          && (kind != INF_PROGRAM_OWN || !inf_job_path_is_safe (prepare->program_path))))
-    return inf_message_invalid (error, "invalid program kind or name");
-  prepare->program_kind = (InfProgramKind)kind;
-  if (!read_object (digest, size_bytes, &prepare->program, error))
-    return FALSE;
-  if (kind == INF_PROGRAM_OWN && inf_job_object_is_known (&prepare->manifest))
+  if (has_path && (!is_own || !inf_job_path_is_safe (prepare->program_path)))
+    return inf_field_reject (error, "the program's path is not allowed");
+  if (is_own && inf_job_object_is_known (&prepare->manifest))
     return TRUE;
-  if (inf_job_object_is_known (&prepare->program)
-      != (kind == INF_PROGRAM_BUILTIN || *prepare->program_path))
-    return inf_message_invalid (error, "program must be either installed or identified by a hash");
-  return TRUE;
+  return inf_job_object_is_known (&prepare->program)
+             == (prepare->program_kind == INF_PROGRAM_BUILTIN || has_path)
+         || inf_field_reject (error,
+                              "the program must be either installed or identified by a hash");
 }
 
 static gboolean
-read_paths (GVariant *value, InfLeasePrepare *prepare, GError **error)
+check_prepare (gpointer record, GError **error)
 {
+  InfLeasePrepare *prepare = record;
   gboolean is_working_dir_shared = FALSE;
 
-  g_free (prepare->working_dir);
-  g_strfreev (prepare->shared_paths);
-  g_variant_get (value, "(ss^as)", &prepare->working_dir, &prepare->home_dir,
-                 &prepare->shared_paths);
-  if (!inf_job_folder_can_cover (prepare->working_dir)
-      || !inf_job_folder_can_cover (prepare->home_dir))
-    return inf_message_invalid (error, "invalid working or home directory");
-  if (g_strv_length (prepare->shared_paths) > INF_JOB_FOLDER_MAX_SHARED_PATHS)
-    return inf_message_invalid (error, "too many shared paths");
+  prepare->program_mtime_unix_ns = inf_file_time_clamp (prepare->program_mtime_unix_ns);
+  if (!prepare->home_dir)
+    prepare->home_dir = g_strdup (prepare->working_dir);
+  for (guint i = 0; i < prepare->participants->len; i++)
+    if (((InfLeaseParticipant *)prepare->participants->pdata[i])->index != i + 1)
+      return inf_field_reject (error, "the participants are not numbered from 1");
+  if (prepare->own_index > prepare->participants->len)
+    return inf_field_reject (error, "the receiver is not one of the job's hosts");
   for (char **path = prepare->shared_paths; *path; path++)
-    {
-      if (!inf_job_folder_can_hold (*path))
-        return inf_message_invalid (error, "invalid shared path");
-      is_working_dir_shared |= inf_path_get_below (prepare->working_dir, *path) != NULL;
-    }
-  return is_working_dir_shared
-         || inf_message_invalid (error, "the working directory is not in a shared path");
+    is_working_dir_shared |= inf_path_get_below (prepare->working_dir, *path) != NULL;
+  if (!is_working_dir_shared)
+    return inf_field_reject (error, "the working directory is not in a shared path");
+  if (prepare->manifest.size_bytes > INF_MANIFEST_MAX_SIZE_BYTES)
+    return inf_field_reject (error, "the manifest of the software environment is too large");
+  if (prepare->list_content_bytes > 0 && !inf_job_object_is_known (&prepare->list))
+    return inf_field_reject (error, "only a stored file list has a declared size");
+  return check_program (prepare, error)
+         && inf_file_list_check_stored (prepare->files, &prepare->list, error);
 }
 
-static gboolean
-read_prepare (GVariant *body, InfLeasePrepare *prepare, GError **error)
+static const InfField prepare_fields[] = {
+  { "lease-id", INF_FIXED_BYTES (InfLeasePrepare, lease_id) },
+  { "job-id", INF_FIXED_BYTES (InfLeasePrepare, job_id) },
+  { "participants", INF_LIST (InfLeasePrepare, participants, participant_type), .min = 2,
+    .max = INF_LEASE_MAX_PARTICIPANTS },
+  { "own-index", INF_UINT32 (InfLeasePrepare, own_index), .min = 2 },
+  { "program-kind", INF_UINT32 (InfLeasePrepare, program_kind), .max = INF_PROGRAM_INSTALLED },
+  { "program-name", INF_STRING (InfLeasePrepare, program_name), .is_valid = inf_job_name_is_safe },
+  { "program-path", INF_STRING (InfLeasePrepare, program_path) },
+  { "program", INF_RECORD (InfLeasePrepare, program, inf_job_object_type) },
+  { "program-mtime-unix-ns", INF_INT64 (InfLeasePrepare, program_mtime_unix_ns) },
+  { "working-dir", INF_STRING (InfLeasePrepare, working_dir),
+    .is_valid = inf_job_folder_can_cover },
+  { "home-dir", INF_STRING (InfLeasePrepare, home_dir), .is_valid = inf_job_folder_can_cover,
+    .flags = INF_FIELD_NULLABLE },
+  { "shared-paths", INF_STRV (InfLeasePrepare, shared_paths),
+    .max = INF_JOB_FOLDER_MAX_SHARED_PATHS, .is_valid = inf_job_folder_can_hold },
+  { "files", INF_FILE_LIST (InfLeasePrepare, files) },
+  { "list", INF_RECORD (InfLeasePrepare, list, inf_job_object_type) },
+  { "list-content-bytes", INF_UINT64 (InfLeasePrepare, list_content_bytes) },
+  { "manifest", INF_RECORD (InfLeasePrepare, manifest, inf_job_object_type) },
+  { "memory-bytes", INF_UINT64 (InfLeasePrepare, memory_bytes), .max = G_MAXINT64 },
+  { "time-limit-us", INF_UINT64 (InfLeasePrepare, time_limit_us), .min = 1,
+    .max = INF_JOB_SPEC_MAX_TIME_US },
+  { "shares-folder", INF_BOOLEAN (InfLeasePrepare, shares_folder) },
+};
+const InfRecordType inf_lease_prepare_type
+    = { "lease prepare request", INF_FIELDS (InfLeasePrepare, prepare_fields),
+        .max_size_bytes = 512 * 1024, .check = check_prepare };
+
+const InfRecordType inf_lease_prepared_type = { "lease prepare reply", .max_size_bytes = 64 };
+
+/* Returns: the total size of the program and the input files, or %G_MAXUINT64 on overflow */
+guint64
+inf_lease_prepare_count_bytes (const InfLeasePrepare *prepare)
 {
-  g_autoptr (GVariant) lease_id = NULL, job_id = NULL, participants = NULL;
-  g_autoptr (GVariant) program = NULL, paths = NULL, inputs = NULL, manifest = NULL;
-  guint64 manifest_bytes;
+  guint64 size_bytes = inf_job_object_is_known (&prepare->list)
+                           ? prepare->list_content_bytes
+                           : inf_file_list_count_bytes (prepare->files);
 
-  g_variant_get (
-      body, "(@ay@ay@a" PARTICIPANT_TYPE "u@(yssaytx)@(ssas)@" INF_FILE_LIST_FIELD_TYPE "@aytttb)",
-      &lease_id, &job_id, &participants, &prepare->own_index, &program, &paths, &inputs, &manifest,
-      &manifest_bytes, &prepare->memory_bytes, &prepare->time_limit_us, &prepare->shares_folder);
-  if (!inf_message_get_fixed (lease_id, prepare->lease_id, sizeof prepare->lease_id, "lease id",
-                              error)
-      || !inf_message_get_fixed (job_id, prepare->job_id, sizeof prepare->job_id, "job id", error)
-      || !read_participants (participants, prepare, error)
-      || !read_object (manifest, manifest_bytes, &prepare->manifest, error)
-      || !read_program (program, prepare, error) || !read_paths (paths, prepare, error))
-    return FALSE;
-  inf_file_list_unref (prepare->files);
-  prepare->files
-      = inf_file_list_from_field (inputs, &prepare->list, &prepare->list_content_bytes, error);
-  if (!prepare->files)
-    return FALSE;
-  if (manifest_bytes > INF_MANIFEST_MAX_SIZE_BYTES)
-    return inf_message_invalid (error, "manifest of the software environment is too large");
-  if (prepare->own_index < 2 || prepare->own_index > prepare->participants->len)
-    return inf_message_invalid (error, "receiver is not one of the job's hosts");
-  if (prepare->memory_bytes > G_MAXINT64 || prepare->time_limit_us == 0
-      || prepare->time_limit_us > INF_JOB_SPEC_MAX_TIME_US)
-    return inf_message_invalid (error, "job's memory or time limit is out of range");
-  return TRUE;
-}
-
-/**
- * inf_lease_prepare_decode:
- * @prepare: (out caller-allocates): free with inf_lease_prepare_clear(); unchanged on failure
- * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- *
- * Decodes untrusted bytes. On success, indices are consecutive from 1, peer ids match the keys, and
- * file names are unique and safe to append to a directory.
- */
-gboolean
-inf_lease_prepare_decode (InfLeasePrepare *prepare, GBytes *bytes, GError **error)
-{
-  g_autoptr (GVariant) body = inf_wire_decode (
-      bytes, INF_KIND_LEASE_PREPARE, G_VARIANT_TYPE (PREPARE_TYPE), PREPARE_MAX_SIZE_BYTES, error);
-  InfLeasePrepare found;
-
-  if (!body)
-    return FALSE;
-  inf_lease_prepare_init (&found);
-  if (!read_prepare (body, &found, error))
-    {
-      inf_lease_prepare_clear (&found);
-      return FALSE;
-    }
-  *prepare = found;
-  return TRUE;
-}
-
-/* Returns: (transfer full): the reply to `lease.prepare`, which has no fields */
-GBytes *
-inf_lease_prepared_encode (void)
-{
-  return inf_wire_encode (INF_KIND_LEASE_PREPARED, g_variant_new ("()"));
-}
-
-/**
- * inf_lease_prepared_check:
- * @bytes: untrusted
- * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- */
-gboolean
-inf_lease_prepared_check (GBytes *bytes, GError **error)
-{
-  g_autoptr (GVariant) body = inf_wire_decode (bytes, INF_KIND_LEASE_PREPARED, G_VARIANT_TYPE_UNIT,
-                                               PREPARED_MAX_SIZE_BYTES, error);
-
-  return body != NULL;
+  if (inf_job_object_is_known (&prepare->program)
+      && !g_uint64_checked_add (&size_bytes, size_bytes, prepare->program.size_bytes))
+    return G_MAXUINT64;
+  return size_bytes;
 }

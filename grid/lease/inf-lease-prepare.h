@@ -6,10 +6,7 @@
 #include "grid/job/inf-job-spec.h"
 #include "grid/job/inf-job.h"
 
-#include <glib.h>
-
 #define INF_LEASE_MAX_PARTICIPANTS (INF_JOB_SPEC_MAX_NODES + 1)
-#define INF_LEASE_MAX_ADDRESSES 16
 
 /**
  * InfLeaseParticipant:
@@ -48,7 +45,7 @@ typedef struct
  * @files: the input files to put in the job folder; empty if @list is set
  * @list: the stored object that holds the file list if it is too large for the message; otherwise
  *   all zero
- * @list_content_bytes: the total size of the files in @list
+ * @list_content_bytes: the total size of the files in @list; 0 if it is not set
  * @manifest: the stored object that holds the manifest of the job's software environment; all zero
  *   if the job uses the host's software
  * @memory_bytes: the limit for the whole lease; 0 uses the host's limit
@@ -80,16 +77,11 @@ typedef struct
   gboolean shares_folder;
 } InfLeasePrepare;
 
-void inf_lease_prepare_init (InfLeasePrepare *prepare);
-void inf_lease_prepare_clear (InfLeasePrepare *prepare);
-GBytes *inf_lease_prepare_encode (const InfLeasePrepare *prepare);
-gboolean inf_lease_prepare_decode (InfLeasePrepare *prepare, GBytes *bytes, GError **error);
+/* The reply, of type inf_lease_prepared_type, has no fields. */
+extern const InfRecordType inf_lease_prepare_type, inf_lease_prepared_type;
 
-GBytes *inf_lease_prepared_encode (void);
-gboolean inf_lease_prepared_check (GBytes *bytes, GError **error);
-
+guint64 inf_lease_prepare_count_bytes (const InfLeasePrepare *prepare);
 InfLeaseParticipant *inf_lease_participant_new (guint index, const InfPublicKey *public_key,
                                                 const char *const *addresses, guint slots);
-void inf_lease_participant_free (InfLeaseParticipant *participant);
 
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeasePrepare, inf_lease_prepare_clear)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeasePrepare, inf_record_unref)

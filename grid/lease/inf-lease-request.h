@@ -1,8 +1,7 @@
 #pragma once
 
+#include "common/record/inf-record.h"
 #include "grid/job/inf-job-id.h"
-
-#include <glib.h>
 
 #define INF_LEASE_MAX_SLOTS 65536
 #define INF_LEASE_MAX_DURATION_US ((gint64)31 * 24 * 3600 * G_USEC_PER_SEC)
@@ -21,8 +20,7 @@
  * @arch: (nullable): the required architecture, such as "x86_64"
  * @open_mpi_series: (nullable): the required Open MPI series, such as "4.1"
  * @internet: (nullable): the internet hosts that the job needs, see common/inf-name-list.c
- * @libraries: (nullable) (array zero-terminated=1): required shared libraries; names that do not
- *   fit in the message are omitted
+ * @libraries: (array zero-terminated=1): required shared libraries
  *
  * A submitter's request for a lease. It is not signed, because the link authenticates the sender.
  */
@@ -40,11 +38,9 @@ typedef struct
   char **libraries;
 } InfLeaseRequest;
 
-void inf_lease_request_init (InfLeaseRequest *request);
-void inf_lease_request_clear (InfLeaseRequest *request);
-GBytes *inf_lease_request_encode (const InfLeaseRequest *request);
-gboolean inf_lease_request_decode (InfLeaseRequest *request, GBytes *bytes, GError **error);
+extern const InfRecordType inf_lease_request_type;
 
+void inf_lease_request_set_libraries (InfLeaseRequest *request, char *const *names);
 gboolean inf_open_mpi_is_of_series (const char *version, const char *series);
 
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseRequest, inf_lease_request_clear)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseRequest, inf_record_unref)

@@ -1,17 +1,9 @@
 #include "grid/lease/inf-lease.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
 #include "discovery/identity/inf-signed.h"
-#include "grid/lease/inf-market-kinds.h"
 
 #include <string.h>
-
-/* The fields of an encoded lease: lease id, job id, submitter, host, slots, memory, price,
- * payment interval, grace period, signing time, expiry time. */
-#define LEASE_TYPE G_VARIANT_TYPE ("(ayayayayuttxxxx)")
-#define LEASE_CONTEXT "infinity lease"
-#define MAX_SIZE_BYTES 1024
 
 /* The shortest allowed interval between payments. Paying more often would cost more in messages
  * than it saves in financial risk. */
@@ -20,6 +12,33 @@
 
 /* 2200-01-01. Later times are errors or attempts to cause an overflow. */
 #define MAX_UNIX_US ((gint64)7258118400 * G_USEC_PER_SEC)
+
+static gboolean
+check_terms (gpointer record, GError **error)
+{
+  const InfLeaseTerms *terms = record;
+
+  return terms->expires_unix_us > terms->signed_unix_us
+         || inf_field_reject (error, "it expires before it was signed");
+}
+
+static const InfField terms_fields[] = {
+  { "lease-id", INF_FIXED_BYTES (InfLeaseTerms, lease_id) },
+  { "job-id", INF_FIXED_BYTES (InfLeaseTerms, job_id) },
+  { "submitter", INF_FIXED_BYTES (InfLeaseTerms, submitter) },
+  { "host", INF_FIXED_BYTES (InfLeaseTerms, host) },
+  { "slots", INF_UINT32 (InfLeaseTerms, slots), .min = 1, .max = INF_LEASE_MAX_SLOTS },
+  { "memory-bytes", INF_UINT64 (InfLeaseTerms, memory_bytes) },
+  { "price-ucredits", INF_UINT64 (InfLeaseTerms, price_ucredits), .max = G_MAXINT64 },
+  { "step-us", INF_INT64 (InfLeaseTerms, step_us), .min = MIN_STEP_US, .max = MAX_STEP_US },
+  { "grace-us", INF_INT64 (InfLeaseTerms, grace_us), .min = 0, .max = MAX_STEP_US },
+  { "signed-unix-us", INF_INT64 (InfLeaseTerms, signed_unix_us), .min = 0, .max = MAX_UNIX_US },
+  { "expires-unix-us", INF_INT64 (InfLeaseTerms, expires_unix_us), .min = 0, .max = MAX_UNIX_US },
+};
+static const InfRecordType terms_type = { "lease", INF_FIELDS (InfLeaseTerms, terms_fields),
+                                          .max_size_bytes = 1024, .check = check_terms };
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseTerms, inf_record_unref)
 
 struct _InfLease
 {
@@ -39,17 +58,6 @@ lease_new (const InfLeaseTerms *terms, GBytes *bytes)
   return lease;
 }
 
-static GVariant *
-terms_to_variant (const InfLeaseTerms *terms)
-{
-  return g_variant_new (
-      "(@ay@ay@ay@ayuttxxxx)", inf_wire_variant_from_data (terms->lease_id, sizeof terms->lease_id),
-      inf_wire_variant_from_data (terms->job_id, sizeof terms->job_id),
-      inf_public_key_to_variant (&terms->submitter), inf_public_key_to_variant (&terms->host),
-      terms->slots, terms->memory_bytes, terms->price_ucredits, terms->step_us, terms->grace_us,
-      terms->signed_unix_us, terms->expires_unix_us);
-}
-
 /**
  * inf_lease_sign:
  * @terms: the terms to sign, whose `host` field must be the public key of @host
@@ -59,59 +67,9 @@ terms_to_variant (const InfLeaseTerms *terms)
 InfLease *
 inf_lease_sign (const InfLeaseTerms *terms, const InfKeypair *host)
 {
-  g_autoptr (GBytes) bytes
-      = inf_signed_new (INF_KIND_LEASE, LEASE_CONTEXT, host, terms_to_variant (terms));
+  g_autoptr (GBytes) bytes = inf_signed_encode (&terms_type, terms, host);
 
   return lease_new (terms, bytes);
-}
-
-static gboolean
-copy_id (GVariant *value, guint8 *ret_id, gsize id_size)
-{
-  gsize size;
-  const void *data = g_variant_get_fixed_array (value, &size, 1);
-
-  if (size != id_size)
-    return FALSE;
-  memcpy (ret_id, data, id_size);
-  return TRUE;
-}
-
-static gboolean
-are_sane (const InfLeaseTerms *terms)
-{
-  return terms->slots >= 1 && terms->slots <= INF_LEASE_MAX_SLOTS && terms->step_us >= MIN_STEP_US
-         && terms->step_us <= MAX_STEP_US && terms->grace_us >= 0 && terms->grace_us <= MAX_STEP_US
-         && terms->price_ucredits <= G_MAXINT64 && terms->signed_unix_us >= 0
-         && terms->expires_unix_us > terms->signed_unix_us && terms->expires_unix_us <= MAX_UNIX_US;
-}
-
-static gboolean
-terms_from_variant (InfLeaseTerms *ret_terms, GVariant *body, GError **error)
-{
-  InfLeaseTerms terms;
-  g_autoptr (GVariant) lease_id = NULL, job_id = NULL, submitter = NULL, host = NULL;
-
-  g_variant_get (body, "(@ay@ay@ay@ayuttxxxx)", &lease_id, &job_id, &submitter, &host, &terms.slots,
-                 &terms.memory_bytes, &terms.price_ucredits, &terms.step_us, &terms.grace_us,
-                 &terms.signed_unix_us, &terms.expires_unix_us);
-  if (!copy_id (lease_id, terms.lease_id, sizeof terms.lease_id)
-      || !copy_id (job_id, terms.job_id, sizeof terms.job_id)
-      || !inf_public_key_from_variant (submitter, &terms.submitter)
-      || !inf_public_key_from_variant (host, &terms.host))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "lease has an id or key of the wrong length");
-      return FALSE;
-    }
-  if (!are_sane (&terms))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "lease has slots, price, step or times out of range");
-      return FALSE;
-    }
-  *ret_terms = terms;
-  return TRUE;
 }
 
 /**
@@ -127,18 +85,16 @@ terms_from_variant (InfLeaseTerms *ret_terms, GVariant *body, GError **error)
 InfLease *
 inf_lease_from_bytes (GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) body
-      = inf_signed_parse (bytes, INF_KIND_LEASE, LEASE_TYPE, MAX_SIZE_BYTES, error);
-  InfLeaseTerms terms;
+  g_autoptr (InfLeaseTerms) terms = inf_signed_decode (&terms_type, bytes, error);
 
-  if (!body || !terms_from_variant (&terms, body, error))
+  if (!terms)
     return NULL;
-  if (!inf_signed_verify (bytes, INF_KIND_LEASE, LEASE_CONTEXT, &terms.host))
+  if (!inf_signed_is_from (&terms_type, bytes, &terms->host))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "lease is not signed by its host");
       return NULL;
     }
-  return lease_new (&terms, bytes);
+  return lease_new (terms, bytes);
 }
 
 InfLease *

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "common/record/inf-record.h"
 
 /**
  * InfSlotReservation:
@@ -32,8 +32,6 @@ typedef struct
   guint32 share;
 } InfSlotOffer;
 
-GBytes *inf_slot_reservation_encode (const InfSlotReservation *reservation);
-gboolean inf_slot_reservation_decode (InfSlotReservation *reservation, GBytes *bytes,
-                                      GError **error);
-GBytes *inf_slot_offer_encode (const InfSlotOffer *offer);
-gboolean inf_slot_offer_decode (InfSlotOffer *offer, GBytes *bytes, GError **error);
+extern const InfRecordType inf_slot_reservation_type, inf_slot_offer_type;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSlotOffer, inf_record_unref)

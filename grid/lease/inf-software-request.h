@@ -1,7 +1,7 @@
 #pragma once
 
+#include "grid/job/inf-file-list.h"
 #include "grid/job/inf-job-id.h"
-#include "grid/job/inf-job-spec.h"
 #include "grid/software/inf-pack.h"
 
 /* A host sends its requests in order, and at most this many, counted from the oldest one whose pack
@@ -11,7 +11,7 @@
 /**
  * InfSoftwareRequest:
  * @indexes: (element-type guint32): ascending positions of files in the job's manifest; at least
- *   one, and at most %INF_PACK_MAX_FILES
+ *   one, and at most %INF_PACK_MAX_FILES. The receiver must check them against the manifest
  * @wants_proof: whether the host already has the files, and wants inf_proof_compute() of them
  *   instead of a pack
  * @nonce: random bytes for the proof
@@ -27,11 +27,4 @@ typedef struct
   guint8 nonce[INF_PROOF_NONCE_BYTES];
 } InfSoftwareRequest;
 
-void inf_software_request_clear (InfSoftwareRequest *request);
-GBytes *inf_software_request_encode (const InfSoftwareRequest *request);
-gboolean inf_software_request_decode (InfSoftwareRequest *request, GBytes *bytes, GError **error);
-
-GBytes *inf_software_reply_encode (const InfJobObject *reply);
-gboolean inf_software_reply_decode (InfJobObject *reply, GBytes *bytes, GError **error);
-
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfSoftwareRequest, inf_software_request_clear)
+extern const InfRecordType inf_software_request_type;

@@ -1,102 +1,67 @@
 #include "grid/lease/inf-voucher.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
 #include "discovery/identity/inf-signed.h"
-#include "grid/lease/inf-market-kinds.h"
 #include "grid/lease/inf-price.h"
 
 #include <string.h>
 
-/* Vouchers, bills and settlements share one format. They differ only in the signer and the
- * signing context. The fields are: lease id, sequence (0 except in a voucher), time in
- * milliseconds, amount. */
-#define STATEMENT_TYPE G_VARIANT_TYPE ("(ayttt)")
-#define MAX_SIZE_BYTES 256
+static const InfField voucher_fields[] = {
+  { "lease-id", INF_FIXED_BYTES (InfVoucher, lease_id) },
+  { "sequence", INF_UINT64 (InfVoucher, sequence), .min = 1 },
+  { "covers-ms", INF_UINT64 (InfVoucher, covers_ms), .max = INF_SERVED_MS_MAX },
+  { "cumulative-ucredits", INF_UINT64 (InfVoucher, cumulative_ucredits) },
+};
+static const InfRecordType voucher_type
+    = { "voucher", INF_FIELDS (InfVoucher, voucher_fields), .max_size_bytes = 256 };
 
-typedef struct
-{
-  guint8 kind;
-  const char *context;
-  const char *noun;
-} Form;
+static const InfField bill_fields[] = {
+  { "lease-id", INF_FIXED_BYTES (InfBill, lease_id) },
+  { "served-ms", INF_UINT64 (InfBill, served_ms), .max = INF_SERVED_MS_MAX },
+  { "amount-ucredits", INF_UINT64 (InfBill, amount_ucredits) },
+};
+static const InfRecordType bill_type
+    = { "bill", INF_FIELDS (InfBill, bill_fields), .max_size_bytes = 256 };
 
-static const Form voucher_form = { INF_KIND_VOUCHER, "infinity voucher", "voucher" };
-static const Form bill_form = { INF_KIND_BILL, "infinity bill", "bill" };
-static const Form settlement_form = { INF_KIND_SETTLEMENT, "infinity settlement", "settlement" };
+static const InfField settlement_fields[] = {
+  { "lease-id", INF_FIXED_BYTES (InfSettlement, lease_id) },
+  { "served-ms", INF_UINT64 (InfSettlement, served_ms), .max = INF_SERVED_MS_MAX },
+  { "amount-ucredits", INF_UINT64 (InfSettlement, amount_ucredits) },
+};
+static const InfRecordType settlement_type
+    = { "settlement", INF_FIELDS (InfSettlement, settlement_fields), .max_size_bytes = 256 };
 
-static GBytes *
-statement_sign (const Form *form, const InfVoucher *statement, const InfKeypair *signer)
-{
-  return inf_signed_new (
-      form->kind, form->context, signer,
-      g_variant_new ("(@ayttt)",
-                     inf_wire_variant_from_data (statement->lease_id, sizeof statement->lease_id),
-                     statement->sequence, statement->covers_ms, statement->cumulative_ucredits));
-}
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfVoucher, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfBill, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSettlement, inf_record_unref)
 
+/* Checks a decoded voucher, bill or settlement against its lease. */
 static gboolean
-statement_parse (const Form *form, InfVoucher *statement, GBytes *bytes, GError **error)
-{
-  g_autoptr (GVariant) body
-      = inf_signed_parse (bytes, form->kind, STATEMENT_TYPE, MAX_SIZE_BYTES, error);
-  if (!body)
-    return FALSE;
-
-  g_autoptr (GVariant) lease_id = g_variant_get_child_value (body, 0);
-  gsize size;
-  const void *data = g_variant_get_fixed_array (lease_id, &size, 1);
-  if (size != sizeof statement->lease_id)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%s has a lease id of %" G_GSIZE_FORMAT " bytes, expected %d", form->noun, size,
-                   INF_LEASE_ID_SIZE_BYTES);
-      return FALSE;
-    }
-  memcpy (statement->lease_id, data, size);
-  g_variant_get_child (body, 1, "t", &statement->sequence);
-  g_variant_get_child (body, 2, "t", &statement->covers_ms);
-  g_variant_get_child (body, 3, "t", &statement->cumulative_ucredits);
-  return TRUE;
-}
-
-static gboolean
-statement_verify (const Form *form, InfVoucher *ret_statement, GBytes *bytes, const InfLease *lease,
-                  const InfPublicKey *signer, GError **error)
+check_statement (const InfRecordType *type, GBytes *bytes, const InfLease *lease,
+                 const guint8 *lease_id, guint64 time_ms, guint64 amount_ucredits, GError **error)
 {
   const InfLeaseTerms *terms = inf_lease_get_terms (lease);
-  InfVoucher statement;
+  gboolean is_from_host = type == &bill_type;
 
-  if (!statement_parse (form, &statement, bytes, error))
-    return FALSE;
-  if (memcmp (statement.lease_id, terms->lease_id, sizeof terms->lease_id) != 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s is for a different lease", form->noun);
-  else if (!inf_signed_verify (bytes, form->kind, form->context, signer))
+  if (memcmp (lease_id, terms->lease_id, sizeof terms->lease_id) != 0)
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s is for a different lease", type->name);
+  else if (!inf_signed_is_from (type, bytes, is_from_host ? &terms->host : &terms->submitter))
     g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "%s is not signed by the lease's %s",
-                 form->noun, form == &bill_form ? "host" : "submitter");
-  else if (statement.covers_ms > INF_SERVED_MS_MAX
-           || statement.cumulative_ucredits
-                  != inf_price_cost (terms->price_ucredits, statement.covers_ms))
+                 type->name, is_from_host ? "host" : "submitter");
+  else if (amount_ucredits != inf_price_cost (terms->price_ucredits, time_ms))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                  "%s of %" G_GUINT64_FORMAT " micro-credits for %" G_GUINT64_FORMAT
                  " ms does not match the lease's price",
-                 form->noun, statement.cumulative_ucredits, statement.covers_ms);
-  else if ((form == &voucher_form) != (statement.sequence > 0))
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "%s has an invalid sequence number: %" G_GUINT64_FORMAT, form->noun,
-                 statement.sequence);
+                 type->name, amount_ucredits, time_ms);
   else
-    {
-      *ret_statement = statement;
-      return TRUE;
-    }
+    return TRUE;
   return FALSE;
 }
 
 GBytes *
 inf_voucher_sign (const InfVoucher *voucher, const InfKeypair *submitter)
 {
-  return statement_sign (&voucher_form, voucher, submitter);
+  return inf_signed_encode (&voucher_type, voucher, submitter);
 }
 
 /**
@@ -109,69 +74,53 @@ inf_voucher_sign (const InfVoucher *voucher, const InfKeypair *submitter)
 gboolean
 inf_voucher_verify (InfVoucher *voucher, GBytes *bytes, const InfLease *lease, GError **error)
 {
-  return statement_verify (&voucher_form, voucher, bytes, lease,
-                           &inf_lease_get_terms (lease)->submitter, error);
+  g_autoptr (InfVoucher) read = inf_signed_decode (&voucher_type, bytes, error);
+
+  if (!read
+      || !check_statement (&voucher_type, bytes, lease, read->lease_id, read->covers_ms,
+                           read->cumulative_ucredits, error))
+    return FALSE;
+  *voucher = *read;
+  return TRUE;
 }
 
 GBytes *
 inf_bill_sign (const InfBill *bill, const InfKeypair *host)
 {
-  InfVoucher statement
-      = { .covers_ms = bill->served_ms, .cumulative_ucredits = bill->amount_ucredits };
-
-  memcpy (statement.lease_id, bill->lease_id, sizeof statement.lease_id);
-  return statement_sign (&bill_form, &statement, host);
+  return inf_signed_encode (&bill_type, bill, host);
 }
 
-/**
- * inf_bill_verify:
- * @bill: (out): the verified contents; unchanged on failure
- * @bytes: the untrusted data to decode
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT if the lease's host did
- *   not sign it
- */
+/* Like inf_voucher_verify(), but the lease's host must have signed it. */
 gboolean
 inf_bill_verify (InfBill *bill, GBytes *bytes, const InfLease *lease, GError **error)
 {
-  InfVoucher statement;
+  g_autoptr (InfBill) read = inf_signed_decode (&bill_type, bytes, error);
 
-  if (!statement_verify (&bill_form, &statement, bytes, lease, &inf_lease_get_terms (lease)->host,
-                         error))
+  if (!read
+      || !check_statement (&bill_type, bytes, lease, read->lease_id, read->served_ms,
+                           read->amount_ucredits, error))
     return FALSE;
-  memcpy (bill->lease_id, statement.lease_id, sizeof bill->lease_id);
-  bill->served_ms = statement.covers_ms;
-  bill->amount_ucredits = statement.cumulative_ucredits;
+  *bill = *read;
   return TRUE;
 }
 
 GBytes *
 inf_settlement_sign (const InfSettlement *settlement, const InfKeypair *submitter)
 {
-  InfVoucher statement
-      = { .covers_ms = settlement->served_ms, .cumulative_ucredits = settlement->amount_ucredits };
-
-  memcpy (statement.lease_id, settlement->lease_id, sizeof statement.lease_id);
-  return statement_sign (&settlement_form, &statement, submitter);
+  return inf_signed_encode (&settlement_type, settlement, submitter);
 }
 
-/**
- * inf_settlement_verify:
- * @settlement: (out): the verified contents; unchanged on failure
- * @bytes: the untrusted data to decode
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT if the lease's submitter
- *   did not sign it
- */
+/* Like inf_voucher_verify(). */
 gboolean
 inf_settlement_verify (InfSettlement *settlement, GBytes *bytes, const InfLease *lease,
                        GError **error)
 {
-  InfVoucher statement;
+  g_autoptr (InfSettlement) read = inf_signed_decode (&settlement_type, bytes, error);
 
-  if (!statement_verify (&settlement_form, &statement, bytes, lease,
-                         &inf_lease_get_terms (lease)->submitter, error))
+  if (!read
+      || !check_statement (&settlement_type, bytes, lease, read->lease_id, read->served_ms,
+                           read->amount_ucredits, error))
     return FALSE;
-  memcpy (settlement->lease_id, statement.lease_id, sizeof settlement->lease_id);
-  settlement->served_ms = statement.covers_ms;
-  settlement->amount_ucredits = statement.cumulative_ucredits;
+  *settlement = *read;
   return TRUE;
 }

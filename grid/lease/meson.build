@@ -3,6 +3,7 @@ grid_lease_lib = static_library('inf-grid-lease',
   'inf-lease-control.c',
   'inf-lease-outputs.c',
   'inf-lease-prepare.c',
+  'inf-lease-protocol.c',
   'inf-lease-request.c',
   'inf-lease.c',
   'inf-price.c',
@@ -11,8 +12,8 @@ grid_lease_lib = static_library('inf-grid-lease',
   'inf-stored-list.c',
   'inf-voucher.c',
   c_pch: gio_pch,
-  dependencies: [grid_software_dep, files_dep])
+  dependencies: [grid_software_dep, files_dep, rpc_dep])
 
 grid_lease_dep = declare_dependency(
   link_with: grid_lease_lib,
-  dependencies: [grid_software_dep, files_dep])
+  dependencies: [grid_software_dep, files_dep, rpc_dep])

@@ -1,7 +1,7 @@
 #include "grid/ledger/inf-account-head.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
+#include "common/record/inf-message.h"
 #include "grid/ledger/inf-entry.h"
 
 /* What others keep of an account, as its owner signed it:
@@ -11,7 +11,20 @@
  *   [one, other, last]   and has gone on since; the first such proof stays for good */
 
 #define FORK_ENTRIES 2
-#define MAX_SIZE_BYTES 4096
+
+typedef struct
+{
+  GBytes *entries[FORK_ENTRIES + 1];
+} Head;
+
+static const InfField head_fields[] = {
+  { "first", INF_BYTES (Head, entries[0]) },
+  { "second", INF_BYTES (Head, entries[1]), .flags = INF_FIELD_NULLABLE },
+  { "third", INF_BYTES (Head, entries[2]), .flags = INF_FIELD_NULLABLE },
+};
+static const InfRecordType head_type = { "account head", INF_FIELDS (Head, head_fields) };
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Head, inf_record_unref)
 
 /* Returns: the entry's number; 0 unless @account has signed it */
 static guint64
@@ -42,27 +55,24 @@ check_entry (GBytes *bytes, const InfPeerId *account, GError **error)
 GPtrArray *
 inf_account_head_open (GBytes *head, const InfPeerId *account, GError **error)
 {
-  g_autoptr (GVariant) body = inf_wire_decode (head, INF_KIND_ACCOUNT_HEAD,
-                                               G_VARIANT_TYPE ("(aay)"), MAX_SIZE_BYTES, error);
+  g_autoptr (Head) read = inf_message_decode (&head_type, head, error);
   g_autoptr (GPtrArray) entries = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref);
   guint64 numbers[FORK_ENTRIES + 1] = { 0 };
 
-  if (!body)
+  if (!read)
     return NULL;
-  g_autoptr (GVariant) list = g_variant_get_child_value (body, 0);
-  gsize n = g_variant_n_children (list);
-  for (gsize i = 0; i < MIN (n, G_N_ELEMENTS (numbers)); i++)
-    {
-      g_autoptr (GVariant) entry = g_variant_get_child_value (list, i);
-      g_ptr_array_add (entries, inf_wire_bytes_from_variant (entry));
-      numbers[i] = check_entry (entries->pdata[i], account, error);
-      if (numbers[i] == 0)
-        return NULL;
-    }
+  for (guint i = 0; i < G_N_ELEMENTS (numbers); i++)
+    if (read->entries[i])
+      {
+        numbers[entries->len] = check_entry (read->entries[i], account, error);
+        if (numbers[entries->len] == 0)
+          return NULL;
+        g_ptr_array_add (entries, g_bytes_ref (read->entries[i]));
+      }
+  guint n = entries->len;
   gboolean has_fork = n >= FORK_ENTRIES && numbers[0] == numbers[1]
                       && !g_bytes_equal (entries->pdata[0], entries->pdata[1]);
-  if (n == 1
-      || (has_fork && (n == FORK_ENTRIES || (n == FORK_ENTRIES + 1 && numbers[2] > numbers[1]))))
+  if (n == 1 || (has_fork && (n == FORK_ENTRIES || numbers[2] > numbers[1])))
     return g_steal_pointer (&entries);
   g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "invalid account head");
   return NULL;
@@ -99,11 +109,10 @@ inf_account_head_advance (GBytes *head, GBytes *entry, const InfPeerId *account,
   if (number == last_number && (has_fork || g_bytes_equal (entry, last)))
     return g_bytes_ref (head);
 
-  GVariantBuilder list = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aay"));
+  Head next = { 0 };
   guint n_staying = has_fork ? FORK_ENTRIES : number == last_number ? 1 : 0;
   for (guint i = 0; i < n_staying; i++)
-    g_variant_builder_add_value (&list, inf_wire_variant_from_bytes (kept->pdata[i]));
-  g_variant_builder_add_value (&list, inf_wire_variant_from_bytes (entry));
-  return inf_wire_encode (INF_KIND_ACCOUNT_HEAD,
-                          g_variant_new ("(@aay)", g_variant_builder_end (&list)));
+    next.entries[i] = kept->pdata[i];
+  next.entries[n_staying] = entry;
+  return inf_message_encode (&head_type, &next);
 }

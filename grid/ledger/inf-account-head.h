@@ -2,8 +2,6 @@
 
 #include "discovery/identity/inf-peer-id.h"
 
-#define INF_KIND_ACCOUNT_HEAD 222
-
 GPtrArray *inf_account_head_open (GBytes *head, const InfPeerId *account, GError **error);
 GBytes *inf_account_head_advance (GBytes *head, GBytes *entry, const InfPeerId *account,
                                   GError **error);

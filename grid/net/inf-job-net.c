@@ -1,7 +1,7 @@
 #include "grid/net/inf-job-net.h"
 
 #include "common/inf-error.h"
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/net/inf-stream-limit.h"
 
 #include <string.h>
@@ -271,7 +271,7 @@ on_connect_request (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_dat
       return;
     }
   memcpy (header.job_id, member->job_id, sizeof header.job_id);
-  g_autoptr (GBytes) bytes = inf_net_header_encode (&header);
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_net_header_type, &header);
   inf_links_open_channel_async (member->net->links, to->endpoint, INF_SERVICE_NET, bytes, NULL,
                                 member->cancellable, on_channel_opened,
                                 request_new (member, syn, permit));
@@ -332,10 +332,9 @@ deliver_stdin (Delivery *delivery, InfJobNetMember *member, guint source_index)
 }
 
 static InfJobNetMember *
-find_receiver (InfJobNet *net, InfLinkIncoming *incoming, InfNetHeader *header, GError **error)
+find_receiver (InfJobNet *net, InfLinkIncoming *incoming, const InfNetHeader *header,
+               GError **error)
 {
-  if (!inf_net_header_decode (header, inf_link_incoming_get_header (incoming), error))
-    return NULL;
   InfJobNetMember *member = find_member (net, header->job_id, header->destination_index);
   Participant *from
       = member ? g_hash_table_lookup (member->participants, GUINT_TO_POINTER (header->source_index))
@@ -353,9 +352,10 @@ static void
 on_incoming (InfLinkIncoming *incoming, gpointer user_data)
 {
   InfJobNet *net = user_data;
-  InfNetHeader header;
   g_autoptr (GError) error = NULL;
-  InfJobNetMember *member = find_receiver (net, incoming, &header, &error);
+  g_autoptr (InfNetHeader) header
+      = inf_message_decode (&inf_net_header_type, inf_link_incoming_get_header (incoming), &error);
+  InfJobNetMember *member = header ? find_receiver (net, incoming, header, &error) : NULL;
   InfStreamPermit *permit
       = member ? inf_stream_limit_take (net->limit, member->job_id, INF_STREAM_IN, &error) : NULL;
 
@@ -367,16 +367,16 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
   Delivery *delivery = g_new (Delivery, 1);
   *delivery = (Delivery){ permit, incoming, g_object_ref (member->cancellable) };
   gboolean is_submitter = member->own_index == INF_SANDBOX_SUBMITTER_INDEX;
-  if (is_submitter && header.destination_port == INF_JOB_STDIN_PORT)
-    deliver_stdin (delivery, member, header.source_index);
-  else if (is_submitter && header.destination_port == INF_JOB_TABLE_PORT && net->table_func)
+  if (is_submitter && header->destination_port == INF_JOB_STDIN_PORT)
+    deliver_stdin (delivery, member, header->source_index);
+  else if (is_submitter && header->destination_port == INF_JOB_TABLE_PORT && net->table_func)
     {
       int fd = net->table_func (member->job_id, member->cancellable, net->table_data, &error);
       deliver (delivery, fd, fd, error);
     }
   else if (member->sandbox)
-    inf_sandbox_connect_async (member->sandbox, header.source_index, header.source_port,
-                               header.destination_port, member->cancellable, on_delivered,
+    inf_sandbox_connect_async (member->sandbox, header->source_index, header->source_port,
+                               header->destination_port, member->cancellable, on_delivered,
                                delivery);
   else
     {

@@ -412,8 +412,7 @@ inf_job_hosts_holds_slots (InfJobHosts *self, const InfJobHost *host)
 GPtrArray *
 inf_job_hosts_list_participants (InfJobHosts *self)
 {
-  GPtrArray *participants
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_lease_participant_free);
+  GPtrArray *participants = inf_record_list_new ();
   GPtrArray *hosts = self->driver->job->hosts;
   g_auto (GStrv) own = inf_gossip_dup_own_addresses (self->driver->context->gossip);
 

@@ -1,6 +1,6 @@
 #include "grid/submit/inf-job-launcher.h"
 
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/mpi/inf-mpiexec-output.h"
 #include "grid/submit/inf-job-command.h"
 
@@ -289,7 +289,7 @@ static void
 start_step (InfJobLauncher *self, guint position, InfLeaseClient *client, const InfSplice *splice)
 {
   const InfJobHost *host = self->job->hosts->pdata[position];
-  g_autoptr (GBytes) header = inf_lease_ref_encode (host->lease_id, INF_KIND_EXEC_HEADER);
+  g_autoptr (GBytes) header = inf_message_encode (&inf_lease_ref_type, host->lease_id);
   Step *step = g_new (Step, 1);
 
   *step = (Step){ g_object_ref (self), g_object_ref (client), host->peer_id, position == 0 };

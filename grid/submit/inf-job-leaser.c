@@ -227,7 +227,7 @@ lease_one (InfJobLeaser *self, guint round, const InfJobHost *host, char **libra
   InfPublicKey key;
   g_autoptr (InfEndpoint) endpoint
       = inf_job_planner_endpoint (self->driver->context, &host->peer_id, &key);
-  g_auto (InfLeaseRequest) request = { 0 };
+  g_autoptr (InfLeaseRequest) request = inf_record_new (&inf_lease_request_type);
 
   if (!endpoint)
     {
@@ -238,10 +238,9 @@ lease_one (InfJobLeaser *self, guint round, const InfJobHost *host, char **libra
     }
   InfLeaseClient *client = inf_lease_client_new (self->driver->context, endpoint, &key, host->name);
   inf_job_hosts_add (self->hosts, client);
-  inf_lease_request_init (&request);
-  inf_job_planner_fill_request (self->driver->context, self->driver->job, host, &request);
-  request.libraries = g_strdupv (libraries);
-  inf_lease_client_request_async (client, &request, self->driver->cancellable, on_leased,
+  inf_job_planner_fill_request (self->driver->context, self->driver->job, host, request);
+  inf_lease_request_set_libraries (request, libraries);
+  inf_lease_client_request_async (client, request, self->driver->cancellable, on_leased,
                                   call_new (self, round, client));
 }
 

@@ -5,7 +5,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "discovery/identity/inf-owned-id.h"
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/submit/inf-dispatcher.h"
 #include "grid/submit/inf-job-log.h"
 #include "grid/submit/inf-job-snapshot.h"
@@ -90,20 +90,13 @@ inf_job_queue_find_active (InfJobQueue *self, const guint8 *job_id)
 }
 
 static void
-on_software_requested (InfLinkCall *call, gpointer user_data)
+on_software_requested (InfRpcCall *call, gpointer data, gpointer user_data)
 {
-  g_auto (InfSoftwareRequest) request = { 0 };
-  g_autoptr (GError) error = NULL;
+  const InfSoftwareRequest *request = data;
   g_autoptr (InfJobQueue) self = g_weak_ref_get (user_data);
+  InfJobRunner *runner = self ? inf_job_queue_find_active (self, request->job_id) : NULL;
 
-  if (inf_software_request_decode (&request, inf_link_call_get_request (call), &error))
-    {
-      InfJobRunner *runner = self ? inf_job_queue_find_active (self, request.job_id) : NULL;
-
-      inf_staging_serve_software (runner ? runner->staging : NULL, call, &request);
-    }
-  else
-    inf_link_call_return_error (call, error);
+  inf_staging_serve_software (runner ? runner->staging : NULL, call, request);
 }
 
 static void
@@ -130,8 +123,8 @@ inf_job_queue_new (InfJobContext *context, const InfJobResultStore *result_store
   self->dispatcher = inf_dispatcher_new (context);
   GWeakRef *ref = g_new0 (GWeakRef, 1);
   g_weak_ref_init (ref, self);
-  inf_links_add_method (context->links, INF_METHOD_SOFTWARE_FILES, INF_LINK_METHOD_MEMBERS,
-                        on_software_requested, ref, weak_ref_free);
+  inf_rpc_add_handler (context->links, &inf_method_software_files, on_software_requested, ref,
+                       weak_ref_free);
   return self;
 }
 

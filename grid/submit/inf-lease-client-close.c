@@ -12,7 +12,6 @@
  * and sends it to the host. */
 
 #define RECORD_RETRY_MS 1000
-#define CLOSE_TIMEOUT_MS 10000
 
 /* Returns whether the host sent a correctly signed bill for this lease. */
 static gboolean
@@ -20,7 +19,7 @@ read_bill (InfLeaseClient *self, InfBill *ret_bill)
 {
   g_autoptr (GError) error = NULL;
 
-  if (!self->bill || g_bytes_get_size (self->bill) == 0)
+  if (!self->bill)
     return FALSE;
   if (inf_bill_verify (ret_bill, self->bill, self->lease, &error))
     return TRUE;
@@ -78,10 +77,9 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   InfLeaseClient *self = g_task_get_source_object (task);
-  g_autoptr (GBytes) reply = inf_lease_client_take_reply (source, result, task);
   g_autoptr (GError) error = NULL;
 
-  if (!reply)
+  if (!inf_lease_client_take_reply (task, result, NULL))
     return;
   if (inf_lease_get_terms (self->lease)->price_ucredits > 0
       && !inf_ledger_settlement_delivered (self->context->ledger,
@@ -90,13 +88,15 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_task_return_boolean (task, TRUE);
 }
 
-static GBytes *
-encode_close (GBytes *settlement, const guint8 *id)
+static void
+send_close (const InfJobContext *context, InfEndpoint *endpoint, const guint8 *id,
+            GBytes *settlement, GAsyncReadyCallback callback, gpointer user_data)
 {
   InfLeasePayload payload = { .payload = settlement };
 
   memcpy (payload.lease_id, id, sizeof payload.lease_id);
-  return inf_lease_payload_encode (&payload, INF_KIND_LEASE_CLOSE);
+  inf_rpc_call_async (context->links, endpoint, &inf_method_lease_close, &payload, NULL, callback,
+                      user_data);
 }
 
 static void settle (GTask *task);
@@ -130,9 +130,8 @@ settle (GTask *task)
       return;
     }
   *amount = settlement.amount_ucredits;
-  g_autoptr (GBytes) bytes = encode_close (settlement_bytes, settlement.lease_id);
-  inf_lease_client_call (self, INF_METHOD_LEASE_CLOSE, bytes, CLOSE_TIMEOUT_MS, NULL, on_closed,
-                         g_object_ref (task));
+  send_close (self->context, self->endpoint, settlement.lease_id, settlement_bytes, on_closed,
+              g_object_ref (task));
 }
 
 static void
@@ -212,9 +211,7 @@ close_unpaid (const InfJobContext *context, InfEndpoint *endpoint, const guint8 
 
   memcpy (nothing.lease_id, id, sizeof nothing.lease_id);
   g_autoptr (GBytes) settlement = inf_settlement_sign (&nothing, context->keypair);
-  g_autoptr (GBytes) bytes = encode_close (settlement, nothing.lease_id);
-  inf_links_call_async (context->links, endpoint, INF_METHOD_LEASE_CLOSE, bytes, CLOSE_TIMEOUT_MS,
-                        NULL, NULL, NULL);
+  send_close (context, endpoint, id, settlement, NULL, NULL);
 }
 
 /**
@@ -255,9 +252,8 @@ inf_lease_client_release_unknown (const InfJobContext *context, const InfPeerId 
                                   const guint8 job_id[INF_JOB_ID_SIZE_BYTES])
 {
   g_autoptr (InfEndpoint) endpoint = inf_job_planner_endpoint (context, host, NULL);
-  g_autoptr (GBytes) bytes = inf_lease_ref_encode (job_id, INF_KIND_LEASE_RELEASE);
 
   if (endpoint)
-    inf_links_call_async (context->links, endpoint, INF_METHOD_LEASE_RELEASE, bytes,
-                          CLOSE_TIMEOUT_MS, NULL, NULL, NULL);
+    inf_rpc_call_async (context->links, endpoint, &inf_method_lease_release, job_id, NULL, NULL,
+                        NULL);
 }

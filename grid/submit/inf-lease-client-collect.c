@@ -6,9 +6,6 @@
 
 #include <string.h>
 
-/* The timeout for reading one chunk of a running job's file, which is slow over a slow link. */
-#define READ_TIMEOUT_MS 60000
-
 /* How long to wait for the other hosts' lists of output files. This must be well below the job's
  * timeout for downloading outputs. */
 #define OTHER_LISTS_TIMEOUT_US (30 * G_USEC_PER_SEC)
@@ -25,9 +22,9 @@ typedef struct
   InfStore *store;
   InfFiles *files;
   InfJobSpec *spec;
-  InfLeaseOutputs outputs; /* the host's reply */
-  GPtrArray *all_clients;  /* InfLeaseClient for each of the job's hosts */
-  gint64 deadline_us;      /* monotonic time limit for other hosts' lists */
+  InfLeaseOutputs *outputs; /* the host's reply */
+  GPtrArray *all_clients;   /* InfLeaseClient for each of the job's hosts */
+  gint64 deadline_us;       /* monotonic time limit for other hosts' lists */
   gboolean has_match;
   InfFileList *wanted;    /* files to download; NULL until chosen */
   InfFileList *unmatched; /* files to download if no host has a match, or NULL */
@@ -38,7 +35,7 @@ static void
 collect_free (Collect *collect)
 {
   inf_job_spec_unref (collect->spec);
-  inf_lease_outputs_clear (&collect->outputs);
+  inf_record_unref (collect->outputs);
   g_ptr_array_unref (collect->all_clients);
   inf_file_list_unref (collect->wanted);
   inf_file_list_unref (collect->unmatched);
@@ -100,23 +97,29 @@ fetch_wanted (GTask *task)
                          g_object_ref (task));
 }
 
+/* Doesn't report an oversized list as TOO_LARGE. The caller would take that to mean a full local
+ * disk, and wait for space. */
+static void
+return_list_error (GTask *task, GError *error)
+{
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
+    error->code = INF_ERROR_INVALID;
+  g_task_return_error (task, error);
+}
+
 static void
 choose_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
   Collect *collect = task_data;
   GError *error = NULL;
   g_autoptr (InfFileList) all
-      = inf_job_object_is_known (&collect->outputs.list)
-            ? inf_stored_list_get (collect->store, &collect->outputs.list, &error)
-            : inf_file_list_ref (collect->outputs.files);
+      = inf_job_object_is_known (&collect->outputs->list)
+            ? inf_stored_list_get (collect->store, &collect->outputs->list, &error)
+            : inf_file_list_ref (collect->outputs->files);
 
-  /* Don't report an oversized list as TOO_LARGE. The caller would take that to mean a full local
-   * disk, and wait for space. */
-  if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
-    error->code = INF_ERROR_INVALID;
   if (!all)
     {
-      g_task_return_error (task, error);
+      return_list_error (task, error);
       return;
     }
   collect->has_match = inf_output_filter_has_match (collect->spec, all);
@@ -203,7 +206,7 @@ fetch_list (GTask *task)
   Collect *collect = g_task_get_task_data (task);
   g_autoptr (GArray) objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
 
-  add_object (objects, collect->pins, &collect->outputs.list);
+  add_object (objects, collect->pins, &collect->outputs->list);
   inf_files_fetch_async (collect->files, self->endpoint, (const InfObject *)objects->data, 1,
                          g_task_get_cancellable (task), NULL, NULL, on_list_fetched, task);
 }
@@ -214,19 +217,21 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = user_data;
   InfLeaseClient *self = g_task_get_source_object (task);
   Collect *collect = g_task_get_task_data (task);
-  g_autoptr (GBytes) reply = inf_lease_client_take_long_reply (source, result, task);
+  g_autoptr (InfLeaseData) reply = NULL;
   GError *error = NULL;
 
-  if (!reply)
+  inf_lease_client_stop_polling (self);
+  if (!inf_lease_client_take_reply (task, result, &reply))
     return;
-  if (!inf_lease_outputs_decode (&collect->outputs, reply, &self->host_key, &error))
+  collect->outputs = inf_lease_outputs_verify (reply->data, &self->host_key, &error);
+  if (!collect->outputs)
     {
-      g_task_return_error (task, error);
+      return_list_error (task, error);
       return;
     }
   g_clear_pointer (&self->statement, g_bytes_unref);
-  self->statement = g_bytes_ref (reply);
-  if (inf_job_object_is_known (&collect->outputs.list))
+  self->statement = g_bytes_ref (reply->data);
+  if (inf_job_object_is_known (&collect->outputs->list))
     fetch_list (g_steal_pointer (&task));
   else
     choose (g_steal_pointer (&task));
@@ -249,8 +254,6 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrAr
 {
   GTask *task = g_task_new (client, cancellable, callback, user_data);
   Collect *collect = g_new0 (Collect, 1);
-  g_autoptr (GBytes) bytes = inf_lease_ref_encode (inf_lease_client_get_lease_id (client),
-                                                   INF_KIND_LEASE_OUTPUTS_REQUEST);
 
   collect->store = inf_store_ref (client->context->store);
   collect->files = inf_files_ref_for_peer (client->context->files,
@@ -259,8 +262,9 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrAr
   collect->spec = inf_job_spec_ref (spec);
   collect->all_clients = g_ptr_array_ref (all_clients);
   g_task_set_task_data (task, collect, (GDestroyNotify)collect_free);
-  inf_lease_client_call_long (client, INF_METHOD_LEASE_OUTPUTS, bytes, cancellable, on_outputs,
-                              task);
+  inf_lease_client_start_polling (client);
+  inf_lease_client_call (task, &inf_method_lease_outputs, inf_lease_client_get_lease_id (client),
+                         on_outputs);
 }
 
 /**
@@ -280,10 +284,10 @@ static void
 on_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
-  GBytes *reply = inf_lease_client_take_reply (source, result, task);
+  g_autoptr (InfLeaseData) reply = NULL;
 
-  if (reply)
-    g_task_return_pointer (task, reply, (GDestroyNotify)g_bytes_unref);
+  if (inf_lease_client_take_reply (task, result, &reply))
+    g_task_return_pointer (task, g_bytes_ref (reply->data), (GDestroyNotify)g_bytes_unref);
 }
 
 /**
@@ -302,9 +306,8 @@ inf_lease_client_read_async (InfLeaseClient *client, const char *path, guint64 o
   InfLeaseBrowse request = { .path = (char *)path, .offset = offset };
 
   memcpy (request.lease_id, inf_lease_client_get_lease_id (client), sizeof request.lease_id);
-  g_autoptr (GBytes) bytes = inf_lease_browse_encode (&request);
-  inf_lease_client_call (client, INF_METHOD_LEASE_BROWSE, bytes, READ_TIMEOUT_MS, cancellable,
-                         on_read, g_task_new (client, cancellable, callback, user_data));
+  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
+                         &inf_method_lease_browse, &request, on_read);
 }
 
 GBytes *

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/submit/inf-lease-client.h"
 #include "grid/submit/inf-lease-payer.h"
 
@@ -13,7 +13,7 @@ struct _InfLeaseClient
   InfPublicKey host_key;
   char *host_name;
   guint64 session; /* host's session number; changes if the host restarts */
-  InfLeaseRequest request;
+  InfLeaseRequest *request;
   InfLease *lease;            /* the signed lease; NULL until granted */
   InfLeasePayer *payer;       /* sends the payments; NULL until they start */
   GBytes *bill;               /* the host's signed bill; NULL until stopped */
@@ -33,14 +33,9 @@ struct _InfLeaseClient
 };
 
 const guint8 *inf_lease_client_get_lease_id (InfLeaseClient *client);
-void inf_lease_client_call (InfLeaseClient *client, const char *method, GBytes *request,
-                            guint timeout_ms, GCancellable *cancellable,
-                            GAsyncReadyCallback callback, GTask *task);
-GBytes *inf_lease_client_take_reply (GObject *source, GAsyncResult *result, GTask *task);
+void inf_lease_client_call (GTask *task, const InfRpcMethod *method, gconstpointer request,
+                            GAsyncReadyCallback callback);
+gboolean inf_lease_client_take_reply (GTask *task, GAsyncResult *result, gpointer ret_reply);
 void inf_lease_client_set_progress (InfLeaseClient *client, const InfLeaseProgress *progress);
-
-/* Defined in inf-lease-client-progress.c. */
-void inf_lease_client_call_long (InfLeaseClient *client, const char *method, GBytes *request,
-                                 GCancellable *cancellable, GAsyncReadyCallback callback,
-                                 GTask *task);
-GBytes *inf_lease_client_take_long_reply (GObject *source, GAsyncResult *result, GTask *task);
+void inf_lease_client_start_polling (InfLeaseClient *client);
+void inf_lease_client_stop_polling (InfLeaseClient *client);

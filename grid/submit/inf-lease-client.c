@@ -4,12 +4,8 @@
 
 #include <string.h>
 
-#define REQUEST_TIMEOUT_MS 10000
-#define ASK_OWNER_TIMEOUT_MS (INF_JOB_APPROVAL_TIMEOUT_US / 1000 + REQUEST_TIMEOUT_MS)
-/* How long to wait for the program to exit after SIGTERM. This is longer than any grace period. */
-#define TERMINATE_TIMEOUT_MS 60000
-#define STATUS_TIMEOUT_MS 5000
-#define STOP_TIMEOUT_MS 9000 /* below the job state machine's 10 s timeout */
+#define POLL_INTERVAL_S 2
+#define KEEPALIVE_INTERVAL_US (10 * G_TIME_SPAN_SECOND)
 
 G_DEFINE_FINAL_TYPE (InfLeaseClient, inf_lease_client, G_TYPE_OBJECT)
 
@@ -41,7 +37,7 @@ inf_lease_client_finalize (GObject *object)
   g_clear_pointer (&self->statement, g_bytes_unref);
   g_clear_pointer (&self->host_name, g_free);
   g_clear_pointer (&self->end_reason, g_free);
-  inf_lease_request_clear (&self->request);
+  inf_record_unref (self->request);
   g_clear_pointer (&self->context, inf_job_context_unref);
   G_OBJECT_CLASS (inf_lease_client_parent_class)->finalize (object);
 }
@@ -70,7 +66,6 @@ inf_lease_client_class_init (InfLeaseClientClass *klass)
 static void
 inf_lease_client_init (InfLeaseClient *self)
 {
-  inf_lease_request_init (&self->request);
 }
 
 /**
@@ -176,45 +171,108 @@ inf_lease_client_set_progress (InfLeaseClient *self, const InfLeaseProgress *pro
   g_signal_emit (self, signals[SIGNAL_PROGRESS], 0);
 }
 
+/* Returns: (transfer none): the id, which also serves as an #InfLeaseRef */
 const guint8 *
 inf_lease_client_get_lease_id (InfLeaseClient *self)
 {
   return inf_lease_get_terms (self->lease)->lease_id;
 }
 
+/* Calls the host on behalf of @task, whose source is the client. @callback receives @task. */
 void
-inf_lease_client_call (InfLeaseClient *self, const char *method, GBytes *request, guint timeout_ms,
-                       GCancellable *cancellable, GAsyncReadyCallback callback, GTask *task)
+inf_lease_client_call (GTask *task, const InfRpcMethod *method, gconstpointer request,
+                       GAsyncReadyCallback callback)
 {
-  inf_links_call_async (self->context->links, self->endpoint, method, request, timeout_ms,
-                        cancellable, callback, task);
+  InfLeaseClient *self = g_task_get_source_object (task);
+
+  inf_rpc_call_async (self->context->links, self->endpoint, method, request,
+                      g_task_get_cancellable (task), callback, task);
 }
 
-/* Returns the host's reply. If the call failed, completes @task with the error and returns NULL. */
-GBytes *
-inf_lease_client_take_reply (GObject *source, GAsyncResult *result, GTask *task)
+/* Like inf_rpc_call_finish(), but completes @task with the error if the call failed. */
+gboolean
+inf_lease_client_take_reply (GTask *task, GAsyncResult *result, gpointer ret_reply)
 {
-  g_autoptr (GError) error = NULL;
-  GBytes *reply = inf_links_call_finish (INF_LINKS (source), result, &error);
+  GError *error = NULL;
 
-  if (reply)
-    return reply;
-  g_task_return_error (task, g_steal_pointer (&error));
-  return NULL;
+  if (inf_rpc_call_finish (result, ret_reply, &error))
+    return TRUE;
+  g_task_return_error (task, error);
+  return FALSE;
 }
 
-static void on_requested (GObject *source, GAsyncResult *result, gpointer user_data);
-
-/* @task: (transfer full): the task of the lease request */
+/* Completes a task, whose data becomes the reply. */
 static void
-ask_owner (InfLeaseClient *self, GTask *task)
+on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (GBytes) bytes = inf_lease_request_encode (&self->request);
+  g_autoptr (GTask) task = user_data;
+  gpointer reply;
 
-  self->is_asking_owner = TRUE;
-  inf_lease_client_call (self, INF_METHOD_LEASE_ASK_OWNER, bytes, ASK_OWNER_TIMEOUT_MS,
-                         g_task_get_cancellable (task), on_requested, task);
-  g_signal_emit (self, signals[SIGNAL_APPROVAL_NEEDED], 0);
+  if (!inf_lease_client_take_reply (task, result, &reply))
+    return;
+  g_task_set_task_data (task, reply, inf_record_unref);
+  g_task_return_boolean (task, TRUE);
+}
+
+static void
+on_polled (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfLeaseClient) self = user_data;
+  g_autoptr (InfLeaseProgress) progress = NULL;
+  g_autoptr (GError) error = NULL;
+
+  self->is_polling = FALSE;
+  if (!inf_rpc_call_finish (result, &progress, &error))
+    g_info ("cannot get the transfer progress from %s: %s", self->host_name, error->message);
+  else if (self->poll_timer > 0 && progress->done_bytes != self->progress.done_bytes)
+    inf_lease_client_set_progress (self, progress);
+}
+
+static gboolean
+poll_progress (gpointer user_data)
+{
+  InfLeaseClient *self = user_data;
+
+  if (!self->is_polling)
+    inf_rpc_call_async (self->context->links, self->endpoint, &inf_method_lease_progress,
+                        inf_lease_client_get_lease_id (self), NULL, on_polled, g_object_ref (self));
+  self->is_polling = TRUE;
+  return G_SOURCE_CONTINUE;
+}
+
+/* Polls the host's progress during a call that has no timeout. The job's state machine times out if
+ * there is no progress. */
+void
+inf_lease_client_start_polling (InfLeaseClient *self)
+{
+  self->progress = (InfLeaseProgress){ 0 };
+  g_clear_handle_id (&self->poll_timer, g_source_remove);
+  self->poll_timer = g_timeout_add_seconds (POLL_INTERVAL_S, poll_progress, self);
+}
+
+void
+inf_lease_client_stop_polling (InfLeaseClient *self)
+{
+  g_clear_handle_id (&self->poll_timer, g_source_remove);
+  /* The last poll came before the end. */
+  self->progress.done_bytes = self->progress.size_bytes;
+}
+
+/**
+ * inf_lease_client_send_keepalive:
+ *
+ * Keeps the lease alive while the job's inputs are being hashed or sent to other hosts, or other
+ * hosts wait for their owners. A host drops a lease after a minute without activity.
+ */
+void
+inf_lease_client_send_keepalive (InfLeaseClient *client)
+{
+  gint64 now_us = g_get_monotonic_time ();
+
+  if (!client->lease || now_us < client->keepalive_us + KEEPALIVE_INTERVAL_US)
+    return;
+  client->keepalive_us = now_us;
+  poll_progress (client);
 }
 
 static void
@@ -223,20 +281,24 @@ on_requested (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = user_data;
   InfLeaseClient *self = g_task_get_source_object (task);
   GError *error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
+  g_autoptr (InfLeaseData) reply = NULL;
 
+  inf_rpc_call_finish (result, &reply, &error);
   if (g_error_matches (error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL) && !self->is_asking_owner
       && !g_task_had_error (task))
     {
       g_error_free (error);
-      ask_owner (self, g_object_ref (task));
+      self->is_asking_owner = TRUE;
+      inf_lease_client_call (g_object_ref (task), &inf_method_lease_ask_owner, self->request,
+                             on_requested);
+      g_signal_emit (self, signals[SIGNAL_APPROVAL_NEEDED], 0);
       return;
     }
-  g_autoptr (InfLease) lease = reply ? inf_lease_from_bytes (reply, &error) : NULL;
+  g_autoptr (InfLease) lease = reply ? inf_lease_from_bytes (reply->data, &error) : NULL;
   gboolean valid = lease
                    && inf_lease_verify (lease, &self->host_key,
                                         inf_keypair_get_public_key (self->context->keypair),
-                                        &self->request, &error);
+                                        self->request, &error);
   if (!valid)
     {
       g_task_return_error (task, error);
@@ -246,20 +308,9 @@ on_requested (GObject *source, GAsyncResult *result, gpointer user_data)
   g_task_return_boolean (task, TRUE);
 }
 
-static void
-copy_request (InfLeaseRequest *to, const InfLeaseRequest *from)
-{
-  *to = *from;
-  to->program = g_strdup (from->program);
-  to->arch = g_strdup (from->arch);
-  to->open_mpi_series = g_strdup (from->open_mpi_series);
-  to->internet = g_strdup (from->internet);
-  to->libraries = g_strdupv (from->libraries);
-}
-
 /**
  * inf_lease_client_request_async:
- * @request: the requested terms, which are copied
+ * @request: from inf_record_new(); the client keeps a reference
  * @cancellable: (nullable)
  *
  * Requests a lease. Succeeds if the host signs terms that match @request. If the host's owner must
@@ -267,16 +318,14 @@ copy_request (InfLeaseRequest *to, const InfLeaseRequest *from)
  * #INF_ERROR_EXPIRED.
  */
 void
-inf_lease_client_request_async (InfLeaseClient *client, const InfLeaseRequest *request,
+inf_lease_client_request_async (InfLeaseClient *client, InfLeaseRequest *request,
                                 GCancellable *cancellable, GAsyncReadyCallback callback,
                                 gpointer user_data)
 {
-  g_autoptr (GBytes) bytes = inf_lease_request_encode (request);
-
-  inf_lease_request_clear (&client->request);
-  copy_request (&client->request, request);
-  inf_lease_client_call (client, INF_METHOD_LEASE_REQUEST, bytes, REQUEST_TIMEOUT_MS, cancellable,
-                         on_requested, g_task_new (client, cancellable, callback, user_data));
+  inf_record_unref (client->request);
+  client->request = inf_record_ref (request);
+  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
+                         &inf_method_lease_request, request, on_requested);
 }
 
 gboolean
@@ -288,21 +337,14 @@ inf_lease_client_request_finish (InfLeaseClient *client, GAsyncResult *result, G
 static void
 on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (GTask) task = user_data;
-  g_autoptr (GBytes) reply = inf_lease_client_take_long_reply (source, result, task);
-  GError *error = NULL;
-
-  if (!reply)
-    return;
-  if (inf_lease_prepared_check (reply, &error))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
+  inf_lease_client_stop_polling (g_task_get_source_object (user_data));
+  on_reply (source, result, user_data);
 }
 
 /**
  * inf_lease_client_prepare_async:
  * @client: a client that holds a lease
+ * @prepare: has all files, even if their list is stored; its `list_content_bytes` is 0
  * @cancellable: (nullable)
  *
  * Sends the job's file list, participants and limits. Completes when the host has every file.
@@ -312,48 +354,19 @@ inf_lease_client_prepare_async (InfLeaseClient *client, const InfLeasePrepare *p
                                 GCancellable *cancellable, GAsyncReadyCallback callback,
                                 gpointer user_data)
 {
-  g_autoptr (GBytes) bytes = inf_lease_prepare_encode (prepare);
+  InfLeasePrepare sent = *prepare;
 
-  inf_lease_client_call_long (client, INF_METHOD_LEASE_PREPARE, bytes, cancellable, on_prepared,
-                              g_task_new (client, cancellable, callback, user_data));
+  if (inf_job_object_is_known (&sent.list))
+    sent.list_content_bytes = inf_file_list_count_bytes (g_steal_pointer (&sent.files));
+  inf_lease_client_start_polling (client);
+  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
+                         &inf_method_lease_prepare, &sent, on_prepared);
 }
 
 gboolean
 inf_lease_client_prepare_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_boolean (G_TASK (result), error);
-}
-
-static void
-on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GTask) task = user_data;
-  g_autoptr (GBytes) reply = inf_lease_client_take_reply (source, result, task);
-
-  if (reply)
-    g_task_return_boolean (task, TRUE);
-}
-
-static void
-on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GTask) task = user_data;
-  g_autoptr (GBytes) reply = inf_lease_client_take_reply (source, result, task);
-  GError *error = NULL;
-
-  if (!reply)
-    return;
-  if (inf_lease_checked_decode (g_task_get_task_data (task), reply, &error))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
-}
-
-static void
-checked_free (gpointer data)
-{
-  inf_lease_checked_clear (data);
-  g_free (data);
 }
 
 /**
@@ -367,13 +380,8 @@ void
 inf_lease_client_check_async (InfLeaseClient *client, GCancellable *cancellable,
                               GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GBytes) bytes
-      = inf_lease_ref_encode (inf_lease_client_get_lease_id (client), INF_KIND_LEASE_CHECK);
-  GTask *task = g_task_new (client, cancellable, callback, user_data);
-
-  g_task_set_task_data (task, g_new0 (InfLeaseChecked, 1), checked_free);
-  inf_lease_client_call (client, INF_METHOD_LEASE_CHECK, bytes, INF_LEASE_CHECK_TIMEOUT_MS,
-                         cancellable, on_checked, task);
+  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
+                         &inf_method_lease_check, inf_lease_client_get_lease_id (client), on_reply);
 }
 
 /* Returns: (transfer none) (nullable): the host's reply, valid as long as @result */
@@ -395,12 +403,9 @@ void
 inf_lease_client_terminate_async (InfLeaseClient *client, GCancellable *cancellable,
                                   GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_autoptr (GBytes) bytes
-      = inf_lease_ref_encode (inf_lease_client_get_lease_id (client), INF_KIND_LEASE_TERMINATE);
-
-  inf_lease_client_call (client, INF_METHOD_LEASE_TERMINATE, bytes, TERMINATE_TIMEOUT_MS,
-                         cancellable, on_reply,
-                         g_task_new (client, cancellable, callback, user_data));
+  inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
+                         &inf_method_lease_terminate, inf_lease_client_get_lease_id (client),
+                         on_reply);
 }
 
 gboolean
@@ -485,15 +490,15 @@ inf_lease_client_get_spent_ucredits (InfLeaseClient *client)
 static void
 on_status_sent (GObject *source, GAsyncResult *result, gpointer user_data)
 {
+  static const InfLeaseUsage unknown = { .cpu_milli = -1, .memory_bytes = -1 };
   g_autoptr (InfLeaseClient) self = user_data;
+  g_autoptr (InfLeaseUsage) usage = NULL;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
-  InfLeaseUsage usage = { .cpu_milli = -1, .memory_bytes = -1 };
 
   self->is_sending_status = FALSE;
-  if (!reply || !inf_lease_usage_decode (&usage, reply, &error))
+  if (!inf_rpc_call_finish (result, &usage, &error))
     g_debug ("cannot get a job's resource use from %s: %s", self->host_name, error->message);
-  g_signal_emit (self, signals[SIGNAL_USAGE], 0, &usage);
+  g_signal_emit (self, signals[SIGNAL_USAGE], 0, usage ? usage : &unknown);
 }
 
 /**
@@ -507,15 +512,14 @@ on_status_sent (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_lease_client_send_status (InfLeaseClient *client, double progress, const char *text)
 {
-  InfLeaseStatus status = { .progress = progress, .text = (char *)(text ? text : "") };
+  InfLeaseStatus status = { .progress = progress, .text = (char *)text };
 
   if (client->is_sending_status)
     return;
   client->is_sending_status = TRUE;
   memcpy (status.lease_id, inf_lease_client_get_lease_id (client), sizeof status.lease_id);
-  g_autoptr (GBytes) bytes = inf_lease_status_encode (&status);
-  inf_links_call_async (client->context->links, client->endpoint, INF_METHOD_JOB_STATUS, bytes,
-                        STATUS_TIMEOUT_MS, NULL, on_status_sent, g_object_ref (client));
+  inf_rpc_call_async (client->context->links, client->endpoint, &inf_method_job_status, &status,
+                      NULL, on_status_sent, g_object_ref (client));
 }
 
 static void
@@ -523,28 +527,22 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   InfLeaseClient *self = g_task_get_source_object (task);
-  g_autoptr (GBytes) reply = inf_lease_client_take_reply (source, result, task);
-  g_auto (InfLeaseStopped) stopped = { 0 };
-  GError *error = NULL;
+  g_autoptr (InfLeaseStopped) stopped = NULL;
 
-  if (!reply)
+  if (!inf_lease_client_take_reply (task, result, &stopped))
     return;
-  gboolean decoded = inf_lease_stopped_decode (&stopped, reply, &error);
   self->is_stopped = TRUE;
-  if (decoded && g_bytes_get_size (stopped.bill) > 0)
+  if (stopped->bill)
     {
-      g_clear_pointer (&self->bill, g_bytes_unref);
-      self->bill = g_bytes_ref (stopped.bill);
+      g_bytes_unref (self->bill);
+      self->bill = g_steal_pointer (&stopped->bill);
     }
-  if (decoded && stopped.reason)
+  if (stopped->reason)
     {
       g_free (self->end_reason);
-      self->end_reason = g_steal_pointer (&stopped.reason);
+      self->end_reason = g_steal_pointer (&stopped->reason);
     }
-  if (decoded)
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
+  g_task_return_boolean (task, TRUE);
 }
 
 /**
@@ -558,14 +556,12 @@ void
 inf_lease_client_stop_async (InfLeaseClient *client, const char *reason,
                              GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_auto (InfLeaseStop) stop = { 0 };
+  InfLeaseStop stop = { .reason = (char *)reason };
 
   inf_lease_client_stop_paying (client);
   memcpy (stop.lease_id, inf_lease_client_get_lease_id (client), sizeof stop.lease_id);
-  stop.reason = g_strdup (reason);
-  g_autoptr (GBytes) bytes = inf_lease_stop_encode (&stop);
-  inf_lease_client_call (client, INF_METHOD_LEASE_STOP, bytes, STOP_TIMEOUT_MS, NULL, on_stopped,
-                         g_task_new (client, NULL, callback, user_data));
+  inf_lease_client_call (g_task_new (client, NULL, callback, user_data), &inf_method_lease_stop,
+                         &stop, on_stopped);
 }
 
 gboolean

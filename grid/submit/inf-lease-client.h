@@ -1,7 +1,7 @@
 #pragma once
 
 #include "grid/inf-job-context.h"
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-lease.h"
 
 #include <gio/gio.h>
@@ -41,7 +41,7 @@ InfLease *inf_lease_client_get_lease (InfLeaseClient *client);
 const InfLeaseProgress *inf_lease_client_get_progress (InfLeaseClient *client);
 void inf_lease_client_reset_progress (InfLeaseClient *client);
 
-void inf_lease_client_request_async (InfLeaseClient *client, const InfLeaseRequest *request,
+void inf_lease_client_request_async (InfLeaseClient *client, InfLeaseRequest *request,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,
                                      gpointer user_data);
 gboolean inf_lease_client_request_finish (InfLeaseClient *client, GAsyncResult *result,

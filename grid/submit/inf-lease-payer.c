@@ -2,14 +2,11 @@
 
 #include "common/inf-db.h"
 #include "common/inf-error.h"
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/submit/inf-meter-client.h"
 
 #include <string.h>
 
-/* How long to wait for the host to acknowledge a payment. The payment is then resent, because
- * the host's disk may have been full. */
-#define PAY_TIMEOUT_MS 5000
 #define OUTAGE_TICK_US G_TIME_SPAN_SECOND
 
 struct _InfLeasePayer
@@ -143,20 +140,19 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfLeasePayer) self = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
-  InfLeasePaid paid;
+  g_autoptr (InfLeasePaid) paid = NULL;
 
-  self->is_unacknowledged = !reply;
+  self->is_unacknowledged = !inf_rpc_call_finish (result, &paid, &error);
   if (self->is_finished)
     return;
-  if (reply && inf_lease_paid_decode (&paid, reply, &error))
-    inf_meter_client_acknowledged (self->meter, paid.accepted_ucredits, g_get_monotonic_time ());
+  if (paid)
+    inf_meter_client_acknowledged (self->meter, paid->accepted_ucredits, g_get_monotonic_time ());
   else if (inf_error_is_refused (error) || inf_error_is_not_found (error))
     {
       end_payments (self, INF_ERROR_REFUSED, error->message);
       return;
     }
-  self->must_resend = !reply;
+  self->must_resend = !paid;
   /* Other failures need no handling here, because the lease is ended if a payment stays
    * unacknowledged. */
   poll_meter (self);
@@ -180,10 +176,9 @@ send_voucher (InfLeasePayer *self)
     }
   memcpy (payload.lease_id, self->voucher.lease_id, sizeof payload.lease_id);
   payload.payload = inf_voucher_sign (&self->voucher, self->context->keypair);
-  g_autoptr (GBytes) request = inf_lease_payload_encode (&payload, INF_KIND_LEASE_PAY);
+  inf_rpc_call_async (self->context->links, self->endpoint, &inf_method_lease_pay, &payload,
+                      self->cancellable, on_paid, g_object_ref (self));
   g_bytes_unref (payload.payload);
-  inf_links_call_async (self->context->links, self->endpoint, INF_METHOD_LEASE_PAY, request,
-                        PAY_TIMEOUT_MS, self->cancellable, on_paid, g_object_ref (self));
 }
 
 static gboolean

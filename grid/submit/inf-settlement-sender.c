@@ -7,8 +7,6 @@
 
 #include <string.h>
 
-#define DELIVER_TIMEOUT_MS 10000
-
 static const InfBackoff backoff
     = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 2, .max_us = 30 * G_TIME_SPAN_SECOND };
 
@@ -78,9 +76,8 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Delivery *delivery = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
 
-  if (!reply
+  if (!inf_rpc_call_finish (result, NULL, &error)
       || !inf_ledger_settlement_delivered (delivery->sender->context->ledger, delivery->lease_id,
                                            &error))
     {
@@ -109,9 +106,8 @@ deliver (InfSettlementSender *self, const InfLedgerSettlement *settlement)
   delivery->sender = g_object_ref (self);
   memcpy (payload.lease_id, settlement->lease_id, sizeof payload.lease_id);
   memcpy (delivery->lease_id, settlement->lease_id, sizeof delivery->lease_id);
-  g_autoptr (GBytes) request = inf_lease_payload_encode (&payload, INF_KIND_LEASE_CLOSE);
-  inf_links_call_async (self->context->links, endpoint, INF_METHOD_LEASE_CLOSE, request,
-                        DELIVER_TIMEOUT_MS, NULL, on_delivered, delivery);
+  inf_rpc_call_async (self->context->links, endpoint, &inf_method_lease_close, &payload, NULL,
+                      on_delivered, delivery);
 }
 
 static gboolean

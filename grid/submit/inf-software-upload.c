@@ -53,7 +53,7 @@ item_free (gpointer data)
 {
   Item *item = data;
 
-  inf_software_request_clear (&item->request);
+  g_array_unref (item->request.indexes);
   g_ptr_array_unref (item->waiters);
   inf_store_pins_free (item->pins);
   g_free (item);
@@ -292,7 +292,7 @@ ensure_item (InfSoftwareUpload *self, const InfSoftwareRequest *request)
 /**
  * inf_software_upload_serve_async:
  * @host: the sender of @request, as authenticated by the link
- * @request: from inf_software_request_decode()
+ * @request: already validated by its field table
  *
  * Builds a pack and lets @host download it, or computes a proof.
  */

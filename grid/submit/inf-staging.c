@@ -72,13 +72,10 @@ on_software_served (GObject *source, GAsyncResult *result, gpointer call)
   g_autoptr (GError) error = NULL;
   InfJobObject object;
 
-  if (!inf_software_upload_serve_finish (result, &object, &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
-  g_autoptr (GBytes) reply = inf_software_reply_encode (&object);
-  inf_link_call_return (call, reply);
+  if (inf_software_upload_serve_finish (result, &object, &error))
+    inf_rpc_return (call, &object);
+  else
+    inf_rpc_return_error (call, error);
 }
 
 /**
@@ -87,17 +84,13 @@ on_software_served (GObject *source, GAsyncResult *result, gpointer call)
  * @call: (transfer full): a `software.files` call from any peer
  */
 void
-inf_staging_serve_software (InfStaging *self, InfLinkCall *call, const InfSoftwareRequest *request)
+inf_staging_serve_software (InfStaging *self, InfRpcCall *call, const InfSoftwareRequest *request)
 {
   if (self && self->upload)
-    {
-      inf_software_upload_serve_async (self->upload, inf_link_call_get_peer_id (call), request,
-                                       on_software_served, call);
-      return;
-    }
-  g_autoptr (GError) error
-      = g_error_new_literal (INF_ERROR, INF_ERROR_NOT_FOUND, "the job is not sending its software");
-  inf_link_call_return_error (call, error);
+    inf_software_upload_serve_async (self->upload, inf_rpc_get_peer_id (call), request,
+                                     on_software_served, call);
+  else
+    inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the job is not sending its software");
 }
 
 static void
@@ -139,7 +132,6 @@ stage_one (InfStaging *self, GPtrArray *participants, const InfJobHost *host)
   prepare.program_mtime_unix_ns = self->staged->program_mtime_unix_ns;
   prepare.files = self->staged->files;
   prepare.list = self->staged->list;
-  prepare.list_content_bytes = inf_file_list_count_bytes (self->staged->files);
   prepare.manifest = self->staged->manifest;
   prepare.memory_bytes = spec->memory_bytes;
   prepare.time_limit_us = spec->time_limit_us;
@@ -245,16 +237,16 @@ inf_staging_start (InfJobHosts *hosts, guint round, InfSoftware *software)
 static void
 report_unreachable (InfStaging *self, const InfPeerId *host, const InfLeaseChecked *checked)
 {
-  const InfJobHost *other = inf_peer_id_equal (checked->unreachable, host)
+  const InfJobHost *other = inf_peer_id_equal (&checked->unreachable, host)
                                 ? NULL
-                                : inf_job_get_host (self->driver->job, checked->unreachable);
+                                : inf_job_get_host (self->driver->job, &checked->unreachable);
   g_autofree char *text = g_strdup_printf ("cannot reach %s: %s",
                                            other ? other->name : "the submitter", checked->reason);
   InfJobEvent event = {
     .type = INF_JOB_EVENT_CHECK_FAILED,
     .round = self->round,
     .host = host,
-    .other = other ? checked->unreachable : NULL,
+    .other = other ? &checked->unreachable : NULL,
     .code = INF_ERROR_UNREACHABLE,
     .text = text,
     .flag = other != NULL,
@@ -272,7 +264,7 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   const InfLeaseChecked *checked = inf_lease_client_check_finish (client, result, &error);
 
-  if (checked && checked->unreachable)
+  if (checked && checked->has_unreachable)
     report_unreachable (self, host, checked);
   else
     inf_job_driver_reply (self->driver,

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/lease/inf-software-request.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/software/inf-software.h"
 #include "grid/submit/inf-job-hosts.h"
 
@@ -17,5 +17,5 @@ G_DECLARE_FINAL_TYPE (InfStaging, inf_staging, INF, STAGING, GObject)
 InfStaging *inf_staging_start (InfJobHosts *hosts, guint round, InfSoftware *software);
 void inf_staging_stop_sending (InfStaging *self);
 void inf_staging_check (InfStaging *self, const InfJobAction *action);
-void inf_staging_serve_software (InfStaging *self, InfLinkCall *call,
+void inf_staging_serve_software (InfStaging *self, InfRpcCall *call,
                                  const InfSoftwareRequest *request);

@@ -17,6 +17,9 @@
 #include "discovery/table/inf-dht-page.h"
 #include "discovery/table/inf-dht-proof.h"
 #include "grid/job/inf-file-list.h"
+#include "grid/lease/inf-lease-protocol.h"
+#include "grid/lease/inf-price.h"
+#include "grid/lease/inf-voucher.h"
 #include "grid/ledger/inf-account-head.h"
 #include "grid/ledger/inf-entry.h"
 #include "fuzz-grid.h"
@@ -24,6 +27,7 @@
 #include "grid/chat/inf-chat-message.h"
 #include "grid/chat/inf-chat-pair-message.h"
 #include "grid/chat/inf-chat-listing.h"
+#include "tests/grid/lease/inf-market-fixture.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -480,6 +484,100 @@ write_file_list (void)
   write_seed ("file-list", "case", full);
 }
 
+static void
+write_ledger_entries (void)
+{
+  static const char *const names[] = { NULL, "grant", "escrow", "release", "pay", "earn" };
+  /* The totals follow the account that the fuzz target starts with. */
+  static const guint64 balances[] = { 0, 600, 400, 600, 500, 600 };
+  static const guint64 escrows[] = { 0, 300, 400, 200, 200, 300 };
+  g_autoptr (InfKeypair) keypair = fuzz_keypair (1);
+
+  for (InfEntryKind kind = INF_ENTRY_GRANT; kind <= INF_ENTRY_EARN; kind++)
+    {
+      InfEntry entry
+          = { *inf_keypair_get_public_key (keypair), 1, kind, 100, balances[kind], escrows[kind] };
+      g_autoptr (GBytes) bytes = inf_entry_sign (&entry, keypair);
+
+      write_seed ("ledger-entry", names[kind], bytes);
+    }
+}
+
+static void
+write_lease (void)
+{
+  g_autoptr (InfKeypair) submitter = fixture_keypair (1), host = fixture_keypair (2);
+  g_autoptr (InfLease) lease = fixture_lease (333), unpriced = fixture_lease (0);
+  g_autoptr (InfLease) forged = inf_lease_sign (inf_lease_get_terms (lease), submitter);
+  InfVoucher voucher = { { 0 }, 1, 2000, inf_price_cost (333, 2000) };
+  InfBill bill = { { 0 }, 2000, voucher.cumulative_ucredits };
+  InfSettlement settlement = { { 0 }, 2000, voucher.cumulative_ucredits };
+
+  write_seed ("lease", "signed", inf_lease_get_bytes (lease));
+  write_seed ("lease", "free", inf_lease_get_bytes (unpriced));
+  write_seed ("lease", "forged", inf_lease_get_bytes (forged));
+  memcpy (voucher.lease_id, inf_lease_get_terms (lease)->lease_id, sizeof voucher.lease_id);
+  memcpy (bill.lease_id, voucher.lease_id, sizeof bill.lease_id);
+  memcpy (settlement.lease_id, voucher.lease_id, sizeof settlement.lease_id);
+  g_autoptr (GBytes) promised = inf_voucher_sign (&voucher, submitter);
+  g_autoptr (GBytes) billed = inf_bill_sign (&bill, host);
+  g_autoptr (GBytes) settled = inf_settlement_sign (&settlement, submitter);
+  write_seed ("voucher", "voucher", promised);
+  write_seed ("voucher", "bill", billed);
+  write_seed ("voucher", "settlement", settled);
+}
+
+static void
+write_job_message (const InfRecordType *type, gconstpointer record)
+{
+  g_autoptr (GBytes) bytes = inf_message_encode (type, record);
+  g_autofree char *name = g_strdelimit (g_strdup (type->name), " ", '-');
+
+  g_assert_true (inf_record_validate (type, record, NULL));
+  write_seed ("job-messages", name, bytes);
+}
+
+static void
+write_job_messages (void)
+{
+  static const char *const addresses[] = { "192.0.2.1:7848", "[2001:db8::1]:7848", NULL };
+  g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
+  g_autoptr (GArray) indexes = g_array_new (FALSE, FALSE, sizeof (guint32));
+  g_autoptr (GBytes) data = g_bytes_new_static ("data", 4);
+  char *text = (char *)"x86_64", *libraries[] = { (char *)"libm.so.6", NULL };
+
+  for (guint32 i = 1; i <= 2; i++)
+    {
+      g_ptr_array_add (prepare->participants,
+                       inf_lease_participant_new (i, &(InfPublicKey){ { 1 } }, addresses, i - 1));
+      g_array_append_val (indexes, i);
+    }
+  prepare->own_index = 2;
+  prepare->program.sha256[0] = 1;
+  prepare->time_limit_us = 1;
+  fixture_set_text (&prepare->program_name, "solver");
+  inf_file_list_add (prepare->files, "mesh", INF_LISTED_FILE);
+  write_job_message (&inf_lease_prepare_type, prepare);
+  write_job_message (&inf_lease_prepared_type, NULL);
+  write_job_message (
+      &inf_lease_request_type,
+      &(InfLeaseRequest){ { 1 }, 2, 3, 4, 5, text, text, text, (char *)"example.org", libraries });
+  write_job_message (&inf_lease_outputs_type, &(InfLeaseOutputs){ .files = prepare->files });
+  write_job_message (&inf_lease_browse_type, &(InfLeaseBrowse){ { 1 }, text, 2 });
+  write_job_message (&inf_lease_checked_type, &(InfLeaseChecked){ TRUE, { { 1 } }, text });
+  write_job_message (&inf_lease_pay_type, &(InfLeasePayload){ { 1 }, data });
+  write_job_message (&inf_lease_paid_type, &(InfLeasePaid){ 1, 2 });
+  write_job_message (&inf_lease_progress_type, &(InfLeaseProgress){ 1, 2, 3 });
+  write_job_message (&inf_lease_ref_type, &(InfLeaseRef){ { 1 } });
+  write_job_message (&inf_lease_status_type, &(InfLeaseStatus){ { 1 }, 0.5, text });
+  write_job_message (&inf_lease_stop_type, &(InfLeaseStop){ { 1 }, text });
+  write_job_message (&inf_lease_stopped_type, &(InfLeaseStopped){ data, text });
+  write_job_message (&inf_lease_usage_type, &(InfLeaseUsage){ 1, 2 });
+  write_job_message (&inf_net_header_type, &(InfNetHeader){ { 1 }, 1, 4000, 2, 5000 });
+  write_job_message (&inf_software_request_type, &(InfSoftwareRequest){ .indexes = indexes });
+  write_job_message (&inf_job_object_type, &prepare->program);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -508,5 +606,8 @@ main (int argc, char **argv)
   write_table ();
   write_account_head ();
   write_file_list ();
+  write_ledger_entries ();
+  write_lease ();
+  write_job_messages ();
   return 0;
 }

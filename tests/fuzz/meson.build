@@ -4,7 +4,7 @@ fuzz_grid_dep = declare_dependency(
   dependencies: gossip_dep)
 
 executable('make-seeds', 'make-seeds.c',
-  dependencies: [fuzz_grid_dep, table_dep, grid_chat_dep, grid_job_dep],
+  dependencies: [fuzz_grid_dep, table_dep, grid_chat_dep, grid_lease_dep],
   build_by_default: false)
 
 # There is one target for each decoder of untrusted data: fuzz-NAME.c, with its inputs in
@@ -36,7 +36,6 @@ fuzz_targets = {
   'job-messages': grid_lease_dep,
   'job-record': grid_job_dep,
   'lease': grid_lease_dep,
-  'lease-request': grid_lease_dep,
   'ledger-entry': grid_ledger_dep,
   'link-error': link_dep,
   'link-mux': link_dep,

@@ -23,7 +23,7 @@ grid_app = executable('grid-app', 'fixture/grid-app.c', dependencies: dbus_dep)
 grid_clock = shared_module('grid-clock', 'fixture/grid-clock.c', name_prefix: '')
 grid_corrupt = shared_module('grid-corrupt', 'fixture/grid-corrupt.c', name_prefix: '')
 grid_faulty_host = executable('grid-faulty-host', '../../daemon/infinityd.c', 'fixture/grid-faulty-host.c',
-  link_args: '-Wl,--wrap=inf_lease_prepared_encode,--wrap=inf_lease_checked_encode,--wrap=inf_lease_outputs_encode',
+  link_args: '-Wl,--wrap=inf_message_encode',
   dependencies: daemon_dep)
 grid_guest = executable('grid-guest', 'fixture/grid-guest.c', dependencies: grid_chat_dep)
 grid_halt = shared_module('grid-halt', 'fixture/grid-halt.c', name_prefix: '', dependencies: glib_dep)

@@ -14,8 +14,8 @@ test_empty_reply_fails_the_job (gconstpointer method)
   GPid submitter = grid_node_pid (grid, "oak");
 
   grid_write (grid, "ash", name, "");
-  grid_refused (grid, 125, "ash: not an Infinity message", "oak", "run", "--host", "ash",
-                "--retries", "0", "/bin/true", NULL);
+  grid_refused (grid, 125, "ash: malformed lease", "oak", "run", "--host", "ash", "--retries", "0",
+                "/bin/true", NULL);
   g_assert_cmpint (grid_node_pid (grid, "oak"), ==, submitter);
   g_assert_cmpint (g_unlink (path), ==, 0);
 }

@@ -164,7 +164,7 @@ record (InfHostLease *self, gboolean is_billed, GError **error)
     .is_billed = is_billed,
     .voucher = self->last_voucher,
     .lease = inf_lease_get_bytes (self->lease),
-    .name = self->prepare.program_name,
+    .name = self->prepare->program_name,
   };
 
   if (terms->price_ucredits == 0)
@@ -192,7 +192,7 @@ inf_host_lease_open_claim (InfHostLease *lease, GError **error)
  * @voucher: the submitter's signed promise to pay for the running time so far; not verified yet
  */
 void
-inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher)
+inf_host_lease_pay (InfHostLease *lease, InfRpcCall *call, GBytes *voucher)
 {
   gint64 now_us = g_get_monotonic_time ();
   g_autoptr (GError) error = NULL;
@@ -200,21 +200,21 @@ inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher)
 
   if (lease->state >= INF_HOST_LEASE_STOPPED || (lease->end_reason && lease->is_stopping))
     {
-      inf_host_lease_refuse (call, INF_ERROR_REFUSED, "the lease has ended: %s",
-                             lease->end_reason ? lease->end_reason : "it was stopped");
+      inf_rpc_return_new_error (call, INF_ERROR_REFUSED, "the lease has ended: %s",
+                                lease->end_reason ? lease->end_reason : "it was stopped");
       return;
     }
   if (!inf_voucher_verify (&paid, voucher, lease->lease, &error)
       || !inf_meter_host_pay (lease->meter, &paid, now_us, &error))
     {
-      inf_link_call_return_error (call, error);
+      inf_rpc_return_error (call, error);
       return;
     }
   g_clear_pointer (&lease->last_voucher, g_bytes_unref);
   lease->last_voucher = g_bytes_ref (voucher);
   if (!record (lease, FALSE, &error))
     {
-      inf_link_call_return_error (call, error);
+      inf_rpc_return_error (call, error);
       return;
     }
   inf_host_lease_accrue (lease);
@@ -223,8 +223,7 @@ inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher)
     .accepted_ucredits = inf_meter_host_get_prepaid_ucredits (lease->meter),
     .paid_for_us = inf_meter_host_get_paid_for_us (lease->meter, now_us),
   };
-  g_autoptr (GBytes) reply = inf_lease_paid_encode (&status);
-  inf_link_call_return (call, reply);
+  inf_rpc_return (call, &status);
 }
 
 /**
@@ -250,7 +249,7 @@ inf_host_lease_make_bill (InfHostLease *lease)
 
 typedef struct
 {
-  InfLinkCall *call;
+  InfRpcCall *call;
   GBytes *settlement;
 } Close;
 
@@ -284,11 +283,11 @@ on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (accept_settlement (self, closing->settlement, &error))
     {
-      inf_link_call_return (closing->call, NULL);
+      inf_rpc_return (closing->call, NULL);
       inf_host_lease_set_state (self, INF_HOST_LEASE_CLOSED);
     }
   else
-    inf_link_call_return_error (closing->call, error);
+    inf_rpc_return_error (closing->call, error);
   g_bytes_unref (closing->settlement);
   g_free (closing);
 }
@@ -300,7 +299,7 @@ on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer user_data)
  * @settlement: the submitter's signed final payment; not verified yet
  */
 void
-inf_host_lease_close (InfHostLease *lease, InfLinkCall *call, GBytes *settlement)
+inf_host_lease_close (InfHostLease *lease, InfRpcCall *call, GBytes *settlement)
 {
   Close *closing = g_new0 (Close, 1);
 

@@ -1,12 +1,11 @@
 #include "grid/submit/plan/inf-host-offers.h"
 
 #include "common/inf-error.h"
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
 /* Tracks this node's entries on the waitlists of hosts, and the slots that each host offers. */
 
-#define CALL_TIMEOUT_MS 40000
 #define RETRY_S 5
 #define UNKNOWN_SHARE G_MAXUINT32
 
@@ -125,13 +124,15 @@ on_offer (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (WaitlistEntry) entry = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
+  g_autoptr (InfSlotOffer) reply = NULL;
   InfSlotOffer offer = { .share = UNKNOWN_SHARE };
 
   if (g_cancellable_is_cancelled (entry->cancellable))
     return;
   InfHostOffers *self = entry->offers;
-  if (!reply || !inf_slot_offer_decode (&offer, reply, &error))
+  if (inf_rpc_call_finish (result, &reply, &error))
+    offer = *reply;
+  else
     g_debug ("cannot get a slot offer from a host: %s", error->message);
   if (offer.last_ticket < (guint64)(g_get_real_time () + G_TIME_SPAN_DAY))
     self->last_ticket = MAX (self->last_ticket, offer.last_ticket);
@@ -151,13 +152,12 @@ send_request (gpointer data)
   WaitlistEntry *entry = data;
   InfJobContext *context = entry->offers->context;
   g_autoptr (InfEndpoint) endpoint = inf_job_planner_endpoint (context, &entry->host, NULL);
-  g_autoptr (GBytes) request = inf_slot_reservation_encode (&entry->wanted);
 
   entry->retry_timer = 0;
   if (endpoint)
-    inf_links_call_async (context->links, endpoint, INF_METHOD_SLOTS_WAIT, request, CALL_TIMEOUT_MS,
-                          entry->wanted.slots > 0 ? entry->cancellable : NULL, on_offer,
-                          g_rc_box_acquire (entry));
+    inf_rpc_call_async (context->links, endpoint, &inf_method_slots_wait, &entry->wanted,
+                        entry->wanted.slots > 0 ? entry->cancellable : NULL, on_offer,
+                        g_rc_box_acquire (entry));
   return G_SOURCE_REMOVE;
 }
 

@@ -2,8 +2,9 @@
 
 #include "common/inf-tree.h"
 #include "daemon/inf-settings-file.h"
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-voucher.h"
+#include "tests/grid/lease/inf-market-fixture.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -108,29 +109,31 @@ on_result (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-begin_call (Fixture *fixture, const char *method, GBytes *request, GAsyncResult **ret_result)
+begin_call (Fixture *fixture, const InfRpcMethod *method, gconstpointer request,
+            GAsyncResult **ret_result)
 {
-  inf_links_call_async (fixture->session->context->links, fixture->self, method, request,
-                        CALL_TIMEOUT_MS, NULL, on_result, ret_result);
+  inf_rpc_call_with_timeout_async (fixture->session->context->links, fixture->self, method, request,
+                                   CALL_TIMEOUT_MS, NULL, on_result, ret_result);
 }
 
-static GBytes *
+static gpointer
 finish_call (GAsyncResult **result, GError **error)
 {
   while (!*result)
     g_main_context_iteration (NULL, TRUE);
-  g_autoptr (GObject) links = g_async_result_get_source_object (*result);
-  return inf_links_call_finish (INF_LINKS (links), *result, error);
+  gpointer reply = NULL;
+  inf_rpc_call_finish (*result, &reply, error);
+  return reply;
 }
 
-static GBytes *
-call (Fixture *fixture, const char *method, GBytes *request)
+static gpointer
+call (Fixture *fixture, const InfRpcMethod *method, gconstpointer request)
 {
   g_autoptr (GAsyncResult) result = NULL;
   g_autoptr (GError) error = NULL;
 
   begin_call (fixture, method, request, &result);
-  GBytes *reply = finish_call (&result, &error);
+  gpointer reply = finish_call (&result, &error);
   g_assert_no_error (error);
   return reply;
 }
@@ -138,18 +141,17 @@ call (Fixture *fixture, const char *method, GBytes *request)
 static InfLease *
 take_lease (Fixture *fixture)
 {
-  g_auto (InfLeaseRequest) request = { 0 };
+  const InfLeaseRequest request = {
+    .slots = 1,
+    .memory_bytes = 1 << 20,
+    .duration_us = 60 * G_USEC_PER_SEC,
+    .program = (char *)"true",
+    .open_mpi_series = (char *)"4.1",
+    .arch = (char *)fixture->machine.arch,
+  };
+  g_autoptr (InfLeaseData) reply = call (fixture, &inf_method_lease_request, &request);
+  InfLease *lease = inf_lease_from_bytes (reply->data, NULL);
 
-  inf_lease_request_init (&request);
-  request.slots = 1;
-  request.memory_bytes = 1 << 20;
-  request.duration_us = 60 * G_USEC_PER_SEC;
-  request.program = g_strdup ("true");
-  request.open_mpi_series = g_strdup ("4.1");
-  request.arch = g_strdup (fixture->machine.arch);
-  g_autoptr (GBytes) asked = inf_lease_request_encode (&request);
-  g_autoptr (GBytes) signed_lease = call (fixture, INF_METHOD_LEASE_REQUEST, asked);
-  InfLease *lease = inf_lease_from_bytes (signed_lease, NULL);
   g_assert_nonnull (lease);
   return lease;
 }
@@ -160,22 +162,19 @@ prepare (Fixture *fixture, InfLease *lease)
 {
   static const char *const addresses[] = { "127.0.0.1:1", NULL };
   const InfLeaseTerms *terms = inf_lease_get_terms (lease);
-  g_auto (InfLeasePrepare) prepare = { 0 };
+  g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
 
-  inf_lease_prepare_init (&prepare);
-  memcpy (prepare.lease_id, terms->lease_id, sizeof prepare.lease_id);
-  memcpy (prepare.job_id, terms->job_id, sizeof prepare.job_id);
+  memcpy (prepare->lease_id, terms->lease_id, sizeof prepare->lease_id);
+  memcpy (prepare->job_id, terms->job_id, sizeof prepare->job_id);
   for (guint i = 1; i <= 2; i++)
-    g_ptr_array_add (prepare.participants,
+    g_ptr_array_add (prepare->participants,
                      inf_lease_participant_new (i, &fixture->key, addresses, i - 1));
-  prepare.own_index = 2;
-  prepare.program_kind = INF_PROGRAM_INSTALLED;
-  prepare.program_name = g_strdup ("true");
-  prepare.memory_bytes = terms->memory_bytes;
-  prepare.time_limit_us = 60 * G_USEC_PER_SEC;
-  g_autoptr (GBytes) asked = inf_lease_prepare_encode (&prepare);
-  g_autoptr (GBytes) prepared = call (fixture, INF_METHOD_LEASE_PREPARE, asked);
-  g_assert_nonnull (prepared);
+  prepare->own_index = 2;
+  prepare->program_kind = INF_PROGRAM_INSTALLED;
+  fixture_set_text (&prepare->program_name, "true");
+  prepare->memory_bytes = terms->memory_bytes;
+  prepare->time_limit_us = 60 * G_USEC_PER_SEC;
+  inf_record_unref (call (fixture, &inf_method_lease_prepare, prepare));
   return inf_host_service_lookup (fixture->session->host, terms->lease_id);
 }
 
@@ -213,15 +212,12 @@ test_outputs_are_hashed_while_the_node_disconnects (Fixture *fixture, gconstpoin
 {
   g_autoptr (InfLease) lease = take_lease (fixture);
   InfHostLease *held = prepare (fixture, lease);
-  g_autoptr (GBytes) asked = inf_lease_ref_encode (inf_lease_get_terms (lease)->lease_id,
-                                                   INF_KIND_LEASE_OUTPUTS_REQUEST);
   g_autoptr (GAsyncResult) result = NULL;
   g_autoptr (GError) error = NULL;
-  g_auto (InfLeaseOutputs) outputs = { 0 };
   gboolean is_gone = FALSE;
 
   leave_output (held);
-  begin_call (fixture, INF_METHOD_LEASE_OUTPUTS, asked, &result);
+  begin_call (fixture, &inf_method_lease_outputs, inf_lease_get_terms (lease)->lease_id, &result);
   while (!is_hashing (fixture))
     g_main_context_iteration (NULL, FALSE);
   g_object_weak_ref (G_OBJECT (held), on_gone, &is_gone);
@@ -229,11 +225,12 @@ test_outputs_are_hashed_while_the_node_disconnects (Fixture *fixture, gconstpoin
   g_assert_false (is_gone);
   while (!is_gone)
     g_main_context_iteration (NULL, TRUE);
-  g_autoptr (GBytes) reply = finish_call (&result, &error);
+  g_autoptr (InfLeaseData) reply = finish_call (&result, &error);
   g_assert_no_error (error);
-  inf_lease_outputs_decode (&outputs, reply, &fixture->key, &error);
+  g_autoptr (InfLeaseOutputs) outputs
+      = inf_lease_outputs_verify (reply->data, &fixture->key, &error);
   g_assert_no_error (error);
-  g_assert_cmpuint (outputs.files->files->len, ==, 1);
+  g_assert_cmpuint (outputs->files->files->len, ==, 1);
 }
 
 static void
@@ -255,9 +252,7 @@ close_unpaid (Fixture *fixture, InfLease *lease)
   memcpy (payload.lease_id, id, sizeof payload.lease_id);
   g_autoptr (GBytes) settlement = inf_settlement_sign (&nothing, fixture->parts.keypair);
   payload.payload = settlement;
-  g_autoptr (GBytes) request = inf_lease_payload_encode (&payload, INF_KIND_LEASE_CLOSE);
-  g_autoptr (GBytes) reply = call (fixture, INF_METHOD_LEASE_CLOSE, request);
-  g_assert_nonnull (reply);
+  call (fixture, &inf_method_lease_close, &payload);
 }
 
 /* The stop timeout is longer than the test's timeout, so waiting for it fails the test. */

@@ -6,6 +6,6 @@ foreach path : ['inf-links-call', 'inf-links-channel', 'inf-links-handshake', 'i
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c',
-      link_with: [link_fixture, fake_disk], dependencies: [link_dep, ssh_dep]),
+      link_with: link_fixture, dependencies: [link_dep, ssh_dep]),
     suite: 'unit', protocol: 'tap', env: test_env, timeout: 60)
 endforeach

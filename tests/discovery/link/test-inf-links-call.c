@@ -1,7 +1,4 @@
-#include "common/inf-db.h"
 #include "common/inf-error.h"
-#include "common/inf-tree.h"
-#include "tests/common/fake-disk.h"
 #include "tests/discovery/link/link-fixture.h"
 
 #include <string.h>
@@ -274,76 +271,10 @@ test_to_itself (void)
   g_assert_cmpuint (node->n_up, ==, 0);
 }
 
-static void
-count_call (InfLinkCall *call, gpointer user_data)
-{
-  guint *n_calls = user_data;
-
-  ++*n_calls;
-  inf_link_call_return (call, NULL);
-}
-
-/* Calls are delivered in order, so after one round trip everything sent earlier has arrived. */
-static void
-await_round_trip (Node *client, Node *server)
-{
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = call (client, server, "echo", "", TIMEOUT_MS, &error);
-
-  g_assert_no_error (error);
-}
-
-static void
-test_calls_wait_for_the_database (void)
-{
-  static const InfDbSchema schema
-      = { .label = "list of debts", .sql = "CREATE TABLE debts (amount INTEGER) STRICT;" };
-  g_autoptr (Node) client = node_new ();
-  g_autoptr (Node) server = node_new ();
-  g_autofree char *dir = g_dir_make_tmp ("infinity-links-XXXXXX", NULL);
-  g_autofree char *path = g_build_filename (dir, "debts", NULL);
-  g_autoptr (InfDb) db = inf_db_open (path, &schema, NULL);
-  g_autoptr (GAsyncResult) first_result = NULL;
-  g_autoptr (GAsyncResult) second_result = NULL;
-  guint n_calls = 0;
-
-  inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
-  inf_links_add_method (server->links, "debt.pay", INF_LINK_METHOD_MEMBERS, count_call, &n_calls,
-                        NULL);
-  await_round_trip (client, server);
-
-  inf_links_save_first (client->links, "debt.");
-  fake_disk_set (&fake_disk.is_stopped, TRUE);
-  g_assert_true (inf_db_run (db, "INSERT INTO debts VALUES (1)", NULL));
-  inf_links_call_async (client->links, server->endpoint, "debt.pay", NULL, TIMEOUT_MS, NULL,
-                        on_result, &first_result);
-  await_round_trip (client, server);
-  g_assert_cmpuint (n_calls, ==, 0);
-  fake_disk_set (&fake_disk.is_stopped, FALSE);
-  wait_until (first_result);
-  g_assert_cmpuint (n_calls, ==, 1);
-
-  inf_links_save_first (client->links, "other.");
-  inf_links_save_first (server->links, "debt.");
-  fake_disk_set (&fake_disk.is_stopped, TRUE);
-  g_assert_true (inf_db_run (db, "INSERT INTO debts VALUES (2)", NULL));
-  inf_links_call_async (client->links, server->endpoint, "debt.pay", NULL, TIMEOUT_MS, NULL,
-                        on_result, &second_result);
-  await_round_trip (client, server);
-  g_assert_cmpuint (n_calls, ==, 2);
-  g_assert_null (second_result);
-  fake_disk_set (&fake_disk.is_stopped, FALSE);
-  wait_until (second_result);
-
-  g_clear_pointer (&db, inf_db_close);
-  g_assert_true (inf_tree_remove (dir, NULL));
-}
-
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  fake_disk_install ();
   g_test_add_func ("/links/call/round-trip", test_round_trip);
   g_test_add_func ("/links/call/both-directions-share-a-link", test_both_directions_share_a_link);
   g_test_add_func ("/links/call/empty-and-large", test_empty_and_large);
@@ -354,6 +285,5 @@ main (int argc, char **argv)
   g_test_add_func ("/links/call/cancellation-reaches-handler", test_cancellation_reaches_handler);
   g_test_add_func ("/links/call/thousand-at-once", test_thousand_at_once);
   g_test_add_func ("/links/call/to-itself", test_to_itself);
-  g_test_add_func ("/links/call/saved-first", test_calls_wait_for_the_database);
   return g_test_run ();
 }

@@ -2,6 +2,7 @@
 #include "common/inf-tree.h"
 #include "grid/folder/inf-placeholder.h"
 #include "grid/host/inf-lease-dir.h"
+#include "tests/grid/lease/inf-market-fixture.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -35,10 +36,9 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->pins = inf_store_pins_new (fixture->store);
   fixture->dir = inf_lease_dir_new (fixture->lease_path, &error);
   g_assert_no_error (error);
-  inf_lease_outputs_init (&fixture->outputs);
-  g_auto (InfLeasePrepare) prepare = { 0 };
-  inf_lease_prepare_init (&prepare);
-  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, NULL));
+  inf_record_init (&inf_lease_outputs_type, &fixture->outputs);
+  g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
+  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
 }
 
 static void
@@ -46,7 +46,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
 
-  inf_lease_outputs_clear (&fixture->outputs);
+  inf_record_clear (&inf_lease_outputs_type, &fixture->outputs);
   inf_lease_dir_free (fixture->dir);
   g_assert_false (g_file_test (fixture->lease_path, G_FILE_TEST_EXISTS));
   inf_store_pins_free (fixture->pins);
@@ -291,21 +291,21 @@ store_text (Fixture *fixture, const char *text)
 static void
 test_an_input_is_an_output_only_when_it_changed (Fixture *fixture, gconstpointer data)
 {
-  g_auto (InfLeasePrepare) prepare = { 0 };
+  g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
   g_autofree char *script = NULL, *link = in_job (fixture, "latest"), *text = NULL;
   g_autoptr (GError) error = NULL;
   struct stat info;
 
-  inf_lease_prepare_init (&prepare);
-  prepare.program_kind = INF_PROGRAM_OWN;
-  prepare.program_path = g_strdup ("bin/solver");
-  prepare.program = store_text (fixture, "#!/bin/sh");
-  inf_file_list_add (prepare.files, "system/mesh", INF_LISTED_FILE)->object
+  prepare->program_kind = INF_PROGRAM_OWN;
+  fixture_set_text (&prepare->program_path, "bin/solver");
+  prepare->program = store_text (fixture, "#!/bin/sh");
+  inf_file_list_add (prepare->files, "system/mesh", INF_LISTED_FILE)->object
       = store_text (fixture, "1 2 3");
-  inf_file_list_add (prepare.files, "log", INF_LISTED_FILE)->object = store_text (fixture, "begun");
-  inf_file_list_add (prepare.files, "latest", INF_LISTED_LINK)->target = g_strdup ("system");
-  inf_file_list_add (prepare.files, "0/empty", INF_LISTED_DIRECTORY);
-  inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, &error);
+  inf_file_list_add (prepare->files, "log", INF_LISTED_FILE)->object
+      = store_text (fixture, "begun");
+  inf_file_list_add (prepare->files, "latest", INF_LISTED_LINK)->target = g_strdup ("system");
+  inf_file_list_add (prepare->files, "0/empty", INF_LISTED_DIRECTORY);
+  inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, &error);
   g_assert_no_error (error);
 
   /* The program is in the job directory and is executable. */
@@ -329,7 +329,6 @@ test_an_input_is_an_output_only_when_it_changed (Fixture *fixture, gconstpointer
 static void
 init_with_home (InfLeasePrepare *prepare)
 {
-  inf_lease_prepare_init (prepare);
   prepare->home_dir = g_strdup ("/home/me");
   g_strfreev (prepare->shared_paths);
   prepare->shared_paths = g_strsplit ("/job:/home/me:/data", ":", -1);
@@ -338,16 +337,16 @@ init_with_home (InfLeasePrepare *prepare)
 static void
 test_the_folder_mirrors_the_root (Fixture *fixture, gconstpointer data)
 {
-  g_auto (InfLeasePrepare) prepare = { 0 };
+  g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
   g_autofree char *input = in_job (fixture, "mesh"), *link = in_job (fixture, "latest");
   g_autofree char *text = NULL;
 
-  init_with_home (&prepare);
-  inf_file_list_add (prepare.files, "outside-workdir/data/x", INF_LISTED_FILE)->object
+  init_with_home (prepare);
+  inf_file_list_add (prepare->files, "outside-workdir/data/x", INF_LISTED_FILE)->object
       = store_text (fixture, "1");
-  inf_file_list_add (prepare.files, "mesh", INF_LISTED_LINK)->target
+  inf_file_list_add (prepare->files, "mesh", INF_LISTED_LINK)->target
       = g_strdup ("outside-workdir/data/x");
-  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, NULL));
+  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
   g_assert_true (g_file_get_contents (input, &text, NULL, NULL));
   g_assert_cmpstr (text, ==, "1");
   g_autofree char *mount_point = in_job (fixture, "lib/libx.so");
@@ -381,25 +380,24 @@ test_hostile_paths_are_refused (Fixture *fixture, gconstpointer data)
 
   for (guint i = 0; i < G_N_ELEMENTS (links); i++)
     {
-      g_auto (InfLeasePrepare) prepare = { 0 };
+      g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
 
-      init_with_home (&prepare);
-      inf_file_list_add (prepare.files, links[i], INF_LISTED_LINK)->target = g_strdup (".");
-      g_assert_false (inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, NULL));
+      init_with_home (prepare);
+      inf_file_list_add (prepare->files, links[i], INF_LISTED_LINK)->target = g_strdup (".");
+      g_assert_false (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
     }
 }
 
 static void
 test_missing_object_is_reported (Fixture *fixture, gconstpointer data)
 {
-  g_auto (InfLeasePrepare) prepare = { 0 };
+  g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
   g_autoptr (GError) error = NULL;
 
-  inf_lease_prepare_init (&prepare);
-  prepare.program_kind = INF_PROGRAM_OWN;
-  prepare.program_path = g_strdup ("prog");
-  prepare.program.sha256[0] = 1;
-  g_assert_false (inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, &error));
+  prepare->program_kind = INF_PROGRAM_OWN;
+  fixture_set_text (&prepare->program_path, "prog");
+  prepare->program.sha256[0] = 1;
+  g_assert_false (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
   g_assert_null (inf_lease_dir_get_program_path (fixture->dir));
 }
@@ -417,20 +415,19 @@ static void
 test_large_data_moves_and_programs_are_copied (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *text = g_strnfill (5 << 20, 'x');
-  g_auto (InfLeasePrepare) prepare = { 0 };
+  g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
 
-  inf_lease_prepare_init (&prepare);
-  prepare.program_kind = INF_PROGRAM_OWN;
-  prepare.program_path = g_strdup ("solver");
-  prepare.program = store_text (fixture, text);
-  InfListedFile *tool = inf_file_list_add (prepare.files, "tool", INF_LISTED_FILE);
+  prepare->program_kind = INF_PROGRAM_OWN;
+  fixture_set_text (&prepare->program_path, "solver");
+  prepare->program = store_text (fixture, text);
+  InfListedFile *tool = inf_file_list_add (prepare->files, "tool", INF_LISTED_FILE);
   tool->object = store_text (fixture, text + 1);
   tool->mode = 0755;
-  InfListedFile *mesh = inf_file_list_add (prepare.files, "mesh", INF_LISTED_FILE);
+  InfListedFile *mesh = inf_file_list_add (prepare->files, "mesh", INF_LISTED_FILE);
   mesh->object = store_text (fixture, text + 2);
   mesh->mode = 0644;
-  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, NULL));
-  g_assert_true (is_stored (fixture, &prepare.program));
+  g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
+  g_assert_true (is_stored (fixture, &prepare->program));
   g_assert_true (is_stored (fixture, &tool->object));
   g_assert_false (is_stored (fixture, &mesh->object));
 }

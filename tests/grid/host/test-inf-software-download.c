@@ -1,7 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "grid/host/inf-software-download.h"
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/submit/inf-software-upload.h"
 #include "tests/discovery/link/link-fixture.h"
@@ -26,7 +26,7 @@ typedef struct
   InfFiles *files;
   InfSoftwareUpload *upload;
   Reply reply;
-  InfLinkCall *call; /* the request that has no reply yet */
+  InfRpcCall *call; /* the request that has no reply yet */
   guint n_packs, n_proofs;
 } Submitter;
 
@@ -54,22 +54,20 @@ on_served (GObject *source, GAsyncResult *result, gpointer user_data)
     object.sha256[0] ^= 1;
   if (submitter->reply == REPLY_TOO_LARGE)
     object.size_bytes = inf_pack_get_max_size (strlen (CONTENT)) + 1;
-  g_autoptr (GBytes) reply = inf_software_reply_encode (&object);
-  inf_link_call_return (g_steal_pointer (&submitter->call), reply);
+  inf_rpc_return (g_steal_pointer (&submitter->call), &object);
 }
 
 static void
-on_request (InfLinkCall *call, gpointer user_data)
+on_request (InfRpcCall *call, gpointer data, gpointer user_data)
 {
   Submitter *submitter = user_data;
-  g_auto (InfSoftwareRequest) request = { 0 };
+  const InfSoftwareRequest *request = data;
 
-  g_assert_true (inf_software_request_decode (&request, inf_link_call_get_request (call), NULL));
-  submitter->n_packs += !request.wants_proof;
-  submitter->n_proofs += request.wants_proof;
+  submitter->n_packs += !request->wants_proof;
+  submitter->n_proofs += request->wants_proof;
   submitter->call = call;
   if (submitter->reply != REPLY_NEVER)
-    inf_software_upload_serve_async (submitter->upload, inf_link_call_get_peer_id (call), &request,
+    inf_software_upload_serve_async (submitter->upload, inf_rpc_get_peer_id (call), request,
                                      on_served, submitter);
 }
 
@@ -90,15 +88,15 @@ set_up (Fixture *f, gconstpointer data)
   g_autofree char *sent = g_build_filename (f->dir, "sent", NULL);
   f->store = inf_store_new (sent, NULL);
   f->pins = inf_store_pins_new (f->store);
-  inf_lease_prepare_init (&f->prepare);
+  inf_record_init (&inf_lease_prepare_type, &f->prepare);
   g_assert_true (inf_stored_manifest_put (f->store, f->pins, manifest, &f->prepare.manifest, NULL));
   Submitter *submitters[] = { &f->elm, &f->ash };
   for (guint i = 0; i < G_N_ELEMENTS (submitters); i++)
     {
       submitters[i]->node = node_new ();
       submitters[i]->files = inf_files_new (submitters[i]->node->links, f->store, NULL);
-      inf_links_add_method (submitters[i]->node->links, INF_METHOD_SOFTWARE_FILES,
-                            INF_LINK_METHOD_MEMBERS, on_request, submitters[i], NULL);
+      inf_rpc_add_handler (submitters[i]->node->links, &inf_method_software_files, on_request,
+                           submitters[i], NULL);
     }
 
   g_autofree char *received = g_build_filename (f->dir, "received", NULL);
@@ -131,7 +129,7 @@ tear_down (Fixture *f, gconstpointer data)
   inf_software_cache_unref (f->context->software_cache);
   inf_store_unref (f->context->store);
   g_atomic_rc_box_release (f->context);
-  inf_lease_prepare_clear (&f->prepare);
+  inf_record_clear (&inf_lease_prepare_type, &f->prepare);
   inf_software_unref (f->software);
   inf_store_pins_free (f->pins);
   inf_store_unref (f->store);
@@ -222,12 +220,12 @@ test_download_continues_after_its_leader_is_cancelled (Fixture *f, gconstpointer
   g_autoptr (InfSoftwareDownload) leader = start (f, &f->elm, REPLY_NEVER, NULL, &first);
 
   wait_until (f->elm.call);
-  InfLinkCall *ignored = f->elm.call;
+  InfRpcCall *ignored = f->elm.call;
   g_autoptr (InfSoftwareDownload) follower = start (f, &f->elm, REPLY_HONEST, leader, &second);
   inf_software_download_cancel (leader);
   g_assert_cmpint (finish (f, leader, &first), ==, INF_ERROR_CANCELLED);
   g_assert_cmpint (finish (f, follower, &second), ==, -1);
-  inf_link_call_return (ignored, NULL);
+  inf_rpc_return_new_error (ignored, INF_ERROR_CANCELLED, "cancelled");
 }
 
 static void

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "common/inf-job-folder.h"
+#include "grid/lease/inf-lease-prepare.h"
 #include "grid/lease/inf-lease.h"
 
 #include <string.h>
@@ -43,4 +45,24 @@ fixture_lease (guint64 price_ucredits)
   InfLeaseTerms terms = fixture_terms (submitter, host, price_ucredits);
 
   return inf_lease_sign (&terms, host);
+}
+
+/* Returns: (transfer full): a request without files, whose job runs in the default directory */
+static inline InfLeasePrepare *
+fixture_prepare (void)
+{
+  InfLeasePrepare *prepare = inf_record_new (&inf_lease_prepare_type);
+
+  g_free (prepare->working_dir);
+  prepare->working_dir = g_strdup (INF_JOB_FOLDER_DEFAULT_DIR);
+  g_strfreev (prepare->shared_paths);
+  prepare->shared_paths = g_strsplit (INF_JOB_FOLDER_DEFAULT_DIR, ":", 1);
+  return prepare;
+}
+
+static inline void
+fixture_set_text (char **member, const char *text)
+{
+  g_free (*member);
+  *member = g_strdup (text);
 }

@@ -1,6 +1,6 @@
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
+#include "tests/grid/lease/inf-market-fixture.h"
 
 #include <string.h>
 
@@ -8,12 +8,35 @@
 
 static const char *const addresses[] = { "192.0.2.1:7848", "[2001:db8::1]:7848", NULL };
 
-static void
-fill_prepare (InfLeasePrepare *prepare)
+/* Returns: (transfer full) (nullable): @record after encoding and decoding it */
+static gpointer
+round_trip (const InfRecordType *type, gconstpointer record, GError **error)
 {
+  g_autoptr (GBytes) bytes = inf_message_encode (type, record);
+
+  return inf_message_decode (type, bytes, error);
+}
+
+static void
+assert_invalid (const InfRecordType *type, gconstpointer record)
+{
+  g_autoptr (GError) error = NULL;
+
+  g_assert_null (round_trip (type, record, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+}
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeasePayload, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseStatus, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseStop, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseRef, inf_record_unref)
+
+static InfLeasePrepare *
+make_prepare (void)
+{
+  InfLeasePrepare *prepare = fixture_prepare ();
   InfPublicKey keys[3] = { { { 1 } }, { { 2 } }, { { 3 } } };
 
-  inf_lease_prepare_init (prepare);
   InfListedFile *input = inf_file_list_add (prepare->files, "numbers.txt", INF_LISTED_FILE);
   memset (prepare->lease_id, 7, sizeof prepare->lease_id);
   memset (prepare->job_id, 8, sizeof prepare->job_id);
@@ -22,8 +45,8 @@ fill_prepare (InfLeasePrepare *prepare)
                      inf_lease_participant_new (i + 1, &keys[i], addresses, i == 0 ? 0 : 2));
   prepare->own_index = 3;
   prepare->program_kind = INF_PROGRAM_OWN;
-  prepare->program_name = g_strdup ("a.out");
-  prepare->program_path = g_strdup ("bin/a.out");
+  fixture_set_text (&prepare->program_name, "a.out");
+  fixture_set_text (&prepare->program_path, "bin/a.out");
   memset (prepare->program.sha256, 9, sizeof prepare->program.sha256);
   prepare->program.size_bytes = 12345;
   memset (input->object.sha256, 10, sizeof input->object.sha256);
@@ -31,51 +54,50 @@ fill_prepare (InfLeasePrepare *prepare)
   prepare->shares_folder = TRUE;
   prepare->memory_bytes = 1 << 20;
   prepare->time_limit_us = 60 * G_USEC_PER_SEC;
+  return prepare;
 }
 
 static void
 test_prepare_round_trip (void)
 {
-  g_auto (InfLeasePrepare) sent;
-  g_auto (InfLeasePrepare) got;
+  g_autoptr (InfLeasePrepare) sent = make_prepare ();
   g_autoptr (GError) error = NULL;
 
-  fill_prepare (&sent);
-  g_autoptr (GBytes) bytes = inf_lease_prepare_encode (&sent);
-  inf_lease_prepare_init (&got);
-  inf_lease_prepare_clear (&got);
-  g_assert_true (inf_lease_prepare_decode (&got, bytes, &error));
-  g_autoptr (GBytes) reencoded = inf_lease_prepare_encode (&got);
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_lease_prepare_type, sent);
+  g_autoptr (InfLeasePrepare) got = inf_message_decode (&inf_lease_prepare_type, bytes, &error);
+  g_assert_no_error (error);
+  g_autoptr (GBytes) reencoded = inf_message_encode (&inf_lease_prepare_type, got);
 
-  g_assert_true (g_bytes_equal (bytes, reencoded));
-  const InfLeaseParticipant *third = got.participants->pdata[2];
+  g_assert_null (sent->home_dir);
+  sent->home_dir = g_strdup (sent->working_dir); /* the default, which decoding fills in */
+  g_autoptr (GBytes) expected = inf_message_encode (&inf_lease_prepare_type, sent);
+  g_assert_true (g_bytes_equal (expected, reencoded));
+  const InfLeaseParticipant *third = got->participants->pdata[2];
   InfPeerId id;
   inf_peer_id_of_key (&third->public_key, &id);
   g_assert_true (inf_peer_id_equal (&id, &third->peer_id));
   g_assert_cmpstrv (third->addresses, addresses);
-  g_assert_cmpuint (got.files->files->len, ==, 1);
-  g_assert_true (got.shares_folder);
+  g_assert_cmpuint (got->files->files->len, ==, 1);
+  g_assert_true (got->shares_folder);
 }
 
 static void
 test_prepare_names_a_list (void)
 {
-  g_auto (InfLeasePrepare) sent;
-  g_auto (InfLeasePrepare) got;
+  g_autoptr (InfLeasePrepare) sent = make_prepare ();
   g_autoptr (GError) error = NULL;
 
-  fill_prepare (&sent);
-  memset (sent.list.sha256, 7, sizeof sent.list.sha256);
-  sent.list.size_bytes = 1234;
-  sent.list_content_bytes = 99;
-  g_autoptr (GBytes) bytes = inf_lease_prepare_encode (&sent);
-  inf_lease_prepare_init (&got);
-  inf_lease_prepare_clear (&got);
-  inf_lease_prepare_decode (&got, bytes, &error);
+  memset (sent->list.sha256, 7, sizeof sent->list.sha256);
+  sent->list.size_bytes = 1234;
+  sent->list_content_bytes = 99;
+  assert_invalid (&inf_lease_prepare_type, sent); /* It still has the files too. */
+  g_clear_pointer (&sent->files, inf_file_list_unref);
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_lease_prepare_type, sent);
+  g_autoptr (InfLeasePrepare) got = inf_message_decode (&inf_lease_prepare_type, bytes, &error);
   g_assert_no_error (error);
-  g_assert_cmpmem (&got.list, sizeof got.list, &sent.list, sizeof sent.list);
-  g_assert_cmpuint (got.list_content_bytes, ==, 99);
-  g_assert_cmpuint (got.files->files->len, ==, 0);
+  g_assert_cmpmem (&got->list, sizeof got->list, &sent->list, sizeof sent->list);
+  g_assert_cmpuint (got->list_content_bytes, ==, 99);
+  g_assert_cmpuint (got->files->files->len, ==, 0);
 }
 
 typedef void (*Damage) (InfLeasePrepare *prepare);
@@ -107,8 +129,7 @@ damage_slots (InfLeasePrepare *prepare)
 static void
 damage_program (InfLeasePrepare *prepare)
 {
-  g_free (prepare->program_name);
-  prepare->program_name = g_strdup ("../a.out");
+  fixture_set_text (&prepare->program_name, "../a.out");
 }
 
 static void
@@ -168,15 +189,9 @@ test_prepare_rejects_inconsistent_fields (void)
 
   for (guint i = 0; i < G_N_ELEMENTS (damages); i++)
     {
-      g_auto (InfLeasePrepare) sent;
-      InfLeasePrepare got = { .own_index = 42 };
-      g_autoptr (GError) error = NULL;
-      fill_prepare (&sent);
-      damages[i](&sent);
-      g_autoptr (GBytes) bytes = inf_lease_prepare_encode (&sent);
-      g_assert_false (inf_lease_prepare_decode (&got, bytes, &error));
-      g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
-      g_assert_cmpuint (got.own_index, ==, 42);
+      g_autoptr (InfLeasePrepare) sent = make_prepare ();
+      damages[i](sent);
+      assert_invalid (&inf_lease_prepare_type, sent);
     }
 }
 
@@ -189,16 +204,11 @@ test_prepare_rejects_invalid_addresses (void)
 
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     {
-      g_auto (InfLeasePrepare) sent;
-      InfLeasePrepare got;
-      g_autoptr (GError) error = NULL;
-      fill_prepare (&sent);
-      InfLeaseParticipant *one = sent.participants->pdata[0];
+      g_autoptr (InfLeasePrepare) sent = make_prepare ();
+      InfLeaseParticipant *one = sent->participants->pdata[0];
       g_free (one->addresses[0]);
       one->addresses[0] = g_strdup (bad[i]);
-      g_autoptr (GBytes) bytes = inf_lease_prepare_encode (&sent);
-      g_assert_false (inf_lease_prepare_decode (&got, bytes, &error));
-      g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+      assert_invalid (&inf_lease_prepare_type, sent);
     }
 }
 
@@ -207,33 +217,29 @@ test_control_round_trips (void)
 {
   g_autoptr (GBytes) voucher = g_bytes_new_static ("voucher", 7);
   InfLeasePayload pay = { .lease_id = { 1, 2, 3 }, .payload = voucher };
-  InfLeasePaid paid = { .accepted_ucredits = 77, .paid_for_us = 2000000 }, got_paid;
+  InfLeasePaid paid = { .accepted_ucredits = 77, .paid_for_us = 2000000 };
   InfLeaseStop stop = { .lease_id = { 4 }, .reason = (char *)"cancelled" };
-  g_auto (InfLeasePayload) got_pay;
-  g_auto (InfLeaseStop) got_stop;
-  guint8 id[INF_LEASE_ID_SIZE_BYTES];
 
-  inf_lease_payload_init (&got_pay);
-  inf_lease_stop_init (&got_stop);
-  g_autoptr (GBytes) one = inf_lease_payload_encode (&pay, INF_KIND_LEASE_PAY);
-  g_assert_true (inf_lease_payload_decode (&got_pay, one, INF_KIND_LEASE_PAY, NULL));
-  g_assert_cmpmem (got_pay.lease_id, 16, pay.lease_id, 16);
-  g_assert_true (g_bytes_equal (got_pay.payload, voucher));
-  InfLeasePayload other;
-  g_assert_false (inf_lease_payload_decode (&other, one, INF_KIND_LEASE_CLOSE, NULL));
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_lease_pay_type, &pay);
+  g_autoptr (InfLeasePayload) got_pay = inf_message_decode (&inf_lease_pay_type, bytes, NULL);
+  g_assert_cmpmem (got_pay->lease_id, 16, pay.lease_id, 16);
+  g_assert_true (g_bytes_equal (got_pay->payload, voucher));
+  g_assert_null (inf_message_decode (&inf_lease_close_type, bytes, NULL));
 
-  g_autoptr (GBytes) two = inf_lease_paid_encode (&paid);
-  g_assert_true (inf_lease_paid_decode (&got_paid, two, NULL));
-  g_assert_cmpuint (got_paid.accepted_ucredits, ==, 77);
-  g_assert_cmpint (got_paid.paid_for_us, ==, 2000000);
+  g_autoptr (InfLeasePaid) got_paid = round_trip (&inf_lease_paid_type, &paid, NULL);
+  g_assert_cmpuint (got_paid->accepted_ucredits, ==, 77);
+  g_assert_cmpint (got_paid->paid_for_us, ==, 2000000);
+  assert_invalid (&inf_lease_paid_type, &(InfLeasePaid){ G_MAXUINT64, 0 });
+  assert_invalid (&inf_lease_paid_type, &(InfLeasePaid){ 0, -1 });
 
-  g_autoptr (GBytes) three = inf_lease_stop_encode (&stop);
-  g_assert_true (inf_lease_stop_decode (&got_stop, three, NULL));
-  g_assert_cmpstr (got_stop.reason, ==, "cancelled");
+  g_autoptr (InfLeaseStop) got_stop = round_trip (&inf_lease_stop_type, &stop, NULL);
+  g_assert_cmpstr (got_stop->reason, ==, "cancelled");
 
-  g_autoptr (GBytes) four = inf_lease_ref_encode (stop.lease_id, INF_KIND_LEASE_CHECK);
-  g_assert_true (inf_lease_ref_decode (id, four, INF_KIND_LEASE_CHECK, NULL));
-  g_assert_cmpmem (id, 16, stop.lease_id, 16);
+  g_autoptr (InfLeaseRef) ref = round_trip (&inf_lease_ref_type, stop.lease_id, NULL);
+  g_assert_cmpmem (ref->lease_id, 16, stop.lease_id, 16);
+
+  assert_invalid (&inf_lease_browse_type, &(InfLeaseBrowse){ .path = (char *)"../secret" });
+  assert_invalid (&inf_lease_browse_type, &(InfLeaseBrowse){ .offset = G_MAXUINT64 });
 }
 
 static void
@@ -241,49 +247,35 @@ test_progress_round_trip (void)
 {
   const InfLeaseProgress progress = { .done_bytes = 3, .size_bytes = 10, .rate = 2 };
   const InfLeaseProgress beyond = { .done_bytes = 11, .size_bytes = 10 };
-  g_autoptr (GBytes) bytes = inf_lease_progress_encode (&progress);
-  g_autoptr (GBytes) impossible = inf_lease_progress_encode (&beyond);
-  g_autoptr (GError) error = NULL;
-  InfLeaseProgress got;
+  g_autoptr (InfLeaseProgress) got = round_trip (&inf_lease_progress_type, &progress, NULL);
 
-  g_assert_true (inf_lease_progress_decode (&got, bytes, NULL));
-  g_assert_cmpmem (&got, sizeof got, &progress, sizeof progress);
-  g_assert_false (inf_lease_progress_decode (&got, impossible, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+  g_assert_cmpmem (got, sizeof *got, &progress, sizeof progress);
+  assert_invalid (&inf_lease_progress_type, &beyond);
 }
 
 static void
 test_stopped_reply_has_reason (void)
 {
   g_autoptr (GBytes) bill = g_bytes_new_static ("bill", 4);
-  InfLeaseStopped by_host = { .lease_id = { 5 }, .bill = bill, .reason = (char *)"too\nlarge" };
-  InfLeaseStopped by_submitter = { .lease_id = { 6 }, .bill = bill };
-  g_auto (InfLeaseStopped) got_by_host, got_by_submitter;
+  InfLeaseStopped reply = { .bill = bill, .reason = (char *)"too\nlarge" };
+  g_autoptr (InfLeaseStopped) by_host = round_trip (&inf_lease_stopped_type, &reply, NULL);
 
-  inf_lease_stopped_init (&got_by_host);
-  inf_lease_stopped_init (&got_by_submitter);
-  g_autoptr (GBytes) one = inf_lease_stopped_encode (&by_host);
-  g_assert_true (inf_lease_stopped_decode (&got_by_host, one, NULL));
-  g_assert_cmpmem (got_by_host.lease_id, 16, by_host.lease_id, 16);
-  g_assert_true (g_bytes_equal (got_by_host.bill, bill));
-  g_assert_cmpstr (got_by_host.reason, ==, "too large");
+  g_assert_true (g_bytes_equal (by_host->bill, bill));
+  g_assert_cmpstr (by_host->reason, ==, "too large");
 
-  g_autoptr (GBytes) two = inf_lease_stopped_encode (&by_submitter);
-  g_assert_true (inf_lease_stopped_decode (&got_by_submitter, two, NULL));
-  g_assert_null (got_by_submitter.reason);
+  reply.reason = NULL;
+  g_autoptr (InfLeaseStopped) by_submitter = round_trip (&inf_lease_stopped_type, &reply, NULL);
+  g_assert_null (by_submitter->reason);
 }
 
 static void
 test_refuses_ids_of_another_size (void)
 {
-  g_autoptr (GBytes) bytes = inf_wire_encode (
-      INF_KIND_LEASE_CHECK, g_variant_new ("(@ay)", inf_wire_variant_from_data ("12345678", 8)));
-  guint8 id[INF_LEASE_ID_SIZE_BYTES] = { 42 };
   g_autoptr (GError) error = NULL;
 
-  g_assert_false (inf_lease_ref_decode (id, bytes, INF_KIND_LEASE_CHECK, &error));
+  g_assert_null (inf_record_from_variant (&inf_lease_ref_type,
+                                          g_variant_new_parsed ("(b'1234567',)"), &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
-  g_assert_cmpuint (id[0], ==, 42);
 }
 
 static void
@@ -294,16 +286,16 @@ add_output (InfLeaseOutputs *outputs, const char *path)
 }
 
 /* Returns @sent after encoding and decoding it. */
-static InfLeaseOutputs
+static InfLeaseOutputs *
 send_outputs (const InfLeaseOutputs *sent)
 {
   g_autoptr (InfKeypair) host = inf_keypair_generate ();
-  g_autoptr (GBytes) bytes = inf_lease_outputs_encode (sent, host);
+  g_autoptr (GBytes) bytes = inf_lease_outputs_sign (sent, host);
   g_autoptr (GError) error = NULL;
-  InfLeaseOutputs got;
 
   g_assert_cmpuint (g_bytes_get_size (bytes), <, 4 * 1024 * 1024);
-  inf_lease_outputs_decode (&got, bytes, inf_keypair_get_public_key (host), &error);
+  InfLeaseOutputs *got
+      = inf_lease_outputs_verify (bytes, inf_keypair_get_public_key (host), &error);
   g_assert_no_error (error);
   return got;
 }
@@ -313,101 +305,100 @@ test_outputs_are_signed_by_their_host (void)
 {
   g_autoptr (InfKeypair) host = inf_keypair_generate ();
   g_autoptr (InfKeypair) other = inf_keypair_generate ();
-  g_auto (InfLeaseOutputs) sent;
-  g_auto (InfLeaseOutputs) got;
-  InfLeaseOutputs none;
+  g_autoptr (InfLeaseOutputs) sent = inf_record_new (&inf_lease_outputs_type);
+  g_autoptr (InfLeaseOutputs) got = NULL;
   g_autoptr (GError) error = NULL;
 
-  inf_lease_outputs_init (&sent);
-  memset (sent.lease_id, 3, sizeof sent.lease_id);
-  add_output (&sent, "sum.txt");
-  add_output (&sent, "a/b.txt");
-  got = send_outputs (&sent);
-  g_assert_cmpmem (got.lease_id, 16, sent.lease_id, 16);
-  g_assert_cmpuint (got.files->files->len, ==, 2);
-  g_assert_cmpstr (((InfListedFile *)got.files->files->pdata[0])->path, ==, "a/b.txt");
-  g_assert_cmpuint (got.files->n_missing, ==, 0);
+  memset (sent->lease_id, 3, sizeof sent->lease_id);
+  add_output (sent, "sum.txt");
+  add_output (sent, "a/b.txt");
+  got = send_outputs (sent);
+  g_assert_cmpmem (got->lease_id, 16, sent->lease_id, 16);
+  g_assert_cmpuint (got->files->files->len, ==, 2);
+  g_assert_cmpstr (((InfListedFile *)got->files->files->pdata[0])->path, ==, "a/b.txt");
+  g_assert_cmpuint (got->files->n_missing, ==, 0);
 
-  g_autoptr (GBytes) bytes = inf_lease_outputs_encode (&sent, host);
-  g_assert_false (
-      inf_lease_outputs_decode (&none, bytes, inf_keypair_get_public_key (other), &error));
+  g_autoptr (GBytes) bytes = inf_lease_outputs_sign (sent, host);
+  g_assert_null (inf_lease_outputs_verify (bytes, inf_keypair_get_public_key (other), &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
 }
 
 static void
 test_outputs_too_many_for_a_message_need_a_list (void)
 {
-  g_auto (InfLeaseOutputs) sent;
-  g_auto (InfLeaseOutputs) largest;
-  g_auto (InfLeaseOutputs) got;
+  g_autoptr (InfLeaseOutputs) sent = inf_record_new (&inf_lease_outputs_type);
+  g_autoptr (InfLeaseOutputs) largest = NULL;
+  g_autoptr (InfLeaseOutputs) got = NULL;
 
-  inf_lease_outputs_init (&sent);
-  for (guint i = 0; inf_file_list_fits_message (sent.files); i++)
+  for (guint i = 0; inf_file_list_fits_message (sent->files); i++)
     {
       g_autofree char *path = g_strdup_printf ("%u", i);
-      add_output (&sent, path);
+      add_output (sent, path);
     }
-  g_ptr_array_set_size (sent.files->files, (int)sent.files->files->len - 1);
-  largest = send_outputs (&sent);
-  g_assert_cmpuint (largest.files->files->len, ==, sent.files->files->len);
+  g_ptr_array_set_size (sent->files->files, (int)sent->files->files->len - 1);
+  largest = send_outputs (sent);
+  g_assert_cmpuint (largest->files->files->len, ==, sent->files->files->len);
 
-  memset (sent.list.sha256, 7, sizeof sent.list.sha256);
-  sent.list.size_bytes = 1234;
-  got = send_outputs (&sent);
-  g_assert_cmpmem (&got.list, sizeof got.list, &sent.list, sizeof sent.list);
-  g_assert_cmpuint (got.files->files->len, ==, 0);
+  memset (sent->list.sha256, 7, sizeof sent->list.sha256);
+  sent->list.size_bytes = 1234;
+  got = send_outputs (sent);
+  g_assert_cmpmem (&got->list, sizeof got->list, &sent->list, sizeof sent->list);
+  g_assert_cmpuint (got->files->files->len, ==, 0);
 }
 
 static void
 test_channel_headers_round_trip (void)
 {
-  InfNetHeader net = { { 2 }, 1, 40000, 3, 5000 }, got_net;
+  InfNetHeader net = { { 2 }, 1, 40000, 3, 5000 };
 
-  g_autoptr (GBytes) two = inf_net_header_encode (&net);
-  g_assert_true (inf_net_header_decode (&got_net, two, NULL));
-  g_assert_cmpmem (got_net.job_id, 16, net.job_id, 16);
-  g_assert_cmpuint (got_net.source_index, ==, 1);
-  g_assert_cmpuint (got_net.destination_index, ==, 3);
-  g_assert_cmpuint (got_net.source_port, ==, 40000);
-  g_assert_cmpuint (got_net.destination_port, ==, 5000);
+  g_autoptr (InfNetHeader) got_net = round_trip (&inf_net_header_type, &net, NULL);
+  g_assert_cmpmem (got_net->job_id, 16, net.job_id, 16);
+  g_assert_cmpuint (got_net->source_index, ==, 1);
+  g_assert_cmpuint (got_net->destination_index, ==, 3);
+  g_assert_cmpuint (got_net->source_port, ==, 40000);
+  g_assert_cmpuint (got_net->destination_port, ==, 5000);
 }
 
 static void
 test_channel_headers_reject_invalid_endpoints (void)
 {
-  static const InfNetHeader bad[] = { { { 0 }, 0, 2, 1 },
-                                      { { 0 }, 1, 0, 1 },
-                                      { { 0 }, 2, 2, 1 },
-                                      { { 0 }, 1, 252, 1 },
-                                      { { 0 }, 1, 2, 0 } };
+  static const InfNetHeader bad[]
+      = { { { 0 }, 0, 1, 2, 1 }, { { 0 }, 1, 1, 0, 1 },
+          { { 0 }, 2, 1, 2, 1 }, { { 0 }, 1, 1, INF_LEASE_MAX_PARTICIPANTS + 1, 1 },
+          { { 0 }, 1, 0, 2, 1 }, { { 0 }, 1, 1, 2, 0 } };
 
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
-    {
-      InfNetHeader got;
-      g_autoptr (GBytes) bytes = inf_net_header_encode (&bad[i]);
-      g_assert_false (inf_net_header_decode (&got, bytes, NULL));
-    }
+    assert_invalid (&inf_net_header_type, &bad[i]);
 }
 
 static void
 test_status_and_usage_are_bounded (void)
 {
   const InfLeaseUsage invalid[] = { { -2, 0 }, { 0, -2 }, { G_MAXINT64, 0 }, { 0, G_MAXINT64 } };
-  InfLeaseStatus sent = { .progress = 0.5, .text = (char *)"two\nlines" };
-  g_autoptr (GBytes) good = inf_lease_status_encode (&sent);
-  g_auto (InfLeaseStatus) status = { 0 };
-  InfLeaseUsage usage;
+  InfLeaseStatus half = { .progress = 0.5, .text = (char *)"two\nlines" };
+  g_autoptr (InfLeaseStatus) status = round_trip (&inf_lease_status_type, &half, NULL);
 
-  g_assert_true (inf_lease_status_decode (&status, good, NULL));
-  g_assert_cmpstr (status.text, ==, "two lines");
-  sent.progress = g_ascii_strtod ("nan", NULL);
-  g_autoptr (GBytes) bad = inf_lease_status_encode (&sent);
-  g_assert_false (inf_lease_status_decode (&status, bad, NULL));
+  g_assert_cmpstr (status->text, ==, "two lines");
+  assert_invalid (&inf_lease_status_type,
+                  &(InfLeaseStatus){ .progress = g_ascii_strtod ("nan", NULL) });
   for (guint i = 0; i < G_N_ELEMENTS (invalid); i++)
-    {
-      g_autoptr (GBytes) bytes = inf_lease_usage_encode (&invalid[i]);
-      g_assert_false (inf_lease_usage_decode (&usage, bytes, NULL));
-    }
+    assert_invalid (&inf_lease_usage_type, &invalid[i]);
+}
+
+static void
+test_software_request_needs_ascending_indexes (void)
+{
+  g_autoptr (GArray) indexes = g_array_new (FALSE, TRUE, sizeof (guint32));
+  InfSoftwareRequest request = { .indexes = indexes };
+
+  assert_invalid (&inf_software_request_type, &request);
+  g_array_set_size (indexes, INF_PACK_MAX_FILES);
+  assert_invalid (&inf_software_request_type, &request);
+  for (guint32 i = 0; i < indexes->len; i++)
+    g_array_index (indexes, guint32, i) = i;
+  InfSoftwareRequest *got = round_trip (&inf_software_request_type, &request, NULL);
+  g_assert_cmpuint (got->indexes->len, ==, INF_PACK_MAX_FILES);
+  inf_record_unref (got);
 }
 
 int
@@ -427,5 +418,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-messages/channels", test_channel_headers_round_trip);
   g_test_add_func ("/job-messages/channels/ends", test_channel_headers_reject_invalid_endpoints);
   g_test_add_func ("/job-messages/status-and-usage-are-bounded", test_status_and_usage_are_bounded);
+  g_test_add_func ("/job-messages/software", test_software_request_needs_ascending_indexes);
   return g_test_run ();
 }

@@ -1,6 +1,7 @@
 #include "grid/lease/inf-lease.h"
 
 #include "common/inf-error.h"
+#include "common/record/inf-message.h"
 #include "tests/grid/lease/inf-market-fixture.h"
 
 static InfLeaseRequest
@@ -20,7 +21,6 @@ request_for (const InfLeaseTerms *terms)
 static void
 test_request_round_trips (void)
 {
-  g_auto (InfLeaseRequest) read = { 0 };
   InfLeaseRequest request = { .slots = 3,
                               .memory_bytes = 5,
                               .max_price_ucredits = 7,
@@ -31,18 +31,18 @@ test_request_round_trips (void)
   g_autoptr (GError) error = NULL;
 
   memset (request.job_id, 9, sizeof request.job_id);
-  g_autoptr (GBytes) bytes = inf_lease_request_encode (&request);
-  g_assert_true (inf_lease_request_decode (&read, bytes, &error));
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_lease_request_type, &request);
+  g_autoptr (InfLeaseRequest) read = inf_message_decode (&inf_lease_request_type, bytes, &error);
   g_assert_no_error (error);
-  g_assert_cmpmem (read.job_id, sizeof read.job_id, request.job_id, sizeof request.job_id);
-  g_assert_cmpuint (read.slots, ==, 3);
-  g_assert_cmpuint (read.memory_bytes, ==, 5);
-  g_assert_cmpuint (read.max_price_ucredits, ==, 7);
-  g_assert_cmpint (read.duration_us, ==, 11);
-  g_assert_cmpstr (read.program, ==, "povray");
-  g_assert_cmpstr (read.arch, ==, "x86_64");
-  g_assert_null (read.open_mpi_series);
-  g_assert_cmpstr (read.internet, ==, request.internet);
+  g_assert_cmpmem (read->job_id, sizeof read->job_id, request.job_id, sizeof request.job_id);
+  g_assert_cmpuint (read->slots, ==, 3);
+  g_assert_cmpuint (read->memory_bytes, ==, 5);
+  g_assert_cmpuint (read->max_price_ucredits, ==, 7);
+  g_assert_cmpint (read->duration_us, ==, 11);
+  g_assert_cmpstr (read->program, ==, "povray");
+  g_assert_cmpstr (read->arch, ==, "x86_64");
+  g_assert_null (read->open_mpi_series);
+  g_assert_cmpstr (read->internet, ==, request.internet);
 }
 
 static void
@@ -56,16 +56,15 @@ test_request_out_of_range_is_invalid (void)
     { .slots = 1, .duration_us = 1, .program = (char *)"two words" },
     { .slots = 1, .duration_us = 1, .arch = (char *)"\n" },
     { .slots = 1, .duration_us = 1, .internet = (char *)"http://example.org" },
+    { .slots = 1, .duration_us = 1, .libraries = (char *[]){ (char *)"../libm.so", NULL } },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     {
-      g_autoptr (GBytes) bytes = inf_lease_request_encode (&bad[i]);
+      g_autoptr (GBytes) bytes = inf_message_encode (&inf_lease_request_type, &bad[i]);
       g_autoptr (GError) error = NULL;
-      InfLeaseRequest read = { .slots = 77 };
-      g_assert_false (inf_lease_request_decode (&read, bytes, &error));
+      g_assert_null (inf_message_decode (&inf_lease_request_type, bytes, &error));
       g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
-      g_assert_cmpuint (read.slots, ==, 77);
     }
 }
 

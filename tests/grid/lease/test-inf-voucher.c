@@ -115,13 +115,18 @@ test_kinds_are_not_interchangeable (void)
   g_autoptr (InfKeypair) submitter = fixture_keypair (1);
   InfVoucher voucher = voucher_of (1, 2000);
   g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, submitter);
-  g_autofree guint8 *relabelled
-      = g_memdup2 (g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes));
   InfSettlement settlement;
 
   g_assert_false (inf_settlement_verify (&settlement, bytes, lease, NULL));
-  relabelled[2] += 2; /* Changes the unsigned kind byte. */
-  g_autoptr (GBytes) forged = g_bytes_new (relabelled, g_bytes_get_size (bytes));
+
+  /* A bill and a settlement have the same fields. Only the name in front differs. */
+  InfBill bill = { 0 };
+  memcpy (bill.lease_id, voucher.lease_id, sizeof bill.lease_id);
+  g_autoptr (GBytes) billed = inf_bill_sign (&bill, submitter);
+  GByteArray *renamed = g_bytes_unref_to_array (g_bytes_ref (billed));
+  g_byte_array_remove_range (renamed, 0, strlen ("bill"));
+  g_byte_array_prepend (renamed, (const guint8 *)"settlement", strlen ("settlement"));
+  g_autoptr (GBytes) forged = g_byte_array_free_to_bytes (renamed);
   g_autoptr (GError) error = NULL;
   g_assert_false (inf_settlement_verify (&settlement, forged, lease, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);

@@ -1,7 +1,7 @@
 #include "grid/net/inf-job-net.h"
 
 #include "common/inf-error.h"
-#include "grid/lease/inf-job-messages.h"
+#include "grid/lease/inf-lease-protocol.h"
 
 #include <errno.h>
 #include <glib-unix.h>
@@ -116,8 +116,7 @@ static void
 join (Fixture *fixture, Job *job, guint8 id)
 {
   static const char *const addresses[] = { "127.0.0.1:1", NULL };
-  g_autoptr (GPtrArray) participants
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_lease_participant_free);
+  g_autoptr (GPtrArray) participants = inf_record_list_new ();
 
   memset (job->id, id, sizeof job->id);
   for (guint i = 1; i <= 2; i++)
@@ -259,7 +258,7 @@ connect_in (Fixture *fixture, Job *job, int *ret_fd, GError **error)
   int fds[2];
 
   memcpy (header.job_id, job->id, sizeof header.job_id);
-  g_autoptr (GBytes) bytes = inf_net_header_encode (&header);
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_net_header_type, &header);
   g_assert_cmpint (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds), ==, 0);
   *ret_fd = fds[0];
   inf_links_open_channel_async (fixture->links, fixture->self, INF_SERVICE_NET, bytes,
@@ -457,8 +456,7 @@ test_rejects_job_id_of_another_submitter (Fixture *fixture, gconstpointer data)
 {
   static const char *const addresses[] = { "127.0.0.1:1", NULL };
   g_autoptr (InfKeypair) stranger = inf_keypair_generate ();
-  g_autoptr (GPtrArray) participants
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_lease_participant_free);
+  g_autoptr (GPtrArray) participants = inf_record_list_new ();
   g_autoptr (InfSandbox) sandbox = g_object_new (INF_TYPE_SANDBOX, NULL);
   g_autoptr (GError) error = NULL;
 

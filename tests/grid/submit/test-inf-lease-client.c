@@ -25,14 +25,16 @@ on_request (InfLinkCall *call, gpointer user_data)
 static void
 set_up (Fixture *f, gconstpointer data)
 {
-  static const char *const methods[] = { INF_METHOD_LEASE_REQUEST, INF_METHOD_LEASE_PREPARE,
-                                         INF_METHOD_LEASE_CHECK, INF_METHOD_LEASE_STOP };
+  static const InfRpcMethod *const methods[]
+      = { &inf_method_lease_request, &inf_method_lease_prepare, &inf_method_lease_check,
+          &inf_method_lease_stop };
   g_autoptr (InfLease) lease = fixture_lease (0);
 
   f->submitter = node_new ();
   f->host = node_new ();
   for (guint i = 0; i < G_N_ELEMENTS (methods); i++)
-    inf_links_add_method (f->host->links, methods[i], INF_LINK_METHOD_MEMBERS, on_request, f, NULL);
+    inf_links_add_method (f->host->links, methods[i]->name, INF_LINK_METHOD_MEMBERS, on_request, f,
+                          NULL);
   f->context = g_atomic_rc_box_new0 (InfJobContext);
   f->context->keypair = f->submitter->keypair;
   f->context->links = f->submitter->links;
@@ -69,20 +71,17 @@ assert_invalid (GError **error)
 static void
 assert_every_request_fails (Fixture *f)
 {
-  g_auto (InfLeaseRequest) request = { .slots = 1 };
-  g_auto (InfLeasePrepare) prepare;
+  g_autoptr (InfLeaseRequest) request = inf_record_new (&inf_lease_request_type);
+  g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
   g_autoptr (GError) error = NULL;
   Waiter waiter = { 0 };
 
-  inf_lease_prepare_init (&prepare);
-  prepare.program_name = g_strdup ("a.out");
-
-  inf_lease_client_request_async (f->client, &request, NULL, on_result, &waiter);
+  inf_lease_client_request_async (f->client, request, NULL, on_result, &waiter);
   g_autoptr (GAsyncResult) requested = await (&waiter);
   g_assert_false (inf_lease_client_request_finish (f->client, requested, &error));
   assert_invalid (&error);
 
-  inf_lease_client_prepare_async (f->client, &prepare, NULL, on_result, &waiter);
+  inf_lease_client_prepare_async (f->client, prepare, NULL, on_result, &waiter);
   g_autoptr (GAsyncResult) prepared = await (&waiter);
   g_assert_false (inf_lease_client_prepare_finish (f->client, prepared, &error));
   assert_invalid (&error);
@@ -107,7 +106,7 @@ test_empty_replies_are_errors (Fixture *f, gconstpointer data)
 static void
 test_replies_of_another_kind_are_errors (Fixture *f, gconstpointer data)
 {
-  f->reply = inf_lease_paid_encode (&(InfLeasePaid){ 0 });
+  f->reply = inf_message_encode (&inf_lease_paid_type, &(InfLeasePaid){ 0 });
   assert_every_request_fails (f);
 }
 
@@ -117,12 +116,13 @@ test_check_reports_the_unreachable_peer (Fixture *f, gconstpointer data)
   InfPeerId other = { { 7 } };
   Waiter waiter = { 0 };
 
-  f->reply = inf_lease_checked_encode (&(InfLeaseChecked){ &other, (char *)"keine\nRoute" });
+  f->reply = inf_message_encode (&inf_lease_checked_type,
+                                 &(InfLeaseChecked){ TRUE, other, (char *)"keine\nRoute" });
   inf_lease_client_check_async (f->client, NULL, on_result, &waiter);
   g_autoptr (GAsyncResult) result = await (&waiter);
   const InfLeaseChecked *checked = inf_lease_client_check_finish (f->client, result, NULL);
   g_assert_nonnull (checked);
-  g_assert_true (inf_peer_id_equal (checked->unreachable, &other));
+  g_assert_true (inf_peer_id_equal (&checked->unreachable, &other));
   g_assert_cmpstr (checked->reason, ==, "keine Route");
 }
 

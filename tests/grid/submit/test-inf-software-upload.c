@@ -102,11 +102,12 @@ static InfJobObject
 serve (Fixture *fixture, const InfPeerId *host, int start, guint n_files, guint8 nonce,
        GError **error)
 {
-  g_auto (InfSoftwareRequest) request = { .wants_proof = nonce != 0, .nonce = { nonce } };
+  g_autoptr (GArray) indexes = g_array_new (FALSE, FALSE, sizeof (guint32));
+  InfSoftwareRequest request
+      = { .indexes = indexes, .wants_proof = nonce != 0, .nonce = { nonce } };
   g_autoptr (GAsyncResult) result = NULL;
   InfJobObject reply = { 0 };
 
-  request.indexes = g_array_new (FALSE, FALSE, sizeof (guint32));
   for (guint32 index = fixture->first + start; request.indexes->len < n_files; index++)
     g_array_append_val (request.indexes, index);
   inf_software_upload_serve_async (fixture->upload, host, &request, on_served, &result);

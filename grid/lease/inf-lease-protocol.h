@@ -1,0 +1,25 @@
+#pragma once
+
+#include "discovery/rpc/inf-rpc.h"
+#include "grid/lease/inf-channel-header.h"
+#include "grid/lease/inf-lease-control.h"
+#include "grid/lease/inf-lease-outputs.h"
+#include "grid/lease/inf-lease-prepare.h"
+#include "grid/lease/inf-lease-request.h"
+#include "grid/lease/inf-slot-offer.h"
+#include "grid/lease/inf-software-request.h"
+
+/* The calls between a job's submitter and its hosts. inf-lease-protocol.c describes each. */
+extern const InfRpcMethod inf_method_slots_wait, inf_method_lease_request,
+    inf_method_lease_ask_owner, inf_method_lease_release, inf_method_lease_prepare,
+    inf_method_lease_progress, inf_method_lease_check, inf_method_lease_pay, inf_method_job_status,
+    inf_method_lease_browse, inf_method_lease_terminate, inf_method_lease_stop,
+    inf_method_lease_outputs, inf_method_lease_close, inf_method_software_files,
+    inf_method_host_ping, inf_method_lease_notice;
+
+/* How long a host may wait for gossip about a job's nodes during `lease.check`. */
+#define INF_LEASE_GOSSIP_TIMEOUT_MS 5000
+
+/* The services for which a byte stream (channel) can be opened to a host, and their headers. */
+#define INF_SERVICE_EXEC "infinity-exec" /* InfLeaseRef; ends with an exit status */
+#define INF_SERVICE_NET "infinity-net"   /* InfNetHeader */
