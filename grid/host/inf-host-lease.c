@@ -1,11 +1,9 @@
-#include "grid/host/inf-host-lease-private.h"
+#include "grid/host/inf-host-lease.h"
 
 #include "common/inf-clock.h"
-#include "common/inf-error.h"
 #include "grid/host/inf-host-policy.h"
 
 #include <string.h>
-#include <sys/statvfs.h>
 
 /* The life cycle of a lease on the host:
  *
@@ -15,6 +13,41 @@
  *    └────────────────────┴──────────────────────┴───────────────▶ STOPPED ──close──▶ CLOSED
  *
  * A stopped lease retains its outputs and its bill for a day, in case the submitter reconnects. */
+
+/* A disconnected submitter has one day to retrieve its output files. */
+#define OUTPUT_RETENTION_US (24 * 3600 * (gint64)G_USEC_PER_SEC)
+/* A submitter counts as active for this long after it last downloaded a file. */
+#define FETCHING_US (60 * (gint64)G_USEC_PER_SEC)
+/* How long a stopped lease that has no files or payments is retained. It is needed only to
+ * answer late requests. */
+#define EMPTY_RETENTION_US (15 * (gint64)G_USEC_PER_SEC)
+
+struct _InfHostLease
+{
+  GObject parent;
+
+  InfLease *lease;
+  InfHostLeaseParts parts;
+  InfPeerId submitter;
+  char *submitter_name;
+  double progress_fraction; /* as reported by the submitter; -1 if unknown */
+  char *progress_text;      /* as reported by the submitter, or NULL */
+
+  InfHostLeaseState state;
+  char *end_reason;        /* why this host ended the lease, or NULL */
+  GPtrArray *stop_waiters; /* GTasks that finish when all processes have ended */
+  gboolean is_stopping;
+  guint timer;        /* fires at the next payment deadline or at expiry */
+  guint notice_timer; /* ends the lease after another host's stop notice */
+  guint grace_timer;  /* runs from SIGTERM until the forced stop */
+  gint64 grace_end_us;
+
+  gint64 granted_boottime_us;
+  gint64 stopped_us;    /* monotonic */
+  gint64 boot_unix_us;  /* boot time, used to detect wall clock changes */
+  gint64 since_unix_us; /* when the lease was granted */
+  gint64 ended_unix_us; /* when all processes had ended, or 0 */
+};
 
 G_DEFINE_FINAL_TYPE (InfHostLease, inf_host_lease, G_TYPE_OBJECT)
 
@@ -27,14 +60,6 @@ enum
 static guint signals[N_SIGNALS];
 
 static void
-release_software (InfHostLease *self)
-{
-  g_clear_object (&self->download);
-  g_clear_pointer (&self->software, inf_cached_software_free);
-  g_clear_pointer (&self->manifest, inf_manifest_unref);
-}
-
-static void
 inf_host_lease_finalize (GObject *object)
 {
   InfHostLease *self = INF_HOST_LEASE (object);
@@ -42,26 +67,16 @@ inf_host_lease_finalize (GObject *object)
   g_clear_handle_id (&self->timer, g_source_remove);
   g_clear_handle_id (&self->grace_timer, g_source_remove);
   g_clear_handle_id (&self->notice_timer, g_source_remove);
-  g_cancellable_cancel (self->cancellable);
-  g_clear_object (&self->cancellable);
-  g_clear_pointer (&self->net_member, inf_job_net_member_leave);
-  g_clear_slist (&self->holds, (GDestroyNotify)inf_link_hold_release);
-  inf_host_lease_close_internet (self);
-  g_clear_object (&self->sandbox);
-  inf_host_lease_close_log (self);
-  g_clear_pointer (&self->log, inf_lease_log_free);
-  release_software (self);
-  inf_host_lease_drop_files (self);
-  inf_record_unref (self->prepare);
+  g_object_unref (self->parts.sandbox);
+  inf_lease_collector_free (self->parts.collector);
+  g_object_unref (self->parts.files);
+  inf_host_payments_free (self->parts.payments);
   g_ptr_array_unref (self->stop_waiters);
-  g_clear_pointer (&self->meter, inf_meter_host_free);
-  g_clear_pointer (&self->last_voucher, g_bytes_unref);
-  g_clear_pointer (&self->lease, inf_lease_unref);
-  g_clear_pointer (&self->submitter, inf_endpoint_unref);
+  inf_lease_unref (self->lease);
   g_free (self->submitter_name);
   g_free (self->end_reason);
   g_free (self->progress_text);
-  g_clear_pointer (&self->context, inf_job_context_unref);
+  g_clear_pointer (&self->parts.context, inf_job_context_unref);
   G_OBJECT_CLASS (inf_host_lease_parent_class)->finalize (object);
 }
 
@@ -71,18 +86,19 @@ inf_host_lease_class_init (InfHostLeaseClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_host_lease_finalize;
   signals[SIGNAL_CHANGED] = g_signal_new ("changed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST,
                                           0, NULL, NULL, NULL, G_TYPE_NONE, 0);
-  g_signal_new ("inputs-fetched", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                G_TYPE_NONE, 1, G_TYPE_POINTER);
 }
 
 static void
 inf_host_lease_init (InfHostLease *self)
 {
-  self->cancellable = g_cancellable_new ();
-  self->log_fd = -1;
   self->progress_fraction = -1;
   self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
-  self->prepare = inf_record_new (&inf_lease_prepare_type);
+}
+
+static void
+on_sandbox_ended (InfLeaseSandbox *sandbox, const char *reason, gpointer user_data)
+{
+  inf_host_lease_end_async (user_data, reason, NULL, NULL);
 }
 
 /**
@@ -98,31 +114,47 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
                     const char *submitter_name)
 {
   InfHostLease *self = g_object_new (INF_TYPE_HOST_LEASE, NULL);
+  InfHostLeaseParts *parts = &self->parts;
 
-  self->context = inf_job_context_ref (context);
-  self->staged = inf_store_pins_new (context->store);
   self->lease = inf_lease_ref (lease);
-  self->submitter = inf_endpoint_ref (submitter);
+  parts->context = inf_job_context_ref (context);
+  parts->payments = inf_host_payments_new (context, lease);
+  parts->meter = inf_host_payments_get_meter (parts->payments);
+  parts->files = inf_lease_files_new (context, submitter, parts->meter);
+  parts->sandbox = inf_lease_sandbox_new (context, lease, parts->files);
+  parts->collector = inf_lease_collector_new (context, lease, parts->files);
+  g_signal_connect_object (parts->sandbox, "ended", G_CALLBACK (on_sandbox_ended), self, 0);
+  self->submitter = *inf_endpoint_get_peer_id (submitter);
   self->submitter_name = g_strdup (submitter_name);
   self->granted_boottime_us = inf_clock_get_boottime_us ();
   self->boot_unix_us = inf_clock_get_boot_unix_us ();
   self->since_unix_us = inf_lease_get_terms (lease)->signed_unix_us;
-  self->meter = inf_meter_host_new (lease);
-  inf_meter_host_expect (self->meter, g_get_monotonic_time (), 0);
-  inf_host_lease_arm_timer (self);
+  inf_host_lease_update_deadline (self);
   return self;
+}
+
+const InfHostLeaseParts *
+inf_host_lease_get_parts (InfHostLease *lease)
+{
+  return &lease->parts;
+}
+
+static InfSandbox *
+get_sandbox (InfHostLease *self)
+{
+  return inf_lease_sandbox_get_sandbox (self->parts.sandbox);
+}
+
+const InfPeerId *
+inf_host_lease_get_submitter (InfHostLease *lease)
+{
+  return &lease->submitter;
 }
 
 InfLease *
 inf_host_lease_get_lease (InfHostLease *lease)
 {
   return lease->lease;
-}
-
-const guint8 *
-inf_host_lease_get_id (InfHostLease *lease)
-{
-  return inf_lease_get_terms (lease->lease)->lease_id;
 }
 
 InfHostLeaseState
@@ -145,7 +177,7 @@ inf_host_lease_get_submitter_name (InfHostLease *lease)
 const char *
 inf_host_lease_get_program (InfHostLease *lease)
 {
-  return lease->prepare->program_name;
+  return inf_lease_files_get_prepare (lease->parts.files)->program_name;
 }
 
 /**
@@ -157,10 +189,10 @@ inf_host_lease_get_program (InfHostLease *lease)
 GPtrArray *
 inf_host_lease_list_hosts (InfHostLease *lease)
 {
-  GPtrArray *participants = lease->prepare->participants;
+  GPtrArray *participants = inf_lease_files_get_prepare (lease->parts.files)->participants;
   GPtrArray *hosts = g_ptr_array_new ();
 
-  for (guint i = 0; participants && i < participants->len; i++)
+  for (guint i = 0; i < participants->len; i++)
     {
       InfLeaseParticipant *each = participants->pdata[i];
 
@@ -195,7 +227,7 @@ inf_host_lease_set_status (InfHostLease *lease, const InfLeaseStatus *status)
 guint64
 inf_host_lease_get_earned_ucredits (InfHostLease *lease)
 {
-  return inf_meter_host_get_earned_ucredits (lease->meter, g_get_monotonic_time ());
+  return inf_meter_host_get_earned_ucredits (lease->parts.meter, g_get_monotonic_time ());
 }
 
 /**
@@ -232,19 +264,15 @@ inf_host_lease_get_since_unix_us (InfHostLease *lease)
 char *
 inf_host_lease_dup_job_path (InfHostLease *lease)
 {
-  return lease->dir ? g_strdup (inf_lease_dir_get_job_path (lease->dir)) : NULL;
+  InfLeaseDir *dir = inf_lease_files_get_dir (lease->parts.files);
+
+  return dir ? g_strdup (inf_lease_dir_get_job_path (dir)) : NULL;
 }
 
-/**
- * inf_host_lease_get_disk_bytes:
- *
- * Returns: the disk usage at the last scan, or the expected usage while files are being staged
- */
 guint64
 inf_host_lease_get_disk_bytes (InfHostLease *lease)
 {
-  return lease->disk_bytes
-         + (lease->download ? inf_software_download_get_disk_bytes (lease->download) : 0);
+  return inf_lease_files_get_disk_bytes (lease->parts.files);
 }
 
 /* Records the lease's measured disk usage. The value is ignored until the input files are in
@@ -253,7 +281,7 @@ void
 inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes)
 {
   if (lease->state > INF_HOST_LEASE_STAGING)
-    lease->disk_bytes = disk_bytes;
+    inf_lease_files_set_disk_bytes (lease->parts.files, disk_bytes);
 }
 
 /**
@@ -265,24 +293,13 @@ inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes)
 gint64
 inf_host_lease_get_pid (InfHostLease *lease)
 {
-  return lease->sandbox ? inf_sandbox_get_pid (lease->sandbox) : 0;
+  return get_sandbox (lease) ? inf_sandbox_get_pid (get_sandbox (lease)) : 0;
 }
 
 gboolean
 inf_host_lease_holds_slots (InfHostLease *lease)
 {
   return lease->state < INF_HOST_LEASE_STOPPED;
-}
-
-/**
- * inf_host_lease_is_collecting:
- *
- * Returns: whether the submitter is waiting for the list of output files
- */
-gboolean
-inf_host_lease_is_collecting (InfHostLease *lease)
-{
-  return lease->n_collecting > 0;
 }
 
 /**
@@ -294,14 +311,14 @@ inf_host_lease_is_collecting (InfHostLease *lease)
 void
 inf_host_lease_submitter_gone (InfHostLease *lease)
 {
-  if (lease->state < INF_HOST_LEASE_STOPPED && !inf_meter_host_is_started (lease->meter))
+  if (lease->state < INF_HOST_LEASE_STOPPED && !inf_meter_host_is_started (lease->parts.meter))
     inf_host_lease_end_async (lease, "the submitter is no longer in the grid", NULL, NULL);
 }
 
 gboolean
 inf_host_lease_is_submitter (InfHostLease *lease, const InfPeerId *peer_id)
 {
-  return inf_peer_id_equal (inf_endpoint_get_peer_id (lease->submitter), peer_id);
+  return inf_peer_id_equal (&lease->submitter, peer_id);
 }
 
 /**
@@ -312,12 +329,14 @@ inf_host_lease_is_submitter (InfHostLease *lease, const InfPeerId *peer_id)
 gboolean
 inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id, const InfPeerId *peer_id)
 {
+  const InfLeasePrepare *prepare = inf_lease_files_get_prepare (lease->parts.files);
+
   if (lease->state != INF_HOST_LEASE_RUNNING
-      || memcmp (lease->prepare->job_id, job_id, sizeof lease->prepare->job_id) != 0)
+      || memcmp (prepare->job_id, job_id, sizeof prepare->job_id) != 0)
     return FALSE;
-  for (guint i = 0; i < lease->prepare->participants->len; i++)
+  for (guint i = 0; i < prepare->participants->len; i++)
     {
-      const InfLeaseParticipant *each = lease->prepare->participants->pdata[i];
+      const InfLeaseParticipant *each = prepare->participants->pdata[i];
 
       if (inf_peer_id_equal (&each->peer_id, peer_id))
         return TRUE;
@@ -325,22 +344,137 @@ inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id, const InfPe
   return FALSE;
 }
 
+/* Returns whether the lease's processes are being killed. */
+gboolean
+inf_host_lease_is_stopping (InfHostLease *lease)
+{
+  return lease->is_stopping;
+}
+
+/* See inf_lease_log_read(). */
+GBytes *
+inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_bytes, guint64 *ret_start)
+{
+  return inf_lease_log_read (inf_lease_sandbox_get_log (lease->parts.sandbox), offset, max_bytes,
+                             ret_start);
+}
+
+/* Returns the time until the lease expires. The time spent downloading input files does not
+ * count toward the lease's duration. A stalled download has its own timeout. */
+static gint64
+count_left_us (InfHostLease *self)
+{
+  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
+  gint64 elapsed_us = inf_clock_get_boottime_us () - self->granted_boottime_us;
+
+  if (self->state == INF_HOST_LEASE_STAGING)
+    return FETCHING_US;
+  return terms->expires_unix_us - terms->signed_unix_us
+         + inf_lease_files_get_staging_us (self->parts.files) - elapsed_us;
+}
+
+static gboolean
+is_being_fetched (InfHostLease *self)
+{
+  gint64 served_us = inf_lease_collector_get_served_us (self->parts.collector);
+
+  return served_us > 0 && g_get_monotonic_time () - served_us < FETCHING_US;
+}
+
+/* Returns whether the job is running or about to run, or the submitter has worked on retrieving
+ * the outputs within the last minute. */
+gboolean
+inf_host_lease_is_in_use (InfHostLease *lease)
+{
+  InfLeaseCollector *collector = lease->parts.collector;
+  gint64 offered_us = MAX (lease->stopped_us, inf_lease_collector_get_listed_us (collector));
+
+  if (lease->state != INF_HOST_LEASE_STOPPED)
+    return lease->state < INF_HOST_LEASE_STOPPED;
+  return inf_lease_collector_is_running (collector) || is_being_fetched (lease)
+         || (get_sandbox (lease) && g_get_monotonic_time () - offered_us < FETCHING_US);
+}
+
+static gint64
+expiry_us (InfHostLease *self)
+{
+  gint64 left_us = count_left_us (self);
+
+  if (self->state == INF_HOST_LEASE_STOPPED && !inf_lease_files_get_dir (self->parts.files)
+      && !inf_meter_host_is_started (self->parts.meter))
+    left_us = EMPTY_RETENTION_US;
+  else if (self->state == INF_HOST_LEASE_STOPPED)
+    left_us = MAX (left_us, 0) + OUTPUT_RETENTION_US;
+  return g_get_monotonic_time () + MAX (left_us, 0);
+}
+
+static gboolean
+on_timer (gpointer user_data)
+{
+  g_autoptr (InfHostLease) self = g_object_ref (user_data);
+  gint64 now_us = g_get_monotonic_time ();
+
+  self->timer = 0;
+  if (self->state == INF_HOST_LEASE_STAGING)
+    inf_lease_files_note_progress (self->parts.files);
+  /* Ignore deadlines while the lease is stopping. That can take seconds on a busy machine, and
+   * the submitter no longer pays meanwhile. */
+  if (self->is_stopping)
+    return G_SOURCE_REMOVE;
+  if (self->state == INF_HOST_LEASE_STOPPED && is_being_fetched (self))
+    inf_host_lease_update_deadline (self);
+  else if (self->state == INF_HOST_LEASE_STOPPED)
+    inf_host_lease_set_state (self, INF_HOST_LEASE_CLOSED);
+  else if (count_left_us (self) <= 0)
+    inf_host_lease_end_async (self, "the lease expired", NULL, NULL);
+  else if (inf_meter_host_poll (self->parts.meter, now_us) == INF_METER_HOST_STOP_UNPAID)
+    inf_host_lease_end_async (self,
+                              self->state < INF_HOST_LEASE_RUNNING
+                                  ? "the submitter did not start the program in time"
+                                  : "the lease was not paid",
+                              NULL, NULL);
+  else
+    inf_host_lease_update_deadline (self);
+  return G_SOURCE_REMOVE;
+}
+
+/* Schedules the timer for the lease's next deadline. Call this after a payment. */
+void
+inf_host_lease_update_deadline (InfHostLease *lease)
+{
+  gint64 deadline_us = expiry_us (lease);
+
+  g_clear_handle_id (&lease->timer, g_source_remove);
+  if (lease->state == INF_HOST_LEASE_CLOSED)
+    return;
+  if (lease->state < INF_HOST_LEASE_STOPPED)
+    deadline_us = MIN (deadline_us, inf_meter_host_get_deadline_us (lease->parts.meter));
+  gint64 left_us = deadline_us - g_get_monotonic_time ();
+  gint64 wait_ms = (MAX (left_us, 0) + 999) / 1000;
+  lease->timer = g_timeout_add ((guint)MIN (wait_ms, G_MAXINT32), on_timer, lease);
+}
+
+/* Use inf_host_lease_end_async() to reach %INF_HOST_LEASE_STOPPED. */
 void
 inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state)
 {
   lease->state = state;
-  inf_host_lease_accrue (lease);
-  inf_meter_host_note_progress (lease->meter, g_get_monotonic_time ());
+  if (state == INF_HOST_LEASE_CLOSED)
+    inf_host_payments_close (lease->parts.payments);
+  inf_host_payments_accrue (lease->parts.payments);
+  inf_meter_host_note_progress (lease->parts.meter, g_get_monotonic_time ());
+  inf_host_lease_update_deadline (lease);
   g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
 }
 
-/* If this host has ended the lease, answers @call with the reason and returns %TRUE. */
-gboolean
-inf_host_lease_refuse_if_ended (InfHostLease *lease, InfRpcCall *call)
+/* Records that this host, not the program or the submitter, ends the job. The first reason stays.
+ */
+void
+inf_host_lease_set_end_reason (InfHostLease *lease, const char *reason)
 {
-  if (lease->end_reason)
-    inf_rpc_return_new_error (call, INF_ERROR_DECLINED, "%s", lease->end_reason);
-  return lease->end_reason != NULL;
+  if (!lease->end_reason)
+    lease->end_reason = g_strdup (reason);
+  inf_lease_sandbox_withhold_status (lease->parts.sandbox);
 }
 
 static void
@@ -350,10 +484,10 @@ finish_stop (InfHostLease *self)
 
   self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
   self->is_stopping = FALSE;
-  release_software (self);
+  inf_lease_files_release_software (self->parts.files);
   if (self->state < INF_HOST_LEASE_STOPPED)
-    self->offered_us = g_get_monotonic_time ();
-  inf_meter_host_finish (self->meter, g_get_monotonic_time ());
+    self->stopped_us = g_get_monotonic_time ();
+  inf_meter_host_finish (self->parts.meter, g_get_monotonic_time ());
   if (self->ended_unix_us == 0)
     {
       self->since_unix_us += inf_clock_take_step_us (&self->boot_unix_us);
@@ -361,7 +495,8 @@ finish_stop (InfHostLease *self)
     }
   if (self->state < INF_HOST_LEASE_STOPPED)
     inf_host_lease_set_state (self, INF_HOST_LEASE_STOPPED);
-  inf_host_lease_arm_timer (self);
+  else
+    inf_host_lease_update_deadline (self);
   for (guint i = 0; i < waiters->len; i++)
     g_task_return_boolean (waiters->pdata[i], TRUE);
 }
@@ -386,27 +521,19 @@ void
 inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCallback callback,
                           gpointer user_data)
 {
-  if (reason && !lease->end_reason && lease->state < INF_HOST_LEASE_STOPPED)
-    lease->end_reason = g_strdup (reason);
+  if (reason && lease->state < INF_HOST_LEASE_STOPPED)
+    inf_host_lease_set_end_reason (lease, reason);
   g_ptr_array_add (lease->stop_waiters, g_task_new (lease, NULL, callback, user_data));
   if (lease->is_stopping)
     return;
   lease->is_stopping = TRUE;
   g_clear_handle_id (&lease->grace_timer, g_source_remove);
   g_clear_handle_id (&lease->notice_timer, g_source_remove);
-  inf_meter_host_stop_clock (lease->meter, g_get_monotonic_time ());
-  inf_host_lease_accrue (lease);
-  g_cancellable_cancel (lease->cancellable);
-  if (lease->download)
-    inf_software_download_cancel (lease->download);
-  g_clear_pointer (&lease->net_member, inf_job_net_member_leave);
-  g_clear_slist (&lease->holds, (GDestroyNotify)inf_link_hold_release);
-  inf_host_lease_close_internet (lease);
-  /* Closing a channel without an exit status shows the submitter that the host ended the job. */
-  if (reason && lease->channel)
-    inf_link_channel_close (lease->channel);
-  if (lease->sandbox)
-    inf_sandbox_stop_async (lease->sandbox, NULL, on_sandbox_stopped, g_object_ref (lease));
+  inf_host_payments_stop_clock (lease->parts.payments);
+  inf_lease_files_cancel (lease->parts.files);
+  inf_lease_sandbox_disconnect (lease->parts.sandbox, reason != NULL);
+  if (get_sandbox (lease))
+    inf_sandbox_stop_async (get_sandbox (lease), NULL, on_sandbox_stopped, g_object_ref (lease));
   else
     finish_stop (lease);
 }
@@ -427,38 +554,13 @@ on_grace_over (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Called when one host has finished checkpointing. An error counts as finished too, because
- * there is no point in waiting for an unreachable host. */
 static void
-on_host_saved (GObject *source, GAsyncResult *result, gpointer user_data)
+on_all_hosts_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfHostLease) self = user_data;
 
-  if (--self->n_saving == 0 && !self->is_stopping && self->state < INF_HOST_LEASE_STOPPED)
+  if (!self->is_stopping && self->state < INF_HOST_LEASE_STOPPED)
     inf_host_lease_end_async (self, self->end_reason, NULL, NULL);
-}
-
-/* Sends SIGTERM to the job's ranks on this host, and asks the other hosts to do the same. The
- * job cannot continue without this host, and all ranks must take part in a checkpoint. */
-static void
-terminate_on_all_hosts (InfHostLease *self)
-{
-  const InfLeasePrepare *prepare = self->prepare;
-
-  self->n_saving = 1;
-  for (guint i = 0; self->state == INF_HOST_LEASE_RUNNING && i < prepare->participants->len; i++)
-    {
-      const InfLeaseParticipant *other = prepare->participants->pdata[i];
-
-      if (other->index == prepare->own_index || other->index == INF_SANDBOX_SUBMITTER_INDEX)
-        continue;
-      g_autoptr (InfEndpoint) endpoint
-          = inf_endpoint_new (&other->peer_id, (const char *const *)other->addresses);
-      self->n_saving++;
-      inf_rpc_call_async (self->context->links, endpoint, &inf_method_lease_notice, prepare->job_id,
-                          self->cancellable, on_host_saved, g_object_ref (self));
-    }
-  inf_sandbox_terminate_async (self->sandbox, on_host_saved, g_object_ref (self));
 }
 
 /**
@@ -478,80 +580,27 @@ inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint no
   gint64 end_us = g_get_monotonic_time () + (gint64)notice_s * G_USEC_PER_SEC;
 
   /* The program has already exited, so do not report a reason that would fail the attempt. */
-  if (lease->state == INF_HOST_LEASE_RUNNING && !lease->channel)
+  if (lease->state == INF_HOST_LEASE_RUNNING
+      && !inf_lease_sandbox_is_running_program (lease->parts.sandbox))
     {
       inf_host_lease_end_async (lease, NULL, callback, user_data);
       return;
     }
-  if (!lease->sandbox || lease->is_stopping || lease->state >= INF_HOST_LEASE_STOPPED)
+  if (!get_sandbox (lease) || lease->is_stopping || lease->state >= INF_HOST_LEASE_STOPPED)
     {
       inf_host_lease_end_async (lease, reason, callback, user_data);
       return;
     }
   g_ptr_array_add (lease->stop_waiters, g_task_new (lease, NULL, callback, user_data));
   if (lease->grace_timer == 0)
-    terminate_on_all_hosts (lease);
+    inf_lease_sandbox_terminate_all_async (lease->parts.sandbox, on_all_hosts_saved,
+                                           g_object_ref (lease));
   else if (lease->grace_end_us <= end_us)
     return;
-  if (!lease->end_reason)
-    lease->end_reason = g_strdup (reason);
+  inf_host_lease_set_end_reason (lease, reason);
   g_clear_handle_id (&lease->grace_timer, g_source_remove);
   lease->grace_timer = g_timeout_add (notice_s * 1000, on_grace_over, lease);
   lease->grace_end_us = end_us;
-}
-
-static void
-on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  InfRpcCall *call = user_data;
-
-  inf_sandbox_terminate_finish (INF_SANDBOX (source), result, NULL);
-  inf_rpc_return (call, NULL);
-}
-
-/**
- * inf_host_lease_terminate:
- * @call: (transfer full): the request, which is answered after the program has exited, or at once
- *   if the program is not running
- *
- * Sends SIGTERM to the program.
- */
-void
-inf_host_lease_terminate (InfHostLease *lease, InfRpcCall *call)
-{
-  if (lease->sandbox && !lease->is_stopping)
-    inf_sandbox_terminate_async (lease->sandbox, on_terminated, call);
-  else
-    inf_rpc_return (call, NULL);
-}
-
-static void
-on_stopped_for_call (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  InfHostLease *self = INF_HOST_LEASE (source);
-  InfRpcCall *call = user_data;
-  InfLeaseStopped stopped = { .bill = inf_host_lease_make_bill (self), .reason = self->end_reason };
-
-  inf_rpc_return (call, &stopped);
-  g_bytes_unref (stopped.bill);
-}
-
-/**
- * inf_host_lease_stop:
- * @call: (transfer full): the `lease.stop` request, which is answered with the bill after all
- *   processes have ended
- */
-void
-inf_host_lease_stop (InfHostLease *lease, InfRpcCall *call)
-{
-  struct statvfs disk;
-
-  /* A full disk is the host's fault, not the program's, so the job may be retried elsewhere. */
-  if (lease->dir && !lease->end_reason
-      && statvfs (inf_lease_dir_get_job_path (lease->dir), &disk) == 0 && disk.f_blocks > 0
-      && disk.f_bavail == 0)
-    lease->end_reason = g_strdup ("its disk is full");
-  inf_host_lease_end_async (lease, NULL, on_stopped_for_call, call);
 }
 
 const char *
@@ -575,25 +624,20 @@ on_notice_over (gpointer user_data)
 }
 
 /**
- * inf_host_lease_handle_notice:
- * @call: (transfer full): a notice from another host of the job, saying that its owner is stopping
- *   the job there
+ * inf_host_lease_note_notice:
+ * @sender: another host of the job, whose owner is stopping the job there
  *
- * Sends SIGTERM to the program, like inf_host_lease_terminate(). From then on, infinity-tee (the
- * wrapper around each rank) hides the exit of this host's ranks from mpiexec. The job could
- * therefore hang if the other host does not stop, so a timer ends the lease.
+ * The notice sends SIGTERM to the program. From then on, infinity-tee (the wrapper around each
+ * rank) hides the exit of this host's ranks from mpiexec. The job could therefore hang if the other
+ * host does not stop, so this starts a timer that ends the lease.
  */
 void
-inf_host_lease_handle_notice (InfHostLease *lease, InfRpcCall *call)
+inf_host_lease_note_notice (InfHostLease *lease, const InfPeerId *sender)
 {
-  if (!lease->notice_timer && !lease->is_stopping && lease->state < INF_HOST_LEASE_STOPPED)
-    {
-      g_autofree char *name
-          = inf_links_dup_peer_name (lease->context->links, inf_rpc_get_peer_id (call));
-
-      g_message ("terminating a job because another of its hosts (%s) is stopping", name);
-      lease->notice_timer
-          = g_timeout_add_seconds (2 * INF_HOST_POLICY_MAX_NOTICE_S, on_notice_over, lease);
-    }
-  inf_host_lease_terminate (lease, call);
+  if (lease->notice_timer || lease->is_stopping)
+    return;
+  g_autofree char *name = inf_links_dup_peer_name (lease->parts.context->links, sender);
+  g_message ("terminating a job because another of its hosts (%s) is stopping", name);
+  lease->notice_timer
+      = g_timeout_add_seconds (2 * INF_HOST_POLICY_MAX_NOTICE_S, on_notice_over, lease);
 }

@@ -1,12 +1,9 @@
 #pragma once
 
-#include "grid/host/inf-software-download.h"
-#include "grid/inf-job-context.h"
-#include "common/host/inf-internet-policy.h"
+#include "grid/host/inf-lease-collector.h"
+#include "grid/host/inf-lease-sandbox.h"
+#include "grid/host/pay/inf-host-payments.h"
 #include "grid/lease/inf-lease-protocol.h"
-#include "grid/lease/inf-lease.h"
-
-#include <gio/gio.h>
 
 /**
  * InfHostLeaseState:
@@ -34,21 +31,29 @@ G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
 /**
  * InfHostLease:
  *
- * The host's side of one lease. Each request handler takes ownership of its #InfRpcCall and
- * replies to it.
+ * The host's side of one lease: its state, its deadlines and the way it ends. Its parts do the
+ * work, and don't know the lease. The submitter's requests are handled in inf-lease-calls.c.
  *
  * Signals:
  * `changed`: the state or the earnings changed
- * `inputs-fetched` (#InfFetchedInputs): emitted before the inputs move from the store to the job
- * directory
  */
+
+/* These exist as long as their lease. */
+typedef struct
+{
+  InfJobContext *context;
+  InfHostPayments *payments;
+  InfMeterHost *meter; /* owned by @payments */
+  InfLeaseFiles *files;
+  InfLeaseSandbox *sandbox;
+  InfLeaseCollector *collector;
+} InfHostLeaseParts;
 
 InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submitter,
                                   const char *submitter_name);
 
-void inf_host_lease_set_internet (InfHostLease *lease, const char *names,
-                                  const InfInternetPolicy *policy);
-
+const InfHostLeaseParts *inf_host_lease_get_parts (InfHostLease *lease);
+const InfPeerId *inf_host_lease_get_submitter (InfHostLease *lease);
 InfLease *inf_host_lease_get_lease (InfHostLease *lease);
 InfHostLeaseState inf_host_lease_get_state (InfHostLease *lease);
 const char *inf_host_lease_get_submitter_name (InfHostLease *lease);
@@ -67,7 +72,8 @@ void inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes);
 gint64 inf_host_lease_get_pid (InfHostLease *lease);
 gboolean inf_host_lease_holds_slots (InfHostLease *lease);
 void inf_host_lease_submitter_gone (InfHostLease *lease);
-gboolean inf_host_lease_is_collecting (InfHostLease *lease);
+gboolean inf_host_lease_is_stopping (InfHostLease *lease);
+gboolean inf_host_lease_is_in_use (InfHostLease *lease);
 gboolean inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id,
                                    const InfPeerId *peer_id);
 gboolean inf_host_lease_is_submitter (InfHostLease *lease, const InfPeerId *peer_id);
@@ -75,21 +81,13 @@ gboolean inf_host_lease_is_submitter (InfHostLease *lease, const InfPeerId *peer
 GBytes *inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_bytes,
                                  guint64 *ret_start);
 
+void inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state);
+void inf_host_lease_set_end_reason (InfHostLease *lease, const char *reason);
+void inf_host_lease_update_deadline (InfHostLease *lease);
+void inf_host_lease_note_notice (InfHostLease *lease, const InfPeerId *sender);
+
 void inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint notice_s,
                                     GAsyncReadyCallback callback, gpointer user_data);
-void inf_host_lease_prepare (InfHostLease *lease, InfRpcCall *call, const InfSoftwareLimits *limits,
-                             InfSoftwareDownload *leader);
-void inf_host_lease_check (InfHostLease *lease, InfRpcCall *call);
-void inf_host_lease_exec (InfHostLease *lease, InfLinkIncoming *incoming);
-void inf_host_lease_pay (InfHostLease *lease, InfRpcCall *call, GBytes *voucher);
-void inf_host_lease_handle_notice (InfHostLease *lease, InfRpcCall *call);
-void inf_host_lease_terminate (InfHostLease *lease, InfRpcCall *call);
-void inf_host_lease_stop (InfHostLease *lease, InfRpcCall *call);
-void inf_host_lease_outputs (InfHostLease *lease, InfRpcCall *call);
-void inf_host_lease_browse (InfHostLease *lease, InfRpcCall *call, const InfLeaseBrowse *browse);
-void inf_host_lease_report_progress (InfHostLease *lease, InfRpcCall *call);
-void inf_host_lease_close (InfHostLease *lease, InfRpcCall *call, GBytes *settlement);
-
 void inf_host_lease_end_async (InfHostLease *lease, const char *reason,
                                GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_host_lease_end_finish (InfHostLease *lease, GAsyncResult *result, GError **error);

@@ -1,24 +1,17 @@
 #include "grid/host/inf-host-service.h"
 
 #include "common/inf-error.h"
-#include "common/inf-tree.h"
-#include "grid/host/inf-host-lease-private.h"
-#include "grid/host/inf-input-cache.h"
+#include "grid/host/inf-host-disk.h"
+#include "grid/host/inf-lease-calls.h"
 #include "grid/host/inf-libraries.h"
 #include "grid/host/inf-host-reservations.h"
 
-#include <glib/gstdio.h>
 #include <sodium.h>
 #include <string.h>
-#include <sys/statvfs.h>
 
 /* Limits the number of leases, so that a dead or malicious submitter cannot exhaust the host. */
 #define MAX_LEASES 256
 #define MAX_LEASES_PER_SUBMITTER 64
-
-/* Cached inputs use at most a tenth of the free disk space, and are evicted as the disk fills. */
-#define CACHE_SHARE 10
-#define CACHE_REVIEW_S 3
 
 struct _InfHostService
 {
@@ -32,20 +25,18 @@ struct _InfHostService
   char **offers;
   char *blocked_reason; /* NULL if jobs can be sandboxed */
   gboolean can_overlay;
-  gboolean is_trimming; /* a thread is evicting software */
   gboolean is_draining;
   gboolean is_removal_pending;
   InfLeaseApprovalFunc approve; /* NULL if no approval is needed */
   gpointer approve_data;
   InfLeaseUsageFunc report_usage; /* NULL if leases are not measured */
   gpointer report_usage_data;
-  GHashTable *leases; /* lease id as GBytes → InfHostLease */
+  GPtrArray *leases;  /* of InfHostLease */
   GPtrArray *waiters; /* GTasks that finish when no lease is left */
   guint close_timer;
   gboolean has_extended_timeout;
   InfHostReservations *reservations;
-  InfInputCache *cache;
-  guint cache_timer; /* runs while the cache is not empty */
+  InfHostDisk *disk;
 };
 
 G_DEFINE_FINAL_TYPE (InfHostService, inf_host_service, G_TYPE_OBJECT)
@@ -65,11 +56,10 @@ inf_host_service_finalize (GObject *object)
   InfHostService *self = INF_HOST_SERVICE (object);
 
   g_clear_handle_id (&self->close_timer, g_source_remove);
-  g_clear_handle_id (&self->cache_timer, g_source_remove);
-  inf_input_cache_free (self->cache);
+  g_object_unref (self->disk);
   g_ptr_array_unref (self->waiters);
   inf_host_reservations_free (self->reservations);
-  g_hash_table_unref (self->leases);
+  g_ptr_array_unref (self->leases);
   g_free (self->paused_reason);
   g_free (self->arch);
   g_free (self->open_mpi_version);
@@ -91,19 +81,22 @@ inf_host_service_class_init (InfHostServiceClass *klass)
                                                    NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
+static const InfLeaseTerms *
+get_terms (InfHostLease *lease)
+{
+  return inf_lease_get_terms (inf_host_lease_get_lease (lease));
+}
+
 static guint
 count_slots_for (const InfPeerId *submitter, gpointer user_data)
 {
   InfHostService *self = user_data;
   guint slots = self->policy.slots;
-  GHashTableIter iter;
-  gpointer lease;
 
-  g_hash_table_iter_init (&iter, self->leases);
-  while (g_hash_table_iter_next (&iter, NULL, &lease))
-    if (inf_host_lease_holds_slots (lease)
-        && !(submitter && inf_host_lease_is_submitter (lease, submitter)))
-      slots -= MIN (slots, inf_lease_get_terms (inf_host_lease_get_lease (lease))->slots);
+  for (guint i = 0; i < self->leases->len; i++)
+    if (inf_host_lease_holds_slots (self->leases->pdata[i])
+        && !(submitter && inf_host_lease_is_submitter (self->leases->pdata[i], submitter)))
+      slots -= MIN (slots, get_terms (self->leases->pdata[i])->slots);
   return slots;
 }
 
@@ -113,8 +106,7 @@ inf_host_service_init (InfHostService *self)
   self->reservations = inf_host_reservations_new (count_slots_for, self);
   g_signal_connect_swapped (self, "capacity-changed", G_CALLBACK (inf_host_reservations_offer),
                             self->reservations);
-  self->leases = g_hash_table_new_full (g_bytes_hash, g_bytes_equal, (GDestroyNotify)g_bytes_unref,
-                                        g_object_unref);
+  self->leases = g_ptr_array_new_with_free_func (g_object_unref);
   self->waiters = g_ptr_array_new_with_free_func (g_object_unref);
 }
 
@@ -126,9 +118,11 @@ inf_host_service_init (InfHostService *self)
 InfHostLease *
 inf_host_service_lookup (InfHostService *service, const guint8 *lease_id)
 {
-  g_autoptr (GBytes) key = g_bytes_new_static (lease_id, INF_LEASE_ID_SIZE_BYTES);
-
-  return g_hash_table_lookup (service->leases, key);
+  for (guint i = 0; i < service->leases->len; i++)
+    if (memcmp (get_terms (service->leases->pdata[i])->lease_id, lease_id, INF_LEASE_ID_SIZE_BYTES)
+        == 0)
+      return service->leases->pdata[i];
+  return NULL;
 }
 
 static void
@@ -147,15 +141,12 @@ static void
 remove_closed (gpointer user_data)
 {
   g_autoptr (InfHostService) self = user_data;
-  GHashTableIter iter;
-  gpointer lease;
 
   self->is_removal_pending = FALSE;
-  g_hash_table_iter_init (&iter, self->leases);
-  while (g_hash_table_iter_next (&iter, NULL, &lease))
-    if (inf_host_lease_get_state (lease) == INF_HOST_LEASE_CLOSED)
-      g_hash_table_iter_remove (&iter);
-  if (g_hash_table_size (self->leases) == 0)
+  for (guint i = self->leases->len; i-- > 0;)
+    if (inf_host_lease_get_state (self->leases->pdata[i]) == INF_HOST_LEASE_CLOSED)
+      g_ptr_array_remove_index (self->leases, i);
+  if (self->leases->len == 0)
     complete_waiters (self);
 }
 
@@ -173,95 +164,10 @@ on_lease_changed (InfHostLease *lease, gpointer user_data)
   g_idle_add_once (remove_closed, g_object_ref (self));
 }
 
-static guint64
-count_disk_bytes (InfHostService *self)
-{
-  guint64 used_bytes = 0;
-  GHashTableIter iter;
-  gpointer lease;
-
-  g_hash_table_iter_init (&iter, self->leases);
-  while (g_hash_table_iter_next (&iter, NULL, &lease))
-    used_bytes += inf_host_lease_get_disk_bytes (lease);
-  return used_bytes;
-}
-
-static guint64
-get_cache_limit (InfHostService *self)
-{
-  guint64 limit_bytes = self->policy.disk_bytes,
-          used_bytes = count_disk_bytes (self)
-                       + inf_software_cache_get_used_bytes (self->context->software_cache);
-  struct statvfs disk;
-
-  if (statvfs (self->context->state_dir, &disk) != 0)
-    return 0;
-  guint64 space_bytes = (guint64)disk.f_bavail * disk.f_frsize / CACHE_SHARE;
-  return limit_bytes == 0 ? space_bytes
-                          : MIN (space_bytes, limit_bytes - MIN (used_bytes, limit_bytes));
-}
-
-static void
-review_cache (gpointer user_data)
-{
-  InfHostService *self = user_data;
-  gint64 now_us = g_get_monotonic_time ();
-  GHashTableIter iter;
-  gpointer lease;
-
-  g_clear_handle_id (&self->cache_timer, g_source_remove);
-  g_hash_table_iter_init (&iter, self->leases);
-  while (g_hash_table_iter_next (&iter, NULL, &lease))
-    inf_input_cache_touch (self->cache,
-                           inf_endpoint_get_peer_id (INF_HOST_LEASE (lease)->submitter), now_us);
-  if (inf_input_cache_trim (self->cache, get_cache_limit (self), now_us))
-    self->cache_timer = g_timeout_add_once (CACHE_REVIEW_S * 1000, review_cache, self);
-}
-
-static void
-on_inputs_fetched (InfHostLease *lease, const InfFetchedInputs *inputs, gpointer user_data)
-{
-  InfHostService *self = user_data;
-
-  inf_input_cache_offer (self->cache, inputs, get_cache_limit (self), g_get_monotonic_time ());
-  review_cache (self);
-}
-
-typedef struct
-{
-  InfHostService *service;
-  guint64 space_bytes;
-} Trim;
-
-static void
-trim_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
-{
-  const Trim *trim = task_data;
-
-  inf_software_cache_trim (trim->service->context->software_cache, trim->space_bytes);
-  g_task_return_boolean (task, TRUE);
-}
-
-static void
-on_trimmed (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autofree Trim *trim = user_data;
-
-  trim->service->is_trimming = FALSE;
-  g_object_unref (trim->service);
-}
-
-/* Runs inf_software_cache_trim() in a thread, unless it is running already. */
 void
 inf_host_service_trim_software (InfHostService *service, guint64 space_bytes)
 {
-  if (service->is_trimming)
-    return;
-  Trim *trim = g_memdup2 (&(Trim){ g_object_ref (service), space_bytes }, sizeof *trim);
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_trimmed, trim);
-  service->is_trimming = TRUE;
-  g_task_set_task_data (task, trim, NULL);
-  g_task_run_in_thread (task, trim_in_thread);
+  inf_host_disk_trim_software (service->disk, space_bytes);
 }
 
 static InfHostState
@@ -275,14 +181,11 @@ current_state (InfHostService *self)
     .open_mpi_version = self->open_mpi_version,
     .offers = (const char *const *)self->offers,
   };
-  GHashTableIter iter;
-  gpointer lease;
 
-  g_hash_table_iter_init (&iter, self->leases);
-  while (g_hash_table_iter_next (&iter, NULL, &lease))
-    if (inf_host_lease_holds_slots (lease))
+  for (guint i = 0; i < self->leases->len; i++)
+    if (inf_host_lease_holds_slots (self->leases->pdata[i]))
       {
-        const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
+        const InfLeaseTerms *terms = get_terms (self->leases->pdata[i]);
         state.slots_used += terms->slots;
         state.memory_used_bytes += terms->memory_bytes;
       }
@@ -314,12 +217,15 @@ add_lease (InfHostService *self, InfLease *lease, const InfLeaseRequest *request
       = inf_endpoint_new (submitter, info ? (const char *const *)info->addresses : nowhere);
   InfHostLease *held
       = inf_host_lease_new (self->context, lease, endpoint, info ? info->name : shortened);
+  const InfHostLeaseParts *parts = inf_host_lease_get_parts (held);
 
-  inf_host_lease_set_internet (held, request->internet, self->policy.internet);
+  if (request->internet)
+    inf_lease_sandbox_allow_internet (parts->sandbox, self->policy.internet, request->internet,
+                                      inf_host_lease_get_submitter_name (held));
   g_signal_connect_object (held, "changed", G_CALLBACK (on_lease_changed), self, 0);
-  g_signal_connect_object (held, "inputs-fetched", G_CALLBACK (on_inputs_fetched), self, 0);
-  g_hash_table_insert (self->leases,
-                       g_bytes_new (inf_host_lease_get_id (held), INF_LEASE_ID_SIZE_BYTES), held);
+  g_signal_connect_object (parts->files, "inputs-fetched", G_CALLBACK (inf_host_disk_cache_inputs),
+                           self->disk, G_CONNECT_SWAPPED);
+  g_ptr_array_add (self->leases, held);
   g_signal_emit (self, signals[SIGNAL_LEASE_CHANGED], 0, held);
   g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
 }
@@ -342,13 +248,10 @@ is_approved (InfHostService *self, InfRpcCall *call, const InfLeaseRequest *requ
 static guint
 count_leases_of (InfHostService *self, const InfPeerId *submitter)
 {
-  GHashTableIter iter;
-  gpointer lease;
   guint n = 0;
 
-  g_hash_table_iter_init (&iter, self->leases);
-  while (g_hash_table_iter_next (&iter, NULL, &lease))
-    n += inf_host_lease_is_submitter (lease, submitter);
+  for (guint i = 0; i < self->leases->len; i++)
+    n += inf_host_lease_is_submitter (self->leases->pdata[i], submitter);
   return n;
 }
 
@@ -361,7 +264,7 @@ on_released (GObject *source, GAsyncResult *result, gpointer user_data)
 static gboolean
 is_unused_lease_of (InfHostLease *lease, const InfPeerId *submitter, const guint8 *job_id)
 {
-  const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
+  const InfLeaseTerms *terms = get_terms (lease);
 
   return inf_host_lease_is_submitter (lease, submitter)
          && memcmp (terms->job_id, job_id, sizeof terms->job_id) == 0
@@ -386,7 +289,7 @@ serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
   InfLeaseRequest request = *(InfLeaseRequest *)inf_rpc_get_request (call);
   g_autoptr (GError) error = NULL;
 
-  if (g_hash_table_size (self->leases) >= MAX_LEASES
+  if (self->leases->len >= MAX_LEASES
       || count_leases_of (self, inf_rpc_get_peer_id (call)) >= MAX_LEASES_PER_SUBMITTER)
     {
       inf_rpc_return_new_error (
@@ -462,48 +365,21 @@ find_for (InfHostService *self, InfRpcCall *call, const guint8 *lease_id)
   return NULL;
 }
 
-/* Checks the disk limit before downloading. Output files that have not been retrieved count too. */
-static gboolean
-has_space_for (InfHostService *self, const InfLeasePrepare *prepare, GError **error)
-{
-  guint64 needed_bytes = inf_lease_prepare_count_bytes (prepare);
-  guint64 limit_bytes = self->policy.disk_bytes, used_bytes = count_disk_bytes (self);
-
-  if (limit_bytes == 0 || (used_bytes <= limit_bytes && needed_bytes <= limit_bytes - used_bytes))
-    return TRUE;
-  g_autofree char *needed = g_format_size (needed_bytes);
-  g_autofree char *free = g_format_size (limit_bytes - MIN (used_bytes, limit_bytes));
-  g_autofree char *limit = g_format_size (limit_bytes);
-  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "not enough disk space: %s of the %s allowed for jobs is free, but the files need "
-               "%s; try other hosts or smaller files",
-               free, limit, needed);
-  return FALSE;
-}
-
 /* Returns: (transfer none) (nullable): another lease's download of the same software */
 static InfSoftwareDownload *
 find_leader (InfHostService *self, InfHostLease *lease, const InfLeasePrepare *prepare)
 {
-  GHashTableIter iter;
-  InfHostLease *other;
+  for (guint i = 0; i < self->leases->len; i++)
+    {
+      InfSoftwareDownload *other
+          = inf_lease_files_get_download (inf_host_lease_get_parts (self->leases->pdata[i])->files);
 
-  g_hash_table_iter_init (&iter, self->leases);
-  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&other))
-    if (other->download
-        && inf_software_download_is_leading (
-            other->download, inf_endpoint_get_peer_id (lease->submitter), &prepare->manifest))
-      return other->download;
+      if (other
+          && inf_software_download_is_leading (other, inf_host_lease_get_submitter (lease),
+                                               &prepare->manifest))
+        return other;
+    }
   return NULL;
-}
-
-static guint64
-get_software_space (GObject *service)
-{
-  InfHostService *self = INF_HOST_SERVICE (service);
-  guint64 limit_bytes = self->policy.disk_bytes;
-
-  return limit_bytes == 0 ? G_MAXUINT64 : limit_bytes - MIN (count_disk_bytes (self), limit_bytes);
 }
 
 static void
@@ -511,52 +387,43 @@ on_prepare (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostService *self = user_data;
   const InfLeasePrepare *prepare = request;
+  guint64 input_bytes = inf_lease_prepare_count_bytes (prepare);
   g_autoptr (GError) error = NULL;
-
   InfHostLease *lease = find_for (self, call, prepare->lease_id);
+
   if (!lease)
     return;
-  if (!has_space_for (self, prepare, &error))
+  if (!inf_host_disk_check_space (self->disk, input_bytes, &error))
     {
       inf_rpc_return_error (call, error);
       return;
     }
   const InfSoftwareLimits limits = {
     .can_overlay = self->can_overlay,
-    .service = G_OBJECT (self),
-    .get_space_bytes = get_software_space,
-    .input_bytes = inf_lease_prepare_count_bytes (prepare),
-    .memory_bytes = inf_lease_get_terms (lease->lease)->memory_bytes,
+    .service = G_OBJECT (self->disk),
+    .get_space_bytes = inf_host_disk_get_software_space,
+    .input_bytes = input_bytes,
+    .memory_bytes = get_terms (lease)->memory_bytes,
   };
-  inf_host_lease_prepare (lease, call, &limits, find_leader (self, lease, prepare));
+  inf_lease_serve_prepare (lease, call, &limits, find_leader (self, lease, prepare));
 }
 
-static void
-with_ref (InfHostService *self, InfRpcCall *call, void (*serve) (InfHostLease *, InfRpcCall *))
+/* A method that concerns only the lease that its request names. */
+typedef struct
 {
-  const InfLeaseRef *ref = inf_rpc_get_request (call);
-  InfHostLease *lease = find_for (self, call, ref->lease_id);
+  const InfRpcMethod *method;
+  void (*serve) (InfHostLease *lease, InfRpcCall *call);
+  InfHostService *service;
+} LeaseMethod;
+
+static void
+on_lease_call (InfRpcCall *call, gpointer request, gpointer user_data)
+{
+  const LeaseMethod *method = user_data;
+  InfHostLease *lease = find_for (method->service, call, ((InfLeaseRef *)request)->lease_id);
 
   if (lease)
-    serve (lease, call);
-}
-
-static void
-on_check (InfRpcCall *call, gpointer request, gpointer user_data)
-{
-  with_ref (user_data, call, inf_host_lease_check);
-}
-
-static void
-on_outputs (InfRpcCall *call, gpointer request, gpointer user_data)
-{
-  with_ref (user_data, call, inf_host_lease_outputs);
-}
-
-static void
-on_terminate (InfRpcCall *call, gpointer request, gpointer user_data)
-{
-  with_ref (user_data, call, inf_host_lease_terminate);
+    method->serve (lease, call);
 }
 
 static void
@@ -568,7 +435,8 @@ on_notice (InfRpcCall *call, gpointer request, gpointer user_data)
   for (guint i = 0; i < leases->len; i++)
     if (inf_host_lease_runs_with (leases->pdata[i], job_id, inf_rpc_get_peer_id (call)))
       {
-        inf_host_lease_handle_notice (leases->pdata[i], call);
+        inf_host_lease_note_notice (leases->pdata[i], inf_rpc_get_peer_id (call));
+        inf_lease_serve_terminate (leases->pdata[i], call);
         return;
       }
   inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND,
@@ -576,28 +444,12 @@ on_notice (InfRpcCall *call, gpointer request, gpointer user_data)
 }
 
 static void
-on_browse (InfRpcCall *call, gpointer request, gpointer user_data)
-{
-  const InfLeaseBrowse *browse = request;
-
-  InfHostLease *lease = find_for (user_data, call, browse->lease_id);
-  if (lease)
-    inf_host_lease_browse (lease, call, browse);
-}
-
-static void
-on_progress_request (InfRpcCall *call, gpointer request, gpointer user_data)
-{
-  with_ref (user_data, call, inf_host_lease_report_progress);
-}
-
-static void
 on_status (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostService *self = user_data;
   const InfLeaseStatus *status = request;
-
   InfHostLease *lease = find_for (self, call, status->lease_id);
+
   if (!lease)
     return;
   inf_host_lease_set_status (lease, status);
@@ -611,81 +463,17 @@ on_status (InfRpcCall *call, gpointer request, gpointer user_data)
 }
 
 static void
-on_stop (InfRpcCall *call, gpointer request, gpointer user_data)
-{
-  const InfLeaseStop *stop = request;
-
-  InfHostLease *lease = find_for (user_data, call, stop->lease_id);
-  if (lease)
-    inf_host_lease_stop (lease, call);
-}
-
-static void
-on_pay (InfRpcCall *call, gpointer request, gpointer user_data)
-{
-  const InfLeasePayload *payload = request;
-  g_autoptr (GError) error = NULL;
-
-  InfHostLease *lease = find_for (user_data, call, payload->lease_id);
-  if (lease)
-    inf_host_lease_pay (lease, call, payload->payload);
-}
-
-/* Verifies and records the submitter's final payment (settlement) for a lease from before this
- * node restarted. The payment must cover at least the running time recorded before the restart. */
-static gboolean
-settle_claim (InfHostService *self, const InfLedgerClaim *claim, GBytes *bytes, GError **error)
-{
-  g_autoptr (InfLease) lease = inf_lease_from_bytes (claim->lease, error);
-  InfSettlement settlement;
-  InfVoucher last;
-
-  if (!lease || !inf_settlement_verify (&settlement, bytes, lease, error)
-      || (claim->voucher && !inf_voucher_verify (&last, claim->voucher, lease, error)))
-    return FALSE;
-  g_autoptr (InfMeterHost) meter
-      = inf_meter_host_restore (lease, claim->voucher ? &last : NULL, claim->served_ms);
-  return inf_meter_host_accept (meter, &settlement, error)
-         && inf_ledger_close_earned (self->context->ledger, claim->lease_id,
-                                     settlement.amount_ucredits, bytes, g_get_real_time (), error);
-}
-
-/* Accepts the final payment for a lease from before this node restarted, using the last partial
- * payment (voucher) saved in the ledger. If the lease is already closed, the earlier reply was
- * lost, so this succeeds again. */
-static gboolean
-close_claim (InfHostService *self, const InfPeerId *submitter, const InfLeasePayload *payload,
-             GError **error)
-{
-  g_autoptr (GPtrArray) claims = inf_ledger_list_claims (self->context->ledger, error);
-  guint64 earned_ucredits;
-
-  if (inf_ledger_get_closed_earned (self->context->ledger, payload->lease_id, &earned_ucredits))
-    return TRUE;
-  for (guint i = 0; claims && i < claims->len; i++)
-    {
-      const InfLedgerClaim *claim = claims->pdata[i];
-      if (memcmp (claim->lease_id, payload->lease_id, sizeof claim->lease_id) != 0
-          || !inf_peer_id_equal (&claim->client, submitter) || !claim->lease)
-        continue;
-      return settle_claim (self, claim, payload->payload, error);
-    }
-  if (claims)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such lease");
-  return FALSE;
-}
-
-static void
 on_close (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostService *self = user_data;
   const InfLeasePayload *payload = request;
   g_autoptr (GError) error = NULL;
-
   InfHostLease *lease = inf_host_service_lookup (self, payload->lease_id);
+
   if (lease && inf_host_lease_is_submitter (lease, inf_rpc_get_peer_id (call)))
-    inf_host_lease_close (lease, call, payload->payload);
-  else if (close_claim (self, inf_rpc_get_peer_id (call), payload, &error))
+    inf_lease_serve_close (lease, call);
+  else if (inf_host_payments_close_claim (self->context->ledger, inf_rpc_get_peer_id (call),
+                                          payload, &error))
     {
       inf_rpc_return (call, NULL);
       /* The balance changed, and there is no lease object that could signal it. */
@@ -717,7 +505,7 @@ on_exec (InfLinkIncoming *incoming, gpointer user_data)
   inf_record_unref (header);
   if (lease && inf_host_lease_is_submitter (lease, inf_link_incoming_get_peer_id (incoming)))
     {
-      inf_host_lease_exec (lease, incoming);
+      inf_lease_serve_exec (lease, incoming);
       return;
     }
   if (!error)
@@ -741,17 +529,6 @@ on_link_down (InfLinks *links, const InfPeerId *peer_id, gpointer user_data)
   inf_host_reservations_forget (INF_HOST_SERVICE (user_data)->reservations, peer_id);
 }
 
-/* Removes job directories left behind by a killed daemon. */
-static void
-sweep (InfHostService *self)
-{
-  g_autofree char *dir = g_build_filename (self->context->state_dir, "leases", NULL);
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_tree_remove (dir, &error))
-    g_warning ("%s", error->message);
-}
-
 /**
  * inf_host_service_new:
  *
@@ -766,30 +543,30 @@ inf_host_service_new (InfJobContext *context)
     const InfRpcMethod *method;
     InfRpcHandler func;
   } methods[] = {
-    { &inf_method_lease_request, on_request },
-    { &inf_method_lease_ask_owner, on_ask_owner },
-    { &inf_method_lease_prepare, on_prepare },
-    { &inf_method_lease_check, on_check },
-    { &inf_method_lease_pay, on_pay },
-    { &inf_method_lease_stop, on_stop },
-    { &inf_method_lease_outputs, on_outputs },
-    { &inf_method_lease_close, on_close },
-    { &inf_method_lease_release, on_release },
-    { &inf_method_lease_progress, on_progress_request },
-    { &inf_method_lease_terminate, on_terminate },
-    { &inf_method_lease_browse, on_browse },
-    { &inf_method_slots_wait, on_wait },
-    { &inf_method_lease_notice, on_notice },
-    { &inf_method_host_ping, on_ping },
+    { &inf_method_lease_request, on_request }, { &inf_method_lease_ask_owner, on_ask_owner },
+    { &inf_method_lease_prepare, on_prepare }, { &inf_method_lease_close, on_close },
+    { &inf_method_lease_release, on_release }, { &inf_method_slots_wait, on_wait },
+    { &inf_method_lease_notice, on_notice },   { &inf_method_host_ping, on_ping },
     { &inf_method_job_status, on_status },
   };
   InfHostService *self = g_object_new (INF_TYPE_HOST_SERVICE, NULL);
+  const LeaseMethod lease_methods[] = {
+    { &inf_method_lease_progress, inf_lease_serve_progress, self },
+    { &inf_method_lease_check, inf_lease_serve_check, self },
+    { &inf_method_lease_pay, inf_lease_serve_pay, self },
+    { &inf_method_lease_browse, inf_lease_serve_browse, self },
+    { &inf_method_lease_terminate, inf_lease_serve_terminate, self },
+    { &inf_method_lease_stop, inf_lease_serve_stop, self },
+    { &inf_method_lease_outputs, inf_lease_serve_outputs, self },
+  };
 
   self->context = inf_job_context_ref (context);
-  self->cache = inf_input_cache_new (context->store);
-  sweep (self);
+  self->disk = inf_host_disk_new (context, self->leases);
   for (guint i = 0; i < G_N_ELEMENTS (methods); i++)
     inf_rpc_add_handler (context->links, methods[i].method, methods[i].func, self, NULL);
+  for (guint i = 0; i < G_N_ELEMENTS (lease_methods); i++)
+    inf_rpc_add_handler (context->links, lease_methods[i].method, on_lease_call,
+                         g_memdup2 (&lease_methods[i], sizeof (LeaseMethod)), g_free);
   inf_links_add_service (context->links, INF_SERVICE_EXEC, on_exec, self, NULL);
   g_signal_connect_object (context->links, "link-down", G_CALLBACK (on_link_down), self, 0);
   g_signal_connect_object (context->gossip, "peer-dead", G_CALLBACK (on_submitter_gone), self, 0);
@@ -809,6 +586,7 @@ inf_host_service_set_policy (InfHostService *service, const InfHostPolicy *polic
   g_autofree char *old = g_steal_pointer (&service->paused_reason);
 
   service->policy = *policy;
+  inf_host_disk_set_limit (service->disk, policy->disk_bytes);
   service->paused_reason = g_strdup (policy->paused_reason);
   service->policy.paused_reason = service->paused_reason;
 }
@@ -889,24 +667,17 @@ GPtrArray *
 inf_host_service_list (InfHostService *service)
 {
   GPtrArray *leases = g_ptr_array_new_with_free_func (g_object_unref);
-  GHashTableIter iter;
-  gpointer lease;
 
-  g_hash_table_iter_init (&iter, service->leases);
-  while (g_hash_table_iter_next (&iter, NULL, &lease))
-    g_ptr_array_add (leases, g_object_ref (lease));
+  for (guint i = 0; i < service->leases->len; i++)
+    g_ptr_array_add (leases, g_object_ref (service->leases->pdata[i]));
   return leases;
 }
 
 static gboolean
 has_lease_that (InfHostService *service, gboolean (*matches) (InfHostLease *))
 {
-  GHashTableIter iter;
-  gpointer lease;
-
-  g_hash_table_iter_init (&iter, service->leases);
-  while (g_hash_table_iter_next (&iter, NULL, &lease))
-    if (matches (lease))
+  for (guint i = 0; i < service->leases->len; i++)
+    if (matches (service->leases->pdata[i]))
       return TRUE;
   return FALSE;
 }
@@ -961,6 +732,12 @@ inf_host_service_end_all_async (InfHostService *service, const char *reason,
   withdraw_all (service, reason, service->policy.notice_s, callback, user_data);
 }
 
+static gboolean
+is_collecting (InfHostLease *lease)
+{
+  return inf_lease_collector_is_running (inf_host_lease_get_parts (lease)->collector);
+}
+
 /* Abandons the outputs and bills of stopped leases. The timeout is extended once if this host is
  * still hashing output files. */
 static gboolean
@@ -969,8 +746,7 @@ on_close_timeout (gpointer user_data)
   InfHostService *self = user_data;
   g_autoptr (GPtrArray) leases = inf_host_service_list (self);
 
-  self->has_extended_timeout
-      = !self->has_extended_timeout && has_lease_that (self, inf_host_lease_is_collecting);
+  self->has_extended_timeout = !self->has_extended_timeout && has_lease_that (self, is_collecting);
   if (self->has_extended_timeout)
     return G_SOURCE_CONTINUE;
   self->close_timer = 0;
@@ -987,7 +763,7 @@ on_all_ended (GObject *source, GAsyncResult *result, gpointer user_data)
   InfHostService *self = INF_HOST_SERVICE (source);
   guint timeout_ms = GPOINTER_TO_UINT (g_task_get_task_data (task));
 
-  if (g_hash_table_size (self->leases) == 0 || timeout_ms == 0)
+  if (self->leases->len == 0 || timeout_ms == 0)
     {
       g_task_return_boolean (task, TRUE);
       return;

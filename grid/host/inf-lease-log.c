@@ -1,5 +1,18 @@
 #include "grid/host/inf-lease-log.h"
 
+#include "common/inf-error.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glib-unix.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* A job's output reaches the submitter inside Open MPI's own streams, which the host does not
+ * parse. infinity-tee writes a copy to a FIFO, so that the host's owner can see it too. */
+
+#define PART_SIZE_BYTES 65536
+#define FIFO_NAME "log"
 /* Old data is dropped a quarter of the buffer at a time, so that each byte is moved only a few
  * times. */
 #define SLACK_BYTES (INF_LEASE_LOG_MAX_BYTES / 4)
@@ -8,6 +21,8 @@ struct _InfLeaseLog
 {
   GByteArray *bytes; /* the tail of the stream */
   guint64 begin;     /* stream offset of the first byte */
+  int fifo_fd;       /* -1 until the FIFO is opened */
+  guint fifo_source;
 };
 
 InfLeaseLog *
@@ -16,6 +31,7 @@ inf_lease_log_new (void)
   InfLeaseLog *log = g_new0 (InfLeaseLog, 1);
 
   log->bytes = g_byte_array_new ();
+  log->fifo_fd = -1;
   return log;
 }
 
@@ -24,6 +40,9 @@ inf_lease_log_free (InfLeaseLog *log)
 {
   if (!log)
     return;
+  g_clear_handle_id (&log->fifo_source, g_source_remove);
+  if (log->fifo_fd >= 0)
+    close (log->fifo_fd);
   g_byte_array_unref (log->bytes);
   g_free (log);
 }
@@ -49,6 +68,45 @@ inf_lease_log_append (InfLeaseLog *log, const void *data, gsize size_bytes)
   g_byte_array_append (log->bytes, data, (guint)size_bytes);
   if (log->bytes->len > INF_LEASE_LOG_MAX_BYTES + SLACK_BYTES)
     drop (log, log->bytes->len - INF_LEASE_LOG_MAX_BYTES);
+}
+
+static gboolean
+on_output (int fd, GIOCondition condition, gpointer user_data)
+{
+  InfLeaseLog *log = user_data;
+  guint8 data[PART_SIZE_BYTES];
+  gssize n = read (fd, data, sizeof data);
+
+  /* Read once per main loop iteration, so that endless output cannot starve the daemon. */
+  if (n > 0)
+    inf_lease_log_append (log, data, (gsize)n);
+  return n > 0 || errno == EAGAIN || errno == EINTR ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
+}
+
+/**
+ * inf_lease_log_open_fifo:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable): the path of a FIFO in @dir whose input is appended to @log
+ */
+char *
+inf_lease_log_open_fifo (InfLeaseLog *log, const char *dir, GError **error)
+{
+  g_autofree char *path = g_build_filename (dir, FIFO_NAME, NULL);
+
+  if (log->fifo_fd >= 0)
+    return g_steal_pointer (&path);
+  /* The job may run as a different user. The directory's mode keeps all other users out. */
+  if (mkfifo (path, 0622) == 0 && chmod (path, 0622) == 0)
+    /* O_RDWR avoids end-of-file between one writer and the next. */
+    log->fifo_fd = open (path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
+  if (log->fifo_fd < 0)
+    {
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
+      return NULL;
+    }
+  log->fifo_source = g_unix_fd_add (log->fifo_fd, G_IO_IN, on_output, log);
+  return g_steal_pointer (&path);
 }
 
 static guint64

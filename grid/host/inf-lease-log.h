@@ -15,6 +15,7 @@ typedef struct _InfLeaseLog InfLeaseLog;
 InfLeaseLog *inf_lease_log_new (void);
 void inf_lease_log_free (InfLeaseLog *log);
 
+char *inf_lease_log_open_fifo (InfLeaseLog *log, const char *dir, GError **error);
 void inf_lease_log_append (InfLeaseLog *log, const void *data, gsize size_bytes);
 GBytes *inf_lease_log_read (const InfLeaseLog *log, guint64 offset, gsize max_bytes,
                             guint64 *ret_start);

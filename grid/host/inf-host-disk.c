@@ -1,0 +1,178 @@
+#include "grid/host/inf-host-disk.h"
+
+#include "common/inf-tree.h"
+
+#include <sys/statvfs.h>
+
+/* Cached inputs use at most a tenth of the free disk space, and are evicted as the disk fills. */
+#define CACHE_SHARE 10
+#define CACHE_REVIEW_S 3
+
+struct _InfHostDisk
+{
+  GObject parent;
+
+  InfJobContext *context;
+  GPtrArray *leases;
+  guint64 limit_bytes; /* 0 for none */
+  InfInputCache *cache;
+  guint cache_timer;    /* runs while the cache is not empty */
+  gboolean is_trimming; /* a thread is evicting software */
+  guint64 trim_bytes;   /* the space that it leaves for the software */
+};
+
+G_DEFINE_FINAL_TYPE (InfHostDisk, inf_host_disk, G_TYPE_OBJECT)
+
+static void
+inf_host_disk_finalize (GObject *object)
+{
+  InfHostDisk *self = INF_HOST_DISK (object);
+
+  g_clear_handle_id (&self->cache_timer, g_source_remove);
+  inf_input_cache_free (self->cache);
+  g_ptr_array_unref (self->leases);
+  inf_job_context_unref (self->context);
+  G_OBJECT_CLASS (inf_host_disk_parent_class)->finalize (object);
+}
+
+static void
+inf_host_disk_class_init (InfHostDiskClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_host_disk_finalize;
+}
+
+static void
+inf_host_disk_init (InfHostDisk *self)
+{
+}
+
+/**
+ * inf_host_disk_new:
+ * @leases: (element-type InfHostLease): the host's leases, which the caller keeps up to date
+ *
+ * Also removes the job directories that a killed daemon left behind.
+ */
+InfHostDisk *
+inf_host_disk_new (InfJobContext *context, GPtrArray *leases)
+{
+  InfHostDisk *self = g_object_new (INF_TYPE_HOST_DISK, NULL);
+  g_autofree char *dir = g_build_filename (context->state_dir, "leases", NULL);
+  g_autoptr (GError) error = NULL;
+
+  self->context = inf_job_context_ref (context);
+  self->leases = g_ptr_array_ref (leases);
+  self->cache = inf_input_cache_new (context->store);
+  if (!inf_tree_remove (dir, &error))
+    g_warning ("%s", error->message);
+  return self;
+}
+
+void
+inf_host_disk_set_limit (InfHostDisk *self, guint64 limit_bytes)
+{
+  self->limit_bytes = limit_bytes;
+}
+
+static guint64
+count_disk_bytes (InfHostDisk *self)
+{
+  guint64 used_bytes = 0;
+
+  for (guint i = 0; i < self->leases->len; i++)
+    used_bytes += inf_host_lease_get_disk_bytes (self->leases->pdata[i]);
+  return used_bytes;
+}
+
+static guint64
+get_cache_limit (InfHostDisk *self)
+{
+  guint64 limit_bytes = self->limit_bytes,
+          used_bytes = count_disk_bytes (self)
+                       + inf_software_cache_get_used_bytes (self->context->software_cache);
+  struct statvfs disk;
+
+  if (statvfs (self->context->state_dir, &disk) != 0)
+    return 0;
+  guint64 space_bytes = (guint64)disk.f_bavail * disk.f_frsize / CACHE_SHARE;
+  return limit_bytes == 0 ? space_bytes
+                          : MIN (space_bytes, limit_bytes - MIN (used_bytes, limit_bytes));
+}
+
+static void
+review_cache (gpointer user_data)
+{
+  InfHostDisk *self = user_data;
+  gint64 now_us = g_get_monotonic_time ();
+
+  g_clear_handle_id (&self->cache_timer, g_source_remove);
+  for (guint i = 0; i < self->leases->len; i++)
+    inf_input_cache_touch (self->cache, inf_host_lease_get_submitter (self->leases->pdata[i]),
+                           now_us);
+  if (inf_input_cache_trim (self->cache, get_cache_limit (self), now_us))
+    self->cache_timer = g_timeout_add_once (CACHE_REVIEW_S * 1000, review_cache, self);
+}
+
+void
+inf_host_disk_cache_inputs (InfHostDisk *self, const InfFetchedInputs *inputs)
+{
+  inf_input_cache_offer (self->cache, inputs, get_cache_limit (self), g_get_monotonic_time ());
+  review_cache (self);
+}
+
+/* Checks the disk limit before downloading. Output files that have not been retrieved count too. */
+gboolean
+inf_host_disk_check_space (InfHostDisk *self, guint64 needed_bytes, GError **error)
+{
+  guint64 limit_bytes = self->limit_bytes, used_bytes = count_disk_bytes (self);
+
+  if (limit_bytes == 0 || (used_bytes <= limit_bytes && needed_bytes <= limit_bytes - used_bytes))
+    return TRUE;
+  g_autofree char *needed = g_format_size (needed_bytes);
+  g_autofree char *free = g_format_size (limit_bytes - MIN (used_bytes, limit_bytes));
+  g_autofree char *limit = g_format_size (limit_bytes);
+  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+               "not enough disk space: %s of the %s allowed for jobs is free, but the files need "
+               "%s; try other hosts or smaller files",
+               free, limit, needed);
+  return FALSE;
+}
+
+/* See #InfSoftwareLimits. */
+guint64
+inf_host_disk_get_software_space (GObject *disk)
+{
+  InfHostDisk *self = INF_HOST_DISK (disk);
+  guint64 limit_bytes = self->limit_bytes;
+
+  return limit_bytes == 0 ? G_MAXUINT64 : limit_bytes - MIN (count_disk_bytes (self), limit_bytes);
+}
+
+static void
+trim_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  const InfHostDisk *self = task_data;
+
+  inf_software_cache_trim (self->context->software_cache, self->trim_bytes);
+  g_task_return_boolean (task, TRUE);
+}
+
+static void
+on_trimmed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfHostDisk) self = user_data;
+
+  self->is_trimming = FALSE;
+}
+
+/* Runs inf_software_cache_trim() in a thread, unless it is running already. */
+void
+inf_host_disk_trim_software (InfHostDisk *self, guint64 space_bytes)
+{
+  if (self->is_trimming)
+    return;
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_trimmed, g_object_ref (self));
+  self->is_trimming = TRUE;
+  self->trim_bytes = space_bytes;
+  g_task_set_task_data (task, self, NULL);
+  g_task_run_in_thread (task, trim_in_thread);
+}

@@ -1,0 +1,15 @@
+#pragma once
+
+#include "grid/host/inf-host-lease.h"
+
+#define INF_TYPE_HOST_DISK (inf_host_disk_get_type ())
+G_DECLARE_FINAL_TYPE (InfHostDisk, inf_host_disk, INF, HOST_DISK, GObject)
+
+/* Divides the owner's disk limit among the leases, the software cache and the cached inputs. */
+
+InfHostDisk *inf_host_disk_new (InfJobContext *context, GPtrArray *leases);
+void inf_host_disk_set_limit (InfHostDisk *disk, guint64 limit_bytes);
+void inf_host_disk_cache_inputs (InfHostDisk *disk, const InfFetchedInputs *inputs);
+gboolean inf_host_disk_check_space (InfHostDisk *disk, guint64 needed_bytes, GError **error);
+guint64 inf_host_disk_get_software_space (GObject *disk);
+void inf_host_disk_trim_software (InfHostDisk *disk, guint64 space_bytes);

@@ -1,0 +1,416 @@
+#include "grid/host/inf-lease-calls.h"
+
+#include "grid/host/inf-live-files.h"
+#include "grid/host/inf-participants.h"
+
+#include <string.h>
+#include <sys/statvfs.h>
+
+#define GOSSIP_POLL_MS 20
+
+/* A call that waits for one of the lease's parts. It keeps the lease, and so all parts, alive. */
+typedef struct
+{
+  InfHostLease *lease;
+  InfRpcCall *call;
+} Pending;
+
+static Pending *
+pending_new (InfHostLease *lease, InfRpcCall *call)
+{
+  return g_memdup2 (&(Pending){ g_object_ref (lease), call }, sizeof (Pending));
+}
+
+static void
+pending_free (Pending *pending)
+{
+  g_object_unref (pending->lease);
+  g_free (pending);
+}
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Pending, pending_free)
+
+static void
+reply_or_fail (InfRpcCall *call, gconstpointer reply, const GError *error)
+{
+  if (error)
+    inf_rpc_return_error (call, error);
+  else
+    inf_rpc_return (call, reply);
+}
+
+/* If this host has ended the lease, replaces @error with the reason and returns %FALSE. */
+static gboolean
+check_not_ended (InfHostLease *lease, GError **error)
+{
+  const char *reason = inf_host_lease_get_end_reason (lease);
+
+  if (!*reason)
+    return TRUE;
+  g_clear_error (error);
+  return inf_error_set (error, INF_ERROR_DECLINED, "%s", reason);
+}
+
+static InfLeaseDir *
+get_dir (InfHostLease *lease)
+{
+  return inf_lease_files_get_dir (inf_host_lease_get_parts (lease)->files);
+}
+
+static InfSandbox *
+get_sandbox (InfHostLease *lease)
+{
+  return inf_lease_sandbox_get_sandbox (inf_host_lease_get_parts (lease)->sandbox);
+}
+
+static gboolean
+is_ready (InfHostLease *lease)
+{
+  return inf_host_lease_get_state (lease) == INF_HOST_LEASE_READY
+         && !inf_host_lease_is_stopping (lease);
+}
+
+/* Checks that the job's list of nodes (participants) names the same submitter and host as the
+ * lease. Whether the other nodes belong to the grid is checked later, before connecting to them. */
+static gboolean
+is_for_this_lease (const InfLeasePrepare *prepare, const InfLeaseTerms *terms, GError **error)
+{
+  const InfLeaseParticipant *submitter = prepare->participants->pdata[0];
+  const InfLeaseParticipant *own = prepare->participants->pdata[prepare->own_index - 1];
+  const char *problem = NULL;
+
+  if (memcmp (prepare->job_id, terms->job_id, sizeof terms->job_id) != 0)
+    problem = "the lease is for a different job";
+  else if (memcmp (&submitter->public_key, &terms->submitter, sizeof terms->submitter) != 0)
+    problem = "the job's first participant is not the lease's submitter";
+  else if (memcmp (&own->public_key, &terms->host, sizeof terms->host) != 0)
+    problem = "the participant index of this host belongs to a different node";
+  else if (own->slots > terms->slots)
+    problem = "the job uses more slots than the lease grants";
+  if (problem)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, problem);
+  return !problem;
+}
+
+static void
+on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (Pending) pending = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_lease_files_stage_finish (result, &error))
+    check_not_ended (pending->lease, &error);
+  if (inf_host_lease_get_state (pending->lease) == INF_HOST_LEASE_STAGING)
+    inf_host_lease_set_state (pending->lease, error ? INF_HOST_LEASE_SIGNED : INF_HOST_LEASE_READY);
+  reply_or_fail (pending->call, NULL, error);
+}
+
+/* @leader: (nullable): see inf_software_download_run_async() */
+void
+inf_lease_serve_prepare (InfHostLease *lease, InfRpcCall *call, const InfSoftwareLimits *limits,
+                         InfSoftwareDownload *leader)
+{
+  const InfHostLeaseParts *parts = inf_host_lease_get_parts (lease);
+  InfLeasePrepare *prepare = inf_rpc_get_request (call);
+  g_autoptr (GError) error = NULL;
+
+  if (check_not_ended (lease, &error)
+      && (inf_host_lease_get_state (lease) != INF_HOST_LEASE_SIGNED || get_dir (lease)))
+    inf_error_set (&error, INF_ERROR_INVALID, "the lease is already prepared");
+  if (error
+      || !is_for_this_lease (prepare, inf_lease_get_terms (inf_host_lease_get_lease (lease)),
+                             &error)
+      || !inf_lease_files_open (parts->files, prepare, &error))
+    {
+      inf_rpc_return_error (call, error);
+      return;
+    }
+  inf_host_payments_set_program (parts->payments, prepare->program_name);
+  inf_host_lease_set_state (lease, INF_HOST_LEASE_STAGING);
+  inf_lease_files_stage_async (parts->files, limits, leader, inf_rpc_get_cancellable (call),
+                               on_staged, pending_new (lease, call));
+}
+
+void
+inf_lease_serve_progress (InfHostLease *lease, InfRpcCall *call)
+{
+  const InfHostLeaseParts *parts = inf_host_lease_get_parts (lease);
+  InfLeaseProgress progress = inf_lease_files_get_progress (parts->files);
+
+  /* If this host is not downloading inputs, a progress request means that other nodes are
+   * transferring files. That counts as activity, so the lease does not time out. */
+  if (inf_host_lease_get_state (lease) == INF_HOST_LEASE_STAGING)
+    inf_lease_files_note_progress (parts->files);
+  else
+    inf_meter_host_note_progress (parts->meter, g_get_monotonic_time ());
+  inf_lease_collector_get_progress (parts->collector, &progress);
+  progress.size_bytes = MAX (progress.size_bytes, progress.done_bytes);
+  inf_rpc_return (call, &progress);
+}
+
+/* A `lease.check` in progress. It starts the sandbox and pings the other nodes in parallel. */
+typedef struct
+{
+  InfHostLease *lease;
+  InfRpcCall *call;
+  gint64 gossip_deadline_us;
+  guint n_steps;
+  InfLeaseChecked *reply;
+  GError *error; /* the first local failure */
+} Check;
+
+static void
+end_check_step (Check *check)
+{
+  if (--check->n_steps > 0)
+    return;
+  if (inf_error_is_cancelled (check->error))
+    check_not_ended (check->lease, &check->error);
+  reply_or_fail (check->call, check->reply, check->error);
+  inf_record_unref (check->reply);
+  g_clear_error (&check->error);
+  g_object_unref (check->lease);
+  g_free (check);
+}
+
+static void
+on_sandbox_started (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Check *check = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_sandbox_start_finish (INF_SANDBOX (source), result, &error) && !check->error)
+    g_propagate_prefixed_error (&check->error, g_steal_pointer (&error),
+                                "cannot start the sandbox: ");
+  end_check_step (check);
+}
+
+static void
+on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Check *check = user_data;
+
+  check->reply = inf_participants_ping_finish (result);
+  if (!check->reply && !check->error)
+    inf_error_set (&check->error, INF_ERROR_CANCELLED, "the lease was stopped");
+  end_check_step (check);
+}
+
+/* Starts the check once gossip has supplied the addresses of all of the job's nodes, or after a
+ * short timeout. The submitter may learn about a new node before this host does. */
+static gboolean
+start_check (gpointer user_data)
+{
+  Check *check = user_data;
+  const InfHostLeaseParts *parts = inf_host_lease_get_parts (check->lease);
+  const InfLeasePrepare *prepare = inf_lease_files_get_prepare (parts->files);
+  GCancellable *cancellable = inf_lease_sandbox_get_cancellable (parts->sandbox);
+  gboolean can_start = is_ready (check->lease) && !get_sandbox (check->lease);
+
+  if (can_start && g_get_monotonic_time () < check->gossip_deadline_us
+      && !inf_participants_have_addresses (parts->context, prepare->participants))
+    return G_SOURCE_CONTINUE;
+  if (check_not_ended (check->lease, &check->error) && !can_start)
+    inf_error_set (&check->error, INF_ERROR_INVALID, "the lease is not ready to be checked");
+  if (!check->error
+      && inf_participants_resolve (parts->context, prepare->participants, &check->error)
+      && inf_host_payments_open_claim (parts->payments, &check->error)
+      && inf_lease_sandbox_create (parts->sandbox, &check->error))
+    {
+      /* All of the job's hosts have their software now, so none needs this host's packs. */
+      inf_lease_files_release_packs (parts->files);
+      inf_meter_host_note_progress (parts->meter, g_get_monotonic_time ());
+      check->n_steps += 2;
+      inf_participants_ping_async (parts->context->links, prepare, cancellable, on_pinged, check);
+      inf_sandbox_start_async (get_sandbox (check->lease), cancellable, on_sandbox_started, check);
+    }
+  end_check_step (check);
+  return G_SOURCE_REMOVE;
+}
+
+void
+inf_lease_serve_check (InfHostLease *lease, InfRpcCall *call)
+{
+  gint64 deadline_us = g_get_monotonic_time () + INF_LEASE_GOSSIP_TIMEOUT_MS * 1000;
+  Check *check = g_new (Check, 1);
+
+  *check = (Check){ g_object_ref (lease), call, deadline_us, .n_steps = 1 };
+  if (start_check (check) == G_SOURCE_CONTINUE)
+    g_timeout_add (GOSSIP_POLL_MS, start_check, check);
+}
+
+static void
+on_program_exited (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfHostLease) lease = user_data;
+
+  inf_host_payments_stop_clock (inf_host_lease_get_parts (lease)->payments);
+}
+
+void
+inf_lease_serve_exec (InfHostLease *lease, InfLinkIncoming *incoming)
+{
+  const InfHostLeaseParts *parts = inf_host_lease_get_parts (lease);
+  g_autoptr (GError) error = NULL;
+
+  if (check_not_ended (lease, &error) && !(is_ready (lease) && get_sandbox (lease)))
+    inf_error_set (&error, INF_ERROR_INVALID, "the lease is not ready to run");
+  if (error || !inf_lease_sandbox_exec (parts->sandbox, incoming, on_program_exited, lease, &error))
+    {
+      inf_link_incoming_reject (incoming, error);
+      return;
+    }
+  g_object_ref (lease); /* for on_program_exited() */
+  inf_meter_host_launched (parts->meter, g_get_monotonic_time ());
+  inf_host_lease_set_state (lease, INF_HOST_LEASE_RUNNING);
+}
+
+void
+inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call)
+{
+  const InfLeasePayload *voucher = inf_rpc_get_request (call);
+  const char *reason = inf_host_lease_get_end_reason (lease);
+  g_autoptr (GError) error = NULL;
+  InfLeasePaid paid;
+
+  if (!inf_host_lease_holds_slots (lease) || (*reason && inf_host_lease_is_stopping (lease)))
+    inf_error_set (&error, INF_ERROR_REFUSED, "the lease has ended: %s",
+                   *reason ? reason : "it was stopped");
+  else if (inf_host_payments_accept_voucher (inf_host_lease_get_parts (lease)->payments,
+                                             voucher->payload, &paid, &error))
+    inf_host_lease_update_deadline (lease);
+  reply_or_fail (call, &paid, error);
+}
+
+static void
+browse_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  const Pending *pending = task_data;
+  const InfLeaseBrowse *browse = inf_rpc_get_request (pending->call);
+  InfLeaseFiles *files = inf_host_lease_get_parts (pending->lease)->files;
+  const char *folder = inf_lease_dir_get_job_path (inf_lease_files_get_dir (files));
+  const char *working_dir = inf_lease_files_get_prepare (files)->working_dir;
+  GError *error = NULL;
+  GBytes *found = browse->path ? inf_live_files_read (folder, working_dir, browse->path,
+                                                      browse->offset, &error)
+                               : inf_live_files_list (folder, working_dir, &error);
+
+  if (found)
+    g_task_return_pointer (task, found, (GDestroyNotify)g_bytes_unref);
+  else
+    g_task_return_error (task, error);
+}
+
+static void
+on_browsed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (Pending) pending = user_data;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) found = g_task_propagate_pointer (G_TASK (result), &error);
+
+  reply_or_fail (pending->call, &(InfLeaseData){ found }, error);
+}
+
+void
+inf_lease_serve_browse (InfHostLease *lease, InfRpcCall *call)
+{
+  if (!get_dir (lease))
+    {
+      inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the lease has no files");
+      return;
+    }
+  Pending *pending = pending_new (lease, call);
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, on_browsed, pending);
+  g_task_set_task_data (task, pending, NULL);
+  g_task_run_in_thread (task, browse_in_thread);
+}
+
+static void
+on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfRpcCall *call = user_data;
+
+  inf_sandbox_terminate_finish (INF_SANDBOX (source), result, NULL);
+  inf_rpc_return (call, NULL);
+}
+
+void
+inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call)
+{
+  if (get_sandbox (lease) && !inf_host_lease_is_stopping (lease))
+    inf_sandbox_terminate_async (get_sandbox (lease), on_terminated, call);
+  else
+    inf_rpc_return (call, NULL);
+}
+
+static void
+on_stopped (GObject *source, GAsyncResult *result, gpointer call)
+{
+  InfHostLease *lease = INF_HOST_LEASE (source);
+  g_autoptr (GBytes) bill
+      = inf_host_payments_make_bill (inf_host_lease_get_parts (lease)->payments);
+
+  inf_rpc_return (call, &(InfLeaseStopped){ bill, (char *)inf_host_lease_get_end_reason (lease) });
+}
+
+void
+inf_lease_serve_stop (InfHostLease *lease, InfRpcCall *call)
+{
+  struct statvfs disk;
+
+  /* A full disk is the host's fault, not the program's, so the job may be retried elsewhere. */
+  if (get_dir (lease) && statvfs (inf_lease_dir_get_job_path (get_dir (lease)), &disk) == 0
+      && disk.f_blocks > 0 && disk.f_bavail == 0)
+    inf_host_lease_set_end_reason (lease, "its disk is full");
+  inf_host_lease_end_async (lease, NULL, on_stopped, call);
+}
+
+static void
+on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (Pending) pending = user_data;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) outputs = inf_lease_collector_run_finish (result, &error);
+
+  reply_or_fail (pending->call, &(InfLeaseData){ outputs }, error);
+}
+
+static void
+on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer call)
+{
+  InfHostLease *lease = INF_HOST_LEASE (source);
+  InfSandbox *sandbox = get_sandbox (lease);
+
+  if (get_dir (lease))
+    inf_lease_collector_run_async (inf_host_lease_get_parts (lease)->collector,
+                                   sandbox ? inf_sandbox_get_discarded (sandbox) : NULL,
+                                   on_collected, pending_new (lease, call));
+  else
+    inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the lease has no files");
+}
+
+void
+inf_lease_serve_outputs (InfHostLease *lease, InfRpcCall *call)
+{
+  inf_host_lease_end_async (lease, NULL, on_stopped_to_collect, call);
+}
+
+static void
+on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer call)
+{
+  InfHostLease *lease = INF_HOST_LEASE (source);
+  const InfLeasePayload *settlement = inf_rpc_get_request (call);
+  g_autoptr (GError) error = NULL;
+
+  inf_host_payments_accept_settlement (inf_host_lease_get_parts (lease)->payments,
+                                       settlement->payload, &error);
+  reply_or_fail (call, NULL, error);
+  if (!error)
+    inf_host_lease_set_state (lease, INF_HOST_LEASE_CLOSED);
+}
+
+void
+inf_lease_serve_close (InfHostLease *lease, InfRpcCall *call)
+{
+  inf_host_lease_end_async (lease, NULL, on_stopped_to_close, call);
+}
