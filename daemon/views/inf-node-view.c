@@ -3,19 +3,6 @@
 #include "common/inf-damaged-file.h"
 #include "config.h"
 
-/**
- * inf_view_require_grid:
- * @error: as inf_connector_require_session()
- *
- * Like inf_connector_require_session(), but also succeeds while the node is disconnecting.
- */
-gboolean
-inf_view_require_grid (InfNode *node, GError **error)
-{
-  return inf_node_get_gossip (node)
-         || inf_connector_require_session (inf_node_get_connector (node), error);
-}
-
 GVariant *
 inf_view_describe_capabilities (InfNode *node)
 {

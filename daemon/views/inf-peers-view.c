@@ -103,6 +103,19 @@ inf_view_get_peer_name (InfNode *node, const InfPeerId *id)
 }
 
 /**
+ * inf_view_require_grid:
+ * @error: as inf_connector_require_session()
+ *
+ * Like inf_connector_require_session(), but also succeeds while the node is disconnecting.
+ */
+gboolean
+inf_view_require_grid (InfNode *node, GError **error)
+{
+  return inf_node_get_gossip (node)
+         || inf_connector_require_session (inf_node_get_connector (node), error);
+}
+
+/**
  * inf_view_list_peers:
  * @error: as inf_view_require_grid()
  *
