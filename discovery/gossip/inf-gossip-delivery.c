@@ -61,16 +61,13 @@ is_published_address (InfGossip *self, const InfPeerId *id, const InfAddress *ad
  * that the peer has exited, but it may also come from a NAT router. It is therefore treated as
  * no response unless @address is one of the peer's own addresses. */
 void
-inf_gossip_tcp_probed (const InfPeerId *peer, const InfAddress *address, InfSwimTcpProbe tcp_probe,
-                       gpointer data)
+inf_gossip_tcp_probed (InfGossip *self, const InfPeerId *peer, const InfAddress *address,
+                       InfSwimTcpProbe tcp_probe)
 {
-  InfGossip *self = data;
-
   if (tcp_probe == INF_SWIM_TCP_PROBE_REFUSED && !is_published_address (self, peer, address))
     tcp_probe = INF_SWIM_TCP_PROBE_NO_RESPONSE;
   inf_swim_tcp_probed (inf_gossip_core_get_swim (self->core), peer, tcp_probe,
                        g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
 }
 
 /* Starts a TCP probe of the peer in @action. If the action's address is only a placeholder for a

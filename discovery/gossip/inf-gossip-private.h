@@ -36,11 +36,8 @@ struct _InfGossip
   gint64 save_us; /* when to save the state, or G_MAXINT64 if not needed */
 };
 
-/* Defined in inf-gossip.c. */
-void inf_gossip_run_actions (InfGossip *self);
-
 /* Defined in inf-gossip-delivery.c. */
 void inf_gossip_deliver (InfGossip *self, const InfSwimAction *action);
 void inf_gossip_tcp_probe (InfGossip *self, const InfSwimAction *action);
-void inf_gossip_tcp_probed (const InfPeerId *peer, const InfAddress *address,
-                            InfSwimTcpProbe tcp_probe, gpointer data);
+void inf_gossip_tcp_probed (InfGossip *self, const InfPeerId *peer, const InfAddress *address,
+                            InfSwimTcpProbe tcp_probe);

@@ -130,7 +130,7 @@ emit_peer (InfGossip *self, guint signal, const InfSwimAction *action)
 }
 
 /* Passes a received message to the listener callback. Any replies that the listener queues are
- * sent by inf_gossip_run_actions(), which is already running. */
+ * sent by run_actions(), which is already running. */
 static void
 notify_listener (InfGossip *self, const InfSwimAction *action)
 {
@@ -193,8 +193,8 @@ schedule (InfGossip *self)
 
 /* Carries out the actions that the protocol has queued, such as sending datagrams and emitting
  * signals. A signal handler may stop @self during the loop. */
-void
-inf_gossip_run_actions (InfGossip *self)
+static void
+run_actions (InfGossip *self)
 {
   g_autoptr (InfGossip) alive = g_object_ref (self);
 
@@ -207,6 +207,14 @@ inf_gossip_run_actions (InfGossip *self)
     }
   if (alive->core)
     schedule (alive);
+}
+
+static void
+on_tcp_probed (const InfPeerId *peer, const InfAddress *address, InfSwimTcpProbe result,
+               gpointer data)
+{
+  inf_gossip_tcp_probed (data, peer, address, result);
+  run_actions (data);
 }
 
 static void
@@ -245,7 +253,7 @@ on_readable (int fd, GIOCondition condition, gpointer data)
 
   detect_resume (self);
   inf_gossip_socket_receive_from (fd, on_datagram, self);
-  inf_gossip_run_actions (self);
+  run_actions (self);
   return G_SOURCE_CONTINUE;
 }
 
@@ -303,7 +311,7 @@ on_timer (gpointer data)
       self->save_us = G_MAXINT64;
       inf_gossip_storage_save_in_background (self->storage, self->core);
     }
-  inf_gossip_run_actions (self);
+  run_actions (self);
   return G_SOURCE_CONTINUE;
 }
 
@@ -377,7 +385,7 @@ inf_gossip_start (InfGossip *self, GError **error)
   g_source_set_ready_time (self->timer, 0);
   g_source_attach (self->timer, context);
   inf_gossip_socket_watch (self->socket, context, (GUnixFDSourceFunc)on_readable, self);
-  self->prober = inf_tcp_prober_new (context, inf_gossip_tcp_probed, self);
+  self->prober = inf_tcp_prober_new (context, on_tcp_probed, self);
   self->deadline_us = now_us;
   self->suspended_us = inf_clock_get_suspended_us ();
   self->interface_watch = inf_interface_watch_new (context, on_interfaces_changed, self);
@@ -414,7 +422,7 @@ inf_gossip_receive_carried (InfGossip *self, const InfPeerId *peer, GBytes *data
     return;
   detect_resume (self);
   inf_gossip_core_receive_carried (self->core, data, size, peer, g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 /**
@@ -443,7 +451,7 @@ inf_gossip_send (InfGossip *self, const InfPeerId *to, GBytes *message)
     return;
   inf_swim_send_message (inf_gossip_core_get_swim (self->core), to, message);
   if (!self->is_listening)
-    inf_gossip_run_actions (self);
+    run_actions (self);
 }
 
 /**
@@ -476,7 +484,7 @@ inf_gossip_set_supernode (InfGossip *self, InfSupernode supernode)
     return;
   inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), supernode,
                           g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 /**
@@ -491,7 +499,7 @@ inf_gossip_set_away (InfGossip *self, gint64 until_unix_us)
   if (!self->core)
     return;
   inf_swim_set_away (inf_gossip_core_get_swim (self->core), until_unix_us, g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 /**
@@ -505,7 +513,7 @@ inf_gossip_leave (InfGossip *self)
   if (!self->core)
     return;
   inf_swim_leave (inf_gossip_core_get_swim (self->core), g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 /**
@@ -544,7 +552,7 @@ inf_gossip_set_self (InfGossip *self, const InfPeerInfo *capacity)
   if (!self->core)
     return;
   inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), capacity, g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
 
 static gboolean
@@ -563,7 +571,7 @@ add_seed (InfGossip *self, const char *address, gboolean is_manual, GError **err
   if (!inf_gossip_storage_save (self->storage, self->core, error))
     return FALSE;
   inf_swim_add_seed (inf_gossip_core_get_swim (self->core), &seed.address, g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
   return TRUE;
 }
 
@@ -603,5 +611,5 @@ inf_gossip_publish_revocations (InfGossip *self)
   if (!self->core)
     return;
   inf_swim_revocations_changed (inf_gossip_core_get_swim (self->core), g_get_monotonic_time ());
-  inf_gossip_run_actions (self);
+  run_actions (self);
 }
