@@ -28,9 +28,11 @@ struct _InfLedger
   gpointer changed_data;
 };
 
-/* inf-ledger.c: a transaction, and an entry within one */
+/* inf-ledger-transaction.c */
 gboolean inf_ledger_begin (InfLedger *ledger, GError **error);
 gboolean inf_ledger_end (InfLedger *ledger, gboolean keep, GError **error);
+
+/* inf-ledger.c: adds an entry within a transaction */
 gboolean inf_ledger_append (InfLedger *ledger, InfAccountSubject *subject, InfEntry *entry,
                             GError **error);
 

@@ -309,34 +309,6 @@ inf_ledger_get_granted (InfLedger *ledger)
   return ledger->account.granted_ucredits;
 }
 
-gboolean
-inf_ledger_begin (InfLedger *ledger, GError **error)
-{
-  ledger->committed = ledger->account;
-  return inf_db_begin (ledger->db, error);
-}
-
-/**
- * inf_ledger_end:
- * @ledger: a ledger with an open transaction
- * @keep: whether all of it went well, so that it is to be kept
- * @error: why it could not be kept; not touched when @keep is FALSE
- *
- * Returns: whether the transaction was kept
- */
-gboolean
-inf_ledger_end (InfLedger *ledger, gboolean keep, GError **error)
-{
-  if (!inf_db_end (ledger->db, keep, error))
-    {
-      ledger->account = ledger->committed;
-      return FALSE;
-    }
-  if (ledger->changed && ledger->account.number != ledger->committed.number)
-    ledger->changed (ledger->changed_data);
-  return TRUE;
-}
-
 static gboolean
 insert_entry (InfLedger *ledger, const InfEntry *entry, GBytes *bytes,
               const guint8 hash[INF_SHA256_SIZE_BYTES], GError **error)

@@ -7,6 +7,7 @@ grid_ledger_lib = static_library('inf-grid-ledger',
   'inf-ledger-escrow.c',
   'inf-ledger-history.c',
   'inf-ledger-statement.c',
+  'inf-ledger-transaction.c',
   'inf-ledger.c',
   dependencies: [identity_dep, db_dep])
 
