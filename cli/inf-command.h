@@ -69,7 +69,7 @@ typedef struct
   int (*main) (int argc, char **argv);
 } InfCommand;
 
-/* Each file in commands/ defines one of these arrays. inf-command.c lists them all. */
+/* Each file in commands/ defines one of these arrays. inf-cli.c lists them all. */
 extern const InfCommand inf_commands_status[];
 extern const InfCommand inf_commands_daemon[];
 extern const InfCommand inf_commands_identity[];
@@ -91,13 +91,10 @@ extern const InfCommand inf_commands_chat[];
 extern const InfCommand inf_commands_lab[];
 extern const InfCommand inf_commands_help[];
 
+void inf_command_register (const InfCommand *group);
 const InfCommand *inf_command_lookup (const char *name);
 const InfCommand *inf_command_find (char **words, guint *ret_n_words);
 const InfCommand *inf_command_next (const InfCommand *command);
 GOptionEntry *inf_command_dup_options (const InfCommand *command);
 gboolean inf_command_is_group (const char *word);
 gboolean inf_command_is_in_group (const InfCommand *command, const char *group);
-
-int inf_command_run (const InfCommand *command, int argc, char **argv);
-
-int inf_cli_main (int argc, char **argv);

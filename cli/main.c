@@ -1,4 +1,4 @@
-#include "cli/inf-command.h"
+#include "cli/inf-cli.h"
 
 int
 main (int argc, char **argv)

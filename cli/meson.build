@@ -23,6 +23,7 @@ cli_src = files(
   'commands/inf-cmd-tasks.c',
   'commands/inf-cmd-web.c',
   'inf-argv.c',
+  'inf-cli.c',
   'inf-command.c',
   'inf-copy-call.c',
   'inf-completion.c',

@@ -1,4 +1,4 @@
-#include "cli/inf-command.h"
+#include "cli/inf-cli.h"
 #include "cli/inf-help.h"
 #include "tests/cli/inf-cli-run.h"
 
@@ -128,7 +128,7 @@ parse_only (const InfCommand *command, char **argv)
   copy.run = run_nothing;
   copy.main = NULL;
 
-  int status = inf_command_run (&copy, (int)g_strv_length (argv), argv);
+  int status = inf_cli_run_command (&copy, (int)g_strv_length (argv), argv);
   for (guint i = 0; entries[i].long_name; i++)
     if (entries[i].arg == G_OPTION_ARG_STRING || entries[i].arg == G_OPTION_ARG_FILENAME)
       g_free (values[i]);
@@ -236,6 +236,7 @@ main (int argc, char **argv)
   int status;
 
   g_test_init (&argc, &argv, NULL);
+  inf_cli_register_commands ();
   state_dir = g_dir_make_tmp ("inf-cli-XXXXXX", NULL);
   g_test_add_func ("/cli/help/overview-fits-one-screen", test_overview_fits_one_screen);
   g_test_add_func ("/cli/help/every-command-is-reachable", test_every_command_is_reachable);

@@ -1,4 +1,4 @@
-#include "cli/inf-command.h"
+#include "cli/inf-cli.h"
 #include "tests/cli/inf-cli-run.h"
 #include "tests/cli/inf-fake-node.h"
 
@@ -198,6 +198,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
+  inf_cli_register_commands ();
   ADD ("run-accepts", "run", test_accepted);
   ADD ("submit-accepts", "submit", test_accepted);
   ADD ("run-refuses", "run", test_refused);

@@ -1,3 +1,4 @@
+#include "cli/inf-cli.h"
 #include "cli/inf-completion.h"
 
 #include <glib/gstdio.h>
@@ -87,6 +88,7 @@ main (int argc, char **argv)
 
   g_setenv ("INFINITY_HOME", nowhere, TRUE);
   g_test_init (&argc, &argv, NULL);
+  inf_cli_register_commands ();
   g_test_add_func ("/completion/commands", test_commands);
   g_test_add_func ("/completion/options", test_options);
   g_test_add_func ("/completion/values-are-left-to-the-shell", test_values_are_left_to_the_shell);

@@ -1,4 +1,4 @@
-#include "cli/inf-command.h"
+#include "cli/inf-cli.h"
 #include "cli/inf-completion.h"
 
 #include <string.h>
@@ -154,6 +154,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
+  inf_cli_register_commands ();
   g_test_add_func ("/manual/has-every-command", test_manual_has_every_command);
   g_test_add_func ("/manual/has-every-option", test_manual_has_every_option);
   g_test_add_func ("/manual/has-no-other-options", test_manual_has_no_other_options);

@@ -1,4 +1,4 @@
-#include "cli/inf-command.h"
+#include "cli/inf-cli.h"
 #include "common/host/inf-host-views.h"
 #include "common/host/inf-settings.h"
 #include "common/inf-task.h"
@@ -351,6 +351,7 @@ main (int argc, char **argv)
       G_REGEX_MULTILINE, 0, NULL);
   int status = 0;
 
+  inf_cli_register_commands ();
   if (argc != 2 && !is_check)
     {
       fputs ("Usage: generate-docs [--check] SOURCE_DIR\n", stderr);
