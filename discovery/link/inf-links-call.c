@@ -79,8 +79,7 @@ dispatch (InfLinks *links, const char *name, InfLinkCall *call)
  * Dispatches a call that arrived on @session to its handler.
  */
 void
-inf_links_handle_call (InfLinks *links, InfLinkSession *session, InfLinkExchange *exchange,
-                       GBytes *request)
+inf_links_handle_call (InfLinkSession *session, InfLinkExchange *exchange, GBytes *request)
 {
   InfLinkCall *call = call_new (request, inf_link_session_get_public_key (session));
 
@@ -93,11 +92,11 @@ inf_links_handle_call (InfLinks *links, InfLinkSession *session, InfLinkExchange
   call->session = inf_link_session_ref (session);
   call->exchange = exchange;
   exchange->handler_data = call;
-  dispatch (links, exchange->method, call);
+  dispatch (inf_link_session_get_owner (session), exchange->method, call);
 }
 
 void
-inf_links_abandon_call (InfLinkExchange *exchange)
+inf_links_abandon_call (InfLinkSession *session, InfLinkExchange *exchange)
 {
   InfLinkCall *call = exchange->handler_data;
 
@@ -196,40 +195,19 @@ call_finished (InfLinkExchange *exchange, GBytes *reply, const GError *error, gp
   inf_links_op_unref (op);
 }
 
-static gboolean
-dispatch_local (gpointer data)
-{
-  InfLinksOp *op = data;
-
-  if (op->task)
-    {
-      InfLinkCall *call = call_new (op->request, inf_keypair_get_public_key (op->links->keypair));
-      call->local_op = inf_links_op_ref (op);
-      op->local_call = call;
-      dispatch (op->links, op->name, call);
-    }
-  return G_SOURCE_REMOVE;
-}
-
 static void
-start_local (InfLinksOp *op)
+call_start_local (InfLinksOp *op)
 {
-  g_autoptr (GSource) source = g_idle_source_new ();
+  InfLinkCall *call = call_new (op->request, inf_keypair_get_public_key (op->links->keypair));
 
-  g_source_set_priority (source, G_PRIORITY_DEFAULT);
-  g_source_set_callback (source, dispatch_local, inf_links_op_ref (op),
-                         (GDestroyNotify)inf_links_op_unref);
-  g_source_attach (source, op->links->context);
+  call->local_op = inf_links_op_ref (op);
+  op->local_call = call;
+  dispatch (op->links, op->name, call);
 }
 
 static void
 call_start (InfLinksOp *op)
 {
-  if (!op->session)
-    {
-      start_local (op);
-      return;
-    }
   op->exchange
       = inf_link_exchange_new (op->name, op->request, call_finished, inf_links_op_ref (op));
   inf_link_session_send (op->session, op->exchange);
@@ -244,7 +222,7 @@ call_abandon (InfLinksOp *op)
     inf_link_session_abandon (op->session, op->exchange);
 }
 
-static const InfLinksOpFuncs call_funcs = { call_start, call_abandon };
+static const InfLinksOpFuncs call_funcs = { call_start, call_start_local, call_abandon };
 
 static InfLinksOp *
 call_op_new (InfLinks *links, InfEndpoint *endpoint, const char *method, GBytes *request,

@@ -110,8 +110,6 @@ channel_on_link (InfLinkSession *session, InfLinkPort *port)
 static void
 incoming_free (InfLinkIncoming *incoming)
 {
-  if (incoming->local_op)
-    incoming->local_op->local_incoming = NULL;
   g_clear_pointer (&incoming->local_op, inf_links_op_unref);
   g_clear_pointer (&incoming->session, inf_link_session_unref);
   g_clear_pointer (&incoming->port, inf_link_port_unref);
@@ -142,7 +140,7 @@ dispatch (InfLinks *links, const char *name, InfLinkIncoming *incoming)
  * Dispatches a channel that the peer opened on @session to the service that it names.
  */
 void
-inf_links_handle_channel (InfLinks *links, InfLinkSession *session, InfLinkPort *port)
+inf_links_handle_channel (InfLinkSession *session, InfLinkPort *port)
 {
   InfLinkIncoming *incoming = g_new0 (InfLinkIncoming, 1);
 
@@ -150,7 +148,7 @@ inf_links_handle_channel (InfLinks *links, InfLinkSession *session, InfLinkPort 
   incoming->header = g_bytes_ref (port->header);
   incoming->session = inf_link_session_ref (session);
   incoming->port = port;
-  dispatch (links, port->service, incoming);
+  dispatch (inf_link_session_get_owner (session), port->service, incoming);
 }
 
 const InfPeerId *
@@ -252,42 +250,20 @@ on_port_opened (InfLinkPort *port, const GError *error, gpointer user_data)
 
 static const InfLinkPortFuncs opening_funcs = { on_port_opened, NULL };
 
-static gboolean
-dispatch_local (gpointer data)
-{
-  InfLinksOp *op = data;
-
-  if (op->task)
-    {
-      InfLinkIncoming *incoming = g_new0 (InfLinkIncoming, 1);
-      incoming->peer_id = *inf_keypair_get_peer_id (op->links->keypair);
-      incoming->header = g_bytes_ref (op->request);
-      incoming->local_op = inf_links_op_ref (op);
-      op->local_incoming = incoming;
-      dispatch (op->links, op->name, incoming);
-    }
-  return G_SOURCE_REMOVE;
-}
-
 static void
-start_local (InfLinksOp *op)
+open_start_local (InfLinksOp *op)
 {
-  g_autoptr (GSource) source = g_idle_source_new ();
+  InfLinkIncoming *incoming = g_new0 (InfLinkIncoming, 1);
 
-  g_source_set_priority (source, G_PRIORITY_DEFAULT);
-  g_source_set_callback (source, dispatch_local, inf_links_op_ref (op),
-                         (GDestroyNotify)inf_links_op_unref);
-  g_source_attach (source, op->links->context);
+  incoming->peer_id = *inf_keypair_get_peer_id (op->links->keypair);
+  incoming->header = g_bytes_ref (op->request);
+  incoming->local_op = inf_links_op_ref (op);
+  dispatch (op->links, op->name, incoming);
 }
 
 static void
 open_start (InfLinksOp *op)
 {
-  if (!op->session)
-    {
-      start_local (op);
-      return;
-    }
   const InfSplice *splice = op->owns_splice ? &op->splice : NULL;
   op->port = inf_link_port_new (op->name, FALSE);
   inf_link_port_set_funcs (op->port, &opening_funcs, inf_links_op_ref (op));
@@ -302,7 +278,7 @@ open_abandon (InfLinksOp *op)
     inf_link_session_close_port (op->session, op->port);
 }
 
-static const InfLinksOpFuncs open_funcs = { open_start, open_abandon };
+static const InfLinksOpFuncs open_funcs = { open_start, open_start_local, open_abandon };
 
 /**
  * inf_links_open_channel_async:

@@ -93,6 +93,26 @@ inf_links_op_unref (InfLinksOp *op)
   g_free (op);
 }
 
+static gboolean
+on_idle (gpointer data)
+{
+  InfLinksOp *op = data;
+
+  if (op->task)
+    op->funcs->start_local (op);
+  return G_SOURCE_REMOVE;
+}
+
+/* Starts an operation on this node itself. As over a link, its handler runs from the main loop. */
+void
+inf_links_op_start_local (InfLinksOp *op)
+{
+  g_autoptr (GSource) source = g_idle_source_new ();
+
+  g_source_set_priority (source, G_PRIORITY_DEFAULT);
+  attach (op, source, on_idle);
+}
+
 static void
 clear_source (GSource **source)
 {
@@ -132,8 +152,10 @@ inf_links_op_fail (InfLinksOp *op, const GError *error)
   task = inf_links_op_take_task (op);
   if (task)
     {
-      inf_links_dequeue (op->links, op);
-      op->funcs->abandon (op);
+      if (op->queue && g_queue_remove (g_steal_pointer (&op->queue), op))
+        inf_links_op_unref (op);
+      if (op->funcs->abandon)
+        op->funcs->abandon (op);
       g_task_return_error (task, g_error_copy (error));
     }
   inf_links_op_unref (op);

@@ -63,14 +63,6 @@ free_session (gpointer data)
   inf_link_session_unref (data);
 }
 
-void
-inf_links_peers_init (InfLinks *links)
-{
-  links->peers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, peer_free);
-  links->sessions = g_ptr_array_new_with_free_func (free_session);
-  links->enrolling = g_hash_table_new_full (NULL, NULL, NULL, (GDestroyNotify)inf_links_op_unref);
-}
-
 static void
 start_op (InfLinksOp *op, InfLinkSession *session)
 {
@@ -85,6 +77,7 @@ start_waiting (Peer *peer, InfLinkSession *session)
 
   while ((op = g_queue_pop_head (&peer->waiting)))
     {
+      op->queue = NULL;
       start_op (op, session);
       inf_links_op_unref (op);
     }
@@ -97,25 +90,13 @@ fail_waiting (Peer *peer, const GError *error)
   InfLinksOp *op;
 
   g_queue_init (&peer->waiting);
+  for (GList *link = waiting.head; link; link = link->next)
+    ((InfLinksOp *)link->data)->queue = NULL;
   while ((op = g_queue_pop_head (&waiting)))
     {
       inf_links_op_fail (op, error);
       inf_links_op_unref (op);
     }
-}
-
-/**
- * inf_links_dequeue:
- *
- * Removes @op from its peer's wait queue, if it is queued.
- */
-void
-inf_links_dequeue (InfLinks *links, InfLinksOp *op)
-{
-  Peer *peer = g_hash_table_lookup (links->peers, inf_endpoint_get_peer_id (op->endpoint));
-
-  if (peer && g_queue_remove (&peer->waiting, op))
-    inf_links_op_unref (op);
 }
 
 static gboolean
@@ -259,33 +240,19 @@ on_down (InfLinkSession *session, const GError *error)
   g_ptr_array_remove_fast (links->sessions, session);
 }
 
-static void
-on_call (InfLinkSession *session, InfLinkExchange *exchange, GBytes *request)
+/* @request_funcs: the handlers for incoming calls and channels; its other members are ignored */
+void
+inf_links_peers_init (InfLinks *links, const InfLinkSessionFuncs *request_funcs)
 {
-  inf_links_handle_call (inf_link_session_get_owner (session), session, exchange, request);
+  links->session_funcs = *request_funcs;
+  links->session_funcs.authorize = on_authorize;
+  links->session_funcs.enroll = on_enroll;
+  links->session_funcs.up = on_up;
+  links->session_funcs.down = on_down;
+  links->peers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, peer_free);
+  links->sessions = g_ptr_array_new_with_free_func (free_session);
+  links->enrolling = g_hash_table_new_full (NULL, NULL, NULL, (GDestroyNotify)inf_links_op_unref);
 }
-
-static void
-on_call_abandoned (InfLinkSession *session, InfLinkExchange *exchange)
-{
-  inf_links_abandon_call (exchange);
-}
-
-static void
-on_channel (InfLinkSession *session, InfLinkPort *port)
-{
-  inf_links_handle_channel (inf_link_session_get_owner (session), session, port);
-}
-
-static const InfLinkSessionFuncs session_funcs = {
-  .authorize = on_authorize,
-  .enroll = on_enroll,
-  .up = on_up,
-  .down = on_down,
-  .call = on_call,
-  .call_abandoned = on_call_abandoned,
-  .channel = on_channel,
-};
 
 static InfLinkSession *
 start_session (InfLinks *links, InfLinkSession *session)
@@ -301,8 +268,9 @@ dial (InfLinks *links, InfEndpoint *endpoint, InfLinkSessionMode mode, GBytes *c
 {
   g_autofree char *name = inf_links_dup_peer_name (links, inf_endpoint_get_peer_id (endpoint));
 
-  return start_session (links, inf_link_session_new_dialed (links->keypair, endpoint, name, mode,
-                                                            credential, &session_funcs, links));
+  return start_session (links,
+                        inf_link_session_new_dialed (links->keypair, endpoint, name, mode,
+                                                     credential, &links->session_funcs, links));
 }
 
 static void
@@ -318,7 +286,7 @@ fail_stopped (InfLinksOp *op)
  * inf_links_submit:
  *
  * Starts @op as soon as there is a session to its peer, and dials one if necessary. An operation on
- * this node itself starts immediately, without a session.
+ * this node itself starts without a session.
  */
 void
 inf_links_submit (InfLinks *links, InfLinksOp *op)
@@ -332,7 +300,7 @@ inf_links_submit (InfLinks *links, InfLinksOp *op)
     }
   if (inf_peer_id_equal (id, inf_keypair_get_peer_id (links->keypair)))
     {
-      op->funcs->start (op);
+      inf_links_op_start_local (op);
       return;
     }
   Peer *peer = ensure_peer (links, id);
@@ -343,7 +311,8 @@ inf_links_submit (InfLinks *links, InfLinksOp *op)
         start_op (op, peer->sessions->pdata[i - 1]);
         return;
       }
-  g_queue_push_tail (&peer->waiting, inf_links_op_ref (op));
+  op->queue = &peer->waiting;
+  g_queue_push_tail (op->queue, inf_links_op_ref (op));
   if (!peer->dialing)
     peer->dialing = dial (links, op->endpoint, INF_LINK_SESSION_MEMBER, links->certificate);
 }
@@ -433,7 +402,7 @@ inf_links_accept_fd (InfLinks *links, int fd)
       return;
     }
   InfLinkSession *session
-      = inf_link_session_new_accepted (links->keypair, fd, &session_funcs, links);
+      = inf_link_session_new_accepted (links->keypair, fd, &links->session_funcs, links);
   inf_link_session_set_remote_host (session, &host);
   start_session (links, session);
 }
@@ -501,12 +470,7 @@ connect_start (InfLinksOp *op)
     g_task_return_boolean (task, TRUE);
 }
 
-static void
-connect_abandon (InfLinksOp *op)
-{
-}
-
-static const InfLinksOpFuncs connect_funcs = { connect_start, connect_abandon };
+static const InfLinksOpFuncs connect_funcs = { connect_start, connect_start };
 
 /**
  * inf_links_connect_async:

@@ -8,17 +8,20 @@ typedef struct _InfLinksOp InfLinksOp;
 /**
  * InfLinksOpFuncs:
  * @start: called when a session to the peer is up
- * @abandon: called when the operation fails, times out or is cancelled
+ * @start_local: called instead of @start, from the main loop, if the peer is this node
+ * @abandon: (nullable): called when the operation fails, times out or is cancelled
  */
 typedef struct
 {
   void (*start) (InfLinksOp *op);
+  void (*start_local) (InfLinksOp *op);
   void (*abandon) (InfLinksOp *op);
 } InfLinksOpFuncs;
 
 /**
  * InfLinksOp:
  * @task: the caller's task; %NULL once it has completed
+ * @queue: (nullable): the queue in which it waits for a session, which holds a reference
  * @session: the session that carries the operation; %NULL until there is one
  *
  * An outgoing operation: a call, a channel or a plain connect. It waits for a link, runs on it, and
@@ -35,6 +38,7 @@ struct _InfLinksOp
   guint timeout_ms;
   GSource *timer;
   GSource *cancel_watch;
+  GQueue *queue;
   InfLinkSession *session;
 
   InfLinkExchange *exchange;
@@ -42,7 +46,6 @@ struct _InfLinksOp
   GBytes *request;
 
   InfLinkPort *port;
-  InfLinkIncoming *local_incoming;
   InfSplice splice;
   gboolean owns_splice;
 };
@@ -80,6 +83,7 @@ struct _InfLinks
   InfLinksNameFunc find_name;
   gpointer find_name_data;
 
+  InfLinkSessionFuncs session_funcs;
   GHashTable *methods;   /* name → InfLinksMethod */
   GHashTable *services;  /* name → InfLinksService */
   GHashTable *peers;     /* InfPeerId → Peer (inf-links-peers.c) */
@@ -92,36 +96,37 @@ struct _InfLinks
   gboolean is_stopped;
 };
 
+/* Each file below uses only those before it, and inf-links.c uses them all. */
+
 /* Defined in inf-links-op.c. */
 InfLinksOp *inf_links_op_new (InfLinks *links, const InfLinksOpFuncs *funcs, InfEndpoint *endpoint,
                               guint timeout_ms, GTask *task, const char *name);
 InfLinksOp *inf_links_op_ref (InfLinksOp *op);
 void inf_links_op_unref (InfLinksOp *op);
+void inf_links_op_start_local (InfLinksOp *op);
 void inf_links_op_fail (InfLinksOp *op, const GError *error);
 GTask *inf_links_op_take_task (InfLinksOp *op);
 
+/* Defined in inf-links-hold.c. */
+void inf_links_apply_holds (InfLinks *links, const InfPeerId *peer_id);
+
 /* Defined in inf-links-peers.c. */
 void inf_links_submit (InfLinks *links, InfLinksOp *op);
-void inf_links_dequeue (InfLinks *links, InfLinksOp *op);
 void inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret);
 void inf_links_accept_fd (InfLinks *links, int fd);
 void inf_links_network_of (const struct sockaddr_storage *address, struct in6_addr *ret_network);
-void inf_links_peers_init (InfLinks *links);
+void inf_links_peers_init (InfLinks *links, const InfLinkSessionFuncs *request_funcs);
 void inf_links_peers_stop (InfLinks *links);
-
-/* Defined in inf-links-hold.c. */
-void inf_links_apply_holds (InfLinks *links, const InfPeerId *peer_id);
 
 /* Defined in inf-links-listen.c. */
 void inf_links_stop_listening (InfLinks *links);
 
 /* Defined in inf-links-call.c. */
-void inf_links_handle_call (InfLinks *links, InfLinkSession *session, InfLinkExchange *exchange,
-                            GBytes *request);
-void inf_links_abandon_call (InfLinkExchange *exchange);
+void inf_links_handle_call (InfLinkSession *session, InfLinkExchange *exchange, GBytes *request);
+void inf_links_abandon_call (InfLinkSession *session, InfLinkExchange *exchange);
 
 /* Defined in inf-links-channel.c. */
-void inf_links_handle_channel (InfLinks *links, InfLinkSession *session, InfLinkPort *port);
+void inf_links_handle_channel (InfLinkSession *session, InfLinkPort *port);
 
 /* Makes new links rekey after every @size_bytes. Only tests use this. */
 void inf_links_set_rekey_bytes (InfLinks *links, guint64 size_bytes);

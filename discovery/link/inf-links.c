@@ -1,7 +1,5 @@
 #include "discovery/link/inf-links-private.h"
 
-#include "discovery/identity/inf-name.h"
-
 G_DEFINE_FINAL_TYPE (InfLinks, inf_links, G_TYPE_OBJECT)
 
 static void
@@ -66,10 +64,16 @@ inf_links_class_init (InfLinksClass *class)
 static void
 inf_links_init (InfLinks *self)
 {
+  static const InfLinkSessionFuncs request_funcs = {
+    .call = inf_links_handle_call,
+    .call_abandoned = inf_links_abandon_call,
+    .channel = inf_links_handle_channel,
+  };
+
   self->context = g_main_context_ref_thread_default ();
   self->methods = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, free_method);
   self->services = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, free_service);
-  inf_links_peers_init (self);
+  inf_links_peers_init (self, &request_funcs);
 }
 
 /**
@@ -150,33 +154,6 @@ inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_da
   links->enroll = func;
   links->enroll_data = user_data;
   links->enroll_destroy = destroy;
-}
-
-/**
- * inf_links_set_name_func:
- * @func: (nullable): looks up a peer's name for error messages; called in the main context
- */
-void
-inf_links_set_name_func (InfLinks *links, InfLinksNameFunc func, gpointer user_data)
-{
-  links->find_name = func;
-  links->find_name_data = user_data;
-}
-
-/**
- * inf_links_dup_peer_name:
- *
- * Returns: (transfer full): the peer's name, or its short id if the name is unknown or not safe to
- *   print
- */
-char *
-inf_links_dup_peer_name (InfLinks *links, const InfPeerId *peer_id)
-{
-  g_autofree char *name
-      = links->find_name ? links->find_name (peer_id, links->find_name_data) : NULL;
-
-  return name && inf_name_is_valid (name) ? g_steal_pointer (&name)
-                                          : inf_peer_id_to_short (peer_id);
 }
 
 /**
