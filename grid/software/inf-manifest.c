@@ -1,6 +1,7 @@
 #include "grid/software/inf-manifest.h"
 
 #include "common/inf-error.h"
+#include "common/inf-symlink.h"
 #include "common/inf-wire.h"
 
 #include <limits.h>
@@ -11,7 +12,6 @@
  * flat arrays decode much faster than one GVariant per entry. */
 #define MANIFEST_TYPE "(ssaayayay)"
 #define MAX_LABEL_BYTES 64
-#define MAX_LINKS_FOLLOWED 40
 
 typedef struct __attribute__ ((packed))
 {
@@ -142,6 +142,23 @@ inf_manifest_lookup (const InfManifest *manifest, const char *path)
                   compare_entries);
 }
 
+typedef struct
+{
+  const InfManifest *manifest;
+  gboolean is_missing; /* whether a component of the path does not exist */
+} Walk;
+
+static const char *
+read_link (const char *path, gboolean is_parent, gpointer user_data)
+{
+  Walk *walk = user_data;
+  const InfManifestEntry *entry
+      = walk->is_missing ? NULL : inf_manifest_lookup (walk->manifest, path);
+
+  walk->is_missing = !entry || (is_parent && entry->kind == INF_MANIFEST_FILE);
+  return entry ? entry->target : NULL;
+}
+
 /**
  * inf_manifest_resolve:
  * @manifest: a finished manifest
@@ -154,36 +171,11 @@ inf_manifest_lookup (const InfManifest *manifest, const char *path)
 const InfManifestEntry *
 inf_manifest_resolve (const InfManifest *manifest, const char *path)
 {
-  g_autoptr (GString) resolved = g_string_new (NULL);
-  g_autofree char *pending = g_strdup (path);
-  guint n_links = 0;
+  Walk walk = { manifest };
+  gboolean is_loop;
+  g_autofree char *resolved = inf_symlink_resolve (path, read_link, &walk, &is_loop);
 
-  for (const char *rest = pending; *(rest += strspn (rest, "/"));)
-    {
-      const char *name = rest;
-      gsize length = strcspn (name, "/"), parent_length = resolved->len;
-
-      rest += length;
-      if (length <= 2 && strspn (name, ".") == length)
-        {
-          if (length == 2 && resolved->len > 0)
-            g_string_truncate (resolved, (gsize)(strrchr (resolved->str, '/') - resolved->str));
-          continue;
-        }
-      g_string_append_len (g_string_append_c (resolved, '/'), name, (gssize)length);
-      const InfManifestEntry *entry = inf_manifest_lookup (manifest, resolved->str);
-      if (!entry || (entry->kind == INF_MANIFEST_FILE && *rest))
-        return NULL;
-      if (entry->kind != INF_MANIFEST_LINK)
-        continue;
-      if (++n_links > MAX_LINKS_FOLLOWED)
-        return NULL;
-      g_string_truncate (resolved, *entry->target == '/' ? 0 : parent_length);
-      char *expanded = g_strconcat (entry->target, rest, NULL);
-      g_free (pending);
-      rest = pending = expanded;
-    }
-  return inf_manifest_lookup (manifest, resolved->str);
+  return walk.is_missing || is_loop ? NULL : inf_manifest_lookup (manifest, resolved);
 }
 
 static gboolean

@@ -1,10 +1,9 @@
 #include "grid/submit/inf-job-layout.h"
 
 #include "common/inf-job-folder.h"
+#include "common/inf-symlink.h"
 
 #include <string.h>
-
-#define MAX_LINKS_FOLLOWED 40 /* as in Linux */
 
 struct _InfJobLayout
 {
@@ -109,8 +108,9 @@ inf_job_layout_set_link (InfJobLayout *layout, const char *path, const char *des
 }
 
 static const char *
-read_link (const InfJobLayout *layout, const char *path)
+read_link (const char *path, gboolean is_parent, gpointer user_data)
 {
+  const InfJobLayout *layout = user_data;
   const InfManifestEntry *entry = inf_job_layout_find_software (layout, path);
 
   return entry ? entry->target : g_hash_table_lookup (layout->links, path);
@@ -126,34 +126,7 @@ read_link (const InfJobLayout *layout, const char *path)
 char *
 inf_job_layout_resolve (const InfJobLayout *layout, const char *path)
 {
-  GString *resolved = g_string_new (NULL);
-  g_autofree char *pending = g_strdup (path);
-  guint n_links = 0;
-
-  for (const char *rest = pending; *(rest += strspn (rest, "/"));)
-    {
-      const char *name = rest;
-      gsize length = strcspn (name, "/"), parent_length = resolved->len;
-
-      rest += length;
-      if (length <= 2 && strspn (name, ".") == length)
-        {
-          if (length == 2 && resolved->len > 0)
-            g_string_truncate (resolved, (gsize)(strrchr (resolved->str, '/') - resolved->str));
-          continue;
-        }
-      g_string_append_len (g_string_append_c (resolved, '/'), name, (gssize)length);
-      const char *target = read_link (layout, resolved->str);
-      if (!target || ++n_links > MAX_LINKS_FOLLOWED)
-        continue;
-      g_string_truncate (resolved, *target == '/' ? 0 : parent_length);
-      char *expanded = g_strconcat (target, rest, NULL);
-      g_free (pending);
-      rest = pending = expanded;
-    }
-  if (resolved->len == 0)
-    g_string_append_c (resolved, '/');
-  return g_string_free (resolved, FALSE);
+  return inf_symlink_resolve (path, read_link, (gpointer)layout, NULL);
 }
 
 /* Makes the job folder visible at @path, if it isn't already. */
