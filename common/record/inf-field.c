@@ -7,6 +7,8 @@
 
 /* The field types that contain no records, and the limits that a table can set on a value. */
 
+#define MAX_COPIED_BYTES (1024 * 1024)
+
 /**
  * inf_field_reject:
  * @error: set to #INF_ERROR_INVALID
@@ -236,8 +238,10 @@ unpack_bytes (const InfField *field, gpointer member, GVariant *value, GError **
   gsize size_bytes;
   gconstpointer data = g_variant_get_fixed_array (value, &size_bytes, 1);
 
-  /* A copy, so that a small field doesn't keep a large message in memory. */
-  if (size_bytes > 0 || !(field->flags & INF_FIELD_NULLABLE))
+  /* A small field is copied, so that it doesn't keep a large message in memory. */
+  if (size_bytes > MAX_COPIED_BYTES)
+    *(GBytes **)member = g_variant_get_data_as_bytes (value);
+  else if (size_bytes > 0 || !(field->flags & INF_FIELD_NULLABLE))
     *(GBytes **)member = g_bytes_new (data, size_bytes);
   return TRUE;
 }

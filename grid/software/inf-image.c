@@ -2,7 +2,8 @@
  *
  *   images/KEY/content/SHA256   an InfImagePin locks this directory
  *   images/KEY/manifest
- *   images/KEY/record           RECORD_TYPE; its modification time is the last use
+ *   images/KEY/software         an InfSoftware
+ *   images/KEY/record           an InfUnpackedImage; its modification time is the last use
  *   images/tmp.XXXXXX           being unpacked or removed
  *
  * KEY is a hash of the archive's inode, size and times. Unpacking holds a lock on images/. */
@@ -11,6 +12,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
+#include "common/record/inf-field-filename.h"
 #include "grid/software/inf-content-file.h"
 #include "grid/software/inf-image-unpack.h"
 
@@ -21,12 +23,27 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-/* The archive's path, the number of files, the disk space, and the InfSoftware. */
-#define RECORD_TYPE "(ayut" INF_SOFTWARE_TYPE ")"
 #define MAX_UNUSED_IMAGES 8
 #define MAX_UNUSED_BYTES ((guint64)10 << 30)
 #define TYPICAL_EXPANSION 4
 #define LOCK_POLL_US (100 * G_TIME_SPAN_MILLISECOND)
+
+static void
+clear_image (gpointer record)
+{
+  g_free (((InfUnpackedImage *)record)->key);
+}
+
+static const InfField image_fields[] = {
+  { "path", INF_FILENAME (InfUnpackedImage, path) },
+  { "files", INF_UINT32 (InfUnpackedImage, n_files) },
+  { "size-bytes", INF_UINT64 (InfUnpackedImage, size_bytes) },
+};
+static const InfRecordType image_type
+    = { "unpacked image", INF_FIELDS (InfUnpackedImage, image_fields),
+        .max_size_bytes = 2 * PATH_MAX, .clear = clear_image };
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfUnpackedImage, inf_record_unref)
 
 static char *
 dup_key (const struct stat *info)
@@ -61,14 +78,12 @@ write_file (const char *dir, const char *name, GBytes *bytes, GError **error)
          || inf_content_file_set_error (error, errno);
 }
 
-static GVariant *
+static InfUnpackedImage *
 read_record (const char *dir)
 {
   g_autoptr (GBytes) bytes = read_file (dir, "record");
 
-  return bytes ? g_variant_ref_sink (
-             g_variant_new_from_bytes (G_VARIANT_TYPE (RECORD_TYPE), bytes, FALSE))
-               : NULL;
+  return bytes ? inf_message_decode (&image_type, bytes, NULL) : NULL;
 }
 
 /* Returns: a descriptor that holds the only lock on the image, or -1 with errno set */
@@ -100,16 +115,6 @@ remove_image (const char *images_dir, const char *key)
   return is_renamed && inf_tree_remove (removed, NULL);
 }
 
-static void
-image_free (gpointer data)
-{
-  InfUnpackedImage *image = data;
-
-  g_free (image->key);
-  g_free (image->path);
-  g_free (image);
-}
-
 static int
 compare_last_use (gconstpointer a, gconstpointer b)
 {
@@ -130,7 +135,7 @@ is_key (const char *name)
 static GPtrArray *
 list_images (const char *images_dir)
 {
-  GPtrArray *images = g_ptr_array_new_with_free_func (image_free);
+  GPtrArray *images = inf_record_list_new ();
   g_autoptr (GDir) names = g_dir_open (images_dir, 0, NULL);
   const char *name;
 
@@ -138,20 +143,18 @@ list_images (const char *images_dir)
     {
       g_autofree char *dir = g_build_filename (images_dir, name, NULL);
       g_autofree char *record_path = g_build_filename (dir, "record", NULL);
-      g_autoptr (GVariant) record = read_record (dir);
+      g_autoptr (InfUnpackedImage) image = read_record (dir);
       struct stat info;
 
-      if (!is_key (name) || !record || stat (record_path, &info) != 0)
+      if (!is_key (name) || !image || stat (record_path, &info) != 0)
         continue;
-      InfUnpackedImage *image = g_new0 (InfUnpackedImage, 1);
       image->key = g_strdup (name);
-      g_variant_get (record, "(^ayut*)", &image->path, &image->n_files, &image->size_bytes, NULL);
       image->used_unix_us = info.st_mtime * G_USEC_PER_SEC + info.st_mtim.tv_nsec / 1000;
       int fd = lock_unused_image (dir);
       image->is_in_use = fd < 0 && errno == EWOULDBLOCK;
       if (fd >= 0)
         close (fd);
-      g_ptr_array_add (images, image);
+      g_ptr_array_add (images, g_steal_pointer (&image));
     }
   g_ptr_array_sort (images, compare_last_use);
   return images;
@@ -234,15 +237,16 @@ load_image (const char *dir)
 {
   g_autofree char *record_path = g_build_filename (dir, "record", NULL);
   g_autofree char *content_dir = g_build_filename (dir, "content", NULL);
-  g_autoptr (GVariant) record = read_record (dir);
+  g_autoptr (InfUnpackedImage) record = read_record (dir);
+  g_autoptr (GBytes) fields = read_file (dir, "software");
   g_autoptr (GBytes) bytes = read_file (dir, "manifest");
   g_autoptr (InfManifest) manifest = bytes ? inf_manifest_decode (bytes, NULL) : NULL;
 
-  if (!record || !manifest)
+  if (!record || !fields || !manifest)
     return NULL;
-  g_autoptr (GVariant) fields = g_variant_get_child_value (record, 3);
-  g_autoptr (InfSoftware) software = inf_software_from_variant (fields, manifest);
-  if (software->parts->len != 1 || !inf_software_set_content_dir (software, content_dir))
+  g_autoptr (InfSoftware) software = inf_software_decode (fields, manifest, NULL);
+  if (!software || software->parts->len != 1
+      || !inf_software_set_content_dir (software, content_dir))
     return NULL;
   utimensat (AT_FDCWD, record_path, NULL, 0);
   return g_steal_pointer (&software);
@@ -268,11 +272,12 @@ save_image (InfSoftware *software, const char *path, const char *dir, GError **e
       if (g_hash_table_add (seen, inf_sha256_to_hex (entry->sha256)))
         disk_bytes += inf_content_file_get_disk_bytes (entry->size_bytes);
     }
-  g_autoptr (GVariant) record = g_variant_ref_sink (g_variant_new (
-      "(^ayut*)", path, part->n_files, disk_bytes, inf_software_to_variant (software)));
-  g_autoptr (GBytes) record_bytes = g_variant_get_data_as_bytes (record);
+  g_autoptr (GBytes) fields = inf_message_encode (&inf_software_type, software);
+  g_autoptr (GBytes) record = inf_message_encode (
+      &image_type, &(InfUnpackedImage){ NULL, part->name, part->n_files, disk_bytes });
   return write_file (dir, "manifest", manifest, error)
-         && write_file (dir, "record", record_bytes, error);
+         && write_file (dir, "software", fields, error)
+         && write_file (dir, "record", record, error);
 }
 
 static gboolean

@@ -2,15 +2,12 @@
 
 #include "common/inf-error.h"
 #include "common/inf-symlink.h"
-#include "common/inf-wire.h"
+#include "common/record/inf-field-filename.h"
+#include "common/record/inf-message.h"
 
 #include <limits.h>
 #include <string.h>
 
-/* Architecture, release, mount points, names and records. The names are each entry's path, followed
- * by its target if it is a link, all terminated by NUL. The records are an array of Record. Two
- * flat arrays decode much faster than one GVariant per entry. */
-#define MANIFEST_TYPE "(ssaayayay)"
 #define MAX_LABEL_BYTES 64
 
 typedef struct __attribute__ ((packed))
@@ -21,6 +18,29 @@ typedef struct __attribute__ ((packed))
   guint64 size_bytes_le;
   guint8 sha256[INF_SHA256_SIZE_BYTES];
 } Record;
+
+/* The encoded manifest. Its entries are two flat arrays, which decode much faster than a list. */
+typedef struct
+{
+  const char *arch;
+  const char *release;
+  char **mount_points;
+  GBytes *names;   /* each entry's path, then its target if it is a link; all terminated by NUL */
+  GBytes *records; /* an array of Record */
+} Encoded;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Encoded, inf_record_unref)
+
+static const InfField encoded_fields[] = {
+  { "arch", INF_STRING (Encoded, arch) },
+  { "release", INF_STRING (Encoded, release) },
+  { "mount-points", INF_FILENAMES (Encoded, mount_points), .max = INF_MANIFEST_MAX_MOUNT_POINTS },
+  { "names", INF_BYTES (Encoded, names) },
+  { "entries", INF_BYTES (Encoded, records), .max = INF_MANIFEST_MAX_ENTRIES * sizeof (Record) },
+};
+static const InfRecordType encoded_type
+    = { "software manifest", INF_FIELDS (Encoded, encoded_fields),
+        .max_size_bytes = INF_MANIFEST_MAX_SIZE_BYTES };
 
 /* Maps an id to its manifest, without holding a reference. */
 static GHashTable *shared;
@@ -35,7 +55,7 @@ inf_manifest_new (const char *arch, const char *release)
   manifest->entries = g_array_new (FALSE, FALSE, sizeof (InfManifestEntry));
   manifest->arch = g_strdup (arch);
   manifest->release = g_strdup (release);
-  manifest->mount_points = g_ptr_array_new ();
+  manifest->mount_points = g_ptr_array_new_null_terminated (1, NULL, TRUE);
   manifest->strings = g_string_chunk_new (64 * 1024);
   return manifest;
 }
@@ -331,8 +351,8 @@ inf_manifest_dup_local_release (void)
 GBytes *
 inf_manifest_encode (const InfManifest *manifest)
 {
-  g_autoptr (GByteArray) names = g_byte_array_new ();
-  g_autofree Record *records = g_new (Record, manifest->entries->len);
+  GByteArray *names = g_byte_array_new ();
+  Record *records = g_new (Record, manifest->entries->len);
 
   for (guint i = 0; i < manifest->entries->len; i++)
     {
@@ -347,14 +367,12 @@ inf_manifest_encode (const InfManifest *manifest)
                       GUINT32_TO_LE (entry->mtime_unix_s), GUINT64_TO_LE (entry->size_bytes) };
       memcpy (records[i].sha256, entry->sha256, sizeof entry->sha256);
     }
-  return inf_wire_encode (
-      INF_KIND_MANIFEST,
-      g_variant_new (
-          "(ss@aay@ay@ay)", manifest->arch, manifest->release,
-          g_variant_new_bytestring_array ((const char *const *)manifest->mount_points->pdata,
-                                          manifest->mount_points->len),
-          inf_wire_variant_from_data (names->data, names->len),
-          inf_wire_variant_from_data (records, manifest->entries->len * sizeof *records)));
+  g_autoptr (GBytes) name_bytes = g_byte_array_free_to_bytes (names);
+  g_autoptr (GBytes) record_bytes
+      = g_bytes_new_take (records, manifest->entries->len * sizeof *records);
+  return inf_message_encode (&encoded_type, &(Encoded){ manifest->arch, manifest->release,
+                                                        (char **)manifest->mount_points->pdata,
+                                                        name_bytes, record_bytes });
 }
 
 /* Returns: (nullable): the NUL-terminated string at *@next, which is moved past it */
@@ -371,14 +389,14 @@ read_name (const char **next, const char *end)
 }
 
 static gboolean
-decode_entries (InfManifest *manifest, GVariant *names_value, GVariant *records_value)
+decode_entries (InfManifest *manifest, const Encoded *encoded)
 {
   gsize names_bytes, records_bytes;
-  const char *next = g_variant_get_fixed_array (names_value, &names_bytes, 1);
-  const Record *records = g_variant_get_fixed_array (records_value, &records_bytes, 1);
+  const char *next = g_bytes_get_data (encoded->names, &names_bytes);
+  const Record *records = g_bytes_get_data (encoded->records, &records_bytes);
   const char *end = next ? next + names_bytes : NULL;
 
-  if (records_bytes % sizeof *records || records_bytes / sizeof *records > INF_MANIFEST_MAX_ENTRIES)
+  if (records_bytes % sizeof *records)
     return FALSE;
   for (gsize i = 0; i < records_bytes / sizeof *records; i++)
     {
@@ -409,24 +427,18 @@ decode_entries (InfManifest *manifest, GVariant *names_value, GVariant *records_
 InfManifest *
 inf_manifest_decode (GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) value = inf_wire_decode (
-      bytes, INF_KIND_MANIFEST, G_VARIANT_TYPE (MANIFEST_TYPE), INF_MANIFEST_MAX_SIZE_BYTES, error);
-  g_autoptr (GVariant) points = NULL, names = NULL, records = NULL;
-  const char *arch, *release;
+  g_autoptr (Encoded) encoded = inf_message_decode (&encoded_type, bytes, error);
 
-  if (!value)
+  if (!encoded)
     return NULL;
-  g_variant_get (value, "(&s&s@aay@ay@ay)", &arch, &release, &points, &names, &records);
-  g_autoptr (InfManifest) manifest = inf_manifest_new (arch, release);
-  if (g_variant_n_children (points) > INF_MANIFEST_MAX_MOUNT_POINTS
-      || !decode_entries (manifest, names, records))
+  g_autoptr (InfManifest) manifest = inf_manifest_new (encoded->arch, encoded->release);
+  if (!decode_entries (manifest, encoded))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                            "the manifest of the software environment is malformed");
       return NULL;
     }
-  g_autofree const char **paths = g_variant_get_bytestring_array (points, NULL);
-  for (const char **path = paths; *path; path++)
+  for (char **path = encoded->mount_points; *path; path++)
     inf_manifest_add_mount_point (manifest, *path);
   return validate (manifest, error) ? g_steal_pointer (&manifest) : NULL;
 }

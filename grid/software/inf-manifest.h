@@ -4,8 +4,6 @@
 
 #include <glib.h>
 
-#define INF_KIND_MANIFEST 140
-
 #define INF_MANIFEST_MAX_ENTRIES 1000000
 #define INF_MANIFEST_MAX_SIZE_BYTES (256 * 1024 * 1024) /* of the encoded manifest */
 #define INF_MANIFEST_MAX_CONTENT_BYTES ((guint64)1 << 40)

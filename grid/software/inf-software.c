@@ -1,50 +1,46 @@
 #include "grid/software/inf-software.h"
 
+#include "common/record/inf-field-filename.h"
+
 #define MAX_SUMMARY_WARNINGS 16
 
-static void
-part_free (gpointer data)
-{
-  InfSoftwarePart *part = data;
+static const InfField part_fields[] = {
+  { "kind", INF_UINT32 (InfSoftwarePart, kind), .max = INF_SOFTWARE_PART_IMAGE },
+  { "name", INF_FILENAME (InfSoftwarePart, name) },
+  { "version", INF_FILENAME (InfSoftwarePart, version) },
+  { "files", INF_UINT32 (InfSoftwarePart, n_files) },
+  { "size-bytes", INF_UINT64 (InfSoftwarePart, size_bytes) },
+};
+static const InfRecordType part_type
+    = { "software part", INF_FIELDS (InfSoftwarePart, part_fields) };
 
-  g_free (part->name);
-  g_free (part->version);
-  g_free (part);
+static void
+clear_software (gpointer record)
+{
+  InfSoftware *software = record;
+
+  inf_manifest_unref (software->manifest);
+  inf_image_pin_free (software->pin);
 }
+
+static const InfField software_fields[] = {
+  { "parts", INF_LIST (InfSoftware, parts, part_type) },
+  { "content-dir", INF_FILENAME (InfSoftware, content_dir), .flags = INF_FIELD_NULLABLE },
+  { "environment", INF_FILENAMES (InfSoftware, env) },
+  { "launcher", INF_FILENAME (InfSoftware, launcher), .flags = INF_FIELD_NULLABLE },
+  { "warnings", INF_FILENAMES (InfSoftware, warnings) },
+};
+const InfRecordType inf_software_type
+    = { "software environment", INF_FIELDS (InfSoftware, software_fields),
+        .max_size_bytes = INF_MANIFEST_MAX_SIZE_BYTES, .clear = clear_software };
 
 InfSoftware *
 inf_software_new (InfManifest *manifest)
 {
-  InfSoftware *software = g_new0 (InfSoftware, 1);
+  InfSoftware *software = inf_record_new (&inf_software_type);
 
-  g_atomic_ref_count_init (&software->ref_count);
   software->manifest = inf_manifest_ref (manifest);
-  software->parts = g_ptr_array_new_with_free_func (part_free);
-  software->env = g_new0 (char *, 1);
-  software->warnings = g_new0 (char *, 1);
   return software;
-}
-
-InfSoftware *
-inf_software_ref (InfSoftware *software)
-{
-  g_atomic_ref_count_inc (&software->ref_count);
-  return software;
-}
-
-void
-inf_software_unref (InfSoftware *software)
-{
-  if (!software || !g_atomic_ref_count_dec (&software->ref_count))
-    return;
-  inf_manifest_unref (software->manifest);
-  g_ptr_array_unref (software->parts);
-  g_free (software->content_dir);
-  inf_image_pin_free (software->pin);
-  g_strfreev (software->env);
-  g_free (software->launcher);
-  g_strfreev (software->warnings);
-  g_free (software);
 }
 
 /**
@@ -57,11 +53,9 @@ InfSoftwarePart *
 inf_software_add_part (InfSoftware *software, InfSoftwarePartKind kind, const char *name,
                        const char *version)
 {
-  InfSoftwarePart *part = g_new0 (InfSoftwarePart, 1);
+  InfSoftwarePart *part
+      = inf_record_copy (&part_type, &(InfSoftwarePart){ kind, (char *)name, (char *)version });
 
-  part->kind = kind;
-  part->name = g_strdup (name);
-  part->version = g_strdup (version ? version : "");
   g_ptr_array_add (software->parts, part);
   return part;
 }
@@ -161,70 +155,35 @@ inf_software_summarize (const InfSoftware *software)
   return inf_record_to_variant (&inf_software_view_type, &view);
 }
 
-/* Returns: (transfer floating): everything but the manifest, as %INF_SOFTWARE_TYPE */
-GVariant *
-inf_software_to_variant (const InfSoftware *software)
-{
-  GVariantBuilder parts = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(yayayut)"));
-
-  for (guint i = 0; i < software->parts->len; i++)
-    {
-      const InfSoftwarePart *part = software->parts->pdata[i];
-
-      g_variant_builder_add (&parts, "(y^ay^ayut)", (guint8)part->kind, part->name, part->version,
-                             part->n_files, part->size_bytes);
-    }
-  return g_variant_new ("(a(yayayut)^ay^aay^ay^aay)", &parts,
-                        software->content_dir ? software->content_dir : "", software->env,
-                        software->launcher ? software->launcher : "", software->warnings);
-}
-
 /**
- * inf_software_from_variant:
- * @value: from inf_software_to_variant()
+ * inf_software_decode:
+ * @bytes: a message of #inf_software_type
+ * @error: as for inf_message_decode()
  *
- * Returns: (transfer full): the environment
+ * Returns: (transfer full) (nullable): the environment, with its image pinned
  */
 InfSoftware *
-inf_software_from_variant (GVariant *value, InfManifest *manifest)
+inf_software_decode (GBytes *bytes, InfManifest *manifest, GError **error)
 {
-  InfSoftware *software = inf_software_new (manifest);
-  g_autoptr (GVariantIter) parts = NULL;
-  const char *content_dir, *launcher, *name, *version;
-  guint64 size_bytes;
-  guint n_files;
-  guint8 kind;
+  InfSoftware *software = inf_message_decode (&inf_software_type, bytes, error);
 
-  g_strfreev (software->env);
-  g_strfreev (software->warnings);
-  g_variant_get (value, "(a(yayayut)^&ay^aay^&ay^aay)", &parts, &content_dir, &software->env,
-                 &launcher, &software->warnings);
-  if (*content_dir)
-    inf_software_set_content_dir (software, content_dir);
-  software->launcher = *launcher ? g_strdup (launcher) : NULL;
-  while (
-      g_variant_iter_next (parts, "(y^&ay^&ayut)", &kind, &name, &version, &n_files, &size_bytes))
-    {
-      InfSoftwarePart *part
-          = inf_software_add_part (software, MIN (kind, INF_SOFTWARE_PART_IMAGE), name, version);
-
-      part->n_files = n_files;
-      part->size_bytes = size_bytes;
-    }
+  if (!software)
+    return NULL;
+  software->manifest = inf_manifest_ref (manifest);
+  software->pin = software->content_dir ? inf_image_pin_new (software->content_dir) : NULL;
   return software;
 }
 
 /**
- * inf_software_variant_pin_image:
- * @value: from inf_software_to_variant()
+ * inf_software_pin_encoded_image:
+ * @bytes: a message of #inf_software_type
  *
  * Returns: (transfer full) (nullable): a pin, if the environment is an unpacked image
  */
 InfImagePin *
-inf_software_variant_pin_image (GVariant *value)
+inf_software_pin_encoded_image (GBytes *bytes)
 {
-  const char *content_dir;
+  g_autoptr (InfSoftware) software = inf_message_decode (&inf_software_type, bytes, NULL);
 
-  g_variant_get_child (value, 1, "^&ay", &content_dir);
-  return inf_image_pin_new (content_dir);
+  return software && software->content_dir ? inf_image_pin_new (software->content_dir) : NULL;
 }

@@ -1,12 +1,9 @@
 #pragma once
 
+#include "common/record/inf-message.h"
 #include "common/views/inf-software-view.h"
 #include "grid/software/inf-image-pin.h"
 #include "grid/software/inf-manifest.h"
-
-/* An #InfSoftware without its manifest: the parts (kind, name, version, files, size), the content
- * directory, the variables, the launcher and the warnings. */
-#define INF_SOFTWARE_TYPE "(a(yayayut)ayaayayaay)"
 
 /**
  * InfSoftwarePart:
@@ -36,7 +33,8 @@ typedef struct
  * @launcher: (nullable): the absolute path of Open MPI's `mpiexec` in the environment
  * @warnings: (array zero-terminated=1): one-line warnings for the user
  *
- * The submitter's view of a job's software environment. Hosts get only @manifest.
+ * The submitter's view of a job's software environment. Hosts get only @manifest. It is a record,
+ * whose encoding leaves out the manifest.
  */
 typedef struct
 {
@@ -48,13 +46,12 @@ typedef struct
   char **warnings;
 
   /*< private >*/
-  gatomicrefcount ref_count;
   InfImagePin *pin;
 } InfSoftware;
 
+extern const InfRecordType inf_software_type;
+
 InfSoftware *inf_software_new (InfManifest *manifest);
-InfSoftware *inf_software_ref (InfSoftware *software);
-void inf_software_unref (InfSoftware *software);
 
 InfSoftwarePart *inf_software_add_part (InfSoftware *software, InfSoftwarePartKind kind,
                                         const char *name, const char *version);
@@ -62,8 +59,7 @@ gboolean inf_software_set_content_dir (InfSoftware *software, const char *dir);
 char *inf_software_dup_source (const InfSoftware *software, const InfManifestEntry *entry);
 
 GVariant *inf_software_summarize (const InfSoftware *software);
-GVariant *inf_software_to_variant (const InfSoftware *software);
-InfSoftware *inf_software_from_variant (GVariant *value, InfManifest *manifest);
-InfImagePin *inf_software_variant_pin_image (GVariant *value);
+InfSoftware *inf_software_decode (GBytes *bytes, InfManifest *manifest, GError **error);
+InfImagePin *inf_software_pin_encoded_image (GBytes *bytes);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftware, inf_software_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSoftware, inf_record_unref)

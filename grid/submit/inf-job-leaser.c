@@ -16,7 +16,7 @@ inf_job_leaser_finalize (GObject *object)
 {
   InfJobLeaser *self = INF_JOB_LEASER (object);
 
-  inf_software_unref (self->software);
+  inf_record_unref (self->software);
   inf_plan_unref (self->plan);
   g_object_unref (self->hosts);
   g_object_unref (self->driver);
@@ -254,7 +254,7 @@ on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!inf_job_driver_is_at (self->driver, call->round, INF_JOB_LEASING))
     return;
-  g_clear_pointer (&self->software, inf_software_unref);
+  g_clear_pointer (&self->software, inf_record_unref);
   g_auto (GStrv) libraries
       = inf_job_needs_find_finish (result, &self->needs_mpi, &self->software, &error);
   for (guint i = 0; libraries && i < hosts->len; i++)

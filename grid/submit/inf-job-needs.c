@@ -24,7 +24,7 @@ static void
 needs_free (Needs *needs)
 {
   g_strv_builder_unref (needs->libraries);
-  inf_software_unref (needs->software);
+  inf_record_unref (needs->software);
   g_free (needs);
 }
 

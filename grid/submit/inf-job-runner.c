@@ -192,7 +192,7 @@ pin_image (InfJobContext *context, InfJob *job)
   g_autoptr (InfJobSnapshot) snapshot = bytes ? inf_job_snapshot_decode (bytes, NULL) : NULL;
 
   return snapshot && snapshot->software_fields
-             ? inf_software_variant_pin_image (snapshot->software_fields)
+             ? inf_software_pin_encoded_image (snapshot->software_fields)
              : NULL;
 }
 

@@ -15,7 +15,7 @@
 /* The GVariant type of a saved snapshot: the encoded file list, the programs (sha256, size), the
  * first program's modification time and job path, the shared paths, the large files (job path,
  * local path), and the software environment (the manifest's sha256 and size, the other fields). */
-#define SOFTWARE_TYPE "(ayt" INF_SOFTWARE_TYPE ")"
+#define SOFTWARE_TYPE "(aytay)"
 #define SNAPSHOT_TYPE "(aya(ayt)xsasa(say)m" SOFTWARE_TYPE ")"
 
 static InfJobSnapshot *
@@ -39,8 +39,8 @@ inf_job_snapshot_free (InfJobSnapshot *snapshot)
   g_free (snapshot->program_path);
   g_strfreev (snapshot->shared_paths);
   g_hash_table_unref (snapshot->large_files);
-  inf_software_unref (snapshot->software);
-  g_clear_pointer (&snapshot->software_fields, g_variant_unref);
+  inf_record_unref (snapshot->software);
+  g_clear_pointer (&snapshot->software_fields, g_bytes_unref);
   g_free (snapshot);
 }
 
@@ -184,12 +184,12 @@ inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software, 
   if (!inf_stored_manifest_put (store, pins, software->manifest, &manifest, error)
       || !inf_store_sync (store, get_id (&manifest), error))
     return FALSE;
-  inf_software_ref (software);
-  inf_software_unref (snapshot->software);
-  g_clear_pointer (&snapshot->software_fields, g_variant_unref);
+  inf_record_ref (software);
+  inf_record_unref (snapshot->software);
+  g_clear_pointer (&snapshot->software_fields, g_bytes_unref);
   snapshot->manifest = manifest;
   snapshot->software = software;
-  snapshot->software_fields = g_variant_ref_sink (inf_software_to_variant (software));
+  snapshot->software_fields = inf_message_encode (&inf_software_type, software);
   return TRUE;
 }
 
@@ -210,8 +210,8 @@ inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GErro
       g_prefix_error (error, "cannot read the list of the job's software: ");
       return FALSE;
     }
-  snapshot->software = inf_software_from_variant (snapshot->software_fields, manifest);
-  return TRUE;
+  snapshot->software = inf_software_decode (snapshot->software_fields, manifest, error);
+  return snapshot->software != NULL;
 }
 
 /**
@@ -286,9 +286,9 @@ encode_software (const InfJobSnapshot *snapshot)
 
   if (!snapshot->software_fields)
     return NULL;
-  return g_variant_new ("(@ayt*)",
-                        inf_wire_variant_from_data (manifest->sha256, sizeof manifest->sha256),
-                        manifest->size_bytes, snapshot->software_fields);
+  return g_variant_new (
+      "(@ayt*)", inf_wire_variant_from_data (manifest->sha256, sizeof manifest->sha256),
+      manifest->size_bytes, inf_wire_variant_from_bytes (snapshot->software_fields));
 }
 
 /* Returns: (transfer full): the snapshot for this node's job store; it contains local paths */
@@ -340,11 +340,11 @@ decode_programs (GVariant *programs, InfJobSnapshot *snapshot)
 static gboolean
 decode_software (GVariant *software, InfJobSnapshot *snapshot)
 {
-  g_autoptr (GVariant) digest = NULL;
+  g_autoptr (GVariant) digest = NULL, fields = NULL;
   gsize length;
 
-  g_variant_get (software, "(@ayt*)", &digest, &snapshot->manifest.size_bytes,
-                 &snapshot->software_fields);
+  g_variant_get (software, "(@ayt*)", &digest, &snapshot->manifest.size_bytes, &fields);
+  snapshot->software_fields = inf_wire_bytes_from_variant (fields);
   const void *data = g_variant_get_fixed_array (digest, &length, 1);
   if (length != sizeof snapshot->manifest.sha256)
     return FALSE;

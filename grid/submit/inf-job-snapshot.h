@@ -38,7 +38,7 @@ typedef struct
   InfSoftware *software;
 
   /*< private >*/
-  GVariant *software_fields;
+  GBytes *software_fields; /* the encoded InfSoftware */
 } InfJobSnapshot;
 
 InfJobSnapshot *inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,

@@ -77,7 +77,7 @@ inf_software_upload_finalize (GObject *object)
   g_ptr_array_unref (self->items);
   g_clear_error (&self->failure);
   inf_copy_unref (self->copy);
-  inf_software_unref (self->software);
+  inf_record_unref (self->software);
   inf_store_unref (self->store);
   G_OBJECT_CLASS (inf_software_upload_parent_class)->finalize (object);
 }
@@ -109,7 +109,7 @@ inf_software_upload_new (InfStore *store, InfSoftware *software, InfCopy *copy)
   InfSoftwareUpload *self = g_object_new (INF_TYPE_SOFTWARE_UPLOAD, NULL);
 
   self->store = inf_store_ref (store);
-  self->software = inf_software_ref (software);
+  self->software = inf_record_ref (software);
   self->copy = inf_copy_ref (copy);
   return self;
 }

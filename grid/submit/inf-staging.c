@@ -33,7 +33,7 @@ inf_staging_finalize (GObject *object)
 
   inf_staging_stop_sending (self);
   g_clear_pointer (&self->staged, inf_staged_files_free);
-  inf_software_unref (self->software);
+  inf_record_unref (self->software);
   g_object_unref (self->hosts);
   g_object_unref (self->driver);
   G_OBJECT_CLASS (inf_staging_parent_class)->finalize (object);
@@ -229,7 +229,7 @@ inf_staging_start (InfJobHosts *hosts, guint round, InfSoftware *software)
   self->driver = g_object_ref (hosts->driver);
   self->hosts = g_object_ref (hosts);
   self->round = round;
-  self->software = software ? inf_software_ref (software) : NULL;
+  self->software = software ? inf_record_ref (software) : NULL;
   hash_files (self);
   return self;
 }

@@ -130,7 +130,7 @@ tear_down (Fixture *f, gconstpointer data)
   inf_store_unref (f->context->store);
   g_atomic_rc_box_release (f->context);
   inf_record_clear (&inf_lease_prepare_type, &f->prepare);
-  inf_software_unref (f->software);
+  inf_record_unref (f->software);
   inf_store_pins_free (f->pins);
   inf_store_unref (f->store);
   g_assert_true (inf_tree_remove (f->dir, NULL));

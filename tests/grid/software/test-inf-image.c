@@ -509,7 +509,7 @@ test_full_disk (void)
   free_blocks = (1 << 30) / 4096 + 10;
   assert_refused (archive, INF_ERROR_TOO_LARGE, g_strerror (ENOSPC));
   free_blocks += 100;
-  inf_software_unref (must_read (NULL));
+  inf_record_unref (must_read (NULL));
 }
 
 static void
@@ -542,11 +542,11 @@ test_second_read_is_cached (void)
   g_autoptr (GError) error = NULL;
 
   inf_copy_cancel (cancelled);
-  inf_software_unref (must_read (make_docker (LAYERS (TAR ({ '-', "a", "1" })))));
+  inf_record_unref (must_read (make_docker (LAYERS (TAR ({ '-', "a", "1" })))));
   InfSoftware *software = inf_image_read (image_path, cache_dir, cancelled, NULL);
   assert_tree (software, "/a=1");
   g_assert_cmpstr (g_environ_getenv (software->env, "PATH"), ==, "/opt/bin:/bin");
-  inf_software_unref (software);
+  inf_record_unref (software);
 
   save (image_path, make_docker (LAYERS (TAR ({ '-', "a", "2" }))));
   g_assert_null (inf_image_read (image_path, cache_dir, cancelled, &error));
@@ -558,25 +558,25 @@ static void
 test_images_in_use_are_kept (void)
 {
   InfSoftware *first = must_read (TAR (SHELL, { '-', "a", "1" }));
-  g_autoptr (GVariant) saved = g_variant_ref_sink (inf_software_to_variant (first));
+  g_autoptr (GBytes) saved = inf_message_encode (&inf_software_type, first);
   g_autoptr (InfManifest) manifest = inf_manifest_ref (first->manifest);
-  InfImagePin *pin = inf_software_variant_pin_image (saved);
+  InfImagePin *pin = inf_software_pin_encoded_image (saved);
 
-  inf_software_unref (first);
+  inf_record_unref (first);
   for (guint i = 0; i < 12; i++)
     {
       const char *path = keep_text (g_strdup_printf ("%s/%u.tar", dir, i));
 
       save (path, TAR (SHELL));
-      inf_software_unref (inf_image_read (path, cache_dir, NULL, NULL));
+      inf_record_unref (inf_image_read (path, cache_dir, NULL, NULL));
     }
   g_assert_cmpuint (count_names (cache_dir, "images"), ==, 9);
   g_assert_cmpuint (inf_image_cache_clear (cache_dir), >, 0);
-  InfSoftware *restored = inf_software_from_variant (saved, manifest);
+  InfSoftware *restored = inf_software_decode (saved, manifest, NULL);
   inf_image_pin_free (pin);
   inf_image_cache_clear (cache_dir);
   assert_tree (restored, "/a=1");
-  inf_software_unref (restored);
+  inf_record_unref (restored);
   inf_image_cache_clear (cache_dir);
   g_assert_cmpuint (count_names (cache_dir, "images"), ==, 0);
 }
@@ -589,8 +589,8 @@ assert_job (const char *program, guint n_ranks, const char *local_program, const
 
   spec->image = g_strdup (image_path);
   spec->ranks = n_ranks;
-  inf_software_unref (inf_image_find_for_job (spec, (const char *[]){ local_program, NULL },
-                                              cache_dir, NULL, &error));
+  inf_record_unref (inf_image_find_for_job (spec, (const char *[]){ local_program, NULL },
+                                            cache_dir, NULL, &error));
   if (message)
     g_assert_nonnull (strstr (error->message, message));
   else

@@ -83,7 +83,7 @@ tear_down (Fixture *fixture, gconstpointer data)
   for (; count_objects (fixture) > 0 || g_dir_read_name (tmp); g_dir_rewind (tmp))
     g_main_context_iteration (NULL, FALSE);
   inf_copy_unref (fixture->copy);
-  inf_software_unref (fixture->software);
+  inf_record_unref (fixture->software);
   inf_store_unref (fixture->store);
   g_assert_true (inf_tree_remove (fixture->dir, NULL));
   g_free (fixture->failure);

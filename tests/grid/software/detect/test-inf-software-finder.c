@@ -63,7 +63,7 @@ tear_down (Fixture *f, gconstpointer data)
   shell (f, "rm -rf @");
   g_free (f->top);
   inf_job_spec_unref (f->spec);
-  inf_software_unref (f->software);
+  inf_record_unref (f->software);
   g_string_chunk_free (f->strings);
 }
 
@@ -89,7 +89,7 @@ try_to_find (Fixture *f, const char *program, InfCopy *progress)
 
   g_free (f->spec->program);
   f->spec->program = g_strdup (programs[0]);
-  inf_software_unref (f->software);
+  inf_record_unref (f->software);
   f->software = inf_software_finder_find (finder, f->spec, programs, NULL, progress, &error);
   g_assert_true (!f->software != !error);
   return error;
