@@ -1,10 +1,11 @@
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
 #include "common/inf-error.h"
+#include "common/record/inf-record-json.h"
 #include "lab/inf-lab-attach.h"
+#include "lab/inf-lab-message.h"
 #include "lab/inf-lab.h"
 
-#include <json-glib/json-glib.h>
 #include <sys/wait.h>
 
 /* `infinity lab` manages a virtual LAN of hosts on this machine. See docs/internals/lab.md. */
@@ -64,28 +65,36 @@ run_start (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-static void
-print_json (JsonBuilder *builder)
+static int
+print_json (const InfRecordType *type, const GPtrArray *records)
 {
-  g_autoptr (JsonGenerator) generator = json_generator_new ();
-  g_autoptr (JsonNode) root = json_builder_get_root (builder);
-  g_autofree char *text = NULL;
+  g_autoptr (GVariant) list = g_variant_ref_sink (inf_record_list_to_variant (type, records));
+  g_autofree char *json = inf_record_json_write (type, list);
 
-  json_generator_set_pretty (generator, TRUE);
-  json_generator_set_root (generator, root);
-  text = json_generator_to_data (generator, NULL);
-  g_print ("%s\n", text);
+  g_print ("%s", json);
+  return INF_EXIT_SUCCESS;
 }
+
+typedef struct
+{
+  const char *name;
+  guint n_hosts;
+} Summary;
+
+static const InfField summary_fields[] = {
+  { "name", INF_STRING (Summary, name) },
+  { "hosts", INF_UINT32 (Summary, n_hosts) },
+};
+static const InfRecordType summary_type = { "lab", INF_FIELDS (Summary, summary_fields) };
 
 static int
 run_list (char **arguments, GError **error)
 {
   g_auto (GStrv) names = inf_lab_list (error);
-  g_autoptr (JsonBuilder) builder = json_builder_new ();
+  g_autoptr (GPtrArray) labs = inf_record_list_new ();
 
   if (!names)
     return fail (error);
-  json_builder_begin_array (builder);
   for (guint i = 0; names[i]; i++)
     {
       g_autoptr (InfLab) lab = inf_lab_open (names[i], NULL);
@@ -94,17 +103,12 @@ run_list (char **arguments, GError **error)
         continue;
       if (!inf_list_options.is_json)
         g_print ("%-20s %u hosts\n", names[i], inf_lab_get_n_hosts (lab));
-      json_builder_begin_object (builder);
-      json_builder_set_member_name (builder, "name");
-      json_builder_add_string_value (builder, names[i]);
-      json_builder_set_member_name (builder, "hosts");
-      json_builder_add_int_value (builder, inf_lab_get_n_hosts (lab));
-      json_builder_end_object (builder);
+      g_ptr_array_add (
+          labs, inf_record_copy (&summary_type, &(Summary){ names[i], inf_lab_get_n_hosts (lab) }));
     }
-  json_builder_end_array (builder);
   if (inf_list_options.is_json)
-    print_json (builder);
-  else if (!names[0])
+    return print_json (&summary_type, labs);
+  if (!names[0])
     g_printerr ("No labs are running. Run 'infinity lab start' to start one.\n");
   return INF_EXIT_SUCCESS;
 }
@@ -115,59 +119,27 @@ state_word (const InfLabHostStatus *host)
   return !host->up ? "down" : host->cut ? "cut" : "up";
 }
 
-static void
-add_json_host (JsonBuilder *builder, const InfLabHostStatus *host, const char *infinity_home)
-{
-  json_builder_begin_object (builder);
-  json_builder_set_member_name (builder, "name");
-  json_builder_add_string_value (builder, host->name);
-  json_builder_set_member_name (builder, "address");
-  json_builder_add_string_value (builder, host->address);
-  json_builder_set_member_name (builder, "up");
-  json_builder_add_boolean_value (builder, host->up);
-  json_builder_set_member_name (builder, "cut");
-  json_builder_add_boolean_value (builder, host->cut);
-  json_builder_set_member_name (builder, "loss_percent");
-  json_builder_add_double_value (builder, host->loss_percent);
-  json_builder_set_member_name (builder, "rate_mbit");
-  json_builder_add_double_value (builder, host->rate_mbit);
-  json_builder_set_member_name (builder, "delay_ms");
-  json_builder_add_double_value (builder, host->delay_ms);
-  json_builder_set_member_name (builder, "pid");
-  json_builder_add_int_value (builder, host->pid);
-  json_builder_set_member_name (builder, "infinity_home");
-  json_builder_add_string_value (builder, infinity_home);
-  json_builder_end_object (builder);
-}
-
 static int
 run_status (char **arguments, GError **error)
 {
   g_autoptr (InfLab) lab = inf_lab_open (get_lab_name (), error);
   g_autoptr (GPtrArray) hosts = lab ? inf_lab_get_status (lab, error) : NULL;
-  g_autoptr (JsonBuilder) builder = json_builder_new ();
 
   if (!hosts)
     return fail (error);
-  json_builder_begin_array (builder);
-  if (!inf_list_options.is_json)
-    g_print ("%-10s %-13s %-6s %7s %9s %9s  %s\n", "HOST", "ADDRESS", "STATE", "LOSS %", "MBIT/S",
-             "DELAY MS", "INFINITY_HOME");
+  if (inf_list_options.is_json)
+    return print_json (&inf_lab_host_status_type, hosts);
+  g_print ("%-10s %-13s %-6s %7s %9s %9s  %s\n", "HOST", "ADDRESS", "STATE", "LOSS %", "MBIT/S",
+           "DELAY MS", "INFINITY_HOME");
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfLabHostStatus *host = hosts->pdata[i];
-      g_autofree char *home = inf_lab_dup_infinity_home (lab, host->name);
       g_autofree char *rate
           = host->rate_mbit > 0 ? g_strdup_printf ("%g", host->rate_mbit) : g_strdup ("-");
 
-      add_json_host (builder, host, home);
-      if (!inf_list_options.is_json)
-        g_print ("%-10s %-13s %-6s %7g %9s %9g  %s\n", host->name, host->address, state_word (host),
-                 host->loss_percent, rate, host->delay_ms, home);
+      g_print ("%-10s %-13s %-6s %7g %9s %9g  %s\n", host->name, host->address, state_word (host),
+               host->loss_percent, rate, host->delay_ms, host->infinity_home);
     }
-  json_builder_end_array (builder);
-  if (inf_list_options.is_json)
-    print_json (builder);
   return INF_EXIT_SUCCESS;
 }
 
