@@ -294,7 +294,7 @@ inf_results_finish (InfResults *results, const char *name, const InfResultManife
  * @path: the job's log file
  * @error: #INF_ERROR_FAILED
  *
- * Copies the log into the result. A missing log file is not an error.
+ * Hard-links or copies the log into the result. A missing log file is not an error.
  */
 gboolean
 inf_results_add_log (InfResults *results, const char *name, const char *path, GError **error)
@@ -306,8 +306,11 @@ inf_results_add_log (InfResults *results, const char *name, const char *path, GE
 
   if (!check_name (name, error))
     return FALSE;
-  if (g_file_copy (from, to, G_FILE_COPY_OVERWRITE | G_FILE_COPY_NOFOLLOW_SYMLINKS, NULL, NULL,
-                   NULL, &local)
+  /* A link from an earlier attempt must not be overwritten in place. */
+  g_file_delete (to, NULL, NULL);
+  if (link (path, g_file_peek_path (to)) == 0
+      || g_file_copy (from, to, G_FILE_COPY_OVERWRITE | G_FILE_COPY_NOFOLLOW_SYMLINKS, NULL, NULL,
+                      NULL, &local)
       || g_error_matches (local, G_IO_ERROR, G_IO_ERROR_NOT_FOUND))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot save the job's log: %s", local->message);

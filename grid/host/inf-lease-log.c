@@ -11,7 +11,8 @@
 /* A job's output reaches the submitter inside Open MPI's own streams, which the host does not
  * parse. infinity-tee writes a copy to a FIFO, so that the host's owner can see it too. */
 
-#define PART_SIZE_BYTES 65536
+#define FIFO_SIZE_BYTES (256 * 1024)
+#define PAUSE_MS 2
 #define FIFO_NAME "log"
 /* Old data is dropped a quarter of the buffer at a time, so that each byte is moved only a few
  * times. */
@@ -70,17 +71,30 @@ inf_lease_log_append (InfLeaseLog *log, const void *data, gsize size_bytes)
     drop (log, log->bytes->len - INF_LEASE_LOG_MAX_BYTES);
 }
 
+static void watch_fifo (gpointer user_data);
+
+/* Lets output accumulate between reads, because waking up for each write would slow the job. */
 static gboolean
 on_output (int fd, GIOCondition condition, gpointer user_data)
 {
   InfLeaseLog *log = user_data;
-  guint8 data[PART_SIZE_BYTES];
-  gssize n = read (fd, data, sizeof data);
+  g_autofree guint8 *data = g_malloc (FIFO_SIZE_BYTES);
+  gssize n = read (fd, data, FIFO_SIZE_BYTES);
 
-  /* Read once per main loop iteration, so that endless output cannot starve the daemon. */
   if (n > 0)
     inf_lease_log_append (log, data, (gsize)n);
-  return n > 0 || errno == EAGAIN || errno == EINTR ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
+  if (n > FIFO_SIZE_BYTES / 2)
+    return G_SOURCE_CONTINUE;
+  log->fifo_source = g_timeout_add_once (PAUSE_MS, watch_fifo, log);
+  return G_SOURCE_REMOVE;
+}
+
+static void
+watch_fifo (gpointer user_data)
+{
+  InfLeaseLog *log = user_data;
+
+  log->fifo_source = g_unix_fd_add (log->fifo_fd, G_IO_IN, on_output, log);
 }
 
 /**
@@ -105,7 +119,8 @@ inf_lease_log_open_fifo (InfLeaseLog *log, const char *dir, GError **error)
       inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
       return NULL;
     }
-  log->fifo_source = g_unix_fd_add (log->fifo_fd, G_IO_IN, on_output, log);
+  fcntl (log->fifo_fd, F_SETPIPE_SZ, FIFO_SIZE_BYTES);
+  watch_fifo (log);
   return g_steal_pointer (&path);
 }
 

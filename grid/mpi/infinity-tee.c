@@ -156,8 +156,15 @@ make_channel (int like, int *ret_reading, int *ret_writing)
   struct termios attributes;
   int fds[2];
 
-  if (isatty (like) && tcgetattr (like, &attributes) == 0)
-    return openpty (ret_reading, ret_writing, NULL, &attributes, NULL);
+  if (tcgetattr (like, &attributes) == 0)
+    {
+      /* Open MPI's terminal translates nothing, but output processing still makes the kernel pass
+       * on each line separately. */
+      if (attributes.c_oflag == OPOST)
+        attributes.c_oflag = 0;
+      tcsetattr (like, TCSANOW, &attributes);
+      return openpty (ret_reading, ret_writing, NULL, &attributes, NULL);
+    }
   if (pipe (fds) != 0)
     return -1;
   *ret_reading = fds[0];

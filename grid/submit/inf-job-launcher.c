@@ -11,9 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* The most program output that is read per main loop iteration. It is limited because every line
- * is parsed. */
-#define READ_SIZE_BYTES 16384
+/* The most program output that is read and parsed per main loop iteration. */
+#define READ_SIZE_BYTES 65536
 /* The exit status of a channel that was closed before its process exited. */
 #define NO_EXIT_STATUS (-1)
 #define LOST_HOST_WAIT_STATUS W_EXITCODE (1, 0)

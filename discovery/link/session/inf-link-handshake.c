@@ -84,7 +84,8 @@ set_session_options (InfLinkSession *session)
 }
 
 /* Rejects a very small maximum packet size. libssh subtracts 10 bytes from the peer's limit to
- * get the payload size, so a limit of exactly 10 makes it send empty packets forever. */
+ * get the payload size, so a limit of exactly 10 (0 since libssh 0.11) makes a single write send
+ * empty packets forever. No limit on the size of our own writes prevents that. */
 static gboolean
 open_out_channel (InfLinkSession *session, GError **error)
 {

@@ -403,7 +403,10 @@ run_round (InfLinkSession *session)
   struct epoll_event events[MAX_EVENTS];
   gboolean is_busy = session->is_readable || can_make_progress (session);
 
-  int n = epoll_wait (session->epoll_fd, events, MAX_EVENTS, is_busy ? 0 : -1);
+  if (session->resume_us && g_get_monotonic_time () >= session->resume_us)
+    inf_link_port_resume_all (session);
+  int idle_timeout_ms = session->resume_us ? INF_LINK_PAUSE_MS : -1;
+  int n = epoll_wait (session->epoll_fd, events, MAX_EVENTS, is_busy ? 0 : idle_timeout_ms);
   if (n < 0 && errno != EINTR)
     fail_errno (session, "cannot poll the connection");
   for (int i = 0; i < n && !session->error; i++)

@@ -21,6 +21,7 @@
  * preceding END is an abort, which resets the sockets at both ends. */
 
 #define WINDOW_BYTES (1024 * 1024)
+#define BULK_READ_BYTES 2048
 
 /* An event about a channel, posted from the session thread to the main context. */
 typedef struct
@@ -361,6 +362,29 @@ can_read (const InfLinkPort *port, gboolean is_error)
          && from->fd >= 0 && from->is_ready && port->end.stream->send_credit_bytes > 0;
 }
 
+/* mpiexec writes at most 4 KiB at a time. Sending each write at once would wake three threads on
+ * two nodes, and cost more than mpiexec itself. */
+static void
+pause_output (InfLinkSession *session, InfLinkPort *port, gboolean is_error)
+{
+  inf_link_pump_set_paused (&port->pump, is_error, TRUE);
+  if (!session->resume_us)
+    session->resume_us = g_get_monotonic_time () + INF_LINK_PAUSE_MS * G_TIME_SPAN_MILLISECOND;
+}
+
+void
+inf_link_port_resume_all (InfLinkSession *session)
+{
+  session->resume_us = 0;
+  for (GList *link = session->ports.head; link; link = link->next)
+    {
+      InfLinkPort *port = link->data;
+
+      inf_link_pump_set_paused (&port->pump, FALSE, FALSE);
+      inf_link_pump_set_paused (&port->pump, TRUE, FALSE);
+    }
+}
+
 static gsize
 fill_from (InfLinkSession *session, InfLinkPort *port, gboolean is_error, guint8 *buffer,
            gsize capacity)
@@ -377,6 +401,8 @@ fill_from (InfLinkSession *session, InfLinkPort *port, gboolean is_error, guint8
       __atomic_fetch_add (&port->sent_bytes, n, __ATOMIC_RELAXED);
       if (port->is_exiting && !from->is_ready)
         end_input (session, port, is_error);
+      else if (port->is_serving && port->is_program && !from->is_ready && n >= BULK_READ_BYTES)
+        pause_output (session, port, is_error);
       return INF_LINK_FRAME_HEADER_BYTES + n;
     case INF_LINK_READ_AGAIN:
       if (port->is_exiting)

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define PAUSED_PIPE_BYTES (256 * 1024)
+
 /* Reopens a pipe or terminal in non-blocking mode. Setting O_NONBLOCK on the original would
  * affect every process that shares it, such as those that share a job launcher's standard
  * streams. Sockets do not need this because they support MSG_DONTWAIT. */
@@ -201,6 +203,21 @@ inf_link_pump_read (InfLinkPump *pump, gboolean is_error, guint8 *data, gsize si
   /* A pseudo-terminal returns EIO when its other side is closed. For a file, EIO is a real
    * error. */
   return errno == EIO && from->is_device ? INF_LINK_READ_END : INF_LINK_READ_BROKEN;
+}
+
+/* Stops or resumes the events of an input pipe, so that data can accumulate in it. */
+void
+inf_link_pump_set_paused (InfLinkPump *pump, gboolean is_error, gboolean is_paused)
+{
+  InfLinkDescriptor *from = is_error ? &pump->err : &pump->in;
+  struct epoll_event event = { .events = (is_paused ? 0 : EPOLLIN) | EPOLLET, .data.ptr = from };
+
+  if (!from->is_watched || from->is_socket || from->is_paused == is_paused)
+    return;
+  if (is_paused)
+    fcntl (from->fd, F_SETPIPE_SZ, PAUSED_PIPE_BYTES);
+  from->is_paused = is_paused;
+  epoll_ctl (pump->epoll_fd, EPOLL_CTL_MOD, from->fd, &event);
 }
 
 static gssize

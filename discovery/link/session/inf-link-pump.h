@@ -11,6 +11,7 @@ typedef struct _InfLinkPump InfLinkPump;
  * InfLinkDescriptor:
  * @fd: the descriptor, or -1 if it is absent or closed
  * @is_ready: whether a read or write may succeed; cleared on EAGAIN
+ * @is_paused: whether new input causes no event
  * @has_hung_up: the other end has closed, so read until end of file
  *
  * One of the local descriptors of a channel; see #InfLinkPump. It is watched in edge-triggered
@@ -24,6 +25,7 @@ typedef struct
   gboolean is_device;
   gboolean is_watched;
   gboolean is_ready;
+  gboolean is_paused;
   gboolean has_hung_up;
 } InfLinkDescriptor;
 
@@ -63,6 +65,7 @@ void inf_splice_reset (const InfSplice *splice);
 
 InfLinkRead inf_link_pump_read (InfLinkPump *pump, gboolean is_error, guint8 *data,
                                 gsize size_bytes, gsize *ret_size_bytes);
+void inf_link_pump_set_paused (InfLinkPump *pump, gboolean is_error, gboolean is_paused);
 gboolean inf_link_pump_write (InfLinkPump *pump, gboolean is_error, const guint8 *data,
                               gsize size_bytes, gsize *ret_consumed_bytes);
 gboolean inf_link_pump_flush (InfLinkPump *pump, gboolean is_error, gsize *ret_consumed_bytes);

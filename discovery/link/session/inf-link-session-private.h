@@ -8,6 +8,8 @@
 /* How many bytes a session passes to libssh in one write. They fill two SSH packets, and are few
  * enough for the kernel to pass through TCP in one piece. */
 #define INF_LINK_CHUNK_BYTES 65000
+/* How long a program's bulk output accumulates before it is read again. */
+#define INF_LINK_PAUSE_MS 2
 #define INF_LINK_HANDSHAKE_MS 10000
 
 /**
@@ -90,6 +92,7 @@ struct _InfLinkSession
   GPtrArray *released; /* finished channels, freed after this loop iteration */
   gsize held_bytes;
   gsize window_budget_bytes;
+  gint64 resume_us; /* when paused channels are read again; 0 if there are none */
   int tick_fd;
   guint n_silent_ticks;
   guint64 in_bytes_at_tick;
@@ -155,4 +158,5 @@ void inf_link_port_closed (InfLinkSession *session, InfLinkPort *port, const GEr
 void inf_link_port_ready (InfLinkSession *session, InfLinkDescriptor *descriptor, guint32 events);
 gsize inf_link_port_fill (InfLinkSession *session, InfLinkPort *port, guint8 *buffer,
                           gsize capacity);
+void inf_link_port_resume_all (InfLinkSession *session);
 void inf_link_port_fail_all (InfLinkSession *session, const GError *error);

@@ -425,6 +425,33 @@ test_program (void)
   run_program (server, client);
 }
 
+/* Bulk output pauses the pipe. Later output must arrive without an exit or more data. */
+static void
+test_program_output_resumes (void)
+{
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = node_new ();
+  g_auto (Service) service = { 0 };
+  char data[4096] = "";
+  int opening[2], out[2], err[2];
+
+  stream_pair (opening);
+  g_assert_cmpint (pipe (out) | pipe (err), ==, 0);
+  service.splice = (InfSplice){ out[0], -1, err[0] };
+  inf_links_add_service (server->links, "exec", serve, &service, NULL);
+  g_autoptr (InfLinkChannel) channel = open_channel (client, server, "exec", "", opening[0], NULL);
+  for (guint i = 0; i < 20; i++)
+    {
+      gssize size = i % 2 ? 1 : sizeof data;
+
+      g_assert_cmpint (write (out[1], data, size), ==, size);
+      g_assert_cmpint (recv (opening[1], data, size, MSG_WAITALL), ==, size);
+    }
+  close (out[1]);
+  close (err[1]);
+  close (opening[1]);
+}
+
 static void
 test_program_of_this_node (void)
 {
@@ -771,6 +798,7 @@ main (int argc, char **argv)
                    test_stalled_reader_does_not_block_others);
   g_test_add_func ("/links/channel/hundred-channels", test_hundred_channels);
   g_test_add_func ("/links/channel/program", test_program);
+  g_test_add_func ("/links/channel/program-output-resumes", test_program_output_resumes);
   g_test_add_func ("/links/channel/program-of-this-node", test_program_of_this_node);
   g_test_add_func ("/links/channel/rejection", test_rejection);
   g_test_add_func ("/links/channel/unreachable-closes-descriptors",
