@@ -46,6 +46,7 @@ struct _InfChatScreen
   InfChatScreenFunc func;
   gpointer user_data;
   EditLine *editor;
+  FILE *warnings; /* discards what libedit reports */
   History *history;
   GString *input;  /* bytes that are not a complete key yet */
   const char *key; /* the part of the current key that libedit has not read */
@@ -232,7 +233,11 @@ start_editor (InfChatScreen *screen)
     setlocale (LC_CTYPE, "C.UTF-8");
   screen->history = history_init ();
   history (screen->history, &event, H_SETSIZE, MAX_HISTORY);
-  screen->editor = el_init ("infinity", stdin, stdout, stderr);
+  screen->warnings = fmemopen (NULL, 1, "w");
+  screen->editor = el_init ("infinity", stdin, stdout, screen->warnings);
+  /* Over SSH, $TERM often names a terminal that this machine has no description of. */
+  if (el_set (screen->editor, EL_TERMINAL, NULL) != 0)
+    el_set (screen->editor, EL_TERMINAL, "vt100");
   el_set (screen->editor, EL_CLIENTDATA, screen);
   el_set (screen->editor, EL_EDITMODE, 1);
   el_set (screen->editor, EL_EDITOR, "emacs");
@@ -280,6 +285,7 @@ inf_chat_screen_free (InfChatScreen *screen)
   fputs ("\r\033[K" PASTE_OFF, stdout);
   fflush (stdout);
   el_end (screen->editor);
+  fclose (screen->warnings);
   history_end (screen->history);
   g_string_free (screen->input, TRUE);
   g_free (screen->status);
