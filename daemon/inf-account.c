@@ -99,6 +99,5 @@ inf_account_is_only_member (const InfAccount *self)
 {
   if (!self->membership || !inf_membership_is_founder (self->membership))
     return FALSE;
-  g_autoptr (GPtrArray) issued = inf_membership_list_issued (self->membership);
-  return issued->len <= 1;
+  return inf_membership_count_issued (self->membership) <= 1;
 }

@@ -27,10 +27,10 @@ work_free (gpointer data)
 {
   Work *work = data;
 
-  g_clear_pointer (&work->sealed, inf_sealed_identity_unref);
+  g_clear_pointer (&work->sealed, inf_record_unref);
   g_clear_pointer (&work->keypair, inf_keypair_unref);
   g_clear_pointer (&work->files, g_variant_unref);
-  g_clear_pointer (&work->made, inf_sealed_identity_unref);
+  g_clear_pointer (&work->made, inf_record_unref);
   inf_passphrase_free (work->old_passphrase);
   inf_passphrase_free (work->new_passphrase);
   g_free (work->name);
@@ -222,7 +222,7 @@ new_guess (InfIdentity *self, const char *passphrase)
 {
   Work *work = g_new0 (Work, 1);
 
-  work->sealed = inf_sealed_identity_ref (self->file->sealed);
+  work->sealed = inf_record_ref (self->file->sealed);
   work->old_passphrase = g_strdup (passphrase);
   work->is_guess = TRUE;
   return work;
@@ -386,7 +386,7 @@ inf_identity_import_async (InfIdentity *identity, GBytes *data, const char *pass
       return;
     }
   Work *work = g_new0 (Work, 1);
-  work->sealed = inf_sealed_identity_ref (file->sealed);
+  work->sealed = inf_record_ref (file->sealed);
   work->old_passphrase = g_strdup (passphrase);
   work->name = g_strdup (file->name);
   work->done = opened_import;

@@ -6,8 +6,6 @@
 
 #include <string.h>
 
-#define FOUNDER_TIMEOUT_MS 10000
-
 /* Returns the identity's name, else the short host name if that is valid, else "node". */
 static char *
 default_name (InfIdentity *identity)
@@ -159,7 +157,7 @@ inf_node_join_async (InfNode *node, const char *token, const char *node_name,
     }
   g_autoptr (InfInvite) invite = inf_invite_from_text (token, NULL);
   if (invite && account->membership && inf_membership_is_founder (account->membership)
-      && inf_grid_id_equal (inf_invite_get_grid_id (invite),
+      && inf_grid_id_equal (&invite->grid_id,
                             inf_grid_get_id (inf_membership_get_grid (account->membership))))
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
@@ -220,16 +218,15 @@ static void
 on_founder_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
-  InfGridCommandVerb verb = GPOINTER_TO_UINT (g_task_get_task_data (task));
   GError *error = NULL;
-  g_autoptr (GBytes) bytes = inf_links_call_finish (INF_LINKS (source), result, &error);
-  GVariant *reply = bytes ? inf_grid_command_decode_reply (verb, bytes, &error) : NULL;
+  InfGridCommandReply *reply = NULL;
 
+  inf_rpc_call_finish (result, &reply, &error);
   if (g_error_matches (error, INF_ERROR, INF_ERROR_UNREACHABLE)
       || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT))
     g_prefix_error (&error, "cannot reach the founder's node: ");
   if (reply)
-    g_task_return_pointer (task, reply, (GDestroyNotify)g_variant_unref);
+    g_task_return_pointer (task, reply, inf_record_unref);
   else
     g_task_return_error (task, error);
 }
@@ -265,21 +262,18 @@ inf_node_call_founder_async (InfNode *node, const InfGridCommand *command,
     }
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&id, (const char *const *)founder->addresses);
-  g_autoptr (GBytes) request = inf_grid_command_encode (command);
-  g_task_set_task_data (task, GUINT_TO_POINTER (command->verb), NULL);
-  inf_links_call_async (context->links, endpoint, INF_METHOD_GRID_COMMAND, request,
-                        FOUNDER_TIMEOUT_MS, NULL, on_founder_reply, g_steal_pointer (&task));
+  inf_rpc_call_async (context->links, endpoint, &inf_grid_command_method, command, NULL,
+                      on_founder_reply, g_steal_pointer (&task));
 }
 
 /**
  * inf_node_call_founder_finish:
- * @error: any error of inf_connector_require_session(), inf_links_call_finish() or
+ * @error: any error of inf_connector_require_session(), inf_rpc_call_finish() or
  *   inf_grid_command_execute()
  *
- * Returns: (transfer full) (nullable): the founder's reply, decoded by
- *   inf_grid_command_decode_reply()
+ * Returns: (transfer full) (nullable): the founder's reply
  */
-GVariant *
+InfGridCommandReply *
 inf_node_call_founder_finish (InfNode *node, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);

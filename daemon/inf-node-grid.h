@@ -16,5 +16,6 @@ void inf_node_join_async (InfNode *node, const char *token, const char *node_nam
 gboolean inf_node_join_finish (InfNode *node, GAsyncResult *result, GError **error);
 void inf_node_call_founder_async (InfNode *node, const InfGridCommand *command,
                                   GAsyncReadyCallback callback, gpointer user_data);
-GVariant *inf_node_call_founder_finish (InfNode *node, GAsyncResult *result, GError **error);
+InfGridCommandReply *inf_node_call_founder_finish (InfNode *node, GAsyncResult *result,
+                                                   GError **error);
 InfPeerInfo *inf_node_find_peer (InfNode *node, const char *text, GError **error);

@@ -92,6 +92,13 @@ inf_record_unref (gpointer record)
   g_free (get_header (record));
 }
 
+/* Returns: whether the caller holds the only reference, so that a cache can drop @record */
+gboolean
+inf_record_is_unshared (gpointer record)
+{
+  return g_atomic_ref_count_compare (&get_header (record)->ref_count, 1);
+}
+
 /* Returns: (transfer full): an empty array that owns the records that are added to it */
 GPtrArray *
 inf_record_list_new (void)

@@ -56,6 +56,7 @@ gpointer inf_record_new (const InfRecordType *type);
 gpointer inf_record_copy (const InfRecordType *type, gconstpointer record);
 gpointer inf_record_ref (gpointer record);
 void inf_record_unref (gpointer record);
+gboolean inf_record_is_unshared (gpointer record);
 GPtrArray *inf_record_list_new (void);
 void inf_record_list_add (GPtrArray *list, const InfRecordType *type, gconstpointer record);
 

@@ -82,16 +82,30 @@ handle_create_grid (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, c
   return TRUE;
 }
 
-/* Forwards the founder's reply to the D-Bus caller. The reply already has the type of the
- * method's result. */
+/* Returns: (transfer floating) (nullable): the result of the D-Bus method @method */
+static GVariant *
+format_founder_reply (const char *method, const InfGridCommandReply *reply)
+{
+  if (g_str_equal (method, "Invite"))
+    return g_variant_new ("(sx)", reply->token, reply->expires_unix_us);
+  if (g_str_equal (method, "WithdrawInvites"))
+    return g_variant_new ("(u)", reply->n_withdrawn);
+  if (g_str_equal (method, "ListInviters"))
+    return g_variant_new ("(@a(ss))",
+                          inf_record_list_to_variant (&inf_grid_inviter_type, reply->inviters));
+  return NULL;
+}
+
 static void
 on_founder_reply (GObject *source, GAsyncResult *result, gpointer invocation)
 {
+  const char *method = g_dbus_method_invocation_get_method_name (invocation);
   GError *error = NULL;
-  g_autoptr (GVariant) reply = inf_node_call_founder_finish (INF_NODE (source), result, &error);
+  g_autoptr (InfGridCommandReply) reply
+      = inf_node_call_founder_finish (INF_NODE (source), result, &error);
 
   if (reply)
-    g_dbus_method_invocation_return_value (invocation, reply);
+    g_dbus_method_invocation_return_value (invocation, format_founder_reply (method, reply));
   else
     g_dbus_method_invocation_take_error (invocation, error);
 }

@@ -9,7 +9,11 @@
 /* Both sides of joining a grid. The founder serves `grid.enroll` to connections that present an
  * invite's secret, and administrative requests to members. The joining node makes a single call. */
 
-#define JOIN_TIMEOUT_MS 15000
+static const InfRpcMethod enroll_method
+    = { "grid.enroll", &inf_enrollment_request_type, &inf_enrollment_reply_type,
+        .timeout_ms = 15000, .flags = INF_RPC_ENROLLMENT };
+const InfRpcMethod inf_grid_command_method
+    = { "grid.command", &inf_grid_command_type, &inf_grid_command_reply_type, .timeout_ms = 10000 };
 
 struct _InfEnrollmentService
 {
@@ -44,18 +48,18 @@ save (InfEnrollmentService *service, GError **error)
 }
 
 static void
-on_enroll (InfLinkCall *call, gpointer user_data)
+on_enroll (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfEnrollmentService *service = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_enrollment_handle_request (service->membership, service->invites,
-                                                            inf_link_call_get_request (call),
-                                                            g_get_real_time (), &error);
+  g_autoptr (InfEnrollmentReply) reply = inf_enrollment_admit (
+      service->membership, service->invites, ((InfEnrollmentRequest *)request)->application,
+      g_get_real_time (), &error);
 
   if (reply && save (service, &error))
-    inf_link_call_return (call, reply);
+    inf_rpc_return (call, reply);
   else
-    inf_link_call_return_error (call, error);
+    inf_rpc_return_error (call, error);
 }
 
 /* Lists the addresses to put in an invite: this node's own addresses, plus the address at which
@@ -76,29 +80,27 @@ list_addresses_for_invite (InfGossip *gossip)
 }
 
 static void
-on_command (InfLinkCall *call, gpointer user_data)
+on_command (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfEnrollmentService *service = user_data;
   g_auto (GStrv) addresses = list_addresses_for_invite (service->gossip);
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = NULL;
-  InfGridCommand command = { 0 };
+  const InfGridCommand *command = request;
+  g_autoptr (InfGridCommandReply) reply = inf_grid_command_execute (
+      command, inf_rpc_get_peer_id (call), service->membership, service->invites,
+      (const char *const *)addresses, g_get_real_time (), &error);
 
-  if (inf_grid_command_decode (inf_link_call_get_request (call), &command, &error))
-    reply = inf_grid_command_execute (&command, inf_link_call_get_peer_id (call),
-                                      service->membership, service->invites,
-                                      (const char *const *)addresses, g_get_real_time (), &error);
-  if (!reply || (command.verb != INF_GRID_COMMAND_LIST && !save (service, &error)))
+  if (!reply || (command->verb != INF_GRID_COMMAND_LIST && !save (service, &error)))
     {
-      inf_link_call_return_error (call, error);
+      inf_rpc_return_error (call, error);
       return;
     }
-  if (command.verb == INF_GRID_COMMAND_REMOVE)
+  if (command->verb == INF_GRID_COMMAND_REMOVE)
     {
       inf_gossip_publish_revocations (service->gossip);
-      inf_links_disconnect (service->links, &command.member);
+      inf_links_disconnect (service->links, &command->member);
     }
-  inf_link_call_return (call, reply);
+  inf_rpc_return (call, reply);
 }
 
 /**
@@ -125,10 +127,8 @@ inf_enrollment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *m
   service->invites = g_steal_pointer (&invites);
   service->state_dir = g_strdup (state_dir);
   inf_links_set_enroll (links, may_enroll, service, NULL);
-  inf_links_add_method (links, INF_METHOD_ENROLL, INF_LINK_METHOD_ENROLLMENT, on_enroll, service,
-                        NULL);
-  inf_links_add_method (links, INF_METHOD_GRID_COMMAND, INF_LINK_METHOD_MEMBERS, on_command,
-                        service, NULL);
+  inf_rpc_add_handler (links, &enroll_method, on_enroll, service, NULL);
+  inf_rpc_add_handler (links, &inf_grid_command_method, on_command, service, NULL);
   return service;
 }
 
@@ -138,7 +138,7 @@ inf_enrollment_service_free (InfEnrollmentService *service)
   if (!service)
     return;
   inf_membership_unref (service->membership);
-  inf_invite_store_free (service->invites);
+  inf_record_unref (service->invites);
   g_free (service->state_dir);
   g_free (service);
 }
@@ -154,7 +154,7 @@ static void
 join_free (Join *join)
 {
   inf_keypair_unref (join->keypair);
-  g_clear_pointer (&join->invite, inf_invite_free);
+  g_clear_pointer (&join->invite, inf_record_unref);
   if (join->links)
     inf_links_stop (join->links);
   g_clear_object (&join->links);
@@ -174,10 +174,10 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = user_data;
   Join *join = g_task_get_task_data (task);
   GError *error = NULL;
-  g_autoptr (GBytes) reply = inf_links_enroll_finish (INF_LINKS (source), result, &error);
+  g_autoptr (InfEnrollmentReply) reply = NULL;
   InfMembership *membership = NULL;
 
-  if (reply)
+  if (inf_rpc_call_finish (result, &reply, &error))
     membership
         = inf_enrollment_accept (join->keypair, join->invite, reply, g_get_real_time (), &error);
   if (membership)
@@ -192,7 +192,7 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
                    "%s; check that the founder's node is running and that its port is open",
                    cause->message);
     }
-  g_prefix_error (&error, "cannot join the grid '%s': ", inf_invite_get_grid_name (join->invite));
+  g_prefix_error (&error, "cannot join the grid '%s': ", join->invite->grid_name);
   g_task_return_error (task, error);
 }
 
@@ -218,7 +218,7 @@ inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *n
   g_task_set_task_data (task, join, (GDestroyNotify)join_free);
   join->invite = inf_invite_from_text (token, &error);
   if (join->invite && inf_invite_check_expiry (join->invite, g_get_real_time (), &error))
-    request = inf_enrollment_request_new (keypair, join->invite, node_name, &error);
+    request = inf_enrollment_apply (keypair, join->invite, node_name, &error);
   if (!request)
     {
       g_task_return_error (task, error);
@@ -226,13 +226,13 @@ inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *n
     }
   g_autofree char *text = inf_invite_get_secret_text (join->invite);
   g_autoptr (GBytes) secret = g_bytes_new (text, strlen (text));
-  inf_peer_id_of_key (inf_invite_get_issuer (join->invite), &issuer);
+  inf_peer_id_of_key (&join->invite->issuer, &issuer);
   g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&issuer, inf_invite_get_addresses (join->invite));
+      = inf_endpoint_new (&issuer, (const char *const *)join->invite->addresses);
   join->links = inf_links_new (keypair);
   inf_links_set_name_func (join->links, name_founder, NULL);
-  inf_links_enroll_async (join->links, endpoint, secret, INF_METHOD_ENROLL, request,
-                          JOIN_TIMEOUT_MS, NULL, on_enrolled, g_steal_pointer (&task));
+  inf_rpc_enroll_async (join->links, endpoint, secret, &enroll_method,
+                        &(InfEnrollmentRequest){ request }, on_enrolled, g_steal_pointer (&task));
 }
 
 /**
@@ -250,6 +250,6 @@ inf_enrollment_join_finish (GAsyncResult *result, char ***ret_addresses, GError 
   InfMembership *membership = g_task_propagate_pointer (G_TASK (result), error);
 
   if (membership)
-    *ret_addresses = g_strdupv ((char **)inf_invite_get_addresses (join->invite));
+    *ret_addresses = g_strdupv (join->invite->addresses);
   return membership;
 }

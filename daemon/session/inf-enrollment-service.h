@@ -2,12 +2,12 @@
 
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/identity/inf-membership.h"
-#include "discovery/link/inf-links.h"
+#include "discovery/rpc/inf-rpc.h"
 
 #include <glib.h>
 
-#define INF_METHOD_ENROLL "grid.enroll"        /* asks the founder for membership */
-#define INF_METHOD_GRID_COMMAND "grid.command" /* runs an #InfGridCommand */
+/* Runs an #InfGridCommand on the founder. */
+extern const InfRpcMethod inf_grid_command_method;
 
 typedef struct _InfEnrollmentService InfEnrollmentService;
 

@@ -1,13 +1,23 @@
 #include "daemon/session/inf-gossip-carrier.h"
 
 #include "common/inf-backoff.h"
+#include "discovery/gossip/message/inf-gossip-kinds.h"
+#include "discovery/rpc/inf-rpc.h"
 
 /* Each datagram is sent as a call with an empty reply. Datagrams are dropped when too many calls
  * to a peer are pending, and during the backoff after a failed call. */
-#define METHOD "gossip"
-#define TIMEOUT_MS 10000
 #define MAX_PENDING 32
 #define MAX_PEERS 4096
+
+typedef struct
+{
+  GBytes *datagram;
+} Carried;
+
+static const InfField carried_fields[] = { { "datagram", INF_BYTES (Carried, datagram) } };
+static const InfRecordType carried_type = { "gossip", INF_FIELDS (Carried, carried_fields),
+                                            .max_size_bytes = INF_CARRIED_MAX_SIZE_BYTES + 1024 };
+static const InfRpcMethod gossip_method = { "gossip", &carried_type, .timeout_ms = 10000 };
 
 static const InfBackoff backoff
     = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 2, .max_us = 120 * G_TIME_SPAN_SECOND };
@@ -89,10 +99,10 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer data)
   Delivery *delivery = data;
   InfGossipCarrier *carrier = delivery->carrier;
   Peer *peer = g_hash_table_lookup (carrier->peers, &delivery->id);
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, NULL);
+  gboolean is_delivered = inf_rpc_call_finish (result, NULL, NULL);
 
   if (peer)
-    note_result (peer, reply != NULL);
+    note_result (peer, is_delivered);
   unref (carrier);
   g_free (delivery);
 }
@@ -112,24 +122,23 @@ carry (const InfPeerId *id, const char *const *addresses, GBytes *datagram, gpoi
   delivery->id = *id;
   g_ref_count_inc (&carrier->ref_count);
   peer->n_pending++;
-  inf_links_call_async (carrier->links, endpoint, METHOD, datagram, TIMEOUT_MS,
-                        carrier->cancellable, on_delivered, delivery);
+  inf_rpc_call_async (carrier->links, endpoint, &gossip_method, &(Carried){ datagram },
+                      carrier->cancellable, on_delivered, delivery);
 }
 
 static void
-on_call (InfLinkCall *call, gpointer data)
+on_call (InfRpcCall *call, gpointer request, gpointer data)
 {
   InfGossipCarrier *carrier = data;
-  const InfPeerId id = *inf_link_call_get_peer_id (call);
-  g_autoptr (GBytes) datagram = g_bytes_ref (inf_link_call_get_request (call));
+  const InfPeerId id = *inf_rpc_get_peer_id (call);
   Peer *peer = g_hash_table_lookup (carrier->peers, &id);
 
-  inf_link_call_return (call, NULL);
+  inf_rpc_return (call, NULL);
   /* The peer has just sent a datagram, so it is reachable. End the backoff. */
   if (peer)
     peer->paused_until_us = 0;
   if (carrier->gossip)
-    inf_gossip_receive_carried (carrier->gossip, &id, datagram);
+    inf_gossip_receive_carried (carrier->gossip, &id, ((Carried *)request)->datagram);
 }
 
 /**
@@ -150,8 +159,7 @@ inf_gossip_carrier_new (InfGossip *gossip, InfLinks *links)
   carrier->cancellable = g_cancellable_new ();
   carrier->peers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, g_free);
   g_ref_count_inc (&carrier->ref_count);
-  inf_links_add_method (links, METHOD, INF_LINK_METHOD_MEMBERS, on_call, carrier,
-                        (GDestroyNotify)unref);
+  inf_rpc_add_handler (links, &gossip_method, on_call, carrier, (GDestroyNotify)unref);
   inf_gossip_set_carrier (gossip, carry, carrier);
   return carrier;
 }

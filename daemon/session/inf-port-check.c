@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-name.h"
+#include "discovery/rpc/inf-rpc.h"
 
 /* Checks whether peers can reach this node's port. A firewall admits replies, so gossip and
  * outgoing connections look healthy behind it. Only a peer that connects back can detect the
@@ -9,15 +10,24 @@
  *
  * That peer connects as if to join the grid, but with an invalid invite secret. A DENIED error
  * proves that the node with this key responded. The check therefore cannot be used to scan other
- * ports, and does not disturb existing connections. The reply is one byte, 1 if the port was
- * reached. */
+ * ports, and does not disturb existing connections. */
 #define METHOD "port.check"
-#define DIAL_TIMEOUT_MS 4000
-#define CALL_TIMEOUT_MS 6000
 #define MAX_DIALS 32
 /* A success is cached, so that polling the status does not cause two handshakes each time.
  * Failures are not cached. */
 #define SUCCESS_HOLDS_US G_TIME_SPAN_MINUTE
+
+typedef struct
+{
+  gboolean is_reached;
+} Reply;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Reply, inf_record_unref)
+
+static const InfField reply_fields[] = { { "reached", INF_BOOLEAN (Reply, is_reached) } };
+static const InfRecordType reply_type = { "port check reply", INF_FIELDS (Reply, reply_fields) };
+static const InfRpcMethod check_method = { METHOD, NULL, &reply_type, .timeout_ms = 6000 };
+static const InfRpcMethod dial_method = { METHOD, .timeout_ms = 4000, .flags = INF_RPC_ENROLLMENT };
 
 typedef struct
 {
@@ -31,7 +41,7 @@ typedef struct
 typedef struct
 {
   Server *server;
-  InfLinkCall *call;
+  InfRpcCall *call;
 } Dial;
 
 static void
@@ -40,36 +50,31 @@ on_dialed_back (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autofree Dial *dial = user_data;
   g_autoptr (GError) error = NULL;
 
-  g_bytes_unref (inf_links_enroll_finish (INF_LINKS (source), result, &error));
-  guint8 is_reached = g_error_matches (error, INF_ERROR, INF_ERROR_DENIED);
-  g_autoptr (GBytes) reply = g_bytes_new (&is_reached, 1);
-  inf_link_call_return (dial->call, reply);
+  inf_rpc_call_finish (result, NULL, &error);
+  inf_rpc_return (dial->call, &(Reply){ g_error_matches (error, INF_ERROR, INF_ERROR_DENIED) });
   dial->server->n_dials--;
   g_rc_box_release (dial->server);
 }
 
 static void
-on_check_request (InfLinkCall *call, gpointer user_data)
+on_check_request (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   Server *server = user_data;
-  g_autoptr (InfPeerInfo) peer
-      = inf_gossip_lookup (server->gossip, inf_link_call_get_peer_id (call));
+  g_autoptr (InfPeerInfo) peer = inf_gossip_lookup (server->gossip, inf_rpc_get_peer_id (call));
 
   if (!peer || server->n_dials >= MAX_DIALS)
     {
-      g_autoptr (GError) error
-          = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, "cannot check the port right now");
-      inf_link_call_return_error (call, error);
+      inf_rpc_return_new_error (call, INF_ERROR_REFUSED, "cannot check the port right now");
       return;
     }
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&peer->id, (const char *const *)peer->addresses);
-  g_autoptr (GBytes) filler = g_bytes_new_static ("-", 1);
+  g_autoptr (GBytes) invalid_secret = g_bytes_new_static ("-", 1);
   Dial *dial = g_new (Dial, 1);
   *dial = (Dial){ g_rc_box_acquire (server), call };
   server->n_dials++;
-  inf_links_enroll_async (server->links, endpoint, filler, METHOD, filler, DIAL_TIMEOUT_MS, NULL,
-                          on_dialed_back, dial);
+  inf_rpc_enroll_async (server->links, endpoint, invalid_secret, &dial_method, NULL, on_dialed_back,
+                        dial);
 }
 
 /**
@@ -85,25 +90,22 @@ inf_port_check_serve (InfLinks *links, InfGossip *gossip)
 
   *server = (Server){ links, gossip };
   g_object_set_data_full (G_OBJECT (links), METHOD, g_rc_box_acquire (server), g_rc_box_release);
-  inf_links_add_method (links, METHOD, INF_LINK_METHOD_MEMBERS, on_check_request, server,
-                        g_rc_box_release);
+  inf_rpc_add_handler (links, &check_method, on_check_request, server, g_rc_box_release);
 }
 
 static void
 on_check_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, NULL);
-  gsize size = 0;
-  const guint8 *data = reply ? g_bytes_get_data (reply, &size) : NULL;
+  g_autoptr (Reply) reply = NULL;
   Server *server = g_object_get_data (source, METHOD);
 
-  if (size > 0 && data[0] == 1)
+  if (inf_rpc_call_finish (result, &reply, NULL) && reply->is_reached)
     {
       g_strlcpy (server->reached_by, g_task_get_task_data (task), sizeof server->reached_by);
       server->reached_until_us = g_get_monotonic_time () + SUCCESS_HOLDS_US;
     }
-  g_task_return_int (task, size > 0 ? data[0] : -1);
+  g_task_return_int (task, reply ? reply->is_reached : -1);
 }
 
 /**
@@ -141,10 +143,9 @@ inf_port_check_async (InfLinks *links, InfGossip *gossip, GAsyncReadyCallback ca
     }
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&chosen->id, (const char *const *)chosen->addresses);
-  g_autoptr (GBytes) request = g_bytes_new (NULL, 0);
   g_task_set_task_data (task, g_strdup (chosen->name), g_free);
-  inf_links_call_async (links, endpoint, METHOD, request, CALL_TIMEOUT_MS, NULL, on_check_reply,
-                        g_steal_pointer (&task));
+  inf_rpc_call_async (links, endpoint, &check_method, NULL, NULL, on_check_reply,
+                      g_steal_pointer (&task));
 }
 
 /**

@@ -27,8 +27,8 @@ files_lib = static_library('inf-files',
   'swarm/inf-swarm-plan.c',
   'swarm/inf-swarm.c',
   c_pch: gio_pch,
-  dependencies: link_dep)
+  dependencies: rpc_dep)
 
 files_dep = declare_dependency(
   link_with: files_lib,
-  dependencies: link_dep)
+  dependencies: rpc_dep)

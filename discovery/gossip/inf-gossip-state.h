@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/record/inf-record.h"
 #include "discovery/gossip/message/inf-address.h"
 
 #include <glib.h>
@@ -39,11 +40,9 @@ typedef struct
  * InfGossipState:
  * @incarnation: an upper bound on the SWIM incarnation numbers that this node used in earlier runs
  * @session: the number that identified this node's latest run
- * @windows: (nullable): the replay protection state from inf_sealer_windows_to_variant(); never
- *   floating
- * @peers: (element-type InfGossipStatePeer) (nullable): some peers that were alive
- * @seeds: (element-type InfGossipStateSeed) (nullable): addresses at which to look for the grid,
- *   oldest first
+ * @windows: the replay protection state from inf_sealer_save_windows()
+ * @peers: (element-type InfGossipStatePeer): some peers that were alive
+ * @seeds: (element-type InfGossipStateSeed): addresses at which to look for the grid, oldest first
  *
  * The contents of the gossip state file.
  */
@@ -51,16 +50,12 @@ typedef struct
 {
   guint32 incarnation;
   guint64 session;
-  GVariant *windows;
-  GArray *peers;
-  GArray *seeds;
+  GPtrArray *windows;
+  GPtrArray *peers;
+  GPtrArray *seeds;
 } InfGossipState;
 
-GArray *inf_gossip_state_peers_new (void);
-gboolean inf_gossip_state_load (const char *state_dir, InfGossipState *ret_state, GError **error);
-gboolean inf_gossip_state_decode (GBytes *bytes, InfGossipState *ret_state, GError **error);
-GBytes *inf_gossip_state_encode (const InfGossipState *state);
-gboolean inf_gossip_state_save (const InfGossipState *state, const char *state_dir, GError **error);
-void inf_gossip_state_clear (InfGossipState *state);
+extern const InfRecordType inf_gossip_state_type, inf_gossip_state_peer_type,
+    inf_gossip_state_seed_type;
 
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfGossipState, inf_gossip_state_clear)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGossipState, inf_record_unref)

@@ -1,5 +1,9 @@
 #include "discovery/gossip/inf-gossip-storage.h"
 
+#include "discovery/identity/inf-secret-file.h"
+
+#define FILE_NAME "gossip"
+
 /* A node raises its incarnation number to override reports that it has failed. The number saved
  * on disk is this far ahead of the current one, so that even after a crash the next run starts
  * above every number that peers have seen. */
@@ -16,10 +20,9 @@ struct _InfGossipStorage
   guint64 session;
   guint32 incarnation;         /* the incarnation number at the start of this run */
   guint32 incarnation_on_disk; /* the saved upper bound on the incarnation */
-  GVariant *windows;           /* replay state from disk; NULL once restored */
-  GArray *peers;               /* InfGossipStatePeer: the peers to save */
-  GArray *former_seeds;        /* InfGossipStateSeed from disk; NULL once restored */
-  GArray *seeds;               /* InfGossipStateSeed: the addresses to save */
+  InfGossipState *loaded;      /* NULL once restored */
+  GPtrArray *peers;            /* InfGossipStatePeer: the peers to save */
+  GPtrArray *seeds;            /* InfGossipStateSeed: the addresses to save */
   GThread *writer;             /* the thread of the last background save, or NULL */
 };
 
@@ -35,8 +38,8 @@ inf_gossip_storage_new (const char *state_dir)
   InfGossipStorage *storage = g_new0 (InfGossipStorage, 1);
 
   storage->state_dir = g_strdup (state_dir);
-  storage->peers = inf_gossip_state_peers_new ();
-  storage->seeds = g_array_new (FALSE, FALSE, sizeof (InfGossipStateSeed));
+  storage->peers = inf_record_list_new ();
+  storage->seeds = inf_record_list_new ();
   return storage;
 }
 
@@ -47,18 +50,17 @@ inf_gossip_storage_free (InfGossipStorage *storage)
     return;
   await_writer (storage);
   g_free (storage->state_dir);
-  g_clear_pointer (&storage->windows, g_variant_unref);
-  g_clear_pointer (&storage->former_seeds, g_array_unref);
-  g_array_unref (storage->peers);
-  g_array_unref (storage->seeds);
+  inf_record_unref (storage->loaded);
+  g_ptr_array_unref (storage->peers);
+  g_ptr_array_unref (storage->seeds);
   g_free (storage);
 }
 
 static void
-set_array (GArray **array, GArray *value)
+set_peers (InfGossipStorage *storage, GPtrArray *peers)
 {
-  g_clear_pointer (array, g_array_unref);
-  *array = value ? g_array_ref (value) : NULL;
+  g_ptr_array_unref (storage->peers);
+  storage->peers = g_ptr_array_ref (peers);
 }
 
 /**
@@ -71,19 +73,18 @@ set_array (GArray **array, GArray *value)
 gboolean
 inf_gossip_storage_load (InfGossipStorage *storage, gint64 now_unix_us, GError **error)
 {
-  g_auto (InfGossipState) state = { 0 };
+  InfGossipState *state
+      = inf_secret_file_load_record (storage->state_dir, FILE_NAME, &inf_gossip_state_type, error);
 
-  if (!inf_gossip_state_load (storage->state_dir, &state, error))
+  if (!state)
     return FALSE;
   /* The session and incarnation numbers must increase with every start, even if the clock was
    * set back; see inf-datagram-seal.c. */
-  storage->session = MAX ((guint64)now_unix_us, state.session + 1);
-  storage->incarnation = state.incarnation == G_MAXUINT32 ? G_MAXUINT32 : state.incarnation + 1;
-  g_clear_pointer (&storage->windows, g_variant_unref);
-  storage->windows = g_steal_pointer (&state.windows);
-  set_array (&storage->former_seeds, state.seeds);
-  if (state.peers)
-    set_array (&storage->peers, state.peers);
+  storage->session = MAX ((guint64)now_unix_us, state->session + 1);
+  storage->incarnation = state->incarnation == G_MAXUINT32 ? G_MAXUINT32 : state->incarnation + 1;
+  set_peers (storage, state->peers);
+  inf_record_unref (storage->loaded);
+  storage->loaded = state;
   return TRUE;
 }
 
@@ -119,33 +120,32 @@ void
 inf_gossip_storage_add_seed (InfGossipStorage *storage, const InfGossipStateSeed *seed)
 {
   for (guint i = storage->seeds->len; i-- > 0;)
-    if (inf_address_equal (&g_array_index (storage->seeds, InfGossipStateSeed, i).address,
+    if (inf_address_equal (&((InfGossipStateSeed *)storage->seeds->pdata[i])->address,
                            &seed->address))
-      g_array_remove_index (storage->seeds, i);
+      g_ptr_array_remove_index (storage->seeds, i);
   if (storage->seeds->len >= INF_GOSSIP_STATE_MAX_SEEDS)
-    g_array_remove_index (storage->seeds, 0);
-  g_array_append_val (storage->seeds, *seed);
+    g_ptr_array_remove_index (storage->seeds, 0);
+  g_ptr_array_add (storage->seeds, inf_record_copy (&inf_gossip_state_seed_type, seed));
 }
 
 /* Gives @swim the addresses at which to look for the grid (seeds). Addresses added in this run
  * are tried immediately, and addresses loaded from disk after a delay. */
 static void
-restore_seeds (InfGossipStorage *storage, InfSwim *swim, gint64 now_us)
+restore_seeds (InfGossipStorage *storage, const GPtrArray *former, InfSwim *swim, gint64 now_us)
 {
-  g_autoptr (GArray) given = g_steal_pointer (&storage->seeds);
-  g_autoptr (GArray) former = g_steal_pointer (&storage->former_seeds);
+  g_autoptr (GPtrArray) given = g_steal_pointer (&storage->seeds);
 
-  storage->seeds = g_array_new (FALSE, FALSE, sizeof (InfGossipStateSeed));
-  for (guint i = 0; former && i < former->len; i++)
+  storage->seeds = inf_record_list_new ();
+  for (guint i = 0; i < former->len; i++)
     {
-      const InfGossipStateSeed *seed = &g_array_index (former, InfGossipStateSeed, i);
+      const InfGossipStateSeed *seed = former->pdata[i];
       gint64 delay_us = seed->is_manual ? MANUAL_AFTER_US : INVITED_AFTER_US;
       inf_gossip_storage_add_seed (storage, seed);
       inf_swim_add_late_seed (swim, &seed->address, delay_us, now_us);
     }
   for (guint i = 0; i < given->len; i++)
     {
-      const InfGossipStateSeed *seed = &g_array_index (given, InfGossipStateSeed, i);
+      const InfGossipStateSeed *seed = given->pdata[i];
       inf_gossip_storage_add_seed (storage, seed);
       inf_swim_add_seed (swim, &seed->address, now_us);
     }
@@ -160,17 +160,16 @@ void
 inf_gossip_storage_restore (InfGossipStorage *storage, InfGossipCore *core, gint64 now_us)
 {
   InfSwim *swim = inf_gossip_core_get_swim (core);
+  g_autoptr (InfGossipState) loaded = g_steal_pointer (&storage->loaded);
 
-  if (storage->windows)
-    inf_sealer_windows_from_variant (inf_gossip_core_get_sealer (core), storage->windows);
-  g_clear_pointer (&storage->windows, g_variant_unref);
+  inf_sealer_restore_windows (inf_gossip_core_get_sealer (core), loaded->windows);
   for (guint i = 0; i < storage->peers->len; i++)
     {
-      const InfGossipStatePeer *peer = &g_array_index (storage->peers, InfGossipStatePeer, i);
+      const InfGossipStatePeer *peer = storage->peers->pdata[i];
       inf_swim_add_saved_peer (swim, peer->certificate, peer->record,
                                peer->has_address ? &peer->address : NULL, now_us);
     }
-  restore_seeds (storage, swim, now_us);
+  restore_seeds (storage, loaded->seeds, swim, now_us);
 }
 
 /**
@@ -188,17 +187,17 @@ inf_gossip_storage_needs_save (const InfGossipStorage *storage, InfGossipCore *c
 }
 
 static void
-append_peer (GArray *peers, const InfPeer *peer)
+append_peer (GPtrArray *peers, const InfPeer *peer)
 {
   const InfContact *contact = inf_peer_get_contact (peer);
   const InfGossipStatePeer saved = {
     .has_address = contact->is_confirmed && !inf_address_is_link (&contact->address),
     .address = contact->address,
-    .certificate = g_bytes_ref (inf_certificate_get_bytes (peer->certificate)),
-    .record = g_bytes_ref (inf_peer_record_get_bytes (peer->record)),
+    .certificate = inf_certificate_get_bytes (peer->certificate),
+    .record = inf_peer_record_get_bytes (peer->record),
   };
 
-  g_array_append_val (peers, saved);
+  g_ptr_array_add (peers, inf_record_copy (&inf_gossip_state_peer_type, &saved));
 }
 
 /* Chooses which of the peers that are alive to save, starting at a random one so that nodes save
@@ -206,7 +205,7 @@ append_peer (GArray *peers, const InfPeer *peer)
 static void
 choose_peers (InfGossipStorage *storage, const InfRoster *roster)
 {
-  g_autoptr (GArray) peers = inf_gossip_state_peers_new ();
+  g_autoptr (GPtrArray) peers = inf_record_list_new ();
   guint n_alive = inf_roster_count_in_state (roster, INF_PEER_ALIVE);
   guint first = n_alive > 0 ? (guint)g_random_int () % n_alive : 0;
 
@@ -217,24 +216,26 @@ choose_peers (InfGossipStorage *storage, const InfRoster *roster)
         append_peer (peers, peer);
     }
   if (peers->len > 0)
-    set_array (&storage->peers, peers);
+    set_peers (storage, peers);
 }
 
-static InfGossipState
+/* Returns: (transfer full): a snapshot that another thread may read */
+static InfGossipState *
 gather_state (InfGossipStorage *storage, InfGossipCore *core)
 {
   InfSwim *swim = inf_gossip_core_get_swim (core);
   guint32 incarnation = inf_swim_get_incarnation (swim);
+  InfGossipState *state = inf_record_new (&inf_gossip_state_type);
 
+  state->incarnation = incarnation + MIN (INCARNATION_RESERVE, G_MAXUINT32 - incarnation);
+  state->session = storage->session;
+  inf_sealer_save_windows (inf_gossip_core_get_sealer (core), state->windows);
   choose_peers (storage, inf_swim_get_roster (swim));
-  return (InfGossipState){
-    .incarnation = incarnation + MIN (INCARNATION_RESERVE, G_MAXUINT32 - incarnation),
-    .session = storage->session,
-    .windows
-    = g_variant_ref_sink (inf_sealer_windows_to_variant (inf_gossip_core_get_sealer (core))),
-    .peers = g_array_ref (storage->peers),
-    .seeds = g_array_copy (storage->seeds),
-  };
+  for (guint i = 0; i < storage->peers->len; i++)
+    g_ptr_array_add (state->peers, inf_record_ref (storage->peers->pdata[i]));
+  for (guint i = 0; i < storage->seeds->len; i++)
+    g_ptr_array_add (state->seeds, inf_record_ref (storage->seeds->pdata[i]));
+  return state;
 }
 
 /**
@@ -246,18 +247,19 @@ gather_state (InfGossipStorage *storage, InfGossipCore *core)
 gboolean
 inf_gossip_storage_save (InfGossipStorage *storage, InfGossipCore *core, GError **error)
 {
-  g_auto (InfGossipState) state = gather_state (storage, core);
+  g_autoptr (InfGossipState) state = gather_state (storage, core);
 
   await_writer (storage);
-  if (!inf_gossip_state_save (&state, storage->state_dir, error))
+  if (!inf_secret_file_save_record (storage->state_dir, FILE_NAME, &inf_gossip_state_type, state,
+                                    error))
     return FALSE;
-  storage->incarnation_on_disk = state.incarnation;
+  storage->incarnation_on_disk = state->incarnation;
   return TRUE;
 }
 
 typedef struct
 {
-  InfGossipState state;
+  InfGossipState *state;
   const char *state_dir; /* owned by the InfGossipStorage */
 } SaveTask;
 
@@ -267,9 +269,10 @@ run_save_task (gpointer data)
   g_autofree SaveTask *task = data;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_gossip_state_save (&task->state, task->state_dir, &error))
+  if (!inf_secret_file_save_record (task->state_dir, FILE_NAME, &inf_gossip_state_type, task->state,
+                                    &error))
     g_warning ("cannot save the gossip state: %s", error->message);
-  inf_gossip_state_clear (&task->state);
+  inf_record_unref (task->state);
   return NULL;
 }
 

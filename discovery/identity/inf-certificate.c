@@ -1,38 +1,39 @@
 #include "discovery/identity/inf-certificate.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
 #include "discovery/identity/inf-identity-kinds.h"
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-signed.h"
 
 #define CONTEXT "infinity certificate"
 
-/* The signed fields, as in InfCertificateTerms: grid ID, the node's public key, name, roles,
- * serial number, issue time, expiry time, starting credits. There is no issuer field, because
- * the grid's founder signs every certificate. */
-#define TERMS_TYPE G_VARIANT_TYPE ("(ayaysutxxt)")
-
 struct _InfCertificate
 {
-  gatomicrefcount ref_count;
-  GBytes *bytes;
   InfCertificateTerms terms;
+  GBytes *bytes;
   InfPeerId peer_id;
 };
 
-static InfCertificate *
-certificate_new (GBytes *bytes, const InfCertificateTerms *terms)
+static void
+certificate_clear (gpointer record)
 {
-  InfCertificate *certificate = g_new0 (InfCertificate, 1);
-
-  g_atomic_ref_count_init (&certificate->ref_count);
-  certificate->bytes = g_bytes_ref (bytes);
-  certificate->terms = *terms;
-  certificate->terms.name = g_strdup (terms->name);
-  inf_peer_id_of_key (&terms->subject, &certificate->peer_id);
-  return certificate;
+  g_bytes_unref (((InfCertificate *)record)->bytes);
 }
+
+/* There is no issuer field, because the grid's founder signs every certificate. */
+static const InfField certificate_fields[] = {
+  { "grid", INF_FIXED_BYTES (InfCertificate, terms.grid) },
+  { "subject", INF_FIXED_BYTES (InfCertificate, terms.subject) },
+  { "name", INF_STRING (InfCertificate, terms.name), .is_valid = inf_name_is_valid },
+  { "roles", INF_UINT32 (InfCertificate, terms.roles) },
+  { "serial", INF_UINT64 (InfCertificate, terms.serial) },
+  { "issued", INF_INT64 (InfCertificate, terms.issued_unix_us) },
+  { "expires", INF_INT64 (InfCertificate, terms.expires_unix_us) },
+  { "grant", INF_UINT64 (InfCertificate, terms.grant_ucredits) },
+};
+static const InfRecordType certificate_type
+    = { "certificate", INF_FIELDS (InfCertificate, certificate_fields),
+        .max_size_bytes = INF_CERTIFICATE_MAX_SIZE_BYTES, .clear = certificate_clear };
 
 /**
  * inf_certificate_issue:
@@ -44,21 +45,12 @@ certificate_new (GBytes *bytes, const InfCertificateTerms *terms)
 InfCertificate *
 inf_certificate_issue (const InfKeypair *issuer, const InfCertificateTerms *terms, GError **error)
 {
-  if (!inf_name_is_valid (terms->name))
-    {
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_INVALID,
-          "invalid node name: use 1 to %d printable characters, starting with a letter or digit",
-          INF_NAME_MAX_BYTES);
-      return NULL;
-    }
+  if (!inf_name_check (terms->name, "node", error))
+    return NULL;
 
-  GVariant *body = g_variant_new ("(@ay@aysutxxt)", inf_grid_id_to_variant (&terms->grid),
-                                  inf_public_key_to_variant (&terms->subject), terms->name,
-                                  terms->roles, terms->serial, terms->issued_unix_us,
-                                  terms->expires_unix_us, terms->grant_ucredits);
+  GVariant *body = inf_record_to_variant (&certificate_type, &(InfCertificate){ *terms });
   g_autoptr (GBytes) bytes = inf_signed_new (INF_KIND_CERTIFICATE, CONTEXT, issuer, body);
-  return certificate_new (bytes, terms);
+  return inf_certificate_from_bytes (bytes, error);
 }
 
 /**
@@ -73,51 +65,14 @@ inf_certificate_issue (const InfKeypair *issuer, const InfCertificateTerms *term
 InfCertificate *
 inf_certificate_from_bytes (GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) body = inf_signed_parse (bytes, INF_KIND_CERTIFICATE, TERMS_TYPE,
-                                                INF_CERTIFICATE_MAX_SIZE_BYTES, error);
-  if (!body)
+  InfCertificate *certificate
+      = inf_signed_parse_record (bytes, INF_KIND_CERTIFICATE, &certificate_type, error);
+
+  if (!certificate)
     return NULL;
-
-  InfCertificateTerms terms;
-  g_autoptr (GVariant) grid = NULL;
-  g_autoptr (GVariant) subject = NULL;
-  g_variant_get (body, "(@ay@ay&sutxxt)", &grid, &subject, &terms.name, &terms.roles, &terms.serial,
-                 &terms.issued_unix_us, &terms.expires_unix_us, &terms.grant_ucredits);
-  if (!inf_grid_id_from_variant (grid, &terms.grid)
-      || !inf_public_key_from_variant (subject, &terms.subject) || !inf_name_is_valid (terms.name))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "malformed certificate");
-      return NULL;
-    }
-  return certificate_new (bytes, &terms);
-}
-
-InfCertificate *
-inf_certificate_ref (InfCertificate *certificate)
-{
-  g_atomic_ref_count_inc (&certificate->ref_count);
+  certificate->bytes = g_bytes_ref (bytes);
+  inf_peer_id_of_key (&certificate->terms.subject, &certificate->peer_id);
   return certificate;
-}
-
-void
-inf_certificate_unref (InfCertificate *certificate)
-{
-  if (!certificate || !g_atomic_ref_count_dec (&certificate->ref_count))
-    return;
-  g_bytes_unref (certificate->bytes);
-  g_free ((char *)certificate->terms.name);
-  g_free (certificate);
-}
-
-/**
- * inf_certificate_is_unshared:
- *
- * Returns: whether the caller holds the only reference
- */
-gboolean
-inf_certificate_is_unshared (const InfCertificate *certificate)
-{
-  return g_atomic_ref_count_compare ((gatomicrefcount *)&certificate->ref_count, 1);
 }
 
 /**

@@ -57,9 +57,6 @@ typedef struct _InfCertificate InfCertificate;
 InfCertificate *inf_certificate_issue (const InfKeypair *issuer, const InfCertificateTerms *terms,
                                        GError **error);
 InfCertificate *inf_certificate_from_bytes (GBytes *bytes, GError **error);
-InfCertificate *inf_certificate_ref (InfCertificate *certificate);
-void inf_certificate_unref (InfCertificate *certificate);
-gboolean inf_certificate_is_unshared (const InfCertificate *certificate);
 
 GBytes *inf_certificate_get_bytes (const InfCertificate *certificate);
 const InfCertificateTerms *inf_certificate_get_terms (const InfCertificate *certificate);
@@ -72,4 +69,4 @@ guint64 inf_certificate_get_grant_ucredits (const InfCertificate *certificate);
 gboolean inf_certificate_verify (const InfCertificate *certificate, const InfGrid *grid,
                                  gint64 now_unix_us, GError **error);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCertificate, inf_certificate_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCertificate, inf_record_unref)

@@ -1,10 +1,10 @@
 #include "discovery/identity/inf-enrollment.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
-#include "discovery/identity/inf-identity-kinds.h"
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-signed.h"
+
+#include <string.h>
 
 /* Enrollment makes a node a member of a grid. The joining node connects to the node that issued
  * its invite, and the connection has already verified the issuer's key:
@@ -16,93 +16,77 @@
  *
  * The signature proves that the joiner owns the key to be certified. It covers the grid id, so
  * the request cannot be replayed in another grid. If the reply is lost, the same key can retry. */
-#define CONTEXT "infinity enrollment"
-#define MAX_REQUEST_SIZE_BYTES 1024
-#define MAX_REPLY_SIZE_BYTES (64u << 10)
 
-/* Fields: grid id, public key, node name, invite secret. */
-#define REQUEST_TYPE G_VARIANT_TYPE ("(ayaysay)")
-/* Fields: grid, certificate, revocation list (may be empty). */
-#define REPLY_TYPE G_VARIANT_TYPE ("(" INF_GRID_VARIANT_TYPE "ayay)")
-
+/* The signed part of a request. */
 typedef struct
 {
   InfGridId grid_id;
   InfPublicKey subject;
-  InfPeerId peer_id;
   const char *node_name;
-  const guint8 *secret;
-} Request;
+  guint8 secret[INF_INVITE_SECRET_SIZE_BYTES];
+} Application;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Application, inf_record_unref)
+
+static const InfField application_fields[] = {
+  { "grid", INF_FIXED_BYTES (Application, grid_id) },
+  { "subject", INF_FIXED_BYTES (Application, subject) },
+  { "name", INF_STRING (Application, node_name), .is_valid = inf_name_is_valid },
+  { "secret", INF_FIXED_BYTES (Application, secret) },
+};
+static const InfRecordType application_type
+    = { "membership application", INF_FIELDS (Application, application_fields) };
+
+static const InfField request_fields[]
+    = { { "application", INF_BYTES (InfEnrollmentRequest, application) } };
+const InfRecordType inf_enrollment_request_type
+    = { "enrollment request", INF_FIELDS (InfEnrollmentRequest, request_fields),
+        .max_size_bytes = 1024 };
+
+static const InfField reply_fields[] = {
+  { "grid", INF_RECORD (InfEnrollmentReply, grid, inf_grid_type) },
+  { "certificate", INF_BYTES (InfEnrollmentReply, certificate) },
+  { "revocations", INF_BYTES (InfEnrollmentReply, revocations), .flags = INF_FIELD_NULLABLE },
+};
+const InfRecordType inf_enrollment_reply_type
+    = { "enrollment reply", INF_FIELDS (InfEnrollmentReply, reply_fields),
+        .max_size_bytes = 64 << 10 };
 
 /**
- * inf_enrollment_request_new:
+ * inf_enrollment_apply:
  * @keypair: the joining node's key pair
  * @error: #INF_ERROR_INVALID if @node_name is invalid
  *
- * Returns: (transfer full) (nullable): a request to join the grid; it contains the invite's secret,
- *   so send it only to the node that issued the invite
+ * Returns: (transfer full) (nullable): a signed application for membership; it contains the
+ *   invite's secret, so send it only to the node that issued the invite
  */
 GBytes *
-inf_enrollment_request_new (const InfKeypair *keypair, const InfInvite *invite,
-                            const char *node_name, GError **error)
+inf_enrollment_apply (const InfKeypair *keypair, const InfInvite *invite, const char *node_name,
+                      GError **error)
 {
-  if (!inf_name_is_valid (node_name))
-    {
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_INVALID,
-          "invalid node name: use 1 to %d printable characters, starting with a letter or digit",
-          INF_NAME_MAX_BYTES);
-      return NULL;
-    }
-  GVariant *body = g_variant_new (
-      "(@ay@ays@ay)", inf_grid_id_to_variant (inf_invite_get_grid_id (invite)),
-      inf_public_key_to_variant (inf_keypair_get_public_key (keypair)), node_name,
-      inf_wire_variant_from_data (inf_invite_get_secret (invite), INF_INVITE_SECRET_SIZE_BYTES));
-  return inf_signed_new (INF_KIND_ENROLLMENT_REQUEST, CONTEXT, keypair, body);
+  Application application = { invite->grid_id, *inf_keypair_get_public_key (keypair), node_name };
+
+  if (!inf_name_check (node_name, "node", error))
+    return NULL;
+  memcpy (application.secret, invite->secret, sizeof application.secret);
+  return inf_signed_encode (&application_type, &application, keypair);
 }
 
-/* The pointers in @ret_request are valid only as long as @body is. */
-static gboolean
-read_request (GBytes *bytes, GVariant *body, Request *ret_request)
-{
-  g_autoptr (GVariant) grid_id = g_variant_get_child_value (body, 0);
-  g_autoptr (GVariant) subject = g_variant_get_child_value (body, 1);
-  g_autoptr (GVariant) secret = g_variant_get_child_value (body, 3);
-  gsize secret_size;
-  Request request;
-
-  g_variant_get_child (body, 2, "&s", &request.node_name);
-  request.secret = g_variant_get_fixed_array (secret, &secret_size, 1);
-  if (secret_size != INF_INVITE_SECRET_SIZE_BYTES
-      || !inf_grid_id_from_variant (grid_id, &request.grid_id)
-      || !inf_public_key_from_variant (subject, &request.subject)
-      || !inf_name_is_valid (request.node_name)
-      || !inf_signed_verify (bytes, INF_KIND_ENROLLMENT_REQUEST, CONTEXT, &request.subject))
-    return FALSE;
-  inf_peer_id_of_key (&request.subject, &request.peer_id);
-  *ret_request = request;
-  return TRUE;
-}
-
-static GBytes *
+static InfEnrollmentReply *
 reply_new (const InfMembership *membership, GBytes *certificate)
 {
   InfRevocations *revocations = inf_membership_get_revocations (membership);
+  const InfEnrollmentReply reply = { *inf_membership_get_grid (membership), certificate,
+                                     revocations ? inf_revocations_get_bytes (revocations) : NULL };
 
-  return inf_wire_encode (
-      INF_KIND_ENROLLMENT_REPLY,
-      g_variant_new ("(@" INF_GRID_VARIANT_TYPE "@ay@ay)",
-                     inf_grid_to_variant (inf_membership_get_grid (membership)),
-                     inf_wire_variant_from_bytes (certificate),
-                     inf_wire_variant_from_bytes (
-                         revocations ? inf_revocations_get_bytes (revocations) : NULL)));
+  return inf_record_copy (&inf_enrollment_reply_type, &reply);
 }
 
 /**
- * inf_enrollment_handle_request:
+ * inf_enrollment_admit:
  * @membership: the issuer's membership
  * @store: the issuer's invites
- * @request: an untrusted request
+ * @application: untrusted
  * @error: #INF_ERROR_INVALID, #INF_ERROR_DENIED for another grid or an unknown secret,
  *   #INF_ERROR_REFUSED for a used secret, or #INF_ERROR_EXPIRED
  *
@@ -111,42 +95,41 @@ reply_new (const InfMembership *membership, GBytes *certificate)
  *
  * Returns: (transfer full) (nullable): the reply, which contains the secret grid key
  */
-GBytes *
-inf_enrollment_handle_request (InfMembership *membership, InfInviteStore *store, GBytes *request,
-                               gint64 now_unix_us, GError **error)
+InfEnrollmentReply *
+inf_enrollment_admit (InfMembership *membership, InfInviteStore *store, GBytes *application,
+                      gint64 now_unix_us, GError **error)
 {
-  g_autoptr (GVariant) body = inf_signed_parse (request, INF_KIND_ENROLLMENT_REQUEST, REQUEST_TYPE,
-                                                MAX_REQUEST_SIZE_BYTES, error);
-  Request parsed;
+  g_autoptr (Application) parsed = inf_signed_decode (&application_type, application, error);
+  InfPeerId peer_id;
 
-  if (!body)
+  if (!parsed)
     return NULL;
-  if (!read_request (request, body, &parsed))
+  if (!inf_signed_is_from (&application_type, application, &parsed->subject))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "malformed request to join the grid");
+                           "the request to join the grid has an invalid signature");
       return NULL;
     }
   InfGrid *grid = inf_membership_get_grid (membership);
-  if (!inf_grid_id_equal (&parsed.grid_id, inf_grid_get_id (grid)))
+  if (!inf_grid_id_equal (&parsed->grid_id, inf_grid_get_id (grid)))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the invite is for another grid");
       return NULL;
     }
-  if (!inf_invite_store_check (store, parsed.secret, &parsed.peer_id, now_unix_us, error))
+  inf_peer_id_of_key (&parsed->subject, &peer_id);
+  if (!inf_invite_store_check (store, parsed->secret, &peer_id, now_unix_us, error))
     return NULL;
 
-  g_autoptr (GBytes) earlier
-      = inf_invite_store_get_certificate (store, parsed.secret, &parsed.peer_id);
+  g_autoptr (GBytes) earlier = inf_invite_store_get_certificate (store, parsed->secret, &peer_id);
   if (earlier)
     return reply_new (membership, earlier);
   g_autoptr (InfCertificate) certificate = inf_membership_issue (
-      membership, &parsed.subject, parsed.node_name,
-      inf_invite_store_gives_grant (store, parsed.secret), now_unix_us, error);
+      membership, &parsed->subject, parsed->node_name,
+      inf_invite_store_gives_grant (store, parsed->secret), now_unix_us, error);
   if (!certificate)
     return NULL;
   GBytes *certificate_bytes = inf_certificate_get_bytes (certificate);
-  inf_invite_store_redeem (store, parsed.secret, &parsed.peer_id, certificate_bytes);
+  inf_invite_store_redeem (store, parsed->secret, &peer_id, certificate_bytes);
   return reply_new (membership, certificate_bytes);
 }
 
@@ -155,36 +138,22 @@ inf_enrollment_handle_request (InfMembership *membership, InfInviteStore *store,
  * @keypair: the joiner's key pair
  * @invite: the invite that the request used
  * @reply: the untrusted reply
- * @error: #INF_ERROR_INVALID, #INF_ERROR_DENIED if the reply is for a different grid than @invite,
+ * @error: #INF_ERROR_DENIED if the reply is for a different grid than @invite,
  *   or an error of inf_membership_join()
  *
  * Returns: (transfer full) (nullable): the verified membership, not yet saved
  */
 InfMembership *
-inf_enrollment_accept (InfKeypair *keypair, const InfInvite *invite, GBytes *reply,
-                       gint64 now_unix_us, GError **error)
+inf_enrollment_accept (InfKeypair *keypair, const InfInvite *invite,
+                       const InfEnrollmentReply *reply, gint64 now_unix_us, GError **error)
 {
-  g_autoptr (GVariant) body
-      = inf_wire_decode (reply, INF_KIND_ENROLLMENT_REPLY, REPLY_TYPE, MAX_REPLY_SIZE_BYTES, error);
-  if (!body)
-    return NULL;
-
-  g_autoptr (GVariant) grid_field = g_variant_get_child_value (body, 0);
-  g_autoptr (GVariant) certificate_field = g_variant_get_child_value (body, 1);
-  g_autoptr (GVariant) revocations_field = g_variant_get_child_value (body, 2);
-  g_autoptr (InfGrid) grid = inf_grid_from_variant (grid_field, error);
-  if (!grid)
-    return NULL;
-  if (!inf_grid_id_equal (inf_grid_get_id (grid), inf_invite_get_grid_id (invite)))
+  if (!inf_grid_id_equal (&reply->grid.id, &invite->grid_id))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
                    "cannot join grid '%s': the reply is for a different grid than the invite",
-                   inf_invite_get_grid_name (invite));
+                   invite->grid_name);
       return NULL;
     }
-  g_autoptr (GBytes) certificate = inf_wire_bytes_from_variant (certificate_field);
-  g_autoptr (GBytes) revocations = inf_wire_bytes_from_variant (revocations_field);
-  return inf_membership_join (keypair, grid, certificate,
-                              g_bytes_get_size (revocations) > 0 ? revocations : NULL, now_unix_us,
-                              error);
+  return inf_membership_join (keypair, &reply->grid, reply->certificate, reply->revocations,
+                              now_unix_us, error);
 }

@@ -4,11 +4,35 @@
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-membership.h"
 
-#include <glib.h>
+/**
+ * InfEnrollmentRequest:
+ * @application: the result of inf_enrollment_apply()
+ */
+typedef struct
+{
+  GBytes *application;
+} InfEnrollmentRequest;
 
-GBytes *inf_enrollment_request_new (const InfKeypair *keypair, const InfInvite *invite,
-                                    const char *node_name, GError **error);
-GBytes *inf_enrollment_handle_request (InfMembership *membership, InfInviteStore *store,
-                                       GBytes *request, gint64 now_unix_us, GError **error);
-InfMembership *inf_enrollment_accept (InfKeypair *keypair, const InfInvite *invite, GBytes *reply,
-                                      gint64 now_unix_us, GError **error);
+/**
+ * InfEnrollmentReply:
+ * @certificate: the new member's certificate
+ * @revocations: (nullable): the grid's revocation list
+ */
+typedef struct
+{
+  InfGrid grid;
+  GBytes *certificate;
+  GBytes *revocations;
+} InfEnrollmentReply;
+
+extern const InfRecordType inf_enrollment_request_type, inf_enrollment_reply_type;
+
+GBytes *inf_enrollment_apply (const InfKeypair *keypair, const InfInvite *invite,
+                              const char *node_name, GError **error);
+InfEnrollmentReply *inf_enrollment_admit (InfMembership *membership, InfInviteStore *store,
+                                          GBytes *application, gint64 now_unix_us, GError **error);
+InfMembership *inf_enrollment_accept (InfKeypair *keypair, const InfInvite *invite,
+                                      const InfEnrollmentReply *reply, gint64 now_unix_us,
+                                      GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfEnrollmentReply, inf_record_unref)

@@ -1,61 +1,45 @@
 #include "discovery/identity/inf-grid-command.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
-#include "discovery/identity/inf-identity-kinds.h"
 #include "discovery/identity/inf-membership-private.h"
 
 #include <sodium.h>
 
-/* The fields of InfGridCommand, in this order: lifetime_s, n_uses, verb, gives_grant, member. */
-#define COMMAND_TYPE G_VARIANT_TYPE ("(uuybay)")
-#define MAX_COMMAND_SIZE_BYTES 1024
-#define MAX_REPLY_SIZE_BYTES (1u << 20)
+static const char *const verb_names[]
+    = { "invite", "remove", "appoint", "dismiss", "list", "withdraw", NULL };
 
-/**
- * inf_grid_command_encode:
- *
- * Returns: (transfer full): the command in wire format; it is unsigned because the connection
- *   authenticates the sender
- */
-GBytes *
-inf_grid_command_encode (const InfGridCommand *command)
+/* A command is not signed, because the link authenticates its sender. */
+static const InfField command_fields[] = {
+  { "verb", INF_ENUM (InfGridCommand, verb, verb_names) },
+  { "member", INF_FIXED_BYTES (InfGridCommand, member) },
+  { "lifetime", INF_UINT32 (InfGridCommand, lifetime_s) },
+  { "uses", INF_UINT32 (InfGridCommand, n_uses) },
+  { "gives-grant", INF_BOOLEAN (InfGridCommand, gives_grant) },
+};
+const InfRecordType inf_grid_command_type
+    = { "grid command", INF_FIELDS (InfGridCommand, command_fields), .max_size_bytes = 1024 };
+
+typedef struct
 {
-  return inf_wire_encode (INF_KIND_GRID_COMMAND,
-                          g_variant_new ("(uuyb@ay)", command->lifetime_s, command->n_uses,
-                                         (guint8)command->verb, command->gives_grant,
-                                         inf_peer_id_to_variant (&command->member)));
-}
+  const char *id;
+  const char *name;
+} Inviter;
 
-/**
- * inf_grid_command_decode:
- * @bytes: an untrusted command
- * @ret_command: (out): the decoded command
- * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- */
-gboolean
-inf_grid_command_decode (GBytes *bytes, InfGridCommand *ret_command, GError **error)
-{
-  g_autoptr (GVariant) body
-      = inf_wire_decode (bytes, INF_KIND_GRID_COMMAND, COMMAND_TYPE, MAX_COMMAND_SIZE_BYTES, error);
-  g_autoptr (GVariant) member = NULL;
-  InfGridCommand command;
-  guint8 verb;
+static const InfField inviter_fields[] = {
+  { "id", INF_STRING (Inviter, id) },
+  { "name", INF_STRING (Inviter, name) },
+};
+const InfRecordType inf_grid_inviter_type = { "inviter", INF_FIELDS (Inviter, inviter_fields) };
 
-  if (!body)
-    return FALSE;
-  g_variant_get (body, "(uuyb@ay)", &command.lifetime_s, &command.n_uses, &verb,
-                 &command.gives_grant, &member);
-  if (verb > INF_GRID_COMMAND_WITHDRAW || !inf_peer_id_from_variant (member, &command.member))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the grid's founder does not support this request");
-      return FALSE;
-    }
-  command.verb = verb;
-  *ret_command = command;
-  return TRUE;
-}
+static const InfField reply_fields[] = {
+  { "token", INF_STRING (InfGridCommandReply, token) },
+  { "expires", INF_INT64 (InfGridCommandReply, expires_unix_us) },
+  { "inviters", INF_LIST (InfGridCommandReply, inviters, inf_grid_inviter_type) },
+  { "withdrawn", INF_UINT32 (InfGridCommandReply, n_withdrawn) },
+};
+const InfRecordType inf_grid_command_reply_type
+    = { "grid command reply", INF_FIELDS (InfGridCommandReply, reply_fields),
+        .max_size_bytes = 1 << 20 };
 
 /* Returns the name in the member's newest unrevoked certificate, or NULL if there is none. */
 static const char *
@@ -106,10 +90,10 @@ check_sender (const InfGridCommand *command, const InfPeerId *sender,
   return FALSE;
 }
 
-static GVariant *
+static gboolean
 make_invite (const InfGridCommand *command, const InfPeerId *sender,
              const InfMembership *membership, InfInviteStore *store, const char *const *addresses,
-             gint64 now_unix_us, GError **error)
+             gint64 now_unix_us, InfGridCommandReply *reply, GError **error)
 {
   const InfInviteTerms terms = {
     .lifetime_us = command->lifetime_s ? command->lifetime_s * G_TIME_SPAN_SECOND : G_TIME_SPAN_DAY,
@@ -122,12 +106,14 @@ make_invite (const InfGridCommand *command, const InfPeerId *sender,
 
   randombytes_buf (secret, sizeof secret);
   if (!inf_invite_store_add (store, secret, now_unix_us, &terms, error))
-    return NULL;
+    return FALSE;
   g_autoptr (InfInvite) invite
       = inf_invite_new (membership->grid, inf_grid_get_founder (membership->grid), addresses,
                         secret, expires_unix_us);
-  g_autofree char *token = inf_invite_to_text (invite);
-  return g_variant_new ("(sx)", token, expires_unix_us);
+  g_free (reply->token);
+  reply->token = inf_invite_to_text (invite);
+  reply->expires_unix_us = expires_unix_us;
+  return TRUE;
 }
 
 static gboolean
@@ -140,7 +126,7 @@ appoint_inviter (InfMembership *membership, const InfPeerId *id, GError **error)
       return FALSE;
     }
   if (!find_inviter (membership, id, NULL))
-    g_ptr_array_add (membership->inviters, inf_peer_id_copy (id));
+    g_ptr_array_add (membership->inviters, inf_record_copy (&inf_peer_id_type, id));
   return TRUE;
 }
 
@@ -164,18 +150,15 @@ dismiss_inviter (InfMembership *membership, InfInviteStore *store, const InfPeer
   return TRUE;
 }
 
-static GVariant *
-list_inviters (const InfMembership *membership)
+static void
+list_inviters (const InfMembership *membership, GPtrArray *list)
 {
-  g_auto (GVariantBuilder) list = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
-
   for (guint i = 0; i < membership->inviters->len; i++)
     {
       g_autofree char *id = inf_peer_id_to_text (membership->inviters->pdata[i]);
-      const char *name = find_member_name (membership, membership->inviters->pdata[i]);
-      g_variant_builder_add (&list, "(ss)", id, name ? name : "");
+      const Inviter inviter = { id, find_member_name (membership, membership->inviters->pdata[i]) };
+      g_ptr_array_add (list, inf_record_copy (&inf_grid_inviter_type, &inviter));
     }
-  return g_variant_new ("(a(ss))", &list);
 }
 
 /**
@@ -191,20 +174,19 @@ list_inviters (const InfMembership *membership)
  *
  * Returns: (transfer full) (nullable): the reply
  */
-GBytes *
+InfGridCommandReply *
 inf_grid_command_execute (const InfGridCommand *command, const InfPeerId *sender,
                           InfMembership *membership, InfInviteStore *store,
                           const char *const *addresses, gint64 now_unix_us, GError **error)
 {
-  GVariant *reply = NULL;
+  g_autoptr (InfGridCommandReply) reply = inf_record_new (&inf_grid_command_reply_type);
 
   if (!check_sender (command, sender, membership, error))
     return NULL;
   switch (command->verb)
     {
     case INF_GRID_COMMAND_INVITE:
-      reply = make_invite (command, sender, membership, store, addresses, now_unix_us, error);
-      if (!reply)
+      if (!make_invite (command, sender, membership, store, addresses, now_unix_us, reply, error))
         return NULL;
       break;
     case INF_GRID_COMMAND_REMOVE:
@@ -221,37 +203,12 @@ inf_grid_command_execute (const InfGridCommand *command, const InfPeerId *sender
         return NULL;
       break;
     case INF_GRID_COMMAND_LIST:
-      reply = list_inviters (membership);
+      list_inviters (membership, reply->inviters);
       break;
     case INF_GRID_COMMAND_WITHDRAW:
-      reply = g_variant_new (
-          "(u)", inf_invite_store_withdraw (store, is_founder (membership, sender) ? NULL : sender,
-                                            now_unix_us));
+      reply->n_withdrawn = inf_invite_store_withdraw (
+          store, is_founder (membership, sender) ? NULL : sender, now_unix_us);
       break;
     }
-  return inf_wire_encode (INF_KIND_GRID_COMMAND_REPLY, reply ? reply : g_variant_new ("()"));
-}
-
-/**
- * inf_grid_command_decode_reply:
- * @verb: the type of the command that was sent
- * @bytes: the untrusted reply
- * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- *
- * The result depends on @verb. INVITE gives `(sx)`, the new invite's token and expiry time. LIST
- * gives `(a(ss))`, the ids and names of the members that may invite nodes. WITHDRAW gives `(u)`,
- * the number of invite uses that were canceled. The other commands give `()`.
- *
- * Returns: (transfer full) (nullable): the result
- */
-GVariant *
-inf_grid_command_decode_reply (InfGridCommandVerb verb, GBytes *bytes, GError **error)
-{
-  const char *type = verb == INF_GRID_COMMAND_INVITE     ? "(sx)"
-                     : verb == INF_GRID_COMMAND_LIST     ? "(a(ss))"
-                     : verb == INF_GRID_COMMAND_WITHDRAW ? "(u)"
-                                                         : "()";
-
-  return inf_wire_decode (bytes, INF_KIND_GRID_COMMAND_REPLY, G_VARIANT_TYPE (type),
-                          MAX_REPLY_SIZE_BYTES, error);
+  return g_steal_pointer (&reply);
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "discovery/identity/inf-invite-store.h"
 #include "discovery/identity/inf-membership.h"
 
 #include <glib.h>
@@ -16,7 +17,7 @@
  *   founder)
  *
  * The administrative commands, with who may send them in parentheses. An inviter is a member that
- * the founder allows to invite and remove nodes. The numeric values are part of the wire format.
+ * the founder allows to invite and remove nodes.
  */
 typedef enum
 {
@@ -48,9 +49,26 @@ typedef struct
   gboolean gives_grant;
 } InfGridCommand;
 
-GBytes *inf_grid_command_encode (const InfGridCommand *command);
-gboolean inf_grid_command_decode (GBytes *bytes, InfGridCommand *ret_command, GError **error);
-GBytes *inf_grid_command_execute (const InfGridCommand *command, const InfPeerId *sender,
-                                  InfMembership *membership, InfInviteStore *store,
-                                  const char *const *addresses, gint64 now_unix_us, GError **error);
-GVariant *inf_grid_command_decode_reply (InfGridCommandVerb verb, GBytes *bytes, GError **error);
+/**
+ * InfGridCommandReply:
+ * @token: for INVITE, the new invite, which is valid until @expires_unix_us
+ * @inviters: for LIST, records of inf_grid_inviter_type
+ * @n_withdrawn: for WITHDRAW, the number of invite uses that were canceled
+ */
+typedef struct
+{
+  char *token;
+  gint64 expires_unix_us;
+  GPtrArray *inviters;
+  guint n_withdrawn;
+} InfGridCommandReply;
+
+extern const InfRecordType inf_grid_command_type, inf_grid_command_reply_type,
+    inf_grid_inviter_type;
+
+InfGridCommandReply *inf_grid_command_execute (const InfGridCommand *command,
+                                               const InfPeerId *sender, InfMembership *membership,
+                                               InfInviteStore *store, const char *const *addresses,
+                                               gint64 now_unix_us, GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGridCommandReply, inf_record_unref)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/record/inf-record.h"
 #include "discovery/identity/inf-keypair.h"
 
 #include <glib.h>
@@ -23,24 +24,29 @@ typedef struct
  * That key encrypts datagrams between members that don't know each other yet. The structure is
  * reference counted and immutable.
  */
-typedef struct _InfGrid InfGrid;
+typedef struct
+{
+  InfGridId id; /* computed, not encoded */
+  char *name;
+  InfPublicKey founder;
+  guint8 nonce[16];
+  guint8 key[INF_GRID_KEY_SIZE_BYTES];
+} InfGrid;
+
+/* It includes the secret key, so only members may see it. After decoding, compare the id with the
+ * expected one. */
+extern const InfRecordType inf_grid_type;
 
 InfGrid *inf_grid_create (const InfPublicKey *founder, const char *name, GError **error);
-InfGrid *inf_grid_from_variant (GVariant *value, GError **error);
-InfGrid *inf_grid_ref (InfGrid *grid);
-void inf_grid_unref (InfGrid *grid);
 
 const InfGridId *inf_grid_get_id (const InfGrid *grid);
 const char *inf_grid_get_name (const InfGrid *grid);
 const InfPublicKey *inf_grid_get_founder (const InfGrid *grid);
 const guint8 *inf_grid_get_key (const InfGrid *grid);
-GVariant *inf_grid_to_variant (const InfGrid *grid);
 
 gboolean inf_grid_id_equal (const InfGridId *a, const InfGridId *b);
 char *inf_grid_id_to_text (const InfGridId *id);
 GVariant *inf_grid_id_to_variant (const InfGridId *id);
 gboolean inf_grid_id_from_variant (GVariant *value, InfGridId *ret_id);
 
-#define INF_GRID_VARIANT_TYPE "(aysayay)"
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGrid, inf_grid_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGrid, inf_record_unref)

@@ -47,7 +47,7 @@ inf_identity_file_new_sealed (InfSealedIdentity *sealed)
 
   file->name = g_strdup (inf_sealed_identity_get_name (sealed));
   file->public_key = *inf_sealed_identity_get_public_key (sealed);
-  file->sealed = inf_sealed_identity_ref (sealed);
+  file->sealed = inf_record_ref (sealed);
   return file;
 }
 
@@ -57,7 +57,7 @@ inf_identity_file_free (InfIdentityFile *file)
   if (!file)
     return;
   g_clear_pointer (&file->keypair, inf_keypair_unref);
-  g_clear_pointer (&file->sealed, inf_sealed_identity_unref);
+  g_clear_pointer (&file->sealed, inf_record_unref);
   g_free (file->name);
   g_free (file);
 }

@@ -1,11 +1,8 @@
 #include "discovery/identity/inf-invite-store.h"
 
 #include "common/inf-base32.h"
-#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "common/inf-sha256.h"
-#include "common/inf-wire.h"
-#include "discovery/identity/inf-identity-kinds.h"
 #include "discovery/identity/inf-secret-file.h"
 
 #include <string.h>
@@ -19,22 +16,16 @@
  * Entries remain for 30 days after they expire, so that a late joiner gets an accurate error. */
 #define RETENTION_US (G_GINT64_CONSTANT (30) * 24 * 3600 * G_USEC_PER_SEC)
 #define FILE_NAME "invites"
-#define MAX_SIZE_BYTES (4u << 20)
-
-/* Fields of each entry: hash of the invite's secret, expiry time, the node that joined with it
- * (or empty), that node's certificate, whether the node gets starting credits, the member that
- * requested the invite. */
-#define STORE_TYPE G_VARIANT_TYPE ("a(ayxayaybay)")
 
 typedef struct
 {
-  guint8 digest[INF_SHA256_SIZE_BYTES];
+  guint8 digest[INF_SHA256_SIZE_BYTES]; /* of the secret */
   gint64 expires_unix_us;
   gboolean gives_grant;
   InfPeerId inviter;
   gboolean is_redeemed;
-  InfPeerId subject;
-  GBytes *certificate;
+  InfPeerId subject;   /* the node that joined */
+  GBytes *certificate; /* that node's certificate */
 } Entry;
 
 struct _InfInviteStore
@@ -42,87 +33,21 @@ struct _InfInviteStore
   GPtrArray *entries;
 };
 
-static void
-entry_free (gpointer data)
-{
-  Entry *entry = data;
+static const InfField entry_fields[] = {
+  { "digest", INF_FIXED_BYTES (Entry, digest) },
+  { "expires", INF_INT64 (Entry, expires_unix_us) },
+  { "gives-grant", INF_BOOLEAN (Entry, gives_grant) },
+  { "inviter", INF_FIXED_BYTES (Entry, inviter) },
+  { "redeemed", INF_BOOLEAN (Entry, is_redeemed) },
+  { "subject", INF_FIXED_BYTES (Entry, subject) },
+  { "certificate", INF_BYTES (Entry, certificate) },
+};
+static const InfRecordType entry_type = { "invite entry", INF_FIELDS (Entry, entry_fields) };
 
-  g_clear_pointer (&entry->certificate, g_bytes_unref);
-  g_free (entry);
-}
-
-InfInviteStore *
-inf_invite_store_new (void)
-{
-  InfInviteStore *store = g_new0 (InfInviteStore, 1);
-
-  store->entries = g_ptr_array_new_with_free_func (entry_free);
-  return store;
-}
-
-void
-inf_invite_store_free (InfInviteStore *store)
-{
-  if (!store)
-    return;
-  g_ptr_array_unref (store->entries);
-  g_free (store);
-}
-
-static Entry *
-entry_from_variant (GVariant *value)
-{
-  g_autoptr (GVariant) digest = g_variant_get_child_value (value, 0);
-  g_autoptr (GVariant) subject = g_variant_get_child_value (value, 2);
-  g_autoptr (GVariant) certificate = g_variant_get_child_value (value, 3);
-  g_autoptr (GVariant) inviter = g_variant_get_child_value (value, 5);
-  InfPeerId inviter_id;
-  gsize size;
-  const void *data = g_variant_get_fixed_array (digest, &size, 1);
-  Entry *entry;
-
-  if (size != INF_SHA256_SIZE_BYTES || !inf_peer_id_from_variant (inviter, &inviter_id))
-    return NULL;
-  entry = g_new0 (Entry, 1);
-  entry->inviter = inviter_id;
-  g_variant_get_child (value, 4, "b", &entry->gives_grant);
-  memcpy (entry->digest, data, size);
-  g_variant_get_child (value, 1, "x", &entry->expires_unix_us);
-  entry->is_redeemed = inf_peer_id_from_variant (subject, &entry->subject);
-  if (entry->is_redeemed)
-    entry->certificate = inf_wire_bytes_from_variant (certificate);
-  return entry;
-}
-
-/**
- * inf_invite_store_from_bytes:
- * @bytes: the result of inf_invite_store_to_bytes()
- * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- *
- * Returns: (transfer full) (nullable): the store
- */
-InfInviteStore *
-inf_invite_store_from_bytes (GBytes *bytes, GError **error)
-{
-  g_autoptr (GVariant) body
-      = inf_wire_decode (bytes, INF_KIND_INVITE_STORE_FILE, STORE_TYPE, MAX_SIZE_BYTES, error);
-  if (!body)
-    return NULL;
-
-  g_autoptr (InfInviteStore) store = inf_invite_store_new ();
-  for (gsize i = 0; i < g_variant_n_children (body); i++)
-    {
-      g_autoptr (GVariant) child = g_variant_get_child_value (body, i);
-      Entry *entry = entry_from_variant (child);
-      if (!entry)
-        {
-          g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "malformed list of invites");
-          return NULL;
-        }
-      g_ptr_array_add (store->entries, entry);
-    }
-  return g_steal_pointer (&store);
-}
+static const InfField store_fields[]
+    = { { "entries", INF_LIST (InfInviteStore, entries, entry_type) } };
+const InfRecordType inf_invite_store_type
+    = { "invite store", INF_FIELDS (InfInviteStore, store_fields), .max_size_bytes = 4 << 20 };
 
 /**
  * inf_invite_store_load:
@@ -134,46 +59,7 @@ inf_invite_store_from_bytes (GBytes *bytes, GError **error)
 InfInviteStore *
 inf_invite_store_load (const char *state_dir, GError **error)
 {
-  g_autoptr (GError) local_error = NULL;
-  g_autoptr (GBytes) bytes = inf_secret_file_load (state_dir, FILE_NAME, &local_error);
-
-  if (bytes)
-    {
-      g_autofree char *path = g_build_filename (state_dir, FILE_NAME, NULL);
-      InfInviteStore *store = inf_invite_store_from_bytes (bytes, &local_error);
-      if (!store && inf_damaged_file_quarantine (path, local_error->message, error))
-        store = inf_invite_store_new ();
-      return store;
-    }
-  if (inf_error_is_not_found (local_error))
-    return inf_invite_store_new ();
-  g_propagate_error (error, g_steal_pointer (&local_error));
-  return NULL;
-}
-
-/**
- * inf_invite_store_to_bytes:
- *
- * Returns: (transfer full): the store in its on-disk format
- */
-GBytes *
-inf_invite_store_to_bytes (const InfInviteStore *store)
-{
-  GVariantBuilder builder;
-
-  g_variant_builder_init (&builder, STORE_TYPE);
-  for (guint i = 0; i < store->entries->len; i++)
-    {
-      const Entry *entry = g_ptr_array_index (store->entries, i);
-      GVariant *subject = entry->is_redeemed ? inf_peer_id_to_variant (&entry->subject)
-                                             : inf_wire_variant_from_data (NULL, 0);
-      g_variant_builder_add (&builder, "(@ayx@ay@ayb@ay)",
-                             inf_wire_variant_from_data (entry->digest, sizeof entry->digest),
-                             entry->expires_unix_us, subject,
-                             inf_wire_variant_from_bytes (entry->certificate), entry->gives_grant,
-                             inf_peer_id_to_variant (&entry->inviter));
-    }
-  return inf_wire_encode (INF_KIND_INVITE_STORE_FILE, g_variant_builder_end (&builder));
+  return inf_secret_file_load_record (state_dir, FILE_NAME, &inf_invite_store_type, error);
 }
 
 /**
@@ -185,9 +71,7 @@ inf_invite_store_to_bytes (const InfInviteStore *store)
 gboolean
 inf_invite_store_save (const InfInviteStore *store, const char *state_dir, GError **error)
 {
-  g_autoptr (GBytes) bytes = inf_invite_store_to_bytes (store);
-
-  return inf_secret_file_save (state_dir, FILE_NAME, bytes, error);
+  return inf_secret_file_save_record (state_dir, FILE_NAME, &inf_invite_store_type, store, error);
 }
 
 /* Removes expired entries that are no longer needed. An invite has one entry per allowed use,
@@ -259,7 +143,7 @@ inf_invite_store_add (InfInviteStore *store, const guint8 secret[INF_INVITE_SECR
 
   for (guint i = 0; i < terms->n_uses; i++)
     {
-      Entry *entry = g_new0 (Entry, 1);
+      Entry *entry = inf_record_new (&entry_type);
       inf_sha256_of_data (secret, INF_INVITE_SECRET_SIZE_BYTES, entry->digest);
       entry->expires_unix_us = now_unix_us + terms->lifetime_us;
       entry->gives_grant = terms->gives_grant;
@@ -385,6 +269,7 @@ inf_invite_store_redeem (InfInviteStore *store, const guint8 secret[INF_INVITE_S
   g_return_if_fail (entry && !entry->is_redeemed);
   entry->is_redeemed = TRUE;
   entry->subject = *subject;
+  g_bytes_unref (entry->certificate);
   entry->certificate = g_bytes_ref (certificate);
 }
 

@@ -32,12 +32,9 @@ typedef struct
  */
 typedef struct _InfInviteStore InfInviteStore;
 
-InfInviteStore *inf_invite_store_new (void);
-InfInviteStore *inf_invite_store_from_bytes (GBytes *bytes, GError **error);
-InfInviteStore *inf_invite_store_load (const char *state_dir, GError **error);
-void inf_invite_store_free (InfInviteStore *store);
+extern const InfRecordType inf_invite_store_type;
 
-GBytes *inf_invite_store_to_bytes (const InfInviteStore *store);
+InfInviteStore *inf_invite_store_load (const char *state_dir, GError **error);
 gboolean inf_invite_store_save (const InfInviteStore *store, const char *state_dir, GError **error);
 
 gboolean inf_invite_store_add (InfInviteStore *store,
@@ -59,4 +56,4 @@ void inf_invite_store_redeem (InfInviteStore *store,
 guint inf_invite_store_withdraw (InfInviteStore *store, const InfPeerId *inviter,
                                  gint64 now_unix_us);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInviteStore, inf_invite_store_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInviteStore, inf_record_unref)

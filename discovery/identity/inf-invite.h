@@ -11,27 +11,30 @@
 
 /**
  * InfInvite:
+ * @issuer: the key that the node at @addresses must authenticate with
+ * @addresses: "ip:port" addresses, best first
+ * @secret: authorizes joining
  *
- * The contents of an invite token: the grid to join, the issuer's key and addresses, and the secret
- * that authorizes joining. It is immutable. Free it with inf_invite_free().
+ * The contents of an invite token. Release it with inf_record_unref().
  */
-typedef struct _InfInvite InfInvite;
+typedef struct
+{
+  InfGridId grid_id;
+  char *grid_name;
+  InfPublicKey issuer;
+  char **addresses;
+  guint8 secret[INF_INVITE_SECRET_SIZE_BYTES];
+  gint64 expires_unix_us;
+} InfInvite;
 
 InfInvite *inf_invite_new (const InfGrid *grid, const InfPublicKey *issuer,
                            const char *const *addresses,
                            const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
                            gint64 expires_unix_us);
 InfInvite *inf_invite_from_text (const char *text, GError **error);
-void inf_invite_free (InfInvite *invite);
 
 char *inf_invite_to_text (const InfInvite *invite);
-const InfGridId *inf_invite_get_grid_id (const InfInvite *invite);
-const char *inf_invite_get_grid_name (const InfInvite *invite);
-const InfPublicKey *inf_invite_get_issuer (const InfInvite *invite);
-const char *const *inf_invite_get_addresses (const InfInvite *invite);
-const guint8 *inf_invite_get_secret (const InfInvite *invite);
 char *inf_invite_get_secret_text (const InfInvite *invite);
-gint64 inf_invite_get_expires_unix_us (const InfInvite *invite);
 gboolean inf_invite_check_expiry (const InfInvite *invite, gint64 now_unix_us, GError **error);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInvite, inf_invite_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInvite, inf_record_unref)

@@ -2,17 +2,24 @@
 
 #include "discovery/identity/inf-membership.h"
 
+/* The founder's record of a certificate that it issued. */
+typedef struct
+{
+  guint64 serial;
+  InfPeerId peer_id;
+  const char *name;
+  gint64 issued_unix_us;
+} InfIssued;
+
 struct _InfMembership
 {
-  gatomicrefcount ref_count;
   InfKeypair *keypair;
   InfGrid *grid;
   InfCertificate *certificate;
   InfRevocations *revocations;
   guint64 next_serial;
   guint64 grant_ucredits;
-  GPtrArray *issued;
+  GPtrArray *issued;   /* InfIssued, oldest first; founder only */
   GPtrArray *inviters; /* InfPeerId: members that may invite; founder only */
+  gatomicrefcount ref_count;
 };
-
-InfMembership *inf_membership_new (InfKeypair *keypair, InfGrid *grid);

@@ -1,33 +1,62 @@
 #include "discovery/identity/inf-membership-private.h"
 
 #include "common/inf-error.h"
+#include "discovery/identity/inf-secret-file.h"
 
+#include <errno.h>
+#include <glib/gstdio.h>
 #include <string.h>
 
 /* Certificates are never renewed, so they have a long lifetime. To remove a member earlier, the
  * founder revokes its certificate. */
 #define CERTIFICATE_LIFETIME_US (G_GINT64_CONSTANT (5) * 365 * 24 * 3600 * G_USEC_PER_SEC)
+#define FILE_NAME "membership"
 
-void
-inf_issued_free (InfIssued *issued)
+typedef struct
 {
-  if (!issued)
-    return;
-  g_free (issued->name);
-  g_free (issued);
-}
+  InfGrid grid;
+  GBytes *certificate;
+  GBytes *revocations;
+  guint64 next_serial;
+  guint64 grant_ucredits;
+  GPtrArray *issued;
+  GPtrArray *inviters;
+} MembershipFile;
 
-InfMembership *
-inf_membership_new (InfKeypair *keypair, InfGrid *grid)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (MembershipFile, inf_record_unref)
+
+static const InfField issued_fields[] = {
+  { "serial", INF_UINT64 (InfIssued, serial) },
+  { "peer", INF_FIXED_BYTES (InfIssued, peer_id) },
+  { "name", INF_STRING (InfIssued, name) },
+  { "issued", INF_INT64 (InfIssued, issued_unix_us) },
+};
+static const InfRecordType issued_type
+    = { "issued certificate", INF_FIELDS (InfIssued, issued_fields) };
+
+static const InfField file_fields[] = {
+  { "grid", INF_RECORD (MembershipFile, grid, inf_grid_type) },
+  { "certificate", INF_BYTES (MembershipFile, certificate) },
+  { "revocations", INF_BYTES (MembershipFile, revocations), .flags = INF_FIELD_NULLABLE },
+  { "next-serial", INF_UINT64 (MembershipFile, next_serial) },
+  { "grant", INF_UINT64 (MembershipFile, grant_ucredits) },
+  { "issued", INF_LIST (MembershipFile, issued, issued_type) },
+  { "inviters", INF_LIST (MembershipFile, inviters, inf_peer_id_type) },
+};
+static const InfRecordType file_type
+    = { "membership file", INF_FIELDS (MembershipFile, file_fields), .max_size_bytes = 16 << 20 };
+
+static InfMembership *
+membership_new (InfKeypair *keypair, const InfGrid *grid)
 {
   InfMembership *membership = g_new0 (InfMembership, 1);
 
   g_atomic_ref_count_init (&membership->ref_count);
   membership->keypair = inf_keypair_ref (keypair);
-  membership->grid = inf_grid_ref (grid);
+  membership->grid = inf_record_copy (&inf_grid_type, grid);
   membership->next_serial = 1;
-  membership->issued = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_issued_free);
-  membership->inviters = g_ptr_array_new_with_free_func (g_free);
+  membership->issued = inf_record_list_new ();
+  membership->inviters = inf_record_list_new ();
   return membership;
 }
 
@@ -49,7 +78,7 @@ inf_membership_create_grid (InfKeypair *keypair, const char *grid_name, const ch
   if (!grid)
     return NULL;
 
-  g_autoptr (InfMembership) membership = inf_membership_new (keypair, grid);
+  g_autoptr (InfMembership) membership = membership_new (keypair, grid);
   membership->grant_ucredits = grant_ucredits;
   membership->certificate = inf_membership_issue (membership, inf_keypair_get_public_key (keypair),
                                                   node_name, TRUE, now_unix_us, error);
@@ -88,10 +117,10 @@ check_own (const InfMembership *membership, GBytes *bytes, gint64 now_unix_us, G
  * Returns: (transfer full) (nullable): the verified membership, not yet saved
  */
 InfMembership *
-inf_membership_join (InfKeypair *keypair, InfGrid *grid, GBytes *certificate, GBytes *revocations,
-                     gint64 now_unix_us, GError **error)
+inf_membership_join (InfKeypair *keypair, const InfGrid *grid, GBytes *certificate,
+                     GBytes *revocations, gint64 now_unix_us, GError **error)
 {
-  g_autoptr (InfMembership) membership = inf_membership_new (keypair, grid);
+  g_autoptr (InfMembership) membership = membership_new (keypair, grid);
 
   if (revocations && !inf_membership_update_revocations (membership, revocations, NULL, error))
     return NULL;
@@ -115,9 +144,9 @@ inf_membership_unref (InfMembership *membership)
   if (!membership || !g_atomic_ref_count_dec (&membership->ref_count))
     return;
   inf_keypair_unref (membership->keypair);
-  inf_grid_unref (membership->grid);
-  inf_certificate_unref (membership->certificate);
-  inf_revocations_unref (membership->revocations);
+  inf_record_unref (membership->grid);
+  inf_record_unref (membership->certificate);
+  inf_record_unref (membership->revocations);
   g_ptr_array_unref (membership->issued);
   g_ptr_array_unref (membership->inviters);
   g_free (membership);
@@ -177,27 +206,11 @@ inf_membership_get_grant_ucredits (const InfMembership *membership)
   return membership->grant_ucredits;
 }
 
-/**
- * inf_membership_list_issued:
- *
- * Returns: (transfer full) (element-type InfIssued): all issued certificates, oldest first; empty
- *   unless this node is the founder
- */
-GPtrArray *
-inf_membership_list_issued (const InfMembership *membership)
+/* Returns: how many certificates this node has issued, including its own and revoked ones */
+guint
+inf_membership_count_issued (const InfMembership *membership)
 {
-  GPtrArray *list = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_issued_free);
-
-  for (guint i = 0; i < membership->issued->len; i++)
-    {
-      const InfIssued *issued = g_ptr_array_index (membership->issued, i);
-      InfIssued *copy = g_memdup2 (issued, sizeof *issued);
-      copy->name = g_strdup (issued->name);
-      copy->is_revoked = membership->revocations
-                         && inf_revocations_contains (membership->revocations, issued->serial);
-      g_ptr_array_add (list, copy);
-    }
-  return list;
+  return membership->issued->len;
 }
 
 /**
@@ -291,12 +304,9 @@ inf_membership_issue (InfMembership *membership, const InfPublicKey *subject, co
   if (!certificate)
     return NULL;
 
-  InfIssued *issued = g_new0 (InfIssued, 1);
-  issued->serial = membership->next_serial++;
-  issued->peer_id = *inf_certificate_get_peer_id (certificate);
-  issued->name = g_strdup (node_name);
-  issued->issued_unix_us = now_unix_us;
-  g_ptr_array_add (membership->issued, issued);
+  const InfIssued issued = { membership->next_serial++, *inf_certificate_get_peer_id (certificate),
+                             node_name, now_unix_us };
+  g_ptr_array_add (membership->issued, inf_record_copy (&issued_type, &issued));
   return certificate;
 }
 
@@ -312,7 +322,7 @@ gboolean
 inf_membership_revoke (InfMembership *membership, const InfPeerId *peer_id, GError **error)
 {
   g_autoptr (InfRevocations) list
-      = membership->revocations ? inf_revocations_ref (membership->revocations) : NULL;
+      = membership->revocations ? inf_record_ref (membership->revocations) : NULL;
   gboolean is_known = FALSE;
 
   if (!require_founder (membership, error))
@@ -335,7 +345,7 @@ inf_membership_revoke (InfMembership *membership, const InfPeerId *peer_id, GErr
                                                   issued->serial, error);
       if (!next)
         return FALSE;
-      g_clear_pointer (&list, inf_revocations_unref);
+      g_clear_pointer (&list, inf_record_unref);
       list = next;
     }
   if (!is_known)
@@ -345,7 +355,7 @@ inf_membership_revoke (InfMembership *membership, const InfPeerId *peer_id, GErr
                    short_id, inf_grid_get_name (membership->grid));
       return FALSE;
     }
-  g_clear_pointer (&membership->revocations, inf_revocations_unref);
+  g_clear_pointer (&membership->revocations, inf_record_unref);
   membership->revocations = g_steal_pointer (&list);
   return TRUE;
 }
@@ -373,10 +383,108 @@ inf_membership_update_revocations (InfMembership *membership, GBytes *revocation
       = inf_revocations_get_version (list) > inf_membership_get_revocations_version (membership);
   if (is_newer)
     {
-      g_clear_pointer (&membership->revocations, inf_revocations_unref);
+      g_clear_pointer (&membership->revocations, inf_record_unref);
       membership->revocations = g_steal_pointer (&list);
     }
   if (ret_changed)
     *ret_changed = is_newer;
   return TRUE;
+}
+
+/* Verifies the signatures again, but skips the expiry and revocation checks, so that an expired or
+ * removed node can still start and report the problem. */
+static InfMembership *
+membership_from_file (MembershipFile *file, InfKeypair *keypair, GError **error)
+{
+  g_autoptr (InfMembership) membership = membership_new (keypair, &file->grid);
+
+  membership->next_serial = file->next_serial;
+  membership->grant_ucredits = file->grant_ucredits;
+  g_ptr_array_extend_and_steal (membership->issued, g_steal_pointer (&file->issued));
+  g_ptr_array_extend_and_steal (membership->inviters, g_steal_pointer (&file->inviters));
+  if (file->revocations
+      && !inf_membership_update_revocations (membership, file->revocations, NULL, error))
+    return NULL;
+  membership->certificate = inf_certificate_from_bytes (file->certificate, error);
+  if (!membership->certificate
+      || !inf_certificate_verify (membership->certificate, &file->grid, G_MININT64, error))
+    return NULL;
+  if (!inf_peer_id_equal (inf_certificate_get_peer_id (membership->certificate),
+                          inf_keypair_get_peer_id (keypair)))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "the membership file does not belong to this node's identity");
+      return NULL;
+    }
+  return g_steal_pointer (&membership);
+}
+
+/**
+ * inf_membership_load:
+ * @error: #INF_ERROR_NOT_FOUND if the node is not in a grid, #INF_ERROR_INVALID, #INF_ERROR_CORRUPT
+ *   or #INF_ERROR_FAILED
+ *
+ * Loads the membership even if it has expired or was revoked. Use
+ * inf_membership_check_certificate() to detect that.
+ *
+ * Returns: (transfer full) (nullable): the membership
+ */
+InfMembership *
+inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error)
+{
+  g_autoptr (GBytes) bytes = inf_secret_file_load (state_dir, FILE_NAME, error);
+  if (!bytes)
+    return NULL;
+  g_autoptr (MembershipFile) file = inf_message_decode (&file_type, bytes, error);
+  InfMembership *membership = file ? membership_from_file (file, keypair, error) : NULL;
+
+  /* A damaged certificate can fail with any verification error, so report it as corruption. */
+  if (!membership && error && !inf_error_is_malformed (*error))
+    (*error)->code = INF_ERROR_CORRUPT;
+  if (!membership)
+    g_prefix_error (error, "%s/" FILE_NAME ": ", state_dir);
+  return membership;
+}
+
+/**
+ * inf_membership_save:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Saves the membership atomically, with mode 0600. Call this after every change, and before sending
+ * a newly issued certificate.
+ */
+gboolean
+inf_membership_save (const InfMembership *membership, const char *state_dir, GError **error)
+{
+  const MembershipFile file = {
+    .grid = *membership->grid,
+    .certificate = inf_certificate_get_bytes (membership->certificate),
+    .revocations
+    = membership->revocations ? inf_revocations_get_bytes (membership->revocations) : NULL,
+    .next_serial = membership->next_serial,
+    .grant_ucredits = membership->grant_ucredits,
+    .issued = membership->issued,
+    .inviters = membership->inviters,
+  };
+
+  return inf_secret_file_save_record (state_dir, FILE_NAME, &file_type, &file, error);
+}
+
+/**
+ * inf_membership_delete:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Deletes the membership file when the node leaves its grid permanently. If the founder does this,
+ * the grid can no longer issue or revoke certificates.
+ *
+ * Returns: %TRUE if the file was deleted or did not exist
+ */
+gboolean
+inf_membership_delete (const char *state_dir, GError **error)
+{
+  g_autofree char *path = g_build_filename (state_dir, FILE_NAME, NULL);
+
+  if (g_unlink (path) == 0 || errno == ENOENT)
+    return TRUE;
+  return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
 }

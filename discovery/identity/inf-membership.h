@@ -2,29 +2,10 @@
 
 #include "discovery/identity/inf-certificate.h"
 #include "discovery/identity/inf-grid.h"
-#include "discovery/identity/inf-invite-store.h"
 #include "discovery/identity/inf-keypair.h"
 #include "discovery/identity/inf-revocations.h"
 
 #include <glib.h>
-
-/**
- * InfIssued:
- * @peer_id: the node that received the certificate
- * @name: that node's name
- *
- * The founder's record of a certificate that it issued.
- */
-typedef struct
-{
-  guint64 serial;
-  InfPeerId peer_id;
-  char *name;
-  gint64 issued_unix_us;
-  gboolean is_revoked;
-} InfIssued;
-
-void inf_issued_free (InfIssued *issued);
 
 /**
  * InfMembership:
@@ -37,7 +18,7 @@ typedef struct _InfMembership InfMembership;
 InfMembership *inf_membership_create_grid (InfKeypair *keypair, const char *grid_name,
                                            const char *node_name, guint64 grant_ucredits,
                                            gint64 now_unix_us, GError **error);
-InfMembership *inf_membership_join (InfKeypair *keypair, InfGrid *grid, GBytes *certificate,
+InfMembership *inf_membership_join (InfKeypair *keypair, const InfGrid *grid, GBytes *certificate,
                                     GBytes *revocations, gint64 now_unix_us, GError **error);
 InfMembership *inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error);
 InfMembership *inf_membership_ref (InfMembership *membership);
@@ -50,7 +31,7 @@ InfRevocations *inf_membership_get_revocations (const InfMembership *membership)
 guint64 inf_membership_get_revocations_version (const InfMembership *membership);
 gboolean inf_membership_is_founder (const InfMembership *membership);
 guint64 inf_membership_get_grant_ucredits (const InfMembership *membership);
-GPtrArray *inf_membership_list_issued (const InfMembership *membership);
+guint inf_membership_count_issued (const InfMembership *membership);
 
 gboolean inf_membership_save (const InfMembership *membership, const char *state_dir,
                               GError **error);
@@ -69,5 +50,4 @@ gboolean inf_membership_revoke (InfMembership *membership, const InfPeerId *peer
 gboolean inf_membership_update_revocations (InfMembership *membership, GBytes *revocations,
                                             gboolean *ret_changed, GError **error);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfIssued, inf_issued_free)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMembership, inf_membership_unref)

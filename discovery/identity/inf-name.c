@@ -1,5 +1,7 @@
 #include "discovery/identity/inf-name.h"
 
+#include "common/inf-error.h"
+
 #include <string.h>
 
 /**
@@ -24,4 +26,20 @@ inf_name_is_valid (const char *name)
     if (!g_unichar_isprint (g_utf8_get_char (c)))
       return FALSE;
   return TRUE;
+}
+
+/**
+ * inf_name_check:
+ * @kind: "node" or "grid"
+ * @error: #INF_ERROR_INVALID, with advice for the user who chose @name
+ */
+gboolean
+inf_name_check (const char *name, const char *kind, GError **error)
+{
+  if (inf_name_is_valid (name))
+    return TRUE;
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+               "invalid %s name: use 1 to %d printable characters, starting with a letter or digit",
+               kind, INF_NAME_MAX_BYTES);
+  return FALSE;
 }

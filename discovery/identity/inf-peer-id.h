@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "common/record/inf-record.h"
 
 #define INF_PUBLIC_KEY_SIZE_BYTES 32
 #define INF_PEER_ID_SIZE_BYTES 32
@@ -22,6 +22,9 @@ typedef struct
 {
   guint8 bytes[INF_PEER_ID_SIZE_BYTES];
 } InfPeerId;
+
+/* A record that is only an id, for lists. */
+extern const InfRecordType inf_peer_id_type;
 
 void inf_peer_id_of_key (const InfPublicKey *key, InfPeerId *ret_id);
 

@@ -1,47 +1,42 @@
 #include "discovery/identity/inf-revocations.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
 #include "discovery/identity/inf-identity-kinds.h"
 #include "discovery/identity/inf-signed.h"
 
-#include <string.h>
-
 #define CONTEXT "infinity revocations"
 
-/* Fields: grid id, version, serial numbers in ascending order. */
-#define LIST_TYPE G_VARIANT_TYPE ("(aytat)")
-#define MAX_SIZE_BYTES (INF_REVOCATIONS_MAX * sizeof (guint64) + 256)
+typedef struct
+{
+  guint64 serial;
+} Revoked;
 
 struct _InfRevocations
 {
-  gatomicrefcount ref_count;
-  GBytes *bytes;
+  InfGridId grid;
   guint64 version;
-  guint64 *serials;
-  gsize n_serials;
+  GPtrArray *revoked;
+  GBytes *bytes;
 };
 
-static InfRevocations *
-revocations_new (GBytes *bytes, guint64 version, const guint64 *serials, gsize n_serials)
+static void
+revocations_clear (gpointer record)
 {
-  InfRevocations *revocations = g_new0 (InfRevocations, 1);
-
-  g_atomic_ref_count_init (&revocations->ref_count);
-  revocations->bytes = g_bytes_ref (bytes);
-  revocations->version = version;
-  revocations->serials = g_memdup2 (serials, n_serials * sizeof *serials);
-  revocations->n_serials = n_serials;
-  return revocations;
+  g_bytes_unref (((InfRevocations *)record)->bytes);
 }
 
-static int
-compare_serials (gconstpointer a, gconstpointer b)
-{
-  guint64 serial_a = *(const guint64 *)a, serial_b = *(const guint64 *)b;
+static const InfField revoked_fields[] = { { "serial", INF_UINT64 (Revoked, serial) } };
+static const InfRecordType revoked_type = { "revocation", INF_FIELDS (Revoked, revoked_fields) };
 
-  return (serial_a > serial_b) - (serial_a < serial_b);
-}
+static const InfField revocations_fields[] = {
+  { "grid", INF_FIXED_BYTES (InfRevocations, grid) },
+  { "version", INF_UINT64 (InfRevocations, version) },
+  { "revoked", INF_LIST (InfRevocations, revoked, revoked_type), .max = INF_REVOCATIONS_MAX },
+};
+static const InfRecordType revocations_type
+    = { "revocation list", INF_FIELDS (InfRevocations, revocations_fields),
+        .max_size_bytes = INF_REVOCATIONS_MAX * sizeof (guint64) + 256,
+        .clear = revocations_clear };
 
 /**
  * inf_revocations_add:
@@ -55,28 +50,23 @@ InfRevocations *
 inf_revocations_add (const InfRevocations *revocations, const InfKeypair *founder,
                      const InfGrid *grid, guint64 serial, GError **error)
 {
-  g_autoptr (GArray) serials = g_array_new (FALSE, FALSE, sizeof (guint64));
-  guint64 version = revocations ? revocations->version + 1 : 1;
+  g_autoptr (InfRevocations) next = revocations ? inf_record_copy (&revocations_type, revocations)
+                                                : inf_record_new (&revocations_type);
 
-  if (revocations)
-    g_array_append_vals (serials, revocations->serials, (guint)revocations->n_serials);
-  if (!revocations || !inf_revocations_contains (revocations, serial))
-    g_array_append_val (serials, serial);
-  if (serials->len > INF_REVOCATIONS_MAX)
+  if (!inf_revocations_contains (next, serial))
+    g_ptr_array_add (next->revoked, inf_record_copy (&revoked_type, &(Revoked){ serial }));
+  if (next->revoked->len > INF_REVOCATIONS_MAX)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
                    "cannot remove more nodes: the grid's revocation list is full (%d entries)",
                    INF_REVOCATIONS_MAX);
       return NULL;
     }
-  g_array_sort (serials, compare_serials);
-
-  GVariant *list = g_variant_new_fixed_array (G_VARIANT_TYPE_UINT64, serials->data, serials->len,
-                                              sizeof (guint64));
-  GVariant *body
-      = g_variant_new ("(@ayt@at)", inf_grid_id_to_variant (inf_grid_get_id (grid)), version, list);
-  g_autoptr (GBytes) bytes = inf_signed_new (INF_KIND_REVOCATIONS, CONTEXT, founder, body);
-  return revocations_new (bytes, version, (const guint64 *)(void *)serials->data, serials->len);
+  next->grid = grid->id;
+  next->version++;
+  next->bytes = inf_signed_new (INF_KIND_REVOCATIONS, CONTEXT, founder,
+                                inf_record_to_variant (&revocations_type, next));
+  return g_steal_pointer (&next);
 }
 
 /**
@@ -90,21 +80,12 @@ inf_revocations_add (const InfRevocations *revocations, const InfKeypair *founde
 InfRevocations *
 inf_revocations_from_bytes (GBytes *bytes, const InfGrid *grid, GError **error)
 {
-  g_autoptr (GVariant) body
-      = inf_signed_parse (bytes, INF_KIND_REVOCATIONS, LIST_TYPE, MAX_SIZE_BYTES, error);
-  if (!body)
+  g_autoptr (InfRevocations) revocations
+      = inf_signed_parse_record (bytes, INF_KIND_REVOCATIONS, &revocations_type, error);
+
+  if (!revocations)
     return NULL;
-
-  g_autoptr (GVariant) grid_id_field = g_variant_get_child_value (body, 0);
-  g_autoptr (GVariant) list = g_variant_get_child_value (body, 2);
-  InfGridId grid_id;
-  guint64 version;
-  gsize n_serials;
-  const guint64 *serials = g_variant_get_fixed_array (list, &n_serials, sizeof *serials);
-
-  g_variant_get_child (body, 1, "t", &version);
-  if (!inf_grid_id_from_variant (grid_id_field, &grid_id)
-      || !inf_grid_id_equal (&grid_id, inf_grid_get_id (grid)))
+  if (!inf_grid_id_equal (&revocations->grid, &grid->id))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                            "the revocation list is for another grid");
@@ -117,24 +98,8 @@ inf_revocations_from_bytes (GBytes *bytes, const InfGrid *grid, GError **error)
                    inf_grid_get_name (grid));
       return NULL;
     }
-  return revocations_new (bytes, version, serials, n_serials);
-}
-
-InfRevocations *
-inf_revocations_ref (InfRevocations *revocations)
-{
-  g_atomic_ref_count_inc (&revocations->ref_count);
-  return revocations;
-}
-
-void
-inf_revocations_unref (InfRevocations *revocations)
-{
-  if (!revocations || !g_atomic_ref_count_dec (&revocations->ref_count))
-    return;
-  g_bytes_unref (revocations->bytes);
-  g_free (revocations->serials);
-  g_free (revocations);
+  revocations->bytes = g_bytes_ref (bytes);
+  return g_steal_pointer (&revocations);
 }
 
 /**
@@ -157,8 +122,8 @@ inf_revocations_get_version (const InfRevocations *revocations)
 gboolean
 inf_revocations_contains (const InfRevocations *revocations, guint64 serial)
 {
-  for (gsize i = 0; i < revocations->n_serials; i++)
-    if (revocations->serials[i] == serial)
+  for (guint i = 0; i < revocations->revoked->len; i++)
+    if (((Revoked *)revocations->revoked->pdata[i])->serial == serial)
       return TRUE;
   return FALSE;
 }

@@ -1,15 +1,14 @@
 #include "discovery/identity/inf-sealed-identity.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
-#include "discovery/identity/inf-identity-kinds.h"
+#include "common/record/inf-message.h"
 #include "discovery/identity/inf-name.h"
 
 #include <sodium.h>
 #include <string.h>
 
-/* A sealed identity is a key pair that is encrypted with a passphrase. It is encoded with
- * inf_wire_encode() as a header and an encrypted box:
+/* A sealed identity is a key pair that is encrypted with a passphrase. It has a header and an
+ * encrypted box:
  *
  *   header   name, public key, Argon2id passes and memory in bytes, salt, nonce
  *   box      secretbox (seed ‖ files, nonce, key)
@@ -17,29 +16,61 @@
  *
  * The key depends on the header, so decryption fails if an attacker modifies the header, for
  * example to lower the Argon2id cost. */
-#define HEADER_TYPE "(sayttayay)"
-#define BODY_TYPE "(" HEADER_TYPE "ay)"
 
 /* Upper bounds on the Argon2id cost, so that a crafted file cannot exhaust memory or CPU time. */
 #define MAX_PASSES 16
-#define MAX_MEMORY_BYTES ((guint64)1 << 30)
+#define MAX_MEMORY_BYTES (1 << 30)
 
 static guint64 cost_passes = crypto_pwhash_argon2id_OPSLIMIT_MODERATE;
 static gsize cost_memory_bytes = crypto_pwhash_argon2id_MEMLIMIT_MODERATE;
 
-struct _InfSealedIdentity
+typedef struct
 {
-  gatomicrefcount ref_count;
-  GBytes *bytes;
-  GVariant *header;
-  GBytes *box;
-  char *name;
+  const char *name;
   InfPublicKey public_key;
   guint64 passes;
-  gsize memory_bytes;
+  guint64 memory_bytes;
   guint8 salt[crypto_pwhash_argon2id_SALTBYTES];
   guint8 nonce[crypto_secretbox_NONCEBYTES];
+} Header;
+
+struct _InfSealedIdentity
+{
+  GBytes *header_bytes; /* the key depends on these exact bytes */
+  GBytes *box;
+  Header *header;
+  GBytes *bytes;
 };
+
+static const InfField header_fields[] = {
+  { "name", INF_STRING (Header, name), .is_valid = inf_name_is_valid, .flags = INF_FIELD_NULLABLE },
+  { "key", INF_FIXED_BYTES (Header, public_key) },
+  { "passes", INF_UINT64 (Header, passes), .min = crypto_pwhash_argon2id_OPSLIMIT_MIN,
+    .max = MAX_PASSES },
+  { "memory", INF_UINT64 (Header, memory_bytes), .min = crypto_pwhash_argon2id_MEMLIMIT_MIN,
+    .max = MAX_MEMORY_BYTES },
+  { "salt", INF_FIXED_BYTES (Header, salt) },
+  { "nonce", INF_FIXED_BYTES (Header, nonce) },
+};
+static const InfRecordType header_type = { "identity header", INF_FIELDS (Header, header_fields) };
+
+static void
+sealed_clear (gpointer record)
+{
+  InfSealedIdentity *self = record;
+
+  inf_record_unref (self->header);
+  g_bytes_unref (self->bytes);
+}
+
+static const InfField sealed_fields[] = {
+  { "header", INF_BYTES (InfSealedIdentity, header_bytes) },
+  { "box", INF_BYTES (InfSealedIdentity, box),
+    .min = crypto_secretbox_MACBYTES + INF_SEED_SIZE_BYTES },
+};
+static const InfRecordType sealed_type
+    = { "encrypted identity", INF_FIELDS (InfSealedIdentity, sealed_fields),
+        .max_size_bytes = INF_SEALED_IDENTITY_MAX_BYTES, .clear = sealed_clear };
 
 /**
  * inf_sealed_identity_set_test_cost:
@@ -120,77 +151,29 @@ inf_passphrase_free (char *passphrase)
 static guint8 *
 derive_key (const InfSealedIdentity *self, const char *passphrase, GError **error)
 {
+  const Header *header = self->header;
   guint8 stretched[crypto_generichash_KEYBYTES];
+
+  if (sodium_init () < 0)
+    g_error ("cannot initialize libsodium: no source of randomness is available");
   char *normal = normalize (passphrase);
-  int failed = crypto_pwhash (stretched, sizeof stretched, normal, strlen (normal), self->salt,
-                              self->passes, self->memory_bytes, crypto_pwhash_ALG_ARGON2ID13);
+  int failed = crypto_pwhash (stretched, sizeof stretched, normal, strlen (normal), header->salt,
+                              header->passes, header->memory_bytes, crypto_pwhash_ALG_ARGON2ID13);
 
   inf_passphrase_free (normal);
   if (failed)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-                   "not enough memory to process the passphrase; it requires %" G_GSIZE_FORMAT
+                   "not enough memory to process the passphrase; it requires %" G_GUINT64_FORMAT
                    " MiB",
-                   self->memory_bytes >> 20);
+                   header->memory_bytes >> 20);
       return NULL;
     }
   guint8 *key = sodium_malloc (crypto_secretbox_KEYBYTES);
-  g_autoptr (GBytes) header = inf_wire_encode (INF_KIND_SEALED_IDENTITY, self->header);
-  crypto_generichash (key, crypto_secretbox_KEYBYTES, g_bytes_get_data (header, NULL),
-                      g_bytes_get_size (header), stretched, sizeof stretched);
+  crypto_generichash (key, crypto_secretbox_KEYBYTES, g_bytes_get_data (self->header_bytes, NULL),
+                      g_bytes_get_size (self->header_bytes), stretched, sizeof stretched);
   sodium_memzero (stretched, sizeof stretched);
   return key;
-}
-
-static gboolean
-copy_field (GVariant *header, gsize index, void *dest, gsize size_bytes)
-{
-  g_autoptr (GVariant) field = g_variant_get_child_value (header, index);
-  gsize found;
-  const void *data = g_variant_get_fixed_array (field, &found, 1);
-
-  if (found != size_bytes)
-    return FALSE;
-  memcpy (dest, data, size_bytes);
-  return TRUE;
-}
-
-static gboolean
-parse_header (InfSealedIdentity *self, GError **error)
-{
-  guint64 passes, memory_bytes;
-  const char *name;
-
-  g_variant_get_child (self->header, 0, "&s", &name);
-  g_variant_get_child (self->header, 2, "t", &passes);
-  g_variant_get_child (self->header, 3, "t", &memory_bytes);
-  if ((*name && !inf_name_is_valid (name))
-      || !copy_field (self->header, 1, &self->public_key, sizeof self->public_key)
-      || !copy_field (self->header, 4, self->salt, sizeof self->salt)
-      || !copy_field (self->header, 5, self->nonce, sizeof self->nonce)
-      || passes < crypto_pwhash_argon2id_OPSLIMIT_MIN || passes > MAX_PASSES
-      || memory_bytes < crypto_pwhash_argon2id_MEMLIMIT_MIN || memory_bytes > MAX_MEMORY_BYTES)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the encrypted identity has an invalid header");
-      return FALSE;
-    }
-  self->name = g_strdup (name);
-  self->passes = passes;
-  self->memory_bytes = (gsize)memory_bytes;
-  return TRUE;
-}
-
-static InfSealedIdentity *
-sealed_new (GVariant *header, GError **error)
-{
-  g_autoptr (InfSealedIdentity) self = g_new0 (InfSealedIdentity, 1);
-
-  if (sodium_init () < 0)
-    g_error ("cannot initialize libsodium: no source of randomness is available");
-  g_atomic_ref_count_init (&self->ref_count);
-  self->header = g_variant_ref_sink (header);
-  return parse_header (self, error) ? g_steal_pointer (&self) : NULL;
 }
 
 /**
@@ -203,41 +186,12 @@ sealed_new (GVariant *header, GError **error)
 InfSealedIdentity *
 inf_sealed_identity_from_bytes (GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) body
-      = inf_wire_decode (bytes, INF_KIND_SEALED_IDENTITY, G_VARIANT_TYPE (BODY_TYPE),
-                         INF_SEALED_IDENTITY_MAX_BYTES, error);
-  if (!body)
-    return NULL;
-  g_autoptr (GVariant) header = g_variant_get_child_value (body, 0);
-  g_autoptr (GVariant) box = g_variant_get_child_value (body, 1);
-  g_autoptr (InfSealedIdentity) self = sealed_new (header, error);
+  g_autoptr (InfSealedIdentity) self = inf_message_decode (&sealed_type, bytes, error);
 
-  if (!self)
+  if (!self || !(self->header = inf_message_decode (&header_type, self->header_bytes, error)))
     return NULL;
-  self->box = inf_wire_bytes_from_variant (box);
-  if (g_bytes_get_size (self->box) < crypto_secretbox_MACBYTES + INF_SEED_SIZE_BYTES)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the encrypted identity is truncated");
-      return NULL;
-    }
   self->bytes = g_bytes_ref (bytes);
   return g_steal_pointer (&self);
-}
-
-static GVariant *
-make_header (const InfKeypair *keypair, const char *name)
-{
-  const InfPublicKey *key = inf_keypair_get_public_key (keypair);
-  guint8 salt[crypto_pwhash_argon2id_SALTBYTES];
-  guint8 nonce[crypto_secretbox_NONCEBYTES];
-
-  randombytes_buf (salt, sizeof salt);
-  randombytes_buf (nonce, sizeof nonce);
-  return g_variant_new ("(s@aytt@ay@ay)", name, inf_wire_variant_from_data (key, sizeof *key),
-                        cost_passes, (guint64)cost_memory_bytes,
-                        inf_wire_variant_from_data (salt, sizeof salt),
-                        inf_wire_variant_from_data (nonce, sizeof nonce));
 }
 
 static GBytes *
@@ -252,7 +206,7 @@ make_box (const InfSealedIdentity *self, const InfKeypair *keypair, GVariant *fi
 
   memcpy (plain, inf_keypair_get_seed (keypair), INF_SEED_SIZE_BYTES);
   g_variant_store (files, plain + INF_SEED_SIZE_BYTES);
-  crypto_secretbox_easy (box, plain, plain_size, self->nonce, key);
+  crypto_secretbox_easy (box, plain, plain_size, self->header->nonce, key);
   sodium_free (plain);
   return g_bytes_new_take (box, box_size);
 }
@@ -276,39 +230,23 @@ inf_sealed_identity_new (const InfKeypair *keypair, const char *name, GVariant *
   g_autoptr (GVariant) own_files
       = files ? g_variant_ref_sink (files)
               : g_variant_ref_sink (g_variant_new_array (G_VARIANT_TYPE ("{say}"), NULL, 0));
-  g_autoptr (InfSealedIdentity) self = NULL;
+  Header header = { name, *inf_keypair_get_public_key (keypair), cost_passes, cost_memory_bytes };
 
+  randombytes_buf (header.salt, sizeof header.salt);
+  randombytes_buf (header.nonce, sizeof header.nonce);
   if (!inf_passphrase_check (passphrase, error)
-      || !(self = sealed_new (make_header (keypair, name), error)))
+      || !inf_record_validate (&header_type, &header, error))
     return NULL;
-  guint8 *key = derive_key (self, passphrase, error);
+  g_autoptr (GBytes) header_bytes = inf_message_encode (&header_type, &header);
+  InfSealedIdentity draft = { .header_bytes = header_bytes, .header = &header };
+  guint8 *key = derive_key (&draft, passphrase, error);
   if (!key)
     return NULL;
-  self->box = make_box (self, keypair, own_files, key);
+  g_autoptr (GBytes) box = make_box (&draft, keypair, own_files, key);
   sodium_free (key);
-  self->bytes = inf_wire_encode (INF_KIND_SEALED_IDENTITY,
-                                 g_variant_new ("(@" HEADER_TYPE "@ay)", self->header,
-                                                inf_wire_variant_from_bytes (self->box)));
-  return g_steal_pointer (&self);
-}
-
-InfSealedIdentity *
-inf_sealed_identity_ref (InfSealedIdentity *sealed)
-{
-  g_atomic_ref_count_inc (&sealed->ref_count);
-  return sealed;
-}
-
-void
-inf_sealed_identity_unref (InfSealedIdentity *sealed)
-{
-  if (!sealed || !g_atomic_ref_count_dec (&sealed->ref_count))
-    return;
-  g_clear_pointer (&sealed->bytes, g_bytes_unref);
-  g_clear_pointer (&sealed->box, g_bytes_unref);
-  g_clear_pointer (&sealed->header, g_variant_unref);
-  g_free (sealed->name);
-  g_free (sealed);
+  draft.box = box;
+  g_autoptr (GBytes) bytes = inf_message_encode (&sealed_type, &draft);
+  return inf_sealed_identity_from_bytes (bytes, error);
 }
 
 GBytes *
@@ -320,13 +258,13 @@ inf_sealed_identity_get_bytes (const InfSealedIdentity *sealed)
 const char *
 inf_sealed_identity_get_name (const InfSealedIdentity *sealed)
 {
-  return sealed->name;
+  return sealed->header->name ? sealed->header->name : "";
 }
 
 const InfPublicKey *
 inf_sealed_identity_get_public_key (const InfSealedIdentity *sealed)
 {
-  return &sealed->public_key;
+  return &sealed->header->public_key;
 }
 
 static GVariant *
@@ -363,7 +301,7 @@ inf_sealed_identity_open (const InfSealedIdentity *sealed, const char *passphras
   if (!key)
     return NULL;
   guint8 *plain = sodium_malloc (plain_size);
-  if (crypto_secretbox_open_easy (plain, box, box_size, sealed->nonce, key) == 0)
+  if (crypto_secretbox_open_easy (plain, box, box_size, sealed->header->nonce, key) == 0)
     {
       keypair = inf_keypair_from_seed (plain);
       files = parse_files (plain + INF_SEED_SIZE_BYTES, plain_size - INF_SEED_SIZE_BYTES);
@@ -371,8 +309,8 @@ inf_sealed_identity_open (const InfSealedIdentity *sealed, const char *passphras
   sodium_free (plain);
   sodium_free (key);
   if (!keypair || !files
-      || memcmp (inf_keypair_get_public_key (keypair), &sealed->public_key,
-                 sizeof sealed->public_key)
+      || memcmp (inf_keypair_get_public_key (keypair), &sealed->header->public_key,
+                 sizeof sealed->header->public_key)
              != 0)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "wrong passphrase");

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/record/inf-record.h"
 #include "discovery/identity/inf-keypair.h"
 
 #include <glib.h>
@@ -23,8 +24,6 @@ InfSealedIdentity *inf_sealed_identity_new (const InfKeypair *keypair, const cha
                                             GVariant *files, const char *passphrase,
                                             GError **error);
 InfSealedIdentity *inf_sealed_identity_from_bytes (GBytes *bytes, GError **error);
-InfSealedIdentity *inf_sealed_identity_ref (InfSealedIdentity *sealed);
-void inf_sealed_identity_unref (InfSealedIdentity *sealed);
 
 GBytes *inf_sealed_identity_get_bytes (const InfSealedIdentity *sealed);
 const char *inf_sealed_identity_get_name (const InfSealedIdentity *sealed);
@@ -38,4 +37,4 @@ void inf_passphrase_free (char *passphrase);
 
 void inf_sealed_identity_set_test_cost (guint64 n_passes, gsize memory_bytes);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSealedIdentity, inf_sealed_identity_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSealedIdentity, inf_record_unref)

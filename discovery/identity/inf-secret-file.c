@@ -1,5 +1,6 @@
 #include "discovery/identity/inf-secret-file.h"
 
+#include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 
 #include <errno.h>
@@ -53,4 +54,44 @@ inf_secret_file_save (const char *state_dir, const char *name, GBytes *bytes, GE
       return FALSE;
     }
   return TRUE;
+}
+
+/**
+ * inf_secret_file_load_record:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Loads a record that the node can do without. A damaged file is moved to quarantine.
+ *
+ * Returns: (transfer full) (nullable): the record, with default values if the file is missing or
+ *   damaged
+ */
+gpointer
+inf_secret_file_load_record (const char *state_dir, const char *name, const InfRecordType *type,
+                             GError **error)
+{
+  g_autofree char *path = g_build_filename (state_dir, name, NULL);
+  g_autoptr (GError) local_error = NULL;
+  g_autoptr (GBytes) bytes = inf_secret_file_load (state_dir, name, &local_error);
+  gpointer record = bytes ? inf_message_decode (type, bytes, &local_error) : NULL;
+
+  if (record)
+    return record;
+  if (!bytes && !inf_error_is_not_found (local_error))
+    {
+      g_propagate_error (error, g_steal_pointer (&local_error));
+      return NULL;
+    }
+  if (bytes && !inf_damaged_file_quarantine (path, local_error->message, error))
+    return NULL;
+  return inf_record_new (type);
+}
+
+/* Like inf_secret_file_save(), for the message form of @record. */
+gboolean
+inf_secret_file_save_record (const char *state_dir, const char *name, const InfRecordType *type,
+                             gconstpointer record, GError **error)
+{
+  g_autoptr (GBytes) bytes = inf_message_encode (type, record);
+
+  return inf_secret_file_save (state_dir, name, bytes, error);
 }

@@ -79,11 +79,7 @@ GBytes *
 inf_signed_new (guint8 kind, const char *context, const InfKeypair *keypair, GVariant *body)
 {
   g_autoptr (GVariant) sunk = g_variant_ref_sink (body);
-#if G_BYTE_ORDER == G_BIG_ENDIAN
-  g_autoptr (GVariant) little = g_variant_byteswap (sunk);
-#else
-  g_autoptr (GVariant) little = g_variant_ref (sunk);
-#endif
+  g_autoptr (GVariant) little = inf_wire_to_little_endian (sunk);
   gsize size = g_variant_get_size (little);
   const void *data = g_variant_get_data (little);
   guint8 signature[INF_SIGNATURE_SIZE_BYTES];
@@ -118,21 +114,30 @@ inf_signed_parse (GBytes *bytes, guint8 kind, const GVariantType *type, gsize ma
   g_autoptr (GVariant) content_field = g_variant_get_child_value (outer, 0);
   gsize size;
   const void *data = g_variant_get_fixed_array (content_field, &size, 1);
-  g_autoptr (GBytes) aligned = g_bytes_new (data, size);
+  GVariant *content = inf_wire_read_variant (type, data, size);
+  if (!content)
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "signed statement of kind %u is not a well-formed %.*s", kind,
+                 (int)g_variant_type_get_string_length (type), g_variant_type_peek_string (type));
+  return content;
+}
+
+/**
+ * inf_signed_parse_record:
+ * @type: a tuple; the size limit is for the whole statement, and fields cannot be appended
+ *
+ * Like inf_signed_parse(), for content from inf_record_to_variant().
+ *
+ * Returns: (transfer full) (nullable): a valid record; release it with inf_record_unref()
+ */
+gpointer
+inf_signed_parse_record (GBytes *bytes, guint8 kind, const InfRecordType *type, GError **error)
+{
+  g_autofree char *signature = inf_record_dup_signature (type);
   g_autoptr (GVariant) content
-      = g_variant_ref_sink (g_variant_new_from_bytes (type, aligned, FALSE));
-  if (!g_variant_is_normal_form (content))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "signed statement of kind %u is not a well-formed %.*s", kind,
-                   (int)g_variant_type_get_string_length (type), g_variant_type_peek_string (type));
-      return NULL;
-    }
-#if G_BYTE_ORDER == G_BIG_ENDIAN
-  return g_variant_byteswap (content);
-#else
-  return g_steal_pointer (&content);
-#endif
+      = inf_signed_parse (bytes, kind, G_VARIANT_TYPE (signature), type->max_size_bytes, error);
+
+  return content ? inf_record_from_variant (type, content, error) : NULL;
 }
 
 /**
@@ -154,11 +159,7 @@ inf_signed_reopen (GBytes *bytes, const GVariantType *type)
   g_autoptr (GVariant) content
       = g_variant_ref_sink (g_variant_new_from_bytes (type, aligned, TRUE));
 
-#if G_BYTE_ORDER == G_BIG_ENDIAN
-  return g_variant_byteswap (content);
-#else
-  return g_steal_pointer (&content);
-#endif
+  return inf_wire_to_little_endian (content);
 }
 
 /**

@@ -286,6 +286,7 @@ inf_links_call_finish (InfLinks *links, GAsyncResult *result, GError **error)
  * @method: a method that is registered with %INF_LINK_METHOD_ENROLLMENT
  *
  * Calls @method over a dedicated session that authenticates with @secret as its password.
+ * inf_links_call_finish() fails with #INF_ERROR_DENIED if the secret is unknown.
  */
 void
 inf_links_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret, const char *method,
@@ -299,17 +300,4 @@ inf_links_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret, 
     return;
   inf_links_dial_to_enroll (links, op, secret);
   inf_links_op_unref (op);
-}
-
-/**
- * inf_links_enroll_finish:
- * @error: see inf_links_call_finish(); also #INF_ERROR_DENIED if the secret is unknown, used or
- *   expired
- *
- * Returns: (transfer full) (nullable): the reply
- */
-GBytes *
-inf_links_enroll_finish (InfLinks *links, GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_pointer (G_TASK (result), error);
 }

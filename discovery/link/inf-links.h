@@ -106,7 +106,6 @@ void inf_links_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *sec
                              const char *method, GBytes *request, guint timeout_ms,
                              GCancellable *cancellable, GAsyncReadyCallback callback,
                              gpointer user_data);
-GBytes *inf_links_enroll_finish (InfLinks *links, GAsyncResult *result, GError **error);
 
 void inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method,
                            GBytes *request, guint timeout_ms, GCancellable *cancellable,

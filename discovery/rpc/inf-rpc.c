@@ -133,6 +133,30 @@ inf_rpc_call_async (InfLinks *links, InfEndpoint *endpoint, const InfRpcMethod *
 }
 
 /**
+ * inf_rpc_enroll_async:
+ * @secret: an invite's secret
+ * @method: has %INF_RPC_ENROLLMENT
+ *
+ * Like inf_rpc_call_async(), for a node that is not a member yet. inf_rpc_call_finish() fails with
+ * #INF_ERROR_DENIED if the peer does not accept @secret.
+ */
+void
+inf_rpc_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret,
+                      const InfRpcMethod *method, gconstpointer request,
+                      GAsyncReadyCallback callback, gpointer user_data)
+{
+  GTask *task = g_task_new (links, NULL, callback, user_data);
+  Outgoing *outgoing = g_new0 (Outgoing, 1);
+
+  outgoing->method = method;
+  outgoing->endpoint = inf_endpoint_ref (endpoint);
+  outgoing->request = method->request ? inf_message_encode (method->request, request) : NULL;
+  g_task_set_task_data (task, outgoing, outgoing_free);
+  inf_links_enroll_async (links, endpoint, secret, method->name, outgoing->request,
+                          method->timeout_ms, NULL, on_reply, task);
+}
+
+/**
  * inf_rpc_call_finish:
  * @ret_reply: (out) (optional) (transfer full): the address of a pointer, which receives the
  *   validated reply; release it with inf_record_unref()

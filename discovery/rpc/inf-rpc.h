@@ -53,6 +53,9 @@ void inf_rpc_call_with_timeout_async (InfLinks *links, InfEndpoint *endpoint,
                                       const InfRpcMethod *method, gconstpointer request,
                                       guint timeout_ms, GCancellable *cancellable,
                                       GAsyncReadyCallback callback, gpointer user_data);
+void inf_rpc_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret,
+                           const InfRpcMethod *method, gconstpointer request,
+                           GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_rpc_call_finish (GAsyncResult *result, gpointer ret_reply, GError **error);
 
 void inf_rpc_add_handler (InfLinks *links, const InfRpcMethod *method, InfRpcHandler handler,

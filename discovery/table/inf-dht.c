@@ -67,7 +67,7 @@ inf_dht_unref (InfDht *dht)
   g_clear_pointer (&dht->mergers, g_hash_table_unref);
   g_clear_pointer (&dht->watches, g_ptr_array_unref);
   inf_keypair_unref (dht->keypair);
-  inf_grid_unref (dht->grid);
+  inf_record_unref (dht->grid);
   g_free (dht->path);
   g_free (dht);
 }
@@ -653,10 +653,9 @@ inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership, cons
   for (guint i = 0; i < G_N_ELEMENTS (peer_signals); i++)
     g_signal_connect (gossip, peer_signals[i], G_CALLBACK (forget_peer), dht);
   dht->keypair = inf_keypair_ref (inf_membership_get_keypair (membership));
-  dht->grid = inf_grid_ref (inf_membership_get_grid (membership));
+  dht->grid = inf_record_ref (inf_membership_get_grid (membership));
   inf_peer_id_of_key (inf_grid_get_founder (dht->grid), &dht->founder);
-  g_autoptr (GPtrArray) issued = inf_membership_list_issued (membership);
-  dht->founded_alone = issued->len <= 1;
+  dht->founded_alone = inf_membership_count_issued (membership) <= 1;
   dht->cancellable = g_cancellable_new ();
   dht->early = g_ptr_array_new_with_free_func (g_object_unref);
   dht->backlog

@@ -164,7 +164,7 @@ inf_chat_entry_new (guint64 number, gint64 time_unix_us, InfChatMessage *message
   entry->number = number;
   entry->time_unix_us = time_unix_us;
   entry->message = message;
-  entry->author = inf_certificate_ref (author);
+  entry->author = inf_record_ref (author);
   entry->frame = inf_chat_frame_encode (
       INF_CHAT_ENTRY,
       g_variant_new ("(tx@ay@ay)", number, time_unix_us,
@@ -240,7 +240,7 @@ check_author (const InfChatEntry *entry, const InfGrid *grid, GHashTable *known,
   if (!inf_certificate_verify (entry->author, grid, entry->time_unix_us, error))
     return FALSE;
   if (known)
-    g_hash_table_replace (known, inf_peer_id_copy (id), inf_certificate_ref (entry->author));
+    g_hash_table_replace (known, inf_peer_id_copy (id), inf_record_ref (entry->author));
   return TRUE;
 }
 
@@ -291,7 +291,7 @@ inf_chat_entry_unref (InfChatEntry *entry)
   if (!entry || !g_atomic_ref_count_dec (&entry->ref_count))
     return;
   inf_chat_message_free (entry->message);
-  inf_certificate_unref (entry->author);
+  inf_record_unref (entry->author);
   g_bytes_unref (entry->frame);
   g_free (entry);
 }

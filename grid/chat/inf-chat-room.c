@@ -101,7 +101,7 @@ guest_free (gpointer data)
 {
   Guest *guest = data;
 
-  g_clear_pointer (&guest->certificate, inf_certificate_unref);
+  g_clear_pointer (&guest->certificate, inf_record_unref);
   g_queue_clear_full (&guest->held, (GDestroyNotify)inf_chat_message_free);
   g_free (guest);
 }
@@ -890,7 +890,7 @@ inf_chat_room_pop_action (InfChatRoom *room, InfChatAction *ret_action)
 static void
 person_clear (gpointer data)
 {
-  inf_certificate_unref (((InfChatAttendee *)data)->certificate);
+  inf_record_unref (((InfChatAttendee *)data)->certificate);
 }
 
 /**
@@ -912,7 +912,7 @@ inf_chat_room_list_people (const InfChatRoom *room)
       if (guest->state != ENTERED || !g_hash_table_add (listed, &guest->peer))
         continue;
       InfChatAttendee person
-          = { inf_certificate_ref (guest->certificate), guest->transport, guest->since_unix_us };
+          = { inf_record_ref (guest->certificate), guest->transport, guest->since_unix_us };
       g_array_append_val (people, person);
     }
   return people;

@@ -242,8 +242,8 @@ inf_chat_session_init (InfChatSession *self)
   randombytes_buf (&self->number, sizeof self->number);
   self->roster = inf_chat_roster_new ();
   self->outbox = inf_chat_outbox_new ();
-  self->known = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
-                                       (GDestroyNotify)inf_certificate_unref);
+  self->known
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, inf_record_unref);
   self->seen = g_array_new (FALSE, TRUE, sizeof (Seen));
 }
 

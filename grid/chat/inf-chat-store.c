@@ -189,8 +189,8 @@ is_wanted (const Query *query, InfDbStatement *row)
 static GPtrArray *
 read_entries (InfDb *db, const Query *query, GError **error)
 {
-  g_autoptr (GHashTable) known = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
-                                                        (GDestroyNotify)inf_certificate_unref);
+  g_autoptr (GHashTable) known
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, inf_record_unref);
   g_autoptr (GPtrArray) entries
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_entry_unref);
   g_autoptr (InfDbStatement) row = select_entries (db, query, error);
@@ -295,7 +295,7 @@ inf_chat_store_open (const char *path, InfGrid *grid, GError **error)
 {
   g_autoptr (InfChatStore) store = g_new0 (InfChatStore, 1);
 
-  store->grid = inf_grid_ref (grid);
+  store->grid = inf_record_ref (grid);
   store->rooms = g_ptr_array_new_with_free_func (room_free);
   store->thread = g_thread_pool_new (do_work, store, 1, FALSE, NULL);
   store->db = inf_db_open (path, &schema, error);
@@ -317,7 +317,7 @@ inf_chat_store_close (InfChatStore *store)
   g_thread_pool_free (store->thread, FALSE, TRUE);
   inf_db_close (store->db);
   g_ptr_array_unref (store->rooms);
-  inf_grid_unref (store->grid);
+  inf_record_unref (store->grid);
   g_free (store);
 }
 

@@ -1,3 +1,4 @@
+#include "common/record/inf-message.h"
 #include "discovery/identity/inf-enrollment.h"
 #include "discovery/identity/inf-grid-command.h"
 #include "fuzz-grid.h"
@@ -13,7 +14,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   static InfKeypair *joiner;
   static InfInvite *invite;
   const char *addresses[] = { "192.0.2.1:7848", NULL };
-  g_autoptr (InfInviteStore) store = inf_invite_store_new ();
+  g_autoptr (InfInviteStore) store = inf_record_new (&inf_invite_store_type);
   g_autoptr (GBytes) bytes = g_bytes_new (data, size);
 
   if (!founder)
@@ -26,19 +27,19 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
     }
   const InfInviteTerms once = { G_USEC_PER_SEC, 1, TRUE };
   inf_invite_store_add (store, secret, FUZZ_NOW_UNIX_US, &once, NULL);
-  GBytes *reply = inf_enrollment_handle_request (founder, store, bytes, FUZZ_NOW_UNIX_US, NULL);
-  g_clear_pointer (&reply, g_bytes_unref);
-  inf_membership_unref (inf_enrollment_accept (joiner, invite, bytes, FUZZ_NOW_UNIX_US, NULL));
+  inf_record_unref (inf_message_decode (&inf_enrollment_request_type, bytes, NULL));
+  inf_record_unref (inf_enrollment_admit (founder, store, bytes, FUZZ_NOW_UNIX_US, NULL));
+  g_autoptr (InfEnrollmentReply) reply
+      = inf_message_decode (&inf_enrollment_reply_type, bytes, NULL);
+  if (reply)
+    inf_membership_unref (inf_enrollment_accept (joiner, invite, reply, FUZZ_NOW_UNIX_US, NULL));
 
-  InfGridCommand command;
-  if (inf_grid_command_decode (bytes, &command, NULL))
-    g_bytes_unref (inf_grid_command_execute (
-        &command, inf_keypair_get_peer_id (inf_membership_get_keypair (founder)), founder, store,
+  InfGridCommand *command = inf_message_decode (&inf_grid_command_type, bytes, NULL);
+  if (command)
+    inf_record_unref (inf_grid_command_execute (
+        command, inf_keypair_get_peer_id (inf_membership_get_keypair (founder)), founder, store,
         addresses, FUZZ_NOW_UNIX_US, NULL));
-  for (InfGridCommandVerb verb = 0; verb <= INF_GRID_COMMAND_WITHDRAW; verb++)
-    {
-      GVariant *decoded = inf_grid_command_decode_reply (verb, bytes, NULL);
-      g_clear_pointer (&decoded, g_variant_unref);
-    }
+  inf_record_unref (command);
+  inf_record_unref (inf_message_decode (&inf_grid_command_reply_type, bytes, NULL));
   return 0;
 }

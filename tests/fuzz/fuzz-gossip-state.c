@@ -1,3 +1,4 @@
+#include "common/record/inf-message.h"
 #include "discovery/gossip/inf-gossip-state.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
@@ -8,15 +9,15 @@ int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
   g_autoptr (GBytes) bytes = g_bytes_new (data, size);
-  g_auto (InfGossipState) state = { 0 };
-  g_auto (InfGossipState) round_trip = { 0 };
+  g_autoptr (InfGossipState) state = inf_message_decode (&inf_gossip_state_type, bytes, NULL);
 
-  if (!inf_gossip_state_decode (bytes, &state, NULL))
+  if (!state)
     return 0;
-  g_assert (state.peers->len <= INF_GOSSIP_STATE_MAX_PEERS);
-  g_assert (state.seeds->len <= INF_GOSSIP_STATE_MAX_SEEDS);
-  g_autoptr (GBytes) written = inf_gossip_state_encode (&state);
-  g_assert (inf_gossip_state_decode (written, &round_trip, NULL));
-  g_assert (round_trip.incarnation == state.incarnation && round_trip.session == state.session);
+  g_assert (state->peers->len <= INF_GOSSIP_STATE_MAX_PEERS);
+  g_assert (state->seeds->len <= INF_GOSSIP_STATE_MAX_SEEDS);
+  g_autoptr (GBytes) written = inf_message_encode (&inf_gossip_state_type, state);
+  g_autoptr (InfGossipState) round_trip
+      = inf_message_decode (&inf_gossip_state_type, written, NULL);
+  g_assert (round_trip->incarnation == state->incarnation && round_trip->session == state->session);
   return 0;
 }

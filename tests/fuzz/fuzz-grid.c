@@ -1,7 +1,5 @@
 #include "fuzz-grid.h"
 
-#include "common/inf-wire.h"
-
 /* Number 1 is the founder. */
 InfKeypair *
 fuzz_keypair (guint8 number)
@@ -15,16 +13,12 @@ InfGrid *
 fuzz_grid (void)
 {
   g_autoptr (InfKeypair) founder = fuzz_keypair (1);
-  const guint8 nonce[16] = { 1 };
-  const guint8 key[INF_GRID_KEY_SIZE_BYTES] = { 2 };
-  g_autoptr (GVariant) description = g_variant_ref_sink (
-      g_variant_new ("(@ays@ay@ay)", inf_wire_variant_from_data (nonce, sizeof nonce), "lab",
-                     inf_public_key_to_variant (inf_keypair_get_public_key (founder)),
-                     inf_wire_variant_from_data (key, sizeof key)));
-  InfGrid *grid = inf_grid_from_variant (description, NULL);
+  const InfGrid grid = { .name = (char *)"lab",
+                         .founder = *inf_keypair_get_public_key (founder),
+                         .nonce = { 1 },
+                         .key = { 2 } };
 
-  g_assert (grid);
-  return grid;
+  return inf_record_copy (&inf_grid_type, &grid);
 }
 
 InfCertificate *

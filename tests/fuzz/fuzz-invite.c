@@ -14,9 +14,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   g_autofree char *round_trip_text = inf_invite_to_text (invite);
   g_autoptr (InfInvite) round_trip = inf_invite_from_text (round_trip_text, NULL);
   g_assert (round_trip);
-  g_assert (
-      inf_grid_id_equal (inf_invite_get_grid_id (invite), inf_invite_get_grid_id (round_trip)));
-  g_assert (
-      g_strv_equal (inf_invite_get_addresses (invite), inf_invite_get_addresses (round_trip)));
+  g_assert (inf_grid_id_equal (&invite->grid_id, &round_trip->grid_id));
+  g_assert (g_strv_equal ((const char *const *)invite->addresses,
+                          (const char *const *)round_trip->addresses));
   return 0;
 }

@@ -1,5 +1,6 @@
 /* Writes the seed inputs for the targets that need signed data: one valid input of each kind. */
 #include "common/inf-wire.h"
+#include "common/record/inf-message.h"
 #include "discovery/gossip/inf-gossip-state.h"
 #include "discovery/gossip/message/inf-accusation.h"
 #include "discovery/gossip/message/inf-datagram-seal.h"
@@ -45,6 +46,14 @@ write_seed (const char *fuzzer, const char *name, GBytes *bytes)
   if (!g_file_set_contents (path, g_bytes_get_data (bytes, NULL), (gssize)g_bytes_get_size (bytes),
                             &error))
     g_printerr ("%s\n", error->message);
+}
+
+static void
+write_record (const char *fuzzer, const char *name, const InfRecordType *type, gconstpointer record)
+{
+  g_autoptr (GBytes) bytes = inf_message_encode (type, record);
+
+  write_seed (fuzzer, name, bytes);
 }
 
 static GBytes *
@@ -221,7 +230,7 @@ write_identity (void)
   g_autoptr (InfKeypair) joiner = fuzz_keypair (9);
   g_autoptr (InfMembership) membership = fuzz_membership (1);
   g_autoptr (InfCertificate) certificate = fuzz_certificate (2);
-  g_autoptr (InfInviteStore) store = inf_invite_store_new ();
+  g_autoptr (InfInviteStore) store = inf_record_new (&inf_invite_store_type);
   InfGrid *grid = inf_membership_get_grid (membership);
   g_autoptr (InfRevocations) revocations = inf_revocations_add (NULL, founder, grid, 44, NULL);
   g_autoptr (GBytes) update
@@ -235,19 +244,18 @@ write_identity (void)
 
   const InfInviteTerms once = { G_USEC_PER_SEC, 1, TRUE };
   inf_invite_store_add (store, secret, FUZZ_NOW_UNIX_US, &once, NULL);
-  g_autoptr (GBytes) request = inf_enrollment_request_new (joiner, invite, "joiner", NULL);
-  g_autoptr (GBytes) reply
-      = inf_enrollment_handle_request (membership, store, request, FUZZ_NOW_UNIX_US, NULL);
+  g_autoptr (GBytes) request = inf_enrollment_apply (joiner, invite, "joiner", NULL);
+  g_autoptr (InfEnrollmentReply) reply
+      = inf_enrollment_admit (membership, store, request, FUZZ_NOW_UNIX_US, NULL);
   write_seed ("certificate", "certificate", inf_certificate_get_bytes (certificate));
   write_seed ("certificate", "revocations", inf_revocations_get_bytes (revocations));
   write_seed ("gossip", "revocations", update);
   write_seed ("invite", "token", token_bytes);
   write_seed ("enrollment", "request", request);
-  write_seed ("enrollment", "reply", reply);
+  write_record ("enrollment", "reply", &inf_enrollment_reply_type, reply);
 
   const InfGridCommand command = { INF_GRID_COMMAND_INVITE, .n_uses = 30 };
-  g_autoptr (GBytes) command_bytes = inf_grid_command_encode (&command);
-  write_seed ("enrollment", "command", command_bytes);
+  write_record ("enrollment", "command", &inf_grid_command_type, &command);
 }
 
 static void
@@ -321,25 +329,20 @@ write_gossip_state (void)
 {
   g_autoptr (InfCertificate) certificate = fuzz_certificate (3);
   const InfAddress address = { .ip = { [10] = 0xff, [11] = 0xff, 192, 0, 2, 3 }, .port = 7848 };
+  g_autoptr (GBytes) record = make_record (3);
   const InfGossipStatePeer peer = {
     .has_address = TRUE,
     .address = address,
-    .certificate = g_bytes_ref (inf_certificate_get_bytes (certificate)),
-    .record = make_record (3),
+    .certificate = inf_certificate_get_bytes (certificate),
+    .record = record,
   };
   const InfGossipStateSeed seed = { .address = address, .is_manual = TRUE };
-  g_auto (InfGossipState) state = {
-    .incarnation = 64,
-    .session = FUZZ_NOW_UNIX_US,
-    .windows = g_variant_ref_sink (g_variant_new_parsed ("[(@t 1, @t 2, @t 3)]")),
-    .peers = inf_gossip_state_peers_new (),
-    .seeds = g_array_new (FALSE, FALSE, sizeof (InfGossipStateSeed)),
-  };
+  g_autoptr (InfGossipState) state = inf_record_new (&inf_gossip_state_type);
 
-  g_array_append_val (state.peers, peer);
-  g_array_append_val (state.seeds, seed);
-  g_autoptr (GBytes) bytes = inf_gossip_state_encode (&state);
-  write_seed ("gossip-state", "state", bytes);
+  g_ptr_array_add (state->windows, inf_record_new (&inf_saved_window_type));
+  g_ptr_array_add (state->peers, inf_record_copy (&inf_gossip_state_peer_type, &peer));
+  g_ptr_array_add (state->seeds, inf_record_copy (&inf_gossip_state_seed_type, &seed));
+  write_record ("gossip-state", "state", &inf_gossip_state_type, state);
 }
 
 /* The first byte selects the decoder; see fuzz-table.c and fuzz-chat.c. */

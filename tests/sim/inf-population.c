@@ -1,6 +1,5 @@
 #include "tests/sim/inf-population.h"
 
-#include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
 #define LIFETIME_US (G_GINT64_CONSTANT (365) * 24 * 3600 * G_USEC_PER_SEC)
@@ -32,15 +31,10 @@ make_keypair (guint number)
 static InfGrid *
 make_grid (const InfPublicKey *founder)
 {
-  const guint8 nonce[16] = { 1 }, key[INF_GRID_KEY_SIZE_BYTES] = { 2 };
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_new (
-      "(@ays@ay@ay)", inf_wire_variant_from_data (nonce, sizeof nonce), "simulated",
-      inf_public_key_to_variant (founder), inf_wire_variant_from_data (key, sizeof key)));
-  InfGrid *grid = inf_grid_from_variant (value, &error);
+  const InfGrid grid
+      = { .name = (char *)"simulated", .founder = *founder, .nonce = { 1 }, .key = { 2 } };
 
-  g_assert_no_error (error);
-  return grid;
+  return inf_record_copy (&inf_grid_type, &grid);
 }
 
 static InfMembership *

@@ -98,7 +98,7 @@ invite_for_a_second (Grid *grid, gint64 *ret_expires_unix_us)
   g_strchomp (result->out);
   invite = inf_invite_from_text (result->out, &error);
   g_assert_no_error (error);
-  *ret_expires_unix_us = inf_invite_get_expires_unix_us (invite);
+  *ret_expires_unix_us = invite->expires_unix_us;
   return g_steal_pointer (&result->out);
 }
 
@@ -168,9 +168,9 @@ test_an_invite_whose_secret_was_altered (void)
   guint8 secret[INF_INVITE_SECRET_SIZE_BYTES];
   g_autofree char *forged = NULL;
 
-  memcpy (secret, inf_invite_get_secret (invite), sizeof secret);
+  memcpy (secret, invite->secret, sizeof secret);
   secret[3] ^= 1;
-  forged = forge (token, inf_invite_get_secret (invite), secret, sizeof secret);
+  forged = forge (token, invite->secret, secret, sizeof secret);
   join_and_be_refused (grid, "elm", forged, "the invite is unknown");
   /* The failed attempt has not used up the real invite. */
   grid_must (grid, "elm", "grid", "join", token, "--node-name", "elm", NULL);
@@ -183,8 +183,8 @@ test_an_invite_whose_issuer_was_altered (void)
   g_autofree char *token = grid_invite (grid);
   g_autoptr (InfInvite) invite = parse (token);
   g_autoptr (InfKeypair) other = inf_keypair_generate ();
-  g_autofree char *forged = forge (token, inf_invite_get_issuer (invite),
-                                   inf_keypair_get_public_key (other), sizeof (InfPublicKey));
+  g_autofree char *forged
+      = forge (token, &invite->issuer, inf_keypair_get_public_key (other), sizeof (InfPublicKey));
 
   grid_refused (grid, 3, "a node other than", "elm", "grid", "join", forged, NULL);
   grid_must (grid, "elm", "grid", "join", token, "--node-name", "elm", NULL);
@@ -397,8 +397,7 @@ test_an_inviter_invites_and_removes (void)
   g_autoptr (GridResult) invite
       = grid_call (grid, "elm", "grid", "invite", "--lifetime", "7d", NULL);
   g_autoptr (InfInvite) parsed = parse (g_strchomp (invite->out));
-  g_assert_cmpint (inf_invite_get_expires_unix_us (parsed), >,
-                   g_get_real_time () + 6 * G_TIME_SPAN_DAY);
+  g_assert_cmpint (parsed->expires_unix_us, >, g_get_real_time () + 6 * G_TIME_SPAN_DAY);
   grid_must (grid, "ash", "grid", "join", invite->out, NULL);
   grid_await_peer_state (grid, "elm", "ash", "alive");
   g_autoptr (JsonNode) status = grid_json (grid, "ash", "status", NULL);

@@ -95,7 +95,7 @@ inf_sealer_new (InfKeypair *keypair, InfGrid *grid, guint64 session)
   InfSealer *sealer = g_new0 (InfSealer, 1);
 
   sealer->keypair = inf_keypair_ref (keypair);
-  sealer->grid = inf_grid_ref (grid);
+  sealer->grid = inf_record_ref (grid);
   sealer->own_hint = inf_peer_hint (inf_keypair_get_peer_id (keypair));
   sealer->session = session;
   crypto_sign_ed25519_sk_to_curve25519 (sealer->x25519_secret,
@@ -112,7 +112,7 @@ inf_sealer_free (InfSealer *sealer)
   if (!sealer)
     return;
   inf_keypair_unref (sealer->keypair);
-  inf_grid_unref (sealer->grid);
+  inf_record_unref (sealer->grid);
   g_hash_table_unref (sealer->peers);
   sodium_memzero (sealer, sizeof *sealer);
   g_free (sealer);
@@ -533,49 +533,58 @@ inf_opened_clear (InfOpened *opened)
   g_clear_pointer (&opened->payload, g_bytes_unref);
 }
 
-/**
- * inf_sealer_windows_to_variant:
- *
- * Serializes which datagrams were already received from each peer, so that replays are still
- * detected after a restart.
- *
- * Returns: (transfer floating): an "a(ttt)" of short peer ID, session number and highest counter
- */
-GVariant *
-inf_sealer_windows_to_variant (InfSealer *sealer)
+typedef struct
 {
-  GVariantBuilder builder;
-  GHashTableIter iter;
-  gpointer value;
+  guint64 hint;
+  guint64 session;
+  guint64 highest;
+} SavedWindow;
 
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(ttt)"));
-  g_hash_table_iter_init (&iter, sealer->peers);
-  while (g_hash_table_iter_next (&iter, NULL, &value))
-    {
-      const PeerState *peer = value;
-      if (peer->window.session != 0)
-        g_variant_builder_add (&builder, "(ttt)", peer->hint, peer->window.session,
-                               peer->window.highest);
-    }
-  return g_variant_builder_end (&builder);
-}
+static const InfField window_fields[] = {
+  { "peer", INF_UINT64 (SavedWindow, hint) },
+  { "session", INF_UINT64 (SavedWindow, session) },
+  { "highest", INF_UINT64 (SavedWindow, highest) },
+};
+const InfRecordType inf_saved_window_type
+    = { "replay window", INF_FIELDS (SavedWindow, window_fields) };
 
 /**
- * inf_sealer_windows_from_variant:
+ * inf_sealer_save_windows:
+ * @windows: receives new records of inf_saved_window_type
  *
- * Restores the output of inf_sealer_windows_to_variant() into a new sealer.
+ * Lists which datagrams were already received from each peer, so that replays are still detected
+ * after a restart.
  */
 void
-inf_sealer_windows_from_variant (InfSealer *sealer, GVariant *value)
+inf_sealer_save_windows (InfSealer *sealer, GPtrArray *windows)
 {
-  for (gsize i = 0; i < g_variant_n_children (value); i++)
+  GHashTableIter iter;
+  const PeerState *peer;
+
+  g_hash_table_iter_init (&iter, sealer->peers);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&peer))
+    if (peer->window.session != 0)
+      {
+        SavedWindow *saved = inf_record_new (&inf_saved_window_type);
+
+        *saved = (SavedWindow){ peer->hint, peer->window.session, peer->window.highest };
+        g_ptr_array_add (windows, saved);
+      }
+}
+
+/* Restores the output of inf_sealer_save_windows() into a new sealer. */
+void
+inf_sealer_restore_windows (InfSealer *sealer, const GPtrArray *windows)
+{
+  for (guint i = 0; i < windows->len; i++)
     {
-      guint64 hint, session, highest;
-      g_variant_get_child (value, i, "(ttt)", &hint, &session, &highest);
+      const SavedWindow *saved = windows->pdata[i];
+
       /* Treat all counters up to the highest as seen. This drops datagrams that were still in
        * flight. */
-      get_peer (sealer, hint)->window
-          = (InfReplayWindow){ .session = session, .highest = highest, .seen = G_MAXUINT64 };
-      inf_sealer_learn_session (sealer, hint, session);
+      get_peer (sealer, saved->hint)->window = (InfReplayWindow){ .session = saved->session,
+                                                                  .highest = saved->highest,
+                                                                  .seen = G_MAXUINT64 };
+      inf_sealer_learn_session (sealer, saved->hint, saved->session);
     }
 }

@@ -64,8 +64,10 @@ gboolean inf_sealer_accept_first (InfSealer *sealer, const InfOpened *opened,
                                   const InfPublicKey *sender);
 void inf_opened_clear (InfOpened *opened);
 
-GVariant *inf_sealer_windows_to_variant (InfSealer *sealer);
-void inf_sealer_windows_from_variant (InfSealer *sealer, GVariant *value);
+extern const InfRecordType inf_saved_window_type;
+
+void inf_sealer_save_windows (InfSealer *sealer, GPtrArray *windows);
+void inf_sealer_restore_windows (InfSealer *sealer, const GPtrArray *windows);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSealer, inf_sealer_free)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfOpened, inf_opened_clear)

@@ -18,7 +18,6 @@ enum
   /* The search messages belong to discovery/registry. Gossip only transports them. */
   INF_KIND_SEARCH = 30,
   INF_KIND_SEARCH_RESPONSE = 31,
-  INF_KIND_GOSSIP_FILE = 40,
 };
 
 /* The first byte of a liveness item, which is either a report that a peer failed a probe

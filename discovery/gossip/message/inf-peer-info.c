@@ -64,7 +64,7 @@ inf_peer_info_copy (const InfPeerInfo *info)
   InfPeerInfo *copy = g_memdup2 (info, sizeof *info);
 
   g_atomic_ref_count_init (&copy->ref_count);
-  copy->certificate = info->certificate ? inf_certificate_ref (info->certificate) : NULL;
+  copy->certificate = info->certificate ? inf_record_ref (info->certificate) : NULL;
   copy->name = g_strdup (info->name);
   copy->addresses = g_strdupv (info->addresses);
   copy->observed_address = g_strdup (info->observed_address);
@@ -88,7 +88,7 @@ inf_peer_info_unref (InfPeerInfo *info)
 {
   if (!info || !g_atomic_ref_count_dec (&info->ref_count))
     return;
-  g_clear_pointer (&info->certificate, inf_certificate_unref);
+  g_clear_pointer (&info->certificate, inf_record_unref);
   g_free (info->name);
   g_strfreev (info->addresses);
   g_free (info->observed_address);

@@ -37,7 +37,7 @@ static const InfContact no_contact;
 static void
 peer_free (InfPeer *peer)
 {
-  inf_certificate_unref (peer->certificate);
+  inf_record_unref (peer->certificate);
   inf_peer_record_unref (peer->record);
   g_free (peer->contact);
   g_slice_free (InfPeer, peer);
@@ -334,7 +334,7 @@ inf_roster_add (InfRoster *roster, InfCertificate *certificate, InfPeerRecord *r
   InfPeer *peer = g_slice_new0 (InfPeer);
 
   peer->hint = inf_peer_hint (inf_peer_record_get_peer_id (record));
-  peer->certificate = inf_certificate_ref (certificate);
+  peer->certificate = inf_record_ref (certificate);
   peer->record = inf_peer_record_ref (record);
   peer->state = state;
   insert_into_leaf (&roster->leaves[leaf_of (peer->hint)], peer);
@@ -481,7 +481,7 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
   InfPeerRecordNeighbor neighbors[INF_PEER_RECORD_MAX_NEIGHBORS];
   guint n_neighbors = inf_peer_record_get_neighbors (peer->record, neighbors);
 
-  info->certificate = inf_certificate_ref (peer->certificate);
+  info->certificate = inf_record_ref (peer->certificate);
   g_free (info->name);
   info->name = g_strdup (inf_certificate_get_name (peer->certificate));
   g_strfreev (info->addresses);

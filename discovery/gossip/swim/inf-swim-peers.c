@@ -205,7 +205,7 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
   if (!certificate_bytes && !knows_certificate)
     return NULL;
   g_autoptr (InfCertificate) certificate
-      = knows_certificate ? inf_certificate_ref (peer->certificate)
+      = knows_certificate ? inf_record_ref (peer->certificate)
                           : check_certificate (swim, certificate_bytes, record, now_us);
   if (!certificate)
     return NULL;
@@ -222,7 +222,7 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
     }
   if (inf_certificate_get_serial (certificate) > inf_certificate_get_serial (peer->certificate))
     {
-      g_clear_pointer (&peer->certificate, inf_certificate_unref);
+      g_clear_pointer (&peer->certificate, inf_record_unref);
       peer->certificate = g_steal_pointer (&certificate);
     }
   if (is_newer)

@@ -52,7 +52,7 @@ saved_peer_free (gpointer data)
 {
   InfSwimSavedPeer *saved = data;
 
-  inf_certificate_unref (saved->certificate);
+  inf_record_unref (saved->certificate);
   inf_peer_record_unref (saved->record);
   g_free (saved);
 }

@@ -54,11 +54,11 @@ inf_verify_cache_new (InfGrid *grid)
   InfVerifyCache *cache = g_new0 (InfVerifyCache, 1);
 
   g_atomic_ref_count_init (&cache->ref_count);
-  cache->grid = inf_grid_ref (grid);
+  cache->grid = inf_record_ref (grid);
   cache->records.by_bytes = g_hash_table_new_full (hash_signed, g_bytes_equal, NULL,
                                                    (GDestroyNotify)inf_peer_record_unref);
-  cache->certificates.by_bytes = g_hash_table_new_full (hash_signed, g_bytes_equal, NULL,
-                                                        (GDestroyNotify)inf_certificate_unref);
+  cache->certificates.by_bytes
+      = g_hash_table_new_full (hash_signed, g_bytes_equal, NULL, inf_record_unref);
   cache->records.sweep_at = MIN_SWEEP;
   cache->certificates.sweep_at = MIN_SWEEP;
   return cache;
@@ -79,7 +79,7 @@ inf_verify_cache_unref (InfVerifyCache *cache)
   g_hash_table_unref (cache->records.by_bytes);
   g_hash_table_unref (cache->certificates.by_bytes);
   g_free (cache->claims);
-  inf_grid_unref (cache->grid);
+  inf_record_unref (cache->grid);
   g_free (cache);
 }
 
@@ -103,7 +103,7 @@ record_is_unused (gpointer key, gpointer value, gpointer data)
 static gboolean
 certificate_is_unused (gpointer key, gpointer value, gpointer data)
 {
-  return inf_certificate_is_unshared (value);
+  return inf_record_is_unshared (value);
 }
 
 /* Takes ownership of @value. */
@@ -170,7 +170,7 @@ inf_verify_cache_check_certificate (InfVerifyCache *cache, GBytes *bytes)
   InfCertificate *known = g_hash_table_lookup (cache->certificates.by_bytes, bytes);
 
   if (known)
-    return inf_certificate_ref (known);
+    return inf_record_ref (known);
   g_autoptr (InfCertificate) certificate = inf_certificate_from_bytes (bytes, NULL);
   if (!certificate)
     return NULL;
@@ -178,7 +178,7 @@ inf_verify_cache_check_certificate (InfVerifyCache *cache, GBytes *bytes)
   if (!inf_certificate_verify (certificate, cache->grid, G_MININT64, NULL))
     return NULL;
   pool_add (&cache->certificates, inf_certificate_get_bytes (certificate),
-            inf_certificate_ref (certificate), certificate_is_unused);
+            inf_record_ref (certificate), certificate_is_unused);
   return g_steal_pointer (&certificate);
 }
 

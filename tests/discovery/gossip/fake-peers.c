@@ -70,7 +70,7 @@ fake_peers_free (FakePeers *peers)
   for (guint i = 0; i < peers->n_peers; i++)
     {
       inf_keypair_unref (peers->keypairs[i]);
-      inf_certificate_unref (peers->certificates[i]);
+      inf_record_unref (peers->certificates[i]);
       inf_peer_record_unref (peers->records[i]);
     }
   g_free (peers->keypairs);

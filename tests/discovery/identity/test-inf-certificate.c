@@ -26,7 +26,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 {
   inf_keypair_unref (fixture->founder);
   inf_keypair_unref (fixture->member);
-  inf_grid_unref (fixture->grid);
+  inf_record_unref (fixture->grid);
 }
 
 static InfCertificate *

@@ -1,4 +1,5 @@
 #include "common/inf-error.h"
+#include "common/record/inf-message.h"
 #include "discovery/identity/inf-enrollment.h"
 
 #include <glib/gstdio.h>
@@ -37,7 +38,7 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->joiner = inf_keypair_generate ();
   fixture->membership
       = inf_membership_create_grid (fixture->founder, "lab", "founder", 1000, NOW_US, NULL);
-  fixture->store = inf_invite_store_new ();
+  fixture->store = inf_record_new (&inf_invite_store_type);
   g_assert_true (inf_invite_store_add (fixture->store, secret, NOW_US, &once, NULL));
   fixture->invite = invite_with_secret (fixture, secret);
 }
@@ -48,19 +49,18 @@ tear_down (Fixture *fixture, gconstpointer data)
   inf_keypair_unref (fixture->founder);
   inf_keypair_unref (fixture->joiner);
   inf_membership_unref (fixture->membership);
-  inf_invite_store_free (fixture->store);
-  inf_invite_free (fixture->invite);
+  inf_record_unref (fixture->store);
+  inf_record_unref (fixture->invite);
 }
 
-static GBytes *
+static InfEnrollmentReply *
 request_join (Fixture *fixture, InfKeypair *joiner, const InfInvite *invite, gint64 now_us,
               GError **error)
 {
-  g_autoptr (GBytes) request = inf_enrollment_request_new (joiner, invite, "oak", NULL);
+  g_autoptr (GBytes) request = inf_enrollment_apply (joiner, invite, "oak", NULL);
 
   g_assert_nonnull (request);
-  return inf_enrollment_handle_request (fixture->membership, fixture->store, request, now_us,
-                                        error);
+  return inf_enrollment_admit (fixture->membership, fixture->store, request, now_us, error);
 }
 
 static void
@@ -80,9 +80,10 @@ test_token_makes_a_member (Fixture *fixture, gconstpointer data)
   g_autofree char *token = inf_invite_to_text (fixture->invite);
   g_autoptr (InfInvite) invite = inf_invite_from_text (token, &error);
   g_assert_no_error (error);
-  g_assert_cmpstr (inf_invite_get_addresses (invite)[1], ==, "[fd00::1]:7848");
+  g_assert_cmpstr (invite->addresses[1], ==, "[fd00::1]:7848");
 
-  g_autoptr (GBytes) reply = request_join (fixture, fixture->joiner, invite, NOW_US, &error);
+  g_autoptr (InfEnrollmentReply) reply
+      = request_join (fixture, fixture->joiner, invite, NOW_US, &error);
   g_assert_no_error (error);
   g_autoptr (InfMembership) joined
       = inf_enrollment_accept (fixture->joiner, invite, reply, NOW_US, &error);
@@ -123,7 +124,8 @@ test_used_expired_and_forged_differ (Fixture *fixture, gconstpointer data)
   assert_refused (fixture, other, forged, NOW_US, INF_ERROR_DENIED);
   assert_refused (fixture, other, fixture->invite, NOW_US + HOUR_US, INF_ERROR_EXPIRED);
 
-  g_autoptr (GBytes) reply = request_join (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
+  g_autoptr (InfEnrollmentReply) reply
+      = request_join (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
   g_assert_nonnull (reply);
   assert_refused (fixture, other, fixture->invite, NOW_US, INF_ERROR_REFUSED);
 }
@@ -131,21 +133,20 @@ test_used_expired_and_forged_differ (Fixture *fixture, gconstpointer data)
 static void
 test_retry_after_lost_reply (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (GBytes) first = request_join (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
-  g_autoptr (GBytes) second
+  g_autoptr (InfEnrollmentReply) first
+      = request_join (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
+  g_autoptr (InfEnrollmentReply) second
       = request_join (fixture, fixture->joiner, fixture->invite, NOW_US + 2 * HOUR_US, NULL);
-  g_autoptr (GPtrArray) issued = inf_membership_list_issued (fixture->membership);
 
-  g_assert_true (g_bytes_equal (first, second));
-  g_assert_cmpuint (issued->len, ==, 2);
+  g_assert_true (g_bytes_equal (first->certificate, second->certificate));
+  g_assert_cmpuint (inf_membership_count_issued (fixture->membership), ==, 2);
 }
 
 static void
 test_request_for_foreign_key_is_rejected (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) request
-      = inf_enrollment_request_new (fixture->joiner, fixture->invite, "oak", NULL);
+  g_autoptr (GBytes) request = inf_enrollment_apply (fixture->joiner, fixture->invite, "oak", NULL);
   gsize size = g_bytes_get_size (request);
   guint8 *changed = g_memdup2 (g_bytes_get_data (request, NULL), size);
   gboolean is_found = FALSE;
@@ -163,7 +164,7 @@ test_request_for_foreign_key_is_rejected (Fixture *fixture, gconstpointer data)
   g_assert_true (is_found);
   g_autoptr (GBytes) forged = g_bytes_new_take (changed, size);
   g_assert_null (
-      inf_enrollment_handle_request (fixture->membership, fixture->store, forged, NOW_US, &error));
+      inf_enrollment_admit (fixture->membership, fixture->store, forged, NOW_US, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
@@ -174,16 +175,15 @@ test_reply_about_another_grid_is_refused (Fixture *fixture, gconstpointer data)
   g_autoptr (InfKeypair) rogue = inf_keypair_generate ();
   g_autoptr (InfMembership) rogue_grid
       = inf_membership_create_grid (rogue, "lab", "rogue", 1, NOW_US, NULL);
-  g_autoptr (InfInviteStore) rogue_store = inf_invite_store_new ();
+  g_autoptr (InfInviteStore) rogue_store = inf_record_new (&inf_invite_store_type);
   inf_invite_store_add (rogue_store, secret, NOW_US, &once, NULL);
   const char *nowhere[] = { NULL };
   g_autoptr (InfInvite) rogue_invite
       = inf_invite_new (inf_membership_get_grid (rogue_grid), inf_keypair_get_public_key (rogue),
                         nowhere, secret, NOW_US + HOUR_US);
-  g_autoptr (GBytes) request
-      = inf_enrollment_request_new (fixture->joiner, rogue_invite, "oak", NULL);
-  g_autoptr (GBytes) reply
-      = inf_enrollment_handle_request (rogue_grid, rogue_store, request, NOW_US, NULL);
+  g_autoptr (GBytes) request = inf_enrollment_apply (fixture->joiner, rogue_invite, "oak", NULL);
+  g_autoptr (InfEnrollmentReply) reply
+      = inf_enrollment_admit (rogue_grid, rogue_store, request, NOW_US, NULL);
 
   g_assert_null (inf_enrollment_accept (fixture->joiner, fixture->invite, reply, NOW_US, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
@@ -193,11 +193,11 @@ static guint64
 join_and_read_grant (Fixture *fixture, const InfInvite *invite)
 {
   g_autoptr (InfKeypair) joiner = inf_keypair_generate ();
-  g_autoptr (GBytes) reply = request_join (fixture, joiner, invite, NOW_US, NULL);
-  g_autoptr (GBytes) second = request_join (fixture, joiner, invite, NOW_US, NULL);
+  g_autoptr (InfEnrollmentReply) reply = request_join (fixture, joiner, invite, NOW_US, NULL);
+  g_autoptr (InfEnrollmentReply) second = request_join (fixture, joiner, invite, NOW_US, NULL);
 
   g_assert_nonnull (reply);
-  g_assert_true (g_bytes_equal (reply, second));
+  g_assert_true (g_bytes_equal (reply->certificate, second->certificate));
   g_autoptr (InfMembership) joined = inf_enrollment_accept (joiner, invite, reply, NOW_US, NULL);
   return inf_certificate_get_grant_ucredits (inf_membership_get_certificate (joined));
 }
@@ -213,9 +213,9 @@ test_multi_use_invite (Fixture *fixture, gconstpointer data)
   g_assert_false (inf_invite_store_add (fixture->store, shared, NOW_US, &too_many, NULL));
   g_assert_true (inf_invite_store_add (fixture->store, shared, NOW_US, &terms, NULL));
   g_assert_cmpuint (join_and_read_grant (fixture, invite), ==, 0);
-  g_autoptr (GBytes) bytes = inf_invite_store_to_bytes (fixture->store);
-  inf_invite_store_free (fixture->store);
-  fixture->store = inf_invite_store_from_bytes (bytes, NULL);
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_invite_store_type, fixture->store);
+  inf_record_unref (fixture->store);
+  fixture->store = inf_message_decode (&inf_invite_store_type, bytes, NULL);
   g_assert_cmpuint (join_and_read_grant (fixture, invite), ==, 0);
   g_assert_cmpuint (join_and_read_grant (fixture, invite), ==, 0);
   assert_refused (fixture, fixture->joiner, invite, NOW_US, INF_ERROR_REFUSED);
@@ -228,11 +228,12 @@ test_store_survives_a_restart (Fixture *fixture, gconstpointer data)
   g_autofree char *dir = g_dir_make_tmp ("infinity-test-XXXXXX", NULL);
   g_autofree char *file = g_build_filename (dir, "invites", NULL);
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = request_join (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
+  g_autoptr (InfEnrollmentReply) reply
+      = request_join (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
   g_assert_nonnull (reply);
 
   g_assert_true (inf_invite_store_save (fixture->store, dir, &error));
-  g_clear_pointer (&fixture->store, inf_invite_store_free);
+  g_clear_pointer (&fixture->store, inf_record_unref);
   fixture->store = inf_invite_store_load (dir, &error);
   g_assert_no_error (error);
   assert_refused (fixture, fixture->founder, fixture->invite, NOW_US, INF_ERROR_REFUSED);

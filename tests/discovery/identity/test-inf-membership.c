@@ -31,7 +31,7 @@ tear_down (Fixture *fixture, gconstpointer data)
   inf_keypair_unref (fixture->founder);
   inf_keypair_unref (fixture->member);
   inf_membership_unref (fixture->membership);
-  inf_certificate_unref (fixture->certificate);
+  inf_record_unref (fixture->certificate);
 }
 
 static InfMembership *
@@ -64,9 +64,8 @@ test_file_round_trip (Fixture *fixture, gconstpointer data)
   g_assert_no_error (error);
   g_assert_true (inf_membership_is_founder (loaded));
   g_assert_cmpuint (inf_membership_get_revocations_version (loaded), ==, 1);
-  g_autoptr (GPtrArray) issued = inf_membership_list_issued (loaded);
-  g_assert_cmpuint (issued->len, ==, 2);
-  g_assert_true (((InfIssued *)g_ptr_array_index (issued, 1))->is_revoked);
+  g_assert_cmpuint (inf_membership_count_issued (loaded), ==, 2);
+  g_assert_true (inf_revocations_contains (inf_membership_get_revocations (loaded), 2));
   g_autoptr (InfCertificate) next = inf_membership_issue (
       loaded, inf_keypair_get_public_key (fixture->member), "elm", TRUE, NOW_US, &error);
   g_assert_cmpuint (inf_certificate_get_serial (next), ==, 3);

@@ -153,7 +153,7 @@ enroll (Node *client, Node *server, const char *secret, const char *method, GErr
   inf_links_enroll_async (client->links, server->endpoint, secret_bytes, method, request,
                           TIMEOUT_MS, NULL, on_result, &result);
   wait_until (result);
-  return inf_links_enroll_finish (client->links, result, error);
+  return inf_links_call_finish (client->links, result, error);
 }
 
 static void

@@ -48,7 +48,7 @@ tear_down (Fixture *fixture, gconstpointer data)
       inf_sealer_free (fixture->sealers[i]);
       inf_keypair_unref (fixture->keypairs[i]);
     }
-  inf_grid_unref (fixture->grid);
+  inf_record_unref (fixture->grid);
 }
 
 static const InfPublicKey *
@@ -165,10 +165,10 @@ test_no_first_contact_replay_after_restart (Fixture *fixture, gconstpointer data
 
   g_assert_true (is_taken (fixture, first_contact));
   g_assert_false (is_taken (fixture, first_contact));
-  g_autoptr (GVariant) windows
-      = g_variant_ref_sink (inf_sealer_windows_to_variant (fixture->sealers[1]));
+  g_autoptr (GPtrArray) windows = inf_record_list_new ();
+  inf_sealer_save_windows (fixture->sealers[1], windows);
   start (fixture, 1, 101);
-  inf_sealer_windows_from_variant (fixture->sealers[1], windows);
+  inf_sealer_restore_windows (fixture->sealers[1], windows);
   g_assert_false (is_taken (fixture, first_contact));
 }
 

@@ -22,7 +22,7 @@ static void
 tear_down (Fixture *fixture, gconstpointer data)
 {
   inf_keypair_unref (fixture->subject);
-  inf_grid_unref (fixture->grid);
+  inf_record_unref (fixture->grid);
 }
 
 static gboolean

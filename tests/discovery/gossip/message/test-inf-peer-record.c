@@ -25,7 +25,7 @@ static void
 tear_down (Fixture *fixture, gconstpointer data)
 {
   inf_keypair_unref (fixture->keypair);
-  inf_grid_unref (fixture->grid);
+  inf_record_unref (fixture->grid);
   inf_peer_info_unref (fixture->capacity);
 }
 
