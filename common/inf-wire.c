@@ -4,7 +4,8 @@
 
 #include <string.h>
 
-/* An envelope, the encoding of a message between nodes, is a three-byte header and a body:
+/* An envelope is the compact encoding for gossip datagrams, the DHT and invites. Everything else
+ * uses inf_message_encode(). An envelope is a three-byte header and a body:
  *
  *   'I'  version  kind  body: a GVariant, little-endian, in normal form
  *

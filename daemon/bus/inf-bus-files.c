@@ -2,12 +2,11 @@
 
 #include "daemon/inf-node-grid.h"
 #include "common/inf-error.h"
-#include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-store-pins.h"
 #include "inf-dbus.h"
 
 #define RECENT_UPLOAD_US (2 * G_USEC_PER_SEC)
-#define OFFER_TIMEOUT_MS (24 * 3600 * 1000)
 #define OFFER_WATCH_MS 250
 
 static GVariant *
@@ -489,7 +488,7 @@ on_offer_reply (GObject *source, GAsyncResult *result, gpointer sending)
 {
   GError *error = NULL;
 
-  g_bytes_unref (inf_links_call_finish (INF_LINKS (source), result, &error));
+  inf_rpc_call_finish (result, NULL, &error);
   if (inf_error_is_cancelled (error))
     {
       g_clear_error (&error);
@@ -519,10 +518,9 @@ on_added_to_send (GObject *source, GAsyncResult *result, gpointer user_data)
   emit_send_progress (sending);
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&sending->peer->id, (const char *const *)sending->peer->addresses);
-  g_autoptr (GBytes) offer
-      = inf_file_offer_encode (&(InfObject){ copying->id, stored.size_bytes }, name);
-  inf_links_call_async (sending->links, endpoint, INF_METHOD_FILES_OFFER, offer, OFFER_TIMEOUT_MS,
-                        sending->cancellable, on_offer_reply, sending);
+  const InfFileOffer offer = { { copying->id, stored.size_bytes }, name };
+  inf_rpc_call_async (sending->links, endpoint, &inf_files_offer_method, &offer,
+                      sending->cancellable, on_offer_reply, sending);
 }
 
 static gboolean

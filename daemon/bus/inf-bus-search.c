@@ -1,7 +1,7 @@
 #include "daemon/bus/inf-bus-views.h"
 
 #include "common/inf-error.h"
-#include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-file-messages.h"
 #include "inf-dbus.h"
 
 /* The methods of Files1 that search the whole grid: Search and Fetch. */

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-sha256.h"
-#include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-file-messages.h"
 #include "common/inf-json.h"
 #include "grid/job/inf-job-spec.h"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/files/inf-file-request-message.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-store.h"
 #include "discovery/identity/inf-peer-id.h"
 

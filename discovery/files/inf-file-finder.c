@@ -1,7 +1,6 @@
 #include "discovery/files/inf-file-finder.h"
 
 #define MAX_CONCURRENT_QUERIES 32
-#define FIND_TIMEOUT_MS 5000
 
 struct _InfFileFinder
 {
@@ -30,17 +29,17 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GCancellable) cancellable = query->cancellable;
   g_autoptr (InfTransferPeer) peer = query->peer;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
   InfFileFinder *self = query->finder;
-  InfFileFound found = { 0 };
+  g_autoptr (InfFileFound) found = NULL;
 
   if (g_cancellable_is_cancelled (cancellable))
     return;
-  if (!reply || !inf_file_found_decode (&found, reply, &error))
+  if (!inf_rpc_call_finish (result, &found, &error))
     g_info ("cannot query %s for a file: %s", peer->name, error->message);
   self->n_pending--;
   query_next (self);
-  self->on_result (found.is_present ? g_steal_pointer (&peer) : NULL, &found, self->user_data);
+  self->on_result (found && found->is_present ? g_steal_pointer (&peer) : NULL, found,
+                   self->user_data);
 }
 
 static void
@@ -48,14 +47,13 @@ query_next (InfFileFinder *self)
 {
   if (self->waiting_peers.length == 0 || self->n_pending == MAX_CONCURRENT_QUERIES)
     return;
-  g_autoptr (GBytes) request = inf_file_find_encode (&self->object);
   Query *query = g_new (Query, 1);
 
   *query
       = (Query){ self, g_object_ref (self->cancellable), g_queue_pop_head (&self->waiting_peers) };
   self->n_pending++;
-  inf_links_call_async (self->links, query->peer->endpoint, INF_METHOD_FILES_FIND, request,
-                        FIND_TIMEOUT_MS, self->cancellable, on_reply, query);
+  inf_rpc_call_async (self->links, query->peer->endpoint, &inf_files_find_method, &self->object,
+                      self->cancellable, on_reply, query);
 }
 
 /**

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-transfer.h"
 #include "discovery/link/inf-links.h"
 
@@ -15,7 +15,7 @@ typedef struct _InfFileFinder InfFileFinder;
 /**
  * InfFileFinderFunc:
  * @seeder: (transfer full) (nullable): the peer, or %NULL if it lacks the file or did not reply
- * @found: the peer's reply
+ * @found: the peer's reply, if @seeder is set
  *
  * Called once for each queried peer. The callback may free the finder.
  */

@@ -1,7 +1,7 @@
 #include "discovery/files/inf-file-server.h"
 
 #include "common/inf-error.h"
-#include "discovery/files/inf-file-request-message.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-store-pins.h"
 #include "discovery/files/inf-upload.h"
 #include "discovery/files/swarm/inf-chunk-upload.h"
@@ -267,26 +267,28 @@ static gboolean
 serve_chunks (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
 {
   g_autofree Served *served = admit_peer (self, incoming, error);
-  InfChunkRequest request;
+  g_autoptr (InfChunkRequest) request
+      = served ? inf_message_decode (&inf_chunk_request_type,
+                                     inf_link_incoming_get_header (incoming), error)
+               : NULL;
   InfStoreObject stored;
 
-  if (!served
-      || !inf_chunk_request_decode (&request, inf_link_incoming_get_header (incoming), error))
+  if (!request)
     return FALSE;
-  served->id = request.object.id;
-  if (request.is_to_leecher)
+  served->id = request->object.id;
+  if (request->is_to_leecher)
     {
-      if (!(served->offer = find_offer (self, &request)))
+      if (!(served->offer = find_offer (self, request)))
         return refuse_as_missing (error);
     }
   else if (!may_fetch (self, &served->peer_id, &served->id, error))
     return FALSE;
   else if (!inf_store_stat (self->store, &served->id, &stored)
-           || stored.size_bytes != request.object.size_bytes)
+           || stored.size_bytes != request->object.size_bytes)
     return refuse_as_missing (error);
 
   const InfChunkUploadSpec spec = {
-    .object = request.object,
+    .object = request->object,
     .store = self->store,
     .partial_fd = served->offer ? served->offer->fd : -1,
     .traffic = self->traffic,
@@ -297,7 +299,7 @@ serve_chunks (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
   served->chunks = inf_chunk_upload_accept (incoming, &spec, error);
   if (!served->chunks)
     return FALSE;
-  for (guint i = 0; served->offer && i < inf_chunk_count (request.object.size_bytes); i++)
+  for (guint i = 0; served->offer && i < inf_chunk_count (request->object.size_bytes); i++)
     if (served->offer->is_present[i])
       inf_chunk_upload_send_have (served->chunks, i);
   g_ptr_array_add (self->served, g_steal_pointer (&served));
@@ -334,19 +336,18 @@ check_in_thread (gpointer data, gpointer user_data)
 }
 
 static void
-on_damage_reported (InfLinkCall *call, gpointer user_data)
+on_damage_reported (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfFileServer *self = user_data;
-  InfObjectId id;
+  const InfObjectId id = *(InfObjectId *)request;
 
-  if (inf_file_id_decode (INF_KIND_FILE_DAMAGED, &id, inf_link_call_get_request (call), NULL)
-      && may_fetch (self, inf_link_call_get_peer_id (call), &id, NULL)
+  if (may_fetch (self, inf_rpc_get_peer_id (call), &id, NULL)
       && g_hash_table_add (self->rechecked, g_memdup2 (&id, sizeof id)))
     {
       const Recheck recheck = { inf_store_ref (self->store), id };
       g_thread_pool_push (self->checker, g_memdup2 (&recheck, sizeof recheck), NULL);
     }
-  inf_link_call_return (call, NULL);
+  inf_rpc_return (call, NULL);
 }
 
 /**
@@ -375,8 +376,7 @@ inf_file_server_new (InfLinks *links, InfStore *store, InfTraffic *traffic,
   self->checker = g_thread_pool_new (check_in_thread, NULL, 1, FALSE, NULL);
   inf_links_add_service (links, INF_SERVICE_OBJECTS, on_objects_wanted, self, NULL);
   inf_links_add_service (links, INF_SERVICE_CHUNKS, on_chunks_wanted, self, NULL);
-  inf_links_add_method (links, INF_METHOD_FILES_DAMAGED, INF_LINK_METHOD_MEMBERS,
-                        on_damage_reported, self, NULL);
+  inf_rpc_add_handler (links, &inf_files_damaged_method, on_damage_reported, self, NULL);
   return self;
 }
 

@@ -1,15 +1,11 @@
 #include "discovery/files/inf-folder-index.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
-#include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-file-messages.h"
 
 #include <string.h>
 #include <sys/stat.h>
 
-#define KIND 203
-#define TYPE G_VARIANT_TYPE ("(aaya(ayayx))")
-#define MAX_SIZE_BYTES (256 * 1024 * 1024)
 #define MAX_FILES 100000
 /* After running this long, a scan of the shared folders hashes no further files, so that those
  * hashed so far become available. */
@@ -18,6 +14,51 @@
  * another write might not change its timestamp. */
 #define SETTLE_US (500 * 1000)
 
+/* The saved part of an index. */
+typedef struct
+{
+  GStrv roots;
+  GPtrArray *files;
+} SavedIndex;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (SavedIndex, inf_record_unref)
+
+static GVariant *
+pack_path (const InfField *field, gconstpointer member)
+{
+  return g_variant_new_bytestring (*(char *const *)member);
+}
+
+static gboolean
+unpack_path (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  *(char **)member = g_variant_dup_bytestring (value, NULL);
+  return strchr (*(char **)member, '/') || inf_field_reject (error, "must be a path");
+}
+
+static void
+clear_path (const InfField *field, gpointer member)
+{
+  g_free (*(char **)member);
+}
+
+/* Unlike a string, a path need not be UTF-8. */
+static const InfFieldType path_field = { "ay", pack_path, unpack_path, clear_path };
+
+static const InfField file_fields[] = {
+  { "path", INF_MEMBER (InfIndexedFile, path, path_field, TRUE) },
+  { "id", INF_FIXED_BYTES (InfIndexedFile, id) },
+  { "changed", INF_INT64 (InfIndexedFile, changed_ns) },
+};
+static const InfRecordType file_type = { "indexed file", INF_FIELDS (InfIndexedFile, file_fields) };
+
+static const InfField index_fields[] = {
+  { "roots", INF_STRV (SavedIndex, roots), .is_valid = g_path_is_absolute },
+  { "files", INF_LIST (SavedIndex, files, file_type) },
+};
+static const InfRecordType index_type
+    = { "folder index", INF_FIELDS (SavedIndex, index_fields), .max_size_bytes = 256 << 20 };
+
 /* Returns: (transfer full): an empty index */
 InfFolderIndex *
 inf_folder_index_new (const char *const *roots)
@@ -25,7 +66,7 @@ inf_folder_index_new (const char *const *roots)
   InfFolderIndex *index = g_new0 (InfFolderIndex, 1);
 
   index->roots = g_strdupv ((char **)roots);
-  index->files = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  index->files = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, inf_record_unref);
   index->watched = g_ptr_array_new_with_free_func (g_free);
   return index;
 }
@@ -42,20 +83,24 @@ inf_folder_index_free (InfFolderIndex *index)
   g_free (index);
 }
 
+/* @file: (transfer full) */
+static void
+add_file (InfFolderIndex *index, InfIndexedFile *file)
+{
+  g_hash_table_replace (index->files, (char *)file->path, file);
+}
+
 GBytes *
 inf_folder_index_encode (const InfFolderIndex *index)
 {
-  GVariantBuilder files = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ayayx)"));
+  g_autoptr (GPtrArray) files = g_ptr_array_new ();
   GHashTableIter iter;
-  const InfIndexedFile *file;
-  const char *path;
+  gpointer file;
 
   g_hash_table_iter_init (&iter, index->files);
-  while (g_hash_table_iter_next (&iter, (gpointer *)&path, (gpointer *)&file))
-    g_variant_builder_add (&files, "(^ay@ayx)", path,
-                           inf_wire_variant_from_data (&file->id, sizeof file->id),
-                           file->changed_ns);
-  return inf_wire_encode (KIND, g_variant_new ("(^aaya(ayayx))", index->roots, &files));
+  while (g_hash_table_iter_next (&iter, NULL, &file))
+    g_ptr_array_add (files, file);
+  return inf_message_encode (&index_type, &(SavedIndex){ index->roots, files });
 }
 
 /**
@@ -67,31 +112,13 @@ inf_folder_index_encode (const InfFolderIndex *index)
 InfFolderIndex *
 inf_folder_index_decode (GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) body = inf_wire_decode (bytes, KIND, TYPE, MAX_SIZE_BYTES, error);
-  g_autoptr (GVariantIter) files = NULL;
-  g_autofree const char **roots = NULL;
-  InfIndexedFile file;
-  const char *path;
-  GVariant *id;
+  g_autoptr (SavedIndex) saved = inf_message_decode (&index_type, bytes, error);
 
-  if (!body)
+  if (!saved)
     return NULL;
-  g_variant_get (body, "(^a&aya(ayayx))", &roots, &files);
-  for (guint i = 0; roots[i]; i++)
-    if (!g_path_is_absolute (roots[i]) || !g_utf8_validate (roots[i], -1, NULL))
-      {
-        g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                             "invalid path for a shared folder");
-        return NULL;
-      }
-  InfFolderIndex *index = inf_folder_index_new (roots);
-  for (; g_variant_iter_next (files, "(^&ay@ayx)", &path, &id, &file.changed_ns);
-       g_variant_unref (id))
-    if (g_variant_get_size (id) == sizeof file.id)
-      {
-        g_variant_store (id, &file.id);
-        g_hash_table_replace (index->files, g_strdup (path), g_memdup2 (&file, sizeof file));
-      }
+  InfFolderIndex *index = inf_folder_index_new ((const char *const *)saved->roots);
+  for (guint i = 0; i < saved->files->len; i++)
+    add_file (index, inf_record_ref (saved->files->pdata[i]));
   return index;
 }
 
@@ -114,7 +141,7 @@ get_changed_ns (const struct stat *info)
 static void
 visit_file (Scan *scan, const char *path, const struct stat *info)
 {
-  const InfIndexedFile *known = g_hash_table_lookup (scan->before->files, path);
+  InfIndexedFile *known = g_hash_table_lookup (scan->before->files, path);
   InfFolderIndex *index = scan->index;
 
   if (!inf_file_name_is_safe (strrchr (path, '/') + 1)
@@ -122,7 +149,7 @@ visit_file (Scan *scan, const char *path, const struct stat *info)
     index->n_skipped++;
   else if (known && known->changed_ns == get_changed_ns (info)
            && inf_store_has (scan->store, &known->id))
-    g_hash_table_replace (index->files, g_strdup (path), g_memdup2 (known, sizeof *known));
+    add_file (index, inf_record_ref (known));
   else
     {
       g_ptr_array_add (scan->to_hash, g_strdup (path));
@@ -189,7 +216,7 @@ inf_folder_index_scan (InfFolderIndex *index, const InfFolderIndex *before, InfS
 
       if (lstat (path, &info) != 0)
         continue;
-      InfIndexedFile file = { .changed_ns = get_changed_ns (&info) };
+      InfIndexedFile file = { .changed_ns = get_changed_ns (&info), .path = path };
       gint64 age_us = g_get_real_time () - file.changed_ns / 1000;
       if (g_get_monotonic_time () > end_us || ABS (age_us) < SETTLE_US
           || !inf_copy_advance (copy, 0, NULL))
@@ -200,7 +227,7 @@ inf_folder_index_scan (InfFolderIndex *index, const InfFolderIndex *before, InfS
         {
           inf_store_pins_take (index->pins, &file.id);
           if (inf_store_has (store, &file.id))
-            g_hash_table_replace (index->files, g_strdup (path), g_memdup2 (&file, sizeof file));
+            add_file (index, inf_record_copy (&file_type, &file));
           else
             index->is_unfinished = TRUE;
         }

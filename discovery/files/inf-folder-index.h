@@ -6,11 +6,13 @@
  * InfIndexedFile:
  * @id: the hash of the file
  * @changed_ns: the file's ctime when it was hashed
+ * @path: in the file system's encoding
  */
 typedef struct
 {
   InfObjectId id;
   gint64 changed_ns;
+  const char *path;
 } InfIndexedFile;
 
 /**

@@ -2,8 +2,7 @@
 
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
-#include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-store-private.h"
 
 #include <stdlib.h>
@@ -12,9 +11,23 @@
 /* The list is small, because it has only the files that the owner added, so each change rewrites
  * the whole file. */
 
-#define KIND 73
-#define TYPE G_VARIANT_TYPE ("(a(aysx))")
-#define MAX_SIZE_BYTES (16 * 1024 * 1024)
+typedef struct
+{
+  GPtrArray *files;
+} SavedList;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (SavedList, inf_record_unref)
+
+static const InfField file_fields[] = {
+  { "id", INF_FIXED_BYTES (InfOwnerFile, id) },
+  { "name", INF_STRING (InfOwnerFile, name) },
+  { "added", INF_INT64 (InfOwnerFile, added_unix_us) },
+};
+static const InfRecordType file_type = { "added file", INF_FIELDS (InfOwnerFile, file_fields) };
+
+static const InfField list_fields[] = { { "files", INF_LIST (SavedList, files, file_type) } };
+static const InfRecordType list_type
+    = { "list of added files", INF_FIELDS (SavedList, list_fields), .max_size_bytes = 16 << 20 };
 
 struct _InfOwnerFiles
 {
@@ -73,24 +86,16 @@ insert (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name, gin
   return file;
 }
 
+/* A bad entry is skipped, so that the rest of the list survives. */
 static gboolean
-read_entry (InfOwnerFiles *owner_files, GVariant *entry)
+restore (InfOwnerFiles *owner_files, const InfOwnerFile *saved)
 {
-  g_autoptr (GVariant) bytes = NULL;
-  const char *name;
-  gint64 added_unix_us;
-  InfObjectId id;
-  gsize size;
-
-  g_variant_get (entry, "(@ay&sx)", &bytes, &name, &added_unix_us);
-  const void *data = g_variant_get_fixed_array (bytes, &size, 1);
-  if (size != sizeof id.bytes || (*name && !inf_file_name_is_safe (name)))
+  if ((*saved->name && !inf_file_name_is_safe (saved->name))
+      || !inf_store_has (owner_files->store, &saved->id)
+      || inf_owner_files_lookup (owner_files, &saved->id))
     return FALSE;
-  memcpy (id.bytes, data, size);
-  if (!inf_store_has (owner_files->store, &id) || inf_owner_files_lookup (owner_files, &id))
-    return FALSE;
-  inf_store_pin (owner_files->store, &id);
-  insert (owner_files, &id, name, added_unix_us);
+  inf_store_pin (owner_files->store, &saved->id);
+  insert (owner_files, &saved->id, saved->name, saved->added_unix_us);
   return TRUE;
 }
 
@@ -100,7 +105,6 @@ load (InfOwnerFiles *owner_files)
 {
   g_autofree char *data = NULL;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) body = NULL;
   gsize size;
   guint n_lost = 0;
 
@@ -112,18 +116,14 @@ load (InfOwnerFiles *owner_files)
       return FALSE;
     }
   g_autoptr (GBytes) bytes = g_bytes_new_take (g_steal_pointer (&data), size);
-  body = inf_wire_decode (bytes, KIND, TYPE, MAX_SIZE_BYTES, &error);
-  if (!body)
+  g_autoptr (SavedList) saved = inf_message_decode (&list_type, bytes, &error);
+  if (!saved)
     {
       inf_damaged_file_quarantine (owner_files->path, error->message, NULL);
       return FALSE;
     }
-  g_autoptr (GVariant) entries = g_variant_get_child_value (body, 0);
-  for (gsize i = 0; i < g_variant_n_children (entries); i++)
-    {
-      g_autoptr (GVariant) entry = g_variant_get_child_value (entries, i);
-      n_lost += !read_entry (owner_files, entry);
-    }
+  for (guint i = 0; i < saved->files->len; i++)
+    n_lost += !restore (owner_files, saved->files->pdata[i]);
   if (n_lost > 0)
     g_warning ("%u of the added files are missing from the store", n_lost);
   return TRUE;
@@ -132,24 +132,14 @@ load (InfOwnerFiles *owner_files)
 static gboolean
 save (InfOwnerFiles *owner_files, GError **error)
 {
-  GVariantBuilder builder;
-  GHashTableIter iter;
-  gpointer value;
+  g_autoptr (GPtrArray) added = inf_owner_files_list (owner_files);
   g_autoptr (GError) local_error = NULL;
   gsize size;
 
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(aysx)"));
-  g_hash_table_iter_init (&iter, owner_files->files);
-  while (g_hash_table_iter_next (&iter, NULL, &value))
-    {
-      const InfOwnerFile *file = value;
-      if (file->is_in_folder)
-        continue;
-      g_variant_builder_add (&builder, "(@aysx)",
-                             inf_wire_variant_from_data (file->id.bytes, sizeof file->id.bytes),
-                             file->name, file->added_unix_us);
-    }
-  g_autoptr (GBytes) bytes = inf_wire_encode (KIND, g_variant_new ("(a(aysx))", &builder));
+  for (guint i = added->len; i-- > 0;)
+    if (((InfOwnerFile *)added->pdata[i])->is_in_folder)
+      g_ptr_array_remove_index_fast (added, i);
+  g_autoptr (GBytes) bytes = inf_message_encode (&list_type, &(SavedList){ added });
   const char *data = g_bytes_get_data (bytes, &size);
   if (g_file_set_contents_full (owner_files->path, data, (gssize)size,
                                 G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600,

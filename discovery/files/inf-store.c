@@ -11,6 +11,7 @@
 #include <linux/fs.h>
 #include <linux/openat2.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -38,28 +39,95 @@
 #define RESERVED_BYTES ((guint64)1 << 30)
 #define RESERVED_DIVISOR 20
 
-guint
-inf_object_id_hash (gconstpointer key)
+typedef struct
 {
-  guint hash;
+  InfStore *store;
+  InfObjectId id;
+  gboolean is_present;
+} Change;
 
-  memcpy (&hash, key, sizeof hash);
-  return hash;
+static gboolean
+notify_in_main_context (gpointer user_data)
+{
+  Change *change = user_data;
+
+  if (change->store->changed)
+    change->store->changed (&change->id, change->is_present, change->store->changed_data);
+  return G_SOURCE_REMOVE;
 }
 
-gboolean
-inf_object_id_equal (gconstpointer a, gconstpointer b)
+static void
+change_free (gpointer data)
 {
-  return memcmp (a, b, sizeof (InfObjectId)) == 0;
+  Change *change = data;
+
+  inf_store_unref (change->store);
+  g_free (change);
 }
 
-/* Compares the size too, so that a peer that claims a wrong size cannot block a correct fetch. */
-gboolean
-inf_object_equal (gconstpointer a, gconstpointer b)
+/* Schedules the change callback in the main context. Any thread may call this, with or without
+ * the lock. */
+void
+inf_store_notify (InfStore *store, const InfObjectId *id, gboolean is_present)
 {
-  const InfObject *one = a, *other = b;
+  Change *change;
 
-  return one->size_bytes == other->size_bytes && inf_object_id_equal (&one->id, &other->id);
+  if (!store->changed)
+    return;
+  change = g_new (Change, 1);
+  *change = (Change){ .store = inf_store_ref (store), .id = *id, .is_present = is_present };
+  g_idle_add_full (G_PRIORITY_DEFAULT, notify_in_main_context, change, change_free);
+}
+
+/**
+ * inf_store_set_changed:
+ * @changed: (nullable): called in the main context when an object is added or removed
+ *
+ * Replaces the change callback. Call this before other threads use the store.
+ */
+void
+inf_store_set_changed (InfStore *store, InfStoreChanged changed, gpointer user_data)
+{
+  store->changed = changed;
+  store->changed_data = user_data;
+}
+
+/* Removes the least recently written partial download that is not in use (locked). Does nothing
+ * unless that download is older than @before_unix_s, and removing all unused partial downloads
+ * would free at least @lacking_bytes. Returns whether a download was removed. */
+gboolean
+inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64 lacking_bytes)
+{
+  g_autofree char *dir_path = g_build_filename (store->dir, "partial", NULL);
+  g_autoptr (GDir) dir = g_dir_open (dir_path, 0, NULL);
+  g_autofree char *oldest = NULL;
+  const char *name;
+
+  while (dir && (name = g_dir_read_name (dir)))
+    {
+      g_autofree char *path = g_build_filename (dir_path, name, NULL);
+      int fd = g_str_has_suffix (name, INF_STORE_RESUME_SUFFIX) ? -1
+                                                                : open (path, O_RDONLY | O_CLOEXEC);
+      struct stat info;
+
+      if (fd < 0)
+        continue;
+      gboolean is_idle = flock (fd, LOCK_EX | LOCK_NB) == 0 && fstat (fd, &info) == 0;
+      if (is_idle)
+        lacking_bytes -= MIN (lacking_bytes, (guint64)info.st_blocks * 512);
+      if (is_idle && info.st_mtime < before_unix_s)
+        {
+          before_unix_s = info.st_mtime;
+          g_free (oldest);
+          oldest = g_steal_pointer (&path);
+        }
+      close (fd);
+    }
+  if (!oldest || lacking_bytes > 0)
+    return FALSE;
+  g_autofree char *resume = g_strconcat (oldest, INF_STORE_RESUME_SUFFIX, NULL);
+  g_unlink (resume);
+  return g_unlink (oldest) == 0;
 }
 
 /* Removes incomplete files and pending deletions that an earlier run left behind. */

@@ -1,34 +1,9 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "common/inf-sha256.h"
+#include "discovery/files/inf-object.h"
 
 #include <gio/gio.h>
-
-/**
- * InfObjectId:
- * @bytes: the SHA-256 of the object's content
- */
-typedef struct
-{
-  guint8 bytes[INF_SHA256_SIZE_BYTES];
-} InfObjectId;
-
-/**
- * InfObject:
- *
- * The hash and size of an object (a file in the content-addressed store), as advertised to the node
- * that downloads it.
- */
-typedef struct
-{
-  InfObjectId id;
-  guint64 size_bytes;
-} InfObject;
-
-guint inf_object_id_hash (gconstpointer key);
-gboolean inf_object_id_equal (gconstpointer a, gconstpointer b);
-gboolean inf_object_equal (gconstpointer a, gconstpointer b);
 
 typedef struct _InfStore InfStore;
 

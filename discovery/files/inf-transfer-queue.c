@@ -28,11 +28,11 @@
 #define MAX_LENGTHS 4
 #define MAX_OFFERS_PER_PEER 8
 
-/* A peer that claims to have the file, and its reply. */
+/* A peer that claims to have the file, and its name for the file. */
 typedef struct
 {
   InfTransferPeer *peer;
-  InfFileFound found;
+  char *name;
 } Source;
 
 /* A transfer and its private state. */
@@ -49,7 +49,7 @@ typedef struct
   gint64 fetching_since_us; /* when the first source was found */
   InfCopy *saving;          /* progress of saving to info.to; NULL before and after */
   gboolean has_own_name;    /* the owner chose the name */
-  InfLinkCall *offer;       /* call of a peer that offers the file, else NULL */
+  InfRpcCall *offer;        /* call of a peer that offers the file, else NULL */
   InfTransferPeer *sender;  /* the offering peer; NULL once the offer is accepted */
   GSource *offer_watch;
 } Work;
@@ -96,6 +96,7 @@ source_free (gpointer data)
   Source *source = data;
 
   inf_transfer_peer_free (source->peer);
+  g_free (source->name);
   g_free (source);
 }
 
@@ -209,7 +210,7 @@ forget_old (InfTransferQueue *self)
 static void
 reply_to_offer (Work *work, InfTransferState state)
 {
-  InfLinkCall *call = g_steal_pointer (&work->offer);
+  InfRpcCall *call = g_steal_pointer (&work->offer);
   g_autoptr (GError) error
       = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED,
                              state == INF_TRANSFER_CANCELLED && work->sender
@@ -219,9 +220,9 @@ reply_to_offer (Work *work, InfTransferState state)
   g_source_destroy (work->offer_watch);
   g_source_unref (work->offer_watch);
   if (state == INF_TRANSFER_DONE)
-    inf_link_call_return (call, NULL);
+    inf_rpc_return (call, NULL);
   else
-    inf_link_call_return_error (call, error);
+    inf_rpc_return_error (call, error);
 }
 
 static void
@@ -354,7 +355,7 @@ set_source (Work *work, const Source *source)
   if (work->has_own_name)
     return;
   g_free (work->info.name);
-  work->info.name = g_strdup (source->found.name);
+  work->info.name = g_strdup (source->name);
 }
 
 /* Peers may claim different sizes for the file, and each size has its own download. Only the
@@ -431,7 +432,7 @@ add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
   Source *source = g_new0 (Source, 1);
 
   source->peer = peer;
-  source->found = *found;
+  source->name = g_strdup (found->name ? found->name : "");
   g_ptr_array_add (work->sources, source);
   for (guint i = 0; i < work->attempts->len; i++)
     {
@@ -654,30 +655,19 @@ inf_transfer_queue_list (InfTransferQueue *transfers)
 }
 
 static void
-on_find_request (InfLinkCall *call, gpointer user_data)
+on_find_request (InfRpcCall *call, gpointer id, gpointer user_data)
 {
   InfTransferQueue *self = user_data;
-  InfFileFound found = { 0 };
-  InfStoreObject object;
-  g_autoptr (GError) error = NULL;
-  InfObjectId id;
-
-  if (!inf_file_find_decode (&id, inf_link_call_get_request (call), &error))
-    {
-      inf_link_call_return_error (call, error);
-      return;
-    }
   /* Report only the owner's files. The inputs and outputs of jobs are in the store too, but are
    * private. */
-  const InfOwnerFile *file = inf_owner_files_lookup (self->owner_files, &id);
-  if (file && inf_store_stat (self->store, &id, &object))
-    {
-      found.is_present = TRUE;
-      found.size_bytes = object.size_bytes;
-      g_strlcpy (found.name, file->name, sizeof found.name);
-    }
-  g_autoptr (GBytes) reply = inf_file_found_encode (&found);
-  inf_link_call_return (call, reply);
+  const InfOwnerFile *file = inf_owner_files_lookup (self->owner_files, id);
+  InfFileFound found = { 0 };
+  InfStoreObject object;
+
+  if (file && inf_store_stat (self->store, id, &object))
+    found
+        = (InfFileFound){ .is_present = TRUE, .size_bytes = object.size_bytes, .name = file->name };
+  inf_rpc_return (call, &found);
 }
 
 static gboolean
@@ -699,8 +689,7 @@ admit_sender (InfTransferQueue *self, const InfPeerId *peer_id, GError **error)
   for (guint i = 0; i < self->works->len; i++)
     {
       const Work *work = self->works->pdata[i];
-      n_offers
-          += work->offer && inf_peer_id_equal (inf_link_call_get_peer_id (work->offer), peer_id);
+      n_offers += work->offer && inf_peer_id_equal (inf_rpc_get_peer_id (work->offer), peer_id);
     }
   for (guint i = 0; i < peers->len && n_offers < MAX_OFFERS_PER_PEER; i++)
     if (inf_peer_id_equal (
@@ -712,28 +701,26 @@ admit_sender (InfTransferQueue *self, const InfPeerId *peer_id, GError **error)
 }
 
 static void
-on_offered (InfLinkCall *call, gpointer user_data)
+on_offered (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfTransferQueue *self = user_data;
   g_autoptr (GError) error = NULL;
-  InfTransferPeer *sender;
-  InfFileFound found;
-  InfObjectId id;
+  const InfFileOffer *offer = request;
+  InfTransferPeer *sender = admit_sender (self, inf_rpc_get_peer_id (call), &error);
 
-  if (!inf_file_offer_decode (&id, &found, inf_link_call_get_request (call), &error)
-      || !(sender = admit_sender (self, inf_link_call_get_peer_id (call), &error)))
+  if (!sender)
     {
-      inf_link_call_return_error (call, error);
+      inf_rpc_return_error (call, error);
       return;
     }
-  Work *work = add_work (self, &id, found.name);
+  Work *work = add_work (self, &offer->object.id, offer->name);
   work->info.state = INF_TRANSFER_OFFERED;
-  work->info.size_bytes = found.size_bytes;
-  set_source (work, &(Source){ sender, found });
+  work->info.size_bytes = offer->object.size_bytes;
+  set_source (work, &(Source){ sender, (char *)offer->name });
   work->queries_all = TRUE; /* makes query_all() a no-op: use only the sender */
   work->sender = sender;
   work->offer = call;
-  work->offer_watch = g_cancellable_source_new (inf_link_call_get_cancellable (call));
+  work->offer_watch = g_cancellable_source_new (inf_rpc_get_cancellable (call));
   g_source_set_callback (work->offer_watch, G_SOURCE_FUNC (on_offer_withdrawn), work, NULL);
   g_source_attach (work->offer_watch, NULL);
   emit_changed (work);
@@ -785,10 +772,8 @@ inf_transfer_queue_open (InfTransferQueue *transfers, InfLinks *links, InfFiles 
   transfers->files = files;
   transfers->peers = peers;
   transfers->peers_data = user_data;
-  inf_links_add_method (links, INF_METHOD_FILES_OFFER, INF_LINK_METHOD_MEMBERS, on_offered,
-                        transfers, NULL);
-  inf_links_add_method (links, INF_METHOD_FILES_FIND, INF_LINK_METHOD_MEMBERS, on_find_request,
-                        transfers, NULL);
+  inf_rpc_add_handler (links, &inf_files_offer_method, on_offered, transfers, NULL);
+  inf_rpc_add_handler (links, &inf_files_find_method, on_find_request, transfers, NULL);
 }
 
 /**

@@ -47,12 +47,20 @@ inf_registrar_free (InfRegistrar *registrar)
   g_free (registrar);
 }
 
+static InfResource *
+copy_for_peer (const InfResource *received, const InfPeerId *peer)
+{
+  InfResource draft = *received;
+
+  draft.peer = *peer;
+  return inf_resource_new (&draft);
+}
+
 /**
  * inf_registrar_apply_update:
  * @from: the live node that sent @update
  * @ret_n_registered: (out): the number of files now registered for @from
- * @error: #INF_ERROR_TOO_LARGE if the index is full, or #INF_ERROR_INVALID if a file belongs to
- *   another node
+ * @error: #INF_ERROR_TOO_LARGE if the index is full
  *
  * Applies a change to the list of files that @from shares. On failure, all files of @from are
  * removed from the index.
@@ -68,22 +76,17 @@ inf_registrar_apply_update (InfRegistrar *registrar, const InfPeerId *from,
                         g_memdup2 (&now_us, sizeof now_us));
   for (guint i = 0; i < update->gone->len; i++)
     {
-      const InfResource *resource = update->gone->pdata[i];
-      if (inf_peer_id_equal (&resource->peer, from))
-        inf_resource_table_remove (registrar->table, resource);
+      g_autoptr (InfResource) resource = copy_for_peer (update->gone->pdata[i], from);
+      inf_resource_table_remove (registrar->table, resource);
     }
   for (guint i = 0; i < update->shared->len; i++)
     {
-      InfResource *resource = update->shared->pdata[i];
-      if (!inf_peer_id_equal (&resource->peer, from))
-        g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                             "a node can register only its own files");
-      else if (!inf_resource_table_put (registrar->table, resource))
-        g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                     "the registry is full (the limit is %u files in total and %u per node)",
-                     INF_RESOURCE_TABLE_MAX, INF_RESOURCE_TABLE_MAX_OF_PEER);
-      else
+      g_autoptr (InfResource) resource = copy_for_peer (update->shared->pdata[i], from);
+      if (inf_resource_table_put (registrar->table, resource))
         continue;
+      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                   "the registry is full (the limit is %u files in total and %u per node)",
+                   INF_RESOURCE_TABLE_MAX, INF_RESOURCE_TABLE_MAX_OF_PEER);
       inf_registrar_remove_member (registrar, from);
       return FALSE;
     }

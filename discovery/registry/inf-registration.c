@@ -103,31 +103,31 @@ inf_registration_queue_change (InfRegistration *registration, InfResource *resou
 /**
  * inf_registration_next:
  * @ret_to: (out): the supernode to send the update to
- * @ret_update: (out): the changes to this node's shared files; unchanged if no update is due
  *
- * Returns: whether an update is due now; report its result with inf_registration_handle_reply()
+ * Returns: (transfer full) (nullable): the changes to this node's shared files, if an update is due
+ *   now; report its result with inf_registration_handle_reply()
  */
-gboolean
-inf_registration_next (InfRegistration *registration, gint64 now_us, InfPeerId *ret_to,
-                       InfRegistryUpdate *ret_update)
+InfRegistryUpdate *
+inf_registration_next (InfRegistration *registration, gint64 now_us, InfPeerId *ret_to)
 {
   if (now_us < inf_registration_get_deadline_us (registration))
-    return FALSE;
+    return NULL;
+  InfRegistryUpdate *update = inf_record_new (inf_registry_update_method.request);
   *ret_to = registration->supernode;
-  ret_update->is_reset = registration->is_reset;
-  ret_update->gone = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
-  ret_update->shared = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
+  update->is_reset = registration->is_reset;
+  g_ptr_array_set_free_func (update->gone, (GDestroyNotify)inf_resource_unref);
+  g_ptr_array_set_free_func (update->shared, (GDestroyNotify)inf_resource_unref);
   for (guint i = 0; i < INF_REGISTRY_UPDATE_MAX && registration->changed.length > 0; i++)
     {
       InfResource *resource = g_queue_pop_head (&registration->changed);
       gboolean is_shared = inf_resource_table_lookup (registration->table, resource) != NULL;
-      g_ptr_array_add (is_shared ? ret_update->shared : ret_update->gone, resource);
+      g_ptr_array_add (is_shared ? update->shared : update->gone, resource);
     }
   registration->is_reset = FALSE;
   registration->is_in_flight = TRUE;
   registration->is_complete = registration->changed.length == 0;
   registration->n_expected = inf_resource_table_count (registration->table, &registration->self);
-  return TRUE;
+  return update;
 }
 
 /**

@@ -18,8 +18,8 @@ void inf_registration_set_supernode (InfRegistration *registration, const InfPee
                                      gint64 now_us);
 void inf_registration_queue_change (InfRegistration *registration, InfResource *resource);
 
-gboolean inf_registration_next (InfRegistration *registration, gint64 now_us, InfPeerId *ret_to,
-                                InfRegistryUpdate *ret_update);
+InfRegistryUpdate *inf_registration_next (InfRegistration *registration, gint64 now_us,
+                                          InfPeerId *ret_to);
 gboolean inf_registration_handle_reply (InfRegistration *registration, const InfPeerId *from,
                                         gint64 n_registered, gint64 now_us);
 gint64 inf_registration_get_deadline_us (const InfRegistration *registration);

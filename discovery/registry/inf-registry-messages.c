@@ -9,17 +9,43 @@
 /* A list of shared files (InfResource). Fields: peer ID, content hash, size, name, guest name,
  * guest address. */
 #define RESOURCES "a(ayaytsss)"
-#define UPDATE_TYPE "(b" RESOURCES RESOURCES ")"
 #define QUERY_TYPE "(tas)"
 #define RESPONSE_TYPE "(tb" RESOURCES ")"
-
-#define MAX_UPDATE_SIZE_BYTES (2 * 1024 * 1024)
-#define MAX_UPDATED_SIZE_BYTES 64
 
 /* The size limits for all terms of a search together, which must fit in a datagram, and for a
  * single term. */
 #define MAX_TERMS_SIZE_BYTES 1000
 #define MAX_TERM_BYTES 255
+
+/* inf_resource_new() replaces unsafe names. */
+static const InfField resource_fields[] = {
+  { "id", INF_FIXED_BYTES (InfResource, id) },
+  { "size", INF_UINT64 (InfResource, size_bytes), .max = G_MAXINT64 },
+  { "name", INF_STRING (InfResource, name) },
+  { "guest", INF_STRING (InfResource, guest) },
+  { "address", INF_STRING (InfResource, address), .is_valid = inf_resource_address_is_valid,
+    .flags = INF_FIELD_NULLABLE },
+};
+static const InfRecordType resource_type
+    = { "shared file", INF_FIELDS (InfResource, resource_fields) };
+
+static const InfField update_fields[] = {
+  { "reset", INF_BOOLEAN (InfRegistryUpdate, is_reset) },
+  { "gone", INF_LIST (InfRegistryUpdate, gone, resource_type), .max = INF_REGISTRY_UPDATE_MAX },
+  { "shared", INF_LIST (InfRegistryUpdate, shared, resource_type), .max = INF_REGISTRY_UPDATE_MAX },
+};
+static const InfRecordType update_type
+    = { "registry update", INF_FIELDS (InfRegistryUpdate, update_fields),
+        .max_size_bytes = 2 << 20 };
+
+static const InfField reply_fields[]
+    = { { "registered", INF_UINT32 (InfRegistryUpdateReply, n_registered) } };
+static const InfRecordType reply_type
+    = { "registry update reply", INF_FIELDS (InfRegistryUpdateReply, reply_fields) };
+
+/* After two timeouts there is still time to register with a third supernode within 10 seconds. */
+const InfRpcMethod inf_registry_update_method
+    = { "registry.update", &update_type, &reply_type, .timeout_ms = 4000 };
 
 static GVariant *
 resources_to_variant (GPtrArray *resources, const InfPeerId *sender)
@@ -76,70 +102,6 @@ read_resources (GVariant *body, gsize index, const InfPeerId *sender, guint max)
       g_ptr_array_add (resources, resource);
     }
   return n <= max ? g_steal_pointer (&resources) : NULL;
-}
-
-void
-inf_registry_update_clear (InfRegistryUpdate *update)
-{
-  g_clear_pointer (&update->gone, g_ptr_array_unref);
-  g_clear_pointer (&update->shared, g_ptr_array_unref);
-}
-
-GBytes *
-inf_registry_update_encode (const InfRegistryUpdate *update, const InfPeerId *sender)
-{
-  return inf_wire_encode (INF_KIND_REGISTRY_UPDATE,
-                          g_variant_new ("(b@" RESOURCES "@" RESOURCES ")", update->is_reset,
-                                         resources_to_variant (update->gone, sender),
-                                         resources_to_variant (update->shared, sender)));
-}
-
-/**
- * inf_registry_update_decode:
- * @ret_update: (out): the update; unchanged on failure
- * @bytes: untrusted data from @sender
- * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- */
-gboolean
-inf_registry_update_decode (InfRegistryUpdate *ret_update, GBytes *bytes, const InfPeerId *sender,
-                            GError **error)
-{
-  g_autoptr (GVariant) body = inf_wire_decode (
-      bytes, INF_KIND_REGISTRY_UPDATE, G_VARIANT_TYPE (UPDATE_TYPE), MAX_UPDATE_SIZE_BYTES, error);
-  g_auto (InfRegistryUpdate) update = { 0 };
-
-  if (!body)
-    return FALSE;
-  g_variant_get_child (body, 0, "b", &update.is_reset);
-  update.gone = read_resources (body, 1, sender, INF_REGISTRY_UPDATE_MAX);
-  update.shared = read_resources (body, 2, sender, INF_REGISTRY_UPDATE_MAX);
-  if (!update.gone || !update.shared)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "the registry update has an invalid entry or more than %u entries",
-                   INF_REGISTRY_UPDATE_MAX);
-      return FALSE;
-    }
-  *ret_update = update;
-  update = (InfRegistryUpdate){ 0 };
-  return TRUE;
-}
-
-GBytes *
-inf_registry_updated_encode (guint n_registered)
-{
-  return inf_wire_encode (INF_KIND_REGISTRY_UPDATED, g_variant_new ("(u)", n_registered));
-}
-
-gboolean
-inf_registry_updated_decode (guint *ret_n_registered, GBytes *bytes, GError **error)
-{
-  g_autoptr (GVariant) body = inf_wire_decode (
-      bytes, INF_KIND_REGISTRY_UPDATED, G_VARIANT_TYPE ("(u)"), MAX_UPDATED_SIZE_BYTES, error);
-
-  if (body)
-    g_variant_get (body, "(u)", ret_n_registered);
-  return body != NULL;
 }
 
 /**

@@ -1,14 +1,12 @@
 #pragma once
 
 #include "discovery/registry/inf-resource.h"
+#include "discovery/rpc/inf-rpc.h"
 
 /* The messages for registering and searching shared files. Registration updates are calls over a
  * TCP link. Search queries and responses are gossip datagrams, so their type codes are in
- * inf-gossip-kinds.h. The peer ID is omitted for files that the sender shares itself. */
+ * inf-gossip-kinds.h. A response omits the peer ID of files that its sender shares itself. */
 
-#define INF_METHOD_REGISTRY_UPDATE "registry.update"
-#define INF_KIND_REGISTRY_UPDATE 60
-#define INF_KIND_REGISTRY_UPDATED 61
 #define INF_REGISTRY_UPDATE_MAX 1000
 
 /**
@@ -18,8 +16,8 @@
  * @shared: (element-type InfResource): files to add
  *
  * Changes to the files that a node shares, sent to the supernode that indexes them. Each list has
- * at most %INF_REGISTRY_UPDATE_MAX entries. The reply is the number of files now registered for the
- * node.
+ * at most %INF_REGISTRY_UPDATE_MAX entries. Their `peer` is not sent, because a node can register
+ * only its own files.
  */
 typedef struct
 {
@@ -28,12 +26,12 @@ typedef struct
   GPtrArray *shared;
 } InfRegistryUpdate;
 
-void inf_registry_update_clear (InfRegistryUpdate *update);
-GBytes *inf_registry_update_encode (const InfRegistryUpdate *update, const InfPeerId *sender);
-gboolean inf_registry_update_decode (InfRegistryUpdate *ret_update, GBytes *bytes,
-                                     const InfPeerId *sender, GError **error);
-GBytes *inf_registry_updated_encode (guint n_registered);
-gboolean inf_registry_updated_decode (guint *ret_n_registered, GBytes *bytes, GError **error);
+typedef struct
+{
+  guint n_registered; /* the number of files that the supernode now has for the sender */
+} InfRegistryUpdateReply;
+
+extern const InfRpcMethod inf_registry_update_method;
 
 /* The maximum numbers of terms in a search query and of files in a response. */
 #define INF_SEARCH_MAX_TERMS 16
@@ -50,4 +48,5 @@ GBytes *inf_search_response_encode (guint64 number, GPtrArray *found, gboolean h
 GPtrArray *inf_search_response_decode (GBytes *bytes, const InfPeerId *sender, guint64 *ret_number,
                                        gboolean *ret_has_more);
 
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfRegistryUpdate, inf_registry_update_clear)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRegistryUpdate, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRegistryUpdateReply, inf_record_unref)

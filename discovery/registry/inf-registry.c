@@ -23,10 +23,6 @@
  * files of nodes that have stopped sending updates. */
 #define REVIEW_US (10 * G_USEC_PER_SEC)
 
-/* The timeout for sending file changes to a supernode (index server). After two timeouts there
- * is still time to register with a third supernode within 10 seconds. */
-#define UPDATE_TIMEOUT_MS 4000
-
 struct _InfRegistry
 {
   GObject parent;
@@ -344,18 +340,15 @@ on_update_reply (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autofree UpdateCall *pending = user_data;
   g_autoptr (InfRegistry) self = pending->registry;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) bytes = inf_links_call_finish (INF_LINKS (source), result, &error);
-  gboolean is_registered;
-  guint n_registered = 0;
+  g_autoptr (InfRegistryUpdateReply) reply = NULL;
   gint64 now_us = g_get_monotonic_time ();
 
   if (!self->links)
     return;
-  is_registered = bytes && inf_registry_updated_decode (&n_registered, bytes, &error);
-  if (!is_registered)
+  if (!inf_rpc_call_finish (result, &reply, &error))
     g_info ("cannot register shared files with a supernode: %s", error->message);
   if (!inf_registration_handle_reply (self->registration, &pending->supernode,
-                                      is_registered ? (gint64)n_registered : -1, now_us))
+                                      reply ? (gint64)reply->n_registered : -1, now_us))
     {
       inf_election_penalize (self->election, &pending->supernode, now_us);
       choose_supernode (self, now_us);
@@ -367,44 +360,37 @@ on_update_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 send_update (InfRegistry *self, gint64 now_us)
 {
-  g_auto (InfRegistryUpdate) update = { 0 };
   InfPeerId to;
+  g_autoptr (InfRegistryUpdate) update = inf_registration_next (self->registration, now_us, &to);
 
-  if (!inf_registration_next (self->registration, now_us, &to, &update))
+  if (!update)
     return;
   const InfPeerInfo *supernode = inf_election_lookup (self->election, &to);
-  g_autoptr (GBytes) request = inf_registry_update_encode (&update, &self->self);
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&to, supernode ? (const char *const *)supernode->addresses : NULL);
   UpdateCall *pending = g_new0 (UpdateCall, 1);
 
   pending->registry = g_object_ref (self);
   pending->supernode = to;
-  inf_links_call_async (self->links, endpoint, INF_METHOD_REGISTRY_UPDATE, request,
-                        UPDATE_TIMEOUT_MS, self->cancellable, on_update_reply, pending);
+  inf_rpc_call_async (self->links, endpoint, &inf_registry_update_method, update, self->cancellable,
+                      on_update_reply, pending);
 }
 
 static void
-on_update (InfLinkCall *call, gpointer user_data)
+on_update (InfRpcCall *call, gpointer update, gpointer user_data)
 {
   InfRegistry *self = user_data;
-  const InfPeerId *from = inf_link_call_get_peer_id (call);
-  g_auto (InfRegistryUpdate) update = { 0 };
   g_autoptr (GError) error = NULL;
-  guint n_registered;
+  InfRegistryUpdateReply reply;
 
   schedule_purge (self);
   if (!self->links || !inf_registry_is_supernode (self))
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED, "the peer is not a supernode");
-  else if (inf_registry_update_decode (&update, inf_link_call_get_request (call), from, &error)
-           && inf_registrar_apply_update (self->registrar, from, &update, g_get_monotonic_time (),
-                                          &n_registered, &error))
-    {
-      g_autoptr (GBytes) reply = inf_registry_updated_encode (n_registered);
-      inf_link_call_return (call, reply);
-      return;
-    }
-  inf_link_call_return_error (call, error);
+    inf_rpc_return_new_error (call, INF_ERROR_REFUSED, "the peer is not a supernode");
+  else if (inf_registrar_apply_update (self->registrar, inf_rpc_get_peer_id (call), update,
+                                       g_get_monotonic_time (), &reply.n_registered, &error))
+    inf_rpc_return (call, &reply);
+  else
+    inf_rpc_return_error (call, error);
 }
 
 /**
@@ -495,8 +481,8 @@ inf_registry_new (InfGossip *gossip, InfLinks *links, InfOwnerFiles *owner_files
   g_signal_connect_object (gossip, "peer-changed", G_CALLBACK (on_peer_changed), self, 0);
   g_signal_connect_object (gossip, "peer-dead", G_CALLBACK (on_peer_gone), self, 0);
   g_signal_connect_object (gossip, "peer-left", G_CALLBACK (on_peer_gone), self, 0);
-  inf_links_add_method (links, INF_METHOD_REGISTRY_UPDATE, INF_LINK_METHOD_MEMBERS, on_update,
-                        g_object_ref (self), g_object_unref);
+  inf_rpc_add_handler (links, &inf_registry_update_method, on_update, g_object_ref (self),
+                       g_object_unref);
   review_within (self, 0);
   return self;
 }

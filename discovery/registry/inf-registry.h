@@ -3,6 +3,7 @@
 #include "discovery/files/inf-owner-files.h"
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/link/inf-links.h"
+#include "discovery/registry/file-search/inf-searcher.h"
 #include "discovery/registry/inf-resource.h"
 #include "discovery/registry/inf-election.h"
 
@@ -18,24 +19,6 @@ G_DECLARE_FINAL_TYPE (InfRegistry, inf_registry, INF, REGISTRY, GObject)
  * others. The registry registers this node's files with a supernode, acts as a supernode if elected
  * or configured to, and runs searches. Use it only from the main context. It never blocks.
  */
-
-/**
- * InfSearchMatch:
- * @peer: the current description of the node that shares the file @resource
- * @rtt_us: the round-trip time to that node in microseconds, 0 for this node, or -1 if it is
- *   unknown
- * @is_estimate: whether @rtt_us is estimated from network coordinates instead of measured
- *
- * One search result. It is only the peer's claim until the file is downloaded and its hash is
- * verified.
- */
-typedef struct
-{
-  InfResource *resource;
-  InfPeerInfo *peer;
-  gint64 rtt_us;
-  gboolean is_estimate;
-} InfSearchMatch;
 
 InfRegistry *inf_registry_new (InfGossip *gossip, InfLinks *links, InfOwnerFiles *owner_files);
 void inf_registry_stop (InfRegistry *registry);

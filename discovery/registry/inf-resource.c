@@ -1,6 +1,6 @@
 #include "discovery/registry/inf-resource.h"
 
-#include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-file-messages.h"
 
 #include <string.h>
 

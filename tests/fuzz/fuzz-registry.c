@@ -1,6 +1,6 @@
 #include "discovery/registry/inf-registry-messages.h"
 
-#include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-file-messages.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
@@ -23,27 +23,36 @@ assert_valid (GPtrArray *resources, guint max)
     }
 }
 
+/* Returns: (transfer full): the resources as the registrar would store them */
+static GPtrArray *
+copy_resources (GPtrArray *received)
+{
+  GPtrArray *resources = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
+
+  for (guint i = 0; i < received->len; i++)
+    g_ptr_array_add (resources, inf_resource_new (received->pdata[i]));
+  return resources;
+}
+
 static void
 try_update (GBytes *bytes)
 {
-  g_auto (InfRegistryUpdate) update = { 0 };
-  g_auto (InfRegistryUpdate) same = { 0 };
+  const InfRecordType *type = inf_registry_update_method.request;
+  g_autoptr (InfRegistryUpdate) update = inf_message_decode (type, bytes, NULL);
 
-  if (!inf_registry_update_decode (&update, bytes, &sender, NULL))
+  if (!update)
     return;
-  assert_valid (update.gone, INF_REGISTRY_UPDATE_MAX);
-  assert_valid (update.shared, INF_REGISTRY_UPDATE_MAX);
-  g_autoptr (GBytes) round_trip = inf_registry_update_encode (&update, &sender);
-  g_assert_true (inf_registry_update_decode (&same, round_trip, &sender, NULL));
-  g_assert_cmpuint (same.shared->len, ==, update.shared->len);
+  g_autoptr (GPtrArray) gone = copy_resources (update->gone);
+  g_autoptr (GPtrArray) shared = copy_resources (update->shared);
+  assert_valid (gone, INF_REGISTRY_UPDATE_MAX);
+  assert_valid (shared, INF_REGISTRY_UPDATE_MAX);
+  g_assert_true (inf_record_validate (type, update, NULL));
 }
 
 static void
 try_updated (GBytes *bytes)
 {
-  guint n_registered;
-
-  inf_registry_updated_decode (&n_registered, bytes, NULL);
+  inf_record_unref (inf_message_decode (inf_registry_update_method.reply, bytes, NULL));
 }
 
 static void

@@ -1,6 +1,9 @@
 /* Writes the seed inputs for the targets that need signed data: one valid input of each kind. */
 #include "common/inf-wire.h"
 #include "common/record/inf-message.h"
+#include "discovery/files/inf-file-messages.h"
+#include "discovery/files/inf-folder-index.h"
+#include "discovery/files/swarm/inf-chunk-message.h"
 #include "discovery/gossip/inf-gossip-state.h"
 #include "discovery/gossip/message/inf-accusation.h"
 #include "discovery/gossip/message/inf-datagram-seal.h"
@@ -12,6 +15,8 @@
 #include "discovery/identity/inf-enrollment.h"
 #include "discovery/identity/inf-grid-command.h"
 #include "discovery/identity/inf-identity-file.h"
+#include "discovery/link/mux/inf-link-message.h"
+#include "discovery/registry/inf-registry-messages.h"
 #include "discovery/table/inf-dht-codec.h"
 #include "discovery/table/inf-dht-item.h"
 #include "discovery/table/inf-dht-order-message.h"
@@ -358,6 +363,70 @@ write_chosen_seed (const char *target, guint8 decoder, const char *name, GBytes 
 }
 
 static void
+write_link (void)
+{
+  g_autoptr (GBytes) header = g_bytes_new_static ("header", 6);
+  g_autoptr (GError) error
+      = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, "2 of 4 slots free");
+  g_autoptr (GBytes) refusal = inf_link_error_encode (error);
+  g_autofree char *long_name = g_strnfill (INF_LINK_NAME_MAX_BYTES, 'x');
+
+  write_record ("link-open", "call", &inf_link_open_type,
+                &(InfLinkOpen){ INF_LINK_STREAM_CALL, (char *)"lease.request" });
+  write_record ("link-open", "channel", &inf_link_open_type,
+                &(InfLinkOpen){ INF_LINK_STREAM_CHANNEL, (char *)"infinity-net", header });
+  write_record ("link-open", "long", &inf_link_open_type,
+                &(InfLinkOpen){ INF_LINK_STREAM_CHANNEL, long_name, header });
+  write_seed ("link-error", "refused", refusal);
+}
+
+static void
+write_files (void)
+{
+  const InfObject object = { { { 1, 2, 3 } }, 1 << 30 };
+  g_autoptr (GBytes) request = inf_file_request_encode (&object, 1);
+  g_autoptr (InfFolderIndex) index = inf_folder_index_new ((const char *[]){ "/pub", NULL });
+  InfIndexedFile file = { object.id, 5, "/pub/a" };
+
+  write_seed ("file-request", "request", request);
+  write_record ("file-find", "find", inf_files_find_method.request, &object.id);
+  write_record ("file-find", "none", inf_files_find_method.reply, &(InfFileFound){ 0 });
+  write_record ("file-find", "found", inf_files_find_method.reply,
+                &(InfFileFound){ TRUE, 12, "numbers.txt" });
+  write_record ("file-find", "path", inf_files_find_method.reply,
+                &(InfFileFound){ TRUE, 12, "../../numbers.txt" });
+  write_record ("file-find", "offer", inf_files_offer_method.request,
+                &(InfFileOffer){ object, "a.txt" });
+  write_record ("chunk-message", "to-seeder", &inf_chunk_request_type,
+                &(InfChunkRequest){ object });
+  write_record ("chunk-message", "to-leecher", &inf_chunk_request_type,
+                &(InfChunkRequest){ object, TRUE, object.id });
+  g_hash_table_insert (index->files, (char *)file.path, &file);
+  g_autoptr (GBytes) saved = inf_folder_index_encode (index);
+  g_hash_table_steal_all (index->files);
+  write_seed ("folder-index", "one-file", saved);
+}
+
+static void
+write_registry (void)
+{
+  InfResource resource
+      = { .size_bytes = 1000, .name = "thesis.pdf", .guest = "oak", .address = "oak:80" };
+  g_autoptr (GPtrArray) resources = g_ptr_array_new ();
+
+  g_ptr_array_add (resources, &resource);
+  g_autoptr (GBytes) empty
+      = inf_message_encode (inf_registry_update_method.request, &(InfRegistryUpdate){ TRUE });
+  g_autoptr (GBytes) update = inf_message_encode (
+      inf_registry_update_method.request, &(InfRegistryUpdate){ FALSE, resources, resources });
+  g_autoptr (GBytes) reply
+      = inf_message_encode (inf_registry_update_method.reply, &(InfRegistryUpdateReply){ 7 });
+  write_chosen_seed ("registry", 0, "empty-update", empty);
+  write_chosen_seed ("registry", 0, "update", update);
+  write_chosen_seed ("registry", 1, "updated", reply);
+}
+
+static void
 write_table (void)
 {
   static const InfGridId grid = { { 0 } };
@@ -606,6 +675,9 @@ main (int argc, char **argv)
   write_chat ();
   write_coordinates ();
   write_gossip_state ();
+  write_link ();
+  write_files ();
+  write_registry ();
   write_table ();
   write_account_head ();
   write_file_list ();

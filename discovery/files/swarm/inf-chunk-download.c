@@ -295,7 +295,7 @@ inf_chunk_download_open (InfLinks *links, InfTraffic *traffic, InfEndpoint *sour
                          gpointer user_data)
 {
   InfChunkDownload *self = g_atomic_rc_box_new0 (InfChunkDownload);
-  g_autoptr (GBytes) header = inf_chunk_request_encode (request);
+  g_autoptr (GBytes) header = inf_message_encode (&inf_chunk_request_type, request);
   InfSplice splice;
 
   self->request = *request;

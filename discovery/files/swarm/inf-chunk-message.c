@@ -1,64 +1,22 @@
 #include "discovery/files/swarm/inf-chunk-message.h"
 
-#include "common/inf-error.h"
-#include "common/inf-wire.h"
-
 #include <string.h>
 
-#define MAX_REQUEST_BYTES 1024
-#define REQUEST_TYPE G_VARIANT_TYPE ("(tayayay)")
-
-GBytes *
-inf_chunk_request_encode (const InfChunkRequest *request)
+static gboolean
+check_request (gpointer record, GError **error)
 {
-  GVariant *id = inf_wire_variant_from_data (&request->object.id, sizeof (InfObjectId));
-  GVariant *ticket = inf_wire_variant_from_data (&request->ticket,
-                                                 request->is_to_leecher ? sizeof (InfObjectId) : 0);
-  GVariant *seeder = inf_wire_variant_from_data (&request->seeder,
-                                                 request->is_to_leecher ? sizeof (InfPeerId) : 0);
-
-  return inf_wire_encode (
-      INF_KIND_CHUNK_REQUEST,
-      g_variant_new ("(t@ay@ay@ay)", request->object.size_bytes, id, ticket, seeder));
+  return inf_object_is_chunked (((InfChunkRequest *)record)->object.size_bytes)
+         || inf_field_reject (error, "an object of this size has no chunks");
 }
 
-/**
- * inf_chunk_request_decode:
- * @ret_request: (out): unchanged on failure
- * @bytes: untrusted
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
- */
-gboolean
-inf_chunk_request_decode (InfChunkRequest *ret_request, GBytes *bytes, GError **error)
-{
-  g_autoptr (GVariant) body
-      = inf_wire_decode (bytes, INF_KIND_CHUNK_REQUEST, REQUEST_TYPE, MAX_REQUEST_BYTES, error);
-  g_autoptr (GVariant) id = NULL;
-  g_autoptr (GVariant) ticket = NULL;
-  g_autoptr (GVariant) seeder = NULL;
-  InfChunkRequest request = { 0 };
-
-  if (!body)
-    return FALSE;
-  g_variant_get (body, "(t@ay@ay@ay)", &request.object.size_bytes, &id, &ticket, &seeder);
-  request.is_to_leecher = g_variant_get_size (ticket) > 0;
-  if (!inf_object_is_chunked (request.object.size_bytes)
-      || g_variant_get_size (id) != sizeof (InfObjectId)
-      || (request.is_to_leecher && g_variant_get_size (ticket) != sizeof (InfObjectId))
-      || g_variant_get_size (seeder) != (request.is_to_leecher ? sizeof (InfPeerId) : 0))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "invalid chunk request");
-      return FALSE;
-    }
-  g_variant_store (id, &request.object.id);
-  if (request.is_to_leecher)
-    {
-      g_variant_store (ticket, &request.ticket);
-      g_variant_store (seeder, &request.seeder);
-    }
-  *ret_request = request;
-  return TRUE;
-}
+static const InfField request_fields[] = {
+  { "object", INF_RECORD (InfChunkRequest, object, inf_object_type) },
+  { "to-leecher", INF_BOOLEAN (InfChunkRequest, is_to_leecher) },
+  { "ticket", INF_FIXED_BYTES (InfChunkRequest, ticket) },
+  { "seeder", INF_FIXED_BYTES (InfChunkRequest, seeder) },
+};
+const InfRecordType inf_chunk_request_type
+    = { "chunk request", INF_FIELDS (InfChunkRequest, request_fields), .check = check_request };
 
 void
 inf_chunk_frame_encode (const InfChunkFrame *frame, guint8 ret_head[INF_CHUNK_FRAME_BYTES])

@@ -1,13 +1,10 @@
 #pragma once
 
+#include "common/record/inf-message.h"
 #include "discovery/files/inf-chunk-list.h"
 #include "discovery/files/swarm/inf-tracker.h"
 
 #define INF_SERVICE_CHUNKS "infinity-chunks"
-#define INF_KIND_CHUNK_REQUEST 200
-/* Reports to a source that data it sent failed verification. See inf_file_id_encode(). */
-#define INF_METHOD_FILES_DAMAGED "files.damaged"
-#define INF_KIND_FILE_DAMAGED 201
 
 /**
  * InfChunkRequest:
@@ -28,8 +25,9 @@ typedef struct
   InfPeerId seeder;
 } InfChunkRequest;
 
-GBytes *inf_chunk_request_encode (const InfChunkRequest *request);
-gboolean inf_chunk_request_decode (InfChunkRequest *ret_request, GBytes *bytes, GError **error);
+extern const InfRecordType inf_chunk_request_type;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChunkRequest, inf_record_unref)
 
 /**
  * InfChunkFrameType:

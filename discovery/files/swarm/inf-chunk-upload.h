@@ -1,5 +1,6 @@
 #pragma once
 
+#include "discovery/files/inf-store.h"
 #include "discovery/files/inf-traffic.h"
 #include "discovery/files/swarm/inf-chunk-message.h"
 #include "discovery/link/inf-links.h"

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-chunk-list.h"
+#include "discovery/files/inf-store.h"
 
 /**
  * InfPartial:

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/swarm/inf-chunk-download.h"
 #include "discovery/files/swarm/inf-swarm-plan.h"
 
@@ -20,7 +21,6 @@
 #define RATE_TICKS 10
 #define SAVE_TICKS 4
 #define RETRY_US (2 * G_USEC_PER_SEC)
-#define REPORT_TIMEOUT_MS 10000
 
 typedef enum
 {
@@ -156,11 +156,10 @@ fail_source (Source *source, const GError *error)
 
   if (g_error_matches (error, INF_ERROR, INF_ERROR_CORRUPT))
     {
-      g_autoptr (GBytes) report = inf_file_id_encode (INF_KIND_FILE_DAMAGED, &self->object.id);
       g_message ("avoiding %s as a download source: %s", name, error->message);
       g_hash_table_add (self->context->suspects, inf_peer_id_copy (get_peer_id (source)));
-      inf_links_call_async (self->context->links, source->endpoint, INF_METHOD_FILES_DAMAGED,
-                            report, REPORT_TIMEOUT_MS, NULL, NULL, NULL);
+      inf_rpc_call_async (self->context->links, source->endpoint, &inf_files_damaged_method,
+                          &self->object.id, NULL, NULL, NULL);
     }
   if (source->is_seeder)
     {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "common/record/inf-message.h"
 
 #define INF_LINK_NAME_MAX_BYTES 64
 #define INF_LINK_CHANNEL_HEADER_MAX_BYTES 32768
@@ -31,11 +31,9 @@ typedef struct
   GBytes *header;
 } InfLinkOpen;
 
-GBytes *inf_link_open_encode (const InfLinkOpen *open);
-gboolean inf_link_open_decode (InfLinkOpen *open, GBytes *bytes, GError **error);
-void inf_link_open_clear (InfLinkOpen *open);
+extern const InfRecordType inf_link_open_type;
 
 GBytes *inf_link_error_encode (const GError *error);
 GError *inf_link_error_decode (GBytes *bytes);
 
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLinkOpen, inf_link_open_clear)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLinkOpen, inf_record_unref)

@@ -190,7 +190,7 @@ inf_link_mux_open (InfLinkMux *mux, const InfLinkOpen *open)
 
   if (mux->counts[open->kind][1] >= limit || mux->next_id > G_MAXINT32)
     return NULL;
-  g_autoptr (GBytes) bytes = inf_link_open_encode (open);
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_link_open_type, open);
   const void *data = g_bytes_get_data (bytes, &size);
   InfLinkStream *stream = add_stream (mux, mux->next_id, open->kind, TRUE);
   mux->next_id += 2;
@@ -345,20 +345,19 @@ handle_hello (const guint8 *body, gsize size_bytes, GError **error)
 static gboolean
 handle_open (InfLinkMux *mux, guint32 id, GBytes *body, GError **error)
 {
-  g_auto (InfLinkOpen) open = { 0 };
-  g_autoptr (GError) full = NULL;
-
   gboolean is_odd = id & 1;
+
   if (id <= mux->last_remote_id || is_odd == mux->is_dialer)
     return protocol_violation (error, "out-of-sequence stream id", id);
-  if (!inf_link_open_decode (&open, body, error))
+  g_autoptr (InfLinkOpen) open = inf_message_decode (&inf_link_open_type, body, error);
+  if (!open)
     return FALSE;
   mux->last_remote_id = id;
 
-  guint limit = open.kind == INF_LINK_STREAM_CALL ? INF_LINK_MAX_CALLS : INF_LINK_MAX_CHANNELS;
-  if (mux->counts[open.kind][0] >= limit)
+  guint limit = open->kind == INF_LINK_STREAM_CALL ? INF_LINK_MAX_CALLS : INF_LINK_MAX_CHANNELS;
+  if (mux->counts[open->kind][0] >= limit)
     return protocol_violation (error, "too many open streams", id);
-  mux->funcs.opened (add_stream (mux, id, open.kind, FALSE), &open, mux->user_data);
+  mux->funcs.opened (add_stream (mux, id, open->kind, FALSE), open, mux->user_data);
   return TRUE;
 }
 

@@ -1,7 +1,26 @@
 #pragma once
 
+#include "discovery/gossip/inf-gossip.h"
+#include "discovery/registry/inf-election.h"
 #include "discovery/registry/inf-registrar.h"
-#include "discovery/registry/inf-registry.h"
+
+/**
+ * InfSearchMatch:
+ * @peer: the current description of the node that shares the file @resource
+ * @rtt_us: the round-trip time to that node in microseconds, 0 for this node, or -1 if it is
+ *   unknown
+ * @is_estimate: whether @rtt_us is estimated from network coordinates instead of measured
+ *
+ * One search result. It is only the peer's claim until the file is downloaded and its hash is
+ * verified.
+ */
+typedef struct
+{
+  InfResource *resource;
+  InfPeerInfo *peer;
+  gint64 rtt_us;
+  gboolean is_estimate;
+} InfSearchMatch;
 
 /**
  * InfSearcher:

@@ -1,6 +1,6 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
-#include "discovery/files/inf-file-find-message.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-owner-files.h"
 #include "discovery/files/inf-store-pins.h"
 

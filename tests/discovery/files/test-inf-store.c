@@ -1,6 +1,6 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
-#include "discovery/files/inf-file-request-message.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-store-pins.h"
 
 #include <fcntl.h>

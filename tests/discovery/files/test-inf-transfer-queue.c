@@ -1,8 +1,6 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
-#include "common/inf-wire.h"
-#include "discovery/files/inf-file-find-message.h"
-#include "discovery/files/inf-file-request-message.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-transfer-queue.h"
 #include "tests/discovery/link/link-fixture.h"
 
@@ -260,12 +258,11 @@ test_fails_without_source (Fixture *f, gconstpointer data)
 
 /* Claims to have every file. */
 static void
-on_find_lie (InfLinkCall *call, gpointer user_data)
+on_find_lie (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   const InfFileFound found = { .is_present = TRUE, .size_bytes = strlen (TEXT), .name = "lie.txt" };
-  g_autoptr (GBytes) reply = inf_file_found_encode (&found);
 
-  inf_link_call_return (call, reply);
+  inf_rpc_return (call, &found);
 }
 
 static void
@@ -285,8 +282,7 @@ on_fetch_lie (InfLinkIncoming *incoming, gpointer user_data)
 static void
 make_liar (Peer *peer)
 {
-  inf_links_add_method (peer->node->links, INF_METHOD_FILES_FIND, INF_LINK_METHOD_MEMBERS,
-                        on_find_lie, NULL, NULL);
+  inf_rpc_add_handler (peer->node->links, &inf_files_find_method, on_find_lie, NULL, NULL);
   inf_links_add_service (peer->node->links, INF_SERVICE_OBJECTS, on_fetch_lie, NULL, NULL);
 }
 
@@ -322,22 +318,21 @@ test_falls_back_to_honest_peer (Fixture *f, gconstpointer data)
 }
 
 static void
-hold_call (InfLinkCall *call, gpointer user_data)
+hold_call (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  *(InfLinkCall **)user_data = call;
+  *(InfRpcCall **)user_data = call;
 }
 
 static void
 test_can_be_cancelled (Fixture *f, gconstpointer data)
 {
   InfObjectId id = id_of (TEXT);
-  InfLinkCall *call = NULL;
+  InfRpcCall *call = NULL;
   g_autoptr (GError) error = NULL;
   const InfTransfer *transfer;
 
   f->n_listed = 1;
-  inf_links_add_method (f->peers[1].node->links, INF_METHOD_FILES_FIND, INF_LINK_METHOD_MEMBERS,
-                        hold_call, &call, NULL);
+  inf_rpc_add_handler (f->peers[1].node->links, &inf_files_find_method, hold_call, &call, NULL);
   transfer = begin (f, &id, "", NULL);
   wait_until (call);
   g_assert_true (inf_transfer_queue_cancel (f->peers[0].transfers, transfer->id, &error));
@@ -345,7 +340,7 @@ test_can_be_cancelled (Fixture *f, gconstpointer data)
   g_assert_cmpint (transfer->ended_unix_us, >, 0);
   g_assert_false (inf_transfer_queue_cancel (f->peers[0].transfers, transfer->id, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
-  inf_link_call_return (call, NULL);
+  inf_rpc_return (call, &(InfFileFound){ 0 });
   settle_main_context ();
   g_assert_cmpint (transfer->state, ==, INF_TRANSFER_CANCELLED);
   g_assert_false (has (f, &id));
@@ -355,13 +350,12 @@ static void
 test_ends_with_the_network (Fixture *f, gconstpointer data)
 {
   InfObjectId id = id_of (TEXT);
-  InfLinkCall *call = NULL;
+  InfRpcCall *call = NULL;
   g_autoptr (GError) error = NULL;
   const InfTransfer *transfer;
 
   f->n_listed = 1;
-  inf_links_add_method (f->peers[1].node->links, INF_METHOD_FILES_FIND, INF_LINK_METHOD_MEMBERS,
-                        hold_call, &call, NULL);
+  inf_rpc_add_handler (f->peers[1].node->links, &inf_files_find_method, hold_call, &call, NULL);
   transfer = begin (f, &id, "", NULL);
   wait_until (call);
   inf_transfer_queue_close (f->peers[0].transfers, "disconnected");
@@ -369,7 +363,7 @@ test_ends_with_the_network (Fixture *f, gconstpointer data)
   g_assert_cmpstr (transfer->message, ==, "disconnected");
   g_assert_null (inf_transfer_queue_begin (f->peers[0].transfers, &id, "", NULL, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_UNREACHABLE);
-  inf_link_call_return (call, NULL);
+  inf_rpc_return (call, &(InfFileFound){ 0 });
 }
 
 static void
@@ -380,13 +374,12 @@ suggest (Fixture *f, const InfTransfer *transfer, guint index)
 }
 
 static void
-count_call (InfLinkCall *call, gpointer user_data)
+count_call (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   const InfFileFound nothing = { 0 };
-  g_autoptr (GBytes) reply = inf_file_found_encode (&nothing);
 
   (*(guint *)user_data)++;
-  inf_link_call_return (call, reply);
+  inf_rpc_return (call, &nothing);
 }
 
 static void
@@ -396,8 +389,8 @@ test_queries_only_suggested_peer (Fixture *f, gconstpointer data)
   guint n_queries = 0;
   const InfTransfer *transfer = begin (f, &id, "", NULL);
 
-  inf_links_add_method (f->peers[1].node->links, INF_METHOD_FILES_FIND, INF_LINK_METHOD_MEMBERS,
-                        count_call, &n_queries, NULL);
+  inf_rpc_add_handler (f->peers[1].node->links, &inf_files_find_method, count_call, &n_queries,
+                       NULL);
   suggest (f, transfer, 2);
   end (transfer);
   g_assert_cmpint (transfer->state, ==, INF_TRANSFER_DONE);
@@ -459,12 +452,11 @@ test_rejects_invalid_arguments (Fixture *f, gconstpointer data)
 static void
 assert_invalid_reply (gboolean is_present, guint64 size_bytes, const char *name)
 {
-  InfFileFound found = { .is_present = is_present, .size_bytes = size_bytes }, decoded;
+  const InfFileFound found = { is_present, size_bytes, name };
+  g_autoptr (GBytes) bytes = inf_message_encode (inf_files_find_method.reply, &found);
   g_autoptr (GError) error = NULL;
 
-  g_strlcpy (found.name, name, sizeof found.name);
-  g_autoptr (GBytes) bytes = inf_file_found_encode (&found);
-  g_assert_false (inf_file_found_decode (&decoded, bytes, &error));
+  g_assert_null (inf_message_decode (inf_files_find_method.reply, bytes, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
@@ -481,14 +473,17 @@ put_byte (GBytes *message, guint8 byte)
 static void
 assert_name_passes (const char *name, guint8 byte, gboolean passes)
 {
-  g_autoptr (GBytes) offer = put_byte (inf_file_offer_encode (&(InfObject){ 0 }, name), byte);
-  g_autoptr (GBytes) answer = put_byte (
-      inf_wire_encode (INF_KIND_FILE_FOUND, g_variant_new ("(bts)", TRUE, (guint64)1, name)), byte);
-  InfFileFound found;
-  InfObjectId id;
+  const InfRecordType *offer_type = inf_files_offer_method.request,
+                      *found_type = inf_files_find_method.reply;
+  g_autoptr (GBytes) request
+      = put_byte (inf_message_encode (offer_type, &(InfFileOffer){ .name = name }), byte);
+  g_autoptr (GBytes) reply
+      = put_byte (inf_message_encode (found_type, &(InfFileFound){ TRUE, 1, name }), byte);
+  g_autoptr (InfFileOffer) offer = inf_message_decode (offer_type, request, NULL);
+  g_autoptr (InfFileFound) found = inf_message_decode (found_type, reply, NULL);
 
-  g_assert_cmpint (inf_file_offer_decode (&id, &found, offer, NULL), ==, passes);
-  g_assert_cmpint (inf_file_found_decode (&found, answer, NULL), ==, passes);
+  g_assert_cmpint (offer != NULL, ==, passes);
+  g_assert_cmpint (found != NULL, ==, passes);
 }
 
 static void

@@ -43,7 +43,7 @@ typedef struct
 {
   gint64 arrives_us;
   guint from, to;
-  InfRegistryUpdate update;
+  InfRegistryUpdate *update;
   gint64 n_registered;
 } Message;
 
@@ -99,7 +99,7 @@ start (void)
 static void
 message_free (gpointer data)
 {
-  inf_registry_update_clear (&((Message *)data)->update);
+  inf_record_unref (((Message *)data)->update);
   g_free (data);
 }
 
@@ -175,8 +175,8 @@ send_update (World *world, guint number)
   Message message = { 0 };
   InfPeerId to;
 
-  while (inf_registration_next (world->nodes[number].registration, world->now_us, &to,
-                                &message.update))
+  while ((message.update
+          = inf_registration_next (world->nodes[number].registration, world->now_us, &to)))
     post (world, number, number_of (&to), g_rand_int_range (world->random, 1, 30) * MS, &message);
 }
 
@@ -194,7 +194,7 @@ handle_update (World *world, const Message *message)
       return;
     }
   if (is_supernode (node)
-      && inf_registrar_apply_update (node->registrar, from, &message->update, world->now_us,
+      && inf_registrar_apply_update (node->registrar, from, message->update, world->now_us,
                                      &n_registered, NULL))
     reply.n_registered = n_registered;
   post (world, message->to, message->from, 5 * MS, &reply);
@@ -223,7 +223,7 @@ step (World *world)
           g_queue_push_tail (&world->wire, message);
           continue;
         }
-      (message->update.shared ? handle_update : handle_reply) (world, message);
+      (message->update ? handle_update : handle_reply) (world, message);
       message_free (message);
     }
   gboolean is_review = world->now_us >= world->review_us;

@@ -362,7 +362,7 @@ test_stream_ids_are_not_reused (Fixture *fixture, gconstpointer data)
   exchange (fixture);
   inf_link_mux_close (fixture->dialer.mux, stream);
   exchange (fixture);
-  body = inf_link_open_encode (&open);
+  body = inf_message_encode (&inf_link_open_type, &open);
   const void *bytes = g_bytes_get_data (body, &size);
   assert_violation (&fixture->acceptor, INF_LINK_FRAME_OPEN, 1, bytes, size);
 }
@@ -374,14 +374,13 @@ test_open_carries_long_headers (void)
                                                 INF_LINK_CHANNEL_HEADER_MAX_BYTES);
   g_autofree char *name = g_strnfill (INF_LINK_NAME_MAX_BYTES, 'n');
   const InfLinkOpen open = { INF_LINK_STREAM_CHANNEL, name, header };
-  g_autoptr (GBytes) bytes = inf_link_open_encode (&open);
-  g_auto (InfLinkOpen) decoded = { 0 };
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_link_open_type, &open);
   g_autoptr (GError) error = NULL;
 
-  inf_link_open_decode (&decoded, bytes, &error);
+  g_autoptr (InfLinkOpen) decoded = inf_message_decode (&inf_link_open_type, bytes, &error);
   g_assert_no_error (error);
-  g_assert_cmpstr (decoded.name, ==, name);
-  g_assert_true (g_bytes_equal (decoded.header, header));
+  g_assert_cmpstr (decoded->name, ==, name);
+  g_assert_true (g_bytes_equal (decoded->header, header));
 }
 
 static void

@@ -1,0 +1,114 @@
+#include "discovery/files/inf-file-messages.h"
+
+#include <string.h>
+
+/**
+ * inf_file_name_is_safe:
+ * @name: untrusted
+ *
+ * Returns: whether @name is a single, printable path component that is not hidden
+ */
+gboolean
+inf_file_name_is_safe (const char *name)
+{
+  gsize length = strlen (name);
+
+  if (length == 0 || length > INF_FILE_NAME_MAX_BYTES || name[0] == '.' || strchr (name, '/')
+      || !g_utf8_validate (name, -1, NULL))
+    return FALSE;
+  for (const char *p = name; *p; p = g_utf8_next_char (p))
+    if (!g_unichar_isprint (g_utf8_get_char (p)))
+      return FALSE;
+  return TRUE;
+}
+
+static gboolean
+check_found (gpointer record, GError **error)
+{
+  const InfFileFound *found = record;
+
+  return found->is_present || (found->size_bytes == 0 && !found->name)
+         || inf_field_reject (error, "a missing file has no size or name");
+}
+
+static const InfField found_fields[] = {
+  { "present", INF_BOOLEAN (InfFileFound, is_present) },
+  { "size", INF_UINT64 (InfFileFound, size_bytes), .max = G_MAXINT64 },
+  { "name", INF_STRING (InfFileFound, name), .is_valid = inf_file_name_is_safe,
+    .flags = INF_FIELD_NULLABLE },
+};
+static const InfRecordType found_type
+    = { "file query reply", INF_FIELDS (InfFileFound, found_fields), .check = check_found };
+
+static const InfField offer_fields[] = {
+  { "object", INF_RECORD (InfFileOffer, object, inf_object_type) },
+  { "name", INF_STRING (InfFileOffer, name), .is_valid = inf_file_name_is_safe },
+};
+static const InfRecordType offer_type = { "file offer", INF_FIELDS (InfFileOffer, offer_fields) };
+
+const InfRpcMethod inf_files_find_method
+    = { "files.find", &inf_object_id_type, &found_type, .timeout_ms = 5000 };
+const InfRpcMethod inf_files_offer_method
+    = { "files.offer", &offer_type, .timeout_ms = 24 * 3600 * 1000 };
+const InfRpcMethod inf_files_damaged_method
+    = { "files.damaged", &inf_object_id_type, .timeout_ms = 10000 };
+
+/* The ids are concatenated, because a list of that many would not fit in a channel header. */
+typedef struct
+{
+  GBytes *ids;
+} Request;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Request, inf_record_unref)
+
+static gboolean
+check_request (gpointer record, GError **error)
+{
+  return g_bytes_get_size (((Request *)record)->ids) % sizeof (InfObjectId) == 0
+         || inf_field_reject (error, "the last id is incomplete");
+}
+
+static const InfField request_fields[] = {
+  { "ids", INF_BYTES (Request, ids), .min = 1,
+    .max = INF_FILE_REQUEST_MAX_OBJECTS * sizeof (InfObjectId) },
+};
+static const InfRecordType request_type = { "file request", INF_FIELDS (Request, request_fields),
+                                            .max_size_bytes = 32 << 10, .check = check_request };
+
+/**
+ * inf_file_request_encode:
+ * @objects: (array length=n_objects): in the order in which to send them
+ * @n_objects: 1 to %INF_FILE_REQUEST_MAX_OBJECTS
+ *
+ * Returns: (transfer full): the header of an `infinity-objects` channel. inf-object-stream.c
+ *   describes the response.
+ */
+GBytes *
+inf_file_request_encode (const InfObject *objects, guint n_objects)
+{
+  InfObjectId *ids = g_new (InfObjectId, n_objects);
+
+  for (guint i = 0; i < n_objects; i++)
+    ids[i] = objects[i].id;
+  g_autoptr (GBytes) bytes = g_bytes_new_take (ids, n_objects * sizeof *ids);
+  return inf_message_encode (&request_type, &(Request){ bytes });
+}
+
+/**
+ * inf_file_request_decode:
+ * @bytes: untrusted
+ * @error: as for inf_message_decode()
+ *
+ * Returns: (transfer full) (element-type InfObjectId) (nullable): the requested objects
+ */
+GArray *
+inf_file_request_decode (GBytes *bytes, GError **error)
+{
+  g_autoptr (Request) request = inf_message_decode (&request_type, bytes, error);
+
+  if (!request)
+    return NULL;
+  return g_array_append_vals (g_array_new (FALSE, FALSE, sizeof (InfObjectId)),
+                              g_bytes_get_data (request->ids, NULL),
+                              g_bytes_get_size (request->ids) / sizeof (InfObjectId));
+}

@@ -1,0 +1,31 @@
+#pragma once
+
+#include "common/inf-sha256.h"
+#include "common/record/inf-record.h"
+
+/**
+ * InfObjectId:
+ * @bytes: the SHA-256 of the object's content
+ */
+typedef struct
+{
+  guint8 bytes[INF_SHA256_SIZE_BYTES];
+} InfObjectId;
+
+/**
+ * InfObject:
+ *
+ * The hash and size of an object (a file in the content-addressed store), as advertised to the node
+ * that downloads it.
+ */
+typedef struct
+{
+  InfObjectId id;
+  guint64 size_bytes;
+} InfObject;
+
+extern const InfRecordType inf_object_id_type, inf_object_type;
+
+guint inf_object_id_hash (gconstpointer key);
+gboolean inf_object_id_equal (gconstpointer a, gconstpointer b);
+gboolean inf_object_equal (gconstpointer a, gconstpointer b);
