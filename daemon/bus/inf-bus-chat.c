@@ -115,12 +115,8 @@ handle_leave (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, guint i
 static gboolean
 parse_verb (const char *text, InfChatVerb *ret_verb, GError **error)
 {
-  for (guint verb = 0; verb < INF_CHAT_N_VERBS; verb++)
-    if (g_str_equal (text, inf_chat_verb_to_text (verb)))
-      {
-        *ret_verb = verb;
-        return TRUE;
-      }
+  if (inf_enum_from_name (inf_chat_verb_names, text, ret_verb))
+    return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown chat message type '%s'", text);
   return FALSE;
 }
@@ -222,7 +218,7 @@ handle_close (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, const c
 }
 
 static void
-add_row (GVariantBuilder *rows, const InfChatListing *place, const InfChatListedMember *seen)
+add_row (GVariantBuilder *rows, const InfChatListing *place, const InfChatAttendee *seen)
 {
   g_autofree char *moderator = inf_peer_id_to_short (&place->descriptor->moderator_id);
   g_auto (GVariantDict) row = G_VARIANT_DICT_INIT (NULL);
@@ -232,7 +228,7 @@ add_row (GVariantBuilder *rows, const InfChatListing *place, const InfChatListed
   g_variant_dict_insert (&row, "moderator", "s", moderator);
   g_variant_dict_insert (&row, "member", "s", seen ? seen->name : "");
   g_variant_dict_insert (&row, "transport", "s",
-                         seen ? inf_chat_transport_to_text (seen->transport) : "");
+                         seen ? inf_chat_transport_names[seen->transport] : "");
   g_variant_dict_insert (&row, "since-unix", "x", seen ? seen->since_unix_us : 0);
   g_variant_builder_add_value (rows, g_variant_dict_end (&row));
 }

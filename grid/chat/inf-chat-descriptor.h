@@ -6,7 +6,6 @@
 #include <glib.h>
 
 #define INF_CHAT_ROOM_ID_SIZE_BYTES 32
-#define INF_CHAT_DESCRIPTOR_MAX_BYTES 512
 
 /**
  * InfChatDescriptor:
@@ -14,7 +13,7 @@
  * @id: SHA-256 of @bytes
  * @name: satisfies inf_name_is_valid()
  * @moderator: the key of the node that created the room, which alone may mute and remove members
- * @created_unix_us: by the moderator's clock
+ * @created_unix_us: by the moderator's clock; it distinguishes a node's rooms with the same name
  *
  * The signed identity of a room. Any node that has the descriptor may serve the room, but none can
  * change its moderator. Immutable and reference counted.
@@ -23,20 +22,16 @@ typedef struct
 {
   GBytes *bytes;
   guint8 id[INF_CHAT_ROOM_ID_SIZE_BYTES];
-  char *name;
+  InfGridId grid;
+  const char *name;
   InfPublicKey moderator;
   InfPeerId moderator_id;
   gint64 created_unix_us;
-
-  /*< private >*/
-  gatomicrefcount ref_count;
 } InfChatDescriptor;
 
 InfChatDescriptor *inf_chat_descriptor_new (const InfKeypair *moderator, const InfGridId *grid,
                                             const char *name, gint64 now_unix_us, GError **error);
 InfChatDescriptor *inf_chat_descriptor_from_bytes (GBytes *bytes, const InfGridId *grid,
                                                    GError **error);
-InfChatDescriptor *inf_chat_descriptor_ref (InfChatDescriptor *descriptor);
-void inf_chat_descriptor_unref (InfChatDescriptor *descriptor);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatDescriptor, inf_chat_descriptor_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatDescriptor, inf_record_unref)

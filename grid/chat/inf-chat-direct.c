@@ -1,7 +1,7 @@
 #include "grid/chat/inf-chat-direct.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
+#include "discovery/rpc/inf-rpc.h"
 #include "grid/chat/inf-chat-frame.h"
 #include "grid/chat/inf-chat-rate-limit.h"
 #include "grid/chat/inf-chat-pair.h"
@@ -18,8 +18,6 @@
  * Only one message is in flight at a time, so switching transports preserves the order. That
  * message is resent after a switch, and the receiver drops duplicates by message number. */
 
-#define METHOD_DIRECT "chat.direct" /* request: a signed message; reply: a status frame */
-#define LINK_TIMEOUT_MS 10000
 #define WIRE_TIMEOUT_MS 3000
 #define IDLE_S 300
 #define MAX_WAITING 64
@@ -27,6 +25,10 @@
  * retries is longer than the rate limit can delay even the largest message. */
 #define RETRY_MS 200
 #define MAX_TRIES 50
+
+static const InfRpcMethod direct_method
+    = { "chat.direct", &inf_chat_frame_types[INF_CHAT_SEND],
+        &inf_chat_frame_types[INF_CHAT_DIRECT_REPLY], .timeout_ms = 10000 };
 
 /* The all-zero room id. An MPI connection uses it to carry direct messages instead of a room's
  * messages. */
@@ -164,52 +166,46 @@ use_conversation (InfChatDirect *direct, const InfPeerId *peer)
   return self;
 }
 
-static GBytes *make_reply (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes);
+static InfChatFrame *receive_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes);
 
-/* Returns whether the frame is a valid reply to the message in flight. */
-static gboolean
-handle_reply (Conversation *self, InfChatTransport transport, InfChatFrame kind, GVariant *body)
+/* Handles the reply to the message in flight. */
+static void
+handle_reply (Conversation *self, InfChatTransport transport, const InfChatFrame *reply)
 {
   g_autoptr (GError) error = NULL;
-  const char *reason = "too many messages; wait a moment";
 
-  if (kind == INF_CHAT_RATE_LIMITED && ++self->n_tries < MAX_TRIES)
+  if (reply->is_rate_limited && ++self->n_tries < MAX_TRIES)
     {
       g_clear_handle_id (&self->reply_timer, g_source_remove);
       self->retry_timer = g_timeout_add_once (RETRY_MS, retry_send, self);
-      return TRUE;
+      return;
     }
-  if (kind == INF_CHAT_REFUSED)
-    g_variant_get_child (body, 1, "&s", &reason);
-  if (kind == INF_CHAT_REFUSED || kind == INF_CHAT_RATE_LIMITED)
-    error = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, reason);
-  else if (kind != INF_CHAT_DELIVERED)
-    return FALSE;
+  if (*reply->reason)
+    error = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, reply->reason);
   return_first (self, transport, error);
-  return TRUE;
 }
 
 static void
-reply_on_wire (Conversation *self, GVariant *body)
+reply_on_wire (Conversation *self, GBytes *message)
 {
-  g_autoptr (GVariant) field = g_variant_get_child_value (body, 0);
-  g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (field);
-  g_autoptr (GBytes) reply = make_reply (self->direct, &self->peer, bytes);
+  g_autoptr (InfChatFrame) reply = receive_message (self->direct, &self->peer, message);
+  g_autoptr (GBytes) bytes = inf_message_encode (direct_method.reply, reply);
 
-  if (self->wire) /* make_reply() may have closed the MPI connection */
-    inf_chat_wire_send (self->wire, reply);
+  if (self->wire) /* a listener may have closed the MPI connection */
+    inf_chat_wire_send (self->wire, bytes);
 }
 
 static void
-on_frame (InfChatWire *wire, GBytes *frame, gpointer user_data)
+on_frame (InfChatWire *wire, GBytes *bytes, gpointer user_data)
 {
   Conversation *self = user_data;
-  InfChatFrame kind = INF_CHAT_GOODBYE;
-  g_autoptr (GVariant) body = frame ? inf_chat_frame_decode (frame, &kind, NULL) : NULL;
+  g_autoptr (InfChatFrame) frame = bytes ? inf_chat_frame_decode (bytes, NULL) : NULL;
 
-  if (kind == INF_CHAT_SEND)
-    reply_on_wire (self, body);
-  else if (!body || !self->reply_timer || !handle_reply (self, INF_CHAT_BY_MPI, kind, body))
+  if (frame && frame->kind == INF_CHAT_SEND)
+    reply_on_wire (self, frame->message);
+  else if (frame && frame->kind == INF_CHAT_DIRECT_REPLY && self->reply_timer)
+    handle_reply (self, INF_CHAT_BY_MPI, frame);
+  else
     fall_back_to_link (self);
 }
 
@@ -278,68 +274,60 @@ inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerI
   return TRUE;
 }
 
-/* Checks a direct message from @peer and passes it to the listeners. Returns INF_CHAT_DELIVERED,
- * INF_CHAT_RATE_LIMITED, or INF_CHAT_REFUSED with @error set. */
-static InfChatFrame
-receive_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes, GError **error)
+static InfChatFrame *
+reply_new (const char *reason)
 {
-  g_autoptr (InfChatMessage) message = inf_chat_message_parse (bytes, error);
+  return inf_record_copy (direct_method.reply, &(InfChatFrame){ .reason = reason });
+}
+
+/* Checks a direct message from @peer and passes it to the listeners.
+ *
+ * Returns: (transfer full): the reply */
+static InfChatFrame *
+receive_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (InfChatMessage) message = inf_chat_message_parse (bytes, &error);
   gboolean is_accepted = FALSE;
 
   if (!message)
-    return INF_CHAT_REFUSED;
+    return reply_new (error->message);
   if (message->verb != INF_CHAT_DIRECT_MESSAGE || !inf_peer_id_equal (&message->author_id, peer)
       || !inf_peer_id_equal (&message->subject, own_id (direct)))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the direct message has the wrong type, sender or recipient");
-      return INF_CHAT_REFUSED;
-    }
+    return reply_new ("the direct message has the wrong type, sender or recipient");
   Conversation *self = use_conversation (direct, peer);
   for (guint i = 0; i < MIN (self->n_received, MAX_WAITING); i++)
     if (self->received[i] == message->number)
-      return INF_CHAT_DELIVERED;
+      return reply_new (NULL);
   if (!inf_chat_rate_limit_take (&self->rate_limit, strlen (message->text),
                                  g_get_monotonic_time ()))
-    return INF_CHAT_RATE_LIMITED;
-  if (!inf_chat_message_verify (message, error))
-    return INF_CHAT_REFUSED;
+    {
+      InfChatFrame *reply = reply_new ("too many messages; wait a moment");
+
+      reply->is_rate_limited = TRUE;
+      return reply;
+    }
+  if (!inf_chat_message_verify (message, &error))
+    return reply_new (error->message);
   for (guint i = 0; i < direct->listeners->len; i++)
     {
       const Listener listener = g_array_index (direct->listeners, Listener, i);
       is_accepted |= listener.func (message, listener.user_data);
     }
   if (!is_accepted)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                           "the recipient is not in a room with you");
-      return INF_CHAT_REFUSED;
-    }
+    return reply_new ("the recipient is not in a room with you");
   self->received[self->n_received++ % MAX_WAITING] = message->number;
   mark_direction (self, &self->has_received);
-  return INF_CHAT_DELIVERED;
-}
-
-/* Processes a direct message from either transport and returns the reply frame (transfer full). */
-static GBytes *
-make_reply (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes)
-{
-  g_autoptr (GError) error = NULL;
-  InfChatFrame kind = receive_message (direct, peer, bytes, &error);
-
-  if (kind == INF_CHAT_REFUSED)
-    return inf_chat_frame_encode (kind, g_variant_new ("(ts)", (guint64)0, error->message));
-  return inf_chat_frame_encode (kind, kind == INF_CHAT_DELIVERED ? g_variant_new ("(t)", (guint64)0)
-                                                                 : g_variant_new ("()"));
+  return reply_new (NULL);
 }
 
 static void
-on_direct_message (InfLinkCall *call, gpointer user_data)
+on_direct_message (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  g_autoptr (GBytes) reply
-      = make_reply (user_data, inf_link_call_get_peer_id (call), inf_link_call_get_request (call));
+  g_autoptr (InfChatFrame) reply
+      = receive_message (user_data, inf_rpc_get_peer_id (call), ((InfChatFrame *)request)->message);
 
-  inf_link_call_return (call, reply);
+  inf_rpc_return (call, reply);
 }
 
 static void
@@ -347,18 +335,15 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Conversation *self = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
-  InfChatFrame kind = INF_CHAT_GOODBYE;
-  g_autoptr (GVariant) body = reply ? inf_chat_frame_decode (reply, &kind, NULL) : NULL;
+  g_autoptr (InfChatFrame) reply = NULL;
 
-  if (self->direct && body && kind == INF_CHAT_DELIVERED)
-    mark_direction (self, &self->has_sent);
-  if (!self->direct || !body || !handle_reply (self, INF_CHAT_BY_LINK, kind, body))
+  if (!inf_rpc_call_finish (result, &reply, &error))
+    fail_waiting (self, error); /* fail all queued messages, to avoid a timeout for each */
+  else if (self->direct)
     {
-      if (!error)
-        error = g_error_new_literal (INF_ERROR, INF_ERROR_INVALID,
-                                     "invalid reply to a direct message");
-      fail_waiting (self, error); /* fail all queued messages, to avoid a timeout for each */
+      if (!*reply->reason)
+        mark_direction (self, &self->has_sent);
+      handle_reply (self, INF_CHAT_BY_LINK, reply);
     }
   g_rc_box_release (self);
 }
@@ -369,11 +354,11 @@ send_first (Conversation *self)
   if (self->waiting.length == 0)
     return;
   InfJobContext *context = self->direct->context;
-  GBytes *message = g_task_get_task_data (g_queue_peek_head (&self->waiting));
+  const InfChatFrame request
+      = { INF_CHAT_SEND, .message = g_task_get_task_data (g_queue_peek_head (&self->waiting)) };
   if (self->wire)
     {
-      g_autoptr (GBytes) frame = inf_chat_frame_encode (
-          INF_CHAT_SEND, g_variant_new ("(@ay)", inf_wire_variant_from_bytes (message)));
+      g_autoptr (GBytes) frame = inf_chat_frame_encode (&request);
 
       inf_chat_wire_send (self->wire, frame);
       self->reply_timer = g_timeout_add_once (WIRE_TIMEOUT_MS, fall_back_to_link, self);
@@ -382,8 +367,8 @@ send_first (Conversation *self)
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &self->peer);
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&self->peer, info ? (const char *const *)info->addresses : NULL);
-  inf_links_call_async (context->links, endpoint, METHOD_DIRECT, message, LINK_TIMEOUT_MS, NULL,
-                        on_reply, g_rc_box_acquire (self));
+  inf_rpc_call_async (context->links, endpoint, &direct_method, &request, NULL, on_reply,
+                      g_rc_box_acquire (self));
 }
 
 /**
@@ -414,7 +399,7 @@ inf_chat_direct_send_async (InfChatDirect *direct, const InfChatMessage *message
 /**
  * inf_chat_direct_send_finish:
  * @ret_transport: (out): the transport that delivered the message
- * @error: #INF_ERROR_REFUSED, or any error of inf_links_call_finish()
+ * @error: #INF_ERROR_REFUSED, or any error of inf_rpc_call_finish()
  */
 gboolean
 inf_chat_direct_send_finish (GAsyncResult *result, InfChatTransport *ret_transport, GError **error)
@@ -441,8 +426,7 @@ inf_chat_direct_new (InfJobContext *context)
   direct->listeners = g_array_new (FALSE, FALSE, sizeof (Listener));
   direct->conversations
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, conversation_end);
-  inf_links_add_method (context->links, METHOD_DIRECT, INF_LINK_METHOD_MEMBERS, on_direct_message,
-                        direct, NULL);
+  inf_rpc_add_handler (context->links, &direct_method, on_direct_message, direct, NULL);
   return direct;
 }
 

@@ -35,7 +35,7 @@ inf_chat_event_new_entered (const InfChatDescriptor *descriptor, const char *ser
   begin (&event, "entered");
   g_variant_dict_insert (&event, "room", "s", descriptor->name);
   g_variant_dict_insert (&event, "server", "s", server_name);
-  g_variant_dict_insert (&event, "transport", "s", inf_chat_transport_to_text (transport));
+  g_variant_dict_insert (&event, "transport", "s", inf_chat_transport_names[transport]);
   g_variant_dict_insert (&event, "moderator", "b",
                          inf_peer_id_equal (&descriptor->moderator_id, own));
   g_variant_dict_insert (&event, "muted", "b", is_muted);
@@ -45,7 +45,7 @@ inf_chat_event_new_entered (const InfChatDescriptor *descriptor, const char *ser
 GVariant *
 inf_chat_event_new_transport (InfChatTransport transport)
 {
-  return new_with_text ("transport", "transport", inf_chat_transport_to_text (transport));
+  return new_with_text ("transport", "transport", inf_chat_transport_names[transport]);
 }
 
 GVariant *
@@ -93,7 +93,7 @@ static void
 begin_message (GVariantDict *event, const InfChatMessage *message, gint64 time_unix_us,
                const InfPeerId *own)
 {
-  begin (event, inf_chat_verb_to_text (message->verb));
+  begin (event, inf_chat_verb_names[message->verb]);
   add_person (event, &message->author_id, own);
   g_variant_dict_insert (event, "text", "s", message->text);
   g_variant_dict_insert (event, "time-unix", "x", time_unix_us);
@@ -187,6 +187,6 @@ inf_chat_event_new_direct_sent (const InfChatMessage *message, const char *name,
 
   begin_message (&event, message, g_get_real_time (), &message->author_id);
   g_variant_dict_insert (&event, "target", "s", name);
-  g_variant_dict_insert (&event, "transport", "s", inf_chat_transport_to_text (transport));
+  g_variant_dict_insert (&event, "transport", "s", inf_chat_transport_names[transport]);
   return g_variant_dict_end (&event);
 }

@@ -1,7 +1,6 @@
 #include "grid/chat/inf-chat-frame.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
 
 #include <string.h>
 
@@ -13,57 +12,98 @@ struct _InfChatParser
   gsize n_taken;       /* bytes of @pending already returned as frames */
 };
 
-static const GVariantType *
-type_of (guint8 kind)
-{
-  static const char *const types[] = {
-    "(ayay)", "(b)", "(txayay)", "(ayyxb)", "(ay)", "(t)", "(ts)", "(ss)", "(ayay)", "(ay)", "()",
-  };
+static const InfField challenge_fields[] = {
+  { "descriptor", INF_BYTES (InfChatFrame, descriptor) },
+  { "nonce", INF_FIXED_BYTES (InfChatFrame, nonce) },
+};
+static const InfField enter_fields[] = {
+  { "certificate", INF_BYTES (InfChatFrame, certificate) },
+  { "response", INF_BYTES (InfChatFrame, response) },
+};
+static const InfField welcome_fields[] = { { "may-write", INF_BOOLEAN (InfChatFrame, may_write) } };
+static const InfField entry_fields[] = {
+  { "number", INF_UINT64 (InfChatFrame, number), .min = 1, .max = G_MAXINT64 },
+  { "time", INF_INT64 (InfChatFrame, time_unix_us) },
+  { "message", INF_BYTES (InfChatFrame, message) },
+  { "certificate", INF_BYTES (InfChatFrame, certificate) },
+};
+static const InfField presence_fields[] = {
+  { "certificate", INF_BYTES (InfChatFrame, certificate) },
+  { "time", INF_INT64 (InfChatFrame, time_unix_us) },
+  { "present", INF_BOOLEAN (InfChatFrame, is_present) },
+};
+static const InfField send_fields[] = { { "message", INF_BYTES (InfChatFrame, message) } };
+static const InfField typing_fields[] = { { "member", INF_FIXED_BYTES (InfChatFrame, member) } };
+static const InfField delivered_fields[] = { { "number", INF_UINT64 (InfChatFrame, number) } };
+static const InfField refused_fields[] = {
+  { "number", INF_UINT64 (InfChatFrame, number) },
+  { "reason", INF_STRING (InfChatFrame, reason) },
+};
+static const InfField goodbye_fields[] = {
+  { "code", INF_STRING (InfChatFrame, code) },
+  { "reason", INF_STRING (InfChatFrame, reason) },
+};
+static const InfField direct_reply_fields[] = {
+  { "rate-limited", INF_BOOLEAN (InfChatFrame, is_rate_limited) },
+  { "reason", INF_STRING (InfChatFrame, reason) },
+};
 
-  if (kind < INF_CHAT_CHALLENGE || kind > INF_CHAT_RATE_LIMITED)
-    return NULL;
-  return G_VARIANT_TYPE (types[kind - INF_CHAT_CHALLENGE]);
-}
+#define FRAME_FIELDS(table)                                                                        \
+  INF_FIELDS (InfChatFrame, table), .max_size_bytes = INF_CHAT_MAX_FRAME_BYTES
 
-/**
- * inf_chat_frame_encode:
- * @body: of the type given in #InfChatFrame; a floating reference is consumed
- *
- * Returns: (transfer full): the frame, without the length prefix
- */
+const InfRecordType inf_chat_frame_types[] = {
+  [INF_CHAT_CHALLENGE] = { "chat challenge", FRAME_FIELDS (challenge_fields) },
+  [INF_CHAT_ENTER] = { "chat enter", FRAME_FIELDS (enter_fields) },
+  [INF_CHAT_WELCOME] = { "chat welcome", FRAME_FIELDS (welcome_fields) },
+  [INF_CHAT_ENTRY] = { "chat entry", FRAME_FIELDS (entry_fields) },
+  [INF_CHAT_PRESENCE] = { "chat presence", FRAME_FIELDS (presence_fields) },
+  [INF_CHAT_SEND] = { "chat send", FRAME_FIELDS (send_fields) },
+  [INF_CHAT_TYPING] = { "chat typing", FRAME_FIELDS (typing_fields) },
+  [INF_CHAT_DELIVERED] = { "chat delivered", FRAME_FIELDS (delivered_fields) },
+  [INF_CHAT_REFUSED] = { "chat refused", FRAME_FIELDS (refused_fields) },
+  [INF_CHAT_GOODBYE] = { "chat goodbye", FRAME_FIELDS (goodbye_fields) },
+  [INF_CHAT_DIRECT_REPLY] = { "chat direct reply", FRAME_FIELDS (direct_reply_fields) },
+};
+
+static const InfField response_fields[] = {
+  { "room", INF_FIXED_BYTES (InfChatResponse, room) },
+  { "nonce", INF_FIXED_BYTES (InfChatResponse, nonce) },
+  { "server", INF_FIXED_BYTES (InfChatResponse, server) },
+  { "session", INF_UINT64 (InfChatResponse, session) },
+  { "after", INF_UINT64 (InfChatResponse, after) },
+};
+const InfRecordType inf_chat_response_type
+    = { "chat challenge response", INF_FIELDS (InfChatResponse, response_fields),
+        .max_size_bytes = 512 };
+
+/* Returns: (transfer full): the frame, without the length prefix */
 GBytes *
-inf_chat_frame_encode (InfChatFrame frame, GVariant *body)
+inf_chat_frame_encode (const InfChatFrame *frame)
 {
-  return inf_wire_encode ((guint8)frame, body);
+  return inf_message_encode (&inf_chat_frame_types[frame->kind], frame);
 }
 
 /**
  * inf_chat_frame_decode:
- * @bytes: untrusted input
- * @ret_frame: (out): the frame's kind; unchanged on failure
+ * @bytes: an untrusted frame of any kind
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): the body, of the type given in #InfChatFrame
+ * Returns: (transfer full) (nullable): the frame
  */
-GVariant *
-inf_chat_frame_decode (GBytes *bytes, InfChatFrame *ret_frame, GError **error)
+InfChatFrame *
+inf_chat_frame_decode (GBytes *bytes, GError **error)
 {
-  gsize size;
-  const guint8 *data = g_bytes_get_data (bytes, &size);
-  const GVariantType *type = NULL;
-  guint8 kind;
+  for (InfChatFrameKind kind = 0; kind < INF_CHAT_N_FRAME_KINDS; kind++)
+    if (inf_message_has_type (&inf_chat_frame_types[kind], bytes))
+      {
+        InfChatFrame *frame = inf_message_decode (&inf_chat_frame_types[kind], bytes, error);
 
-  if (inf_wire_peek_kind (data, size, &kind))
-    type = type_of (kind);
-  if (!type)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "unknown kind of chat frame");
-      return NULL;
-    }
-  GVariant *body = inf_wire_decode (bytes, kind, type, INF_CHAT_MAX_FRAME_BYTES, error);
-  if (body)
-    *ret_frame = kind;
-  return body;
+        if (frame)
+          frame->kind = kind;
+        return frame;
+      }
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "unknown kind of chat frame");
+  return NULL;
 }
 
 InfChatParser *

@@ -1,56 +1,97 @@
 #pragma once
 
-#include <glib.h>
+#include "common/record/inf-message.h"
+#include "grid/chat/inf-chat-descriptor.h"
 
 /* The size limit of one message's text. */
 #define INF_CHAT_MAX_TEXT_BYTES 65536
 #define INF_CHAT_MAX_FRAME_BYTES (INF_CHAT_MAX_TEXT_BYTES + 2048)
 #define INF_CHAT_NONCE_SIZE_BYTES 32
 
-/* Message kinds for inf_wire_encode(). The numbers 150 to 179 are reserved for chat. The kinds
- * below are for signed objects and for requests between nodes; #InfChatFrame defines the others. */
-#define INF_CHAT_KIND_DESCRIPTOR 150
-#define INF_CHAT_KIND_MESSAGE 151
-#define INF_CHAT_KIND_RESPONSE 152
-#define INF_CHAT_KIND_ROOMS 153
-#define INF_CHAT_KIND_PAIR 154
-#define INF_CHAT_KIND_RUN 155
-
 /**
- * InfChatFrame:
- * @INF_CHAT_CHALLENGE: (ayay) room descriptor, nonce; the room's first frame
- * @INF_CHAT_WELCOME: (b) whether the guest may send messages; ends the initial history and roster
- * @INF_CHAT_ENTRY: (txayay) number, time, message, author's certificate
- * @INF_CHAT_PRESENCE: (ayyxb) certificate, #InfChatTransport, entry time, whether present
- * @INF_CHAT_TYPING: (ay) the id of the member that is typing; empty when a guest sends it
- * @INF_CHAT_DELIVERED: (t) an entry number. From a guest: it has all entries up to this one. From
- *   the room: all guests do
- * @INF_CHAT_REFUSED: (ts) the number of a refused message, reason
- * @INF_CHAT_GOODBYE: (ss) error code, message; the last frame of an orderly disconnect by either
- *   side
- * @INF_CHAT_ENTER: (ayay) certificate, signed response to the challenge
- * @INF_CHAT_SEND: (ay) a signed message
- * @INF_CHAT_RATE_LIMITED: () a direct message exceeded the rate limit and should be resent
- *
- * The frames that a room and its guests exchange, with the GVariant type of each body.
+ * InfChatFrameKind:
+ * @INF_CHAT_CHALLENGE: the room's first frame
+ * @INF_CHAT_ENTER: the guest's certificate and signed #InfChatResponse
+ * @INF_CHAT_WELCOME: ends the initial history and roster
+ * @INF_CHAT_ENTRY: a message, its position and time, and its author's certificate
+ * @INF_CHAT_PRESENCE: a member has entered or left
+ * @INF_CHAT_SEND: a signed message
+ * @INF_CHAT_TYPING: a member is typing; the room ignores the id that a guest sends
+ * @INF_CHAT_DELIVERED: from a guest: it has all entries up to this number. From the room: all
+ *   guests do.
+ * @INF_CHAT_REFUSED: the message with this number was refused
+ * @INF_CHAT_GOODBYE: the last frame of an orderly disconnect by either side
+ * @INF_CHAT_DIRECT_REPLY: the outcome of a direct message, which was delivered if there is no
+ * reason
  */
 typedef enum
 {
-  INF_CHAT_CHALLENGE = 160,
+  INF_CHAT_CHALLENGE,
+  INF_CHAT_ENTER,
   INF_CHAT_WELCOME,
   INF_CHAT_ENTRY,
   INF_CHAT_PRESENCE,
+  INF_CHAT_SEND,
   INF_CHAT_TYPING,
   INF_CHAT_DELIVERED,
   INF_CHAT_REFUSED,
   INF_CHAT_GOODBYE,
-  INF_CHAT_ENTER,
-  INF_CHAT_SEND,
-  INF_CHAT_RATE_LIMITED,
+  INF_CHAT_DIRECT_REPLY,
+  INF_CHAT_N_FRAME_KINDS,
+} InfChatFrameKind;
+
+/**
+ * InfChatFrame:
+ * @time_unix_us: when the room accepted the message, or when the member entered
+ * @code: the name of an #InfError
+ * @is_rate_limited: the direct message should be sent again
+ *
+ * A frame between a room and a guest. Each kind has its own field table, which selects the members
+ * that it uses. The others are zero.
+ */
+typedef struct
+{
+  InfChatFrameKind kind;
+  GBytes *descriptor;
+  GBytes *certificate;
+  GBytes *response;
+  GBytes *message;
+  guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES];
+  InfPeerId member;
+  guint64 number;
+  gint64 time_unix_us;
+  const char *code;
+  const char *reason;
+  gboolean may_write;
+  gboolean is_present;
+  gboolean is_rate_limited;
 } InfChatFrame;
 
-GBytes *inf_chat_frame_encode (InfChatFrame frame, GVariant *body);
-GVariant *inf_chat_frame_decode (GBytes *bytes, InfChatFrame *ret_frame, GError **error);
+extern const InfRecordType inf_chat_frame_types[INF_CHAT_N_FRAME_KINDS];
+
+GBytes *inf_chat_frame_encode (const InfChatFrame *frame);
+InfChatFrame *inf_chat_frame_decode (GBytes *bytes, GError **error);
+
+/**
+ * InfChatResponse:
+ * @room: the room id
+ * @nonce: the nonce from the challenge
+ * @server: the node that sent the challenge; prevents replaying the response to another server
+ * @session: identifies the session across reconnects and transports
+ * @after: the number of the last entry that the guest has, or 0
+ *
+ * A guest's response to a room's challenge. The guest signs it to prove its identity.
+ */
+typedef struct
+{
+  guint8 room[INF_CHAT_ROOM_ID_SIZE_BYTES];
+  guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES];
+  InfPeerId server;
+  guint64 session;
+  guint64 after;
+} InfChatResponse;
+
+extern const InfRecordType inf_chat_response_type;
 
 /**
  * InfChatParser:
@@ -64,4 +105,6 @@ void inf_chat_parser_free (InfChatParser *parser);
 void inf_chat_parser_push (InfChatParser *parser, const void *data, gsize size_bytes);
 gboolean inf_chat_parser_pop (InfChatParser *parser, GBytes **ret_frame, GError **error);
 
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatFrame, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatResponse, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatParser, inf_chat_parser_free)

@@ -106,29 +106,26 @@ check_capacity (InfChatGuestPairs *pairs, const InfPeerId *guest, GError **error
 static void
 on_started (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfLinkCall *call = user_data;
+  InfRpcCall *call = user_data;
   g_autoptr (GError) error = NULL;
 
   if (inf_chat_rank_start_finish (result, &error))
-    inf_link_call_return (call, NULL);
+    inf_rpc_return (call, NULL);
   else
-    inf_link_call_return_error (call, error);
+    inf_rpc_return_error (call, error);
 }
 
 static Half *
-half_new (InfChatGuestPairs *pairs, InfLinkCall *call, GError **error)
+half_new (InfChatGuestPairs *pairs, const InfPeerId *guest, const InfChatPairRequest *request,
+          GError **error)
 {
   const InfPeerId *own = inf_keypair_get_peer_id (pairs->context->keypair);
   g_autofree Half *half = g_new0 (Half, 1);
-  g_autoptr (GBytes) room = inf_chat_pair_message_decode (inf_link_call_get_request (call),
-                                                          INF_CHAT_KIND_PAIR, half->job_id, error);
 
-  if (!room)
-    return NULL;
   half->pairs = pairs;
-  half->guest = *inf_link_call_get_peer_id (call);
-  if (g_bytes_get_size (room) == sizeof half->room)
-    memcpy (half->room, g_bytes_get_data (room, NULL), sizeof half->room);
+  half->guest = *guest;
+  memcpy (half->job_id, request->job_id, sizeof half->job_id);
+  memcpy (half->room, request->room, sizeof half->room);
   if (!pairs->func (half->room, &half->guest, -1, pairs->user_data)
       || find_half (pairs, half->job_id))
     {
@@ -147,15 +144,15 @@ half_new (InfChatGuestPairs *pairs, InfLinkCall *call, GError **error)
 }
 
 static void
-on_pair (InfLinkCall *call, gpointer user_data)
+on_pair (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfChatGuestPairs *pairs = user_data;
   g_autoptr (GError) error = NULL;
-  Half *half = half_new (pairs, call, &error);
+  Half *half = half_new (pairs, inf_rpc_get_peer_id (call), request, &error);
 
   if (!half)
     {
-      inf_link_call_return_error (call, error);
+      inf_rpc_return_error (call, error);
       return;
     }
   g_ptr_array_add (pairs->halves, half);
@@ -201,11 +198,11 @@ static void
 on_run (InfLinkIncoming *incoming, gpointer user_data)
 {
   InfChatGuestPairs *pairs = user_data;
-  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) command = inf_chat_pair_message_decode (
-      inf_link_incoming_get_header (incoming), INF_CHAT_KIND_RUN, job_id, &error);
-  Half *half = command ? find_half (pairs, job_id) : NULL;
+  g_autoptr (InfChatRunRequest) request = inf_message_decode (
+      &inf_chat_run_request_type, inf_link_incoming_get_header (incoming), &error);
+  GBytes *command = request ? request->command_line : NULL;
+  Half *half = request ? find_half (pairs, request->job_id) : NULL;
   int pipes[3][2];
 
   if (command
@@ -247,8 +244,7 @@ inf_chat_guest_pairs_new (InfJobContext *context, InfChatGuestFunc func, gpointe
   pairs->halves = g_ptr_array_new_with_free_func (half_free);
   pairs->func = func;
   pairs->user_data = user_data;
-  inf_links_add_method (context->links, INF_METHOD_CHAT_PAIR, INF_LINK_METHOD_MEMBERS, on_pair,
-                        pairs, NULL);
+  inf_rpc_add_handler (context->links, &inf_chat_pair_method, on_pair, pairs, NULL);
   inf_links_add_service (context->links, INF_SERVICE_CHAT_RUN, on_run, pairs, NULL);
   return pairs;
 }

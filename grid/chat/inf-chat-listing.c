@@ -1,17 +1,7 @@
 #include "grid/chat/inf-chat-listing.h"
 
-#include "common/inf-error.h"
-#include "common/inf-wire.h"
-#include "discovery/identity/inf-name.h"
-#include "grid/chat/inf-chat-frame.h"
-
 #include <string.h>
 
-/* The encoding of a room list. Each room has its descriptor and, for each member, the name, the
- * transport and the time at which the member entered. */
-#define TYPE G_VARIANT_TYPE ("a(aya(syx))")
-#define MAX_SIZE_BYTES (1024 * 1024)
-#define QUERY_TIMEOUT_MS 3000
 #define MAX_PARALLEL_QUERIES 32
 /* After the room is found, wait this long for other nodes that also serve it. */
 #define GRACE_MS 200
@@ -24,20 +14,30 @@
 #define HEAD_START_MS 1000
 
 static void
-listed_member_free (gpointer data)
+listing_clear (gpointer record)
 {
-  g_free (((InfChatListedMember *)data)->name);
-  g_free (data);
+  InfChatListing *listing = record;
+
+  inf_record_unref (listing->descriptor);
+  g_clear_pointer (&listing->server, inf_endpoint_unref);
+  g_free (listing->server_name);
 }
 
-InfChatListedMember *
-inf_chat_listed_member_new (const char *name, InfChatTransport transport, gint64 since_unix_us)
-{
-  InfChatListedMember *member = g_new (InfChatListedMember, 1);
+static const InfField listing_fields[] = {
+  { "descriptor", INF_BYTES (InfChatListing, descriptor_bytes) },
+  { "people", INF_LIST (InfChatListing, people, inf_chat_attendee_type),
+    .max = INF_CHAT_MAX_GUESTS },
+};
+static const InfRecordType listing_type
+    = { "chat listing", INF_FIELDS (InfChatListing, listing_fields), .clear = listing_clear };
 
-  *member = (InfChatListedMember){ g_strdup (name), transport, since_unix_us };
-  return member;
-}
+static const InfField list_fields[]
+    = { { "rooms", INF_LIST (InfChatRoomList, listings, listing_type) } };
+static const InfRecordType list_type
+    = { "chat room list", INF_FIELDS (InfChatRoomList, list_fields), .max_size_bytes = 1 << 20 };
+
+const InfRpcMethod inf_chat_rooms_method
+    = { "chat.rooms", &list_type, &list_type, .timeout_ms = 3000 };
 
 /**
  * inf_chat_listing_new:
@@ -47,23 +47,10 @@ inf_chat_listed_member_new (const char *name, InfChatTransport transport, gint64
 InfChatListing *
 inf_chat_listing_new (InfChatDescriptor *descriptor)
 {
-  InfChatListing *listing = g_new0 (InfChatListing, 1);
+  InfChatListing *listing = inf_record_copy (&listing_type, &(InfChatListing){ descriptor->bytes });
 
-  listing->descriptor = inf_chat_descriptor_ref (descriptor);
-  listing->people = g_ptr_array_new_with_free_func (listed_member_free);
+  listing->descriptor = inf_record_ref (descriptor);
   return listing;
-}
-
-void
-inf_chat_listing_free (InfChatListing *listing)
-{
-  if (!listing)
-    return;
-  inf_chat_descriptor_unref (listing->descriptor);
-  g_ptr_array_unref (listing->people);
-  g_clear_pointer (&listing->server, inf_endpoint_unref);
-  g_free (listing->server_name);
-  g_free (listing);
 }
 
 /* Returns whether @listing is preferred to @other. Two rooms can have the same name, and one
@@ -110,91 +97,27 @@ inf_chat_listings_choose (GPtrArray *listings, const char *name)
   return best;
 }
 
-GBytes *
-inf_chat_listings_encode (GPtrArray *listings)
+/**
+ * inf_chat_listings_verify:
+ * @listings: (element-type InfChatListing): as received; it is cut to %INF_CHAT_MAX_ROOMS
+ * @grid: the grid that the rooms must belong to
+ * @error: as for inf_chat_descriptor_from_bytes()
+ *
+ * Sets the descriptor of each listing.
+ */
+gboolean
+inf_chat_listings_verify (GPtrArray *listings, const InfGridId *grid, GError **error)
 {
-  GVariantBuilder builder;
-
-  g_variant_builder_init (&builder, TYPE);
+  g_ptr_array_set_size (listings, MIN (listings->len, INF_CHAT_MAX_ROOMS));
   for (guint i = 0; i < listings->len; i++)
     {
-      const InfChatListing *listing = listings->pdata[i];
-      g_variant_builder_open (&builder, G_VARIANT_TYPE ("(aya(syx))"));
-      g_variant_builder_add_value (&builder,
-                                   inf_wire_variant_from_bytes (listing->descriptor->bytes));
-      g_variant_builder_open (&builder, G_VARIANT_TYPE ("a(syx)"));
-      for (guint k = 0; k < listing->people->len; k++)
-        {
-          const InfChatListedMember *member = listing->people->pdata[k];
-          g_variant_builder_add (&builder, "(syx)", member->name, (guint8)member->transport,
-                                 member->since_unix_us);
-        }
-      g_variant_builder_close (&builder);
-      g_variant_builder_close (&builder);
-    }
-  return inf_wire_encode (INF_CHAT_KIND_ROOMS, g_variant_builder_end (&builder));
-}
+      InfChatListing *listing = listings->pdata[i];
 
-static gboolean
-read_people (InfChatListing *listing, GVariant *people)
-{
-  GVariantIter iter;
-  const char *name;
-  gint64 since_unix_us;
-  guint8 transport;
-
-  if (g_variant_n_children (people) > INF_CHAT_MAX_GUESTS)
-    return FALSE;
-  g_variant_iter_init (&iter, people);
-  while (g_variant_iter_next (&iter, "(&syx)", &name, &transport, &since_unix_us))
-    {
-      if (!inf_name_is_valid (name))
+      listing->descriptor = inf_chat_descriptor_from_bytes (listing->descriptor_bytes, grid, error);
+      if (!listing->descriptor)
         return FALSE;
-      g_ptr_array_add (
-          listing->people,
-          inf_chat_listed_member_new (
-              name, transport == INF_CHAT_BY_MPI ? transport : INF_CHAT_BY_LINK, since_unix_us));
     }
   return TRUE;
-}
-
-/**
- * inf_chat_listings_decode:
- * @bytes: untrusted input
- * @grid: the grid that the rooms must belong to
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CORRUPT
- *
- * Returns: (transfer full) (element-type InfChatListing) (nullable): listings with no server set
- */
-GPtrArray *
-inf_chat_listings_decode (GBytes *bytes, const InfGridId *grid, GError **error)
-{
-  g_autoptr (GPtrArray) listings
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_listing_free);
-  g_autoptr (GVariant) list
-      = inf_wire_decode (bytes, INF_CHAT_KIND_ROOMS, TYPE, MAX_SIZE_BYTES, error);
-
-  if (!list)
-    return NULL;
-  for (gsize i = 0; i < MIN (g_variant_n_children (list), INF_CHAT_MAX_ROOMS); i++)
-    {
-      g_autoptr (GVariant) room = g_variant_get_child_value (list, i);
-      g_autoptr (GVariant) field = g_variant_get_child_value (room, 0);
-      g_autoptr (GVariant) people = g_variant_get_child_value (room, 1);
-      g_autoptr (GBytes) descriptor_bytes = inf_wire_bytes_from_variant (field);
-      g_autoptr (InfChatDescriptor) descriptor
-          = inf_chat_descriptor_from_bytes (descriptor_bytes, grid, error);
-      if (!descriptor)
-        return NULL;
-      InfChatListing *listing = inf_chat_listing_new (descriptor);
-      g_ptr_array_add (listings, listing);
-      if (read_people (listing, people))
-        continue;
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "invalid member list for a chat room");
-      return NULL;
-    }
-  return g_steal_pointer (&listings);
 }
 
 /* Finding rooms: query the node that the DHT names, and fall back to all live nodes. */
@@ -250,7 +173,7 @@ finish_search (GTask *task)
 }
 
 static gboolean
-on_grace_over (gpointer user_data)
+on_grace_period_end (gpointer user_data)
 {
   Search *search = g_task_get_task_data (user_data);
 
@@ -300,13 +223,13 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = query->task;
   Search *search = g_task_get_task_data (task);
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
-  g_autoptr (GPtrArray) listings
-      = reply ? inf_chat_listings_decode (reply, &search->grid, &error) : NULL;
+  g_autoptr (InfChatRoomList) reply = NULL;
+  gboolean is_valid = inf_rpc_call_finish (result, &reply, &error)
+                      && inf_chat_listings_verify (reply->listings, &search->grid, &error);
 
   search->n_in_flight--;
-  if (listings && !search->is_done)
-    add_listings (search, query, listings);
+  if (is_valid && !search->is_done)
+    add_listings (search, query, reply->listings);
   else if (!search->is_done)
     {
       search->n_silent++;
@@ -317,7 +240,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
   if (search->is_done)
     return;
   if (search->name && !search->timer && inf_chat_listings_choose (search->listings, search->name))
-    search->timer = g_timeout_add_full (G_PRIORITY_DEFAULT, GRACE_MS, on_grace_over,
+    search->timer = g_timeout_add_full (G_PRIORITY_DEFAULT, GRACE_MS, on_grace_period_end,
                                         g_object_ref (task), g_object_unref);
   query_next (task);
 }
@@ -335,8 +258,8 @@ query_next (GTask *task)
                         inf_endpoint_new (&info->id, (const char *const *)info->addresses),
                         g_strdup (info->name) };
       search->n_in_flight++;
-      inf_links_call_async (search->context->links, query->server, INF_METHOD_CHAT_ROOMS, NULL,
-                            QUERY_TIMEOUT_MS, search->cancellable, on_reply, query);
+      inf_rpc_call_async (search->context->links, query->server, &inf_chat_rooms_method,
+                          &(InfChatRoomList){ 0 }, search->cancellable, on_reply, query);
     }
   if (search->n_in_flight > 0)
     return;
@@ -397,7 +320,7 @@ inf_chat_find_async (InfJobContext *context, InfDht *table, const InfGridId *gri
   search->grid = *grid;
   search->name = g_strdup (name);
   search->waiting = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_peer_info_unref);
-  search->listings = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_listing_free);
+  search->listings = inf_record_list_new ();
   search->cancellable = g_cancellable_new ();
   g_task_set_task_data (task, search, search_free);
   if (!table)

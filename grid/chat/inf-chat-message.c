@@ -1,46 +1,47 @@
 #include "grid/chat/inf-chat-message.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/chat/inf-chat-frame.h"
 
 #include <string.h>
 
-#define CONTEXT "infinity chat message"
-
-/* The fields of a chat message: room id, message type (verb), author's key, id of the recipient
- * or moderated member (empty for none), message number, and text. */
-#define TYPE G_VARIANT_TYPE ("(ayyayayts)")
 /* The limit on the size of an encoded message, excluding its text. Without this limit, an author
  * could pad a message until its history entry is too large for a frame. */
 #define MAX_OVERHEAD_BYTES 512
 
-const char *
-inf_chat_verb_to_text (InfChatVerb verb)
-{
-  static const char *const texts[]
-      = { "message", "direct-message", "muted", "unmuted", "removed", "readmitted" };
-
-  return texts[verb];
-}
+const char *const inf_chat_verb_names[]
+    = { "message", "direct-message", "muted", "unmuted", "removed", "readmitted", NULL };
 
 static gboolean
-has_subject (InfChatVerb verb)
+check_message (gpointer record, GError **error)
 {
-  return verb != INF_CHAT_MESSAGE;
+  InfChatMessage *message = record;
+
+  inf_peer_id_of_key (&message->author, &message->author_id);
+  return message->verb != INF_CHAT_MESSAGE
+         || inf_peer_id_equal (&message->subject, &(InfPeerId){ 0 })
+         || inf_field_reject (error, "a message to the room has no subject");
 }
 
-static gboolean
-check_text (const char *text, GError **error)
+static void
+message_clear (gpointer record)
 {
-  if (strlen (text) <= INF_CHAT_MAX_TEXT_BYTES)
-    return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "the message is too long: %" G_GSIZE_FORMAT " bytes (limit: %d)", strlen (text),
-               INF_CHAT_MAX_TEXT_BYTES);
-  return FALSE;
+  g_bytes_unref (((InfChatMessage *)record)->bytes);
 }
+
+static const InfField message_fields[] = {
+  { "room", INF_FIXED_BYTES (InfChatMessage, room) },
+  { "verb", INF_ENUM (InfChatMessage, verb, inf_chat_verb_names) },
+  { "author", INF_FIXED_BYTES (InfChatMessage, author) },
+  { "subject", INF_FIXED_BYTES (InfChatMessage, subject) },
+  { "number", INF_UINT64 (InfChatMessage, number), .max = G_MAXINT64 },
+  { "text", INF_STRING (InfChatMessage, text), .max = INF_CHAT_MAX_TEXT_BYTES },
+};
+static const InfRecordType message_type
+    = { "chat message", INF_FIELDS (InfChatMessage, message_fields),
+        .max_size_bytes = INF_CHAT_MAX_FRAME_BYTES, .check = check_message,
+        .clear = message_clear };
 
 /**
  * inf_chat_message_new:
@@ -56,32 +57,22 @@ InfChatMessage *
 inf_chat_message_new (const InfKeypair *author, const guint8 *room, InfChatVerb verb,
                       const InfPeerId *subject, guint64 number, const char *text, GError **error)
 {
-  if (!check_text (text, error))
-    return NULL;
-  GVariant *content = g_variant_new (
-      "(@ayy@ay@ayts)", inf_wire_variant_from_data (room, INF_CHAT_ROOM_ID_SIZE_BYTES),
-      (guint8)verb, inf_public_key_to_variant (inf_keypair_get_public_key (author)),
-      subject ? inf_peer_id_to_variant (subject) : inf_wire_variant_from_data (NULL, 0), number,
-      text);
-  g_autoptr (GBytes) bytes = inf_signed_new (INF_CHAT_KIND_MESSAGE, CONTEXT, author, content);
+  InfChatMessage draft = {
+    .verb = verb, .author = *inf_keypair_get_public_key (author), .number = number, .text = text
+  };
+
+  if (strlen (text) > INF_CHAT_MAX_TEXT_BYTES)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                   "the message is too long: %zu bytes (limit: %d)", strlen (text),
+                   INF_CHAT_MAX_TEXT_BYTES);
+      return NULL;
+    }
+  memcpy (draft.room, room, sizeof draft.room);
+  if (subject)
+    draft.subject = *subject;
+  g_autoptr (GBytes) bytes = inf_signed_encode (&message_type, &draft, author);
   return inf_chat_message_parse (bytes, error);
-}
-
-static gboolean
-read_ids (InfChatMessage *message, GVariant *content)
-{
-  g_autoptr (GVariant) room = g_variant_get_child_value (content, 0);
-  g_autoptr (GVariant) author = g_variant_get_child_value (content, 2);
-  g_autoptr (GVariant) subject = g_variant_get_child_value (content, 3);
-  gsize room_size;
-  const void *room_data = g_variant_get_fixed_array (room, &room_size, 1);
-
-  if (room_size != sizeof message->room || !inf_public_key_from_variant (author, &message->author))
-    return FALSE;
-  memcpy (message->room, room_data, room_size);
-  inf_peer_id_of_key (&message->author, &message->author_id);
-  return has_subject (message->verb) ? inf_peer_id_from_variant (subject, &message->subject)
-                                     : g_variant_n_children (subject) == 0;
 }
 
 /**
@@ -96,30 +87,18 @@ read_ids (InfChatMessage *message, GVariant *content)
 InfChatMessage *
 inf_chat_message_parse (GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) content
-      = inf_signed_parse (bytes, INF_CHAT_KIND_MESSAGE, TYPE, INF_CHAT_MAX_FRAME_BYTES, error);
-  if (!content)
-    return NULL;
+  g_autoptr (InfChatMessage) message = inf_signed_decode (&message_type, bytes, error);
 
-  g_autoptr (InfChatMessage) message = g_new0 (InfChatMessage, 1);
-  guint8 verb;
-  g_variant_get_child (content, 1, "y", &verb);
-  g_variant_get_child (content, 4, "t", &message->number);
-  message->verb = verb;
-  if (verb >= INF_CHAT_N_VERBS || message->number > G_MAXINT64 || !read_ids (message, content))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "malformed chat message");
-      return NULL;
-    }
-  message->bytes = g_bytes_ref (bytes);
-  g_variant_get_child (content, 5, "s", &message->text);
+  if (!message)
+    return NULL;
   if (g_bytes_get_size (bytes) > strlen (message->text) + MAX_OVERHEAD_BYTES)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE,
                            "chat message has too much padding");
       return NULL;
     }
-  return check_text (message->text, error) ? g_steal_pointer (&message) : NULL;
+  message->bytes = g_bytes_ref (bytes);
+  return g_steal_pointer (&message);
 }
 
 /**
@@ -131,20 +110,20 @@ inf_chat_message_parse (GBytes *bytes, GError **error)
 gboolean
 inf_chat_message_verify (const InfChatMessage *message, GError **error)
 {
-  if (inf_signed_verify (message->bytes, INF_CHAT_KIND_MESSAGE, CONTEXT, &message->author))
+  if (inf_signed_is_from (&message_type, message->bytes, &message->author))
     return TRUE;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "invalid signature on a chat message");
   return FALSE;
 }
 
-void
-inf_chat_message_free (InfChatMessage *message)
+/* Takes ownership of the pointers in @fields. */
+static InfChatEntry *
+entry_new (const InfChatEntry *fields)
 {
-  if (!message)
-    return;
-  g_clear_pointer (&message->bytes, g_bytes_unref);
-  g_free (message->text);
-  g_free (message);
+  InfChatEntry *entry = g_memdup2 (fields, sizeof *fields);
+
+  g_atomic_ref_count_init (&entry->ref_count);
+  return entry;
 }
 
 /**
@@ -158,19 +137,12 @@ InfChatEntry *
 inf_chat_entry_new (guint64 number, gint64 time_unix_us, InfChatMessage *message,
                     InfCertificate *author)
 {
-  InfChatEntry *entry = g_new0 (InfChatEntry, 1);
+  const InfChatFrame frame
+      = { INF_CHAT_ENTRY, .number = number, .time_unix_us = time_unix_us, .message = message->bytes,
+          .certificate = inf_certificate_get_bytes (author) };
 
-  g_atomic_ref_count_init (&entry->ref_count);
-  entry->number = number;
-  entry->time_unix_us = time_unix_us;
-  entry->message = message;
-  entry->author = inf_record_ref (author);
-  entry->frame = inf_chat_frame_encode (
-      INF_CHAT_ENTRY,
-      g_variant_new ("(tx@ay@ay)", number, time_unix_us,
-                     inf_wire_variant_from_bytes (message->bytes),
-                     inf_wire_variant_from_bytes (inf_certificate_get_bytes (author))));
-  return entry;
+  return entry_new (&(InfChatEntry){ number, time_unix_us, message, inf_record_ref (author),
+                                     inf_chat_frame_encode (&frame) });
 }
 
 /**
@@ -186,42 +158,22 @@ inf_chat_entry_new (guint64 number, gint64 time_unix_us, InfChatMessage *message
 InfChatEntry *
 inf_chat_entry_parse (GBytes *frame, GError **error)
 {
-  InfChatFrame kind;
-  g_autoptr (GVariant) body = inf_chat_frame_decode (frame, &kind, error);
-  if (!body)
-    return NULL;
-  if (kind != INF_CHAT_ENTRY)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the chat frame is not a history entry");
-      return NULL;
-    }
-  g_autoptr (GVariant) message_field = g_variant_get_child_value (body, 2);
-  g_autoptr (GVariant) author_field = g_variant_get_child_value (body, 3);
-  g_autoptr (GBytes) message_bytes = inf_wire_bytes_from_variant (message_field);
-  g_autoptr (GBytes) author_bytes = inf_wire_bytes_from_variant (author_field);
-  g_autoptr (InfChatMessage) message = inf_chat_message_parse (message_bytes, error);
+  g_autoptr (InfChatFrame) body
+      = inf_message_decode (&inf_chat_frame_types[INF_CHAT_ENTRY], frame, error);
+  g_autoptr (InfChatMessage) message = body ? inf_chat_message_parse (body->message, error) : NULL;
   g_autoptr (InfCertificate) author
-      = message ? inf_certificate_from_bytes (author_bytes, error) : NULL;
+      = message ? inf_certificate_from_bytes (body->certificate, error) : NULL;
+
   if (!author)
     return NULL;
-  guint64 number;
-  g_variant_get_child (body, 0, "t", &number);
-  if (!inf_peer_id_equal (inf_certificate_get_peer_id (author), &message->author_id) || number == 0
-      || number > G_MAXINT64)
+  if (!inf_peer_id_equal (inf_certificate_get_peer_id (author), &message->author_id))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "chat entry has an invalid number or the wrong certificate");
+                           "the chat entry has the wrong certificate");
       return NULL;
     }
-  InfChatEntry *entry = g_new0 (InfChatEntry, 1);
-  g_atomic_ref_count_init (&entry->ref_count);
-  entry->number = number;
-  g_variant_get_child (body, 1, "x", &entry->time_unix_us);
-  entry->message = g_steal_pointer (&message);
-  entry->author = g_steal_pointer (&author);
-  entry->frame = g_bytes_ref (frame);
-  return entry;
+  return entry_new (&(InfChatEntry){ body->number, body->time_unix_us, g_steal_pointer (&message),
+                                     g_steal_pointer (&author), g_bytes_ref (frame) });
 }
 
 /* Verifies the certificate of the entry's author. Most messages come from a few authors, so
@@ -290,7 +242,7 @@ inf_chat_entry_unref (InfChatEntry *entry)
 {
   if (!entry || !g_atomic_ref_count_dec (&entry->ref_count))
     return;
-  inf_chat_message_free (entry->message);
+  inf_record_unref (entry->message);
   inf_record_unref (entry->author);
   g_bytes_unref (entry->frame);
   g_free (entry);

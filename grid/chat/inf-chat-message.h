@@ -26,9 +26,7 @@ typedef enum
   INF_CHAT_READMITTED,
 } InfChatVerb;
 
-#define INF_CHAT_N_VERBS (INF_CHAT_READMITTED + 1)
-
-const char *inf_chat_verb_to_text (InfChatVerb verb);
+extern const char *const inf_chat_verb_names[];
 
 /**
  * InfChatMessage:
@@ -47,7 +45,7 @@ typedef struct
   InfPeerId author_id;
   InfPeerId subject;
   guint64 number;
-  char *text;
+  const char *text;
 } InfChatMessage;
 
 InfChatMessage *inf_chat_message_new (const InfKeypair *author, const guint8 *room,
@@ -55,9 +53,8 @@ InfChatMessage *inf_chat_message_new (const InfKeypair *author, const guint8 *ro
                                       const char *text, GError **error);
 InfChatMessage *inf_chat_message_parse (GBytes *bytes, GError **error);
 gboolean inf_chat_message_verify (const InfChatMessage *message, GError **error);
-void inf_chat_message_free (InfChatMessage *message);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatMessage, inf_chat_message_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatMessage, inf_record_unref)
 
 /**
  * InfChatEntry:

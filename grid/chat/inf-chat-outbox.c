@@ -16,7 +16,7 @@ struct _InfChatOutbox
 static void
 item_clear (gpointer data)
 {
-  g_clear_pointer (&((Item *)data)->message, inf_chat_message_free);
+  g_clear_pointer (&((Item *)data)->message, inf_record_unref);
 }
 
 InfChatOutbox *

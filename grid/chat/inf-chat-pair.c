@@ -19,7 +19,6 @@
  * the other rank. The sandboxes start in parallel. Then mpiexec starts both ranks through its
  * launch agents, which replace ssh. */
 
-#define REQUEST_TIMEOUT_MS 30000
 #define LAUNCH_TIMEOUT_S 60
 /* The time that the MPI processes keep running after inf_chat_pair_free(), so that the last data
  * can reach the room. */
@@ -208,8 +207,10 @@ on_agent (InfAgentCall *call, gpointer user_data)
       return;
     }
   const InfSplice splice = { fds[0], fds[1], fds[2] };
-  g_autoptr (GBytes) header = inf_chat_pair_message_encode (INF_CHAT_KIND_RUN, pair->job_id,
-                                                            command_line, strlen (command_line));
+  g_autoptr (GBytes) command = g_bytes_new (command_line, strlen (command_line));
+  InfChatRunRequest request = { .command_line = command };
+  memcpy (request.job_id, pair->job_id, sizeof request.job_id);
+  g_autoptr (GBytes) header = inf_message_encode (&inf_chat_run_request_type, &request);
   inf_links_open_channel_async (pair->context->links, pair->server, INF_SERVICE_CHAT_RUN, header,
                                 &splice, NULL, on_channel_opened, daemon);
 }
@@ -254,8 +255,8 @@ static void
 on_server_ready (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
 
+  inf_rpc_call_finish (result, NULL, &error);
   step_done (user_data, error);
 }
 
@@ -379,11 +380,12 @@ inf_chat_pair_new (InfJobContext *context, const InfPeerId *server,
   if (!pair->rank || !make_launcher (pair, participants, error))
     return NULL;
 
-  g_autoptr (GBytes) request = inf_chat_pair_message_encode (INF_CHAT_KIND_PAIR, pair->job_id,
-                                                             room_id, INF_CHAT_ROOM_ID_SIZE_BYTES);
+  InfChatPairRequest request;
+  memcpy (request.job_id, pair->job_id, sizeof request.job_id);
+  memcpy (request.room, room_id, sizeof request.room);
   pair->n_pending = 3;
-  inf_links_call_async (context->links, pair->server, INF_METHOD_CHAT_PAIR, request,
-                        REQUEST_TIMEOUT_MS, NULL, on_server_ready, g_rc_box_acquire (pair));
+  inf_rpc_call_async (context->links, pair->server, &inf_chat_pair_method, &request, NULL,
+                      on_server_ready, g_rc_box_acquire (pair));
   inf_chat_rank_start_async (pair->rank, on_rank_started, g_rc_box_acquire (pair));
   inf_sandbox_start_async (pair->launcher, NULL, on_launcher_started, g_rc_box_acquire (pair));
   pair->timer = g_timeout_add_seconds (LAUNCH_TIMEOUT_S, report_end, pair);

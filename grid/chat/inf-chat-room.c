@@ -1,8 +1,8 @@
 #include "grid/chat/inf-chat-room.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
-#include "grid/chat/inf-chat-response.h"
+#include "discovery/identity/inf-name.h"
+#include "discovery/identity/inf-signed.h"
 #include "grid/chat/inf-chat-rate-limit.h"
 
 #include <string.h>
@@ -76,11 +76,15 @@ struct _InfChatRoom
   GQueue actions;          /* of InfChatAction */
 };
 
-const char *
-inf_chat_transport_to_text (InfChatTransport transport)
-{
-  return transport == INF_CHAT_BY_MPI ? "mpi" : "link";
-}
+const char *const inf_chat_transport_names[] = { "link", "mpi", NULL };
+
+static const InfField attendee_fields[] = {
+  { "name", INF_STRING (InfChatAttendee, name), .is_valid = inf_name_is_valid },
+  { "transport", INF_ENUM (InfChatAttendee, transport, inf_chat_transport_names) },
+  { "since", INF_INT64 (InfChatAttendee, since_unix_us) },
+};
+const InfRecordType inf_chat_attendee_type
+    = { "chat member", INF_FIELDS (InfChatAttendee, attendee_fields) };
 
 void
 inf_chat_action_clear (InfChatAction *action)
@@ -102,7 +106,7 @@ guest_free (gpointer data)
   Guest *guest = data;
 
   g_clear_pointer (&guest->certificate, inf_record_unref);
-  g_queue_clear_full (&guest->held, (GDestroyNotify)inf_chat_message_free);
+  g_queue_clear_full (&guest->held, inf_record_unref);
   g_free (guest);
 }
 
@@ -118,9 +122,9 @@ add_action (InfChatRoom *room, guint guest, GBytes *frame, InfChatEntry *entry)
 }
 
 static void
-send_frame (InfChatRoom *room, const Guest *guest, InfChatFrame frame, GVariant *body)
+send_frame (InfChatRoom *room, const Guest *guest, const InfChatFrame *frame)
 {
-  g_autoptr (GBytes) bytes = inf_chat_frame_encode (frame, body);
+  g_autoptr (GBytes) bytes = inf_chat_frame_encode (frame);
 
   add_action (room, guest->number, bytes, NULL);
 }
@@ -163,7 +167,7 @@ inf_chat_room_new (InfChatDescriptor *descriptor, InfMembership *membership, GPt
 {
   InfChatRoom *room = g_new0 (InfChatRoom, 1);
 
-  room->descriptor = inf_chat_descriptor_ref (descriptor);
+  room->descriptor = inf_record_ref (descriptor);
   room->membership = inf_membership_ref (membership);
   room->guests = g_ptr_array_new_with_free_func (guest_free);
   room->moderation = inf_chat_moderation_new ();
@@ -192,7 +196,7 @@ inf_chat_room_free (InfChatRoom *room)
   g_hash_table_unref (room->rate_limits);
   g_hash_table_unref (room->banned);
   inf_membership_unref (room->membership);
-  inf_chat_descriptor_unref (room->descriptor);
+  inf_record_unref (room->descriptor);
   g_free (room);
 }
 
@@ -249,12 +253,23 @@ inf_chat_room_get_moderation (const InfChatRoom *room)
   return room->moderation;
 }
 
-static GVariant *
-describe_person (const Guest *guest, gboolean is_here)
+static GBytes *
+encode_presence (const Guest *guest, gboolean is_here)
 {
-  return g_variant_new (
-      "(@ayyxb)", inf_wire_variant_from_bytes (inf_certificate_get_bytes (guest->certificate)),
-      (guint8)guest->transport, guest->since_unix_us, is_here);
+  const InfChatFrame frame
+      = { INF_CHAT_PRESENCE, .certificate = inf_certificate_get_bytes (guest->certificate),
+          .time_unix_us = guest->since_unix_us, .is_present = is_here };
+
+  return inf_chat_frame_encode (&frame);
+}
+
+static void
+send_goodbye (InfChatRoom *room, const Guest *guest, InfError code, const char *reason)
+{
+  const InfChatFrame frame
+      = { INF_CHAT_GOODBYE, .code = inf_error_code_name (code), .reason = reason };
+
+  send_frame (room, guest, &frame);
 }
 
 /* Returns the highest entry number that all guests other than @author have received. */
@@ -285,7 +300,7 @@ send_receipts (InfChatRoom *room)
       if (delivered <= guest->last_receipt)
         continue;
       guest->last_receipt = delivered;
-      send_frame (room, guest, INF_CHAT_DELIVERED, g_variant_new ("(t)", delivered));
+      send_frame (room, guest, &(InfChatFrame){ INF_CHAT_DELIVERED, .number = delivered });
     }
 }
 
@@ -309,9 +324,7 @@ static void
 remove_guest (InfChatRoom *room, Guest *guest)
 {
   gboolean was_present = is_present (guest);
-  g_autoptr (GBytes) presence
-      = was_present ? inf_chat_frame_encode (INF_CHAT_PRESENCE, describe_person (guest, FALSE))
-                    : NULL;
+  g_autoptr (GBytes) presence = was_present ? encode_presence (guest, FALSE) : NULL;
   InfPeerId peer = guest->peer;
 
   drop (room, guest);
@@ -327,8 +340,7 @@ disconnect_with_error (InfChatRoom *room, Guest *guest, InfError code, const cha
   if (guest->state == CLOSING)
     return;
   if (guest->state != LOST)
-    send_frame (room, guest, INF_CHAT_GOODBYE,
-                g_variant_new ("(ss)", inf_error_code_name (code), reason));
+    send_goodbye (room, guest, code, reason);
   remove_guest (room, guest);
 }
 
@@ -355,6 +367,7 @@ inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer,
                        InfChatTransport transport, const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES],
                        gint64 now_us)
 {
+  InfChatFrame challenge = { INF_CHAT_CHALLENGE, .descriptor = room->descriptor->bytes };
   Guest *new_guest = g_new0 (Guest, 1);
 
   new_guest->number = guest;
@@ -362,6 +375,7 @@ inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer,
   new_guest->transport = transport;
   new_guest->since_state_us = now_us;
   memcpy (new_guest->nonce, nonce, sizeof new_guest->nonce);
+  memcpy (challenge.nonce, nonce, sizeof challenge.nonce);
   g_ptr_array_add (room->guests, new_guest);
   if (room->guests->len > INF_CHAT_MAX_GUESTS)
     disconnect_with_error (room, new_guest, INF_ERROR_REFUSED, "the room is full");
@@ -369,44 +383,37 @@ inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer,
     disconnect_with_error (room, new_guest, INF_ERROR_REFUSED,
                            "too many messages or connections from this node; wait a minute");
   else
-    send_frame (room, new_guest, INF_CHAT_CHALLENGE,
-                g_variant_new ("(@ay@ay)", inf_wire_variant_from_bytes (room->descriptor->bytes),
-                               inf_wire_variant_from_data (nonce, INF_CHAT_NONCE_SIZE_BYTES)));
+    send_frame (room, new_guest, &challenge);
 }
 
 static gboolean
-check_response (const InfChatRoom *room, const Guest *guest, const InfChatResponse *response,
-                GError **error)
+matches_challenge (const InfChatRoom *room, const Guest *guest, const InfChatResponse *response)
 {
   const InfPeerId *own = inf_keypair_get_peer_id (inf_membership_get_keypair (room->membership));
 
-  if (memcmp (response->room, room->descriptor->id, sizeof response->room) == 0
-      && memcmp (response->nonce, guest->nonce, sizeof response->nonce) == 0
-      && inf_peer_id_equal (&response->server, own))
-    return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                       "the response does not match the challenge");
-  return FALSE;
+  return memcmp (response->room, room->descriptor->id, sizeof response->room) == 0
+         && memcmp (response->nonce, guest->nonce, sizeof response->nonce) == 0
+         && inf_peer_id_equal (&response->server, own);
 }
 
 /* Authenticates a guest. Returns its certificate (transfer full), or NULL if it may not enter. */
 static InfCertificate *
-identify (const InfChatRoom *room, const Guest *guest, GVariant *body, gint64 now_us,
-          InfChatResponse *ret_response, GError **error)
+identify (const InfChatRoom *room, const Guest *guest, const InfChatFrame *frame,
+          const InfChatResponse *response, gint64 now_us, GError **error)
 {
-  g_autoptr (GVariant) certificate_field = g_variant_get_child_value (body, 0);
-  g_autoptr (GVariant) response_field = g_variant_get_child_value (body, 1);
-  g_autoptr (GBytes) certificate_bytes = inf_wire_bytes_from_variant (certificate_field);
-  g_autoptr (GBytes) response_bytes = inf_wire_bytes_from_variant (response_field);
   g_autoptr (InfCertificate) certificate = inf_membership_check (
-      room->membership, certificate_bytes, now_us + room->unix_offset_us, error);
+      room->membership, frame->certificate, now_us + room->unix_offset_us, error);
 
-  if (!certificate
-      || !inf_chat_response_verify (ret_response, response_bytes,
-                                    inf_certificate_get_subject (certificate), error)
-      || !check_response (room, guest, ret_response, error))
+  if (!certificate)
     return NULL;
-  if (!inf_peer_id_equal (inf_certificate_get_peer_id (certificate), &guest->peer))
+  if (!inf_signed_is_from (&inf_chat_response_type, frame->response,
+                           inf_certificate_get_subject (certificate)))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
+                         "invalid signature on the challenge response");
+  else if (!matches_challenge (room, guest, response))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
+                         "the response does not match the challenge");
+  else if (!inf_peer_id_equal (inf_certificate_get_peer_id (certificate), &guest->peer))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                          "the certificate belongs to another node");
   else if (inf_chat_moderation_is_removed (room->moderation, &guest->peer))
@@ -451,7 +458,10 @@ send_roster (InfChatRoom *room, const Guest *newcomer)
     {
       Guest *guest = room->guests->pdata[i];
       if (guest->state == ENTERED && g_hash_table_add (listed, &guest->peer))
-        send_frame (room, newcomer, INF_CHAT_PRESENCE, describe_person (guest, TRUE));
+        {
+          g_autoptr (GBytes) presence = encode_presence (guest, TRUE);
+          add_action (room, newcomer->number, presence, NULL);
+        }
     }
 }
 
@@ -477,11 +487,13 @@ send_history (InfChatRoom *room, const Guest *newcomer, guint64 after)
 }
 
 static void
-enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
+enter (InfChatRoom *room, Guest *guest, const InfChatFrame *frame, gint64 now_us)
 {
   g_autoptr (GError) error = NULL;
-  InfChatResponse response;
-  InfCertificate *certificate = identify (room, guest, body, now_us, &response, &error);
+  g_autoptr (InfChatResponse) response
+      = inf_signed_decode (&inf_chat_response_type, frame->response, &error);
+  InfCertificate *certificate
+      = response ? identify (room, guest, frame, response, now_us, &error) : NULL;
 
   if (!certificate)
     {
@@ -491,9 +503,9 @@ enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
     }
   gboolean was_here = count_sessions (room, &guest->peer) > 0;
   guest->certificate = certificate;
-  guest->session = response.session;
+  guest->session = response->session;
   guest->since_unix_us = now_us + room->unix_offset_us;
-  guest->last_received = MIN (response.after, room->last_number);
+  guest->last_received = MIN (response->after, room->last_number);
   Guest *former = find_former (room, guest);
   if (former)
     replace (room, former, guest);
@@ -504,15 +516,13 @@ enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
       return;
     }
   guest->state = ENTERED;
-  send_history (room, guest, response.after);
+  send_history (room, guest, response->after);
   send_roster (room, guest);
-  send_frame (
-      room, guest, INF_CHAT_WELCOME,
-      g_variant_new ("(b)", !inf_chat_moderation_is_muted (room->moderation, &guest->peer)));
+  gboolean is_muted = inf_chat_moderation_is_muted (room->moderation, &guest->peer);
+  send_frame (room, guest, &(InfChatFrame){ INF_CHAT_WELCOME, .may_write = !is_muted });
   if (was_here && !former)
     return;
-  g_autoptr (GBytes) presence
-      = inf_chat_frame_encode (INF_CHAT_PRESENCE, describe_person (guest, TRUE));
+  g_autoptr (GBytes) presence = encode_presence (guest, TRUE);
   send_to_all (room, guest, presence);
 }
 
@@ -573,7 +583,8 @@ refuse (InfChatRoom *room, Guest *guest, guint64 number, const char *reason, gin
 {
   if (++guest->n_refusals < MAX_REFUSALS)
     {
-      send_frame (room, guest, INF_CHAT_REFUSED, g_variant_new ("(ts)", number, reason));
+      send_frame (room, guest,
+                  &(InfChatFrame){ INF_CHAT_REFUSED, .number = number, .reason = reason });
       return;
     }
   gint64 until_us = now_us + BAN_US;
@@ -695,16 +706,14 @@ publish_held (InfChatRoom *room, Guest *guest, gint64 now_us)
       if (is_new)
         publish (room, guest, message, now_us);
       else
-        inf_chat_message_free (message);
+        inf_record_unref (message);
     }
   guest->held_until_us = now_us + HELD_RETRY_US;
 }
 
 static void
-handle_send (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
+handle_send (InfChatRoom *room, Guest *guest, GBytes *bytes, gint64 now_us)
 {
-  g_autoptr (GVariant) field = g_variant_get_child_value (body, 0);
-  g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (field);
   g_autoptr (GError) error = NULL;
   g_autoptr (InfChatMessage) message = inf_chat_message_parse (bytes, &error);
 
@@ -728,17 +737,14 @@ handle_typing (InfChatRoom *room, Guest *guest, gint64 now_us)
       || inf_chat_moderation_is_muted (room->moderation, &guest->peer))
     return;
   guest->typed_us = now_us;
-  g_autoptr (GBytes) frame = inf_chat_frame_encode (
-      INF_CHAT_TYPING, g_variant_new ("(@ay)", inf_peer_id_to_variant (&guest->peer)));
+  g_autoptr (GBytes) frame
+      = inf_chat_frame_encode (&(InfChatFrame){ INF_CHAT_TYPING, .member = guest->peer });
   send_to_all (room, guest, frame);
 }
 
 static void
-handle_receipt (InfChatRoom *room, Guest *guest, GVariant *body)
+handle_receipt (InfChatRoom *room, Guest *guest, guint64 number)
 {
-  guint64 number;
-
-  g_variant_get (body, "(t)", &number);
   if (number <= guest->last_received)
     return;
   guest->last_received = MIN (number, room->last_number);
@@ -754,21 +760,19 @@ void
 inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now_us)
 {
   Guest *sender = find_guest (room, guest);
-  g_autoptr (GError) error = NULL;
-  InfChatFrame kind;
 
   if (!sender || sender->state == CLOSING)
     return;
-  g_autoptr (GVariant) body = inf_chat_frame_decode (frame, &kind, &error);
-  if (body && sender->state == CHALLENGED && kind == INF_CHAT_ENTER)
+  g_autoptr (InfChatFrame) body = inf_chat_frame_decode (frame, NULL);
+  if (body && sender->state == CHALLENGED && body->kind == INF_CHAT_ENTER)
     enter (room, sender, body, now_us);
-  else if (body && sender->state == ENTERED && kind == INF_CHAT_SEND)
-    handle_send (room, sender, body, now_us);
-  else if (body && sender->state == ENTERED && kind == INF_CHAT_TYPING)
+  else if (body && sender->state == ENTERED && body->kind == INF_CHAT_SEND)
+    handle_send (room, sender, body->message, now_us);
+  else if (body && sender->state == ENTERED && body->kind == INF_CHAT_TYPING)
     handle_typing (room, sender, now_us);
-  else if (body && sender->state == ENTERED && kind == INF_CHAT_DELIVERED)
-    handle_receipt (room, sender, body);
-  else if (body && sender->state == ENTERED && kind == INF_CHAT_GOODBYE)
+  else if (body && sender->state == ENTERED && body->kind == INF_CHAT_DELIVERED)
+    handle_receipt (room, sender, body->number);
+  else if (body && sender->state == ENTERED && body->kind == INF_CHAT_GOODBYE)
     remove_guest (room, sender);
   else
     disconnect_with_error (room, sender, INF_ERROR_INVALID, "malformed or unexpected chat frame");
@@ -812,8 +816,7 @@ inf_chat_room_close (InfChatRoom *room, const GError *reason)
       if (guest->state == CLOSING)
         continue;
       guest->state = CLOSING;
-      send_frame (room, guest, INF_CHAT_GOODBYE,
-                  g_variant_new ("(ss)", inf_error_code_name (reason->code), reason->message));
+      send_goodbye (room, guest, reason->code, reason->message);
       add_action (room, guest->number, NULL, NULL);
     }
 }
@@ -887,33 +890,19 @@ inf_chat_room_pop_action (InfChatRoom *room, InfChatAction *ret_action)
   return TRUE;
 }
 
-static void
-person_clear (gpointer data)
-{
-  inf_record_unref (((InfChatAttendee *)data)->certificate);
-}
-
-/**
- * inf_chat_room_list_people:
- *
- * Returns: (transfer full) (element-type InfChatAttendee): each present member once, in order of
- *   arrival
- */
-GArray *
-inf_chat_room_list_people (const InfChatRoom *room)
+/* Appends a new #InfChatAttendee to @people for each present member, in order of arrival. */
+void
+inf_chat_room_list_people (const InfChatRoom *room, GPtrArray *people)
 {
   g_autoptr (GHashTable) listed = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
-  GArray *people = g_array_new (FALSE, FALSE, sizeof (InfChatAttendee));
 
-  g_array_set_clear_func (people, person_clear);
   for (guint i = 0; i < room->guests->len; i++)
     {
       Guest *guest = room->guests->pdata[i];
       if (guest->state != ENTERED || !g_hash_table_add (listed, &guest->peer))
         continue;
-      InfChatAttendee person
-          = { inf_record_ref (guest->certificate), guest->transport, guest->since_unix_us };
-      g_array_append_val (people, person);
+      const InfChatAttendee person = { inf_certificate_get_name (guest->certificate),
+                                       guest->transport, guest->since_unix_us };
+      g_ptr_array_add (people, inf_record_copy (&inf_chat_attendee_type, &person));
     }
-  return people;
 }

@@ -25,7 +25,7 @@ typedef enum
   INF_CHAT_BY_MPI,
 } InfChatTransport;
 
-const char *inf_chat_transport_to_text (InfChatTransport transport);
+extern const char *const inf_chat_transport_names[];
 
 /**
  * InfChatAttendee:
@@ -35,10 +35,12 @@ const char *inf_chat_transport_to_text (InfChatTransport transport);
  */
 typedef struct
 {
-  InfCertificate *certificate;
+  const char *name;
   InfChatTransport transport;
   gint64 since_unix_us;
 } InfChatAttendee;
+
+extern const InfRecordType inf_chat_attendee_type;
 
 /**
  * InfChatAction:
@@ -87,7 +89,7 @@ gboolean inf_chat_room_pop_action (InfChatRoom *room, InfChatAction *ret_action)
 
 gboolean inf_chat_room_has_guest (const InfChatRoom *room, const InfPeerId *peer);
 const InfChatModeration *inf_chat_room_get_moderation (const InfChatRoom *room);
-GArray *inf_chat_room_list_people (const InfChatRoom *room);
+void inf_chat_room_list_people (const InfChatRoom *room, GPtrArray *people);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatRoom, inf_chat_room_free)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfChatAction, inf_chat_action_clear)

@@ -126,7 +126,7 @@ inf_chat_server_new (InfChatDescriptor *descriptor, InfMembership *membership, I
 {
   InfChatServer *server = g_new0 (InfChatServer, 1);
 
-  server->descriptor = inf_chat_descriptor_ref (descriptor);
+  server->descriptor = inf_record_ref (descriptor);
   server->room = inf_chat_room_new (descriptor, membership, history);
   server->store = store;
   server->guests = g_ptr_array_new_with_free_func (guest_free);
@@ -151,7 +151,7 @@ inf_chat_server_close (InfChatServer *server, InfError code, const char *reason)
   g_clear_handle_id (&server->timer, g_source_remove);
   g_ptr_array_unref (server->guests);
   inf_chat_room_free (server->room);
-  inf_chat_descriptor_unref (server->descriptor);
+  inf_record_unref (server->descriptor);
   g_free (server);
 }
 
@@ -175,16 +175,9 @@ inf_chat_server_get_room (InfChatServer *server)
 InfChatListing *
 inf_chat_server_describe (InfChatServer *server)
 {
-  g_autoptr (GArray) people = inf_chat_room_list_people (server->room);
   InfChatListing *listing = inf_chat_listing_new (server->descriptor);
 
-  for (guint i = 0; i < people->len; i++)
-    {
-      const InfChatAttendee *person = &g_array_index (people, InfChatAttendee, i);
-      g_ptr_array_add (listing->people,
-                       inf_chat_listed_member_new (inf_certificate_get_name (person->certificate),
-                                                   person->transport, person->since_unix_us));
-    }
+  inf_chat_room_list_people (server->room, listing->people);
   return listing;
 }
 

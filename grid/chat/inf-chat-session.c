@@ -1,8 +1,7 @@
 #include "grid/chat/inf-chat-session.h"
 
 #include "common/inf-backoff.h"
-#include "common/inf-wire.h"
-#include "grid/chat/inf-chat-response.h"
+#include "discovery/identity/inf-signed.h"
 #include "grid/chat/inf-chat-event.h"
 #include "grid/chat/inf-chat-outbox.h"
 #include "grid/chat/inf-chat-pair.h"
@@ -136,11 +135,11 @@ connection_free (Connection *connection)
 }
 
 static void
-send_frame (Connection *connection, InfChatFrame kind, GVariant *body)
+send_frame (Connection *connection, const InfChatFrame *frame)
 {
-  g_autoptr (GBytes) frame = inf_chat_frame_encode (kind, body);
+  g_autoptr (GBytes) bytes = inf_chat_frame_encode (frame);
 
-  inf_chat_wire_send (connection->wire, frame);
+  inf_chat_wire_send (connection->wire, bytes);
 }
 
 static const InfPeerId *
@@ -188,8 +187,10 @@ end_session (InfChatSession *self)
   for (guint i = 0; i < G_N_ELEMENTS (timers); i++)
     g_clear_handle_id (timers[i], g_source_remove);
   if (self->connection && self->connection->is_entered)
-    send_frame (self->connection, INF_CHAT_GOODBYE,
-                g_variant_new ("(ss)", inf_error_code_name (INF_ERROR_CANCELLED), "left"));
+    send_frame (self->connection,
+                &(InfChatFrame){ INF_CHAT_GOODBYE,
+                                 .code = inf_error_code_name (INF_ERROR_CANCELLED),
+                                 .reason = "left" });
   g_clear_pointer (&self->connection, connection_free);
   drop_pair (self);
   inf_chat_direct_remove_listener (inf_chat_get_direct (self->chat), self);
@@ -217,7 +218,7 @@ inf_chat_session_finalize (GObject *object)
   InfChatSession *self = INF_CHAT_SESSION (object);
 
   g_free (self->name);
-  g_clear_pointer (&self->descriptor, inf_chat_descriptor_unref);
+  g_clear_pointer (&self->descriptor, inf_record_unref);
   inf_chat_roster_free (self->roster);
   g_hash_table_unref (self->known);
   g_array_unref (self->seen);
@@ -250,41 +251,33 @@ inf_chat_session_init (InfChatSession *self)
 static void
 send_message (Connection *connection, const InfChatMessage *message)
 {
-  send_frame (connection, INF_CHAT_SEND,
-              g_variant_new ("(@ay)", inf_wire_variant_from_bytes (message->bytes)));
+  send_frame (connection, &(InfChatFrame){ INF_CHAT_SEND, .message = message->bytes });
 }
 
 static gboolean
-handle_challenge (Connection *connection, GVariant *body, GError **error)
+handle_challenge (Connection *connection, const InfChatFrame *frame, GError **error)
 {
   InfChatSession *self = connection->session;
   InfCertificate *own = inf_membership_get_certificate (inf_chat_get_membership (self->chat));
-  g_autoptr (GVariant) descriptor = g_variant_get_child_value (body, 0);
-  g_autoptr (GVariant) nonce = g_variant_get_child_value (body, 1);
-  g_autoptr (GBytes) descriptor_bytes = inf_wire_bytes_from_variant (descriptor);
   InfChatResponse response = {
     .server = *inf_endpoint_get_peer_id (connection->server),
     .session = self->number,
     .after = connection->resumes ? self->last_entry : 0,
   };
-  gsize nonce_size;
-  const void *nonce_data = g_variant_get_fixed_array (nonce, &nonce_size, 1);
 
-  if (!g_bytes_equal (descriptor_bytes, self->descriptor->bytes)
-      || nonce_size != sizeof response.nonce)
+  if (!g_bytes_equal (frame->descriptor, self->descriptor->bytes))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                            "the server sent an invalid challenge for this room");
       return FALSE;
     }
   memcpy (response.room, self->descriptor->id, sizeof response.room);
-  memcpy (response.nonce, nonce_data, sizeof response.nonce);
-  g_autoptr (GBytes) signed_response
-      = inf_chat_response_sign (&response, inf_chat_get_context (self->chat)->keypair);
-  send_frame (connection, INF_CHAT_ENTER,
-              g_variant_new ("(@ay@ay)",
-                             inf_wire_variant_from_bytes (inf_certificate_get_bytes (own)),
-                             inf_wire_variant_from_bytes (signed_response)));
+  memcpy (response.nonce, frame->nonce, sizeof response.nonce);
+  g_autoptr (GBytes) signed_response = inf_signed_encode (
+      &inf_chat_response_type, &response, inf_chat_get_context (self->chat)->keypair);
+  send_frame (connection,
+              &(InfChatFrame){ INF_CHAT_ENTER, .certificate = inf_certificate_get_bytes (own),
+                               .response = signed_response });
   return TRUE;
 }
 
@@ -328,15 +321,14 @@ on_absence_over (gpointer user_data)
 }
 
 static void
-handle_welcome (Connection *connection, GVariant *body)
+handle_welcome (Connection *connection, gboolean may_write)
 {
   InfChatSession *self = connection->session;
   g_autoptr (GPtrArray) members = inf_chat_roster_list (connection->roster);
-  gboolean is_back = self->has_entered && !self->is_lost, may_write;
+  gboolean is_back = self->has_entered && !self->is_lost;
   gboolean is_other_server
       = !inf_peer_id_equal (&self->last_server, inf_endpoint_get_peer_id (connection->server));
 
-  g_variant_get (body, "(b)", &may_write);
   if (is_other_server)
     self->n_pairs = 0;
   if (connection == self->upgrade)
@@ -397,7 +389,8 @@ send_receipt (gpointer user_data)
 
   self->receipt_timer = 0;
   if (self->connection && self->connection->is_entered)
-    send_frame (self->connection, INF_CHAT_DELIVERED, g_variant_new ("(t)", self->last_entry));
+    send_frame (self->connection,
+                &(InfChatFrame){ INF_CHAT_DELIVERED, .number = self->last_entry });
   return G_SOURCE_REMOVE;
 }
 
@@ -458,22 +451,16 @@ handle_entry (Connection *connection, GBytes *frame, GError **error)
 }
 
 static gboolean
-handle_presence (Connection *connection, GVariant *body, GError **error)
+handle_presence (Connection *connection, const InfChatFrame *frame, GError **error)
 {
   InfChatSession *self = connection->session;
-  g_autoptr (GVariant) field = g_variant_get_child_value (body, 0);
-  g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (field);
-  g_autoptr (InfCertificate) certificate = inf_certificate_from_bytes (bytes, error);
+  g_autoptr (InfCertificate) certificate = inf_certificate_from_bytes (frame->certificate, error);
   g_autoptr (GError) reason = NULL;
-  gint64 since_unix_us;
-  gboolean is_here;
 
   if (!certificate)
     return FALSE;
   const InfPeerId *id = inf_certificate_get_peer_id (certificate);
-  g_variant_get_child (body, 2, "x", &since_unix_us);
-  g_variant_get_child (body, 3, "b", &is_here);
-  if (!is_here)
+  if (!frame->is_present)
     {
       inf_chat_roster_remove (connection->roster, id);
       if (connection->is_entered)
@@ -489,44 +476,28 @@ handle_presence (Connection *connection, GVariant *body, GError **error)
       return TRUE;
     }
   inf_chat_roster_put (connection->roster, id, inf_certificate_get_name (certificate),
-                       since_unix_us);
+                       frame->time_unix_us);
   if (connection->is_entered)
     show_member (self, inf_chat_roster_get (connection->roster, id));
   return TRUE;
 }
 
 static void
-handle_typing (Connection *connection, GVariant *body)
+handle_typing (Connection *connection, const InfPeerId *id)
 {
-  g_autoptr (GVariant) field = g_variant_get_child_value (body, 0);
-  const InfChatMember *member = NULL;
-  InfPeerId id;
+  const InfChatMember *member = inf_chat_roster_get (connection->roster, id);
 
-  if (inf_peer_id_from_variant (field, &id))
-    member = inf_chat_roster_get (connection->roster, &id);
   if (member)
     emit (connection->session, inf_chat_event_new_typing (member, own_id (connection->session)));
 }
 
 static void
-handle_receipt (InfChatSession *self, GVariant *body)
+handle_refusal (InfChatSession *self, const InfChatFrame *frame)
 {
-  guint64 number;
+  g_autoptr (InfChatMessage) message = inf_chat_outbox_steal (self->outbox, frame->number);
 
-  g_variant_get (body, "(t)", &number);
-  emit (self, inf_chat_event_new_delivered (number));
-}
-
-static void
-handle_refusal (InfChatSession *self, GVariant *body)
-{
-  guint64 number;
-  const char *reason;
-
-  g_variant_get (body, "(t&s)", &number, &reason);
-  g_autoptr (InfChatMessage) message = inf_chat_outbox_steal (self->outbox, number);
   if (message)
-    emit (self, inf_chat_event_new_refused (message, reason));
+    emit (self, inf_chat_event_new_refused (message, frame->reason));
 }
 
 static gboolean
@@ -615,45 +586,43 @@ handle_disconnect (InfChatSession *self)
 }
 
 static void
-handle_goodbye (InfChatSession *self, GVariant *body)
+handle_goodbye (InfChatSession *self, const InfChatFrame *frame)
 {
-  const char *code_name, *reason;
   InfError code = INF_ERROR_FAILED;
 
-  g_variant_get (body, "(&s&s)", &code_name, &reason);
-  inf_error_code_parse (code_name, &code);
+  inf_error_code_parse (frame->code, &code);
   if (code == INF_ERROR_UNREACHABLE)
     handle_disconnect (self);
   else
-    end_with_reason (self, reason);
+    end_with_reason (self, frame->reason);
 }
 
 static gboolean
 handle_frame (Connection *connection, GBytes *frame, GError **error)
 {
   InfChatSession *self = connection->session;
-  InfChatFrame kind;
-  g_autoptr (GVariant) body = inf_chat_frame_decode (frame, &kind, error);
 
+  /* An entry is stored as it was received. */
+  if (inf_message_has_type (&inf_chat_frame_types[INF_CHAT_ENTRY], frame))
+    return handle_entry (connection, frame, error);
+  g_autoptr (InfChatFrame) body = inf_chat_frame_decode (frame, error);
   if (!body)
     return FALSE;
-  switch (kind)
+  switch (body->kind)
     {
     case INF_CHAT_CHALLENGE:
       return handle_challenge (connection, body, error);
-    case INF_CHAT_ENTRY:
-      return handle_entry (connection, frame, error);
     case INF_CHAT_PRESENCE:
       return handle_presence (connection, body, error);
     case INF_CHAT_WELCOME:
       if (!connection->is_entered)
-        handle_welcome (connection, body);
+        handle_welcome (connection, body->may_write);
       return TRUE;
     case INF_CHAT_TYPING:
-      handle_typing (connection, body);
+      handle_typing (connection, &body->member);
       return TRUE;
     case INF_CHAT_DELIVERED:
-      handle_receipt (self, body);
+      emit (self, inf_chat_event_new_delivered (body->number));
       return TRUE;
     case INF_CHAT_REFUSED:
       handle_refusal (self, body);
@@ -862,7 +831,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   if (!self->descriptor)
-    self->descriptor = inf_chat_descriptor_ref (listing->descriptor);
+    self->descriptor = inf_record_ref (listing->descriptor);
   connect_to (self, listing->server, FALSE);
 }
 
@@ -1040,6 +1009,5 @@ void
 inf_chat_session_notify_typing (InfChatSession *session)
 {
   if (session->connection && session->connection->is_entered)
-    send_frame (session->connection, INF_CHAT_TYPING,
-                g_variant_new ("(@ay)", inf_wire_variant_from_data (NULL, 0)));
+    send_frame (session->connection, &(InfChatFrame){ INF_CHAT_TYPING });
 }

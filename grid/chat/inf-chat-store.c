@@ -63,7 +63,7 @@ room_new (InfChatDescriptor *descriptor, gboolean is_served)
 {
   Room *room = g_new (Room, 1);
 
-  *room = (Room){ inf_chat_descriptor_ref (descriptor), is_served };
+  *room = (Room){ inf_record_ref (descriptor), is_served };
   return room;
 }
 
@@ -72,7 +72,7 @@ room_free (gpointer data)
 {
   Room *room = data;
 
-  inf_chat_descriptor_unref (room->descriptor);
+  inf_record_unref (room->descriptor);
   g_free (room);
 }
 
@@ -82,7 +82,7 @@ query_free (gpointer data)
   Query *query = data;
 
   g_object_unref (query->task);
-  inf_chat_descriptor_unref (query->descriptor);
+  inf_record_unref (query->descriptor);
   g_free (query->text);
   g_free (query);
 }
@@ -360,13 +360,13 @@ inf_chat_store_find_room (InfChatStore *store, const char *name)
 GPtrArray *
 inf_chat_store_list_served (InfChatStore *store)
 {
-  GPtrArray *served = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_descriptor_unref);
+  GPtrArray *served = inf_record_list_new ();
 
   for (guint i = 0; i < store->rooms->len; i++)
     {
       Room *room = store->rooms->pdata[i];
       if (room->is_served)
-        g_ptr_array_add (served, inf_chat_descriptor_ref (room->descriptor));
+        g_ptr_array_add (served, inf_record_ref (room->descriptor));
     }
   return served;
 }
@@ -409,7 +409,7 @@ queue_query (InfChatStore *store, InfChatDescriptor *descriptor, const char *tex
   Query *query = g_new (Query, 1);
 
   *query = (Query){ .grid = store->grid,
-                    .descriptor = inf_chat_descriptor_ref (descriptor),
+                    .descriptor = inf_record_ref (descriptor),
                     .text = text ? g_utf8_casefold (text, -1) : NULL,
                     .before_unix_us = before_unix_us,
                     .limit = limit,

@@ -7,11 +7,22 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define METHOD_MODERATE                                                                            \
-  "chat.moderate" /* request: a mute or removal as an ENTRY frame; no reply data */
 #define COMPARE_TIMEOUT_MS 15000
 #define COMPARE_RETRY_MS 2000
 #define MAX_COMPARISONS 10
+
+/* Passes a mute or removal to a server that may have missed it. */
+typedef struct
+{
+  GBytes *entry;
+} Moderation;
+
+static const InfField moderation_fields[] = { { "entry", INF_BYTES (Moderation, entry) } };
+static const InfRecordType moderation_type
+    = { "chat moderation", INF_FIELDS (Moderation, moderation_fields),
+        .max_size_bytes = INF_CHAT_MAX_FRAME_BYTES };
+static const InfRpcMethod moderate_method
+    = { "chat.moderate", &moderation_type, .timeout_ms = COMPARE_TIMEOUT_MS };
 
 struct _InfChat
 {
@@ -54,9 +65,8 @@ send_moderation (InfChat *chat, const InfChatRoom *room, const InfPeerId *to)
   g_autoptr (GList) moderation = inf_chat_moderation_list (inf_chat_room_get_moderation (room));
 
   for (GList *link = moderation; server && link; link = link->next)
-    inf_links_call_async (chat->context->links, server, METHOD_MODERATE,
-                          ((InfChatEntry *)link->data)->frame, COMPARE_TIMEOUT_MS, NULL, NULL,
-                          NULL);
+    inf_rpc_call_async (chat->context->links, server, &moderate_method,
+                        &(Moderation){ ((InfChatEntry *)link->data)->frame }, NULL, NULL, NULL);
 }
 
 typedef struct
@@ -89,7 +99,7 @@ on_moderation_read (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_chat_send_moderation (InfChat *chat, InfChatDescriptor *descriptor, const InfPeerId *server)
 {
-  const Handover handover = { inf_chat_ref (chat), inf_chat_descriptor_ref (descriptor), *server };
+  const Handover handover = { inf_chat_ref (chat), inf_record_ref (descriptor), *server };
 
   inf_chat_store_load_async (chat->store, descriptor, 0, on_moderation_read,
                              g_memdup2 (&handover, sizeof handover));
@@ -102,7 +112,7 @@ inf_chat_send_moderation (InfChat *chat, InfChatDescriptor *descriptor, const In
 static GPtrArray *
 describe_rooms (InfChat *chat)
 {
-  GPtrArray *listings = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_listing_free);
+  GPtrArray *listings = inf_record_list_new ();
 
   for (guint i = 0; i < chat->servers->len; i++)
     {
@@ -136,13 +146,14 @@ is_same_room (gconstpointer a, gconstpointer b)
 }
 
 static void
-compare (InfChat *chat, const InfPeerId *peer, GBytes *their_rooms)
+compare (InfChat *chat, const InfPeerId *peer, GPtrArray *theirs)
 {
   const InfGridId *grid = inf_grid_get_id (inf_membership_get_grid (chat->membership));
-  g_autoptr (GPtrArray) theirs = inf_chat_listings_decode (their_rooms, grid, NULL);
-  g_autoptr (GPtrArray) own = describe_rooms (chat);
 
-  for (guint i = 0; theirs && i < own->len; i++)
+  if (theirs->len == 0 || !inf_chat_listings_verify (theirs, grid, NULL))
+    return;
+  g_autoptr (GPtrArray) own = describe_rooms (chat);
+  for (guint i = 0; i < own->len; i++)
     {
       const InfChatListing *listing = own->pdata[i];
       InfChatServer *server = find_by_id (chat, listing->descriptor->id);
@@ -182,8 +193,9 @@ static void
 on_compared (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Comparison *comparison = user_data;
-  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, NULL);
+  g_autoptr (InfChatRoomList) reply = NULL;
 
+  inf_rpc_call_finish (result, &reply, NULL);
   /* Right after a network partition ends, the first request may be sent over a dead link and
    * fail, so retry it. */
   if (!reply && comparison->chat->store && ++comparison->n_tries < MAX_COMPARISONS)
@@ -192,7 +204,7 @@ on_compared (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   if (reply && comparison->chat->store)
-    compare (comparison->chat, &comparison->peer, reply);
+    compare (comparison->chat, &comparison->peer, reply->listings);
   comparison_free (comparison);
 }
 
@@ -209,10 +221,10 @@ send_rooms (gpointer user_data)
       return;
     }
   g_autoptr (GPtrArray) listings = describe_rooms (chat);
-  g_autoptr (GBytes) rooms = inf_chat_listings_encode (listings);
   g_autoptr (InfEndpoint) peer = inf_endpoint_new (&info->id, (const char *const *)info->addresses);
-  inf_links_call_async (chat->context->links, peer, INF_METHOD_CHAT_ROOMS, rooms,
-                        COMPARE_TIMEOUT_MS, NULL, on_compared, comparison);
+  inf_rpc_call_with_timeout_async (chat->context->links, peer, &inf_chat_rooms_method,
+                                   &(InfChatRoomList){ listings }, COMPARE_TIMEOUT_MS, NULL,
+                                   on_compared, comparison);
 }
 
 static void
@@ -237,30 +249,26 @@ compare_with_all_peers (InfChat *chat)
 }
 
 static void
-on_rooms (InfLinkCall *call, gpointer user_data)
+on_rooms (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfChat *chat = user_data;
-  GBytes *their_rooms = inf_link_call_get_request (call);
 
-  if (g_bytes_get_size (their_rooms) > 0)
-    compare (chat, inf_link_call_get_peer_id (call), their_rooms);
+  compare (chat, inf_rpc_get_peer_id (call), ((InfChatRoomList *)request)->listings);
   g_autoptr (GPtrArray) listings = describe_rooms (chat);
-  g_autoptr (GBytes) reply = inf_chat_listings_encode (listings);
-  inf_link_call_return (call, reply);
+  inf_rpc_return (call, &(InfChatRoomList){ listings });
 }
 
 /* Muting or removing a member can change which node should serve the room. */
 static void
-on_moderate (InfLinkCall *call, gpointer user_data)
+on_moderate (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfChat *chat = user_data;
-  g_autoptr (InfChatEntry) mod_entry
-      = inf_chat_entry_parse (inf_link_call_get_request (call), NULL);
+  g_autoptr (InfChatEntry) mod_entry = inf_chat_entry_parse (((Moderation *)request)->entry, NULL);
   InfChatServer *server = mod_entry ? find_by_id (chat, mod_entry->message->room) : NULL;
 
   if (server && inf_chat_server_import_moderation (server, mod_entry))
     compare_with_all_peers (chat);
-  inf_link_call_return (call, NULL);
+  inf_rpc_return (call, NULL);
 }
 
 static void
@@ -358,8 +366,8 @@ open_descriptor (GTask *task, InfChatDescriptor *descriptor)
       g_object_unref (task);
       return;
     }
-  g_object_set_data_full (G_OBJECT (task), "descriptor", inf_chat_descriptor_ref (descriptor),
-                          (GDestroyNotify)inf_chat_descriptor_unref);
+  g_object_set_data_full (G_OBJECT (task), "descriptor", inf_record_ref (descriptor),
+                          inf_record_unref);
   inf_chat_store_load_async (chat->store, descriptor, INF_CHAT_RECENT_ENTRIES, on_history, task);
 }
 
@@ -395,7 +403,7 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
                  "%s already serves room '%s'; enter it with 'infinity chat %s'",
                  listing->server_name, name, name);
   InfChatDescriptor *former = error ? NULL : inf_chat_store_find_room (chat->store, name);
-  g_autoptr (InfChatDescriptor) descriptor = former ? inf_chat_descriptor_ref (former) : NULL;
+  g_autoptr (InfChatDescriptor) descriptor = former ? inf_record_ref (former) : NULL;
   if (!error && !descriptor)
     descriptor = inf_chat_descriptor_new (
         chat->context->keypair, inf_grid_get_id (inf_membership_get_grid (chat->membership)), name,
@@ -498,10 +506,8 @@ inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *table, 
   chat->table = table;
   chat->direct = inf_chat_direct_new (context);
   chat->pairs = inf_chat_guest_pairs_new (context, on_mpi_guest, chat);
-  inf_links_add_method (context->links, INF_METHOD_CHAT_ROOMS, INF_LINK_METHOD_MEMBERS, on_rooms,
-                        chat, NULL);
-  inf_links_add_method (context->links, METHOD_MODERATE, INF_LINK_METHOD_MEMBERS, on_moderate, chat,
-                        NULL);
+  inf_rpc_add_handler (context->links, &inf_chat_rooms_method, on_rooms, chat, NULL);
+  inf_rpc_add_handler (context->links, &moderate_method, on_moderate, chat, NULL);
   inf_links_add_service (context->links, INF_SERVICE_CHAT, on_guest, chat, NULL);
   g_signal_connect (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), chat);
 

@@ -1,6 +1,5 @@
-#include "common/inf-wire.h"
+#include "discovery/identity/inf-signed.h"
 #include "fuzz-grid.h"
-#include "grid/chat/inf-chat-response.h"
 #include "grid/chat/inf-chat-pair-message.h"
 #include "grid/chat/inf-chat-listing.h"
 #include "grid/chat/inf-chat-room.h"
@@ -44,29 +43,28 @@ try_descriptor (GBytes *bytes)
 static void
 try_listings (GBytes *bytes)
 {
-  g_autoptr (GPtrArray) listings = inf_chat_listings_decode (bytes, grid_id (), NULL);
+  g_autoptr (InfChatRoomList) list = inf_message_decode (inf_chat_rooms_method.reply, bytes, NULL);
 
-  if (listings)
-    g_bytes_unref (inf_chat_listings_encode (listings));
+  if (list && inf_chat_listings_verify (list->listings, grid_id (), NULL))
+    g_bytes_unref (inf_message_encode (inf_chat_rooms_method.reply, list));
 }
 
 static void
 try_pair (GBytes *bytes)
 {
-  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
-  g_autoptr (GBytes) command
-      = inf_chat_pair_message_decode (bytes, INF_CHAT_KIND_RUN, job_id, NULL);
+  g_autoptr (InfChatRunRequest) run = inf_message_decode (&inf_chat_run_request_type, bytes, NULL);
 
-  g_assert_true (!command || g_bytes_get_size (command) < g_bytes_get_size (bytes));
+  g_assert_true (!run || g_bytes_get_size (run->command_line) < g_bytes_get_size (bytes));
+  inf_record_unref (inf_message_decode (inf_chat_pair_method.request, bytes, NULL));
 }
 
 static void
 try_response (GBytes *bytes)
 {
   g_autoptr (InfKeypair) keypair = fuzz_keypair (2);
-  InfChatResponse response;
 
-  inf_chat_response_verify (&response, bytes, inf_keypair_get_public_key (keypair), NULL);
+  inf_record_unref (inf_signed_decode (&inf_chat_response_type, bytes, NULL));
+  inf_signed_is_from (&inf_chat_response_type, bytes, inf_keypair_get_public_key (keypair));
 }
 
 static InfChatRoom *
@@ -92,12 +90,11 @@ admit_guest (InfChatRoom *room)
   InfChatResponse response = { .server = *inf_keypair_get_peer_id (founder) };
 
   memcpy (response.room, descriptor->id, sizeof response.room);
-  g_autoptr (GBytes) signed_response = inf_chat_response_sign (&response, keypair);
+  g_autoptr (GBytes) signed_response
+      = inf_signed_encode (&inf_chat_response_type, &response, keypair);
   g_autoptr (GBytes) frame = inf_chat_frame_encode (
-      INF_CHAT_ENTER,
-      g_variant_new ("(@ay@ay)",
-                     inf_wire_variant_from_bytes (inf_certificate_get_bytes (certificate)),
-                     inf_wire_variant_from_bytes (signed_response)));
+      &(InfChatFrame){ INF_CHAT_ENTER, .certificate = inf_certificate_get_bytes (certificate),
+                       .response = signed_response });
   inf_chat_room_connect (room, 1, inf_keypair_get_peer_id (keypair), INF_CHAT_BY_LINK,
                          response.nonce, FUZZ_NOW_UNIX_US);
   inf_chat_room_receive (room, 1, frame, FUZZ_NOW_UNIX_US);

@@ -1,5 +1,4 @@
 /* Writes the seed inputs for the targets that need signed data: one valid input of each kind. */
-#include "common/inf-wire.h"
 #include "common/record/inf-message.h"
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-folder-index.h"
@@ -15,6 +14,7 @@
 #include "discovery/identity/inf-enrollment.h"
 #include "discovery/identity/inf-grid-command.h"
 #include "discovery/identity/inf-identity-file.h"
+#include "discovery/identity/inf-signed.h"
 #include "discovery/link/mux/inf-link-message.h"
 #include "discovery/registry/inf-registry-messages.h"
 #include "discovery/table/inf-dht-codec.h"
@@ -29,7 +29,6 @@
 #include "grid/ledger/inf-account-head.h"
 #include "grid/ledger/inf-entry.h"
 #include "fuzz-grid.h"
-#include "grid/chat/inf-chat-response.h"
 #include "grid/chat/inf-chat-message.h"
 #include "grid/chat/inf-chat-pair-message.h"
 #include "grid/chat/inf-chat-listing.h"
@@ -509,26 +508,26 @@ write_chat (void)
   InfChatMessage *message
       = inf_chat_message_new (guest, descriptor->id, INF_CHAT_MESSAGE, NULL, 1, "hello", NULL);
   g_autoptr (InfChatEntry) entry = inf_chat_entry_new (1, FUZZ_NOW_UNIX_US, message, certificate);
-  g_autoptr (GBytes) frame = inf_chat_frame_encode (
-      INF_CHAT_SEND, g_variant_new ("(@ay)", inf_wire_variant_from_bytes (message->bytes)));
+  g_autoptr (GBytes) frame
+      = inf_chat_frame_encode (&(InfChatFrame){ INF_CHAT_SEND, .message = message->bytes });
   g_autoptr (GByteArray) stream = g_byte_array_new ();
   const guint32 length = GUINT32_TO_LE ((guint32)g_bytes_get_size (frame));
-  g_autoptr (GPtrArray) listings
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_listing_free);
+  g_autoptr (GPtrArray) listings = inf_record_list_new ();
   InfChatListing *listing = inf_chat_listing_new (descriptor);
   const InfChatResponse response = { .server = *inf_keypair_get_peer_id (founder) };
-  const guint8 job_id[INF_JOB_ID_SIZE_BYTES] = { 1 };
+  const InfChatAttendee elm = { "elm", INF_CHAT_BY_MPI, FUZZ_NOW_UNIX_US };
+  g_autoptr (GBytes) command = g_bytes_new_static ("orted", 5);
 
   g_byte_array_append (stream, (const guint8 *)&length, sizeof length);
   g_byte_array_append (stream, g_bytes_get_data (frame, NULL), (guint)g_bytes_get_size (frame));
-  g_ptr_array_add (listing->people,
-                   inf_chat_listed_member_new ("elm", INF_CHAT_BY_MPI, FUZZ_NOW_UNIX_US));
+  g_ptr_array_add (listing->people, inf_record_copy (&inf_chat_attendee_type, &elm));
   g_ptr_array_add (listings, listing);
   g_autoptr (GBytes) stream_bytes = g_bytes_new (stream->data, stream->len);
-  g_autoptr (GBytes) listings_bytes = inf_chat_listings_encode (listings);
+  g_autoptr (GBytes) listings_bytes
+      = inf_message_encode (inf_chat_rooms_method.reply, &(InfChatRoomList){ listings });
   g_autoptr (GBytes) run
-      = inf_chat_pair_message_encode (INF_CHAT_KIND_RUN, job_id, "orted", strlen ("orted"));
-  g_autoptr (GBytes) response_bytes = inf_chat_response_sign (&response, guest);
+      = inf_message_encode (&inf_chat_run_request_type, &(InfChatRunRequest){ { 1 }, command });
+  g_autoptr (GBytes) response_bytes = inf_signed_encode (&inf_chat_response_type, &response, guest);
   write_chosen_seed ("chat", 0, "stream", stream_bytes);
   write_chosen_seed ("chat", 1, "entry", entry->frame);
   write_chosen_seed ("chat", 2, "descriptor", descriptor->bytes);

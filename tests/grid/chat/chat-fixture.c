@@ -35,7 +35,7 @@ chat_grid_free (ChatGrid *grid)
 {
   for (guint i = 0; i < CHAT_N_MEMBERS; i++)
     inf_membership_unref (grid->members[i]);
-  inf_chat_descriptor_unref (grid->descriptor);
+  inf_record_unref (grid->descriptor);
   g_free (grid);
 }
 

@@ -75,7 +75,7 @@ test_wrong_room_is_rejected (void)
   g_autoptr (InfChatEntry) entry = chat_entry (grid, 1, 1, "hello");
   g_autoptr (GError) error = NULL;
 
-  inf_chat_descriptor_unref (grid->descriptor);
+  inf_record_unref (grid->descriptor);
   grid->descriptor
       = inf_chat_descriptor_new (chat_keypair (grid, 0), inf_grid_get_id (get_grid (grid)), "lobby",
                                  CHAT_NOW_UNIX_US + 1, &error);
@@ -149,10 +149,10 @@ test_frame_size_is_limited (void)
 static void
 test_an_empty_command_is_refused (void)
 {
-  guint8 job_id[INF_JOB_ID_SIZE_BYTES] = { 0 };
-  g_autoptr (GBytes) bytes = inf_chat_pair_message_encode (INF_CHAT_KIND_RUN, job_id, "", 0);
+  g_autoptr (GBytes) bytes
+      = inf_message_encode (&inf_chat_run_request_type, &(InfChatRunRequest){ 0 });
 
-  g_assert_null (inf_chat_pair_message_decode (bytes, INF_CHAT_KIND_RUN, job_id, NULL));
+  g_assert_null (inf_message_decode (&inf_chat_run_request_type, bytes, NULL));
 }
 
 int

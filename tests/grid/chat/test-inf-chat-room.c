@@ -1,6 +1,5 @@
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
-#include "grid/chat/inf-chat-response.h"
+#include "discovery/identity/inf-signed.h"
 #include "grid/chat/inf-chat-room.h"
 #include "tests/grid/chat/chat-fixture.h"
 
@@ -64,27 +63,26 @@ run_actions (Room *room)
     }
 }
 
-/* Returns the body of @guest's next frame of kind @wanted (transfer full), or NULL. Earlier
+/* Returns @guest's next frame of kind @wanted (transfer full), or NULL. Earlier
  * frames are discarded. */
-static GVariant *
-next_frame (Room *room, guint guest, InfChatFrame wanted)
+static InfChatFrame *
+next_frame (Room *room, guint guest, InfChatFrameKind wanted)
 {
   while (room->frames[guest]->len > 0)
     {
       g_autoptr (GBytes) frame = g_ptr_array_steal_index (room->frames[guest], 0);
-      InfChatFrame kind = 0;
-      g_autoptr (GVariant) body = inf_chat_frame_decode (frame, &kind, NULL);
+      g_autoptr (InfChatFrame) body = inf_chat_frame_decode (frame, NULL);
       g_assert_nonnull (body);
-      if (kind == wanted)
+      if (body->kind == wanted)
         return g_steal_pointer (&body);
     }
   return NULL;
 }
 
 static void
-receive (Room *room, guint guest, InfChatFrame kind, GVariant *body)
+receive (Room *room, guint guest, const InfChatFrame *body)
 {
-  g_autoptr (GBytes) frame = inf_chat_frame_encode (kind, body);
+  g_autoptr (GBytes) frame = inf_chat_frame_encode (body);
 
   inf_chat_room_receive (room->room, guest, frame, room->now_unix_us);
   run_actions (room);
@@ -110,13 +108,13 @@ respond (Room *room, guint guest, guint signer, guint certified, guint64 session
     .session = session,
   };
   memcpy (right.room, room->grid->descriptor->id, sizeof right.room);
-  g_autoptr (GBytes) bytes = inf_chat_response_sign (&right, chat_keypair (room->grid, signer));
+  g_autoptr (GBytes) bytes
+      = inf_signed_encode (&inf_chat_response_type, &right, chat_keypair (room->grid, signer));
   InfCertificate *certificate = inf_membership_get_certificate (room->grid->members[certified]);
 
-  receive (room, guest, INF_CHAT_ENTER,
-           g_variant_new ("(@ay@ay)",
-                          inf_wire_variant_from_bytes (inf_certificate_get_bytes (certificate)),
-                          inf_wire_variant_from_bytes (bytes)));
+  receive (room, guest,
+           &(InfChatFrame){ INF_CHAT_ENTER, .certificate = inf_certificate_get_bytes (certificate),
+                            .response = bytes });
 }
 
 static void
@@ -124,16 +122,15 @@ enter (Room *room, guint guest, guint member)
 {
   connect_guest (room, guest, member);
   respond (room, guest, member, member, guest);
-  g_autoptr (GVariant) welcome = next_frame (room, guest, INF_CHAT_WELCOME);
+  g_autoptr (InfChatFrame) welcome = next_frame (room, guest, INF_CHAT_WELCOME);
   g_assert_nonnull (welcome);
 }
 
 static void
 send_message (Room *room, guint guest, InfChatMessage *message)
 {
-  receive (room, guest, INF_CHAT_SEND,
-           g_variant_new ("(@ay)", inf_wire_variant_from_bytes (message->bytes)));
-  inf_chat_message_free (message);
+  receive (room, guest, &(InfChatFrame){ INF_CHAT_SEND, .message = message->bytes });
+  inf_record_unref (message);
 }
 
 static void
@@ -160,12 +157,10 @@ assert_received (Room *room, guint guest, const char *text)
 static void
 assert_disconnected (Room *room, guint guest, InfError code)
 {
-  g_autoptr (GVariant) goodbye = next_frame (room, guest, INF_CHAT_GOODBYE);
-  const char *name, *reason;
+  g_autoptr (InfChatFrame) goodbye = next_frame (room, guest, INF_CHAT_GOODBYE);
 
   g_assert_nonnull (goodbye);
-  g_variant_get (goodbye, "(&s&s)", &name, &reason);
-  g_assert_cmpstr (name, ==, inf_error_code_name (code));
+  g_assert_cmpstr (goodbye->code, ==, inf_error_code_name (code));
   g_assert_true (room->is_closed[guest]);
 }
 
@@ -234,7 +229,7 @@ test_wrong_author_is_refused (void)
 
   enter (room, 1, 1);
   send_text (room, 1, 2, 1, "in another's name");
-  g_autoptr (GVariant) refused = next_frame (room, 1, INF_CHAT_REFUSED);
+  g_autoptr (InfChatFrame) refused = next_frame (room, 1, INF_CHAT_REFUSED);
   g_assert_nonnull (refused);
   g_assert_cmpuint (room->stored->len, ==, 0);
 }
@@ -249,9 +244,9 @@ test_newcomer_receives_history (void)
   connect_guest (room, 2, 2);
   respond (room, 2, 2, 2, 2);
   assert_received (room, 2, "before");
-  g_autoptr (GVariant) first = next_frame (room, 2, INF_CHAT_PRESENCE);
-  g_autoptr (GVariant) second = next_frame (room, 2, INF_CHAT_PRESENCE);
-  g_autoptr (GVariant) welcome = next_frame (room, 2, INF_CHAT_WELCOME);
+  g_autoptr (InfChatFrame) first = next_frame (room, 2, INF_CHAT_PRESENCE);
+  g_autoptr (InfChatFrame) second = next_frame (room, 2, INF_CHAT_PRESENCE);
+  g_autoptr (InfChatFrame) welcome = next_frame (room, 2, INF_CHAT_WELCOME);
   g_assert_true (first && second && welcome);
 }
 
@@ -290,10 +285,8 @@ test_transport_switch_keeps_presence (void)
   g_assert_true (room->is_closed[2]);
   inf_chat_room_disconnect (room->room, 2, room->now_unix_us);
   run_actions (room);
-  g_autoptr (GVariant) update = next_frame (room, 1, INF_CHAT_PRESENCE);
-  gboolean is_here = FALSE;
-  g_variant_get_child (update, 3, "b", &is_here);
-  g_assert_true (is_here);
+  g_autoptr (InfChatFrame) update = next_frame (room, 1, INF_CHAT_PRESENCE);
+  g_assert_true (update->is_present);
   g_assert_null (next_frame (room, 1, INF_CHAT_PRESENCE));
   /* A message that is resent after a transport switch is published only once. */
   send_text (room, 3, 2, 1, "once");
@@ -322,14 +315,13 @@ static void
 test_lost_guest_times_out (void)
 {
   g_autoptr (Room) room = room_new ();
-  gboolean is_here = TRUE;
 
   enter (room, 1, 1);
   enter (room, 2, 2);
   enter (room, 3, 3);
   g_ptr_array_set_size (room->frames[1], 0);
-  receive (room, 3, INF_CHAT_GOODBYE, g_variant_new ("(ss)", "cancelled", "left"));
-  g_autoptr (GVariant) left = next_frame (room, 1, INF_CHAT_PRESENCE);
+  receive (room, 3, &(InfChatFrame){ INF_CHAT_GOODBYE, .code = "cancelled", .reason = "left" });
+  g_autoptr (InfChatFrame) left = next_frame (room, 1, INF_CHAT_PRESENCE);
   g_assert_nonnull (left);
   g_assert_true (room->is_closed[3]);
   inf_chat_room_disconnect (room->room, 3, room->now_unix_us);
@@ -338,9 +330,8 @@ test_lost_guest_times_out (void)
   g_assert_null (next_frame (room, 1, INF_CHAT_PRESENCE));
   inf_chat_room_expire (room->room, inf_chat_room_get_deadline (room->room));
   run_actions (room);
-  g_autoptr (GVariant) lost = next_frame (room, 1, INF_CHAT_PRESENCE);
-  g_variant_get_child (lost, 3, "b", &is_here);
-  g_assert_false (is_here);
+  g_autoptr (InfChatFrame) lost = next_frame (room, 1, INF_CHAT_PRESENCE);
+  g_assert_false (lost->is_present);
   g_assert_cmpint (inf_chat_room_get_deadline (room->room), ==, G_MAXINT64);
 }
 
@@ -365,7 +356,7 @@ test_moderator_mutes_and_removes (void)
   enter (room, 2, 1);
   send_message (room, 1, chat_message (room->grid, 0, INF_CHAT_MUTED, 1, 1, "too loud"));
   send_text (room, 2, 1, 1, "but");
-  g_autoptr (GVariant) refused = next_frame (room, 2, INF_CHAT_REFUSED);
+  g_autoptr (InfChatFrame) refused = next_frame (room, 2, INF_CHAT_REFUSED);
   g_assert_nonnull (refused);
   send_message (room, 1, chat_message (room->grid, 0, INF_CHAT_UNMUTED, 1, 2, ""));
   send_text (room, 2, 1, 2, "thanks");
@@ -396,7 +387,7 @@ test_only_moderator_can_remove (void)
   enter (room, 1, 1);
   enter (room, 2, 2);
   send_message (room, 1, chat_message (room->grid, 1, INF_CHAT_REMOVED, 2, 1, ""));
-  g_autoptr (GVariant) refused = next_frame (room, 1, INF_CHAT_REFUSED);
+  g_autoptr (InfChatFrame) refused = next_frame (room, 1, INF_CHAT_REFUSED);
   g_assert_nonnull (refused);
   g_assert_false (room->is_closed[2]);
 }
@@ -447,12 +438,12 @@ test_receipt_waits_for_all_guests (void)
   for (guint guest = 1; guest <= 3; guest++)
     enter (room, guest, guest);
   send_text (room, 1, 1, 1, "hello");
-  receive (room, 2, INF_CHAT_DELIVERED, g_variant_new ("(t)", G_GUINT64_CONSTANT (1)));
+  receive (room, 2, &(InfChatFrame){ INF_CHAT_DELIVERED, .number = 1 });
   g_assert_null (next_frame (room, 1, INF_CHAT_DELIVERED));
-  receive (room, 3, INF_CHAT_DELIVERED, g_variant_new ("(t)", G_GUINT64_CONSTANT (99)));
-  g_autoptr (GVariant) receipt = next_frame (room, 1, INF_CHAT_DELIVERED);
+  receive (room, 3, &(InfChatFrame){ INF_CHAT_DELIVERED, .number = 99 });
+  g_autoptr (InfChatFrame) receipt = next_frame (room, 1, INF_CHAT_DELIVERED);
   g_assert_nonnull (receipt);
-  g_assert_cmpstr (g_variant_get_type_string (receipt), ==, "(t)");
+  g_assert_cmpuint (receipt->number, ==, 1);
   /* Guests that have sent nothing get no receipt. */
   g_assert_null (next_frame (room, 2, INF_CHAT_DELIVERED));
 }
@@ -513,7 +504,8 @@ test_rate_limit_survives_reconnect (void)
       enter (room, guest, 1);
       for (guint i = 0; i < 20; i++)
         send_text (room, guest, 1, 100 * guest + i, "flood");
-      receive (room, guest, INF_CHAT_GOODBYE, g_variant_new ("(ss)", "cancelled", "left"));
+      receive (room, guest,
+               &(InfChatFrame){ INF_CHAT_GOODBYE, .code = "cancelled", .reason = "left" });
     }
   g_assert_cmpuint (room->stored->len, ==, 20);
 }
@@ -536,8 +528,8 @@ test_typing_is_forwarded (void)
   enter (room, 1, 1);
   enter (room, 2, 2);
   for (guint i = 0; i < 2; i++)
-    receive (room, 1, INF_CHAT_TYPING, g_variant_new_parsed ("(@ay [],)"));
-  g_autoptr (GVariant) typing = next_frame (room, 2, INF_CHAT_TYPING);
+    receive (room, 1, &(InfChatFrame){ INF_CHAT_TYPING });
+  g_autoptr (InfChatFrame) typing = next_frame (room, 2, INF_CHAT_TYPING);
   g_assert_nonnull (typing);
   g_assert_null (next_frame (room, 2, INF_CHAT_TYPING));
 }
