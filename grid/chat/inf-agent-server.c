@@ -2,7 +2,6 @@
 
 #include "grid/chat/inf-sandbox-listener.h"
 #include "common/inf-error.h"
-#include "grid/chat/inf-agent-call-private.h"
 #include "grid/chat/inf-agent-protocol.h"
 
 #include <errno.h>

@@ -1,22 +1,6 @@
 #pragma once
 
-#include <gio/gio.h>
-
-#define INF_TYPE_AGENT_CALL (inf_agent_call_get_type ())
-G_DECLARE_FINAL_TYPE (InfAgentCall, inf_agent_call, INF, AGENT_CALL, GObject)
-
-/**
- * InfAgentCall:
- *
- * One run of `infinity-agent HOST COMMAND…`. Reply once with inf_agent_call_return().
- *
- * Signals:
- * `cancelled`: the agent exited before the reply, so its command should be stopped
- */
-guint inf_agent_call_get_host_index (InfAgentCall *call);
-const char *inf_agent_call_get_command_line (InfAgentCall *call);
-int inf_agent_call_steal_fd (InfAgentCall *call, guint stream);
-void inf_agent_call_return (InfAgentCall *call, int exit_status, const char *message);
+#include "grid/chat/inf-agent-call.h"
 
 #define INF_TYPE_AGENT_SERVER (inf_agent_server_get_type ())
 G_DECLARE_FINAL_TYPE (InfAgentServer, inf_agent_server, INF, AGENT_SERVER, GObject)

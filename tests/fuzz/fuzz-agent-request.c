@@ -1,4 +1,4 @@
-#include "grid/chat/inf-agent-call-private.h"
+#include "grid/chat/inf-agent-call.h"
 #include "grid/sandbox/inf-sandbox-config.h"
 
 #include "common/inf-error.h"
