@@ -467,8 +467,8 @@ inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state)
   g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
 }
 
-/* Records that this host, not the program or the submitter, ends the job. The first reason stays.
- */
+/* Records that this host, not the program or the submitter, ends the job. Only the first reason is
+ * kept. */
 void
 inf_host_lease_set_end_reason (InfHostLease *lease, const char *reason)
 {
