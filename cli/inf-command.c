@@ -100,12 +100,14 @@ GOptionEntry *
 inf_command_dup_options (const InfCommand *command)
 {
   GArray *entries = g_array_new (TRUE, TRUE, sizeof (GOptionEntry));
-  const GOptionEntry *entry
-      = command->record_options ? inf_record_options_get_entries (command->record_options) : NULL;
+  const GOptionEntry *lists[] = {
+    command->record_options ? inf_record_options_get_entries (command->record_options) : NULL,
+    command->shared_options,
+    command->options,
+  };
 
-  for (; entry && entry->long_name; entry++)
-    g_array_append_vals (entries, entry, 1);
-  for (entry = command->options; entry && entry->long_name; entry++)
-    g_array_append_vals (entries, entry, 1);
+  for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
+    for (const GOptionEntry *entry = lists[i]; entry && entry->long_name; entry++)
+      g_array_append_vals (entries, entry, 1);
   return (GOptionEntry *)(gpointer)g_array_free (entries, FALSE);
 }

@@ -35,6 +35,7 @@ typedef enum
  * @details: (nullable): further help text. Each line is wrapped, unless it is indented
  * @examples: command lines for the help, one per line
  * @record_options: (nullable): receives the options that a field table declares
+ * @shared_options: (nullable) (array zero-terminated=1): options that another command has too
  * @options: (nullable) (array zero-terminated=1): the command's other options
  * @foreign_options: (nullable): options of other programs to translate or explain
  * @min_arguments: the minimum number of positional arguments
@@ -57,6 +58,7 @@ typedef struct
   const char *details;
   const char *examples;
   InfRecordOptions *record_options;
+  const GOptionEntry *shared_options;
   const GOptionEntry *options;
   const InfForeignOption *foreign_options;
   guint min_arguments;

@@ -49,8 +49,11 @@ do_show_job (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 static void
 do_submit_again (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
+  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (parameter, NULL);
+
   inf_main_window_show_page (user_data, "submit");
-  inf_client_submit_take_spec (INF_CLIENT_WINDOW (user_data)->submit, parameter);
+  if (spec)
+    inf_client_submit_load_spec (INF_CLIENT_WINDOW (user_data)->submit, spec);
 }
 
 static void

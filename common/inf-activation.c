@@ -339,14 +339,9 @@ inf_activation_switch_prefix (const char *const *environment, const char *prefix
  * Returns: whether the job runs the user's software, and not that of the hosts or of an image
  */
 gboolean
-inf_activation_is_used (GVariantDict *spec)
+inf_activation_is_used (const InfJobSpec *spec)
 {
-  gboolean no_software = FALSE;
-  const char *kind = "own";
-
-  g_variant_dict_lookup (spec, "no-software", "b", &no_software);
-  g_variant_dict_lookup (spec, "kind", "&s", &kind);
-  return !no_software && g_str_equal (kind, "own") && !g_variant_dict_contains (spec, "image");
+  return !spec->no_software && spec->kind == INF_PROGRAM_OWN && !spec->image;
 }
 
 static gboolean
@@ -415,24 +410,22 @@ inf_activation_is_image_path (const char *program)
  * the active prefix.
  */
 gboolean
-inf_activation_put (GVariantDict *spec, const char *const *environment, GError **error)
+inf_activation_put (InfJobSpec *spec, const char *const *environment, GError **error)
 {
-  const char *prefix = inf_activation_get_prefix (environment) ?: "";
-
-  g_variant_dict_lookup (spec, "activate", "&s", &prefix);
+  const char *prefix = spec->activate ?: inf_activation_get_prefix (environment) ?: "";
   g_auto (GStrv) switched = inf_activation_switch_prefix (environment, prefix, error);
+
   if (!switched)
     return FALSE;
-  g_autofree char *working_dir = NULL;
-  if (!g_variant_dict_lookup (spec, "working-dir", "s", &working_dir))
-    working_dir = g_get_current_dir ();
+  g_autofree char *working_dir
+      = spec->working_dir ? g_strdup (spec->working_dir) : g_get_current_dir ();
   switched = inf_pyenv_replace_shims (switched, working_dir);
   switched = read_r_libraries (switched, working_dir);
-  g_auto (GStrv) selected = inf_activation_select ((const char *const *)switched, error);
+  char **selected = inf_activation_select ((const char *const *)switched, error);
   if (!selected)
     return FALSE;
-  g_variant_dict_remove (spec, "activate");
-  g_variant_dict_insert (spec, "software-env", "^as", selected);
+  g_clear_pointer (&spec->activate, g_free);
+  inf_set_strv (&spec->software_env, selected);
   return TRUE;
 }
 
@@ -449,14 +442,12 @@ inf_activation_put (GVariantDict *spec, const char *const *environment, GError *
  * Returns: (transfer full) (nullable): the program's absolute path
  */
 char *
-inf_activation_find_program (GVariantDict *spec, const char *name, GError **error)
+inf_activation_find_program (const InfJobSpec *spec, const char *name, GError **error)
 {
-  g_auto (GStrv) environment = NULL;
+  g_auto (GStrv) dirs
+      = g_strsplit (g_environ_getenv (spec->software_env, "PATH") ?: DEFAULT_PATH, ":", -1);
   g_autofree char *denied = NULL;
 
-  g_variant_dict_lookup (spec, "software-env", "^as", &environment);
-  g_auto (GStrv) dirs
-      = g_strsplit (g_environ_getenv (environment, "PATH") ?: DEFAULT_PATH, ":", -1);
   for (char **dir = dirs; *dir; dir++)
     {
       g_autofree char *relative = g_build_filename (**dir ? *dir : ".", name, NULL);
@@ -477,8 +468,10 @@ inf_activation_find_program (GVariantDict *spec, const char *name, GError **erro
 }
 
 static char *
-resolve_program (GVariantDict *spec, const char *program, GError **error)
+resolve_program (const InfJobSpec *spec, guint index, gconstpointer user_data, GError **error)
 {
+  const char *program = inf_job_spec_get_program (spec, index);
+
   return strchr (program, '/') ? g_strdup (program)
                                : inf_activation_find_program (spec, program, error);
 }
@@ -491,31 +484,7 @@ resolve_program (GVariantDict *spec, const char *program, GError **error)
  * Replaces the name of each of the job's programs by its path.
  */
 gboolean
-inf_activation_resolve_programs (GVariantDict *spec, GError **error)
+inf_activation_resolve_programs (InfJobSpec *spec, GError **error)
 {
-  g_auto (GVariantBuilder) resolved = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
-  g_autoptr (GVariantIter) commands = NULL;
-  const char *written;
-  GVariant *args;
-  guint32 ranks;
-
-  if (!g_variant_dict_lookup (spec, "program", "&s", &written))
-    return TRUE;
-  g_autofree char *first = resolve_program (spec, written, error);
-  if (!first)
-    return FALSE;
-  g_variant_dict_insert (spec, "program", "s", first);
-  if (!g_variant_dict_lookup (spec, "commands", "a(usas)", &commands))
-    return TRUE;
-  while (g_variant_iter_next (commands, "(u&s@as)", &ranks, &written, &args))
-    {
-      g_autoptr (GVariant) owned = args;
-      g_autofree char *program = resolve_program (spec, written, error);
-
-      if (!program)
-        return FALSE;
-      g_variant_builder_add (&resolved, "(us@as)", ranks, program, owned);
-    }
-  g_variant_dict_insert (spec, "commands", "a(usas)", &resolved);
-  return TRUE;
+  return inf_job_spec_resolve_programs (spec, resolve_program, NULL, error);
 }

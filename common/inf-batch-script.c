@@ -75,7 +75,7 @@ static const struct
 
 typedef struct
 {
-  GVariant *inputs; /* the job's inputs, a(ss) of name and path, or NULL */
+  const GPtrArray *inputs; /* the job's InfJobInput */
   const char *working_dir;
   const char *local_dir;
   const char *file; /* script being scanned; NULL for the command line */
@@ -102,7 +102,6 @@ static const InfShellFuncs scan_funcs = { scan_command, scan_comment };
 static void
 scan_clear (Scan *scan)
 {
-  g_clear_pointer (&scan->inputs, g_variant_unref);
   for (guint i = 0; i < G_N_ELEMENTS (options); i++)
     g_free (scan->settings[i]);
   g_free (scan->directive);
@@ -348,15 +347,14 @@ scan_input (Scan *scan, const char *name)
 {
   g_autofree char *in_job = g_canonicalize_filename (name, scan->working_dir);
 
-  for (gsize i = scan->inputs ? g_variant_n_children (scan->inputs) : 0; i-- > 0;)
+  for (guint i = scan->inputs->len; i-- > 0;)
     {
-      const char *input_name, *input_path;
+      const InfJobInput *input = scan->inputs->pdata[i];
+      g_autofree char *place = g_canonicalize_filename (input->name ?: ".", scan->working_dir);
 
-      g_variant_get_child (scan->inputs, i, "(&s&s)", &input_name, &input_path);
-      g_autofree char *place = g_canonicalize_filename (input_name, scan->working_dir);
       if (!g_str_has_prefix (in_job, place) || !strchr ("/", in_job[strlen (place)]))
         continue;
-      g_autofree char *path = g_strconcat (input_path, in_job + strlen (place), NULL);
+      g_autofree char *path = g_strconcat (input->path, in_job + strlen (place), NULL);
       if (g_file_test (path, G_FILE_TEST_EXISTS))
         {
           scan_file (scan, path);
@@ -423,13 +421,13 @@ scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
 }
 
 static void
-scan_program (Scan *scan, const char *program, const char *const *args)
+scan_program (Scan *scan, const char *program, char **args)
 {
   g_autoptr (GString) line = g_string_new (NULL);
   g_autofree char *name = g_shell_quote (get_base_name (program));
 
   g_string_append (line, name);
-  for (; args && *args; args++)
+  for (; *args; args++)
     {
       gboolean is_plain = g_regex_match_simple ("\\A[-\\w./=:,+^@%]+\\z", *args, G_REGEX_RAW, 0);
       g_autofree char *word = is_plain ? g_strdup (*args) : g_shell_quote (*args);
@@ -493,7 +491,6 @@ explain (const Scan *scan)
 
 /**
  * inf_batch_script_check_job:
- * @spec: a job specification, `a{sv}`, as for Jobs1.Submit
  * @local_dir: (nullable): where to find a script that the arguments name but the inputs do not
  *   include
  * @error: %INF_ERROR_INVALID, with the equivalent `infinity run` command
@@ -504,22 +501,15 @@ explain (const Scan *scan)
  * Returns: whether the job has no batch directives and calls no MPI launcher
  */
 gboolean
-inf_batch_script_check_job (GVariant *spec, const char *local_dir, GError **error)
+inf_batch_script_check_job (const InfJobSpec *spec, const char *local_dir, GError **error)
 {
-  g_auto (Scan) scan = { .local_dir = local_dir, .left_out = g_string_new (NULL) };
-  g_autoptr (GVariantIter) commands = NULL;
-  g_autofree const char **args = NULL;
-  const char *program = "", **further_args;
+  g_auto (Scan) scan = { .local_dir = local_dir,
+                         .working_dir = inf_job_spec_get_working_dir (spec),
+                         .inputs = spec->inputs,
+                         .left_out = g_string_new (NULL) };
 
-  if (!g_variant_lookup (spec, "working-dir", "&s", &scan.working_dir))
-    scan.working_dir = INF_JOB_FOLDER_DEFAULT_DIR;
-  scan.inputs = g_variant_lookup_value (spec, "inputs", G_VARIANT_TYPE ("a(ss)"));
-  g_variant_lookup (spec, "program", "&s", &program);
-  g_variant_lookup (spec, "args", "^a&s", &args);
-  scan_program (&scan, program, args);
-  g_variant_lookup (spec, "commands", "a(usas)", &commands);
-  while (commands && g_variant_iter_loop (commands, "(u&s^a&s)", NULL, &program, &further_args))
-    scan_program (&scan, program, further_args);
+  for (guint i = 0; i <= spec->commands->len; i++)
+    scan_program (&scan, inf_job_spec_get_program (spec, i), inf_job_spec_get_args (spec, i));
   if (!scan.launcher && !scan.directive)
     return TRUE;
 

@@ -136,23 +136,3 @@ inf_job_folder_name_input (const char *working_dir, const char *path)
     return g_strdup (*below ? below : ".");
   return inf_job_folder_can_hold (path) ? g_strdup (path) : g_path_get_basename (path);
 }
-
-/**
- * inf_job_folder_put_dirs:
- * @spec: a job specification for Jobs1.Submit
- * @working_dir: the local directory that the job starts in, or "" if there is none
- *
- * Sets "working-dir" and "home-dir". A directory that a job can't use is left out.
- */
-void
-inf_job_folder_put_dirs (GVariantDict *spec, const char *working_dir)
-{
-  g_autofree char *home_dir = g_canonicalize_filename (g_get_home_dir (), "/");
-
-  if (inf_job_folder_can_cover (working_dir))
-    g_variant_dict_insert (spec, "working-dir", "s", working_dir);
-  else
-    g_variant_dict_remove (spec, "working-dir");
-  if (inf_job_folder_can_cover (home_dir))
-    g_variant_dict_insert (spec, "home-dir", "s", home_dir);
-}

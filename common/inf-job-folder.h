@@ -29,4 +29,3 @@ gboolean inf_job_folder_can_hold (const char *path);
 gboolean inf_job_folder_can_cover (const char *dir);
 
 char *inf_job_folder_name_input (const char *working_dir, const char *path);
-void inf_job_folder_put_dirs (GVariantDict *spec, const char *working_dir);

@@ -37,7 +37,7 @@ get_folder (const char *path)
  * Returns: (transfer full) (nullable): the specification in the job file @path. Its working
  *   directory is the file's folder, unless the file names another
  */
-GVariant *
+InfJobSpec *
 inf_job_paths_read_file (const char *path, GError **error)
 {
   g_autofree char *folder = get_folder (path);
@@ -46,7 +46,7 @@ inf_job_paths_read_file (const char *path, GError **error)
   FILE *file = fopen (path, "re");
   gsize size_bytes = file ? fread (data, 1, INF_JOB_FILE_MAX_BYTES + 1, file) : 0;
   int saved = errno;
-  g_autoptr (GVariant) spec = NULL;
+  InfJobSpec *spec = NULL;
 
   if (!file || ferror (file))
     g_set_error_literal (error, G_FILE_ERROR, g_file_error_from_errno (saved), g_strerror (saved));
@@ -58,14 +58,10 @@ inf_job_paths_read_file (const char *path, GError **error)
   if (file)
     fclose (file);
   if (!spec)
-    {
-      g_prefix_error (error, "cannot read job file '%s': ", path);
-      return NULL;
-    }
-  g_auto (GVariantDict) complete = G_VARIANT_DICT_INIT (spec);
-  if (!g_variant_dict_contains (&complete, "working-dir"))
-    g_variant_dict_insert (&complete, "working-dir", "s", folder);
-  return g_variant_ref_sink (g_variant_dict_end (&complete));
+    g_prefix_error (error, "cannot read job file '%s': ", path);
+  else if (!spec->working_dir)
+    spec->working_dir = g_steal_pointer (&folder);
+  return spec;
 }
 
 /* Follows the symbolic links in the part of the absolute @path that exists. */
@@ -216,33 +212,23 @@ review_variable (Review *review, const char *entry, const char *working_dir)
 }
 
 static void
-review_software (Review *review, GVariant *spec)
+review_software (Review *review, const InfJobSpec *spec)
 {
-  g_autofree const char **with = NULL, **env = NULL;
-  const char *path, *working_dir = NULL;
+  gboolean is_own = spec->has_kind && spec->kind == INF_PROGRAM_OWN;
+  gboolean is_in_image = spec->image && !is_own && inf_activation_is_image_path (spec->program);
 
-  g_variant_lookup (spec, "working-dir", "&s", &working_dir);
-  if (g_variant_lookup (spec, "activate", "&s", &path))
-    review_sent_file (review, path, TRUE);
-  if (g_variant_lookup (spec, "image", "&s", &path))
-    review_sent_file (review, path, TRUE);
-  g_variant_lookup (spec, "with", "^a&s", &with);
-  for (const char **item = with; item && *item; item++)
+  if (spec->activate)
+    review_sent_file (review, spec->activate, TRUE);
+  if (spec->image)
+    review_sent_file (review, spec->image, TRUE);
+  for (char **item = spec->with; *item; item++)
     if (strchr (*item, '/'))
       review_sent_file (review, *item, TRUE);
-  g_variant_lookup (spec, "env", "^a&s", &env);
-  for (const char **entry = env; entry && *entry; entry++)
-    review_variable (review, *entry, working_dir);
-}
-
-static gboolean
-is_in_image (GVariant *spec, const char *program)
-{
-  const char *image = "", *kind = "";
-
-  g_variant_lookup (spec, "image", "&s", &image);
-  g_variant_lookup (spec, "kind", "&s", &kind);
-  return *image && !g_str_equal (kind, "own") && inf_activation_is_image_path (program);
+  for (char **entry = spec->env; *entry; entry++)
+    review_variable (review, *entry, spec->working_dir);
+  for (guint i = is_in_image ? 1 : 0; i <= spec->commands->len; i++)
+    if (strchr (inf_job_spec_get_program (spec, i), '/'))
+      review_sent_file (review, inf_job_spec_get_program (spec, i), TRUE);
 }
 
 /**
@@ -255,33 +241,23 @@ is_in_image (GVariant *spec, const char *program)
  * Returns: (transfer full) (element-type InfJobPath): the local paths that the job uses
  */
 GPtrArray *
-inf_job_paths_list (const char *job_file, GVariant *spec, const char *const *approved)
+inf_job_paths_list (const char *job_file, const InfJobSpec *spec, const char *const *approved)
 {
   g_autofree char *folder = get_folder (job_file);
   g_autofree char *real_folder = resolve (folder);
   g_autoptr (GPtrArray) real_approved = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GHashTable) sent = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (GVariantIter) commands = NULL, inputs = NULL;
   Review review
       = { real_folder, real_approved, sent, g_ptr_array_new_with_free_func (job_path_free) };
-  const char *text;
 
   for (; approved && *approved; approved++)
     g_ptr_array_add (real_approved, resolve (*approved));
   review_software (&review, spec);
-  if (g_variant_lookup (spec, "program", "&s", &text) && strchr (text, '/')
-      && !is_in_image (spec, text))
-    review_sent_file (&review, text, TRUE);
-  g_variant_lookup (spec, "commands", "a(usas)", &commands);
-  while (commands && g_variant_iter_next (commands, "(u&sas)", NULL, &text, NULL))
-    if (strchr (text, '/'))
-      review_sent_file (&review, text, TRUE);
-  g_variant_lookup (spec, "inputs", "a(ss)", &inputs);
-  while (inputs && g_variant_iter_next (inputs, "(&s&s)", NULL, &text))
-    review_sent_file (&review, text, FALSE);
-  if (g_variant_lookup (spec, "to", "&s", &text))
+  for (guint i = 0; i < spec->inputs->len; i++)
+    review_sent_file (&review, ((InfJobInput *)spec->inputs->pdata[i])->path, FALSE);
+  if (spec->to)
     {
-      g_autofree char *real = resolve (text);
+      g_autofree char *real = resolve (spec->to);
 
       add_path (&review, real)->is_destination = TRUE;
     }

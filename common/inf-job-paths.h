@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "common/inf-job-spec.h"
 
 /* Why a path cannot be assumed to belong to the job. */
 typedef enum
@@ -20,5 +20,6 @@ typedef struct
   InfJobPathRisk risk;
 } InfJobPath;
 
-GVariant *inf_job_paths_read_file (const char *path, GError **error);
-GPtrArray *inf_job_paths_list (const char *job_file, GVariant *spec, const char *const *approved);
+InfJobSpec *inf_job_paths_read_file (const char *path, GError **error);
+GPtrArray *inf_job_paths_list (const char *job_file, const InfJobSpec *spec,
+                               const char *const *approved);

@@ -87,9 +87,9 @@ check_value (Search *search, const char *option, const char *value)
 }
 
 static void
-check_arguments (Search *search, const char *const *args)
+check_arguments (Search *search, char **args)
 {
-  for (guint i = 0; args && args[i]; i++)
+  for (guint i = 0; args[i]; i++)
     {
       const char *equals = strchr (args[i], '=');
       g_autofree char *option = equals ? g_strndup (args[i], (gsize)(equals + 1 - args[i])) : NULL;
@@ -101,27 +101,19 @@ check_arguments (Search *search, const char *const *args)
 }
 
 static void
-read_places (Search *search, GVariant *spec)
+read_places (Search *search, const InfJobSpec *spec)
 {
-  g_autoptr (GVariantIter) inputs = NULL, commands = NULL, outputs = NULL;
-  const char *text;
-
-  g_variant_lookup (spec, "inputs", "a(ss)", &inputs);
-  while (inputs && g_variant_iter_next (inputs, "(&s&s)", &text, NULL))
-    g_ptr_array_add (search->present, locate (search, text));
-  if (g_variant_lookup (spec, "program", "&s", &text) && *text == '/')
-    g_ptr_array_add (search->present, locate (search, text));
-  g_variant_lookup (spec, "commands", "a(usas)", &commands);
-  while (commands && g_variant_iter_next (commands, "(u&sas)", NULL, &text, NULL))
-    g_ptr_array_add (search->present, locate (search, text));
-  g_variant_lookup (spec, "outputs", "as", &outputs);
-  while (outputs && g_variant_iter_next (outputs, "&s", &text))
-    g_ptr_array_add (search->outputs, locate (search, text));
+  for (guint i = 0; i < spec->inputs->len; i++)
+    g_ptr_array_add (search->present,
+                     locate (search, ((InfJobInput *)spec->inputs->pdata[i])->name ?: "."));
+  for (guint i = *spec->program == '/' ? 0 : 1; i <= spec->commands->len; i++)
+    g_ptr_array_add (search->present, locate (search, inf_job_spec_get_program (spec, i)));
+  for (char **pattern = spec->outputs; *pattern; pattern++)
+    g_ptr_array_add (search->outputs, locate (search, *pattern));
 }
 
 /**
  * inf_unsent_arguments_list:
- * @spec: a job specification, `a{sv}`
  * @local_dir: the real path of the directory that relative arguments refer to on this machine
  *
  * Checks each argument, and the value of each NAME=VALUE argument. The caller must still check
@@ -130,30 +122,21 @@ read_places (Search *search, GVariant *spec)
  * Returns: (transfer full): the names of local files and directories that are not among the inputs
  */
 char **
-inf_unsent_arguments_list (GVariant *spec, const char *local_dir)
+inf_unsent_arguments_list (const InfJobSpec *spec, const char *local_dir)
 {
   g_autoptr (GPtrArray) present = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GPtrArray) outputs = g_ptr_array_new_with_free_func (g_free);
-  g_autoptr (GVariantIter) commands = NULL;
-  g_autofree const char **args = NULL, **env = NULL;
-  const char **further_args;
   Search search = { .local_dir = local_dir,
-                    .working_dir = INF_JOB_FOLDER_DEFAULT_DIR,
+                    .working_dir = inf_job_spec_get_working_dir (spec),
+                    .aliases = { g_environ_getenv (spec->env, "PWD"), spec->home_dir },
+                    .uses_host_software = spec->no_software,
                     .present = present,
                     .outputs = outputs,
                     .unsent = g_ptr_array_new () };
 
-  g_variant_lookup (spec, "working-dir", "&s", &search.working_dir);
-  g_variant_lookup (spec, "home-dir", "&s", &search.aliases[1]);
-  g_variant_lookup (spec, "no-software", "b", &search.uses_host_software);
-  if (g_variant_lookup (spec, "env", "^a&s", &env))
-    search.aliases[0] = g_environ_getenv ((char **)env, "PWD");
   read_places (&search, spec);
-  g_variant_lookup (spec, "args", "^a&s", &args);
-  check_arguments (&search, args);
-  g_variant_lookup (spec, "commands", "a(usas)", &commands);
-  while (commands && g_variant_iter_loop (commands, "(u&s^a&s)", NULL, NULL, &further_args))
-    check_arguments (&search, further_args);
+  for (guint i = 0; i <= spec->commands->len; i++)
+    check_arguments (&search, inf_job_spec_get_args (spec, i));
   g_ptr_array_add (search.unsent, NULL);
   return (char **)g_ptr_array_free (search.unsent, FALSE);
 }

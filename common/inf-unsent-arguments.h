@@ -1,5 +1,5 @@
 #pragma once
 
-#include <glib.h>
+#include "common/inf-job-spec.h"
 
-char **inf_unsent_arguments_list (GVariant *spec, const char *local_dir);
+char **inf_unsent_arguments_list (const InfJobSpec *spec, const char *local_dir);

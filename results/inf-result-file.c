@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "results/inf-result-manifest.h"
 
 #include "common/inf-error.h"
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 
 #include <json-glib/json-glib.h>
 

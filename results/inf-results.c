@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
 #include "common/inf-tree.h"
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 

@@ -2,6 +2,7 @@
 #include "cli/inf-command.h"
 #include "cli/inf-copy-call.h"
 #include "cli/job/inf-cluster-options.h"
+#include "cli/job/inf-job-inputs.h"
 #include "cli/job/inf-job-preview.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-request.h"
@@ -19,9 +20,6 @@
 #include "common/inf-task.h"
 
 #include <string.h>
-
-static InfJobOptions opt = { .retries = -1 };
-static gboolean opt_dry_run;
 
 /* Looks up the built-in task named @program. If there is none, succeeds without setting
  * @ret_task. */
@@ -53,7 +51,7 @@ hint_at_file (const char *program)
 }
 
 static gboolean
-refuse_batch_job (GVariant *spec, GError **error)
+refuse_batch_job (const InfJobSpec *spec, GError **error)
 {
   g_autoptr (GError) refusal = NULL;
 
@@ -73,17 +71,17 @@ refuse_batch_file (const char *program, GError **error)
   if (!g_utf8_validate (path, -1, NULL) || !g_file_test (path, G_FILE_TEST_IS_REGULAR)
       || (strchr (program, '/') && g_file_test (path, G_FILE_TEST_IS_EXECUTABLE)))
     return TRUE;
-  g_autoptr (GVariant) spec = g_variant_ref_sink (g_variant_new_parsed ("{'program': <%s>}", path));
+  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
   return refuse_batch_job (spec, error);
 }
 
 /* Builds the job specification for a program that is not a built-in task. */
-static GVariant *
+static InfJobSpec *
 build_program_spec (char **arguments, GError **error)
 {
   if (!refuse_batch_file (arguments[0], error))
     return NULL;
-  g_autoptr (GVariant) spec = inf_job_request_build (&opt, NULL, arguments, error);
+  g_autoptr (InfJobSpec) spec = inf_job_request_build (&inf_job_options, NULL, arguments, error);
   if (!spec || !refuse_batch_job (spec, error))
     return NULL;
   if (!strchr (arguments[0], '/'))
@@ -92,11 +90,9 @@ build_program_spec (char **arguments, GError **error)
 }
 
 /* Like build_spec(), for the job file in @arguments. */
-static GVariant *
+static InfJobSpec *
 build_file_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, GError **error)
 {
-  const char *program = "", *kind = "builtin";
-
   if (arguments[1])
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
@@ -105,19 +101,18 @@ build_file_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, G
                    arguments[1]);
       return NULL;
     }
-  g_autoptr (GVariant) file_spec = inf_job_paths_read_file (arguments[0], error);
-  if (!file_spec)
+  g_autoptr (InfJobSpec) spec = inf_job_paths_read_file (arguments[0], error);
+  if (!spec)
     return NULL;
-  g_variant_lookup (file_spec, "program", "&s", &program);
-  g_variant_lookup (file_spec, "kind", "&s", &kind);
-  if (!strchr (program, '/') && g_str_equal (kind, "builtin")
+  if (!strchr (spec->program, '/') && (!spec->has_kind || spec->kind == INF_PROGRAM_BUILTIN)
       && (!(*ret_client = inf_client_connect (error))
-          || !find_task (*ret_client, program, ret_task, error)))
+          || !find_task (*ret_client, spec->program, ret_task, error)))
     return NULL;
-  g_autoptr (GVariant) spec = inf_job_request_override (&opt, file_spec, *ret_task != NULL, error);
-  if (!spec || !refuse_batch_job (spec, error)
-      || (!opt_dry_run
-          && !inf_job_review_confirm (arguments[0], spec, &opt, inf_list_options.is_quiet, error)))
+  if (!inf_job_request_override (&inf_job_options, spec, *ret_task != NULL, error)
+      || !refuse_batch_job (spec, error)
+      || (!inf_job_options.is_dry_run
+          && !inf_job_review_confirm (arguments[0], spec, &inf_job_options,
+                                      inf_list_options.is_quiet, error)))
     return NULL;
   if (!*ret_client && !(*ret_client = inf_client_connect (error)))
     return NULL;
@@ -128,14 +123,14 @@ build_file_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, G
  * that a wrong path does not start infinityd.
  *
  * @ret_task: (out) (nullable): set if the program is a built-in task */
-static GVariant *
+static InfJobSpec *
 build_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, GError **error)
 {
   g_autoptr (InfTask) task = NULL;
-  g_autoptr (GVariant) spec = NULL;
+  g_autoptr (InfJobSpec) spec = NULL;
 
-  opt.is_literal = g_str_equal (arguments[0], "--");
-  if (opt.is_literal)
+  inf_job_options.is_literal = g_str_equal (arguments[0], "--");
+  if (inf_job_options.is_literal)
     arguments++;
   if (g_str_has_suffix (arguments[0], INF_JOB_FILE_SUFFIX))
     return build_file_spec (arguments, ret_client, ret_task, error);
@@ -148,7 +143,7 @@ build_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, GError
   *ret_client = inf_client_connect (error);
   if (!*ret_client || !find_task (*ret_client, arguments[0], &task, error))
     return NULL;
-  if (task && inf_job_request_is_help (task, arguments + 1))
+  if (task && inf_job_inputs_is_task_help (task, arguments + 1))
     {
       inf_help_exec_task (arguments[0], error);
       return NULL;
@@ -156,7 +151,7 @@ build_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, GError
   if (!task)
     return build_program_spec (arguments, error);
   *ret_task = inf_record_ref (task);
-  return inf_job_request_build (&opt, task, arguments, error);
+  return inf_job_request_build (&inf_job_options, task, arguments, error);
 }
 
 /* Warns or fails if standard input has data that the job will not read. In a "while read" loop
@@ -178,49 +173,35 @@ check_unread_input (const char *reason, GError **error)
 }
 
 static InfTaskSource
-find_task_source (const InfTask *task, GVariant *spec)
+find_task_source (const InfTask *task, const InfJobSpec *spec)
 {
-  g_autoptr (GVariant) inputs = g_variant_lookup_value (spec, "inputs", NULL);
-  gboolean has_inputs = inputs && g_variant_n_children (inputs) > 0;
-  g_auto (GStrv) args = NULL;
+  InfTaskSource source = inf_task_find_source (task, spec->args);
 
-  g_variant_lookup (spec, "args", "^as", &args);
-  InfTaskSource source = inf_task_find_source (task, args);
   /* If the task's arguments name no input, infinityd uses the --input file. */
-  return source == INF_TASK_SOURCE_MISSING && has_inputs ? INF_TASK_SOURCE_FILE : source;
+  return source == INF_TASK_SOURCE_MISSING && spec->inputs->len > 0 ? INF_TASK_SOURCE_FILE : source;
 }
 
 /* Passes redirected standard input to a task that has no other input. A terminal is passed only
  * if the arguments request standard input.
  *
- * @spec: (inout): the job specification
  * @ret_reads: (out): whether the task reads standard input */
 static gboolean
-connect_task_input (const InfTask *task, GVariant **spec, gboolean *ret_reads, GError **error)
+connect_task_input (const InfTask *task, InfJobSpec *spec, gboolean *ret_reads, GError **error)
 {
-  InfTaskSource source = find_task_source (task, *spec);
+  InfTaskSource source = find_task_source (task, spec);
   gboolean has_other = source == INF_TASK_SOURCE_FILE || source == INF_TASK_SOURCE_OTHER;
 
   *ret_reads = source == INF_TASK_SOURCE_STDIN || (!has_other && inf_run_input_is_redirected ());
   if (has_other)
     return check_unread_input ("the task does not read it with these arguments", error);
   if (source == INF_TASK_SOURCE_MISSING && *ret_reads)
-    {
-      g_autoptr (GVariant) old_spec = *spec;
-      g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (old_spec);
-      g_auto (GStrv) old_args = NULL;
-
-      g_variant_lookup (old_spec, "args", "^as", &old_args);
-      g_auto (GStrv) args = inf_task_add_input (task, old_args, "-");
-      g_variant_dict_insert (&dict, "args", "^as", args);
-      *spec = g_variant_ref_sink (g_variant_dict_end (&dict));
-    }
+    inf_set_strv (&spec->args, inf_task_add_input (task, spec->args, "-"));
   return TRUE;
 }
 
 /* A submitted job outlives this command, so it cannot read the command's standard input. */
 static gboolean
-check_submit_input (const InfTask *task, GVariant *spec, GError **error)
+check_submit_input (const InfTask *task, const InfJobSpec *spec, GError **error)
 {
   static const char reason[]
       = "only 'infinity run' forwards it; use that command, or send a file with --input";
@@ -244,14 +225,16 @@ check_submit_input (const InfTask *task, GVariant *spec, GError **error)
 static gboolean
 confirm_low_balance (const InfPlanView *plan, GError **error)
 {
+  gboolean has_max_price = inf_record_options_get (&inf_job_options.fields, "max-price") != NULL;
+
   if (!plan->is_underfunded)
     return TRUE;
   g_autofree char *last = inf_quantity_format_duration (plan->funded_us);
-  if (!opt.max_price && !inf_list_options.is_quiet)
+  if (!has_max_price && !inf_list_options.is_quiet)
     inf_job_report_start (plan, NULL, TRUE);
-  if (!opt.max_price || !inf_list_options.is_quiet)
+  if (!has_max_price || !inf_list_options.is_quiet)
     inf_terminal_message ("Your credits cover only %s, which is less than the time limit.", last);
-  if (opt.max_price || inf_terminal_confirm ("Run the job anyway?"))
+  if (has_max_price || inf_terminal_confirm ("Run the job anyway?"))
     return TRUE;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_CREDITS,
                        "the job could use up all your credits; set a shorter --time-limit, or set "
@@ -277,12 +260,12 @@ has_peer (GVariant *peers, const char *name)
  * host may be offline. The warning is printed even with --quiet, because after a typo the job
  * could run on the host that the user meant to exclude. */
 static gboolean
-warn_of_unknown_excluded (InfClient *client, GVariant *spec, GError **error)
+warn_of_unknown_excluded (InfClient *client, const InfJobSpec *spec, GError **error)
 {
-  g_autofree const char **names = NULL;
+  char **names = spec->excluded;
   g_autoptr (GVariant) peers = NULL;
 
-  if (!g_variant_lookup (spec, "exclude", "^a&s", &names))
+  if (!names[0])
     return TRUE;
   InfDBusNode1 *node = inf_client_get_node (client, error);
   if (!node || !inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, error))
@@ -296,34 +279,30 @@ warn_of_unknown_excluded (InfClient *client, GVariant *spec, GError **error)
 
 /* Only Preview reads an image, whose architecture limits the hosts. */
 static InfPlanView *
-fetch_plan (InfClient *client, GVariant *spec, GError **error)
+fetch_plan (InfClient *client, const InfJobSpec *spec, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
   g_autoptr (InfPreviewView) preview = NULL;
   g_autoptr (GVariant) plan = NULL;
 
-  if (!jobs
-      || (g_variant_lookup (spec, "image", "&s", NULL)
-          && !(preview = inf_job_preview_fetch (client, spec, error))))
+  if (!jobs || (spec->image && !(preview = inf_job_preview_fetch (client, spec, error))))
     return NULL;
   if (preview)
     return inf_record_copy (&inf_plan_view_type, &preview->plan);
-  if (!inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error))
+  if (!inf_dbus_jobs1_call_plan_sync (jobs, inf_job_spec_to_dictionary (spec), &plan, NULL, error))
     return NULL;
   return inf_record_from_variant (&inf_plan_view_type, plan, error);
 }
 
 /* Returns the job's plan. Fails if the job cannot run now and is not allowed to wait for hosts. */
 static InfPlanView *
-check_plan (InfClient *client, GVariant *spec, GError **error)
+check_plan (InfClient *client, const InfJobSpec *spec, GError **error)
 {
   g_autoptr (InfPlanView) plan = fetch_plan (client, spec, error);
-  gboolean may_wait = FALSE;
 
   if (!plan || !warn_of_unknown_excluded (client, spec, error))
     return NULL;
-  g_variant_lookup (spec, "wait-for-hosts", "b", &may_wait);
-  if (!plan->is_possible && !may_wait)
+  if (!plan->is_possible && !spec->wait_for_hosts)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, inf_job_report_get_reason (plan));
       return NULL;
@@ -334,9 +313,9 @@ check_plan (InfClient *client, GVariant *spec, GError **error)
 /* Only infinityd can look into an image. This command has checked the job's other files, so a file
  * that infinityd did not find is the program. */
 static int
-fail_submission (GVariant *spec, GError **error)
+fail_submission (const InfJobSpec *spec, GError **error)
 {
-  if (g_variant_lookup (spec, "image", "&s", NULL) && inf_error_is_not_found (*error))
+  if (spec->image && inf_error_is_not_found (*error))
     {
       (*error)->domain = INF_EXIT_ERROR;
       (*error)->code = INF_EXIT_NO_PROGRAM;
@@ -346,7 +325,7 @@ fail_submission (GVariant *spec, GError **error)
 
 /* Lists what the job would send, and where. Having no hosts is not an error here. */
 static int
-run_dry (InfClient *client, GVariant *spec, GError **error)
+run_dry (InfClient *client, const InfJobSpec *spec, GError **error)
 {
   g_autoptr (InfPlanView) plan = fetch_plan (client, spec, error);
 
@@ -397,16 +376,16 @@ run_run (char **arguments, GError **error)
   g_autoptr (InfTask) task = NULL;
   g_autoptr (InfPlanView) plan = NULL;
   g_autoptr (InfJobView) job = NULL;
-  g_autoptr (GVariant) spec = build_spec (arguments, &client, &task, error);
+  g_autoptr (InfJobSpec) spec = build_spec (arguments, &client, &task, error);
   gboolean reads_input = TRUE;
 
   if (!spec)
     return INF_EXIT_FAILURE;
   if (!task && !inf_path_warnings_print (client, spec, error))
     return fail_submission (spec, error);
-  if (opt_dry_run)
+  if (inf_job_options.is_dry_run)
     return run_dry (client, spec, error);
-  if ((task && !connect_task_input (task, &spec, &reads_input, error))
+  if ((task && !connect_task_input (task, spec, &reads_input, error))
       || !(plan = check_plan (client, spec, error)))
     return fail_submission (spec, error);
   watch = inf_job_watch_new (client, choose_flags (task != NULL, !plan->is_possible), error);
@@ -422,7 +401,7 @@ static int
 run_submit (char **arguments, GError **error)
 {
   g_autoptr (InfTask) task = NULL;
-  g_autoptr (GVariant) spec = NULL;
+  g_autoptr (InfJobSpec) spec = NULL;
   g_autoptr (InfPlanView) plan = NULL;
   g_autoptr (InfJobView) job = NULL;
   g_autoptr (InfClient) client = NULL;
@@ -430,20 +409,21 @@ run_submit (char **arguments, GError **error)
   InfDBusJobs1 *jobs;
 
   /* A submitted job always waits for hosts, because no user is watching to retry it. */
-  opt.is_waiting = TRUE;
+  inf_job_options.is_waiting = TRUE;
   spec = build_spec (arguments, &client, &task, error);
   if (!spec)
     return INF_EXIT_FAILURE;
   if (!task && !inf_path_warnings_print (client, spec, error))
     return fail_submission (spec, error);
-  if (opt_dry_run)
+  if (inf_job_options.is_dry_run)
     return run_dry (client, spec, error);
   jobs = inf_client_get_jobs (client, error);
   if (!jobs || !check_submit_input (task, spec, error)
       || !(plan = check_plan (client, spec, error)))
     return fail_submission (spec, error);
   g_autoptr (GVariant) reply
-      = inf_copy_call (client, jobs, "Submit", g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
+      = inf_copy_call (client, jobs, "Submit",
+                       g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
                        !inf_list_options.is_quiet && inf_terminal_is_stderr (), error);
   if (!reply)
     return fail_submission (spec, error);
@@ -467,204 +447,9 @@ run_submit (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-#define JOB_ENTRIES                                                                                \
-  { "ranks",    'n',                                                                               \
-    0,          G_OPTION_ARG_STRING,                                                               \
-    &opt.ranks, "Run N processes; also -np and --ntasks (default: one per slot)",                  \
-    "N" },                                                                                         \
-      { "nodes",    'N',                                                                           \
-        0,          G_OPTION_ARG_STRING,                                                           \
-        &opt.nodes, "Use N hosts (default: 1, or as many as -n or --host need)",                   \
-        "N" },                                                                                     \
-      { "slots",    0,                                                                             \
-        0,          G_OPTION_ARG_STRING,                                                           \
-        &opt.slots, "Lease N slots on each host, or 'all' (default: 1, or as many as -n needs)",   \
-        "N" },                                                                                     \
-      { "cpus-per-rank",                                                                           \
-        'c',                                                                                       \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING,                                                                       \
-        &opt.cpus_per_rank,                                                                        \
-        "Give each rank N slots and set OMP_NUM_THREADS; also --cpus-per-task (default: 1)",       \
-        "N" },                                                                                     \
-      { "host",                                                                                    \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING_ARRAY,                                                                 \
-        &opt.hosts,                                                                                \
-        "Run on these hosts; also -host and -H (default: any)",                                    \
-        "NAME[:SLOTS],…" },                                                                        \
-      { "hostfile",                                                                                \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_FILENAME,                                                                     \
-        &opt.hostfile,                                                                             \
-        "Read the hosts from FILE, with one 'NAME slots=N' per line (default: any host)",          \
-        "FILE" },                                                                                  \
-      { "exclude",                                                                                 \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING_ARRAY,                                                                 \
-        &opt.excluded,                                                                             \
-        "Do not run on these hosts (default: none)",                                               \
-        "NAME,…" },                                                                                \
-      { "input",                                                                                   \
-        'i',                                                                                       \
-        0,                                                                                         \
-        G_OPTION_ARG_FILENAME_ARRAY,                                                               \
-        &opt.inputs,                                                                               \
-        "Send a file or folder, to the same path or to NAME; may be repeated (default: none)",     \
-        "FILE[=NAME]" },                                                                           \
-      { "output",                                                                                  \
-        'o',                                                                                       \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING_ARRAY,                                                                 \
-        &opt.outputs,                                                                              \
-        "Retrieve only matching output files, such as '*.txt'; may be repeated (default: all)",    \
-        "PATTERN" },                                                                               \
-      { "to",    0,                                                                                \
-        0,       G_OPTION_ARG_FILENAME,                                                            \
-        &opt.to, "Copy output files to DIR (default: only to the results folder)",                 \
-        "DIR" },                                                                                   \
-      { "force",                                                                                   \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_NONE,                                                                         \
-        &opt.is_replacing,                                                                         \
-        "With --to, overwrite files that differ, except programs and scripts",                     \
-        NULL },                                                                                    \
-      { "name",    0,                                                                              \
-        0,         G_OPTION_ARG_STRING,                                                            \
-        &opt.name, "Name the job and its result (default: based on the program's name)",           \
-        "NAME" },                                                                                  \
-      { "time-limit",                                                                              \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING,                                                                       \
-        &opt.time_limit,                                                                           \
-        "Stop the program after this time, such as 30m or 2d (default: 1 hour)",                   \
-        "DURATION" },                                                                              \
-      { "time",                                                                                    \
-        't',                                                                                       \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING,                                                                       \
-        &opt.slurm_time,                                                                           \
-        "Set the time limit as in Slurm: minutes, HH:MM:SS or DAYS-HH:MM:SS (default: 60)",        \
-        "TIME" },                                                                                  \
-      { "mem",                                                                                     \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING,                                                                       \
-        &opt.slurm_memory,                                                                         \
-        "Set the memory per host as in Slurm: MiB, or a size with a unit (default: see --memory)", \
-        "SIZE" },                                                                                  \
-      { "memory",                                                                                  \
-        'm',                                                                                       \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING,                                                                       \
-        &opt.memory,                                                                               \
-        "Reserve SIZE of memory on each host, such as 2G (default: in proportion to the slots)",   \
-        "SIZE" },                                                                                  \
-      { "max-price",                                                                               \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING,                                                                       \
-        &opt.max_price,                                                                            \
-        "Use only hosts that charge at most CREDITS per second (default: any price)",              \
-        "CREDITS" },                                                                               \
-      { "retries",                                                                                 \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_INT,                                                                          \
-        &opt.retries,                                                                              \
-        "Retry up to N times after a host or network failure (default: 0, or 3 with "              \
-        "--checkpoint-files)",                                                                     \
-        "N" },                                                                                     \
-      { "put",                                                                                     \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING_ARRAY,                                                                 \
-        &opt.puts,                                                                                 \
-        "Store the output FILE in the DHT under KEY when the job succeeds; may be repeated "       \
-        "(default: none)",                                                                         \
-        "KEY=FILE" },                                                                              \
-      { "checkpoint-files",                                                                        \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING_ARRAY,                                                                 \
-        &opt.checkpoint_files,                                                                     \
-        "Pass matching files to the next attempt, such as 'restart.*'; may be repeated (default: " \
-        "none)",                                                                                   \
-        "PATTERN" },                                                                               \
-      { "mca",                                                                                     \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING_ARRAY,                                                                 \
-        &opt.mca,                                                                                  \
-        "Set an Open MPI parameter in all ranks; may be repeated (default: none)",                 \
-        INF_OPTION_PAIR },                                                                         \
-      { "env",                                                                                     \
-        'x',                                                                                       \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING_ARRAY,                                                                 \
-        &opt.env,                                                                                  \
-        "Set an environment variable; may be repeated (default: VALUE is its current value)",      \
-        "NAME[=VALUE]" },                                                                          \
-      { "with",                                                                                    \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_FILENAME_ARRAY,                                                               \
-        &opt.with,                                                                                 \
-        "Also send an installed package or a folder of software; may be repeated (default: none)", \
-        "PACKAGE|DIR" },                                                                           \
-      { "image",                                                                                   \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_FILENAME,                                                                     \
-        &opt.image,                                                                                \
-        "Run in an image from 'docker save', or a root file system in a tar file (default: none)", \
-        "FILE" },                                                                                  \
-      { "no-software",                                                                             \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_NONE,                                                                         \
-        &opt.no_software,                                                                          \
-        "Use the software that is installed on the hosts, instead of sending yours",               \
-        NULL },                                                                                    \
-      { "separate-folders",                                                                        \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_NONE,                                                                         \
-        &opt.separate_folders,                                                                     \
-        "Give each host its own job folder (default: one shared folder)",                          \
-        NULL },                                                                                    \
-      { "internet",                                                                                \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_NONE,                                                                         \
-        &opt.internet,                                                                             \
-        "Request internet access through an HTTP proxy (default: no access)",                      \
-        NULL },                                                                                    \
-      { "allow-domains",                                                                           \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_STRING,                                                                       \
-        &opt.allowed_domains,                                                                      \
-        "Request internet access to these domains only, such as 'example.org,*.example.net' "      \
-        "(default: no access)",                                                                    \
-        "NAMES" },                                                                                 \
-      { "dry-run",                                                                                 \
-        0,                                                                                         \
-        0,                                                                                         \
-        G_OPTION_ARG_NONE,                                                                         \
-        &opt_dry_run,                                                                              \
-        "List the software, variables and inputs that would be sent, and run nothing",             \
-        NULL },                                                                                    \
-      INF_JSON_ENTRY
-
 static const GOptionEntry run_options[] = {
-  JOB_ENTRIES,
-  { "wait", 0, 0, G_OPTION_ARG_NONE, &opt.is_waiting,
+  INF_JSON_ENTRY,
+  { "wait", 0, 0, G_OPTION_ARG_NONE, &inf_job_options.is_waiting,
     "Wait until enough hosts are available, instead of failing", NULL },
   { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet,
     "Print only the program's output, warnings and errors", NULL },
@@ -672,7 +457,7 @@ static const GOptionEntry run_options[] = {
 };
 
 static const GOptionEntry submit_options[] = {
-  JOB_ENTRIES,
+  INF_JSON_ENTRY,
   { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet, "Print only the job id", NULL },
   G_OPTION_ENTRY_NULL,
 };
@@ -683,8 +468,9 @@ static const GOptionEntry submit_options[] = {
   "Arguments after PROGRAM are passed to it unchanged, except that the FILE argument of a "        \
   "built-in task names a local file, which is sent with the job.\n"                                \
   "\n"                                                                                             \
-  "Ranks are placed on as few hosts as possible. Without -n, there is one rank per "               \
-  "slot. "                                                                                         \
+  "Ranks are placed on as few hosts as possible. Without -n, there is one rank per slot. "         \
+  "'--slots all' leases every free slot. -np, --ntasks, -host and --cpus-per-task work as in "     \
+  "mpirun and Slurm. "                                                                             \
   "To run two programs in one job, write '-n 1 ./master : -n 7 ./worker'.\n"                       \
   "\n"                                                                                             \
   "'--input . --to .' runs the program on a copy of this directory and copies its outputs back. "  \
@@ -713,6 +499,8 @@ const InfCommand inf_commands_run[] = {
                 "infinity run -n 4 --input . --to . python3 sim.py\n"
                 "infinity run --nodes 4 taskadd --generate 1000000\n"
                 "infinity run --time-limit 10m solver.infinity-job",
+    .record_options = &inf_job_options.fields,
+    .shared_options = inf_job_option_entries,
     .options = run_options,
     .foreign_options = inf_cluster_options,
     .min_arguments = 1,
@@ -728,6 +516,8 @@ const InfCommand inf_commands_run[] = {
                                "\n"
                                "The job waits in the queue until enough hosts are available.",
     .examples = "infinity submit -n 8 --name melt --time-limit 2h ./solver",
+    .record_options = &inf_job_options.fields,
+    .shared_options = inf_job_option_entries,
     .options = submit_options,
     .foreign_options = inf_cluster_options,
     .min_arguments = 1,

@@ -6,7 +6,6 @@
 
 const InfForeignOption inf_cluster_options[] = {
   { "np ntasks", .equivalent = "ranks" },
-  { "H", .equivalent = "host" },
   { "machinefile", .equivalent = "hostfile" },
   { "cpus-per-task cpus-per-proc", .equivalent = "cpus-per-rank" },
   { "gmca", .equivalent = "mca" },

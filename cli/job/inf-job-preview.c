@@ -49,13 +49,14 @@ append_list (GString *text, const char *title, char **lines)
 
 /* Returns: (transfer full) (nullable): the reply of Jobs1.Preview. Shows a progress bar. */
 InfPreviewView *
-inf_job_preview_fetch (InfClient *client, GVariant *spec, GError **error)
+inf_job_preview_fetch (InfClient *client, const InfJobSpec *spec, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
   g_autoptr (GVariant) reply
-      = jobs ? inf_copy_call (client, jobs, "Preview",
-                              g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
-                              !inf_list_options.is_quiet && inf_terminal_is_stderr (), error)
+      = jobs ? inf_copy_call (
+            client, jobs, "Preview",
+            g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
+            !inf_list_options.is_quiet && inf_terminal_is_stderr (), error)
              : NULL;
   g_autoptr (GVariant) preview = reply ? g_variant_get_child_value (reply, 0) : NULL;
 
@@ -65,7 +66,8 @@ inf_job_preview_fetch (InfClient *client, GVariant *spec, GError **error)
 /* Prints the software, variables and inputs of the job @spec, as tables or as JSON. Then prints
  * its @plan, from Jobs1.Plan. */
 gboolean
-inf_job_preview_print (InfClient *client, GVariant *spec, const InfPlanView *plan, GError **error)
+inf_job_preview_print (InfClient *client, const InfJobSpec *spec, const InfPlanView *plan,
+                       GError **error)
 {
   g_autoptr (InfPreviewView) preview = inf_job_preview_fetch (client, spec, error);
 

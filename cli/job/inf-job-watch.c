@@ -434,7 +434,7 @@ on_copy_progress (InfDBusCopies1 *copies, const char *id, guint64 done_bytes, gu
 
 /* Calls Submit without a timeout, because infinityd copies the input files before it replies. */
 static gboolean
-send_submission (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError **error)
+send_submission (InfJobWatch *watch, const InfJobSpec *spec, InfRunInput *input, GError **error)
 {
   g_autoptr (GUnixFDList) fds = input ? g_unix_fd_list_new () : NULL;
   int fd_index = input ? g_unix_fd_list_append (fds, inf_run_input_get_fd (input), error) : 0;
@@ -444,9 +444,9 @@ send_submission (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError 
   watch->n_pending++;
   g_dbus_proxy_call_with_unix_fd_list (
       G_DBUS_PROXY (watch->jobs), input ? "SubmitWithInput" : "Submit",
-      input ? g_variant_new ("(@a{sv}hbs)", spec, fd_index, !inf_run_input_is_typed (input),
-                             INF_COPY_ID)
-            : g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
+      input ? g_variant_new ("(@a{sv}hbs)", inf_job_spec_to_dictionary (spec), fd_index,
+                             !inf_run_input_is_typed (input), INF_COPY_ID)
+            : g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
       G_DBUS_CALL_FLAGS_NONE, G_MAXINT, fds, watch->cancellable, on_submitted, watch);
   return TRUE;
 }
@@ -482,7 +482,7 @@ report_error (InfJobWatch *watch, GError **error)
  * or the job as soon as it has an id.
  */
 gboolean
-inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, const InfPlanView *plan,
+inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanView *plan,
                       InfRunInput *input, GError **error)
 {
   InfDBusCopies1 *copies = inf_client_get_copies (watch->client, error);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-job-spec.h"
 #include "common/views/inf-plan-view.h"
 #include "libinfinity/inf-client.h"
 #include "cli/job/inf-run-input.h"
@@ -34,7 +35,7 @@ typedef struct _InfJobWatch InfJobWatch;
 InfJobWatch *inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error);
 void inf_job_watch_free (InfJobWatch *watch);
 
-gboolean inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, const InfPlanView *plan,
+gboolean inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanView *plan,
                                InfRunInput *input, GError **error);
 gboolean inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error);
 

@@ -42,12 +42,11 @@ print_unsent (char **unsent)
  * latter is printed even with --quiet, because a program may ignore a missing file.
  */
 gboolean
-inf_path_warnings_print (InfClient *client, GVariant *spec, GError **error)
+inf_path_warnings_print (InfClient *client, const InfJobSpec *spec, GError **error)
 {
   g_autofree char *current_dir = realpath (".", NULL);
-  const char *local_dir = current_dir ? current_dir : "/";
-  gboolean has_working_dir = g_variant_lookup (spec, "working-dir", "&s", &local_dir);
-  g_auto (GStrv) unsent = inf_unsent_arguments_list (spec, local_dir);
+  gboolean has_working_dir = spec->working_dir != NULL;
+  g_auto (GStrv) unsent = inf_unsent_arguments_list (spec, spec->working_dir ?: current_dir ?: "/");
 
   if (!has_working_dir && !inf_list_options.is_quiet)
     inf_terminal_message ("The job starts in " INF_JOB_FOLDER_DEFAULT_DIR ", because the working "

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-job-spec.h"
 #include "libinfinity/inf-client.h"
 
-gboolean inf_path_warnings_print (InfClient *client, GVariant *spec, GError **error);
+gboolean inf_path_warnings_print (InfClient *client, const InfJobSpec *spec, GError **error);

@@ -2,6 +2,7 @@
 
 #include "cli/inf-exit.h"
 #include "cli/inf-suggestion.h"
+#include "cli/job/inf-local-path.h"
 #include "common/inf-activation.h"
 
 #include <errno.h>
@@ -38,16 +39,10 @@ suggest_program (const char *name)
                    "program that is installed on the hosts");
 }
 
-/**
- * inf_software_request_find_program:
- * @spec: completed by inf_software_request_put()
- * @name: a name without '/'
- * @error: an %INF_EXIT_ERROR with a shell's exit status
- *
- * Returns: (transfer full) (nullable): the absolute path of @name in the user's PATH
- */
-char *
-inf_software_request_find_program (GVariantDict *spec, const char *name, GError **error)
+/* Returns the absolute path of @name in the user's PATH, or an %INF_EXIT_ERROR with the exit status
+ * of a shell. */
+static char *
+find_in_path (const InfJobSpec *spec, const char *name, GError **error)
 {
   g_autoptr (GError) problem = NULL;
   char *path = inf_activation_find_program (spec, name, &problem);
@@ -117,55 +112,84 @@ check_image (const char *path, GError **error)
   return FALSE;
 }
 
-/* Adds to the packages and paths that @spec already has. */
 static gboolean
-put_with (GVariantDict *spec, char **added, GError **error)
+is_in_image (const InfJobSpec *spec, const char *program)
 {
-  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
-  g_autofree const char **earlier = NULL;
+  return spec->image && inf_activation_is_image_path (program);
+}
 
-  if (g_variant_dict_lookup (spec, "with", "^a&s", &earlier))
-    g_strv_builder_addv (builder, earlier);
-  for (; added && *added; added++)
+/* Returns the absolute path of @program. The name of a built-in task, or of a program of the hosts
+ * or the image, is returned as it is. */
+static char *
+find_program (const InfJobSpec *spec, const char *program, gboolean is_task, GError **error)
+{
+  g_autofree char *absolute = NULL;
+  g_autoptr (GError) problem = NULL;
+
+  if (is_in_image (spec, program))
+    return g_strdup (program);
+  if (strchr (program, '/'))
+    absolute = inf_local_path_make_absolute (program);
+  else if (is_task || !inf_activation_is_used (spec))
+    return g_strdup (program);
+  else if (!(absolute = find_in_path (spec, program, error)))
+    return NULL;
+  if (inf_local_path_check_file (absolute, R_OK | X_OK, &problem))
+    return g_steal_pointer (&absolute);
+  if (problem->code == G_FILE_ERROR_ACCES && access (absolute, R_OK) == 0)
     {
-      g_autofree char *item = inf_software_request_resolve_with (*added);
-
-      g_strv_builder_add (builder, item);
+      g_set_error (
+          error, INF_EXIT_ERROR, INF_EXIT_NOT_EXECUTABLE,
+          "'%s' is not executable; compile a source file with mpicc, or run 'chmod +x' on a script",
+          absolute);
+      return NULL;
     }
-  g_auto (GStrv) items = g_strv_builder_end (builder);
-  for (char **item = items; *item; item++)
-    if (**item == '/' && !check_path ("--with", *item, error))
-      return FALSE;
-  if (items[0])
-    g_variant_dict_insert (spec, "with", "^as", items);
-  return TRUE;
+  g_set_error_literal (error, INF_EXIT_ERROR,
+                       problem->code == G_FILE_ERROR_NOENT ? INF_EXIT_NO_PROGRAM
+                                                           : INF_EXIT_NOT_EXECUTABLE,
+                       problem->message);
+  return NULL;
+}
+
+static char *
+resolve_program (const InfJobSpec *spec, guint index, gconstpointer is_task, GError **error)
+{
+  const char *written = inf_job_spec_get_program (spec, index);
+
+  if (index == 0)
+    return find_program (spec, written, *(const gboolean *)is_task, error);
+  if (g_str_equal (written, spec->program))
+    return g_strdup (written);
+  if ((strchr (written, '/') && !is_in_image (spec, written)) || inf_activation_is_used (spec))
+    return find_program (spec, written, FALSE, error);
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+               "with --no-software or --image, a job can name only one installed program; write "
+               "'%s' before each program",
+               spec->image ? "env" : "/usr/bin/env");
+  return NULL;
 }
 
 /**
- * inf_software_request_put:
+ * inf_software_request_complete:
  * @is_task: whether the program is a built-in task, which never uses the active environment
- * @error: a #GFileError for an unreadable path, or %INF_ERROR_INVALID
+ * @error: a #GFileError for an unreadable path, an %INF_EXIT_ERROR if a program cannot be run, a
+ *   #GOptionError, or %INF_ERROR_INVALID
  *
- * Adds the software options and the user's active environment to @spec. infinityd reports
- * conflicts between the options.
+ * Checks the software that @spec names, adds the user's active environment, and replaces the names
+ * of the programs by their paths. infinityd reports conflicts between the options.
  */
 gboolean
-inf_software_request_put (GVariantDict *spec, const InfJobOptions *options, gboolean is_task,
-                          GError **error)
+inf_software_request_complete (InfJobSpec *spec, gboolean is_task, GError **error)
 {
-  g_autofree char *image = options->image ? g_canonicalize_filename (options->image, NULL) : NULL;
-
-  if (!image)
-    g_variant_dict_lookup (spec, "image", "s", &image);
-  if (!put_with (spec, options->with, error) || (image && !check_image (image, error)))
-    return FALSE;
-  if (image)
-    g_variant_dict_insert (spec, "image", "s", image);
-  if (options->no_software)
-    g_variant_dict_insert (spec, "no-software", "b", TRUE);
-  if (is_task || !inf_activation_is_used (spec))
-    return TRUE;
-
   g_auto (GStrv) environment = g_get_environ ();
-  return inf_activation_put (spec, (const char *const *)environment, error);
+
+  for (char **item = spec->with; *item; item++)
+    if (**item == '/' && !check_path ("--with", *item, error))
+      return FALSE;
+  if (spec->image && !check_image (spec->image, error))
+    return FALSE;
+  if (!is_task && inf_activation_is_used (spec)
+      && !inf_activation_put (spec, (const char *const *)environment, error))
+    return FALSE;
+  return inf_job_spec_resolve_programs (spec, resolve_program, &is_task, error);
 }

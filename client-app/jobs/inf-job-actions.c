@@ -154,15 +154,16 @@ static void
 use_spec (InfJobActions *self, GObject *proxy, GAsyncResult *result, gboolean submits)
 {
   g_autoptr (GVariant) reply = finish_call (self, proxy, result);
-  g_autoptr (GVariant) spec = reply ? g_variant_get_child_value (reply, 0) : NULL;
+  g_autoptr (GVariant) dictionary = reply ? g_variant_get_child_value (reply, 0) : NULL;
+  g_autoptr (InfJobSpec) spec = reply ? inf_job_spec_from_dictionary (dictionary, NULL) : NULL;
   g_autoptr (InfCopyOp) copy = NULL;
 
   if (!spec || !self->widget)
     return;
   /* Standard input is not stored, so such a job opens in the form, which explains that. */
-  if (!submits || g_variant_lookup (spec, "needs-stdin", "b", NULL))
+  if (!submits || spec->needs_stdin)
     {
-      gtk_widget_activate_action_variant (self->widget, "win.submit-again", spec);
+      gtk_widget_activate_action_variant (self->widget, "win.submit-again", dictionary);
       return;
     }
   copy = inf_submit_call_begin (self->model, spec, on_submitted, g_object_ref (self));

@@ -46,7 +46,7 @@ struct _InfClientSubmit
   GSettings *settings;
   InfPlanner *planner;
   GCancellable *loading;      /* NULL while infinityd is not running */
-  GVariant *pending;          /* a specification to load once the tasks are known */
+  InfJobSpec *pending;        /* a specification to load once the tasks are known */
   InfCopyOp *submitting;      /* NULL unless a job is being submitted */
   gboolean runs_when_planned; /* Run was pressed while the plan was outdated */
 };
@@ -187,7 +187,7 @@ create_input_row (gpointer input, gpointer self)
 }
 
 /* Returns (transfer full) the job that was run last, or %NULL. */
-static GVariant *
+static InfJobSpec *
 load_last_job (InfClientSubmit *self)
 {
   g_autofree char *text = g_settings_get_string (self->settings, LAST_JOB);
@@ -214,7 +214,7 @@ on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
       gtk_stack_set_visible_child_name (self->stack, "error");
       return;
     }
-  g_autoptr (GVariant) spec = g_steal_pointer (&self->pending);
+  g_autoptr (InfJobSpec) spec = g_steal_pointer (&self->pending);
   gboolean is_reload = has_tasks (self);
 
   if (!spec && !is_reload)
@@ -372,7 +372,7 @@ inf_client_submit_dispose (GObject *object)
   g_clear_object (&self->planner);
   g_clear_object (&self->model);
   g_clear_object (&self->settings);
-  g_clear_pointer (&self->pending, g_variant_unref);
+  g_clear_pointer (&self->pending, inf_record_unref);
   G_OBJECT_CLASS (inf_client_submit_parent_class)->dispose (object);
 }
 
@@ -451,17 +451,15 @@ inf_client_submit_can_run (InfClientSubmit *self)
   return self->plan->text.can_run && !self->submitting;
 }
 
-/* Fills in the form from a job specification (`a{sv}`), as soon as the tasks are known. */
+/* Fills in the form from a job specification, as soon as the tasks are known. */
 void
-inf_client_submit_take_spec (InfClientSubmit *self, GVariant *spec)
+inf_client_submit_load_spec (InfClientSubmit *self, InfJobSpec *spec)
 {
-  g_autoptr (GVariant) owned = g_variant_ref_sink (spec);
-
-  g_clear_pointer (&self->pending, g_variant_unref);
+  g_clear_pointer (&self->pending, inf_record_unref);
   if (has_tasks (self))
-    inf_job_draft_load (self->draft, owned);
+    inf_job_draft_load (self->draft, spec);
   else
-    self->pending = g_steal_pointer (&owned);
+    self->pending = inf_record_ref (spec);
 }
 
 static void
@@ -519,7 +517,7 @@ on_job_file_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   InfClientSubmit *self = INF_CLIENT_SUBMIT (source);
   g_autofree char *name = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) spec = inf_job_file_open_finish (result, &error);
+  g_autoptr (InfJobSpec) spec = inf_job_file_open_finish (result, &error);
   /* Translators: %s is a file name */
   g_autofree char *message = g_strdup_printf (_ ("Opened %s"), name);
 
@@ -530,7 +528,7 @@ on_job_file_opened (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_client_model_show_error (self->model, error);
       return;
     }
-  inf_client_submit_take_spec (self, spec);
+  inf_client_submit_load_spec (self, spec);
   inf_client_model_show_toast (self->model, message);
 }
 
@@ -582,7 +580,7 @@ static void
 write_job_file (gpointer page, GFile *file)
 {
   InfClientSubmit *self = page;
-  GVariant *spec = inf_planner_get_spec (self->planner);
+  const InfJobSpec *spec = inf_planner_get_spec (self->planner);
   g_autofree char *folder
       = g_path_get_dirname (g_file_peek_path (file) ? g_file_peek_path (file) : "/");
 
@@ -597,17 +595,14 @@ write_job_file (gpointer page, GFile *file)
 void
 inf_client_submit_save_job_file (InfClientSubmit *self)
 {
-  GVariant *spec = inf_planner_get_spec (self->planner);
-  const char *title = "";
+  const InfJobSpec *spec = inf_planner_get_spec (self->planner);
 
   if (!spec)
     {
       inf_client_model_show_toast (self->model, _ ("Complete the form before saving it"));
       return;
     }
-  if (!g_variant_lookup (spec, "name", "&s", &title))
-    g_variant_lookup (spec, "program", "&s", &title);
-  g_autofree char *base = g_path_get_basename (title);
+  g_autofree char *base = g_path_get_basename (spec->name ?: spec->program);
   g_autofree char *name = g_strconcat (base, INF_JOB_FILE_SUFFIX, NULL);
   GtkFileChooser *chooser
       = inf_file_prompt_new (self, GTK_WIDGET (self), _ ("Save as Job File"),

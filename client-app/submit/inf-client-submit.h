@@ -1,6 +1,7 @@
 #pragma once
 
 #include "client-app/inf-client-model.h"
+#include "common/inf-job-spec.h"
 
 #include <adwaita.h>
 
@@ -13,7 +14,7 @@ void inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model,
 
 gboolean inf_client_submit_can_run (InfClientSubmit *self);
 void inf_client_submit_run (InfClientSubmit *self);
-void inf_client_submit_take_spec (InfClientSubmit *self, GVariant *spec);
+void inf_client_submit_load_spec (InfClientSubmit *self, InfJobSpec *spec);
 void inf_client_submit_open_job_file (InfClientSubmit *self, GFile *file);
 void inf_client_submit_choose_job_file (InfClientSubmit *self);
 void inf_client_submit_save_job_file (InfClientSubmit *self);

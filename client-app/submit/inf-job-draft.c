@@ -16,8 +16,8 @@
  *
  * The contents of the New Job form, as typed, and the job specification that results from them.
  *
- * A field is a key of `settings`, "program" for the name or path of the user's own program,
- * "activate" for its conda environment or venv, or "parameter:NAME".
+ * A field is a field of the job spec, or "parameter:NAME". "program" is the name or path of the
+ * user's own program, and "activate" is its conda environment or venv.
  * The value of a task's main input is the name of one of the inputs; other file
  * parameters hold a local path.
  *
@@ -36,46 +36,23 @@ struct _InfJobDraft
   /* Set by update(). */
   GHashTable *errors; /* field to message */
   char *problem;
-  GVariant *spec;
+  InfJobSpec *spec;
 };
 
 G_DEFINE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF_TYPE_ITEM)
 
 static guint edited_signal;
 
-/* The fields that are named after a key of the job specification. */
-static const struct
-{
-  const char *key;
-  InfJobFieldType type;
-  gboolean is_counted;  /* in the summary, which names the others or leaves them out */
-  gboolean is_own_only; /* left out for other programs */
-} settings[] = {
-  { "args", INF_JOB_FIELD_LIST },
-  { "nodes", INF_JOB_FIELD_NUMBER },
-  { "slots", INF_JOB_FIELD_NUMBER },
-  { "ranks", INF_JOB_FIELD_NUMBER },
-  { "time-limit-us", INF_JOB_FIELD_MINUTES },
-  { "retries", INF_JOB_FIELD_NUMBER },
-  { "internet", INF_JOB_FIELD_INTERNET },
-  { "name", INF_JOB_FIELD_TEXT, TRUE },
-  { "to", INF_JOB_FIELD_TEXT, TRUE },
-  { "env", INF_JOB_FIELD_LIST, TRUE },
-  { "outputs", INF_JOB_FIELD_LIST, TRUE },
-  { "hosts", INF_JOB_FIELD_LIST, TRUE },
-  { "exclude", INF_JOB_FIELD_LIST, TRUE },
-  { "checkpoint-files", INF_JOB_FIELD_LIST, TRUE },
-  { "put", INF_JOB_FIELD_LIST, TRUE },
-  { "commands", INF_JOB_FIELD_COMMANDS, TRUE },
-  { "memory-bytes", INF_JOB_FIELD_SIZE, TRUE },
-  { "max-price-ucredits", INF_JOB_FIELD_PRICE, TRUE },
-  { "wait-for-hosts", INF_JOB_FIELD_SWITCH, TRUE },
-  { "separate-folders", INF_JOB_FIELD_SWITCH, TRUE },
-  { "cpus-per-rank", INF_JOB_FIELD_NUMBER, TRUE },
-  { "with", INF_JOB_FIELD_LIST, TRUE, TRUE },
-  { "image", INF_JOB_FIELD_TEXT, TRUE, TRUE },
-  { "no-software", INF_JOB_FIELD_SWITCH, TRUE, TRUE },
-};
+/* Every field of the job spec is a setting, whose text is converted by inf-job-field.c, except
+ * these. */
+static const char *const not_settings[]
+    = { "program",  "kind",     "inputs",       "all-slots",   "replace", "working-dir",
+        "home-dir", "activate", "software-env", "needs-stdin", NULL };
+/* The settings that are left out for programs other than the user's own. */
+static const char *const own_settings[] = { "with", "image", "no-software", NULL };
+/* The summary names these settings or leaves them out, and counts the others. */
+static const char *const basic_settings[]
+    = { "args", "nodes", "slots", "ranks", "time-limit-us", "retries", "internet", NULL };
 
 static const InfItemField properties[] = {
   { "task", "s" },      /* the id */
@@ -102,10 +79,10 @@ get_number (InfJobDraft *self, const char *field)
 }
 
 static gboolean
-has_setting (InfJobDraft *self, guint index)
+has_setting (InfJobDraft *self, const char *field)
 {
-  return *inf_job_draft_get (self, settings[index].key)
-         && (!settings[index].is_own_only || g_str_equal (self->id, "own"));
+  return *inf_job_draft_get (self, field) && !g_strv_contains (not_settings, field)
+         && (!g_strv_contains (own_settings, field) || g_str_equal (self->id, "own"));
 }
 
 static gboolean
@@ -161,22 +138,26 @@ add_error (InfJobDraft *self, const char *field, char *message)
     g_free (message);
 }
 
-/* Returns (transfer floating) the value of a field, or %NULL if it is empty or invalid. */
-static GVariant *
-parse_field (InfJobDraft *self, const char *field, InfJobFieldType type)
+/* Sets the field of @spec that is called @name. Returns FALSE if its text is empty or invalid. */
+static gboolean
+write_field (InfJobDraft *self, const char *name, InfJobSpec *spec)
 {
-  const char *text = inf_job_draft_get (self, field);
-  char *error = NULL;
-  GVariant *value = *text ? inf_job_field_parse (type, text, &error) : NULL;
+  const InfField *field = inf_record_find_field (&inf_job_spec_type, name);
+  const char *text = inf_job_draft_get (self, name);
+  g_autoptr (GError) error = NULL;
+  char *message = NULL;
+  g_autoptr (GVariant) value = *text ? inf_job_field_parse (field, text, &message) : NULL;
 
-  if (error)
-    add_error (self, field, error);
-  return value;
+  if (value && !inf_field_set (field, spec, g_variant_take_ref (value), &error))
+    message = g_strdup_printf ("“%s” %s", name, error->message);
+  if (message)
+    add_error (self, name, message);
+  return value && !message;
 }
 
 static void
-write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GVariantBuilder *args,
-                 GVariantBuilder *inputs)
+write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GStrvBuilder *args,
+                 InfJobSpec *spec)
 {
   const char *text = inf_job_draft_get (self, parameter->id);
   gboolean is_switch = parameter->type == INF_TASK_BOOLEAN;
@@ -199,17 +180,17 @@ write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GVariantB
     {
       g_free (argument);
       argument = g_path_get_basename (text);
-      g_variant_builder_add (inputs, "(ss)", argument, text);
+      inf_job_spec_add_input (spec, argument, text);
     }
   if (*parameter->option)
-    g_variant_builder_add (args, "s", parameter->option);
+    g_strv_builder_add (args, parameter->option);
   if (!is_switch)
-    g_variant_builder_add (args, "s", argument);
+    g_strv_builder_add (args, argument);
 }
 
 /* Returns whether all inputs have been checked. */
 static gboolean
-write_inputs (InfJobDraft *self, GVariantBuilder *inputs)
+write_inputs (InfJobDraft *self, InfJobSpec *spec)
 {
   for (guint i = 0; i < count_inputs (self); i++)
     {
@@ -219,23 +200,21 @@ write_inputs (InfJobDraft *self, GVariantBuilder *inputs)
         return FALSE;
       if (*inf_item_get_string (input, "error"))
         add_error (self, NULL, g_strdup (inf_item_get_string (input, "error")));
-      g_variant_builder_add (inputs, "(ss)", inf_item_get_string (input, "name"),
-                             inf_item_get_string (input, "path"));
+      inf_job_spec_add_input (spec, inf_item_get_string (input, "name"),
+                              inf_item_get_string (input, "path"));
     }
   return TRUE;
 }
 
 static void
-write_program (InfJobDraft *self, GVariantDict *spec)
+write_program (InfJobDraft *self, InfJobSpec *spec)
 {
   g_auto (GStrv) parts = g_strsplit (self->id, ":", 2);
-  GVariant *program = parts[1] ? g_variant_new_string (parts[1])
-                               : parse_field (self, "program", INF_JOB_FIELD_TEXT);
 
-  g_variant_dict_insert (spec, "kind", "s", parts[0]);
-  if (program)
-    g_variant_dict_insert_value (spec, "program", program);
-  else
+  spec->has_kind = inf_enum_from_name (inf_program_kind_names, parts[0], &spec->kind);
+  if (parts[1])
+    inf_set_string (&spec->program, g_strdup (parts[1]));
+  else if (!write_field (self, "program", spec))
     add_error (self, NULL, g_strdup (_ ("Select a program to run.")));
 
   /* infinityd reports a missing program when the job is submitted. */
@@ -249,7 +228,7 @@ write_program (InfJobDraft *self, GVariantDict *spec)
 
 /* Completes the @spec of the user's own program: activates its environment and finds it there. */
 static void
-write_software (InfJobDraft *self, GVariantDict *spec)
+write_software (InfJobDraft *self, InfJobSpec *spec)
 {
   const char *program = inf_job_draft_get (self, "program");
   const char *prefix = inf_job_draft_get (self, "activate");
@@ -266,13 +245,13 @@ write_software (InfJobDraft *self, GVariantDict *spec)
             g_strdup (_ ("Software cannot be added to an image or to the nodes’ software.")));
       if (!strchr (program, '/')
           || (*inf_job_draft_get (self, "image") && inf_activation_is_image_path (program)))
-        g_variant_dict_insert (spec, "kind", "s", "installed");
+        spec->kind = INF_PROGRAM_INSTALLED;
       return;
     }
-  GVariant *folder = parse_field (self, "activate", INF_JOB_FIELD_TEXT);
-  if (*prefix && !folder)
+  if (!*prefix)
+    spec->activate = g_strdup (""); /* none, not even the one that is active */
+  else if (!write_field (self, "activate", spec))
     return;
-  g_variant_dict_insert_value (spec, "activate", folder ?: g_variant_new_string (""));
   if (!inf_activation_put (spec, (const char *const *)self->environment, &error))
     add_error (self, "activate", g_strdup (error->message));
   else if (!inf_activation_resolve_programs (spec, NULL))
@@ -286,47 +265,36 @@ write_software (InfJobDraft *self, GVariantDict *spec)
     }
 }
 
-static GVariant *
+static InfJobSpec *
 build_spec (InfJobDraft *self)
 {
   const InfTask *task = inf_job_draft_get_task (self);
-  g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (NULL);
-  g_auto (GVariantBuilder) args = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("as"));
-  g_auto (GVariantBuilder) inputs = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
-  g_auto (GStrv) typed = NULL, hosts = NULL;
+  g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
+  g_autoptr (GStrvBuilder) args = g_strv_builder_new ();
+  g_autoptr (GError) error = NULL;
 
-  write_program (self, &spec);
-  gboolean is_checked = (task && !task->input) || write_inputs (self, &inputs);
+  write_program (self, spec);
+  gboolean is_checked = (task && !task->input) || write_inputs (self, spec);
   for (guint i = 0; task && i < task->parameters->len; i++)
-    write_parameter (self, task->parameters->pdata[i], &args, &inputs);
-  /* infinityd has other defaults for these keys than the form shows. */
-  g_variant_dict_insert (&spec, "nodes", "u", 0);
-  g_variant_dict_insert (&spec, "retries", "u", 0);
-  g_variant_dict_insert (&spec, "internet", "s", "");
-  for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
-    {
-      GVariant *value
-          = has_setting (self, i) ? parse_field (self, settings[i].key, settings[i].type) : NULL;
-
-      if (value)
-        g_variant_dict_insert_value (&spec, settings[i].key, value);
-    }
+    write_parameter (self, task->parameters->pdata[i], args, spec);
+  /* infinityd has other defaults for these fields than the form shows. */
+  spec->has_nodes = spec->has_retries = spec->has_internet = TRUE;
+  for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
+    if (has_setting (self, inf_job_spec_type.fields[i].name))
+      write_field (self, inf_job_spec_type.fields[i].name, spec);
   if (!task)
-    inf_job_folder_put_dirs (&spec, inf_job_draft_get (self, "working-dir"));
+    inf_job_spec_set_dirs (spec, inf_job_draft_get (self, "working-dir"));
   if (g_str_equal (self->id, "own"))
-    write_software (self, &spec);
-  if (*inf_job_draft_get (self, "commands") && get_number (self, "ranks") == 0)
+    write_software (self, spec);
+  if (*inf_job_draft_get (self, "commands") && spec->ranks == 0)
     add_error (self, "ranks", g_strdup (_ ("Enter the number of processes.")));
-  g_variant_dict_lookup (&spec, "hosts", "^as", &hosts);
-  if (get_number (self, "slots") == 0 && get_number (self, "ranks") == 0
-      && !(hosts && inf_host_slots_count ((const char *const *)hosts) > 0))
-    g_variant_dict_insert (&spec, "all-slots", "b", TRUE);
-  g_variant_dict_lookup (&spec, "args", "^as", &typed);
-  for (char **argument = typed; argument && *argument; argument++)
-    g_variant_builder_add (&args, "s", *argument);
-  g_variant_dict_insert_value (&spec, "args", g_variant_builder_end (&args));
-  g_variant_dict_insert_value (&spec, "inputs", g_variant_builder_end (&inputs));
-  return is_checked && !self->problem ? g_variant_ref_sink (g_variant_dict_end (&spec)) : NULL;
+  spec->all_slots = spec->slots == 0 && spec->ranks == 0
+                    && inf_host_slots_count ((const char *const *)spec->hosts) == 0;
+  g_strv_builder_addv (args, (const char **)spec->args);
+  inf_set_strv (&spec->args, g_strv_builder_end (args));
+  if (!self->problem && !inf_record_validate (&inf_job_spec_type, spec, &error))
+    add_error (self, NULL, g_strdup (error->message));
+  return is_checked && !self->problem ? g_steal_pointer (&spec) : NULL;
 }
 
 static void
@@ -352,8 +320,9 @@ summarize (InfJobDraft *self)
   guint ranks = get_number (self, "ranks"), n_others = 0;
   GString *text = g_string_new (NULL);
 
-  for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
-    n_others += settings[i].is_counted && has_setting (self, i);
+  for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
+    n_others += has_setting (self, inf_job_spec_type.fields[i].name)
+                && !g_strv_contains (basic_settings, inf_job_spec_type.fields[i].name);
   /* Translators: %s is a duration */
   g_string_printf (text, _ ("Time limit %s"), limit);
   if (retries == 0)
@@ -378,7 +347,7 @@ update (InfJobDraft *self)
     return;
   g_hash_table_remove_all (self->errors);
   g_clear_pointer (&self->problem, g_free);
-  g_clear_pointer (&self->spec, g_variant_unref);
+  g_clear_pointer (&self->spec, inf_record_unref);
   self->spec = build_spec (self);
   if (task && task->generator && inf_job_draft_is_excluded (self, task->generator->id))
     /* Translators: a button; %s is a field name, such as “Random Integers” */
@@ -457,7 +426,7 @@ inf_job_draft_finalize (GObject *object)
   g_ptr_array_unref (self->tasks);
   g_hash_table_unref (self->values);
   g_hash_table_unref (self->errors);
-  g_clear_pointer (&self->spec, g_variant_unref);
+  g_clear_pointer (&self->spec, inf_record_unref);
   g_free (self->problem);
   g_free (self->id);
   G_OBJECT_CLASS (inf_job_draft_parent_class)->finalize (object);
@@ -608,24 +577,20 @@ inf_job_draft_clear_inputs (InfJobDraft *self)
 }
 
 static char *
-read_id (InfJobDraft *self, GVariant *spec)
+read_id (InfJobDraft *self, const InfJobSpec *spec)
 {
-  const char *kind = "", *program = "";
-
-  g_variant_lookup (spec, "kind", "&s", &kind);
-  g_variant_lookup (spec, "program", "&s", &program);
-  g_autofree char *builtin = g_strconcat ("builtin:", program, NULL);
-  if (g_str_equal (kind, "builtin") || (!*kind && inf_task_find (self->tasks, program)))
-    return g_steal_pointer (&builtin);
-  if (g_str_equal (kind, "installed") && !g_variant_lookup (spec, "image", "&s", NULL))
-    return g_strconcat ("installed:", program, NULL);
-  set_value (self, "program", program);
+  if (spec->has_kind ? spec->kind == INF_PROGRAM_BUILTIN
+                     : inf_task_find (self->tasks, spec->program) != NULL)
+    return g_strconcat ("builtin:", spec->program, NULL);
+  if (spec->kind == INF_PROGRAM_INSTALLED && !spec->image)
+    return g_strconcat ("installed:", spec->program, NULL);
+  set_value (self, "program", spec->program);
   return g_strdup ("own");
 }
 
 /* Returns how many of @args set @parameter. */
 static guint
-read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, const char **args)
+read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, char **args)
 {
   gsize length = strlen (parameter->option);
   const char *rest = args[0] + length, *value;
@@ -659,14 +624,12 @@ read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, const char
 
 /* Moves the arguments that belong to a parameter of @task to its field. */
 static void
-read_task_arguments (InfJobDraft *self, const InfTask *task, GVariant *spec)
+read_task_arguments (InfJobDraft *self, const InfTask *task, const InfJobSpec *spec)
 {
-  g_autofree const char **args = NULL;
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("as"));
-  g_variant_lookup (spec, "args", "^a&s", &args);
-  for (const char **next = args; next && *next;)
+  for (char **next = spec->args; *next;)
     {
       guint n_used = 0;
 
@@ -677,7 +640,8 @@ read_task_arguments (InfJobDraft *self, const InfTask *task, GVariant *spec)
       next += MAX (n_used, 1);
     }
   g_autoptr (GVariant) others = g_variant_ref_sink (g_variant_builder_end (&builder));
-  g_autofree char *text = inf_job_field_format (INF_JOB_FIELD_LIST, others);
+  g_autofree char *text
+      = inf_job_field_format (inf_record_find_field (&inf_job_spec_type, "args"), others);
   g_hash_table_remove (self->values, "args");
   if (*text)
     set_value (self, "args", text);
@@ -689,45 +653,42 @@ read_task_arguments (InfJobDraft *self, const InfTask *task, GVariant *spec)
 
 /* Replaces the contents with @spec, an untrusted job specification. The tasks must be set. */
 void
-inf_job_draft_load (InfJobDraft *self, GVariant *spec)
+inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
 {
-  g_autoptr (GVariantIter) inputs = NULL;
-  g_autofree const char **hosts = NULL;
-  const char *name, *path;
-
   g_hash_table_remove_all (self->values);
   remove_all_inputs (self);
   g_free (self->id);
   self->id = read_id (self, spec);
-  g_clear_pointer (&self->environment, g_strfreev);
-  if (!g_variant_lookup (spec, "software-env", "^as", &self->environment))
-    self->environment = g_get_environ ();
-  if (g_variant_lookup (spec, "activate", "&s", &path))
-    set_value (self, "activate", path);
-  for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
+  inf_set_strv (&self->environment,
+                spec->software_env[0] ? g_strdupv (spec->software_env) : g_get_environ ());
+  if (spec->activate)
+    set_value (self, "activate", spec->activate);
+  if (spec->working_dir)
+    set_value (self, "working-dir", spec->working_dir);
+  for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
     {
-      g_autoptr (GVariant) value = g_variant_lookup_value (spec, settings[i].key, NULL);
-      g_autofree char *text = inf_job_field_format (settings[i].type, value);
+      const InfField *field = &inf_job_spec_type.fields[i];
 
+      if (g_strv_contains (not_settings, field->name))
+        continue;
+      g_autoptr (GVariant) value = inf_field_get (field, spec);
+      g_autofree char *text = inf_job_field_format (field, value);
       if (*text)
-        set_value (self, settings[i].key, text);
+        set_value (self, field->name, text);
     }
-  if (g_variant_lookup (spec, "working-dir", "&s", &path))
-    set_value (self, "working-dir", path);
-  g_variant_lookup (spec, "inputs", "a(ss)", &inputs);
-  while (inputs && g_variant_iter_next (inputs, "(&s&s)", &name, &path))
-    append_input (self, name, path);
+  for (guint i = 0; i < spec->inputs->len; i++)
+    {
+      const InfJobInput *input = spec->inputs->pdata[i];
+
+      append_input (self, input->name ?: "", input->path ?: "");
+    }
 
   /* Without a number of processes, omitted counts mean 1, as on the command line. */
-  g_variant_lookup (spec, "hosts", "^a&s", &hosts);
-  if (get_number (self, "ranks") == 0 && !(hosts && inf_host_slots_count (hosts) > 0))
+  if (spec->ranks == 0 && inf_host_slots_count ((const char *const *)spec->hosts) == 0)
     {
-      gboolean uses_all_slots = FALSE;
-
-      g_variant_lookup (spec, "all-slots", "b", &uses_all_slots);
-      if (!uses_all_slots && get_number (self, "slots") == 0)
+      if (!spec->all_slots && spec->slots == 0)
         set_value (self, "slots", "1");
-      if (!g_variant_lookup (spec, "nodes", "u", NULL) && !hosts)
+      if (!spec->has_nodes && !spec->hosts[0])
         set_value (self, "nodes", "1");
     }
   /* The form shows this only for the user's own program, which must not inherit it. */
@@ -739,11 +700,10 @@ inf_job_draft_load (InfJobDraft *self, GVariant *spec)
       read_task_arguments (self, task, spec);
       /* Tasks always have separate folders; a program selected later must not inherit that. */
       g_hash_table_remove (self->values, "separate-folders");
-      if (task->uses_internet && !g_variant_lookup (spec, "internet", "&s", NULL))
+      if (task->uses_internet && !spec->has_internet)
         set_value (self, "internet", "true");
     }
-  inf_item_set (self, "lacks-stdin",
-                g_variant_new_boolean (g_variant_lookup (spec, "needs-stdin", "b", NULL)));
+  inf_item_set (self, "lacks-stdin", g_variant_new_boolean (spec->needs_stdin));
   update (self);
 }
 
@@ -755,7 +715,7 @@ inf_job_draft_load (InfJobDraft *self, GVariant *spec)
  * Returns: (transfer none) (nullable): the job specification; %NULL if there is a problem, or while
  *   inputs are being checked
  */
-GVariant *
+InfJobSpec *
 inf_job_draft_get_spec (InfJobDraft *self)
 {
   return self->spec;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "client-app/submit/inf-input-file.h"
+#include "common/inf-job-spec.h"
 #include "common/inf-task.h"
 
 #include <gio/gio.h>
@@ -22,6 +23,6 @@ void inf_job_draft_add_input (InfJobDraft *self, const char *path);
 void inf_job_draft_remove_input (InfJobDraft *self, InfInputFile *input);
 void inf_job_draft_clear_inputs (InfJobDraft *self);
 
-void inf_job_draft_load (InfJobDraft *self, GVariant *spec);
-GVariant *inf_job_draft_get_spec (InfJobDraft *self);
+void inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec);
+InfJobSpec *inf_job_draft_get_spec (InfJobDraft *self);
 const char *inf_job_draft_get_problem (InfJobDraft *self);

@@ -1,23 +1,17 @@
 #include "client-app/submit/inf-job-field.h"
 
 #include "client-app/submit/inf-size-text.h"
+#include "common/record/inf-field-text.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
 
-/* Only syntax is checked here. infinityd validates the job when it plans it. */
+/* Converts between the text of a form field and a field of the job spec, according to the field's
+ * type and unit. Only syntax is checked here. infinityd validates the job when it plans it. */
 
 #define MINUTE_US (G_GUINT64_CONSTANT (60) * G_USEC_PER_SEC)
 #define SEPARATOR " : "
-
-static const char *const variant_types[] = {
-  [INF_JOB_FIELD_TEXT] = "s",           [INF_JOB_FIELD_LIST] = "as",
-  [INF_JOB_FIELD_NUMBER] = "u",         [INF_JOB_FIELD_MINUTES] = "t",
-  [INF_JOB_FIELD_SIZE] = "t",           [INF_JOB_FIELD_PRICE] = "t",
-  [INF_JOB_FIELD_SWITCH] = "b",         [INF_JOB_FIELD_INTERNET] = "s",
-  [INF_JOB_FIELD_COMMANDS] = "a(usas)",
-};
 
 static gpointer
 fail (char **ret_error, const char *message)
@@ -112,46 +106,43 @@ parse_price (const char *text)
  * Returns: (transfer floating) (nullable): the value for the job specification
  */
 GVariant *
-inf_job_field_parse (InfJobFieldType type, const char *text, char **ret_error)
+inf_job_field_parse (const InfField *field, const char *text, char **ret_error)
 {
   g_auto (GStrv) arguments = NULL;
-  guint64 number = g_ascii_strtoull (text, NULL, 10);
-  GVariant *value;
+  guint64 size_bytes;
 
   if (!g_utf8_validate (text, -1, NULL))
     return fail (ret_error, _ ("This file name is not allowed in a job. Rename the file."));
-  switch (type)
-    {
-    case INF_JOB_FIELD_LIST:
-      if (!(arguments = split_arguments (text)))
-        return fail (ret_error, _ ("A closing quotation mark is missing."));
-      return g_variant_new ("^as", arguments);
-    case INF_JOB_FIELD_NUMBER:
-      return g_variant_new_uint32 (number);
-    case INF_JOB_FIELD_MINUTES:
-      return g_variant_new_uint64 (number * MINUTE_US);
-    case INF_JOB_FIELD_SIZE:
-      if (!inf_size_text_parse (text, &number))
-        return fail (ret_error, _ ("Enter a size, such as 512 MiB."));
-      return g_variant_new_uint64 (number);
-    case INF_JOB_FIELD_PRICE:
-      if ((value = parse_price (text)))
-        return value;
-      return fail (ret_error, _ ("Enter a price greater than zero, or leave empty for no limit."));
-    case INF_JOB_FIELD_SWITCH:
-      return g_variant_new_boolean (inf_job_field_is_on (text));
-    case INF_JOB_FIELD_INTERNET:
-      if (g_str_equal (text, "true"))
-        return g_variant_new_string ("*");
-      return g_variant_new_string (inf_job_field_is_on (text) ? text : "");
-    case INF_JOB_FIELD_COMMANDS:
-      if ((value = parse_commands (text)))
-        return value;
-      return fail (ret_error,
-                   _ ("Start each entry with -n, the number of processes, and a program."));
-    default:
-      return g_variant_new_string (text);
-    }
+  if (field->type == &inf_field_strv)
+    return (arguments = split_arguments (text))
+               ? g_variant_new ("^as", arguments)
+               : fail (ret_error, _ ("A closing quotation mark is missing."));
+  if (field->record)
+    return parse_commands (text)
+               ?: fail (ret_error,
+                        _ ("Start each entry with -n, the number of processes, and a program."));
+  if (field->type == &inf_field_boolean)
+    return g_variant_new_boolean (inf_job_field_is_on (text));
+  /* This switch can also hold a list of domains. */
+  if (field->offset == offsetof (InfJobSpec, internet))
+    return g_variant_new_string (g_str_equal (text, "true")   ? "*"
+                                 : inf_job_field_is_on (text) ? text
+                                                              : "");
+  if (*field->type->signature == 's')
+    return g_variant_new_string (text);
+  if (field->unit == INF_UNIT_MICROCREDITS)
+    return parse_price (text)
+               ?: fail (ret_error,
+                        _ ("Enter a price greater than zero, or leave empty for no limit."));
+  if (field->unit == INF_UNIT_MICROSECONDS)
+    return g_variant_new_uint64 (g_ascii_strtoull (text, NULL, 10) * MINUTE_US);
+  if (field->unit == INF_UNIT_BYTES)
+    return inf_size_text_parse (text, &size_bytes)
+               ? g_variant_new_uint64 (size_bytes)
+               : fail (ret_error, _ ("Enter a size, such as 512 MiB."));
+
+  g_autoptr (GError) error = NULL;
+  return inf_field_parse_integer (field, text, &error) ?: fail (ret_error, error->message);
 }
 
 static void
@@ -172,50 +163,40 @@ append_commands (GString *text, GVariant *commands)
 
 /**
  * inf_job_field_format:
- * @value: (nullable): untrusted
+ * @value: of the type of @field
  *
  * The inverse of inf_job_field_parse(), except that a time is rounded up to whole minutes.
  *
- * Returns: (transfer full): "" if @value is missing, zero, or of the wrong type
+ * Returns: (transfer full): "" if @value is zero
  */
 char *
-inf_job_field_format (InfJobFieldType type, GVariant *value)
+inf_job_field_format (const InfField *field, GVariant *value)
 {
+  guint64 number = field->type == &inf_field_uint64 ? g_variant_get_uint64 (value) : 0;
   char buffer[G_ASCII_DTOSTR_BUF_SIZE];
 
-  if (!value || !g_variant_is_of_type (value, G_VARIANT_TYPE (variant_types[type])))
-    return g_strdup ("");
-  guint64 number = *variant_types[type] == 't'   ? g_variant_get_uint64 (value)
-                   : *variant_types[type] == 'u' ? g_variant_get_uint32 (value)
-                                                 : 1;
-  if (number == 0)
-    return g_strdup ("");
-  switch (type)
+  if (g_variant_is_container (value))
     {
-    case INF_JOB_FIELD_LIST:
-    case INF_JOB_FIELD_COMMANDS:
-      {
-        GString *text = g_string_new (NULL);
+      GString *text = g_string_new (NULL);
 
-        (type == INF_JOB_FIELD_LIST ? append_arguments : append_commands) (text, value);
-        return g_string_free (text, FALSE);
-      }
-    case INF_JOB_FIELD_NUMBER:
-      return g_strdup_printf ("%" G_GUINT64_FORMAT, number);
-    case INF_JOB_FIELD_MINUTES:
-      return g_strdup_printf ("%" G_GUINT64_FORMAT, (number - 1) / MINUTE_US + 1);
-    case INF_JOB_FIELD_SIZE:
-      return inf_size_text_format (number);
-    case INF_JOB_FIELD_PRICE:
+      (field->record ? append_commands : append_arguments) (text, value);
+      return g_string_free (text, FALSE);
+    }
+  if (*field->type->signature == 's')
+    return g_variant_dup_string (value, NULL);
+  if (number > 0 && field->unit == INF_UNIT_MICROSECONDS)
+    return g_strdup_printf ("%" G_GUINT64_FORMAT, (number - 1) / MINUTE_US + 1);
+  if (number > 0 && field->unit == INF_UNIT_BYTES)
+    return inf_size_text_format (number);
+  if (number > 0 && field->unit == INF_UNIT_MICROCREDITS)
+    {
       g_ascii_formatd (buffer, sizeof buffer, "%.6f", number / 1e6);
       for (char *last = buffer + strlen (buffer) - 1; *last == '0'; last--)
         *last = '\0';
       return g_strndup (buffer, strlen (buffer) - g_str_has_suffix (buffer, "."));
-    case INF_JOB_FIELD_SWITCH:
-      return g_strdup (g_variant_get_boolean (value) ? "true" : "");
-    default:
-      return g_variant_dup_string (value, NULL);
     }
+  g_autofree char *text = g_variant_print (value, FALSE);
+  return g_strdup (g_str_equal (text, "0") || g_str_equal (text, "false") ? "" : text);
 }
 
 static char *

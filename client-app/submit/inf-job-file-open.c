@@ -10,7 +10,7 @@
 typedef struct
 {
   char *path;
-  GVariant *spec;
+  InfJobSpec *spec;
   GString *risks; /* one line for each path that needs confirmation */
 } Opening;
 
@@ -20,7 +20,7 @@ opening_free (gpointer data)
   Opening *opening = data;
 
   g_free (opening->path);
-  g_clear_pointer (&opening->spec, g_variant_unref);
+  inf_record_unref (opening->spec);
   g_string_free (opening->risks, TRUE);
   g_free (opening);
 }
@@ -130,10 +130,10 @@ inf_job_file_open_async (GtkWidget *parent, const char *path, GAsyncReadyCallbac
 
 /* Returns (transfer full) the job specification. Fails with %G_IO_ERROR_CANCELLED if the user did
  * not confirm. */
-GVariant *
+InfJobSpec *
 inf_job_file_open_finish (GAsyncResult *result, GError **error)
 {
   Opening *opening = g_task_get_task_data (G_TASK (result));
 
-  return g_task_propagate_boolean (G_TASK (result), error) ? g_variant_ref (opening->spec) : NULL;
+  return g_task_propagate_boolean (G_TASK (result), error) ? inf_record_ref (opening->spec) : NULL;
 }

@@ -1,7 +1,9 @@
 #pragma once
 
+#include "common/inf-job-spec.h"
+
 #include <gtk/gtk.h>
 
 void inf_job_file_open_async (GtkWidget *parent, const char *path, GAsyncReadyCallback callback,
                               gpointer user_data);
-GVariant *inf_job_file_open_finish (GAsyncResult *result, GError **error);
+InfJobSpec *inf_job_file_open_finish (GAsyncResult *result, GError **error);

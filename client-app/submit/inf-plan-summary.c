@@ -118,11 +118,13 @@ typedef struct
 
 /* Takes @label. */
 static void
-set_button (Button *button, char *label, const char *field, InfJobFieldType type, GVariant *value)
+set_button (Button *button, char *label, const char *field, GVariant *value)
 {
   g_autoptr (GVariant) owned = g_variant_ref_sink (value);
 
-  *button = (Button){ label, field, inf_job_field_format (type, owned) };
+  *button
+      = (Button){ label, field,
+                  inf_job_field_format (inf_record_find_field (&inf_job_spec_type, field), owned) };
 }
 
 /* Turns the advice of infinityd into a button. */
@@ -140,38 +142,38 @@ suggest_change (Button *button, GVariant *cause)
     return;
   if (g_str_equal (option, "slots"))
     set_button (button, g_strdup_printf (ngettext ("Use %u Slot", "Use %u Slots", count), count),
-                "slots", INF_JOB_FIELD_NUMBER, g_variant_new_uint32 (count));
+                "slots", g_variant_new_uint32 (count));
   else if (g_str_equal (option, "nodes"))
     set_button (button, g_strdup_printf (ngettext ("Use %u Node", "Use %u Nodes", count), count),
-                "nodes", INF_JOB_FIELD_NUMBER, g_variant_new_uint32 (count));
+                "nodes", g_variant_new_uint32 (count));
   else if (g_str_equal (option, "max-price"))
     /* Translators: a button; %s is a price such as “2 credits per second” */
     set_button (button, g_strdup_printf (_ ("Allow %s"), amount = inf_ui_format_price (value)),
-                "max-price-ucredits", INF_JOB_FIELD_PRICE, g_variant_new_uint64 (value));
+                "max-price-ucredits", g_variant_new_uint64 (value));
   else if (g_str_equal (option, "memory"))
     /* Translators: a button; %s is an amount of memory */
     set_button (button, g_strdup_printf (_ ("Request %s"), amount = inf_ui_format_size (value)),
-                "memory-bytes", INF_JOB_FIELD_SIZE, g_variant_new_uint64 (value));
+                "memory-bytes", g_variant_new_uint64 (value));
   else if (g_str_equal (option, "separate-folders"))
     set_button (button, g_strdup (_ ("Use Separate Folders")), "separate-folders",
-                INF_JOB_FIELD_SWITCH, g_variant_new_boolean (TRUE));
+                g_variant_new_boolean (TRUE));
 }
 
 static void
-show_impossible (InfPlanSummary *self, const InfPlanView *plan, GVariant *spec, InfPlanText *text)
+show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec *spec,
+                 InfPlanText *text)
 {
   g_autofree char *translated = inf_job_cause_describe (plan->cause);
   Button button = { 0 };
 
-  g_variant_lookup (spec, "wait-for-hosts", "b", &text->can_run);
-  g_variant_lookup (spec, "nodes", "u", &text->n_nodes);
-  text->n_nodes = MAX (text->n_nodes, 1);
+  text->can_run = spec->wait_for_hosts;
+  text->n_nodes = MAX (spec->nodes, 1);
   text->title = text->can_run ? _ ("The job will be queued until it can run")
                               : _ ("The job cannot run now");
   text->detail = translated ? translated : plan->reason;
   suggest_change (&button, plan->cause);
   if (!button.label && !text->can_run)
-    set_button (&button, g_strdup (_ ("Queue Job")), "wait-for-hosts", INF_JOB_FIELD_SWITCH,
+    set_button (&button, g_strdup (_ ("Queue Job")), "wait-for-hosts",
                 g_variant_new_boolean (TRUE));
   text->button = button.label;
   text->button_field = button.field;
@@ -183,7 +185,7 @@ show_impossible (InfPlanSummary *self, const InfPlanView *plan, GVariant *spec, 
 
 /* @plan is the reply of Jobs1.Plan for @spec. */
 void
-inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, GVariant *spec)
+inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec *spec)
 {
   g_autofree char *warning = describe_warnings (plan);
   InfPlanText text = { .warning = warning, .available = self->text.available };

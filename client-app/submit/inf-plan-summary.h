@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-job-spec.h"
 #include "common/views/inf-plan-view.h"
 #include "libinfinity/inf-item.h"
 
@@ -33,6 +34,7 @@ struct _InfPlanSummary
   InfPlanText text; /* change it with inf_item_set_record() */
 };
 
-void inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, GVariant *spec);
+void inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan,
+                                const InfJobSpec *spec);
 void inf_plan_summary_set_message (InfPlanSummary *self, const char *title, const char *detail,
                                    const char *button);

@@ -25,20 +25,20 @@ struct _InfPlanner
   gboolean is_active;
 
   GVariant *hosts; /* the peers that accept jobs; NULL if they must be listed again */
-  GVariant *request;
-  GVariant *spec; /* the request with its number of nodes, as shown in the summary */
+  InfJobSpec *request;
+  InfJobSpec *spec; /* the request with its number of nodes, as shown in the summary */
 
   guint timeout_id;
   gint64 started_us;
   GCancellable *round;  /* NULL between rounds */
   gboolean is_outdated; /* the grid changed during the round */
-  GVariant *trial;      /* the specification being planned */
+  InfJobSpec *trial;    /* the specification being planned */
 };
 
 G_DEFINE_FINAL_TYPE (InfPlanner, inf_planner, G_TYPE_OBJECT)
 
 static void schedule_round (InfPlanner *self, guint interval_ms);
-static void try_spec (InfPlanner *self, GVariant *spec);
+static void try_spec (InfPlanner *self, InfJobSpec *spec);
 
 static guint
 get_count (GVariant *dict, const char *key)
@@ -58,30 +58,39 @@ replace (GVariant **variant, GVariant *value)
   *variant = value ? g_variant_ref_sink (value) : NULL;
 }
 
-static GVariant *
-with_nodes (GVariant *spec, guint n_nodes)
+/* Takes @spec, which may be %NULL. */
+static void
+take_spec (InfJobSpec **member, InfJobSpec *spec)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (spec);
+  inf_record_unref (*member);
+  *member = spec;
+}
 
-  g_variant_dict_insert (&dict, "nodes", "u", n_nodes);
-  return g_variant_dict_end (&dict);
+static InfJobSpec *
+with_nodes (const InfJobSpec *spec, guint n_nodes)
+{
+  InfJobSpec *copy = inf_record_copy (&inf_job_spec_type, spec);
+
+  copy->nodes = MIN (n_nodes, INF_JOB_SPEC_MAX_NODES);
+  copy->has_nodes = TRUE;
+  return copy;
 }
 
 static gboolean
 chooses_nodes (InfPlanner *self)
 {
-  return get_count (self->request, "nodes") == 0 && get_count (self->request, "ranks") == 0;
+  return self->request->nodes == 0 && self->request->ranks == 0;
 }
 
-static GVariant *
+static InfJobSpec *
 create_first_trial (InfPlanner *self)
 {
-  g_autofree const char **names = NULL;
   guint n_nodes = self->hosts ? CLAMP (g_variant_n_children (self->hosts), 1, DEFAULT_NODES) : 1;
 
-  if (g_variant_lookup (self->request, "hosts", "^a&s", &names) && names[0])
-    n_nodes = g_strv_length ((char **)names);
-  return chooses_nodes (self) ? with_nodes (self->request, n_nodes) : self->request;
+  if (self->request->hosts[0])
+    n_nodes = g_strv_length (self->request->hosts);
+  return chooses_nodes (self) ? with_nodes (self->request, n_nodes)
+                              : inf_record_ref (self->request);
 }
 
 static void
@@ -131,23 +140,24 @@ on_planned (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   guint n_found = get_count (plan->cause, "found");
 
-  if (chooses_nodes (self) && !g_variant_lookup (self->request, "hosts", "as", NULL) && n_found > 0
-      && n_found < get_count (self->trial, "nodes"))
+  if (chooses_nodes (self) && !self->request->hosts[0] && n_found > 0
+      && n_found < self->trial->nodes)
     {
       try_spec (self, with_nodes (self->trial, n_found));
       return;
     }
-  replace (&self->spec, self->trial);
+  take_spec (&self->spec, inf_record_ref (self->trial));
   finish_round (self);
   inf_plan_summary_set_plan (self->summary, plan, self->spec);
 }
 
+/* Takes @spec. */
 static void
-try_spec (InfPlanner *self, GVariant *spec)
+try_spec (InfPlanner *self, InfJobSpec *spec)
 {
-  replace (&self->trial, spec);
+  take_spec (&self->trial, spec);
   inf_dbus_jobs1_call_plan (inf_service_get_jobs (inf_client_model_get_service (self->model)),
-                            self->trial, self->round, on_planned, self);
+                            inf_job_spec_to_dictionary (spec), self->round, on_planned, self);
 }
 
 static void
@@ -301,9 +311,9 @@ inf_planner_finalize (GObject *object)
 
   inf_planner_set_active (self, FALSE);
   g_signal_handlers_disconnect_by_data (self->model, self);
-  replace (&self->request, NULL);
-  replace (&self->spec, NULL);
-  replace (&self->trial, NULL);
+  take_spec (&self->request, NULL);
+  take_spec (&self->spec, NULL);
+  take_spec (&self->trial, NULL);
   g_object_unref (self->summary);
   g_object_unref (self->model);
   G_OBJECT_CLASS (inf_planner_parent_class)->finalize (object);
@@ -346,11 +356,11 @@ inf_planner_set_active (InfPlanner *self, gboolean is_active)
 /* @request is from inf_job_draft_get_spec(), or %NULL. The summary is outdated until it is planned.
  */
 void
-inf_planner_set_request (InfPlanner *self, GVariant *request)
+inf_planner_set_request (InfPlanner *self, InfJobSpec *request)
 {
   cancel_round (self);
-  replace (&self->request, request);
-  replace (&self->spec, request ? create_first_trial (self) : NULL);
+  take_spec (&self->request, request ? inf_record_ref (request) : NULL);
+  take_spec (&self->spec, request ? create_first_trial (self) : NULL);
   InfPlanText text = self->summary->text;
   if (request)
     text.is_outdated = TRUE;
@@ -361,7 +371,7 @@ inf_planner_set_request (InfPlanner *self, GVariant *request)
 }
 
 /* Returns (transfer none) the specification to submit or save, or %NULL without a request. */
-GVariant *
+InfJobSpec *
 inf_planner_get_spec (InfPlanner *self)
 {
   return self->spec;

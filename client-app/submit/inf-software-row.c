@@ -222,32 +222,35 @@ inf_software_row_init (InfSoftwareRow *self)
   clear (self);
 }
 
-/* Leaves out the keys that don't affect the software, so that editing them costs nothing. */
+/* Leaves out the fields that don't affect the software, so that editing them costs nothing. */
 static GVariant *
-select_keys (GVariant *spec)
+select_fields (const InfJobSpec *spec)
 {
-  static const char *const keys[]
-      = { "kind", "program", "args",        "commands",     "env",         "inputs",
-          "with", "image",   "no-software", "software-env", "working-dir", "home-dir" };
-  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_VARDICT);
+  g_autoptr (InfJobSpec) defaults = inf_record_new (&inf_job_spec_type);
+  InfJobSpec selected = *defaults;
 
-  for (guint i = 0; i < G_N_ELEMENTS (keys); i++)
-    {
-      g_autoptr (GVariant) value = g_variant_lookup_value (spec, keys[i], NULL);
-
-      if (value)
-        g_variant_builder_add (&builder, "{sv}", keys[i], value);
-    }
-  /* A job with additional programs is invalid without this key. */
-  g_variant_builder_add (&builder, "{sv}", "ranks", g_variant_new_uint32 (1));
-  return g_variant_ref_sink (g_variant_builder_end (&builder));
+  selected.program = spec->program;
+  selected.kind = spec->kind;
+  selected.has_kind = spec->has_kind;
+  selected.args = spec->args;
+  selected.commands = spec->commands;
+  selected.ranks = 1; /* a job with additional programs needs a number */
+  selected.env = spec->env;
+  selected.inputs = spec->inputs;
+  selected.with = spec->with;
+  selected.image = spec->image;
+  selected.no_software = spec->no_software;
+  selected.software_env = spec->software_env;
+  selected.working_dir = spec->working_dir;
+  selected.home_dir = spec->home_dir;
+  return g_variant_ref_sink (inf_job_spec_to_dictionary (&selected));
 }
 
 /* @spec is the job to describe, or %NULL while it is incomplete, hidden or offline. */
 void
-inf_software_row_set_request (InfSoftwareRow *self, InfService *service, GVariant *spec)
+inf_software_row_set_request (InfSoftwareRow *self, InfService *service, const InfJobSpec *spec)
 {
-  g_autoptr (GVariant) request = spec ? select_keys (spec) : NULL;
+  g_autoptr (GVariant) request = spec ? select_fields (spec) : NULL;
 
   if (request == self->request
       || (request && self->request && g_variant_equal (request, self->request)))

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-job-spec.h"
 #include "libinfinity/inf-service.h"
 
 #include <adwaita.h>
@@ -7,4 +8,5 @@
 #define INF_TYPE_SOFTWARE_ROW (inf_software_row_get_type ())
 G_DECLARE_FINAL_TYPE (InfSoftwareRow, inf_software_row, INF, SOFTWARE_ROW, AdwExpanderRow)
 
-void inf_software_row_set_request (InfSoftwareRow *self, InfService *service, GVariant *spec);
+void inf_software_row_set_request (InfSoftwareRow *self, InfService *service,
+                                   const InfJobSpec *spec);

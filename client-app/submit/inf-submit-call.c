@@ -17,14 +17,16 @@
  * Returns: (transfer full): the progress of that copy
  */
 InfCopyOp *
-inf_submit_call_begin (InfClientModel *model, GVariant *spec, InfCopyOpDone done,
+inf_submit_call_begin (InfClientModel *model, const InfJobSpec *spec, InfCopyOpDone done,
                        gpointer user_data)
 {
   InfService *service = inf_client_model_get_service (model);
   InfCopyOp *copy = inf_copy_op_new (service);
 
-  inf_copy_op_begin (copy, inf_service_get_jobs (service), "Submit",
-                     g_variant_new ("(@a{sv}s)", spec, inf_copy_op_get_id (copy)), done, user_data);
+  inf_copy_op_begin (
+      copy, inf_service_get_jobs (service), "Submit",
+      g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), inf_copy_op_get_id (copy)),
+      done, user_data);
   return copy;
 }
 

@@ -1,8 +1,9 @@
 #pragma once
 
+#include "common/inf-job-spec.h"
 #include "libinfinity/inf-copy-op.h"
 #include "client-app/inf-client-model.h"
 
-InfCopyOp *inf_submit_call_begin (InfClientModel *model, GVariant *spec, InfCopyOpDone done,
+InfCopyOp *inf_submit_call_begin (InfClientModel *model, const InfJobSpec *spec, InfCopyOpDone done,
                                   gpointer user_data);
 const char *inf_submit_call_report (InfClientModel *model, GVariant *reply, GError *error);

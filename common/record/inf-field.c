@@ -292,6 +292,9 @@ pack_dictionary (const InfField *field, gconstpointer member)
 static gboolean
 unpack_dictionary (const InfField *field, gpointer member, GVariant *value, GError **error)
 {
+  if (g_variant_n_children (value) == 0 && field->flags & INF_FIELD_NULLABLE)
+    return TRUE;
+
   /* A copy, as for bytes. */
   g_autoptr (GBytes) copy = g_bytes_new (g_variant_get_data (value), g_variant_get_size (value));
 
@@ -309,7 +312,8 @@ clear_dictionary (const InfField *field, gpointer member)
 static void
 init_dictionary (const InfField *field, gpointer member)
 {
-  *(GVariant **)member = g_variant_ref_sink (pack_dictionary (field, member));
+  if (!(field->flags & INF_FIELD_NULLABLE))
+    *(GVariant **)member = g_variant_ref_sink (pack_dictionary (field, member));
 }
 
 const InfFieldType inf_field_dictionary

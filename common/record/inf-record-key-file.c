@@ -73,6 +73,20 @@ read_value (const InfField *field, GKeyFile *file, const char *group, GError **e
   return NULL;
 }
 
+/* Like inf_record_read_key_file(), for one @field whose key exists in @group. */
+gboolean
+inf_field_read_key (const InfField *field, gpointer record, GKeyFile *file, const char *group,
+                    GError **error)
+{
+  g_autoptr (GError) problem = NULL;
+  g_autoptr (GVariant) value = read_value (field, file, group, &problem);
+
+  if (value && inf_field_set (field, record, g_variant_take_ref (value), &problem))
+    return TRUE;
+  return inf_error_set (error, problem->domain == INF_ERROR ? problem->code : INF_ERROR_INVALID,
+                        "[%s] %s %s", group, get_key (field), problem->message);
+}
+
 /**
  * inf_record_read_key_file:
  * @record: owns its members; may be partly changed on failure
@@ -91,17 +105,9 @@ inf_record_read_key_file (const InfRecordType *type, gpointer record, GKeyFile *
     {
       g_autofree char *own_group = field->key ? dup_group (field, group) : NULL;
 
-      if (!own_group || !g_key_file_has_key (file, own_group, get_key (field), NULL))
-        continue;
-      g_autoptr (GError) problem = NULL;
-      g_autoptr (GVariant) value = read_value (field, file, own_group, &problem);
-      if (!value || !inf_field_set (field, record, g_variant_take_ref (value), &problem))
-        {
-          g_set_error (error, INF_ERROR,
-                       problem->domain == INF_ERROR ? problem->code : INF_ERROR_INVALID,
-                       "[%s] %s %s", own_group, get_key (field), problem->message);
-          return FALSE;
-        }
+      if (own_group && g_key_file_has_key (file, own_group, get_key (field), NULL)
+          && !inf_field_read_key (field, record, file, own_group, error))
+        return FALSE;
     }
   return TRUE;
 }

@@ -6,7 +6,8 @@
 /* The command-line form of a record has the fields whose row has an option.
  *
  * A number is written with its unit. A boolean is a flag, unless its placeholder is "yes|no". Each
- * use of a list's option adds to the list; for the other types, the last use counts. */
+ * use of a list's option adds to the list; for the other types, the last use counts. A list of
+ * records without a parse function is left to the caller; see inf_record_options_get(). */
 
 /* What GLib's parser stores for one field. */
 typedef struct _InfOptionValue
@@ -19,6 +20,12 @@ static gboolean
 has_signature (const InfField *field, const char *signature)
 {
   return g_strcmp0 (field->type->signature, signature) == 0;
+}
+
+static gboolean
+is_left_to_caller (const InfField *field)
+{
+  return field->record && !field->parse_option;
 }
 
 /* Returns: (transfer full) (nullable): the value of the option in help; %NULL for a flag */
@@ -45,7 +52,8 @@ make_entry (const InfField *field, Value *value)
   g_autofree char *initial = inf_field_format_default (field);
   GString *help = g_string_new (field->help);
 
-  if (has_signature (field, "as") && field->parse_option != inf_option_parse_list)
+  if (is_left_to_caller (field)
+      || (has_signature (field, "as") && field->parse_option != inf_option_parse_list))
     g_string_append (help, "; may be repeated");
   if (placeholder || field->default_help)
     g_string_append_printf (help, " (default: %s)", initial);
@@ -168,7 +176,7 @@ inf_record_options_parse (const InfRecordOptions *options, GError **error)
     {
       const InfField *field = &options->type->fields[i];
 
-      if (!options->values[i].is_set && !options->values[i].texts)
+      if ((!options->values[i].is_set && !options->values[i].texts) || is_left_to_caller (field))
         continue;
       g_autoptr (GVariant) value = parse_value (field, &options->values[i], &problem);
       if (value && inf_field_set (field, scratch, g_variant_take_ref (value), &problem))

@@ -3,6 +3,7 @@
 #include "daemon/inf-node-grid.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
+#include "grid/job/inf-job-defaults.h"
 #include "inf-dbus.h"
 #include "grid/submit/inf-job-files.h"
 #include "grid/submit/inf-job-log.h"
@@ -21,13 +22,14 @@ static InfJobSpec *
 take_spec (InfNode *node, GDBusMethodInvocation *invocation, GVariant *dictionary)
 {
   GError *error = NULL;
-  InfJobSpec *spec = NULL;
+  g_autoptr (InfJobSpec) spec = NULL;
 
-  if (inf_node_ensure_grid (node, &error))
-    spec = inf_job_spec_from_dictionary (dictionary, inf_node_get_tasks (node), &error);
-  if (!spec)
-    g_dbus_method_invocation_take_error (invocation, error);
-  return spec;
+  if (inf_node_ensure_grid (node, &error)
+      && (spec = inf_job_spec_from_dictionary (dictionary, &error))
+      && inf_job_spec_complete (spec, inf_node_get_tasks (node), &error))
+    return g_steal_pointer (&spec);
+  g_dbus_method_invocation_take_error (invocation, error);
+  return NULL;
 }
 
 static gboolean

@@ -2,9 +2,9 @@
 
 #include "common/inf-error.h"
 #include "common/inf-sha256.h"
+#include "common/record/inf-record-json.h"
 #include "discovery/files/inf-file-messages.h"
 #include "common/inf-json.h"
-#include "grid/job/inf-job-spec.h"
 
 /**
  * inf_http_body_parse:
@@ -25,67 +25,19 @@ inf_http_body_parse (GBytes *body, GError **error)
   return object;
 }
 
-/* Checks that the numbers in @node fit @type, because json-glib silently truncates them. */
-static gboolean
-is_in_range (JsonNode *node, const GVariantType *type)
-{
-  gint64 number = json_node_get_value_type (node) == G_TYPE_INT64 ? json_node_get_int (node) : 0;
-
-  if (g_variant_type_equal (type, G_VARIANT_TYPE_UINT32))
-    return number == (guint32)number;
-  if (g_variant_type_equal (type, G_VARIANT_TYPE_UINT64))
-    return number >= 0;
-  if (!JSON_NODE_HOLDS_ARRAY (node) || g_variant_type_is_basic (type))
-    return TRUE;
-
-  JsonArray *array = json_node_get_array (node);
-  gboolean is_tuple = g_variant_type_is_tuple (type);
-  const GVariantType *item = is_tuple ? g_variant_type_first (type) : g_variant_type_element (type);
-  for (guint i = 0; item && i < json_array_get_length (array); i++)
-    {
-      if (!is_in_range (json_array_get_element (array, i), item))
-        return FALSE;
-      if (is_tuple)
-        item = g_variant_type_next (item);
-    }
-  return TRUE;
-}
-
-static GVariant *
-read_value (JsonNode *node, const char *type)
-{
-  if (!is_in_range (node, G_VARIANT_TYPE (type)))
-    return NULL;
-  return json_gvariant_deserialize (node, type, NULL);
-}
-
 /**
  * inf_http_body_read_job:
- * @error: #INF_ERROR_INVALID
+ * @error: as for inf_job_spec_from_dictionary()
  *
- * Returns: (transfer full) (nullable): a job spec as `a{sv}`; only its keys and types are validated
+ * Returns: (transfer full) (nullable): a job spec within the limits of its table
  */
-GVariant *
+InfJobSpec *
 inf_http_body_read_job (JsonObject *object, GError **error)
 {
-  g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (NULL);
-  g_autoptr (GList) names = json_object_get_members (object);
+  g_autoptr (GVariant) dictionary
+      = inf_record_json_read_variant (&inf_job_spec_request_type, object, error);
 
-  for (const GList *link = names; link; link = link->next)
-    {
-      const char *type = inf_job_spec_get_key_type (link->data);
-      GVariant *value
-          = type ? read_value (json_object_get_member (object, link->data), type) : NULL;
-      if (!value)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       type ? "invalid value for job key '%s'" : "unknown job key '%s'",
-                       (const char *)link->data);
-          return NULL;
-        }
-      g_variant_dict_insert_value (&spec, link->data, value);
-    }
-  return g_variant_ref_sink (g_variant_dict_end (&spec));
+  return dictionary ? inf_job_spec_from_dictionary (dictionary, error) : NULL;
 }
 
 static gboolean

@@ -1,12 +1,13 @@
 #pragma once
 
+#include "common/inf-job-spec.h"
 #include "common/record/inf-record-json.h"
 
 /* Parsers for request bodies. All input is untrusted. */
 
 JsonObject *inf_http_body_parse (GBytes *body, GError **error);
 
-GVariant *inf_http_body_read_job (JsonObject *object, GError **error);
+InfJobSpec *inf_http_body_read_job (JsonObject *object, GError **error);
 
 typedef struct
 {

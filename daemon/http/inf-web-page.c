@@ -104,6 +104,7 @@ static const struct
   { "Job", &inf_job_view_type },
   { "Result", &inf_result_view_type },
   { "HealthCheck", &inf_health_check_type, TRUE },
+  { "JobSpec", &inf_job_spec_request_type, TRUE },
   { "Registration", &inf_registration_type, TRUE },
 };
 

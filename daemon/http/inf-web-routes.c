@@ -8,6 +8,7 @@
 #include "common/inf-error.h"
 #include "common/inf-job-file.h"
 #include "daemon/views/inf-views.h"
+#include "grid/job/inf-job-defaults.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -208,43 +209,35 @@ submission_new (InfHttpCall *call, gpointer web)
  * environment is never passed on: the request has `software-env`, or gets the default PATH. The
  * token's holder can send any of the user's files as an input, so software paths are not
  * restricted either. */
-static InfJobSpec *
-read_spec (GVariant *dictionary, const InfTaskCatalog *tasks, GError **error)
+static gboolean
+complete_spec (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error)
 {
   static const char *const empty[] = { NULL };
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (dictionary);
   g_autoptr (GError) missing = NULL;
-  const char *program = "";
 
-  g_variant_lookup (dictionary, "program", "&s", &program);
-  if (inf_activation_is_used (&dict) && !inf_task_catalog_find (tasks, program))
+  if (inf_activation_is_used (spec) && !inf_task_catalog_find (tasks, spec->program))
     {
-      if (g_variant_dict_contains (&dict, "activate") && !inf_activation_put (&dict, empty, error))
-        return NULL;
-      if (!inf_activation_resolve_programs (&dict, &missing))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "%s; set 'no-software' for a program that is installed on the hosts",
-                       missing->message);
-          return NULL;
-        }
+      if (spec->activate && !inf_activation_put (spec, empty, error))
+        return FALSE;
+      if (!inf_activation_resolve_programs (spec, &missing))
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "%s; set 'no-software' for a program that is installed on the hosts",
+                              missing->message);
     }
-  g_autoptr (GVariant) resolved = g_variant_ref_sink (g_variant_dict_end (&dict));
-  return inf_job_spec_from_dictionary (resolved, tasks, error);
+  return inf_job_spec_complete (spec, tasks, error);
 }
 
-/* Submits @dictionary, or responds with @error if it is %NULL. Takes @submission and @error. */
+/* Submits @spec, or responds with @error if it is %NULL. Takes @submission and @error. */
 static void
-submit (Submission *submission, GVariant *dictionary, GError *error)
+submit (Submission *submission, InfJobSpec *spec, GError *error)
 {
   InfNode *node = submission->node;
-  g_autoptr (InfJobSpec) spec = dictionary && inf_node_ensure_grid (node, &error)
-                                    ? read_spec (dictionary, inf_node_get_tasks (node), &error)
-                                    : NULL;
+  gboolean is_valid = spec && inf_node_ensure_grid (node, &error)
+                      && complete_spec (spec, inf_node_get_tasks (node), &error);
 
   submission->copy
-      = spec ? inf_copy_tracker_begin (inf_node_get_storage (node)->copies, NULL, "", &error)
-             : NULL;
+      = is_valid ? inf_copy_tracker_begin (inf_node_get_storage (node)->copies, NULL, "", &error)
+                 : NULL;
   if (submission->copy)
     {
       inf_job_queue_submit_async (inf_node_get_jobs (node), spec, NULL, submission->copy,
@@ -264,11 +257,11 @@ handle_submit (InfHttpCall *call, gpointer web)
   GError *error = NULL;
   gsize size_bytes;
   const char *text = g_bytes_get_data (inf_http_call_get_body (call), &size_bytes);
-  g_autoptr (GVariant) dictionary
+  g_autoptr (InfJobSpec) spec
       = object ? inf_http_body_read_job (object, &error)
                : inf_job_file_parse (text ? text : "", size_bytes, "/", &error);
 
-  submit (submission_new (call, web), dictionary, error);
+  submit (submission_new (call, web), spec, error);
 }
 
 static void

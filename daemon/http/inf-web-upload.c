@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "daemon/http/inf-http-body.h"
-#include "grid/job/inf-job-spec.h"
+#include "common/inf-job-spec.h"
 
 #include <libsoup/soup.h>
 
@@ -35,7 +35,7 @@ inf_web_upload_free (InfWebUpload *upload)
     return;
   if (upload->directory && !inf_tree_remove (upload->directory, &error))
     g_warning ("cannot remove uploaded files: %s", error->message);
-  g_clear_pointer (&upload->spec, g_variant_unref);
+  g_clear_pointer (&upload->spec, inf_record_unref);
   g_free (upload->directory);
   g_free (upload);
 }
@@ -43,7 +43,7 @@ inf_web_upload_free (InfWebUpload *upload)
 /* Saves @content under a name of our own, because @name is untrusted. The job spec validates it. */
 static gboolean
 add_input (const char *directory, int index, const char *name, GBytes *content,
-           GVariantBuilder *inputs, GError **error)
+           InfJobSpec *uploaded, GError **error)
 {
   g_autofree char *path = g_strdup_printf ("%s/%d", directory, index);
   gsize size_bytes;
@@ -54,16 +54,15 @@ add_input (const char *directory, int index, const char *name, GBytes *content,
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a file name is not valid UTF-8");
       return FALSE;
     }
-  g_variant_builder_add (inputs, "(ss)", name, path);
+  inf_job_spec_add_input (uploaded, name, path);
   return g_file_set_contents_full (path, data ?: "", size_bytes, G_FILE_SET_CONTENTS_NONE, 0644,
                                    error);
 }
 
-static GVariant *
+static InfJobSpec *
 read_parts (SoupMultipart *multipart, const char *directory, GError **error)
 {
-  g_auto (GVariantBuilder) inputs = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
-  g_autoptr (GVariant) spec = NULL;
+  g_autoptr (InfJobSpec) uploaded = inf_record_new (&inf_job_spec_type), spec = NULL;
 
   if (soup_multipart_get_length (multipart) > INF_JOB_SPEC_MAX_INPUTS + 1)
     {
@@ -103,19 +102,18 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
                                "expected one field 'spec', and files in fields named 'input'");
           return NULL;
         }
-      else if (!add_input (directory, i, file_name, content, &inputs, error))
+      else if (!add_input (directory, i, file_name, content, uploaded, error))
         return NULL;
     }
 
-  g_auto (GVariantDict) complete = G_VARIANT_DICT_INIT (spec);
-  if (!spec || g_variant_dict_contains (&complete, "inputs"))
+  if (!spec || spec->inputs->len > 0)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                            "the field 'spec' must hold a job spec without the key 'inputs'");
       return NULL;
     }
-  g_variant_dict_insert_value (&complete, "inputs", g_variant_builder_end (&inputs));
-  return g_variant_ref_sink (g_variant_dict_end (&complete));
+  g_ptr_array_extend_and_steal (spec->inputs, g_steal_pointer (&uploaded->inputs));
+  return g_steal_pointer (&spec);
 }
 
 static void

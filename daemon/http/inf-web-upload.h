@@ -1,5 +1,7 @@
 #pragma once
 
+#include "common/inf-job-spec.h"
+
 #include <gio/gio.h>
 
 #define INF_WEB_UPLOAD_TYPE "multipart/form-data"
@@ -7,12 +9,12 @@
 
 /**
  * InfWebUpload:
- * @spec: the job spec as `a{sv}`, whose inputs are the uploaded files
+ * @spec: the job spec, whose inputs are the uploaded files
  * @directory: the temporary folder that holds those files
  */
 typedef struct
 {
-  GVariant *spec;
+  InfJobSpec *spec;
   char *directory;
 } InfWebUpload;
 

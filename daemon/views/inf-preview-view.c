@@ -122,9 +122,8 @@ static char **
 list_unsent (const InfJobSpec *spec, const InfSoftware *software)
 {
   g_autoptr (GStrvBuilder) unsent = g_strv_builder_new ();
-  g_autoptr (GVariant) dictionary = g_variant_ref_sink (inf_job_spec_to_dictionary (spec));
   const char *working_dir = inf_job_spec_get_working_dir (spec);
-  g_auto (GStrv) names = inf_unsent_arguments_list (dictionary, working_dir);
+  g_auto (GStrv) names = inf_unsent_arguments_list (spec, working_dir);
 
   for (char **name = names; *name; name++)
     {

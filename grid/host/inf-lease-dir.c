@@ -6,7 +6,7 @@
 #include "common/inf-tree.h"
 #include "discovery/files/inf-chunk-list.h"
 #include "grid/folder/inf-placeholder.h"
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 #include "grid/lease/inf-stored-list.h"
 
 #include <dirent.h>

@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-job-folder.h"
 #include "grid/folder/inf-placeholder.h"
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 #include "grid/lease/inf-lease-control.h"
 
 #include <dirent.h>

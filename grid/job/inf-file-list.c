@@ -5,7 +5,7 @@
 #include "common/inf-sanitize.h"
 #include "common/inf-wire.h"
 #include "common/record/inf-message.h"
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 
 #include <fcntl.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 #pragma once
 
-#include "common/record/inf-record.h"
-#include "grid/job/inf-job-spec.h"
+#include "common/inf-job-spec.h"
 
 #include <glib.h>
 #include <time.h>

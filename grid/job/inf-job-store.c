@@ -2,7 +2,7 @@
 
 #include "common/inf-db.h"
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
+#include "common/record/inf-message.h"
 
 #include <string.h>
 
@@ -167,7 +167,7 @@ delete_parts (InfJobStore *store, InfJob *job, GError **error)
 gboolean
 inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
 {
-  g_autoptr (GVariant) spec = g_variant_ref_sink (inf_job_spec_to_variant (job->spec));
+  g_autoptr (GBytes) spec = inf_message_encode (&inf_job_spec_stored_type, job->spec);
   g_autoptr (GVariant) record = g_variant_ref_sink (inf_job_to_variant (job));
   g_autoptr (InfDbStatement) statement
       = inf_db_prepare (store->db,
@@ -185,7 +185,7 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
   sqlite3_bind_text (statement, 5, job->reason, -1, SQLITE_TRANSIENT);
   sqlite3_bind_int64 (statement, 6, job->submitted_unix_us);
   sqlite3_bind_int64 (statement, 7, (gint64)inf_job_get_spent_ucredits (job));
-  bind_variant (statement, 8, spec);
+  inf_db_bind_bytes (statement, 8, spec);
   bind_variant (statement, 9, record);
   if (job->cause)
     bind_variant (statement, 10, job->cause);
@@ -212,7 +212,7 @@ column_variant (InfDbStatement *statement, int column, const char *type)
 
 typedef struct
 {
-  GVariant *spec; /* NULL if the stored value is corrupt */
+  GBytes *spec; /* NULL if the stored value is corrupt */
   GVariant *record;
   GVariant *cause; /* NULL if the column is empty */
   char *name;
@@ -227,7 +227,7 @@ row_free (gpointer data)
 {
   Row *row = data;
 
-  g_clear_pointer (&row->spec, g_variant_unref);
+  g_clear_pointer (&row->spec, g_bytes_unref);
   g_clear_pointer (&row->record, g_variant_unref);
   g_clear_pointer (&row->cause, g_variant_unref);
   g_free (row->name);
@@ -244,10 +244,10 @@ decode_row (const Row *row, GError **error)
   InfJob *job = NULL;
 
   if (row->spec && row->record)
-    spec = inf_job_spec_from_variant (row->spec, error);
+    spec = inf_message_decode (&inf_job_spec_stored_type, row->spec, error);
   else
     g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "the job record is corrupt");
-  if (spec)
+  if (spec && inf_job_spec_check (spec, error))
     job = inf_job_from_variant (row->record, spec, error);
   if (job)
     {
@@ -304,7 +304,7 @@ read_rows (InfJobStore *store, InfDbStatement *statement, GError **error)
       if (!has_row)
         return (InfJobRows *)g_steal_pointer (&rows);
       Row *row = g_new0 (Row, 1);
-      row->spec = column_variant (statement, 0, INF_JOB_SPEC_TYPE);
+      row->spec = inf_db_get_bytes (statement, 0);
       row->record = column_variant (statement, 1, INF_JOB_TYPE);
       row->name = g_strdup ((const char *)sqlite3_column_text (statement, 2));
       row->cause = column_variant (statement, 3, "a{sv}");

@@ -4,7 +4,7 @@
 #include "common/inf-job-state.h"
 #include "grid/job/inf-job-event.h"
 #include "grid/job/inf-job-host.h"
-#include "grid/job/inf-job-spec.h"
+#include "common/inf-job-spec.h"
 
 #include <glib.h>
 

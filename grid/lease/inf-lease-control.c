@@ -1,6 +1,6 @@
 #include "grid/lease/inf-lease-control.h"
 
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 #include "grid/job/inf-progress-line.h"
 
 #define MAX_REASON_BYTES 1024

@@ -1,7 +1,7 @@
 #include "grid/lease/inf-lease-prepare.h"
 
 #include "common/inf-job-folder.h"
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 #include "grid/software/inf-manifest.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-job-folder.h"
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 #include "common/inf-sanitize.h"
 #include "grid/submit/inf-input-filter.h"
 #include "grid/submit/inf-job-layout.h"

@@ -1,7 +1,7 @@
 #include "grid/submit/inf-job-files.h"
 
 #include "common/inf-error.h"
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 
 /* Lists and reads the job's files on the hosts while the program is running. */
 

@@ -362,10 +362,9 @@ take_snapshot (Submission *submission, GError **error)
 {
   const InfJobContext *context = submission->context;
   InfJobSpec *spec = submission->spec;
-  g_autoptr (GVariant) dictionary = g_variant_ref_sink (inf_job_spec_to_dictionary (spec));
   g_autoptr (InfSoftware) software = NULL;
 
-  if (!inf_batch_script_check_job (dictionary, NULL, error))
+  if (!inf_batch_script_check_job (spec, NULL, error))
     return FALSE;
   if (!inf_job_spec_uses_host_software (spec))
     {

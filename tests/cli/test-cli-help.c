@@ -124,6 +124,7 @@ parse_only (const InfCommand *command, char **argv)
       entries[i].arg_data = &values[i];
     }
   copy.record_options = NULL;
+  copy.shared_options = NULL;
   copy.options = entries;
   copy.run = run_nothing;
   copy.main = NULL;

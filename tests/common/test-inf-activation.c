@@ -151,21 +151,21 @@ test_chooses_the_version_of_pyenv (Fixture *fixture, gconstpointer data)
 static void
 test_finds_programs_as_a_shell_does (Fixture *fixture, gconstpointer data)
 {
-  g_autofree char *text = expand (fixture, "{'software-env': <['PATH=DIR/a:DIR/b:DIR/c']>}");
-  g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_new_parsed (text));
-  g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (value);
+  g_autofree char *text
+      = expand (fixture, "{'program': <'a'>, 'software-env': <['PATH=DIR/a:DIR/b:DIR/c']>}");
+  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (g_variant_new_parsed (text), NULL);
   g_autofree char *link = expand (fixture, "DIR/c/tool");
   g_autoptr (GError) denied = NULL, missing = NULL;
 
   make_file (fixture, "a/tool/file", "", 0700);
   make_file (fixture, "b/tool", "", 0600);
   make_file (fixture, "c/real", "", 0700);
-  g_assert_null (inf_activation_find_program (&spec, "tool", &denied));
+  g_assert_null (inf_activation_find_program (spec, "tool", &denied));
   g_assert_error (denied, G_FILE_ERROR, G_FILE_ERROR_ACCES);
-  g_assert_null (inf_activation_find_program (&spec, "sh", &missing));
+  g_assert_null (inf_activation_find_program (spec, "sh", &missing));
   g_assert_error (missing, G_FILE_ERROR, G_FILE_ERROR_NOENT);
   g_assert_cmpint (symlink ("real", link), ==, 0);
-  g_autofree char *found = inf_activation_find_program (&spec, "tool", NULL);
+  g_autofree char *found = inf_activation_find_program (spec, "tool", NULL);
   g_assert_cmpstr (found, ==, link);
 }
 
@@ -195,7 +195,7 @@ test_job_file_cannot_send_private_software (Fixture *fixture, gconstpointer data
       guint n_risks = 0;
 
       g_assert_true (g_file_set_contents (path, text, -1, NULL));
-      g_autoptr (GVariant) spec = inf_job_paths_read_file (path, NULL);
+      g_autoptr (InfJobSpec) spec = inf_job_paths_read_file (path, NULL);
       g_autoptr (GPtrArray) paths = inf_job_paths_list (path, spec, NULL);
       for (guint k = 0; k < paths->len; k++)
         n_risks += ((InfJobPath *)paths->pdata[k])->risk != INF_JOB_PATH_SAFE;

@@ -28,8 +28,10 @@ check_job (const char *command_line)
   g_autofree char *program = g_str_has_prefix (words[0], "./")
                                  ? g_canonicalize_filename (words[0], dir)
                                  : g_strdup (words[0]);
-  g_autoptr (GVariant) spec = g_variant_ref_sink (g_variant_new_parsed (
-      "{'program': <%s>, 'args': <%^as>, 'inputs': <[('.', %s)]>}", program, words + 1, dir));
+  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (
+      g_variant_new_parsed ("{'program': <%s>, 'args': <%^as>, 'inputs': <[('.', %s)]>}", program,
+                            words + 1, dir),
+      NULL);
   if (inf_batch_script_check_job (spec, NULL, &error))
     return NULL;
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);

@@ -7,7 +7,9 @@
 static GVariant *
 parse (const char *text, GError **error)
 {
-  return inf_job_file_parse (text, strlen (text), "/home/me/work", error);
+  g_autoptr (InfJobSpec) spec = inf_job_file_parse (text, strlen (text), "/home/me/work", error);
+
+  return spec ? g_variant_ref_sink (inf_job_spec_to_dictionary (spec)) : NULL;
 }
 
 static void
@@ -119,29 +121,23 @@ test_too_many_inputs_are_refused (void)
 static void
 test_round_trip_to_another_folder (void)
 {
-  g_autoptr (GVariant) spec = g_variant_ref_sink (g_variant_new_parsed (
-      "{'kind': <'own'>, 'program': <'/home/me/work/bin/solver'>,"
-      " 'args': <['a b', ';', '', '\\n']>, 'inputs': <[('n', '/home/me/work/n'),"
-      " ('w', '/home/me/workshop/w')]>, 'nodes': <@u 7>, 'wait-for-hosts': <false>}"));
+  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (
+      g_variant_new_parsed (
+          "{'kind': <'own'>, 'program': <'/home/me/work/bin/solver'>,"
+          " 'args': <['a b', ';', '', '\\n']>, 'inputs': <[('n', '/home/me/work/n'),"
+          " ('w', '/home/me/workshop/w')]>, 'nodes': <@u 7>, 'wait-for-hosts': <false>}"),
+      NULL);
   g_autoptr (GError) error = NULL;
   g_autofree char *text = inf_job_file_format (spec, "/home/me/work");
-  g_autoptr (GVariant) again = inf_job_file_parse (text, strlen (text), "/media/stick", &error);
-  g_autoptr (GVariant) inputs = NULL;
-  g_autoptr (GVariant) args = NULL;
-  g_autofree char *inputs_text = NULL;
-  const char *program;
+  g_autoptr (InfJobSpec) again = inf_job_file_parse (text, strlen (text), "/media/stick", &error);
 
   g_assert_no_error (error);
-  g_assert_true (g_variant_lookup (again, "program", "&s", &program));
-  g_assert_cmpstr (program, ==, "/media/stick/bin/solver");
-  inputs = g_variant_lookup_value (again, "inputs", NULL);
-  inputs_text = g_variant_print (inputs, FALSE);
+  g_assert_cmpstr (again->program, ==, "/media/stick/bin/solver");
+  g_autoptr (GVariant) inputs = inf_record_list_to_variant (&inf_job_input_type, again->inputs);
+  g_autofree char *inputs_text = g_variant_print (inputs, FALSE);
   g_assert_cmpstr (inputs_text, ==, "[('n', '/media/stick/n'), ('w', '/home/me/workshop/w')]");
-  args = g_variant_lookup_value (spec, "args", NULL);
-  {
-    g_autoptr (GVariant) args_again = g_variant_lookup_value (again, "args", NULL);
-    g_assert_cmpvariant (args, args_again);
-  }
+  g_assert_cmpstrv (again->args, spec->args);
+  g_assert_true (again->nodes == 7 && !again->has_slots && !again->has_retries);
 }
 
 int

@@ -1,6 +1,7 @@
 #include "cli/inf-cli.h"
 #include "common/host/inf-host-views.h"
 #include "common/host/inf-settings.h"
+#include "common/inf-job-spec.h"
 #include "common/inf-task.h"
 #include "common/record/inf-field-text.h"
 #include "common/views/inf-job-view.h"
@@ -50,6 +51,7 @@ static const InfRecordType *const records[] = {
   &inf_missing_output_view_type,
   &inf_output_check_view_type,
   &inf_export_view_type,
+  &inf_job_spec_type,
   /* Add new records above. */
   NULL,
 };

@@ -25,7 +25,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   if (object)
     {
       g_autoptr (GError) job_error = NULL, error = NULL;
-      g_autoptr (GVariant) job = inf_http_body_read_job (object, &job_error);
+      g_autoptr (InfJobSpec) job = inf_http_body_read_job (object, &job_error);
       g_autoptr (InfRegistration) request
           = inf_record_json_read (&inf_registration_type, object, &error);
       g_assert_true ((job == NULL) == (job_error != NULL));

@@ -8,20 +8,16 @@ int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
-  g_autoptr (GVariant) spec
+  g_autoptr (InfJobSpec) spec
       = inf_job_file_parse ((const char *)data, size, "/home/user/jobs", NULL);
-  g_autoptr (GVariant) round_trip = NULL;
-  g_autoptr (GVariant) inputs = NULL;
-  g_autoptr (GVariant) round_trip_inputs = NULL;
-  g_autofree char *text = NULL;
 
   if (!spec)
     return 0;
-  text = inf_job_file_format (spec, "/home/user/jobs");
-  round_trip = inf_job_file_parse (text, strlen (text), "/home/user/jobs", NULL);
-  g_assert_nonnull (round_trip);
-  inputs = g_variant_lookup_value (spec, "inputs", NULL);
-  round_trip_inputs = g_variant_lookup_value (round_trip, "inputs", NULL);
-  g_assert_true (g_variant_equal (inputs, round_trip_inputs));
+  g_autofree char *text = inf_job_file_format (spec, "/home/user/jobs");
+  g_autoptr (InfJobSpec) copy = inf_job_file_parse (text, strlen (text), "/home/user/jobs", NULL);
+  g_assert_nonnull (copy);
+  g_autoptr (GVariant) inputs = inf_record_list_to_variant (&inf_job_input_type, spec->inputs);
+  g_autoptr (GVariant) copied = inf_record_list_to_variant (&inf_job_input_type, copy->inputs);
+  g_assert_true (g_variant_equal (inputs, copied));
   return 0;
 }

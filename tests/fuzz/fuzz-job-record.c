@@ -1,3 +1,5 @@
+#include "grid/job/inf-job-defaults.h"
+#include "common/record/inf-message.h"
 #include "grid/job/inf-job.h"
 
 /* Fuzzes a job's spec and record as stored on disk, and a spec as sent over D-Bus. The first
@@ -17,25 +19,21 @@ load (const char *type, GBytes *bytes)
 static void
 try_spec (GBytes *bytes)
 {
-  g_autoptr (GVariant) value = load (INF_JOB_SPEC_TYPE, bytes);
+  g_autoptr (InfJobSpec) spec = inf_message_decode (&inf_job_spec_stored_type, bytes, NULL);
 
-  g_autoptr (InfJobSpec) spec = value ? inf_job_spec_from_variant (value, NULL) : NULL;
-
-  if (!spec)
+  if (!spec || !inf_job_spec_check (spec, NULL))
     return;
   g_autofree char *base = inf_job_spec_base_name (spec);
-  g_autoptr (GVariant) round_trip = g_variant_ref_sink (inf_job_spec_to_variant (spec));
-  g_autoptr (InfJobSpec) copy = inf_job_spec_from_variant (round_trip, NULL);
-  g_assert_nonnull (copy);
+  g_assert_true (inf_record_validate (&inf_job_spec_stored_type, spec, NULL));
 }
 
 static void
 try_dictionary (GBytes *bytes)
 {
   g_autoptr (GVariant) value = load ("a{sv}", bytes);
-  g_autoptr (InfJobSpec) spec = value ? inf_job_spec_from_dictionary (value, NULL, NULL) : NULL;
+  g_autoptr (InfJobSpec) spec = value ? inf_job_spec_from_dictionary (value, NULL) : NULL;
 
-  if (spec)
+  if (spec && inf_job_spec_complete (spec, NULL, NULL))
     g_assert_true (inf_job_spec_validate (spec, NULL));
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/job/inf-job-spec.h"
+#include "common/inf-job-spec.h"
 #include "grid/software/detect/inf-file-tree.h"
 
 /**

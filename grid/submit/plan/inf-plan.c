@@ -4,7 +4,7 @@
 #include "common/inf-name-list.h"
 #include "grid/lease/inf-lease-request.h"
 #include "grid/lease/inf-price.h"
-#include "grid/job/inf-job-spec.h"
+#include "common/inf-job-spec.h"
 
 #include <string.h>
 

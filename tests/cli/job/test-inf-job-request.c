@@ -34,21 +34,34 @@ tear_down (Fixture *fixture, gconstpointer data)
   inf_cli_remove_state_dir (fixture->dir);
 }
 
+/* Returns the dictionary for the space-separated @options, and the words from @first on. */
 static GVariant *
-build_valist (const InfJobOptions *options, const InfTask *task, GError **error, const char *first,
+build_valist (const char *options, const InfTask *task, GError **error, const char *first,
               va_list args)
 {
-  static const InfJobOptions none = { .retries = -1 };
+  InfJobOptions parsed = { .fields = { &inf_job_spec_type } };
+  g_autoptr (GOptionContext) context = g_option_context_new (NULL);
+  g_autofree char *line = g_strconcat ("run ", options, NULL);
   g_autoptr (GPtrArray) words = g_ptr_array_new ();
+  g_auto (GStrv) argv = NULL;
 
+  g_option_context_add_main_entries (context, inf_record_options_get_entries (&parsed.fields),
+                                     NULL);
+  g_option_context_add_main_entries (
+      context, (GOptionEntry[]){ { "wait", .arg_data = &parsed.is_waiting }, G_OPTION_ENTRY_NULL },
+      NULL);
+  g_assert_true (g_shell_parse_argv (line, NULL, &argv, NULL));
+  g_assert_true (g_option_context_parse_strv (context, &argv, NULL));
   for (const char *word = first; word; word = va_arg (args, const char *))
     g_ptr_array_add (words, (gpointer)word);
   g_ptr_array_add (words, NULL);
-  return inf_job_request_build (options ? options : &none, task, (char **)words->pdata, error);
+  g_autoptr (InfJobSpec) spec = inf_job_request_build (&parsed, task, (char **)words->pdata, error);
+  inf_record_options_clear (&parsed.fields);
+  return spec ? g_variant_ref_sink (inf_job_spec_to_dictionary (spec)) : NULL;
 }
 
 static GVariant *
-build (const InfJobOptions *options, GError **error, const char *first, ...)
+build (const char *options, GError **error, const char *first, ...)
 {
   GVariant *spec;
   va_list args;
@@ -104,20 +117,11 @@ test_omits_unset_options (Fixture *fixture, gconstpointer data)
 static void
 test_passes_options (Fixture *fixture, gconstpointer data)
 {
-  char *outputs[] = { (char *)"*.txt", NULL };
-  char *inputs[] = { fixture->numbers, NULL };
-  InfJobOptions options = { .nodes = (char *)"4",
-                            .slots = (char *)"2",
-                            .retries = 0,
-                            .inputs = inputs,
-                            .outputs = outputs,
-                            .to = (char *)"/tmp/a/../out",
-                            .name = (char *)"sum",
-                            .time_limit = (char *)"1h",
-                            .memory = (char *)"1K",
-                            .max_price = (char *)"0.5",
-                            .is_waiting = TRUE };
-  g_autoptr (GVariant) spec = build (&options, NULL, fixture->program, "--input", "x", "-n", NULL);
+  g_autofree char *options = g_strdup_printf (
+      "--nodes 4 --slots 2 --retries 0 -i %s -o '*.txt' --to /tmp/a/../out --name sum "
+      "--time-limit 1h --memory 1K --max-price 0.5 --wait",
+      fixture->numbers);
+  g_autoptr (GVariant) spec = build (options, NULL, fixture->program, "--input", "x", "-n", NULL);
   g_autofree char *program = g_strdup_printf ("'%s'", fixture->program);
   g_autofree char *staged = g_strdup_printf ("[('%s', '%s')]", fixture->numbers, fixture->numbers);
 
@@ -139,16 +143,14 @@ test_passes_options (Fixture *fixture, gconstpointer data)
 static void
 test_copies_environment_variables (Fixture *fixture, gconstpointer data)
 {
-  char *env[] = { (char *)"INF_TEST_HERE", (char *)"B=x=y z", (char *)"C=", NULL };
-  char *unset[] = { (char *)"INF_TEST_NOWHERE", NULL };
-  InfJobOptions options = { .retries = -1, .env = env };
+  const char *options = "-x INF_TEST_HERE -x 'B=x=y z' -x C=";
   g_autoptr (GError) error = NULL;
 
   g_setenv ("INF_TEST_HERE", "a; b", TRUE);
-  g_autoptr (GVariant) spec = build (&options, NULL, "true", NULL);
+  g_autoptr (GVariant) spec = build (options, NULL, "true", NULL);
   assert_key (spec, "env", "['INF_TEST_HERE=a; b', 'B=x=y z', 'C=']");
-  options.env = unset;
-  g_assert_null (build (&options, &error, "true", NULL));
+  options = "-x INF_TEST_NOWHERE";
+  g_assert_null (build (options, &error, "true", NULL));
   g_assert_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE);
 }
 
@@ -177,15 +179,13 @@ test_stages_the_input_of_a_task (Fixture *fixture, gconstpointer data)
 static void
 test_stages_folders_and_other_names (Fixture *fixture, gconstpointer data)
 {
-  g_autofree char *renamed = g_strconcat (fixture->numbers, "=mesh/1.dat", NULL);
-  g_autofree char *top = g_strconcat (fixture->dir, "=.", NULL);
-  char *inputs[] = { fixture->dir, renamed, top, NULL };
-  InfJobOptions options = { .retries = -1, .inputs = inputs };
+  g_autofree char *options = g_strdup_printf ("-i %s -i %s=mesh/1.dat -i %s=.", fixture->dir,
+                                              fixture->numbers, fixture->dir);
   g_autofree char *staged
       = g_strdup_printf ("[('%s', '%s'), ('mesh/1.dat', '%s'), ('.', '%s')]", fixture->dir,
                          fixture->dir, fixture->numbers, fixture->dir);
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) spec = build (&options, &error, "true", NULL);
+  g_autoptr (GVariant) spec = build (options, &error, "true", NULL);
 
   g_assert_no_error (error);
   assert_key (spec, "inputs", staged);
@@ -206,14 +206,13 @@ test_rejects_misplaced_options (Fixture *fixture, gconstpointer data)
 static void
 test_refuses_files_it_cannot_stage (Fixture *fixture, gconstpointer data)
 {
-  char *home[] = { (char *)g_get_home_dir (), NULL };
-  InfJobOptions options = { .retries = -1, .inputs = home };
+  g_autofree char *options = g_strdup_printf ("-i '%s'", g_get_home_dir ());
   g_autoptr (GError) missing = NULL, whole_home = NULL, not_executable = NULL;
 
   g_assert_null (build_task (NULL, "taskadd", "/nowhere/numbers.txt", NULL));
   g_assert_null (build_task (&missing, "taskadd", "--input", "/nowhere/numbers.txt", NULL));
   g_assert_error (missing, G_FILE_ERROR, G_FILE_ERROR_NOENT);
-  g_assert_null (build (&options, &whole_home, "true", NULL));
+  g_assert_null (build (options, &whole_home, "true", NULL));
   g_assert_error (whole_home, INF_ERROR, INF_ERROR_INVALID);
   g_assert_cmpint (g_chmod (fixture->program, 0), ==, 0);
   g_assert_null (build (NULL, &not_executable, fixture->program, NULL));
@@ -225,45 +224,40 @@ test_refuses_two_inputs_of_one_name (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *below = g_build_filename (fixture->dir, "below", NULL);
   g_autofree char *other = g_build_filename (below, "numbers.txt", NULL);
-  char *same[] = { fixture->numbers, fixture->numbers, NULL };
-  g_autofree char *renamed = g_strconcat (other, "=", fixture->numbers, NULL);
-  char *different[] = { fixture->numbers, renamed, NULL };
-  InfJobOptions options = { .retries = -1, .inputs = same };
-  g_autoptr (GVariant) spec = build (&options, NULL, "true", NULL);
+  g_autofree char *options = g_strdup_printf ("-i %s -i %s", fixture->numbers, fixture->numbers);
+  g_autofree char *different
+      = g_strdup_printf ("-i %s -i %s=%s", fixture->numbers, other, fixture->numbers);
+  g_autoptr (GVariant) spec = build (options, NULL, "true", NULL);
   g_autoptr (GVariant) inputs = g_variant_lookup_value (spec, "inputs", NULL);
   g_autoptr (GError) error = NULL;
 
   g_assert_cmpuint (g_variant_n_children (inputs), ==, 1);
   g_assert_cmpint (g_mkdir (below, 0700), ==, 0);
   g_assert_true (g_file_set_contents (other, "3\n", -1, NULL));
-  options.inputs = different;
-  g_assert_null (build (&options, &error, "true", NULL));
+  g_assert_null (build (different, &error, "true", NULL));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
 static void
 test_rejects_invalid_numbers (Fixture *fixture, gconstpointer data)
 {
-  const InfJobOptions wrong[] = {
-    { .nodes = (char *)"-1", .retries = -1 },        { .nodes = (char *)"0", .retries = -1 },
-    { .slots = (char *)"-3", .retries = -1 },        { .retries = -2 },
-    { .retries = -1, .time_limit = (char *)"soon" }, { .retries = -1, .memory = (char *)"much" },
-    { .retries = -1, .max_price = (char *)"1.2.3" }
-  };
+  const char *const wrong[]
+      = { "--nodes=-1",        "--nodes=0",     "--slots=-3",       "--retries=-2",
+          "--time-limit=soon", "--memory=much", "--max-price=1.2.3" };
 
   for (guint i = 0; i < G_N_ELEMENTS (wrong); i++)
-    g_assert_null (build (&wrong[i], NULL, "true", NULL));
+    g_assert_null (build (wrong[i], NULL, "true", NULL));
 }
 
 static void
 test_looks_up_every_program (Fixture *fixture, gconstpointer data)
 {
-  InfJobOptions options = { .retries = -1, .ranks = (char *)"1" };
-  g_autoptr (GVariant) spec = build (&options, NULL, "true", ":", "-n", "2", "env", NULL);
+  const char *options = "-n 1";
+  g_autoptr (GVariant) spec = build (options, NULL, "true", ":", "-n", "2", "env", NULL);
   g_autoptr (GError) error = NULL;
 
   assert_key (spec, "commands", "[(2, '/usr/bin/env', [])]");
-  g_assert_null (build (&options, &error, "true", ":", "-n", "2", "realpaht", NULL));
+  g_assert_null (build (options, &error, "true", ":", "-n", "2", "realpaht", NULL));
   g_assert_error (error, INF_EXIT_ERROR, INF_EXIT_NO_PROGRAM);
   inf_cli_assert_contains (error->message, "did you mean 'realpath'?");
 }
@@ -271,12 +265,12 @@ test_looks_up_every_program (Fixture *fixture, gconstpointer data)
 static void
 test_other_software_gets_no_local_paths (Fixture *fixture, gconstpointer data)
 {
-  const InfJobOptions options[]
-      = { { .retries = -1, .no_software = TRUE }, { .retries = -1, .image = fixture->numbers } };
+  g_autofree char *image = g_strconcat ("--image=", fixture->numbers, NULL);
+  const char *const options[] = { "--no-software", image };
 
   for (guint i = 0; i < G_N_ELEMENTS (options); i++)
     {
-      g_autoptr (GVariant) spec = build (&options[i], NULL, "true", NULL);
+      g_autoptr (GVariant) spec = build (options[i], NULL, "true", NULL);
 
       assert_key (spec, "program", "'true'");
       assert_key (spec, "software-env", NULL);
@@ -288,14 +282,13 @@ test_other_software_gets_no_local_paths (Fixture *fixture, gconstpointer data)
 static void
 test_adds_packages_and_folders (Fixture *fixture, gconstpointer data)
 {
-  char *with[] = { (char *)"libfftw3-dev", (char *)"/usr/lib/../share/", NULL };
-  InfJobOptions options = { .retries = -1, .with = with };
-  g_autoptr (GVariant) spec = build (&options, NULL, "true", NULL);
+  const char *options = "--with libfftw3-dev --with /usr/lib/../share/";
+  g_autoptr (GVariant) spec = build (options, NULL, "true", NULL);
   g_autoptr (GError) error = NULL;
 
   assert_key (spec, "with", "['libfftw3-dev', '/usr/share']");
-  with[1] = (char *)"./no-such-folder";
-  g_assert_null (build (&options, &error, "true", NULL));
+  options = "--with libfftw3-dev --with ./no-such-folder";
+  g_assert_null (build (options, &error, "true", NULL));
   g_assert_error (error, G_FILE_ERROR, G_FILE_ERROR_NOENT);
 }
 

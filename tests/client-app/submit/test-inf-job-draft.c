@@ -64,7 +64,7 @@ make_file (Fixture *fixture, const char *name, const char *content, gssize lengt
   return path;
 }
 
-static GVariant *
+static InfJobSpec *
 wait_for_spec (Fixture *fixture)
 {
   while (!inf_job_draft_get_spec (fixture->draft) && !inf_job_draft_get_problem (fixture->draft))
@@ -76,7 +76,8 @@ static void
 assert_key (Fixture *fixture, const char *key, const char *expected)
 {
   g_assert_nonnull (wait_for_spec (fixture));
-  g_autoptr (GVariant) value = g_variant_lookup_value (wait_for_spec (fixture), key, NULL);
+  g_autoptr (GVariant) spec = inf_job_spec_to_dictionary (wait_for_spec (fixture));
+  g_autoptr (GVariant) value = g_variant_lookup_value (spec, key, NULL);
   g_autofree char *text = value ? g_variant_print (value, FALSE) : NULL;
 
   g_assert_cmpstr (text, ==, expected);
@@ -90,7 +91,8 @@ load (Fixture *fixture, const char *text)
 
   g_string_replace (full, "DIR", fixture->dir, 0);
   GVariant *spec = g_variant_parse (G_VARIANT_TYPE_VARDICT, full->str, NULL, NULL, NULL);
-  inf_job_draft_load (fixture->draft, spec);
+  g_autoptr (InfJobSpec) decoded = inf_job_spec_from_dictionary (spec, NULL);
+  inf_job_draft_load (fixture->draft, decoded);
   return spec;
 }
 
@@ -253,7 +255,7 @@ test_specification_round_trip (Fixture *fixture, gconstpointer data)
     {
       g_autoptr (GVariant) spec = load (fixture, specs[i]);
       g_autofree char *text = inf_job_file_format (wait_for_spec (fixture), "/");
-      g_autoptr (GVariant) saved = inf_job_file_parse (text, strlen (text), "/", NULL);
+      g_autoptr (InfJobSpec) saved = inf_job_file_parse (text, strlen (text), "/", NULL);
       const char *key;
       GVariant *value;
       GVariantIter iter;
@@ -286,7 +288,7 @@ test_program_is_found_in_the_environment (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (g_chmod (program, 0700), ==, 0);
   inf_job_draft_set (fixture->draft, "args", "a");
   g_autofree char *text = inf_job_file_format (wait_for_spec (fixture), "/");
-  g_autoptr (GVariant) saved = inf_job_file_parse (text, strlen (text), "/", NULL);
+  g_autoptr (InfJobSpec) saved = inf_job_file_parse (text, strlen (text), "/", NULL);
   g_assert_nonnull (strstr (text, program));
 
   inf_job_draft_set (fixture->draft, "activate", "");
@@ -302,7 +304,7 @@ test_editing_keeps_the_variables_of_a_job (Fixture *fixture, gconstpointer data)
 
   assert_key (fixture, "software-env", "['LD_LIBRARY_PATH=/a/lib']");
   inf_job_draft_select (fixture->draft, "builtin:taskadd");
-  g_assert_false (g_variant_lookup (wait_for_spec (fixture), "software-env", "as", NULL));
+  assert_key (fixture, "software-env", NULL);
 }
 
 static void

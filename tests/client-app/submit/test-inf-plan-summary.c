@@ -5,11 +5,10 @@ summarize (const char *plan_text, gboolean waits)
 {
   InfPlanSummary *summary = g_object_new (INF_TYPE_PLAN_SUMMARY, NULL);
   g_autoptr (GVariant) plan = g_variant_parse (G_VARIANT_TYPE_VARDICT, plan_text, NULL, NULL, NULL);
-  g_autoptr (GVariant) spec
-      = g_variant_ref_sink (g_variant_new_parsed ("{'wait-for-hosts': <%b>}", waits));
+  const InfJobSpec spec = { .wait_for_hosts = waits };
 
   g_autoptr (InfPlanView) view = inf_record_from_variant (&inf_plan_view_type, plan, NULL);
-  inf_plan_summary_set_plan (summary, view, spec);
+  inf_plan_summary_set_plan (summary, view, &spec);
   return summary;
 }
 

@@ -1,5 +1,5 @@
 #include "common/inf-error.h"
-#include "grid/job/inf-job-spec.h"
+#include "common/inf-job-spec.h"
 #include "tests/daemon/node-fixture.h"
 
 #include <fcntl.h>

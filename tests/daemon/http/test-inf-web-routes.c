@@ -1,7 +1,5 @@
 #include "daemon/http/inf-web-private.h"
 
-#include "grid/job/inf-job-spec.h"
-
 #include <json-glib/json-glib.h>
 
 /* Returns the OpenAPI entry for a route (transfer none). OpenAPI has no {+name} syntax. */
@@ -64,28 +62,10 @@ test_all_are_described (void)
   g_assert_cmpuint (n_routes, ==, count_operations (paths));
 }
 
-/* The schema JobSpec lists exactly the keys that POST /api/jobs accepts. */
-static void
-test_job_keys_are_described (void)
-{
-  static const char *const path[] = { "components", "schemas", "JobSpec", "properties" };
-  g_autoptr (JsonParser) parser = json_parser_new ();
-  JsonObject *object = load_description (parser);
-  guint n_keys = 0;
-
-  for (guint i = 0; i < G_N_ELEMENTS (path); i++)
-    object = json_object_get_object_member (object, path[i]);
-  for (const char *key; (key = inf_job_spec_get_key_name (n_keys)); n_keys++)
-    if (!json_object_has_member (object, key))
-      g_test_fail_printf ("JobSpec lacks '%s'", key);
-  g_assert_cmpuint (json_object_get_size (object), ==, n_keys);
-}
-
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/web-routes/all-are-described", test_all_are_described);
-  g_test_add_func ("/web-routes/job-keys-are-described", test_job_keys_are_described);
   return g_test_run ();
 }

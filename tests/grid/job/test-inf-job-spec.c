@@ -1,6 +1,8 @@
 #include "common/inf-error.h"
-#include "grid/job/inf-job-name.h"
-#include "grid/job/inf-job-spec.h"
+#include "common/inf-job-name.h"
+#include "common/inf-job-spec.h"
+#include "common/record/inf-message.h"
+#include "grid/job/inf-job-defaults.h"
 
 #include <string.h>
 
@@ -13,7 +15,8 @@ parse (const char *text, GError **error)
   g_assert_nonnull (dictionary);
   g_autofree char *directory = g_test_build_filename (G_TEST_BUILT, "..", "tasks", NULL);
   g_autoptr (InfTaskCatalog) tasks = inf_task_catalog_load (directory);
-  return inf_job_spec_from_dictionary (dictionary, tasks, error);
+  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (dictionary, error);
+  return spec && inf_job_spec_complete (spec, tasks, error) ? g_steal_pointer (&spec) : NULL;
 }
 
 static void
@@ -57,15 +60,14 @@ test_survives_the_dictionary_and_the_variant (void)
   g_assert_no_error (error);
   memset (spec->object.sha256, 1, sizeof spec->object.sha256);
   spec->object.size_bytes = 99;
-  g_autoptr (GVariant) variant = g_variant_ref_sink (inf_job_spec_to_variant (spec));
-  g_autoptr (InfJobSpec) copy = inf_job_spec_from_variant (variant, &error);
+  g_autoptr (GBytes) stored = inf_message_encode (&inf_job_spec_stored_type, spec);
+  g_autoptr (InfJobSpec) copy = inf_message_decode (&inf_job_spec_stored_type, stored, &error);
   g_assert_no_error (error);
-  g_autoptr (GVariant) again = g_variant_ref_sink (inf_job_spec_to_variant (copy));
+  g_autoptr (GBytes) again = inf_message_encode (&inf_job_spec_stored_type, copy);
   g_autoptr (GVariant) one = g_variant_ref_sink (inf_job_spec_to_dictionary (spec));
   g_autoptr (GVariant) two = g_variant_ref_sink (inf_job_spec_to_dictionary (copy));
 
-  g_assert_true (g_variant_is_of_type (variant, G_VARIANT_TYPE (INF_JOB_SPEC_TYPE)));
-  g_assert_true (g_variant_equal (variant, again));
+  g_assert_true (g_bytes_equal (stored, again));
   g_assert_true (g_variant_equal (one, two));
   g_assert_cmpuint (copy->inputs->len, ==, 2);
   g_assert_cmpuint (copy->object.size_bytes, ==, 99);
@@ -75,9 +77,12 @@ test_survives_the_dictionary_and_the_variant (void)
 static void
 test_error_messages (void)
 {
-  assert_refused ("@a{sv} {}", INF_ERROR_INVALID, "no program");
+  assert_refused ("@a{sv} {}", INF_ERROR_INVALID, "'program' is missing");
   assert_refused ("{'program': <'taskadd'>, 'node': <uint32 1>}", INF_ERROR_INVALID, "'node'");
   assert_refused ("{'program': <'taskadd'>, 'nodes': <'4'>}", INF_ERROR_INVALID, "'nodes'");
+  assert_refused ("{'program': <'a'>, 'software': <@a{sv} {}>}", INF_ERROR_INVALID, "'software'");
+  assert_refused ("{'program': <'a'>, 'activate': <'/env'>}", INF_ERROR_INVALID, "Activate");
+  assert_refused ("{'program': <'/a'>, 'inputs': <[('', '/b')]>}", INF_ERROR_INVALID, "no name");
   assert_refused ("{'program': <'a/b'>}", INF_ERROR_INVALID, "absolute");
   assert_refused ("{'program': <'taskx'>, 'kind': <'builtin'>}", INF_ERROR_INVALID, "'taskx'");
   assert_refused ("{'program': <'taskx'>, 'kind': <'builtin'>}", INF_ERROR_INVALID,
@@ -290,7 +295,7 @@ test_software_options_are_validated (void)
     { "'program': <'/a'>, 'with': <['../lib']>", "invalid --with value" },
     { "'program': <'/a'>, 'with': <['/']>", "home directory" },
     { "'program': <'/a'>, 'software-env': <['PATH']>", "NAME=VALUE" },
-    { "'program': <'/a'>, 'cpus-per-rank': <@u 1025>", "CPUs per rank" },
+    { "'program': <'/a'>, 'cpus-per-rank': <@u 1025>", "'cpus-per-rank'" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)

@@ -1,18 +1,16 @@
-#include "grid/job/inf-job-spec.h"
+#include "common/inf-job-spec.h"
 
 #include "common/inf-environment.h"
 #include "common/inf-error.h"
 #include "common/inf-host-slots.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-name-list.h"
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 
 #include <string.h>
 
-/* Validation of job specs. The limits are documented in docs/reference/job-file.md. */
+/* The rules for a complete job spec that its field table cannot express. */
 
-#define MAX_WITH 256
-#define MAX_PUTS 16
 #define MAX_PUT_BYTES 1024
 /* The smallest memory limit that a job may request. With less, the sandbox may be killed as it
  * starts. A smaller value usually means that the user mistook the unit. */
@@ -26,8 +24,7 @@ validate_program (InfProgramKind kind, const char *program, GError **error)
     case INF_PROGRAM_BUILTIN:
       if (inf_job_name_is_safe (program))
         return TRUE;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid built-in task name '%s'", program);
-      return FALSE;
+      return inf_error_set (error, INF_ERROR_INVALID, "invalid built-in task name '%s'", program);
     case INF_PROGRAM_OWN:
       if (g_path_is_absolute (program) && strlen (program) < 4096)
         {
@@ -35,20 +32,17 @@ validate_program (InfProgramKind kind, const char *program, GError **error)
           if (inf_job_name_is_safe (base))
             return TRUE;
         }
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "invalid program '%s': expected an absolute path whose file name is printable "
-                   "and does not start with '.' or '-'",
-                   program);
-      return FALSE;
-    case INF_PROGRAM_INSTALLED:
+      return inf_error_set (
+          error, INF_ERROR_INVALID,
+          "invalid program '%s': expected an absolute path whose file name is printable "
+          "and does not start with '.' or '-'",
+          program);
+    default:
       if (inf_job_name_is_safe (program))
         return TRUE;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "invalid installed program '%s': expected a plain name without '/'", program);
-      return FALSE;
-    default:
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown program kind %d", (int)kind);
-      return FALSE;
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid installed program '%s': expected a plain name without '/'",
+                            program);
     }
 }
 
@@ -58,91 +52,59 @@ validate_program (InfProgramKind kind, const char *program, GError **error)
 static gboolean
 validate_puts (char **puts, GError **error)
 {
-  if (g_strv_length (puts) > MAX_PUTS)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "too many outputs to store in the hash table (limit: %d)", MAX_PUTS);
-      return FALSE;
-    }
   for (; *puts; puts++)
     if (strlen (*puts) > MAX_PUT_BYTES
         || !g_regex_match_simple ("^(user|peer)/[^=]+=.", *puts, 0, 0))
-      {
-        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "invalid --put value '%s': expected KEY=OUTPUT, such as user/sum=sum.txt",
-                     *puts);
-        return FALSE;
-      }
+      return inf_error_set (
+          error, INF_ERROR_INVALID,
+          "invalid --put value '%s': expected KEY=OUTPUT, such as user/sum=sum.txt", *puts);
   return TRUE;
 }
 
 static gboolean
 validate_args (const InfJobSpec *spec, char **args, GError **error)
 {
-  guint n_args = g_strv_length (args);
   gsize size = 0;
 
-  for (guint i = 0; i < n_args; i++)
-    size += strlen (args[i]) + 1;
+  for (; *args; args++)
+    size += strlen (*args) + 1;
   for (char **variable = spec->env; *variable; variable++)
     size += strlen (*variable) + 1;
-  if (n_args > INF_JOB_SPEC_MAX_ARGS || size > INF_JOB_SPEC_MAX_ARGS_BYTES)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "argument list too long: %u arguments, %" G_GSIZE_FORMAT
-                   " bytes with the environment (limit: %d arguments, %d bytes)",
-                   n_args, size, INF_JOB_SPEC_MAX_ARGS, INF_JOB_SPEC_MAX_ARGS_BYTES);
-      return FALSE;
-    }
-  return TRUE;
+  return size <= INF_JOB_SPEC_MAX_ARGS_BYTES
+         || inf_error_set (error, INF_ERROR_TOO_LARGE,
+                           "argument list too long: %zu bytes with the environment (limit: %d)",
+                           size, INF_JOB_SPEC_MAX_ARGS_BYTES);
 }
 
 static gboolean
 validate_env (char **env, GError **error)
 {
-  if (g_strv_length (env) > INF_JOB_SPEC_MAX_ENV)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "too many environment variables: %u (limit: %d)", g_strv_length (env),
-                   INF_JOB_SPEC_MAX_ENV);
-      return FALSE;
-    }
   for (char **variable = env; *variable; variable++)
     if (!inf_environment_is_variable (*variable))
-      {
-        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "invalid environment variable '%s': expected NAME=VALUE", *variable);
-        return FALSE;
-      }
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid environment variable '%s': expected NAME=VALUE", *variable);
   return TRUE;
 }
 
 static gboolean
 validate_input (const InfJobInput *input, GHashTable *names, GError **error)
 {
+  if (!input->name)
+    return inf_error_set (error, INF_ERROR_INVALID, "an input has no name");
   if (*input->name == '/'
           ? !inf_job_folder_can_hold (input->name)
           : !inf_job_path_is_safe (input->name) && !g_str_equal (input->name, INF_JOB_INPUT_TOP))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "invalid input name '%s': expected a printable path without '..', outside "
-                   "/proc, /dev, /sys and /infinity",
-                   input->name);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "invalid input name '%s': expected a printable path without '..', outside "
+        "/proc, /dev, /sys and /infinity",
+        input->name);
   if (!input->path || !g_path_is_absolute (input->path) || strlen (input->path) >= 4096)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "input '%s' needs an absolute path, not '%s'", input->name,
-                   input->path ? input->path : "");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "input '%s' needs an absolute path, not '%s'",
+                          input->name, input->path ? input->path : "");
   if (!g_hash_table_add (names, input->name))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "two inputs are named '%s'; rename one of them", input->name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "two inputs are named '%s'; rename one of them",
+                          input->name);
   return TRUE;
 }
 
@@ -151,10 +113,10 @@ validate_dir (const char *label, const char *dir, GError **error)
 {
   if (!dir || (inf_job_folder_can_cover (dir) && inf_job_path_is_safe (dir + 1)))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "invalid %s '%s': expected a printable absolute path that is not a system directory",
-               label, dir);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_INVALID,
+      "invalid %s '%s': expected a printable absolute path that is not a system directory", label,
+      dir);
 }
 
 static gboolean
@@ -162,13 +124,6 @@ validate_inputs (const InfJobSpec *spec, GError **error)
 {
   g_autoptr (GHashTable) names = g_hash_table_new (g_str_hash, g_str_equal);
 
-  if (spec->inputs->len > INF_JOB_SPEC_MAX_INPUTS)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "too many inputs: %u (limit: %d); put them in a folder", spec->inputs->len,
-                   INF_JOB_SPEC_MAX_INPUTS);
-      return FALSE;
-    }
   for (guint i = 0; i < spec->inputs->len; i++)
     if (!validate_input (spec->inputs->pdata[i], names, error))
       return FALSE;
@@ -179,21 +134,11 @@ validate_inputs (const InfJobSpec *spec, GError **error)
 static gboolean
 validate_patterns (char **patterns, GError **error)
 {
-  if (g_strv_length (patterns) > INF_JOB_SPEC_MAX_OUTPUTS)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "too many output patterns: %u (limit: %d)", g_strv_length (patterns),
-                   INF_JOB_SPEC_MAX_OUTPUTS);
-      return FALSE;
-    }
   for (char **pattern = patterns; *pattern; pattern++)
     if (!**pattern || strlen (*pattern) > INF_JOB_PATH_MAX_BYTES)
-      {
-        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "invalid output pattern '%s': the length must be 1 to %d bytes", *pattern,
-                     INF_JOB_PATH_MAX_BYTES);
-        return FALSE;
-      }
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid output pattern '%s': the length must be 1 to %d bytes",
+                            *pattern, INF_JOB_PATH_MAX_BYTES);
   return TRUE;
 }
 
@@ -202,25 +147,20 @@ validate_number (const char *label, guint64 value, guint64 min, guint64 max, GEr
 {
   if (value >= min && value <= max)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "%s is %" G_GUINT64_FORMAT ", but must be between %" G_GUINT64_FORMAT
-               " and %" G_GUINT64_FORMAT,
-               label, value, min, max);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "%s is %" G_GUINT64_FORMAT ", but must be between %" G_GUINT64_FORMAT
+                        " and %" G_GUINT64_FORMAT,
+                        label, value, min, max);
 }
 
 static gboolean
 validate_commands (const InfJobSpec *spec, GError **error)
 {
-  if (!validate_number ("the number of additional programs", spec->commands->len, 0,
-                        INF_JOB_SPEC_MAX_COMMANDS, error))
-    return FALSE;
   for (guint i = 0; i < spec->commands->len; i++)
     {
       const InfJobCommand *command = spec->commands->pdata[i];
 
-      if (!validate_number ("the number of ranks", command->ranks, 1, INF_JOB_SPEC_MAX_RANKS, error)
-          || !validate_args (spec, command->args, error)
+      if (!validate_args (spec, command->args, error)
           || (!g_str_equal (command->program, spec->program)
               && !validate_program (INF_PROGRAM_OWN, command->program, error)))
         return FALSE;
@@ -231,22 +171,13 @@ validate_commands (const InfJobSpec *spec, GError **error)
 static gboolean
 validate_ranks (const InfJobSpec *spec, GError **error)
 {
-  if (!validate_number ("the number of CPUs per rank", spec->cpus_per_rank, 0,
-                        INF_JOB_SPEC_MAX_SLOTS, error))
-    return FALSE;
   if (spec->slots > 0 && spec->slots < spec->cpus_per_rank)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "a rank with %u CPUs does not fit in %u slots; omit --slots",
-                   spec->cpus_per_rank, spec->slots);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "a rank with %u CPUs does not fit in %u slots; omit --slots",
+                          spec->cpus_per_rank, spec->slots);
   if (spec->all_slots && (spec->slots > 0 || spec->ranks > 0 || spec->commands->len > 0))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "a job that uses all free slots cannot set a number of ranks or slots");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "a job that uses all free slots cannot set a number of ranks or slots");
   if (spec->all_slots)
     return validate_number ("the number of nodes", spec->nodes, 1, INF_JOB_SPEC_MAX_NODES, error);
   if (!validate_number ("the number of ranks", spec->ranks, spec->commands->len > 0 ? 1 : 0,
@@ -258,20 +189,14 @@ validate_ranks (const InfJobSpec *spec, GError **error)
     return FALSE;
   guint ranks = inf_job_spec_count_ranks (spec);
   if (spec->slots > 0 && ranks > spec->nodes * inf_job_spec_fit_ranks (spec, spec->slots))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%u ranks do not fit in %u × %u slots; omit --slots", ranks, spec->nodes,
-                   spec->slots);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "%u ranks do not fit in %u × %u slots; omit --slots", ranks, spec->nodes,
+                          spec->slots);
   if (spec->slots == 0 && ranks < spec->nodes)
-    {
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_INVALID,
-          "more hosts (%u) than ranks; use fewer hosts, or pass --slots to lease them anyway",
-          spec->nodes);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "more hosts (%u) than ranks; use fewer hosts, or pass --slots to lease them anyway",
+        spec->nodes);
   return TRUE;
 }
 
@@ -283,11 +208,7 @@ validate_names (char **names, GError **error)
     return FALSE;
   for (; *names; names++)
     if (!**names || g_strv_contains ((const char *const *)names + 1, *names))
-      {
-        g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "empty or duplicate host name '%s'",
-                     *names);
-        return FALSE;
-      }
+      return inf_error_set (error, INF_ERROR_INVALID, "empty or duplicate host name '%s'", *names);
   return TRUE;
 }
 
@@ -307,12 +228,9 @@ validate_host_slots (const InfJobSpec *spec, GError **error)
 
       if (inf_job_spec_fit_ranks (spec, slots) == 0 || slots > INF_JOB_SPEC_MAX_SLOTS
           || inf_host_slots_lookup ((const char *const *)entry + 1, name, NULL))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "invalid host '%s': list each host once, with %u to %d slots", *entry,
-                       MAX (spec->cpus_per_rank, 1), INF_JOB_SPEC_MAX_SLOTS);
-          return FALSE;
-        }
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "invalid host '%s': list each host once, with %u to %d slots", *entry,
+                              MAX (spec->cpus_per_rank, 1), INF_JOB_SPEC_MAX_SLOTS);
     }
   if (spec->slots > 0 || spec->nodes != g_strv_length (spec->hosts))
     g_set_error_literal (
@@ -331,12 +249,11 @@ static gboolean
 validate_memory (guint64 size_bytes, GError **error)
 {
   if (size_bytes == 0 || size_bytes >= MIN_MEMORY_BYTES)
-    return validate_number ("the memory size in bytes", size_bytes, 0, G_MAXINT64, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "a job needs at least %d MiB of memory, not %" G_GUINT64_FORMAT
-               " bytes; check the unit",
-               MIN_MEMORY_BYTES >> 20, size_bytes);
-  return FALSE;
+    return TRUE;
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "a job needs at least %d MiB of memory, not %" G_GUINT64_FORMAT
+                        " bytes; check the unit",
+                        MIN_MEMORY_BYTES >> 20, size_bytes);
 }
 
 static gboolean
@@ -387,29 +304,21 @@ validate_software (const InfJobSpec *spec, GError **error)
   g_autofree char *variables = g_strjoinv (" ", spec->software_env);
 
   if (conflict)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, conflict);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "%s", conflict);
   if (spec->image && !is_absolute_path (spec->image))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "image '%s' is not an absolute path",
-                   spec->image);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "image '%s' is not an absolute path",
+                          spec->image);
   for (char **item = spec->with; *item; item++)
     if (!validate_with (*item, error))
       return FALSE;
-  return validate_number ("the number of --with values", g_strv_length (spec->with), 0, MAX_WITH,
-                          error)
-         && validate_env (spec->software_env, error)
+  return validate_env (spec->software_env, error)
          && validate_number ("the size in bytes of PATH and similar variables", strlen (variables),
                              0, INF_JOB_SPEC_MAX_ARGS_BYTES, error);
 }
 
 /**
- * inf_job_spec_validate:
- * @spec: the untrusted job description to check
+ * inf_job_spec_check:
+ * @spec: untrusted, but within the limits of its table
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE, with a message that names the invalid field
  *
  * Validates the spec itself. Does not check whether files exist or hosts offer the program.
@@ -417,35 +326,24 @@ validate_software (const InfJobSpec *spec, GError **error)
  * Returns: whether @spec is valid
  */
 gboolean
-inf_job_spec_validate (const InfJobSpec *spec, GError **error)
+inf_job_spec_check (const InfJobSpec *spec, GError **error)
 {
   if (spec->name && !inf_job_name_is_safe (spec->name))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "invalid job name '%s': it must be usable as a folder name, and not start with "
-                   "'.' or '-'",
-                   spec->name);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "invalid job name '%s': it must be usable as a folder name, and not start with "
+        "'.' or '-'",
+        spec->name);
   if (spec->to && (!g_path_is_absolute (spec->to) || strlen (spec->to) >= 4096))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "output directory '%s' is not an absolute path", spec->to);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "output directory '%s' is not an absolute path",
+                          spec->to);
   if (spec->internet && !inf_name_list_is_valid (spec->internet))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid list of internet hosts '%s'",
-                   spec->internet);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid list of internet hosts '%s'",
+                          spec->internet);
   if (spec->hosts[0] && spec->nodes > g_strv_length (spec->hosts))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%u hosts requested, but the host list has only %u", spec->nodes,
-                   g_strv_length (spec->hosts));
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "%u hosts requested, but the host list has only %u", spec->nodes,
+                          g_strv_length (spec->hosts));
   /* An image's program may be named by its path. */
   gboolean is_image_path
       = spec->kind == INF_PROGRAM_INSTALLED && spec->image && g_path_is_absolute (spec->program);
@@ -456,10 +354,15 @@ inf_job_spec_validate (const InfJobSpec *spec, GError **error)
          && validate_patterns (spec->checkpoint_files, error) && validate_puts (spec->puts, error)
          && validate_commands (spec, error) && validate_ranks (spec, error)
          && validate_names (spec->hosts, error) && validate_names (spec->excluded, error)
-         && validate_number ("the time limit in microseconds", spec->time_limit_us,
-                             G_USEC_PER_SEC / 10, INF_JOB_SPEC_MAX_TIME_US, error)
-         && validate_host_slots (spec, error) && validate_memory (spec->memory_bytes, error)
-         && validate_number ("the maximum price", spec->max_price_ucredits, 0, G_MAXINT64, error)
-         && validate_number ("the number of retries", spec->retries, 0, INF_JOB_SPEC_MAX_RETRIES,
-                             error);
+         && validate_host_slots (spec, error) && validate_memory (spec->memory_bytes, error);
+}
+
+/* Like inf_job_spec_check(), for a spec that was changed or made without the codec. */
+gboolean
+inf_job_spec_validate (const InfJobSpec *spec, GError **error)
+{
+  g_autoptr (InfJobSpec) copy
+      = inf_job_spec_from_dictionary (inf_job_spec_to_dictionary (spec), error);
+
+  return copy && inf_job_spec_check (spec, error);
 }

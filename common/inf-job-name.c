@@ -1,4 +1,4 @@
-#include "grid/job/inf-job-name.h"
+#include "common/inf-job-name.h"
 
 #include <string.h>
 

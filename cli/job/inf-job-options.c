@@ -1,0 +1,231 @@
+#include "cli/job/inf-job-options.h"
+
+#include "cli/inf-terminal.h"
+#include "cli/job/inf-cluster-options.h"
+#include "cli/job/inf-host-list.h"
+#include "cli/job/inf-local-path.h"
+#include "cli/job/inf-software-request.h"
+
+#include <string.h>
+
+/* Applies the options of `run` and `submit` to a job spec. Most of them come from the spec's table,
+ * and need no code here. */
+
+InfJobOptions inf_job_options = { .fields = { &inf_job_spec_type } };
+
+const GOptionEntry inf_job_option_entries[] = {
+  { "internet", 0, 0, G_OPTION_ARG_NONE, &inf_job_options.internet,
+    "Request internet access through an HTTP proxy (default: no access)", NULL },
+  { "hostfile", 0, 0, G_OPTION_ARG_FILENAME, &inf_job_options.hostfile,
+    "Read the hosts from FILE, with one 'NAME slots=N' per line (default: any host)", "FILE" },
+  { "time", 't', 0, G_OPTION_ARG_STRING, &inf_job_options.slurm_time,
+    "Set the time limit as in Slurm: minutes, HH:MM:SS or DAYS-HH:MM:SS (default: 60)", "TIME" },
+  { "mem", 0, 0, G_OPTION_ARG_STRING, &inf_job_options.slurm_memory,
+    "Set the memory per host as in Slurm: MiB, or a size with a unit (default: see --memory)",
+    "SIZE" },
+  { "mca", 0, 0, G_OPTION_ARG_STRING_ARRAY, &inf_job_options.mca,
+    "Set an Open MPI parameter in all ranks; may be repeated (default: none)", INF_OPTION_PAIR },
+  { "dry-run", 0, 0, G_OPTION_ARG_NONE, &inf_job_options.is_dry_run,
+    "List the software, variables and inputs that would be sent, and run nothing", NULL },
+  G_OPTION_ENTRY_NULL,
+};
+
+static gboolean
+has_entry (const GOptionEntry *entry, const char *name)
+{
+  while (entry->long_name && !g_str_equal (entry->long_name, name))
+    entry++;
+  return entry->long_name != NULL;
+}
+
+/* Returns: whether @word, such as "--nodes", is an option that describes a job. Most single letters
+ *   don't count, because a task can have short options that its description doesn't list. */
+gboolean
+inf_job_options_has (const char *word)
+{
+  static const char *const others[]
+      = { "--wait", "-n", "-np", "--ntasks", "-N", "-host", "-x", NULL };
+
+  return g_strv_contains (others, word)
+         || (g_str_has_prefix (word, "--")
+             && (has_entry (inf_record_options_get_entries (&inf_job_options.fields), word + 2)
+                 || has_entry (inf_job_option_entries, word + 2)));
+}
+
+static gboolean
+is_given (const InfJobOptions *options, const char *option)
+{
+  return inf_record_options_get (&options->fields, option) != NULL;
+}
+
+static gboolean
+check_exclusive (const InfJobOptions *options, const char *option, const char *other,
+                 gboolean has_other, GError **error)
+{
+  if (!has_other || !is_given (options, option))
+    return TRUE;
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "use either --%s or --%s", option,
+               other);
+  return FALSE;
+}
+
+/* Sets the fields whose options were given, with absolute paths. */
+static gboolean
+apply_fields (const InfJobOptions *options, InfJobSpec *spec, GError **error)
+{
+  g_autoptr (GVariant) given = inf_record_options_parse (&options->fields, error);
+
+  for (gsize i = 0; given && i < g_variant_n_children (given); i++)
+    {
+      g_autoptr (GVariant) value = NULL;
+      const char *name;
+
+      g_variant_get_child (given, i, "{&sv}", &name, &value);
+      const InfField *field = inf_record_find_field (&inf_job_spec_type, name);
+      if (field->flags & INF_FIELD_PATH && field->type == &inf_field_string)
+        {
+          g_autofree char *path = inf_local_path_make_absolute (g_variant_get_string (value, NULL));
+
+          if (!inf_local_path_check_encoding (path, error))
+            return FALSE;
+          g_variant_unref (value);
+          value = g_variant_ref_sink (g_variant_new_string (path));
+        }
+      if (!inf_field_set (field, spec, value, error))
+        return FALSE;
+    }
+  return given != NULL;
+}
+
+static gboolean
+apply_limits (const InfJobOptions *options, InfJobSpec *spec, GError **error)
+{
+  char **limits = inf_record_options_get (&options->fields, "time-limit");
+  const char *limit = limits ? limits[g_strv_length (limits) - 1] : NULL;
+  guint64 seconds;
+
+  /* Slurm users expect minutes. */
+  if (limit && !limit[strspn (limit, G_CSET_DIGITS)])
+    inf_terminal_message ("--time-limit %s means seconds; write %ss, or %sm for minutes.", limit,
+                          limit, limit);
+  if (options->slurm_time)
+    {
+      g_autoptr (GVariant) limit_us = inf_cluster_parse_time (options->slurm_time, &seconds, error)
+                                          ? inf_job_spec_new_time_limit (seconds, error)
+                                          : NULL;
+
+      if (!limit_us)
+        return FALSE;
+      spec->time_limit_us = g_variant_get_uint64 (limit_us);
+    }
+  return !options->slurm_memory
+         || inf_cluster_parse_memory (options->slurm_memory, &spec->memory_bytes, error);
+}
+
+/* Returns NAME=VALUE for an argument of --env. A name alone takes its value from this process. */
+static char *
+complete_variable (const char *written, GError **error)
+{
+  if (strchr (written, '='))
+    return g_strdup (written);
+
+  const char *value = g_getenv (written);
+  if (!value)
+    g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                 "the environment variable %s is not set; write '--env %s=VALUE', or use "
+                 "--exclude to avoid a host",
+                 written, written);
+  else if (!g_utf8_validate (value, -1, NULL))
+    g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                 "the value of the environment variable %s is not valid UTF-8", written);
+  else
+    return g_strconcat (written, "=", value, NULL);
+  return NULL;
+}
+
+/* Each of @settings replaces the variable of the same name in @spec. */
+static gboolean
+set_variables (InfJobSpec *spec, char **settings, char *(*parse) (const char *, GError **),
+               GError **error)
+{
+  for (; settings && *settings; settings++)
+    {
+      g_autofree char *entry = parse (*settings, error);
+
+      if (!entry)
+        return FALSE;
+      g_autofree char *name = g_strndup (entry, strcspn (entry, "="));
+      spec->env = g_environ_setenv (g_environ_unsetenv (spec->env, name), name,
+                                    entry + strlen (name) + 1, TRUE);
+    }
+  return TRUE;
+}
+
+static gboolean
+apply_hosts (const InfJobOptions *options, InfJobSpec *spec, GError **error)
+{
+  if (!is_given (options, "host") && !options->hostfile)
+    return TRUE;
+
+  g_auto (GStrv) entries = options->hostfile ? inf_host_list_read_file (options->hostfile, error)
+                                             : g_strdupv (spec->hosts);
+  char **hosts = NULL;
+  if (entries && !entries[0])
+    g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "--host lists no hosts");
+  else if (entries)
+    hosts = inf_host_list_resolve (entries, spec->nodes,
+                                   spec->ranks > 0 ? inf_job_spec_count_ranks (spec) : 0, error);
+  if (hosts)
+    inf_set_strv (&spec->hosts, hosts);
+  return hosts != NULL;
+}
+
+/**
+ * inf_job_options_apply:
+ * @spec: has the job's programs, and the values from its job file, if any
+ * @error: a #GOptionError, a #GFileError, or an #InfError for a value that exceeds a limit
+ *
+ * Applies all options but --input. An option replaces the value in @spec, except that --env
+ * replaces only the variable of the same name, and --with adds to the list.
+ */
+gboolean
+inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **error)
+{
+  g_autoptr (GStrvBuilder) with = g_strv_builder_new ();
+  g_auto (GStrv) env = g_strdupv (spec->env);
+
+  g_strv_builder_addv (with, (const char **)spec->with);
+  if (!check_exclusive (options, "time-limit", "time", options->slurm_time != NULL, error)
+      || !check_exclusive (options, "memory", "mem", options->slurm_memory != NULL, error)
+      || !check_exclusive (options, "host", "hostfile", options->hostfile != NULL, error)
+      || !check_exclusive (options, "allow-domains", "internet", options->internet, error)
+      || !apply_fields (options, spec, error))
+    return FALSE;
+
+  for (char **text = inf_record_options_get (&options->fields, "with"); text && *text; text++)
+    {
+      g_autofree char *item = inf_software_request_resolve_with (*text);
+
+      g_strv_builder_add (with, item);
+    }
+  inf_set_strv (&spec->with, g_strv_builder_end (with));
+  inf_set_strv (&spec->env, g_steal_pointer (&env));
+  if (is_given (options, "slots"))
+    {
+      spec->all_slots = spec->slots == 0;
+      spec->has_slots = !spec->all_slots;
+    }
+  else if (is_given (options, "ranks"))
+    spec->all_slots = FALSE;
+  if (options->internet)
+    {
+      inf_set_string (&spec->internet, g_strdup ("*"));
+      spec->has_internet = TRUE;
+    }
+  spec->wait_for_hosts |= options->is_waiting;
+  return apply_limits (options, spec, error)
+         && set_variables (spec, inf_record_options_get (&options->fields, "env"),
+                           complete_variable, error)
+         && set_variables (spec, options->mca, inf_cluster_parse_mca, error)
+         && apply_hosts (options, spec, error);
+}

@@ -1,0 +1,27 @@
+#pragma once
+
+#include "common/inf-job-spec.h"
+#include "common/record/inf-record-options.h"
+
+/* The options of `run` and `submit`, as the user wrote them. */
+typedef struct
+{
+  InfRecordOptions fields; /* those that the job spec's table declares */
+
+  /* Other spellings for some of those fields. */
+  char *hostfile;
+  char *slurm_time;
+  char *slurm_memory;
+  char **mca;
+  gboolean internet;
+  gboolean is_waiting;
+
+  gboolean is_dry_run;
+  gboolean is_literal; /* "--" came before the program, so ":" is an argument like any other */
+} InfJobOptions;
+
+extern InfJobOptions inf_job_options;
+extern const GOptionEntry inf_job_option_entries[];
+
+gboolean inf_job_options_has (const char *word);
+gboolean inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **error);

@@ -1,0 +1,165 @@
+#pragma once
+
+#include "common/inf-sha256.h"
+#include "common/record/inf-record.h"
+
+#define INF_JOB_SPEC_MAX_ARGS 256
+#define INF_JOB_SPEC_MAX_ARGS_BYTES 65536 /* arguments and environment together */
+#define INF_JOB_SPEC_MAX_ENV 256
+#define INF_JOB_SPEC_MAX_INPUTS 1000
+/* The input name that places a directory's contents in the working directory. */
+#define INF_JOB_INPUT_TOP "."
+#define INF_JOB_SPEC_MAX_OUTPUTS 64
+#define INF_JOB_SPEC_MAX_NODES 250
+#define INF_JOB_SPEC_MAX_SLOTS 1024
+#define INF_JOB_SPEC_MAX_RANKS (INF_JOB_SPEC_MAX_NODES * INF_JOB_SPEC_MAX_SLOTS)
+#define INF_JOB_SPEC_MAX_COMMANDS 16
+#define INF_JOB_SPEC_MAX_RETRIES 10
+#define INF_JOB_SPEC_MAX_TIME_US ((guint64)30 * 24 * 3600 * G_USEC_PER_SEC)
+#define INF_JOB_SPEC_MAX_SIZE_BYTES (256 * 1024)
+#define INF_JOB_SPEC_DEFAULT_TIME_US ((guint64)3600 * G_USEC_PER_SEC)
+
+/**
+ * InfProgramKind:
+ * @INF_PROGRAM_BUILTIN: a task that is installed with Infinity; the submitter sends it to the hosts
+ * @INF_PROGRAM_OWN: the user's executable; the submitter sends it to the hosts
+ * @INF_PROGRAM_INSTALLED: a program that is installed on the hosts, which offer it by name
+ */
+typedef enum
+{
+  INF_PROGRAM_BUILTIN,
+  INF_PROGRAM_OWN,
+  INF_PROGRAM_INSTALLED,
+} InfProgramKind;
+
+/**
+ * InfJobObject:
+ *
+ * A file identified by the SHA-256 of its content. All zero until the file has been hashed.
+ */
+typedef struct
+{
+  guint8 sha256[INF_SHA256_SIZE_BYTES];
+  guint64 size_bytes;
+} InfJobObject;
+
+/**
+ * InfJobInput:
+ * @name: the destination, either absolute or relative to the working directory; for a directory it
+ *   may be %INF_JOB_INPUT_TOP
+ * @path: the absolute path of the file or directory on the submitter
+ */
+typedef struct
+{
+  char *name;
+  char *path;
+} InfJobInput;
+
+/**
+ * InfJobCommand:
+ * @ranks: the number of processes, at least 1
+ * @program: the absolute path of an executable, or the same value as the job's first program
+ * @args: (array zero-terminated=1): its arguments
+ *
+ * An additional program of an MPMD job, like the part after a ":" in an mpirun command.
+ */
+typedef struct
+{
+  guint ranks;
+  char *program;
+  char **args;
+} InfJobCommand;
+
+/* The description of a job. The table in inf-job-spec.c documents each field.
+ *
+ * A client sets only what the user chose, and the has_… members tell that from a default.
+ * inf_job_spec_complete() fills in the rest. Once a job refers to the spec, only @object and
+ * @software may change. Strings other than @program are NULL if they are unset. */
+typedef struct
+{
+  char *program;
+  InfProgramKind kind;
+  char **args;
+  GPtrArray *commands; /* InfJobCommand; their ranks follow those of @program */
+  guint ranks;         /* of @program; 0 for one per slot */
+  guint nodes;         /* 0, only if @slots is 0, for as few as can hold the ranks */
+  guint slots;         /* 0 with @all_slots, or with @ranks for as many as a host's ranks need */
+  gboolean all_slots;
+  guint cpus_per_rank; /* 0 if the user didn't say */
+  char **hosts;        /* in order of preference; or NAME:SLOTS for each host, if @slots is 0 */
+  char **excluded;
+  GPtrArray *inputs; /* InfJobInput */
+  char **outputs;    /* empty for all output files */
+  char *to;
+  gboolean replaces;
+  char *name;
+  guint64 time_limit_us;
+  guint64 memory_bytes;       /* 0 for a share in proportion to the slots */
+  guint64 max_price_ucredits; /* 0 for no limit */
+  gboolean wait_for_hosts;
+  guint retries;
+  char **puts;
+  char **checkpoint_files;
+  char **env; /* overrides @software_env */
+  char *working_dir;
+  char *home_dir;
+  char **software_env;
+  char **with;
+  char *image;
+  gboolean no_software;
+  gboolean separate_folders;
+  char *internet; /* see inf-name-list.c */
+
+  gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
+
+  char *activate;       /* consumed by inf_activation_put() */
+  gboolean needs_stdin; /* the job fails if its standard input, which is not stored, is lost */
+  InfJobObject object;  /* the program's content, once known; zero if it is installed */
+  GVariant *software;   /* from inf_software_summarize(), if the job has a software environment */
+} InfJobSpec;
+
+/* Returns: (transfer full) (nullable): the replacement for the program at @index */
+typedef char *(*InfJobProgramFunc) (const InfJobSpec *spec, guint index, gconstpointer user_data,
+                                    GError **error);
+
+/* The spec as clients handle it; only the keys that a new job may have; and the stored form. */
+extern const InfRecordType inf_job_spec_type, inf_job_spec_request_type, inf_job_spec_stored_type;
+extern const InfRecordType inf_job_input_type, inf_job_command_type;
+extern const char *const inf_program_kind_names[];
+
+InfJobSpec *inf_job_spec_new (InfProgramKind kind, const char *program);
+#define inf_job_spec_ref inf_record_ref
+#define inf_job_spec_unref inf_record_unref
+InfJobSpec *inf_job_spec_from_dictionary (GVariant *dictionary, GError **error);
+GVariant *inf_job_spec_to_dictionary (const InfJobSpec *spec);
+GVariant *inf_job_spec_new_time_limit (guint64 seconds, GError **error);
+
+void inf_job_spec_add_input (InfJobSpec *spec, const char *name, const char *path);
+const char *inf_job_spec_get_program (const InfJobSpec *spec, guint index);
+char **inf_job_spec_get_args (const InfJobSpec *spec, guint index);
+gboolean inf_job_spec_resolve_programs (InfJobSpec *spec, InfJobProgramFunc resolve,
+                                        gconstpointer user_data, GError **error);
+guint inf_job_spec_fit_ranks (const InfJobSpec *spec, guint slots);
+guint inf_job_spec_fit_listed_ranks (const InfJobSpec *spec);
+guint inf_job_spec_count_ranks (const InfJobSpec *spec);
+gboolean inf_job_spec_is_one_process (const InfJobSpec *spec);
+gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
+gboolean inf_job_spec_can_add_software (const InfJobSpec *spec);
+gboolean inf_job_object_is_known (const InfJobObject *object);
+
+/* inf-job-spec-paths.c */
+char *inf_job_spec_base_name (const InfJobSpec *spec);
+const char *inf_job_spec_get_working_dir (const InfJobSpec *spec);
+void inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir);
+gboolean inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program);
+char *inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program);
+char *inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text);
+gboolean inf_job_pattern_matches (const char *pattern, const char *path);
+gboolean inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path);
+gboolean inf_job_spec_wants_output (const InfJobSpec *spec, const char *path);
+
+/* inf-job-spec-validation.c */
+gboolean inf_job_spec_check (const InfJobSpec *spec, GError **error);
+gboolean inf_job_spec_validate (const InfJobSpec *spec, GError **error);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobSpec, inf_record_unref)

@@ -1,0 +1,6 @@
+#pragma once
+
+#include "common/inf-job-spec.h"
+#include "grid/job/inf-task-catalog.h"
+
+gboolean inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error);
