@@ -1,6 +1,7 @@
 #include "discovery/files/inf-folder-index.h"
 
 #include "common/inf-error.h"
+#include "common/record/inf-field-filename.h"
 #include "discovery/files/inf-file-messages.h"
 
 #include <string.h>
@@ -23,30 +24,8 @@ typedef struct
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (SavedIndex, inf_record_unref)
 
-static GVariant *
-pack_path (const InfField *field, gconstpointer member)
-{
-  return g_variant_new_bytestring (*(char *const *)member);
-}
-
-static gboolean
-unpack_path (const InfField *field, gpointer member, GVariant *value, GError **error)
-{
-  *(char **)member = g_variant_dup_bytestring (value, NULL);
-  return strchr (*(char **)member, '/') || inf_field_reject (error, "must be a path");
-}
-
-static void
-clear_path (const InfField *field, gpointer member)
-{
-  g_free (*(char **)member);
-}
-
-/* Unlike a string, a path need not be UTF-8. */
-static const InfFieldType path_field = { "ay", pack_path, unpack_path, clear_path };
-
 static const InfField file_fields[] = {
-  { "path", INF_MEMBER (InfIndexedFile, path, path_field, TRUE) },
+  { "path", INF_FILENAME (InfIndexedFile, path) },
   { "id", INF_FIXED_BYTES (InfIndexedFile, id) },
   { "changed", INF_INT64 (InfIndexedFile, changed_ns) },
 };
