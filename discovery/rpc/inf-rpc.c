@@ -25,6 +25,20 @@ outgoing_free (gpointer data)
   g_free (outgoing);
 }
 
+/* Returns: (transfer none): the new data of @task */
+static Outgoing *
+attach_outgoing (GTask *task, InfEndpoint *endpoint, const InfRpcMethod *method,
+                 gconstpointer request)
+{
+  Outgoing *outgoing = g_new0 (Outgoing, 1);
+
+  outgoing->method = method;
+  outgoing->endpoint = inf_endpoint_ref (endpoint);
+  outgoing->request = method->request ? inf_message_encode (method->request, request) : NULL;
+  g_task_set_task_data (task, outgoing, outgoing_free);
+  return outgoing;
+}
+
 static void
 on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -90,13 +104,9 @@ inf_rpc_call_with_timeout_async (InfLinks *links, InfEndpoint *endpoint, const I
                                  GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (links, cancellable, callback, user_data);
-  Outgoing *outgoing = g_new0 (Outgoing, 1);
+  Outgoing *outgoing = attach_outgoing (task, endpoint, method, request);
 
-  outgoing->method = method;
-  outgoing->endpoint = inf_endpoint_ref (endpoint);
-  outgoing->request = method->request ? inf_message_encode (method->request, request) : NULL;
   outgoing->deadline_us = timeout_ms ? g_get_monotonic_time () + (gint64)timeout_ms * 1000 : 0;
-  g_task_set_task_data (task, outgoing, outgoing_free);
   /* The link reports cancellation itself, in the project's error domain. */
   g_task_set_check_cancellable (task, FALSE);
   if (!(method->flags & INF_RPC_DURABLE))
@@ -146,12 +156,8 @@ inf_rpc_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret,
                       GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (links, NULL, callback, user_data);
-  Outgoing *outgoing = g_new0 (Outgoing, 1);
+  Outgoing *outgoing = attach_outgoing (task, endpoint, method, request);
 
-  outgoing->method = method;
-  outgoing->endpoint = inf_endpoint_ref (endpoint);
-  outgoing->request = method->request ? inf_message_encode (method->request, request) : NULL;
-  g_task_set_task_data (task, outgoing, outgoing_free);
   inf_links_enroll_async (links, endpoint, secret, method->name, outgoing->request,
                           method->timeout_ms, NULL, on_reply, task);
 }
