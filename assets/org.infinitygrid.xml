@@ -139,8 +139,7 @@
     <!-- The port in the settings; 0 for any. Port differs if this one was in use. -->
     <property name="ConfiguredPort" type="q" access="read"/>
     <property name="StateDirectory" type="s" access="read"/>
-    <!-- The machine's capabilities: name, whether it works, what was detected, why it is
-         needed, and a command that fixes it. -->
+    <!-- The machine's capabilities, each the view "capability". -->
     <property name="Capabilities" type="a(sbsss)" access="read"/>
     <!-- The number of live peers, not counting this node. -->
     <property name="PeersAlive" type="u" access="read"/>
@@ -154,18 +153,7 @@
            connected             a peer was found, or no other node has joined yet
            disconnecting         accepting no new work and waiting for running jobs -->
     <property name="State" type="s" access="read"/>
-    <!-- Details of State:
-           reason s       "" or a code that depends on State. offline: owner, failed.
-                          connecting: searching, no-response, no-network. connected: alone (no
-                          other node has joined), no-response (all peers are gone).
-                          disconnecting: finishing, stopping
-           message s      the error message for the reason "failed"; else ""
-           removed b      whether peers reject this node because it was removed from the grid
-           since-unix x   when State or reason last changed
-           peers-found u  the peers in contact
-           peers-known u  all known peers that have not left
-           leases-left u  the leases that a disconnect is waiting for
-           jobs-left u    the jobs that a disconnect is waiting for -->
+    <!-- Details of State: the view "connection detail". -->
     <property name="StateDetail" type="a{sv}" access="read"/>
 
     <!-- Creates a grid named NAME. NODE_NAME is this node's name in it; "" selects the
@@ -288,27 +276,7 @@
   <!--
     org.infinitygrid.Host1: running other nodes' jobs on this machine.
 
-    A lease is an a{sv}:
-      id s              the lease id
-      job s             the submitter's job id
-      submitter s       the submitter's peer id
-      submitter-name s  the submitter's name
-      program s         the program that it runs
-      title s           the display name of a built-in task, else the program
-      progress d        the job's progress as reported by the submitter, 0 to 1; -1 if unknown
-      progress-text s   the program's progress message, or ""
-      hosts as          the peer ids of all the job's hosts; empty while "leased", and missing in
-                        ListPastLeases
-      slots u           the number of ranks
-      state s           leased, staging, ready, running, stopping or closed
-      since-unix x      when it was signed
-      ended-unix x      when it ended, or 0
-      price t           its price
-      earned t          the amount earned so far
-      cpu-milli x       the cores in use, times 1000; -1 if unknown
-      memory-used x     the memory in use, in bytes; -1 if unknown
-      memory-bytes t    its memory limit; missing in ListPastLeases
-      end-reason s      why this host ended it, or ""
+    A lease is the view "lease".
 
     A request is a lease that awaits the owner's approval. Requests exist only if the policy key
     "submitters" is "ask". A request is an a{sv}:
@@ -1105,35 +1073,15 @@
 
   <!--
     org.infinitygrid.Credits1: this node's credit account. The properties follow every change of the
-    ledger.
-
-    A transaction sums up one job, or the welcome grant. It is an a{sv}:
-      id s          identifies the transaction
-      number t      its place in the history; it rises when the job is charged again
-      kind s        job (submitted by this node), hosted or grant
-      job s         the job id, or ""
-      name s        the job's name, the program of a hosted job, or ""
-      amount x      the change of the balance; for a pending job, so far
-      balance x     the balance afterward, without running jobs
-      pending b     whether the job is not fully paid for yet
-      reserved x    the credits that are still reserved for it
-      nodes aa{sv}  its hosts, or the submitter of a hosted job: name s, amount x, leases u
-      time-unix x   when credits were last reserved, paid or earned
+    ledger, and change about once a second while Rate is not 0. They are the keys of the view
+    "credits". A transaction is the view "transaction".
   -->
   <interface name="org.infinitygrid.Credits1">
-    <!-- The balance. It includes reserved credits, and what running jobs have spent and earned so
-         far. It changes about once a second while Rate is not 0. -->
     <property name="Balance" type="x" access="read"/>
-    <!-- The change of the balance per second: the prices of the jobs that run here, minus the
-         prices of this node's running jobs. -->
     <property name="Rate" type="x" access="read"/>
-    <!-- The credits that a new job can reserve. -->
     <property name="Available" type="x" access="read"/>
-    <!-- The credits reserved for jobs and not spent yet. -->
     <property name="Escrowed" type="x" access="read"/>
-    <!-- The total earned since the account was created. -->
     <property name="Earned" type="x" access="read"/>
-    <!-- The total paid since the account was created. -->
     <property name="Paid" type="x" access="read"/>
     <!-- Returns transactions, newest first. Skips OFFSET and returns up to LIMIT (at most 1000).
          Free jobs have none, and a hosted job has one once it is paid for. -->

@@ -1,6 +1,7 @@
 #include "daemon/inf-connector.h"
 
 #include "common/inf-error.h"
+#include "common/views/inf-node-view.h"
 #include "daemon/inf-absence.h"
 #include "daemon/inf-connection.h"
 
@@ -127,23 +128,22 @@ inf_connector_get_state (InfConnector *self)
 GVariant *
 inf_connector_describe_state (InfConnector *self)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   const InfConnection *connection = &self->connection;
   gboolean is_going = self->departure.stage != INF_DISCONNECTING_NOT;
   guint known;
   guint found = count_found (self, &known);
+  const InfConnectionView view = {
+    .reason = connection->reason,
+    .message = connection->error,
+    .is_removed = self->session && self->session->is_removed,
+    .since_unix = connection->since_unix_us,
+    .n_peers_found = found,
+    .n_peers_known = known,
+    .n_leases_left = is_going ? inf_session_count_leases (self->session) : 0,
+    .n_jobs_left = is_going ? inf_job_queue_count_active (self->session->jobs) : 0,
+  };
 
-  g_variant_dict_insert (&dict, "reason", "s", connection->reason);
-  g_variant_dict_insert (&dict, "message", "s", connection->error ? connection->error : "");
-  g_variant_dict_insert (&dict, "removed", "b", self->session && self->session->is_removed);
-  g_variant_dict_insert (&dict, "since-unix", "x", connection->since_unix_us);
-  g_variant_dict_insert (&dict, "peers-found", "u", found);
-  g_variant_dict_insert (&dict, "peers-known", "u", known);
-  g_variant_dict_insert (&dict, "leases-left", "u",
-                         is_going ? inf_session_count_leases (self->session) : 0);
-  g_variant_dict_insert (&dict, "jobs-left", "u",
-                         is_going ? inf_job_queue_count_active (self->session->jobs) : 0);
-  return g_variant_dict_end (&dict);
+  return inf_record_to_variant (&inf_connection_view_type, &view);
 }
 
 /**

@@ -4,6 +4,7 @@
 #include "host-app/inf-host-status.h"
 #include "host-app/inf-request-item.h"
 #include "host-app/jobs/inf-lease-item.h"
+#include "libinfinity/inf-client.h"
 
 #define PAST_PAGE_SIZE 1000 /* the limit of ListPastLeases */
 
@@ -60,11 +61,14 @@ static void
 read_state (InfHostModel *self, InfDBusHost1 *host)
 {
   InfDBusNode1 *node = inf_service_get_node (self->service);
-  GVariant *detail = inf_dbus_node1_get_state_detail (node);
+  g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
   g_autoptr (InfSharingView) sharing = inf_sharing_view_new (inf_dbus_host1_get_state (host));
   InfHostStatus status = { NULL };
   InfHostSnapshot snapshot = {
     .node_state = inf_dbus_node1_get_state (node),
+    .node_reason = detail->reason,
+    .node_message = detail->message,
+    .leases_left = detail->n_leases_left,
     .host_state = sharing->state,
     .host_reason = sharing->reason,
     .blocked_reason = inf_dbus_host1_get_blocked_reason (host),
@@ -76,12 +80,6 @@ read_state (InfHostModel *self, InfDBusHost1 *host)
     .price = self->policy.price_ucredits,
   };
 
-  if (detail)
-    {
-      g_variant_lookup (detail, "reason", "&s", &snapshot.node_reason);
-      g_variant_lookup (detail, "message", "&s", &snapshot.node_message);
-      g_variant_lookup (detail, "leases-left", "u", &snapshot.leases_left);
-    }
   inf_host_status_describe (&status, &snapshot, g_get_real_time ());
   self->title = status.title;
   self->description = status.description;
@@ -193,25 +191,24 @@ on_requests (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 update_lease (InfHostModel *self, GVariant *lease)
 {
-  const char *id = "";
-  const char *state = "";
+  g_autoptr (InfLeaseView) view = inf_record_from_variant (&inf_lease_view_type, lease, NULL);
   InfLeaseItem *item;
 
-  g_variant_lookup (lease, "id", "&s", &id);
-  g_variant_lookup (lease, "state", "&s", &state);
-  if (!g_str_equal (state, "closed"))
+  if (!view)
+    return;
+  if (view->state != INF_HOST_LEASE_CLOSED)
     {
       inf_keyed_list_update (self->leases, lease, INF_LIST_FIRST);
       return;
     }
   if (self->wants_past)
     inf_keyed_list_update (self->past_leases, lease, INF_LIST_FIRST);
-  item = inf_keyed_list_find (self->leases, id);
+  item = inf_keyed_list_find (self->leases, view->id);
   if (!item)
     return;
   inf_item_update (item, lease);
   g_signal_emit (self, signals[LEASE_ENDED], 0, item);
-  inf_keyed_list_remove (self->leases, id);
+  inf_keyed_list_remove (self->leases, view->id);
 }
 
 static void

@@ -44,7 +44,7 @@ on_request_removed (InfHostModel *model, InfRequestItem *request, gpointer appli
 static void
 on_lease_ended (InfHostModel *model, InfLeaseItem *lease, gpointer application)
 {
-  g_autofree char *earned = inf_ui_format_balance (inf_item_get_integer (lease, "earned"));
+  g_autofree char *earned = inf_ui_format_balance (lease->view.earned);
   g_autofree char *body = NULL;
   g_autoptr (GNotification) notification = NULL;
 
@@ -52,9 +52,8 @@ on_lease_ended (InfHostModel *model, InfLeaseItem *lease, gpointer application)
     return;
   notification = g_notification_new (_ ("Hosted job ended"));
   /* Translators: program name, submitter name, amount of credits */
-  body = g_strdup_printf (_ ("Running %s for %s earned you %s credits."),
-                          inf_item_get_string (lease, "name"),
-                          inf_item_get_string (lease, "submitter-name"), earned);
+  body = g_strdup_printf (_ ("Running %s for %s earned you %s credits."), lease->name,
+                          lease->view.submitter_name, earned);
   g_notification_set_body (notification, body);
   g_notification_set_default_action (notification, "app.activate");
   inf_notification_send (application, "job", notification);

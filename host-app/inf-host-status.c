@@ -237,21 +237,3 @@ inf_host_status_format_share (guint64 part_bytes, guint64 total_bytes)
   /* Translators: two amounts of memory or disk space */
   return g_strdup_printf (_ ("%s of %s"), part, total);
 }
-
-/* Returns (transfer full) the label for a lease state. Unknown states are returned unchanged. */
-char *
-inf_host_status_lease_state (const char *state)
-{
-  static const StatusText states[] = {
-    { "leased", N_ ("Reserved"), "" },
-    { "staging", N_ ("Receiving files"), "" },
-    { "ready", N_ ("Ready to start"), "" },
-    { "running", N_ ("Running"), "" },
-    { "stopping", N_ ("Stopping"), "" },
-    { "closed", N_ ("Ended"), "" },
-    { NULL, NULL, NULL },
-  };
-  const StatusText *entry = find_text (states, state);
-
-  return g_strdup (entry->title ? _ (entry->title) : state);
-}

@@ -56,6 +56,5 @@ void inf_host_status_clear (InfHostStatus *status);
 
 char *inf_host_status_format_cores (guint slots, guint cores);
 char *inf_host_status_format_share (guint64 part_bytes, guint64 total_bytes);
-char *inf_host_status_lease_state (const char *state);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfHostStatus, inf_host_status_clear)

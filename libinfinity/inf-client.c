@@ -325,6 +325,38 @@ inf_client_wait_closed (InfClient *client, guint timeout_ms)
   return !is_late;
 }
 
+/* Returns: the cached properties of @credits */
+InfCreditsView
+inf_client_read_credits (InfDBusCredits1 *credits)
+{
+  InfCreditsView view = { 0 };
+
+  g_object_get (credits, "balance", &view.balance, "rate", &view.rate, "available", &view.available,
+                "escrowed", &view.escrowed, "earned", &view.earned, "paid", &view.paid, NULL);
+  return view;
+}
+
+/* Returns: (transfer full): the cached Node1.StateDetail, with defaults for what it lacks */
+InfConnectionView *
+inf_client_read_connection (InfDBusNode1 *node)
+{
+  InfConnectionView *view = inf_record_new (&inf_connection_view_type);
+  GVariant *detail = inf_dbus_node1_get_state_detail (node);
+
+  if (detail)
+    inf_record_update (&inf_connection_view_type, view, detail, NULL);
+  return view;
+}
+
+/* Returns: (transfer full) (nullable) (element-type InfCapabilityView): the cached property */
+GPtrArray *
+inf_client_read_capabilities (InfDBusNode1 *node)
+{
+  GVariant *list = inf_dbus_node1_get_capabilities (node);
+
+  return list ? inf_record_list_from_variant (&inf_capability_view_type, list, NULL) : NULL;
+}
+
 /**
  * inf_client_fetch_job:
  * @name: a job name or id prefix

@@ -1,6 +1,8 @@
 #pragma once
 
+#include "common/views/inf-credits-view.h"
 #include "common/views/inf-job-view.h"
+#include "common/views/inf-node-view.h"
 #include "inf-dbus.h"
 
 #include <gio/gio.h>
@@ -27,6 +29,9 @@ InfDBusChat1 *inf_client_get_chat (InfClient *client, GError **error);
 GDBusConnection *inf_client_get_connection (InfClient *client);
 gboolean inf_client_wait_closed (InfClient *client, guint timeout_ms);
 
+InfCreditsView inf_client_read_credits (InfDBusCredits1 *credits);
+InfConnectionView *inf_client_read_connection (InfDBusNode1 *node);
+GPtrArray *inf_client_read_capabilities (InfDBusNode1 *node);
 InfJobView *inf_client_fetch_job (InfDBusJobs1 *jobs, const char *name, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfClient, inf_client_free)

@@ -1,6 +1,7 @@
 #include "libinfinity/inf-warning.h"
 
 #include "common/inf-damaged-file.h"
+#include "libinfinity/inf-client.h"
 
 #include <glib/gi18n.h>
 
@@ -36,27 +37,22 @@ inf_warning_free (InfWarning *warning)
 static InfWarning *
 check_connection (InfDBusNode1 *node)
 {
-  g_auto (GVariantDict) detail = G_VARIANT_DICT_INIT (inf_dbus_node1_get_state_detail (node));
-  const char *reason = "", *message = "";
-  gboolean is_removed = FALSE;
+  g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
 
-  g_variant_dict_lookup (&detail, "reason", "&s", &reason);
-  g_variant_dict_lookup (&detail, "message", "&s", &message);
-  g_variant_dict_lookup (&detail, "removed", "b", &is_removed);
-  if (is_removed)
+  if (detail->is_removed)
     return warning_new (TRUE, _ ("This node was removed from the grid"), "",
                         _ ("Other nodes reject this node. Leave the grid in Preferences or with "
                            "'infinity grid leave', then join with a new invite."));
-  if (g_str_equal (reason, "no-response"))
+  if (g_str_equal (detail->reason, "no-response"))
     return warning_new (TRUE, _ ("No other node responds"), "",
                         _ ("This node has no contact with its grid. Check the network, or add a "
                            "node by its address on the Grid page or with 'infinity peers add'."));
-  if (g_str_equal (reason, "no-network"))
+  if (g_str_equal (detail->reason, "no-network"))
     return warning_new (TRUE, _ ("No network connection"), "",
                         _ ("This node will reconnect to the grid when a network is available."));
-  if (g_str_equal (reason, "failed"))
+  if (g_str_equal (detail->reason, "failed"))
     return warning_new (TRUE, _ ("Could not connect to the grid"), "",
-                        _ ("The connection failed: %s."), message);
+                        _ ("The connection failed: %s."), detail->message);
   return NULL;
 }
 
@@ -76,28 +72,26 @@ add_damaged_files (GPtrArray *warnings, InfDBusNode1 *node)
 static void
 add_missing_capabilities (GPtrArray *warnings, InfDBusNode1 *node)
 {
-  GVariant *capabilities = inf_dbus_node1_get_capabilities (node);
-  const char *name, *found, *purpose, *fix;
-  gboolean works;
-  GVariantIter iter;
+  g_autoptr (GPtrArray) capabilities = inf_client_read_capabilities (node);
 
-  if (!capabilities)
-    return;
-  g_variant_iter_init (&iter, capabilities);
-  while (g_variant_iter_next (&iter, "(&sb&s&s&s)", &name, &works, &found, &purpose, &fix))
-    if (!works)
-      {
-        gboolean is_optional = g_str_equal (name, "cgroups") || g_str_equal (name, "shared-folder")
-                               || g_str_equal (name, "open-mpi");
-        /* Translators: %s is a program or a feature of the system, such as "bubblewrap" */
-        g_autofree char *title = g_strdup_printf (
-            is_optional ? _ ("Missing optional feature: %s") : _ ("Missing requirement: %s"), name);
+  for (guint i = 0; capabilities && i < capabilities->len; i++)
+    {
+      const InfCapabilityView *each = capabilities->pdata[i];
+      const char *name = each->name;
 
-        /* infinityd sends each purpose in English, and marks it for translation. */
-        g_ptr_array_add (warnings,
-                         warning_new (!is_optional, title, fix, _ ("%s is missing (%s): %s."), name,
-                                      found, *purpose ? _ (purpose) : ""));
-      }
+      if (each->is_available)
+        continue;
+      gboolean is_optional = g_str_equal (name, "cgroups") || g_str_equal (name, "shared-folder")
+                             || g_str_equal (name, "open-mpi");
+      /* Translators: %s is a program or a feature of the system, such as "bubblewrap" */
+      g_autofree char *title = g_strdup_printf (
+          is_optional ? _ ("Missing optional feature: %s") : _ ("Missing requirement: %s"), name);
+
+      /* infinityd sends each purpose in English, and marks it for translation. */
+      g_ptr_array_add (warnings,
+                       warning_new (!is_optional, title, each->fix, _ ("%s is missing (%s): %s."),
+                                    name, each->found, *each->reason ? _ (each->reason) : ""));
+    }
 }
 
 /**

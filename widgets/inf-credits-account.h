@@ -1,9 +1,35 @@
 #pragma once
 
+#include "common/views/inf-credits-view.h"
 #include "libinfinity/inf-item.h"
 #include "libinfinity/inf-service.h"
 
 #define INF_TYPE_CREDITS_ACCOUNT (inf_credits_account_get_type ())
 G_DECLARE_FINAL_TYPE (InfCreditsAccount, inf_credits_account, INF, CREDITS_ACCOUNT, InfItem)
+
+/**
+ * InfCreditsAccount:
+ *
+ * The properties of `Credits1`, and their texts. infinityd updates them every second while a job
+ * runs, so the apps need no timer.
+ */
+struct _InfCreditsAccount
+{
+  InfItem parent_instance;
+
+  InfCreditsView view;
+  InfService *service;
+
+  gboolean is_open; /* whether the user is signed in to a grid */
+  char *balance_text;
+  char *available_text;
+  char *escrowed_text;
+  char *earned_text;
+  char *paid_text;
+  gboolean has_rate;
+  char *rate_text;
+  char **rate_classes;
+  char *description;
+};
 
 void inf_credits_account_follow (InfCreditsAccount *self, InfService *service);

@@ -16,7 +16,7 @@ static void
 on_description (InfCreditsButton *self)
 {
   gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                  inf_item_get_string (self->account, "description"), -1);
+                                  self->account->description, -1);
 }
 
 static void

@@ -16,61 +16,38 @@ open_credits (InfClient **ret_client, GError **error)
 }
 
 static const InfColumn account_columns[] = {
-  { "balance", "Balance", INF_CELL_CREDITS },
-  { "rate", "Per second", INF_CELL_PRICE },
-  { "available", "Available", INF_CELL_CREDITS },
-  { "escrowed", "Reserved", INF_CELL_CREDITS },
-  { "earned", "Earned", INF_CELL_CREDITS },
-  { "paid", "Paid", INF_CELL_CREDITS },
-  { NULL },
+  { "balance", "Balance", INF_CELL_CREDITS },     { "rate", "Per second", INF_CELL_PRICE },
+  { "available", "Available", INF_CELL_CREDITS }, { "escrowed", "Reserved", INF_CELL_CREDITS },
+  { "earned", "Earned", INF_CELL_CREDITS },       { "paid", "Paid", INF_CELL_CREDITS },
+  { .row_type = &inf_credits_view_type },
 };
 
 static int
 run_credits (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  g_autoptr (GVariant) row = NULL;
   InfDBusCredits1 *credits = open_credits (&client, error);
 
   if (!credits)
     return INF_EXIT_FAILURE;
-  g_variant_dict_insert (&dict, "balance", "x", inf_dbus_credits1_get_balance (credits));
-  g_variant_dict_insert (&dict, "rate", "x", inf_dbus_credits1_get_rate (credits));
-  g_variant_dict_insert (&dict, "available", "x", inf_dbus_credits1_get_available (credits));
-  g_variant_dict_insert (&dict, "escrowed", "x", inf_dbus_credits1_get_escrowed (credits));
-  g_variant_dict_insert (&dict, "earned", "x", inf_dbus_credits1_get_earned (credits));
-  g_variant_dict_insert (&dict, "paid", "x", inf_dbus_credits1_get_paid (credits));
-  row = g_variant_ref_sink (g_variant_dict_end (&dict));
+  InfCreditsView view = inf_client_read_credits (credits);
+  g_autoptr (GVariant) row
+      = g_variant_ref_sink (inf_record_to_variant (&inf_credits_view_type, &view));
   return inf_list_print_record (account_columns, row);
 }
 
 static char *
-format_nodes (GVariant *row)
+format_nodes (gconstpointer transaction)
 {
-  g_autoptr (GVariant) nodes = g_variant_lookup_value (row, "nodes", G_VARIANT_TYPE ("aa{sv}"));
-  GString *text = g_string_new (NULL);
-
-  for (gsize i = 0; nodes && i < g_variant_n_children (nodes); i++)
-    {
-      g_autoptr (GVariant) node = g_variant_get_child_value (nodes, i);
-      const char *name;
-
-      if (g_variant_lookup (node, "name", "&s", &name))
-        g_string_append_printf (text, "%s%s", text->len ? ", " : "", name);
-    }
-  return g_string_free (text, FALSE);
+  return inf_transaction_view_join_nodes (transaction);
 }
 
 static char *
-format_balance (GVariant *row)
+format_balance (gconstpointer record)
 {
-  gboolean is_pending = FALSE;
-  gint64 balance = 0;
+  const InfTransactionView *transaction = record;
 
-  g_variant_lookup (row, "pending", "b", &is_pending);
-  g_variant_lookup (row, "balance", "x", &balance);
-  return is_pending ? g_strdup ("pending") : inf_credits_format (balance);
+  return transaction->is_pending ? g_strdup ("pending") : inf_credits_format (transaction->balance);
 }
 
 static const InfColumn history_columns[] = {
@@ -78,12 +55,12 @@ static const InfColumn history_columns[] = {
   { "kind", "KIND", INF_CELL_TEXT },
   { "name", "NAME", INF_CELL_TEXT },
   { "amount", "AMOUNT", INF_CELL_CREDITS },
-  { "balance", "BALANCE", INF_CELL_CREDITS, .format = format_balance },
-  { "nodes", "NODES", INF_CELL_TEXT, .format = format_nodes },
+  { "balance", "BALANCE", INF_CELL_CREDITS, .format_record = format_balance },
+  { "nodes", "NODES", INF_CELL_TEXT, .format_record = format_nodes },
   { "reserved", "RESERVED", INF_CELL_CREDITS, .is_extra = TRUE },
   { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
   { "id", "ID", INF_CELL_TEXT, .is_extra = TRUE },
-  { NULL },
+  { .row_type = &inf_transaction_view_type },
 };
 
 /* Reads the history in pages, because the size of a reply is limited. A @limit of 0 reads

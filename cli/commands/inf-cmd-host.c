@@ -1,3 +1,4 @@
+#include "common/views/inf-lease-view.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "common/host/inf-hours-text.h"
@@ -201,18 +202,16 @@ run_show (char **arguments, GError **error)
 }
 
 static char *
-format_submitter (GVariant *row)
+format_submitter (gconstpointer record)
 {
-  const char *name = "", *id = "";
+  const InfLeaseView *lease = record;
 
-  g_variant_lookup (row, "submitter-name", "&s", &name);
-  g_variant_lookup (row, "submitter", "&s", &id);
-  return g_strdup (*name ? name : id);
+  return g_strdup (*lease->submitter_name ? lease->submitter_name : lease->submitter);
 }
 
 static const InfColumn lease_columns[] = {
   { "id", "ID", INF_CELL_ID },
-  { "submitter", "SUBMITTER", INF_CELL_TEXT, .format = format_submitter },
+  { "submitter", "SUBMITTER", INF_CELL_TEXT, .format_record = format_submitter },
   { "program", "PROGRAM", INF_CELL_TEXT },
   { "slots", "SLOTS", INF_CELL_NUMBER },
   { "memory-bytes", "MEMORY", INF_CELL_SIZE },
@@ -221,7 +220,7 @@ static const InfColumn lease_columns[] = {
   { "price", "PRICE", INF_CELL_PRICE },
   { "earned", "EARNED", INF_CELL_CREDITS },
   { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
-  { NULL },
+  { .row_type = &inf_lease_view_type },
 };
 
 static int

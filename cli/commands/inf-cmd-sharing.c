@@ -1,3 +1,4 @@
+#include "common/views/inf-lease-view.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
@@ -137,7 +138,7 @@ static const InfColumn past_columns[] = {
   { "earned", "EARNED", INF_CELL_CREDITS },
   { "end-reason", "STOP REASON", INF_CELL_TEXT },
   { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
-  { NULL },
+  { .row_type = &inf_lease_view_type },
 };
 
 static int

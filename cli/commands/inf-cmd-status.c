@@ -10,69 +10,38 @@
 
 #define WAIT_MESSAGE_DELAY_MS 1000
 
-/* Describes why hosting is paused and until when. Returns NULL if it is not paused. */
 static char *
-format_pause (GVariant *row)
+format_hosting (gconstpointer record)
 {
-  g_autoptr (GVariant) sharing = g_variant_lookup_value (row, "sharing", G_VARIANT_TYPE_VARDICT);
-  const char *state = "", *reason = "";
-  gint64 until_unix_us = 0;
+  const InfNodeView *node = record;
+  gint64 until_unix_us = node->sharing.until_unix_us;
 
-  if (!sharing || !g_variant_lookup (sharing, "state", "&s", &state)
-      || !g_str_equal (state, "paused"))
-    return NULL;
-  g_variant_lookup (sharing, "reason", "&s", &reason);
-  g_variant_lookup (sharing, "until-unix", "x", &until_unix_us);
+  if (node->detail.is_removed)
+    return g_strdup ("no: removed from the grid");
+  if (*node->blocked_reason)
+    return g_strdup_printf ("no: %s", node->blocked_reason);
+  if (!node->is_hosting)
+    return g_strdup ("no; run 'infinity host start' to enable hosting");
+  if (!g_str_equal (node->sharing.state, "paused"))
+    return g_strdup ("yes");
   g_autofree char *until = until_unix_us > 0 ? inf_quantity_format_time (until_unix_us) : NULL;
-  return g_strdup_printf ("no: paused (%s)%s%s", reason, until ? " until " : "",
+  return g_strdup_printf ("no: paused (%s)%s%s", node->sharing.reason, until ? " until " : "",
                           until ? until : "");
 }
 
-static gboolean
-is_removed (GVariant *row)
-{
-  g_autoptr (GVariant) detail
-      = g_variant_lookup_value (row, "connection-detail", G_VARIANT_TYPE_VARDICT);
-  gboolean value = FALSE;
-
-  return detail && g_variant_lookup (detail, "removed", "b", &value) && value;
-}
-
 static char *
-format_hosting (GVariant *row)
+format_grid (gconstpointer record)
 {
-  gboolean hosting = FALSE;
-  const char *blocked_reason = "";
-  char *pause;
+  const InfNodeView *node = record;
 
-  g_variant_lookup (row, "hosting", "b", &hosting);
-  g_variant_lookup (row, "blocked-reason", "&s", &blocked_reason);
-  if (is_removed (row))
-    return g_strdup ("no: removed from the grid");
-  if (*blocked_reason)
-    return g_strdup_printf ("no: %s", blocked_reason);
-  pause = hosting ? format_pause (row) : NULL;
-  if (pause)
-    return pause;
-  return g_strdup (hosting ? "yes" : "no; run 'infinity host start' to enable hosting");
-}
-
-static char *
-format_grid (GVariant *row)
-{
-  const char *grid = "";
-  gboolean is_founder = FALSE;
-
-  g_variant_lookup (row, "grid", "&s", &grid);
-  g_variant_lookup (row, "is-founder", "b", &is_founder);
-  if (!*grid)
+  if (!*node->grid)
     return g_strdup ("none; run 'infinity grid create' or 'infinity grid join'");
-  return g_strdup_printf ("%s%s", grid, is_founder ? " (founder)" : "");
+  return g_strdup_printf ("%s%s", node->grid, node->is_founder ? " (founder)" : "");
 }
 
 /* Formats the connection state, with the command that fixes it if there is one. */
 static char *
-format_connection (GVariant *row)
+format_connection (gconstpointer record)
 {
   static const struct
   {
@@ -83,17 +52,13 @@ format_connection (GVariant *row)
       " to another machine; run 'infinity identity unlock --reclaim' to use the identity here" },
     { "offline", "; run 'infinity connect' to reconnect" },
   };
-  g_autoptr (GVariant) detail
-      = g_variant_lookup_value (row, "connection-detail", G_VARIANT_TYPE_VARDICT);
-  const char *state = "", *reason = "";
+  const InfNodeView *node = record;
+  const char *state = node->connection;
 
-  if (detail)
-    g_variant_lookup (detail, "reason", "&s", &reason);
-  if (is_removed (row))
+  if (node->detail.is_removed)
     return g_strdup ("removed from the grid");
-  if (g_str_equal (reason, "no-response"))
+  if (g_str_equal (node->detail.reason, "no-response"))
     return g_strdup ("no other node responds");
-  g_variant_lookup (row, "connection", "&s", &state);
   for (guint i = 0; i < G_N_ELEMENTS (remedies); i++)
     if (g_str_equal (state, remedies[i].state))
       return g_strconcat (state, remedies[i].remedy, NULL);
@@ -103,10 +68,10 @@ format_connection (GVariant *row)
 static const InfColumn columns[] = {
   { "name", "Node", INF_CELL_TEXT },
   { "id", "Node ID", INF_CELL_TEXT },
-  { "grid", "Grid", INF_CELL_TEXT, .format = format_grid },
-  { "connection", "Connection", INF_CELL_TEXT, .format = format_connection },
+  { "grid", "Grid", INF_CELL_TEXT, .format_record = format_grid },
+  { "connection", "Connection", INF_CELL_TEXT, .format_record = format_connection },
   { "peers-alive", "Peers online", INF_CELL_NUMBER },
-  { "hosting", "Accepts jobs", INF_CELL_YES_NO, .format = format_hosting },
+  { "hosting", "Accepts jobs", INF_CELL_YES_NO, .format_record = format_hosting },
   { "leases", "Active leases", INF_CELL_NUMBER },
   { "jobs-active", "Active jobs", INF_CELL_NUMBER },
   { "balance", "Credits", INF_CELL_CREDITS },
@@ -114,84 +79,56 @@ static const InfColumn columns[] = {
   { "port", "Port", INF_CELL_NUMBER },
   { "state-directory", "State directory", INF_CELL_TEXT },
   { "version", "Version", INF_CELL_TEXT },
-  { NULL },
+  { .row_type = &inf_node_view_type },
 };
 
-static void
-insert (GVariantDict *row, const char *key, const char *text)
-{
-  g_variant_dict_insert (row, key, "s", text ? text : "");
-}
-
-static gboolean
-collect_node (GVariantDict *row, InfClient *client, GError **error)
+/* Returns: (transfer full) (nullable): an #InfNodeView, from the properties of several interfaces
+ */
+static GVariant *
+collect_status (InfClient *client, GError **error)
 {
   InfDBusNode1 *node = inf_client_get_node (client, error);
-  GVariant *capabilities;
-
-  if (!node)
-    return FALSE;
-  insert (row, "name", inf_dbus_node1_get_name (node));
-  insert (row, "id", inf_dbus_node1_get_peer_id (node));
-  insert (row, "connection", inf_dbus_node1_get_state (node));
-  if (inf_dbus_node1_get_state_detail (node))
-    g_variant_dict_insert_value (row, "connection-detail", inf_dbus_node1_get_state_detail (node));
-  insert (row, "grid", inf_dbus_node1_get_grid_name (node));
-  insert (row, "grid-id", inf_dbus_node1_get_grid_id (node));
-  insert (row, "version", inf_dbus_node1_get_version (node));
-  insert (row, "state-directory", inf_dbus_node1_get_state_directory (node));
-  g_variant_dict_insert (row, "is-founder", "b", inf_dbus_node1_get_is_founder (node));
-  g_variant_dict_insert (row, "peers-alive", "u", inf_dbus_node1_get_peers_alive (node));
-  g_variant_dict_insert (row, "port", "u", (guint32)inf_dbus_node1_get_port (node));
-  if (inf_dbus_node1_get_state_directory (node))
-    {
-      g_auto (GStrv) warnings
-          = inf_damaged_file_list_warnings (inf_dbus_node1_get_state_directory (node));
-      g_variant_dict_insert (row, "warnings", "^as", warnings);
-    }
-  capabilities = inf_dbus_node1_get_capabilities (node);
-  if (capabilities)
-    g_variant_dict_insert_value (row, "capabilities", capabilities);
-  return TRUE;
-}
-
-static gboolean
-collect_host (GVariantDict *row, InfClient *client, GError **error)
-{
-  InfDBusHost1 *host = inf_client_get_host (client, error);
-  g_autoptr (GVariant) leases = NULL;
-  GVariant *policy, *sharing;
-  gboolean hosting = FALSE;
-
-  if (!host || !inf_dbus_host1_call_list_leases_sync (host, &leases, NULL, error))
-    return FALSE;
-  policy = inf_dbus_host1_get_policy (host);
-  if (policy)
-    g_variant_lookup (policy, "hosting", "b", &hosting);
-  g_variant_dict_insert (row, "hosting", "b", hosting);
-  insert (row, "blocked-reason", inf_dbus_host1_get_blocked_reason (host));
-  sharing = inf_dbus_host1_get_state (host);
-  if (sharing)
-    g_variant_dict_insert_value (row, "sharing", sharing);
-  g_variant_dict_insert (row, "leases", "u", (guint32)g_variant_n_children (leases));
-  return TRUE;
-}
-
-static gboolean
-collect_jobs_and_credits (GVariantDict *row, InfClient *client, GError **error)
-{
-  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
+  InfDBusHost1 *host = node ? inf_client_get_host (client, error) : NULL;
+  InfDBusJobs1 *jobs = host ? inf_client_get_jobs (client, error) : NULL;
   InfDBusCredits1 *credits = jobs ? inf_client_get_credits (client, error) : NULL;
-  g_autoptr (GVariant) none = NULL;
+  g_autoptr (GVariant) leases = NULL, none = NULL;
   guint n_active;
 
-  if (!credits
+  if (!credits || !inf_dbus_host1_call_list_leases_sync (host, &leases, NULL, error)
       || !inf_dbus_jobs1_call_list_range_sync (jobs, "active", 0, 0, &n_active, &none, NULL, error))
-    return FALSE;
-  g_variant_dict_insert (row, "jobs-active", "u", n_active);
-  g_variant_dict_insert (row, "balance", "x", inf_dbus_credits1_get_balance (credits));
-  g_variant_dict_insert (row, "rate", "x", inf_dbus_credits1_get_rate (credits));
-  return TRUE;
+    return NULL;
+
+  const char *state_dir = inf_dbus_node1_get_state_directory (node);
+  g_auto (GStrv) warnings = state_dir ? inf_damaged_file_list_warnings (state_dir) : NULL;
+  g_autoptr (GPtrArray) capabilities = inf_client_read_capabilities (node);
+  g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
+  g_autoptr (InfSharingView) sharing = inf_sharing_view_new (inf_dbus_host1_get_state (host));
+  GVariant *policy = inf_dbus_host1_get_policy (host);
+  InfNodeView view = {
+    .name = inf_dbus_node1_get_name (node),
+    .id = inf_dbus_node1_get_peer_id (node),
+    .connection = inf_dbus_node1_get_state (node),
+    .detail = *detail,
+    .grid = inf_dbus_node1_get_grid_name (node),
+    .grid_id = inf_dbus_node1_get_grid_id (node),
+    .version = inf_dbus_node1_get_version (node),
+    .state_dir = state_dir,
+    .warnings = warnings,
+    .is_founder = inf_dbus_node1_get_is_founder (node),
+    .n_peers_alive = inf_dbus_node1_get_peers_alive (node),
+    .port = inf_dbus_node1_get_port (node),
+    .capabilities = capabilities,
+    .blocked_reason = inf_dbus_host1_get_blocked_reason (host),
+    .sharing = *sharing,
+    .n_leases = g_variant_n_children (leases),
+    .n_jobs_active = n_active,
+    .balance = inf_dbus_credits1_get_balance (credits),
+    .rate = inf_dbus_credits1_get_rate (credits),
+  };
+
+  if (policy)
+    g_variant_lookup (policy, "hosting", "b", &view.is_hosting);
+  return g_variant_ref_sink (inf_record_to_variant (&inf_node_view_type, &view));
 }
 
 static void
@@ -263,15 +200,12 @@ static int
 run_status (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = inf_client_connect_running (error);
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  g_autoptr (GVariant) row = NULL;
 
   if (!client)
     return INF_EXIT_UNREACHABLE;
-  if (!collect_node (&dict, client, error) || !collect_host (&dict, client, error)
-      || !collect_jobs_and_credits (&dict, client, error))
+  g_autoptr (GVariant) row = collect_status (client, error);
+  if (!row)
     return INF_EXIT_FAILURE;
-  row = g_variant_ref_sink (g_variant_dict_end (&dict));
   inf_list_print_record (columns, row);
   if (!inf_list_options.is_json)
     {

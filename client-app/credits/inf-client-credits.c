@@ -52,15 +52,12 @@ has_hidden_matches (InfClientCredits *self)
 static void
 add_transaction (InfClientCredits *self, GVariant *info)
 {
-  g_autoptr (InfItem) top = g_list_model_get_item (G_LIST_MODEL (self->transactions), 0);
-  const char *id = "";
-  guint64 number = 0;
+  g_autoptr (InfTransactionItem) top = g_list_model_get_item (G_LIST_MODEL (self->transactions), 0);
+  g_autoptr (InfTransactionView) view
+      = inf_record_from_variant (&inf_transaction_view_type, info, NULL);
 
-  g_variant_lookup (info, "id", "&s", &id);
-  g_variant_lookup (info, "number", "t", &number);
-  if (top != inf_keyed_list_find (self->transactions, id)
-      && (gint64)number > inf_item_get_integer (top, "number"))
-    inf_keyed_list_remove (self->transactions, id);
+  if (view && !g_str_equal (view->id, top->view.id) && view->number > top->view.number)
+    inf_keyed_list_remove (self->transactions, view->id);
   inf_keyed_list_update (self->transactions, info, INF_LIST_FIRST);
 }
 
@@ -69,11 +66,9 @@ add_newest (InfClientCredits *self, GVariant *page)
 {
   gsize n_items = g_variant_n_children (page);
   g_autoptr (GVariant) last = n_items ? g_variant_get_child_value (page, n_items - 1) : NULL;
-  const char *id;
 
   /* Unless the page reaches the loaded transactions, there may be a gap between them. */
-  if (!last || !g_variant_lookup (last, "id", "&s", &id)
-      || !inf_keyed_list_find (self->transactions, id))
+  if (!last || !inf_keyed_list_find_item (self->transactions, last))
     {
       inf_keyed_list_replace (self->transactions, page);
       self->has_older = n_items > PAGE_ROWS;
@@ -130,8 +125,7 @@ choose_state (InfClientCredits *self)
 static void
 load (InfClientCredits *self)
 {
-  if (!self->service || !gtk_widget_get_mapped (GTK_WIDGET (self))
-      || !inf_item_get_boolean (self->account, "is-open"))
+  if (!self->service || !gtk_widget_get_mapped (GTK_WIDGET (self)) || !self->account->is_open)
     return;
   if (!self->loading && (self->is_stale || (self->has_older && !has_hidden_matches (self))))
     {

@@ -4,100 +4,51 @@
 
 #include <glib/gi18n.h>
 
-/* One row of `Credits1.History`: a submitted job, a hosted job or the welcome grant. */
-struct _InfTransactionItem
-{
-  InfItem parent_instance;
-};
-
 G_DEFINE_FINAL_TYPE (InfTransactionItem, inf_transaction_item, INF_TYPE_ITEM)
 
 static char *
-join_node_names (InfItem *self)
+format_title (const InfTransactionView *transaction, const char *nodes)
 {
-  GVariant *nodes = inf_item_get (self, "nodes");
-  GString *text = g_string_new (NULL);
+  const char *name = *transaction->name ? transaction->name : _ ("Job");
 
-  for (gsize i = 0; i < g_variant_n_children (nodes); i++)
-    {
-      g_autoptr (GVariant) node = g_variant_get_child_value (nodes, i);
-      const char *name;
-
-      if (g_variant_lookup (node, "name", "&s", &name))
-        g_string_append_printf (text, "%s%s", text->len ? ", " : "", name);
-    }
-  return g_string_free (text, FALSE);
-}
-
-static GVariant *
-derive_title (InfItem *self)
-{
-  const char *kind = inf_item_get_string (self, "kind");
-  const char *name = inf_item_get_string (self, "name");
-
-  if (g_str_equal (kind, "grant"))
-    return g_variant_new_string (_ ("Welcome Grant"));
-  if (!*name)
-    name = _ ("Job");
-  if (!g_str_equal (kind, "hosted"))
-    return g_variant_new_string (name);
-
-  g_autofree char *submitter = join_node_names (self);
+  if (transaction->kind == INF_TRANSACTION_GRANT)
+    return g_strdup (_ ("Welcome Grant"));
+  if (transaction->kind == INF_TRANSACTION_JOB)
+    return g_strdup (name);
   /* Translators: a job that this node hosted: a program and the name of its submitter */
-  return g_variant_new_printf (_ ("%s for %s"), name, submitter);
+  return g_strdup_printf (_ ("%s for %s"), name, nodes);
 }
 
-static GVariant *
-derive_amount (InfItem *self)
+static void
+derive (gpointer item)
 {
-  return g_variant_new_take_string (inf_ui_format_change (inf_item_get_integer (self, "amount")));
+  InfTransactionItem *self = item;
+  const InfTransactionView *view = &self->view;
+  g_autofree char *nodes = inf_transaction_view_join_nodes (view);
+
+  self->title = format_title (view, nodes);
+  self->amount_text = inf_ui_format_change (view->amount);
+  self->amount_classes
+      = g_strsplit (view->amount > 0 ? "numeric heading success" : "numeric heading", " ", -1);
+  self->balance_text
+      = view->is_pending ? g_strdup (_ ("In progress")) : inf_ui_format_balance (view->balance);
+  self->search_text = g_strjoin ("\n", self->title, nodes, NULL);
 }
 
-static GVariant *
-derive_amount_classes (InfItem *self)
-{
-  return g_variant_new_parsed (inf_item_get_integer (self, "amount") > 0
-                                   ? "['numeric', 'heading', 'success']"
-                                   : "['numeric', 'heading']");
-}
-
-static GVariant *
-derive_balance (InfItem *self)
-{
-  if (inf_item_get_boolean (self, "pending"))
-    return g_variant_new_string (_ ("In progress"));
-  return g_variant_new_take_string (inf_ui_format_balance (inf_item_get_integer (self, "balance")));
-}
-
-static GVariant *
-derive_search_text (InfItem *self)
-{
-  g_autofree char *nodes = join_node_names (self);
-
-  return g_variant_new_printf ("%s\n%s", inf_item_get_string (self, "title"), nodes);
-}
-
-static const InfItemField fields[] = {
-  { "number", "t" },
-  { "kind", "s" },
-  { "name", "s" },
-  { "amount", "x" },
-  { "balance", "x" },
-  { "pending", "b" },
-  { "reserved", "x" },
-  { "nodes", "aa{sv}" },
-  { "time-unix", "x" },
-  { "title", "s", NULL, derive_title },
-  { "amount-text", "s", NULL, derive_amount },
-  { "amount-classes", "as", NULL, derive_amount_classes },
-  { "balance-text", "s", NULL, derive_balance },
-  { "search-text", "s", NULL, derive_search_text },
+static const InfField derived[] = {
+  { "title", INF_STRING (InfTransactionItem, title) },
+  { "amount-text", INF_STRING (InfTransactionItem, amount_text) },
+  { "amount-classes", INF_STRV (InfTransactionItem, amount_classes) },
+  { "balance-text", INF_STRING (InfTransactionItem, balance_text) },
+  { "search-text", INF_STRING (InfTransactionItem, search_text) },
 };
 
 static void
 inf_transaction_item_class_init (InfTransactionItemClass *klass)
 {
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_record (klass, &inf_transaction_view_type,
+                             offsetof (InfTransactionItem, view));
+  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
 }
 
 static void

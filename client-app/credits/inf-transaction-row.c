@@ -39,8 +39,8 @@ add_detail (InfTransactionRow *self, int line, const char *name, const char *amo
 static void
 fill_details (InfTransactionRow *self)
 {
-  GVariant *nodes = inf_item_get (self->item, "nodes");
-  int n_nodes = (int)g_variant_n_children (nodes);
+  const GPtrArray *nodes = self->item->view.nodes;
+  int n_nodes = (int)nodes->len;
   GtkWidget *child;
 
   while ((child = gtk_widget_get_first_child (GTK_WIDGET (self->details))))
@@ -49,18 +49,14 @@ fill_details (InfTransactionRow *self)
     return;
   for (int i = 0; i < n_nodes; i++)
     {
-      g_autoptr (GVariant) node = g_variant_get_child_value (nodes, (gsize)i);
-      const char *name = "";
-      gint64 amount = 0;
+      const InfShareView *node = nodes->pdata[i];
+      g_autofree char *text = inf_ui_format_change (node->amount);
 
-      g_variant_lookup (node, "name", "&s", &name);
-      g_variant_lookup (node, "amount", "x", &amount);
-      g_autofree char *text = inf_ui_format_change (amount);
-      add_detail (self, i, name, text);
+      add_detail (self, i, node->name, text);
     }
-  if (inf_item_get_boolean (self->item, "pending"))
+  if (self->item->view.is_pending)
     {
-      g_autofree char *text = inf_ui_format_balance (inf_item_get_integer (self->item, "reserved"));
+      g_autofree char *text = inf_ui_format_balance (self->item->view.reserved);
 
       add_detail (self, n_nodes, _ ("Still reserved"), text);
     }
@@ -69,8 +65,7 @@ fill_details (InfTransactionRow *self)
 static void
 on_item_changed (InfTransactionRow *self)
 {
-  g_autofree char *label = g_strjoin (", ", inf_item_get_string (self->item, "title"),
-                                      inf_item_get_string (self->item, "amount-text"), NULL);
+  g_autofree char *label = g_strjoin (", ", self->item->title, self->item->amount_text, NULL);
 
   gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_LABEL, label, -1);
   fill_details (self);
@@ -122,7 +117,7 @@ GtkWidget *
 inf_transaction_row_new (gpointer item, gpointer user_data)
 {
   InfTransactionRow *self = g_object_new (INF_TYPE_TRANSACTION_ROW, NULL);
-  gboolean has_nodes = g_variant_n_children (inf_item_get (item, "nodes")) > 0;
+  gboolean has_nodes = INF_TRANSACTION_ITEM (item)->view.nodes->len > 0;
 
   self->item = g_object_ref (item);
   g_object_notify (G_OBJECT (self), "item");

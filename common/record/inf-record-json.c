@@ -18,7 +18,6 @@ typedef struct
 } TupleNames;
 
 static const TupleNames tuple_names[] = {
-  { "capabilities", "(sbsss)", { "name", "available", "found", "reason", "fix" } },
   { "neighbors", "(sxi)", { "peer", "rtt-us", "loss-permille" } },
 };
 

@@ -27,7 +27,7 @@ static void
 export_properties (InfNode *node, InfDBusCredits1 *skeleton)
 {
   Credits *self = g_object_get_data (G_OBJECT (skeleton), "credits");
-  InfLedgerTotals totals = inf_view_get_credits (node);
+  InfCreditsView totals = inf_view_get_credits (node);
 
   g_object_set (skeleton, "balance", totals.balance, "rate", totals.rate, "available",
                 totals.available, "escrowed", totals.escrowed, "earned", totals.earned, "paid",

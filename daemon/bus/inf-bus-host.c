@@ -11,26 +11,26 @@ static GVariant *
 describe_past_lease (InfNode *node, const InfPastLease *lease)
 {
   g_autofree char *title = inf_task_catalog_dup_title (inf_node_get_tasks (node), lease->program);
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+  const InfLeaseView view = {
+    .id = lease->id,
+    .job = lease->job,
+    .submitter = lease->submitter,
+    .submitter_name = lease->submitter_name,
+    .program = lease->program,
+    .title = title,
+    .progress = -1.0,
+    .slots = lease->slots,
+    .state = INF_HOST_LEASE_CLOSED,
+    .since_unix = lease->since_unix_us,
+    .ended_unix = lease->ended_unix_us,
+    .end_reason = lease->end_reason,
+    .price = lease->price_ucredits,
+    .earned = lease->earned_ucredits,
+    .cpu_milli = -1,
+    .memory_used_bytes = -1,
+  };
 
-  g_variant_dict_insert (&dict, "id", "s", lease->id);
-  g_variant_dict_insert (&dict, "job", "s", lease->job);
-  g_variant_dict_insert (&dict, "submitter", "s", lease->submitter);
-  g_variant_dict_insert (&dict, "submitter-name", "s", lease->submitter_name);
-  g_variant_dict_insert (&dict, "program", "s", lease->program);
-  g_variant_dict_insert (&dict, "title", "s", title);
-  g_variant_dict_insert (&dict, "progress", "d", -1.0);
-  g_variant_dict_insert (&dict, "progress-text", "s", "");
-  g_variant_dict_insert (&dict, "slots", "u", lease->slots);
-  g_variant_dict_insert (&dict, "state", "s", inf_host_lease_state_to_text (INF_HOST_LEASE_CLOSED));
-  g_variant_dict_insert (&dict, "since-unix", "x", lease->since_unix_us);
-  g_variant_dict_insert (&dict, "ended-unix", "x", lease->ended_unix_us);
-  g_variant_dict_insert (&dict, "end-reason", "s", lease->end_reason);
-  g_variant_dict_insert (&dict, "price", "t", lease->price_ucredits);
-  g_variant_dict_insert (&dict, "earned", "t", lease->earned_ucredits);
-  g_variant_dict_insert (&dict, "cpu-milli", "x", (gint64)-1);
-  g_variant_dict_insert (&dict, "memory-used", "x", (gint64)-1);
-  return g_variant_dict_end (&dict);
+  return inf_record_to_variant (&inf_lease_view_type, &view);
 }
 
 static void

@@ -39,7 +39,9 @@ export_properties (InfNode *node, gpointer user_data)
   inf_dbus_node1_set_is_founder (skeleton, membership && inf_membership_is_founder (membership));
   inf_dbus_node1_set_port (skeleton, inf_node_get_port (node));
   inf_dbus_node1_set_configured_port (skeleton, inf_node_get_settings (node)->port);
-  inf_dbus_node1_set_capabilities (skeleton, inf_view_describe_capabilities (node));
+  g_autoptr (GPtrArray) capabilities = inf_view_list_capabilities (node);
+  inf_dbus_node1_set_capabilities (
+      skeleton, inf_record_list_to_variant (&inf_capability_view_type, capabilities));
   inf_dbus_node1_set_peers_alive (skeleton, inf_view_count_peers (node));
 }
 

@@ -97,7 +97,7 @@ static void
 add_credits (GString *out, InfNode *node)
 {
   InfLedger *ledger = inf_node_get_account (node)->ledger;
-  InfLedgerTotals totals = inf_ledger_get_totals (ledger, g_get_monotonic_time ());
+  InfCreditsView totals = inf_ledger_get_totals (ledger, g_get_monotonic_time ());
 
   if (!ledger)
     return;

@@ -1,4 +1,7 @@
+#include "common/views/inf-credits-view.h"
 #include "common/views/inf-job-view.h"
+#include "common/views/inf-lease-view.h"
+#include "common/views/inf-node-view.h"
 #include "common/views/inf-result-view.h"
 #include "daemon/http/inf-web-private.h"
 
@@ -103,6 +106,9 @@ static const struct
 } schemas[] = {
   { "Job", &inf_job_view_type },
   { "Result", &inf_result_view_type },
+  { "Credits", &inf_credits_view_type },
+  { "Lease", &inf_lease_view_type },
+  { "Node", &inf_node_view_type },
   { "HealthCheck", &inf_health_check_type, TRUE },
   { "JobSpec", &inf_job_spec_request_type, TRUE },
   { "Registration", &inf_registration_type, TRUE },

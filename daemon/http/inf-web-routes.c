@@ -49,7 +49,8 @@ handle_health (InfHttpCall *call, gpointer web)
 static void
 handle_node (InfHttpCall *call, gpointer web)
 {
-  inf_http_call_respond (call, 200, inf_view_describe_node (node_of (web)));
+  inf_http_call_respond_record (call, 200, &inf_node_view_type,
+                                inf_view_describe_node (node_of (web)));
 }
 
 static void
@@ -380,7 +381,9 @@ handle_output (InfHttpCall *call, gpointer web)
 static void
 handle_credits (InfHttpCall *call, gpointer web)
 {
-  inf_http_call_respond (call, 200, inf_view_describe_credits (node_of (web)));
+  InfCreditsView credits = inf_view_get_credits (node_of (web));
+
+  inf_http_call_respond (call, 200, inf_record_to_variant (&inf_credits_view_type, &credits));
 }
 
 static void

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/views/inf-job-view.h"
+#include "common/views/inf-node-view.h"
 #include "common/views/inf-plan-view.h"
 #include "daemon/inf-node.h"
 
@@ -10,8 +11,9 @@
  * common/views. Every returned GVariant is floating; lists are `aa{sv}`. */
 
 GVariant *inf_view_describe_node (InfNode *node);
-GVariant *inf_view_describe_capabilities (InfNode *node);
+GPtrArray *inf_view_list_capabilities (InfNode *node);
 guint inf_view_count_peers (InfNode *node);
+InfCreditsView inf_view_get_credits (InfNode *node);
 gboolean inf_view_require_grid (InfNode *node, GError **error);
 
 GVariant *inf_view_describe_peer (const InfPeerInfo *info);
@@ -39,8 +41,6 @@ GVariant *inf_view_list_keys (const InfDhtPage *page);
 GVariant *inf_view_describe_table (InfDht *table);
 gboolean inf_view_may_write_key (InfNode *node, const char *key, gboolean deletes, GError **error);
 
-InfLedgerTotals inf_view_get_credits (InfNode *node);
-GVariant *inf_view_describe_credits (InfNode *node);
 GVariant *inf_view_list_transactions (InfNode *node, guint offset, guint limit, GError **error);
 
 GVariant *inf_view_describe_lease (InfNode *node, InfHostLease *lease);

@@ -603,15 +603,6 @@ inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint no
   lease->grace_end_us = end_us;
 }
 
-const char *
-inf_host_lease_state_to_text (InfHostLeaseState state)
-{
-  static const char *const texts[]
-      = { "leased", "staging", "ready", "running", "stopping", "closed" };
-
-  return texts[state];
-}
-
 static gboolean
 on_notice_over (gpointer user_data)
 {

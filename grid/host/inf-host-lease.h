@@ -1,29 +1,10 @@
 #pragma once
 
+#include "common/views/inf-lease-view.h"
 #include "grid/host/inf-lease-collector.h"
 #include "grid/host/inf-lease-sandbox.h"
 #include "grid/host/pay/inf-host-payments.h"
 #include "grid/lease/inf-lease-protocol.h"
-
-/**
- * InfHostLeaseState:
- * @INF_HOST_LEASE_SIGNED: slots are reserved, but no files have arrived
- * @INF_HOST_LEASE_STAGING: the software and the input files are being downloaded
- * @INF_HOST_LEASE_READY: the files are in place; `lease.check` then starts the sandbox
- * @INF_HOST_LEASE_RUNNING: the job's command or the step server has been started
- * @INF_HOST_LEASE_STOPPED: all processes have ended; the submitter can fetch the outputs and the
- *   bill
- * @INF_HOST_LEASE_CLOSED: the lease is settled or abandoned, and can be freed
- */
-typedef enum
-{
-  INF_HOST_LEASE_SIGNED,
-  INF_HOST_LEASE_STAGING,
-  INF_HOST_LEASE_READY,
-  INF_HOST_LEASE_RUNNING,
-  INF_HOST_LEASE_STOPPED,
-  INF_HOST_LEASE_CLOSED,
-} InfHostLeaseState;
 
 #define INF_TYPE_HOST_LEASE (inf_host_lease_get_type ())
 G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
@@ -92,4 +73,3 @@ void inf_host_lease_end_async (InfHostLease *lease, const char *reason,
                                GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_host_lease_end_finish (InfHostLease *lease, GAsyncResult *result, GError **error);
 
-const char *inf_host_lease_state_to_text (InfHostLeaseState state);

@@ -107,11 +107,11 @@ inf_ledger_end_settlement (InfLedger *ledger, const guint8 *lease_id, gboolean i
  * @ledger: (nullable): %NULL stands for an empty account
  * @now_us: monotonic time
  */
-InfLedgerTotals
+InfCreditsView
 inf_ledger_get_totals (InfLedger *ledger, gint64 now_us)
 {
   gint64 spent = 0, earned = 0, spending_rate = 0, earning_rate = 0;
-  InfLedgerTotals totals = { 0 };
+  InfCreditsView totals = { 0 };
 
   if (!ledger)
     return totals;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/views/inf-credits-view.h"
 #include "grid/ledger/inf-entry.h"
 
 #include <glib.h>
@@ -92,34 +93,6 @@ typedef struct
   gint64 time_us;
 } InfLedgerAccrual;
 
-/**
- * InfLedgerTotals:
- * @balance: @available, @escrowed, and the earnings of unsettled leases
- * @rate: the change of @balance per second
- * @available: the amount that a new job can reserve
- * @escrowed: the amount that is reserved and not spent yet
- * @is_changing: whether a lease is running, so that the totals change with time
- *
- * An account as users see it, in micro-credits. It includes the leases that are not settled yet.
- */
-typedef struct
-{
-  gint64 balance;
-  gint64 rate;
-  gint64 available;
-  gint64 escrowed;
-  gint64 earned;
-  gint64 paid;
-  gboolean is_changing;
-} InfLedgerTotals;
-
-typedef enum
-{
-  INF_TRANSACTION_GRANT,
-  INF_TRANSACTION_JOB,
-  INF_TRANSACTION_HOSTED,
-} InfTransactionKind;
-
 /* The part of a transaction that one other node paid (positive) or was paid (negative). */
 typedef struct
 {
@@ -176,7 +149,7 @@ guint64 inf_ledger_get_paid (InfLedger *ledger);
 guint64 inf_ledger_get_granted (InfLedger *ledger);
 
 void inf_ledger_accrue (InfLedger *ledger, const InfLedgerAccrual *accrual);
-InfLedgerTotals inf_ledger_get_totals (InfLedger *ledger, gint64 now_us);
+InfCreditsView inf_ledger_get_totals (InfLedger *ledger, gint64 now_us);
 GPtrArray *inf_ledger_list_transactions (InfLedger *ledger, guint offset, guint limit,
                                          gint64 now_us, GError **error);
 

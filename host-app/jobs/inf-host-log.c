@@ -47,7 +47,7 @@ stop_with (InfHostLog *self, GError *error)
   self->is_done = TRUE;
   g_dbus_error_strip_remote_error (error);
   /* The log is deleted when the lease closes. Keep showing what was read. */
-  if (inf_item_get_boolean (self->item, "active"))
+  if (self->item->is_active)
     inf_log_view_set_error (self->view, error->message);
 }
 
@@ -84,7 +84,7 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
       read_more (self);
       return;
     }
-  self->is_done = !inf_item_get_boolean (self->item, "active");
+  self->is_done = !self->item->is_active;
   if (!self->is_done)
     self->timeout_id = g_timeout_add_seconds (INTERVAL_S, on_interval, self);
 }
@@ -95,8 +95,8 @@ read_more (InfHostLog *self)
   InfDBusHost1 *host = inf_service_get_host (self->service);
 
   if (host && !self->is_done)
-    inf_dbus_host1_call_read_lease_log (host, inf_item_get_string (self->item, "id"), self->offset,
-                                        self->cancellable, on_read, self);
+    inf_dbus_host1_call_read_lease_log (host, self->item->view.id, self->offset, self->cancellable,
+                                        on_read, self);
 }
 
 static void

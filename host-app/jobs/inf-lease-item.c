@@ -5,119 +5,70 @@
 
 #include <glib/gi18n.h>
 
-/* A current or past job on this node. */
-struct _InfLeaseItem
-{
-  InfItem parent_instance;
-};
-
 G_DEFINE_FINAL_TYPE (InfLeaseItem, inf_lease_item, INF_TYPE_ITEM)
 
-static gboolean
-has_state (InfItem *self, const char *state)
-{
-  return g_str_equal (inf_item_get_string (self, "state"), state);
-}
-
-static GVariant *
-derive_active (InfItem *self)
-{
-  return g_variant_new_boolean (!has_state (self, "closed"));
-}
-
-static GVariant *
-derive_can_stop (InfItem *self)
-{
-  return g_variant_new_boolean (!has_state (self, "closed") && !has_state (self, "stopping"));
-}
-
-static GVariant *
-derive_name (InfItem *self)
-{
-  const char *title = inf_item_get_string (self, "title");
-  /* infinityd sends the title in English. The titles of built-in tasks are in our catalog. */
-  const char *name = *title ? _ (title) : inf_item_get_string (self, "program");
-
-  return g_variant_new_string (*name ? name : _ ("Unnamed program"));
-}
-
-static GVariant *
-derive_search_text (InfItem *self)
-{
-  return g_variant_new_printf ("%s %s %s", inf_item_get_string (self, "name"),
-                               inf_item_get_string (self, "program"),
-                               inf_item_get_string (self, "submitter-name"));
-}
-
 /* For example, "Running · 1.9 cores · 120 MiB of 2 GiB". */
-static GVariant *
-derive_status (InfItem *self)
+static char *
+format_status (const InfLeaseView *lease)
 {
-  g_autofree char *state = inf_host_status_lease_state (inf_item_get_string (self, "state"));
-  const char *progress = inf_item_get_string (self, "progress-text");
-  gint64 cpu_milli = inf_item_get_integer (self, "cpu-milli");
-  gint64 memory_bytes = inf_item_get_integer (self, "memory-used");
-  gboolean is_running = has_state (self, "running");
-  GString *text = g_string_new (is_running && *progress ? progress : state);
+  static const char *const states[] = {
+    [INF_HOST_LEASE_SIGNED] = N_ ("Reserved"),
+    [INF_HOST_LEASE_STAGING] = N_ ("Receiving files"),
+    [INF_HOST_LEASE_READY] = N_ ("Ready to start"),
+    [INF_HOST_LEASE_RUNNING] = N_ ("Running"),
+    [INF_HOST_LEASE_STOPPED] = N_ ("Stopping"),
+    [INF_HOST_LEASE_CLOSED] = N_ ("Ended"),
+  };
+  gboolean is_running = lease->state == INF_HOST_LEASE_RUNNING;
+  GString *text = g_string_new (is_running && *lease->progress_text ? lease->progress_text
+                                                                    : _ (states[lease->state]));
 
-  if (is_running && cpu_milli >= 0)
+  if (is_running && lease->cpu_milli >= 0)
     /* Translators: number of busy cores */
-    g_string_append_printf (text, _ (" · %.1f cores"), cpu_milli / 1000.0);
-  if (is_running && memory_bytes >= 0)
+    g_string_append_printf (text, _ (" · %.1f cores"), lease->cpu_milli / 1000.0);
+  if (is_running && lease->memory_used_bytes >= 0)
     {
-      g_autofree char *memory = inf_host_status_format_share (
-          memory_bytes, inf_item_get_integer (self, "memory-bytes"));
+      g_autofree char *memory
+          = inf_host_status_format_share (lease->memory_used_bytes, lease->memory_bytes);
 
       g_string_append_printf (text, " · %s", memory);
     }
-  return g_variant_new_take_string (g_string_free (text, FALSE));
+  return g_string_free (text, FALSE);
 }
 
-static GVariant *
-derive_duration_text (InfItem *self)
+static void
+derive (gpointer item)
 {
-  gint64 ended_unix = inf_item_get_integer (self, "ended-unix");
+  InfLeaseItem *self = item;
+  const InfLeaseView *lease = &self->view;
+  /* infinityd sends the title in English. The titles of built-in tasks are in our catalog. */
+  const char *name = *lease->title ? _ (lease->title) : lease->program;
+  gint64 end_unix = lease->ended_unix ? lease->ended_unix : g_get_real_time ();
 
-  return g_variant_new_take_string (inf_ui_format_duration (
-      (ended_unix ? ended_unix : g_get_real_time ()) - inf_item_get_integer (self, "since-unix")));
+  self->is_active = lease->state != INF_HOST_LEASE_CLOSED;
+  self->can_stop = lease->state < INF_HOST_LEASE_STOPPED;
+  self->name = g_strdup (*name ? name : _ ("Unnamed program"));
+  self->search_text = g_strjoin (" ", self->name, lease->program, lease->submitter_name, NULL);
+  self->status = format_status (lease);
+  self->duration_text = inf_ui_format_duration (end_unix - lease->since_unix);
+  self->earned_text = inf_ui_format_change (MIN (lease->earned, G_MAXINT64));
 }
 
-static GVariant *
-derive_earned_text (InfItem *self)
-{
-  return g_variant_new_take_string (inf_ui_format_change (inf_item_get_integer (self, "earned")));
-}
-
-static const InfItemField fields[] = {
-  { "id", "s" },
-  { "submitter-name", "s" },
-  { "program", "s" },
-  { "title", "s" },
-  { "state", "s" },
-  { "end-reason", "s" },
-  { "slots", "u" },
-  { "since-unix", "x" },
-  { "ended-unix", "x" },
-  { "progress", "d", "-1" },
-  { "progress-text", "s" },
-  { "cpu-milli", "x", "-1" },
-  { "memory-used", "x", "-1" },
-  { "memory-bytes", "t" },
-  { "earned", "t" },
-  { "price", "t" },
-  { "active", "b", .derive = derive_active },
-  { "can-stop", "b", .derive = derive_can_stop },
-  { "name", "s", .derive = derive_name },
-  { "search-text", "s", .derive = derive_search_text },
-  { "status", "s", .derive = derive_status },
-  { "duration-text", "s", .derive = derive_duration_text },
-  { "earned-text", "s", .derive = derive_earned_text },
+static const InfField derived[] = {
+  { "active", INF_BOOLEAN (InfLeaseItem, is_active) },
+  { "can-stop", INF_BOOLEAN (InfLeaseItem, can_stop) },
+  { "name", INF_STRING (InfLeaseItem, name) },
+  { "search-text", INF_STRING (InfLeaseItem, search_text) },
+  { "status", INF_STRING (InfLeaseItem, status) },
+  { "duration-text", INF_STRING (InfLeaseItem, duration_text) },
+  { "earned-text", INF_STRING (InfLeaseItem, earned_text) },
 };
 
 static void
 inf_lease_item_class_init (InfLeaseItemClass *klass)
 {
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_record (klass, &inf_lease_view_type, offsetof (InfLeaseItem, view));
+  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
 }
 
 static void

@@ -1,9 +1,26 @@
 #pragma once
 
+#include "common/views/inf-lease-view.h"
 #include "libinfinity/inf-item.h"
 
 #define INF_TYPE_LEASE_ITEM (inf_lease_item_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfLeaseItem, inf_lease_item, INF, LEASE_ITEM, InfItem)
+
+/* A current or past job on this node. */
+struct _InfLeaseItem
+{
+  InfItem parent_instance;
+
+  InfLeaseView view;
+
+  gboolean is_active;
+  gboolean can_stop;
+  char *name;
+  char *search_text;
+  char *status;
+  char *duration_text;
+  char *earned_text;
+};
 
 gpointer inf_lease_item_new (GVariant *lease);

@@ -68,6 +68,6 @@ inf_lease_row_new (gpointer item, gpointer user_data)
 
   self->item = g_object_ref (item);
   g_object_notify (G_OBJECT (self), "item");
-  gtk_actionable_set_action_target (self->stop, "s", inf_item_get_string (item, "id"));
+  gtk_actionable_set_action_target (self->stop, "s", INF_LEASE_ITEM (item)->view.id);
   return GTK_WIDGET (self);
 }

@@ -40,7 +40,7 @@ static void
 on_stop_clicked (InfLeaseWindow *self)
 {
   gtk_widget_activate_action (GTK_WIDGET (gtk_window_get_transient_for (GTK_WINDOW (self))),
-                              "win.stop-lease", "s", inf_item_get_string (self->item, "id"));
+                              "win.stop-lease", "s", self->item->view.id);
 }
 
 static void
@@ -95,7 +95,7 @@ inf_lease_window_show (GtkWidget *parent, InfHostModel *model, InfLeaseItem *ite
   self->item = g_object_ref (item);
   g_object_notify (G_OBJECT (self), "item");
   /* The log is deleted when the lease closes. */
-  if (inf_item_get_boolean (item, "active"))
+  if (item->is_active)
     adw_preferences_group_add (self->log,
                                inf_host_log_new (inf_host_model_get_service (model), item));
   else

@@ -4,7 +4,10 @@
 #include "common/inf-job-spec.h"
 #include "common/inf-task.h"
 #include "common/record/inf-field-text.h"
+#include "common/views/inf-credits-view.h"
 #include "common/views/inf-job-view.h"
+#include "common/views/inf-lease-view.h"
+#include "common/views/inf-node-view.h"
 #include "common/views/inf-plan-view.h"
 #include "common/views/inf-result-view.h"
 #include "common/views/inf-software-view.h"
@@ -52,6 +55,13 @@ static const InfRecordType *const records[] = {
   &inf_output_check_view_type,
   &inf_export_view_type,
   &inf_job_spec_type,
+  &inf_credits_view_type,
+  &inf_share_view_type,
+  &inf_transaction_view_type,
+  &inf_lease_view_type,
+  &inf_node_view_type,
+  &inf_connection_view_type,
+  &inf_capability_view_type,
   /* Add new records above. */
   NULL,
 };

@@ -193,8 +193,7 @@ on_serious_warning (InfMainWindow *self)
 {
   InfMainWindowPrivate *private = get_private (self);
 
-  gtk_widget_set_visible (private->banner,
-                          *inf_item_get_string (private->status, "serious-warning") != '\0');
+  gtk_widget_set_visible (private->banner, *private->status->serious_warning != '\0');
 }
 
 static void

@@ -1,109 +1,28 @@
 #include "widgets/app/inf-node-status.h"
 
-#include "libinfinity/inf-warning.h"
+#include "libinfinity/inf-client.h"
 
 #include <glib/gi18n.h>
 
-/**
- * InfNodeStatus:
- *
- * This node's name, connection state and warnings, as properties for the main window.
- *
- * The port is tested when the node connects and when it finds its first peer. After a failed test,
- * it is tested again whenever the number of peers changes.
- */
-struct _InfNodeStatus
-{
-  InfItem parent_instance;
-
-  InfService *service;
-  GCancellable *port_check; /* NULL unless a test is running */
-  InfWarning *port_warning;
-  guint n_peers_at_check;
-  gboolean has_checked_port;
-};
-
 G_DEFINE_FINAL_TYPE (InfNodeStatus, inf_node_status, INF_TYPE_ITEM)
 
-static gboolean
-has_state (gpointer record, const char *state)
-{
-  return g_str_equal (inf_item_get_string (record, "state"), state);
-}
+static const InfField warning_fields[] = {
+  { "title", INF_STRING (InfWarning, title) },
+  { "text", INF_STRING (InfWarning, text) },
+  { "fix", INF_STRING (InfWarning, fix) },
+};
+static const InfRecordType warning_type = { "warning", INF_FIELDS (InfWarning, warning_fields) };
 
-static GVariant *
-derive_state_text (InfItem *record)
-{
-  if (has_state (record, "removed"))
-    return g_variant_new_string (_ ("Removed"));
-  if (has_state (record, "connected"))
-    return g_variant_new_string (_ ("Connected"));
-  if (has_state (record, "connecting"))
-    return g_variant_new_string (_ ("Connecting…"));
-  if (has_state (record, "disconnecting"))
-    return g_variant_new_string (_ ("Disconnecting…"));
-  return g_variant_new_string (_ ("Disconnected"));
-}
-
-static GVariant *
-derive_summary (InfItem *record)
-{
-  const char *grid = inf_item_get_string (record, "grid");
-  guint n_nodes = (guint)inf_item_get_integer (record, "n-peers") + 1;
-
-  if (!has_state (record, "connected"))
-    return g_variant_new_printf ("%s · %s", grid, inf_item_get_string (record, "state-text"));
-  /* Translators: %s is the name of a grid */
-  return g_variant_new_printf (ngettext ("%s · %u node", "%s · %u nodes", n_nodes), grid, n_nodes);
-}
-
-static GVariant *
-derive_dot_classes (InfItem *record)
-{
-  const char *classes[] = { "connection-dot", "warning" };
-
-  if (has_state (record, "removed"))
-    classes[1] = "error";
-  else if (has_state (record, "offline"))
-    classes[1] = "dim-label";
-  else if (has_state (record, "connected"))
-    classes[1] = "success";
-  return g_variant_new_strv (classes, G_N_ELEMENTS (classes));
-}
-
-static GVariant *
-derive_offline (InfItem *record)
-{
-  return g_variant_new_boolean (has_state (record, "offline"));
-}
-
-static GVariant *
-derive_has_warnings (InfItem *record)
-{
-  return g_variant_new_boolean (g_variant_n_children (inf_item_get (record, "warnings")) > 0);
-}
-
-static GVariant *
-derive_warnings_label (InfItem *record)
-{
-  guint n = (guint)g_variant_n_children (inf_item_get (record, "warnings"));
-
-  return g_variant_new_printf (ngettext ("%u Warning", "%u Warnings", n), n);
-}
-
-static const InfItemField fields[] = {
-  { "name", "s" },
-  { "grid", "s" },
-  { "state", "s" }, /* Node1.State, or "removed" */
-  { "n-peers", "u" },
-  { "warnings", "a(sss)" },   /* title, text and fix */
-  { "serious-warning", "s" }, /* the title of the first serious warning, or "" */
-  { "state-text", "s", .derive = derive_state_text },
-  { "summary", "s", .derive = derive_summary },
-  { "dot-classes", "as", .derive = derive_dot_classes },
-  { "offline", "b", .derive = derive_offline },
-  { "has-warnings", "b", .derive = derive_has_warnings },
-  { "warnings-label", "s", .derive = derive_warnings_label },
+static const InfField derived[] = {
+  { "warnings", INF_LIST (InfNodeStatus, warnings, warning_type) },
+  { "name", INF_STRING (InfNodeStatus, name) },
+  { "summary", INF_STRING (InfNodeStatus, summary) },
+  { "state-text", INF_STRING (InfNodeStatus, state_text) },
+  { "dot-classes", INF_STRV (InfNodeStatus, dot_classes) },
+  { "offline", INF_BOOLEAN (InfNodeStatus, is_offline) },
+  { "has-warnings", INF_BOOLEAN (InfNodeStatus, has_warnings) },
+  { "warnings-label", INF_STRING (InfNodeStatus, warnings_label) },
+  { "serious-warning", INF_STRING (InfNodeStatus, serious_warning) },
 };
 
 static int
@@ -113,36 +32,60 @@ compare_seriousness (gconstpointer a, gconstpointer b)
 }
 
 static void
-read_node (InfNodeStatus *self, InfDBusNode1 *node)
+derive_warnings (InfNodeStatus *self, InfDBusNode1 *node)
 {
   g_autoptr (GPtrArray) warnings = inf_warning_list (node);
   g_autoptr (GPtrArray) sorted = g_ptr_array_new ();
-  GVariant *detail = inf_dbus_node1_get_state_detail (node);
-  GVariantBuilder list;
-  const char *serious = "";
-  gboolean is_removed = FALSE;
 
   g_ptr_array_extend (sorted, warnings, NULL, NULL);
   if (self->port_warning)
     g_ptr_array_add (sorted, self->port_warning);
   g_ptr_array_sort (sorted, compare_seriousness);
-  g_variant_builder_init (&list, G_VARIANT_TYPE ("a(sss)"));
+  self->warnings = inf_record_list_new ();
   for (guint i = 0; i < sorted->len; i++)
-    {
-      const InfWarning *warning = sorted->pdata[i];
+    inf_record_list_add (self->warnings, &warning_type, sorted->pdata[i]);
 
-      g_variant_builder_add (&list, "(sss)", warning->title, warning->text, warning->fix);
-      if (i == 0 && warning->is_serious)
-        serious = warning->title;
-    }
-  g_variant_lookup (detail, "removed", "b", &is_removed);
-  inf_item_update (self, g_variant_new_parsed (
-                             "{'name': <%s>, 'grid': <%s>, 'state': <%s>, 'n-peers': <%u>,"
-                             " 'warnings': %v, 'serious-warning': <%s>}",
-                             inf_dbus_node1_get_name (node), inf_dbus_node1_get_grid_name (node),
-                             is_removed ? "removed" : inf_dbus_node1_get_state (node),
-                             inf_dbus_node1_get_peers_alive (node), g_variant_builder_end (&list),
-                             serious));
+  const InfWarning *first = sorted->len > 0 ? sorted->pdata[0] : NULL;
+  self->has_warnings = first != NULL;
+  self->serious_warning = g_strdup (first && first->is_serious ? first->title : "");
+  self->warnings_label
+      = g_strdup_printf (ngettext ("%u Warning", "%u Warnings", sorted->len), sorted->len);
+}
+
+static void
+derive (gpointer item)
+{
+  static const struct
+  {
+    const char *name, *label, *css_classes;
+  } states[] = {
+    { "removed", N_ ("Removed"), "connection-dot error" },
+    { "connected", N_ ("Connected"), "connection-dot success" },
+    { "connecting", N_ ("Connecting…"), "connection-dot warning" },
+    { "disconnecting", N_ ("Disconnecting…"), "connection-dot warning" },
+    { "offline", N_ ("Disconnected"), "connection-dot dim-label" },
+    { NULL, N_ ("Disconnected"), "connection-dot warning" },
+  };
+  InfNodeStatus *self = item;
+  InfDBusNode1 *node = inf_service_get_node (self->service);
+  g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
+  const char *state = detail->is_removed ? "removed" : inf_dbus_node1_get_state (node);
+  const char *grid = inf_dbus_node1_get_grid_name (node);
+  guint n_nodes = inf_dbus_node1_get_peers_alive (node) + 1, i = 0;
+
+  while (states[i].name && !g_str_equal (states[i].name, state))
+    i++;
+  self->name = inf_dbus_node1_dup_name (node);
+  self->state_text = g_strdup (_ (states[i].label));
+  if (g_str_equal (state, "connected"))
+    /* Translators: %s is the name of a grid */
+    self->summary
+        = g_strdup_printf (ngettext ("%s · %u node", "%s · %u nodes", n_nodes), grid, n_nodes);
+  else
+    self->summary = g_strdup_printf ("%s · %s", grid, self->state_text);
+  self->dot_classes = g_strsplit (states[i].css_classes, " ", -1);
+  self->is_offline = g_str_equal (state, "offline");
+  derive_warnings (self, node);
 }
 
 static void update (InfNodeStatus *self);
@@ -197,7 +140,7 @@ update (InfNodeStatus *self)
     reset_port_check (self);
   /* A proxy has no properties if infinityd exited while they were being loaded. */
   if (node && inf_dbus_node1_get_state_detail (node))
-    read_node (self, node);
+    inf_item_update (self, NULL);
 }
 
 static void
@@ -225,7 +168,7 @@ static void
 inf_node_status_class_init (InfNodeStatusClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_node_status_finalize;
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
 }
 
 static void

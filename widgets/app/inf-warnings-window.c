@@ -77,16 +77,18 @@ make_card (const char *title, const char *text, const char *fix)
 static void
 fill_list (InfWarningsWindow *self)
 {
-  const char *title, *text, *fix;
-  GVariantIter iter;
+  const GPtrArray *warnings = self->status->warnings;
   GtkWidget *card;
 
   while ((card = gtk_widget_get_first_child (GTK_WIDGET (self->list))))
     gtk_box_remove (self->list, card);
-  gsize n_warnings = g_variant_iter_init (&iter, inf_item_get (self->status, "warnings"));
-  while (g_variant_iter_next (&iter, "(&s&s&s)", &title, &text, &fix))
-    gtk_box_append (self->list, make_card (title, text, fix));
-  gtk_stack_set_visible_child_name (self->stack, n_warnings ? "list" : "empty");
+  for (guint i = 0; i < warnings->len; i++)
+    {
+      const InfWarning *warning = warnings->pdata[i];
+
+      gtk_box_append (self->list, make_card (warning->title, warning->text, warning->fix));
+    }
+  gtk_stack_set_visible_child_name (self->stack, warnings->len > 0 ? "list" : "empty");
 }
 
 static void

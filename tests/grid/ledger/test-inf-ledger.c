@@ -526,7 +526,7 @@ accrue (Fixture *f, guint8 fill, gboolean is_income, guint64 amount, guint64 rat
 static void
 assert_balance (Fixture *f, gint64 time_s, gint64 balance, gint64 rate)
 {
-  InfLedgerTotals totals = inf_ledger_get_totals (f->ledger, time_s * G_USEC_PER_SEC);
+  InfCreditsView totals = inf_ledger_get_totals (f->ledger, time_s * G_USEC_PER_SEC);
 
   g_assert_cmpint (totals.balance, ==, balance);
   g_assert_cmpint (totals.rate, ==, rate);

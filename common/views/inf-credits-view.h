@@ -1,0 +1,53 @@
+#pragma once
+
+#include "common/record/inf-record.h"
+
+typedef enum
+{
+  INF_TRANSACTION_GRANT,
+  INF_TRANSACTION_JOB,
+  INF_TRANSACTION_HOSTED,
+} InfTransactionKind;
+
+extern const char *const inf_transaction_kind_names[];
+
+/* An account as users see it. It includes the leases that are not settled yet. */
+typedef struct
+{
+  gint64 balance;
+  gint64 rate;
+  gint64 available;
+  gint64 escrowed;
+  gint64 earned;
+  gint64 paid;
+  gboolean is_changing; /* not a field: whether a lease is running, so that time changes them */
+} InfCreditsView;
+
+typedef struct
+{
+  const char *name;
+  gint64 amount;
+  guint n_leases;
+} InfShareView;
+
+/* The sum of one job, or the welcome grant. */
+typedef struct
+{
+  const char *id;
+  guint64 number;
+  InfTransactionKind kind;
+  const char *job;
+  const char *name;
+  gint64 amount;
+  gint64 balance;
+  gboolean is_pending;
+  gint64 reserved;
+  GPtrArray *nodes; /* of InfShareView */
+  gint64 time_unix;
+} InfTransactionView;
+
+extern const InfRecordType inf_credits_view_type, inf_share_view_type, inf_transaction_view_type;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTransactionView, inf_record_unref)
+
+char *inf_transaction_view_join_nodes (const InfTransactionView *transaction);
