@@ -1,6 +1,7 @@
 #include "client-app/jobs/inf-live-file-group.h"
 
 #include "client-app/inf-file-prompt.h"
+#include "common/views/inf-job-view.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -19,7 +20,7 @@ struct _InfLiveFileGroup
   InfClientModel *model;
   char *id;              /* NULL while no job runs */
   GCancellable *listing; /* NULL until the files are requested */
-  GVariant *files;       /* `a(sts)`; NULL until the hosts have replied */
+  GPtrArray *files;      /* of InfJobFileView; NULL until the hosts have replied */
   GPtrArray *rows;
   GtkWidget *filter;
   GVariant *chosen; /* the file that the chooser is open for: (host, name) */
@@ -196,7 +197,7 @@ static void
 show_files (InfLiveFileGroup *self)
 {
   AdwPreferencesGroup *group = ADW_PREFERENCES_GROUP (self);
-  guint n_files = self->files ? (guint)g_variant_n_children (self->files) : 0;
+  guint n_files = self->files ? self->files->len : 0;
   const char *wanted
       = n_files > MAX_ROWS ? gtk_editable_get_text (GTK_EDITABLE (self->filter)) : "";
 
@@ -209,12 +210,10 @@ show_files (InfLiveFileGroup *self)
     adw_preferences_group_remove (group, self->filter);
   for (guint i = 0; i < n_files && self->rows->len < MAX_ROWS; i++)
     {
-      const char *name, *host;
-      guint64 size_bytes;
+      const InfJobFileView *file = self->files->pdata[i];
 
-      g_variant_get_child (self->files, i, "(&st&s)", &name, &size_bytes, &host);
-      if (strstr (name, wanted))
-        add_row (self, name, size_bytes, host);
+      if (strstr (file->name, wanted))
+        add_row (self, file->name, file->size_bytes, file->host);
     }
   g_autofree char *count = g_strdup_printf (_ ("%'u of %'u"), self->rows->len, n_files);
   if (!self->files)
@@ -228,7 +227,7 @@ static void
 on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GError) error = NULL;
-  GVariant *files = NULL;
+  g_autoptr (GVariant) files = NULL;
 
   inf_dbus_jobs1_call_list_files_finish (INF_DBUS_JOBS1 (source), &files, result, &error);
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
@@ -236,7 +235,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   InfLiveFileGroup *self = user_data;
   if (error)
     inf_client_model_show_error (self->model, error);
-  self->files = files;
+  self->files = files ? inf_record_list_from_variant (&inf_job_file_view_type, files, NULL) : NULL;
   show_files (self);
 }
 
@@ -245,7 +244,7 @@ clear_files (InfLiveFileGroup *self)
 {
   g_cancellable_cancel (self->listing);
   g_clear_object (&self->listing);
-  g_clear_pointer (&self->files, g_variant_unref);
+  g_clear_pointer (&self->files, g_ptr_array_unref);
 }
 
 static void
