@@ -96,19 +96,21 @@ lacks_outputs (const InfJobView *job)
 int
 inf_exit_from_job (const InfJobView *job)
 {
-  const char *code = "";
-  gint32 number;
-
   if (job->state == INF_JOB_DONE)
     return lacks_outputs (job) ? INF_EXIT_INFINITY_FAILED : INF_EXIT_SUCCESS;
-  if (g_variant_lookup (job->cause, "status", "i", &number))
-    return number;
-  if (g_variant_lookup (job->cause, "signal", "i", &number))
-    return 128 + number;
-  g_variant_lookup (job->cause, "code", "&s", &code);
-  if (g_str_equal (code, "incompatible-program"))
-    return INF_EXIT_NOT_EXECUTABLE;
-  if (g_str_equal (code, "time-limit"))
-    return INF_EXIT_TIME_LIMIT;
-  return INF_EXIT_INFINITY_FAILED;
+  switch (job->cause ? job->cause->code : INF_CAUSE_NONE)
+    {
+    case INF_CAUSE_EXITED:
+    case INF_CAUSE_BAD_DATA:
+    case INF_CAUSE_IO_ERROR:
+      return job->cause->status;
+    case INF_CAUSE_KILLED:
+      return 128 + job->cause->signal;
+    case INF_CAUSE_INCOMPATIBLE_PROGRAM:
+      return INF_EXIT_NOT_EXECUTABLE;
+    case INF_CAUSE_TIME_LIMIT:
+      return INF_EXIT_TIME_LIMIT;
+    default:
+      return INF_EXIT_INFINITY_FAILED;
+    }
 }

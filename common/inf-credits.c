@@ -1,5 +1,7 @@
 #include "common/inf-credits.h"
 
+#include <locale.h>
+
 /* Formats @ucredits, rounded to a multiple of @step, without trailing zeros. */
 static char *
 format (gint64 ucredits, guint64 step)
@@ -52,4 +54,40 @@ char *
 inf_credits_format_exact (gint64 ucredits)
 {
   return format (ucredits, 1);
+}
+
+/**
+ * inf_ucredits_to_text:
+ *
+ * Returns: (transfer full): the exact amount in the form that options accept, such as "1000.5"
+ */
+char *
+inf_ucredits_to_text (gint64 ucredits)
+{
+  g_autofree char *grouped = inf_credits_format_exact (ucredits);
+  g_auto (GStrv) groups = g_strsplit (grouped, ",", -1);
+
+  return g_strjoinv ("", groups);
+}
+
+/* Replaces the separators in @number, which is freed, with those of the user's locale. A locale
+ * that does not group digits still gets groups, because a balance has seven digits. */
+char *
+inf_localize_number (char *number)
+{
+  const char *point = localeconv ()->decimal_point;
+  const char *separator = localeconv ()->thousands_sep;
+  GString *text = g_string_new (NULL);
+
+  if (!*separator)
+    separator = g_str_equal (point, ",") ? "\u202f" : ",";
+  for (const char *c = number; *c; c++)
+    if (*c == ',' || *c == '.')
+      g_string_append (text, *c == ',' ? separator : point);
+    else if (*c == '-')
+      g_string_append (text, "−");
+    else
+      g_string_append_c (text, *c);
+  g_free (number);
+  return g_string_free (text, FALSE);
 }

@@ -1,7 +1,6 @@
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
-#include <locale.h>
 #include <string.h>
 
 #define US_PER_S G_GINT64_CONSTANT (1000000)
@@ -11,28 +10,6 @@
 #define ID_PREFIX_LENGTH 8
 
 /* Formats numbers and times for display in the user's locale. */
-
-/* Replaces the separators in @number, which is freed, with those of the user's locale. A locale
- * that does not group digits still gets groups, because a balance has seven digits. */
-static char *
-localize (char *number)
-{
-  const char *point = localeconv ()->decimal_point;
-  const char *separator = localeconv ()->thousands_sep;
-  GString *text = g_string_new (NULL);
-
-  if (!*separator)
-    separator = g_str_equal (point, ",") ? "\u202f" : ",";
-  for (const char *c = number; *c; c++)
-    if (*c == ',' || *c == '.')
-      g_string_append (text, *c == ',' ? separator : point);
-    else if (*c == '-')
-      g_string_append (text, "−");
-    else
-      g_string_append_c (text, *c);
-  g_free (number);
-  return g_string_free (text, FALSE);
-}
 
 /* Returns (transfer full) @text with its digits grouped if it is an integer, of any size, and
  * otherwise unchanged. */
@@ -46,7 +23,7 @@ inf_ui_format_integer (const char *text)
   GString *grouped = g_string_new (text);
   for (gsize i = 3; i < n_digits; i += 3)
     g_string_insert_c (grouped, n_signs + n_digits - i, ',');
-  return localize (g_string_free (grouped, FALSE));
+  return inf_localize_number (g_string_free (grouped, FALSE));
 }
 
 /* Returns (transfer full) a number such as "1,000,000". */
@@ -62,7 +39,7 @@ inf_ui_format_count (guint64 count)
 char *
 inf_ui_format_credits (gint64 ucredits)
 {
-  return localize (inf_credits_format (ucredits));
+  return inf_localize_number (inf_credits_format (ucredits));
 }
 
 /**
@@ -76,7 +53,7 @@ inf_ui_format_balance (gint64 ucredits)
 {
   g_autofree char *amount = inf_credits_format (ucredits);
 
-  return localize (g_strconcat (amount, strchr (amount, '.') ? "" : ".0", NULL));
+  return inf_localize_number (g_strconcat (amount, strchr (amount, '.') ? "" : ".0", NULL));
 }
 
 /* Returns (transfer full) a change such as "+3.8", "−11.4" or "0". */
@@ -103,8 +80,8 @@ inf_ui_format_rate (gint64 ucredits_per_second)
 char *
 inf_ui_format_price (guint64 ucredits_per_second)
 {
-  g_autofree char *amount
-      = localize (inf_credits_format_exact ((gint64)MIN (ucredits_per_second, G_MAXINT64)));
+  g_autofree char *amount = inf_localize_number (
+      inf_credits_format_exact ((gint64)MIN (ucredits_per_second, G_MAXINT64)));
 
   if (ucredits_per_second == 0)
     return g_strdup (_ ("Free"));

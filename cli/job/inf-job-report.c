@@ -220,9 +220,7 @@ append_result (GString *text, const InfJobView *job)
       = inf_text_make_safe (*job->copied_to && has_files ? job->copied_to : job->result);
   g_autofree char *name = inf_text_make_safe (job->name);
   g_autofree char *save_error = inf_text_make_safe (job->save_error);
-  const char *code = "";
 
-  g_variant_lookup (job->cause, "code", "&s", &code);
   if (*save_error)
     g_string_append_printf (
         text,
@@ -232,7 +230,7 @@ append_result (GString *text, const InfJobView *job)
     g_string_append_printf (text, " Output files are in %s", result);
   else if (*result)
     g_string_append_printf (text, " No output files. The log is in %s", result);
-  if (*save_error && !g_str_equal (code, "saving-failed"))
+  if (*save_error && !inf_cause_is (job->cause, INF_CAUSE_SAVING_FAILED))
     g_string_append_printf (text, "\nAnother error occurred: %s", save_error);
   if (*job->notice)
     g_string_append_printf (text, "\n%s", job->notice);

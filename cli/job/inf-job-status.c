@@ -46,15 +46,6 @@ inf_job_status_free (InfJobStatus *status)
   g_free (status);
 }
 
-static gboolean
-is_awaiting_approval (const InfJobView *job)
-{
-  const char *code = "";
-
-  g_variant_lookup (job->cause, "code", "&s", &code);
-  return g_str_equal (code, "awaiting-approval");
-}
-
 /* Returns why the job is queued or blocked, or "" if it is neither. */
 static const char *
 get_wait_reason (const InfJobView *job)
@@ -75,7 +66,7 @@ describe_retry (InfJobStatus *status, const InfJobView *job)
       || job->state == INF_JOB_SAVING)
     {
       /* A retry that adds software is announced in the job's log. */
-      if (!g_variant_lookup (job->cause, "missing", "as", NULL))
+      if (!job->cause || !job->cause->missing[0])
         status->end_reason = inf_text_make_safe (job->reason);
       return NULL;
     }
@@ -98,7 +89,8 @@ describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
     }
   if (status->wait_reason
       && (g_str_equal (reason, status->wait_reason)
-          || (now_us - status->wait_reported_us < WAIT_INTERVAL_US && !is_awaiting_approval (job))))
+          || (now_us - status->wait_reported_us < WAIT_INTERVAL_US
+              && !inf_cause_is (job->cause, INF_CAUSE_AWAITING_APPROVAL))))
     return NULL;
   gboolean is_known = is_queued && status->is_queue_reported;
   g_free (status->wait_reason);

@@ -1,6 +1,5 @@
 #include "client-app/jobs/inf-job-details.h"
 
-#include "client-app/jobs/inf-job-cause.h"
 #include "common/inf-error.h"
 #include "widgets/inf-ui-format.h"
 
@@ -85,17 +84,6 @@ static const Remedy remedies[] = {
   { INF_ERROR_INVALID, "job.edit", N_ ("Correct the job’s settings.") },
 };
 
-/* Returns (transfer none) the text @key of a failed job's cause, or "". */
-static const char *
-get_cause_text (InfJobItem *job, const char *key)
-{
-  const char *text = "";
-
-  if (job->view.state == INF_JOB_FAILED)
-    g_variant_lookup (job->view.cause, key, "&s", &text);
-  return text;
-}
-
 /* Returns the one action to offer for a job that has ended. */
 static Remedy
 find_remedy (InfJobItem *job)
@@ -109,7 +97,7 @@ find_remedy (InfJobItem *job)
       failure, "job.retry-save",
       N_ ("The output files are not lost. Free some disk space, then press Save Result.")
     };
-  if (g_str_equal (get_cause_text (job, "code"), "host-stopped"))
+  if (job->view.state == INF_JOB_FAILED && inf_cause_is (job->view.cause, INF_CAUSE_HOST_STOPPED))
     return (Remedy){ failure, "job.run-again", NULL };
   if (job->view.state == INF_JOB_FAILED)
     inf_error_code_parse (job->view.failure, &failure);
@@ -208,10 +196,14 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
 {
   gboolean has_failed = job->view.state == INF_JOB_FAILED && !job->is_incomplete;
   gboolean has_answer = job->view.state == INF_JOB_DONE && *job->view.answer;
-  char *failure = has_failed ? inf_job_cause_summarize (job->view.cause) : NULL;
+  const InfCause *cause = has_failed ? job->view.cause : NULL;
+  char *failure = inf_cause_explain (cause, INF_CAUSE_STYLE_SUMMARY);
   Remedy remedy = find_remedy (job);
 
-  self->advice = format_advice (failure ? get_cause_text (job, "detail") : "", remedy.advice);
+  self->advice = format_advice (!cause           ? ""
+                                : *cause->advice ? cause->advice
+                                                 : cause->detail,
+                                remedy.advice);
   /* An answer takes the place of the summary. */
   self->message = failure ? failure : has_answer ? g_strdup ("") : inf_job_item_format_reason (job);
   self->answer = has_answer ? inf_ui_format_integer (job->view.answer) : g_strdup ("");

@@ -1,6 +1,5 @@
 #include "client-app/jobs/inf-job-item.h"
 
-#include "client-app/jobs/inf-job-cause.h"
 #include "client-app/jobs/inf-node-usage.h"
 #include "widgets/inf-ui-format.h"
 
@@ -38,13 +37,12 @@ static const State awaiting_approval
 static const State *
 find_state (InfJobItem *self)
 {
-  const char *code = "";
-
   if (self->is_incomplete)
     return &incomplete;
-  if (self->view.state < INF_JOB_DONE && self->view.is_blocked)
-    g_variant_lookup (self->view.cause, "code", "&s", &code);
-  return g_str_equal (code, "awaiting-approval") ? &awaiting_approval : &states[self->view.state];
+  if (self->view.state < INF_JOB_DONE && self->view.is_blocked
+      && inf_cause_is (self->view.cause, INF_CAUSE_AWAITING_APPROVAL))
+    return &awaiting_approval;
+  return &states[self->view.state];
 }
 
 const char *
@@ -65,7 +63,7 @@ inf_job_item_format_reason (InfJobItem *self)
 
   if (job->state == INF_JOB_DONE)
     return g_strdup (job->summary);
-  if (has_cause && (text = inf_job_cause_describe (job->cause)))
+  if (has_cause && (text = inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE)))
     return text;
   return g_strdup (self->is_active && !(is_queued && *job->reason) ? job->progress_text
                                                                    : job->reason);

@@ -1,6 +1,5 @@
 #include "client-app/submit/inf-plan-summary.h"
 
-#include "client-app/jobs/inf-job-cause.h"
 #include "client-app/submit/inf-job-field.h"
 #include "widgets/inf-ui-format.h"
 
@@ -129,32 +128,29 @@ set_button (Button *button, char *label, const char *field, GVariant *value)
 
 /* Turns the advice of infinityd into a button. */
 static void
-suggest_change (Button *button, GVariant *cause)
+suggest_change (Button *button, const InfCause *cause)
 {
   g_autofree char *amount = NULL;
-  const char *option = "";
-  guint64 value = 0;
-
-  g_variant_lookup (cause, "try", "&s", &option);
-  g_variant_lookup (cause, "value", "t", &value);
+  guint64 value = cause ? cause->value : 0;
   guint count = MIN (value, G_MAXINT);
+
   if (value == 0)
     return;
-  if (g_str_equal (option, "slots"))
+  if (cause->remedy == INF_REMEDY_SLOTS)
     set_button (button, g_strdup_printf (ngettext ("Use %u Slot", "Use %u Slots", count), count),
                 "slots", g_variant_new_uint32 (count));
-  else if (g_str_equal (option, "nodes"))
+  else if (cause->remedy == INF_REMEDY_NODES)
     set_button (button, g_strdup_printf (ngettext ("Use %u Node", "Use %u Nodes", count), count),
                 "nodes", g_variant_new_uint32 (count));
-  else if (g_str_equal (option, "max-price"))
+  else if (cause->remedy == INF_REMEDY_MAX_PRICE)
     /* Translators: a button; %s is a price such as “2 credits per second” */
     set_button (button, g_strdup_printf (_ ("Allow %s"), amount = inf_ui_format_price (value)),
                 "max-price-ucredits", g_variant_new_uint64 (value));
-  else if (g_str_equal (option, "memory"))
+  else if (cause->remedy == INF_REMEDY_MEMORY)
     /* Translators: a button; %s is an amount of memory */
     set_button (button, g_strdup_printf (_ ("Request %s"), amount = inf_ui_format_size (value)),
                 "memory-bytes", g_variant_new_uint64 (value));
-  else if (g_str_equal (option, "separate-folders"))
+  else if (cause->remedy == INF_REMEDY_SEPARATE_FOLDERS)
     set_button (button, g_strdup (_ ("Use Separate Folders")), "separate-folders",
                 g_variant_new_boolean (TRUE));
 }
@@ -163,7 +159,7 @@ static void
 show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec *spec,
                  InfPlanText *text)
 {
-  g_autofree char *translated = inf_job_cause_describe (plan->cause);
+  g_autofree char *translated = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_SENTENCE);
   Button button = { 0 };
 
   text->can_run = spec->wait_for_hosts;
@@ -190,7 +186,7 @@ inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, const 
   g_autofree char *warning = describe_warnings (plan);
   InfPlanText text = { .warning = warning, .available = self->text.available };
 
-  if (!plan->is_possible || g_variant_n_children (plan->cause) > 0 || plan->hosts->len == 0)
+  if (!plan->is_possible || plan->cause || plan->hosts->len == 0)
     {
       show_impossible (self, plan, spec, &text);
       return;

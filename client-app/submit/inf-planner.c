@@ -138,7 +138,7 @@ on_planned (GObject *source, GAsyncResult *result, gpointer user_data)
         fail_round (self, error);
       return;
     }
-  guint n_found = get_count (plan->cause, "found");
+  guint n_found = plan->cause ? plan->cause->found : 0;
 
   if (chooses_nodes (self) && !self->request->hosts[0] && n_found > 0
       && n_found < self->trial->nodes)

@@ -43,7 +43,7 @@ static const InfField job_fields[] = {
   { "state", INF_ENUM (InfJobView, state, inf_job_state_names) },
   { "reason", INF_STRING (InfJobView, reason),
     .help = "Why it is waiting or has failed, or empty" },
-  { "cause", INF_DICTIONARY (InfJobView, cause),
+  { "cause", INF_CAUSE (InfJobView, cause),
     .help = "The machine-readable reason: 'code', and keys that depend on it; may be empty" },
   { "failure", INF_STRING (InfJobView, failure),
     .help = "The error name of a failed or cancelled job, or empty" },

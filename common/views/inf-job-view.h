@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-cause.h"
 #include "common/inf-job-state.h"
 #include "common/views/inf-software-view.h"
 
@@ -39,7 +40,7 @@ typedef struct
   const char *program;
   InfJobState state;
   const char *reason;
-  GVariant *cause;
+  InfCause *cause; /* NULL if there is none, or if it is unknown */
   const char *failure;
   double progress;
   const char *progress_text;

@@ -12,7 +12,7 @@ const InfRecordType inf_plan_host_view_type
 static const InfField plan_fields[] = {
   { "possible", INF_BOOLEAN (InfPlanView, is_possible), .help = "Whether the job could start now" },
   { "reason", INF_STRING (InfPlanView, reason), .help = "Why it could not, or empty" },
-  { "cause", INF_DICTIONARY (InfPlanView, cause),
+  { "cause", INF_CAUSE (InfPlanView, cause),
     .help = "As for a job. A possible plan has a cause if its hosts were last seen busy, so that "
             "the job may wait or be refused" },
   { "hosts", INF_LIST (InfPlanView, hosts, inf_plan_host_view_type) },

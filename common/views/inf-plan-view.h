@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-cause.h"
 #include "common/views/inf-software-view.h"
 
 typedef struct
@@ -14,7 +15,7 @@ typedef struct
 {
   gboolean is_possible;
   const char *reason;
-  GVariant *cause;
+  InfCause *cause;  /* NULL if there is none, or if it is unknown */
   GPtrArray *hosts; /* of InfPlanHostView */
   guint64 price;
   guint64 worst_case;

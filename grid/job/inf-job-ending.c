@@ -1,6 +1,6 @@
 #include "grid/job/inf-job-private.h"
 
-#include "common/inf-sanitize.h"
+#include <sys/wait.h>
 
 /* The part of the state machine that ends an attempt. See the diagram in inf-job.c.
  *
@@ -16,14 +16,9 @@
 #define STOP_TIMEOUT_US (10 * G_USEC_PER_SEC)
 #define COLLECT_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
 #define SETTLE_TIMEOUT_US (20 * G_USEC_PER_SEC)
-#define MAX_NOTE_BYTES 500
-
-static void
-set_note (InfJobHost *host, const char *text)
-{
-  g_free (host->note);
-  host->note = inf_sanitize_line (text, -1, MAX_NOTE_BYTES);
-}
+/* EX_DATAERR and EX_IOERR from sysexits.h. Built-in tasks use them, and other programs may too. */
+#define EXIT_BAD_DATA 65
+#define EXIT_IO 74
 
 static gboolean
 is_contact_lost (InfError code)
@@ -59,7 +54,7 @@ finish_round (InfJobTransition *transition)
   switch (job->outcome)
     {
     case INF_JOB_OUTCOME_RETRY:
-      inf_job_set_problem (job, job->error_code, job->reason, job->cause);
+      inf_job_set_problem (job, job->error_code, job->cause);
       job->attempt++;
       job->refusals = 0;
       inf_job_transition_begin_round (transition);
@@ -68,11 +63,8 @@ finish_round (InfJobTransition *transition)
       inf_job_transition_begin_round (transition);
       return;
     case INF_JOB_OUTCOME_QUEUE:
-      {
-        g_autofree char *problem = g_strdup (job->problem);
-        inf_job_transition_queue (transition, job->problem_code, problem, job->problem_cause);
-        return;
-      }
+      inf_job_transition_queue (transition, job->problem_code, job->problem);
+      return;
     default:
       /* A job without hosts has no result to save, unless earlier attempts left checkpoint
        * files. */
@@ -91,8 +83,8 @@ save_failed (InfJobTransition *transition, const InfJobEvent *event)
 
   inf_job_set_save_error (job, event->text ? event->text : "cannot save the result");
   if (job->outcome == INF_JOB_OUTCOME_DONE)
-    inf_job_set_reason (job, event->code, job->save_error,
-                        inf_job_cause_of_host ("saving-failed", NULL, job->save_error));
+    inf_job_set_cause (job, event->code,
+                       &(InfCause){ INF_CAUSE_SAVING_FAILED, .detail = job->save_error });
   finish_job (transition);
 }
 
@@ -104,7 +96,7 @@ inf_job_transition_in_saving (InfJobTransition *transition, const InfJobEvent *e
     case INF_JOB_EVENT_SAVED:
       inf_job_set_save_error (transition->job, NULL);
       if (transition->job->outcome == INF_JOB_OUTCOME_DONE)
-        inf_job_set_reason (transition->job, INF_ERROR_FAILED, NULL, NULL);
+        inf_job_set_cause (transition->job, INF_ERROR_FAILED, NULL);
       finish_job (transition);
       return;
     case INF_JOB_EVENT_SAVE_FAILED:
@@ -117,10 +109,9 @@ inf_job_transition_in_saving (InfJobTransition *transition, const InfJobEvent *e
 }
 
 static void
-abandon (InfJobTransition *transition, InfJobHost *host, const char *note)
+abandon (InfJobTransition *transition, InfJobHost *host)
 {
   host->lease = INF_JOB_LEASE_CLOSED;
-  set_note (host, note);
   inf_job_transition_act_on (transition, INF_JOB_ACTION_ABANDON, transition->job->round, host);
 }
 
@@ -158,7 +149,7 @@ inf_job_transition_settle (InfJobTransition *transition)
     {
       InfJobHost *host = job->hosts->pdata[i];
       if (is_open (host) && host->is_dead)
-        abandon (transition, host, "died; paid up to the last voucher");
+        abandon (transition, host);
     }
   for (guint i = 0; i < job->hosts->len; i++)
     {
@@ -248,12 +239,12 @@ inf_job_grace_us (gint64 limit_us)
  * period to exit. Hosts are still paid during that period. */
 void
 inf_job_transition_terminate (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
-                              const char *text, GVariant *cause)
+                              const InfCause *cause)
 {
   InfJob *job = transition->job;
 
   job->outcome = outcome;
-  inf_job_set_reason (job, code, text, cause);
+  inf_job_set_cause (job, code, cause);
   job->deadline_us = MIN (transition->now_us + GRACE_US,
                           job->deadline_us + inf_job_grace_us ((gint64)job->spec->time_limit_us));
   inf_job_transition_act_on_held (transition, INF_JOB_ACTION_TERMINATE);
@@ -296,12 +287,12 @@ inf_job_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
  * requires. */
 void
 inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
-                        const char *text, GVariant *cause)
+                        const InfCause *cause)
 {
   InfJob *job = transition->job;
 
   job->outcome = outcome;
-  inf_job_set_reason (job, code, text, cause);
+  inf_job_set_cause (job, code, cause);
   switch (job->state)
     {
     case INF_JOB_LAUNCHING:
@@ -334,29 +325,41 @@ outcome_of_failure (InfJob *job, const InfJobHost *host)
  * this node is. */
 void
 inf_job_transition_fail (InfJobTransition *transition, InfJobHost *host, InfError code,
-                         const char *text, GVariant *cause)
+                         const InfCause *cause)
 {
-  inf_job_transition_end (transition, outcome_of_failure (transition->job, host), code, text,
-                          cause);
+  inf_job_transition_end (transition, outcome_of_failure (transition->job, host), code, cause);
 }
 
 /* Fails the attempt of a launched program because this node is shutting down. */
 void
-inf_job_transition_interrupt (InfJobTransition *transition, const char *text)
+inf_job_transition_interrupt (InfJobTransition *transition, const InfCause *cause)
 {
   InfJob *job = transition->job;
-  g_autofree char *reason = g_strdup_printf ("the program was interrupted: %s", text);
 
   if (job->state == INF_JOB_LAUNCHING)
     {
-      inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED, reason,
-                               inf_job_cause ("node-stopped"));
+      inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED, cause);
       return;
     }
   if (job->outcome == INF_JOB_OUTCOME_NONE)
     inf_job_transition_terminate (transition, outcome_of_failure (job, NULL), INF_ERROR_JOB_FAILED,
-                                  reason, inf_job_cause ("node-stopped"));
+                                  cause);
   job->deadline_us = MIN (job->deadline_us, transition->now_us + SHUTDOWN_GRACE_US);
+}
+
+/* Returns: the cause for a program that failed; it borrows from @event */
+static InfCause
+describe_exit (const InfJobEvent *event)
+{
+  int status = WEXITSTATUS (event->status);
+  InfCauseCode code = status == EXIT_BAD_DATA ? INF_CAUSE_BAD_DATA
+                      : status == EXIT_IO     ? INF_CAUSE_IO_ERROR
+                                              : INF_CAUSE_EXITED;
+
+  if (WIFSIGNALED (event->status))
+    return (InfCause){ INF_CAUSE_KILLED, .signal = WTERMSIG (event->status),
+                       .detail = event->text };
+  return (InfCause){ code, .status = status, .detail = event->text };
 }
 
 /* Handles a program that exited without being asked to. */
@@ -367,6 +370,8 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
   InfJobHost *host = event->host ? inf_job_get_host (job, event->host) : NULL;
 
   job->exit_status = event->status;
+  if (event->missing && inf_job_spec_can_add_software (job->spec))
+    inf_job_set_missing (job, event->missing);
   if (event->status == 0)
     {
       job->outcome = INF_JOB_OUTCOME_DONE;
@@ -379,20 +384,21 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
     }
   else if (host)
     {
-      g_autofree char *text = inf_job_reason_of_host (host, event->text, "aborted the program");
       job->outcome = outcome_of_failure (job, host);
-      inf_job_set_reason (job, INF_ERROR_JOB_FAILED, text,
-                          inf_job_cause_of_host ("host-aborted", host, event->text));
+      inf_job_set_cause (job, INF_ERROR_JOB_FAILED,
+                         &(InfCause){ INF_CAUSE_HOST_ABORTED, .host = host->name,
+                                      .detail = event->text, .missing = job->missing });
     }
   else
     {
-      InfError code;
-      g_autofree char *text = inf_job_reason_of_exit (event->status, event->text, &code);
+      InfCause cause = describe_exit (event);
+
+      cause.missing = job->missing;
       job->outcome = INF_JOB_OUTCOME_FAILED;
-      job->has_failed_exit = code == INF_ERROR_JOB_FAILED;
-      inf_job_set_reason (job, code, text, inf_job_cause_of_exit (event->status, event->text));
+      job->has_failed_exit = cause.code == INF_CAUSE_EXITED || cause.code == INF_CAUSE_KILLED;
+      inf_job_set_cause (job, job->has_failed_exit ? INF_ERROR_JOB_FAILED : INF_ERROR_BAD_DATA,
+                         &cause);
     }
-  inf_job_note_missing (job, event->missing);
   stop_meter (transition);
   inf_job_transition_collect (transition);
 }
@@ -400,29 +406,21 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
 /* Reports the loss of @host as the reason why the job failed. Used when the host is lost after
  * the program has ended. */
 static void
-blame (InfJobTransition *transition, InfJobHost *host, const char *text, GVariant *cause)
+blame (InfJobTransition *transition, InfJobHost *host, InfCause cause)
 {
   InfJob *job = transition->job;
-  g_autoptr (GVariant) owned = g_variant_ref_sink (cause);
 
   if (job->outcome == INF_JOB_OUTCOME_FAILED && job->has_failed_exit)
     {
-      const char *code = "";
-
-      g_variant_lookup (owned, "code", "&s", &code);
       /* If a host stopped the job, the exit status only shows how Open MPI reacted. */
-      g_autofree char *reason = g_str_equal (code, "host-stopped")
-                                    ? g_strdup (text)
-                                    : g_strdup_printf ("%s; %s", text, job->reason);
+      if (cause.code != INF_CAUSE_HOST_STOPPED)
+        cause.then = job->cause;
       job->has_failed_exit = FALSE;
-      job->outcome = outcome_of_failure (job, host);
-      inf_job_set_reason (job, INF_ERROR_JOB_FAILED, reason, owned);
     }
-  else if (job->outcome == INF_JOB_OUTCOME_DONE && job->state == INF_JOB_COLLECTING)
-    {
-      job->outcome = outcome_of_failure (job, host);
-      inf_job_set_reason (job, INF_ERROR_JOB_FAILED, text, owned);
-    }
+  else if (job->outcome != INF_JOB_OUTCOME_DONE || job->state != INF_JOB_COLLECTING)
+    return;
+  job->outcome = outcome_of_failure (job, host);
+  inf_job_set_cause (job, INF_ERROR_JOB_FAILED, &cause);
 }
 
 static void
@@ -430,17 +428,15 @@ collect_failed (InfJobTransition *transition, InfJobHost *host, InfError code, c
                 gboolean is_host_fault)
 {
   InfJob *job = transition->job;
-  g_autofree char *cause = inf_job_reason_of_host (host, text, "cannot download the output files");
+  const InfCause cause = { INF_CAUSE_COLLECTING_FAILED, .host = host->name, .detail = text };
 
   host->is_ready = TRUE;
-  set_note (host, cause);
   if (is_contact_lost (code))
-    blame (transition, host, cause, inf_job_cause_of_host ("collecting-failed", host, text));
+    blame (transition, host, cause);
   else if (job->outcome == INF_JOB_OUTCOME_DONE)
     {
       job->outcome = is_host_fault ? outcome_of_failure (job, host) : INF_JOB_OUTCOME_FAILED;
-      inf_job_set_reason (job, code, cause,
-                          inf_job_cause_of_host ("collecting-failed", host, text));
+      inf_job_set_cause (job, code, &cause);
     }
 }
 
@@ -451,22 +447,18 @@ collecting_deadline (InfJobTransition *transition)
 
   if (job->is_stopping)
     {
-      for (guint i = 0; i < job->hosts->len; i++)
-        set_note (job->hosts->pdata[i], "timed out waiting for the program to stop");
       inf_job_transition_collect (transition);
       return;
     }
   for (guint i = 0; i < job->hosts->len; i++)
     if (!is_collected (job->hosts->pdata[i]))
-      collect_failed (transition, job->hosts->pdata[i], INF_ERROR_TIMED_OUT,
-                      "timed out downloading the output files", FALSE);
+      collect_failed (transition, job->hosts->pdata[i], INF_ERROR_TIMED_OUT, "timed out", FALSE);
   settle_when_collected (transition);
 }
 
 static void
 lost_in_collecting (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
-  g_autofree char *text = inf_job_reason_of_loss (transition->job, host, event);
   gboolean was_collected = is_collected (host);
 
   /* A host that stopped the job can still send the output files, so don't mark it as lost. */
@@ -475,7 +467,7 @@ lost_in_collecting (InfJobTransition *transition, InfJobHost *host, const InfJob
   if (transition->job->is_stopping)
     return;
   if (!was_collected || transition->job->has_failed_exit)
-    blame (transition, host, text, inf_job_cause_of_loss (transition->job, host, event));
+    blame (transition, host, inf_job_describe_loss (transition->job, host, event));
   settle_when_collected (transition);
 }
 
@@ -525,15 +517,13 @@ inf_job_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
 static void
 lost_in_settling (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
-  g_autofree char *text = inf_job_reason_of_loss (transition->job, host, event);
-
   host->is_lost = TRUE;
-  blame (transition, host, text, inf_job_cause_of_loss (transition->job, host, event));
+  blame (transition, host, inf_job_describe_loss (transition->job, host, event));
   if (event->type != INF_JOB_EVENT_HOST_DEAD)
     return;
   host->is_dead = TRUE;
   if (host->lease == INF_JOB_LEASE_CLOSING)
-    abandon (transition, host, "died before confirming the final payment");
+    abandon (transition, host);
 }
 
 static void
@@ -545,7 +535,7 @@ settling_deadline (InfJobTransition *transition)
     {
       InfJobHost *host = job->hosts->pdata[i];
       if (host->lease == INF_JOB_LEASE_CLOSING)
-        abandon (transition, host, "timed out confirming the final payment; the lease will expire");
+        abandon (transition, host);
     }
 }
 
@@ -564,11 +554,7 @@ handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJob
         host->spent_ucredits = event->ucredits;
     }
   else if (event->type == INF_JOB_EVENT_SETTLE_FAILED)
-    {
-      g_autofree char *note
-          = inf_job_reason_of_host (host, event->text, "did not confirm the final payment");
-      abandon (transition, host, note);
-    }
+    abandon (transition, host);
 }
 
 void
@@ -617,30 +603,25 @@ inf_job_transition_cancel (InfJobTransition *transition, const char *text)
             && (outcome == INF_JOB_OUTCOME_FAILED
                 || (outcome == INF_JOB_OUTCOME_DONE && job->state >= INF_JOB_SETTLING)));
 
-  g_autoptr (GVariant) cause = g_variant_ref_sink (inf_job_cause_of_host ("cancelled", NULL, text));
+  InfCause cause = { INF_CAUSE_CANCELLED, .detail = text };
 
-  if (!text || !*text)
-    text = "cancelled by the submitter";
   if (job->state == INF_JOB_RUNNING && is_decided)
     inf_job_transition_stop_program (transition); /* skip the rest of the grace period */
   else if (job->state == INF_JOB_RUNNING && outcome == INF_JOB_OUTCOME_NONE)
-    inf_job_transition_terminate (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED, text,
-                                  cause);
+    inf_job_transition_terminate (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED,
+                                  &cause);
   else if (job->state == INF_JOB_COLLECTING && !job->is_stopping)
     {
       if (!is_decided)
         {
-          g_autofree char *reason = g_strconcat (
-              text, " after the program ended; outputs not yet downloaded were discarded", NULL);
-
+          cause.phase = inf_job_state_to_text (job->state);
           job->outcome = INF_JOB_OUTCOME_CANCELLED;
-          inf_job_set_reason (job, INF_ERROR_CANCELLED, reason, cause);
+          inf_job_set_cause (job, INF_ERROR_CANCELLED, &cause);
         }
       inf_job_transition_settle (transition);
     }
   else if (!is_decided)
-    inf_job_transition_end (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED, text,
-                            cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED, &cause);
   if (job->is_finding_software)
     finish_round (transition);
 }

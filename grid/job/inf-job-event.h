@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-cause.h"
 #include "common/inf-error.h"
 #include "grid/job/inf-job-host.h"
 
@@ -75,10 +76,10 @@ typedef struct
  * @INF_JOB_EVENT_NODE_STOPPING: the node is shutting down and will resume the job later; text: why
  * @INF_JOB_EVENT_CANCEL_REQUESTED: text: the reason, or %NULL
  * @INF_JOB_EVENT_HOSTS_FOUND: hosts are available for a queued job, so it is planned again
- * @INF_JOB_EVENT_HOSTS_MISSING: code, text, cause: the current reason why a queued job is waiting
+ * @INF_JOB_EVENT_HOSTS_MISSING: code, cause: the current reason why a queued job is waiting
  * @INF_JOB_EVENT_TICK: the time from #InfJob.deadline_us has passed
  * @INF_JOB_EVENT_PLANNED: hosts; ucredits: the worst-case cost
- * @INF_JOB_EVENT_PLAN_IMPOSSIBLE: code, text, cause; flag: whether waiting can help
+ * @INF_JOB_EVENT_PLAN_IMPOSSIBLE: code, cause; flag: whether waiting can help
  * @INF_JOB_EVENT_PROGRAM_INCOMPATIBLE: no host can run the program, so no lease was requested;
  *   code, text
  * @INF_JOB_EVENT_APPROVAL_NEEDED: host: its lease request waits for its owner's decision
@@ -185,7 +186,7 @@ typedef enum
  * @lease_id: (nullable): 16 bytes
  * @code: the error code; 0 is %INF_ERROR_FAILED
  * @text: (nullable): a one-line message for the user
- * @cause: (nullable): the machine-readable reason; see #InfJob.cause
+ * @cause: (nullable): why no hosts were found
  * @missing: (nullable) (array zero-terminated=1): items for inf_missing_from_text()
  * @status: a wait status, as from waitpid()
  * @fraction: 0 to 1
@@ -205,7 +206,7 @@ typedef struct
   const guint8 *lease_id;
   InfError code;
   const char *text;
-  GVariant *cause;
+  const InfCause *cause;
   const char *const *missing;
   guint64 ucredits;
   int status;

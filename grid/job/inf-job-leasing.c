@@ -1,7 +1,5 @@
 #include "grid/job/inf-job-private.h"
 
-#include "common/inf-sanitize.h"
-
 #include <string.h>
 
 /* The part of the state machine that plans a job and acquires its leases, either all or none.
@@ -9,40 +7,21 @@
 
 #define LEASE_TIMEOUT_US (20 * G_USEC_PER_SEC)
 #define MAX_REFUSED_ROUNDS 3
-#define MAX_NOTE_BYTES 500
-#define MAX_NAMED_OWNERS 3
-
-/* Combines two machine-readable failure reasons: @first is why the job had to choose new hosts,
- * and @then is why it found none.
- *
- * Returns: (transfer floating) (nullable): the combined reason */
-static GVariant *
-cause_of_both (GVariant *first, GVariant *then)
-{
-  return first && then ? g_variant_new_parsed (
-             "{'code': <'no-other-hosts'>, 'first': <%@a{sv}>, 'then': <%@a{sv}>}", first, then)
-                       : NULL;
-}
 
 static void
-plan_impossible (InfJobTransition *transition, InfError code, const char *text, GVariant *cause,
+plan_impossible (InfJobTransition *transition, InfError code, const InfCause *cause,
                  gboolean can_wait)
 {
   InfJob *job = transition->job;
 
-  if (!text || !*text)
-    text = "no hosts found";
   if (can_wait && job->spec->wait_for_hosts)
-    inf_job_transition_queue (transition, code, text, cause);
+    inf_job_transition_queue (transition, code, cause);
   else if (job->problem)
-    {
-      g_autofree char *both
-          = g_strdup_printf ("%s; cannot retry on other hosts: %s", job->problem, text);
-      inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, job->problem_code, both,
-                              cause_of_both (job->problem_cause, cause));
-    }
+    inf_job_transition_end (
+        transition, INF_JOB_OUTCOME_FAILED, job->problem_code,
+        &(InfCause){ INF_CAUSE_NO_OTHER_HOSTS, .first = job->problem, .then = (InfCause *)cause });
   else
-    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, code, text, cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, code, cause);
 }
 
 static void
@@ -75,7 +54,8 @@ planned (InfJobTransition *transition, const InfJobEvent *event)
     {
       g_ptr_array_set_size (job->hosts, 0);
       plan_impossible (transition, INF_ERROR_NO_HOSTS,
-                       "the plan does not have the requested number of hosts", NULL, TRUE);
+                       &(InfCause){ INF_CAUSE_PLANNING_FAILED, .detail = "wrong number of hosts" },
+                       TRUE);
       return;
     }
   job->worst_case_ucredits = event->ucredits;
@@ -93,10 +73,11 @@ inf_job_transition_in_planning (InfJobTransition *transition, const InfJobEvent 
       planned (transition, event);
       return;
     case INF_JOB_EVENT_PLAN_IMPOSSIBLE:
-      plan_impossible (transition, event->code, event->text, event->cause, event->flag);
+      plan_impossible (transition, event->code, event->cause, event->flag);
       return;
     case INF_JOB_EVENT_TICK:
-      plan_impossible (transition, INF_ERROR_TIMED_OUT, "timed out choosing hosts", NULL, TRUE);
+      plan_impossible (transition, INF_ERROR_TIMED_OUT,
+                       &(InfCause){ INF_CAUSE_PLANNING_FAILED, .detail = "timed out" }, TRUE);
       return;
     default:
       return;
@@ -110,7 +91,6 @@ finish_leasing (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
   gboolean all_held = TRUE;
-  g_autofree char *problem = g_strdup (job->problem);
 
   for (guint i = 0; i < job->hosts->len; i++)
     {
@@ -123,14 +103,11 @@ finish_leasing (InfJobTransition *transition)
       inf_job_transition_act_on_held (transition, INF_JOB_ACTION_STAGE);
     }
   else if (job->refusals++ < MAX_REFUSED_ROUNDS)
-    inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, job->problem_code, problem,
-                            job->problem_cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, job->problem_code, job->problem);
   else if (job->spec->wait_for_hosts)
-    inf_job_transition_end (transition, INF_JOB_OUTCOME_QUEUE, job->problem_code, problem,
-                            job->problem_cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_QUEUE, job->problem_code, job->problem);
   else
-    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, job->problem_code, problem,
-                            job->problem_cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, job->problem_code, job->problem);
 }
 
 /* Returns whether @code proves that the host refused the lease. With other errors, the host may
@@ -142,29 +119,30 @@ is_clear_refusal (InfError code)
          && code != INF_ERROR_FAILED;
 }
 
-static GVariant *
-cause_of_refusal (const InfJobHost *host, InfError code, const char *text)
+static InfCause
+describe_refusal (const InfJobHost *host, InfError code, const char *text)
 {
+  /* A host that declines without asking its owner says why. */
   if (code == INF_ERROR_DECLINED)
-    return inf_job_cause_of_host ("approval-declined", host, NULL);
+    return (InfCause){ INF_CAUSE_APPROVAL_DECLINED, .host = host->name,
+                       .detail = host->needs_approval ? NULL : text };
   if (code == INF_ERROR_EXPIRED && host->needs_approval)
-    return inf_job_cause_of_host ("approval-expired", host, NULL);
-  return inf_job_cause_of_host ("host-refused", host, text);
+    return (InfCause){ INF_CAUSE_APPROVAL_EXPIRED, .host = host->name };
+  return (InfCause){ INF_CAUSE_HOST_REFUSED, .host = host->name, .detail = text };
 }
 
 static void
 refused (InfJobTransition *transition, InfJobHost *host, InfError code, const char *text)
 {
   InfJob *job = transition->job;
+  const InfCause cause = describe_refusal (host, code, text);
   gboolean is_first = TRUE;
 
   for (guint i = 0; i < job->hosts->len; i++)
-    is_first = is_first && !((InfJobHost *)job->hosts->pdata[i])->note;
-  g_free (host->note);
-  g_autofree char *note = inf_job_reason_of_host (host, text, "refused the lease");
-  host->note = inf_sanitize_line (note, -1, MAX_NOTE_BYTES);
-  if (is_first)
-    inf_job_set_problem (job, code, host->note, cause_of_refusal (host, code, text));
+    is_first
+        = is_first && !inf_job_is_excluded (job, &((InfJobHost *)job->hosts->pdata[i])->peer_id);
+  if (is_first || !job->problem)
+    inf_job_set_problem (job, code, &cause);
   if (is_clear_refusal (code))
     host->lease = INF_JOB_LEASE_NONE;
   else
@@ -188,27 +166,6 @@ leasing_deadline (InfJobTransition *transition)
     }
 }
 
-/* @names: (element-type utf8): at least one host
- *
- * Returns: (transfer full): a message that says whose approval the job waits for */
-static char *
-describe_missing_approvals (GPtrArray *names)
-{
-  guint n_named = MIN (names->len, MAX_NAMED_OWNERS);
-  GString *text = g_string_new (names->len == 1 ? "the owner of " : "the owners of ");
-
-  for (guint i = 0; i < n_named; i++)
-    g_string_append_printf (text, "%s%s",
-                            i == 0               ? ""
-                            : i + 1 < names->len ? ", "
-                                                 : " and ",
-                            (char *)names->pdata[i]);
-  if (names->len > n_named)
-    g_string_append_printf (text, " and %u more", names->len - n_named);
-  g_string_append_printf (text, " %s not accepted the job yet", names->len == 1 ? "has" : "have");
-  return g_string_free (text, FALSE);
-}
-
 /* Moves on once every host has replied, or blocks the job if only owners' decisions are missing.
  * After a refusal the job needs other hosts, so it does not wait for the remaining owners. */
 static void
@@ -228,19 +185,18 @@ review_replies (InfJobTransition *transition)
         g_ptr_array_add (waiting, host->name);
       is_refused = is_refused || host->lease == INF_JOB_LEASE_NONE || host->is_lost;
     }
-  inf_job_set_cause (job, NULL);
+  inf_job_set_cause (job, INF_ERROR_FAILED, NULL);
   if (waiting->len == 0 || is_refused)
     {
       finish_leasing (transition);
       return;
     }
+  g_ptr_array_add (waiting, NULL);
+  job->cause = inf_cause_copy (
+      &(InfCause){ INF_CAUSE_AWAITING_APPROVAL, .hosts = (char **)waiting->pdata });
   g_free (job->step_status);
-  job->step_status = describe_missing_approvals (waiting);
+  job->step_status = inf_cause_explain (job->cause, INF_CAUSE_STYLE_MESSAGE);
   job->is_blocked = TRUE;
-  inf_job_set_cause (job,
-                     g_variant_new_parsed (
-                         "{'code': <'awaiting-approval'>, 'hosts': <%@as>}",
-                         g_variant_new_strv ((const char *const *)waiting->pdata, waiting->len)));
 }
 
 void
@@ -251,8 +207,8 @@ inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
     {
     case INF_JOB_EVENT_PROGRAM_INCOMPATIBLE:
       g_ptr_array_set_size (transition->job->hosts, 0);
-      inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, event->code, event->text,
-                              inf_job_cause_of_host ("incompatible-program", NULL, event->text));
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, event->code,
+                              &(InfCause){ INF_CAUSE_INCOMPATIBLE_PROGRAM, .detail = event->text });
       return;
     case INF_JOB_EVENT_APPROVAL_NEEDED:
       if (!host || host->is_ready || host->needs_approval)
@@ -279,7 +235,9 @@ inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
       {
         if (!host || host->is_lost)
           return;
-        g_autofree char *text = inf_job_reason_of_loss (transition->job, host, event);
+        const InfCause loss = inf_job_describe_loss (transition->job, host, event);
+        g_autoptr (InfCause) copy = inf_cause_copy (&loss);
+        g_autofree char *text = inf_cause_explain (copy, INF_CAUSE_STYLE_MESSAGE);
         host->is_dead = event->type == INF_JOB_EVENT_HOST_DEAD;
         host->is_lost = TRUE;
         refused (transition, host, INF_ERROR_UNREACHABLE, text);

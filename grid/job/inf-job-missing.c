@@ -1,12 +1,9 @@
 #include "grid/job/inf-job-private.h"
 
-#include "common/inf-sanitize.h"
-
 /* The part of the state machine that retries a job with the software that its output reports as
  * missing. The search is the last phase of SETTLING, so that no host waits for it. */
 
 #define SEARCH_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
-#define MAX_FIRST_REASON_BYTES 400
 
 /**
  * inf_job_can_add_software:
@@ -26,27 +23,6 @@ inf_job_set_missing (InfJob *job, const char *const *missing)
 {
   g_strfreev (job->missing);
   job->missing = missing ? g_strdupv ((char **)missing) : g_new0 (char *, 1);
-}
-
-/* Adds a field to the machine-readable reason. Consumes a floating @value. */
-static void
-extend_cause (InfJob *job, const char *key, GVariant *value)
-{
-  g_autoptr (GVariantDict) dict = g_variant_dict_new (job->cause);
-
-  g_variant_dict_insert_value (dict, key, value);
-  inf_job_set_cause (job, g_variant_dict_end (dict));
-}
-
-/* Records the reports of a program that has exited by itself. */
-void
-inf_job_note_missing (InfJob *job, const char *const *missing)
-{
-  if (!missing || !missing[0] || !inf_job_spec_can_add_software (job->spec))
-    return;
-  inf_job_set_missing (job, missing);
-  if (job->cause)
-    extend_cause (job, "missing", g_variant_new_strv (missing, -1));
 }
 
 /* Returns: whether the attempt's outcome depends on a search, which has then been started */
@@ -80,8 +56,9 @@ software_added (InfJob *job, const InfJobEvent *event)
   job->added = g_strv_builder_end (added);
   job->n_software_retries++;
   job->outcome = INF_JOB_OUTCOME_RETRY;
-  inf_job_set_reason (job, INF_ERROR_JOB_FAILED, event->text,
-                      inf_job_cause_of_host ("missing-software", NULL, event->text));
+  inf_job_set_cause (
+      job, INF_ERROR_JOB_FAILED,
+      &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = event->text, .missing = job->missing });
 }
 
 /* @advice: (nullable)
@@ -89,23 +66,18 @@ software_added (InfJob *job, const InfJobEvent *event)
 static void
 software_not_added (InfJob *job, const char *advice, gboolean is_result_wrong)
 {
-  if (advice && job->outcome == INF_JOB_OUTCOME_FAILED)
+  if (advice && job->outcome == INF_JOB_OUTCOME_FAILED && job->cause)
     {
-      g_autofree char *first
-          = inf_sanitize_line (job->reason ? job->reason : "", -1, MAX_FIRST_REASON_BYTES);
-      g_autofree char *reason = g_strdup_printf ("%s; %s", first, advice);
+      InfCause cause = *job->cause;
 
-      inf_job_set_reason (job, job->error_code, reason, job->cause);
-      extend_cause (job, "detail", g_variant_new_take_string (g_utf8_make_valid (advice, -1)));
+      cause.advice = advice;
+      inf_job_set_cause (job, job->error_code, &cause);
     }
   else if (advice && is_result_wrong)
     {
-      g_autofree char *reason = g_strconcat (
-          "the program exited with status 0, but its result may be wrong: ", advice, NULL);
-
       job->outcome = INF_JOB_OUTCOME_FAILED;
-      inf_job_set_reason (job, INF_ERROR_JOB_FAILED, reason,
-                          inf_job_cause_of_host ("missing-software", NULL, advice));
+      inf_job_set_cause (job, INF_ERROR_JOB_FAILED,
+                         &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = advice });
     }
 }
 

@@ -15,11 +15,13 @@ typedef struct
 
 InfJob *inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec);
 
-void inf_job_set_reason (InfJob *job, InfError code, const char *text, GVariant *cause);
-void inf_job_set_problem (InfJob *job, InfError code, const char *text, GVariant *cause);
 void inf_job_exclude (InfJob *job, const InfPeerId *peer_id);
 
 /* Defined in inf-job-transition.c. */
+void inf_job_set_cause (InfJob *job, InfError code, const InfCause *cause);
+void inf_job_set_problem (InfJob *job, InfError code, const InfCause *cause);
+InfCause inf_job_describe_loss (const InfJob *job, const InfJobHost *host,
+                                const InfJobEvent *event);
 void inf_job_transition_enter (InfJobTransition *transition, InfJobState state, gint64 timeout_us);
 void inf_job_transition_note_progress (InfJobTransition *transition, const InfJobEvent *event,
                                        gint64 timeout_us);
@@ -29,8 +31,7 @@ void inf_job_transition_act_on (InfJobTransition *transition, InfJobActionType t
 void inf_job_transition_act_on_held (InfJobTransition *transition, InfJobActionType type);
 gboolean inf_job_are_hosts_ready (const InfJob *job);
 void inf_job_transition_begin_round (InfJobTransition *transition);
-void inf_job_transition_queue (InfJobTransition *transition, InfError code, const char *text,
-                               GVariant *cause);
+void inf_job_transition_queue (InfJobTransition *transition, InfError code, const InfCause *cause);
 void inf_job_transition_late_reply (InfJobTransition *transition, const InfJobEvent *event);
 
 /* Defined in inf-job-leasing.c. */
@@ -40,13 +41,13 @@ void inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *ho
 
 /* Defined in inf-job-ending.c. */
 void inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
-                             const char *text, GVariant *cause);
+                             const InfCause *cause);
 void inf_job_transition_fail (InfJobTransition *transition, InfJobHost *host, InfError code,
-                              const char *text, GVariant *cause);
+                              const InfCause *cause);
 void inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *event);
-void inf_job_transition_interrupt (InfJobTransition *transition, const char *text);
+void inf_job_transition_interrupt (InfJobTransition *transition, const InfCause *cause);
 void inf_job_transition_terminate (InfJobTransition *transition, InfJobOutcome outcome,
-                                   InfError code, const char *text, GVariant *cause);
+                                   InfError code, const InfCause *cause);
 void inf_job_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
                                   const InfJobEvent *event);
 void inf_job_transition_stop_program (InfJobTransition *transition);
@@ -62,17 +63,6 @@ void inf_job_transition_in_saving (InfJobTransition *transition, const InfJobEve
 
 /* Defined in inf-job-missing.c. */
 void inf_job_set_missing (InfJob *job, const char *const *missing);
-void inf_job_note_missing (InfJob *job, const char *const *missing);
 gboolean inf_job_transition_find_software (InfJobTransition *transition);
 gboolean inf_job_transition_in_finding_software (InfJobTransition *transition,
                                                  const InfJobEvent *event);
-
-/* Defined in inf-job-reason.c. */
-char *inf_job_reason_of_host (const InfJobHost *host, const char *text, const char *fallback);
-char *inf_job_reason_of_loss (const InfJob *job, const InfJobHost *host, const InfJobEvent *event);
-char *inf_job_reason_of_exit (int status, const char *last_output, InfError *ret_code);
-GVariant *inf_job_cause (const char *code);
-GVariant *inf_job_cause_of_host (const char *code, const InfJobHost *host, const char *detail);
-GVariant *inf_job_cause_of_loss (const InfJob *job, const InfJobHost *host,
-                                 const InfJobEvent *event);
-GVariant *inf_job_cause_of_exit (int status, const char *last_output);

@@ -57,9 +57,8 @@ inf_job_unref (InfJob *job)
   g_strfreev (job->added);
   g_free (job->reason);
   g_free (job->save_error);
-  g_free (job->problem);
-  g_clear_pointer (&job->cause, g_variant_unref);
-  g_clear_pointer (&job->problem_cause, g_variant_unref);
+  inf_record_unref (job->cause);
+  inf_record_unref (job->problem);
   g_free (job->progress_text);
   g_free (job->step_status);
   g_free (job->summary);
@@ -362,10 +361,10 @@ inf_job_to_variant (const InfJob *job)
   for (guint i = 0; i < job->excluded->len; i++)
     g_variant_builder_add_value (&builder, inf_peer_id_to_variant (job->excluded->pdata[i]));
   g_variant_builder_close (&builder);
-  g_variant_builder_add (&builder, "(yususbbb)", (guint8)job->outcome, (guint32)job->error_code,
-                         or_empty (job->reason), (guint32)job->problem_code,
-                         or_empty (job->problem), job->is_stopping, job->is_metered,
-                         job->has_failed_exit);
+  g_variant_builder_add (
+      &builder, "(yus@a{sv}u@a{sv}bbb)", (guint8)job->outcome, (guint32)job->error_code,
+      or_empty (job->reason), inf_cause_to_variant (job->cause), (guint32)job->problem_code,
+      inf_cause_to_variant (job->problem), job->is_stopping, job->is_metered, job->has_failed_exit);
   g_variant_builder_add (&builder, "(dssss)", job->progress, or_empty (job->progress_text),
                          or_empty (job->summary), or_empty (job->answer),
                          or_empty (job->answer_label));
@@ -426,17 +425,19 @@ read_ending (GVariant *value, InfJob *job)
 {
   guint8 outcome;
   guint32 code, problem_code;
-  const char *reason, *problem;
+  g_autoptr (GVariant) cause = NULL, problem = NULL;
+  const char *reason;
 
-  g_variant_get (value, "(yu&su&sbbb)", &outcome, &code, &reason, &problem_code, &problem,
-                 &job->is_stopping, &job->is_metered, &job->has_failed_exit);
+  g_variant_get (value, "(yu&s@a{sv}u@a{sv}bbb)", &outcome, &code, &reason, &cause, &problem_code,
+                 &problem, &job->is_stopping, &job->is_metered, &job->has_failed_exit);
   if (outcome > INF_JOB_OUTCOME_QUEUE || code >= INF_N_ERRORS || problem_code >= INF_N_ERRORS)
     return FALSE;
   job->outcome = (InfJobOutcome)outcome;
   job->error_code = (InfError)code;
   job->problem_code = (InfError)problem_code;
   job->reason = or_null (reason);
-  job->problem = or_null (problem);
+  job->cause = inf_cause_from_variant (cause);
+  job->problem = inf_cause_from_variant (problem);
   return TRUE;
 }
 
@@ -496,7 +497,7 @@ inf_job_from_variant (GVariant *value, InfJobSpec *spec, GError **error)
     {
       g_variant_get (value,
                      "(@aysyuuuxx@a(xx)@a" INF_JOB_HOST_TYPE "@a" INF_JOB_HOST_TYPE
-                     "@aay@(yususbbb)@(dssss)@(tis)@(uasas))",
+                     "@aay@(yusa{sv}ua{sv}bbb)@(dssss)@(tis)@(uasas))",
                      NULL, NULL, &state, &job->attempt, &job->round, &job->refusals,
                      &job->submitted_unix_us, &job->ended_unix_us, &steps, &hosts, &past, &excluded,
                      &ending, &progress, &rest, &software);

@@ -11,7 +11,7 @@
  * own table, so that a new job never reuses the result folder of a removed one. */
 
 #define MAX_PREFIX_BYTES 256
-#define COLUMNS "spec, record, name, cause, save_error, copied_to, notice, lost_outputs"
+#define COLUMNS "spec, record, name, save_error, copied_to, notice, lost_outputs"
 
 struct _InfJobStore
 {
@@ -24,9 +24,8 @@ static const char tables[]
       "  id TEXT PRIMARY KEY NOT NULL, name TEXT NOT NULL UNIQUE, state TEXT NOT NULL,"
       "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
       "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
-      /* `cause` is the machine-readable failure reason. `save_error` is why the result was not
-       * saved. */
-      "  cause BLOB, save_error TEXT, copied_to TEXT, notice TEXT, lost_outputs INTEGER);"
+      /* `save_error` is why the result was not saved. */
+      "  save_error TEXT, copied_to TEXT, notice TEXT, lost_outputs INTEGER);"
       /* Each kind of job listing has an index, so that no listing reads jobs that it does not
        * show. */
       "CREATE INDEX jobs_by_time ON jobs (submitted_unix_us);"
@@ -172,9 +171,9 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
   g_autoptr (InfDbStatement) statement
       = inf_db_prepare (store->db,
                         "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, "
-                        "?12, ?13, ?14) ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, "
-                        "reason = ?5, spent_ucredits = ?7, spec = ?8, record = ?9, cause = ?10, "
-                        "save_error = ?11, copied_to = ?12, notice = ?13, lost_outputs = ?14",
+                        "?12, ?13) ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, "
+                        "reason = ?5, spent_ucredits = ?7, spec = ?8, record = ?9, "
+                        "save_error = ?10, copied_to = ?11, notice = ?12, lost_outputs = ?13",
                         error);
   if (!statement)
     return FALSE;
@@ -187,12 +186,10 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
   sqlite3_bind_int64 (statement, 7, (gint64)inf_job_get_spent_ucredits (job));
   inf_db_bind_bytes (statement, 8, spec);
   bind_variant (statement, 9, record);
-  if (job->cause)
-    bind_variant (statement, 10, job->cause);
-  sqlite3_bind_text (statement, 11, job->save_error, -1, SQLITE_TRANSIENT);
-  sqlite3_bind_text (statement, 12, job->copied_to, -1, SQLITE_TRANSIENT);
-  sqlite3_bind_text (statement, 13, job->notice, -1, SQLITE_TRANSIENT);
-  sqlite3_bind_int (statement, 14, job->has_lost_outputs);
+  sqlite3_bind_text (statement, 10, job->save_error, -1, SQLITE_TRANSIENT);
+  sqlite3_bind_text (statement, 11, job->copied_to, -1, SQLITE_TRANSIENT);
+  sqlite3_bind_text (statement, 12, job->notice, -1, SQLITE_TRANSIENT);
+  sqlite3_bind_int (statement, 13, job->has_lost_outputs);
   return inf_db_step (store->db, statement, NULL, error)
          && (!inf_job_is_finished (job) || job->save_error || delete_parts (store, job, error));
 }
@@ -214,7 +211,6 @@ typedef struct
 {
   GBytes *spec; /* NULL if the stored value is corrupt */
   GVariant *record;
-  GVariant *cause; /* NULL if the column is empty */
   char *name;
   char *save_error; /* NULL if the column is empty */
   char *copied_to;  /* NULL if the column is empty */
@@ -229,7 +225,6 @@ row_free (gpointer data)
 
   g_clear_pointer (&row->spec, g_bytes_unref);
   g_clear_pointer (&row->record, g_variant_unref);
-  g_clear_pointer (&row->cause, g_variant_unref);
   g_free (row->name);
   g_free (row->save_error);
   g_free (row->copied_to);
@@ -251,7 +246,6 @@ decode_row (const Row *row, GError **error)
     job = inf_job_from_variant (row->record, spec, error);
   if (job)
     {
-      inf_job_set_cause (job, row->cause);
       inf_job_set_save_error (job, row->save_error);
       inf_job_set_result (job, row->copied_to, row->has_lost_outputs, row->notice);
     }
@@ -307,11 +301,10 @@ read_rows (InfJobStore *store, InfDbStatement *statement, GError **error)
       row->spec = inf_db_get_bytes (statement, 0);
       row->record = column_variant (statement, 1, INF_JOB_TYPE);
       row->name = g_strdup ((const char *)sqlite3_column_text (statement, 2));
-      row->cause = column_variant (statement, 3, "a{sv}");
-      row->save_error = g_strdup ((const char *)sqlite3_column_text (statement, 4));
-      row->copied_to = g_strdup ((const char *)sqlite3_column_text (statement, 5));
-      row->notice = g_strdup ((const char *)sqlite3_column_text (statement, 6));
-      row->has_lost_outputs = sqlite3_column_int (statement, 7) != 0;
+      row->save_error = g_strdup ((const char *)sqlite3_column_text (statement, 3));
+      row->copied_to = g_strdup ((const char *)sqlite3_column_text (statement, 4));
+      row->notice = g_strdup ((const char *)sqlite3_column_text (statement, 5));
+      row->has_lost_outputs = sqlite3_column_int (statement, 6) != 0;
       g_ptr_array_add (rows, row);
     }
   return NULL;

@@ -13,6 +13,42 @@
  * times in a week. */
 #define MAX_PAST_HOSTS 512
 #define MAX_STEP_STATUS_BYTES 256
+#define MAX_REASON_BYTES 2500
+
+/* Records why the job is queued, has failed or was cancelled. A %NULL @cause clears the reason. */
+void
+inf_job_set_cause (InfJob *job, InfError code, const InfCause *cause)
+{
+  g_autoptr (InfCause) old = job->cause; /* @cause may refer to it */
+  g_autofree char *text = NULL;
+
+  job->cause = inf_cause_copy (cause);
+  job->error_code = cause ? code : INF_ERROR_FAILED;
+  text = inf_cause_explain (job->cause, INF_CAUSE_STYLE_MESSAGE);
+  g_free (job->reason);
+  job->reason = text ? inf_sanitize_line (text, -1, MAX_REASON_BYTES) : NULL;
+}
+
+/* Records the failure that makes the job choose new hosts. @cause may be %NULL. */
+void
+inf_job_set_problem (InfJob *job, InfError code, const InfCause *cause)
+{
+  inf_record_unref (job->problem);
+  job->problem = inf_cause_copy (cause);
+  job->problem_code = code;
+}
+
+/* Returns: the cause for HOST_DEAD, LINK_LOST or HOST_STOPPED; it borrows from the arguments */
+InfCause
+inf_job_describe_loss (const InfJob *job, const InfJobHost *host, const InfJobEvent *event)
+{
+  InfCauseCode code = event->type == INF_JOB_EVENT_HOST_DEAD   ? INF_CAUSE_HOST_DIED
+                      : event->type == INF_JOB_EVENT_LINK_LOST ? INF_CAUSE_LINK_LOST
+                                                               : INF_CAUSE_HOST_STOPPED;
+
+  return (InfCause){ code, .host = host->name, .phase = inf_job_state_to_text (job->state),
+                     .detail = event->text };
+}
 
 static void
 record_end_of_run (InfJob *job, gint64 unix_us)
@@ -150,15 +186,14 @@ inf_job_transition_begin_round (InfJobTransition *transition)
   g_clear_pointer (&job->answer, g_free);
   g_clear_pointer (&job->answer_label, g_free);
   g_clear_pointer (&job->notice, g_free);
-  inf_job_set_reason (job, INF_ERROR_FAILED, NULL, NULL);
+  inf_job_set_cause (job, INF_ERROR_FAILED, NULL);
   inf_job_transition_enter (transition, INF_JOB_PLANNING, PLAN_TIMEOUT_US);
   inf_job_transition_act (transition, INF_JOB_ACTION_PLAN);
 }
 
 /* Queues the job until hosts are available. Excluded hosts become eligible again. */
 void
-inf_job_transition_queue (InfJobTransition *transition, InfError code, const char *text,
-                          GVariant *cause)
+inf_job_transition_queue (InfJobTransition *transition, InfError code, const InfCause *cause)
 {
   InfJob *job = transition->job;
 
@@ -167,8 +202,8 @@ inf_job_transition_queue (InfJobTransition *transition, InfError code, const cha
   g_ptr_array_set_size (job->decliners, 0);
   job->refusals = 0;
   job->outcome = INF_JOB_OUTCOME_NONE;
-  inf_job_set_reason (job, code, text, cause);
-  inf_job_set_problem (job, INF_ERROR_FAILED, NULL, NULL);
+  inf_job_set_cause (job, code, cause);
+  inf_job_set_problem (job, INF_ERROR_FAILED, NULL);
   inf_job_transition_enter (
       transition, INF_JOB_QUEUED,
       MAX_QUEUED_US - CLAMP (transition->unix_us - job->submitted_unix_us, 0, MAX_QUEUED_US));

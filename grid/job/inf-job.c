@@ -109,37 +109,31 @@ host_ready (InfJobTransition *transition, InfJobHost *host)
 static void
 step_failed (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
-  static const char *const fallback[INF_JOB_N_STEPS] = {
-    [INF_JOB_STAGING] = "cannot transfer the input files",
-    [INF_JOB_CHECKING] = "the pre-launch check failed",
-    [INF_JOB_LAUNCHING] = "cannot start the program",
+  static const InfCauseCode codes[INF_JOB_N_STEPS] = {
+    [INF_JOB_STAGING] = INF_CAUSE_STAGING_FAILED,
+    [INF_JOB_CHECKING] = INF_CAUSE_CHECKING_FAILED,
+    [INF_JOB_LAUNCHING] = INF_CAUSE_LAUNCHING_FAILED,
   };
-  static const char *const codes[INF_JOB_N_STEPS] = {
-    [INF_JOB_STAGING] = "staging-failed",
-    [INF_JOB_CHECKING] = "checking-failed",
-    [INF_JOB_LAUNCHING] = "launching-failed",
-  };
-  g_autofree char *text
-      = inf_job_reason_of_host (host, event->text, fallback[transition->job->state]);
-  GVariant *cause = inf_job_cause_of_host (codes[transition->job->state], host, event->text);
+  const InfCause cause
+      = { codes[transition->job->state], .host = host ? host->name : NULL, .detail = event->text };
 
   /* Two hosts cannot reach each other. Nothing has run yet and neither host is at fault, so this
    * does not count as an attempt. */
   if (event->type == INF_JOB_EVENT_CHECK_FAILED && event->flag
       && transition->job->refusals++ < MAX_FREE_ROUNDS)
-    inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, event->code, text, cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, event->code, &cause);
   /* Nor does a host that has no space for the job's software. */
   else if (event->type == INF_JOB_EVENT_STAGE_FAILED && host && event->code == INF_ERROR_REFUSED
            && transition->job->refusals++ < MAX_FREE_ROUNDS)
     {
       inf_job_exclude (transition->job, &host->peer_id);
-      inf_job_set_problem (transition->job, event->code, text, cause);
-      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, event->code, text, cause);
+      inf_job_set_problem (transition->job, event->code, &cause);
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, event->code, &cause);
     }
   else if (host)
-    inf_job_transition_fail (transition, host, event->code, text, cause);
+    inf_job_transition_fail (transition, host, event->code, &cause);
   else
-    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, event->code, text, cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, event->code, &cause);
 }
 
 static InfJobHost *
@@ -156,29 +150,19 @@ step_deadline (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
   InfJobHost *host = first_unready (job);
+  InfCauseCode code
+      = job->state == INF_JOB_STAGING ? INF_CAUSE_STAGING_TIMEOUT : INF_CAUSE_CHECKING_TIMEOUT;
 
   if (job->state == INF_JOB_RUNNING)
-    {
-      g_autofree char *text = g_strdup_printf ("time limit of %.1f s exceeded",
-                                               (double)job->spec->time_limit_us / G_USEC_PER_SEC);
-      inf_job_transition_terminate (
-          transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_TIMED_OUT, text,
-          g_variant_new_parsed ("{'code': <'time-limit'>, 'us': <%t>}", job->spec->time_limit_us));
-    }
+    inf_job_transition_terminate (
+        transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_TIMED_OUT,
+        &(InfCause){ INF_CAUSE_TIME_LIMIT, .limit_us = job->spec->time_limit_us });
   else if (job->state == INF_JOB_LAUNCHING)
     inf_job_transition_fail (transition, NULL, INF_ERROR_TIMED_OUT,
-                             "timed out starting the program", inf_job_cause ("launching-timeout"));
+                             &(InfCause){ INF_CAUSE_LAUNCHING_TIMEOUT });
   else
-    {
-      g_autofree char *text = inf_job_reason_of_host (
-          host, NULL,
-          job->state == INF_JOB_STAGING ? "timed out transferring the input files"
-                                        : "timed out waiting for the pre-launch check");
-      inf_job_transition_fail (
-          transition, host, INF_ERROR_TIMED_OUT, text,
-          inf_job_cause_of_host (
-              job->state == INF_JOB_STAGING ? "staging-timeout" : "checking-timeout", host, NULL));
-    }
+    inf_job_transition_fail (transition, host, INF_ERROR_TIMED_OUT,
+                             &(InfCause){ code, .host = host ? host->name : NULL });
 }
 
 static void
@@ -186,12 +170,11 @@ host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *ev
 {
   if (!host || host->is_lost)
     return;
-  g_autofree char *text = inf_job_reason_of_loss (transition->job, host, event);
-  GVariant *cause = inf_job_cause_of_loss (transition->job, host, event);
+  const InfCause cause = inf_job_describe_loss (transition->job, host, event);
   /* A host that stopped the job can still send the output files, so don't mark it as lost. */
   host->is_lost = event->type != INF_JOB_EVENT_HOST_STOPPED;
   host->is_dead = event->type == INF_JOB_EVENT_HOST_DEAD;
-  inf_job_transition_fail (transition, host, INF_ERROR_JOB_FAILED, text, cause);
+  inf_job_transition_fail (transition, host, INF_ERROR_JOB_FAILED, &cause);
 }
 
 /* Returns whether an event of @type replies to the action that @state is waiting for. */
@@ -286,16 +269,12 @@ in_queued (InfJobTransition *transition, const InfJobEvent *event)
         inf_job_transition_begin_round (transition);
       return;
     case INF_JOB_EVENT_HOSTS_MISSING:
-      inf_job_set_reason (job, event->code, event->text, event->cause);
+      inf_job_set_cause (job, event->code, event->cause);
       return;
     case INF_JOB_EVENT_TICK:
-      {
-        g_autofree char *text = g_strdup_printf ("gave up after waiting a week for hosts: %s",
-                                                 job->reason ? job->reason : "none");
-        inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS, text,
-                                inf_job_cause ("queue-timeout"));
-        return;
-      }
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS,
+                              &(InfCause){ INF_CAUSE_QUEUE_TIMEOUT, .first = job->cause });
+      return;
     default:
       return;
     }
@@ -307,6 +286,7 @@ static void
 restarted (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
+  const InfCause cause = { INF_CAUSE_RESTARTED, .phase = inf_job_state_to_text (job->state) };
 
   for (guint i = 0; i < job->past_hosts->len; i++)
     {
@@ -323,9 +303,7 @@ restarted (InfJobTransition *transition)
     case INF_JOB_LEASING:
     case INF_JOB_STAGING:
     case INF_JOB_CHECKING:
-      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, INF_ERROR_FAILED,
-                              "this node restarted before the program started",
-                              inf_job_cause ("restarted"));
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, INF_ERROR_FAILED, &cause);
       return;
     case INF_JOB_LAUNCHING:
     case INF_JOB_RUNNING:
@@ -334,9 +312,7 @@ restarted (InfJobTransition *transition)
           inf_job_transition_stop_program (transition); /* SIGTERM was already sent */
           return;
         }
-      inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED,
-                               "this node restarted while the program was running",
-                               inf_job_cause ("restarted"));
+      inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED, &cause);
       return;
     case INF_JOB_COLLECTING:
       if (job->is_stopping)
@@ -358,17 +334,18 @@ restarted (InfJobTransition *transition)
 static void
 node_stopping (InfJobTransition *transition, const char *text)
 {
+  const InfCause cause = { INF_CAUSE_NODE_STOPPED, .detail = text };
+
   switch (transition->job->state)
     {
     case INF_JOB_LEASING:
     case INF_JOB_STAGING:
     case INF_JOB_CHECKING:
-      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, INF_ERROR_FAILED, text,
-                              inf_job_cause ("node-stopped"));
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, INF_ERROR_FAILED, &cause);
       return;
     case INF_JOB_LAUNCHING:
     case INF_JOB_RUNNING:
-      inf_job_transition_interrupt (transition, text);
+      inf_job_transition_interrupt (transition, &cause);
       return;
     default:
       return;
@@ -379,25 +356,25 @@ static void
 out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJob *job = transition->job;
-  const char *text = event->text && *event->text ? event->text : "out of credits";
   /* Another job reserved the credits first. Choose hosts again, based on the remaining balance. */
   gboolean can_replan = job->state == INF_JOB_LEASING && job->refusals++ < MAX_FREE_ROUNDS;
 
   if (job->state == INF_JOB_RUNNING && job->outcome != INF_JOB_OUTCOME_NONE)
     inf_job_transition_stop_program (transition);
   else if (job->state >= INF_JOB_PLANNING && job->state <= INF_JOB_RUNNING)
-    inf_job_transition_end (transition,
-                            can_replan ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
-                            INF_ERROR_NO_CREDITS, text, inf_job_cause ("out-of-credits"));
+    inf_job_transition_end (
+        transition, can_replan ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
+        INF_ERROR_NO_CREDITS, &(InfCause){ INF_CAUSE_OUT_OF_CREDITS, .detail = event->text });
 }
 
 static void
 credits_low (InfJobTransition *transition)
 {
   if (transition->job->state == INF_JOB_RUNNING && transition->job->outcome == INF_JOB_OUTCOME_NONE)
-    inf_job_transition_terminate (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_CREDITS,
-                                  "the credits reserved for the job are used up",
-                                  inf_job_cause ("out-of-credits"));
+    inf_job_transition_terminate (
+        transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_CREDITS,
+        &(InfCause){ INF_CAUSE_OUT_OF_CREDITS,
+                     .detail = "the credits reserved for the job are used up" });
 }
 
 static void
@@ -413,8 +390,7 @@ node_failed (InfJobTransition *transition, const char *text)
     inf_job_transition_stop_program (transition);
   else if (transition->job->state >= INF_JOB_PLANNING && transition->job->state <= INF_JOB_RUNNING)
     inf_job_transition_end (transition, can_retry ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
-                            INF_ERROR_FAILED, text,
-                            inf_job_cause_of_host ("node-failed", NULL, text));
+                            INF_ERROR_FAILED, &(InfCause){ INF_CAUSE_NODE_FAILED, .detail = text });
 }
 
 static void
@@ -577,7 +553,7 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
       out_of_credits (transition, event);
       return;
     case INF_JOB_EVENT_NODE_FAILED:
-      node_failed (transition, event->text ? event->text : "this node cannot continue the job");
+      node_failed (transition, event->text);
       return;
     default:
       record_status (job, event);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-cause.h"
 #include "common/inf-error.h"
 #include "common/inf-job-state.h"
 #include "grid/job/inf-job-event.h"
@@ -13,7 +14,8 @@
  * code, problem, stopping, metered, failed exit); (progress, text, summary, answer, label);
  * (worst-case cost, exit status, log path); (software retries, missing, added). */
 #define INF_JOB_TYPE                                                                               \
-  "(aysyuuuxxa(xx)a" INF_JOB_HOST_TYPE "a" INF_JOB_HOST_TYPE "aay(yususbbb)(dssss)(tis)(uasas))"
+  "(aysyuuuxxa(xx)a" INF_JOB_HOST_TYPE "a" INF_JOB_HOST_TYPE                                       \
+  "aay(yusa{sv}ua{sv}bbb)(dssss)(tis)(uasas))"
 
 /* Retries that add missing software. They are independent of the retries in the spec. */
 #define INF_JOB_MAX_SOFTWARE_RETRIES 3
@@ -68,8 +70,8 @@ typedef struct _InfJob
   GPtrArray *excluded;   /* the InfPeerId of each node that must not be chosen again */
 
   InfError error_code; /* for `reason`; a program or host failure is INF_ERROR_JOB_FAILED */
-  char *reason;        /* why the job is queued, has failed or was cancelled */
-  GVariant *cause;     /* the machine-readable form of `reason`, or NULL */
+  InfCause *cause;     /* why the job waits, has failed or was cancelled, or NULL */
+  char *reason;        /* @cause in words; NULL while the job only waits for approval */
   char *save_error;    /* why the result was not saved */
 
   /* Software, as items for inf_missing_from_text(). */
@@ -97,8 +99,7 @@ typedef struct _InfJob
   InfJobOutcome outcome;
   /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
   InfError problem_code;
-  char *problem;
-  GVariant *problem_cause;
+  InfCause *problem;
   gboolean is_stopping;
   gboolean is_metered;
   /* Whether the program exited with an error. If a host then turns out to be dead, the dead host
@@ -134,7 +135,6 @@ void inf_job_set_paid (InfJob *job, guint round, const InfPeerId *peer_id, guint
 gboolean inf_job_is_declined_by (const InfJob *job, const InfPeerId *peer_id);
 gboolean inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id);
 
-void inf_job_set_cause (InfJob *job, GVariant *cause);
 void inf_job_set_save_error (InfJob *job, const char *text);
 char *inf_job_dup_state_text (const InfJob *job);
 const char *inf_job_get_progress_text (const InfJob *job);

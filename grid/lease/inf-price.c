@@ -65,17 +65,3 @@ inf_ucredits_add (guint64 a, guint64 b)
 {
   return saturate ((Wide)a + b);
 }
-
-/**
- * inf_ucredits_to_text:
- *
- * Returns: (transfer full): the exact amount in the form that options accept, such as "1000.5"
- */
-char *
-inf_ucredits_to_text (gint64 ucredits)
-{
-  g_autofree char *grouped = inf_credits_format_exact (ucredits);
-  g_auto (GStrv) groups = g_strsplit (grouped, ",", -1);
-
-  return g_strjoinv ("", groups);
-}

@@ -12,4 +12,3 @@ guint64 inf_price_served_ms (gint64 elapsed_us);
 guint64 inf_price_cost (guint64 price_ucredits, guint64 served_ms);
 guint64 inf_price_affordable_ms (guint64 price_ucredits, guint64 budget_ucredits);
 guint64 inf_ucredits_add (guint64 a, guint64 b);
-char *inf_ucredits_to_text (gint64 ucredits);

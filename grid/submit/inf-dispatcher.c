@@ -382,7 +382,7 @@ inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec)
   InfPlan *plan = inf_plan_is_possible (hopeful) ? g_steal_pointer (&hopeful)
                                                  : inf_job_planner_plan (dispatcher->context, spec);
   if (inf_plan_is_possible (plan))
-    plan->cause = g_variant_ref (strict->cause);
+    plan->cause = inf_record_ref (strict->cause);
   return plan;
 }
 

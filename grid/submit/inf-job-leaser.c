@@ -113,7 +113,6 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
         .type = is_queued ? INF_JOB_EVENT_HOSTS_MISSING : INF_JOB_EVENT_PLAN_IMPOSSIBLE,
         .round = self->driver->job->round,
         .code = plan->code,
-        .text = plan->reason,
         .cause = plan->cause,
         .flag = TRUE,
       };

@@ -58,7 +58,6 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
   InfJobStore *store = self->driver->context->job_store;
   InfJobLog *log = inf_job_program_get_log (self->program);
   g_autofree char *message = g_strdup_printf ("retrying with the missing %s", repair->description);
-  g_autofree char *reason = g_strdup_printf ("the program needs the %s", repair->description);
 
   if (!inf_job_store_put_inputs (store, self->driver->job->id_text, repair->snapshot, error))
     return FALSE;
@@ -72,7 +71,7 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
   inf_job_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_ADDED,
                                          .round = self->driver->job->round,
-                                         .text = reason,
+                                         .text = repair->description,
                                          .missing = (const char *const *)repair->added });
   return TRUE;
 }

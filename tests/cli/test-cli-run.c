@@ -248,8 +248,10 @@ typedef struct
 } End;
 
 static const End ends[] = {
-  { "failed", "failed", "'cause': <{'status': <1>}>, 'reason': <'it crashed'>", 1 },
-  { "killed", "failed", "'cause': <{'signal': <11>}>, 'reason': <'it crashed'>", 139 },
+  { "failed", "failed", "'cause': <{'code': <'exited'>, 'status': <1>}>, 'reason': <'it crashed'>",
+    1 },
+  { "killed", "failed", "'cause': <{'code': <'killed'>, 'signal': <11>}>, 'reason': <'it crashed'>",
+    139 },
   { "hosts", "failed", "'failure': <'NoHosts'>, 'reason': <'none match'>", 125 },
   { "credits", "failed", "'failure': <'NoCredits'>, 'reason': <'spent'>", 125 },
   { "host-lost", "failed", "'failure': <'JobFailed'>, 'exit-status': <1>, 'reason': <'x'>", 125 },

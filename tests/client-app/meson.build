@@ -1,6 +1,6 @@
 # Tests that need no display.
 foreach path : ['inf-task-reports',
-    'jobs/inf-job-cause', 'jobs/inf-job-details',
+    'jobs/inf-job-details',
     'submit/inf-job-draft', 'submit/inf-plan-summary', 'submit/inf-size-text']
   name = fs.name(path)
   test(name,

@@ -75,7 +75,7 @@ def watch_a_running_job(lab, client, host, steps):
         script.chmod(0o755)
         lab.on("oak", "submit", "--host", "elm,ash", "--name", "waiter", str(script))
         show_job(lab.json_on("oak", "job", "show", "waiter-1")["id"])
-        client.wait_shows("Waiting for the owner of elm")
+        client.wait_shows("The owner of elm has not accepted")
         host.press("Accept")
     with steps.step("both balances move while the job runs"):
         for app, sign in ((client, -1), (host, 1)):

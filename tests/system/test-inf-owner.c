@@ -191,13 +191,13 @@ test_the_owner_declines (void)
       grid, "infinity run /bin/true >/tmp/asking 2>&1 & await 'grep -qs ^Waiting /tmp/asking'", "");
   grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
   grid_must (grid, "elm", "host", "decline", id, NULL);
-  grid_assert_prints (
-      grid, "await 'grep -qs failed /tmp/asking'; cat /tmp/asking",
-      "*Waiting: the owner of elm has not accepted the job yet.*elm: the owner declined the job*");
+  grid_assert_prints (grid, "await 'grep -qs failed /tmp/asking'; cat /tmp/asking",
+                      "*Waiting: the owner of elm has not accepted the job yet.*the owner of elm "
+                      "declined the job*");
   g_autofree char *job = grid_submit (grid, "oak", payload, "try", NULL);
   grid_await_state (grid, "oak", job, "queued");
   g_autoptr (JsonNode) queued = grid_job (grid, "oak", job);
-  g_assert_nonnull (strstr (grid_text (queued, "reason"), "elm: the owner declined"));
+  g_assert_nonnull (strstr (grid_text (queued, "reason"), "the owner of elm declined"));
   grid_must (grid, "oak", "job", "cancel", job, NULL);
   grid_must (grid, "elm", "host", "set", "--submitters=all", NULL);
   grid_await_clean (grid);
@@ -217,7 +217,7 @@ test_an_unanswered_request_expires (void)
   g_assert_cmpint (grid_await_exit (run), ==, JOB_REFUSED);
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "asking-1");
   g_assert_true (g_str_has_prefix (grid_text (job, "reason"),
-                                   "elm: the owner did not accept the job in time"));
+                                   "the owner of elm did not accept the job in time"));
   grid_must (grid, "elm", "host", "set", "--submitters=all", NULL);
   grid_set_hosting (grid, "oak", FALSE);
 }

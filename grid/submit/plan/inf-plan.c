@@ -8,8 +8,7 @@
 
 #include <string.h>
 
-/* The most unusable nodes that the error message names. The plan's `rejections` field lists all
- * of them. */
+/* The most unusable nodes that a cause names. */
 #define MAX_NAMED 4
 
 static void
@@ -19,17 +18,6 @@ host_free (gpointer data)
 
   g_free (host->name);
   g_free (host);
-}
-
-static void
-rejection_free (gpointer data)
-{
-  InfPlanRejection *rejection = data;
-
-  g_free (rejection->name);
-  g_free (rejection->reason);
-  g_variant_unref (rejection->cause);
-  g_free (rejection);
 }
 
 static guint64
@@ -64,134 +52,85 @@ get_wanted_slots (const InfPlanRequest *request, const InfPlanCandidate *candida
   return slots > 0 ? slots : request->slots_per_node;
 }
 
-/* The reason why a node cannot be used. */
-typedef struct
+static gboolean
+is_allowed (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
-  char *reason; /* the message, or NULL if the node is usable */
-  GVariant *cause;
-} Mismatch;
-
-static void
-mismatch_clear (Mismatch *mismatch)
-{
-  g_clear_pointer (&mismatch->reason, g_free);
-  g_clear_pointer (&mismatch->cause, g_variant_unref);
+  return !request->hosts || !request->hosts[0]
+         || inf_host_slots_lookup (request->hosts, candidate->name, NULL);
 }
 
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Mismatch, mismatch_clear)
-
-/* Builds the reason why a node cannot be used. Takes ownership of the message @reason and
- * consumes a floating reference to its machine-readable form @cause. */
-static Mismatch
-mismatch_of (char *reason, GVariant *cause)
-{
-  return (Mismatch){ reason, g_variant_ref_sink (cause) };
-}
-
-static GVariant *
-cause_of (const char *code)
-{
-  return g_variant_new_parsed ("{'code': <%s>}", code);
-}
-
-static Mismatch
+static InfCause
 find_platform_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
-  const char *arch = candidate->arch ? candidate->arch : "";
-
-  if (request->arch && !g_str_equal (arch, request->arch))
-    return mismatch_of (
-        g_strdup_printf ("architecture is %s, %s needed", *arch ? arch : "unknown", request->arch),
-        g_variant_new_parsed ("{'code': <'wrong-architecture'>, 'arch': <%s>, 'needed': <%s>}",
-                              arch, request->arch));
+  if (request->arch && g_strcmp0 (candidate->arch, request->arch) != 0)
+    return (InfCause){ INF_CAUSE_WRONG_ARCHITECTURE, .arch = candidate->arch,
+                       .needed = request->arch };
   if (request->open_mpi_series && (!candidate->open_mpi_version || !*candidate->open_mpi_version))
-    return mismatch_of (g_strdup ("Open MPI is not installed"), cause_of ("no-open-mpi"));
+    return (InfCause){ INF_CAUSE_NO_OPEN_MPI };
   if (request->open_mpi_series
       && !inf_open_mpi_is_of_series (candidate->open_mpi_version, request->open_mpi_series))
-    return mismatch_of (
-        g_strdup_printf ("has Open MPI %s, %s needed", candidate->open_mpi_version,
-                         request->open_mpi_series),
-        g_variant_new_parsed ("{'code': <'wrong-open-mpi'>, 'version': <%s>, 'needed': <%s>}",
-                              candidate->open_mpi_version, request->open_mpi_series));
+    return (InfCause){ INF_CAUSE_WRONG_OPEN_MPI, .version = candidate->open_mpi_version,
+                       .needed = request->open_mpi_series };
   if (request->program
-      && (!candidate->offers
-          || !g_strv_contains ((const char *const *)candidate->offers, request->program)))
-    return mismatch_of (
-        g_strdup_printf ("does not offer '%s'", request->program),
-        g_variant_new_parsed ("{'code': <'not-offered'>, 'program': <%s>}", request->program));
+      && (!candidate->offers || !g_strv_contains (candidate->offers, request->program)))
+    return (InfCause){ INF_CAUSE_NOT_OFFERED, .program = request->program };
   if (request->internet && candidate->internet == INF_PEER_INTERNET_NONE)
-    return mismatch_of (g_strdup ("does not allow internet access"), cause_of ("no-internet"));
+    return (InfCause){ INF_CAUSE_NO_INTERNET };
   if (request->internet && candidate->internet == INF_PEER_INTERNET_SOME
       && inf_name_list_has_all (request->internet))
-    return mismatch_of (g_strdup ("allows access to only some internet hosts"),
-                        cause_of ("restricted-internet"));
-  return (Mismatch){ NULL, NULL };
+    return (InfCause){ INF_CAUSE_RESTRICTED_INTERNET };
+  return (InfCause){ INF_CAUSE_NONE };
 }
 
-static Mismatch
+static InfCause
 find_capacity_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
   guint slots = MAX (get_wanted_slots (request, candidate), slots_per_rank (request));
-
-  if (request->max_price_ucredits > 0 && price_of (candidate) > request->max_price_ucredits)
-    {
-      g_autofree char *price = inf_credits_format_exact ((gint64)price_of (candidate));
-      g_autofree char *limit = inf_credits_format_exact ((gint64)request->max_price_ucredits);
-      return mismatch_of (
-          g_strdup_printf ("costs %s credits/s, your limit is %s", price, limit),
-          g_variant_new_parsed ("{'code': <'too-expensive'>, 'price': <%t>, 'max-price': <%t>}",
-                                price_of (candidate), request->max_price_ucredits));
-    }
-  if (candidate->slots_free < slots)
-    return mismatch_of (
-        g_strdup_printf ("%u of %u slots free, %u needed", candidate->slots_free,
-                         candidate->slots_total, slots),
-        g_variant_new_parsed (
-            "{'code': <'too-few-slots'>, 'free': <%u>, 'total': <%u>, 'requested': <%u>}",
-            candidate->slots_free, candidate->slots_total, slots));
-  if (candidate->memory_bytes > 0 && candidate->memory_bytes < request->memory_bytes)
-    return mismatch_of (
-        g_strdup_printf ("%" G_GUINT64_FORMAT " MiB of memory, %" G_GUINT64_FORMAT " needed",
-                         candidate->memory_bytes >> 20, request->memory_bytes >> 20),
-        g_variant_new_parsed ("{'code': <'too-little-memory'>, 'bytes': <%t>, 'requested': <%t>}",
-                              candidate->memory_bytes, request->memory_bytes));
   gboolean needs_others
       = request->nodes > 0 ? request->nodes > 1 : capacity_of (request, candidate) < request->ranks;
+
+  if (request->max_price_ucredits > 0 && price_of (candidate) > request->max_price_ucredits)
+    return (InfCause){ INF_CAUSE_TOO_EXPENSIVE, .price_ucredits = price_of (candidate),
+                       .max_price_ucredits = request->max_price_ucredits };
+  if (candidate->slots_free < slots)
+    return (InfCause){ INF_CAUSE_TOO_FEW_SLOTS, .free_slots = candidate->slots_free,
+                       .total_slots = candidate->slots_total, .requested = slots };
+  if (candidate->memory_bytes > 0 && candidate->memory_bytes < request->memory_bytes)
+    return (InfCause){ INF_CAUSE_TOO_LITTLE_MEMORY, .memory_bytes = candidate->memory_bytes,
+                       .requested_bytes = request->memory_bytes };
   if (request->shares_folder && needs_others && !candidate->can_share_folder)
-    return mismatch_of (g_strdup ("does not support a shared folder"),
-                        cause_of ("no-shared-folder"));
-  return (Mismatch){ NULL, NULL };
+    return (InfCause){ INF_CAUSE_NO_SHARED_FOLDER };
+  return (InfCause){ INF_CAUSE_NONE };
 }
 
-static Mismatch
-find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+/**
+ * inf_plan_find_mismatch:
+ *
+ * Returns: why @candidate cannot be used, or %INF_CAUSE_NONE. The cause borrows from the arguments
+ */
+InfCause
+inf_plan_find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
   if (request->excluded && g_strv_contains (request->excluded, candidate->name))
-    return mismatch_of (g_strdup ("excluded"), cause_of ("excluded"));
+    return (InfCause){ INF_CAUSE_EXCLUDED };
   if (candidate->has_declined)
-    return mismatch_of (g_strdup ("the owner declined the job"), cause_of ("declined"));
-  if (candidate->exclusion)
-    return mismatch_of (g_strdup (candidate->exclusion), cause_of ("failed-before"));
+    return (InfCause){ INF_CAUSE_DECLINED };
+  if (candidate->has_failed)
+    return (InfCause){ INF_CAUSE_FAILED_BEFORE };
   if (candidate->unreachable)
-    return mismatch_of (
-        g_strdup_printf ("cannot reach %s", candidate->unreachable),
-        g_variant_new_parsed ("{'code': <'cannot-reach'>, 'other': <%s>}", candidate->unreachable));
+    return (InfCause){ INF_CAUSE_CANNOT_REACH, .other = candidate->unreachable };
   if (!candidate->is_alive)
-    return mismatch_of (g_strdup ("offline"), cause_of ("offline"));
+    return (InfCause){ INF_CAUSE_OFFLINE };
   if (candidate->lacks_address)
-    return mismatch_of (g_strdup ("has no network address yet"), cause_of ("offline"));
+    return (InfCause){ INF_CAUSE_OFFLINE, .detail = "has no network address yet" };
   if (!candidate->is_hosting)
-    return mismatch_of (
-        g_strdup (candidate->is_self ? "this node is not accepting jobs" : "not accepting jobs"),
-        cause_of ("not-hosting"));
+    return (InfCause){ INF_CAUSE_NOT_HOSTING };
   if (candidate->release_order < 0)
-    return mismatch_of (g_strdup ("runs an older release of Infinity, update that node"),
-                        cause_of ("older-release"));
+    return (InfCause){ INF_CAUSE_OLDER_RELEASE };
   if (candidate->release_order > 0)
-    return mismatch_of (g_strdup ("runs a newer release of Infinity, update this node"),
-                        cause_of ("newer-release"));
-  Mismatch mismatch = find_platform_mismatch (request, candidate);
-  return mismatch.reason ? mismatch : find_capacity_mismatch (request, candidate);
+    return (InfCause){ INF_CAUSE_NEWER_RELEASE };
+  InfCause mismatch = find_platform_mismatch (request, candidate);
+  return mismatch.code ? mismatch : find_capacity_mismatch (request, candidate);
 }
 
 static int
@@ -229,74 +168,30 @@ compare_candidates (gconstpointer a, gconstpointer b)
   return order != 0 ? order : inf_peer_id_compare (&left->id, &right->id);
 }
 
-static int
-compare_rejections (gconstpointer a, gconstpointer b)
-{
-  const InfPlanRejection *left = *(const InfPlanRejection *const *)a;
-  const InfPlanRejection *right = *(const InfPlanRejection *const *)b;
-  int order = g_strcmp0 (left->name, right->name);
-
-  return order != 0 ? order : inf_peer_id_compare (&left->id, &right->id);
-}
-
-static void
-reject (GPtrArray *rejections, const InfPlanCandidate *candidate, Mismatch mismatch)
-{
-  InfPlanRejection *rejection = g_new0 (InfPlanRejection, 1);
-
-  rejection->id = candidate->id;
-  rejection->name = g_strdup (candidate->name);
-  rejection->reason = mismatch.reason;
-  rejection->cause = mismatch.cause;
-  g_ptr_array_add (rejections, rejection);
-}
-
-/* Returns: (transfer container): the candidates that the request allows, in order of preference */
+/* Returns: (transfer container): the usable candidates, in order of preference */
 static GPtrArray *
-order_candidates (const InfPlanRequest *request, const InfPlanCandidate *candidates,
-                  guint n_candidates, GPtrArray *rejections)
+filter_usable (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+               guint n_candidates)
 {
-  GPtrArray *line = g_ptr_array_new ();
+  GPtrArray *usable = g_ptr_array_new ();
 
   if (!request->hosts || !request->hosts[0])
     {
       for (guint i = 0; i < n_candidates; i++)
-        g_ptr_array_add (line, (gpointer)&candidates[i]);
-      g_ptr_array_sort (line, compare_candidates);
-      return line;
+        if (inf_plan_can_use (request, &candidates[i]))
+          g_ptr_array_add (usable, (gpointer)&candidates[i]);
+      g_ptr_array_sort (usable, compare_candidates);
+      return usable;
     }
   for (const char *const *entry = request->hosts; *entry; entry++)
     {
-      guint n_before = line->len, slots;
+      guint slots;
       g_autofree char *name = inf_host_slots_parse (*entry, &slots);
 
       for (guint i = 0; i < n_candidates; i++)
-        if (g_str_equal (candidates[i].name, name))
-          g_ptr_array_add (line, (gpointer)&candidates[i]);
-      if (line->len == n_before)
-        reject (rejections, &(InfPlanCandidate){ .name = name },
-                mismatch_of (g_strdup ("no node has this name"), cause_of ("unknown-host")));
+        if (g_str_equal (candidates[i].name, name) && inf_plan_can_use (request, &candidates[i]))
+          g_ptr_array_add (usable, (gpointer)&candidates[i]);
     }
-  return line;
-}
-
-/* Returns: (transfer container): the usable candidates; the others are added to @rejections */
-static GPtrArray *
-filter_usable (const InfPlanRequest *request, const InfPlanCandidate *candidates,
-               guint n_candidates, GPtrArray *rejections)
-{
-  g_autoptr (GPtrArray) line = order_candidates (request, candidates, n_candidates, rejections);
-  GPtrArray *usable = g_ptr_array_new ();
-
-  for (guint i = 0; i < line->len; i++)
-    {
-      Mismatch mismatch = find_mismatch (request, line->pdata[i]);
-      if (mismatch.reason)
-        reject (rejections, line->pdata[i], mismatch);
-      else
-        g_ptr_array_add (usable, line->pdata[i]);
-    }
-  g_ptr_array_sort (rejections, compare_rejections);
   return usable;
 }
 
@@ -310,8 +205,7 @@ find_slots_that_satisfy (const InfPlanRequest *request, const InfPlanCandidate *
 
   while (relaxed.slots_per_node-- > slots_per_rank (request))
     {
-      g_autoptr (GPtrArray) rejections = g_ptr_array_new_with_free_func (rejection_free);
-      g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates, rejections);
+      g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates);
       if (usable->len >= request->nodes)
         return relaxed.slots_per_node;
     }
@@ -324,10 +218,9 @@ find_price_that_satisfies (const InfPlanRequest *request, const InfPlanCandidate
                            guint n_candidates)
 {
   InfPlanRequest relaxed = *request;
-  g_autoptr (GPtrArray) rejections = g_ptr_array_new_with_free_func (rejection_free);
 
   relaxed.max_price_ucredits = 0;
-  g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates, rejections);
+  g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates);
   g_ptr_array_sort (usable, compare_candidates);
   return usable->len < request->nodes ? 0 : price_of (usable->pdata[request->nodes - 1]);
 }
@@ -347,11 +240,10 @@ find_memory_that_satisfies (const InfPlanRequest *request, const InfPlanCandidat
                             guint n_candidates)
 {
   InfPlanRequest relaxed = *request;
-  g_autoptr (GPtrArray) rejections = g_ptr_array_new_with_free_func (rejection_free);
   const InfPlanCandidate *last;
 
   relaxed.memory_bytes = 0;
-  g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates, rejections);
+  g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates);
   if (usable->len < request->nodes)
     return 0;
   g_ptr_array_sort (usable, compare_memory);
@@ -359,19 +251,9 @@ find_memory_that_satisfies (const InfPlanRequest *request, const InfPlanCandidat
   return last->memory_bytes;
 }
 
-static void
-advise (GVariantDict *cause, const char *option, guint64 value)
-{
-  g_variant_dict_insert (cause, "try", "s", option);
-  g_variant_dict_insert (cause, "value", "t", value);
-}
-
-/* Suggests a separate job folder on each host if that would make enough hosts usable. The advice
- * is added to the message @text and to its machine-readable form @cause. Returns whether it was
- * added. */
 static gboolean
-advise_separate_folders (GString *text, GVariantDict *cause, const InfPlanRequest *request,
-                         const InfPlanCandidate *candidates, guint n_candidates)
+do_separate_folders_help (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                          guint n_candidates)
 {
   InfPlanRequest relaxed = *request;
 
@@ -379,12 +261,7 @@ advise_separate_folders (GString *text, GVariantDict *cause, const InfPlanReques
     return FALSE;
   relaxed.shares_folder = FALSE;
   g_autoptr (InfPlan) plan = inf_plan_new (&relaxed, candidates, n_candidates);
-  if (plan->hosts->len == 0)
-    return FALSE;
-  advise (cause, "separate-folders", 1);
-  g_string_append (text, "; a shared folder requires /dev/fuse. If the ranks share no files and "
-                         "use no MPI-IO, try --separate-folders");
-  return TRUE;
+  return plan->hosts->len > 0;
 }
 
 static gboolean
@@ -411,115 +288,121 @@ lacks_cpus_for_a_rank (const InfPlanRequest *request, const InfPlanCandidate *ca
   return most_slots > 0 && most_slots < slots_per_rank (request);
 }
 
-/* Appends a suggestion: a single option change that would give enough hosts if there is one,
- * otherwise general advice. */
 static void
-append_suggestion (GString *text, GVariantDict *cause, const InfPlanRequest *request,
-                   const InfPlanCandidate *candidates, guint n_candidates, guint n_usable)
+advise (InfCause *cause, InfRemedy remedy, guint64 value)
+{
+  cause->remedy = remedy;
+  cause->value = value;
+}
+
+/* Suggests a single change that would give enough hosts, or else the setting to look at. */
+static void
+find_remedy (InfCause *cause, const InfPlanRequest *request, const InfPlanCandidate *candidates,
+             guint n_candidates)
 {
   guint slots = find_slots_that_satisfy (request, candidates, n_candidates);
   guint64 price_ucredits = find_price_that_satisfies (request, candidates, n_candidates);
-  guint64 memory_bytes = find_memory_that_satisfies (request, candidates, n_candidates);
+  guint64 memory_bytes = find_memory_that_satisfies (request, candidates, n_candidates) >> 20 << 20;
 
   if (slots > 0)
-    {
-      advise (cause, "slots", slots);
-      g_string_append_printf (text, "; try --slots %u", slots);
-    }
+    advise (cause, INF_REMEDY_SLOTS, slots);
   else if (price_ucredits > 0)
-    {
-      g_autofree char *price = inf_ucredits_to_text ((gint64)price_ucredits);
-      advise (cause, "max-price", price_ucredits);
-      g_string_append_printf (text, "; try --max-price %s", price);
-    }
-  else if (memory_bytes >> 20 > 0)
-    {
-      advise (cause, "memory", memory_bytes >> 20 << 20);
-      g_string_append_printf (text, "; try --memory %" G_GUINT64_FORMAT "M", memory_bytes >> 20);
-    }
-  else if (n_usable > 0 && inf_host_slots_count (request->hosts) == 0)
-    {
-      advise (cause, "nodes", n_usable);
-      g_string_append_printf (text, "; try --nodes %u", n_usable);
-    }
+    advise (cause, INF_REMEDY_MAX_PRICE, price_ucredits);
+  else if (memory_bytes > 0)
+    advise (cause, INF_REMEDY_MEMORY, memory_bytes);
+  else if (cause->found > 0 && inf_host_slots_count (request->hosts) == 0)
+    advise (cause, INF_REMEDY_NODES, cause->found);
   else if (is_program_missing (request, candidates, n_candidates))
-    g_string_append_printf (text,
-                            "; give the program's path to send it with the job, or ask host owners "
-                            "to run 'infinity host set --offers %s'",
-                            request->program);
+    {
+      cause->remedy = INF_REMEDY_PROGRAM;
+      cause->program = request->program;
+    }
   else if (lacks_cpus_for_a_rank (request, candidates, n_candidates))
-    g_string_append (text, "; try a smaller --cpus-per-rank");
+    cause->remedy = INF_REMEDY_CPUS_PER_RANK;
   else if (request->hosts && request->hosts[0])
-    g_string_append (text, "; run 'infinity peers' to list the hosts");
+    cause->remedy = INF_REMEDY_HOSTS;
   else if (request->internet)
-    g_string_append (
-        text, "; host owners can allow internet access with 'infinity host set --internet=yes'");
-  else
-    g_string_append (text, "; run 'infinity host start' on more nodes");
+    cause->remedy = INF_REMEDY_INTERNET;
 }
 
 static void
-append_rejections (GString *text, GVariantDict *cause, GPtrArray *rejections)
+set_impossible (InfPlan *plan, InfError code, const InfCause *cause)
 {
-  GVariantBuilder unusable;
+  plan->code = code;
+  plan->cause = inf_cause_copy (cause);
+  plan->reason = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_MESSAGE);
+}
 
-  g_variant_builder_init (&unusable, G_VARIANT_TYPE ("a(sa{sv})"));
+typedef struct
+{
+  const char *name;
+  const InfPlanCandidate *candidate; /* NULL if no node has this name */
+} Rejection;
+
+static int
+compare_rejections (gconstpointer a, gconstpointer b)
+{
+  const Rejection *left = a, *right = b;
+  int order = strcmp (left->name, right->name);
+
+  return order != 0 || !left->candidate
+             ? order
+             : inf_peer_id_compare (&left->candidate->id, &right->candidate->id);
+}
+
+/* Makes @plan impossible for lack of hosts or slots. Adds the first few unusable nodes to @cause.
+ */
+static void
+set_shortage (InfPlan *plan, InfCause cause, const InfPlanRequest *request,
+              const InfPlanCandidate *candidates, guint n_candidates)
+{
+  g_autoptr (GArray) rejections = g_array_new (FALSE, FALSE, sizeof (Rejection));
+  g_autoptr (GPtrArray) names = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) unusable = g_ptr_array_new ();
+  InfUnusableHost named[MAX_NAMED];
+  InfCause mismatches[MAX_NAMED];
+
+  for (const InfPlanCandidate *node = candidates; node < candidates + n_candidates; node++)
+    if (is_allowed (request, node) && inf_plan_find_mismatch (request, node).code)
+      g_array_append_vals (rejections, &(Rejection){ node->name, node }, 1);
+  for (const char *const *entry = request->hosts; entry && *entry; entry++)
+    {
+      guint i = 0, slots;
+      char *name = inf_host_slots_parse (*entry, &slots);
+
+      g_ptr_array_add (names, name);
+      while (i < n_candidates && !g_str_equal (candidates[i].name, name))
+        i++;
+      if (i == n_candidates)
+        g_array_append_vals (rejections, &(Rejection){ name }, 1);
+    }
+  g_array_sort (rejections, compare_rejections);
   for (guint i = 0; i < MIN (rejections->len, MAX_NAMED); i++)
     {
-      const InfPlanRejection *rejection = g_ptr_array_index (rejections, i);
-      g_string_append_printf (text, "%s%s: %s", i == 0 ? " (" : "; ", rejection->name,
-                              rejection->reason);
-      g_variant_builder_add (&unusable, "(s@a{sv})", rejection->name, rejection->cause);
+      const Rejection *rejection = &g_array_index (rejections, Rejection, i);
+
+      mismatches[i] = rejection->candidate ? inf_plan_find_mismatch (request, rejection->candidate)
+                                           : (InfCause){ INF_CAUSE_UNKNOWN_HOST };
+      named[i] = (InfUnusableHost){ rejection->name, &mismatches[i] };
+      g_ptr_array_add (unusable, &named[i]);
     }
-  g_variant_dict_insert (cause, "unusable", "a(sa{sv})", &unusable);
-  g_variant_dict_insert (cause, "unusable-more", "u",
-                         rejections->len - MIN (rejections->len, MAX_NAMED));
-  if (rejections->len > MAX_NAMED)
-    g_string_append_printf (text, "; and %u more", rejections->len - MAX_NAMED);
-  if (rejections->len > 0)
-    g_string_append_c (text, ')');
+  cause.unusable = unusable;
+  cause.n_more_unusable = rejections->len - unusable->len;
+  if (do_separate_folders_help (request, candidates, n_candidates))
+    advise (&cause, INF_REMEDY_SEPARATE_FOLDERS, 1);
+  set_impossible (plan, INF_ERROR_NO_HOSTS, &cause);
 }
 
 static void
 explain_missing_hosts (InfPlan *plan, const InfPlanRequest *request,
                        const InfPlanCandidate *candidates, guint n_candidates, guint n_usable)
 {
-  g_auto (GVariantDict) cause = G_VARIANT_DICT_INIT (NULL);
-  GString *text = g_string_new (NULL);
   InfPlanRequest least = *request;
 
   least.nodes = MAX (request->nodes, 1);
-  g_variant_dict_insert (&cause, "code", "s", "too-few-hosts");
-  g_variant_dict_insert (&cause, "found", "u", n_usable);
-  g_variant_dict_insert (&cause, "requested", "u", least.nodes);
-  g_string_append_printf (text, "not enough hosts: %u of %u available", n_usable, least.nodes);
-  append_rejections (text, &cause, plan->rejections);
-  if (!advise_separate_folders (text, &cause, request, candidates, n_candidates))
-    append_suggestion (text, &cause, &least, candidates, n_candidates, n_usable);
-  plan->code = INF_ERROR_NO_HOSTS;
-  plan->reason = g_string_free (text, FALSE);
-  plan->cause = g_variant_ref_sink (g_variant_dict_end (&cause));
-}
-
-static void
-explain_missing_slots (InfPlan *plan, const InfPlanRequest *request,
-                       const InfPlanCandidate *candidates, guint n_candidates, guint capacity)
-{
-  guint n_slots = capacity * slots_per_rank (request),
-        n_needed = request->ranks * slots_per_rank (request);
-  g_auto (GVariantDict) cause = G_VARIANT_DICT_INIT (NULL);
-  GString *text = g_string_new (NULL);
-
-  g_variant_dict_insert (&cause, "code", "s", "too-many-ranks");
-  g_variant_dict_insert (&cause, "found", "u", n_slots);
-  g_variant_dict_insert (&cause, "requested", "u", n_needed);
-  g_string_append_printf (text, "not enough free slots: %u of %u available", n_slots, n_needed);
-  append_rejections (text, &cause, plan->rejections);
-  if (!advise_separate_folders (text, &cause, request, candidates, n_candidates))
-    g_string_append_printf (text, "; try -n %u", capacity);
-  plan->code = INF_ERROR_NO_HOSTS;
-  plan->reason = g_string_free (text, FALSE);
-  plan->cause = g_variant_ref_sink (g_variant_dict_end (&cause));
+  InfCause cause = { INF_CAUSE_TOO_FEW_HOSTS, .found = n_usable, .requested = least.nodes };
+  find_remedy (&cause, &least, candidates, n_candidates);
+  set_shortage (plan, cause, request, candidates, n_candidates);
 }
 
 static void
@@ -566,7 +449,12 @@ spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandida
   capacity = capacity_of_first (request, largest, nodes > 0 ? nodes : INF_JOB_SPEC_MAX_NODES);
   if (capacity < request->ranks)
     {
-      explain_missing_slots (plan, request, candidates, n_candidates, capacity);
+      const InfCause cause
+          = { INF_CAUSE_TOO_MANY_RANKS, .found = capacity * slots_per_rank (request),
+              .requested = request->ranks * slots_per_rank (request), .remedy = INF_REMEDY_RANKS,
+              .value = capacity };
+
+      set_shortage (plan, cause, request, candidates, n_candidates);
       return;
     }
   while (capacity_of_first (request, largest, nodes) < request->ranks)
@@ -631,24 +519,6 @@ find_funded_ms (const InfPlan *plan, guint64 limit_ms, guint64 balance_ucredits)
 }
 
 static void
-explain_missing_credits (InfPlan *plan, const InfPlanRequest *request, guint64 least_ms)
-{
-  guint64 needed_ucredits = cost_of_all (plan->hosts, least_ms);
-  g_autofree char *needed = inf_credits_format_exact ((gint64)needed_ucredits);
-  g_autofree char *available = inf_credits_format_exact ((gint64)request->balance_ucredits);
-  g_autofree char *per_second = inf_credits_format_exact ((gint64)cost_of_all (plan->hosts, 1000));
-
-  plan->code = INF_ERROR_NO_CREDITS;
-  plan->reason = g_strdup_printf (
-      "not enough credits: %s available, %s needed to start (%s per second); try fewer --nodes or "
-      "a lower --max-price, or earn credits with 'infinity host start'",
-      available, needed, per_second);
-  plan->cause = g_variant_ref_sink (g_variant_new_parsed (
-      "{'code': <'too-few-credits'>, 'free': <%t>, 'needed': <%t>, 'price': <%t>}",
-      request->balance_ucredits, needed_ucredits, plan->price_per_second_ucredits));
-}
-
-static void
 fund (InfPlan *plan, const InfPlanRequest *request)
 {
   guint64 limit_ms = inf_price_served_ms (request->time_limit_us);
@@ -665,7 +535,11 @@ fund (InfPlan *plan, const InfPlanRequest *request)
       host->escrow_ucredits = inf_price_cost (host->price_ucredits, funded_ms);
     }
   if (funded_ms < least_ms)
-    explain_missing_credits (plan, request, least_ms);
+    set_impossible (plan, INF_ERROR_NO_CREDITS,
+                    &(InfCause){ INF_CAUSE_TOO_FEW_CREDITS,
+                                 .free_ucredits = request->balance_ucredits,
+                                 .needed_ucredits = cost_of_all (plan->hosts, least_ms),
+                                 .price_ucredits = plan->price_per_second_ucredits });
 }
 
 /**
@@ -683,18 +557,14 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
   InfPlan *plan = g_rc_box_new0 (InfPlan);
 
   plan->hosts = g_ptr_array_new_with_free_func (host_free);
-  plan->rejections = g_ptr_array_new_with_free_func (rejection_free);
   if (request->launch_blocked_reason)
     {
-      plan->code = INF_ERROR_UNSUPPORTED;
-      plan->reason
-          = g_strdup_printf ("this node cannot launch jobs: %s", request->launch_blocked_reason);
-      plan->cause = g_variant_ref_sink (g_variant_new_parsed (
-          "{'code': <'cannot-launch'>, 'detail': <%s>}", request->launch_blocked_reason));
+      set_impossible (
+          plan, INF_ERROR_UNSUPPORTED,
+          &(InfCause){ INF_CAUSE_CANNOT_LAUNCH, .detail = request->launch_blocked_reason });
       return plan;
     }
-  g_autoptr (GPtrArray) usable
-      = filter_usable (request, candidates, n_candidates, plan->rejections);
+  g_autoptr (GPtrArray) usable = filter_usable (request, candidates, n_candidates);
   if (usable->len < MAX (request->nodes, 1))
     explain_missing_hosts (plan, request, candidates, n_candidates, usable->len);
   else if (get_wanted_slots (request, usable->pdata[0]) == 0)
@@ -709,21 +579,16 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
 
 /**
  * inf_plan_new_impossible:
- * @cause: the machine-readable code for the reason; see #InfJob.cause
- * @reason: the message for the user
  *
  * Returns: (transfer full): an impossible plan whose reason concerns no particular host
  */
 InfPlan *
-inf_plan_new_impossible (const char *cause, const char *reason)
+inf_plan_new_impossible (InfCauseCode code)
 {
   InfPlan *plan = g_rc_box_new0 (InfPlan);
 
   plan->hosts = g_ptr_array_new ();
-  plan->rejections = g_ptr_array_new ();
-  plan->code = INF_ERROR_NO_HOSTS;
-  plan->reason = g_strdup (reason);
-  plan->cause = g_variant_ref_sink (cause_of (cause));
+  set_impossible (plan, INF_ERROR_NO_HOSTS, &(InfCause){ code });
   return plan;
 }
 
@@ -739,9 +604,8 @@ plan_clear (gpointer data)
   InfPlan *plan = data;
 
   g_ptr_array_unref (plan->hosts);
-  g_ptr_array_unref (plan->rejections);
   g_free (plan->reason);
-  g_clear_pointer (&plan->cause, g_variant_unref);
+  inf_record_unref (plan->cause);
 }
 
 void
@@ -765,11 +629,8 @@ inf_plan_is_possible (const InfPlan *plan)
 gboolean
 inf_plan_can_use (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
-  g_auto (Mismatch) mismatch = find_mismatch (request, candidate);
-
-  return !mismatch.reason
-         && (!request->hosts || !request->hosts[0]
-             || inf_host_slots_lookup (request->hosts, candidate->name, NULL));
+  return is_allowed (request, candidate)
+         && inf_plan_find_mismatch (request, candidate).code == INF_CAUSE_NONE;
 }
 
 static gboolean

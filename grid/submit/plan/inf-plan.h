@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-cause.h"
 #include "common/inf-error.h"
 #include "discovery/gossip/message/inf-peer-info.h"
 #include "discovery/identity/inf-peer-id.h"
@@ -21,7 +22,7 @@
  * @asks_owner: whether the job may have to wait for the approval of the node's owner
  * @release_order: from inf_protocols_compare(): 0 if the Infinity releases are compatible, negative
  *   if the node's release is too old, positive if the submitter's is
- * @exclusion: (nullable): why this job must avoid the node, such as an earlier failure
+ * @has_failed: whether the node has refused or failed this job
  * @has_declined: whether the node's owner declined this job
  * @unreachable: (nullable): the name of another host of this job that the node cannot reach
  * @memory_bytes: the memory available to jobs; 0 if unknown, which skips the check
@@ -47,7 +48,7 @@ typedef struct
   gboolean is_hosting;
   gboolean asks_owner;
   int release_order;
-  const char *exclusion;
+  gboolean has_failed;
   gboolean has_declined;
   const char *unreachable;
   guint slots_total;
@@ -122,22 +123,8 @@ typedef struct
 } InfPlanHost;
 
 /**
- * InfPlanRejection:
- * @reason: why the node cannot be used, such as "1 of 4 slots free, 2 needed"
- * @cause: the machine-readable reason; see #InfJob.cause
- */
-typedef struct
-{
-  InfPeerId id;
-  char *name;
-  char *reason;
-  GVariant *cause;
-} InfPlanRejection;
-
-/**
  * InfPlan:
  * @hosts: (element-type InfPlanHost): the chosen hosts, best first; empty if there are not enough
- * @rejections: (element-type InfPlanRejection): the unusable nodes, sorted by name
  * @price_per_second_ucredits: the price per second of all hosts together
  * @worst_case_ucredits: the cost of all hosts for the whole time limit
  * @funded_us: how long the balance lasts, at most the time limit; credits are reserved for this
@@ -145,29 +132,29 @@ typedef struct
  * @is_underfunded: whether @funded_us is less than the time limit
  * @code: the error code, if the plan is impossible
  * @reason: (nullable): why the plan is impossible and what would help, or %NULL if it is possible
- * @cause: (nullable): the machine-readable reason; see #InfJob.cause. A possible plan has one
+ * @cause: (nullable): the source of @reason. A possible plan has one
  *   only if it comes from inf_dispatcher_plan()
  */
 typedef struct
 {
   GPtrArray *hosts;
-  GPtrArray *rejections;
   guint64 price_per_second_ucredits;
   guint64 worst_case_ucredits;
   gint64 funded_us;
   gboolean is_underfunded;
   InfError code;
   char *reason;
-  GVariant *cause;
+  InfCause *cause;
 } InfPlan;
 
 InfPlan *inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                        guint n_candidates);
-InfPlan *inf_plan_new_impossible (const char *cause, const char *reason);
+InfPlan *inf_plan_new_impossible (InfCauseCode code);
 InfPlan *inf_plan_ref (InfPlan *plan);
 void inf_plan_unref (InfPlan *plan);
 gboolean inf_plan_is_possible (const InfPlan *plan);
 
+InfCause inf_plan_find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate);
 gboolean inf_plan_can_use (const InfPlanRequest *request, const InfPlanCandidate *candidate);
 gboolean inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other);
 

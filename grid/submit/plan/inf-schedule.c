@@ -66,8 +66,7 @@ inf_schedule_new (const InfPlanCandidate *candidates, guint n_candidates)
   self->n_hosts = n_candidates;
   self->by_id = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   self->cached_plans = g_array_new (FALSE, FALSE, sizeof (CachedPlan));
-  self->behind_earlier_jobs
-      = inf_plan_new_impossible ("behind-earlier-jobs", "earlier jobs get the next free slots");
+  self->behind_earlier_jobs = inf_plan_new_impossible (INF_CAUSE_BEHIND_EARLIER_JOBS);
   for (guint i = 0; i < n_candidates; i++)
     {
       self->hosts[i] = (Host){
@@ -224,7 +223,7 @@ view_host (const Host *host, const InfScheduleJob *job, Slots which, gint64 time
   if (job->refusers && g_hash_table_contains (job->refusers, &view.id)
       && !(which == SLOTS_ALL && job->waits_for_refusers))
     {
-      view.exclusion = "refused or failed this job earlier";
+      view.has_failed = TRUE;
       view.has_declined = g_hash_table_lookup (job->refusers, &view.id) != NULL;
     }
   return view;

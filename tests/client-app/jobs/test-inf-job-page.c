@@ -119,7 +119,7 @@ test_job_stopped_by_owner (InfClientFixture *fixture, gconstpointer data)
       fixture->node, RUNNING,
       "{'state': <'failed'>, 'failure': <'JobFailed'>, 'cause': <{'code': <'host-stopped'>,"
       " 'host': <'elm'>, 'detail': <'the owner stopped it'>}>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "elm stopped the job."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Host elm stopped the job."));
   g_assert_true (inf_gui_test_shows (fixture->root, "Details: the owner stopped it"));
   g_assert_false (inf_gui_test_shows (fixture->root, "job. Details"));
   g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Run Again"));

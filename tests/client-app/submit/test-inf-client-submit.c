@@ -216,7 +216,7 @@ test_impossible_job_shows_reason (InfClientFixture *fixture, gconstpointer data)
   inf_client_fixture_open (fixture, "submit");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job cannot run now"));
   g_assert_true (inf_gui_test_shows (
-      fixture->root, "4 of 5 requested nodes are available (yew is not accepting jobs)."));
+      fixture->root, "Not enough hosts: 4 of 5 available (yew: not accepting jobs)."));
   g_assert_false (inf_gui_test_shows (fixture->root, "try --nodes"));
   g_assert_false (can_run (fixture));
   inf_client_fixture_shoot (fixture, "submit-refused");

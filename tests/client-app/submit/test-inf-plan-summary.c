@@ -87,7 +87,7 @@ test_advice_becomes_a_button (void)
       g_autoptr (InfPlanSummary) summary = summarize (plan, FALSE);
 
       g_assert_false (summary->text.can_run);
-      assert_text (summary, detail, "1 of 4 requested nodes are available.");
+      assert_text (summary, detail, "Not enough hosts: 1 of 4 available.");
       assert_text (summary, button, cases[i][1]);
       assert_text (summary, button_field, cases[i][2]);
       assert_text (summary, button_value, cases[i][3]);

@@ -30,7 +30,9 @@ void job_fixture_restart (JobFixture *fixture);
 #define assert_cause(fixture, wanted)                                                              \
   G_STMT_START                                                                                     \
   {                                                                                                \
-    g_autofree char *cause_text = g_variant_print ((fixture)->job->cause, FALSE);                  \
+    g_autoptr (GVariant) cause_value                                                               \
+        = g_variant_ref_sink (inf_cause_to_variant ((fixture)->job->cause));                       \
+    g_autofree char *cause_text = g_variant_print (cause_value, FALSE);                            \
     g_assert_cmpstr (cause_text, ==, wanted);                                                      \
   }                                                                                                \
   G_STMT_END

@@ -5,10 +5,13 @@
 static const char *
 impossible (JobFixture *f, gboolean can_wait)
 {
+  const InfCause cause = { INF_CAUSE_TOO_FEW_HOSTS, .found = 1, .requested = 2,
+                           .remedy = INF_REMEDY_NODES, .value = 1 };
+
   return job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_PLAN_IMPOSSIBLE,
                                              .round = f->job->round,
                                              .code = INF_ERROR_NO_HOSTS,
-                                             .text = "2 hosts wanted, 1 matches",
+                                             .cause = &cause,
                                              .flag = can_wait });
 }
 
@@ -21,7 +24,7 @@ test_fails_without_hosts (void)
   job_fixture_advance (&f, INF_JOB_PLANNING);
   assert_actions (impossible (&f, TRUE), "finished");
   assert_state (&f, "failed");
-  assert_reason (&f, "2 hosts wanted, 1 matches");
+  assert_reason (&f, "not enough hosts: 1 of 2 available; try --nodes 1");
   g_assert_cmpint (f.job->error_code, ==, INF_ERROR_NO_HOSTS);
 }
 
@@ -34,7 +37,7 @@ test_waits_for_hosts_when_asked_to (void)
   job_fixture_advance (&f, INF_JOB_PLANNING);
   assert_actions (impossible (&f, TRUE), "");
   assert_state (&f, "queued");
-  assert_reason (&f, "2 hosts wanted, 1 matches");
+  assert_reason (&f, "not enough hosts: 1 of 2 available; try --nodes 1");
   g_assert_cmpint (f.job->deadline_us, >, f.now_us + 6 * G_TIME_SPAN_DAY);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_HOSTS_FOUND, NULL), "plan");
   assert_actions (impossible (&f, FALSE), "finished");
@@ -50,7 +53,9 @@ test_gives_up_waiting_after_a_week (void)
   impossible (&f, TRUE);
   f.now_us += (gint64)8 * 24 * 3600 * G_USEC_PER_SEC;
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_TICK, NULL), "finished");
-  assert_reason (&f, "gave up after waiting a week for hosts: 2 hosts wanted, 1 matches");
+  assert_reason (
+      &f,
+      "gave up after waiting a week for hosts: not enough hosts: 1 of 2 available; try --nodes 1");
 }
 
 static void
@@ -69,8 +74,9 @@ test_refused_lease_releases_the_others_and_replans (void)
   g_assert_false (inf_job_is_excluded (f.job, &ash));
   g_assert_cmpuint (f.job->attempt, ==, 1);
   assert_actions (impossible (&f, TRUE), "finished");
-  assert_reason (&f, "oak: 1 of 4 slots free, 2 asked; cannot retry on other hosts: "
-                     "2 hosts wanted, 1 matches");
+  assert_reason (
+      &f, "cannot get slots from oak: 1 of 4 slots free, 2 asked; cannot retry on other hosts: "
+          "not enough hosts: 1 of 2 available; try --nodes 1");
   g_assert_cmpint (f.job->error_code, ==, INF_ERROR_REFUSED);
 }
 
@@ -91,7 +97,7 @@ test_gives_up_after_a_few_refusals (void)
     }
   job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
   assert_state (&f, "failed");
-  assert_reason (&f, "d: not hosting");
+  assert_reason (&f, "cannot get slots from d: not hosting");
 }
 
 static void
@@ -260,7 +266,7 @@ test_outputs_that_cannot_be_fetched_fail_the_job (void)
   job_fixture_emit_text (&f, INF_JOB_EVENT_COLLECT_FAILED, "oak", INF_ERROR_CORRUPT,
                          "sum.txt is not what was stated");
   job_fixture_advance (&f, INF_JOB_FAILED);
-  assert_reason (&f, "oak: sum.txt is not what was stated");
+  assert_reason (&f, "cannot download the output files from oak: sum.txt is not what was stated");
   g_assert_cmpint (f.job->error_code, ==, INF_ERROR_CORRUPT);
 }
 
@@ -273,7 +279,7 @@ test_host_is_named_whatever_the_message_contains (void)
   job_fixture_advance (&f, INF_JOB_COLLECTING);
   job_fixture_emit_text (&f, INF_JOB_EVENT_COLLECT_FAILED, "ash", INF_ERROR_CORRUPT, "wrong hash");
   job_fixture_advance (&f, INF_JOB_FAILED);
-  assert_reason (&f, "ash: wrong hash");
+  assert_reason (&f, "cannot download the output files from ash: wrong hash");
 }
 
 /* If a host cannot deliver its outputs, for example because its disk is full, the job is
@@ -326,7 +332,7 @@ test_failed_check_names_the_host (void)
   assert_actions (job_fixture_emit_text (&f, INF_JOB_EVENT_CHECK_FAILED, "ash",
                                          INF_ERROR_UNSUPPORTED, "Open MPI 3.1 there, 4.1 here"),
                   "release oak ash");
-  assert_reason (&f, "ash: Open MPI 3.1 there, 4.1 here");
+  assert_reason (&f, "the pre-launch check failed on ash: Open MPI 3.1 there, 4.1 here");
 }
 
 static void
@@ -346,10 +352,10 @@ static void
 test_every_step_has_a_deadline (void)
 {
   static const char *const reasons[] = {
-    [INF_JOB_STAGING] = "oak: timed out transferring the input files",
-    [INF_JOB_CHECKING] = "oak: timed out waiting for the pre-launch check",
+    [INF_JOB_STAGING] = "timed out transferring the input files to oak",
+    [INF_JOB_CHECKING] = "timed out waiting for the pre-launch check on oak",
     [INF_JOB_LAUNCHING] = "timed out starting the program",
-    [INF_JOB_COLLECTING] = "oak: timed out downloading the output files",
+    [INF_JOB_COLLECTING] = "cannot download the output files from oak: timed out",
   };
 
   for (guint state = INF_JOB_STAGING; state <= INF_JOB_COLLECTING; state++)
@@ -457,8 +463,8 @@ test_shutdown_cancels_nothing (void)
         continue;
       job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
       job_fixture_advance (&f, INF_JOB_FAILED);
-      assert_reason (&f, "the program was interrupted: oak is rebooted");
-      assert_cause (&f, "{'code': <'node-stopped'>}");
+      assert_reason (&f, "the job was interrupted: oak is rebooted");
+      assert_cause (&f, "{'code': <'node-stopped'>, 'detail': <'oak is rebooted'>}");
     }
 }
 
@@ -495,7 +501,7 @@ test_restart_while_running_fails_the_attempt (void)
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
   job_fixture_advance (&f, INF_JOB_FAILED);
   assert_reason (&f, "this node restarted while the program was running");
-  assert_cause (&f, "{'code': <'restarted'>}");
+  assert_cause (&f, "{'code': <'restarted'>, 'phase': <'running'>}");
 }
 
 static void

@@ -362,7 +362,8 @@ test_stores_the_cause (Fixture *f, gconstpointer data)
   open_store (f);
   g_autoptr (InfJob) again = inf_job_store_get (f->store, "taskadd-1", &error);
   g_assert_no_error (error);
-  text = g_variant_print (again->cause, FALSE);
+  g_autoptr (GVariant) cause = g_variant_ref_sink (inf_cause_to_variant (again->cause));
+  text = g_variant_print (cause, FALSE);
   g_assert_cmpstr (text, ==, "{'code': <'cancelled'>, 'host': <''>, 'detail': <''>}");
 }
 

@@ -211,7 +211,7 @@ test_every_rejected_peer_has_its_reason (void)
     candidate ("m-new", 13),     candidate ("n-starting", 14),
   };
   const char *reasons[] = {
-    "it failed here before",
+    "refused or failed this job earlier",
     "offline",
     "not accepting jobs",
     "architecture is aarch64, x86_64 needed",
@@ -221,10 +221,10 @@ test_every_rejected_peer_has_its_reason (void)
     "costs 0.001001 credits/s, your limit is 0.001",
     "1 of 4 slots free, 2 needed",
     "1024 MiB of memory, 2048 needed",
-    "this node is not accepting jobs",
+    "not accepting jobs",
     "runs an older release of Infinity, update that node",
     "runs a newer release of Infinity, update this node",
-    "has no network address yet",
+    "offline: has no network address yet",
   };
   InfPlanRequest request = request_for (1);
 
@@ -233,7 +233,7 @@ test_every_rejected_peer_has_its_reason (void)
   for (guint i = 0; i < G_N_ELEMENTS (peers); i++)
     peers[i].memory_bytes = (guint64)4 << 30;
   request.memory_bytes = (guint64)2 << 30;
-  peers[0].exclusion = "it failed here before";
+  peers[0].has_failed = TRUE;
   peers[1].is_alive = FALSE;
   peers[2].is_hosting = FALSE;
   peers[3].arch = "aarch64";
@@ -252,12 +252,18 @@ test_every_rejected_peer_has_its_reason (void)
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, G_N_ELEMENTS (peers));
   g_assert_false (inf_plan_is_possible (plan));
   g_assert_cmpuint (plan->code, ==, INF_ERROR_NO_HOSTS);
-  g_assert_cmpuint (plan->rejections->len, ==, G_N_ELEMENTS (reasons));
+  g_assert_cmpuint (plan->cause->unusable->len + plan->cause->n_more_unusable, ==,
+                    G_N_ELEMENTS (reasons));
   for (guint i = 0; i < G_N_ELEMENTS (reasons); i++)
     {
-      const InfPlanRejection *rejection = g_ptr_array_index (plan->rejections, i);
-      g_assert_cmpstr (rejection->name, ==, peers[i].name);
-      g_assert_cmpstr (rejection->reason, ==, reasons[i]);
+      const InfCause mismatch = inf_plan_find_mismatch (&request, &peers[i]);
+      g_autoptr (InfCause) cause = inf_cause_copy (&mismatch);
+      g_autofree char *reason = inf_cause_explain (cause, INF_CAUSE_STYLE_MESSAGE);
+
+      g_assert_cmpstr (reason, ==, reasons[i]);
+      if (i < plan->cause->unusable->len)
+        g_assert_cmpstr (((InfUnusableHost *)plan->cause->unusable->pdata[i])->name, ==,
+                         peers[i].name);
     }
 }
 
@@ -274,12 +280,15 @@ test_internet_access_is_required (void)
   g_autoptr (InfPlan) some = inf_plan_new (&request, peers, 3);
   g_autofree char *some_names = names_of (some);
   g_assert_cmpstr (some_names, ==, "b");
-  g_assert_cmpuint (some->rejections->len, ==, 1);
+  g_assert_cmpint (inf_plan_find_mismatch (&request, &peers[0]).code, ==, INF_CAUSE_NO_INTERNET);
+  g_assert_true (inf_plan_can_use (&request, &peers[2]));
   request.internet = "*";
   g_autoptr (InfPlan) all = inf_plan_new (&request, peers, 3);
   g_autofree char *all_names = names_of (all);
   g_assert_cmpstr (all_names, ==, "c");
-  g_assert_cmpuint (all->rejections->len, ==, 2);
+  g_assert_cmpint (inf_plan_find_mismatch (&request, &peers[0]).code, ==, INF_CAUSE_NO_INTERNET);
+  g_assert_cmpint (inf_plan_find_mismatch (&request, &peers[1]).code, ==,
+                   INF_CAUSE_RESTRICTED_INTERNET);
 }
 
 static int
@@ -320,7 +329,8 @@ test_too_few_hosts_suggests_nodes (void)
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (plan->reason, ==,
                    "not enough hosts: 1 of 3 available (oak: offline); try --nodes 1");
-  g_autofree char *cause = print_sorted (plan->cause);
+  g_autoptr (GVariant) dictionary = g_variant_ref_sink (inf_cause_to_variant (plan->cause));
+  g_autofree char *cause = print_sorted (dictionary);
   g_assert_cmpstr (cause, ==,
                    "code: 'too-few-hosts'; found: uint32 1; requested: uint32 3; try: 'nodes'; "
                    "unusable-more: uint32 0;"

@@ -55,8 +55,9 @@ expect (InfSchedule *schedule, const InfScheduleJob *job, const char *expected)
   for (guint i = 0; i < plan->hosts->len; i++)
     g_string_append_printf (names, "%s ", ((InfPlanHost *)plan->hosts->pdata[i])->name);
   const char *found = g_strchomp (names->str);
+  g_autoptr (GVariant) cause = g_variant_ref_sink (inf_cause_to_variant (plan->cause));
   if (!inf_plan_is_possible (plan))
-    g_variant_lookup (plan->cause, "code", "&s", &found);
+    g_variant_lookup (cause, "code", "&s", &found);
   g_assert_cmpstr (found, ==, expected);
 }
 

@@ -1,0 +1,172 @@
+#pragma once
+
+#include "common/record/inf-record.h"
+
+/* The meaning and the fields of each code are in docs/reference/exit-codes.md. */
+typedef enum
+{
+  INF_CAUSE_NONE,
+
+  /* The job cannot start. */
+  INF_CAUSE_TOO_FEW_HOSTS,
+  INF_CAUSE_TOO_MANY_RANKS,
+  INF_CAUSE_TOO_FEW_CREDITS,
+  INF_CAUSE_BEHIND_EARLIER_JOBS,
+  INF_CAUSE_AWAITING_APPROVAL,
+  INF_CAUSE_CANNOT_LAUNCH,
+
+  /* A host is unsuitable. */
+  INF_CAUSE_OFFLINE,
+  INF_CAUSE_NOT_HOSTING,
+  INF_CAUSE_EXCLUDED,
+  INF_CAUSE_UNKNOWN_HOST,
+  INF_CAUSE_FAILED_BEFORE,
+  INF_CAUSE_DECLINED,
+  INF_CAUSE_CANNOT_REACH,
+  INF_CAUSE_OLDER_RELEASE,
+  INF_CAUSE_NEWER_RELEASE,
+  INF_CAUSE_WRONG_ARCHITECTURE,
+  INF_CAUSE_NO_OPEN_MPI,
+  INF_CAUSE_WRONG_OPEN_MPI,
+  INF_CAUSE_NOT_OFFERED,
+  INF_CAUSE_NO_INTERNET,
+  INF_CAUSE_RESTRICTED_INTERNET,
+  INF_CAUSE_NO_SHARED_FOLDER,
+  INF_CAUSE_TOO_EXPENSIVE,
+  INF_CAUSE_TOO_FEW_SLOTS,
+  INF_CAUSE_TOO_LITTLE_MEMORY,
+
+  /* The job failed. */
+  INF_CAUSE_EXITED,
+  INF_CAUSE_BAD_DATA,
+  INF_CAUSE_IO_ERROR,
+  INF_CAUSE_KILLED,
+  INF_CAUSE_MISSING_SOFTWARE,
+  INF_CAUSE_INCOMPATIBLE_PROGRAM,
+  INF_CAUSE_TIME_LIMIT,
+  INF_CAUSE_HOST_DIED,
+  INF_CAUSE_LINK_LOST,
+  INF_CAUSE_HOST_STOPPED,
+  INF_CAUSE_HOST_REFUSED,
+  INF_CAUSE_HOST_ABORTED,
+  INF_CAUSE_APPROVAL_DECLINED,
+  INF_CAUSE_APPROVAL_EXPIRED,
+  INF_CAUSE_PLANNING_FAILED,
+  INF_CAUSE_STAGING_FAILED,
+  INF_CAUSE_CHECKING_FAILED,
+  INF_CAUSE_LAUNCHING_FAILED,
+  INF_CAUSE_COLLECTING_FAILED,
+  INF_CAUSE_STAGING_TIMEOUT,
+  INF_CAUSE_CHECKING_TIMEOUT,
+  INF_CAUSE_LAUNCHING_TIMEOUT,
+  INF_CAUSE_QUEUE_TIMEOUT,
+  INF_CAUSE_OUT_OF_CREDITS,
+  INF_CAUSE_RESTARTED,
+  INF_CAUSE_NODE_STOPPED,
+  INF_CAUSE_NODE_FAILED,
+  INF_CAUSE_SAVING_FAILED,
+  INF_CAUSE_CANCELLED,
+  INF_CAUSE_NO_OTHER_HOSTS,
+  INF_N_CAUSES
+} InfCauseCode;
+
+/* The setting of a job that would give it enough hosts. */
+typedef enum
+{
+  INF_REMEDY_NONE,
+  INF_REMEDY_SLOTS,
+  INF_REMEDY_NODES,
+  INF_REMEDY_RANKS,
+  INF_REMEDY_MAX_PRICE,
+  INF_REMEDY_MEMORY,
+  INF_REMEDY_SEPARATE_FOLDERS,
+  INF_REMEDY_PROGRAM,
+  INF_REMEDY_CPUS_PER_RANK,
+  INF_REMEDY_HOSTS,
+  INF_REMEDY_INTERNET,
+} InfRemedy;
+
+typedef struct _InfCause InfCause;
+
+/**
+ * InfCause:
+ * @host: the name of the host at fault
+ * @phase: the name of the job's state at the time
+ * @detail: an untrusted message from a host, the program or this node, in English
+ * @advice: what to do about missing software, in English
+ * @missing: the software that the program reported as missing
+ * @unusable: (element-type InfUnusableHost): the first few hosts that were rejected
+ * @value: the new value for @remedy, or 0 if no particular value is known to help
+ * @first: (nullable): the earlier cause that led to this one
+ * @then: (nullable): a consequence of this cause, or why it could not be overcome
+ *
+ * Why a job waits, has failed or was cancelled. @code determines which members are used. Fill one
+ * on the stack, and call inf_cause_copy() to retain or explain it.
+ */
+struct _InfCause
+{
+  InfCauseCode code;
+  const char *host;
+  const char *phase;
+  const char *detail;
+  const char *advice;
+  gint32 status;
+  gint32 signal;
+  guint64 limit_us;
+  char **missing;
+  char **hosts;
+
+  guint32 found;
+  guint32 requested;
+  guint32 free_slots;
+  guint32 total_slots;
+  guint64 free_ucredits;
+  guint64 needed_ucredits;
+  guint64 price_ucredits;
+  guint64 max_price_ucredits;
+  guint64 memory_bytes;
+  guint64 requested_bytes;
+  const char *arch;
+  const char *version;
+  const char *needed;
+  const char *program;
+  const char *other;
+  GPtrArray *unusable;
+  guint32 n_more_unusable;
+
+  InfRemedy remedy;
+  guint64 value;
+  InfCause *first;
+  InfCause *then;
+};
+
+typedef struct
+{
+  const char *name;
+  InfCause *cause;
+} InfUnusableHost;
+
+/**
+ * InfCauseStyle:
+ * @INF_CAUSE_STYLE_MESSAGE: like an error message, followed by advice for the command line
+ * @INF_CAUSE_STYLE_SENTENCE: a full sentence, for the apps
+ * @INF_CAUSE_STYLE_SUMMARY: a full sentence without the untranslated details
+ */
+typedef enum
+{
+  INF_CAUSE_STYLE_MESSAGE,
+  INF_CAUSE_STYLE_SENTENCE,
+  INF_CAUSE_STYLE_SUMMARY,
+} InfCauseStyle;
+
+/* A field that points to a cause, or is %NULL. It is encoded as by inf_cause_to_variant(). */
+#define INF_CAUSE(S, m) INF_MEMBER (S, m, inf_field_cause, INF_IS (S, m, InfCause *))
+extern const InfFieldType inf_field_cause;
+
+GVariant *inf_cause_to_variant (const InfCause *cause);
+InfCause *inf_cause_from_variant (GVariant *value);
+InfCause *inf_cause_copy (const InfCause *cause);
+gboolean inf_cause_is (const InfCause *cause, InfCauseCode code);
+char *inf_cause_explain (const InfCause *cause, InfCauseStyle style);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCause, inf_record_unref)
