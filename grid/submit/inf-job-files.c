@@ -1,6 +1,7 @@
 #include "grid/submit/inf-job-files.h"
 
 #include "common/inf-error.h"
+#include "common/views/inf-job-view.h"
 #include "common/inf-job-name.h"
 
 /* Lists and reads the job's files on the hosts while the program is running. */
@@ -13,8 +14,8 @@ typedef struct
   guint64 offset;
   guint next; /* the index of the next host to try */
   guint n_pending;
-  GVariantBuilder files;
-  GError *error; /* the first error */
+  GPtrArray *files; /* InfJobFileView */
+  GError *error;    /* the first error */
 } FileRequest;
 
 static void
@@ -22,7 +23,7 @@ file_request_free (gpointer data)
 {
   FileRequest *request = data;
 
-  g_variant_builder_clear (&request->files);
+  g_ptr_array_unref (request->files);
   g_clear_error (&request->error);
   g_free (request->host);
   g_free (request->path);
@@ -40,7 +41,7 @@ file_request_new (InfJobHosts *self, const char *host, const char *path, guint64
   request->path = inf_job_spec_to_job_path (self->driver->job->spec,
                                             g_str_has_prefix (path, "./") ? path + 2 : path);
   request->offset = offset;
-  g_variant_builder_init (&request->files, G_VARIANT_TYPE ("a(sts)"));
+  request->files = inf_record_list_new ();
   g_task_set_task_data (task, request, file_request_free);
   return task;
 }
@@ -85,8 +86,10 @@ add_files (FileRequest *request, GBytes *bytes, const char *host_name, GError **
   for (guint i = 0; list && i < list->files->len; i++)
     {
       const InfListedFile *file = list->files->pdata[i];
-      g_variant_builder_add (&request->files, "(sts)", file->path, file->object.size_bytes,
-                             host_name);
+      const InfJobFileView view
+          = { .name = file->path, .size_bytes = file->object.size_bytes, .host = host_name };
+
+      g_ptr_array_add (request->files, inf_record_copy (&inf_job_file_view_type, &view));
     }
 }
 
@@ -108,8 +111,10 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   if (request->error)
     return_error (task);
   else
-    g_task_return_pointer (task, g_variant_ref_sink (g_variant_builder_end (&request->files)),
-                           (GDestroyNotify)g_variant_unref);
+    g_task_return_pointer (
+        task,
+        g_variant_ref_sink (inf_record_list_to_variant (&inf_job_file_view_type, request->files)),
+        (GDestroyNotify)g_variant_unref);
 }
 
 /**

@@ -145,7 +145,7 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   needs->libraries = g_strv_builder_new ();
   for (guint i = 0; is_compatible && i <= spec->commands->len && i < snapshot->programs->len; i++)
     {
-      const InfJobObject *object = &g_array_index (snapshot->programs, InfJobObject, i);
+      const InfJobObject *object = snapshot->programs->pdata[i];
       const char *path
           = i == 0 ? spec->program : ((InfJobCommand *)spec->commands->pdata[i - 1])->program;
       g_autofree char *stored = find_content (query->store, object, needs->software, path);

@@ -2,7 +2,8 @@
 
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
-#include "common/inf-wire.h"
+#include "common/record/inf-field-filename.h"
+#include "common/record/inf-message.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/submit/inf-input-scan.h"
 
@@ -12,36 +13,53 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The GVariant type of a saved snapshot: the encoded file list, the programs (sha256, size), the
- * first program's modification time and job path, the shared paths, the large files (job path,
- * local path), and the software environment (the manifest's sha256 and size, the other fields). */
-#define SOFTWARE_TYPE "(aytay)"
-#define SNAPSHOT_TYPE "(aya(ayt)xsasa(say)m" SOFTWARE_TYPE ")"
-
-static InfJobSnapshot *
-snapshot_new (InfFileList *files)
+typedef struct
 {
-  InfJobSnapshot *snapshot = g_new0 (InfJobSnapshot, 1);
+  char *path; /* in the job folder */
+  char *source;
+} LargeFile;
 
-  snapshot->files = inf_file_list_ref (files);
-  snapshot->programs = g_array_new (FALSE, TRUE, sizeof (InfJobObject));
-  snapshot->large_files = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-  return snapshot;
+static const InfField large_file_fields[] = {
+  { "path", INF_STRING (LargeFile, path) },
+  { "source", INF_FILENAME (LargeFile, source) },
+};
+
+static const InfRecordType large_file_type
+    = { "large file", INF_FIELDS (LargeFile, large_file_fields) };
+
+static void
+clear_software (gpointer record)
+{
+  inf_record_unref (((InfJobSnapshot *)record)->software);
 }
 
-void
-inf_job_snapshot_free (InfJobSnapshot *snapshot)
+static const InfField snapshot_fields[] = {
+  { "files", INF_MEMBER (InfJobSnapshot, files, inf_field_file_list, TRUE) },
+  { "programs", INF_LIST (InfJobSnapshot, programs, inf_job_object_type), .min = 1 },
+  { "program-mtime-unix-ns", INF_INT64 (InfJobSnapshot, program_mtime_unix_ns) },
+  { "program-path", INF_STRING (InfJobSnapshot, program_path) },
+  { "shared-paths", INF_STRV (InfJobSnapshot, shared_paths) },
+  { "large-files", INF_LIST (InfJobSnapshot, large_files, large_file_type) },
+  { "manifest", INF_RECORD (InfJobSnapshot, manifest, inf_job_object_type) },
+  { "software", INF_BYTES (InfJobSnapshot, software_fields), .flags = INF_FIELD_NULLABLE },
+};
+
+static const InfRecordType snapshot_type
+    = { "job snapshot", INF_FIELDS (InfJobSnapshot, snapshot_fields),
+        .max_size_bytes = 2 * INF_FILE_LIST_MAX_SIZE_BYTES, .clear = clear_software };
+
+/* Returns: (nullable): the local path of the file at job path @path, if it was too large to copy */
+static const char *
+find_large_file (const InfJobSnapshot *snapshot, const char *path)
 {
-  if (!snapshot)
-    return;
-  inf_file_list_unref (snapshot->files);
-  g_array_unref (snapshot->programs);
-  g_free (snapshot->program_path);
-  g_strfreev (snapshot->shared_paths);
-  g_hash_table_unref (snapshot->large_files);
-  inf_record_unref (snapshot->software);
-  g_clear_pointer (&snapshot->software_fields, g_bytes_unref);
-  g_free (snapshot);
+  for (guint i = 0; i < snapshot->large_files->len; i++)
+    {
+      const LargeFile *file = snapshot->large_files->pdata[i];
+
+      if (g_str_equal (file->path, path))
+        return file->source;
+    }
+  return NULL;
 }
 
 static const InfObjectId *
@@ -98,7 +116,7 @@ add_programs (InfJobSnapshot *snapshot, const InfInputScan *scan, InfStore *stor
 
       if (source && !read_file (source, store, pins, copy, &program, error))
         return FALSE;
-      g_array_append_val (snapshot->programs, program.object);
+      g_ptr_array_add (snapshot->programs, inf_record_copy (&inf_job_object_type, &program.object));
       if (i == 0)
         snapshot->program_mtime_unix_ns = program.mtime_unix_ns;
     }
@@ -144,7 +162,11 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest, InfS
 
   if (!scan)
     return NULL;
-  g_autoptr (InfJobSnapshot) snapshot = snapshot_new (scan->files);
+  g_autoptr (InfJobSnapshot) snapshot = inf_record_new (&snapshot_type);
+  inf_file_list_unref (snapshot->files);
+  g_free (snapshot->program_path);
+  g_strfreev (snapshot->shared_paths);
+  snapshot->files = inf_file_list_ref (scan->files);
   snapshot->program_path = g_strdup (scan->program_paths->pdata[0]);
   snapshot->shared_paths = g_strdupv (scan->shared_paths);
   expect_bytes (scan, copy);
@@ -159,7 +181,9 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest, InfS
       if (!read_file (source, is_large ? NULL : store, pins, copy, file, error))
         return NULL;
       if (is_large)
-        g_hash_table_insert (snapshot->large_files, g_strdup (file->path), g_strdup (source));
+        g_ptr_array_add (
+            snapshot->large_files,
+            inf_record_copy (&large_file_type, &(LargeFile){ file->path, (char *)source }));
     }
   if (!add_programs (snapshot, scan, store, pins, copy, error) || !inf_store_pins_sync (pins, error)
       || !inf_copy_advance (copy, 0, error))
@@ -186,7 +210,7 @@ inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software, 
     return FALSE;
   inf_record_ref (software);
   inf_record_unref (snapshot->software);
-  g_clear_pointer (&snapshot->software_fields, g_bytes_unref);
+  g_bytes_unref (snapshot->software_fields);
   snapshot->manifest = manifest;
   snapshot->software = software;
   snapshot->software_fields = inf_message_encode (&inf_software_type, software);
@@ -227,15 +251,14 @@ inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins)
     inf_store_pins_add (pins, get_id (&snapshot->manifest));
   for (guint i = 0; i < snapshot->programs->len; i++)
     {
-      const InfJobObject *program = &g_array_index (snapshot->programs, InfJobObject, i);
+      const InfJobObject *program = snapshot->programs->pdata[i];
       if (inf_job_object_is_known (program))
         inf_store_pins_add (pins, get_id (program));
     }
   for (guint i = 0; i < snapshot->files->files->len; i++)
     {
       const InfListedFile *file = snapshot->files->files->pdata[i];
-      if (file->kind == INF_LISTED_FILE
-          && !g_hash_table_contains (snapshot->large_files, file->path))
+      if (file->kind == INF_LISTED_FILE && !find_large_file (snapshot, file->path))
         inf_store_pins_add (pins, get_id (&file->object));
     }
 }
@@ -256,7 +279,7 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *sto
   for (guint i = 0; i < snapshot->files->files->len; i++)
     {
       const InfListedFile *file = snapshot->files->files->pdata[i];
-      const char *source = g_hash_table_lookup (snapshot->large_files, file->path);
+      const char *source = find_large_file (snapshot, file->path);
       InfListedFile current = { 0 };
 
       if (!source)
@@ -279,77 +302,11 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *sto
   return TRUE;
 }
 
-static GVariant *
-encode_software (const InfJobSnapshot *snapshot)
-{
-  const InfJobObject *manifest = &snapshot->manifest;
-
-  if (!snapshot->software_fields)
-    return NULL;
-  return g_variant_new (
-      "(@ayt*)", inf_wire_variant_from_data (manifest->sha256, sizeof manifest->sha256),
-      manifest->size_bytes, inf_wire_variant_from_bytes (snapshot->software_fields));
-}
-
 /* Returns: (transfer full): the snapshot for this node's job store; it contains local paths */
 GBytes *
 inf_job_snapshot_encode (const InfJobSnapshot *snapshot)
 {
-  g_autoptr (GBytes) files = inf_file_list_encode (snapshot->files);
-  GVariantBuilder programs = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ayt)"));
-  GVariantBuilder large_files = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(say)"));
-  GHashTableIter iter;
-  gpointer path, source;
-
-  for (guint i = 0; i < snapshot->programs->len; i++)
-    {
-      const InfJobObject *program = &g_array_index (snapshot->programs, InfJobObject, i);
-      g_variant_builder_add (&programs, "(@ayt)",
-                             inf_wire_variant_from_data (program->sha256, sizeof program->sha256),
-                             program->size_bytes);
-    }
-  g_hash_table_iter_init (&iter, snapshot->large_files);
-  while (g_hash_table_iter_next (&iter, &path, &source))
-    g_variant_builder_add (&large_files, "(s^ay)", path, source);
-  g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_new (
-      "(@aya(ayt)xs^asa(say)m@" SOFTWARE_TYPE ")", inf_wire_variant_from_bytes (files), &programs,
-      snapshot->program_mtime_unix_ns, snapshot->program_path, snapshot->shared_paths, &large_files,
-      encode_software (snapshot)));
-  return g_variant_get_data_as_bytes (value);
-}
-
-static gboolean
-decode_programs (GVariant *programs, InfJobSnapshot *snapshot)
-{
-  for (gsize i = 0; i < g_variant_n_children (programs); i++)
-    {
-      g_autoptr (GVariant) digest = NULL;
-      InfJobObject program;
-      gsize length;
-
-      g_variant_get_child (programs, i, "(@ayt)", &digest, &program.size_bytes);
-      const void *data = g_variant_get_fixed_array (digest, &length, 1);
-      if (length != sizeof program.sha256)
-        return FALSE;
-      memcpy (program.sha256, data, length);
-      g_array_append_val (snapshot->programs, program);
-    }
-  return snapshot->programs->len > 0;
-}
-
-static gboolean
-decode_software (GVariant *software, InfJobSnapshot *snapshot)
-{
-  g_autoptr (GVariant) digest = NULL, fields = NULL;
-  gsize length;
-
-  g_variant_get (software, "(@ayt*)", &digest, &snapshot->manifest.size_bytes, &fields);
-  snapshot->software_fields = inf_wire_bytes_from_variant (fields);
-  const void *data = g_variant_get_fixed_array (digest, &length, 1);
-  if (length != sizeof snapshot->manifest.sha256)
-    return FALSE;
-  memcpy (snapshot->manifest.sha256, data, length);
-  return TRUE;
+  return inf_message_encode (&snapshot_type, snapshot);
 }
 
 /**
@@ -362,31 +319,10 @@ decode_software (GVariant *software, InfJobSnapshot *snapshot)
 InfJobSnapshot *
 inf_job_snapshot_decode (GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) value = g_variant_ref_sink (
-      g_variant_new_from_bytes (G_VARIANT_TYPE (SNAPSHOT_TYPE), bytes, FALSE));
-  g_autoptr (GVariant) list = NULL, programs = NULL, software = NULL;
-  g_autoptr (GVariantIter) large_files = NULL;
-  g_autofree char **shared_paths = NULL;
-  const char *program_path;
-  gint64 mtime_unix_ns;
-  char *path, *source;
+  InfJobSnapshot *snapshot = inf_message_decode (&snapshot_type, bytes, NULL);
 
-  g_variant_get (value, "(@ay@a(ayt)x&s^a&sa(say)m*)", &list, &programs, &mtime_unix_ns,
-                 &program_path, &shared_paths, &large_files, &software);
-  g_autoptr (GBytes) encoded = inf_wire_bytes_from_variant (list);
-  g_autoptr (InfFileList) files = inf_file_list_decode (encoded, NULL);
-  g_autoptr (InfJobSnapshot) snapshot = files ? snapshot_new (files) : NULL;
-  if (!snapshot || !decode_programs (programs, snapshot)
-      || (software && !decode_software (software, snapshot)))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                           "the list of the job's inputs is damaged; submit the job again");
-      return NULL;
-    }
-  snapshot->program_mtime_unix_ns = mtime_unix_ns;
-  snapshot->program_path = g_strdup (program_path);
-  snapshot->shared_paths = g_strdupv (shared_paths);
-  while (g_variant_iter_next (large_files, "(s^ay)", &path, &source))
-    g_hash_table_insert (snapshot->large_files, path, source);
-  return g_steal_pointer (&snapshot);
+  if (!snapshot)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
+                         "the list of the job's inputs is damaged; submit the job again");
+  return snapshot;
 }

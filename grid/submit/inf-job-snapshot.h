@@ -17,8 +17,6 @@
  * @program_mtime_unix_ns: the modification time of the first program, if it is the user's own
  * @program_path: the job path of the first program, or "" if it is not in the job folder
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
- * @large_files: (element-type utf8 filename): the job path → the local path, for each of @files
- *   that was hashed but not copied
  * @manifest: the encoded manifest of the job's software environment; all zero if it has none
  * @software: (nullable): the environment. A decoded snapshot has it only after
  *   inf_job_snapshot_load_software(). Its files are not copied to the store
@@ -29,22 +27,21 @@
 typedef struct
 {
   InfFileList *files;
-  GArray *programs;
+  GPtrArray *programs;
   gint64 program_mtime_unix_ns;
   char *program_path;
   char **shared_paths;
-  GHashTable *large_files;
   InfJobObject manifest;
   InfSoftware *software;
 
   /*< private >*/
-  GBytes *software_fields; /* the encoded InfSoftware */
+  GPtrArray *large_files; /* those of @files that were hashed but not copied */
+  GBytes *software_fields;
 } InfJobSnapshot;
 
 InfJobSnapshot *inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest,
                                        InfStore *store, InfStorePins *pins, guint64 max_copy_bytes,
                                        InfCopy *copy, GPtrArray **ret_skipped, GError **error);
-void inf_job_snapshot_free (InfJobSnapshot *snapshot);
 
 gboolean inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software,
                                         InfStore *store, InfStorePins *pins, GError **error);
@@ -57,4 +54,4 @@ gboolean inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfS
 GBytes *inf_job_snapshot_encode (const InfJobSnapshot *snapshot);
 InfJobSnapshot *inf_job_snapshot_decode (GBytes *bytes, GError **error);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobSnapshot, inf_job_snapshot_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobSnapshot, inf_record_unref)

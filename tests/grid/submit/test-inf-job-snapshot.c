@@ -175,7 +175,7 @@ test_later_changes_have_no_effect (Fixture *fixture, gconstpointer data)
   const InfListedFile *file = staged->files->files->pdata[0];
   g_assert_cmpuint (staged->files->files->len, ==, 1);
   assert_stored (fixture, &file->object, "1\n");
-  assert_stored (fixture, &g_array_index (snapshot->programs, InfJobObject, 0), "old\n");
+  assert_stored (fixture, snapshot->programs->pdata[0], "old\n");
   g_assert_cmpint (file->mtime_unix_ns, ==, 1000500000000);
   g_assert_cmpint (staged->program_mtime_unix_ns, ==, 7000000000);
 }
@@ -366,8 +366,8 @@ assert_layout (Fixture *fixture, const char *expected)
   g_string_replace (text, outside, "+", 0);
   g_string_replace (text, fixture->dir, "@", 0);
   g_assert_cmpstr (text->str, ==, expected);
-  g_assert_cmpint (inf_job_object_is_known (&g_array_index (snapshot->programs, InfJobObject, 0)),
-                   ==, *snapshot->program_path != '\0');
+  g_assert_cmpint (inf_job_object_is_known (snapshot->programs->pdata[0]), ==,
+                   *snapshot->program_path != '\0');
 }
 
 static void
