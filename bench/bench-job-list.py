@@ -29,17 +29,19 @@ def infinity(build, home, *words):
 
 
 def multiply(home, n_jobs):
-    """Duplicates the only job in the database. Its record starts with its ID and name."""
+    """Duplicates the only job in the database. Its record starts with a header of two strings,
+    its ID and its name."""
     with sqlite3.connect(os.path.join(home, "jobs.db")) as db:
         row = db.execute("SELECT * FROM jobs").fetchone()
         columns = [column[1] for column in db.execute("PRAGMA table_info (jobs)")]
         job = dict(zip(columns, row))
         name = job["name"].encode()
         assert job["record"].count(name) >= 1
+        *header, body = job["record"].split(b"\0", 2)
         for i in range(1, n_jobs):
             new_name = b"%0*d" % (len(name), i)
             new_id = i.to_bytes(16, "big")
-            record = new_id + job["record"][16:].replace(name, new_name, 1)
+            record = b"\0".join([*header, new_id + body[16:].replace(name, new_name, 1)])
             copy = dict(job, id=f"{i:026d}", name=new_name.decode(), record=record,
                         submitted_unix_us=job["submitted_unix_us"] - i)
             db.execute(f"INSERT INTO jobs VALUES ({','.join('?' * len(columns))})",

@@ -20,7 +20,7 @@ inf_job_action_new (InfJobActionType type, guint round)
 
   action->type = type;
   action->round = round;
-  action->hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
+  action->hosts = inf_record_list_new ();
   return action;
 }
 

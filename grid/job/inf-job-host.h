@@ -1,13 +1,10 @@
 #pragma once
 
+#include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
 #include "grid/job/inf-job-id.h"
 
 #include <glib.h>
-
-/* The GVariant type of a saved #InfJobHost: peer id, name, index, slots, price, lease state,
- * lease id, is_lost, is_dead, credits spent, attempt, round, note, address, cores, running time. */
-#define INF_JOB_HOST_TYPE "(aysuutyaybbtuussux)"
 
 /* How long a host's owner has to accept or decline a lease request. */
 #define INF_JOB_APPROVAL_TIMEOUT_US (120 * (gint64)G_USEC_PER_SEC)
@@ -75,17 +72,11 @@ typedef struct
   gint64 memory_used_bytes;
   gboolean needs_approval;
   gboolean is_ready;
-
-  /*< private >*/
-  gatomicrefcount ref_count;
 } InfJobHost;
+
+extern const InfRecordType inf_job_host_type;
 
 InfJobHost *inf_job_host_new (const InfPeerId *peer_id, const char *name, guint slots,
                               guint64 price_ucredits);
-InfJobHost *inf_job_host_ref (InfJobHost *host);
-void inf_job_host_unref (InfJobHost *host);
 
-GVariant *inf_job_host_to_variant (const InfJobHost *host);
-InfJobHost *inf_job_host_from_variant (GVariant *value);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobHost, inf_job_host_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobHost, inf_record_unref)

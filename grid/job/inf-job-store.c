@@ -6,12 +6,12 @@
 
 #include <string.h>
 
-/* Each job is one row. `spec` and `record` hold the job as serialized GVariants; the other
+/* Each job is one row. `spec` and `record` hold the job as messages; the other
  * columns are for queries and for inspection with the sqlite3 shell. Name counters have their
  * own table, so that a new job never reuses the result folder of a removed one. */
 
 #define MAX_PREFIX_BYTES 256
-#define COLUMNS "spec, record, name, save_error, copied_to, notice, lost_outputs"
+#define COLUMNS "spec, record, name"
 
 struct _InfJobStore
 {
@@ -25,7 +25,7 @@ static const char tables[]
       "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
       "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
       /* `save_error` is why the result was not saved. */
-      "  save_error TEXT, copied_to TEXT, notice TEXT, lost_outputs INTEGER);"
+      "  save_error TEXT);"
       /* Each kind of job listing has an index, so that no listing reads jobs that it does not
        * show. */
       "CREATE INDEX jobs_by_time ON jobs (submitted_unix_us);"
@@ -124,16 +124,6 @@ inf_job_store_next_name (InfJobStore *store, const char *base, GError **error)
   return NULL;
 }
 
-static void
-bind_variant (InfDbStatement *statement, int index, GVariant *value)
-{
-  const void *data = g_variant_get_data (value);
-
-  /* An empty GVariant has no data pointer, but must not be stored as NULL. */
-  sqlite3_bind_blob64 (statement, index, data ? data : "", g_variant_get_size (value),
-                       SQLITE_TRANSIENT);
-}
-
 /* Runs the statement @sql, with the id of @job as its only parameter. */
 static gboolean
 run_for_job (InfJobStore *store, const char *sql, InfJob *job, GError **error)
@@ -167,13 +157,12 @@ gboolean
 inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
 {
   g_autoptr (GBytes) spec = inf_message_encode (&inf_job_spec_stored_type, job->spec);
-  g_autoptr (GVariant) record = g_variant_ref_sink (inf_job_to_variant (job));
+  g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, job);
   g_autoptr (InfDbStatement) statement
       = inf_db_prepare (store->db,
-                        "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, "
-                        "?12, ?13) ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, "
-                        "reason = ?5, spent_ucredits = ?7, spec = ?8, record = ?9, "
-                        "save_error = ?10, copied_to = ?11, notice = ?12, lost_outputs = ?13",
+                        "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) "
+                        "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, reason = ?5, "
+                        "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10",
                         error);
   if (!statement)
     return FALSE;
@@ -185,37 +174,17 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
   sqlite3_bind_int64 (statement, 6, job->submitted_unix_us);
   sqlite3_bind_int64 (statement, 7, (gint64)inf_job_get_spent_ucredits (job));
   inf_db_bind_bytes (statement, 8, spec);
-  bind_variant (statement, 9, record);
+  inf_db_bind_bytes (statement, 9, record);
   sqlite3_bind_text (statement, 10, job->save_error, -1, SQLITE_TRANSIENT);
-  sqlite3_bind_text (statement, 11, job->copied_to, -1, SQLITE_TRANSIENT);
-  sqlite3_bind_text (statement, 12, job->notice, -1, SQLITE_TRANSIENT);
-  sqlite3_bind_int (statement, 13, job->has_lost_outputs);
   return inf_db_step (store->db, statement, NULL, error)
          && (!inf_job_is_finished (job) || job->save_error || delete_parts (store, job, error));
 }
 
-static GVariant *
-column_variant (InfDbStatement *statement, int column, const char *type)
-{
-  g_autoptr (GBytes) bytes = inf_db_get_bytes (statement, column);
-
-  if (!bytes)
-    return NULL;
-  /* The database may be corrupt, so treat its contents as untrusted. */
-  g_autoptr (GVariant) value
-      = g_variant_ref_sink (g_variant_new_from_bytes (G_VARIANT_TYPE (type), bytes, FALSE));
-  return g_variant_is_normal_form (value) ? g_steal_pointer (&value) : NULL;
-}
-
 typedef struct
 {
-  GBytes *spec; /* NULL if the stored value is corrupt */
-  GVariant *record;
+  GBytes *spec; /* NULL if the column is empty */
+  GBytes *record;
   char *name;
-  char *save_error; /* NULL if the column is empty */
-  char *copied_to;  /* NULL if the column is empty */
-  char *notice;     /* NULL if the column is empty */
-  gboolean has_lost_outputs;
 } Row;
 
 static void
@@ -224,11 +193,8 @@ row_free (gpointer data)
   Row *row = data;
 
   g_clear_pointer (&row->spec, g_bytes_unref);
-  g_clear_pointer (&row->record, g_variant_unref);
+  g_clear_pointer (&row->record, g_bytes_unref);
   g_free (row->name);
-  g_free (row->save_error);
-  g_free (row->copied_to);
-  g_free (row->notice);
   g_free (row);
 }
 
@@ -243,13 +209,8 @@ decode_row (const Row *row, GError **error)
   else
     g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "the job record is corrupt");
   if (spec && inf_job_spec_check (spec, error))
-    job = inf_job_from_variant (row->record, spec, error);
-  if (job)
-    {
-      inf_job_set_save_error (job, row->save_error);
-      inf_job_set_result (job, row->copied_to, row->has_lost_outputs, row->notice);
-    }
-  else
+    job = inf_job_decode (row->record, spec, error);
+  if (!job)
     g_prefix_error (error, "job %s: ", row->name);
   return job;
 }
@@ -299,12 +260,8 @@ read_rows (InfJobStore *store, InfDbStatement *statement, GError **error)
         return (InfJobRows *)g_steal_pointer (&rows);
       Row *row = g_new0 (Row, 1);
       row->spec = inf_db_get_bytes (statement, 0);
-      row->record = column_variant (statement, 1, INF_JOB_TYPE);
+      row->record = inf_db_get_bytes (statement, 1);
       row->name = g_strdup ((const char *)sqlite3_column_text (statement, 2));
-      row->save_error = g_strdup ((const char *)sqlite3_column_text (statement, 3));
-      row->copied_to = g_strdup ((const char *)sqlite3_column_text (statement, 4));
-      row->notice = g_strdup ((const char *)sqlite3_column_text (statement, 5));
-      row->has_lost_outputs = sqlite3_column_int (statement, 6) != 0;
       g_ptr_array_add (rows, row);
     }
   return NULL;

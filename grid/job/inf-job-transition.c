@@ -129,7 +129,7 @@ inf_job_transition_act_on (InfJobTransition *transition, InfJobActionType type, 
       action = inf_job_action_new (type, round);
       g_ptr_array_add (transition->actions, action);
     }
-  g_ptr_array_add (action->hosts, inf_job_host_ref (host));
+  g_ptr_array_add (action->hosts, inf_record_ref (host));
 }
 
 /* Emits an action for every host that holds a lease and is not lost. */
@@ -163,7 +163,7 @@ static void
 archive_hosts (InfJob *job)
 {
   for (guint i = 0; i < job->hosts->len; i++)
-    g_ptr_array_add (job->past_hosts, inf_job_host_ref (job->hosts->pdata[i]));
+    g_ptr_array_add (job->past_hosts, inf_record_ref (job->hosts->pdata[i]));
   g_ptr_array_set_size (job->hosts, 0);
   prune_past_hosts (job);
 }
@@ -225,7 +225,7 @@ static void
 release_late_lease (InfJobTransition *transition, InfJobHost *found, const InfJobEvent *event)
 {
   g_autoptr (InfJobHost) host
-      = found ? inf_job_host_ref (found) : inf_job_host_new (event->host, "", 0, 0);
+      = found ? inf_record_ref (found) : inf_job_host_new (event->host, "", 0, 0);
 
   if (event->lease_id)
     memcpy (host->lease_id, event->lease_id, sizeof host->lease_id);

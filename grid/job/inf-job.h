@@ -9,14 +9,6 @@
 
 #include <glib.h>
 
-/* The stored form of a job: id, name, state, attempt, round, refusals, submission time, end
- * time; steps (began, ended); hosts; past hosts; excluded peers; (outcome, code, reason, problem
- * code, problem, stopping, metered, failed exit); (progress, text, summary, answer, label);
- * (worst-case cost, exit status, log path); (software retries, missing, added). */
-#define INF_JOB_TYPE                                                                               \
-  "(aysyuuuxxa(xx)a" INF_JOB_HOST_TYPE "a" INF_JOB_HOST_TYPE                                       \
-  "aay(yusa{sv}ua{sv}bbb)(dssss)(tis)(uasas))"
-
 /* Retries that add missing software. They are independent of the retries in the spec. */
 #define INF_JOB_MAX_SOFTWARE_RETRIES 3
 #define INF_JOB_MAX_SOFTWARE_RUN_US G_TIME_SPAN_MINUTE /* of an attempt that is retried */
@@ -86,14 +78,12 @@ typedef struct _InfJob
   char *log_path;
   gboolean is_log_truncated; /* the log lacks some output; not saved */
 
-  /* These fields describe the job's downloaded output files. They are saved in their own
-   * database columns. */
+  /* These fields describe the job's downloaded output files. */
   char *copied_to;           /* a directory besides the result folder */
   gboolean has_lost_outputs; /* the job wrote data that is missing from its result */
   char *notice;              /* messages about the result, one per line */
 
   /*< private >*/
-  gatomicrefcount ref_count;
   guint refusals;
   GPtrArray *decliners; /* the excluded hosts whose owners declined the job; not saved */
   InfJobOutcome outcome;
@@ -116,8 +106,8 @@ typedef struct _InfJob
 
 InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec,
                      gint64 unix_us);
-InfJob *inf_job_ref (InfJob *job);
-void inf_job_unref (InfJob *job);
+#define inf_job_ref inf_record_ref
+#define inf_job_unref inf_record_unref
 
 GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
 gint64 inf_job_grace_us (gint64 limit_us);
@@ -152,7 +142,8 @@ void inf_job_mark_log_truncated (InfJob *job);
 void inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_outputs,
                          const char *notice);
 
-GVariant *inf_job_to_variant (const InfJob *job);
-InfJob *inf_job_from_variant (GVariant *value, InfJobSpec *spec, GError **error);
+/* The stored form. It omits the spec, and the members that are not needed after a restart. */
+extern const InfRecordType inf_job_type;
+InfJob *inf_job_decode (GBytes *bytes, InfJobSpec *spec, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJob, inf_job_unref)

@@ -124,7 +124,7 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
   if (is_queued)
     inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_HOSTS_FOUND });
 
-  g_autoptr (GPtrArray) hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
+  g_autoptr (GPtrArray) hosts = inf_record_list_new ();
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PLANNED,
     .round = self->driver->job->round,

@@ -41,8 +41,7 @@ static void
 try_record (GBytes *bytes)
 {
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_BUILTIN, "taskadd");
-  g_autoptr (GVariant) value = load (INF_JOB_TYPE, bytes);
-  g_autoptr (InfJob) job = value ? inf_job_from_variant (value, spec, NULL) : NULL;
+  g_autoptr (InfJob) job = inf_job_decode (bytes, spec, NULL);
   const InfJobEventType types[]
       = { INF_JOB_EVENT_RESTARTED, INF_JOB_EVENT_CANCEL_REQUESTED, INF_JOB_EVENT_TICK };
 

@@ -1,3 +1,4 @@
+#include "common/record/inf-message.h"
 #include "tests/grid/job/job-fixture.h"
 
 #include <string.h>
@@ -84,7 +85,7 @@ const char *
 job_fixture_plan (JobFixture *fixture, const char *names)
 {
   g_auto (GStrv) words = g_strsplit (names, " ", -1);
-  g_autoptr (GPtrArray) hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
+  g_autoptr (GPtrArray) hosts = inf_record_list_new ();
 
   for (char **word = words; *word; word++)
     {
@@ -148,8 +149,8 @@ void
 job_fixture_restart (JobFixture *fixture)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) record = g_variant_ref_sink (inf_job_to_variant (fixture->job));
-  InfJob *job = inf_job_from_variant (record, fixture->job->spec, &error);
+  g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, fixture->job);
+  InfJob *job = inf_job_decode (record, fixture->job->spec, &error);
 
   g_assert_no_error (error);
   inf_job_unref (fixture->job);

@@ -1,3 +1,4 @@
+#include "common/record/inf-message.h"
 #include "grid/job/inf-job.h"
 
 #include <string.h>
@@ -80,7 +81,7 @@ answer_later (World *world, InfJobEvent event, const InfPeerId *host)
 static void
 plan (World *world, guint round)
 {
-  g_autoptr (GPtrArray) hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
+  g_autoptr (GPtrArray) hosts = inf_record_list_new ();
   guint nodes = world->job->spec->nodes;
   guint start = (guint)g_rand_int_range (world->rand, 0, N_PEERS);
 
@@ -258,12 +259,12 @@ static void
 assert_written_down (World *world)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) before = g_variant_ref_sink (inf_job_to_variant (world->job));
-  g_autoptr (InfJob) copy = inf_job_from_variant (before, world->job->spec, &error);
+  g_autoptr (GBytes) before = inf_message_encode (&inf_job_type, world->job);
+  g_autoptr (InfJob) copy = inf_job_decode (before, world->job->spec, &error);
   g_assert_no_error (error);
-  g_autoptr (GVariant) after = g_variant_ref_sink (inf_job_to_variant (copy));
+  g_autoptr (GBytes) after = inf_message_encode (&inf_job_type, copy);
 
-  g_assert_true (g_variant_equal (before, after));
+  g_assert_true (g_bytes_equal (before, after));
 }
 
 static void
@@ -317,8 +318,8 @@ restart (World *world)
       if (inf_job_is_finished (world->job))
         world->n_finished++;
     }
-  g_autoptr (GVariant) record = g_variant_ref_sink (inf_job_to_variant (world->job));
-  job = inf_job_from_variant (record, world->job->spec, &error);
+  g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, world->job);
+  job = inf_job_decode (record, world->job->spec, &error);
   g_assert_no_error (error);
   inf_job_unref (world->job);
   world->job = job;

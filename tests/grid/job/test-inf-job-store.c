@@ -1,5 +1,6 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
+#include "common/record/inf-message.h"
 #include "grid/job/inf-job-store.h"
 
 #include <glib/gstdio.h>
@@ -117,9 +118,9 @@ test_job_survives_reopening (Fixture *f, gconstpointer data)
   open_store (f);
   g_autoptr (InfJob) again = inf_job_store_get (f->store, "taskadd-1", &error);
   g_assert_no_error (error);
-  g_autoptr (GVariant) one = g_variant_ref_sink (inf_job_to_variant (job));
-  g_autoptr (GVariant) two = g_variant_ref_sink (inf_job_to_variant (again));
-  g_assert_true (g_variant_equal (one, two));
+  g_autoptr (GBytes) one = inf_message_encode (&inf_job_type, job);
+  g_autoptr (GBytes) two = inf_message_encode (&inf_job_type, again);
+  g_assert_true (g_bytes_equal (one, two));
   g_assert_cmpint (again->state, ==, INF_JOB_PLANNING);
   g_assert_cmpstr (again->log_path, ==, "/some/log.txt");
 }
