@@ -91,7 +91,7 @@ def test_jobs(node):
         assert node.post("/api/jobs", job)[0] == 400, job
     for command in ([2 ** 32 + 1, "true", []], [1, "true"]):
         status, _, problem = node.post("/api/jobs", {"program": "true", "ranks": 1, "commands": [command]})
-        assert status == 400 and "invalid value for job key 'commands'" in str(problem), (status, problem)
+        assert status == 400 and "invalid job spec: 'commands'" in str(problem), (status, problem)
     for hostile in ("{" * 100000, "['\"', " + "[" * 1000000, '[/* " */' + "[" * 1000000, '{"a": "\\ud800\\u0041"}'):
         node.must_fail(400, "POST", "/api/jobs", hostile, Content_Type="application/json")
     node.must_fail(400, "POST", "/api/jobs", "[Infinity Job]\nVersion=2\n", Content_Type="application/x-infinity-job")
