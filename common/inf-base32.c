@@ -1,5 +1,7 @@
 #include "common/inf-base32.h"
 
+#include <string.h>
+
 /* Base32 (RFC 4648, section 6) in lowercase and without padding, because people type ids and
  * invites and read them aloud. */
 static const char alphabet[] = "abcdefghijklmnopqrstuvwxyz234567";
@@ -54,7 +56,8 @@ digit_value (char c)
 guint8 *
 inf_base32_decode (const char *text, gsize *ret_size_bytes)
 {
-  g_autoptr (GByteArray) data = g_byte_array_new ();
+  g_autofree guint8 *data = g_malloc (strlen (text) * 5 / 8 + 1);
+  gsize size_bytes = 0;
   guint32 bits = 0;
   guint n_bits = 0;
 
@@ -70,12 +73,11 @@ inf_base32_decode (const char *text, gsize *ret_size_bytes)
       if (n_bits >= 8)
         {
           n_bits -= 8;
-          guint8 byte = (guint8)(bits >> n_bits);
-          g_byte_array_append (data, &byte, 1);
+          data[size_bytes++] = (guint8)(bits >> n_bits);
         }
     }
   if (n_bits >= 5 || (bits & ((1u << n_bits) - 1)) != 0)
     return NULL;
-  *ret_size_bytes = data->len;
-  return g_byte_array_free (g_steal_pointer (&data), FALSE);
+  *ret_size_bytes = size_bytes;
+  return g_steal_pointer (&data);
 }

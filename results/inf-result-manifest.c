@@ -1,80 +1,249 @@
 #include "results/inf-result-manifest.h"
 
+#include "common/inf-job-name.h"
+
 #include <string.h>
 
-static void
-host_free (gpointer data)
-{
-  InfResultManifestHost *host = data;
+#define FORMAT 1
+#define MAX_ARGS 65536
+#define MAX_HOSTS 4096 /* hosts in one manifest, counting all attempts */
 
-  g_free (host->name);
-  g_clear_pointer (&host->statement, g_bytes_unref);
-  g_free (host);
+typedef InfResultManifest Manifest;
+typedef InfResultManifestHost Host;
+typedef InfResultManifestInput Input;
+typedef InfResultManifestOutput Output;
+typedef InfResultManifestMissing Missing;
+
+/* Users and their tools also read manifest.json, so binary values are text. */
+
+static GVariant *
+pack_sha256 (const InfField *field, gconstpointer member)
+{
+  return g_variant_new_take_string (inf_sha256_to_hex (member));
+}
+
+static gboolean
+unpack_sha256 (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  return inf_sha256_from_hex (g_variant_get_string (value, NULL), member)
+         || inf_field_reject (error, "must be a SHA-256 hash");
+}
+
+static GVariant *
+pack_peer (const InfField *field, gconstpointer member)
+{
+  return g_variant_new_take_string (inf_peer_id_to_text (member));
+}
+
+static gboolean
+unpack_peer (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  return inf_peer_id_from_text (g_variant_get_string (value, NULL), member)
+         || inf_field_reject (error, "must be a peer id");
+}
+
+static GVariant *
+pack_base64 (const InfField *field, gconstpointer member)
+{
+  GBytes *bytes = *(GBytes *const *)member;
+  gsize size_bytes = 0;
+  const guint8 *data = bytes ? g_bytes_get_data (bytes, &size_bytes) : NULL;
+
+  return g_variant_new_take_string (g_base64_encode (data, size_bytes));
+}
+
+static gboolean
+unpack_base64 (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  gsize size_bytes;
+  guint8 *data = g_base64_decode (g_variant_get_string (value, NULL), &size_bytes);
+
+  *(GBytes **)member = g_bytes_new_take (data, size_bytes);
+  return TRUE;
 }
 
 static void
-input_free (gpointer data)
+clear_base64 (const InfField *field, gpointer member)
 {
-  InfResultManifestInput *input = data;
-
-  g_free (input->path);
-  g_free (input);
+  g_bytes_unref (*(GBytes **)member);
 }
+
+static GVariant *
+pack_directory (const InfField *field, gconstpointer member)
+{
+  return g_variant_new_boolean (TRUE);
+}
+
+static gboolean
+unpack_directory (const InfField *field, gpointer member, GVariant *value, GError **error)
+{
+  *(InfListedKind *)member = INF_LISTED_DIRECTORY;
+  return TRUE;
+}
+
+static const InfFieldType sha256_field = { "s", pack_sha256, unpack_sha256 };
+static const InfFieldType peer_field = { "s", pack_peer, unpack_peer };
+static const InfFieldType base64_field = { "s", pack_base64, unpack_base64, clear_base64 };
+static const InfFieldType directory_field = { "b", pack_directory, unpack_directory };
+
+#define PEER(S, m) INF_MEMBER (S, m, peer_field, INF_IS (S, m, InfPeerId))
+
+static const InfField host_fields[] = {
+  { "peer", PEER (Host, peer_id) },
+  { "name", INF_STRING (Host, name) },
+  { "slots", INF_UINT32 (Host, slots), .max = G_MAXINT },
+  { "spent-ucredits", INF_UINT64 (Host, spent_ucredits) },
+  { "statement", INF_MEMBER (Host, statement, base64_field, TRUE), .flags = INF_FIELD_NULLABLE },
+};
+static const InfRecordType host_type = { "host", INF_FIELDS (Host, host_fields) };
+
+static const InfField input_fields[] = {
+  { "path", INF_STRING (Input, path), .is_valid = inf_job_path_is_safe },
+  { "size-bytes", INF_UINT64 (Input, size_bytes) },
+  { "sha256", INF_MEMBER (Input, sha256, sha256_field, TRUE) },
+};
+static const InfRecordType input_type = { "input", INF_FIELDS (Input, input_fields) };
+
+static const InfField file_fields[] = {
+  { "path", INF_STRING (Output, path), .is_valid = inf_job_path_is_safe },
+  { "size-bytes", INF_UINT64 (Output, size_bytes) },
+  { "sha256", INF_MEMBER (Output, sha256, sha256_field, TRUE) },
+  { "executable", INF_BOOLEAN (Output, is_executable), .flags = INF_FIELD_OPTIONAL },
+  { "modified-unix-ns", INF_INT64 (Output, mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
+  { "host", PEER (Output, host) },
+};
+
+static const InfField directory_fields[] = {
+  { "path", INF_STRING (Output, path), .is_valid = inf_job_path_is_safe },
+  { "directory", INF_MEMBER (Output, kind, directory_field, TRUE) },
+  { "modified-unix-ns", INF_INT64 (Output, mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
+  { "host", PEER (Output, host) },
+};
+
+static const InfField link_fields[] = {
+  { "path", INF_STRING (Output, path), .is_valid = inf_job_path_is_safe },
+  { "link", INF_STRING (Output, target) },
+  { "modified-unix-ns", INF_INT64 (Output, mtime_unix_ns), .max = INF_FILE_TIME_MAX_UNIX_NS },
+  { "host", PEER (Output, host) },
+};
+
+static gboolean
+check_link (gpointer record, GError **error)
+{
+  Output *output = record;
+
+  output->kind = INF_LISTED_LINK;
+  return inf_link_target_is_safe (output->path, output->target)
+         || inf_field_reject (error, "'link' must stay within the result");
+}
+
+/* The owner of an output may turn it into a link. */
+static void
+clear_target (gpointer record)
+{
+  g_free (((Output *)record)->target);
+}
+
+const InfRecordType inf_result_output_types[] = {
+  [INF_LISTED_FILE] = { "output", INF_FIELDS (Output, file_fields), .clear = clear_target },
+  [INF_LISTED_DIRECTORY]
+  = { "output", INF_FIELDS (Output, directory_fields), .clear = clear_target },
+  [INF_LISTED_LINK] = { "output", INF_FIELDS (Output, link_fields), .check = check_link },
+};
+
+static const InfField missing_fields[] = {
+  { "path", INF_STRING (Missing, path) },
+  { "reason", INF_STRING (Missing, reason) },
+  { "host", PEER (Missing, host) },
+};
+static const InfRecordType missing_type = { "missing file", INF_FIELDS (Missing, missing_fields) };
+
+G_STATIC_ASSERT (G_STRUCT_OFFSET (Input, path) == 0);
+G_STATIC_ASSERT (G_STRUCT_OFFSET (Output, path) == 0);
+
+static int
+compare_paths (gconstpointer a, gconstpointer b)
+{
+  return strcmp (**(char **const *)a, **(char **const *)b);
+}
+
+static gboolean
+is_ascending (const GPtrArray *files)
+{
+  for (guint i = 1; i < files->len; i++)
+    if (compare_paths (&files->pdata[i - 1], &files->pdata[i]) >= 0)
+      return FALSE;
+  return TRUE;
+}
+
+/* Sorts the inputs or outputs. Returns whether their paths are unique. */
+static gboolean
+sort_files (GPtrArray *files)
+{
+  if (is_ascending (files))
+    return TRUE;
+  g_ptr_array_sort (files, compare_paths);
+  return is_ascending (files);
+}
+
+static gboolean
+check_manifest (gpointer record, GError **error)
+{
+  Manifest *manifest = record;
+
+  manifest->n_missing = MAX (manifest->n_missing, manifest->missing->len);
+  return (sort_files (manifest->inputs) && sort_files (manifest->outputs))
+         || inf_field_reject (error, "a file is listed twice");
+}
+
+static const InfField manifest_fields[] = {
+  { "infinity-manifest", INF_UINT32 (Manifest, format), .max = FORMAT, .initial = FORMAT },
+  { "job", INF_STRING (Manifest, job_id) },
+  { "name", INF_STRING (Manifest, job_name) },
+  { "state", INF_STRING (Manifest, state) },
+  { "reason", INF_STRING (Manifest, reason), .flags = INF_FIELD_NULLABLE },
+  { "summary", INF_STRING (Manifest, summary), .flags = INF_FIELD_NULLABLE },
+  { "program", INF_STRING (Manifest, program) },
+  { "program-sha256", INF_STRING (Manifest, program_sha256), .flags = INF_FIELD_NULLABLE },
+  { "program-path", INF_STRING (Manifest, program_path), .flags = INF_FIELD_NULLABLE },
+  { "args", INF_STRV (Manifest, args), .max = MAX_ARGS },
+  { "output-patterns", INF_STRV (Manifest, output_patterns), .max = MAX_ARGS },
+  { "nodes", INF_UINT32 (Manifest, nodes), .max = G_MAXINT },
+  { "slots", INF_UINT32 (Manifest, slots), .max = G_MAXINT },
+  { "submitted-unix-us", INF_INT64 (Manifest, submitted_unix_us), .max = G_MAXINT64 },
+  { "started-unix-us", INF_INT64 (Manifest, started_unix_us), .max = G_MAXINT64 },
+  { "ended-unix-us", INF_INT64 (Manifest, ended_unix_us), .max = G_MAXINT64 },
+  { "spent-ucredits", INF_UINT64 (Manifest, spent_ucredits) },
+  { "hosts", INF_LIST (Manifest, hosts, host_type), .max = MAX_HOSTS },
+  { "inputs", INF_LIST (Manifest, inputs, input_type), .max = INF_FILE_LIST_MAX_FILES },
+  { "outputs", INF_LIST (Manifest, outputs, inf_result_output_types[0]),
+    .max = INF_RESULT_MANIFEST_MAX_OUTPUTS },
+  { "missing-count", INF_UINT64 (Manifest, n_missing), .flags = INF_FIELD_OPTIONAL },
+  { "missing", INF_LIST (Manifest, missing, missing_type), .max = INF_RESULT_MANIFEST_MAX_MISSING,
+    .flags = INF_FIELD_OPTIONAL },
+};
+const InfRecordType inf_result_manifest_type
+    = { "manifest", INF_FIELDS (Manifest, manifest_fields), .check = check_manifest };
 
 static void
-output_free (gpointer data)
+set_string (char **member, const char *text)
 {
-  InfResultManifestOutput *output = data;
-
-  g_free (output->path);
-  g_free (output->target);
-  g_free (output);
+  g_free (*member);
+  *member = g_strdup (text);
 }
 
-static void
-missing_free (gpointer data)
-{
-  InfResultManifestMissing *missing = data;
-
-  g_free (missing->path);
-  g_free (missing->reason);
-  g_free (missing);
-}
-
+/* Returns: (transfer full): a record without hosts or files, for the caller to complete */
 InfResultManifest *
-inf_result_manifest_new (void)
+inf_result_manifest_new (const char *job_id, const char *job_name, const char *state,
+                         const char *program)
 {
-  InfResultManifest *manifest = g_new0 (InfResultManifest, 1);
+  InfResultManifest *manifest = inf_record_new (&inf_result_manifest_type);
 
-  manifest->output_patterns = g_new0 (char *, 1);
-  manifest->args = g_new0 (char *, 1);
-  manifest->hosts = g_ptr_array_new_with_free_func (host_free);
-  manifest->inputs = g_ptr_array_new_with_free_func (input_free);
-  manifest->outputs = g_ptr_array_new_with_free_func (output_free);
-  manifest->missing = g_ptr_array_new_with_free_func (missing_free);
+  set_string (&manifest->job_id, job_id);
+  set_string (&manifest->job_name, job_name);
+  set_string (&manifest->state, state);
+  set_string (&manifest->program, program);
   return manifest;
-}
-
-void
-inf_result_manifest_free (InfResultManifest *manifest)
-{
-  if (!manifest)
-    return;
-  g_free (manifest->job_id);
-  g_free (manifest->job_name);
-  g_free (manifest->state);
-  g_free (manifest->reason);
-  g_free (manifest->summary);
-  g_free (manifest->program);
-  g_free (manifest->program_sha256);
-  g_free (manifest->program_path);
-  g_strfreev (manifest->args);
-  g_ptr_array_unref (manifest->hosts);
-  g_ptr_array_unref (manifest->inputs);
-  g_ptr_array_unref (manifest->outputs);
-  g_ptr_array_unref (manifest->missing);
-  g_strfreev (manifest->output_patterns);
-  g_free (manifest);
 }
 
 /**
@@ -86,16 +255,13 @@ InfResultManifestHost *
 inf_result_manifest_add_host (InfResultManifest *manifest, const InfPeerId *peer_id,
                               const char *name)
 {
-  InfResultManifestHost *host = g_new0 (InfResultManifestHost, 1);
+  InfResultManifestHost *host = inf_record_new (&host_type);
 
   host->peer_id = *peer_id;
-  host->name = g_strdup (name);
+  set_string (&host->name, name);
   g_ptr_array_add (manifest->hosts, host);
   return host;
 }
-
-G_STATIC_ASSERT (G_STRUCT_OFFSET (InfResultManifestInput, path) == 0);
-G_STATIC_ASSERT (G_STRUCT_OFFSET (InfResultManifestOutput, path) == 0);
 
 /* Binary search in the inputs or outputs. Returns the index of @path, or where to insert it. */
 static guint
@@ -133,9 +299,9 @@ inf_result_manifest_add_input (InfResultManifest *manifest, const char *path,
 {
   gboolean exists;
   guint index = find_index (manifest->inputs, path, &exists);
-  InfResultManifestInput *input = g_new0 (InfResultManifestInput, 1);
+  InfResultManifestInput *input = inf_record_new (&input_type);
 
-  input->path = g_strdup (path);
+  set_string (&input->path, path);
   memcpy (input->sha256, sha256, sizeof input->sha256);
   input->size_bytes = size_bytes;
   if (exists)
@@ -212,8 +378,8 @@ inf_result_manifest_add_output (InfResultManifest *manifest, const char *path,
     output = manifest->outputs->pdata[index];
   else
     {
-      output = g_new0 (InfResultManifestOutput, 1);
-      output->path = g_strdup (path);
+      output = inf_record_new (&inf_result_output_types[INF_LISTED_FILE]);
+      set_string (&output->path, path);
       g_ptr_array_insert (manifest->outputs, (int)index, output);
     }
   output->host = *host;
@@ -236,9 +402,9 @@ inf_result_manifest_add_missing (InfResultManifest *manifest, const char *path,
   manifest->n_missing++;
   if (manifest->missing->len >= INF_RESULT_MANIFEST_MAX_MISSING)
     return;
-  InfResultManifestMissing *missing = g_new0 (InfResultManifestMissing, 1);
-  missing->path = g_strdup (path);
+  InfResultManifestMissing *missing = inf_record_new (&missing_type);
+  set_string (&missing->path, path);
   missing->host = *host;
-  missing->reason = g_strdup (reason);
+  set_string (&missing->reason, reason);
   g_ptr_array_add (manifest->missing, missing);
 }

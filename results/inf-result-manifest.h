@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/inf-sha256.h"
+#include "common/record/inf-record.h"
 #include "discovery/identity/inf-peer-id.h"
 #include "grid/job/inf-file-list.h"
 
@@ -78,6 +79,7 @@ typedef struct
 
 /**
  * InfResultManifest:
+ * @format: the version of manifest.json
  * @job_name: also the name of the result's folder
  * @state: the final state: "done", "failed" or "cancelled"
  * @reason: (nullable): why the job failed or was cancelled
@@ -102,6 +104,7 @@ typedef struct
  */
 typedef struct
 {
+  guint format;
   char *job_id;
   char *job_name;
   char *state;
@@ -125,8 +128,11 @@ typedef struct
   guint64 n_missing;
 } InfResultManifest;
 
-InfResultManifest *inf_result_manifest_new (void);
-void inf_result_manifest_free (InfResultManifest *manifest);
+/* The fields of manifest.json. Those of an output depend on its #InfListedKind. */
+extern const InfRecordType inf_result_manifest_type, inf_result_output_types[INF_LISTED_LINK + 1];
+
+InfResultManifest *inf_result_manifest_new (const char *job_id, const char *job_name,
+                                            const char *state, const char *program);
 
 InfResultManifestHost *inf_result_manifest_add_host (InfResultManifest *manifest,
                                                      const InfPeerId *peer_id, const char *name);
@@ -148,4 +154,4 @@ char *inf_result_manifest_to_json (const InfResultManifest *manifest);
 InfResultManifest *inf_result_manifest_from_json (const char *text, gssize size_bytes,
                                                   GError **error);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultManifest, inf_result_manifest_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultManifest, inf_record_unref)

@@ -193,8 +193,9 @@ read_array (const char *signature, const InfRecordType *type, JsonArray *array, 
   return g_variant_builder_end (&builder);
 }
 
-static GVariant *
-read_field (const InfField *field, JsonNode *node, GError **error)
+/* Returns: (transfer floating) (nullable): @node as a value for inf_field_set() */
+GVariant *
+inf_field_json_read (const InfField *field, JsonNode *node, GError **error)
 {
   g_autofree char *signature = inf_field_dup_signature (field);
   GVariant *value = read_node (signature, field->record, node, error);
@@ -233,7 +234,7 @@ read_fields (const InfRecordType *type, JsonObject *object, JsonArray *array, GE
       const InfField *field = &type->fields[i];
       JsonNode *node = object ? json_object_get_member (object, field->name)
                               : json_array_get_element (array, i);
-      GVariant *value = node ? read_field (field, node, error) : NULL;
+      GVariant *value = node ? inf_field_json_read (field, node, error) : NULL;
 
       if (!node && !is_tuple)
         continue;

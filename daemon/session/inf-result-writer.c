@@ -221,16 +221,13 @@ take_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfFil
 static InfResultManifest *
 describe_job (InfJob *job)
 {
-  InfResultManifest *manifest = inf_result_manifest_new ();
   InfJobSpec *spec = job->spec;
   InfJobState state = inf_job_get_end_state (job);
+  InfResultManifest *manifest = inf_result_manifest_new (
+      job->id_text, job->name, inf_job_state_to_text (state), spec->program);
 
-  manifest->job_id = g_strdup (job->id_text);
-  manifest->job_name = g_strdup (job->name);
-  manifest->state = g_strdup (inf_job_state_to_text (state));
   manifest->reason = state == INF_JOB_DONE ? NULL : g_strdup (job->reason);
   manifest->summary = g_strdup (job->summary);
-  manifest->program = g_strdup (spec->program);
   if (inf_job_object_is_known (&spec->object))
     manifest->program_sha256 = inf_sha256_to_hex (spec->object.sha256);
   g_strfreev (manifest->args);
@@ -272,7 +269,7 @@ writing_free (gpointer data)
 {
   Writing *writing = data;
 
-  inf_result_manifest_free (writing->manifest);
+  inf_record_unref (writing->manifest);
   g_clear_pointer (&writing->inputs, g_bytes_unref);
   g_ptr_array_unref (writing->parts);
   g_ptr_array_unref (writing->earlier);
@@ -357,7 +354,7 @@ is_written (Writing *writing)
 
   if (!found || !g_str_equal (found->job_id, writing->manifest->job_id))
     return FALSE;
-  inf_result_manifest_free (writing->manifest);
+  inf_record_unref (writing->manifest);
   writing->manifest = g_steal_pointer (&found);
   return TRUE;
 }

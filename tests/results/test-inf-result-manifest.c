@@ -6,15 +6,12 @@
 static InfResultManifest *
 sample (void)
 {
-  InfResultManifest *manifest = inf_result_manifest_new ();
+  InfResultManifest *manifest
+      = inf_result_manifest_new ("abc", "job-1", "failed", "/home/me/a.out");
   const guint8 sha256[32] = { 1, 2, 3 };
   InfPeerId oak = { { 9 } };
 
-  manifest->job_id = g_strdup ("abc");
-  manifest->job_name = g_strdup ("job-1");
-  manifest->state = g_strdup ("failed");
   manifest->reason = g_strdup ("“quoted”\nand \\ more");
-  manifest->program = g_strdup ("/home/me/a.out");
   g_strfreev (manifest->args);
   manifest->args = g_strsplit ("--seed 7", " ", -1);
   manifest->nodes = 4;
@@ -46,6 +43,28 @@ test_round_trip (void)
   g_assert_cmpuint (inf_result_manifest_find_input (copy, "mesh/z")->sha256[0], ==, 0xff);
   g_assert_cmpuint (inf_result_manifest_find_input (copy, "in")->size_bytes, ==, 1);
   g_assert_null (inf_result_manifest_find_input (copy, "a"));
+}
+
+static void
+test_each_kind_of_output_has_its_keys (void)
+{
+  g_autoptr (InfResultManifest) manifest = sample ();
+  InfResultManifestOutput *link = manifest->outputs->pdata[0], *dir = manifest->outputs->pdata[1];
+
+  link->kind = INF_LISTED_LINK;
+  link->target = g_strdup ("b");
+  dir->kind = INF_LISTED_DIRECTORY;
+  g_autofree char *json = inf_result_manifest_to_json (manifest);
+  g_assert_nonnull (strstr (json, "\"path\" : \"a\",\n      \"link\" : \"b\",\n      \"modified"));
+  g_assert_nonnull (strstr (json, "\"directory\" : true,\n      \"modified"));
+  g_assert_nonnull (strstr (json, "\n  \"summary\" : null,\n"));
+  g_autoptr (InfResultManifest) copy = inf_result_manifest_from_json (json, -1, NULL);
+  g_assert_cmpint (inf_result_manifest_find_output (copy, "a")->kind, ==, INF_LISTED_LINK);
+  g_assert_cmpint (inf_result_manifest_find_output (copy, "b")->kind, ==, INF_LISTED_DIRECTORY);
+
+  g_autoptr (GString) escaping = g_string_new (json);
+  g_string_replace (escaping, "\"link\" : \"b\"", "\"link\" : \"../b\"", 1);
+  g_assert_null (inf_result_manifest_from_json (escaping->str, -1, NULL));
 }
 
 static void
@@ -91,6 +110,8 @@ test_rejects_invalid_members (void)
   assert_refused ("\"mesh/z\"", "\"../z\"");
   assert_refused ("\"mesh/z\"", "\"in\"");
   assert_refused ("\"outputs\" : [", "\"outputs\" : [ 1,");
+  assert_refused ("\"size-bytes\" : 5", "\"size-bytes\" : -5");
+  assert_refused ("\"modified-unix-ns\" : 0", "\"modified-unix-ns\" : 9000000000000000000");
   assert_refused ("{", "[");
 }
 
@@ -113,6 +134,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/manifest/round-trip", test_round_trip);
+  g_test_add_func ("/manifest/kinds", test_each_kind_of_output_has_its_keys);
   g_test_add_func ("/manifest/replace", test_adding_a_path_again_replaces_it);
   g_test_add_func ("/manifest/wrong", test_rejects_invalid_members);
   g_test_add_func ("/manifest/nothing", test_refuses_no_text_at_all);

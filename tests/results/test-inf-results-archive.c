@@ -43,7 +43,8 @@ add (Fixture *f, InfResultManifest *manifest, InfResultManifestHost *host, const
 static void
 set_up (Fixture *f, gconstpointer data)
 {
-  g_autoptr (InfResultManifest) manifest = inf_result_manifest_new ();
+  g_autoptr (InfResultManifest) manifest
+      = inf_result_manifest_new ("abcdefgh", "job-1", "done", "taskadd");
   g_autofree char *folder = NULL, *log = NULL;
   g_autoptr (GError) error = NULL;
 
@@ -51,10 +52,6 @@ set_up (Fixture *f, gconstpointer data)
   f->out = g_dir_make_tmp ("inf-archive-XXXXXX", NULL);
   f->long_text = g_strnfill (LONG_SIZE, '7');
   f->results = inf_results_new (f->dir);
-  manifest->job_id = g_strdup ("abcdefgh");
-  manifest->job_name = g_strdup ("job-1");
-  manifest->state = g_strdup ("done");
-  manifest->program = g_strdup ("taskadd");
   manifest->ended_unix_us = 1700000000000000;
   InfResultManifestHost *oak
       = inf_result_manifest_add_host (manifest, &(InfPeerId){ { 1 } }, "oak");

@@ -28,11 +28,7 @@ set_up (Fixture *f, gconstpointer data)
   g_assert_no_errno (g_chdir (f->dir));
   g_assert_no_errno (g_mkdir ("to", 0700));
   f->results = inf_results_new (f->dir);
-  f->manifest = inf_result_manifest_new ();
-  f->manifest->job_id = g_strdup ("abcdefgh");
-  f->manifest->job_name = g_strdup ("job");
-  f->manifest->state = g_strdup ("done");
-  f->manifest->program = g_strdup ("solver");
+  f->manifest = inf_result_manifest_new ("abcdefgh", "job", "done", "solver");
   f->host = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
   g_free (inf_results_prepare (f->results, "job", NULL));
 }
@@ -43,7 +39,7 @@ tear_down (Fixture *f, gconstpointer data)
   g_assert_no_errno (g_chdir ("/"));
   g_assert_true (inf_tree_remove (f->dir, NULL));
   inf_export_report_free (f->report);
-  inf_result_manifest_free (f->manifest);
+  inf_record_unref (f->manifest);
   inf_results_unref (f->results);
   g_free (f->dir);
 }

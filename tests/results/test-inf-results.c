@@ -25,11 +25,7 @@ set_up (Fixture *f, gconstpointer data)
 
   f->dir = g_dir_make_tmp ("inf-results-XXXXXX", NULL);
   f->results = inf_results_new (f->dir);
-  f->manifest = inf_result_manifest_new ();
-  f->manifest->job_id = g_strdup ("abcdefgh");
-  f->manifest->job_name = g_strdup ("job-1");
-  f->manifest->state = g_strdup ("done");
-  f->manifest->program = g_strdup ("taskadd");
+  f->manifest = inf_result_manifest_new ("abcdefgh", "job-1", "done", "taskadd");
   f->manifest->submitted_unix_us = 1700000000000000;
   f->manifest->spent_ucredits = 12;
   f->oak = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
@@ -60,7 +56,7 @@ tear_down (Fixture *f, gconstpointer data)
 {
   remove_all (f->dir);
   inf_results_unref (f->results);
-  inf_result_manifest_free (f->manifest);
+  inf_record_unref (f->manifest);
   g_free (f->dir);
 }
 

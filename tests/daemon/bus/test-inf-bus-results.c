@@ -13,17 +13,14 @@ static void
 make_result (NodeFixture *fixture, const char *name)
 {
   InfResults *results = inf_node_get_storage (fixture->node)->results;
-  g_autoptr (InfResultManifest) manifest = inf_result_manifest_new ();
+  g_autoptr (InfResultManifest) manifest
+      = inf_result_manifest_new ("abcdefgh", name, "done", "taskadd");
   g_autofree char *folder = inf_results_prepare (results, name, NULL);
   g_autoptr (GError) error = NULL;
   InfResultManifestHost *oak
       = inf_result_manifest_add_host (manifest, &(InfPeerId){ { 1 } }, "oak");
 
   g_assert_nonnull (folder);
-  manifest->job_id = g_strdup ("abcdefgh");
-  manifest->job_name = g_strdup (name);
-  manifest->state = g_strdup ("done");
-  manifest->program = g_strdup ("taskadd");
   for (guint i = 0; i < 2; i++)
     {
       const char *text = i ? "two" : "one";
