@@ -1,7 +1,7 @@
 #include "daemon/inf-identity-export.h"
 
 #include "common/inf-error.h"
-#include "common/inf-wire.h"
+#include "common/record/inf-record.h"
 #include "discovery/identity/inf-sealed-identity.h"
 #include "discovery/identity/inf-secret-file.h"
 
@@ -25,17 +25,24 @@ is_ledger_name (const char *name)
          && g_str_equal (name + LEDGER_ID_LENGTH, LEDGER_SUFFIX);
 }
 
-/**
- * inf_identity_export_is_name:
- * @name: an untrusted file name
- *
- * Returns: whether a file with this name is exported with an identity
- */
-gboolean
-inf_identity_export_is_name (const char *name)
+static gboolean
+is_exported (const char *name)
 {
   return g_str_equal (name, "membership") || g_str_equal (name, "invites") || is_ledger_name (name);
 }
+
+typedef struct
+{
+  char *name;
+  GBytes *contents;
+} StateFile;
+
+static const InfField file_fields[] = {
+  { "name", INF_STRING (StateFile, name), .is_valid = is_exported },
+  { "contents", INF_BYTES (StateFile, contents) },
+};
+static const InfRecordType file_type
+    = { "file in the exported identity", INF_FIELDS (StateFile, file_fields) };
 
 static GPtrArray *
 list_names (const char *state_dir)
@@ -45,7 +52,7 @@ list_names (const char *state_dir)
   const char *name;
 
   while (dir && (name = g_dir_read_name (dir)))
-    if (inf_identity_export_is_name (name))
+    if (is_exported (name))
       g_ptr_array_add (names, g_strdup (name));
   return names;
 }
@@ -86,8 +93,7 @@ GVariant *
 inf_identity_export_pack (const char *state_dir, InfLedger *open_ledger, GError **error)
 {
   g_autoptr (GPtrArray) names = list_names (state_dir);
-  g_auto (GVariantBuilder) builder
-      = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE (INF_SEALED_IDENTITY_FILES_TYPE));
+  g_autoptr (GPtrArray) files = inf_record_list_new ();
   gsize total = 0;
 
   for (guint i = 0; i < names->len; i++)
@@ -96,11 +102,10 @@ inf_identity_export_pack (const char *state_dir, InfLedger *open_ledger, GError 
       if (!bytes)
         return NULL;
       total += g_bytes_get_size (bytes);
-      g_variant_builder_add (&builder, "{s@ay}", names->pdata[i],
-                             inf_wire_variant_from_bytes (bytes));
+      g_ptr_array_add (files, inf_record_copy (&file_type, &(StateFile){ names->pdata[i], bytes }));
     }
   if (total <= INF_SEALED_IDENTITY_MAX_BYTES / 4 * 3)
-    return g_variant_ref_sink (g_variant_builder_end (&builder));
+    return g_variant_ref_sink (inf_record_list_to_variant (&file_type, files));
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
                "cannot export the identity: its ledger is too large (%" G_GSIZE_FORMAT " MiB)",
                total >> 20);
@@ -139,24 +144,15 @@ back_up (const char *state_dir, const char *name, GError **error)
 gboolean
 inf_identity_export_unpack (GVariant *files, const char *state_dir, GError **error)
 {
-  GVariantIter iter;
-  const char *name;
-  GVariant *content;
+  g_autoptr (GPtrArray) list = inf_record_list_from_variant (&file_type, files, error);
 
-  g_variant_iter_init (&iter, files);
-  while (g_variant_iter_next (&iter, "{&s@ay}", &name, &content))
+  for (guint i = 0; list && i < list->len; i++)
     {
-      g_autoptr (GVariant) owned = content;
-      g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (owned);
-      if (!inf_identity_export_is_name (name))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "unexpected file '%s' in the exported identity", name);
-          return FALSE;
-        }
-      if (!back_up (state_dir, name, error)
-          || !inf_secret_file_save (state_dir, name, bytes, error))
+      const StateFile *file = list->pdata[i];
+
+      if (!back_up (state_dir, file->name, error)
+          || !inf_secret_file_save (state_dir, file->name, file->contents, error))
         return FALSE;
     }
-  return TRUE;
+  return list != NULL;
 }

@@ -229,7 +229,7 @@ inf_sealed_identity_new (const InfKeypair *keypair, const char *name, GVariant *
 {
   g_autoptr (GVariant) own_files
       = files ? g_variant_ref_sink (files)
-              : g_variant_ref_sink (g_variant_new_array (G_VARIANT_TYPE ("{say}"), NULL, 0));
+              : g_variant_ref_sink (g_variant_new_array (G_VARIANT_TYPE ("(say)"), NULL, 0));
   Header header = { name, *inf_keypair_get_public_key (keypair), cost_passes, cost_memory_bytes };
 
   randombytes_buf (header.salt, sizeof header.salt);

@@ -10,7 +10,7 @@
 /* The size limit for an encrypted identity. It is large because an exported identity includes
  * the grid membership and the credit ledger as well as the key. */
 #define INF_SEALED_IDENTITY_MAX_BYTES (64 << 20)
-#define INF_SEALED_IDENTITY_FILES_TYPE "a{say}"
+#define INF_SEALED_IDENTITY_FILES_TYPE "a(say)"
 
 /**
  * InfSealedIdentity:

@@ -300,7 +300,7 @@ write_identity_files (void)
   g_autoptr (InfKeypair) keypair = fuzz_keypair (1);
   g_autoptr (InfIdentityFile) plain = inf_identity_file_new_plain (keypair, "oak");
   g_autoptr (GBytes) plain_bytes = inf_identity_file_encode (plain);
-  GVariant *files = g_variant_new_parsed ("{'membership': b'a grid'}");
+  GVariant *files = g_variant_new_parsed ("[('membership', b'a grid')]");
   g_autoptr (InfSealedIdentity) sealed = NULL;
 
   inf_sealed_identity_set_test_cost (1, 8192);

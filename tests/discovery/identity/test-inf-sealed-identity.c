@@ -60,15 +60,16 @@ static void
 test_files_round_trip (void)
 {
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
-  GVariant *files = g_variant_new_parsed ("{'membership': b'one', 'ledger': b'two'}");
+  GVariant *files = g_variant_new_parsed ("[('membership', b'one'), ('ledger', b'two')]");
   g_autoptr (InfSealedIdentity) sealed = seal (keypair, files, PASSPHRASE);
   g_autoptr (GVariant) found = NULL;
-  const char *content;
+  const char *name, *content;
 
   g_autoptr (InfKeypair) opened = inf_sealed_identity_open (sealed, PASSPHRASE, &found, NULL);
   g_assert_nonnull (opened);
   g_assert_cmpuint (g_variant_n_children (found), ==, 2);
-  g_assert_true (g_variant_lookup (found, "ledger", "^&ay", &content));
+  g_variant_get_child (found, 1, "(&s^&ay)", &name, &content);
+  g_assert_cmpstr (name, ==, "ledger");
   g_assert_cmpstr (content, ==, "two");
 }
 
