@@ -306,6 +306,8 @@ inf_results_add_log (InfResults *results, const char *name, const char *path, GE
 
   if (!check_name (name, error))
     return FALSE;
+  if (!g_file_test (path, G_FILE_TEST_EXISTS))
+    return TRUE;
   /* A link from an earlier attempt must not be overwritten in place. */
   g_file_delete (to, NULL, NULL);
   if (link (path, g_file_peek_path (to)) == 0
