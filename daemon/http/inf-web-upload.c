@@ -63,6 +63,7 @@ static InfJobSpec *
 read_parts (SoupMultipart *multipart, const char *directory, GError **error)
 {
   g_autoptr (InfJobSpec) uploaded = inf_record_new (&inf_job_spec_type), spec = NULL;
+  gboolean lists_inputs = FALSE;
 
   if (soup_multipart_get_length (multipart) > INF_JOB_SPEC_MAX_INPUTS + 1)
     {
@@ -95,6 +96,7 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
 
           if (!object || !(spec = inf_http_body_read_job (object, error)))
             return NULL;
+          lists_inputs = json_object_has_member (object, "inputs");
         }
       else if (g_strcmp0 (field, "input") != 0 || !file_name)
         {
@@ -106,7 +108,7 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
         return NULL;
     }
 
-  if (!spec || spec->inputs->len > 0)
+  if (!spec || lists_inputs)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                            "the field 'spec' must hold a job spec without the key 'inputs'");
