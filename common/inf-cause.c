@@ -281,7 +281,8 @@ inf_cause_from_variant (GVariant *value)
                                         ? g_variant_lookup_value (value, fields[i].name, NULL)
                                         : NULL;
 
-      if (member && !inf_field_set (&fields[i], cause, member, NULL))
+      /* An unknown remedy does not affect the explanation. */
+      if (member && !inf_field_set (&fields[i], cause, member, NULL) && 1u << i != REMEDY)
         return NULL;
     }
   return get_depth (cause) <= MAX_DEPTH ? g_steal_pointer (&cause) : NULL;

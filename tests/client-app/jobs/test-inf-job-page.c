@@ -286,7 +286,7 @@ test_says_whose_approval_is_missing (InfClientFixture *fixture, gconstpointer da
       "{'state': <'leasing'>, 'blocked': <true>, 'progress-text': <'waiting for elm and fir'>,"
       " 'cause': <{'code': <'awaiting-approval'>, 'hosts': <['elm', 'fir']>}>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Waiting for Approval"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "elm, fir"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "The owners of elm and fir have not"));
   inf_client_fixture_shoot (fixture, "job-approval");
 }
 
