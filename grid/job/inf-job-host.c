@@ -13,7 +13,6 @@ static const InfField fields[] = {
   { "spent", INF_UINT64 (InfJobHost, spent_ucredits) },
   { "attempt", INF_UINT32 (InfJobHost, attempt) },
   { "round", INF_UINT32 (InfJobHost, round) },
-  { "note", INF_STRING (InfJobHost, note), .flags = INF_FIELD_NULLABLE },
   { "address", INF_STRING (InfJobHost, address), .flags = INF_FIELD_NULLABLE },
   { "cores", INF_UINT32 (InfJobHost, cores) },
   { "run-us", INF_INT64 (InfJobHost, run_us) },

@@ -39,7 +39,6 @@ typedef enum
  * @attempt: the number of the attempt that used the host
  * @round: the number of the plan that chose the host; a job gets a new plan after each refusal or
  *   retry
- * @note: (nullable): a problem with this host, such as a refusal or an unconfirmed final payment
  * @address: (nullable): the host's IP address when it was chosen
  * @cores: the number of cores of the machine
  * @run_us: how long the program ran; 0 until it has ended
@@ -64,7 +63,6 @@ typedef struct
   guint64 spent_ucredits;
   guint attempt;
   guint round;
-  char *note;
   char *address;
   guint cores;
   gint64 run_us;
