@@ -1,3 +1,4 @@
+#include "common/host/inf-settings.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
@@ -103,8 +104,10 @@ collect_status (InfClient *client, GError **error)
   g_autoptr (GPtrArray) capabilities = inf_client_read_capabilities (node);
   g_autoptr (InfConnectionView) detail = inf_client_read_connection (node);
   g_autoptr (InfSharingView) sharing = inf_sharing_view_new (inf_dbus_host1_get_state (host));
-  GVariant *policy = inf_dbus_host1_get_policy (host);
-  InfNodeView view = {
+  InfSettings policy;
+
+  inf_settings_init_from_policy (&policy, inf_dbus_host1_get_policy (host));
+  const InfNodeView view = {
     .name = inf_dbus_node1_get_name (node),
     .id = inf_dbus_node1_get_peer_id (node),
     .connection = inf_dbus_node1_get_state (node),
@@ -118,6 +121,7 @@ collect_status (InfClient *client, GError **error)
     .n_peers_alive = inf_dbus_node1_get_peers_alive (node),
     .port = inf_dbus_node1_get_port (node),
     .capabilities = capabilities,
+    .is_hosting = policy.hosting,
     .blocked_reason = inf_dbus_host1_get_blocked_reason (host),
     .sharing = *sharing,
     .n_leases = g_variant_n_children (leases),
@@ -126,8 +130,7 @@ collect_status (InfClient *client, GError **error)
     .rate = inf_dbus_credits1_get_rate (credits),
   };
 
-  if (policy)
-    g_variant_lookup (policy, "hosting", "b", &view.is_hosting);
+  inf_record_clear (&inf_settings_type, &policy);
   return g_variant_ref_sink (inf_record_to_variant (&inf_node_view_type, &view));
 }
 

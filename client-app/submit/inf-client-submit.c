@@ -56,15 +56,14 @@ G_DEFINE_FINAL_TYPE (InfClientSubmit, inf_client_submit, ADW_TYPE_BIN)
 static gboolean
 has_tasks (InfClientSubmit *self)
 {
-  return *inf_item_get_string (self->draft, "task") != '\0';
+  return *self->draft->task != '\0';
 }
 
 static void
 update_software (InfClientSubmit *self)
 {
   gboolean is_shown = gtk_widget_get_mapped (GTK_WIDGET (self)) && self->model
-                      && inf_client_model_is_up (self->model)
-                      && inf_item_get_boolean (self->draft, "is-own");
+                      && inf_client_model_is_up (self->model) && self->draft->is_own;
 
   if (self->model)
     inf_software_row_set_request (self->software_row, inf_client_model_get_service (self->model),
@@ -168,14 +167,14 @@ on_remove_clicked (GtkWidget *button, InfClientSubmit *self)
 static GtkWidget *
 create_input_row (gpointer input, gpointer self)
 {
-  const char *name = inf_item_get_string (input, "name");
+  const char *name = INF_INPUT_FILE (input)->name;
   g_autofree char *removal = g_strdup_printf (_ ("Remove %s"), name);
   GtkWidget *row = g_object_new (ADW_TYPE_ACTION_ROW, "use-markup", FALSE, "tooltip-text",
-                                 inf_item_get_string (input, "path"), NULL);
+                                 INF_INPUT_FILE (input)->path, NULL);
   GtkWidget *button
       = g_object_new (GTK_TYPE_BUTTON, "label", _ ("Remove"), "valign", GTK_ALIGN_CENTER, NULL);
 
-  g_object_bind_property (input, "name", row, "title", G_BINDING_SYNC_CREATE);
+  adw_preferences_row_set_title (ADW_PREFERENCES_ROW (row), name);
   g_object_bind_property (input, "description", row, "subtitle", G_BINDING_SYNC_CREATE);
   gtk_accessible_reset_relation (GTK_ACCESSIBLE (button), GTK_ACCESSIBLE_RELATION_LABELLED_BY);
   gtk_accessible_update_property (GTK_ACCESSIBLE (button), GTK_ACCESSIBLE_PROPERTY_LABEL, removal,
@@ -294,7 +293,7 @@ add_input (gpointer page, GFile *file)
   else if (!g_utf8_validate (path, -1, NULL))
     inf_client_model_show_toast (self->model,
                                  _ ("This file name is not allowed in a job. Rename the file."));
-  else if (!inf_item_get_boolean (self->draft, "takes-files"))
+  else if (!self->draft->takes_files)
     inf_client_model_show_toast (self->model, _ ("This task takes no input file"));
   else
     inf_job_draft_add_input (self->draft, path);
@@ -329,8 +328,7 @@ on_generate_clicked (InfClientSubmit *self)
 static gboolean
 is_wanted_program (InfClientSubmit *self, const char *path)
 {
-  return inf_item_get_boolean (self->draft, "is-own")
-         && !*inf_job_draft_get (self->draft, "program")
+  return self->draft->is_own && !*inf_job_draft_get (self->draft, "program")
          && g_file_test (path, G_FILE_TEST_IS_REGULAR)
          && g_file_test (path, G_FILE_TEST_IS_EXECUTABLE);
 }
@@ -476,7 +474,8 @@ on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_dat
   const char *id = inf_submit_call_report (self->model, reply, error);
   if (id)
     {
-      inf_item_set (self->draft, "lacks-stdin", g_variant_new_boolean (FALSE));
+      self->draft->lacks_stdin = FALSE;
+      inf_item_update (self->draft, NULL);
       gtk_widget_activate_action (GTK_WIDGET (self), "win.show-job", "s", id);
     }
   update_planner (self);

@@ -1,8 +1,8 @@
 #include "client-app/submit/inf-input-file.h"
 
+#include "common/inf-error.h"
 #include "widgets/inf-ui-format.h"
 
-#include <gio/gio.h>
 #include <glib/gi18n.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,49 +11,41 @@
 #define BLOCK_BYTES (256 << 10)
 #define MAX_COUNTED_BYTES (G_GINT64_CONSTANT (4) << 30)
 
-/**
- * InfInputFile:
- *
- * A file or folder that a job sends to its hosts. A worker thread first checks it, and then counts
- * the lines of a text file.
- */
-struct _InfInputFile
-{
-  InfItem parent_instance;
-
-  GCancellable *cancellable;
-};
-
 G_DEFINE_FINAL_TYPE (InfInputFile, inf_input_file, INF_TYPE_ITEM)
 
-static GVariant *
-derive_description (InfItem *self)
+static char *
+describe (InfInputFile *self)
 {
-  gint64 size_bytes = inf_item_get_integer (self, "size");
-  gint64 n_lines = inf_item_get_integer (self, "lines");
-
-  if (*inf_item_get_string (self, "error"))
-    return g_variant_new_string (inf_item_get_string (self, "error"));
-  if (size_bytes < 0)
-    return g_variant_new_string (inf_item_get_string (self, "path"));
-  g_autofree char *size = inf_ui_format_size (size_bytes);
-  if (n_lines < 0)
-    return g_variant_new_string (size);
-  g_autofree char *count = inf_ui_format_count (n_lines);
+  if (self->error || self->size_bytes < 0)
+    return g_strdup (self->error ? self->error : self->path);
+  g_autofree char *size = inf_ui_format_size (self->size_bytes);
+  if (self->n_lines < 0)
+    return g_steal_pointer (&size);
+  g_autofree char *count = inf_ui_format_count (self->n_lines);
   /* Translators: number of lines, file size */
-  return g_variant_new_printf (ngettext ("%s line · %s", "%s lines · %s", n_lines), count, size);
+  return g_strdup_printf (ngettext ("%s line · %s", "%s lines · %s", self->n_lines), count, size);
 }
 
-static const InfItemField fields[] = {
-  { "name", "s" }, /* the path in the job */
-  { "path", "s" },       { "checked", "b" },     { "error", "s" },
-  { "size", "x", "-1" }, { "lines", "x", "-1" }, { "description", "s", NULL, derive_description },
+static void
+derive (gpointer self)
+{
+  INF_INPUT_FILE (self)->description = describe (self);
+}
+
+static const InfField derived[] = {
+  { "checked", INF_BOOLEAN (InfInputFile, is_checked) },
+  { "description", INF_STRING (InfInputFile, description) },
 };
 
 static void
 inf_input_file_finalize (GObject *object)
 {
-  g_object_unref (INF_INPUT_FILE (object)->cancellable);
+  InfInputFile *self = INF_INPUT_FILE (object);
+
+  g_object_unref (self->cancellable);
+  g_free (self->name);
+  g_free (self->path);
+  g_free (self->error);
   G_OBJECT_CLASS (inf_input_file_parent_class)->finalize (object);
 }
 
@@ -61,13 +53,14 @@ static void
 inf_input_file_class_init (InfInputFileClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_input_file_finalize;
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
 }
 
 static void
 inf_input_file_init (InfInputFile *self)
 {
   self->cancellable = g_cancellable_new ();
+  self->size_bytes = self->n_lines = -1;
 }
 
 /* The home folder has keys and passwords, which must not reach other nodes. */
@@ -81,25 +74,26 @@ contains_home (const char *path)
   return g_file_equal (home, folder) || g_file_has_prefix (home, folder);
 }
 
+/* Returns the size of a file, or -1 for a folder. */
 static void
 check_file (GTask *task, gpointer source, gpointer path, GCancellable *cancellable)
 {
-  g_autofree char *error = NULL;
-  gint64 size_bytes = -1;
   struct stat info;
 
   if (stat (path, &info) != 0)
-    error = g_strdup_printf (_ ("The file “%s” does not exist."), (char *)path);
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_NOT_FOUND,
+                             _ ("The file “%s” does not exist."), (char *)path);
   else if (S_ISREG (info.st_mode))
-    size_bytes = info.st_size;
+    g_task_return_int (task, MIN (info.st_size, G_MAXSSIZE));
   else if (!S_ISDIR (info.st_mode))
-    error = g_strdup_printf (_ ("“%s” is not a regular file."), (char *)path);
-  else if (contains_home (path))
-    error = g_strdup_printf (_ ("“%s” contains your entire home folder. Select a smaller folder."),
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_INVALID, _ ("“%s” is not a regular file."),
                              (char *)path);
-  GVariant *changes = g_variant_new_parsed ("{'checked': <true>, 'error': <%s>, 'size': <%x>}",
-                                            error ? error : "", size_bytes);
-  g_task_return_pointer (task, g_variant_ref_sink (changes), (GDestroyNotify)g_variant_unref);
+  else if (contains_home (path))
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_DENIED,
+                             _ ("“%s” contains your entire home folder. Select a smaller folder."),
+                             (char *)path);
+  else
+    g_task_return_int (task, -1);
 }
 
 /* Returns -1 for a binary or unreadable file. */
@@ -128,25 +122,31 @@ run_in_thread (InfInputFile *self, GTaskThreadFunc function, GAsyncReadyCallback
 {
   g_autoptr (GTask) task = g_task_new (self, self->cancellable, callback, NULL);
 
-  g_task_set_task_data (task, g_strdup (inf_item_get_string (self, "path")), g_free);
+  g_task_set_task_data (task, g_strdup (self->path), g_free);
   g_task_run_in_thread (task, function);
 }
 
 static void
 on_counted (GObject *self, GAsyncResult *result, gpointer user_data)
 {
-  inf_item_set (self, "lines", g_variant_new_int64 (g_task_propagate_int (G_TASK (result), NULL)));
+  INF_INPUT_FILE (self)->n_lines = g_task_propagate_int (G_TASK (result), NULL);
+  inf_item_update (self, NULL);
 }
 
 static void
-on_checked (GObject *self, GAsyncResult *result, gpointer user_data)
+on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (GVariant) changes = g_task_propagate_pointer (G_TASK (result), NULL);
+  InfInputFile *self = INF_INPUT_FILE (source);
+  g_autoptr (GError) error = NULL;
 
-  inf_item_update (self, changes);
-  gint64 size_bytes = inf_item_get_integer (self, "size");
-  if (size_bytes > 0 && size_bytes <= MAX_COUNTED_BYTES)
-    run_in_thread (INF_INPUT_FILE (self), count_lines, on_counted);
+  self->size_bytes = g_task_propagate_int (G_TASK (result), &error);
+  if (g_cancellable_is_cancelled (self->cancellable))
+    return;
+  self->error = error ? g_strdup (error->message) : NULL;
+  self->is_checked = TRUE;
+  inf_item_update (self, NULL);
+  if (self->size_bytes > 0 && self->size_bytes <= MAX_COUNTED_BYTES)
+    run_in_thread (self, count_lines, on_counted);
 }
 
 /* @path is absolute, and in UTF-8. */
@@ -155,7 +155,9 @@ inf_input_file_new (const char *name, const char *path)
 {
   InfInputFile *self = g_object_new (INF_TYPE_INPUT_FILE, NULL);
 
-  inf_item_update (self, g_variant_new_parsed ("{'name': <%s>, 'path': <%s>}", name, path));
+  self->name = g_strdup (name);
+  self->path = g_strdup (path);
+  inf_item_update (self, NULL);
   run_in_thread (self, check_file, on_checked);
   return self;
 }

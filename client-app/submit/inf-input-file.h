@@ -2,8 +2,31 @@
 
 #include "libinfinity/inf-item.h"
 
+#include <gio/gio.h>
+
 #define INF_TYPE_INPUT_FILE (inf_input_file_get_type ())
 G_DECLARE_FINAL_TYPE (InfInputFile, inf_input_file, INF, INPUT_FILE, InfItem)
+
+/**
+ * InfInputFile:
+ *
+ * A file or folder that a job sends to its hosts. A worker thread first checks it, and then counts
+ * the lines of a text file.
+ */
+struct _InfInputFile
+{
+  InfItem parent_instance;
+
+  char *name; /* the path in the job */
+  char *path;
+  char *error;       /* why it cannot be sent, or NULL */
+  gint64 size_bytes; /* -1 if unknown, or for a folder */
+  gint64 n_lines;    /* -1 if unknown */
+  GCancellable *cancellable;
+
+  gboolean is_checked;
+  char *description;
+};
 
 InfInputFile *inf_input_file_new (const char *name, const char *path);
 void inf_input_file_cancel (InfInputFile *self);

@@ -11,34 +11,6 @@
 
 #define DEFAULT_MINUTES "60"
 
-/**
- * InfJobDraft:
- *
- * The contents of the New Job form, as typed, and the job specification that results from them.
- *
- * A field is a field of the job spec, or "parameter:NAME". "program" is the name or path of the
- * user's own program, and "activate" is its conda environment or venv.
- * The value of a task's main input is the name of one of the inputs; other file
- * parameters hold a local path.
- *
- * Emits "edited" after every change.
- */
-struct _InfJobDraft
-{
-  InfItem parent_instance;
-
-  GPtrArray *tasks;   /* InfTask */
-  char *id;           /* "builtin:NAME", "installed:NAME", "own", or "" before the tasks are set */
-  GHashTable *values; /* field to text */
-  GListStore *inputs; /* InfInputFile */
-  char **environment; /* of this app, or of the job that is being edited */
-
-  /* Set by update(). */
-  GHashTable *errors; /* field to message */
-  char *problem;
-  InfJobSpec *spec;
-};
-
 G_DEFINE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF_TYPE_ITEM)
 
 static guint edited_signal;
@@ -54,16 +26,18 @@ static const char *const own_settings[] = { "with", "image", "no-software", NULL
 static const char *const basic_settings[]
     = { "args", "nodes", "slots", "ranks", "time-limit-us", "retries", "internet", NULL };
 
-static const InfItemField properties[] = {
-  { "task", "s" },      /* the id */
-  { "is-own", "b" },    /* whether it runs the user's own program */
-  { "activates", "b" }, /* whether it runs the user's software, and not the hosts' or an image */
-  { "has-arguments", "b" }, /* whether the arguments need a row */
-  { "takes-files", "b" },   { "takes-folders", "b" },
-  { "has-inputs", "b" },    { "generates-input", "b" },
-  { "use-generator", "s" }, /* the label of the button that drops the file, or "" */
-  { "lacks-stdin", "b" },   /* whether it is a copy of a job that read standard input */
-  { "summary", "s" },       /* of the advanced settings */
+static const InfField derived[] = {
+  { "task", INF_STRING (InfJobDraft, task) },
+  { "is-own", INF_BOOLEAN (InfJobDraft, is_own) },
+  { "activates", INF_BOOLEAN (InfJobDraft, activates) },
+  { "has-arguments", INF_BOOLEAN (InfJobDraft, has_arguments) },
+  { "takes-files", INF_BOOLEAN (InfJobDraft, takes_files) },
+  { "takes-folders", INF_BOOLEAN (InfJobDraft, takes_folders) },
+  { "has-inputs", INF_BOOLEAN (InfJobDraft, has_inputs) },
+  { "generates-input", INF_BOOLEAN (InfJobDraft, generates_input) },
+  { "use-generator", INF_STRING (InfJobDraft, use_generator) },
+  { "lacks-stdin", INF_BOOLEAN (InfJobDraft, lacks_stdin) },
+  { "summary", INF_STRING (InfJobDraft, summary) },
 };
 
 static void
@@ -107,11 +81,13 @@ get_input (InfJobDraft *self, guint index)
   return input;
 }
 
+/* Finds an input by its local path, or else by its name in the job. */
 static InfInputFile *
-find_input (InfJobDraft *self, const char *property, const char *value)
+find_input (InfJobDraft *self, const char *path, const char *name)
 {
   for (guint i = 0; i < count_inputs (self); i++)
-    if (g_str_equal (inf_item_get_string (get_input (self, i), property), value))
+    if (path ? g_str_equal (get_input (self, i)->path, path)
+             : g_str_equal (get_input (self, i)->name, name))
       return get_input (self, i);
   return NULL;
 }
@@ -196,12 +172,11 @@ write_inputs (InfJobDraft *self, InfJobSpec *spec)
     {
       InfInputFile *input = get_input (self, i);
 
-      if (!inf_item_get_boolean (input, "checked"))
+      if (!input->is_checked)
         return FALSE;
-      if (*inf_item_get_string (input, "error"))
-        add_error (self, NULL, g_strdup (inf_item_get_string (input, "error")));
-      inf_job_spec_add_input (spec, inf_item_get_string (input, "name"),
-                              inf_item_get_string (input, "path"));
+      if (input->error)
+        add_error (self, NULL, g_strdup (input->error));
+      inf_job_spec_add_input (spec, input->name, input->path);
     }
   return TRUE;
 }
@@ -337,33 +312,36 @@ summarize (InfJobDraft *self)
 }
 
 static void
+derive (gpointer item)
+{
+  InfJobDraft *self = item;
+  const InfTask *task = inf_job_draft_get_task (self);
+
+  self->task = g_strdup (self->id);
+  self->is_own = g_str_equal (self->id, "own");
+  self->activates = activates_software (self);
+  /* Once shown, the row for a task's extra arguments stays while the user edits it. */
+  self->has_arguments = !task || g_hash_table_contains (self->values, "args");
+  self->takes_files = !task || task->input;
+  self->takes_folders = !task;
+  self->has_inputs = count_inputs (self) > 0;
+  if (task && task->generator && inf_job_draft_is_excluded (self, task->generator->id))
+    /* Translators: a button; %s is a field name, such as “Random Integers” */
+    self->use_generator = g_strdup_printf (_ ("Use %s"), task->generator->title);
+  self->generates_input = task && task->generator && !self->use_generator;
+  self->summary = summarize (self);
+}
+
+static void
 update (InfJobDraft *self)
 {
-  const InfTask *task = inf_job_draft_get_task (self);
-  g_autofree char *summary = summarize (self);
-  g_autofree char *use_generator = NULL;
-
   if (!*self->id)
     return;
   g_hash_table_remove_all (self->errors);
   g_clear_pointer (&self->problem, g_free);
   g_clear_pointer (&self->spec, inf_record_unref);
   self->spec = build_spec (self);
-  if (task && task->generator && inf_job_draft_is_excluded (self, task->generator->id))
-    /* Translators: a button; %s is a field name, such as “Random Integers” */
-    use_generator = g_strdup_printf (_ ("Use %s"), task->generator->title);
-  /* Once shown, the row for a task's extra arguments stays while the user edits it. */
-  gboolean has_arguments = !task || g_hash_table_contains (self->values, "args");
-  inf_item_update (self,
-                   g_variant_new_parsed ("{'task': <%s>, 'is-own': <%b>, 'has-arguments': <%b>,"
-                                         " 'takes-files': <%b>, 'takes-folders': <%b>,"
-                                         " 'has-inputs': <%b>, 'generates-input': <%b>,"
-                                         " 'use-generator': <%s>, 'summary': <%s>}",
-                                         self->id, g_str_equal (self->id, "own"), has_arguments,
-                                         !task || task->input, !task, count_inputs (self) > 0,
-                                         task && task->generator && !use_generator,
-                                         use_generator ? use_generator : "", summary));
-  inf_item_set (self, "activates", g_variant_new_boolean (activates_software (self)));
+  inf_item_update (self, NULL);
   g_signal_emit (self, edited_signal, 0);
 }
 
@@ -371,7 +349,7 @@ static void
 on_input_checked (InfJobDraft *self)
 {
   for (guint i = count_inputs (self); i > 0; i--)
-    if (!inf_item_get_boolean (get_input (self, i - 1), "checked"))
+    if (!get_input (self, i - 1)->is_checked)
       return;
   update (self);
 }
@@ -412,7 +390,7 @@ connect_input (InfJobDraft *self)
   InfInputFile *first = get_input (self, 0);
 
   if (task && task->input)
-    set_value (self, task->input->id, first ? inf_item_get_string (first, "name") : "");
+    set_value (self, task->input->id, first ? first->name : "");
 }
 
 static void
@@ -436,7 +414,7 @@ static void
 inf_job_draft_class_init (InfJobDraftClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_job_draft_finalize;
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), properties, G_N_ELEMENTS (properties));
+  inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
   edited_signal = g_signal_new ("edited", INF_TYPE_JOB_DRAFT, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
                                 NULL, G_TYPE_NONE, 0);
 }
@@ -554,7 +532,7 @@ inf_job_draft_add_input (InfJobDraft *self, const char *path)
     set_value (self, "working-dir", folder);
   const char *working_dir = inf_job_draft_get (self, "working-dir");
   g_autofree char *name = inf_job_folder_name_input (*working_dir ? working_dir : folder, path);
-  if (!find_input (self, "path", path))
+  if (!find_input (self, path, NULL))
     append_input (self, name, path);
   connect_input (self);
   update (self);
@@ -614,10 +592,10 @@ read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, char **arg
       return n_used;
     }
   /* An argument alone must never cause a file to be sent; only inputs are reviewed. */
-  InfInputFile *input = find_input (self, "name", value);
+  InfInputFile *input = find_input (self, NULL, value);
   if (!input)
     return 0;
-  set_value (self, parameter->id, inf_item_get_string (input, "path"));
+  set_value (self, parameter->id, input->path);
   remove_input (self, input);
   return n_used;
 }
@@ -703,7 +681,7 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
       if (task->uses_internet && !spec->has_internet)
         set_value (self, "internet", "true");
     }
-  inf_item_set (self, "lacks-stdin", g_variant_new_boolean (spec->needs_stdin));
+  self->lacks_stdin = spec->needs_stdin;
   update (self);
 }
 

@@ -9,6 +9,46 @@
 #define INF_TYPE_JOB_DRAFT (inf_job_draft_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF, JOB_DRAFT, InfItem)
 
+/**
+ * InfJobDraft:
+ *
+ * The contents of the New Job form, as typed, and the job specification that results from them.
+ *
+ * A field is a field of the job spec, or "parameter:NAME". "program" is the name or path of the
+ * user's own program, and "activate" is its conda environment or venv.
+ * The value of a task's main input is the name of one of the inputs; other file
+ * parameters hold a local path.
+ *
+ * Emits "edited" after every change.
+ */
+struct _InfJobDraft
+{
+  InfItem parent_instance;
+
+  GPtrArray *tasks;   /* InfTask */
+  char *id;           /* "builtin:NAME", "installed:NAME", "own", or "" before the tasks are set */
+  GHashTable *values; /* field to text */
+  GListStore *inputs; /* InfInputFile */
+  char **environment; /* of this app, or of the job that is being edited */
+
+  /* Set by update(). */
+  GHashTable *errors; /* field to message */
+  char *problem;
+  InfJobSpec *spec;
+
+  char *task;             /* a copy of the id */
+  gboolean is_own;        /* whether it runs the user's own program */
+  gboolean activates;     /* whether it runs the user's software, not the hosts' or an image */
+  gboolean has_arguments; /* whether the arguments need a row */
+  gboolean takes_files;
+  gboolean takes_folders;
+  gboolean has_inputs;
+  gboolean generates_input;
+  char *use_generator;  /* the label of the button that drops the file, or NULL */
+  gboolean lacks_stdin; /* whether it is a copy of a job that read standard input */
+  char *summary;        /* of the advanced settings */
+};
+
 void inf_job_draft_set_tasks (InfJobDraft *self, GPtrArray *tasks);
 void inf_job_draft_select (InfJobDraft *self, const char *id);
 const InfTask *inf_job_draft_get_task (InfJobDraft *self);

@@ -88,7 +88,7 @@ has_tile (InfTaskTiles *self, const char *id)
 static void
 show_selection (InfTaskTiles *self)
 {
-  const char *id = inf_item_get_string (self->draft, "task");
+  const char *id = self->draft->id;
   const InfTask *task = inf_job_draft_get_task (self->draft);
 
   g_simple_action_set_state (self->select, g_variant_new_string (id));

@@ -140,7 +140,7 @@ test_lines_are_counted (Fixture *fixture, gconstpointer data)
 
       while (g_atomic_int_get (&G_OBJECT (input)->ref_count) > 1)
         g_main_context_iteration (NULL, FALSE);
-      g_assert_cmpint (inf_item_get_integer (input, "lines"), ==, cases[i].n_lines);
+      g_assert_cmpint (input->n_lines, ==, cases[i].n_lines);
     }
 }
 
