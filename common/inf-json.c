@@ -49,17 +49,57 @@ inf_json_add_value (GVariant *info, const char *data, gsize size_bytes)
 
 #define MAX_DEPTH 16
 
+/* Returns: the UTF-16 unit of the escape \uXXXX at the start of @text, or -1 */
+static int
+read_unit (const char *text, gsize size_bytes)
+{
+  int unit = size_bytes >= 6 && text[0] == '\\' && text[1] == 'u' ? 0 : -1;
+
+  for (guint i = 2; unit >= 0 && i < 6; i++)
+    unit = g_ascii_isxdigit (text[i]) ? unit * 16 + g_ascii_xdigit_value (text[i]) : -1;
+  return unit;
+}
+
+/* Returns: the length of the escape at the start of @text, or 0 for missing digits or an unpaired
+ * surrogate. After those, json-glib skips characters, even a closing quote, and may leak memory. */
+static gsize
+measure_escape (const char *text, gsize size_bytes)
+{
+  int unit = read_unit (text, size_bytes);
+
+  if (unit < 0)
+    return size_bytes > 1 && text[1] != 'u' ? 2 : 0;
+  if (unit < 0xd800 || unit > 0xdfff)
+    return 6;
+  int low = read_unit (text + 6, size_bytes - 6);
+  return unit < 0xdc00 && low >= 0xdc00 && low <= 0xdfff ? 12 : 0;
+}
+
 /* Limits the nesting depth, because json-glib parses recursively and some versions have no
  * limit. */
 static gboolean
 is_flat (const char *text, gsize size_bytes)
 {
-  gboolean is_string = FALSE;
+  gboolean is_string = FALSE, has_begun = FALSE;
   guint depth = 0;
 
   for (gsize i = 0; i < size_bytes; i++)
-    if (is_string && text[i] == '\\')
-      i++;
+    if (depth == 0 && !g_ascii_isspace (text[i]))
+      {
+        /* json-glib accepts several values, and leaks all but one. */
+        if (has_begun || text[i] != '{')
+          return FALSE;
+        has_begun = TRUE;
+        depth = 1;
+      }
+    else if (is_string && text[i] == '\\')
+      {
+        gsize length = measure_escape (text + i, size_bytes - i);
+
+        if (length == 0)
+          return FALSE;
+        i += length - 1;
+      }
     else if (text[i] == '"')
       is_string = !is_string;
     else if (!is_string && (text[i] == '\'' || text[i] == '/' || text[i] == '#'))

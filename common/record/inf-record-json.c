@@ -285,7 +285,6 @@ read_node (const char *signature, const InfRecordType *type, JsonNode *node, GEr
                  ? g_variant_new_double (json_node_get_double (node))
                  : reject (error, "a number");
     case 's':
-      /* An escape such as \ud800 can yield invalid UTF-8. */
       return held == G_TYPE_STRING && g_utf8_validate (json_node_get_string (node), -1, NULL)
                  ? g_variant_new_string (json_node_get_string (node))
                  : reject (error, "a string");

@@ -162,6 +162,25 @@ test_errors_name_the_field (void)
     }
 }
 
+static void
+test_rejects_what_json_glib_mishandles (void)
+{
+  static const char *const texts[] = { "{\"a\": \"\\ud83d\\uDE00\"}",
+                                       "{\"a\": \"\\ud800\\u0041\"}",
+                                       "{\"a\": \"\\udc00xy\"}",
+                                       "{\"a\": \"\\ud800\", \"}",
+                                       "8{}",
+                                       "{\"\\ud10\"\": 1}",
+                                       "{}{}" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
+    {
+      g_autoptr (JsonObject) object = inf_json_parse_object (texts[i], strlen (texts[i]));
+
+      g_assert_true ((object != NULL) == (i == 0));
+    }
+}
+
 static char *
 format_schema (const InfRecordType *type, gboolean is_request)
 {
@@ -199,5 +218,7 @@ main (int argc, char **argv)
   g_test_add_func ("/json/round-trip", test_round_trip);
   g_test_add_func ("/json/errors-name-the-field", test_errors_name_the_field);
   g_test_add_func ("/json/schema", test_schema);
+  g_test_add_func ("/json/rejects-what-json-glib-mishandles",
+                   test_rejects_what_json_glib_mishandles);
   return g_test_run ();
 }
