@@ -229,7 +229,7 @@ write_software (InfJobDraft *self, InfJobSpec *spec)
     return;
   if (!inf_activation_put (spec, (const char *const *)self->environment, &error))
     add_error (self, "activate", g_strdup (error->message));
-  else if (!inf_activation_resolve_programs (spec, NULL))
+  else if (*program && !inf_activation_resolve_programs (spec, NULL))
     {
       g_autofree char *first = strchr (program, '/')
                                    ? g_strdup (program)
