@@ -4,6 +4,7 @@
 A second connection reads a property in a loop, and its slowest response is the stall. The
 jobs are copies of one real job, each with its own ID and name."""
 
+import contextlib
 import multiprocessing
 import os
 import sqlite3
@@ -31,7 +32,7 @@ def infinity(build, home, *words):
 def multiply(home, n_jobs):
     """Duplicates the only job in the database. Its record starts with a header of two strings,
     its ID and its name."""
-    with sqlite3.connect(os.path.join(home, "jobs.db")) as db:
+    with contextlib.closing(sqlite3.connect(os.path.join(home, "jobs.db"))) as db, db:
         row = db.execute("SELECT * FROM jobs").fetchone()
         columns = [column[1] for column in db.execute("PRAGMA table_info (jobs)")]
         job = dict(zip(columns, row))
