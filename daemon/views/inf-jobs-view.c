@@ -22,18 +22,19 @@ list_steps (InfJob *job, InfStepView steps[INF_JOB_N_STEPS])
   return list;
 }
 
+/* This list and the next borrow from @job. Deep copies would slow down long listings. */
 static GPtrArray *
 list_costs (InfJob *job)
 {
   g_autoptr (GPtrArray) hosts = inf_job_list_paid_hosts (job);
-  GPtrArray *costs = inf_record_list_new ();
+  GPtrArray *costs = g_ptr_array_new_with_free_func (g_free);
 
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
       InfHostCostView cost = { host->name, inf_job_get_spent_on_ucredits (job, &host->peer_id) };
 
-      inf_record_list_add (costs, &inf_host_cost_view_type, &cost);
+      g_ptr_array_add (costs, g_memdup2 (&cost, sizeof cost));
     }
   return costs;
 }
@@ -48,20 +49,26 @@ exit_status (InfJob *job)
   return WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
 }
 
+static void
+usage_free (gpointer usage)
+{
+  g_free ((char *)((InfUsageView *)usage)->id);
+  g_free (usage);
+}
+
 static GPtrArray *
 list_usage (InfJob *job)
 {
   g_autoptr (GPtrArray) hosts = inf_job_list_last_hosts (job);
   gboolean is_running = job->state == INF_JOB_RUNNING;
   gint64 running_us = g_get_real_time () - job->steps[INF_JOB_RUNNING].began_unix_us;
-  GPtrArray *list = inf_record_list_new ();
+  GPtrArray *list = g_ptr_array_new_with_free_func (usage_free);
 
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
-      g_autofree char *id = inf_peer_id_to_text (&host->peer_id);
       const InfUsageView usage = {
-        .id = id,
+        .id = inf_peer_id_to_text (&host->peer_id),
         .name = host->name,
         .address = host->address,
         .slots = host->slots,
@@ -73,7 +80,7 @@ list_usage (InfJob *job)
         .run_us = is_running ? MAX (running_us, 0) : host->run_us,
       };
 
-      inf_record_list_add (list, &inf_usage_view_type, &usage);
+      g_ptr_array_add (list, g_memdup2 (&usage, sizeof usage));
     }
   return list;
 }
