@@ -16,6 +16,7 @@ G_DECLARE_FINAL_TYPE (InfNode, inf_node, INF, NODE, GObject)
  * `state-changed`: the connection state may have changed
  * `grid-changed`: the node joined or left a grid, connected or disconnected
  * `peer-changed` (InfPeerId *peer), `peer-gone` (InfPeerId *peer)
+ * `file-added` (InfObjectId *id): a client added a file to the store
  * `leases-used`: the resource usage of leases was sampled for a subscriber
  * `credits-changed`: the ledger has new entries, or a lease started or stopped running
  * `capacity-changed`: the leases, the policy or the machine's capabilities changed

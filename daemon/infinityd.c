@@ -130,31 +130,18 @@ make_state_dir (const char *state_dir, GError **error)
 static void
 add_views (InfBus *bus, InfNode *node, InfWeb *web, GMainLoop *loop)
 {
-  g_autoptr (GDBusInterfaceSkeleton) node_view = inf_bus_node_new (node, loop);
-  g_autoptr (GDBusInterfaceSkeleton) identity_view = inf_bus_identity_new (node);
-  g_autoptr (GDBusInterfaceSkeleton) host_view = inf_bus_host_new (node);
-  g_autoptr (GDBusInterfaceSkeleton) resources_view = inf_bus_resources_new (node);
-  g_autoptr (GDBusInterfaceSkeleton) jobs_view = inf_bus_jobs_new (node);
-  g_autoptr (GDBusInterfaceSkeleton) results_view = inf_bus_results_new (node);
-  g_autoptr (GDBusInterfaceSkeleton) files_view = inf_bus_files_new (node);
-  g_autoptr (GDBusInterfaceSkeleton) copies_view = inf_bus_copies_new (node);
-  g_autoptr (GDBusInterfaceSkeleton) chat_view = inf_bus_chat_new (node);
-  g_autoptr (GDBusInterfaceSkeleton) credits_view = inf_bus_credits_new (node);
-  g_autoptr (GDBusInterfaceSkeleton) table_view = inf_bus_table_new (node);
-  g_autoptr (GDBusInterfaceSkeleton) web_view = inf_bus_web_new (web);
-
-  inf_bus_add (bus, node_view);
-  inf_bus_add (bus, identity_view);
-  inf_bus_add (bus, host_view);
-  inf_bus_add (bus, resources_view);
-  inf_bus_add (bus, jobs_view);
-  inf_bus_add (bus, results_view);
-  inf_bus_add (bus, files_view);
-  inf_bus_add (bus, copies_view);
-  inf_bus_add (bus, chat_view);
-  inf_bus_add (bus, credits_view);
-  inf_bus_add (bus, table_view);
-  inf_bus_add (bus, web_view);
+  inf_bus_add (bus, inf_bus_node_new (node, loop));
+  inf_bus_add (bus, inf_bus_identity_new (node));
+  inf_bus_add (bus, inf_bus_host_new (node));
+  inf_bus_add (bus, inf_bus_resources_new (node));
+  inf_bus_add (bus, inf_bus_jobs_new (node));
+  inf_bus_add (bus, inf_bus_results_new (node));
+  inf_bus_add (bus, inf_bus_files_new (node));
+  inf_bus_add (bus, inf_bus_copies_new (node));
+  inf_bus_add (bus, inf_bus_chat_new (node));
+  inf_bus_add (bus, inf_bus_credits_new (node));
+  inf_bus_add (bus, inf_bus_table_new (node));
+  inf_bus_add (bus, inf_bus_web_new (node, web));
 }
 
 /* Sets @ret_restarts if infinityd must re-execute itself after an update. */

@@ -1,38 +1,18 @@
 #include "daemon/bus/inf-bus-views.h"
 
-#include "inf-dbus.h"
-
 #define INTERFACE "org.infinitygrid.Copies1"
 
-/* Starts tracking a copy for the caller. On failure, completes @invocation with the error.
- *
- * Returns: (transfer full) (nullable): the copy */
-InfCopy *
-inf_bus_begin_copy (InfNode *node, GDBusMethodInvocation *invocation, const char *id)
+static void
+handle_cancel (InfOp *op, const char *id, GError **error)
 {
-  GError *error = NULL;
-  InfCopy *copy
-      = inf_copy_tracker_begin (inf_node_get_storage (node)->copies,
-                                g_dbus_method_invocation_get_connection (invocation), id, &error);
-
-  if (!copy)
-    g_dbus_method_invocation_take_error (invocation, error);
-  return copy;
+  if (inf_copy_tracker_cancel (inf_node_get_storage (op->node)->copies, op->client, id, error))
+    inf_op_return (op, NULL, NULL);
 }
 
-static gboolean
-handle_cancel (InfDBusCopies1 *skeleton, GDBusMethodInvocation *invocation, const char *id,
-               InfNode *node)
-{
-  GError *error = NULL;
-
-  if (inf_copy_tracker_cancel (inf_node_get_storage (node)->copies,
-                               g_dbus_method_invocation_get_connection (invocation), id, &error))
-    inf_dbus_copies1_complete_cancel (skeleton, invocation);
-  else
-    g_dbus_method_invocation_take_error (invocation, error);
-  return TRUE;
-}
+static const InfBusMethod methods[] = {
+  { "Cancel", G_CALLBACK (handle_cancel), INF_BUS_OP },
+  { NULL },
+};
 
 /* Sends the progress signal only to the client that started the copy, because two clients may
  * use the same copy id. */
@@ -50,7 +30,7 @@ inf_bus_copies_new (InfNode *node)
 {
   InfDBusCopies1 *skeleton = inf_dbus_copies1_skeleton_new ();
 
-  g_signal_connect (skeleton, "handle-cancel", G_CALLBACK (handle_cancel), node);
+  inf_bus_add_methods (skeleton, methods, node, NULL);
   g_signal_connect_object (inf_node_get_storage (node)->copies, "progress",
                            G_CALLBACK (on_progress), skeleton, 0);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

@@ -1,7 +1,5 @@
 #include "daemon/bus/inf-bus-views.h"
 
-#include "inf-dbus.h"
-
 typedef struct
 {
   InfNode *node;
@@ -47,19 +45,10 @@ credits_free (gpointer data)
   g_free (self);
 }
 
-static gboolean
-handle_history (InfDBusCredits1 *skeleton, GDBusMethodInvocation *invocation, guint offset,
-                guint limit, InfNode *node)
-{
-  GError *error = NULL;
-  GVariant *transactions = inf_view_list_transactions (node, offset, limit, &error);
-
-  if (transactions)
-    inf_dbus_credits1_complete_history (skeleton, invocation, transactions);
-  else
-    g_dbus_method_invocation_take_error (invocation, error);
-  return TRUE;
-}
+static const InfBusMethod methods[] = {
+  { "History", G_CALLBACK (inf_view_list_transactions) },
+  { NULL },
+};
 
 GDBusInterfaceSkeleton *
 inf_bus_credits_new (InfNode *node)
@@ -69,7 +58,7 @@ inf_bus_credits_new (InfNode *node)
 
   *self = (Credits){ .node = node, .skeleton = skeleton };
   g_object_set_data_full (G_OBJECT (skeleton), "credits", self, credits_free);
-  g_signal_connect (skeleton, "handle-history", G_CALLBACK (handle_history), node);
+  inf_bus_add_methods (skeleton, methods, node, NULL);
   g_signal_connect_object (node, "credits-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (export_properties), skeleton, 0);
   export_properties (node, skeleton);

@@ -2,7 +2,6 @@
 
 #include "daemon/bus/inf-bus-subscribers.h"
 #include "daemon/bus/inf-peer-notifier.h"
-#include "inf-dbus.h"
 
 #define INTERFACE "org.infinitygrid.Node1"
 
@@ -94,23 +93,11 @@ on_state_changed (InfNode *node, gpointer user_data)
     inf_peer_notifier_forget_all (peers->notifier);
 }
 
-static gboolean
-handle_subscribe (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, Peers *peers)
-{
-  inf_bus_subscribers_add (peers->subscribers,
-                           g_dbus_method_invocation_get_connection (invocation));
-  inf_dbus_node1_complete_subscribe_peers (skeleton, invocation);
-  return TRUE;
-}
-
-static gboolean
-handle_unsubscribe (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, Peers *peers)
-{
-  inf_bus_subscribers_remove (peers->subscribers,
-                              g_dbus_method_invocation_get_connection (invocation));
-  inf_dbus_node1_complete_unsubscribe_peers (skeleton, invocation);
-  return TRUE;
-}
+static const InfBusMethod methods[] = {
+  { "SubscribePeers", G_CALLBACK (inf_bus_handle_subscribe), INF_BUS_OP },
+  { "UnsubscribePeers", G_CALLBACK (inf_bus_handle_unsubscribe), INF_BUS_OP },
+  { NULL },
+};
 
 static void
 peers_free (gpointer data)
@@ -138,8 +125,7 @@ inf_bus_peers_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton)
   peers->subscribers = inf_bus_subscribers_new (NULL, NULL);
   peers->notifier = inf_peer_notifier_new (describe_peer, emit_peer_signal, peers);
   g_object_set_data_full (G_OBJECT (skeleton), "peers", peers, peers_free);
-  g_signal_connect (skeleton, "handle-subscribe-peers", G_CALLBACK (handle_subscribe), peers);
-  g_signal_connect (skeleton, "handle-unsubscribe-peers", G_CALLBACK (handle_unsubscribe), peers);
+  inf_bus_add_methods (skeleton, methods, node, peers->subscribers);
   g_signal_connect_object (node, "peer-changed", G_CALLBACK (on_peer_changed), skeleton, 0);
   g_signal_connect_object (node, "peer-gone", G_CALLBACK (on_peer_gone), skeleton, 0);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (on_state_changed), skeleton, 0);

@@ -3,7 +3,6 @@
 #include "common/inf-error.h"
 #include "daemon/bus/inf-bus-subscribers.h"
 #include "daemon/usage/inf-earnings.h"
-#include "inf-dbus.h"
 
 #include <sys/statvfs.h>
 
@@ -41,90 +40,52 @@ update_live (gpointer subscribers, gpointer user_data)
                               view);
 }
 
-static gboolean
-handle_subscribe (InfDBusResources1 *skeleton, GDBusMethodInvocation *invocation, View *view)
+static GVariant *
+handle_get_history (InfNode *node, const char *kind_text, gint64 since_unix_us, guint step_s,
+                    GError **error)
 {
-  inf_bus_subscribers_add (view->subscribers, g_dbus_method_invocation_get_connection (invocation));
-  inf_dbus_resources1_complete_subscribe (skeleton, invocation);
-  return TRUE;
-}
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(xd)"));
+  g_autoptr (GArray) samples = NULL;
+  InfSampleKind kind;
 
-static gboolean
-handle_unsubscribe (InfDBusResources1 *skeleton, GDBusMethodInvocation *invocation, View *view)
-{
-  inf_bus_subscribers_remove (view->subscribers,
-                              g_dbus_method_invocation_get_connection (invocation));
-  inf_dbus_resources1_complete_unsubscribe (skeleton, invocation);
-  return TRUE;
-}
-
-static GArray *
-list_samples (View *view, const char *kind, gint64 since_unix_us, guint step_s,
-              InfSampleKind *ret_kind, GError **error)
-{
-  if (inf_sample_kind_from_text (kind, ret_kind))
-    return inf_usage_monitor_list_samples (inf_node_get_resources (view->node), since_unix_us,
-                                           step_s, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown history kind '%s'", kind);
-  return NULL;
-}
-
-static gboolean
-handle_get_history (InfDBusResources1 *skeleton, GDBusMethodInvocation *invocation,
-                    const char *kind_text, gint64 since_unix_us, guint step_s, View *view)
-{
-  GError *error = NULL;
-  InfSampleKind kind = 0;
-  g_autoptr (GArray) samples = list_samples (view, kind_text, since_unix_us, step_s, &kind, &error);
-  GVariantBuilder builder;
-
-  if (!samples)
-    {
-      g_dbus_method_invocation_take_error (invocation, error);
-      return TRUE;
-    }
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(xd)"));
-  for (guint i = 0; i < samples->len; i++)
+  if (inf_sample_kind_from_text (kind_text, &kind))
+    samples = inf_usage_monitor_list_samples (inf_node_get_resources (node), since_unix_us, step_s,
+                                              error);
+  else
+    inf_error_set (error, INF_ERROR_INVALID, "unknown history kind '%s'", kind_text);
+  for (guint i = 0; samples && i < samples->len; i++)
     {
       const InfSample *sample = &g_array_index (samples, InfSample, i);
       g_variant_builder_add (&builder, "(xd)", sample->time_unix_us, sample->values[kind]);
     }
-  inf_dbus_resources1_complete_get_history (skeleton, invocation, g_variant_builder_end (&builder));
-  return TRUE;
+  return samples ? g_variant_builder_end (&builder) : NULL;
 }
 
-static GArray *
-list_earnings (View *view, guint n_days, GError **error)
+static GVariant *
+handle_get_earnings (InfNode *node, guint n_days, GError **error)
 {
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(xtu)"));
+  g_autoptr (GArray) days = NULL;
+
   if (n_days >= 1 && n_days <= MAX_DAYS)
-    return inf_usage_monitor_list_earnings (inf_node_get_resources (view->node), n_days, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the number of days must be 1 to %u, not %u",
-               MAX_DAYS, n_days);
-  return NULL;
-}
-
-static gboolean
-handle_get_earnings (InfDBusResources1 *skeleton, GDBusMethodInvocation *invocation, guint n_days,
-                     View *view)
-{
-  GError *error = NULL;
-  g_autoptr (GArray) days = list_earnings (view, n_days, &error);
-  GVariantBuilder builder;
-
-  if (!days)
-    {
-      g_dbus_method_invocation_take_error (invocation, error);
-      return TRUE;
-    }
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(xtu)"));
-  for (guint i = 0; i < days->len; i++)
+    days = inf_usage_monitor_list_earnings (inf_node_get_resources (node), n_days, error);
+  else
+    inf_error_set (error, INF_ERROR_INVALID, "the number of days must be 1 to %u, not %u", MAX_DAYS,
+                   n_days);
+  for (guint i = 0; days && i < days->len; i++)
     g_variant_builder_add_value (
         &builder,
         inf_record_to_variant (&inf_earning_day_type, &g_array_index (days, InfEarningDay, i)));
-  inf_dbus_resources1_complete_get_earnings (skeleton, invocation,
-                                             g_variant_builder_end (&builder));
-  return TRUE;
+  return days ? g_variant_builder_end (&builder) : NULL;
 }
+
+static const InfBusMethod methods[] = {
+  { "GetHistory", G_CALLBACK (handle_get_history) },
+  { "GetEarnings", G_CALLBACK (handle_get_earnings) },
+  { "Subscribe", G_CALLBACK (inf_bus_handle_subscribe), INF_BUS_OP },
+  { "Unsubscribe", G_CALLBACK (inf_bus_handle_unsubscribe), INF_BUS_OP },
+  { NULL },
+};
 
 static void
 view_free (gpointer data)
@@ -149,9 +110,6 @@ inf_bus_resources_new (InfNode *node)
   inf_dbus_resources1_set_memory_total (skeleton, inf_node_get_machine (node)->memory_bytes);
   if (statvfs (inf_node_get_storage (node)->state_dir, &disk) == 0)
     inf_dbus_resources1_set_disk_total (skeleton, (guint64)disk.f_blocks * disk.f_frsize);
-  g_signal_connect (skeleton, "handle-get-history", G_CALLBACK (handle_get_history), view);
-  g_signal_connect (skeleton, "handle-get-earnings", G_CALLBACK (handle_get_earnings), view);
-  g_signal_connect (skeleton, "handle-subscribe", G_CALLBACK (handle_subscribe), view);
-  g_signal_connect (skeleton, "handle-unsubscribe", G_CALLBACK (handle_unsubscribe), view);
+  inf_bus_add_methods (skeleton, methods, node, view->subscribers);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

@@ -10,16 +10,17 @@ struct _InfBusSubscribers
 };
 
 static void
-on_closed (GDBusConnection *connection, gboolean vanished, GError *error, gpointer user_data)
+unsubscribe (InfBusSubscribers *subscribers, GDBusConnection *connection)
 {
-  inf_bus_subscribers_remove (user_data, connection);
+  g_signal_handlers_disconnect_by_data (connection, subscribers);
+  if (g_hash_table_remove (subscribers->connections, connection) && subscribers->changed)
+    subscribers->changed (subscribers, subscribers->user_data);
 }
 
 static void
-notify_changed (InfBusSubscribers *subscribers)
+on_closed (GDBusConnection *connection, gboolean vanished, GError *error, gpointer subscribers)
 {
-  if (subscribers->changed)
-    subscribers->changed (subscribers, subscribers->user_data);
+  unsubscribe (subscribers, connection);
 }
 
 /**
@@ -59,24 +60,26 @@ inf_bus_subscribers_get_length (InfBusSubscribers *subscribers)
   return g_hash_table_size (subscribers->connections);
 }
 
-/* Does nothing if @connection is already subscribed. */
+/* A method that subscribes its caller, at most once. `op->context` is the #InfBusSubscribers. */
 void
-inf_bus_subscribers_add (InfBusSubscribers *subscribers, GDBusConnection *connection)
+inf_bus_handle_subscribe (InfOp *op, GError **error)
 {
-  if (!g_hash_table_add (subscribers->connections, g_object_ref (connection)))
-    return;
-  g_signal_connect (connection, "closed", G_CALLBACK (on_closed), subscribers);
-  notify_changed (subscribers);
+  InfBusSubscribers *subscribers = op->context;
+
+  if (g_hash_table_add (subscribers->connections, g_object_ref (op->client)))
+    {
+      g_signal_connect (op->client, "closed", G_CALLBACK (on_closed), subscribers);
+      if (subscribers->changed)
+        subscribers->changed (subscribers, subscribers->user_data);
+    }
+  inf_op_return (op, NULL, NULL);
 }
 
 void
-inf_bus_subscribers_remove (InfBusSubscribers *subscribers, GDBusConnection *connection)
+inf_bus_handle_unsubscribe (InfOp *op, GError **error)
 {
-  if (!g_hash_table_contains (subscribers->connections, connection))
-    return;
-  g_signal_handlers_disconnect_by_data (connection, subscribers);
-  g_hash_table_remove (subscribers->connections, connection);
-  notify_changed (subscribers);
+  unsubscribe (op->context, op->client);
+  inf_op_return (op, NULL, NULL);
 }
 
 /**

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <gio/gio.h>
+#include "daemon/ops/inf-op.h"
 
 /**
  * InfBusSubscribers:
@@ -15,7 +15,7 @@ void inf_bus_subscribers_free (InfBusSubscribers *subscribers);
 
 guint inf_bus_subscribers_get_length (InfBusSubscribers *subscribers);
 
-void inf_bus_subscribers_add (InfBusSubscribers *subscribers, GDBusConnection *connection);
-void inf_bus_subscribers_remove (InfBusSubscribers *subscribers, GDBusConnection *connection);
+void inf_bus_handle_subscribe (InfOp *op, GError **error);
+void inf_bus_handle_unsubscribe (InfOp *op, GError **error);
 void inf_bus_subscribers_emit (InfBusSubscribers *subscribers, const char *interface,
                                const char *signal, GVariant *arguments);

@@ -1,10 +1,10 @@
 #pragma once
 
+#include "daemon/bus/inf-bus-method.h"
 #include "daemon/bus/inf-bus.h"
 #include "daemon/http/inf-web.h"
-#include "daemon/views/inf-views.h"
-
-#include <gio/gio.h>
+#include "daemon/ops/inf-ops.h"
+#include "inf-dbus.h"
 
 /* Each constructor returns a new D-Bus interface skeleton (transfer full) that is connected to
  * the node's signals. The node must outlive the skeletons. */
@@ -19,11 +19,6 @@ GDBusInterfaceSkeleton *inf_bus_copies_new (InfNode *node);
 GDBusInterfaceSkeleton *inf_bus_chat_new (InfNode *node);
 GDBusInterfaceSkeleton *inf_bus_credits_new (InfNode *node);
 GDBusInterfaceSkeleton *inf_bus_table_new (InfNode *node);
-GDBusInterfaceSkeleton *inf_bus_web_new (InfWeb *web);
+GDBusInterfaceSkeleton *inf_bus_web_new (InfNode *node, InfWeb *web);
 
-void inf_bus_cache_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton);
 void inf_bus_peers_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton);
-void inf_bus_search_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton);
-
-InfCopy *inf_bus_begin_copy (InfNode *node, GDBusMethodInvocation *invocation, const char *id);
-gboolean inf_bus_require_grid (InfNode *node, GDBusMethodInvocation *invocation);

@@ -1,7 +1,5 @@
 #include "daemon/bus/inf-bus-views.h"
 
-#include "inf-dbus.h"
-
 static void
 export_properties (InfDBusWeb1 *skeleton, InfWeb *web)
 {
@@ -9,59 +7,46 @@ export_properties (InfDBusWeb1 *skeleton, InfWeb *web)
   inf_dbus_web1_set_fingerprint (skeleton, inf_web_get_fingerprint (web));
 }
 
-static gboolean
-handle_create_login (InfDBusWeb1 *skeleton, GDBusMethodInvocation *invocation, InfWeb *web)
+static void
+handle_create_login (InfOp *op, GError **error)
 {
-  g_autofree char *address = inf_web_make_login (web);
-
-  inf_dbus_web1_complete_create_login (skeleton, invocation, address);
-  return TRUE;
+  inf_op_return (op, g_variant_new_take_string (inf_web_make_login (op->context)), NULL);
 }
 
-static gboolean
-handle_create_token (InfDBusWeb1 *skeleton, GDBusMethodInvocation *invocation, const char *node,
-                     InfWeb *web)
+static void
+handle_create_token (InfOp *op, const char *node, GError **error)
 {
-  GError *error = NULL;
-  g_autofree char *token = inf_web_make_token (web, *node ? node : NULL, &error);
+  char *token = inf_web_make_token (op->context, *node ? node : NULL, error);
 
   if (token)
-    inf_dbus_web1_complete_create_token (skeleton, invocation, token);
-  else
-    g_dbus_method_invocation_take_error (invocation, error);
-  return TRUE;
+    inf_op_return (op, g_variant_new_take_string (token), NULL);
 }
 
-static gboolean
-handle_listen (InfDBusWeb1 *skeleton, GDBusMethodInvocation *invocation, const char *address,
-               gboolean is_plain, InfWeb *web)
+static void
+handle_listen (InfOp *op, const char *address, gboolean is_plain, GError **error)
 {
-  GError *error = NULL;
-  gboolean is_listening = inf_web_listen (web, address, is_plain, &error);
+  InfWeb *web = op->context;
+  gboolean is_listening = inf_web_listen (web, address, is_plain, error);
 
-  export_properties (skeleton, web);
+  export_properties (g_dbus_method_invocation_get_user_data (op->call), web);
   if (is_listening)
-    inf_dbus_web1_complete_listen (skeleton, invocation, inf_web_get_address (web),
-                                   inf_web_get_fingerprint (web));
-  else
-    g_dbus_method_invocation_take_error (invocation, error);
-  return TRUE;
+    inf_op_return (
+        op, g_variant_new ("(ss)", inf_web_get_address (web), inf_web_get_fingerprint (web)), NULL);
 }
 
-/**
- * inf_bus_web_new:
- * @web: must outlive the skeleton
- *
- * Returns: (transfer full): the org.infinitygrid.Web1 interface
- */
+static const InfBusMethod methods[] = {
+  { "CreateLogin", G_CALLBACK (handle_create_login), INF_BUS_OP },
+  { "CreateToken", G_CALLBACK (handle_create_token), INF_BUS_OP },
+  { "Listen", G_CALLBACK (handle_listen), INF_BUS_OP },
+  { NULL },
+};
+
 GDBusInterfaceSkeleton *
-inf_bus_web_new (InfWeb *web)
+inf_bus_web_new (InfNode *node, InfWeb *web)
 {
   InfDBusWeb1 *skeleton = inf_dbus_web1_skeleton_new ();
 
-  g_signal_connect (skeleton, "handle-create-login", G_CALLBACK (handle_create_login), web);
-  g_signal_connect (skeleton, "handle-create-token", G_CALLBACK (handle_create_token), web);
-  g_signal_connect (skeleton, "handle-listen", G_CALLBACK (handle_listen), web);
+  inf_bus_add_methods (skeleton, methods, node, web);
   export_properties (skeleton, web);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

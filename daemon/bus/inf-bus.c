@@ -153,14 +153,14 @@ inf_bus_new (const char *socket_path, GError **error)
 
 /**
  * inf_bus_add:
- * @skeleton: (transfer none): an interface to export to every client
+ * @skeleton: (transfer full): an interface to export to every client
  *
  * Must be called before inf_bus_start().
  */
 void
 inf_bus_add (InfBus *bus, GDBusInterfaceSkeleton *skeleton)
 {
-  g_ptr_array_add (bus->skeletons, g_object_ref (skeleton));
+  g_ptr_array_add (bus->skeletons, skeleton);
 }
 
 void

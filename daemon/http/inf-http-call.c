@@ -281,3 +281,40 @@ inf_http_call_respond_error (InfHttpCall *call, GError *error)
   inf_http_call_set_problem (call, inf_http_problem_get_status (error), code, error->message);
   call->on_response (call);
 }
+
+/* Sends the file as an attachment, so that a browser never renders a job's output as one of our
+ * pages. */
+void
+inf_http_call_respond_attachment (InfHttpCall *call, const char *name, int fd, guint64 size_bytes)
+{
+  g_autofree char *base = g_path_get_basename (name);
+  g_autofree char *escaped = g_uri_escape_string (base, NULL, FALSE);
+  g_autofree char *disposition = g_strconcat ("attachment; filename*=UTF-8''", escaped, NULL);
+
+  inf_http_call_set_header (call, "Content-Disposition", disposition);
+  inf_http_call_respond_file (call, INF_WEB_BYTES_TYPE, fd, size_bytes);
+}
+
+static void
+send_no_content (InfOp *op, GVariant *value)
+{
+  inf_http_call_respond_text (op->call, MHD_HTTP_NO_CONTENT, "text/plain", g_bytes_new (NULL, 0));
+}
+
+static void
+send_error (InfOp *op, GError *error)
+{
+  inf_http_call_respond_error (op->call, error);
+}
+
+/**
+ * inf_http_call_begin_op:
+ * @send: (nullable): responds to `op->call` if the operation succeeds; %NULL for status 204
+ *
+ * Returns: (transfer none): the call's only #InfOp, which any response frees
+ */
+InfOp *
+inf_http_call_begin_op (InfHttpCall *call, InfNode *node, InfOpValueFunc send)
+{
+  return call->op = inf_op_new (node, call, send ? send : send_no_content, send_error);
+}

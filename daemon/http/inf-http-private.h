@@ -20,6 +20,7 @@ struct _InfHttpCall
   char *node;
   JsonObject *object;
   GBytes *body;
+  InfOp *op; /* nullable; used in the main context only */
 
   guint status;                     /* 0 until there is a response */
   GPtrArray *response_headers;      /* alternating names and values */

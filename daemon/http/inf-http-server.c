@@ -40,7 +40,7 @@ struct _InfHttpServer
   gatomicrefcount ref_count; /* one for the creator and one per pending call */
   const InfHttpRoute *routes;
   const InfWebKey *key;
-  gpointer user_data;
+  InfWeb *web;
   GMainContext *main_context; /* where the handlers run */
   gboolean is_stopped;        /* the thread has ended; used in the main context only */
 
@@ -209,6 +209,7 @@ on_response (InfHttpCall *call)
 {
   InfHttpServer *server = call->server;
 
+  g_clear_pointer (&call->op, inf_op_free);
   if (!server->is_stopped)
     {
       run_in (server->context, resume_request, call);
@@ -222,11 +223,14 @@ static gboolean
 dispatch_call (gpointer user_data)
 {
   InfHttpCall *call = user_data;
+  GError *error = NULL;
 
   if (call->server->is_stopped)
     on_response (call);
   else
-    call->route->handler (call, call->server->user_data);
+    call->route->handler (call, call->server->web, &error);
+  if (error)
+    inf_http_call_respond_error (call, error);
   return G_SOURCE_REMOVE;
 }
 
@@ -478,20 +482,20 @@ serve (gpointer loop)
  *   inf_http_server_connect()
  * @routes: (array zero-terminated=1): the first match is used; must outlive the server
  * @key: authenticates callers; must outlive the server
- * @user_data: passed to the route handlers
+ * @web: passed to the route handlers
  *
  * Returns: (transfer full) (nullable): a running server
  */
 InfHttpServer *
 inf_http_server_new (const InfHttpListenOptions *listen_options, const InfHttpRoute *routes,
-                     const InfWebKey *key, gpointer user_data, GError **error)
+                     const InfWebKey *key, InfWeb *web, GError **error)
 {
   InfHttpServer *server = g_new0 (InfHttpServer, 1);
 
   g_atomic_ref_count_init (&server->ref_count);
   server->routes = routes;
   server->key = key;
-  server->user_data = user_data;
+  server->web = web;
   server->main_context = g_main_context_ref_thread_default ();
   server->context = g_main_context_new ();
   server->loop = g_main_loop_new (server->context, FALSE);

@@ -2,6 +2,8 @@
 
 #include "common/record/inf-record.h"
 #include "daemon/http/inf-web-key.h"
+#include "daemon/http/inf-web.h"
+#include "daemon/ops/inf-op.h"
 
 #include <gio/gio.h>
 #include <json-glib/json-glib.h>
@@ -17,8 +19,8 @@ typedef struct _InfHttpServer InfHttpServer;
 /**
  * InfHttpCall:
  *
- * An authorized request. The handler must respond to it exactly once, immediately or later, in the
- * main context.
+ * An authorized request. The handler either sets its error, or responds exactly once, immediately
+ * or later, in the main context.
  */
 typedef struct _InfHttpCall InfHttpCall;
 
@@ -41,11 +43,12 @@ typedef struct
   const char *path;
   InfWebCaller caller;
   const char *body_type;
-  void (*handler) (InfHttpCall *call, gpointer user_data);
+  void (*handler) (InfHttpCall *call, InfWeb *web, GError **error);
   guint cache_ms;
   gsize max_body_bytes;
 } InfHttpRoute;
 
+#define INF_WEB_BYTES_TYPE "application/octet-stream"
 #define INF_HTTP_MAX_BODY_BYTES (4 * 1024 * 1024)
 
 /**
@@ -63,8 +66,8 @@ typedef struct
 } InfHttpListenOptions;
 
 InfHttpServer *inf_http_server_new (const InfHttpListenOptions *listen_options,
-                                    const InfHttpRoute *routes, const InfWebKey *key,
-                                    gpointer user_data, GError **error);
+                                    const InfHttpRoute *routes, const InfWebKey *key, InfWeb *web,
+                                    GError **error);
 void inf_http_server_free (InfHttpServer *server);
 guint16 inf_http_server_get_port (InfHttpServer *server);
 int inf_http_server_connect (InfHttpServer *server, GError **error);
@@ -89,6 +92,9 @@ void inf_http_call_respond_record (InfHttpCall *call, guint status, const InfRec
                                    GVariant *value);
 void inf_http_call_respond_text (InfHttpCall *call, guint status, const char *type, GBytes *text);
 void inf_http_call_respond_file (InfHttpCall *call, const char *type, int fd, guint64 size_bytes);
+void inf_http_call_respond_attachment (InfHttpCall *call, const char *name, int fd,
+                                       guint64 size_bytes);
 void inf_http_call_respond_error (InfHttpCall *call, GError *error);
+InfOp *inf_http_call_begin_op (InfHttpCall *call, InfNode *node, InfOpValueFunc send);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHttpServer, inf_http_server_free)

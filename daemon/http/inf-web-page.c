@@ -13,6 +13,7 @@
 
 #include <string.h>
 
+#define COOKIE_S (30 * 24 * 3600)
 #define HTML_TYPE "text/html; charset=utf-8"
 
 /* The page may load from and connect to this node only, and cannot be embedded in a frame. */
@@ -48,6 +49,30 @@ send_html (InfHttpCall *call, guint status, GBytes *html)
   inf_http_call_respond_text (call, status, HTML_TYPE, html);
 }
 
+/* Checks @login against the current login code, and consumes the code if it matches. */
+static gboolean
+take_login (InfWeb *web, const char *login)
+{
+  gboolean is_right = web->login && g_str_equal (login, web->login)
+                      && g_get_monotonic_time () < web->login_expires_us;
+
+  if (is_right)
+    g_clear_pointer (&web->login, g_free);
+  return is_right;
+}
+
+/* Returns a new Set-Cookie value that lets a browser read as the owner. Other sites cannot send
+ * the cookie, and scripts cannot read it. */
+static char *
+make_cookie (InfWeb *web)
+{
+  g_autofree char *value
+      = inf_web_key_make_cookie (web->key, g_get_real_time () / G_USEC_PER_SEC + COOKIE_S);
+
+  return g_strdup_printf ("infinity=%s; Path=/; Max-Age=%d; SameSite=Strict; HttpOnly%s", value,
+                          COOKIE_S, *web->fingerprint ? "; Secure" : "");
+}
+
 /* Uses a meta refresh instead of a redirect. After a redirect that started on another site, the
  * browser would not send the new SameSite cookie. The page's script moves the token from the
  * URL fragment to local storage, which other ports cannot read. */
@@ -60,7 +85,7 @@ sign_in (InfHttpCall *call, InfWeb *web)
                                 "<meta http-equiv=\"refresh\" content=\"0;url=/#token=%s\">"
                                 "<a href=\"/#token=%s\">Continue</a></html>\n",
                                 token, token);
-  g_autofree char *cookie = inf_web_make_cookie (web);
+  g_autofree char *cookie = make_cookie (web);
 
   inf_http_call_set_header (call, "Set-Cookie", cookie);
   send_html (call, 200, g_bytes_new_take (html, strlen (html)));
@@ -68,11 +93,11 @@ sign_in (InfHttpCall *call, InfWeb *web)
 
 /* GET /: the web page for the owner, or sign-in instructions for anyone else */
 void
-inf_web_handle_page (InfHttpCall *call, gpointer web)
+inf_web_handle_page (InfHttpCall *call, InfWeb *web, GError **error)
 {
   const char *login = inf_http_call_get_query (call, "login");
 
-  if (login && inf_web_take_login (web, login))
+  if (login && take_login (web, login))
     sign_in (call, web);
   else if (inf_http_call_get_caller (call) == INF_WEB_CALLER_OWNER)
     send_html (call, 200, load ("page/index.html"));
@@ -82,7 +107,7 @@ inf_web_handle_page (InfHttpCall *call, gpointer web)
 
 /* GET /page/{part} */
 void
-inf_web_handle_asset (InfHttpCall *call, gpointer web)
+inf_web_handle_asset (InfHttpCall *call, InfWeb *web, GError **error)
 {
   const char *name = inf_http_call_get_name (call);
 
@@ -93,8 +118,7 @@ inf_web_handle_asset (InfHttpCall *call, gpointer web)
         inf_http_call_respond_text (call, 200, parts[i].type, load (path));
         return;
       }
-  inf_http_call_respond_error (
-      call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "no page asset named '%s'", name));
+  inf_error_set (error, INF_ERROR_NOT_FOUND, "no page asset named '%s'", name);
 }
 
 /* The schemas that come from field tables. */
@@ -116,7 +140,7 @@ static const struct
 
 /* GET /api/openapi.json */
 void
-inf_web_handle_openapi (InfHttpCall *call, gpointer web)
+inf_web_handle_openapi (InfHttpCall *call, InfWeb *web, GError **error)
 {
   g_autoptr (GBytes) resource = load ("openapi.json");
   g_autoptr (JsonNode) root = json_from_string (g_bytes_get_data (resource, NULL), NULL);

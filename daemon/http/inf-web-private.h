@@ -3,6 +3,7 @@
 #include "daemon/http/inf-guests.h"
 #include "daemon/http/inf-http-server.h"
 #include "daemon/http/inf-web.h"
+#include "daemon/ops/inf-ops.h"
 
 struct _InfWeb
 {
@@ -22,43 +23,34 @@ struct _InfWeb
   char *key_prefix; /* job servers only: prefix of the writable DHT keys */
 };
 
-#define INF_WEB_BYTES_TYPE "application/octet-stream"
-
 extern const InfHttpRoute inf_web_routes[];
 
-gboolean inf_web_take_login (InfWeb *web, const char *login);
-char *inf_web_make_cookie (InfWeb *web);
-
 /* Implemented in inf-web-page.c. */
-void inf_web_handle_page (InfHttpCall *call, gpointer web);
-void inf_web_handle_asset (InfHttpCall *call, gpointer web);
-void inf_web_handle_openapi (InfHttpCall *call, gpointer web);
-
-/* Implemented in inf-web-routes.c. */
-void inf_web_send_attachment (InfHttpCall *call, const char *name, int fd, guint64 size_bytes);
+void inf_web_handle_page (InfHttpCall *call, InfWeb *web, GError **error);
+void inf_web_handle_asset (InfHttpCall *call, InfWeb *web, GError **error);
+void inf_web_handle_openapi (InfHttpCall *call, InfWeb *web, GError **error);
 
 /* Implemented in inf-web-ranks.c. */
 void inf_web_start_serving_ranks (InfWeb *web);
 void inf_web_stop_serving_ranks (InfWeb *web);
 
 /* Implemented in inf-web-resources.c. */
-void inf_web_handle_resources (InfHttpCall *call, gpointer web);
-void inf_web_handle_find_resources (InfHttpCall *call, gpointer web);
-void inf_web_handle_resource (InfHttpCall *call, gpointer web);
+void inf_web_handle_resources (InfHttpCall *call, InfWeb *web, GError **error);
+void inf_web_handle_find_resources (InfHttpCall *call, InfWeb *web, GError **error);
+void inf_web_handle_resource (InfHttpCall *call, InfWeb *web, GError **error);
 
 /* Implemented in inf-web-supernode.c. */
-void inf_web_handle_register (InfHttpCall *call, gpointer web);
-void inf_web_handle_search (InfHttpCall *call, gpointer web);
-void inf_web_handle_search_hash (InfHttpCall *call, gpointer web);
-void inf_web_handle_list_alive (InfHttpCall *call, gpointer web);
-void inf_web_handle_check_alive (InfHttpCall *call, gpointer web);
+void inf_web_handle_register (InfHttpCall *call, InfWeb *web, GError **error);
+void inf_web_handle_search (InfHttpCall *call, InfWeb *web, GError **error);
+void inf_web_handle_list_alive (InfHttpCall *call, InfWeb *web, GError **error);
+void inf_web_handle_check_alive (InfHttpCall *call, InfWeb *web, GError **error);
 
 /* Implemented in inf-web-table.c. */
-void inf_web_handle_table (InfHttpCall *call, gpointer web);
-void inf_web_handle_keys (InfHttpCall *call, gpointer web);
-void inf_web_handle_entry (InfHttpCall *call, gpointer web);
-void inf_web_handle_put (InfHttpCall *call, gpointer web);
-void inf_web_handle_delete (InfHttpCall *call, gpointer web);
+void inf_web_handle_table (InfHttpCall *call, InfWeb *web, GError **error);
+void inf_web_handle_keys (InfHttpCall *call, InfWeb *web, GError **error);
+void inf_web_handle_entry (InfHttpCall *call, InfWeb *web, GError **error);
+void inf_web_handle_put (InfHttpCall *call, InfWeb *web, GError **error);
+void inf_web_handle_delete (InfHttpCall *call, InfWeb *web, GError **error);
 
 /* Implemented in inf-web-metrics.c. */
 char *inf_web_metrics_to_text (InfNode *node);

@@ -1,8 +1,7 @@
 #include "daemon/http/inf-web-private.h"
 
-#include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
-#include "daemon/views/inf-views.h"
+#include "common/inf-thread-pool.h"
 
 /* The routes under /api/node/resources, which serve the files that this node shares. */
 
@@ -33,20 +32,16 @@ compare_newest_first (gconstpointer a, gconstpointer b)
 
 /* GET /api/node/resources */
 void
-inf_web_handle_resources (InfHttpCall *call, gpointer web)
+inf_web_handle_resources (InfHttpCall *call, InfWeb *web, GError **error)
 {
   g_autoptr (GPtrArray) files
-      = inf_owner_files_list (inf_node_get_storage (((InfWeb *)web)->node)->owner_files);
+      = inf_owner_files_list (inf_node_get_storage (web->node)->owner_files);
   g_auto (GVariantBuilder) listed = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   guint offset = 0, limit = MAX_LISTED;
-  GError *error = NULL;
 
-  if (!inf_http_call_get_number (call, "offset", &offset, &error)
-      || !inf_http_call_get_number (call, "limit", &limit, &error))
-    {
-      inf_http_call_respond_error (call, error);
-      return;
-    }
+  if (!inf_http_call_get_number (call, "offset", &offset, error)
+      || !inf_http_call_get_number (call, "limit", &limit, error))
+    return;
   g_autofree char *total = g_strdup_printf ("%u", files->len);
   g_ptr_array_sort (files, compare_newest_first);
   for (guint i = offset; i < files->len && i - offset < limit; i++)
@@ -67,29 +62,24 @@ read_hash (const char *text, InfObjectId *ret_id, GError **error)
 
 /* GET /api/node/resources/find?hash_ids=… */
 void
-inf_web_handle_find_resources (InfHttpCall *call, gpointer web)
+inf_web_handle_find_resources (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  InfOwnerFiles *owner_files = inf_node_get_storage (((InfWeb *)web)->node)->owner_files;
+  InfOwnerFiles *owner_files = inf_node_get_storage (web->node)->owner_files;
   const char *text = inf_http_call_get_query (call, "hash_ids");
   g_auto (GStrv) hashes = g_strsplit (text ? text : "", ",", MAX_IDS);
   g_auto (GVariantBuilder) found = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
-  GError *error = NULL;
 
   if (!hashes[0])
     {
-      inf_http_call_respond_error (
-          call, g_error_new (INF_ERROR, INF_ERROR_INVALID, "the parameter 'hash_ids' is required"));
+      inf_error_set (error, INF_ERROR_INVALID, "the parameter 'hash_ids' is required");
       return;
     }
   for (char **hash = hashes; *hash; hash++)
     {
       const InfOwnerFile *file;
       InfObjectId id;
-      if (!read_hash (*hash, &id, &error))
-        {
-          inf_http_call_respond_error (call, error);
-          return;
-        }
+      if (!read_hash (*hash, &id, error))
+        return;
       if ((file = inf_owner_files_lookup (owner_files, &id)))
         g_variant_builder_add_value (&found, describe_file (file));
     }
@@ -142,7 +132,7 @@ on_opened (GObject *source, GAsyncResult *result, gpointer call)
   int fd = (int)g_task_propagate_int (G_TASK (result), &error);
 
   if (fd >= 0)
-    inf_web_send_attachment (call, opening->name, fd, opening->size_bytes);
+    inf_http_call_respond_attachment (call, opening->name, fd, opening->size_bytes);
   else
     inf_http_call_respond_error (call, error);
 }
@@ -162,54 +152,43 @@ send_content (InfHttpCall *call, InfNode *node, const InfOwnerFile *file)
 
 /* This node does not have the requested file, so respond with the peers that have it. */
 static void
-on_searched (GObject *source, GAsyncResult *result, gpointer call)
+send_sources (InfOp *op, GVariant *value)
 {
-  GError *error = NULL;
-  gboolean has_more;
-  g_autoptr (GPtrArray) findings
-      = inf_registry_search_finish (INF_REGISTRY (source), result, &has_more, &error);
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+  g_autoptr (GVariant) findings = g_variant_get_child_value (value, 0);
 
-  if (findings && findings->len == 0)
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                         "no connected node shares this file");
-  if (error)
+  if (g_variant_n_children (findings) == 0)
     {
-      inf_http_call_respond_error (call, error);
+      inf_http_call_respond_error (op->call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
+                                                          "no connected node shares this file"));
       return;
     }
-  const InfResource *first = ((InfSearchMatch *)findings->pdata[0])->resource;
-  g_variant_dict_insert (&dict, "sha256", "s", inf_http_call_get_name (call));
-  g_variant_dict_insert (&dict, "size", "t", first->size_bytes);
-  g_variant_dict_insert (&dict, "name", "s", first->name);
-  g_variant_dict_insert_value (&dict, "found", inf_view_list_findings (findings));
-  inf_http_call_respond (call, 200, g_variant_dict_end (&dict));
+  g_autoptr (GVariant) first = g_variant_get_child_value (findings, 0);
+  g_autoptr (GVariant) size = g_variant_lookup_value (first, "size", NULL);
+  g_autoptr (GVariant) name = g_variant_lookup_value (first, "name", NULL);
+  inf_http_call_respond (
+      op->call, 200,
+      g_variant_new_parsed ("{'sha256': <%s>, 'size': %v, 'name': %v, 'found': %v}",
+                            inf_http_call_get_name (op->call), size, name, findings));
 }
 
 /* GET /api/node/resources/{hash} */
 void
-inf_web_handle_resource (InfHttpCall *call, gpointer web)
+inf_web_handle_resource (InfHttpCall *call, InfWeb *web, GError **error)
 {
   const char *terms[] = { inf_http_call_get_name (call), NULL };
-  InfNode *node = ((InfWeb *)web)->node;
+  InfNode *node = web->node;
   gboolean wants_bytes = inf_http_call_accepts (call, INF_WEB_BYTES_TYPE);
-  InfRegistry *registry = inf_node_get_registry (node);
-  GError *error = NULL;
   InfObjectId id;
 
-  if (!read_hash (terms[0], &id, &error))
-    {
-      inf_http_call_respond_error (call, error);
-      return;
-    }
+  if (!read_hash (terms[0], &id, error))
+    return;
   const InfOwnerFile *file = inf_owner_files_lookup (inf_node_get_storage (node)->owner_files, &id);
   if (file && wants_bytes)
     send_content (call, node, file);
   else if (file)
     inf_http_call_respond (call, 200, describe_file (file));
-  else if (registry && !wants_bytes)
-    inf_registry_search_async (registry, terms, NULL, on_searched, call);
+  else if (inf_node_get_registry (node) && !wants_bytes)
+    inf_ops_search (inf_http_call_begin_op (call, node, send_sources), terms, error);
   else
-    inf_http_call_respond_error (
-        call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "this node does not share this file"));
+    inf_error_set (error, INF_ERROR_NOT_FOUND, "this node does not share this file");
 }

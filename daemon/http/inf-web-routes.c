@@ -2,12 +2,10 @@
 #include "daemon/http/inf-web-private.h"
 #include "daemon/http/inf-web-upload.h"
 
-#include "daemon/inf-node-grid.h"
-#include "common/inf-db.h"
 #include "common/inf-activation.h"
 #include "common/inf-error.h"
 #include "common/inf-job-file.h"
-#include "daemon/views/inf-views.h"
+#include "daemon/inf-node-grid.h"
 #include "grid/job/inf-job-defaults.h"
 
 #include <fcntl.h>
@@ -19,26 +17,17 @@
 /* The health response is cached, so that unauthenticated clients cannot keep the main loop busy. */
 #define HEALTH_CACHE_MS 100
 
-static InfNode *
-node_of (gpointer web)
-{
-  return ((InfWeb *)web)->node;
-}
-
-/* Responds with @value, or with @error if @value is %NULL. Consumes a floating @value and takes
- * @error. */
+/* Responds with @value, unless it is %NULL because of an error. */
 static void
-respond_with_value (InfHttpCall *call, const InfRecordType *type, GVariant *value, GError *error)
+respond (InfHttpCall *call, const InfRecordType *type, GVariant *value)
 {
   if (value)
     inf_http_call_respond_record (call, 200, type, value);
-  else
-    inf_http_call_respond_error (call, error);
 }
 
 /* This route is public, so it reveals only that the main loop is running. */
 static void
-handle_health (InfHttpCall *call, gpointer web)
+handle_health (InfHttpCall *call, InfWeb *web, GError **error)
 {
   static const char text[] = "{\"status\": \"ok\"}\n";
 
@@ -47,60 +36,48 @@ handle_health (InfHttpCall *call, gpointer web)
 }
 
 static void
-handle_node (InfHttpCall *call, gpointer web)
+handle_node (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  inf_http_call_respond_record (call, 200, &inf_node_view_type,
-                                inf_view_describe_node (node_of (web)));
+  inf_http_call_respond_record (call, 200, &inf_node_view_type, inf_view_describe_node (web->node));
 }
 
 static void
-handle_metrics (InfHttpCall *call, gpointer web)
+handle_metrics (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  char *text = inf_web_metrics_to_text (node_of (web));
+  char *text = inf_web_metrics_to_text (web->node);
 
   inf_http_call_respond_text (call, 200, "text/plain; version=0.0.4; charset=utf-8",
                               g_bytes_new_take (text, strlen (text)));
 }
 
 static void
-handle_peers (InfHttpCall *call, gpointer web)
+handle_peers (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  GError *error = NULL;
-  GVariant *peers = inf_view_list_peers (node_of (web), &error);
-
-  respond_with_value (call, NULL, peers, error);
+  respond (call, NULL, inf_view_list_peers (web->node, error));
 }
 
 static void
-handle_peer (InfHttpCall *call, gpointer web)
+handle_peer (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  GError *error = NULL;
-  g_autoptr (InfPeerInfo) info
-      = inf_node_find_peer (node_of (web), inf_http_call_get_name (call), &error);
-
-  respond_with_value (call, NULL, info ? inf_view_describe_peer (info) : NULL, error);
+  respond (call, NULL, inf_ops_get_peer (web->node, inf_http_call_get_name (call), error));
 }
 
 static void
-handle_leases (InfHttpCall *call, gpointer web)
+handle_leases (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  inf_http_call_respond (call, 200, inf_view_list_leases (node_of (web)));
+  inf_http_call_respond (call, 200, inf_view_list_leases (web->node));
 }
 
 static void
-on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
+send_jobs (InfOp *op, GVariant *value)
 {
-  InfHttpCall *call = user_data;
-  GError *error = NULL;
+  g_autoptr (GVariant) jobs = NULL;
   guint total;
-  g_autoptr (GVariant) jobs = inf_view_list_jobs_finish (result, &total, &error);
 
-  if (jobs)
-    {
-      g_autofree char *count = g_strdup_printf ("%u", total);
-      inf_http_call_set_header (call, "X-Total-Count", count);
-    }
-  respond_with_value (call, &inf_job_view_type, jobs, error);
+  g_variant_get (value, "(u@aa{sv})", &total, &jobs);
+  g_autofree char *count = g_strdup_printf ("%u", total);
+  inf_http_call_set_header (op->call, "X-Total-Count", count);
+  respond (op->call, &inf_job_view_type, jobs);
 }
 
 static gboolean
@@ -111,99 +88,38 @@ read_paging (InfHttpCall *call, guint *offset, guint *limit, GError **error)
 }
 
 static void
-handle_jobs (InfHttpCall *call, gpointer web)
+handle_jobs (InfHttpCall *call, InfWeb *web, GError **error)
 {
   const char *state = inf_http_call_get_query (call, "state");
   guint offset = 0, limit = MAX_LISTED;
-  GError *error = NULL;
 
-  if (read_paging (call, &offset, &limit, &error))
-    inf_view_list_jobs_async (node_of (web), state ? state : "", offset, limit, on_listed, call);
-  else
-    inf_http_call_respond_error (call, error);
-}
-
-static InfJob *
-find_job (InfHttpCall *call, InfNode *node, GError **error)
-{
-  return inf_view_require_grid (node, error)
-             ? inf_job_queue_get (inf_node_get_jobs (node), inf_http_call_get_name (call), error)
-             : NULL;
+  if (read_paging (call, &offset, &limit, error))
+    inf_ops_list_jobs (inf_http_call_begin_op (call, web->node, send_jobs), state ? state : "",
+                       offset, limit, error);
 }
 
 static void
-handle_job (InfHttpCall *call, gpointer web)
+handle_job (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  GError *error = NULL;
-  g_autoptr (InfJob) job = find_job (call, node_of (web), &error);
-
-  respond_with_value (call, &inf_job_view_type,
-                      job ? inf_view_describe_job (node_of (web), job, NULL) : NULL, error);
+  respond (call, &inf_job_view_type,
+           inf_ops_get_job (web->node, inf_http_call_get_name (call), error));
 }
 
 static void
-handle_tasks (InfHttpCall *call, gpointer web)
+handle_tasks (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  inf_http_call_respond (call, 200,
-                         inf_task_catalog_describe (inf_node_get_tasks (node_of (web)), ""));
+  inf_http_call_respond (call, 200, inf_task_catalog_describe (inf_node_get_tasks (web->node), ""));
 }
-
-typedef struct
-{
-  InfHttpCall *call;
-  InfNode *node;
-  InfCopy *copy;
-  InfWebUpload *upload; /* nullable */
-  GVariant *job;
-} Submission;
 
 static void
-on_submission_saved (gboolean is_saved, gpointer user_data)
+send_new_job (InfOp *op, GVariant *job)
 {
-  g_autofree Submission *submission = user_data;
-  g_autoptr (GVariant) job = submission->job;
+  const char *id = "";
 
-  if (is_saved)
-    inf_http_call_respond_record (submission->call, 201, &inf_job_view_type, job);
-  else
-    inf_http_call_respond_error (
-        submission->call,
-        g_error_new_literal (
-            INF_ERROR, INF_ERROR_FAILED,
-            "cannot save the job to disk; check the free disk space and daemon.log"));
-}
-
-/* Responds only after the job is synced to disk, so that it survives a power failure. */
-static void
-on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autofree Submission *submission = user_data;
-  g_autoptr (InfNode) node = submission->node;
-  GError *error = NULL;
-  g_autoptr (GPtrArray) skipped = NULL;
-  g_autoptr (InfJob) job = inf_job_queue_submit_finish (result, &skipped, &error);
-
-  inf_copy_tracker_end (inf_node_get_storage (node)->copies, submission->copy);
-  g_clear_pointer (&submission->upload, inf_web_upload_free);
-  if (!job)
-    {
-      inf_http_call_respond_error (submission->call, error);
-      return;
-    }
-  g_autofree char *location = g_strconcat ("/api/jobs/", job->id_text, NULL);
-  inf_http_call_set_header (submission->call, "Location", location);
-  submission->job = g_variant_ref_sink (inf_view_describe_job (node, job, skipped));
-  inf_db_when_saved (on_submission_saved, g_steal_pointer (&submission));
-}
-
-static Submission *
-submission_new (InfHttpCall *call, gpointer web)
-{
-  Submission *submission = g_new0 (Submission, 1);
-
-  submission->call = call;
-  submission->node = g_object_ref (node_of (web));
-  return submission;
+  g_variant_lookup (job, "id", "&s", &id);
+  g_autofree char *location = g_strconcat ("/api/jobs/", id, NULL);
+  inf_http_call_set_header (op->call, "Location", location);
+  inf_http_call_respond_record (op->call, 201, &inf_job_view_type, job);
 }
 
 /* Looks program names up, as the other clients do before they submit. The daemon's own
@@ -228,98 +144,63 @@ complete_spec (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error)
   return inf_job_spec_complete (spec, tasks, error);
 }
 
-/* Submits @spec, or responds with @error if it is %NULL. Takes @submission and @error. */
 static void
-submit (Submission *submission, InfJobSpec *spec, GError *error)
+submit (InfOp *op, InfJobSpec *spec, GError **error)
 {
-  InfNode *node = submission->node;
-  gboolean is_valid = spec && inf_node_ensure_grid (node, &error)
-                      && complete_spec (spec, inf_node_get_tasks (node), &error);
-
-  submission->copy
-      = is_valid ? inf_copy_tracker_begin (inf_node_get_storage (node)->copies, NULL, "", &error)
-                 : NULL;
-  if (submission->copy)
-    {
-      inf_job_queue_submit_async (inf_node_get_jobs (node), spec, NULL, submission->copy,
-                                  on_submitted, submission);
-      return;
-    }
-  inf_web_upload_free (submission->upload);
-  inf_http_call_respond_error (submission->call, error);
-  g_object_unref (node);
-  g_free (submission);
+  if (inf_node_ensure_grid (op->node, error)
+      && complete_spec (spec, inf_node_get_tasks (op->node), error))
+    inf_ops_submit (op, spec, NULL, "", inf_view_describe_job, error);
 }
 
 static void
-handle_submit (InfHttpCall *call, gpointer web)
+handle_submit (InfHttpCall *call, InfWeb *web, GError **error)
 {
   JsonObject *object = inf_http_call_get_object (call);
-  GError *error = NULL;
   gsize size_bytes;
   const char *text = g_bytes_get_data (inf_http_call_get_body (call), &size_bytes);
-  g_autoptr (InfJobSpec) spec
-      = object ? inf_http_body_read_job (object, &error)
-               : inf_job_file_parse (text ? text : "", size_bytes, "/", &error);
+  g_autoptr (InfJobSpec) spec = object
+                                    ? inf_http_body_read_job (object, error)
+                                    : inf_job_file_parse (text ? text : "", size_bytes, "/", error);
 
-  submit (submission_new (call, web), spec, error);
+  if (spec)
+    submit (inf_http_call_begin_op (call, web->node, send_new_job), spec, error);
 }
 
 static void
-on_upload_read (GObject *source, GAsyncResult *result, gpointer user_data)
+on_upload_read (GObject *source, GAsyncResult *result, gpointer op)
 {
-  Submission *submission = user_data;
   GError *error = NULL;
+  InfWebUpload *upload = inf_web_upload_read_finish (result, &error);
 
-  submission->upload = inf_web_upload_read_finish (result, &error);
-  submit (submission, submission->upload ? submission->upload->spec : NULL, error);
+  if (inf_op_own (op, upload, (GDestroyNotify)inf_web_upload_free))
+    submit (op, upload->spec, &error);
+  if (error)
+    inf_op_return (op, NULL, error);
 }
 
 static void
-handle_upload (InfHttpCall *call, gpointer web)
+handle_upload (InfHttpCall *call, InfWeb *web, GError **error)
 {
   inf_web_upload_read_async (inf_http_call_get_header (call, "content-type"),
                              inf_http_call_get_body (call), on_upload_read,
-                             submission_new (call, web));
+                             inf_http_call_begin_op (call, web->node, send_new_job));
 }
 
 static void
-on_cancelled (GObject *source, GAsyncResult *result, gpointer user_data)
+handle_cancel (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  GError *error = NULL;
-
-  if (inf_job_queue_cancel_finish (INF_JOB_QUEUE (source), result, &error))
-    inf_http_call_respond_text (user_data, 204, "text/plain", g_bytes_new (NULL, 0));
-  else
-    inf_http_call_respond_error (user_data, error);
+  inf_ops_cancel_job (inf_http_call_begin_op (call, web->node, NULL), inf_http_call_get_name (call),
+                      error);
 }
 
 static void
-handle_cancel (InfHttpCall *call, gpointer web)
+handle_log (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  GError *error = NULL;
-  g_autoptr (InfJob) job = find_job (call, node_of (web), &error);
-
-  if (job)
-    inf_job_queue_cancel_async (inf_node_get_jobs (node_of (web)), job, NULL, on_cancelled, call);
-  else
-    inf_http_call_respond_error (call, error);
-}
-
-static void
-handle_log (InfHttpCall *call, gpointer web)
-{
-  InfNode *node = node_of (web);
-  GError *error = NULL;
-  g_autoptr (InfJob) job = find_job (call, node, &error);
+  g_autofree char *path = inf_ops_find_job_log (web->node, inf_http_call_get_name (call), error);
   struct stat status;
 
-  if (!job)
-    {
-      inf_http_call_respond_error (call, error);
-      return;
-    }
-  g_autofree char *path = inf_job_runner_dup_log_path (inf_node_get_context (node), job);
+  if (!path)
+    return;
   int fd = open (path, O_RDONLY | O_CLOEXEC);
   if (fd >= 0 && fstat (fd, &status) == 0)
     inf_http_call_respond_file (call, "text/plain; charset=utf-8", fd, (guint64)status.st_size);
@@ -328,74 +209,49 @@ handle_log (InfHttpCall *call, gpointer web)
 }
 
 static void
-handle_results (InfHttpCall *call, gpointer web)
+handle_results (InfHttpCall *call, InfWeb *web, GError **error)
 {
   guint limit = MAX_LISTED;
-  GError *error = NULL;
-  GVariant *results = inf_http_call_get_number (call, "limit", &limit, &error)
-                          ? inf_view_list_results (node_of (web), limit, &error)
-                          : NULL;
 
-  respond_with_value (call, &inf_result_view_type, results, error);
+  if (inf_http_call_get_number (call, "limit", &limit, error))
+    respond (call, &inf_result_view_type, inf_view_list_results (web->node, limit, error));
 }
 
 static void
-handle_result (InfHttpCall *call, gpointer web)
+handle_result (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  GError *error = NULL;
-  GVariant *result
-      = inf_view_describe_result (node_of (web), inf_http_call_get_name (call), &error);
-
-  respond_with_value (call, &inf_result_view_type, result, error);
-}
-
-/* Sends the file as an attachment, so that a browser never renders a job's output as one of our
- * pages. */
-void
-inf_web_send_attachment (InfHttpCall *call, const char *name, int fd, guint64 size_bytes)
-{
-  g_autofree char *base = g_path_get_basename (name);
-  g_autofree char *escaped = g_uri_escape_string (base, NULL, FALSE);
-  g_autofree char *disposition = g_strconcat ("attachment; filename*=UTF-8''", escaped, NULL);
-
-  inf_http_call_set_header (call, "Content-Disposition", disposition);
-  inf_http_call_respond_file (call, INF_WEB_BYTES_TYPE, fd, size_bytes);
+  respond (call, &inf_result_view_type,
+           inf_view_describe_result (web->node, inf_http_call_get_name (call), error));
 }
 
 static void
-handle_output (InfHttpCall *call, gpointer web)
+handle_output (InfHttpCall *call, InfWeb *web, GError **error)
 {
   const char *path = inf_http_call_get_query (call, "name");
-  GError *error = NULL;
   guint64 size_bytes = 0;
-  int fd = inf_results_open_output (inf_node_get_storage (node_of (web))->results,
+  int fd = inf_results_open_output (inf_node_get_storage (web->node)->results,
                                     inf_http_call_get_name (call), path ? path : "", &size_bytes,
-                                    &error);
+                                    error);
 
   if (fd >= 0)
-    inf_web_send_attachment (call, path, fd, size_bytes);
-  else
-    inf_http_call_respond_error (call, error);
+    inf_http_call_respond_attachment (call, path, fd, size_bytes);
 }
 
 static void
-handle_credits (InfHttpCall *call, gpointer web)
+handle_credits (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  InfCreditsView credits = inf_view_get_credits (node_of (web));
+  InfCreditsView credits = inf_view_get_credits (web->node);
 
   inf_http_call_respond (call, 200, inf_record_to_variant (&inf_credits_view_type, &credits));
 }
 
 static void
-handle_credit_history (InfHttpCall *call, gpointer web)
+handle_credit_history (InfHttpCall *call, InfWeb *web, GError **error)
 {
   guint offset = 0, limit = MAX_LISTED;
-  GError *error = NULL;
-  GVariant *entries = read_paging (call, &offset, &limit, &error)
-                          ? inf_view_list_transactions (node_of (web), offset, limit, &error)
-                          : NULL;
 
-  respond_with_value (call, NULL, entries, error);
+  if (read_paging (call, &offset, &limit, error))
+    respond (call, NULL, inf_view_list_transactions (web->node, offset, limit, error));
 }
 
 /* The first matching route is used. A test checks this list against openapi.json. */
@@ -432,7 +288,7 @@ const InfHttpRoute inf_web_routes[] = {
   { "DELETE", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_delete },
   { "POST", "/api/supernode/register", INF_WEB_CALLER_NODE, NULL, inf_web_handle_register },
   { "GET", "/api/supernode/search", INF_WEB_CALLER_NODE, NULL, inf_web_handle_search },
-  { "GET", "/api/supernode/search/{hash}", INF_WEB_CALLER_NODE, NULL, inf_web_handle_search_hash },
+  { "GET", "/api/supernode/search/{hash}", INF_WEB_CALLER_NODE, NULL, inf_web_handle_search },
   { "GET", "/api/supernode/alive", INF_WEB_CALLER_NODE, NULL, inf_web_handle_list_alive },
   { "POST", "/api/supernode/alive", INF_WEB_CALLER_NODE, NULL, inf_web_handle_check_alive },
   { NULL },

@@ -3,49 +3,11 @@
 
 #include "common/inf-error.h"
 #include "common/inf-json.h"
-#include "daemon/views/inf-views.h"
 
 /* This file implements the routes under /api/table, which access the distributed hash table. A
- * long poll ends after WATCH_S seconds and the client must repeat it, so that requests of
- * departed clients do not pile up. */
-#define WATCH_S 30
-
-static InfDht *
-require_table (gpointer web, GError **error)
-{
-  InfNode *node = ((InfWeb *)web)->node;
-
-  return inf_view_require_grid (node, error) ? inf_node_get_table (node) : NULL;
-}
-
-typedef struct
-{
-  InfHttpCall *call;
-  InfNode *node;
-  GCancellable *cancellable; /* ends a long poll; NULL for other requests */
-  guint timer;
-} Query;
-
-static Query *
-query_new (InfHttpCall *call, gpointer web)
-{
-  Query *query = g_new0 (Query, 1);
-
-  query->call = call;
-  query->node = g_object_ref (((InfWeb *)web)->node);
-  return query;
-}
-
-static void
-query_free (Query *query)
-{
-  g_clear_handle_id (&query->timer, g_source_remove);
-  g_clear_object (&query->cancellable);
-  g_object_unref (query->node);
-  g_free (query);
-}
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (Query, query_free)
+ * long poll ends after WATCH_MS and the client must repeat it, so that requests of departed
+ * clients do not pile up. */
+#define WATCH_MS 30000
 
 static char *
 make_tag (guint64 version)
@@ -54,9 +16,10 @@ make_tag (guint64 version)
 }
 
 static void
-send_entry (Query *query, const InfDhtEntry *entry)
+send_entry (InfOp *op, GVariant *result)
 {
-  InfHttpCall *call = query->call;
+  InfHttpCall *call = op->call;
+  const InfDhtEntry *entry = op->data;
   GBytes *value = entry->item.value;
   g_autofree char *tag = make_tag (entry->version);
 
@@ -71,74 +34,57 @@ send_entry (Query *query, const InfDhtEntry *entry)
     inf_http_call_respond_text (call, 200, INF_WEB_BYTES_TYPE, g_bytes_ref (value));
   else
     {
-      g_autoptr (GVariant) info = g_variant_ref_sink (inf_view_describe_entry (query->node, entry));
+      g_autoptr (GVariant) info = g_variant_get_child_value (result, 1);
       gsize size_bytes;
       const char *data = g_bytes_get_data (value, &size_bytes);
       inf_http_call_respond (call, 200, inf_json_add_value (info, data ? data : "", size_bytes));
     }
 }
 
-static void
-on_entry (GObject *source, GAsyncResult *result, gpointer user_data)
+static gboolean
+on_poll_timeout (gpointer op)
 {
-  g_autoptr (Query) query = user_data;
-  g_auto (InfDhtEntry) entry = { 0 };
-  GError *error = NULL;
-
-  if (inf_dht_finish (result, &entry, &error))
-    send_entry (query, &entry);
-  else if (query->cancellable && g_cancellable_is_cancelled (query->cancellable))
-    {
-      g_error_free (error);
-      inf_http_call_respond_text (query->call, 304, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
-    }
-  else
-    inf_http_call_respond_error (query->call, error);
+  g_cancellable_cancel (((InfOp *)op)->cancellable);
+  return G_SOURCE_REMOVE;
 }
 
-static gboolean
-on_time_out (gpointer user_data)
+static void
+end_poll (InfOp *op, GError *error)
 {
-  Query *query = user_data;
+  g_autoptr (GError) owned = error;
 
-  query->timer = 0;
-  g_cancellable_cancel (query->cancellable);
-  return G_SOURCE_REMOVE;
+  if (g_cancellable_is_cancelled (op->cancellable))
+    inf_http_call_respond_text (op->call, 304, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
+  else
+    inf_http_call_respond_error (op->call, g_steal_pointer (&owned));
 }
 
 /* GET /api/table/{+key}. With ?after=VERSION, waits until the entry's version differs from
  * VERSION. */
 void
-inf_web_handle_entry (InfHttpCall *call, gpointer web)
+inf_web_handle_entry (InfHttpCall *call, InfWeb *web, GError **error)
 {
+  InfOp *op = inf_http_call_begin_op (call, web->node, send_entry);
   const char *key = inf_http_call_get_name (call);
-  GError *error = NULL;
   guint64 version = 0;
-  InfDht *table = inf_http_call_get_number64 (call, "after", &version, &error)
-                      ? require_table (web, &error)
-                      : NULL;
 
-  if (!table)
-    {
-      inf_http_call_respond_error (call, error);
-      return;
-    }
-  Query *query = query_new (call, web);
   if (!inf_http_call_get_query (call, "after"))
+    inf_ops_get_key (op, key, FALSE, error);
+  else if (inf_http_call_get_number64 (call, "after", &version, error))
     {
-      inf_dht_get_async (table, key, FALSE, NULL, on_entry, query);
-      return;
+      op->on_error = end_poll;
+      inf_op_add_timeout (op, WATCH_MS, on_poll_timeout);
+      inf_ops_watch_key (op, key, version, error);
     }
-  query->cancellable = g_cancellable_new ();
-  query->timer = g_timeout_add_seconds (WATCH_S, on_time_out, query);
-  inf_dht_watch_async (table, key, version, query->cancellable, on_entry, query);
 }
 
 /* A failed If-Match or If-None-Match returns status 412 (RFC 9110, section 13.1.1). Takes
  * ownership of @error. */
 static void
-refuse_change (InfHttpCall *call, GError *error)
+refuse_change (InfOp *op, GError *error)
 {
+  InfHttpCall *call = op->call;
+
   if (!g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS)
       || inf_http_call_get_query (call, "if-version"))
     {
@@ -149,36 +95,6 @@ refuse_change (InfHttpCall *call, GError *error)
   inf_http_call_respond_text (call, 412, INF_HTTP_PROBLEM_TYPE,
                               g_bytes_new_take (json, strlen (json)));
   g_error_free (error);
-}
-
-static void
-on_put (GObject *source, GAsyncResult *result, gpointer call)
-{
-  g_auto (InfDhtEntry) entry = { 0 };
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  GError *error = NULL;
-
-  if (!inf_dht_finish (result, &entry, &error))
-    {
-      refuse_change (call, error);
-      return;
-    }
-  g_autofree char *tag = make_tag (entry.version);
-  inf_http_call_set_header (call, "ETag", tag);
-  g_variant_dict_insert (&dict, "version", "t", entry.version);
-  inf_http_call_respond (call, 200, g_variant_dict_end (&dict));
-}
-
-static void
-on_deleted (GObject *source, GAsyncResult *result, gpointer call)
-{
-  g_auto (InfDhtEntry) entry = { 0 };
-  GError *error = NULL;
-
-  if (inf_dht_finish (result, &entry, &error))
-    inf_http_call_respond_text (call, 204, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
-  else
-    refuse_change (call, error);
 }
 
 /* Parses the version that a conditional write expects. Rejects unsupported conditions, because
@@ -202,105 +118,86 @@ read_condition (InfHttpCall *call, guint64 *version, const guint64 **ret_version
   return FALSE;
 }
 
-static gboolean
-may_write (const InfWeb *web, const char *key, gboolean deletes, GError **error)
+/* Prepares a write, and sets @ret_version as read_condition() does.
+ *
+ * Returns: (transfer none) (nullable): the operation */
+static InfOp *
+begin_change (InfHttpCall *call, InfWeb *web, InfOpValueFunc send, guint64 *version,
+              const guint64 **ret_version, GError **error)
 {
-  if (!web->key_prefix || g_str_has_prefix (key, web->key_prefix))
-    return inf_view_may_write_key (web->node, key, deletes, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "this job can only write keys that start with %s", web->key_prefix);
-  return FALSE;
+  InfOp *op = inf_http_call_begin_op (call, web->node, send);
+
+  op->on_error = refuse_change;
+  if (!web->key_prefix || g_str_has_prefix (inf_http_call_get_name (call), web->key_prefix))
+    return read_condition (call, version, ret_version, error) ? op : NULL;
+  inf_error_set (error, INF_ERROR_DENIED, "this job can only write keys that start with %s",
+                 web->key_prefix);
+  return NULL;
 }
 
-/* Checks that the caller may write the key, and parses the expected version and ?ttl-s=. Sets
- * @ret_version to %NULL if the write is unconditional. Returns the distributed hash table, or
- * %NULL on error. */
-static InfDht *
-read_change (InfHttpCall *call, gpointer web, gboolean deletes, guint64 *version,
-             const guint64 **ret_version, guint *ttl_s, GError **error)
+static void
+send_version (InfOp *op, GVariant *version)
 {
-  InfDht *table = require_table (web, error);
+  g_autofree char *tag = make_tag (g_variant_get_uint64 (version));
 
-  return table && may_write (web, inf_http_call_get_name (call), deletes, error)
-                 && read_condition (call, version, ret_version, error)
-                 && inf_http_call_get_number (call, "ttl-s", ttl_s, error)
-             ? table
-             : NULL;
+  inf_http_call_set_header (op->call, "ETag", tag);
+  inf_http_call_respond (op->call, 200, g_variant_new_parsed ("{'version': %v}", version));
 }
 
 /* PUT /api/table/{+key}: the body is the value */
 void
-inf_web_handle_put (InfHttpCall *call, gpointer web)
+inf_web_handle_put (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  const guint64 *if_version;
-  GError *error = NULL;
-  guint64 version = 0;
+  const guint64 *if_version = NULL;
+  guint64 version;
   guint ttl_s = 0;
-  InfDht *table = read_change (call, web, FALSE, &version, &if_version, &ttl_s, &error);
+  InfOp *op = begin_change (call, web, send_version, &version, &if_version, error);
 
-  if (table)
-    inf_dht_put_async (table, inf_http_call_get_name (call), inf_http_call_get_body (call), ttl_s,
-                       if_version, NULL, on_put, call);
-  else
-    inf_http_call_respond_error (call, error);
+  if (op && inf_http_call_get_number (call, "ttl-s", &ttl_s, error))
+    inf_ops_put_key (op, inf_http_call_get_name (call), inf_http_call_get_body (call), ttl_s,
+                     if_version, error);
 }
 
 /* DELETE /api/table/{+key} */
 void
-inf_web_handle_delete (InfHttpCall *call, gpointer web)
+inf_web_handle_delete (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  const guint64 *if_version;
-  GError *error = NULL;
-  guint64 version = 0;
-  guint ttl_s = 0;
-  InfDht *table = read_change (call, web, TRUE, &version, &if_version, &ttl_s, &error);
+  const guint64 *if_version = NULL;
+  guint64 version;
+  InfOp *op = begin_change (call, web, NULL, &version, &if_version, error);
 
-  if (table)
-    inf_dht_delete_async (table, inf_http_call_get_name (call), if_version, NULL, on_deleted, call);
-  else
-    inf_http_call_respond_error (call, error);
+  if (op)
+    inf_ops_delete_key (op, inf_http_call_get_name (call), if_version, error);
 }
 
 static void
-on_listed (GObject *source, GAsyncResult *result, gpointer call)
+send_keys (InfOp *op, GVariant *page)
 {
-  GError *error = NULL;
-  g_autoptr (InfDhtPage) page = inf_dht_list_finish (result, &error);
+  g_autoptr (GVariant) keys = g_variant_get_child_value (page, 0);
+  g_autoptr (GVariant) next = g_variant_get_child_value (page, 1);
 
-  if (page)
-    inf_http_call_respond (call, 200,
-                           g_variant_new_parsed ("{'keys': <%@aa{sv}>, 'next': <%s>}",
-                                                 inf_view_list_keys (page),
-                                                 page->next ? page->next : ""));
-  else
-    inf_http_call_respond_error (call, error);
+  inf_http_call_respond (op->call, 200,
+                         g_variant_new_parsed ("{'keys': %v, 'next': %v}", keys, next));
 }
 
 /* GET /api/table/keys?prefix=…&after=…. This path cannot conflict with a hash table key named
  * "keys", because every key contains a slash. */
 void
-inf_web_handle_keys (InfHttpCall *call, gpointer web)
+inf_web_handle_keys (InfHttpCall *call, InfWeb *web, GError **error)
 {
   const char *prefix = inf_http_call_get_query (call, "prefix"),
              *after = inf_http_call_get_query (call, "after");
-  GError *error = NULL;
-  InfDht *table = require_table (web, &error);
 
-  if (table)
-    inf_dht_list_async (table, prefix ? prefix : "", after ? after : "", on_listed, call);
-  else
-    inf_http_call_respond_error (call, error);
+  inf_ops_list_keys (inf_http_call_begin_op (call, web->node, send_keys), prefix ? prefix : "",
+                     after ? after : "", error);
 }
 
 /* GET /api/table */
 void
-inf_web_handle_table (InfHttpCall *call, gpointer web)
+inf_web_handle_table (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  GError *error = NULL;
-  InfDht *table = require_table (web, &error);
+  GVariant *stats = inf_ops_get_table_stats (web->node, error);
 
-  if (table)
-    inf_http_call_respond (call, 200, inf_view_describe_table (table));
-  else
-    inf_http_call_respond_error (call, error);
+  if (stats)
+    inf_http_call_respond (call, 200, stats);
 }

@@ -10,7 +10,6 @@
 
 #define LOGIN_BYTES 20
 #define LOGIN_US (60 * G_USEC_PER_SEC)
-#define COOKIE_S (30 * 24 * 3600)
 
 static gboolean
 is_everywhere (const char *address)
@@ -194,28 +193,4 @@ inf_web_make_login (InfWeb *web)
              : make_address (inf_web_key_get_host (web->key),
                              inf_http_server_get_port (web->server), TRUE);
   return g_strconcat (base, "/?login=", web->login, NULL);
-}
-
-/* Checks @login against the current login code, and consumes the code if it matches. */
-gboolean
-inf_web_take_login (InfWeb *web, const char *login)
-{
-  gboolean is_right = web->login && g_str_equal (login, web->login)
-                      && g_get_monotonic_time () < web->login_expires_us;
-
-  if (is_right)
-    g_clear_pointer (&web->login, g_free);
-  return is_right;
-}
-
-/* Returns a new Set-Cookie value that lets a browser read as the owner. Other sites cannot send
- * the cookie, and scripts cannot read it. */
-char *
-inf_web_make_cookie (InfWeb *web)
-{
-  g_autofree char *value
-      = inf_web_key_make_cookie (web->key, g_get_real_time () / G_USEC_PER_SEC + COOKIE_S);
-
-  return g_strdup_printf ("infinity=%s; Path=/; Max-Age=%d; SameSite=Strict; HttpOnly%s", value,
-                          COOKIE_S, *web->fingerprint ? "; Secure" : "");
 }

@@ -1,5 +1,7 @@
 #include "daemon/views/inf-views.h"
 
+#define RECENT_UPLOAD_US (2 * G_USEC_PER_SEC)
+
 GVariant *
 inf_view_describe_file (InfNode *node, const InfStoreObject *object)
 {
@@ -94,4 +96,77 @@ inf_view_list_findings (GPtrArray *findings)
   for (guint i = 0; i < findings->len; i++)
     g_variant_builder_add_value (&builder, describe_finding (findings->pdata[i]));
   return g_variant_builder_end (&builder);
+}
+
+GVariant *
+inf_view_describe_transfer (const InfTransfer *transfer)
+{
+  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+  g_autofree char *id = g_strdup_printf ("%u", transfer->id);
+  g_autofree char *hex = inf_sha256_to_hex (transfer->object.bytes);
+  g_autofree char *from_id = inf_peer_id_to_text (&transfer->from_id);
+
+  g_variant_dict_insert (&dict, "id", "s", id);
+  g_variant_dict_insert (&dict, "sha256", "s", hex);
+  g_variant_dict_insert (&dict, "name", "s", transfer->name);
+  g_variant_dict_insert (&dict, "size", "t", transfer->size_bytes);
+  g_variant_dict_insert (&dict, "received", "t", transfer->got_bytes);
+  g_variant_dict_insert (&dict, "rate", "t", transfer->rate);
+  g_variant_dict_insert (&dict, "sources", "u", transfer->n_sources);
+  g_variant_dict_insert (&dict, "from", "s", transfer->from);
+  g_variant_dict_insert (&dict, "from-id", "s", *transfer->from ? from_id : "");
+  g_variant_dict_insert (&dict, "state", "s", inf_transfer_state_to_text (transfer->state));
+  g_variant_dict_insert (&dict, "message", "s",
+                         transfer->state == INF_TRANSFER_FAILED ? transfer->message : "");
+  g_variant_dict_insert (&dict, "to", "s", transfer->to ? transfer->to : "");
+  g_variant_dict_insert (&dict, "started-unix", "x", transfer->started_unix_us);
+  g_variant_dict_insert (&dict, "ended-unix", "x", transfer->ended_unix_us);
+  return g_variant_dict_end (&dict);
+}
+
+GVariant *
+inf_view_list_transfers (InfNode *node)
+{
+  g_autoptr (GPtrArray) transfers
+      = inf_transfer_queue_list (inf_node_get_storage (node)->transfers);
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+
+  for (guint i = 0; i < transfers->len; i++)
+    g_variant_builder_add_value (&builder, inf_view_describe_transfer (transfers->pdata[i]));
+  return g_variant_builder_end (&builder);
+}
+
+/* Returns the ids of the peers that are downloading from this node, as `as`. */
+GVariant *
+inf_view_list_recipients (InfNode *node)
+{
+  const InfJobContext *context = inf_node_get_context (node);
+  g_autoptr (GPtrArray) peers = context ? inf_gossip_list (context->gossip) : NULL;
+  GVariantBuilder ids = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_STRING_ARRAY);
+
+  for (guint i = 0; peers && i < peers->len; i++)
+    {
+      const InfPeerInfo *peer = peers->pdata[i];
+      gint64 served_us = inf_files_get_served_us (context->files, &peer->id);
+
+      if (served_us && g_get_monotonic_time () - served_us < RECENT_UPLOAD_US)
+        g_variant_builder_add_value (&ids,
+                                     g_variant_new_take_string (inf_peer_id_to_text (&peer->id)));
+    }
+  return g_variant_builder_end (&ids);
+}
+
+GVariant *
+inf_view_describe_shared_folders (InfNode *node)
+{
+  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+  InfSharingState state;
+
+  inf_shared_folders_get_state (inf_node_get_storage (node)->folders, &state);
+  g_variant_dict_insert (&dict, "paths", "^as", state.roots);
+  g_variant_dict_insert (&dict, "files", "u", state.n_files);
+  g_variant_dict_insert (&dict, "skipped", "u", state.n_skipped);
+  g_variant_dict_insert (&dict, "busy", "b", state.is_busy);
+  g_variant_dict_insert (&dict, "to-hash", "t", state.left_bytes);
+  return g_variant_dict_end (&dict);
 }

@@ -1,5 +1,6 @@
 #include "daemon/views/inf-views.h"
 
+#include "common/inf-clock.h"
 #include "common/inf-base32.h"
 
 char *
@@ -72,5 +73,80 @@ inf_view_list_leases (InfNode *node)
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
   for (guint i = 0; i < leases->len; i++)
     g_variant_builder_add_value (&builder, inf_view_describe_lease (node, leases->pdata[i]));
+  return g_variant_builder_end (&builder);
+}
+
+static GVariant *
+describe_past_lease (InfNode *node, const InfPastLease *lease)
+{
+  g_autofree char *title = inf_task_catalog_dup_title (inf_node_get_tasks (node), lease->program);
+  const InfLeaseView view = {
+    .id = lease->id,
+    .job = lease->job,
+    .submitter = lease->submitter,
+    .submitter_name = lease->submitter_name,
+    .program = lease->program,
+    .title = title,
+    .progress = -1.0,
+    .slots = lease->slots,
+    .state = INF_HOST_LEASE_CLOSED,
+    .since_unix = lease->since_unix_us,
+    .ended_unix = lease->ended_unix_us,
+    .end_reason = lease->end_reason,
+    .price = lease->price_ucredits,
+    .earned = lease->earned_ucredits,
+    .cpu_milli = -1,
+    .memory_used_bytes = -1,
+  };
+
+  return inf_record_to_variant (&inf_lease_view_type, &view);
+}
+
+GVariant *
+inf_view_list_past_leases (InfNode *node, guint offset, guint limit, GError **error)
+{
+  g_autoptr (GPtrArray) leases = inf_history_list_leases (
+      inf_usage_monitor_get_history (inf_node_get_resources (node)), offset, limit, error);
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+
+  if (!leases)
+    return NULL;
+  for (guint i = 0; i < leases->len; i++)
+    g_variant_builder_add_value (&builder, describe_past_lease (node, leases->pdata[i]));
+  return g_variant_builder_end (&builder);
+}
+
+GVariant *
+inf_view_describe_request (const InfRequest *request)
+{
+  g_autofree char *id = g_strdup_printf ("%" G_GUINT64_FORMAT, request->id);
+  g_autofree char *submitter = inf_peer_id_to_text (&request->submitter);
+  guint64 seconds = (guint64)((request->duration_us + G_USEC_PER_SEC - 1) / G_USEC_PER_SEC);
+  gint64 boot_unix_us = inf_clock_get_boot_unix_us ();
+  const InfRequestView view = {
+    .id = id,
+    .submitter = submitter,
+    .submitter_name = request->submitter_name,
+    .program = request->program,
+    .slots = request->slots,
+    .memory_bytes = request->memory_bytes,
+    .duration_s = MIN (seconds, G_MAXUINT32),
+    .price_ucredits = request->price_ucredits,
+    .max_earnings_ucredits = request->price_ucredits * seconds,
+    .requested_unix_us = boot_unix_us + request->requested_us,
+    .expires_unix_us = boot_unix_us + request->expires_us,
+  };
+
+  return inf_record_to_variant (&inf_request_view_type, &view);
+}
+
+GVariant *
+inf_view_list_requests (InfNode *node)
+{
+  GPtrArray *requests = inf_approval_list (inf_node_get_requests (node));
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+
+  for (guint i = 0; i < requests->len; i++)
+    g_variant_builder_add_value (&builder, inf_view_describe_request (requests->pdata[i]));
   return g_variant_builder_end (&builder);
 }

@@ -1,46 +1,5 @@
 #include "daemon/views/inf-views.h"
 
-#include "common/inf-error.h"
-
-/* Checks a write to a hash table key under "job/ID/". Only the job's submitter may write these
- * keys, and only until the job finishes. */
-static gboolean
-may_write_job (InfNode *node, const char *key, GError **error)
-{
-  const char *id = key + strlen ("job/");
-  g_autofree char *text = g_strndup (id, strcspn (id, "/"));
-  InfJobContext *context = inf_node_get_context (node);
-  g_autoptr (InfJob) job = context ? inf_job_store_get (context->job_store, text, NULL) : NULL;
-
-  if (job && g_str_equal (job->id_text, text) && !inf_job_is_finished (job))
-    return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "cannot write '%s': only the job's submitter can, and only while the job runs", key);
-  return FALSE;
-}
-
-/**
- * inf_view_may_write_key:
- * @deletes: whether the change is a deletion, which is also allowed for keys of finished jobs
- * @error: #INF_ERROR_DENIED
- *
- * Returns: whether this node's clients may change @key
- */
-gboolean
-inf_view_may_write_key (InfNode *node, const char *key, gboolean deletes, GError **error)
-{
-  if (g_str_has_prefix (key, "user/") || g_str_has_prefix (key, "peer/")
-      || !inf_dht_key_check (key, NULL))
-    return TRUE; /* the DHT does the remaining checks */
-  if (g_str_has_prefix (key, "job/"))
-    return deletes || may_write_job (node, key, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "the key '%s' is reserved for Infinity; use a key that starts with user/ or with "
-               "peer/ and this node's id",
-               key);
-  return FALSE;
-}
-
 GVariant *
 inf_view_describe_entry (InfNode *node, const InfDhtEntry *entry)
 {

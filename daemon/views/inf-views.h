@@ -34,15 +34,21 @@ GVariant *inf_view_list_results (InfNode *node, guint limit, GError **error);
 
 GVariant *inf_view_describe_file (InfNode *node, const InfStoreObject *object);
 GVariant *inf_view_list_files (InfNode *node);
+GVariant *inf_view_describe_transfer (const InfTransfer *transfer);
+GVariant *inf_view_list_transfers (InfNode *node);
+GVariant *inf_view_list_recipients (InfNode *node);
+GVariant *inf_view_describe_shared_folders (InfNode *node);
 GVariant *inf_view_list_findings (GPtrArray *findings);
 
 GVariant *inf_view_describe_entry (InfNode *node, const InfDhtEntry *entry);
 GVariant *inf_view_list_keys (const InfDhtPage *page);
 GVariant *inf_view_describe_table (InfDht *table);
-gboolean inf_view_may_write_key (InfNode *node, const char *key, gboolean deletes, GError **error);
 
 GVariant *inf_view_list_transactions (InfNode *node, guint offset, guint limit, GError **error);
 
 GVariant *inf_view_describe_lease (InfNode *node, InfHostLease *lease);
 GVariant *inf_view_list_leases (InfNode *node);
+GVariant *inf_view_list_past_leases (InfNode *node, guint offset, guint limit, GError **error);
+GVariant *inf_view_describe_request (const InfRequest *request);
+GVariant *inf_view_list_requests (InfNode *node);
 char *inf_view_get_lease_id (InfHostLease *lease);

@@ -64,10 +64,7 @@ start (NodeFixture *fixture)
                                       inf_bus_copies_new (fixture->node),
                                       inf_bus_credits_new (fixture->node) };
   for (guint i = 0; i < G_N_ELEMENTS (views); i++)
-    {
-      inf_bus_add (fixture->bus, views[i]);
-      g_object_unref (views[i]);
-    }
+    inf_bus_add (fixture->bus, views[i]);
   inf_bus_start (fixture->bus);
   fixture->connection = node_fixture_connect (fixture);
 }

@@ -45,7 +45,7 @@ bus_with_version (Fixture *fixture, const char *version)
 
   g_assert_no_error (error);
   inf_dbus_node1_set_version (skeleton, version);
-  inf_bus_add (bus, G_DBUS_INTERFACE_SKELETON (skeleton));
+  inf_bus_add (bus, G_DBUS_INTERFACE_SKELETON (g_steal_pointer (&skeleton)));
   inf_bus_start (bus);
   return bus;
 }

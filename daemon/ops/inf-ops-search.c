@@ -1,59 +1,145 @@
-#include "daemon/bus/inf-bus-views.h"
+#include "daemon/ops/inf-ops.h"
 
 #include "common/inf-error.h"
 #include "discovery/files/inf-file-messages.h"
-#include "inf-dbus.h"
+#include "discovery/identity/inf-name.h"
+#include "discovery/registry/inf-registry-messages.h"
 
-/* The methods of Files1 that search the whole grid: Search and Fetch. */
+/* Returns whether a member may still serve its files. */
+gboolean
+inf_ops_is_live (const InfPeerInfo *info)
+{
+  return info->is_self || info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT;
+}
+
+/* A search for shared files. A result must match all criteria that are given: one of the hashes,
+ * the file name prefix, and the node name. */
+typedef struct
+{
+  char **hashes;
+  const char *file_name;
+  const char *node_name;
+} Search;
+
+static gboolean
+is_wanted (const Search *search, const InfSearchMatch *finding)
+{
+  const InfResource *resource = finding->resource;
+  const char *node = *resource->address ? resource->guest : finding->peer->name;
+  gboolean has_hash = !search->hashes[0];
+
+  for (char **hash = search->hashes; *hash && !has_hash; hash++)
+    has_hash = inf_resource_has_hash (resource, *hash);
+  return has_hash && (!search->file_name || inf_resource_has_name (resource, search->file_name))
+         && (!search->node_name || g_str_equal (node, search->node_name));
+}
 
 static void
 on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  GDBusMethodInvocation *invocation = user_data;
+  InfOp *op = user_data;
   GError *error = NULL;
   gboolean has_more;
+  g_autoptr (GPtrArray) wanted = g_ptr_array_new ();
   g_autoptr (GPtrArray) findings
       = inf_registry_search_finish (INF_REGISTRY (source), result, &has_more, &error);
 
-  if (!findings)
+  for (guint i = 0; findings && i < findings->len; i++)
+    if (!op->data || is_wanted (op->data, findings->pdata[i]))
+      g_ptr_array_add (wanted, findings->pdata[i]);
+  inf_op_return (op, g_variant_new ("(@aa{sv}b)", inf_view_list_findings (wanted), has_more),
+                 error);
+}
+
+void
+inf_ops_search (InfOp *op, const char *const *terms, GError **error)
+{
+  if (inf_view_require_grid (op->node, error))
+    inf_registry_search_async (inf_node_get_registry (op->node), terms, NULL, on_searched, op);
+}
+
+/* Returns new search terms that select the files shared by the members named @name. If no live
+ * member has that name, the terms select the files of the HTTP guest with that name. */
+static char **
+name_node (InfNode *node, const char *name)
+{
+  g_autoptr (GPtrArray) members = inf_gossip_list (inf_node_get_gossip (node));
+  GPtrArray *terms = g_ptr_array_new ();
+
+  for (guint i = 0; i < members->len && terms->len < INF_SEARCH_MAX_TERMS; i++)
     {
-      g_dbus_method_invocation_take_error (invocation, error);
-      return;
+      const InfPeerInfo *member = members->pdata[i];
+      if (!g_str_equal (member->name, name) || !inf_ops_is_live (member))
+        continue;
+      g_autofree char *id = inf_peer_id_to_text (&member->id);
+      g_ptr_array_add (terms, g_strconcat (INF_TERM_MEMBER, id, NULL));
     }
-  g_dbus_method_invocation_return_value (
-      invocation, g_variant_new ("(@aa{sv}b)", inf_view_list_findings (findings), has_more));
+  if (terms->len == 0)
+    g_ptr_array_add (terms, g_strconcat (INF_TERM_GUEST, name, NULL));
+  g_ptr_array_add (terms, NULL);
+  return (char **)g_ptr_array_free (terms, FALSE);
 }
 
 static gboolean
-handle_search (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const char *const *terms,
-               InfNode *node)
+check_search (const Search *search, GError **error)
 {
-  if (inf_bus_require_grid (node, invocation))
-    inf_registry_search_async (inf_node_get_registry (node), terms, NULL, on_searched, invocation);
+  InfObjectId first, last;
+
+  if (!search->hashes[0] && !search->file_name && !search->node_name)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "one of the parameters hash_ids, file_name and node_name is required");
+      return FALSE;
+    }
+  if (search->node_name && !inf_name_is_valid (search->node_name))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "node_name is not a valid node name");
+      return FALSE;
+    }
+  for (char **hashes = search->hashes; *hashes; hashes++)
+    if (!inf_hash_range (*hashes, &first, &last))
+      {
+        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                     "'%s' is not a SHA-256 hash or a prefix of one", *hashes);
+        return FALSE;
+      }
   return TRUE;
 }
 
-/* A Fetch call whose file argument has not been resolved to a hash yet. */
+/**
+ * inf_ops_search_matching:
+ * @hashes: (nullable): SHA-256 hashes or their prefixes, separated by commas
+ * @file_name: (nullable): a prefix of the file's name
+ * @node_name: (nullable): the member or guest that shares the file
+ *
+ * Like inf_ops_search(), for the files that match all given criteria. At least one is required.
+ */
+void
+inf_ops_search_matching (InfOp *op, const char *hashes, const char *file_name,
+                         const char *node_name, GError **error)
+{
+  const Search search = { g_strsplit (hashes ? hashes : "", ",", -1), file_name, node_name };
+
+  inf_op_own (op, search.hashes, (GDestroyNotify)g_strfreev);
+  inf_op_set_data (op, &search, sizeof search);
+  if (!check_search (&search, error) || !inf_view_require_grid (op->node, error))
+    return;
+  const char *by_name[] = { file_name, NULL };
+  g_auto (GStrv) terms = search.hashes[0] ? g_strdupv (search.hashes)
+                         : !file_name     ? name_node (op->node, node_name)
+                                          : g_strdupv ((char **)by_name);
+  inf_ops_search (op, (const char *const *)terms, error);
+}
+
+/* A download whose file has not been resolved to a hash yet. */
 typedef struct
 {
   InfNode *node;
-  GDBusMethodInvocation *invocation;
-  char *file;
-  char *name;
-  char *to;
+  const char *file;
+  const char *name;
+  const char *to;
 } Fetch;
-
-static void
-fetch_free (Fetch *fetch)
-{
-  g_object_unref (fetch->node);
-  g_free (fetch->file);
-  g_free (fetch->name);
-  g_free (fetch->to);
-  g_free (fetch);
-}
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (Fetch, fetch_free)
 
 /* Resolves @file to a hash. A full hash is used as it is; a name or a hash prefix must match
  * exactly one file in @findings. */
@@ -158,7 +244,8 @@ choose_name (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
 static void
 on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (Fetch) fetch = user_data;
+  InfOp *op = user_data;
+  const Fetch *fetch = op->data;
   InfTransferQueue *transfers = inf_node_get_storage (fetch->node)->transfers;
   const InfTransfer *transfer = NULL;
   g_autoptr (GHashTable) sources = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
@@ -177,7 +264,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   if (!transfer)
     {
-      g_dbus_method_invocation_take_error (fetch->invocation, error);
+      inf_op_return (op, NULL, error);
       return;
     }
   for (guint i = 0; i < findings->len; i++)
@@ -193,38 +280,15 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_transfer_queue_suggest (transfers, transfer->id,
                                   inf_transfer_peer_new (endpoint, peer->name));
     }
-  g_autofree char *text = g_strdup_printf ("%u", transfer->id);
-  g_dbus_method_invocation_return_value (fetch->invocation, g_variant_new ("(s)", text));
+  inf_op_return (op, g_variant_new_printf ("%u", transfer->id), NULL);
 }
 
-static gboolean
-handle_fetch (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const char *file,
-              const char *name, const char *to, InfNode *node)
+void
+inf_ops_fetch (InfOp *op, const char *file, const char *name, const char *to, GError **error)
 {
   const char *terms[] = { file, NULL };
-  Fetch *fetch;
 
-  if (!inf_bus_require_grid (node, invocation))
-    return TRUE;
-  fetch = g_new0 (Fetch, 1);
-  fetch->node = g_object_ref (node);
-  fetch->invocation = invocation;
-  fetch->file = g_strdup (file);
-  fetch->name = g_strdup (name);
-  fetch->to = g_strdup (to);
-  inf_registry_search_async (inf_node_get_registry (node), terms, NULL, on_found, fetch);
-  return TRUE;
-}
-
-/**
- * inf_bus_search_watch:
- * @skeleton: (type InfDBusFiles1)
- *
- * Adds the Search and Fetch methods to @skeleton.
- */
-void
-inf_bus_search_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton)
-{
-  g_signal_connect (skeleton, "handle-search", G_CALLBACK (handle_search), node);
-  g_signal_connect (skeleton, "handle-fetch", G_CALLBACK (handle_fetch), node);
+  inf_op_set_data (op, &(Fetch){ op->node, file, name, to }, sizeof (Fetch));
+  if (inf_view_require_grid (op->node, error))
+    inf_registry_search_async (inf_node_get_registry (op->node), terms, NULL, on_found, op);
 }

@@ -1,0 +1,145 @@
+#include "daemon/ops/inf-ops.h"
+
+#include "common/inf-error.h"
+#include "common/inf-wire.h"
+#include "daemon/owner/inf-owner-rules.h"
+
+#define READ_SIZE_BYTES 65536
+
+gboolean
+inf_ops_set_policy (InfNode *node, GVariant *policy, GError **error)
+{
+  const char *blocked_reason = inf_node_get_machine (node)->blocked_reason;
+  InfSettings settings = *inf_node_get_settings (node);
+  gboolean hosting = FALSE;
+
+  /* A node that cannot host still accepts other settings, but turning hosting on is an error. */
+  if (g_variant_lookup (policy, "hosting", "b", &hosting) && hosting && blocked_reason)
+    return inf_error_set (error, INF_ERROR_UNSUPPORTED, "this node cannot host jobs: %s",
+                          blocked_reason);
+  return inf_record_update (&inf_settings_type, &settings, policy, error)
+         && inf_node_set_settings (node, &settings, error);
+}
+
+/* Converts the arguments of Host1.Pause to the time at which the pause ends. */
+static gboolean
+read_until (const char *until, guint seconds, gint64 *ret_unix_us, GError **error)
+{
+  g_autoptr (GDateTime) now = g_date_time_new_now_local ();
+
+  if (g_str_equal (until, "resumed"))
+    *ret_unix_us = INF_OWNER_SNOOZED_UNTIL_RESUMED;
+  else if (g_str_equal (until, "tomorrow"))
+    *ret_unix_us = inf_owner_rules_tomorrow_unix_us (now);
+  else if (g_str_equal (until, "time") && seconds > 0)
+    *ret_unix_us = g_get_real_time () + (gint64)seconds * G_USEC_PER_SEC;
+  else
+    {
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_INVALID,
+          "invalid end of pause; use 'tomorrow', 'resumed', or 'time' with at least 1 second");
+      return FALSE;
+    }
+  return TRUE;
+}
+
+/* Sets the owner's manual pause, which overrides all rules. 0 resumes now. */
+static gboolean
+set_pause (InfNode *node, gint64 until_unix_us, gboolean stops, GError **error)
+{
+  InfSettings settings = *inf_node_get_settings (node);
+
+  settings.rules.snoozed_until_unix_us = until_unix_us;
+  settings.snooze_stops = stops;
+  return inf_node_set_settings (node, &settings, error);
+}
+
+gboolean
+inf_ops_pause (InfNode *node, const char *until, guint seconds, const char *running, GError **error)
+{
+  gboolean stops = *running ? g_str_equal (running, "stop")
+                            : inf_node_get_settings (node)->when_paused == INF_PAUSE_STOP;
+  gint64 until_unix_us = 0;
+
+  if (*running && !stops && !g_str_equal (running, "finish"))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "invalid action '%s' for running jobs; use 'finish' or 'stop'", running);
+  return read_until (until, seconds, &until_unix_us, error)
+         && set_pause (node, until_unix_us, stops, error);
+}
+
+gboolean
+inf_ops_resume (InfNode *node, GError **error)
+{
+  return set_pause (node, 0, FALSE, error);
+}
+
+/* The response "always" accepts the request and adds its submitter to the allow list. */
+gboolean
+inf_ops_respond (InfNode *node, const char *id_text, const char *response, GError **error)
+{
+  InfApproval *requests = inf_node_get_requests (node);
+  InfSettings settings = *inf_node_get_settings (node);
+  guint64 id = 0;
+
+  if (!g_str_equal (response, "accept") && !g_str_equal (response, "decline")
+      && !g_str_equal (response, "always"))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "invalid response '%s'; use accept, decline or always", response);
+  /* No request has id 0, so invalid text is reported as not found. */
+  g_ascii_string_to_unsigned (id_text, 10, 1, G_MAXUINT64, &id, NULL);
+  const InfRequest *request = inf_approval_get (requests, id);
+  if (request && g_str_equal (response, "always")
+      && (!inf_allow_list_add (&settings.allowed, request->submitter.bytes, error)
+          || !inf_node_set_settings (node, &settings, error)))
+    return FALSE;
+  return inf_approval_decide (requests, id, !g_str_equal (response, "decline"), error);
+}
+
+/* Returns: (transfer full) (nullable): the only lease whose id starts with @prefix */
+static InfHostLease *
+find_lease (InfNode *node, const char *prefix, GError **error)
+{
+  InfHostService *host = inf_node_get_host_service (node);
+  g_autoptr (GPtrArray) leases = host ? inf_host_service_list (host) : g_ptr_array_new ();
+  InfHostLease *found = NULL;
+  guint n_found = 0;
+
+  for (guint i = 0; i < leases->len; i++)
+    {
+      g_autofree char *id = inf_view_get_lease_id (leases->pdata[i]);
+      if (!g_str_has_prefix (id, prefix))
+        continue;
+      found = leases->pdata[i];
+      n_found++;
+    }
+  if (n_found == 1)
+    return g_object_ref (found);
+  inf_error_set (error, n_found ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
+                 n_found ? "'%s' matches several leases; use a longer id"
+                         : "no lease id starts with '%s'",
+                 prefix);
+  return NULL;
+}
+
+void
+inf_ops_stop_lease (InfOp *op, const char *prefix, GError **error)
+{
+  g_autoptr (InfHostLease) lease = find_lease (op->node, prefix, error);
+
+  if (lease)
+    inf_host_lease_withdraw_async (lease, "the owner stopped it",
+                                   inf_node_get_settings (op->node)->grace_s, inf_op_on_done, op);
+}
+
+GVariant *
+inf_ops_read_lease_log (InfNode *node, const char *prefix, guint64 offset, GError **error)
+{
+  g_autoptr (InfHostLease) lease = find_lease (node, prefix, error);
+  guint64 start;
+
+  if (!lease)
+    return NULL;
+  g_autoptr (GBytes) bytes = inf_host_lease_read_log (lease, offset, READ_SIZE_BYTES, &start);
+  return g_variant_new ("(t@ay)", start, inf_wire_variant_from_bytes (bytes));
+}

@@ -1,0 +1,276 @@
+#include "daemon/ops/inf-ops.h"
+
+#include "common/inf-db.h"
+#include "common/inf-error.h"
+#include "common/inf-wire.h"
+#include "daemon/inf-node-grid.h"
+#include "grid/job/inf-job-defaults.h"
+#include "grid/submit/inf-job-files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#define READ_SIZE_BYTES 65536
+
+/* Decodes a job spec and fills in its defaults. A node without a grid creates its own.
+ *
+ * Returns: (transfer full) (nullable): the spec */
+InfJobSpec *
+inf_ops_read_spec (InfNode *node, GVariant *dictionary, GError **error)
+{
+  g_autoptr (InfJobSpec) spec = NULL;
+
+  if (inf_node_ensure_grid (node, error)
+      && (spec = inf_job_spec_from_dictionary (dictionary, error))
+      && inf_job_spec_complete (spec, inf_node_get_tasks (node), error))
+    return g_steal_pointer (&spec);
+  return NULL;
+}
+
+GVariant *
+inf_ops_plan (InfNode *node, GVariant *dictionary, GError **error)
+{
+  g_autoptr (InfJobSpec) spec = inf_ops_read_spec (node, dictionary, error);
+  g_autoptr (InfPlan) plan = spec ? inf_job_queue_plan (inf_node_get_jobs (node), spec) : NULL;
+
+  return plan ? inf_view_describe_plan (plan, spec) : NULL;
+}
+
+/* Begins a copy that is cancelled if the client disconnects. Otherwise a killed client would leave
+ * a job that costs credits without the user knowing. */
+static gboolean
+begin_attended_copy (InfOp *op, const char *copy_id, GError **error)
+{
+  if (!inf_op_begin_copy (op, copy_id, error))
+    return FALSE;
+  g_signal_connect_swapped (op->cancellable, "cancelled", G_CALLBACK (inf_copy_cancel), op->copy);
+  return TRUE;
+}
+
+typedef struct
+{
+  InfJobSpec *spec;
+  InfPreviewView *view;
+} Preview;
+
+static gboolean
+preview_in_thread (InfOp *op, GError **error)
+{
+  Preview *preview = op->data;
+
+  preview->view = inf_view_describe_preview (inf_node_get_storage (op->node)->software_finder,
+                                             preview->spec, op->copy, error);
+  return inf_op_own (op, preview->view, inf_record_unref) != NULL;
+}
+
+/* Returns: (transfer floating): @value with the plan, which needs the software's architecture */
+static GVariant *
+add_plan (InfNode *node, InfJobSpec *spec, InfPreviewView *value)
+{
+  g_clear_pointer (&spec->software, g_variant_unref);
+  if (value->has_software)
+    spec->software
+        = g_variant_ref_sink (inf_record_to_variant (&inf_software_view_type, &value->software));
+  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (node), spec);
+  inf_record_update (&inf_plan_view_type, &value->plan, inf_view_describe_plan (plan, spec), NULL);
+  return inf_record_to_variant (&inf_preview_view_type, value);
+}
+
+static gboolean
+return_preview (InfOp *op, GError **error)
+{
+  const Preview *preview = op->data;
+
+  /* The node may have disconnected in the meantime. */
+  if (!inf_view_require_grid (op->node, error))
+    return FALSE;
+  inf_op_return (op, add_plan (op->node, preview->spec, preview->view), NULL);
+  return TRUE;
+}
+
+void
+inf_ops_preview (InfOp *op, GVariant *dictionary, const char *copy_id, GError **error)
+{
+  InfJobSpec *spec
+      = inf_op_own (op, inf_ops_read_spec (op->node, dictionary, error), inf_record_unref);
+
+  inf_op_set_data (op, &(Preview){ spec }, sizeof (Preview));
+  if (spec && begin_attended_copy (op, copy_id, error))
+    inf_op_run_in_thread (op, preview_in_thread, return_preview);
+}
+
+static void
+on_submission_saved (gboolean is_saved, gpointer op)
+{
+  GError *error = NULL;
+
+  if (!is_saved)
+    inf_error_set (&error, INF_ERROR_FAILED,
+                   "cannot save the job to disk; check the free disk space and daemon.log");
+  inf_op_return (op, NULL, error);
+}
+
+static void
+on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfOp *op = user_data;
+  const InfDescribeJobFunc *describe = op->data;
+  GError *error = NULL;
+  g_autoptr (GPtrArray) skipped = NULL;
+  g_autoptr (InfJob) job = inf_job_queue_submit_finish (result, &skipped, &error);
+
+  if (!job)
+    {
+      inf_op_return (op, NULL, error);
+      return;
+    }
+  inf_op_set_value (op, (*describe) (op->node, job, skipped));
+  inf_db_when_saved (on_submission_saved, op);
+}
+
+/**
+ * inf_ops_submit:
+ * @spec: a complete spec; the node must be connected to its grid
+ * @in: (transfer full) (nullable): the job's standard input
+ * @describe: makes the result from the job and the input files that were skipped
+ *
+ * Completes only after the job is synced to disk, so that it survives a power failure.
+ */
+void
+inf_ops_submit (InfOp *op, InfJobSpec *spec, InfJobStdin *in, const char *copy_id,
+                InfDescribeJobFunc describe, GError **error)
+{
+  g_autoptr (InfJobStdin) owned = in;
+
+  inf_op_set_data (op, &describe, sizeof describe);
+  if (begin_attended_copy (op, copy_id, error))
+    inf_job_queue_submit_async (inf_node_get_jobs (op->node), spec, g_steal_pointer (&owned),
+                                op->copy, on_submitted, op);
+}
+
+/* Returns: (transfer full) (nullable): the job that a client names with @text */
+InfJob *
+inf_ops_find_job (InfNode *node, const char *text, GError **error)
+{
+  return inf_view_require_grid (node, error)
+             ? inf_job_queue_get (inf_node_get_jobs (node), text, error)
+             : NULL;
+}
+
+GVariant *
+inf_ops_get_job (InfNode *node, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
+
+  return job ? inf_view_describe_job (node, job, NULL) : NULL;
+}
+
+void
+inf_ops_cancel_job (InfOp *op, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+
+  if (job)
+    inf_job_queue_cancel_async (inf_node_get_jobs (op->node), job, NULL, inf_op_on_done, op);
+}
+
+/* Returns: (transfer full) (nullable): the path of the job's log, which may not exist yet */
+char *
+inf_ops_find_job_log (InfNode *node, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
+
+  return job ? inf_job_runner_dup_log_path (inf_node_get_context (node), job) : NULL;
+}
+
+static GVariant *
+read_log (const char *path, guint64 offset, GError **error)
+{
+  g_autofree guint8 *data = g_malloc (READ_SIZE_BYTES);
+  int fd = open (path, O_RDONLY | O_CLOEXEC);
+  gssize n = 0;
+
+  if (fd >= 0)
+    {
+      n = offset <= G_MAXINT64 ? pread (fd, data, READ_SIZE_BYTES, (off_t)offset) : 0;
+      close (fd);
+    }
+  else if (errno != ENOENT)
+    n = -1;
+  if (n < 0)
+    {
+      inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
+      return NULL;
+    }
+  return g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, data, (gsize)n, 1);
+}
+
+GVariant *
+inf_ops_read_job_log (InfNode *node, const char *text, guint64 offset, GError **error)
+{
+  g_autofree char *path = inf_ops_find_job_log (node, text, error);
+
+  return path ? read_log (path, offset, error) : NULL;
+}
+
+static InfJobRunner *
+find_runner (InfNode *node, const char *text, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
+
+  return job ? inf_job_queue_find_runner (inf_node_get_jobs (node), job, error) : NULL;
+}
+
+static void
+on_files_listed (GObject *source, GAsyncResult *result, gpointer op)
+{
+  GError *error = NULL;
+  GVariant *files = inf_job_files_list_finish (result, &error);
+
+  inf_op_return (op, files, error);
+}
+
+void
+inf_ops_list_job_files (InfOp *op, const char *text, GError **error)
+{
+  InfJobRunner *runner = find_runner (op->node, text, error);
+
+  if (runner)
+    inf_job_files_list_async (runner->hosts, on_files_listed, op);
+}
+
+static void
+on_file_read (GObject *source, GAsyncResult *result, gpointer op)
+{
+  GError *error = NULL;
+  g_autoptr (GBytes) bytes = inf_job_files_read_finish (result, &error);
+
+  inf_op_return (op, bytes ? inf_wire_variant_from_bytes (bytes) : NULL, error);
+}
+
+void
+inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const char *file,
+                       guint64 offset, GError **error)
+{
+  InfJobRunner *runner = find_runner (op->node, text, error);
+
+  if (runner)
+    inf_job_files_read_async (runner->hosts, host, file, offset, on_file_read, op);
+}
+
+static void
+on_jobs_listed (GObject *source, GAsyncResult *result, gpointer op)
+{
+  GError *error = NULL;
+  guint total;
+  g_autoptr (GVariant) jobs = inf_view_list_jobs_finish (result, &total, &error);
+
+  inf_op_return (op, jobs ? g_variant_new ("(u@aa{sv})", total, jobs) : NULL, error);
+}
+
+void
+inf_ops_list_jobs (InfOp *op, const char *filter, guint offset, guint limit, GError **error)
+{
+  inf_view_list_jobs_async (op->node, filter, offset, limit, on_jobs_listed, op);
+}

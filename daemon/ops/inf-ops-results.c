@@ -1,0 +1,86 @@
+#include "daemon/ops/inf-ops.h"
+
+/* These operations read or delete whole files, so they run in a thread. */
+
+typedef struct
+{
+  const char *name;
+  const char *to;             /* the target folder or archive */
+  const char *const *outputs; /* the output files to copy */
+  gboolean force;
+} Request;
+
+static gboolean
+verify_in_thread (InfOp *op, GError **error)
+{
+  g_autoptr (GPtrArray) files
+      = inf_results_verify (inf_node_get_storage (op->node)->results, op->data, error);
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
+
+  for (guint i = 0; files && i < files->len; i++)
+    {
+      const InfResultFile *file = files->pdata[i];
+      g_variant_builder_add_value (
+          &builder, inf_record_to_variant (&inf_output_check_view_type,
+                                           &(InfOutputCheckView){ file->path, file->check }));
+    }
+  return files && inf_op_set_value (op, g_variant_builder_end (&builder));
+}
+
+void
+inf_ops_verify_result (InfOp *op, const char *name, GError **error)
+{
+  op->data = (gpointer)name;
+  inf_op_run_in_thread (op, verify_in_thread, NULL);
+}
+
+static gboolean
+export_in_thread (InfOp *op, GError **error)
+{
+  const Request *request = op->data;
+  g_autoptr (InfExportReport) report
+      = inf_results_export (inf_node_get_storage (op->node)->results, request->name,
+                            request->outputs, request->to, request->force, op->copy, error);
+
+  return report && inf_op_set_value (op, inf_export_report_to_variant (report));
+}
+
+void
+inf_ops_export_result (InfOp *op, const char *name, const char *const *outputs,
+                       const char *directory, gboolean force, const char *copy_id, GError **error)
+{
+  inf_op_set_data (op, &(Request){ name, directory, outputs, force }, sizeof (Request));
+  if (inf_op_begin_copy (op, copy_id, error))
+    inf_op_run_in_thread (op, export_in_thread, NULL);
+}
+
+static gboolean
+archive_in_thread (InfOp *op, GError **error)
+{
+  const Request *request = op->data;
+
+  return inf_results_archive (inf_node_get_storage (op->node)->results, request->name, request->to,
+                              op->copy, error);
+}
+
+void
+inf_ops_archive_result (InfOp *op, const char *name, const char *file, const char *copy_id,
+                        GError **error)
+{
+  inf_op_set_data (op, &(Request){ name, file }, sizeof (Request));
+  if (inf_op_begin_copy (op, copy_id, error))
+    inf_op_run_in_thread (op, archive_in_thread, NULL);
+}
+
+static gboolean
+remove_in_thread (InfOp *op, GError **error)
+{
+  return inf_results_remove (inf_node_get_storage (op->node)->results, op->data, error);
+}
+
+void
+inf_ops_remove_result (InfOp *op, const char *name, GError **error)
+{
+  op->data = (gpointer)name;
+  inf_op_run_in_thread (op, remove_in_thread, NULL);
+}
