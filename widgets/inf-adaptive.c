@@ -1,81 +1,48 @@
 #include "widgets/inf-adaptive.h"
 
+#include "widgets/inf-property.h"
+
+#define MIN_WIDTH 340
+
 /**
  * InfAdaptive:
  *
  * A replacement for AdwBreakpointBin, which needs libadwaita 1.4.
  *
  * The "narrow" property is true while the width is below "threshold", scaled by the text size. The
- * bin can shrink to "min-width" regardless of its child's current minimum, because the child is
+ * bin can shrink to MIN_WIDTH regardless of its child's current minimum, because the child is
  * expected to change its layout when "narrow" changes.
  */
 struct _InfAdaptive
 {
-  GtkWidget parent_instance;
+  AdwBin parent_instance;
 
-  GtkWidget *child;
-  int threshold;
-  int min_width;
+  guint threshold;
   gboolean is_narrow;
   guint notify_id;
 };
 
-enum
-{
-  PROP_0,
-  PROP_CHILD,
-  PROP_NARROW,
-  PROP_THRESHOLD,
-  PROP_MIN_WIDTH,
-  N_PROPS
-};
-
-static GParamSpec *props[N_PROPS];
-
-static void inf_adaptive_buildable_init (GtkBuildableIface *iface);
-
-G_DEFINE_FINAL_TYPE_WITH_CODE (InfAdaptive, inf_adaptive, GTK_TYPE_WIDGET,
-                               G_IMPLEMENT_INTERFACE (GTK_TYPE_BUILDABLE,
-                                                      inf_adaptive_buildable_init))
-
-static GtkBuildableIface *parent_buildable;
-
-static void
-inf_adaptive_add_child (GtkBuildable *buildable, GtkBuilder *builder, GObject *child,
-                        const char *type)
-{
-  if (!type && GTK_IS_WIDGET (child))
-    inf_adaptive_set_child (INF_ADAPTIVE (buildable), GTK_WIDGET (child));
-  else
-    parent_buildable->add_child (buildable, builder, child, type);
-}
-
-static void
-inf_adaptive_buildable_init (GtkBuildableIface *iface)
-{
-  parent_buildable = g_type_interface_peek_parent (iface);
-  iface->add_child = inf_adaptive_add_child;
-}
+G_DEFINE_FINAL_TYPE (InfAdaptive, inf_adaptive, ADW_TYPE_BIN)
 
 static void
 inf_adaptive_measure (GtkWidget *widget, GtkOrientation orientation, int for_size, int *minimum,
                       int *natural, int *minimum_baseline, int *natural_baseline)
 {
-  InfAdaptive *self = INF_ADAPTIVE (widget);
+  GtkWidget *child = adw_bin_get_child (ADW_BIN (widget));
   int child_min_width = 0;
 
-  if (!self->child)
+  if (!child)
     return;
   if (orientation == GTK_ORIENTATION_VERTICAL)
     {
-      gtk_widget_measure (self->child, GTK_ORIENTATION_HORIZONTAL, -1, &child_min_width, NULL, NULL,
+      gtk_widget_measure (child, GTK_ORIENTATION_HORIZONTAL, -1, &child_min_width, NULL, NULL,
                           NULL);
       if (for_size >= 0)
         for_size = MAX (for_size, child_min_width);
     }
-  gtk_widget_measure (self->child, orientation, for_size, minimum, natural, NULL, NULL);
+  gtk_widget_measure (child, orientation, for_size, minimum, natural, NULL, NULL);
   if (orientation == GTK_ORIENTATION_HORIZONTAL)
-    *minimum = MIN (*minimum, self->min_width);
+    *minimum = MIN (*minimum, MIN_WIDTH);
 }
 
 /* Returns the width below which the layout is narrow. It is scaled with the text size, because
@@ -95,7 +62,7 @@ notify_narrow (gpointer user_data)
   InfAdaptive *self = user_data;
 
   self->notify_id = 0;
-  g_object_notify_by_pspec (G_OBJECT (self), props[PROP_NARROW]);
+  g_object_notify (G_OBJECT (self), "narrow");
   return G_SOURCE_REMOVE;
 }
 
@@ -103,6 +70,7 @@ static void
 inf_adaptive_size_allocate (GtkWidget *widget, int width, int height, int baseline)
 {
   InfAdaptive *self = INF_ADAPTIVE (widget);
+  GtkWidget *child = adw_bin_get_child (ADW_BIN (widget));
   gboolean is_narrow = width < get_threshold (self);
   int min_width = 0;
 
@@ -113,110 +81,42 @@ inf_adaptive_size_allocate (GtkWidget *widget, int width, int height, int baseli
       if (!self->notify_id)
         self->notify_id = g_idle_add_full (G_PRIORITY_HIGH_IDLE, notify_narrow, self, NULL);
     }
-  if (!self->child)
+  if (!child)
     return;
-  gtk_widget_measure (self->child, GTK_ORIENTATION_HORIZONTAL, -1, &min_width, NULL, NULL, NULL);
-  gtk_widget_allocate (self->child, MAX (width, min_width), height, baseline, NULL);
+  gtk_widget_measure (child, GTK_ORIENTATION_HORIZONTAL, -1, &min_width, NULL, NULL, NULL);
+  gtk_widget_allocate (child, MAX (width, min_width), height, baseline, NULL);
 }
 
 static void
 inf_adaptive_dispose (GObject *object)
 {
-  InfAdaptive *self = INF_ADAPTIVE (object);
-
-  g_clear_handle_id (&self->notify_id, g_source_remove);
-  g_clear_pointer (&self->child, gtk_widget_unparent);
+  g_clear_handle_id (&INF_ADAPTIVE (object)->notify_id, g_source_remove);
   G_OBJECT_CLASS (inf_adaptive_parent_class)->dispose (object);
-}
-
-static void
-inf_adaptive_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  InfAdaptive *self = INF_ADAPTIVE (object);
-
-  switch (id)
-    {
-    case PROP_CHILD:
-      g_value_set_object (value, self->child);
-      break;
-    case PROP_NARROW:
-      g_value_set_boolean (value, self->is_narrow);
-      break;
-    case PROP_THRESHOLD:
-      g_value_set_int (value, self->threshold);
-      break;
-    case PROP_MIN_WIDTH:
-      g_value_set_int (value, self->min_width);
-      break;
-    default:
-      G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
-    }
-}
-
-static void
-inf_adaptive_set_property (GObject *object, guint id, const GValue *value, GParamSpec *pspec)
-{
-  InfAdaptive *self = INF_ADAPTIVE (object);
-
-  switch (id)
-    {
-    case PROP_CHILD:
-      inf_adaptive_set_child (self, g_value_get_object (value));
-      break;
-    case PROP_THRESHOLD:
-      self->threshold = g_value_get_int (value);
-      gtk_widget_queue_allocate (GTK_WIDGET (self));
-      break;
-    case PROP_MIN_WIDTH:
-      self->min_width = g_value_get_int (value);
-      gtk_widget_queue_resize (GTK_WIDGET (self));
-      break;
-    default:
-      G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
-    }
 }
 
 static void
 inf_adaptive_class_init (InfAdaptiveClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->dispose = inf_adaptive_dispose;
-  object_class->get_property = inf_adaptive_get_property;
-  object_class->set_property = inf_adaptive_set_property;
+  G_OBJECT_CLASS (klass)->dispose = inf_adaptive_dispose;
   widget_class->measure = inf_adaptive_measure;
   widget_class->size_allocate = inf_adaptive_size_allocate;
 
-  props[PROP_CHILD] = g_param_spec_object ("child", NULL, NULL, GTK_TYPE_WIDGET,
-                                           G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS);
-  props[PROP_NARROW] = g_param_spec_boolean ("narrow", NULL, NULL, FALSE,
-                                             G_PARAM_READABLE | G_PARAM_STATIC_STRINGS);
-  props[PROP_THRESHOLD] = g_param_spec_int ("threshold", NULL, NULL, 0, G_MAXINT, 600,
-                                            G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS);
-  props[PROP_MIN_WIDTH] = g_param_spec_int ("min-width", NULL, NULL, 0, G_MAXINT, 340,
-                                            G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS);
-  g_object_class_install_properties (object_class, N_PROPS, props);
+  inf_property_install (klass, g_param_spec_boolean ("narrow", NULL, NULL, FALSE, G_PARAM_READABLE),
+                        offsetof (InfAdaptive, is_narrow), NULL);
+  inf_property_install (klass,
+                        g_param_spec_uint ("threshold", NULL, NULL, 0, G_MAXINT, 600,
+                                           G_PARAM_READWRITE | G_PARAM_CONSTRUCT_ONLY),
+                        offsetof (InfAdaptive, threshold), NULL);
 }
 
 static void
 inf_adaptive_init (InfAdaptive *self)
 {
-  self->threshold = 600;
-  self->min_width = 340;
+  /* A layout manager would replace the measure and size_allocate methods. */
+  gtk_widget_set_layout_manager (GTK_WIDGET (self), NULL);
   gtk_widget_set_overflow (GTK_WIDGET (self), GTK_OVERFLOW_HIDDEN);
-}
-
-void
-inf_adaptive_set_child (InfAdaptive *self, GtkWidget *child)
-{
-  if (self->child == child)
-    return;
-  g_clear_pointer (&self->child, gtk_widget_unparent);
-  self->child = child;
-  if (child)
-    gtk_widget_set_parent (child, GTK_WIDGET (self));
-  g_object_notify_by_pspec (G_OBJECT (self), props[PROP_CHILD]);
 }
 
 gboolean

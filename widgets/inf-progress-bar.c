@@ -1,5 +1,7 @@
 #include "widgets/inf-progress-bar.h"
 
+#include "widgets/inf-property.h"
+
 #define PULSE_INTERVAL_MS 250
 #define PULSE_STEPS 12 /* from one end to the other */
 #define PULSE_WIDTH 0.25
@@ -17,11 +19,6 @@ struct _InfProgressBar
 
   double fraction;
   guint timeout_id;
-};
-
-enum
-{
-  PROP_FRACTION = 1
 };
 
 G_DEFINE_FINAL_TYPE (InfProgressBar, inf_progress_bar, GTK_TYPE_WIDGET)
@@ -84,17 +81,10 @@ inf_progress_bar_unmap (GtkWidget *widget)
 }
 
 static void
-inf_progress_bar_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
+on_fraction_set (gpointer bar)
 {
-  g_value_set_double (value, INF_PROGRESS_BAR (object)->fraction);
-}
+  InfProgressBar *self = bar;
 
-static void
-inf_progress_bar_set_property (GObject *object, guint id, const GValue *value, GParamSpec *pspec)
-{
-  InfProgressBar *self = INF_PROGRESS_BAR (object);
-
-  self->fraction = g_value_get_double (value);
   if (self->fraction < 0)
     gtk_accessible_reset_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_VALUE_NOW);
   else
@@ -106,18 +96,14 @@ inf_progress_bar_set_property (GObject *object, guint id, const GValue *value, G
 static void
 inf_progress_bar_class_init (InfProgressBarClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->get_property = inf_progress_bar_get_property;
-  object_class->set_property = inf_progress_bar_set_property;
   widget_class->snapshot = inf_progress_bar_snapshot;
   widget_class->map = inf_progress_bar_map;
   widget_class->unmap = inf_progress_bar_unmap;
-  g_object_class_install_property (
-      object_class, PROP_FRACTION,
-      g_param_spec_double ("fraction", NULL, NULL, -1, 1, 0,
-                           G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS));
+  inf_property_install (klass,
+                        g_param_spec_double ("fraction", NULL, NULL, -1, 1, 0, G_PARAM_READWRITE),
+                        offsetof (InfProgressBar, fraction), on_fraction_set);
   gtk_widget_class_set_css_name (widget_class, "jobprogress");
   gtk_widget_class_set_accessible_role (widget_class, GTK_ACCESSIBLE_ROLE_PROGRESS_BAR);
 }

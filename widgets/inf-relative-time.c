@@ -1,5 +1,6 @@
 #include "widgets/inf-relative-time.h"
 
+#include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
 
 /**
@@ -15,11 +16,6 @@ struct _InfRelativeTime
   GtkWidget *label;
   gint64 time_unix;
   guint timeout_id;
-};
-
-enum
-{
-  PROP_TIME_UNIX = 1
 };
 
 G_DEFINE_FINAL_TYPE (InfRelativeTime, inf_relative_time, GTK_TYPE_WIDGET)
@@ -66,18 +62,9 @@ inf_relative_time_unmap (GtkWidget *widget)
 }
 
 static void
-inf_relative_time_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
+on_time_set (gpointer self)
 {
-  g_value_set_int64 (value, INF_RELATIVE_TIME (object)->time_unix);
-}
-
-static void
-inf_relative_time_set_property (GObject *object, guint id, const GValue *value, GParamSpec *pspec)
-{
-  InfRelativeTime *self = INF_RELATIVE_TIME (object);
-
-  self->time_unix = g_value_get_int64 (value);
-  if (self->label)
+  if (INF_RELATIVE_TIME (self)->label)
     refresh (self);
 }
 
@@ -91,18 +78,15 @@ inf_relative_time_dispose (GObject *object)
 static void
 inf_relative_time_class_init (InfRelativeTimeClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->get_property = inf_relative_time_get_property;
-  object_class->set_property = inf_relative_time_set_property;
-  object_class->dispose = inf_relative_time_dispose;
+  G_OBJECT_CLASS (klass)->dispose = inf_relative_time_dispose;
   widget_class->map = inf_relative_time_map;
   widget_class->unmap = inf_relative_time_unmap;
-  g_object_class_install_property (object_class, PROP_TIME_UNIX,
-                                   g_param_spec_int64 ("time-unix", NULL, NULL, G_MININT64,
-                                                       G_MAXINT64, 0,
-                                                       G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS));
+  inf_property_install (
+      klass,
+      g_param_spec_int64 ("time-unix", NULL, NULL, G_MININT64, G_MAXINT64, 0, G_PARAM_READWRITE),
+      offsetof (InfRelativeTime, time_unix), on_time_set);
   gtk_widget_class_set_layout_manager_type (widget_class, GTK_TYPE_BIN_LAYOUT);
 }
 

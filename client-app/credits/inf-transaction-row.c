@@ -1,6 +1,7 @@
 #include "client-app/credits/inf-transaction-row.h"
 
 #include "client-app/credits/inf-transaction-item.h"
+#include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -16,11 +17,6 @@ struct _InfTransactionRow
 };
 
 G_DEFINE_FINAL_TYPE (InfTransactionRow, inf_transaction_row, GTK_TYPE_LIST_BOX_ROW)
-
-enum
-{
-  PROP_ITEM = 1
-};
 
 static void
 add_detail (InfTransactionRow *self, int line, const char *name, const char *amount)
@@ -72,34 +68,13 @@ on_item_changed (InfTransactionRow *self)
 }
 
 static void
-inf_transaction_row_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  g_value_set_object (value, INF_TRANSACTION_ROW (object)->item);
-}
-
-static void
-inf_transaction_row_dispose (GObject *object)
-{
-  InfTransactionRow *self = INF_TRANSACTION_ROW (object);
-
-  if (self->item)
-    g_signal_handlers_disconnect_by_data (self->item, self);
-  g_clear_object (&self->item);
-  G_OBJECT_CLASS (inf_transaction_row_parent_class)->dispose (object);
-}
-
-static void
 inf_transaction_row_class_init (InfTransactionRowClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->get_property = inf_transaction_row_get_property;
-  object_class->dispose = inf_transaction_row_dispose;
-  g_object_class_install_property (object_class, PROP_ITEM,
-                                   g_param_spec_object ("item", NULL, NULL,
-                                                        INF_TYPE_TRANSACTION_ITEM,
-                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
+  G_OBJECT_CLASS (klass)->dispose = inf_property_dispose;
+  inf_property_install_object (klass, "item", INF_TYPE_TRANSACTION_ITEM,
+                               offsetof (InfTransactionRow, item));
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-transaction-row.ui");
   gtk_widget_class_bind_template_child (widget_class, InfTransactionRow, arrow);
@@ -116,12 +91,10 @@ inf_transaction_row_init (InfTransactionRow *self)
 GtkWidget *
 inf_transaction_row_new (gpointer item, gpointer user_data)
 {
-  InfTransactionRow *self = g_object_new (INF_TYPE_TRANSACTION_ROW, NULL);
+  InfTransactionRow *self = g_object_new (INF_TYPE_TRANSACTION_ROW, "item", item, NULL);
   gboolean has_nodes = INF_TRANSACTION_ITEM (item)->view.nodes->len > 0;
 
-  self->item = g_object_ref (item);
-  g_object_notify (G_OBJECT (self), "item");
-  g_signal_connect_swapped (item, "changed", G_CALLBACK (on_item_changed), self);
+  g_signal_connect_object (item, "changed", G_CALLBACK (on_item_changed), self, G_CONNECT_SWAPPED);
   on_item_changed (self);
   gtk_list_box_row_set_activatable (GTK_LIST_BOX_ROW (self), has_nodes);
   if (has_nodes)

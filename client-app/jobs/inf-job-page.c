@@ -9,6 +9,7 @@
 #include "client-app/jobs/inf-output-file.h"
 #include "client-app/reports/inf-output-view.h"
 #include "widgets/inf-closures.h"
+#include "widgets/inf-property.h"
 
 #include <glib/gi18n.h>
 
@@ -44,11 +45,6 @@ struct _InfJobPage
   AdwBin *report;
   InfLogView *log;
   InfLiveFileGroup *live_files;
-};
-
-enum
-{
-  PROP_JOB = 1
 };
 
 G_DEFINE_FINAL_TYPE (InfJobPage, inf_job_page, ADW_TYPE_BIN)
@@ -248,12 +244,6 @@ inf_job_page_unmap (GtkWidget *widget)
 }
 
 static void
-inf_job_page_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  g_value_set_object (value, INF_JOB_PAGE (object)->job);
-}
-
-static void
 inf_job_page_dispose (GObject *object)
 {
   InfJobPage *self = INF_JOB_PAGE (object);
@@ -267,16 +257,12 @@ inf_job_page_dispose (GObject *object)
 static void
 inf_job_page_class_init (InfJobPageClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->get_property = inf_job_page_get_property;
-  object_class->dispose = inf_job_page_dispose;
+  G_OBJECT_CLASS (klass)->dispose = inf_job_page_dispose;
   widget_class->map = inf_job_page_map;
   widget_class->unmap = inf_job_page_unmap;
-  g_object_class_install_property (object_class, PROP_JOB,
-                                   g_param_spec_object ("job", NULL, NULL, INF_TYPE_JOB_ITEM,
-                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
+  inf_property_install_object (klass, "job", INF_TYPE_JOB_ITEM, offsetof (InfJobPage, job));
 
   g_type_ensure (INF_TYPE_DOWNLOAD);
   g_type_ensure (INF_TYPE_JOB_DETAILS);
@@ -327,12 +313,10 @@ inf_job_page_init (InfJobPage *self)
 InfJobPage *
 inf_job_page_new (InfClientModel *model, InfJobItem *job)
 {
-  InfJobPage *self = g_object_new (INF_TYPE_JOB_PAGE, NULL);
+  InfJobPage *self = g_object_new (INF_TYPE_JOB_PAGE, "job", job, NULL);
   GListModel *nodes = inf_job_item_get_nodes (job);
 
   self->model = g_object_ref (model);
-  self->job = g_object_ref (job);
-  g_object_notify (G_OBJECT (self), "job");
   gtk_slice_list_model_set_model (self->nodes, nodes);
   g_signal_connect_object (nodes, "items-changed", G_CALLBACK (on_nodes_changed), self,
                            G_CONNECT_SWAPPED);

@@ -3,6 +3,7 @@
 #include "client-app/inf-file-prompt.h"
 #include "client-app/submit/inf-job-field.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-property.h"
 
 #include <glib/gi18n.h>
 
@@ -30,18 +31,6 @@ struct _InfFormRow
   GtkWidget *select_button; /* of a program */
   GPtrArray *choices;       /* the value of each item of a choice */
   gboolean is_syncing;
-};
-
-enum
-{
-  PROP_DRAFT = 1,
-  PROP_FIELD,
-  PROP_KIND,
-  PROP_DESCRIPTION,
-  PROP_MINIMUM,
-  PROP_MAXIMUM,
-  PROP_PLACEHOLDER,
-  N_PROPS
 };
 
 G_DEFINE_FINAL_TYPE (InfFormRow, inf_form_row, ADW_TYPE_ACTION_ROW)
@@ -75,8 +64,10 @@ sync_control (InfFormRow *self, const char *text)
 }
 
 static void
-sync_row (InfFormRow *self)
+sync_row (gpointer row)
 {
+  InfFormRow *self = row;
+
   if (!self->draft || !self->control)
     return;
   const char *text = inf_job_draft_get (self->draft, self->field);
@@ -264,48 +255,15 @@ inf_form_row_dispose (GObject *object)
 {
   InfFormRow *self = INF_FORM_ROW (object);
 
-  g_clear_object (&self->draft);
-  g_clear_pointer (&self->field, g_free);
-  g_clear_pointer (&self->kind, g_free);
-  g_clear_pointer (&self->description, g_free);
-  G_OBJECT_CLASS (inf_form_row_parent_class)->dispose (object);
+  inf_property_dispose (object);
   g_clear_pointer (&self->choices, g_ptr_array_unref);
 }
 
 static void
-inf_form_row_set_property (GObject *object, guint id, const GValue *value, GParamSpec *pspec)
+on_draft_set (gpointer self)
 {
-  InfFormRow *self = INF_FORM_ROW (object);
-
-  switch (id)
-    {
-    case PROP_DRAFT:
-      g_set_object (&self->draft, g_value_get_object (value));
-      g_signal_connect_object (self->draft, "edited", G_CALLBACK (sync_row), self,
-                               G_CONNECT_SWAPPED);
-      break;
-    case PROP_FIELD:
-      self->field = g_value_dup_string (value);
-      break;
-    case PROP_KIND:
-      self->kind = g_value_dup_string (value);
-      break;
-    case PROP_DESCRIPTION:
-      g_free (self->description);
-      self->description = g_value_dup_string (value);
-      break;
-    case PROP_MINIMUM:
-      self->minimum = g_value_get_uint (value);
-      break;
-    case PROP_MAXIMUM:
-      self->maximum = g_value_get_uint (value);
-      break;
-    case PROP_PLACEHOLDER:
-      self->placeholder = g_value_get_uint (value);
-      break;
-    default:
-      G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
-    }
+  g_signal_connect_object (INF_FORM_ROW (self)->draft, "edited", G_CALLBACK (sync_row), self,
+                           G_CONNECT_SWAPPED);
   sync_row (self);
 }
 
@@ -315,20 +273,25 @@ inf_form_row_class_init (InfFormRowClass *klass)
   GObjectClass *object_class = G_OBJECT_CLASS (klass);
   const GParamFlags flags = G_PARAM_WRITABLE | G_PARAM_STATIC_STRINGS;
   const GParamFlags once = flags | G_PARAM_CONSTRUCT_ONLY;
-  static GParamSpec *props[N_PROPS];
 
   object_class->constructed = inf_form_row_constructed;
   object_class->dispose = inf_form_row_dispose;
-  object_class->set_property = inf_form_row_set_property;
-  props[PROP_DRAFT] = g_param_spec_object ("draft", NULL, NULL, INF_TYPE_JOB_DRAFT, flags);
-  props[PROP_FIELD] = g_param_spec_string ("field", NULL, NULL, "", once);
-  props[PROP_KIND] = g_param_spec_string ("kind", NULL, NULL, "text", once);
-  props[PROP_DESCRIPTION]
-      = g_param_spec_string ("description", NULL, NULL, "", flags | G_PARAM_CONSTRUCT);
-  props[PROP_MINIMUM] = g_param_spec_uint ("minimum", NULL, NULL, 0, G_MAXINT, 0, once);
-  props[PROP_MAXIMUM] = g_param_spec_uint ("maximum", NULL, NULL, 0, G_MAXINT, 0, once);
-  props[PROP_PLACEHOLDER] = g_param_spec_uint ("placeholder", NULL, NULL, 0, G_MAXUINT, 0, flags);
-  g_object_class_install_properties (object_class, N_PROPS, props);
+  inf_property_install (klass, g_param_spec_object ("draft", NULL, NULL, INF_TYPE_JOB_DRAFT, flags),
+                        offsetof (InfFormRow, draft), on_draft_set);
+  inf_property_install (klass, g_param_spec_string ("field", NULL, NULL, "", once),
+                        offsetof (InfFormRow, field), NULL);
+  inf_property_install (klass, g_param_spec_string ("kind", NULL, NULL, "text", once),
+                        offsetof (InfFormRow, kind), NULL);
+  inf_property_install (
+      klass, g_param_spec_string ("description", NULL, NULL, "", flags | G_PARAM_CONSTRUCT),
+      offsetof (InfFormRow, description), sync_row);
+  inf_property_install (klass, g_param_spec_uint ("minimum", NULL, NULL, 0, G_MAXINT, 0, once),
+                        offsetof (InfFormRow, minimum), NULL);
+  inf_property_install (klass, g_param_spec_uint ("maximum", NULL, NULL, 0, G_MAXINT, 0, once),
+                        offsetof (InfFormRow, maximum), NULL);
+  inf_property_install (klass,
+                        g_param_spec_uint ("placeholder", NULL, NULL, 0, G_MAXUINT, 0, flags),
+                        offsetof (InfFormRow, placeholder), sync_row);
 }
 
 static void

@@ -3,6 +3,7 @@
 #include "host-app/inf-host-status.h"
 #include "host-app/inf-usage.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/plot/inf-plot.h"
 
@@ -80,29 +81,13 @@ inf_host_earnings_unmap (GtkWidget *widget)
 }
 
 static void
-inf_host_earnings_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  g_value_set_object (value, INF_HOST_EARNINGS (object)->model);
-}
-
-static void
-inf_host_earnings_dispose (GObject *object)
-{
-  g_clear_object (&INF_HOST_EARNINGS (object)->model);
-  G_OBJECT_CLASS (inf_host_earnings_parent_class)->dispose (object);
-}
-
-static void
 inf_host_earnings_class_init (InfHostEarningsClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->get_property = inf_host_earnings_get_property;
-  object_class->dispose = inf_host_earnings_dispose;
-  g_object_class_install_property (object_class, 1,
-                                   g_param_spec_object ("model", NULL, NULL, INF_TYPE_HOST_MODEL,
-                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
+  G_OBJECT_CLASS (klass)->dispose = inf_property_dispose;
+  inf_property_install_object (klass, "model", INF_TYPE_HOST_MODEL,
+                               offsetof (InfHostEarnings, model));
   widget_class->map = inf_host_earnings_map;
   widget_class->unmap = inf_host_earnings_unmap;
   g_type_ensure (INF_TYPE_USAGE);
@@ -135,6 +120,5 @@ inf_host_earnings_init (InfHostEarnings *self)
 void
 inf_host_earnings_set_model (InfHostEarnings *self, InfHostModel *model)
 {
-  self->model = g_object_ref (model);
-  g_object_notify (G_OBJECT (self), "model");
+  g_object_set (self, "model", model, NULL);
 }

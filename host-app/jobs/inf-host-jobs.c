@@ -3,6 +3,7 @@
 #include "host-app/jobs/inf-active-jobs.h"
 #include "host-app/jobs/inf-lease-window.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-property.h"
 #include "widgets/inf-relative-time.h"
 
 /* The Jobs page: requests and running jobs above a sortable table of past jobs. */
@@ -80,29 +81,12 @@ inf_host_jobs_unmap (GtkWidget *widget)
 }
 
 static void
-inf_host_jobs_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  g_value_set_object (value, INF_HOST_JOBS (object)->model);
-}
-
-static void
-inf_host_jobs_dispose (GObject *object)
-{
-  g_clear_object (&INF_HOST_JOBS (object)->model);
-  G_OBJECT_CLASS (inf_host_jobs_parent_class)->dispose (object);
-}
-
-static void
 inf_host_jobs_class_init (InfHostJobsClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->get_property = inf_host_jobs_get_property;
-  object_class->dispose = inf_host_jobs_dispose;
-  g_object_class_install_property (object_class, 1,
-                                   g_param_spec_object ("model", NULL, NULL, INF_TYPE_HOST_MODEL,
-                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
+  G_OBJECT_CLASS (klass)->dispose = inf_property_dispose;
+  inf_property_install_object (klass, "model", INF_TYPE_HOST_MODEL, offsetof (InfHostJobs, model));
   widget_class->map = inf_host_jobs_map;
   widget_class->unmap = inf_host_jobs_unmap;
   g_type_ensure (INF_TYPE_ACTIVE_JOBS);
@@ -136,8 +120,7 @@ inf_host_jobs_init (InfHostJobs *self)
 void
 inf_host_jobs_set_model (InfHostJobs *self, InfHostModel *model)
 {
-  self->model = g_object_ref (model);
-  g_object_notify (G_OBJECT (self), "model");
+  g_object_set (self, "model", model, NULL);
   gtk_filter_list_model_set_model (self->shown_leases, inf_host_model_get_leases (model));
   gtk_filter_list_model_set_model (self->shown_past, inf_host_model_get_past_leases (model));
   inf_active_jobs_set_model (self->active, model, G_LIST_MODEL (self->shown_leases));

@@ -2,6 +2,7 @@
 
 #include "host-app/jobs/inf-host-log.h"
 #include "widgets/inf-closures.h"
+#include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -44,29 +45,12 @@ on_stop_clicked (InfLeaseWindow *self)
 }
 
 static void
-inf_lease_window_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  g_value_set_object (value, INF_LEASE_WINDOW (object)->item);
-}
-
-static void
-inf_lease_window_dispose (GObject *object)
-{
-  g_clear_object (&INF_LEASE_WINDOW (object)->item);
-  G_OBJECT_CLASS (inf_lease_window_parent_class)->dispose (object);
-}
-
-static void
 inf_lease_window_class_init (InfLeaseWindowClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->get_property = inf_lease_window_get_property;
-  object_class->dispose = inf_lease_window_dispose;
-  g_object_class_install_property (object_class, 1,
-                                   g_param_spec_object ("item", NULL, NULL, INF_TYPE_LEASE_ITEM,
-                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
+  G_OBJECT_CLASS (klass)->dispose = inf_property_dispose;
+  inf_property_install_object (klass, "item", INF_TYPE_LEASE_ITEM, offsetof (InfLeaseWindow, item));
   gtk_widget_class_add_binding_action (widget_class, GDK_KEY_Escape, 0, "window.close", NULL);
   gtk_widget_class_add_binding_action (widget_class, GDK_KEY_w, GDK_CONTROL_MASK, "window.close",
                                        NULL);
@@ -89,11 +73,9 @@ inf_lease_window_init (InfLeaseWindow *self)
 void
 inf_lease_window_show (GtkWidget *parent, InfHostModel *model, InfLeaseItem *item)
 {
-  InfLeaseWindow *self
-      = g_object_new (INF_TYPE_LEASE_WINDOW, "transient-for", gtk_widget_get_root (parent), NULL);
+  InfLeaseWindow *self = g_object_new (INF_TYPE_LEASE_WINDOW, "transient-for",
+                                       gtk_widget_get_root (parent), "item", item, NULL);
 
-  self->item = g_object_ref (item);
-  g_object_notify (G_OBJECT (self), "item");
   /* The log is deleted when the lease closes. */
   if (item->is_active)
     adw_preferences_group_add (self->log,

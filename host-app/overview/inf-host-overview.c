@@ -5,6 +5,7 @@
 #include "host-app/jobs/inf-active-jobs.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
+#include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/peers/inf-peer-graph.h"
 
@@ -67,29 +68,13 @@ start_usage (InfHostOverview *self)
 }
 
 static void
-inf_host_overview_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  g_value_set_object (value, INF_HOST_OVERVIEW (object)->model);
-}
-
-static void
-inf_host_overview_dispose (GObject *object)
-{
-  g_clear_object (&INF_HOST_OVERVIEW (object)->model);
-  G_OBJECT_CLASS (inf_host_overview_parent_class)->dispose (object);
-}
-
-static void
 inf_host_overview_class_init (InfHostOverviewClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->get_property = inf_host_overview_get_property;
-  object_class->dispose = inf_host_overview_dispose;
-  g_object_class_install_property (object_class, 1,
-                                   g_param_spec_object ("model", NULL, NULL, INF_TYPE_HOST_MODEL,
-                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
+  G_OBJECT_CLASS (klass)->dispose = inf_property_dispose;
+  inf_property_install_object (klass, "model", INF_TYPE_HOST_MODEL,
+                               offsetof (InfHostOverview, model));
   g_type_ensure (INF_TYPE_ACTIVE_JOBS);
   g_type_ensure (INF_TYPE_PEER_GRAPH);
   g_type_ensure (INF_TYPE_USAGE);
@@ -130,8 +115,7 @@ inf_host_overview_set_model (InfHostOverview *self, InfHostModel *model, InfPeer
   g_signal_connect_object (pages, "map", G_CALLBACK (start_usage), self, G_CONNECT_SWAPPED);
   g_signal_connect_object (pages, "unmap", G_CALLBACK (inf_usage_stop), self->usage,
                            G_CONNECT_SWAPPED);
-  self->model = g_object_ref (model);
-  g_object_notify (G_OBJECT (self), "model");
+  g_object_set (self, "model", model, NULL);
   inf_active_jobs_set_model (self->jobs, model, inf_host_model_get_leases (model));
   inf_peer_graph_set_list (self->graph, peers);
 }

@@ -4,6 +4,7 @@
 #include "host-app/sharing/inf-hours.h"
 #include "host-app/sharing/inf-policy-editor.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -290,12 +291,6 @@ inf_host_sharing_unmap (GtkWidget *widget)
 }
 
 static void
-inf_host_sharing_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  g_value_set_object (value, INF_HOST_SHARING (object)->model);
-}
-
-static void
 inf_host_sharing_dispose (GObject *object)
 {
   g_clear_object (&INF_HOST_SHARING (object)->model);
@@ -306,14 +301,11 @@ inf_host_sharing_dispose (GObject *object)
 static void
 inf_host_sharing_class_init (InfHostSharingClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->get_property = inf_host_sharing_get_property;
-  object_class->dispose = inf_host_sharing_dispose;
-  g_object_class_install_property (object_class, 1,
-                                   g_param_spec_object ("model", NULL, NULL, INF_TYPE_HOST_MODEL,
-                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
+  G_OBJECT_CLASS (klass)->dispose = inf_host_sharing_dispose;
+  inf_property_install_object (klass, "model", INF_TYPE_HOST_MODEL,
+                               offsetof (InfHostSharing, model));
   widget_class->map = inf_host_sharing_map;
   widget_class->unmap = inf_host_sharing_unmap;
   gtk_widget_class_install_action (widget_class, "sharing.disallow", "s", on_disallow);
@@ -410,8 +402,7 @@ inf_host_sharing_init (InfHostSharing *self)
 void
 inf_host_sharing_set_model (InfHostSharing *self, InfHostModel *model)
 {
-  self->model = g_object_ref (model);
-  g_object_notify (G_OBJECT (self), "model");
+  g_object_set (self, "model", model, NULL);
   inf_policy_editor_set_model (self->editor, model);
   g_signal_connect_object (model, "changed", G_CALLBACK (fit_sliders), self, G_CONNECT_SWAPPED);
   fit_sliders (self);

@@ -24,7 +24,6 @@ struct _InfGate
   InfSignIn *sign_in;
   gboolean is_settled; /* the first attempt to reach infinityd has finished */
   gboolean has_warned;
-  GtkWidget *content; /* the app's main pages; owned by @stack */
 };
 
 enum
@@ -112,34 +111,13 @@ on_page (InfGate *self)
 static void
 inf_gate_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
 {
-  switch (id)
-    {
-    case PROP_CONTENT:
-      g_value_set_object (value, INF_GATE (object)->content);
-      break;
-    case PROP_PAGE:
-      g_value_set_string (value, inf_gate_get_page (INF_GATE (object)));
-      break;
-    default:
-      G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
-    }
+  g_value_set_string (value, inf_gate_get_page (INF_GATE (object)));
 }
 
 static void
 inf_gate_set_property (GObject *object, guint id, const GValue *value, GParamSpec *pspec)
 {
-  InfGate *self = INF_GATE (object);
-
-  switch (id)
-    {
-    case PROP_CONTENT:
-      self->content = g_value_get_object (value);
-      if (self->content)
-        gtk_stack_add_named (self->stack, self->content, "main");
-      break;
-    default:
-      G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
-    }
+  gtk_stack_add_named (INF_GATE (object)->stack, g_value_get_object (value), "main");
 }
 
 static void
@@ -172,7 +150,7 @@ inf_gate_class_init (InfGateClass *klass)
 
   /* The app's main pages. */
   props[PROP_CONTENT] = g_param_spec_object ("content", NULL, NULL, GTK_TYPE_WIDGET,
-                                             G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS);
+                                             G_PARAM_WRITABLE | G_PARAM_STATIC_STRINGS);
   /* The screen that is shown: "service" (infinityd is not running), "sign-in" or "main". */
   props[PROP_PAGE]
       = g_param_spec_string ("page", NULL, NULL, NULL, G_PARAM_READABLE | G_PARAM_STATIC_STRINGS);

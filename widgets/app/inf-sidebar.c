@@ -1,5 +1,7 @@
 #include "widgets/app/inf-sidebar.h"
 
+#include "widgets/inf-property.h"
+
 #include <glib/gi18n.h>
 
 /**
@@ -15,15 +17,6 @@ struct _InfSidebar
   GtkListBox *list;
   AdwViewStack *stack;
 };
-
-enum
-{
-  PROP_0,
-  PROP_STACK,
-  N_PROPS
-};
-
-static GParamSpec *props[N_PROPS];
 
 G_DEFINE_FINAL_TYPE (InfSidebar, inf_sidebar, ADW_TYPE_BIN)
 
@@ -92,36 +85,15 @@ on_visible_child (InfSidebar *self)
 }
 
 static void
-set_stack (InfSidebar *self, AdwViewStack *stack)
+on_stack_set (gpointer sidebar)
 {
-  g_autoptr (GtkSelectionModel) pages = NULL;
+  InfSidebar *self = sidebar;
+  g_autoptr (GtkSelectionModel) pages = adw_view_stack_get_pages (self->stack);
 
-  if (!stack)
-    return;
-  self->stack = g_object_ref (stack);
-  pages = adw_view_stack_get_pages (stack);
   gtk_list_box_bind_model (self->list, G_LIST_MODEL (pages), make_row, NULL, NULL);
-  g_signal_connect_object (stack, "notify::visible-child", G_CALLBACK (on_visible_child), self,
-                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->stack, "notify::visible-child", G_CALLBACK (on_visible_child),
+                           self, G_CONNECT_SWAPPED);
   on_visible_child (self);
-}
-
-static void
-inf_sidebar_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  if (id == PROP_STACK)
-    g_value_set_object (value, INF_SIDEBAR (object)->stack);
-  else
-    G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
-}
-
-static void
-inf_sidebar_set_property (GObject *object, guint id, const GValue *value, GParamSpec *pspec)
-{
-  if (id == PROP_STACK)
-    set_stack (INF_SIDEBAR (object), g_value_get_object (value));
-  else
-    G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
 }
 
 /* Makes the sidebar a single tab stop, in which the arrow keys select pages. A plain list box
@@ -138,25 +110,14 @@ inf_sidebar_focus (GtkWidget *widget, GtkDirectionType direction)
 }
 
 static void
-inf_sidebar_dispose (GObject *object)
-{
-  g_clear_object (&INF_SIDEBAR (object)->stack);
-  G_OBJECT_CLASS (inf_sidebar_parent_class)->dispose (object);
-}
-
-static void
 inf_sidebar_class_init (InfSidebarClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
-
-  object_class->dispose = inf_sidebar_dispose;
-  object_class->get_property = inf_sidebar_get_property;
-  object_class->set_property = inf_sidebar_set_property;
+  G_OBJECT_CLASS (klass)->dispose = inf_property_dispose;
   GTK_WIDGET_CLASS (klass)->focus = inf_sidebar_focus;
 
-  props[PROP_STACK] = g_param_spec_object ("stack", NULL, NULL, ADW_TYPE_VIEW_STACK,
-                                           G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS);
-  g_object_class_install_properties (object_class, N_PROPS, props);
+  inf_property_install (
+      klass, g_param_spec_object ("stack", NULL, NULL, ADW_TYPE_VIEW_STACK, G_PARAM_WRITABLE),
+      offsetof (InfSidebar, stack), on_stack_set);
   g_signal_new ("activated", INF_TYPE_SIDEBAR, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
                 0);
 }

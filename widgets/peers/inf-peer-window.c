@@ -2,6 +2,7 @@
 
 #include "widgets/files/inf-send-file.h"
 #include "widgets/inf-message-dialog.h"
+#include "widgets/inf-property.h"
 #include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
@@ -22,11 +23,6 @@ struct _InfPeerWindow
   GtkListBox *details;
   GtkWidget *remove;
   GtkLabel *error;
-};
-
-enum
-{
-  PROP_PEER = 1,
 };
 
 G_DEFINE_FINAL_TYPE (InfPeerWindow, inf_peer_window, ADW_TYPE_WINDOW)
@@ -184,12 +180,6 @@ on_inviters_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-inf_peer_window_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  g_value_set_object (value, INF_PEER_WINDOW (object)->peer);
-}
-
-static void
 inf_peer_window_unrealize (GtkWidget *widget)
 {
   g_cancellable_cancel (INF_PEER_WINDOW (widget)->cancellable);
@@ -211,15 +201,11 @@ inf_peer_window_finalize (GObject *object)
 static void
 inf_peer_window_class_init (InfPeerWindowClass *klass)
 {
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->get_property = inf_peer_window_get_property;
-  object_class->finalize = inf_peer_window_finalize;
+  G_OBJECT_CLASS (klass)->finalize = inf_peer_window_finalize;
   widget_class->unrealize = inf_peer_window_unrealize;
-  g_object_class_install_property (object_class, PROP_PEER,
-                                   g_param_spec_object ("peer", NULL, NULL, INF_TYPE_PEER_ITEM,
-                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
+  inf_property_install_object (klass, "peer", INF_TYPE_PEER_ITEM, offsetof (InfPeerWindow, peer));
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-peer-window.ui");
   gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, details);
@@ -246,12 +232,10 @@ inf_peer_window_show (GtkWidget *parent, InfPeerList *list, InfPeerItem *peer)
 
   if (!node)
     return;
-  InfPeerWindow *self
-      = g_object_new (INF_TYPE_PEER_WINDOW, "transient-for", gtk_widget_get_root (parent), NULL);
+  InfPeerWindow *self = g_object_new (INF_TYPE_PEER_WINDOW, "transient-for",
+                                      gtk_widget_get_root (parent), "peer", peer, NULL);
   self->parent = g_object_ref (parent);
   self->list = g_object_ref (list);
-  self->peer = g_object_ref (peer);
-  g_object_notify (G_OBJECT (self), "peer");
   g_object_bind_property (peer, "name", self, "title", G_BINDING_SYNC_CREATE);
   add_detail (self, _ ("Address"), "address", NULL);
   add_detail (self, _ ("Capacity"), "capacity", NULL);

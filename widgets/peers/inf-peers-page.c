@@ -2,6 +2,7 @@
 
 #include "widgets/app/inf-invite-window.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-property.h"
 #include "widgets/peers/inf-add-peer-window.h"
 #include "widgets/peers/inf-peer-graph.h"
 #include "widgets/peers/inf-peer-window.h"
@@ -26,12 +27,6 @@ struct _InfPeersPage
   GtkColumnView *view;
   GtkColumnViewColumn *name_column;
   InfPeerGraph *graph;
-};
-
-enum
-{
-  PROP_LIST = 1,
-  PROP_IS_NARROW,
 };
 
 /* The columns after the name. @text and @order are properties of #InfPeerItem. */
@@ -140,36 +135,17 @@ inf_peers_page_unmap (GtkWidget *widget)
 }
 
 static void
-inf_peers_page_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
-{
-  if (id == PROP_LIST)
-    g_value_set_object (value, INF_PEERS_PAGE (object)->list);
-  else
-    g_value_set_boolean (value, INF_PEERS_PAGE (object)->is_narrow);
-}
-
-static void
-inf_peers_page_finalize (GObject *object)
-{
-  g_clear_object (&INF_PEERS_PAGE (object)->list);
-  G_OBJECT_CLASS (inf_peers_page_parent_class)->finalize (object);
-}
-
-static void
 inf_peers_page_class_init (InfPeersPageClass *klass)
 {
-  const GParamFlags flags = G_PARAM_READABLE | G_PARAM_STATIC_STRINGS;
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  object_class->get_property = inf_peers_page_get_property;
-  object_class->finalize = inf_peers_page_finalize;
+  G_OBJECT_CLASS (klass)->dispose = inf_property_dispose;
   widget_class->map = inf_peers_page_map;
   widget_class->unmap = inf_peers_page_unmap;
-  g_object_class_install_property (
-      object_class, PROP_LIST, g_param_spec_object ("list", NULL, NULL, INF_TYPE_PEER_LIST, flags));
-  g_object_class_install_property (object_class, PROP_IS_NARROW,
-                                   g_param_spec_boolean ("is-narrow", NULL, NULL, FALSE, flags));
+  inf_property_install_object (klass, "list", INF_TYPE_PEER_LIST, offsetof (InfPeersPage, list));
+  inf_property_install (klass,
+                        g_param_spec_boolean ("is-narrow", NULL, NULL, FALSE, G_PARAM_READWRITE),
+                        offsetof (InfPeersPage, is_narrow), NULL);
   g_type_ensure (INF_TYPE_PEER_GRAPH);
   g_type_ensure (INF_TYPE_PEER_ITEM);
   gtk_widget_class_install_action (widget_class, "grid.invite", NULL, activate_node_action);
@@ -210,9 +186,8 @@ inf_peers_page_set_list (InfPeersPage *self, InfPeerList *list)
 {
   g_return_if_fail (!self->list);
 
-  self->list = g_object_ref (list);
   inf_peer_graph_set_list (self->graph, list);
-  g_object_notify (G_OBJECT (self), "list");
+  g_object_set (self, "list", list, NULL);
 }
 
 /* Focuses the search entry. */
@@ -226,6 +201,5 @@ inf_peers_page_search (InfPeersPage *self)
 void
 inf_peers_page_set_narrow (InfPeersPage *self, gboolean is_narrow)
 {
-  self->is_narrow = is_narrow;
-  g_object_notify (G_OBJECT (self), "is-narrow");
+  g_object_set (self, "is-narrow", is_narrow, NULL);
 }
