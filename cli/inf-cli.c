@@ -1,6 +1,8 @@
 #include "cli/inf-cli.h"
 
+#include "cli/inf-connection.h"
 #include "cli/inf-help.h"
+#include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 
@@ -149,10 +151,12 @@ inf_cli_run_command (const InfCommand *command, int argc, char **argv)
         memmove (words + i, words + i + 1, (g_strv_length (words + i + 1) + 1) * sizeof *words);
         break;
       }
-  if (words && check_arguments (command, words + 1, &error))
+  if (words && check_arguments (command, words + 1, &error)
+      && (!command->columns || inf_list_begin (command->columns, &status, &error)))
     status = command->is_strict
                  ? run_strict (command, argc, argv, g_strv_length (words + 1), &error)
                  : command->run (words + 1, &error);
+  inf_connection_close ();
   if (error)
     status = report_error (error, command->name);
   if (error && command->gives_program_status)

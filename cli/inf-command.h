@@ -2,6 +2,7 @@
 
 #include "cli/inf-argv.h"
 #include "cli/inf-exit.h"
+#include "cli/inf-table.h"
 #include "common/record/inf-record-options.h"
 
 #include <glib.h>
@@ -38,6 +39,7 @@ typedef enum
  * @shared_options: (nullable) (array zero-terminated=1): options that another command has too
  * @options: (nullable) (array zero-terminated=1): the command's other options
  * @foreign_options: (nullable): options of other programs to translate or explain
+ * @columns: (nullable): the columns of a listing, which inf_list_begin() checks before @run
  * @min_arguments: the minimum number of positional arguments
  * @max_arguments: the maximum number of positional arguments
  * @is_strict: whether the first positional argument ends the options. A "--" that ends the options
@@ -61,6 +63,7 @@ typedef struct
   const GOptionEntry *shared_options;
   const GOptionEntry *options;
   const InfForeignOption *foreign_options;
+  const InfColumn *columns;
   guint min_arguments;
   guint max_arguments;
   gboolean is_strict;

@@ -1,5 +1,6 @@
 #include "cli/inf-copy-call.h"
 
+#include "cli/inf-connection.h"
 #include "cli/inf-progress.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-signal-trap.h"
@@ -91,12 +92,12 @@ wait_for_reply (Call *call)
  * Returns: (transfer full) (nullable): the reply
  */
 GVariant *
-inf_copy_call (InfClient *client, gpointer proxy, const char *method, GVariant *arguments,
-               gboolean shows_progress, GError **error)
+inf_copy_call (gpointer proxy, const char *method, GVariant *arguments, gboolean shows_progress,
+               GError **error)
 {
   g_autoptr (GVariant) owned = g_variant_ref_sink (arguments);
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
-  Call call = { .copies = inf_client_get_copies (client, error) };
+  Call call = { .copies = inf_client_get_copies (inf_connection_open (error), error) };
 
   if (!call.copies)
     return NULL;

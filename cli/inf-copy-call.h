@@ -8,5 +8,5 @@
 
 void inf_copy_call_show_progress (InfProgress *progress, const char *verb, guint64 done_bytes,
                                   guint64 total_bytes);
-GVariant *inf_copy_call (InfClient *client, gpointer proxy, const char *method, GVariant *arguments,
+GVariant *inf_copy_call (gpointer proxy, const char *method, GVariant *arguments,
                          gboolean shows_progress, GError **error);

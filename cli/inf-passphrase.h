@@ -5,3 +5,7 @@
 char *inf_passphrase_read (int fd, const char *prompt, GError **error);
 char *inf_passphrase_read_new (int fd, GError **error);
 void inf_passphrase_wipe (char *passphrase);
+
+/* A passphrase in a g_autoptr() is wiped at the end of its scope. */
+typedef char InfPassphrase;
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPassphrase, inf_passphrase_wipe)

@@ -1,5 +1,6 @@
 #include "cli/inf-transfer-watch.h"
 
+#include "cli/inf-connection.h"
 #include "cli/inf-progress.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-signal-trap.h"
@@ -149,8 +150,8 @@ wait_for_end (Watch *watch, GDBusConnection *connection)
  * Returns: (transfer full) (nullable): the last known state of the transfer
  */
 GVariant *
-inf_transfer_watch (InfClient *client, InfDBusFiles1 *files, const char *transfer,
-                    gboolean shows_progress, int *ret_signal, GError **error)
+inf_transfer_watch (InfDBusFiles1 *files, const char *transfer, gboolean shows_progress,
+                    int *ret_signal, GError **error)
 {
   Watch watch = { .files = files, .id = transfer };
   g_autoptr (InfSignalTrap) trap = inf_signal_trap_new (FALSE, on_signal, &watch);
@@ -162,7 +163,7 @@ inf_transfer_watch (InfClient *client, InfDBusFiles1 *files, const char *transfe
   handler = g_signal_connect (watch.files, "transfer-changed", G_CALLBACK (on_changed), &watch);
   is_seen = find_transfer (&watch, error);
   if (is_seen && !(watch.last && has_ended (watch.last)))
-    wait_for_end (&watch, inf_client_get_connection (client));
+    wait_for_end (&watch, inf_client_get_connection (inf_connection_open (NULL)));
   g_signal_handler_disconnect (watch.files, handler);
   g_main_loop_unref (watch.loop);
   g_clear_pointer (&watch.progress, inf_progress_free);

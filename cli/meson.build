@@ -25,6 +25,7 @@ cli_src = files(
   'inf-argv.c',
   'inf-cli.c',
   'inf-command.c',
+  'inf-connection.c',
   'inf-copy-call.c',
   'inf-completion.c',
   'inf-exit.c',

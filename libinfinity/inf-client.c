@@ -198,11 +198,14 @@ inf_client_free (InfClient *client)
 }
 
 /* Creates a proxy on first use, because loading its properties costs a round trip. This function
- * and the getters below return their proxies as (transfer none). */
+ * and the getters below return their proxies as (transfer none). They return NULL if @client is
+ * NULL, so that one check covers connecting too. */
 
 static gpointer
 ensure_proxy (InfClient *client, InfContractPart part, GDBusProxyFlags flags, GError **error)
 {
+  if (!client)
+    return NULL;
   if (client->proxies[part])
     return client->proxies[part];
   g_autoptr (GDBusProxy) proxy = inf_contract_new_proxy (client->connection, part, flags);

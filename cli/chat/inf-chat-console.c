@@ -2,6 +2,7 @@
 
 #include "cli/chat/inf-chat-screen.h"
 #include "cli/chat/inf-chat-text.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-exit.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
@@ -510,10 +511,11 @@ console_clear (Console *console)
  * Returns: the exit status
  */
 int
-inf_chat_console (InfClient *client, const char *room, gboolean is_json, GError **error)
+inf_chat_console (const char *room, gboolean is_json, GError **error)
 {
-  GDBusConnection *connection = inf_client_get_connection (client);
-  Console console = { .chat = inf_client_get_chat (client, error), .is_json = is_json };
+  GDBusConnection *connection = inf_client_get_connection (inf_connection_open (NULL));
+  Console console
+      = { .chat = inf_client_get_chat (inf_connection_open (error), error), .is_json = is_json };
 
   if (!console.chat)
     return INF_EXIT_FAILURE;

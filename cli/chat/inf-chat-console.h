@@ -2,4 +2,4 @@
 
 #include "libinfinity/inf-client.h"
 
-int inf_chat_console (InfClient *client, const char *room, gboolean is_json, GError **error);
+int inf_chat_console (const char *room, gboolean is_json, GError **error);

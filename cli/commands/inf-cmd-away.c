@@ -1,6 +1,7 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "common/inf-quantity.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-terminal.h"
 
 #include <stdio.h>
@@ -63,15 +64,13 @@ parse_end (char **arguments, gint64 *ret_unix_us, GError **error)
 static int
 run_away (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autofree char *when = NULL;
   InfDBusNode1 *node;
   gint64 until_unix_us = 0;
 
   if (!is_back && !parse_end (arguments, &until_unix_us, error))
     return INF_EXIT_USAGE;
-  client = inf_client_connect (error);
-  node = client ? inf_client_get_node (client, error) : NULL;
+  node = inf_client_get_node (inf_connection_open (error), error);
   if (!node || !inf_dbus_node1_call_set_away_sync (node, until_unix_us, NULL, error))
     return INF_EXIT_FAILURE;
   if (is_back)

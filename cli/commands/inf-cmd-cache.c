@@ -1,5 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -20,9 +21,9 @@ static const InfColumn columns[] = {
 };
 
 static InfDBusHost1 *
-get_host (InfClient *client, GError **error)
+get_host (GError **error)
 {
-  InfDBusHost1 *host = client ? inf_client_get_host (client, error) : NULL;
+  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
   if (host)
     g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (host), TIMEOUT_MS);
@@ -33,12 +34,8 @@ static int
 run_cache (char **arguments, GError **error)
 {
   g_autoptr (GVariant) entries = NULL;
-  int status;
+  InfDBusHost1 *host = get_host (error);
 
-  if (!inf_list_begin (columns, &status, error))
-    return status;
-  g_autoptr (InfClient) client = inf_client_connect (error);
-  InfDBusHost1 *host = get_host (client, error);
   if (!host || !inf_dbus_host1_call_list_cache_sync (host, &entries, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (columns, "id", entries, "The software cache is empty.", error);
@@ -47,8 +44,7 @@ run_cache (char **arguments, GError **error)
 static int
 run_clear (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = inf_client_connect (error);
-  InfDBusHost1 *host = get_host (client, error);
+  InfDBusHost1 *host = get_host (error);
   guint64 freed_bytes;
   guint n_kept;
 
@@ -82,6 +78,7 @@ const InfCommand inf_commands_cache[] = {
     .examples = "infinity cache\n"
                 "infinity cache --json",
     .options = options,
+    .columns = columns,
     .run = run_cache },
   { .name = "cache clear",
     .summary = "Remove the cached software that no job is using",

@@ -2,6 +2,7 @@
 #include "cli/chat/inf-chat-text.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
@@ -58,7 +59,6 @@ static int
 run_chat (char **arguments, GError **error)
 {
   const char *room = arguments[0] ? arguments[0] : "";
-  g_autoptr (InfClient) client = NULL;
   InfDBusChat1 *chat;
   int status;
 
@@ -70,23 +70,21 @@ run_chat (char **arguments, GError **error)
     }
   if (lists && !inf_list_begin (columns, &status, error))
     return status;
-  client = inf_client_connect (error);
-  chat = client ? inf_client_get_chat (client, error) : NULL;
+  chat = inf_client_get_chat (inf_connection_open (error), error);
   if (!chat)
     return INF_EXIT_FAILURE;
   if (lists)
     return list_people (chat, error);
   if (searched)
     return search (chat, room, error);
-  return inf_chat_console (client, room, inf_list_options.is_json, error);
+  return inf_chat_console (room, inf_list_options.is_json, error);
 }
 
 static int
 run_serve (char **arguments, GError **error)
 {
   const char *room = arguments[0] ? arguments[0] : DEFAULT_ROOM;
-  g_autoptr (InfClient) client = inf_client_connect (error);
-  InfDBusChat1 *chat = client ? inf_client_get_chat (client, error) : NULL;
+  InfDBusChat1 *chat = inf_client_get_chat (inf_connection_open (error), error);
 
   if (!chat || !inf_dbus_chat1_call_open_sync (chat, room, NULL, error))
     return INF_EXIT_FAILURE;
@@ -101,8 +99,7 @@ static int
 run_close (char **arguments, GError **error)
 {
   const char *room = arguments[0] ? arguments[0] : DEFAULT_ROOM;
-  g_autoptr (InfClient) client = inf_client_connect (error);
-  InfDBusChat1 *chat = client ? inf_client_get_chat (client, error) : NULL;
+  InfDBusChat1 *chat = inf_client_get_chat (inf_connection_open (error), error);
 
   if (!chat || !inf_dbus_chat1_call_close_sync (chat, room, NULL, error))
     return INF_EXIT_FAILURE;

@@ -1,5 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
@@ -7,13 +8,6 @@
 #define PAGE_ENTRIES 1000
 
 static int opt_limit = 50;
-
-static InfDBusCredits1 *
-open_credits (InfClient **ret_client, GError **error)
-{
-  *ret_client = inf_client_connect (error);
-  return *ret_client ? inf_client_get_credits (*ret_client, error) : NULL;
-}
 
 static const InfColumn account_columns[] = {
   { "balance", "Balance", INF_CELL_CREDITS },     { "rate", "Per second", INF_CELL_PRICE },
@@ -25,8 +19,7 @@ static const InfColumn account_columns[] = {
 static int
 run_credits (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusCredits1 *credits = open_credits (&client, error);
+  InfDBusCredits1 *credits = inf_client_get_credits (inf_connection_open (error), error);
 
   if (!credits)
     return INF_EXIT_FAILURE;
@@ -98,7 +91,6 @@ read_history (InfDBusCredits1 *credits, guint limit, GError **error)
 static int
 run_history (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) entries = NULL;
   InfDBusCredits1 *credits;
   int status;
@@ -111,7 +103,7 @@ run_history (char **arguments, GError **error)
     }
   if (!inf_list_begin (history_columns, &status, error))
     return status;
-  credits = open_credits (&client, error);
+  credits = inf_client_get_credits (inf_connection_open (error), error);
   entries = credits ? read_history (credits, (guint)opt_limit, error) : NULL;
   if (!entries)
     return INF_EXIT_FAILURE;

@@ -1,6 +1,7 @@
 #include "common/record/inf-record-json.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -35,13 +36,6 @@ static const InfColumn stats_columns[] = {
   { "ready", "READY", INF_CELL_NUMBER },   { "keys", "KEYS", INF_CELL_NUMBER },
   { "used", "USED", INF_CELL_SIZE },       { NULL },
 };
-
-static InfDBusTable1 *
-open_table (InfClient **ret_client, GError **error)
-{
-  *ret_client = inf_client_connect (error);
-  return *ret_client ? inf_client_get_table (*ret_client, error) : NULL;
-}
 
 /* Returns the options dictionary for Put or Delete as a floating reference, or NULL on error. */
 static GVariant *
@@ -87,7 +81,6 @@ read_value (char **arguments, GError **error)
 static int
 run_put (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GBytes) value = read_value (arguments, error);
   GVariant *options = value ? parse_options (error) : NULL;
   guint64 version;
@@ -95,7 +88,7 @@ run_put (char **arguments, GError **error)
   if (!options)
     return INF_EXIT_USAGE;
   g_variant_ref_sink (options);
-  InfDBusTable1 *table = open_table (&client, error);
+  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
   gboolean ok
       = table
         && inf_dbus_table1_call_put_sync (table, arguments[0], inf_wire_variant_from_bytes (value),
@@ -151,9 +144,8 @@ save_value (GVariant *value, GError **error)
 static int
 run_get (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) value = NULL, info = NULL;
-  InfDBusTable1 *table = open_table (&client, error);
+  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
   g_auto (GVariantDict) options = G_VARIANT_DICT_INIT (NULL);
   guint64 version;
 
@@ -179,14 +171,13 @@ run_get (char **arguments, GError **error)
 static int
 run_del (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   GVariant *options = parse_options (error);
   InfDBusTable1 *table;
 
   if (!options)
     return INF_EXIT_USAGE;
   g_variant_ref_sink (options);
-  table = open_table (&client, error);
+  table = inf_client_get_table (inf_connection_open (error), error);
   gboolean ok
       = table && inf_dbus_table1_call_delete_sync (table, arguments[0], options, NULL, error);
   g_variant_unref (options);
@@ -199,8 +190,7 @@ run_del (char **arguments, GError **error)
 static int
 run_watch (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusTable1 *table = open_table (&client, error);
+  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
   guint64 version = 0;
 
   if (!table)
@@ -222,14 +212,10 @@ run_watch (char **arguments, GError **error)
 static int
 run_list (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_auto (GVariantBuilder) all = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   g_autofree char *next = g_strdup ("");
-  int status;
+  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
 
-  if (!inf_list_begin (key_columns, &status, error))
-    return status;
-  InfDBusTable1 *table = open_table (&client, error);
   if (!table)
     return INF_EXIT_FAILURE;
   do
@@ -254,9 +240,8 @@ run_list (char **arguments, GError **error)
 static int
 run_recover (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_auto (GStrv) missing = NULL;
-  InfDBusTable1 *table = open_table (&client, error);
+  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
   guint n_behind, n_lost;
 
   if (!table)
@@ -286,14 +271,9 @@ run_recover (char **arguments, GError **error)
 static int
 run_where (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) owners = NULL;
-  InfDBusTable1 *table;
-  int status;
+  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
 
-  if (!inf_list_begin (owner_columns, &status, error))
-    return status;
-  table = open_table (&client, error);
   if (!table
       || !inf_dbus_table1_call_list_replicas_sync (table, arguments[0], &owners, NULL, error))
     return INF_EXIT_FAILURE;
@@ -303,9 +283,8 @@ run_where (char **arguments, GError **error)
 static int
 run_stats (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) stats = NULL;
-  InfDBusTable1 *table = open_table (&client, error);
+  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
 
   if (!table || !inf_dbus_table1_call_stats_sync (table, &stats, NULL, error))
     return INF_EXIT_FAILURE;
@@ -388,6 +367,7 @@ const InfCommand inf_commands_dht[] = {
     .examples = "infinity dht list user/",
     .options = list_options,
     .max_arguments = 1,
+    .columns = key_columns,
     .run = run_list },
   { .name = "dht replicas",
     .arguments = "KEY",
@@ -396,6 +376,7 @@ const InfCommand inf_commands_dht[] = {
     .options = list_options,
     .min_arguments = 1,
     .max_arguments = 1,
+    .columns = owner_columns,
     .run = run_where },
   { .name = "dht stats",
     .summary = "Show statistics for the DHT and this node's part of it",

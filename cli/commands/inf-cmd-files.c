@@ -1,6 +1,7 @@
 #include "common/record/inf-record-json.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-copy-call.h"
 #include "cli/inf-list.h"
 #include "cli/inf-progress.h"
@@ -80,13 +81,6 @@ static const InfColumn found_columns[] = {
   { NULL },
 };
 
-static InfDBusFiles1 *
-open_files (InfClient **ret_client, GError **error)
-{
-  *ret_client = inf_client_connect (error);
-  return *ret_client ? inf_client_get_files (*ret_client, error) : NULL;
-}
-
 /* Returns the absolute path, or NULL if it is not UTF-8 and so cannot be sent over D-Bus. */
 static char *
 make_path (const char *argument, GError **error)
@@ -124,14 +118,9 @@ make_target (GError **error)
 static int
 run_list (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) list = NULL;
-  InfDBusFiles1 *files;
-  int status;
+  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
 
-  if (!inf_list_begin (file_columns, &status, error))
-    return status;
-  files = open_files (&client, error);
   if (!files || !inf_dbus_files1_call_list_sync (files, &list, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (file_columns, "sha256", list,
@@ -141,14 +130,9 @@ run_list (char **arguments, GError **error)
 static int
 run_transfers (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) list = NULL;
-  InfDBusFiles1 *files;
-  int status;
+  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
 
-  if (!inf_list_begin (transfer_columns, &status, error))
-    return status;
-  files = open_files (&client, error);
   if (!files || !inf_dbus_files1_call_list_transfers_sync (files, &list, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (transfer_columns, "id", list, "No transfers since infinityd started.",
@@ -158,7 +142,6 @@ run_transfers (char **arguments, GError **error)
 static int
 run_search (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) found = NULL;
   InfDBusFiles1 *files;
   gboolean has_more;
@@ -166,7 +149,7 @@ run_search (char **arguments, GError **error)
 
   if (!inf_list_begin (found_columns, &status, error))
     return status;
-  files = open_files (&client, error);
+  files = inf_client_get_files (inf_connection_open (error), error);
   if (!files
       || !inf_dbus_files1_call_search_sync (files, (const char *const *)arguments, &found,
                                             &has_more, NULL, error))
@@ -184,8 +167,7 @@ run_search (char **arguments, GError **error)
 static int
 run_add (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusFiles1 *files = open_files (&client, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
 
   for (guint i = 0; files && arguments[i]; i++)
     {
@@ -193,7 +175,7 @@ run_add (char **arguments, GError **error)
       if (!path || !check_not_folder (path, "use 'infinity files share' to share a folder", error))
         return INF_EXIT_FAILURE;
       g_autoptr (GVariant) reply
-          = inf_copy_call (client, files, "Add", g_variant_new ("(ss)", path, INF_COPY_ID),
+          = inf_copy_call (files, "Add", g_variant_new ("(ss)", path, INF_COPY_ID),
                            !inf_list_options.is_quiet, error);
       g_autofree char *line = NULL;
       const char *sha256;
@@ -242,17 +224,16 @@ static int
 run_get (char **arguments, GError **error)
 {
   g_autofree char *to = make_target (error);
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) transfer = NULL;
   g_autofree char *id = NULL;
-  InfDBusFiles1 *files = to ? open_files (&client, error) : NULL;
+  InfDBusFiles1 *files = to ? inf_client_get_files (inf_connection_open (error), error) : NULL;
   int number;
 
   if (!files
       || !inf_dbus_files1_call_fetch_sync (files, arguments[0], opt_name ? opt_name : "", to, &id,
                                            NULL, error))
     return INF_EXIT_FAILURE;
-  transfer = inf_transfer_watch (client, files, id, !inf_list_options.is_quiet, &number, error);
+  transfer = inf_transfer_watch (files, id, !inf_list_options.is_quiet, &number, error);
   return transfer ? report_transfer (transfer, number, error) : INF_EXIT_FAILURE;
 }
 
@@ -260,14 +241,12 @@ static int
 run_accept (char **arguments, GError **error)
 {
   g_autofree char *to = make_target (error);
-  g_autoptr (InfClient) client = NULL;
-  InfDBusFiles1 *files = to ? open_files (&client, error) : NULL;
+  InfDBusFiles1 *files = to ? inf_client_get_files (inf_connection_open (error), error) : NULL;
   int number;
 
   if (!files || !inf_dbus_files1_call_accept_sync (files, arguments[0], to, NULL, error))
     return INF_EXIT_FAILURE;
-  g_autoptr (GVariant) transfer
-      = inf_transfer_watch (client, files, arguments[0], TRUE, &number, error);
+  g_autoptr (GVariant) transfer = inf_transfer_watch (files, arguments[0], TRUE, &number, error);
   return transfer ? report_transfer (transfer, number, error) : INF_EXIT_FAILURE;
 }
 
@@ -275,8 +254,7 @@ static int
 run_send (char **arguments, GError **error)
 {
   g_autofree char *path = make_path (arguments[0], error);
-  g_autoptr (InfClient) client = NULL;
-  InfDBusFiles1 *files = path ? open_files (&client, error) : NULL;
+  InfDBusFiles1 *files = path ? inf_client_get_files (inf_connection_open (error), error) : NULL;
 
   if (!files || !check_not_folder (path, "create an archive and send that", error))
     return INF_EXIT_FAILURE;
@@ -288,9 +266,8 @@ run_send (char **arguments, GError **error)
   inf_terminal_message (
       "Waiting for %s to accept the file (the offer appears in its 'infinity status')…",
       arguments[1]);
-  g_autoptr (GVariant) reply
-      = inf_copy_call (client, files, "Send",
-                       g_variant_new ("(sss)", path, arguments[1], INF_COPY_ID), FALSE, error);
+  g_autoptr (GVariant) reply = inf_copy_call (
+      files, "Send", g_variant_new ("(sss)", path, arguments[1], INF_COPY_ID), FALSE, error);
   if (!reply)
     return INF_EXIT_FAILURE;
   inf_terminal_message ("%s received '%s'.", arguments[1], arguments[0]);
@@ -342,8 +319,7 @@ await_hashing (InfDBusFiles1 *files, GError **error)
 static int
 run_share (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusFiles1 *files = open_files (&client, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
   g_autoptr (GVariant) sharing = NULL;
   g_autofree const char **paths = NULL;
   guint32 n_files = 0, n_skipped = 0;
@@ -379,8 +355,7 @@ run_share (char **arguments, GError **error)
 static int
 run_unshare (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusFiles1 *files = open_files (&client, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
 
   return files && set_shared (files, arguments, FALSE, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
@@ -388,15 +363,13 @@ run_unshare (char **arguments, GError **error)
 static int
 run_check (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusFiles1 *files = open_files (&client, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
   g_autoptr (GVariant) reply = NULL;
   g_auto (GStrv) damaged = NULL;
   guint32 n_files;
 
   if (!files
-      || !(reply = inf_copy_call (client, files, "Check", g_variant_new ("(s)", INF_COPY_ID), TRUE,
-                                  error)))
+      || !(reply = inf_copy_call (files, "Check", g_variant_new ("(s)", INF_COPY_ID), TRUE, error)))
     return INF_EXIT_FAILURE;
   g_variant_get (reply, "(u^as)", &n_files, &damaged);
   if (!damaged[0])
@@ -415,8 +388,7 @@ run_check (char **arguments, GError **error)
 static int
 run_cancel (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusFiles1 *files = open_files (&client, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
 
   if (!files || !inf_dbus_files1_call_cancel_transfer_sync (files, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
@@ -432,13 +404,11 @@ run_save (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   g_autofree char *path = g_build_filename (
       destination, g_file_test (destination, G_FILE_TEST_IS_DIR) ? arguments[0] : NULL, NULL);
-  g_autoptr (InfClient) client = NULL;
-  InfDBusFiles1 *files = open_files (&client, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
   g_autoptr (GVariant) reply = NULL;
 
   if (files)
-    reply = inf_copy_call (client, files, "Save",
-                           g_variant_new ("(sss)", arguments[0], path, INF_COPY_ID),
+    reply = inf_copy_call (files, "Save", g_variant_new ("(sss)", arguments[0], path, INF_COPY_ID),
                            !inf_list_options.is_quiet, error);
   if (!reply)
     return INF_EXIT_FAILURE;
@@ -449,8 +419,7 @@ run_save (char **arguments, GError **error)
 static int
 run_remove (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusFiles1 *files = open_files (&client, error);
+  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
 
   for (guint i = 0; files && arguments[i]; i++)
     {
@@ -484,6 +453,7 @@ const InfCommand inf_commands_files[] = {
     .examples = "infinity files\n"
                 "infinity files --columns name,size",
     .options = list_options,
+    .columns = file_columns,
     .run = run_list },
   { .name = "files add",
     .arguments = "FILE…",
@@ -535,6 +505,7 @@ const InfCommand inf_commands_files[] = {
     .summary = "List current and past file offers and transfers",
     .examples = "infinity files transfers",
     .options = list_options,
+    .columns = transfer_columns,
     .run = run_transfers },
   { .name = "files cancel",
     .arguments = "TRANSFER",

@@ -1,5 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -12,18 +13,9 @@ static char *opt_lifetime;
 static int opt_uses = 1;
 static gboolean opt_gives_grant;
 
-/* Connects to infinityd. The returned proxy belongs to @ret_client. */
-static InfDBusNode1 *
-open_node (InfClient **ret_client, GError **error)
-{
-  *ret_client = inf_client_connect (error);
-  return *ret_client ? inf_client_get_node (*ret_client, error) : NULL;
-}
-
 static int
 run_create (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_auto (GVariantDict) options = G_VARIANT_DICT_INIT (NULL);
   InfDBusNode1 *node;
   guint64 grant_ucredits;
@@ -34,7 +26,7 @@ run_create (char **arguments, GError **error)
         return INF_EXIT_USAGE;
       g_variant_dict_insert (&options, "grant", "t", grant_ucredits);
     }
-  node = open_node (&client, error);
+  node = inf_client_get_node (inf_connection_open (error), error);
   if (!node
       || !inf_dbus_node1_call_create_grid_sync (node, arguments[0],
                                                 opt_node_name ? opt_node_name : "",
@@ -48,7 +40,6 @@ run_create (char **arguments, GError **error)
 static int
 run_invite (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autofree char *token = NULL, *safe = NULL, *line = NULL, *expires = NULL;
   InfDBusNode1 *node;
   guint64 lifetime_s = 0;
@@ -69,7 +60,7 @@ run_invite (char **arguments, GError **error)
                            "--uses must be at least 1");
       return INF_EXIT_USAGE;
     }
-  node = open_node (&client, error);
+  node = inf_client_get_node (inf_connection_open (error), error);
   if (!node
       || !inf_dbus_node1_call_invite_sync (node, (guint32)lifetime_s, (guint32)opt_uses,
                                            opt_uses == 1 || opt_gives_grant, &token,
@@ -94,8 +85,7 @@ run_invite (char **arguments, GError **error)
 static int
 run_revoke_invites (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusNode1 *node = open_node (&client, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
   guint n_uses;
 
   if (!node || !inf_dbus_node1_call_withdraw_invites_sync (node, &n_uses, NULL, error))
@@ -111,8 +101,7 @@ run_revoke_invites (char **arguments, GError **error)
 static int
 run_join (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusNode1 *node = open_node (&client, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
 
   if (!node
       || !inf_dbus_node1_call_join_grid_sync (node, arguments[0],
@@ -125,8 +114,7 @@ run_join (char **arguments, GError **error)
 static int
 run_leave (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusNode1 *node = open_node (&client, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
 
   if (!node || !inf_dbus_node1_call_leave_grid_sync (node, NULL, error))
     return INF_EXIT_FAILURE;
@@ -137,8 +125,7 @@ run_leave (char **arguments, GError **error)
 static int
 run_remove (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusNode1 *node = open_node (&client, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
 
   if (!node || !inf_dbus_node1_call_remove_member_sync (node, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
@@ -149,8 +136,7 @@ run_remove (char **arguments, GError **error)
 static int
 set_inviter (const char *member, gboolean is_inviter, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusNode1 *node = open_node (&client, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
 
   if (!node || !inf_dbus_node1_call_set_inviter_sync (node, member, is_inviter, NULL, error))
     return INF_EXIT_FAILURE;
@@ -180,7 +166,6 @@ run_inviters (char **arguments, GError **error)
   static const InfColumn columns[]
       = { { "name", "NAME", INF_CELL_TEXT }, { "id", "ID", INF_CELL_TEXT }, { NULL } };
   g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) inviters = NULL, rows = NULL;
   InfDBusNode1 *node;
   const char *id, *name;
@@ -189,7 +174,7 @@ run_inviters (char **arguments, GError **error)
 
   if (!inf_list_begin (columns, &status, error))
     return status;
-  node = open_node (&client, error);
+  node = inf_client_get_node (inf_connection_open (error), error);
   if (!node || !inf_dbus_node1_call_list_inviters_sync (node, &inviters, NULL, error))
     return INF_EXIT_FAILURE;
   g_variant_iter_init (&iter, inviters);
@@ -212,14 +197,9 @@ static const InfColumn member_columns[] = {
 static int
 run_members (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) peers = NULL;
-  InfDBusNode1 *node;
-  int status;
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
 
-  if (!inf_list_begin (member_columns, &status, error))
-    return status;
-  node = open_node (&client, error);
   if (!node || !inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (
@@ -287,6 +267,7 @@ const InfCommand inf_commands_grid[] = {
     .summary = "List the members of the grid",
     .examples = "infinity grid members",
     .options = members_options,
+    .columns = member_columns,
     .run = run_members },
   { .name = "grid remove",
     .arguments = "MEMBER",

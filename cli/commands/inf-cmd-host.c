@@ -2,6 +2,7 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "common/host/inf-hours-text.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "cli/job/inf-log-output.h"
 #include "common/inf-quantity.h"
@@ -14,19 +15,11 @@
 
 static InfRecordOptions set_options = { &inf_settings_type };
 
-static InfDBusHost1 *
-open_host (InfClient **ret_client, GError **error)
-{
-  *ret_client = inf_client_connect (error);
-  return *ret_client ? inf_client_get_host (*ret_client, error) : NULL;
-}
-
 static gboolean
 set_hosting (gboolean hosting, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_auto (GVariantDict) policy = G_VARIANT_DICT_INIT (NULL);
-  InfDBusHost1 *host = open_host (&client, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
   if (!host)
     return FALSE;
@@ -52,10 +45,10 @@ format_state (InfDBusHost1 *host)
 static int
 run_start (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   /* Open a new D-Bus connection, so that the proxy's cached State property shows that hosting
    * has started. */
-  InfDBusHost1 *host = set_hosting (TRUE, error) ? open_host (&client, error) : NULL;
+  g_autoptr (InfClient) reopened = set_hosting (TRUE, error) ? inf_client_connect (error) : NULL;
+  InfDBusHost1 *host = inf_client_get_host (reopened, error);
 
   if (!host)
     return INF_EXIT_FAILURE;
@@ -84,7 +77,6 @@ run_stop (char **arguments, GError **error)
 static int
 run_set (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) policy = inf_record_options_parse (&set_options, error);
   InfDBusHost1 *host;
 
@@ -96,7 +88,7 @@ run_set (char **arguments, GError **error)
                            "no settings given; pass at least one option, such as --slots");
       return INF_EXIT_USAGE;
     }
-  host = open_host (&client, error);
+  host = inf_client_get_host (inf_connection_open (error), error);
   if (!host || !inf_dbus_host1_call_set_policy_sync (host, policy, NULL, error))
     return INF_EXIT_FAILURE;
   return INF_EXIT_SUCCESS;
@@ -181,10 +173,9 @@ insert_all (GVariantDict *dict, GVariant *dictionary)
 static int
 run_show (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GArray) columns = g_array_new (TRUE, TRUE, sizeof (InfColumn));
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  InfDBusHost1 *host = open_host (&client, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
   if (!host)
     return INF_EXIT_FAILURE;
@@ -226,14 +217,9 @@ static const InfColumn lease_columns[] = {
 static int
 run_leases (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) leases = NULL;
-  InfDBusHost1 *host;
-  int status;
+  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
-  if (!inf_list_begin (lease_columns, &status, error))
-    return status;
-  host = open_host (&client, error);
   if (!host || !inf_dbus_host1_call_list_leases_sync (host, &leases, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (lease_columns, "id", leases, "No jobs are running on this host.", error);
@@ -242,8 +228,7 @@ run_leases (char **arguments, GError **error)
 static int
 run_stop_lease (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusHost1 *host = open_host (&client, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
   if (!host || !inf_dbus_host1_call_stop_lease_sync (host, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
@@ -257,8 +242,7 @@ static int
 run_log (char **arguments, GError **error)
 {
   g_autoptr (InfLogOutput) output = inf_log_output_new (STDOUT_FILENO);
-  g_autoptr (InfClient) client = NULL;
-  InfDBusHost1 *host = open_host (&client, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
   guint64 offset = 0, start;
   gsize size_bytes = 0;
 
@@ -308,6 +292,7 @@ const InfCommand inf_commands_host[] = {
     .summary = "List the active leases on this host",
     .examples = "infinity host leases",
     .options = leases_options,
+    .columns = lease_columns,
     .run = run_leases },
   { .name = "host log",
     .arguments = "ID",

@@ -1,5 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-passphrase.h"
 #include "cli/inf-terminal.h"
@@ -18,13 +19,6 @@ static gboolean opt_move;
 static gboolean opt_finish;
 static gboolean opt_stop;
 
-static InfDBusIdentity1 *
-open_identity (InfClient **ret_client, GError **error)
-{
-  *ret_client = inf_client_connect (error);
-  return *ret_client ? inf_client_get_identity (*ret_client, error) : NULL;
-}
-
 /* Returns the D-Bus value for --finish or --stop, or "" for neither. Fails if both are given. */
 static const char *
 read_stop_mode (GError **error)
@@ -39,20 +33,15 @@ read_stop_mode (GError **error)
 static int
 run_create (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusIdentity1 *identity = open_identity (&client, error);
-  char *passphrase = NULL;
-  gboolean created;
+  InfDBusIdentity1 *identity = inf_client_get_identity (inf_connection_open (error), error);
+  g_autoptr (InfPassphrase) passphrase = NULL;
 
   if (!identity)
     return INF_EXIT_FAILURE;
   if (!opt_no_passphrase && !(passphrase = inf_passphrase_read_new (opt_passphrase_fd, error)))
     return INF_EXIT_USAGE;
-  created
-      = inf_dbus_identity1_call_register_sync (identity, opt_name ? opt_name : g_get_host_name (),
-                                               passphrase ? passphrase : "", NULL, error);
-  inf_passphrase_wipe (passphrase);
-  if (!created)
+  if (!inf_dbus_identity1_call_register_sync (identity, opt_name ? opt_name : g_get_host_name (),
+                                              passphrase ? passphrase : "", NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message (
       "Created an identity. Next, run 'infinity grid create' or 'infinity grid join'.");
@@ -62,11 +51,9 @@ run_create (char **arguments, GError **error)
 static int
 run_unlock (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusIdentity1 *identity = open_identity (&client, error);
+  InfDBusIdentity1 *identity = inf_client_get_identity (inf_connection_open (error), error);
   g_auto (GVariantDict) options = G_VARIANT_DICT_INIT (NULL);
-  char *passphrase = NULL;
-  gboolean unlocked;
+  g_autoptr (InfPassphrase) passphrase = NULL;
 
   if (!identity)
     return INF_EXIT_FAILURE;
@@ -75,10 +62,8 @@ run_unlock (char **arguments, GError **error)
     return INF_EXIT_USAGE;
   if (opt_reclaim)
     g_variant_dict_insert (&options, "reclaim", "b", TRUE);
-  unlocked = inf_dbus_identity1_call_unlock_sync (identity, passphrase ? passphrase : "",
-                                                  g_variant_dict_end (&options), NULL, error);
-  inf_passphrase_wipe (passphrase);
-  if (!unlocked)
+  if (!inf_dbus_identity1_call_unlock_sync (identity, passphrase ? passphrase : "",
+                                            g_variant_dict_end (&options), NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("The identity is unlocked.");
   return INF_EXIT_SUCCESS;
@@ -87,9 +72,9 @@ run_unlock (char **arguments, GError **error)
 static int
 run_lock (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   const char *stop_mode = read_stop_mode (error);
-  InfDBusIdentity1 *identity = stop_mode ? open_identity (&client, error) : NULL;
+  InfDBusIdentity1 *identity
+      = stop_mode ? inf_client_get_identity (inf_connection_open (error), error) : NULL;
 
   if (!identity || !inf_dbus_identity1_call_lock_sync (identity, stop_mode, NULL, error))
     return INF_EXIT_FAILURE;
@@ -101,24 +86,19 @@ run_lock (char **arguments, GError **error)
 static int
 run_passphrase (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusIdentity1 *identity = open_identity (&client, error);
+  InfDBusIdentity1 *identity = inf_client_get_identity (inf_connection_open (error), error);
   gboolean is_sealed = identity && inf_dbus_identity1_get_sealed (identity);
-  char *old_passphrase = NULL, *new_passphrase = NULL;
-  gboolean changed = FALSE;
+  g_autoptr (InfPassphrase) old_passphrase = NULL, new_passphrase = NULL;
 
   if (!identity)
     return INF_EXIT_FAILURE;
-  if ((!is_sealed
-       || (old_passphrase = inf_passphrase_read (opt_passphrase_fd, "Current passphrase", error)))
-      && (opt_no_passphrase
-          || (new_passphrase = inf_passphrase_read_new (opt_passphrase_fd, error))))
-    changed = inf_dbus_identity1_call_change_passphrase_sync (
-        identity, old_passphrase ? old_passphrase : "", new_passphrase ? new_passphrase : "", NULL,
-        error);
-  inf_passphrase_wipe (old_passphrase);
-  inf_passphrase_wipe (new_passphrase);
-  if (!changed)
+  if (is_sealed
+      && !(old_passphrase = inf_passphrase_read (opt_passphrase_fd, "Current passphrase", error)))
+    return INF_EXIT_FAILURE;
+  if (!opt_no_passphrase && !(new_passphrase = inf_passphrase_read_new (opt_passphrase_fd, error)))
+    return INF_EXIT_FAILURE;
+  if (!inf_dbus_identity1_call_change_passphrase_sync (identity, old_passphrase ?: "",
+                                                       new_passphrase ?: "", NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message (opt_no_passphrase ? "Removed the passphrase." : "Changed the passphrase.");
   return INF_EXIT_SUCCESS;
@@ -154,11 +134,10 @@ write_export (const char *path, GVariant *data, GError **error)
 static int
 run_export (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusIdentity1 *identity = open_identity (&client, error);
+  InfDBusIdentity1 *identity = inf_client_get_identity (inf_connection_open (error), error);
   g_auto (GVariantDict) options = G_VARIANT_DICT_INIT (NULL);
   g_autoptr (GVariant) data = NULL;
-  char *passphrase;
+  g_autoptr (InfPassphrase) passphrase = NULL;
 
   if (!identity)
     return INF_EXIT_FAILURE;
@@ -168,15 +147,11 @@ run_export (char **arguments, GError **error)
   if (!passphrase)
     return INF_EXIT_USAGE;
   if (!make_file (arguments[0], error))
-    {
-      inf_passphrase_wipe (passphrase);
-      return INF_EXIT_FAILURE;
-    }
+    return INF_EXIT_FAILURE;
   if (opt_move)
     g_variant_dict_insert (&options, "move", "b", TRUE);
   inf_dbus_identity1_call_export_sync (identity, passphrase, g_variant_dict_end (&options), &data,
                                        NULL, error);
-  inf_passphrase_wipe (passphrase);
   if (!data || !write_export (arguments[0], data, error))
     {
       g_unlink (arguments[0]);
@@ -196,23 +171,19 @@ run_export (char **arguments, GError **error)
 static int
 run_import (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autofree char *content = NULL;
   InfDBusIdentity1 *identity;
-  char *passphrase;
-  gboolean imported;
+  g_autoptr (InfPassphrase) passphrase = NULL;
   gsize size;
 
   if (!g_file_get_contents (arguments[0], &content, &size, error)
-      || !(identity = open_identity (&client, error)))
+      || !(identity = inf_client_get_identity (inf_connection_open (error), error)))
     return INF_EXIT_FAILURE;
   if (!(passphrase = inf_passphrase_read (opt_passphrase_fd, "Passphrase", error)))
     return INF_EXIT_USAGE;
-  imported = inf_dbus_identity1_call_import_sync (
-      identity, g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, content, size, 1), passphrase, NULL,
-      error);
-  inf_passphrase_wipe (passphrase);
-  if (!imported)
+  if (!inf_dbus_identity1_call_import_sync (
+          identity, g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, content, size, 1), passphrase,
+          NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Imported the identity. Keep %s in a safe place or delete it.",
                         arguments[0]);
@@ -232,8 +203,7 @@ static const InfColumn columns[] = {
 static int
 run_show (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusIdentity1 *identity = open_identity (&client, error);
+  InfDBusIdentity1 *identity = inf_client_get_identity (inf_connection_open (error), error);
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autoptr (GVariant) row = NULL;
 
@@ -253,8 +223,7 @@ run_show (char **arguments, GError **error)
 static int
 run_connect (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = inf_client_connect (error);
-  InfDBusNode1 *node = client ? inf_client_get_node (client, error) : NULL;
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
 
   if (!node || !inf_dbus_node1_call_connect_sync (node, NULL, error))
     return INF_EXIT_FAILURE;
@@ -266,8 +235,8 @@ static int
 run_disconnect (char **arguments, GError **error)
 {
   const char *stop_mode = read_stop_mode (error);
-  g_autoptr (InfClient) client = stop_mode ? inf_client_connect (error) : NULL;
-  InfDBusNode1 *node = client ? inf_client_get_node (client, error) : NULL;
+  InfClient *client = stop_mode ? inf_connection_open (error) : NULL;
+  InfDBusNode1 *node = inf_client_get_node (client, error);
 
   if (!node || !inf_dbus_node1_call_disconnect_sync (node, stop_mode, NULL, error))
     return INF_EXIT_FAILURE;

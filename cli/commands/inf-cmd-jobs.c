@@ -1,5 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-watch.h"
 #include "cli/inf-list.h"
@@ -19,13 +20,6 @@ static gboolean opt_all;
 static char *opt_state;
 static gboolean opt_follow;
 static char *opt_host;
-
-static InfDBusJobs1 *
-open_jobs (InfClient **ret_client, GError **error)
-{
-  *ret_client = inf_client_connect (error);
-  return *ret_client ? inf_client_get_jobs (*ret_client, error) : NULL;
-}
 
 static const char *
 choose_filter (GError **error)
@@ -83,7 +77,6 @@ static int
 run_jobs (char **arguments, GError **error)
 {
   const char *filter = choose_filter (error);
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) list = NULL;
   InfDBusJobs1 *jobs;
   int status;
@@ -92,7 +85,7 @@ run_jobs (char **arguments, GError **error)
     return INF_EXIT_USAGE;
   if (!inf_list_begin (inf_job_columns, &status, error))
     return status;
-  jobs = open_jobs (&client, error);
+  jobs = inf_client_get_jobs (inf_connection_open (error), error);
   list = jobs ? list_jobs (jobs, filter, error) : NULL;
   if (!list)
     return INF_EXIT_FAILURE;
@@ -106,9 +99,8 @@ run_jobs (char **arguments, GError **error)
 static int
 run_show (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) reply = NULL;
-  InfDBusJobs1 *jobs = open_jobs (&client, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
 
   if (!jobs || !inf_dbus_jobs1_call_get_sync (jobs, arguments[0], &reply, NULL, error))
     return INF_EXIT_FAILURE;
@@ -124,9 +116,7 @@ run_show (char **arguments, GError **error)
 static int
 follow_log (const char *job, GError **error)
 {
-  g_autoptr (InfClient) client = inf_client_connect (error);
-  g_autoptr (InfJobWatch) watch
-      = client ? inf_job_watch_new (client, INF_JOB_WATCH_LOG, error) : NULL;
+  g_autoptr (InfJobWatch) watch = inf_job_watch_new (INF_JOB_WATCH_LOG, error);
   g_autoptr (InfJobView) info = NULL;
 
   if (!watch || !inf_job_watch_attach (watch, job, error))
@@ -140,14 +130,13 @@ follow_log (const char *job, GError **error)
 static int
 run_log (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (InfLogOutput) output = inf_log_output_new (STDOUT_FILENO);
   gboolean is_error;
   InfDBusJobs1 *jobs;
 
   if (opt_follow)
     return follow_log (arguments[0], error);
-  jobs = open_jobs (&client, error);
+  jobs = inf_client_get_jobs (inf_connection_open (error), error);
   if (!jobs)
     return INF_EXIT_FAILURE;
   g_autoptr (InfLogReader) reader = inf_log_reader_new (jobs, arguments[0]);
@@ -213,8 +202,7 @@ on_still_waiting (gpointer user_data)
 static int
 run_cancel (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusJobs1 *jobs = open_jobs (&client, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
   Cancellation all = { 0 };
 
   if (!jobs)
@@ -245,13 +233,9 @@ static const InfColumn file_columns[] = {
 static int
 run_ls (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) files = NULL;
-  int status;
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
 
-  if (!inf_list_begin (file_columns, &status, error))
-    return status;
-  InfDBusJobs1 *jobs = open_jobs (&client, error);
   if (!jobs || !inf_dbus_jobs1_call_list_files_sync (jobs, arguments[0], &files, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (file_columns, "name", files, "The job has no files yet.", error);
@@ -271,8 +255,7 @@ write_all (const char *data, gsize size, GError **error)
 static int
 run_get (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusJobs1 *jobs = open_jobs (&client, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
   const char *path = arguments[1];
   guint64 offset = 0;
   gsize size = 1;
@@ -297,8 +280,7 @@ run_get (char **arguments, GError **error)
 static int
 run_rm (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusJobs1 *jobs = open_jobs (&client, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
 
   for (guint i = 0; jobs && arguments[i]; i++)
     if (!inf_dbus_jobs1_call_remove_sync (jobs, arguments[i], NULL, error))
@@ -308,10 +290,10 @@ run_rm (char **arguments, GError **error)
 
 /* Waits for a job to end and prints its outcome. */
 static int
-wait_for_job (InfClient *client, const char *name, GError **error)
+wait_for_job (const char *name, GError **error)
 {
   g_autoptr (InfJobWatch) watch
-      = inf_job_watch_new (client, inf_list_options.is_quiet ? 0 : INF_JOB_WATCH_PROGRESS, error);
+      = inf_job_watch_new (inf_list_options.is_quiet ? 0 : INF_JOB_WATCH_PROGRESS, error);
   g_autoptr (InfJobView) job = NULL;
 
   if (!watch || !inf_job_watch_attach (watch, name, error))
@@ -336,20 +318,17 @@ wait_for_job (InfClient *client, const char *name, GError **error)
 static int
 run_wait (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = inf_client_connect (error);
-
-  return client ? wait_for_job (client, arguments[0], error) : INF_EXIT_FAILURE;
+  return wait_for_job (arguments[0], error);
 }
 
 static int
 run_save (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusJobs1 *jobs = open_jobs (&client, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
 
   if (!jobs || !inf_dbus_jobs1_call_retry_save_sync (jobs, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
-  return wait_for_job (client, arguments[0], error);
+  return wait_for_job (arguments[0], error);
 }
 
 static const GOptionEntry list_options[] = {
@@ -415,6 +394,7 @@ const InfCommand inf_commands_jobs[] = {
     .examples = "infinity job ls melt-1",
     .options = ls_options,
     JOB_ARGUMENT,
+    .columns = file_columns,
     .run = run_ls },
   { .name = "job get",
     .arguments = "JOB FILE",

@@ -1,5 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-grid-graph.h"
 #include "cli/inf-list.h"
 #include "cli/inf-peer-columns.h"
@@ -81,7 +82,6 @@ print_outdated (GVariant *peers)
 static int
 run_peers (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) peers = NULL;
   InfDBusNode1 *node;
   int status;
@@ -89,8 +89,7 @@ run_peers (char **arguments, GError **error)
   if (!inf_list_begin (inf_peer_list_columns, &status, error)
       || !check_graph_format (&status, error))
     return status;
-  client = inf_client_connect (error);
-  node = client ? inf_client_get_node (client, error) : NULL;
+  node = inf_client_get_node (inf_connection_open (error), error);
   if (!node || !inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, error))
     return INF_EXIT_FAILURE;
   if (graph_format)
@@ -109,8 +108,7 @@ run_peers (char **arguments, GError **error)
 static int
 run_add (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = inf_client_connect (error);
-  InfDBusNode1 *node = client ? inf_client_get_node (client, error) : NULL;
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
 
   if (!node || !inf_dbus_node1_call_add_peer_address_sync (node, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
@@ -121,9 +119,8 @@ run_add (char **arguments, GError **error)
 static int
 run_show (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = inf_client_connect (error);
   g_autoptr (GVariant) peer = NULL, peers = NULL;
-  InfDBusNode1 *node = client ? inf_client_get_node (client, error) : NULL;
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
   int status;
 
   if (!node || !inf_dbus_node1_call_get_peer_sync (node, arguments[0], &peer, NULL, error))

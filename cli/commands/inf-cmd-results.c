@@ -1,6 +1,7 @@
 #include "common/views/inf-result-view.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-copy-call.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
@@ -114,13 +115,12 @@ verify (InfDBusResults1 *results, const char *name, GError **error)
 }
 
 static int
-export_files (InfClient *client, InfDBusResults1 *results, const char *name, char **files,
-              GError **error)
+export_files (InfDBusResults1 *results, const char *name, char **files, GError **error)
 {
   g_autofree char *directory = g_canonicalize_filename (opt_to, NULL);
   GVariant *values = g_variant_new ("(s^assbs)", name, files, directory, opt_force, INF_COPY_ID);
   g_autoptr (GVariant) reply
-      = inf_copy_call (client, results, "Export", values, !inf_list_options.is_quiet, error);
+      = inf_copy_call (results, "Export", values, !inf_list_options.is_quiet, error);
   g_autoptr (GVariant) value = reply ? g_variant_get_child_value (reply, 0) : NULL;
   g_autoptr (InfExportView) report
       = value ? inf_record_from_variant (&inf_export_view_type, value, error) : NULL;
@@ -136,11 +136,11 @@ export_files (InfClient *client, InfDBusResults1 *results, const char *name, cha
 }
 
 static int
-make_archive (InfClient *client, InfDBusResults1 *results, const char *name, GError **error)
+make_archive (InfDBusResults1 *results, const char *name, GError **error)
 {
   g_autofree char *file = g_canonicalize_filename (opt_archive, NULL);
   g_autoptr (GVariant) reply
-      = inf_copy_call (client, results, "Archive", g_variant_new ("(sss)", name, file, INF_COPY_ID),
+      = inf_copy_call (results, "Archive", g_variant_new ("(sss)", name, file, INF_COPY_ID),
                        !inf_list_options.is_quiet, error);
 
   if (!reply)
@@ -181,9 +181,9 @@ has_result (InfDBusResults1 *results, const char *name)
  * job id prefix. An exact result name wins, because its job may have been removed. That check
  * comes last, because it reads the result's whole manifest file. */
 static char *
-resolve_name (InfClient *client, InfDBusResults1 *results, const char *text, GError **error)
+resolve_name (InfDBusResults1 *results, const char *text, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
   g_autoptr (GError) local = NULL;
 
   if (!jobs)
@@ -205,7 +205,6 @@ run_results (char **arguments, GError **error)
   const InfColumn *columns = opt_verify     ? verified_columns
                              : arguments[0] ? output_columns
                                             : list_columns;
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) list = NULL;
   g_autofree char *name = NULL;
   InfDBusResults1 *results;
@@ -215,16 +214,15 @@ run_results (char **arguments, GError **error)
     return INF_EXIT_USAGE;
   if (!inf_list_begin (columns, &status, error))
     return status;
-  client = inf_client_connect (error);
-  results = client ? inf_client_get_results (client, error) : NULL;
-  if (!results || (arguments[0] && !(name = resolve_name (client, results, arguments[0], error))))
+  results = inf_client_get_results (inf_connection_open (error), error);
+  if (!results || (arguments[0] && !(name = resolve_name (results, arguments[0], error))))
     return INF_EXIT_FAILURE;
   if (opt_verify)
     return verify (results, name, error);
   if (opt_to)
-    return export_files (client, results, name, arguments + 1, error);
+    return export_files (results, name, arguments + 1, error);
   if (opt_archive)
-    return make_archive (client, results, name, error);
+    return make_archive (results, name, error);
   if (name)
     return show_result (results, name, error);
   if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error))
@@ -235,8 +233,7 @@ run_results (char **arguments, GError **error)
 static int
 run_rm (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = inf_client_connect (error);
-  InfDBusResults1 *results = client ? inf_client_get_results (client, error) : NULL;
+  InfDBusResults1 *results = inf_client_get_results (inf_connection_open (error), error);
 
   for (guint i = 0; results && arguments[i]; i++)
     if (!inf_dbus_results1_call_remove_sync (results, arguments[i], NULL, error))

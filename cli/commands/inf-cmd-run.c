@@ -1,5 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-copy-call.h"
 #include "cli/job/inf-cluster-options.h"
 #include "cli/job/inf-job-inputs.h"
@@ -24,9 +25,9 @@
 /* Looks up the built-in task named @program. If there is none, succeeds without setting
  * @ret_task. */
 static gboolean
-find_task (InfClient *client, const char *program, InfTask **ret_task, GError **error)
+find_task (const char *program, InfTask **ret_task, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
   g_autoptr (GVariant) reply = NULL;
   g_autoptr (GPtrArray) tasks = NULL;
 
@@ -91,7 +92,7 @@ build_program_spec (char **arguments, GError **error)
 
 /* Like build_spec(), for the job file in @arguments. */
 static InfJobSpec *
-build_file_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, GError **error)
+build_file_spec (char **arguments, InfTask **ret_task, GError **error)
 {
   if (arguments[1])
     {
@@ -105,8 +106,7 @@ build_file_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, G
   if (!spec)
     return NULL;
   if (!strchr (spec->program, '/') && (!spec->has_kind || spec->kind == INF_PROGRAM_BUILTIN)
-      && (!(*ret_client = inf_client_connect (error))
-          || !find_task (*ret_client, spec->program, ret_task, error)))
+      && !find_task (spec->program, ret_task, error))
     return NULL;
   if (!inf_job_request_override (&inf_job_options, spec, *ret_task != NULL, error)
       || !refuse_batch_job (spec, error)
@@ -114,34 +114,26 @@ build_file_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, G
           && !inf_job_review_confirm (arguments[0], spec, &inf_job_options,
                                       inf_list_options.is_quiet, error)))
     return NULL;
-  if (!*ret_client && !(*ret_client = inf_client_connect (error)))
-    return NULL;
   return g_steal_pointer (&spec);
 }
 
-/* Connects to infinityd and builds the job specification. A local program is checked first, so
- * that a wrong path does not start infinityd.
+/* Builds the job specification. A local program needs no connection, so that a wrong path does
+ * not start infinityd.
  *
  * @ret_task: (out) (nullable): set if the program is a built-in task */
 static InfJobSpec *
-build_spec (char **arguments, InfClient **ret_client, InfTask **ret_task, GError **error)
+build_spec (char **arguments, InfTask **ret_task, GError **error)
 {
   g_autoptr (InfTask) task = NULL;
-  g_autoptr (InfJobSpec) spec = NULL;
 
   inf_job_options.is_literal = g_str_equal (arguments[0], "--");
   if (inf_job_options.is_literal)
     arguments++;
   if (g_str_has_suffix (arguments[0], INF_JOB_FILE_SUFFIX))
-    return build_file_spec (arguments, ret_client, ret_task, error);
+    return build_file_spec (arguments, ret_task, error);
   if (strchr (arguments[0], '/'))
-    {
-      spec = build_program_spec (arguments, error);
-      *ret_client = spec ? inf_client_connect (error) : NULL;
-      return *ret_client ? g_steal_pointer (&spec) : NULL;
-    }
-  *ret_client = inf_client_connect (error);
-  if (!*ret_client || !find_task (*ret_client, arguments[0], &task, error))
+    return build_program_spec (arguments, error);
+  if (!find_task (arguments[0], &task, error))
     return NULL;
   if (task && inf_job_inputs_is_task_help (task, arguments + 1))
     {
@@ -260,14 +252,14 @@ has_peer (GVariant *peers, const char *name)
  * host may be offline. The warning is printed even with --quiet, because after a typo the job
  * could run on the host that the user meant to exclude. */
 static gboolean
-warn_of_unknown_excluded (InfClient *client, const InfJobSpec *spec, GError **error)
+warn_of_unknown_excluded (const InfJobSpec *spec, GError **error)
 {
   char **names = spec->excluded;
   g_autoptr (GVariant) peers = NULL;
 
   if (!names[0])
     return TRUE;
-  InfDBusNode1 *node = inf_client_get_node (client, error);
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
   if (!node || !inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, error))
     return FALSE;
   for (guint i = 0; names[i]; i++)
@@ -279,13 +271,13 @@ warn_of_unknown_excluded (InfClient *client, const InfJobSpec *spec, GError **er
 
 /* Only Preview reads an image, whose architecture limits the hosts. */
 static InfPlanView *
-fetch_plan (InfClient *client, const InfJobSpec *spec, GError **error)
+fetch_plan (const InfJobSpec *spec, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
   g_autoptr (InfPreviewView) preview = NULL;
   g_autoptr (GVariant) plan = NULL;
 
-  if (!jobs || (spec->image && !(preview = inf_job_preview_fetch (client, spec, error))))
+  if (!jobs || (spec->image && !(preview = inf_job_preview_fetch (spec, error))))
     return NULL;
   if (preview)
     return inf_record_copy (&inf_plan_view_type, &preview->plan);
@@ -296,11 +288,11 @@ fetch_plan (InfClient *client, const InfJobSpec *spec, GError **error)
 
 /* Returns the job's plan. Fails if the job cannot run now and is not allowed to wait for hosts. */
 static InfPlanView *
-check_plan (InfClient *client, const InfJobSpec *spec, GError **error)
+check_plan (const InfJobSpec *spec, GError **error)
 {
-  g_autoptr (InfPlanView) plan = fetch_plan (client, spec, error);
+  g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
 
-  if (!plan || !warn_of_unknown_excluded (client, spec, error))
+  if (!plan || !warn_of_unknown_excluded (spec, error))
     return NULL;
   if (!plan->is_possible && !spec->wait_for_hosts)
     {
@@ -325,12 +317,12 @@ fail_submission (const InfJobSpec *spec, GError **error)
 
 /* Lists what the job would send, and where. Having no hosts is not an error here. */
 static int
-run_dry (InfClient *client, const InfJobSpec *spec, GError **error)
+run_dry (const InfJobSpec *spec, GError **error)
 {
-  g_autoptr (InfPlanView) plan = fetch_plan (client, spec, error);
+  g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
 
-  return plan && inf_job_preview_print (client, spec, plan, error) ? INF_EXIT_SUCCESS
-                                                                   : fail_submission (spec, error);
+  return plan && inf_job_preview_print (spec, plan, error) ? INF_EXIT_SUCCESS
+                                                           : fail_submission (spec, error);
 }
 
 static InfJobWatchFlags
@@ -370,25 +362,24 @@ report_job (InfJobWatch *watch, const InfJobView *job)
 static int
 run_run (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (InfJobWatch) watch = NULL;
   g_autoptr (InfRunInput) input = NULL;
   g_autoptr (InfTask) task = NULL;
   g_autoptr (InfPlanView) plan = NULL;
   g_autoptr (InfJobView) job = NULL;
-  g_autoptr (InfJobSpec) spec = build_spec (arguments, &client, &task, error);
+  g_autoptr (InfJobSpec) spec = build_spec (arguments, &task, error);
   gboolean reads_input = TRUE;
 
-  if (!spec)
+  if (!spec || !inf_connection_open (error))
     return INF_EXIT_FAILURE;
-  if (!task && !inf_path_warnings_print (client, spec, error))
+  if (!task && !inf_path_warnings_print (spec, error))
     return fail_submission (spec, error);
   if (inf_job_options.is_dry_run)
-    return run_dry (client, spec, error);
+    return run_dry (spec, error);
   if ((task && !connect_task_input (task, spec, &reads_input, error))
-      || !(plan = check_plan (client, spec, error)))
+      || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
-  watch = inf_job_watch_new (client, choose_flags (task != NULL, !plan->is_possible), error);
+  watch = inf_job_watch_new (choose_flags (task != NULL, !plan->is_possible), error);
   input = reads_input ? inf_run_input_new () : NULL;
   if (!watch
       || !inf_job_watch_submit (watch, spec, inf_list_options.is_quiet ? NULL : plan, input, error))
@@ -404,27 +395,24 @@ run_submit (char **arguments, GError **error)
   g_autoptr (InfJobSpec) spec = NULL;
   g_autoptr (InfPlanView) plan = NULL;
   g_autoptr (InfJobView) job = NULL;
-  g_autoptr (InfClient) client = NULL;
   g_autofree char *id = NULL, *line = NULL;
   InfDBusJobs1 *jobs;
 
   /* A submitted job always waits for hosts, because no user is watching to retry it. */
   inf_job_options.is_waiting = TRUE;
-  spec = build_spec (arguments, &client, &task, error);
-  if (!spec)
+  spec = build_spec (arguments, &task, error);
+  if (!spec || !inf_connection_open (error))
     return INF_EXIT_FAILURE;
-  if (!task && !inf_path_warnings_print (client, spec, error))
+  if (!task && !inf_path_warnings_print (spec, error))
     return fail_submission (spec, error);
   if (inf_job_options.is_dry_run)
-    return run_dry (client, spec, error);
-  jobs = inf_client_get_jobs (client, error);
-  if (!jobs || !check_submit_input (task, spec, error)
-      || !(plan = check_plan (client, spec, error)))
+    return run_dry (spec, error);
+  jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  if (!jobs || !check_submit_input (task, spec, error) || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
-  g_autoptr (GVariant) reply
-      = inf_copy_call (client, jobs, "Submit",
-                       g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
-                       !inf_list_options.is_quiet && inf_terminal_is_stderr (), error);
+  g_autoptr (GVariant) reply = inf_copy_call (
+      jobs, "Submit", g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
+      !inf_list_options.is_quiet && inf_terminal_is_stderr (), error);
   if (!reply)
     return fail_submission (spec, error);
   g_variant_get_child (reply, 0, "s", &id);

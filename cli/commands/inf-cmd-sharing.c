@@ -1,6 +1,7 @@
 #include "common/views/inf-lease-view.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -11,13 +12,6 @@ static gboolean opt_finish;
 static gboolean opt_always;
 static int opt_days = 14;
 static int opt_limit = 50;
-
-static InfDBusHost1 *
-open_host (InfClient **ret_client, GError **error)
-{
-  *ret_client = inf_client_connect (error);
-  return *ret_client ? inf_client_get_host (*ret_client, error) : NULL;
-}
 
 /* Parses the end of a pause: "tomorrow" or a duration. If @text is NULL, the pause lasts until
  * `infinity host resume`. */
@@ -36,7 +30,6 @@ read_until (const char *text, const char **ret_until, guint *ret_seconds, GError
 static int
 run_pause (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   InfDBusHost1 *host;
   const char *until;
   guint seconds;
@@ -49,7 +42,7 @@ run_pause (char **arguments, GError **error)
     }
   if (!read_until (arguments[0], &until, &seconds, error))
     return INF_EXIT_USAGE;
-  host = open_host (&client, error);
+  host = inf_client_get_host (inf_connection_open (error), error);
   if (!host
       || !inf_dbus_host1_call_pause_sync (host, until, seconds,
                                           opt_stop     ? "stop"
@@ -64,8 +57,7 @@ run_pause (char **arguments, GError **error)
 static int
 run_resume (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusHost1 *host = open_host (&client, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
   if (!host || !inf_dbus_host1_call_resume_sync (host, NULL, error))
     return INF_EXIT_FAILURE;
@@ -91,14 +83,9 @@ static const InfColumn request_columns[] = {
 static int
 run_requests (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) requests = NULL;
-  InfDBusHost1 *host;
-  int status;
+  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
-  if (!inf_list_begin (request_columns, &status, error))
-    return status;
-  host = open_host (&client, error);
   if (!host || !inf_dbus_host1_call_list_requests_sync (host, &requests, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (request_columns, "id", requests, "No requests are waiting for approval.",
@@ -108,8 +95,7 @@ run_requests (char **arguments, GError **error)
 static int
 respond_to_request (const char *id, const char *word, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusHost1 *host = open_host (&client, error);
+  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
   if (!host || !inf_dbus_host1_call_respond_to_request_sync (host, id, word, NULL, error))
     return INF_EXIT_FAILURE;
@@ -144,14 +130,9 @@ static const InfColumn past_columns[] = {
 static int
 run_past (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) leases = NULL;
-  InfDBusHost1 *host;
-  int status;
+  InfDBusHost1 *host = inf_client_get_host (inf_connection_open (error), error);
 
-  if (!inf_list_begin (past_columns, &status, error))
-    return status;
-  host = open_host (&client, error);
   if (!host
       || !inf_dbus_host1_call_list_past_leases_sync (host, 0, (guint)MAX (opt_limit, 0), &leases,
                                                      NULL, error))
@@ -190,15 +171,9 @@ make_earning_rows (GVariant *days)
 static int
 run_earnings (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) days = NULL, rows = NULL;
-  InfDBusResources1 *resources;
-  int status;
+  InfDBusResources1 *resources = inf_client_get_resources (inf_connection_open (error), error);
 
-  if (!inf_list_begin (earning_columns, &status, error))
-    return status;
-  client = inf_client_connect (error);
-  resources = client ? inf_client_get_resources (client, error) : NULL;
   if (!resources
       || !inf_dbus_resources1_call_get_earnings_sync (resources, (guint)MAX (opt_days, 0), &days,
                                                       NULL, error))
@@ -249,6 +224,7 @@ const InfCommand inf_commands_sharing[] = {
     .summary = "List the job requests that are waiting for your approval",
     .examples = "infinity host requests",
     .options = requests_options,
+    .columns = request_columns,
     .run = run_requests },
   { .name = "host accept",
     .arguments = "ID",
@@ -269,11 +245,13 @@ const InfCommand inf_commands_sharing[] = {
     .summary = "List past leases on this host, newest first",
     .examples = "infinity host history --limit 10",
     .options = past_options,
+    .columns = past_columns,
     .run = run_past },
   { .name = "host earnings",
     .summary = "List this host's earnings per day",
     .examples = "infinity host earnings --days 30",
     .options = earnings_options,
+    .columns = earning_columns,
     .run = run_earnings },
   { NULL },
 };

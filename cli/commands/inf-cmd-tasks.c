@@ -1,5 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 
 static const InfColumn columns[] = {
@@ -12,15 +13,9 @@ static const InfColumn columns[] = {
 static int
 run_tasks (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) list = NULL;
-  InfDBusJobs1 *jobs;
-  int status;
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
 
-  if (!inf_list_begin (columns, &status, error))
-    return status;
-  client = inf_client_connect (error);
-  jobs = client ? inf_client_get_jobs (client, error) : NULL;
   if (!jobs || !inf_dbus_jobs1_call_list_tasks_sync (jobs, "", &list, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (columns, "name", list, "No built-in tasks are installed.", error);
@@ -34,6 +29,7 @@ const InfCommand inf_commands_tasks[] = {
     .examples = "infinity tasks\n"
                 "infinity tasks --columns name,description",
     .options = options,
+    .columns = columns,
     .run = run_tasks },
   { NULL },
 };

@@ -1,5 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-connection.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
@@ -8,13 +9,6 @@
 
 static char *opt_node;
 static gboolean opt_plain;
-
-static InfDBusWeb1 *
-open_web (InfClient **ret_client, GError **error)
-{
-  *ret_client = inf_client_connect (error);
-  return *ret_client ? inf_client_get_web (*ret_client, error) : NULL;
-}
 
 static gboolean
 require_address (const char *address, GError **error)
@@ -67,9 +61,8 @@ open_in_browser (const char *address)
 static int
 run_web (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autofree char *address = NULL, *line = NULL;
-  InfDBusWeb1 *web = open_web (&client, error);
+  InfDBusWeb1 *web = inf_client_get_web (inf_connection_open (error), error);
 
   if (!web || !inf_dbus_web1_call_create_login_sync (web, &address, NULL, error)
       || !require_address (address, error))
@@ -88,8 +81,7 @@ run_web (char **arguments, GError **error)
 static int
 run_address (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
-  InfDBusWeb1 *web = open_web (&client, error);
+  InfDBusWeb1 *web = inf_client_get_web (inf_connection_open (error), error);
 
   if (!web || !require_address (inf_dbus_web1_get_address (web), error))
     return INF_EXIT_FAILURE;
@@ -101,7 +93,6 @@ run_address (char **arguments, GError **error)
 static int
 run_token (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = NULL;
   g_autofree char *token = NULL;
 
   /* Reject an empty --node, such as from an unset shell variable. infinityd would return the
@@ -111,7 +102,7 @@ run_token (char **arguments, GError **error)
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "--node needs a name");
       return INF_EXIT_USAGE;
     }
-  InfDBusWeb1 *web = open_web (&client, error);
+  InfDBusWeb1 *web = inf_client_get_web (inf_connection_open (error), error);
   if (!web
       || !inf_dbus_web1_call_create_token_sync (web, opt_node ? opt_node : "", &token, NULL, error))
     return INF_EXIT_FAILURE;
@@ -127,7 +118,6 @@ run_listen (char **arguments, GError **error)
   {
     const char *word, *address;
   } words[] = { { "all", "::" }, { "local", "" } };
-  g_autoptr (InfClient) client = NULL;
   g_autofree char *now = NULL, *fingerprint = NULL;
   const char *address = arguments[0];
   InfDBusWeb1 *web;
@@ -135,7 +125,7 @@ run_listen (char **arguments, GError **error)
   for (guint i = 0; i < G_N_ELEMENTS (words); i++)
     if (g_str_equal (address, words[i].word))
       address = words[i].address;
-  web = open_web (&client, error);
+  web = inf_client_get_web (inf_connection_open (error), error);
   if (!web
       || !inf_dbus_web1_call_listen_sync (web, address, opt_plain, &now, &fingerprint, NULL, error))
     return INF_EXIT_FAILURE;

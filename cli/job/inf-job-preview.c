@@ -1,5 +1,6 @@
 #include "cli/job/inf-job-preview.h"
 
+#include "cli/inf-connection.h"
 #include "cli/inf-copy-call.h"
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
@@ -49,12 +50,12 @@ append_list (GString *text, const char *title, char **lines)
 
 /* Returns: (transfer full) (nullable): the reply of Jobs1.Preview. Shows a progress bar. */
 InfPreviewView *
-inf_job_preview_fetch (InfClient *client, const InfJobSpec *spec, GError **error)
+inf_job_preview_fetch (const InfJobSpec *spec, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
   g_autoptr (GVariant) reply
       = jobs ? inf_copy_call (
-            client, jobs, "Preview",
+            jobs, "Preview",
             g_variant_new ("(@a{sv}s)", inf_job_spec_to_dictionary (spec), INF_COPY_ID),
             !inf_list_options.is_quiet && inf_terminal_is_stderr (), error)
              : NULL;
@@ -66,10 +67,9 @@ inf_job_preview_fetch (InfClient *client, const InfJobSpec *spec, GError **error
 /* Prints the software, variables and inputs of the job @spec, as tables or as JSON. Then prints
  * its @plan, from Jobs1.Plan. */
 gboolean
-inf_job_preview_print (InfClient *client, const InfJobSpec *spec, const InfPlanView *plan,
-                       GError **error)
+inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
 {
-  g_autoptr (InfPreviewView) preview = inf_job_preview_fetch (client, spec, error);
+  g_autoptr (InfPreviewView) preview = inf_job_preview_fetch (spec, error);
 
   if (!preview)
     return FALSE;

@@ -4,6 +4,5 @@
 #include "common/views/inf-plan-view.h"
 #include "libinfinity/inf-client.h"
 
-InfPreviewView *inf_job_preview_fetch (InfClient *client, const InfJobSpec *spec, GError **error);
-gboolean inf_job_preview_print (InfClient *client, const InfJobSpec *spec, const InfPlanView *plan,
-                                GError **error);
+InfPreviewView *inf_job_preview_fetch (const InfJobSpec *spec, GError **error);
+gboolean inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError **error);

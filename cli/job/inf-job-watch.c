@@ -1,5 +1,6 @@
 #include "cli/job/inf-job-watch.h"
 
+#include "cli/inf-connection.h"
 #include "cli/job/inf-log-output.h"
 #include "cli/job/inf-log-reader.h"
 #include "cli/inf-copy-call.h"
@@ -30,7 +31,6 @@
 
 struct _InfJobWatch
 {
-  InfClient *client; /* not owned */
   InfDBusJobs1 *jobs;
   InfJobWatchFlags flags;
   GCancellable *cancellable;
@@ -324,7 +324,6 @@ on_signal (int number, gpointer user_data)
 
 /**
  * inf_job_watch_new:
- * @client: a connection, which must outlive the watch
  *
  * Creates a watch without a job. It handles SIGINT, SIGTERM and SIGHUP from now on, unless they are
  * ignored.
@@ -332,15 +331,14 @@ on_signal (int number, gpointer user_data)
  * Returns: (transfer full) (nullable): the watch
  */
 InfJobWatch *
-inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error)
+inf_job_watch_new (InfJobWatchFlags flags, GError **error)
 {
-  InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
   InfJobWatch *watch;
 
   if (!jobs)
     return NULL;
   watch = g_new0 (InfJobWatch, 1);
-  watch->client = client;
   watch->jobs = g_object_ref (jobs);
   watch->flags = flags;
   watch->error_tail = g_string_new ("\n");
@@ -362,8 +360,8 @@ inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error)
     watch->output = inf_log_output_new (STDOUT_FILENO);
   watch->handlers[0] = g_signal_connect (jobs, "job-changed", G_CALLBACK (on_job_changed), watch);
   watch->handlers[1] = g_signal_connect (jobs, "log-appended", G_CALLBACK (on_log_appended), watch);
-  watch->closed_handler = g_signal_connect (inf_client_get_connection (client), "closed",
-                                            G_CALLBACK (on_closed), watch);
+  watch->closed_handler = g_signal_connect (inf_client_get_connection (inf_connection_open (NULL)),
+                                            "closed", G_CALLBACK (on_closed), watch);
   watch->trap = inf_signal_trap_new (TRUE, on_signal, watch);
   /* SIGPIPE would kill this process before it could cancel the job. See give_up_output(). */
   signal (SIGPIPE, SIG_IGN);
@@ -377,7 +375,8 @@ inf_job_watch_free (InfJobWatch *watch)
     return;
   g_signal_handler_disconnect (watch->jobs, watch->handlers[0]);
   g_signal_handler_disconnect (watch->jobs, watch->handlers[1]);
-  g_signal_handler_disconnect (inf_client_get_connection (watch->client), watch->closed_handler);
+  g_signal_handler_disconnect (inf_client_get_connection (inf_connection_open (NULL)),
+                               watch->closed_handler);
   inf_signal_trap_free (watch->trap);
   g_clear_handle_id (&watch->timeout_source, g_source_remove);
   g_clear_handle_id (&watch->redraw_source, g_source_remove);
@@ -485,7 +484,7 @@ gboolean
 inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanView *plan,
                       InfRunInput *input, GError **error)
 {
-  InfDBusCopies1 *copies = inf_client_get_copies (watch->client, error);
+  InfDBusCopies1 *copies = inf_client_get_copies (inf_connection_open (error), error);
   gboolean is_copy_cancelled = FALSE;
 
   if (!copies || !send_submission (watch, spec, input, error))

@@ -32,7 +32,7 @@ typedef enum
 
 typedef struct _InfJobWatch InfJobWatch;
 
-InfJobWatch *inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error);
+InfJobWatch *inf_job_watch_new (InfJobWatchFlags flags, GError **error);
 void inf_job_watch_free (InfJobWatch *watch);
 
 gboolean inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanView *plan,

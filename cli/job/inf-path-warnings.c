@@ -42,7 +42,7 @@ print_unsent (char **unsent)
  * latter is printed even with --quiet, because a program may ignore a missing file.
  */
 gboolean
-inf_path_warnings_print (InfClient *client, const InfJobSpec *spec, GError **error)
+inf_path_warnings_print (const InfJobSpec *spec, GError **error)
 {
   g_autofree char *current_dir = realpath (".", NULL);
   gboolean has_working_dir = spec->working_dir != NULL;
@@ -54,7 +54,7 @@ inf_path_warnings_print (InfClient *client, const InfJobSpec *spec, GError **err
   if (!unsent[0])
     return TRUE;
   /* Only infinityd knows which files are part of the software. */
-  g_autoptr (InfPreviewView) preview = inf_job_preview_fetch (client, spec, error);
+  g_autoptr (InfPreviewView) preview = inf_job_preview_fetch (spec, error);
   if (!preview)
     return FALSE;
   /* Without a working directory, infinityd cannot find the files with relative names. */

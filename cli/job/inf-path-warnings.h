@@ -3,4 +3,4 @@
 #include "common/inf-job-spec.h"
 #include "libinfinity/inf-client.h"
 
-gboolean inf_path_warnings_print (InfClient *client, const InfJobSpec *spec, GError **error);
+gboolean inf_path_warnings_print (const InfJobSpec *spec, GError **error);

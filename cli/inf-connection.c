@@ -1,0 +1,20 @@
+/* The running command's connection to infinityd. */
+#include "cli/inf-connection.h"
+
+static InfClient *client;
+
+/* Connects with inf_client_connect() on first use. Returns (transfer none) the connection, or
+ * %NULL on error. */
+InfClient *
+inf_connection_open (GError **error)
+{
+  if (!client)
+    client = inf_client_connect (error);
+  return client;
+}
+
+void
+inf_connection_close (void)
+{
+  g_clear_pointer (&client, inf_client_free);
+}
