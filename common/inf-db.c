@@ -132,110 +132,114 @@ inf_db_end (InfDb *db, gboolean commit, GError **error)
   return FALSE;
 }
 
+static void
+bind_value (sqlite3_stmt *statement, int index, const InfDbValue *value)
+{
+  gsize size = value->size;
+  gconstpointer data = value->bytes ? g_bytes_get_data (value->bytes, &size) : value->data;
+
+  if (value->type == INF_DB_TYPE_INT64)
+    sqlite3_bind_int64 (statement, index, value->integer);
+  else if (value->type == INF_DB_TYPE_DOUBLE)
+    sqlite3_bind_double (statement, index, value->real);
+  else if (value->type == INF_DB_TYPE_TEXT)
+    sqlite3_bind_text (statement, index, value->text, -1, SQLITE_TRANSIENT);
+  else if (data || value->bytes) /* an empty GBytes has no data, but is not SQL NULL */
+    sqlite3_bind_blob64 (statement, index, data ? data : "", size, SQLITE_TRANSIENT);
+}
+
 /**
- * inf_db_prepare:
+ * inf_db_queryv:
  * @sql: a single statement. It is prepared once and cached, so it must not be built from data, and
  *   can have only one user at a time.
- * @error: as for inf_db_fail()
- *
- * Returns: (transfer full) (nullable): the statement, with no bindings
+ * @values: (array zero-terminated=1): the parameters, which are copied. Unused ones are ignored.
+ * @error: as for inf_db_fail(). inf_db_next() sets it too, so it must outlive the query.
  */
-InfDbStatement *
-inf_db_prepare (InfDb *db, const char *sql, GError **error)
+InfDbQuery
+inf_db_queryv (InfDb *db, const char *sql, const InfDbValue *values, GError **error)
 {
   sqlite3_stmt *statement = db ? g_hash_table_lookup (db->statements, sql) : NULL;
 
-  if (statement)
-    return statement;
-  if (!db
-      || sqlite3_prepare_v3 (db->db, sql, -1, SQLITE_PREPARE_PERSISTENT, &statement, NULL)
-             != SQLITE_OK)
-    {
-      inf_db_fail (db, error);
-      return NULL;
-    }
-  g_hash_table_insert (db->statements, g_strdup (sql), statement);
-  return statement;
+  if (db && !statement
+      && sqlite3_prepare_v3 (db->db, sql, -1, SQLITE_PREPARE_PERSISTENT, &statement, NULL)
+             == SQLITE_OK)
+    g_hash_table_insert (db->statements, g_strdup (sql), statement);
+  if (!statement)
+    inf_db_fail (db, error);
+  for (int i = 0; i < sqlite3_bind_parameter_count (statement) && values[i].type; i++)
+    bind_value (statement, i + 1, &values[i]);
+  return (InfDbQuery){ db, statement, error, .has_failed = !statement };
 }
 
-void
-inf_db_statement_done (InfDbStatement *statement)
+static void
+read_column (sqlite3_stmt *statement, int index, const InfDbColumn *column)
 {
-  if (!statement)
-    return;
-  sqlite3_reset (statement);
-  sqlite3_clear_bindings (statement);
+  gboolean is_null = sqlite3_column_type (statement, index) == SQLITE_NULL;
+  gpointer variable = column->variable;
+
+  if (column->type == INF_DB_TYPE_INT32)
+    *(int *)variable = sqlite3_column_int (statement, index);
+  else if (column->type == INF_DB_TYPE_INT64)
+    *(gint64 *)variable = sqlite3_column_int64 (statement, index);
+  else if (column->type == INF_DB_TYPE_UINT64)
+    *(guint64 *)variable = (guint64)MAX (sqlite3_column_int64 (statement, index), 0);
+  else if (column->type == INF_DB_TYPE_DOUBLE)
+    *(double *)variable = sqlite3_column_double (statement, index);
+  else if (column->type == INF_DB_TYPE_TEXT)
+    *(char **)variable = g_strdup ((const char *)sqlite3_column_text (statement, index));
+  else
+    {
+      const void *data = sqlite3_column_blob (statement, index);
+      gsize size = (gsize)sqlite3_column_bytes (statement, index);
+
+      if (column->type == INF_DB_TYPE_BYTES)
+        *(GBytes **)variable = is_null ? NULL : g_bytes_new (data, size);
+      else if (data && size == column->size)
+        memcpy (variable, data, size);
+      else
+        memset (variable, 0, column->size);
+    }
 }
 
 /**
- * inf_db_step:
- * @ret_has_row: (out) (optional): whether there is a row to read
- * @error: as for inf_db_fail()
+ * inf_db_nextv:
+ * @columns: (array zero-terminated=1): the variables for the row's first columns. They are
+ *   overwritten without being freed, and are unchanged if there is no row.
+ *
+ * Returns: %TRUE if a row was read, %FALSE after the last row or an error
  */
 gboolean
-inf_db_step (InfDb *db, InfDbStatement *statement, gboolean *ret_has_row, GError **error)
+inf_db_nextv (InfDbQuery *query, const InfDbColumn *columns)
 {
-  int code = sqlite3_step (statement);
-
-  if (code != SQLITE_ROW && code != SQLITE_DONE)
-    return inf_db_fail (db, error);
-  if (ret_has_row)
-    *ret_has_row = code == SQLITE_ROW;
-  return TRUE;
+  if (query->has_failed)
+    return FALSE;
+  int code = sqlite3_step (query->statement);
+  query->has_failed = code != SQLITE_ROW && code != SQLITE_DONE;
+  if (query->has_failed)
+    return inf_db_fail (query->db, query->error);
+  for (int i = 0; code == SQLITE_ROW && columns[i].type; i++)
+    read_column (query->statement, i, &columns[i]);
+  return code == SQLITE_ROW;
 }
 
+/* Ends the query, so that its statement can be used again. */
 void
-inf_db_bind_uint64 (InfDbStatement *statement, int index, guint64 number)
+inf_db_query_clear (InfDbQuery *query)
 {
-  sqlite3_bind_int64 (statement, index, (gint64)MIN (number, (guint64)G_MAXINT64));
+  if (!query->statement)
+    return;
+  sqlite3_reset (query->statement);
+  sqlite3_clear_bindings (g_steal_pointer (&query->statement));
 }
 
-void
-inf_db_bind_data (InfDbStatement *statement, int index, gconstpointer data, gsize size)
+/* Runs a statement that returns no rows. The arguments are as for inf_db_queryv(). */
+gboolean
+inf_db_executev (InfDb *db, const char *sql, const InfDbValue *values, GError **error)
 {
-  sqlite3_bind_blob64 (statement, index, data, size, SQLITE_TRANSIENT);
-}
+  g_auto (InfDbQuery) query = inf_db_queryv (db, sql, values, error);
 
-/* @bytes: (nullable): %NULL binds SQL NULL */
-void
-inf_db_bind_bytes (InfDbStatement *statement, int index, GBytes *bytes)
-{
-  gsize size;
-
-  if (!bytes)
-    return; /* unbound parameters are NULL */
-  const void *data = g_bytes_get_data (bytes, &size);
-  inf_db_bind_data (statement, index, data ? data : "", size);
-}
-
-guint64
-inf_db_get_uint64 (InfDbStatement *statement, int column)
-{
-  return (guint64)MAX (sqlite3_column_int64 (statement, column), 0);
-}
-
-/* Reads a fixed-size blob. A blob of another size means that the file is damaged, and reads as
- * zeros. */
-void
-inf_db_get_data (InfDbStatement *statement, int column, gpointer ret_data, gsize size)
-{
-  const void *data = sqlite3_column_blob (statement, column);
-
-  if (data && (gsize)sqlite3_column_bytes (statement, column) == size)
-    memcpy (ret_data, data, size);
-  else
-    memset (ret_data, 0, size);
-}
-
-/* Returns: (transfer full) (nullable): the blob, or %NULL for SQL NULL */
-GBytes *
-inf_db_get_bytes (InfDbStatement *statement, int column)
-{
-  const void *data = sqlite3_column_blob (statement, column);
-
-  if (sqlite3_column_type (statement, column) == SQLITE_NULL)
-    return NULL;
-  return g_bytes_new (data, (gsize)sqlite3_column_bytes (statement, column));
+  inf_db_next (&query);
+  return !query.has_failed;
 }
 
 /**
@@ -259,12 +263,10 @@ inf_db_serialize (InfDb *db, GError **error)
 static gboolean
 read_number (InfDb *db, const char *sql, gint64 *ret_number, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (db, sql, error);
+  g_auto (InfDbQuery) query = inf_db_query (db, error, sql);
 
-  if (!statement || !inf_db_step (db, statement, NULL, error))
-    return FALSE;
-  *ret_number = sqlite3_column_int64 (statement, 0);
-  return TRUE;
+  inf_db_next (&query, INF_DB_INTO (*ret_number));
+  return !query.has_failed;
 }
 
 static void
@@ -335,12 +337,11 @@ create_if_missing (InfDb *template, GError **error)
 static char *
 read_text (InfDb *db, const char *sql, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (db, sql, error);
+  g_auto (InfDbQuery) query = inf_db_query (db, error, sql);
+  g_autofree char *text = NULL;
 
-  if (!statement || !inf_db_step (db, statement, NULL, error))
-    return NULL;
-  const char *text = (const char *)sqlite3_column_text (statement, 0);
-  return g_utf8_make_valid (text ? text : "", -1);
+  inf_db_next (&query, INF_DB_INTO (text));
+  return query.has_failed ? NULL : g_utf8_make_valid (text ? text : "", -1);
 }
 
 static gboolean
@@ -356,7 +357,7 @@ check_file (InfDb *db, InfDb *template, GError **error)
 {
   static const char list_schema[]
       = "SELECT group_concat (sql) FROM (SELECT sql FROM sqlite_schema ORDER BY name)";
-  gint64 version, application_id;
+  gint64 version = 0, application_id = 0;
 
   if (!inf_db_run (db, settings, error) || !read_number (db, "PRAGMA user_version", &version, error)
       || !read_number (db, "PRAGMA application_id", &application_id, error))

@@ -1,6 +1,7 @@
 #include "daemon/usage/inf-history.h"
 
 #include "common/inf-db.h"
+#include "common/record/inf-field.h"
 
 #define RETENTION_US (7 * 24 * 3600 * (gint64)G_USEC_PER_SEC)
 
@@ -51,18 +52,6 @@ inf_history_close (InfHistory *history)
   g_free (history);
 }
 
-static gboolean
-forget_samples (InfHistory *history, gint64 before_unix_us, GError **error)
-{
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (history->db, "DELETE FROM samples WHERE time < ?", error);
-
-  if (!statement)
-    return FALSE;
-  sqlite3_bind_int64 (statement, 1, before_unix_us);
-  return inf_db_step (history->db, statement, NULL, error);
-}
-
 /**
  * inf_history_add_sample:
  * @sample: the average of one minute
@@ -73,16 +62,14 @@ forget_samples (InfHistory *history, gint64 before_unix_us, GError **error)
 gboolean
 inf_history_add_sample (InfHistory *history, const InfSample *sample, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      history->db, "INSERT OR REPLACE INTO samples VALUES (?, ?, ?, ?, ?, ?)", error);
+  InfDbValue values[INF_N_SAMPLE_KINDS + 2] = { INF_DB_INT (sample->time_unix_us) };
 
-  if (!statement)
-    return FALSE;
-  sqlite3_bind_int64 (statement, 1, sample->time_unix_us);
   for (int i = 0; i < INF_N_SAMPLE_KINDS; i++)
-    sqlite3_bind_double (statement, 2 + i, sample->values[i]);
-  return inf_db_step (history->db, statement, NULL, error)
-         && forget_samples (history, sample->time_unix_us - RETENTION_US, error);
+    values[1 + i] = INF_DB_DOUBLE (sample->values[i]);
+  return inf_db_executev (history->db, "INSERT OR REPLACE INTO samples VALUES (?, ?, ?, ?, ?, ?)",
+                          values, error)
+         && inf_db_execute (history->db, error, "DELETE FROM samples WHERE time < ?",
+                            INF_DB_INT (sample->time_unix_us - RETENTION_US));
 }
 
 /**
@@ -94,54 +81,18 @@ inf_history_add_sample (InfHistory *history, const InfSample *sample, GError **e
 GArray *
 inf_history_list_samples (InfHistory *history, gint64 since_unix_us, GError **error)
 {
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (history->db, "SELECT * FROM samples WHERE time >= ? ORDER BY time", error);
+  g_auto (InfDbQuery) query
+      = inf_db_query (history->db, error, "SELECT * FROM samples WHERE time >= ? ORDER BY time",
+                      INF_DB_INT (since_unix_us));
   g_autoptr (GArray) samples = g_array_new (FALSE, FALSE, sizeof (InfSample));
-  gboolean has_row;
+  InfSample sample = { 0 };
+  InfDbColumn columns[INF_N_SAMPLE_KINDS + 2] = { INF_DB_INTO (sample.time_unix_us) };
 
-  if (!statement)
-    return NULL;
-  sqlite3_bind_int64 (statement, 1, since_unix_us);
-  while (inf_db_step (history->db, statement, &has_row, error))
-    {
-      if (!has_row)
-        return g_steal_pointer (&samples);
-      InfSample sample = { .time_unix_us = sqlite3_column_int64 (statement, 0) };
-      for (int i = 0; i < INF_N_SAMPLE_KINDS; i++)
-        sample.values[i] = sqlite3_column_double (statement, 1 + i);
-      g_array_append_val (samples, sample);
-    }
-  return NULL;
-}
-
-static gboolean
-forget_leases (InfHistory *history, GError **error)
-{
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (history->db,
-                        "DELETE FROM leases WHERE id IN"
-                        " (SELECT id FROM leases ORDER BY ended DESC LIMIT -1 OFFSET ?)",
-                        error);
-
-  if (!statement)
-    return FALSE;
-  sqlite3_bind_int (statement, 1, INF_HISTORY_MAX_LEASES);
-  return inf_db_step (history->db, statement, NULL, error);
-}
-
-static gboolean
-mark_running (InfHistory *history, const InfPastLease *lease, GError **error)
-{
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (history->db,
-                        lease->is_running ? "INSERT OR IGNORE INTO running VALUES (?)"
-                                          : "DELETE FROM running WHERE id = ?",
-                        error);
-
-  if (!statement)
-    return FALSE;
-  sqlite3_bind_text (statement, 1, lease->id, -1, SQLITE_STATIC);
-  return inf_db_step (history->db, statement, NULL, error);
+  for (int i = 0; i < INF_N_SAMPLE_KINDS; i++)
+    columns[1 + i] = INF_DB_INTO (sample.values[i]);
+  while (inf_db_nextv (&query, columns))
+    g_array_append_val (samples, sample);
+  return query.has_failed ? NULL : g_steal_pointer (&samples);
 }
 
 /**
@@ -154,29 +105,36 @@ mark_running (InfHistory *history, const InfPastLease *lease, GError **error)
 gboolean
 inf_history_put_lease (InfHistory *history, const InfPastLease *lease, GError **error)
 {
-  const char *texts[] = { lease->id,      lease->job,       lease->submitter, lease->submitter_name,
-                          lease->program, lease->end_reason };
-  const gint64 numbers[] = { lease->slots, lease->since_unix_us, lease->ended_unix_us,
-                             (gint64)lease->price_ucredits, (gint64)lease->earned_ucredits };
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      history->db, "INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", error);
-  int position = 1;
-
-  if (!statement || !mark_running (history, lease, error))
-    return FALSE;
-  for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
-    sqlite3_bind_text (statement, position++, texts[i], -1, SQLITE_STATIC);
-  for (guint i = 0; i < G_N_ELEMENTS (numbers); i++)
-    sqlite3_bind_int64 (statement, position++, numbers[i]);
-  return inf_db_step (history->db, statement, NULL, error) && forget_leases (history, error);
+  return inf_db_execute (history->db, error,
+                         lease->is_running ? "INSERT OR IGNORE INTO running VALUES (?)"
+                                           : "DELETE FROM running WHERE id = ?",
+                         INF_DB_TEXT (lease->id))
+         && inf_db_execute (
+             history->db, error,
+             "INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+             INF_DB_TEXT (lease->id), INF_DB_TEXT (lease->job), INF_DB_TEXT (lease->submitter),
+             INF_DB_TEXT (lease->submitter_name), INF_DB_TEXT (lease->program),
+             INF_DB_TEXT (lease->end_reason), INF_DB_INT (lease->slots),
+             INF_DB_INT (lease->since_unix_us), INF_DB_INT (lease->ended_unix_us),
+             INF_DB_UINT (lease->price_ucredits), INF_DB_UINT (lease->earned_ucredits))
+         && inf_db_execute (history->db, error,
+                            "DELETE FROM leases WHERE id IN"
+                            " (SELECT id FROM leases ORDER BY ended DESC LIMIT -1 OFFSET ?)",
+                            INF_DB_INT (INF_HISTORY_MAX_LEASES));
 }
 
-static char *
-text_of (InfDbStatement *statement, int column)
+static void
+past_lease_free (gpointer data)
 {
-  const char *text = (const char *)sqlite3_column_text (statement, column);
+  InfPastLease *lease = data;
 
-  return g_strdup (text && g_utf8_validate (text, -1, NULL) ? text : "");
+  g_free (lease->id);
+  g_free (lease->job);
+  g_free (lease->submitter);
+  g_free (lease->submitter_name);
+  g_free (lease->program);
+  g_free (lease->end_reason);
+  g_free (lease);
 }
 
 /**
@@ -190,49 +148,25 @@ text_of (InfDbStatement *statement, int column)
 GPtrArray *
 inf_history_list_leases (InfHistory *history, guint offset, guint limit, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      history->db,
+  g_auto (InfDbQuery) query = inf_db_query (
+      history->db, error,
       "SELECT * FROM leases WHERE id NOT IN running ORDER BY ended DESC, id LIMIT ? OFFSET ?",
-      error);
-  g_autoptr (GPtrArray) leases
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_past_lease_free);
-  gboolean has_row;
+      INF_DB_INT (MIN (limit, INF_HISTORY_MAX_LISTED)), INF_DB_INT (offset));
+  g_autoptr (GPtrArray) leases = g_ptr_array_new_with_free_func (past_lease_free);
+  InfPastLease row = { 0 };
+  char **texts[]
+      = { &row.id, &row.job, &row.submitter, &row.submitter_name, &row.program, &row.end_reason };
 
-  if (!statement)
-    return NULL;
-  sqlite3_bind_int64 (statement, 1, MIN (limit, INF_HISTORY_MAX_LISTED));
-  sqlite3_bind_int64 (statement, 2, offset);
-  while (inf_db_step (history->db, statement, &has_row, error))
+  while (inf_db_next (
+      &query, INF_DB_INTO (row.id), INF_DB_INTO (row.job), INF_DB_INTO (row.submitter),
+      INF_DB_INTO (row.submitter_name), INF_DB_INTO (row.program), INF_DB_INTO (row.end_reason),
+      INF_DB_INTO (row.slots), INF_DB_INTO (row.since_unix_us), INF_DB_INTO (row.ended_unix_us),
+      INF_DB_INTO (row.price_ucredits), INF_DB_INTO (row.earned_ucredits)))
     {
-      if (!has_row)
-        return g_steal_pointer (&leases);
-      InfPastLease *lease = g_new0 (InfPastLease, 1);
-      lease->id = text_of (statement, 0);
-      lease->job = text_of (statement, 1);
-      lease->submitter = text_of (statement, 2);
-      lease->submitter_name = text_of (statement, 3);
-      lease->program = text_of (statement, 4);
-      lease->end_reason = text_of (statement, 5);
-      lease->slots = (guint)sqlite3_column_int64 (statement, 6);
-      lease->since_unix_us = sqlite3_column_int64 (statement, 7);
-      lease->ended_unix_us = sqlite3_column_int64 (statement, 8);
-      lease->price_ucredits = (guint64)sqlite3_column_int64 (statement, 9);
-      lease->earned_ucredits = (guint64)sqlite3_column_int64 (statement, 10);
-      g_ptr_array_add (leases, lease);
+      for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
+        if (!*texts[i] || !g_utf8_validate (*texts[i], -1, NULL))
+          inf_set_string (texts[i], g_strdup (""));
+      g_ptr_array_add (leases, g_memdup2 (&row, sizeof row));
     }
-  return NULL;
-}
-
-void
-inf_past_lease_free (InfPastLease *lease)
-{
-  if (!lease)
-    return;
-  g_free (lease->id);
-  g_free (lease->job);
-  g_free (lease->submitter);
-  g_free (lease->submitter_name);
-  g_free (lease->program);
-  g_free (lease->end_reason);
-  g_free (lease);
+  return query.has_failed ? NULL : g_steal_pointer (&leases);
 }

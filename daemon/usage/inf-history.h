@@ -53,7 +53,4 @@ GArray *inf_history_list_samples (InfHistory *history, gint64 since_unix_us, GEr
 gboolean inf_history_put_lease (InfHistory *history, const InfPastLease *lease, GError **error);
 GPtrArray *inf_history_list_leases (InfHistory *history, guint offset, guint limit, GError **error);
 
-void inf_past_lease_free (InfPastLease *lease);
-
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHistory, inf_history_close)
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPastLease, inf_past_lease_free)

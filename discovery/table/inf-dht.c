@@ -124,18 +124,10 @@ static void wait_for_disk (InfDht *self);
 static gboolean
 write_row (InfDb *db, const char *name, GBytes *row, GError **error)
 {
-  gboolean is_gone = g_bytes_get_size (row) == 0;
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      db,
-      is_gone ? "DELETE FROM rows WHERE name = ?1" : "INSERT OR REPLACE INTO rows VALUES (?1, ?2)",
-      error);
-
-  if (!statement)
-    return FALSE;
-  sqlite3_bind_text (statement, 1, name, -1, SQLITE_STATIC);
-  if (!is_gone)
-    inf_db_bind_bytes (statement, 2, row);
-  return inf_db_step (db, statement, NULL, error);
+  if (g_bytes_get_size (row) == 0)
+    return inf_db_execute (db, error, "DELETE FROM rows WHERE name = ?1", INF_DB_TEXT (name));
+  return inf_db_execute (db, error, "INSERT OR REPLACE INTO rows VALUES (?1, ?2)",
+                         INF_DB_TEXT (name), INF_DB_BYTES (row));
 }
 
 static gboolean
@@ -543,29 +535,26 @@ static gboolean
 read_rows (Store *store, GCancellable *cancellable, GError **error)
 {
   g_autoptr (GError) damage = NULL;
-  g_autoptr (InfDbStatement) statement = NULL;
-  gboolean has_row;
 
   store->db = open_when_free (store->path, cancellable, error);
   if (!store->db)
     return FALSE;
-  statement = inf_db_prepare (store->db, "SELECT name, row FROM rows", error);
-  while (statement && inf_db_step (store->db, statement, &has_row, error))
+  g_auto (InfDbQuery) query = inf_db_query (store->db, error, "SELECT name, row FROM rows");
+  while (TRUE)
     {
-      const char *name = (const char *)sqlite3_column_text (statement, 0);
-      g_autoptr (GBytes) row = has_row ? inf_db_get_bytes (statement, 1) : NULL;
-      if (!has_row)
-        return TRUE;
+      g_autofree char *name = NULL;
+      g_autoptr (GBytes) row = NULL;
+      if (!inf_db_next (&query, INF_DB_INTO (name), INF_DB_INTO (row)))
+        return !query.has_failed;
       if (name && g_str_equal (name, INF_DHT_PROOF_ROW))
         store->proof = g_steal_pointer (&row);
       else if (!name || !row || !inf_dht_replica_load (store->replica, name, row, &damage))
         {
-          g_clear_pointer (&statement, inf_db_statement_done);
+          inf_db_query_clear (&query);
           return start_afresh (store, damage ? damage->message : "empty row in the DHT database",
                                error);
         }
     }
-  return FALSE;
 }
 
 static void

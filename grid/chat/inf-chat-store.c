@@ -87,25 +87,14 @@ query_free (gpointer data)
   g_free (query);
 }
 
-static void
-bind_room (InfDbStatement *statement, int column, const guint8 *id)
-{
-  sqlite3_bind_blob (statement, column, id, INF_CHAT_ROOM_ID_SIZE_BYTES, SQLITE_TRANSIENT);
-}
-
 static gboolean
 write_room (InfDb *db, gpointer data, GError **error)
 {
   const Room *room = data;
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (db, "INSERT OR REPLACE INTO rooms VALUES (?, ?, ?)", error);
 
-  if (!statement)
-    return FALSE;
-  bind_room (statement, 1, room->descriptor->id);
-  inf_db_bind_bytes (statement, 2, room->descriptor->bytes);
-  sqlite3_bind_int (statement, 3, room->is_served);
-  return inf_db_step (db, statement, NULL, error);
+  return inf_db_execute (db, error, "INSERT OR REPLACE INTO rooms VALUES (?, ?, ?)",
+                         INF_DB_ID (room->descriptor->id), INF_DB_BYTES (room->descriptor->bytes),
+                         INF_DB_INT (room->is_served));
 }
 
 static gboolean
@@ -113,22 +102,14 @@ write_entry (InfDb *db, gpointer data, GError **error)
 {
   const InfChatEntry *entry = data;
   const InfChatMessage *message = entry->message;
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      db, "INSERT OR IGNORE INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", error);
 
-  if (!statement)
-    return FALSE;
-  bind_room (statement, 1, message->room);
-  sqlite3_bind_blob (statement, 2, message->author_id.bytes, sizeof message->author_id.bytes,
-                     SQLITE_TRANSIENT);
-  sqlite3_bind_int64 (statement, 3, (gint64)message->number);
-  sqlite3_bind_int64 (statement, 4, (gint64)entry->number);
-  sqlite3_bind_int64 (statement, 5, entry->time_unix_us);
-  sqlite3_bind_int (statement, 6, message->verb);
-  sqlite3_bind_int64 (statement, 7, (gint64)g_bytes_get_size (entry->frame));
-  sqlite3_bind_text (statement, 8, message->text, -1, SQLITE_TRANSIENT);
-  inf_db_bind_bytes (statement, 9, entry->frame);
-  return inf_db_step (db, statement, NULL, error);
+  return inf_db_execute (db, error,
+                         "INSERT OR IGNORE INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+                         INF_DB_ID (message->room), INF_DB_ID (message->author_id),
+                         INF_DB_INT ((gint64)message->number), INF_DB_INT ((gint64)entry->number),
+                         INF_DB_INT (entry->time_unix_us), INF_DB_INT (message->verb),
+                         INF_DB_INT ((gint64)g_bytes_get_size (entry->frame)),
+                         INF_DB_TEXT (message->text), INF_DB_BYTES (entry->frame));
 }
 
 /* Deletes a room's messages that exceed the age or size limit. @data is the room's latest entry. */
@@ -136,52 +117,38 @@ static gboolean
 sweep (InfDb *db, gpointer data, GError **error)
 {
   const InfChatEntry *latest = data;
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      db,
+
+  return inf_db_execute (
+      db, error,
       "DELETE FROM entries WHERE room = ?1 AND verb = 0 AND (time < ?2 OR rowid IN"
       " (SELECT id FROM (SELECT rowid AS id, sum(size) OVER (ORDER BY time DESC, number DESC)"
       " AS total FROM entries WHERE room = ?1) WHERE total > ?3))",
-      error);
-
-  if (!statement)
-    return FALSE;
-  bind_room (statement, 1, latest->message->room);
-  sqlite3_bind_int64 (statement, 2, latest->time_unix_us - RETENTION_US);
-  sqlite3_bind_int64 (statement, 3, RETENTION_BYTES);
-  return inf_db_step (db, statement, NULL, error);
+      INF_DB_ID (latest->message->room), INF_DB_INT (latest->time_unix_us - RETENTION_US),
+      INF_DB_INT (RETENTION_BYTES));
 }
 
-/* Returns the prepared statement for @query (transfer full), or NULL on error. */
-static InfDbStatement *
+static InfDbQuery
 select_entries (InfDb *db, const Query *query, GError **error)
 {
-  InfDbStatement *statement
-      = query->text
-            ? inf_db_prepare (db,
-                              "SELECT frame, text FROM entries WHERE room = ?1 AND time < ?2"
-                              " ORDER BY time DESC, number DESC",
-                              error)
-            : inf_db_prepare (db,
-                              "SELECT frame FROM entries WHERE room = ?1 AND (verb > 0 OR rowid IN"
-                              " (SELECT rowid FROM entries WHERE room = ?1"
-                              " ORDER BY time DESC, number DESC LIMIT ?2))"
-                              " ORDER BY time DESC, number DESC",
-                              error);
-
-  if (!statement)
-    return NULL;
-  bind_room (statement, 1, query->descriptor->id);
-  sqlite3_bind_int64 (statement, 2, query->text ? query->before_unix_us : query->limit);
-  return statement;
+  if (query->text)
+    return inf_db_query (db, error,
+                         "SELECT frame, text FROM entries WHERE room = ?1 AND time < ?2"
+                         " ORDER BY time DESC, number DESC",
+                         INF_DB_ID (query->descriptor->id), INF_DB_INT (query->before_unix_us));
+  return inf_db_query (db, error,
+                       "SELECT frame, NULL FROM entries WHERE room = ?1 AND (verb > 0 OR rowid IN"
+                       " (SELECT rowid FROM entries WHERE room = ?1"
+                       " ORDER BY time DESC, number DESC LIMIT ?2))"
+                       " ORDER BY time DESC, number DESC",
+                       INF_DB_ID (query->descriptor->id), INF_DB_INT (query->limit));
 }
 
 static gboolean
-is_wanted (const Query *query, InfDbStatement *row)
+is_wanted (const Query *query, const char *text)
 {
   if (!query->text || !*query->text)
     return TRUE;
-  g_autofree char *folded
-      = g_utf8_casefold ((const char *)sqlite3_column_text (row, 1), sqlite3_column_bytes (row, 1));
+  g_autofree char *folded = g_utf8_casefold (text, -1);
   return strstr (folded, query->text) != NULL;
 }
 
@@ -193,20 +160,17 @@ read_entries (InfDb *db, const Query *query, GError **error)
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, inf_record_unref);
   g_autoptr (GPtrArray) entries
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_entry_unref);
-  g_autoptr (InfDbStatement) row = select_entries (db, query, error);
-  gboolean has_row = row != NULL;
+  g_auto (InfDbQuery) rows = select_entries (db, query, error);
 
-  if (!row)
-    return NULL;
   while (!query->text || entries->len < query->limit)
     {
-      if (!inf_db_step (db, row, &has_row, error))
-        return NULL;
-      if (!has_row)
+      g_autoptr (GBytes) frame = NULL;
+      g_autofree char *text = NULL;
+
+      if (!inf_db_next (&rows, INF_DB_INTO (frame), INF_DB_INTO (text)))
         break;
-      if (!is_wanted (query, row))
+      if (!is_wanted (query, text))
         continue;
-      g_autoptr (GBytes) frame = inf_db_get_bytes (row, 0);
       g_autoptr (GError) reason = NULL;
       g_autoptr (InfChatEntry) entry = inf_chat_entry_parse (frame, &reason);
       if (entry && inf_chat_entry_verify (entry, query->descriptor, query->grid, known, &reason))
@@ -220,7 +184,7 @@ read_entries (InfDb *db, const Query *query, GError **error)
       entries->pdata[i] = entries->pdata[entries->len - 1 - i];
       entries->pdata[entries->len - 1 - i] = entry;
     }
-  return g_steal_pointer (&entries);
+  return rows.has_failed ? NULL : g_steal_pointer (&entries);
 }
 
 static gboolean
@@ -265,21 +229,20 @@ push (InfChatStore *store, gboolean (*func) (InfDb *, gpointer, GError **), gpoi
 static gboolean
 load_rooms (InfChatStore *store, GError **error)
 {
-  g_autoptr (InfDbStatement) row
-      = inf_db_prepare (store->db, "SELECT descriptor, served FROM rooms ORDER BY rowid", error);
-  gboolean has_row = TRUE;
+  g_auto (InfDbQuery) rows
+      = inf_db_query (store->db, error, "SELECT descriptor, served FROM rooms ORDER BY rowid");
+  gboolean is_served;
+  GBytes *bytes;
 
-  while (row && inf_db_step (store->db, row, &has_row, error))
+  while (inf_db_next (&rows, INF_DB_INTO (bytes), INF_DB_INTO (is_served)))
     {
-      if (!has_row)
-        return TRUE;
-      g_autoptr (GBytes) bytes = inf_db_get_bytes (row, 0);
       g_autoptr (InfChatDescriptor) descriptor
           = inf_chat_descriptor_from_bytes (bytes, inf_grid_get_id (store->grid), NULL);
       if (descriptor) /* skip rooms of a grid that this node has left */
-        g_ptr_array_add (store->rooms, room_new (descriptor, sqlite3_column_int (row, 1) != 0));
+        g_ptr_array_add (store->rooms, room_new (descriptor, is_served));
+      g_bytes_unref (bytes);
     }
-  return FALSE;
+  return !rows.has_failed;
 }
 
 /**

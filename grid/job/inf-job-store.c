@@ -100,22 +100,19 @@ inf_job_store_next_name (InfJobStore *store, const char *base, GError **error)
   /* Loop, because the store may already have a job with the generated name. */
   for (guint tries = 0; tries < 1000; tries++)
     {
-      g_autoptr (InfDbStatement) statement
-          = inf_db_prepare (store->db,
-                            "INSERT INTO names VALUES (?1, 1) ON CONFLICT (base) DO UPDATE "
-                            "SET last = last + 1 RETURNING ?1 || '-' || last, "
-                            "EXISTS (SELECT 1 FROM jobs WHERE name = ?1 || '-' || last)",
-                            error);
-      gboolean has_row;
+      g_auto (InfDbQuery) query
+          = inf_db_query (store->db, error,
+                          "INSERT INTO names VALUES (?1, 1) ON CONFLICT (base) DO UPDATE "
+                          "SET last = last + 1 RETURNING ?1 || '-' || last, "
+                          "EXISTS (SELECT 1 FROM jobs WHERE name = ?1 || '-' || last)",
+                          INF_DB_TEXT (base));
+      g_autofree char *name = NULL;
+      gboolean is_taken = TRUE;
 
-      if (!statement)
-        return NULL;
-      sqlite3_bind_text (statement, 1, base, -1, SQLITE_TRANSIENT);
-      if (!inf_db_step (store->db, statement, &has_row, error))
-        return NULL;
-      g_autofree char *name = g_strdup ((const char *)sqlite3_column_text (statement, 0));
-      gboolean is_taken = sqlite3_column_int (statement, 1);
-      if (!inf_db_step (store->db, statement, &has_row, error))
+      /* The statement commits after its only row. */
+      if (inf_db_next (&query, INF_DB_INTO (name), INF_DB_INTO (is_taken)))
+        inf_db_next (&query);
+      if (query.has_failed)
         return NULL;
       if (!is_taken)
         return g_steal_pointer (&name);
@@ -124,25 +121,15 @@ inf_job_store_next_name (InfJobStore *store, const char *base, GError **error)
   return NULL;
 }
 
-/* Runs the statement @sql, with the id of @job as its only parameter. */
-static gboolean
-run_for_job (InfJobStore *store, const char *sql, InfJob *job, GError **error)
-{
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (store->db, sql, error);
-
-  if (!statement)
-    return FALSE;
-  sqlite3_bind_text (statement, 1, job->id_text, -1, SQLITE_TRANSIENT);
-  return inf_db_step (store->db, statement, NULL, error);
-}
-
 /* Deletes the job's lists of input files and of downloaded output files. They are not needed
  * once the result is saved. */
 static gboolean
 delete_parts (InfJobStore *store, InfJob *job, GError **error)
 {
-  return run_for_job (store, "DELETE FROM parts WHERE job = ?1", job, error)
-         && run_for_job (store, "DELETE FROM inputs WHERE job = ?1", job, error);
+  return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1",
+                         INF_DB_TEXT (job->id_text))
+         && inf_db_execute (store->db, error, "DELETE FROM inputs WHERE job = ?1",
+                            INF_DB_TEXT (job->id_text));
 }
 
 /**
@@ -158,25 +145,17 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
 {
   g_autoptr (GBytes) spec = inf_message_encode (&inf_job_spec_stored_type, job->spec);
   g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, job);
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (store->db,
-                        "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) "
-                        "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, reason = ?5, "
-                        "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10",
-                        error);
-  if (!statement)
-    return FALSE;
-  sqlite3_bind_text (statement, 1, job->id_text, -1, SQLITE_TRANSIENT);
-  sqlite3_bind_text (statement, 2, job->name, -1, SQLITE_TRANSIENT);
-  sqlite3_bind_text (statement, 3, inf_job_state_to_text (job->state), -1, SQLITE_STATIC);
-  sqlite3_bind_int (statement, 4, inf_job_is_finished (job));
-  sqlite3_bind_text (statement, 5, job->reason, -1, SQLITE_TRANSIENT);
-  sqlite3_bind_int64 (statement, 6, job->submitted_unix_us);
-  sqlite3_bind_int64 (statement, 7, (gint64)inf_job_get_spent_ucredits (job));
-  inf_db_bind_bytes (statement, 8, spec);
-  inf_db_bind_bytes (statement, 9, record);
-  sqlite3_bind_text (statement, 10, job->save_error, -1, SQLITE_TRANSIENT);
-  return inf_db_step (store->db, statement, NULL, error)
+
+  return inf_db_execute (store->db, error,
+                         "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) "
+                         "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, reason = ?5, "
+                         "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10",
+                         INF_DB_TEXT (job->id_text), INF_DB_TEXT (job->name),
+                         INF_DB_TEXT (inf_job_state_to_text (job->state)),
+                         INF_DB_INT (inf_job_is_finished (job)), INF_DB_TEXT (job->reason),
+                         INF_DB_INT (job->submitted_unix_us),
+                         INF_DB_INT ((gint64)inf_job_get_spent_ucredits (job)), INF_DB_BYTES (spec),
+                         INF_DB_BYTES (record), INF_DB_TEXT (job->save_error))
          && (!inf_job_is_finished (job) || job->save_error || delete_parts (store, job, error));
 }
 
@@ -247,30 +226,23 @@ inf_job_rows_free (InfJobRows *rows)
     g_ptr_array_unref ((GPtrArray *)rows);
 }
 
-/* Reads all rows of @statement, which must select COLUMNS. */
+/* Reads all rows of @query, which must select COLUMNS. */
 static InfJobRows *
-read_rows (InfJobStore *store, InfDbStatement *statement, GError **error)
+read_rows (InfDbQuery *query)
 {
   g_autoptr (GPtrArray) rows = g_ptr_array_new_with_free_func (row_free);
-  gboolean has_row;
+  Row row;
 
-  while (inf_db_step (store->db, statement, &has_row, error))
-    {
-      if (!has_row)
-        return (InfJobRows *)g_steal_pointer (&rows);
-      Row *row = g_new0 (Row, 1);
-      row->spec = inf_db_get_bytes (statement, 0);
-      row->record = inf_db_get_bytes (statement, 1);
-      row->name = g_strdup ((const char *)sqlite3_column_text (statement, 2));
-      g_ptr_array_add (rows, row);
-    }
-  return NULL;
+  while (
+      inf_db_next (query, INF_DB_INTO (row.spec), INF_DB_INTO (row.record), INF_DB_INTO (row.name)))
+    g_ptr_array_add (rows, g_memdup2 (&row, sizeof row));
+  return query->has_failed ? NULL : (InfJobRows *)g_steal_pointer (&rows);
 }
 
 static GPtrArray *
-read_jobs (InfJobStore *store, InfDbStatement *statement, GError **error)
+read_jobs (InfDbQuery *query)
 {
-  g_autoptr (InfJobRows) rows = read_rows (store, statement, error);
+  g_autoptr (InfJobRows) rows = read_rows (query);
   GPtrArray *jobs;
 
   if (!rows)
@@ -317,17 +289,14 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
                            "invalid job: expected a job name, an id, or a prefix of either");
       return NULL;
     }
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (store->db,
-                        "SELECT " COLUMNS " FROM jobs "
-                        "WHERE substr (id, 1, length (?1)) = lower (?1) "
-                        "OR substr (name, 1, length (?1)) = ?1 "
-                        "ORDER BY (name = ?1 OR id = ?1) DESC, submitted_unix_us DESC LIMIT 5",
-                        error);
-  if (!statement)
-    return NULL;
-  sqlite3_bind_text (statement, 1, text, -1, SQLITE_TRANSIENT);
-  g_autoptr (GPtrArray) jobs = read_jobs (store, statement, error);
+  g_auto (InfDbQuery) query
+      = inf_db_query (store->db, error,
+                      "SELECT " COLUMNS " FROM jobs "
+                      "WHERE substr (id, 1, length (?1)) = lower (?1) "
+                      "OR substr (name, 1, length (?1)) = ?1 "
+                      "ORDER BY (name = ?1 OR id = ?1) DESC, submitted_unix_us DESC LIMIT 5",
+                      INF_DB_TEXT (text));
+  g_autoptr (GPtrArray) jobs = read_jobs (&query);
   if (!jobs)
     return NULL;
   if (jobs->len == 0)
@@ -344,30 +313,14 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
   return NULL;
 }
 
-static InfDbStatement *
-prepare_filtered (InfJobStore *store, const char *columns, const char *filter, const char *end,
-                  GError **error)
-{
-  gboolean is_state
-      = !g_str_equal (filter, INF_JOB_FILTER_ALL) && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE);
-  const char *condition = is_state ? "WHERE state = ?1" : *filter ? "WHERE finished = 0" : "";
-  g_autofree char *sql = g_strdup_printf ("SELECT %s FROM jobs %s %s", columns, condition, end);
-  InfDbStatement *statement = inf_db_prepare (store->db, sql, error);
-
-  if (statement && is_state)
-    sqlite3_bind_text (statement, 1, filter, -1, SQLITE_TRANSIENT);
-  return statement;
-}
-
 static gboolean
-count_jobs (InfJobStore *store, const char *filter, guint *ret_total, GError **error)
+count_jobs (InfJobStore *store, const char *where, const char *filter, guint *ret_total,
+            GError **error)
 {
-  g_autoptr (InfDbStatement) statement = prepare_filtered (store, "COUNT (*)", filter, "", error);
+  g_autofree char *sql = g_strconcat ("SELECT COUNT (*) FROM jobs ", where, NULL);
+  g_auto (InfDbQuery) query = inf_db_query (store->db, error, sql, INF_DB_TEXT (filter));
 
-  if (!statement || !inf_db_step (store->db, statement, NULL, error))
-    return FALSE;
-  *ret_total = (guint)sqlite3_column_int64 (statement, 0);
-  return TRUE;
+  return inf_db_next (&query, INF_DB_INTO (*ret_total));
 }
 
 /**
@@ -384,16 +337,18 @@ InfJobRows *
 inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guint limit,
                       guint *ret_total, GError **error)
 {
-  if (ret_total && !count_jobs (store, filter, ret_total, error))
+  gboolean is_state
+      = !g_str_equal (filter, INF_JOB_FILTER_ALL) && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE);
+  const char *where = is_state ? "WHERE state = ?1" : *filter ? "WHERE finished = 0" : "";
+  g_autofree char *sql
+      = g_strconcat ("SELECT " COLUMNS " FROM jobs ", where,
+                     " ORDER BY submitted_unix_us DESC, rowid DESC LIMIT ?2 OFFSET ?3", NULL);
+
+  if (ret_total && !count_jobs (store, where, filter, ret_total, error))
     return NULL;
-  g_autoptr (InfDbStatement) statement
-      = prepare_filtered (store, COLUMNS, filter,
-                          "ORDER BY submitted_unix_us DESC, rowid DESC LIMIT ?2 OFFSET ?3", error);
-  if (!statement)
-    return NULL;
-  sqlite3_bind_int64 (statement, 2, (gint64)limit);
-  sqlite3_bind_int64 (statement, 3, (gint64)offset);
-  return read_rows (store, statement, error);
+  g_auto (InfDbQuery) query = inf_db_query (store->db, error, sql, INF_DB_TEXT (filter),
+                                            INF_DB_INT (limit), INF_DB_INT (offset));
+  return read_rows (&query);
 }
 
 /**
@@ -411,7 +366,8 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
                    job->name);
       return FALSE;
     }
-  return run_for_job (store, "DELETE FROM jobs WHERE id = ?1", job, error)
+  return inf_db_execute (store->db, error, "DELETE FROM jobs WHERE id = ?1",
+                         INF_DB_TEXT (job->id_text))
          && delete_parts (store, job, error);
 }
 
@@ -427,14 +383,8 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
 gboolean
 inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files, GError **error)
 {
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (store->db, "INSERT OR REPLACE INTO inputs VALUES (?1, ?2)", error);
-
-  if (!statement)
-    return FALSE;
-  sqlite3_bind_text (statement, 1, job_id, -1, SQLITE_TRANSIENT);
-  inf_db_bind_bytes (statement, 2, files);
-  return inf_db_step (store->db, statement, NULL, error);
+  return inf_db_execute (store->db, error, "INSERT OR REPLACE INTO inputs VALUES (?1, ?2)",
+                         INF_DB_TEXT (job_id), INF_DB_BYTES (files));
 }
 
 /**
@@ -447,17 +397,12 @@ inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files,
 GBytes *
 inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error)
 {
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (store->db, "SELECT files FROM inputs WHERE job = ?1", error);
-  gboolean has_row;
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, error, "SELECT files FROM inputs WHERE job = ?1", INF_DB_TEXT (job_id));
+  GBytes *files = NULL;
 
-  if (!statement)
-    return NULL;
-  sqlite3_bind_text (statement, 1, job_id, -1, SQLITE_TRANSIENT);
-  if (!inf_db_step (store->db, statement, &has_row, error))
-    return NULL;
-  GBytes *files = has_row ? inf_db_get_bytes (statement, 0) : NULL;
-  if (!files)
+  inf_db_next (&query, INF_DB_INTO (files));
+  if (!files && !query.has_failed)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
                          "the list of the job's inputs is missing");
   return files;
@@ -472,18 +417,17 @@ inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error
 char **
 inf_job_store_list_unfinished (InfJobStore *store, GError **error)
 {
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (store->db, "SELECT id FROM jobs WHERE finished = 0", error);
+  g_auto (InfDbQuery) query
+      = inf_db_query (store->db, error, "SELECT id FROM jobs WHERE finished = 0");
   g_autoptr (GStrvBuilder) ids = g_strv_builder_new ();
-  gboolean has_row;
+  char *id;
 
-  while (statement && inf_db_step (store->db, statement, &has_row, error))
+  while (inf_db_next (&query, INF_DB_INTO (id)))
     {
-      if (!has_row)
-        return g_strv_builder_end (ids);
-      g_strv_builder_add (ids, (const char *)sqlite3_column_text (statement, 0));
+      g_strv_builder_add (ids, id);
+      g_free (id);
     }
-  return NULL;
+  return query.has_failed ? NULL : g_strv_builder_end (ids);
 }
 
 void
@@ -510,17 +454,10 @@ inf_job_part_free (InfJobPart *part)
 gboolean
 inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      store->db, "INSERT OR REPLACE INTO parts VALUES (?1, ?2, ?3, ?4, ?5)", error);
-
-  if (!statement)
-    return FALSE;
-  sqlite3_bind_text (statement, 1, part->job_id, -1, SQLITE_TRANSIENT);
-  inf_db_bind_data (statement, 2, part->host.bytes, sizeof part->host.bytes);
-  sqlite3_bind_int64 (statement, 3, part->round);
-  inf_db_bind_bytes (statement, 4, part->outputs);
-  inf_db_bind_bytes (statement, 5, part->statement);
-  return inf_db_step (store->db, statement, NULL, error);
+  return inf_db_execute (
+      store->db, error, "INSERT OR REPLACE INTO parts VALUES (?1, ?2, ?3, ?4, ?5)",
+      INF_DB_TEXT (part->job_id), INF_DB_ID (part->host), INF_DB_INT (part->round),
+      INF_DB_BYTES (part->outputs), INF_DB_BYTES (part->statement));
 }
 
 /**
@@ -534,33 +471,24 @@ inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **err
 GPtrArray *
 inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error)
 {
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (store->db,
-                        "SELECT job, host, round, outputs, statement FROM parts"
-                        " WHERE ?1 IS NULL OR job = ?1",
-                        error);
+  g_auto (InfDbQuery) query = inf_db_query (store->db, error,
+                                            "SELECT job, host, round, outputs, statement FROM parts"
+                                            " WHERE ?1 IS NULL OR job = ?1",
+                                            INF_DB_TEXT (job_id));
   g_autoptr (GPtrArray) parts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_part_free);
-  gboolean has_row;
+  InfJobPart row = { 0 };
 
-  if (!statement)
-    return NULL;
-  sqlite3_bind_text (statement, 1, job_id, -1, SQLITE_TRANSIENT);
-  while (inf_db_step (store->db, statement, &has_row, error))
+  while (inf_db_next (&query, INF_DB_INTO (row.job_id), INF_DB_INTO_ID (row.host),
+                      INF_DB_INTO (row.round), INF_DB_INTO (row.outputs),
+                      INF_DB_INTO (row.statement)))
     {
-      if (!has_row)
-        return g_steal_pointer (&parts);
-      g_autoptr (InfJobPart) part = g_new0 (InfJobPart, 1);
-      part->job_id = g_strdup ((const char *)sqlite3_column_text (statement, 0));
-      inf_db_get_data (statement, 1, part->host.bytes, sizeof part->host.bytes);
-      part->round = (guint)sqlite3_column_int64 (statement, 2);
-      part->outputs = inf_db_get_bytes (statement, 3);
-      part->statement = inf_db_get_bytes (statement, 4);
+      g_autoptr (InfJobPart) part = g_memdup2 (&row, sizeof row);
       if (part->outputs && part->statement)
         g_ptr_array_add (parts, g_steal_pointer (&part));
       else
         g_warning ("the stored list of output files for job %s is corrupt", part->job_id);
     }
-  return NULL;
+  return query.has_failed ? NULL : g_steal_pointer (&parts);
 }
 
 /**
@@ -626,12 +554,6 @@ inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **erro
 gboolean
 inf_job_store_remove_last_parts (InfJobStore *store, InfJob *job, GError **error)
 {
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (store->db, "DELETE FROM parts WHERE job = ?1 AND round = ?2", error);
-
-  if (!statement)
-    return FALSE;
-  sqlite3_bind_text (statement, 1, job->id_text, -1, SQLITE_TRANSIENT);
-  sqlite3_bind_int64 (statement, 2, job->round);
-  return inf_db_step (store->db, statement, NULL, error);
+  return inf_db_execute (store->db, error, "DELETE FROM parts WHERE job = ?1 AND round = ?2",
+                         INF_DB_TEXT (job->id_text), INF_DB_INT (job->round));
 }

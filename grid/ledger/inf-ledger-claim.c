@@ -2,8 +2,6 @@
 
 #include "common/inf-error.h"
 
-#include <string.h>
-
 /* The host's side of a lease: what vouchers promise is recorded as they come, and becomes credits
  * only when the lease is closed, once.
  *
@@ -23,72 +21,35 @@ static gboolean
 load_claim (InfLedger *ledger, const guint8 *lease_id, Claim *ret_claim, gboolean *ret_found,
             GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db,
-      "SELECT job, client, prepaid, served_ms, billed, earned FROM claims WHERE lease = ?1", error);
+  g_auto (InfDbQuery) query = inf_db_query (
+      ledger->db, error,
+      "SELECT lease, job, client, prepaid, served_ms, billed, earned IS NOT NULL, earned"
+      " FROM claims WHERE lease = ?1",
+      INF_DB_LEASE_ID (lease_id));
   Claim claim = { 0 };
 
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, lease_id, INF_ENTRY_ID_SIZE_BYTES);
-  if (!inf_db_step (ledger->db, statement, ret_found, error))
-    return FALSE;
-  if (!*ret_found)
-    return TRUE;
-  memcpy (claim.entry.lease_id, lease_id, sizeof claim.entry.lease_id);
-  inf_db_get_data (statement, 0, claim.entry.job_id, sizeof claim.entry.job_id);
-  inf_db_get_data (statement, 1, claim.entry.peer.bytes, sizeof claim.entry.peer.bytes);
-  claim.prepaid_ucredits = inf_db_get_uint64 (statement, 2);
-  claim.served_ms = inf_db_get_uint64 (statement, 3);
-  claim.is_billed = sqlite3_column_int (statement, 4) != 0;
-  claim.is_closed = sqlite3_column_type (statement, 5) != SQLITE_NULL;
-  claim.earned_ucredits = inf_db_get_uint64 (statement, 5);
+  *ret_found = inf_db_next (&query, INF_DB_INTO_ID (claim.entry.lease_id),
+                            INF_DB_INTO_ID (claim.entry.job_id), INF_DB_INTO_ID (claim.entry.peer),
+                            INF_DB_INTO (claim.prepaid_ucredits), INF_DB_INTO (claim.served_ms),
+                            INF_DB_INTO (claim.is_billed), INF_DB_INTO (claim.is_closed),
+                            INF_DB_INTO (claim.earned_ucredits));
   *ret_claim = claim;
-  return TRUE;
+  return !query.has_failed;
 }
 
 static gboolean
-insert_claim (InfLedger *ledger, const InfLedgerClaim *claim, GError **error)
+save_claim (InfLedger *ledger, const InfLedgerClaim *claim, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db,
+  return inf_db_execute (
+      ledger->db, error,
       "INSERT INTO claims (lease, job, client, prepaid, served_ms, billed, voucher, lease_bytes,"
-      " name) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)",
-      error);
-
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, claim->lease_id, sizeof claim->lease_id);
-  inf_db_bind_data (statement, 2, claim->job_id, sizeof claim->job_id);
-  inf_db_bind_data (statement, 3, claim->client.bytes, sizeof claim->client.bytes);
-  inf_db_bind_uint64 (statement, 4, claim->prepaid_ucredits);
-  inf_db_bind_uint64 (statement, 5, claim->served_ms);
-  sqlite3_bind_int (statement, 6, claim->is_billed);
-  inf_db_bind_bytes (statement, 7, claim->voucher);
-  inf_db_bind_bytes (statement, 8, claim->lease);
-  sqlite3_bind_text (statement, 9, claim->name, -1, SQLITE_TRANSIENT);
-  return inf_db_step (ledger->db, statement, NULL, error);
-}
-
-static gboolean
-update_claim (InfLedger *ledger, const InfLedgerClaim *claim, GError **error)
-{
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db,
-      "UPDATE claims SET prepaid = ?2, served_ms = ?3, billed = ?4,"
-      " voucher = coalesce (?5, voucher), lease_bytes = coalesce (?6, lease_bytes)"
-      " WHERE lease = ?1",
-      error);
-
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, claim->lease_id, sizeof claim->lease_id);
-  inf_db_bind_uint64 (statement, 2, claim->prepaid_ucredits);
-  inf_db_bind_uint64 (statement, 3, claim->served_ms);
-  sqlite3_bind_int (statement, 4, claim->is_billed);
-  inf_db_bind_bytes (statement, 5, claim->voucher);
-  inf_db_bind_bytes (statement, 6, claim->lease);
-  return inf_db_step (ledger->db, statement, NULL, error);
+      " name) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)"
+      " ON CONFLICT (lease) DO UPDATE SET prepaid = ?4, served_ms = ?5, billed = ?6,"
+      " voucher = coalesce (?7, voucher), lease_bytes = coalesce (?8, lease_bytes)",
+      INF_DB_ID (claim->lease_id), INF_DB_ID (claim->job_id), INF_DB_ID (claim->client),
+      INF_DB_UINT (claim->prepaid_ucredits), INF_DB_UINT (claim->served_ms),
+      INF_DB_INT (claim->is_billed), INF_DB_BYTES (claim->voucher), INF_DB_BYTES (claim->lease),
+      INF_DB_TEXT (claim->name));
 }
 
 static gboolean
@@ -119,7 +80,7 @@ inf_ledger_record_earned (InfLedger *ledger, const InfLedgerClaim *claim, GError
   if (!load_claim (ledger, claim->lease_id, &known, &found, error))
     return FALSE;
   if (!found)
-    return insert_claim (ledger, claim, error);
+    return save_claim (ledger, claim, error);
   if (known.is_closed)
     return fail_closed (&known, error);
   if (claim->prepaid_ucredits < known.prepaid_ucredits || claim->served_ms < known.served_ms
@@ -137,22 +98,7 @@ inf_ledger_record_earned (InfLedger *ledger, const InfLedgerClaim *claim, GError
   if (!claim->voucher && claim->served_ms == known.served_ms && claim->is_billed == known.is_billed
       && claim->prepaid_ucredits == known.prepaid_ucredits)
     return TRUE;
-  return update_claim (ledger, claim, error);
-}
-
-static gboolean
-mark_closed (InfLedger *ledger, const guint8 *lease_id, guint64 amount_ucredits, GBytes *settlement,
-             GError **error)
-{
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db, "UPDATE claims SET earned = ?2, settlement = ?3 WHERE lease = ?1", error);
-
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, lease_id, INF_ENTRY_ID_SIZE_BYTES);
-  inf_db_bind_uint64 (statement, 2, amount_ucredits);
-  inf_db_bind_bytes (statement, 3, settlement);
-  return inf_db_step (ledger->db, statement, NULL, error);
+  return save_claim (ledger, claim, error);
 }
 
 static gboolean
@@ -210,8 +156,11 @@ inf_ledger_close_earned (InfLedger *ledger, const guint8 *lease_id, guint64 amou
     }
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
-  gboolean went_well = append_earned (ledger, &claim, amount_ucredits, now_unix_us, error)
-                       && mark_closed (ledger, lease_id, amount_ucredits, settlement, error);
+  gboolean went_well
+      = append_earned (ledger, &claim, amount_ucredits, now_unix_us, error)
+        && inf_db_execute (
+            ledger->db, error, "UPDATE claims SET earned = ?2, settlement = ?3 WHERE lease = ?1",
+            INF_DB_LEASE_ID (lease_id), INF_DB_UINT (amount_ucredits), INF_DB_BYTES (settlement));
   return inf_ledger_end_settlement (ledger, lease_id, TRUE, went_well, error);
 }
 
@@ -237,11 +186,9 @@ inf_ledger_get_closed_earned (InfLedger *ledger, const guint8 *lease_id,
   return TRUE;
 }
 
-void
-inf_ledger_claim_free (InfLedgerClaim *claim)
+static void
+claim_free (InfLedgerClaim *claim)
 {
-  if (!claim)
-    return;
   g_clear_pointer (&claim->voucher, g_bytes_unref);
   g_clear_pointer (&claim->lease, g_bytes_unref);
   g_free (claim);
@@ -257,31 +204,17 @@ inf_ledger_claim_free (InfLedgerClaim *claim)
 GPtrArray *
 inf_ledger_list_claims (InfLedger *ledger, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db,
+  g_auto (InfDbQuery) query = inf_db_query (
+      ledger->db, error,
       "SELECT lease, job, client, prepaid, served_ms, billed, voucher, lease_bytes FROM claims"
-      " WHERE earned IS NULL ORDER BY lease",
-      error);
-  g_autoptr (GPtrArray) claims
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_ledger_claim_free);
-  gboolean found;
+      " WHERE earned IS NULL ORDER BY lease");
+  g_autoptr (GPtrArray) claims = g_ptr_array_new_with_free_func ((GDestroyNotify)claim_free);
+  InfLedgerClaim row = { 0 };
 
-  if (!statement)
-    return NULL;
-  while (inf_db_step (ledger->db, statement, &found, error))
-    {
-      if (!found)
-        return g_steal_pointer (&claims);
-      InfLedgerClaim *claim = g_new0 (InfLedgerClaim, 1);
-      inf_db_get_data (statement, 0, claim->lease_id, sizeof claim->lease_id);
-      inf_db_get_data (statement, 1, claim->job_id, sizeof claim->job_id);
-      inf_db_get_data (statement, 2, claim->client.bytes, sizeof claim->client.bytes);
-      claim->prepaid_ucredits = inf_db_get_uint64 (statement, 3);
-      claim->served_ms = inf_db_get_uint64 (statement, 4);
-      claim->is_billed = sqlite3_column_int (statement, 5) != 0;
-      claim->voucher = inf_db_get_bytes (statement, 6);
-      claim->lease = inf_db_get_bytes (statement, 7);
-      g_ptr_array_add (claims, claim);
-    }
-  return NULL;
+  while (inf_db_next (&query, INF_DB_INTO_ID (row.lease_id), INF_DB_INTO_ID (row.job_id),
+                      INF_DB_INTO_ID (row.client), INF_DB_INTO (row.prepaid_ucredits),
+                      INF_DB_INTO (row.served_ms), INF_DB_INTO (row.is_billed),
+                      INF_DB_INTO (row.voucher), INF_DB_INTO (row.lease)))
+    g_ptr_array_add (claims, g_memdup2 (&row, sizeof row));
+  return query.has_failed ? NULL : g_steal_pointer (&claims);
 }

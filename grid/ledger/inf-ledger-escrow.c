@@ -7,7 +7,7 @@
 /* The client's side of a lease:
  *
  *   escrow ──▶ OPEN ──note_signed──▶ OPEN, up to `signed` of it promised
- *               │ release (nothing promised)      │ settle_paid
+ *               │ settle_paid (0)                 │ settle_paid
  *               ▼                                 ▼
  *             CLOSED                    CLOSED, settlement to be delivered ──▶ delivered */
 
@@ -33,27 +33,21 @@ static gboolean
 load_escrow (InfLedger *ledger, const guint8 *lease_id, Escrow *ret_escrow, gboolean *ret_found,
              GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db, "SELECT job, host, amount, signed, paid FROM escrows WHERE lease = ?1", error);
+  g_auto (InfDbQuery) query
+      = inf_db_query (ledger->db, error,
+                      "SELECT lease, job, host, amount, signed, paid IS NOT NULL, paid FROM escrows"
+                      " WHERE lease = ?1",
+                      INF_DB_LEASE_ID (lease_id));
   Escrow escrow = { 0 };
 
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, lease_id, INF_ENTRY_ID_SIZE_BYTES);
-  if (!inf_db_step (ledger->db, statement, ret_found, error))
-    return FALSE;
-  if (!*ret_found)
-    return TRUE;
-  memcpy (escrow.entry.lease_id, lease_id, sizeof escrow.entry.lease_id);
-  inf_db_get_data (statement, 0, escrow.entry.job_id, sizeof escrow.entry.job_id);
-  inf_db_get_data (statement, 1, escrow.entry.peer.bytes, sizeof escrow.entry.peer.bytes);
-  escrow.subject.escrowed_ucredits = inf_db_get_uint64 (statement, 2);
-  escrow.signed_ucredits = inf_db_get_uint64 (statement, 3);
-  escrow.is_closed = sqlite3_column_type (statement, 4) != SQLITE_NULL;
-  escrow.paid_ucredits = inf_db_get_uint64 (statement, 4);
+  *ret_found = inf_db_next (
+      &query, INF_DB_INTO_ID (escrow.entry.lease_id), INF_DB_INTO_ID (escrow.entry.job_id),
+      INF_DB_INTO_ID (escrow.entry.peer), INF_DB_INTO (escrow.subject.escrowed_ucredits),
+      INF_DB_INTO (escrow.signed_ucredits), INF_DB_INTO (escrow.is_closed),
+      INF_DB_INTO (escrow.paid_ucredits));
   escrow.subject.is_spent = escrow.is_closed;
   *ret_escrow = escrow;
-  return TRUE;
+  return !query.has_failed;
 }
 
 /* Of a lease that must be known. */
@@ -80,26 +74,6 @@ append_moves (InfLedger *ledger, Escrow *escrow, InfEntryKind kind, guint64 amou
 }
 
 static gboolean
-insert_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, GError **error)
-{
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (ledger->db,
-                        "INSERT INTO escrows (lease, job, host, amount, signed, lease_bytes, name)"
-                        " VALUES (?1, ?2, ?3, ?4, 0, ?5, ?6)",
-                        error);
-
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, wanted->lease_id, sizeof wanted->lease_id);
-  inf_db_bind_data (statement, 2, wanted->job_id, sizeof wanted->job_id);
-  inf_db_bind_data (statement, 3, wanted->host.bytes, sizeof wanted->host.bytes);
-  inf_db_bind_uint64 (statement, 4, wanted->amount_ucredits);
-  inf_db_bind_bytes (statement, 5, wanted->lease);
-  sqlite3_bind_text (statement, 6, wanted->name, -1, SQLITE_TRANSIENT);
-  return inf_db_step (ledger->db, statement, NULL, error);
-}
-
-static gboolean
 append_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix_us, GError **error)
 {
   Escrow escrow = { 0 };
@@ -118,7 +92,13 @@ append_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix
   escrow.entry.peer = wanted->host;
   return append_moves (ledger, &escrow, INF_ENTRY_ESCROW, wanted->amount_ucredits, now_unix_us,
                        error)
-         && insert_escrow (ledger, wanted, error);
+         && inf_db_execute (
+             ledger->db, error,
+             "INSERT INTO escrows (lease, job, host, amount, signed, lease_bytes, name)"
+             " VALUES (?1, ?2, ?3, ?4, 0, ?5, ?6)",
+             INF_DB_ID (wanted->lease_id), INF_DB_ID (wanted->job_id), INF_DB_ID (wanted->host),
+             INF_DB_UINT (wanted->amount_ucredits), INF_DB_BYTES (wanted->lease),
+             INF_DB_TEXT (wanted->name));
 }
 
 /**
@@ -146,54 +126,12 @@ inf_ledger_escrow (InfLedger *ledger, const InfLedgerEscrow *escrows, guint n_es
 }
 
 static gboolean
-set_amount (InfLedger *ledger, const Escrow *escrow, GError **error)
-{
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (ledger->db, "UPDATE escrows SET amount = ?2 WHERE lease = ?1", error);
-
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, escrow->entry.lease_id, INF_ENTRY_ID_SIZE_BYTES);
-  inf_db_bind_uint64 (statement, 2, escrow->subject.escrowed_ucredits);
-  return inf_db_step (ledger->db, statement, NULL, error);
-}
-
-static gboolean
 fail_closed (const Escrow *escrow, GError **error)
 {
   g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
                "lease is already settled for %" G_GUINT64_FORMAT " micro-credits",
                escrow->paid_ucredits);
   return FALSE;
-}
-
-/**
- * inf_ledger_raise_escrow:
- * @lease_id: a lease that credits are set aside for
- * @total_ucredits: what is to be set aside for it in all; not more than now changes nothing
- * @now_unix_us: the time
- * @error: #INF_ERROR_NO_CREDITS, #INF_ERROR_NOT_FOUND, #INF_ERROR_EXISTS: it is settled already;
- *   #INF_ERROR_FAILED
- */
-gboolean
-inf_ledger_raise_escrow (InfLedger *ledger, const guint8 *lease_id, guint64 total_ucredits,
-                         gint64 now_unix_us, GError **error)
-{
-  Escrow escrow;
-
-  if (!find_escrow (ledger, lease_id, &escrow, error))
-    return FALSE;
-  if (escrow.is_closed)
-    return fail_closed (&escrow, error);
-  if (total_ucredits <= escrow.subject.escrowed_ucredits)
-    return TRUE;
-  guint64 more_ucredits = total_ucredits - escrow.subject.escrowed_ucredits;
-  if (!inf_ledger_begin (ledger, error))
-    return FALSE;
-  gboolean went_well
-      = append_moves (ledger, &escrow, INF_ENTRY_ESCROW, more_ucredits, now_unix_us, error)
-        && set_amount (ledger, &escrow, error);
-  return inf_ledger_end (ledger, went_well, error);
 }
 
 /**
@@ -229,29 +167,8 @@ inf_ledger_note_signed (InfLedger *ledger, const guint8 *lease_id, guint64 cumul
     }
   if (cumulative_ucredits <= escrow.signed_ucredits)
     return TRUE;
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (ledger->db, "UPDATE escrows SET signed = ?2 WHERE lease = ?1", error);
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, lease_id, INF_ENTRY_ID_SIZE_BYTES);
-  inf_db_bind_uint64 (statement, 2, cumulative_ucredits);
-  return inf_db_step (ledger->db, statement, NULL, error);
-}
-
-static gboolean
-close_escrow (InfLedger *ledger, const Escrow *escrow, guint64 paid_ucredits, GBytes *settlement,
-              GError **error)
-{
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db, "UPDATE escrows SET amount = 0, paid = ?2, settlement = ?3 WHERE lease = ?1",
-      error);
-
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, escrow->entry.lease_id, INF_ENTRY_ID_SIZE_BYTES);
-  inf_db_bind_uint64 (statement, 2, paid_ucredits);
-  inf_db_bind_bytes (statement, 3, settlement);
-  return inf_db_step (ledger->db, statement, NULL, error);
+  return inf_db_execute (ledger->db, error, "UPDATE escrows SET signed = ?2 WHERE lease = ?1",
+                         INF_DB_LEASE_ID (lease_id), INF_DB_UINT (cumulative_ucredits));
 }
 
 static gboolean
@@ -274,7 +191,11 @@ settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, GBytes *sett
       = append_moves (ledger, escrow, INF_ENTRY_PAY, amount_ucredits, now_unix_us, error)
         && append_moves (ledger, escrow, INF_ENTRY_RELEASE, escrowed_ucredits - amount_ucredits,
                          now_unix_us, error)
-        && close_escrow (ledger, escrow, amount_ucredits, settlement, error);
+        && inf_db_execute (
+            ledger->db, error,
+            "UPDATE escrows SET amount = 0, paid = ?2, settlement = ?3 WHERE lease = ?1",
+            INF_DB_ID (escrow->entry.lease_id), INF_DB_UINT (amount_ucredits),
+            INF_DB_BYTES (settlement));
   return inf_ledger_end_settlement (ledger, escrow->entry.lease_id, FALSE, went_well, error);
 }
 
@@ -304,35 +225,6 @@ inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amoun
 }
 
 /**
- * inf_ledger_release:
- * @lease_id: a lease under which nothing was paid
- * @now_unix_us: the time
- * @error: #INF_ERROR_NOT_FOUND; #INF_ERROR_EXISTS: it is settled already, and cost something;
- *   #INF_ERROR_INVALID: a host may hold a voucher, so it must be settled; #INF_ERROR_FAILED
- *
- * Gives all that is set aside back to the balance. A second call changes nothing.
- */
-gboolean
-inf_ledger_release (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix_us, GError **error)
-{
-  Escrow escrow;
-
-  if (!find_escrow (ledger, lease_id, &escrow, error))
-    return FALSE;
-  if (escrow.is_closed)
-    return escrow.paid_ucredits == 0 || fail_closed (&escrow, error);
-  if (escrow.signed_ucredits > 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "cannot refund the lease: the host may hold a voucher for %" G_GUINT64_FORMAT
-                   " micro-credits, so the lease must be settled",
-                   escrow.signed_ucredits);
-      return FALSE;
-    }
-  return settle (ledger, &escrow, 0, NULL, now_unix_us, error);
-}
-
-/**
  * inf_ledger_settlement_delivered:
  * @lease_id: a lease whose settlement the host has confirmed
  * @error: #INF_ERROR_FAILED
@@ -340,29 +232,21 @@ inf_ledger_release (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix_u
 gboolean
 inf_ledger_settlement_delivered (InfLedger *ledger, const guint8 *lease_id, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db, "UPDATE escrows SET delivered = 1 WHERE lease = ?1 AND delivered = 0", error);
-
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, lease_id, INF_ENTRY_ID_SIZE_BYTES);
-  return inf_db_step (ledger->db, statement, NULL, error);
+  return inf_db_execute (ledger->db, error,
+                         "UPDATE escrows SET delivered = 1 WHERE lease = ?1 AND delivered = 0",
+                         INF_DB_LEASE_ID (lease_id));
 }
 
-void
-inf_ledger_escrow_free (InfLedgerEscrow *escrow)
+static void
+escrow_free (InfLedgerEscrow *escrow)
 {
-  if (!escrow)
-    return;
   g_clear_pointer (&escrow->lease, g_bytes_unref);
   g_free (escrow);
 }
 
-void
-inf_ledger_settlement_free (InfLedgerSettlement *settlement)
+static void
+settlement_free (InfLedgerSettlement *settlement)
 {
-  if (!settlement)
-    return;
   g_clear_pointer (&settlement->settlement, g_bytes_unref);
   g_free (settlement);
 }
@@ -371,37 +255,24 @@ inf_ledger_settlement_free (InfLedgerSettlement *settlement)
  * inf_ledger_list_escrows:
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable) (element-type InfLedgerEscrow): the leases that are neither
- *   settled nor released: after a start, those that a crash left behind
+ * Returns: (transfer full) (nullable) (element-type InfLedgerEscrow): the leases that are not
+ *   settled: after a start, those that a crash left behind
  */
 GPtrArray *
 inf_ledger_list_escrows (InfLedger *ledger, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db,
+  g_auto (InfDbQuery) query = inf_db_query (
+      ledger->db, error,
       "SELECT lease, job, host, amount, signed, lease_bytes FROM escrows WHERE paid IS NULL"
-      " ORDER BY lease",
-      error);
-  g_autoptr (GPtrArray) escrows
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_ledger_escrow_free);
-  gboolean found;
+      " ORDER BY lease");
+  g_autoptr (GPtrArray) escrows = g_ptr_array_new_with_free_func ((GDestroyNotify)escrow_free);
+  InfLedgerEscrow row = { 0 };
 
-  if (!statement)
-    return NULL;
-  while (inf_db_step (ledger->db, statement, &found, error))
-    {
-      if (!found)
-        return g_steal_pointer (&escrows);
-      InfLedgerEscrow *escrow = g_new0 (InfLedgerEscrow, 1);
-      inf_db_get_data (statement, 0, escrow->lease_id, sizeof escrow->lease_id);
-      inf_db_get_data (statement, 1, escrow->job_id, sizeof escrow->job_id);
-      inf_db_get_data (statement, 2, escrow->host.bytes, sizeof escrow->host.bytes);
-      escrow->amount_ucredits = inf_db_get_uint64 (statement, 3);
-      escrow->signed_ucredits = inf_db_get_uint64 (statement, 4);
-      escrow->lease = inf_db_get_bytes (statement, 5);
-      g_ptr_array_add (escrows, escrow);
-    }
-  return NULL;
+  while (inf_db_next (&query, INF_DB_INTO_ID (row.lease_id), INF_DB_INTO_ID (row.job_id),
+                      INF_DB_INTO_ID (row.host), INF_DB_INTO (row.amount_ucredits),
+                      INF_DB_INTO (row.signed_ucredits), INF_DB_INTO (row.lease)))
+    g_ptr_array_add (escrows, g_memdup2 (&row, sizeof row));
+  return query.has_failed ? NULL : g_steal_pointer (&escrows);
 }
 
 /**
@@ -414,26 +285,16 @@ inf_ledger_list_escrows (InfLedger *ledger, GError **error)
 GPtrArray *
 inf_ledger_list_settlements (InfLedger *ledger, GError **error)
 {
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (ledger->db,
-                        "SELECT lease, host, settlement FROM escrows"
-                        " WHERE settlement IS NOT NULL AND delivered = 0 ORDER BY lease",
-                        error);
+  g_auto (InfDbQuery) query
+      = inf_db_query (ledger->db, error,
+                      "SELECT lease, host, settlement FROM escrows"
+                      " WHERE settlement IS NOT NULL AND delivered = 0 ORDER BY lease");
   g_autoptr (GPtrArray) settlements
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_ledger_settlement_free);
-  gboolean found;
+      = g_ptr_array_new_with_free_func ((GDestroyNotify)settlement_free);
+  InfLedgerSettlement row;
 
-  if (!statement)
-    return NULL;
-  while (inf_db_step (ledger->db, statement, &found, error))
-    {
-      if (!found)
-        return g_steal_pointer (&settlements);
-      InfLedgerSettlement *settlement = g_new0 (InfLedgerSettlement, 1);
-      inf_db_get_data (statement, 0, settlement->lease_id, sizeof settlement->lease_id);
-      inf_db_get_data (statement, 1, settlement->host.bytes, sizeof settlement->host.bytes);
-      settlement->settlement = inf_db_get_bytes (statement, 2);
-      g_ptr_array_add (settlements, settlement);
-    }
-  return NULL;
+  while (inf_db_next (&query, INF_DB_INTO_ID (row.lease_id), INF_DB_INTO_ID (row.host),
+                      INF_DB_INTO (row.settlement)))
+    g_ptr_array_add (settlements, g_memdup2 (&row, sizeof row));
+  return query.has_failed ? NULL : g_steal_pointer (&settlements);
 }

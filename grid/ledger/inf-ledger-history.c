@@ -16,21 +16,15 @@ GArray *
 inf_ledger_list_history (InfLedger *ledger, guint offset, guint limit, GError **error)
 {
   g_autoptr (GArray) entries = g_array_new (FALSE, FALSE, sizeof (InfEntry));
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db, "SELECT statement FROM entries WHERE number <= ?1 ORDER BY number DESC LIMIT ?2",
-      error);
-  gboolean found;
-
-  if (!statement)
-    return NULL;
   guint64 newest = ledger->account.number > offset ? ledger->account.number - offset : 0;
-  inf_db_bind_uint64 (statement, 1, newest);
-  sqlite3_bind_int64 (statement, 2, MIN (limit, INF_LEDGER_MAX_HISTORY));
-  while (inf_db_step (ledger->db, statement, &found, error))
+  g_auto (InfDbQuery) query = inf_db_query (
+      ledger->db, error,
+      "SELECT statement FROM entries WHERE number <= ?1 ORDER BY number DESC LIMIT ?2",
+      INF_DB_UINT (newest), INF_DB_INT (MIN (limit, INF_LEDGER_MAX_HISTORY)));
+  g_autoptr (GBytes) bytes = NULL;
+
+  while (inf_db_next (&query, INF_DB_INTO (bytes)))
     {
-      if (!found)
-        return g_steal_pointer (&entries);
-      g_autoptr (GBytes) bytes = inf_db_get_bytes (statement, 0);
       InfEntry entry;
       if (!bytes || !inf_entry_parse (&entry, bytes, error))
         {
@@ -38,8 +32,9 @@ inf_ledger_list_history (InfLedger *ledger, guint offset, guint limit, GError **
           return NULL;
         }
       g_array_append_val (entries, entry);
+      g_clear_pointer (&bytes, g_bytes_unref);
     }
-  return NULL;
+  return query.has_failed ? NULL : g_steal_pointer (&entries);
 }
 
 /**
@@ -51,14 +46,12 @@ inf_ledger_list_history (InfLedger *ledger, guint offset, guint limit, GError **
 GBytes *
 inf_ledger_dup_last_entry (InfLedger *ledger, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db, "SELECT statement FROM entries ORDER BY number DESC LIMIT 1", error);
-  gboolean found;
+  g_auto (InfDbQuery) query = inf_db_query (
+      ledger->db, error, "SELECT statement FROM entries ORDER BY number DESC LIMIT 1");
+  GBytes *entry = NULL;
 
-  if (!statement || !inf_db_step (ledger->db, statement, &found, error))
-    return NULL;
-  GBytes *entry = found ? inf_db_get_bytes (statement, 0) : NULL;
-  if (!entry)
+  inf_db_next (&query, INF_DB_INTO (entry));
+  if (!entry && !query.has_failed)
     g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "ledger '%s' has no entries", ledger->path);
   return entry;
 }
@@ -87,16 +80,15 @@ subject_of (Replay *replay, const InfEntry *entry)
 }
 
 static gboolean
-replay_entry (InfLedger *ledger, Replay *replay, InfDbStatement *statement, GError **error)
+replay_entry (InfLedger *ledger, Replay *replay, GBytes *bytes, const guint8 *stored_hash,
+              GError **error)
 {
-  g_autoptr (GBytes) bytes = inf_db_get_bytes (statement, 0);
-  guint8 hash[INF_SHA256_SIZE_BYTES], stored_hash[INF_SHA256_SIZE_BYTES];
+  guint8 hash[INF_SHA256_SIZE_BYTES];
   InfEntry entry;
 
   if (!bytes || !inf_entry_parse (&entry, bytes, error))
     return FALSE;
   inf_entry_hash (bytes, hash);
-  inf_db_get_data (statement, 1, stored_hash, sizeof stored_hash);
   if (memcmp (hash, stored_hash, sizeof hash) != 0
       || memcmp (&entry.account, inf_keypair_get_public_key (ledger->owner), sizeof entry.account)
              != 0
@@ -112,26 +104,21 @@ replay_entry (InfLedger *ledger, Replay *replay, InfDbStatement *statement, GErr
 static gboolean
 replay_entries (InfLedger *ledger, Replay *replay, GError **error)
 {
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (ledger->db, "SELECT statement, hash FROM entries ORDER BY number", error);
-  gboolean found;
+  g_auto (InfDbQuery) query
+      = inf_db_query (ledger->db, error, "SELECT statement, hash FROM entries ORDER BY number");
+  g_autoptr (GBytes) bytes = NULL;
+  g_autoptr (GError) reason = NULL;
+  guint8 hash[INF_SHA256_SIZE_BYTES];
 
-  if (!statement)
-    return FALSE;
-  while (inf_db_step (ledger->db, statement, &found, error))
+  while (inf_db_next (&query, INF_DB_INTO (bytes), INF_DB_INTO_ID (hash)))
     {
-      if (!found)
-        return TRUE;
-      g_autoptr (GError) reason = NULL;
-      if (!replay_entry (ledger, replay, statement, &reason))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                       "ledger '%s' is corrupt after entry %" G_GUINT64_FORMAT ": %s", ledger->path,
-                       replay->account.number, reason->message);
-          return FALSE;
-        }
+      if (!replay_entry (ledger, replay, bytes, hash, &reason))
+        return inf_error_set (error, INF_ERROR_CORRUPT,
+                              "ledger '%s' is corrupt after entry %" G_GUINT64_FORMAT ": %s",
+                              ledger->path, replay->account.number, reason->message);
+      g_clear_pointer (&bytes, g_bytes_unref);
     }
-  return FALSE;
+  return !query.has_failed;
 }
 
 static gboolean

@@ -28,6 +28,8 @@ struct _InfLedger
   gpointer changed_data;
 };
 
+#define INF_DB_LEASE_ID(id) INF_DB_DATA (id, INF_ENTRY_ID_SIZE_BYTES)
+
 /* inf-ledger-transaction.c */
 gboolean inf_ledger_begin (InfLedger *ledger, GError **error);
 gboolean inf_ledger_end (InfLedger *ledger, gboolean keep, GError **error);

@@ -76,36 +76,16 @@ static const InfDbSchema schema
     = { .label = "ledger", .application_id = 0x496e664c /* "InfL" */, .sql = tables };
 
 static gboolean
-check_owner (InfLedger *ledger, InfDbStatement *statement, GError **error)
-{
-  InfPublicKey owner;
-
-  inf_db_get_data (statement, 0, owner.bytes, sizeof owner.bytes);
-  if (memcmp (&owner, inf_keypair_get_public_key (ledger->owner), sizeof owner) == 0)
-    return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "ledger '%s' belongs to a different identity; restore that identity or move the "
-               "ledger elsewhere",
-               ledger->path);
-  return FALSE;
-}
-
-static gboolean
 check_head (InfLedger *ledger, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db, "SELECT number, hash FROM entries ORDER BY number DESC LIMIT 1", error);
-  gboolean found;
+  g_auto (InfDbQuery) query = inf_db_query (
+      ledger->db, error, "SELECT number, hash FROM entries ORDER BY number DESC LIMIT 1");
   guint64 number = 0;
   guint8 head[INF_SHA256_SIZE_BYTES] = { 0 };
 
-  if (!statement || !inf_db_step (ledger->db, statement, &found, error))
+  inf_db_next (&query, INF_DB_INTO (number), INF_DB_INTO_ID (head));
+  if (query.has_failed)
     return FALSE;
-  if (found)
-    {
-      number = inf_db_get_uint64 (statement, 0);
-      inf_db_get_data (statement, 1, head, sizeof head);
-    }
   if (number == ledger->account.number && memcmp (head, ledger->account.head, sizeof head) == 0)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
@@ -119,47 +99,36 @@ check_head (InfLedger *ledger, GError **error)
 static gboolean
 ensure_account (InfLedger *ledger, GError **error)
 {
-  static const guint8 no_head[INF_SHA256_SIZE_BYTES] = { 0 };
-  const InfPublicKey *owner = inf_keypair_get_public_key (ledger->owner);
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (ledger->db,
-                        "INSERT INTO account SELECT 1, ?1, 0, ?2, 0, 0, 0, 0, 0"
-                        " WHERE NOT EXISTS (SELECT 1 FROM account)"
-                        " AND NOT EXISTS (SELECT 1 FROM entries)",
-                        error);
-
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, owner->bytes, sizeof owner->bytes);
-  inf_db_bind_data (statement, 2, no_head, sizeof no_head);
-  return inf_db_step (ledger->db, statement, NULL, error);
+  return inf_db_execute (ledger->db, error,
+                         "INSERT INTO account SELECT 1, ?1, 0, zeroblob (?2), 0, 0, 0, 0, 0"
+                         " WHERE NOT EXISTS (SELECT 1 FROM account)"
+                         " AND NOT EXISTS (SELECT 1 FROM entries)",
+                         INF_DB_ID (*inf_keypair_get_public_key (ledger->owner)),
+                         INF_DB_INT (INF_SHA256_SIZE_BYTES));
 }
 
 static gboolean
 load_account (InfLedger *ledger, GError **error)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db,
-      "SELECT owner, number, head, balance, escrowed, granted, earned, paid FROM account", error);
+  g_auto (InfDbQuery) query = inf_db_query (
+      ledger->db, error,
+      "SELECT owner, number, head, balance, escrowed, granted, earned, paid FROM account");
   InfAccount *account = &ledger->account;
-  gboolean found;
+  InfPublicKey owner;
 
-  if (!statement || !inf_db_step (ledger->db, statement, &found, error))
-    return FALSE;
-  if (!found)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "ledger '%s' has no account", ledger->path);
-      return FALSE;
-    }
-  if (!check_owner (ledger, statement, error))
-    return FALSE;
-  account->number = inf_db_get_uint64 (statement, 1);
-  inf_db_get_data (statement, 2, account->head, sizeof account->head);
-  account->balance_ucredits = inf_db_get_uint64 (statement, 3);
-  account->escrowed_ucredits = inf_db_get_uint64 (statement, 4);
-  account->granted_ucredits = inf_db_get_uint64 (statement, 5);
-  account->earned_ucredits = inf_db_get_uint64 (statement, 6);
-  account->paid_ucredits = inf_db_get_uint64 (statement, 7);
+  if (!inf_db_next (&query, INF_DB_INTO_ID (owner), INF_DB_INTO (account->number),
+                    INF_DB_INTO_ID (account->head), INF_DB_INTO (account->balance_ucredits),
+                    INF_DB_INTO (account->escrowed_ucredits),
+                    INF_DB_INTO (account->granted_ucredits), INF_DB_INTO (account->earned_ucredits),
+                    INF_DB_INTO (account->paid_ucredits)))
+    return !query.has_failed
+           && inf_error_set (error, INF_ERROR_CORRUPT, "ledger '%s' has no account", ledger->path);
+  if (memcmp (&owner, inf_keypair_get_public_key (ledger->owner), sizeof owner) != 0)
+    return inf_error_set (
+        error, INF_ERROR_DENIED,
+        "ledger '%s' belongs to a different identity; restore that identity or move the "
+        "ledger elsewhere",
+        ledger->path);
   return check_head (ledger, error);
 }
 
@@ -310,42 +279,18 @@ inf_ledger_get_granted (InfLedger *ledger)
 }
 
 static gboolean
-insert_entry (InfLedger *ledger, const InfEntry *entry, GBytes *bytes,
-              const guint8 hash[INF_SHA256_SIZE_BYTES], GError **error)
-{
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (ledger->db, "INSERT INTO entries VALUES (?1, ?2, ?3, ?4, ?5)", error);
-
-  if (!statement)
-    return FALSE;
-  inf_db_bind_uint64 (statement, 1, entry->number);
-  sqlite3_bind_int (statement, 2, entry->kind);
-  inf_db_bind_data (statement, 3, entry->lease_id, sizeof entry->lease_id);
-  inf_db_bind_bytes (statement, 4, bytes);
-  inf_db_bind_data (statement, 5, hash, INF_SHA256_SIZE_BYTES);
-  return inf_db_step (ledger->db, statement, NULL, error);
-}
-
-static gboolean
 update_account (InfLedger *ledger, GError **error)
 {
   const InfAccount *account = &ledger->account;
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      ledger->db,
+
+  return inf_db_execute (
+      ledger->db, error,
       "UPDATE account SET number = ?1, head = ?2, balance = ?3, escrowed = ?4, granted = ?5,"
       " earned = ?6, paid = ?7",
-      error);
-
-  if (!statement)
-    return FALSE;
-  inf_db_bind_uint64 (statement, 1, account->number);
-  inf_db_bind_data (statement, 2, account->head, sizeof account->head);
-  inf_db_bind_uint64 (statement, 3, account->balance_ucredits);
-  inf_db_bind_uint64 (statement, 4, account->escrowed_ucredits);
-  inf_db_bind_uint64 (statement, 5, account->granted_ucredits);
-  inf_db_bind_uint64 (statement, 6, account->earned_ucredits);
-  inf_db_bind_uint64 (statement, 7, account->paid_ucredits);
-  return inf_db_step (ledger->db, statement, NULL, error);
+      INF_DB_UINT (account->number), INF_DB_ID (account->head),
+      INF_DB_UINT (account->balance_ucredits), INF_DB_UINT (account->escrowed_ucredits),
+      INF_DB_UINT (account->granted_ucredits), INF_DB_UINT (account->earned_ucredits),
+      INF_DB_UINT (account->paid_ucredits));
 }
 
 /**
@@ -368,20 +313,10 @@ inf_ledger_append (InfLedger *ledger, InfAccountSubject *subject, InfEntry *entr
   g_autoptr (GBytes) bytes = inf_entry_sign (entry, ledger->owner);
   inf_entry_hash (bytes, hash);
   return inf_account_apply (&ledger->account, subject, entry, hash, error)
-         && insert_entry (ledger, entry, bytes, hash, error) && update_account (ledger, error)
-         && inf_ledger_add_to_statement (ledger, entry, error);
-}
-
-static gboolean
-is_granted (InfLedger *ledger, const guint8 *grid_id, gboolean *ret_granted, GError **error)
-{
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (ledger->db, "SELECT 1 FROM grants WHERE reference = ?1", error);
-
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, grid_id, INF_ENTRY_REFERENCE_SIZE_BYTES);
-  return inf_db_step (ledger->db, statement, ret_granted, error);
+         && inf_db_execute (ledger->db, error, "INSERT INTO entries VALUES (?1, ?2, ?3, ?4, ?5)",
+                            INF_DB_UINT (entry->number), INF_DB_INT (entry->kind),
+                            INF_DB_ID (entry->lease_id), INF_DB_BYTES (bytes), INF_DB_ID (hash))
+         && update_account (ledger, error) && inf_ledger_add_to_statement (ledger, entry, error);
 }
 
 static gboolean
@@ -389,15 +324,9 @@ append_grant (InfLedger *ledger, InfEntry *entry, GError **error)
 {
   InfAccountSubject subject = { 0 };
 
-  if (!inf_ledger_append (ledger, &subject, entry, error))
-    return FALSE;
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (ledger->db, "INSERT INTO grants VALUES (?1, ?2)", error);
-  if (!statement)
-    return FALSE;
-  inf_db_bind_data (statement, 1, entry->reference, sizeof entry->reference);
-  inf_db_bind_uint64 (statement, 2, entry->number);
-  return inf_db_step (ledger->db, statement, NULL, error);
+  return inf_ledger_append (ledger, &subject, entry, error)
+         && inf_db_execute (ledger->db, error, "INSERT INTO grants VALUES (?1, ?2)",
+                            INF_DB_ID (entry->reference), INF_DB_UINT (entry->number));
 }
 
 /**
@@ -419,16 +348,15 @@ inf_ledger_grant (InfLedger *ledger, const guint8 grid_id[INF_ENTRY_REFERENCE_SI
                      .amount_ucredits = amount_ucredits,
                      .serial = serial,
                      .time_unix_us = now_unix_us };
-  gboolean granted;
 
   if (amount_ucredits == 0)
     return TRUE;
-  if (!is_granted (ledger, grid_id, &granted, error))
-    return FALSE;
-  if (granted)
-    return TRUE;
   memcpy (entry.reference, grid_id, sizeof entry.reference);
-  if (!inf_ledger_begin (ledger, error))
+  g_auto (InfDbQuery) known = inf_db_query (
+      ledger->db, error, "SELECT 1 FROM grants WHERE reference = ?1", INF_DB_ID (entry.reference));
+  if (inf_db_next (&known))
+    return TRUE;
+  if (known.has_failed || !inf_ledger_begin (ledger, error))
     return FALSE;
   return inf_ledger_end (ledger, append_grant (ledger, &entry, error), error);
 }

@@ -160,12 +160,8 @@ gboolean inf_ledger_grant (InfLedger *ledger, const guint8 grid_id[INF_ENTRY_REF
 /* The client's side of a lease */
 gboolean inf_ledger_escrow (InfLedger *ledger, const InfLedgerEscrow *escrows, guint n_escrows,
                             gint64 now_unix_us, GError **error);
-gboolean inf_ledger_raise_escrow (InfLedger *ledger, const guint8 *lease_id, guint64 total_ucredits,
-                                  gint64 now_unix_us, GError **error);
 gboolean inf_ledger_note_signed (InfLedger *ledger, const guint8 *lease_id,
                                  guint64 cumulative_ucredits, GError **error);
-gboolean inf_ledger_release (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix_us,
-                             GError **error);
 gboolean inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amount_ucredits,
                                  GBytes *settlement, gint64 now_unix_us, GError **error);
 gboolean inf_ledger_settlement_delivered (InfLedger *ledger, const guint8 *lease_id,
@@ -185,9 +181,5 @@ GPtrArray *inf_ledger_list_claims (InfLedger *ledger, GError **error);
 GArray *inf_ledger_list_history (InfLedger *ledger, guint offset, guint limit, GError **error);
 GBytes *inf_ledger_dup_last_entry (InfLedger *ledger, GError **error);
 gboolean inf_ledger_verify (InfLedger *ledger, GError **error);
-
-void inf_ledger_escrow_free (InfLedgerEscrow *escrow);
-void inf_ledger_claim_free (InfLedgerClaim *claim);
-void inf_ledger_settlement_free (InfLedgerSettlement *settlement);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLedger, inf_ledger_close)

@@ -109,10 +109,11 @@ add_word (InfDb *db, GError **error)
 static guint
 count_words (InfDb *db)
 {
-  g_autoptr (InfDbStatement) statement = inf_db_prepare (db, "SELECT count (*) FROM words", NULL);
+  g_auto (InfDbQuery) query = inf_db_query (db, NULL, "SELECT count (*) FROM words");
+  guint n;
 
-  g_assert_true (inf_db_step (db, statement, NULL, NULL));
-  return (guint)sqlite3_column_int (statement, 0);
+  g_assert_true (inf_db_next (&query, INF_DB_INTO (n)));
+  return n;
 }
 
 /* Copies the database and its WAL as a crash would leave them. */
@@ -139,11 +140,12 @@ count_words_in_copy (const char *copy, const InfDbSchema *schema)
   g_autoptr (GError) error = NULL;
   g_autoptr (InfDb) db = inf_db_open (copy, schema, &error);
   g_assert_no_error (error);
-  g_autoptr (InfDbStatement) check = inf_db_prepare (db, "PRAGMA integrity_check", NULL);
-  g_assert_true (inf_db_step (db, check, NULL, NULL));
-  g_assert_cmpstr ((const char *)sqlite3_column_text (check, 0), ==, "ok");
+  g_auto (InfDbQuery) check = inf_db_query (db, NULL, "PRAGMA integrity_check");
+  g_autofree char *verdict = NULL;
+  g_assert_true (inf_db_next (&check, INF_DB_INTO (verdict)));
+  g_assert_cmpstr (verdict, ==, "ok");
   guint n = count_words (db);
-  g_clear_pointer (&check, inf_db_statement_done);
+  inf_db_query_clear (&check);
   g_clear_pointer (&db, inf_db_close);
   g_unlink (copy);
   return n;

@@ -330,21 +330,19 @@ forge (Fixture *fixture)
 {
   g_autoptr (InfDb) db = open_store (fixture);
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfDbStatement) read
-      = inf_db_prepare (db, "SELECT row FROM rows WHERE name = 'key/user/a'", &error);
-  g_assert_true (inf_db_step (db, read, NULL, &error));
+  g_auto (InfDbQuery) read
+      = inf_db_query (db, &error, "SELECT row FROM rows WHERE name = 'key/user/a'");
+  GBytes *stored;
+  g_assert_true (inf_db_next (&read, INF_DB_INTO (stored)));
   gsize size;
-  g_autofree char *row = g_bytes_unref_to_data (inf_db_get_bytes (read, 0), &size);
+  g_autofree char *row = g_bytes_unref_to_data (stored, &size);
   char *value = memmem (row, size, "true", 4);
   g_assert_nonnull (value);
   memcpy (value, "lies", 4);
-  inf_db_statement_done (read);
+  inf_db_query_clear (&read);
 
-  g_autoptr (InfDbStatement) write
-      = inf_db_prepare (db, "UPDATE rows SET row = ?1 WHERE name = 'key/user/a'", &error);
-  g_autoptr (GBytes) forged = g_bytes_new (row, size);
-  inf_db_bind_bytes (write, 1, forged);
-  g_assert_true (inf_db_step (db, write, NULL, &error));
+  g_assert_true (inf_db_execute (db, &error, "UPDATE rows SET row = ?1 WHERE name = 'key/user/a'",
+                                 INF_DB_DATA (row, size)));
 }
 
 static void

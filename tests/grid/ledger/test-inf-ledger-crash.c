@@ -33,11 +33,11 @@ do_step (InfLedger *ledger, guint step)
     case 3:
       return inf_ledger_record_earned (ledger, &claim, NULL);
     case 4:
-      return inf_ledger_raise_escrow (ledger, fixture_lease_id (1), 400, 3, NULL);
+      return inf_ledger_note_signed (ledger, fixture_lease_id (1), 150, NULL);
     case 5:
       return inf_ledger_settle_paid (ledger, fixture_lease_id (1), 111, settlement, 4, NULL);
     case 6:
-      return inf_ledger_release (ledger, fixture_lease_id (2), 5, NULL);
+      return inf_ledger_settle_paid (ledger, fixture_lease_id (2), 0, NULL, 5, NULL);
     case 7:
       claim.is_billed = TRUE;
       return inf_ledger_record_earned (ledger, &claim, NULL);

@@ -153,37 +153,10 @@ test_lease_is_escrowed_once (Fixture *f, gconstpointer data)
   escrow (f, 1, 60);
   g_assert_false (inf_ledger_escrow (f->ledger, &again, 1, 2, &open_error));
   g_assert_error (open_error, INF_ERROR, INF_ERROR_EXISTS);
-  g_assert_true (inf_ledger_release (f->ledger, LEASE (1), 3, NULL));
+  g_assert_true (inf_ledger_settle_paid (f->ledger, LEASE (1), 0, NULL, 3, NULL));
   g_assert_false (inf_ledger_escrow (f->ledger, &again, 1, 2, &closed_error));
   g_assert_error (closed_error, INF_ERROR, INF_ERROR_EXISTS);
   assert_stands (f, 100, 0, 0, 0);
-}
-
-static void
-test_escrow_can_be_raised (Fixture *f, gconstpointer data)
-{
-  g_autoptr (GError) error = NULL;
-
-  fixture_grant (f, 100);
-  escrow (f, 1, 60);
-  g_assert_true (inf_ledger_raise_escrow (f->ledger, LEASE (1), 80, 3, NULL));
-  g_assert_true (inf_ledger_raise_escrow (f->ledger, LEASE (1), 70, 3, NULL));
-  g_assert_false (inf_ledger_raise_escrow (f->ledger, LEASE (1), 101, 3, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_NO_CREDITS);
-  assert_stands (f, 20, 80, 0, 0);
-}
-
-static void
-test_promised_credits_are_not_released (Fixture *f, gconstpointer data)
-{
-  g_autoptr (GError) error = NULL;
-
-  fixture_grant (f, 100);
-  escrow (f, 1, 60);
-  g_assert_true (inf_ledger_note_signed (f->ledger, LEASE (1), 1, NULL));
-  g_assert_false (inf_ledger_release (f->ledger, LEASE (1), 3, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
-  assert_stands (f, 40, 60, 0, 0);
 }
 
 static void
@@ -227,7 +200,7 @@ test_open_escrows_are_listed_after_restart (Fixture *f, gconstpointer data)
   g_assert_true (inf_ledger_escrow (f->ledger, &wanted, 1, 2, NULL));
   escrow (f, 2, 10);
   g_assert_true (inf_ledger_note_signed (f->ledger, LEASE (1), 33, NULL));
-  g_assert_true (inf_ledger_release (f->ledger, LEASE (2), 3, NULL));
+  g_assert_true (inf_ledger_settle_paid (f->ledger, LEASE (2), 0, NULL, 3, NULL));
   fixture_reopen (f);
 
   g_autoptr (GPtrArray) escrows = inf_ledger_list_escrows (f->ledger, NULL);
@@ -421,7 +394,7 @@ test_closed_ledger_books_nothing (Fixture *f, gconstpointer data)
 
   fixture_grant (f, 100);
   fixture_reopen (f);
-  g_assert_false (inf_ledger_release (closed, fixture_lease_id (1), 1, &error));
+  g_assert_false (inf_ledger_settle_paid (closed, fixture_lease_id (1), 0, NULL, 1, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_FAILED);
   g_assert_null (inf_ledger_list_claims (closed, NULL));
   g_assert_cmpuint (inf_ledger_get_balance (f->ledger), ==, 100);
@@ -631,8 +604,6 @@ main (int argc, char **argv)
   ADD ("settling-takes-no-more-than-set-aside", test_settling_takes_no_more_than_set_aside);
   ADD ("escrow-is-for-all-leases-or-none", test_escrow_is_for_all_leases_or_none);
   ADD ("lease-is-escrowed-once", test_lease_is_escrowed_once);
-  ADD ("escrow-can-be-raised", test_escrow_can_be_raised);
-  ADD ("promised-credits-are-not-released", test_promised_credits_are_not_released);
   ADD ("free-lease-leaves-no-entry", test_free_lease_leaves_no_entry);
   ADD ("unknown-lease-is-not-found", test_unknown_lease_is_not_found);
   ADD ("open-escrows-are-listed-after-restart", test_open_escrows_are_listed_after_restart);
