@@ -1,5 +1,7 @@
 #include "common/inf-json.h"
 
+#include <string.h>
+
 /**
  * inf_json_format:
  * @is_indented: %FALSE for one line
@@ -49,65 +51,77 @@ inf_json_add_value (GVariant *info, const char *data, gsize size_bytes)
 
 #define MAX_DEPTH 16
 
-/* Returns: the UTF-16 unit of the escape \uXXXX at the start of @text, or -1 */
+/* Returns: the UTF-16 code unit of the "\uXXXX" at @text, or -1 */
 static int
-read_unit (const char *text, gsize size_bytes)
+read_code_unit (const char *text, const char *end)
 {
-  int unit = size_bytes >= 6 && text[0] == '\\' && text[1] == 'u' ? 0 : -1;
+  int unit = 0;
 
-  for (guint i = 2; unit >= 0 && i < 6; i++)
-    unit = g_ascii_isxdigit (text[i]) ? unit * 16 + g_ascii_xdigit_value (text[i]) : -1;
+  if (end - text < 6 || text[0] != '\\' || text[1] != 'u')
+    return -1;
+  for (guint i = 2; i < 6; i++)
+    {
+      if (!g_ascii_isxdigit (text[i]))
+        return -1;
+      unit = 16 * unit + g_ascii_xdigit_value (text[i]);
+    }
   return unit;
 }
 
-/* Returns: the length of the escape at the start of @text, or 0 for missing digits or an unpaired
- * surrogate. After those, json-glib skips characters, even a closing quote, and may leak memory. */
+/* Returns: the length of the escape at @text; 0 for a short "\u" or an unpaired surrogate */
 static gsize
-measure_escape (const char *text, gsize size_bytes)
+measure_escape (const char *text, const char *end)
 {
-  int unit = read_unit (text, size_bytes);
-
-  if (unit < 0)
-    return size_bytes > 1 && text[1] != 'u' ? 2 : 0;
+  if (end - text < 2)
+    return 0;
+  if (text[1] != 'u')
+    return 2;
+  int unit = read_code_unit (text, end);
   if (unit < 0xd800 || unit > 0xdfff)
-    return 6;
-  int low = read_unit (text + 6, size_bytes - 6);
+    return unit < 0 ? 0 : 6;
+  int low = read_code_unit (text + 6, end);
   return unit < 0xdc00 && low >= 0xdc00 && low <= 0xdfff ? 12 : 0;
 }
 
-/* Limits the nesting depth, because json-glib parses recursively and some versions have no
- * limit. */
-static gboolean
-is_flat (const char *text, gsize size_bytes)
+/**
+ * inf_json_is_safe_to_parse:
+ * @text: (array length=size_bytes): untrusted
+ *
+ * json-glib 1.6 recurses without a limit, and leaks all but the last of several top-level values.
+ * Comments, single quotes and broken "\u" escapes, which swallow the next character, could hide
+ * brackets from this check, so they are rejected too.
+ *
+ * Returns: whether @text has at most one object or array, nested at most @max_depth deep
+ */
+gboolean
+inf_json_is_safe_to_parse (const char *text, gsize size_bytes, guint max_depth)
 {
-  gboolean is_string = FALSE, has_begun = FALSE;
+  gboolean is_string = FALSE, has_root = FALSE;
   guint depth = 0;
 
-  for (gsize i = 0; i < size_bytes; i++)
-    if (depth == 0 && !g_ascii_isspace (text[i]))
+  for (const char *c = text, *end = text + size_bytes; c < end; c++)
+    if (is_string && *c == '\\')
       {
-        /* json-glib accepts several values, and leaks all but one. */
-        if (has_begun || text[i] != '{')
-          return FALSE;
-        has_begun = TRUE;
-        depth = 1;
-      }
-    else if (is_string && text[i] == '\\')
-      {
-        gsize length = measure_escape (text + i, size_bytes - i);
+        gsize length = measure_escape (c, end);
 
         if (length == 0)
           return FALSE;
-        i += length - 1;
+        c += length - 1;
       }
-    else if (text[i] == '"')
-      is_string = !is_string;
-    else if (!is_string && (text[i] == '\'' || text[i] == '/' || text[i] == '#'))
-      return FALSE; /* non-standard quotes and comments could hide nesting */
-    else if (!is_string && (text[i] == '[' || text[i] == '{') && ++depth > MAX_DEPTH)
+    else if (is_string || g_ascii_isspace (*c))
+      is_string = is_string && *c != '"';
+    else if (*c == '[' || *c == '{')
+      {
+        if ((depth == 0 && has_root) || ++depth > max_depth)
+          return FALSE;
+        has_root = TRUE;
+      }
+    else if (depth == 0 || strchr ("'/#", *c))
       return FALSE;
-    else if (!is_string && (text[i] == ']' || text[i] == '}') && depth > 0)
+    else if (*c == ']' || *c == '}')
       depth--;
+    else
+      is_string = *c == '"';
   return TRUE;
 }
 
@@ -123,7 +137,7 @@ inf_json_parse_object (const char *text, gsize size_bytes)
   g_autoptr (JsonParser) parser = json_parser_new ();
 
   if (size_bytes == 0 || !g_utf8_validate (text, (gssize)size_bytes, NULL)
-      || !is_flat (text, size_bytes)
+      || !inf_json_is_safe_to_parse (text, size_bytes, MAX_DEPTH)
       || !json_parser_load_from_data (parser, text, (gssize)size_bytes, NULL))
     return NULL;
   JsonNode *root = json_parser_get_root (parser);

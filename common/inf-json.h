@@ -5,5 +5,6 @@
 char *inf_json_format (JsonNode *node, gboolean is_indented);
 GVariant *inf_json_add_value (GVariant *info, const char *data, gsize size_bytes);
 
+gboolean inf_json_is_safe_to_parse (const char *text, gsize size_bytes, guint max_depth);
 JsonObject *inf_json_parse_object (const char *text, gsize size_bytes);
 char *inf_json_dup_text (JsonNode *node, guint max_chars);

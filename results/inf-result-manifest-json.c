@@ -1,6 +1,7 @@
 #include "results/inf-result-manifest.h"
 
 #include "common/inf-error.h"
+#include "common/inf-json.h"
 #include "common/record/inf-record-json.h"
 
 #include <string.h>
@@ -9,6 +10,7 @@
  * first build one GVariant of all files, which takes several times as much time and memory. Also,
  * an unset field is null in this file, and the keys of an output depend on its kind. */
 
+#define MAX_DEPTH 16
 #define PLAIN_CHARACTERS G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "/._- "
 
 static void
@@ -199,7 +201,10 @@ inf_result_manifest_from_json (const char *text, gssize size_bytes, GError **err
   g_autoptr (GError) local = NULL;
   InfResultManifest *manifest = NULL;
 
-  if (json_parser_load_from_data (parser, text, size_bytes, &local))
+  if (!inf_json_is_safe_to_parse (text, size_bytes < 0 ? strlen (text) : (gsize)size_bytes,
+                                  MAX_DEPTH))
+    inf_field_reject (&local, "the manifest is not a JSON object");
+  else if (json_parser_load_from_data (parser, text, size_bytes, &local))
     manifest = read_record (&inf_result_manifest_type, json_parser_get_root (parser), &local);
   else
     g_prefix_error (&local, "the manifest is not a JSON object: ");

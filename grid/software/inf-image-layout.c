@@ -4,10 +4,10 @@
 #include "grid/software/inf-image-layout.h"
 
 #include "common/inf-error.h"
+#include "common/inf-json.h"
 
 #include <elf.h>
 #include <fcntl.h>
-#include <json-glib/json-glib.h>
 #include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -143,26 +143,6 @@ find_file (Source *source, const char *name, GError **error)
   return file;
 }
 
-/* json-glib 1.6 recurses without a limit. It also accepts comments and single quotes, which could
- * hide brackets from this check. */
-static gboolean
-is_shallow (const char *text, gsize size_bytes)
-{
-  gboolean is_in_string = FALSE;
-  int depth = 0;
-
-  for (gsize i = 0; i < size_bytes; i++)
-    if (text[i] == '"')
-      is_in_string = !is_in_string;
-    else if (is_in_string)
-      i += text[i] == '\\' ? 1 : 0;
-    else if (text[i] == ']' || text[i] == '}')
-      depth--;
-    else if (strchr ("'/#", text[i]) || (strchr ("[{", text[i]) && ++depth > MAX_JSON_DEPTH))
-      return FALSE;
-  return TRUE;
-}
-
 static JsonNode *
 read_json (Source *source, const char *name, GError **error)
 {
@@ -175,7 +155,7 @@ read_json (Source *source, const char *name, GError **error)
     return NULL;
   g_autofree char *path = inf_image_unpacker_dup_path (source->unpacker, file);
   if (file->size_bytes > MAX_JSON_BYTES || !g_file_get_contents (path, &text, &size_bytes, NULL)
-      || !strchr ("[{", text[strspn (text, " \t\r\n")]) || !is_shallow (text, size_bytes)
+      || !inf_json_is_safe_to_parse (text, size_bytes, MAX_JSON_DEPTH)
       || !json_parser_load_from_data (parser, text, (gssize)size_bytes, NULL)
       || !json_parser_get_root (parser))
     return refuse (error, INF_ERROR_INVALID, name, "is not valid JSON");

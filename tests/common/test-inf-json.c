@@ -181,6 +181,31 @@ test_rejects_what_json_glib_mishandles (void)
     }
 }
 
+/* json-glib would overflow the stack on these, or leak. */
+static void
+test_rejects_hostile_text (void)
+{
+  const char *const prefixes[]
+      = { "",        "{\"a\":",  "{\"a\":\"\\ud800\"x\",\"b\":", "{\"a\":\"\\u1\"x\",\"b\":",
+          "['\"', ", "[/* \" */" };
+  const char *const texts[] = {
+    "{}{}", "1 {}", "{} 1", "{\"a\":\"\\ud800\\u0041\"}", "{\"a\":\"\\udc00\"}", "{\"a\":\"\\"
+  };
+  const char valid[] = " {\"a\":\"\\ud83d\\ude00\\u00e4\\\\u\\\"[/#'\"}\n";
+  g_autofree char *brackets = g_strnfill (2000000, '[');
+  g_autoptr (JsonObject) object = inf_json_parse_object (valid, strlen (valid));
+
+  g_assert_cmpstr (json_object_get_string_member (object, "a"), ==, "\U0001f600ä\\u\"[/#'");
+  for (guint i = 0; i < G_N_ELEMENTS (prefixes); i++)
+    {
+      g_autofree char *text = g_strconcat (prefixes[i], brackets, NULL);
+
+      g_assert_null (inf_json_parse_object (text, strlen (text)));
+    }
+  for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
+    g_assert_null (inf_json_parse_object (texts[i], strlen (texts[i])));
+}
+
 static char *
 format_schema (const InfRecordType *type, gboolean is_request)
 {
@@ -217,6 +242,7 @@ main (int argc, char **argv)
   g_test_add_func ("/json/escapes-control-characters", test_escapes_control_characters);
   g_test_add_func ("/json/round-trip", test_round_trip);
   g_test_add_func ("/json/errors-name-the-field", test_errors_name_the_field);
+  g_test_add_func ("/json/hostile-text", test_rejects_hostile_text);
   g_test_add_func ("/json/schema", test_schema);
   g_test_add_func ("/json/rejects-what-json-glib-mishandles",
                    test_rejects_what_json_glib_mishandles);
