@@ -13,8 +13,10 @@
  * string lets a receiver skip the fields that a newer sender has appended. */
 
 #define DEFAULT_MAX_SIZE_BYTES 4096
-/* The sender chooses the type string, and the time to check a value grows with its nesting. */
+/* The sender chooses the type string, and the time to check each byte grows with its length and
+ * nesting. So a large message's type string may be only a little longer than the receiver's. */
 #define MAX_SIGNATURE_BYTES 255
+#define MAX_APPENDED_SIGNATURE_BYTES 24
 #define MAX_DEPTH 8
 
 /**
@@ -62,15 +64,19 @@ is_shallow (const GVariantType *type, guint depth)
 }
 
 static gboolean
-is_acceptable_signature (const InfRecordType *type, const char *signature)
+is_acceptable_signature (const InfRecordType *type, const char *signature, gsize size_bytes)
 {
   if (!g_variant_type_string_is_valid (signature)
       || !g_variant_type_is_definite (G_VARIANT_TYPE (signature))
       || !is_shallow (G_VARIANT_TYPE (signature), 0))
     return FALSE;
+  gboolean is_large = size_bytes > DEFAULT_MAX_SIZE_BYTES;
+  gboolean has_variant = strchr (signature, 'v') != NULL;
+  g_autofree char *own = is_large || has_variant ? inf_record_dup_signature (type) : NULL;
+  if (is_large && strlen (signature) > strlen (own) + MAX_APPENDED_SIGNATURE_BYTES)
+    return FALSE;
   /* A variant can hide any nesting, so only records that contain dictionaries may have one. */
-  g_autofree char *own = strchr (signature, 'v') ? inf_record_dup_signature (type) : NULL;
-  return !own || strchr (own, 'v');
+  return !has_variant || strchr (own, 'v');
 }
 
 /**
@@ -100,7 +106,7 @@ inf_message_decode (const InfRecordType *type, GBytes *bytes, GError **error)
       const char *signature = data + strlen (type->name) + 1, *end = data + size_bytes;
       const char *nul = memchr (signature, '\0', MIN (end - signature, MAX_SIGNATURE_BYTES + 1));
 
-      if (nul && is_acceptable_signature (type, signature))
+      if (nul && is_acceptable_signature (type, signature, size_bytes))
         body = inf_wire_read_variant (G_VARIANT_TYPE (signature), nul + 1, end - (nul + 1));
     }
   if (body)

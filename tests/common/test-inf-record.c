@@ -137,6 +137,31 @@ assert_rejected (const InfRecordType *type, const void *data, gsize size_bytes, 
   g_assert_error (error, INF_ERROR, (int)code);
 }
 
+/* Returns whether a large message is accepted with an appended list of @n_members empty arrays. */
+static gboolean
+accepts_appended_list (guint n_members)
+{
+  const InfRecordType type = { "empty", .max_size_bytes = 1 << 20 };
+  g_autoptr (GString) message = g_string_new_len ("empty\0(a(", 9);
+  static const char offsets[8192];
+
+  for (guint i = 0; i < n_members; i++)
+    g_string_append (message, "ay");
+  g_string_append_len (g_string_append_len (message, "))", 3), offsets, sizeof offsets);
+  g_autoptr (GBytes) bytes = g_bytes_new (message->str, message->len);
+  gpointer record = inf_message_decode (&type, bytes, NULL);
+  inf_record_unref (record);
+  return record != NULL;
+}
+
+/* GLib checks every member of every item, even of an item that takes no bytes. */
+static void
+test_appended_fields_are_limited (void)
+{
+  g_assert_true (accepts_appended_list (4));
+  g_assert_false (accepts_appended_list (120));
+}
+
 static void
 test_malformed_messages (void)
 {
@@ -169,6 +194,7 @@ main (int argc, char **argv)
   g_test_add_func ("/record/errors-name-the-field", test_errors_name_the_field);
   g_test_add_func ("/record/sanitizes", test_sanitizes);
   g_test_add_func ("/record/appended-field", test_appended_field);
+  g_test_add_func ("/record/appended-fields-limit", test_appended_fields_are_limited);
   g_test_add_func ("/record/malformed-messages", test_malformed_messages);
   return g_test_run ();
 }
