@@ -139,12 +139,21 @@ copy_string (const InfField *field, const char *text)
   return g_strdup (text);
 }
 
+/* A path or an error message may not be UTF-8, which a GVariant string requires. */
+static GVariant *
+new_string (const char *text)
+{
+  return g_variant_new_take_string (g_utf8_make_valid (text, -1));
+}
+
 static GVariant *
 pack_string (const InfField *field, gconstpointer member)
 {
   const char *text = *(char *const *)member;
 
-  return g_variant_new_take_string (copy_string (field, text ? text : ""));
+  if (text && field->flags & INF_FIELD_SANITIZED)
+    return g_variant_new_take_string (copy_string (field, text));
+  return new_string (text ? text : "");
 }
 
 static gboolean
@@ -176,7 +185,7 @@ const InfFieldType inf_field_string
 static GVariant *
 pack_chars (const InfField *field, gconstpointer member)
 {
-  return g_variant_new_string (member);
+  return new_string (member);
 }
 
 static gboolean
@@ -198,8 +207,11 @@ static GVariant *
 pack_strv (const InfField *field, gconstpointer member)
 {
   const char *const *items = *(const char *const *const *)member;
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_STRING_ARRAY);
 
-  return g_variant_new_strv (items, items ? -1 : 0);
+  for (; items && *items; items++)
+    g_variant_builder_add_value (&builder, new_string (*items));
+  return g_variant_builder_end (&builder);
 }
 
 static gboolean

@@ -167,7 +167,7 @@ inf_field_is_omitted (const InfField *field, gconstpointer record)
 
 /**
  * inf_record_to_variant:
- * @record: may be on the stack, with borrowed members. Its strings must be UTF-8.
+ * @record: may be on the stack, with borrowed members. Invalid UTF-8 is replaced by U+FFFD.
  *
  * Returns: (transfer floating): a tuple or an `a{sv}`, depending on the form of @type
  */

@@ -112,6 +112,18 @@ test_sanitizes (void)
 }
 
 static void
+test_replaces_invalid_utf8 (void)
+{
+  g_autoptr (Sample) sample = inf_record_new (TUPLE);
+
+  inf_set_string (&sample->text, g_strdup ("a\xff"));
+  inf_set_strv (&sample->words, g_strsplit ("\xc3", " ", -1));
+  g_autoptr (Sample) copy = inf_record_copy (TUPLE, sample);
+  g_assert_cmpstr (copy->text, ==, "a\ufffd");
+  g_assert_cmpstr (copy->words[0], ==, "\ufffd");
+}
+
+static void
 test_appended_field (void)
 {
   InfRecordType older = *TUPLE;
@@ -193,6 +205,7 @@ main (int argc, char **argv)
   g_test_add_func ("/record/defaults", test_defaults);
   g_test_add_func ("/record/errors-name-the-field", test_errors_name_the_field);
   g_test_add_func ("/record/sanitizes", test_sanitizes);
+  g_test_add_func ("/record/invalid-utf8", test_replaces_invalid_utf8);
   g_test_add_func ("/record/appended-field", test_appended_field);
   g_test_add_func ("/record/appended-fields-limit", test_appended_fields_are_limited);
   g_test_add_func ("/record/malformed-messages", test_malformed_messages);
