@@ -180,7 +180,7 @@ handle_reply (Conversation *self, InfChatTransport transport, const InfChatFrame
       self->retry_timer = g_timeout_add_once (RETRY_MS, retry_send, self);
       return;
     }
-  if (*reply->reason)
+  if (*reply->reason || reply->is_rate_limited)
     error = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, reply->reason);
   return_first (self, transport, error);
 }

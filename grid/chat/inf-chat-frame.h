@@ -22,7 +22,7 @@
  * @INF_CHAT_REFUSED: the message with this number was refused
  * @INF_CHAT_GOODBYE: the last frame of an orderly disconnect by either side
  * @INF_CHAT_DIRECT_REPLY: the outcome of a direct message, which was delivered if there is no
- * reason
+ *   reason
  */
 typedef enum
 {

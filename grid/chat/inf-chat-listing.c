@@ -32,7 +32,8 @@ static const InfRecordType listing_type
     = { "chat listing", INF_FIELDS (InfChatListing, listing_fields), .clear = listing_clear };
 
 static const InfField list_fields[]
-    = { { "rooms", INF_LIST (InfChatRoomList, listings, listing_type) } };
+    = { { "rooms", INF_LIST (InfChatRoomList, listings, listing_type),
+          .max = INF_CHAT_MAX_ROOMS } };
 static const InfRecordType list_type
     = { "chat room list", INF_FIELDS (InfChatRoomList, list_fields), .max_size_bytes = 1 << 20 };
 
@@ -99,7 +100,7 @@ inf_chat_listings_choose (GPtrArray *listings, const char *name)
 
 /**
  * inf_chat_listings_verify:
- * @listings: (element-type InfChatListing): as received; it is cut to %INF_CHAT_MAX_ROOMS
+ * @listings: (element-type InfChatListing): as received
  * @grid: the grid that the rooms must belong to
  * @error: as for inf_chat_descriptor_from_bytes()
  *
@@ -108,7 +109,6 @@ inf_chat_listings_choose (GPtrArray *listings, const char *name)
 gboolean
 inf_chat_listings_verify (GPtrArray *listings, const InfGridId *grid, GError **error)
 {
-  g_ptr_array_set_size (listings, MIN (listings->len, INF_CHAT_MAX_ROOMS));
   for (guint i = 0; i < listings->len; i++)
     {
       InfChatListing *listing = listings->pdata[i];

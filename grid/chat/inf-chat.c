@@ -114,7 +114,8 @@ describe_rooms (InfChat *chat)
 {
   GPtrArray *listings = inf_record_list_new ();
 
-  for (guint i = 0; i < chat->servers->len; i++)
+  /* Rooms that are opened at the same time can exceed the limit. */
+  for (guint i = 0; i < MIN (chat->servers->len, INF_CHAT_MAX_ROOMS); i++)
     {
       InfChatListing *listing = inf_chat_server_describe (chat->servers->pdata[i]);
       listing->server = inf_endpoint_new (inf_keypair_get_peer_id (chat->context->keypair), NULL);

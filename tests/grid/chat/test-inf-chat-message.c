@@ -1,6 +1,7 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "grid/chat/inf-chat-frame.h"
+#include "grid/chat/inf-chat-listing.h"
 #include "grid/chat/inf-chat-pair-message.h"
 #include "tests/grid/chat/chat-fixture.h"
 
@@ -155,6 +156,20 @@ test_an_empty_command_is_refused (void)
   g_assert_null (inf_message_decode (&inf_chat_run_request_type, bytes, NULL));
 }
 
+static void
+test_room_list_is_limited (void)
+{
+  const InfRecordType *type = inf_chat_rooms_method.request;
+  g_autoptr (ChatGrid) grid = chat_grid_new ();
+  g_autoptr (InfChatRoomList) list = inf_record_new (type);
+
+  for (guint i = 0; i < INF_CHAT_MAX_ROOMS; i++)
+    g_ptr_array_add (list->listings, inf_chat_listing_new (grid->descriptor));
+  g_assert_true (inf_record_validate (type, list, NULL));
+  g_ptr_array_add (list->listings, inf_chat_listing_new (grid->descriptor));
+  g_assert_false (inf_record_validate (type, list, NULL));
+}
+
 int
 main (int argc, char **argv)
 {
@@ -168,5 +183,6 @@ main (int argc, char **argv)
   g_test_add_func ("/chat-frame/cut-anywhere", test_frames_survive_any_split);
   g_test_add_func ("/chat-frame/largest", test_frame_size_is_limited);
   g_test_add_func ("/chat-message/empty-command", test_an_empty_command_is_refused);
+  g_test_add_func ("/chat-message/room-list", test_room_list_is_limited);
   return g_test_run ();
 }
