@@ -102,7 +102,7 @@ static const InfField input_fields[] = {
   { "size-bytes", INF_UINT64 (Input, size_bytes) },
   { "sha256", INF_MEMBER (Input, sha256, sha256_field, TRUE) },
 };
-static const InfRecordType input_type = { "input", INF_FIELDS (Input, input_fields) };
+static const InfRecordType input_type = { "input file", INF_FIELDS (Input, input_fields) };
 
 static const InfField file_fields[] = {
   { "path", INF_STRING (Output, path), .is_valid = inf_job_path_is_safe },
@@ -156,7 +156,8 @@ static const InfField missing_fields[] = {
   { "reason", INF_STRING (Missing, reason) },
   { "host", PEER (Missing, host) },
 };
-static const InfRecordType missing_type = { "missing file", INF_FIELDS (Missing, missing_fields) };
+static const InfRecordType missing_type
+    = { "missing result file", INF_FIELDS (Missing, missing_fields) };
 
 G_STATIC_ASSERT (G_STRUCT_OFFSET (Input, path) == 0);
 G_STATIC_ASSERT (G_STRUCT_OFFSET (Output, path) == 0);

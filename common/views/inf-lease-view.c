@@ -39,4 +39,4 @@ static const InfField lease_fields[] = {
     .help = "Its memory limit; missing in the history" },
 };
 const InfRecordType inf_lease_view_type
-    = { "lease", INF_FIELDS (InfLeaseView, lease_fields), INF_RECORD_DICTIONARY };
+    = { "lease view", INF_FIELDS (InfLeaseView, lease_fields), INF_RECORD_DICTIONARY };

@@ -25,5 +25,5 @@ static const InfField software_part_fields[] = {
     .help = "Their size" },
 };
 const InfRecordType inf_software_part_view_type
-    = { "software part", INF_FIELDS (InfSoftwarePartView, software_part_fields),
+    = { "software part view", INF_FIELDS (InfSoftwarePartView, software_part_fields),
         INF_RECORD_DICTIONARY };

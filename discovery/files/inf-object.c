@@ -9,7 +9,7 @@ static const InfField object_fields[] = {
   { "id", INF_FIXED_BYTES (InfObject, id) },
   { "size", INF_UINT64 (InfObject, size_bytes), .max = G_MAXINT64, .unit = INF_UNIT_BYTES },
 };
-const InfRecordType inf_object_type = { "object", INF_FIELDS (InfObject, object_fields) };
+const InfRecordType inf_object_type = { "stored object", INF_FIELDS (InfObject, object_fields) };
 
 guint
 inf_object_id_hash (gconstpointer key)

@@ -4,6 +4,8 @@ foreach name : ['inf-activation', 'inf-backoff', 'inf-base32', 'inf-batch-script
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
+test('record-names', find_program('test-record-names.py'), suite: 'unit')
+
 fake_disk = static_library('fake-disk', 'fake-disk.c', 'inf-crash-vfs.c', 'vfs-hooks.c',
   dependencies: db_dep)
 test('inf-db',
