@@ -206,7 +206,7 @@ inf_results_add (InfResults *results, const char *name, InfResultManifest *manif
   if (dir_fd < 0)
     return FALSE;
   gboolean ok = inf_result_file_put (&output, fd, dir_fd, NULL, error);
-  struct stat written;
+  struct stat written = { 0 }; /* a ctime of 0 means unverified */
   inf_result_file_stat (dir_fd, result_path, &written);
   close (dir_fd);
   if (!ok)

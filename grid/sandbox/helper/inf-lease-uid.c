@@ -50,7 +50,7 @@ inf_lease_uid_take (InfLeaseUid *ret_lease, GError **error)
   guint first = (guint)getpid () % n;
 
   if (mkdir (LOCK_DIR, 0700) < 0 && errno != EEXIST)
-    return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, LOCK_DIR "");
+    return inf_error_set_errno (error, INF_ERROR_UNSUPPORTED, "cannot create " LOCK_DIR);
   for (guint i = 0; i < n; i++)
     {
       uid_t uid = FIRST_UID + (first + i) % n;

@@ -252,8 +252,7 @@ inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GErro
 
   g_array_set_clear_func (fds, close_source);
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
-    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot stop mount propagation for '%s'",
-                                "/");
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot stop mount propagation for '/'");
   if (!open_sources (&staging, error))
     return FALSE;
   if (mount ("staging", INF_STAGING_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=4m") < 0)
