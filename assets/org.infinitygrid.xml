@@ -96,35 +96,7 @@
   <!--
     org.infinitygrid.Node1: this node, its grid and its peers.
 
-    A peer is an a{sv}:
-      id s                the full peer id (52 characters)
-      name s              its name in the grid
-      state s             self; alive; reclaimed (alive, but sharing is paused); suspect (missed a
-                          probe); away (announced an absence); dead; left (disconnected cleanly)
-      away-until-unix x   the end of its absence, or 0
-      expires-unix x      when this record expires unless it is renewed
-      address s           "ip:port", or "" if unknown
-      observed-address s  the address at which others see it, if that is not one of its own; else ""
-      cores u             the number of cores
-      memory-bytes t      the memory available to jobs
-      slots-total u       the slots that it offers
-      slots-free u        the slots that are not in use
-      load-milli u        the load average times 1000
-      price t             its price
-      hosting b           whether it accepts jobs now
-      open-mpi s          the Open MPI version, such as "4.1.4"; "" if not installed
-      arch s              such as "x86_64"
-      os s                such as "Debian GNU/Linux 12"
-      version s           the Infinity version, or "" if unknown
-      offers as           the installed programs that jobs may run
-      supernode b         whether it holds a registry of shared files
-      rtt-us x            the round-trip time from this node; -1 if unknown
-      loss-permille i     unanswered probes from this node, per thousand; -1 if unknown
-      last-seen-ms x      the time since its last message to this node; -1 if never
-      neighbors a(sxi)    the peers that it probes: id, round-trip time in microseconds, and loss
-                          per thousand (-1 if unknown)
-      coordinate ad       its Vivaldi network coordinate: x, y and height in microseconds, and the
-                          relative error; empty if unknown
+    A peer is the view "peer".
   -->
   <interface name="org.infinitygrid.Node1">
     <property name="Version" type="s" access="read"/>
@@ -712,43 +684,8 @@
     Files are identified by their SHA-256. PATH arguments must be absolute. COPY arguments are
     described in Copies1.
 
-    A file is an a{sv}:
-      sha256 s      the hash in hexadecimal
-      size t        the size in bytes
-      name s        the name that it was added or downloaded with; "" for files that only jobs use
-      added-unix x  when it was stored
-      shared b      whether the owner added or downloaded it; such files stay until they are removed
-      in-folder b   whether it is listed only because it is shared in place
-      in-use b      whether a job or a transfer is using it
-
-    Up to 50 finished transfers stay listed until infinityd restarts. A transfer is an a{sv}:
-      id s            the transfer id
-      sha256 s        the file's hash
-      name s          the file's name
-      size t          the size in bytes; 0 while unknown
-      received t      the bytes received so far
-      rate t          the current rate in bytes per second
-      sources u       the number of peers that are sending
-      from s          the sending peer's name, or "" until one is known
-      from-id s       that peer's full id, or ""
-      state s         offered, searching (for a source), fetching, done, failed or cancelled
-      message s       the error message of a failed transfer, or ""
-      to s            a path to which the file is also saved, or ""
-      started-unix x  when it started
-      ended-unix x    when it ended, or 0
-
-    A search result is an a{sv}:
-      sha256 s         the file's hash
-      name s           its name on that peer, or ""
-      size t           the size in bytes
-      peer s           the full id of the peer that shares it
-      peer-name s      that peer's name
-      peer-address s   that peer's "host:port", or "" if unknown
-      local b          whether this node has the file itself
-      rtt-us x         the round-trip time to that peer; 0 for this node, -1 if unknown
-      rtt-estimated b  whether rtt-us is an estimate instead of a measurement
-      guest s          the name of an HTTP guest of that peer, if the guest has the file; else ""
-      guest-address s  the guest's "host:port", or ""
+    See the views "file", "transfer" and "search result". Up to 50 finished transfers stay listed
+    until infinityd restarts.
   -->
   <interface name="org.infinitygrid.Files1">
     <!-- Returns the stored files, newest first. -->
@@ -786,12 +723,7 @@
       <arg name="path" type="s" direction="in"/>
       <arg name="shared" type="b" direction="in"/>
     </method>
-    <!-- Returns the state of the paths that are shared in place:
-           paths as   the shared paths
-           files u    the number of files that peers can find
-           skipped u  the number of files that are unreadable or have an invalid name
-           busy b     whether a scan is running
-           to-hash t  the bytes left to hash -->
+    <!-- Returns the view "shared folders". -->
     <method name="GetSharing">
       <arg name="sharing" type="a{sv}" direction="out"/>
     </method>
@@ -987,39 +919,25 @@
     A room is identified by its name and served by one node. If that node fails, another takes over.
     Message text is untrusted: clients must escape control characters and bidirectional overrides.
 
-    An event is an a{sv} whose kind is in the key "event". These kinds are messages:
+    An event is the view "chat event". These kinds are messages:
       message               sent to the whole room
-      direct-message        sent to one member. On the sending node it also has target s and
-                            transport s
+      direct-message        sent to one member
       muted, unmuted, removed, readmitted
-                            actions of the room's moderator. target s is a short id, target-name s
-                            is its name if known, and the text is the reason
-
-    Messages have these keys:
-      id s, name s  the author; name is missing in a direct message sent from this node
-      own b         whether it was written on this node
-      text s        the text
-      time-unix x   when the room accepted it
-      number t      its sequence number in the room; missing in direct messages
-      history b     whether it was sent before this session started; may be missing
+                            actions of the room's moderator
 
     The other kinds are:
-      entered               the session has entered the room, or reentered it after "lost": room s,
-                            server s, transport s (link or mpi), moderator b (may mute and remove),
-                            muted b
-      transport             the session switched to another transport: transport s
+      entered               the session has entered the room, or reentered it after "lost"
+      transport             the session switched to another transport
       present, left, typing
-                            the status of a member: name s, id s, own b
-      delivered             all members have received the messages up to number t
-      refused               the message text s was rejected: reason s
+                            the status of a member
+      delivered             all members have received the messages up to "number"
+      refused               the message "text" was rejected
       lost                  the room's server is unreachable, and messages are queued until another
-                            is found: text s
-      closed                the last event of the session; text s gives the reason
+                            is found
+      closed                the last event of the session
   -->
   <interface name="org.infinitygrid.Chat1">
-    <!-- Returns one row per member of each room. An empty room has one row with an empty
-         member. The keys are room s, server s, moderator s (a short id), member s, transport s
-         (link, mpi or "") and since-unix x. -->
+    <!-- Returns the view "chat member" for each member of each room. -->
     <method name="List">
       <arg name="people" type="aa{sv}" direction="out"/>
     </method>

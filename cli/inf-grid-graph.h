@@ -1,6 +1,6 @@
 #pragma once
 
-#include <glib.h>
+#include "common/views/inf-peer-view.h"
 
 /**
  * InfGridGraph:
@@ -10,7 +10,7 @@
  */
 typedef struct _InfGridGraph InfGridGraph;
 
-InfGridGraph *inf_grid_graph_new (GVariant *peers);
+InfGridGraph *inf_grid_graph_new (GPtrArray *peers);
 void inf_grid_graph_free (InfGridGraph *graph);
 
 char *inf_grid_graph_to_dot (const InfGridGraph *graph);

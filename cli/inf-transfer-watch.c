@@ -15,76 +15,52 @@ typedef struct
   const char *id;
   GMainLoop *loop;
   InfProgress *progress;
-  GVariant *last;
+  InfTransferView *last;
   gboolean is_lost;
   int signal;
 } Watch;
 
-static gboolean
-has_ended (GVariant *transfer)
-{
-  gint64 ended_unix_us = 0;
-
-  g_variant_lookup (transfer, "ended-unix", "x", &ended_unix_us);
-  return ended_unix_us > 0;
-}
-
 static void
-show_progress (InfProgress *progress, GVariant *transfer)
+show_progress (InfProgress *progress, const InfTransferView *transfer)
 {
   g_autoptr (GString) text = g_string_new (NULL);
-  const char *state = "", *from = "";
-  guint64 size_bytes = 0, received_bytes = 0, rate = 0;
-  guint32 n_sources = 0;
+  guint64 size_bytes = transfer->size_bytes, received_bytes = transfer->received_bytes;
 
-  g_variant_lookup (transfer, "state", "&s", &state);
-  g_variant_lookup (transfer, "from", "&s", &from);
-  g_variant_lookup (transfer, "size", "t", &size_bytes);
-  g_variant_lookup (transfer, "received", "t", &received_bytes);
-  g_variant_lookup (transfer, "rate", "t", &rate);
-  g_variant_lookup (transfer, "sources", "u", &n_sources);
-  if (*from)
+  if (*transfer->from)
     {
       g_autofree char *size = inf_quantity_format_size (size_bytes);
 
-      g_string_printf (text, "%s from %s", size, from);
-      if (n_sources > 1)
-        g_string_append_printf (text, " and %u more", n_sources - 1);
-      if (rate > 0 && received_bytes < size_bytes)
+      g_string_printf (text, "%s from %s", size, transfer->from);
+      if (transfer->n_sources > 1)
+        g_string_append_printf (text, " and %u more", transfer->n_sources - 1);
+      if (transfer->rate > 0 && received_bytes < size_bytes)
         {
-          guint64 left_s = MIN ((size_bytes - received_bytes) / rate + 1, G_MAXINT32);
-          g_autofree char *pace = inf_quantity_format_size (rate);
+          guint64 left_s = MIN ((size_bytes - received_bytes) / transfer->rate + 1, G_MAXINT32);
+          g_autofree char *pace = inf_quantity_format_size (transfer->rate);
           g_autofree char *left = inf_quantity_format_duration ((gint64)left_s * G_USEC_PER_SEC);
           g_string_append_printf (text, ", %s/s, %s left", pace, left);
         }
     }
-  inf_progress_update (progress, state,
+  inf_progress_update (progress, inf_transfer_state_names[transfer->state],
                        size_bytes > 0 ? (double)received_bytes / (double)size_bytes
                                       : INF_PROGRESS_UNKNOWN,
                        text->str);
 }
 
 static void
-take_transfer (Watch *watch, GVariant *transfer)
+take_transfer (Watch *watch, GVariant *value)
 {
-  const char *id = "";
+  g_autoptr (InfTransferView) transfer
+      = inf_record_from_variant (&inf_transfer_view_type, value, NULL);
 
-  g_variant_lookup (transfer, "id", "&s", &id);
-  if (!g_str_equal (id, watch->id))
+  if (!transfer || !g_str_equal (transfer->id, watch->id))
     return;
-  g_variant_ref (transfer);
-  g_clear_pointer (&watch->last, g_variant_unref);
-  watch->last = transfer;
+  inf_record_unref (watch->last);
+  watch->last = inf_record_ref (transfer);
   if (watch->progress)
     show_progress (watch->progress, transfer);
-  if (has_ended (transfer))
+  if (transfer->ended_unix > 0)
     g_main_loop_quit (watch->loop);
-}
-
-static void
-on_changed (InfDBusFiles1 *files, GVariant *transfer, gpointer user_data)
-{
-  take_transfer (user_data, transfer);
 }
 
 static void
@@ -149,7 +125,7 @@ wait_for_end (Watch *watch, GDBusConnection *connection)
  *
  * Returns: (transfer full) (nullable): the last known state of the transfer
  */
-GVariant *
+InfTransferView *
 inf_transfer_watch (InfDBusFiles1 *files, const char *transfer, gboolean shows_progress,
                     int *ret_signal, GError **error)
 {
@@ -160,9 +136,10 @@ inf_transfer_watch (InfDBusFiles1 *files, const char *transfer, gboolean shows_p
 
   watch.loop = g_main_loop_new (NULL, FALSE);
   watch.progress = shows_progress ? inf_progress_new () : NULL;
-  handler = g_signal_connect (watch.files, "transfer-changed", G_CALLBACK (on_changed), &watch);
+  handler = g_signal_connect_swapped (watch.files, "transfer-changed", G_CALLBACK (take_transfer),
+                                      &watch);
   is_seen = find_transfer (&watch, error);
-  if (is_seen && !(watch.last && has_ended (watch.last)))
+  if (is_seen && !(watch.last && watch.last->ended_unix > 0))
     wait_for_end (&watch, inf_client_get_connection (inf_connection_open (NULL)));
   g_signal_handler_disconnect (watch.files, handler);
   g_main_loop_unref (watch.loop);
@@ -173,7 +150,7 @@ inf_transfer_watch (InfDBusFiles1 *files, const char *transfer, gboolean shows_p
       g_set_error_literal (
           error, INF_ERROR, INF_ERROR_UNREACHABLE,
           "infinityd exited during the transfer; start the transfer again to resume it");
-      g_clear_pointer (&watch.last, g_variant_unref);
+      g_clear_pointer (&watch.last, inf_record_unref);
     }
   return watch.last;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
+#include "common/views/inf-file-view.h"
 #include "libinfinity/inf-client.h"
 
-GVariant *inf_transfer_watch (InfDBusFiles1 *files, const char *transfer, gboolean shows_progress,
-                              int *ret_signal, GError **error);
+InfTransferView *inf_transfer_watch (InfDBusFiles1 *files, const char *transfer,
+                                     gboolean shows_progress, int *ret_signal, GError **error);

@@ -17,6 +17,16 @@ G_DEFINE_ABSTRACT_TYPE_WITH_PRIVATE (InfItem, inf_item, G_TYPE_OBJECT)
 
 static guint changed_signal;
 
+static GVariant *
+pack_action_target (const InfField *field, gconstpointer member)
+{
+  const char *text = *(const char *const *)member;
+
+  return g_variant_new ("(s)", text ? text : "");
+}
+
+const InfFieldType inf_field_action_target = { "(s)", pack_action_target };
+
 static gpointer
 get_record (gpointer item)
 {

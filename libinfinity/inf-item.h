@@ -52,6 +52,11 @@ struct _InfItemClass
   guint n_fields;
 };
 
+/* A borrowed string as `(s)`, the parameter of a row's actions. Only for derived fields. */
+#define INF_ACTION_TARGET(S, m)                                                                    \
+  INF_MEMBER (S, m, inf_field_action_target, INF_IS (S, m, const char *))
+extern const InfFieldType inf_field_action_target;
+
 void inf_item_class_set_record (gpointer klass, const InfRecordType *type, gsize offset);
 void inf_item_class_set_derived (gpointer klass, const InfField *fields, guint n_fields,
                                  void (*derive) (gpointer item));

@@ -166,81 +166,68 @@ line_is_done (Console *console, const char *text)
 }
 
 static void
-update_state (Console *console, const char *kind, GVariant *event)
+update_state (Console *console, const InfChatEventView *event)
 {
-  const char *name = "", *id = "";
-  gboolean is_own = FALSE, is_history = FALSE;
-  guint64 number = 0;
-
-  g_variant_lookup (event, "name", "&s", &name);
-  g_variant_lookup (event, "id", "&s", &id);
-  g_variant_lookup (event, "own", "b", &is_own);
-  g_variant_lookup (event, "history", "b", &is_history);
-  g_variant_lookup (event, "number", "t", &number);
-  if (g_str_equal (kind, "present"))
-    g_hash_table_replace (console->people, g_strdup (id), g_strdup (name));
-  else if (g_str_equal (kind, "left"))
-    g_hash_table_remove (console->people, id);
-  else if (g_str_equal (kind, "typing"))
-    show_typing (console, name);
-  else if (g_str_equal (kind, "delivered"))
-    console->is_delivered = number >= console->last_sent;
-  else if (g_str_equal (kind, "entered"))
+  if (event->kind == INF_CHAT_EVENT_PRESENT)
+    g_hash_table_replace (console->people, g_strdup (event->id), g_strdup (event->name));
+  else if (event->kind == INF_CHAT_EVENT_LEFT)
+    g_hash_table_remove (console->people, event->id);
+  else if (event->kind == INF_CHAT_EVENT_TYPING)
+    show_typing (console, event->name);
+  else if (event->kind == INF_CHAT_EVENT_DELIVERED)
+    console->is_delivered = event->number >= console->last_sent;
+  else if (event->kind == INF_CHAT_EVENT_ENTERED)
     {
       console->is_in = TRUE;
-      g_free (console->room);
-      g_variant_lookup (event, "room", "s", &console->room);
+      inf_set_string (&console->room, g_strdup (event->room));
     }
-  else if (is_own && number && !is_history)
+  else if (event->is_own && event->number && !event->is_history)
     {
-      console->last_sent = number;
+      console->last_sent = event->number;
       console->is_delivered = FALSE;
     }
-  else if (number && console->typing && g_str_equal (console->typing, name))
+  else if (event->number && console->typing && g_str_equal (console->typing, event->name))
     g_clear_pointer (&console->typing, g_free);
 }
 
 static void
-on_event (InfDBusChat1 *chat, guint session, GVariant *event, gpointer user_data)
+on_event (InfDBusChat1 *chat, guint session, GVariant *value, gpointer user_data)
 {
   Console *console = user_data;
-  gboolean is_own = FALSE, is_history = FALSE, was_in = console->is_in;
-  const char *kind = "", *event_text = "";
+  g_autoptr (InfChatEventView) event
+      = inf_record_from_variant (&inf_chat_event_view_type, value, NULL);
+  gboolean was_in = console->is_in;
 
-  if (session != console->session || console->is_over)
+  if (!event || session != console->session || console->is_over)
     return;
-  g_variant_lookup (event, "event", "&s", &kind);
-  g_variant_lookup (event, "own", "b", &is_own);
-  g_variant_lookup (event, "history", "b", &is_history);
-  g_variant_lookup (event, "text", "&s", &event_text);
-  update_state (console, kind, event);
-  g_autofree char *text = console->is_json ? inf_record_json_write_line (NULL, event)
-                                           : inf_chat_text_of_event (event, g_get_real_time ());
+  update_state (console, event);
+  g_autofree char *text = console->is_json ? inf_record_json_write_line (NULL, value)
+                                           : inf_chat_text_of_event (value, g_get_real_time ());
   if (console->is_json)
     {
       inf_terminal_print (text);
       fflush (stdout);
     }
-  else if (text && !(g_str_equal (kind, "closed") && !was_in))
+  else if (text && !(event->kind == INF_CHAT_EVENT_CLOSED && !was_in))
     print (console, text);
   show_status (console);
-  if (g_str_equal (kind, "closed"))
+  if (event->kind == INF_CHAT_EVENT_CLOSED)
     {
       console->is_over = TRUE;
       console->status = INF_EXIT_FAILURE;
       if (!was_in)
-        inf_terminal_message ("infinity: %s", event_text);
+        inf_terminal_message ("infinity: %s", event->text);
       g_main_loop_quit (console->loop);
     }
-  else if (g_str_equal (kind, "refused"))
+  else if (event->kind == INF_CHAT_EVENT_REFUSED)
     {
       console->status = INF_EXIT_FAILURE;
-      line_is_done (console, event_text);
+      line_is_done (console, event->text);
     }
-  else if (g_str_equal (kind, "entered") && !was_in)
+  else if (event->kind == INF_CHAT_EVENT_ENTERED && !was_in)
     read_next (console);
-  else if (is_own && !is_history)
-    line_is_done (console, event_text);
+  else if (event->is_own && !event->is_history)
+    line_is_done (console, event->text);
 }
 
 static void
@@ -319,7 +306,8 @@ print_found (Console *console, GVariant *events)
     {
       g_autoptr (GVariant) event = g_variant_get_child_value (events, i);
       g_autofree char *text = inf_chat_text_of_event (event, g_get_real_time ());
-      print (console, text);
+      if (text)
+        print (console, text);
     }
   print (console,
          g_variant_n_children (events) ? "· end of search results" : "· no messages found");

@@ -8,22 +8,11 @@
 
 #define DAY_US (G_GINT64_CONSTANT (24) * 3600 * G_USEC_PER_SEC)
 
-static const char *
-lookup_text (GVariant *event, const char *key)
-{
-  const char *text = "";
-
-  g_variant_lookup (event, key, "&s", &text);
-  return text;
-}
-
 static char *
-time_text (GVariant *event, gint64 now_unix_us)
+time_text (gint64 time_unix_us, gint64 now_unix_us)
 {
-  gint64 time_unix_us = now_unix_us;
-
-  g_variant_lookup (event, "time-unix", "x", &time_unix_us);
   g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (time_unix_us / G_USEC_PER_SEC);
+
   /* The time comes from the server and may be out of range. */
   if (!time)
     return g_strdup ("--:--");
@@ -68,75 +57,62 @@ text_below (const char *head, const char *text)
   return g_string_free (out, FALSE);
 }
 
-static char *
-moderation_text (GVariant *event)
-{
-  const char *reason = lookup_text (event, "text"), *target = lookup_text (event, "target-name");
-
-  return g_strdup_printf (
-      "· %s %s %s%s%s", lookup_text (event, "name"), lookup_text (event, "event"),
-      *target ? target : lookup_text (event, "target"), *reason ? ": " : "", reason);
-}
-
-static char *
-entered_text (GVariant *event)
-{
-  gboolean is_muted = FALSE;
-
-  g_variant_lookup (event, "muted", "b", &is_muted);
-  return g_strdup_printf ("· entered room '%s' on %s (transport: %s)%s",
-                          lookup_text (event, "room"), lookup_text (event, "server"),
-                          lookup_text (event, "transport"),
-                          is_muted ? "; the moderator has muted you" : "");
-}
-
 /* Returns the line for an event other than a message (transfer full), or NULL to show nothing. */
 static char *
-status_text (GVariant *event, const char *kind)
+status_text (const InfChatEventView *event)
 {
-  gboolean is_own = FALSE;
-
-  g_variant_lookup (event, "own", "b", &is_own);
-  if (g_str_equal (kind, "entered"))
-    return entered_text (event);
-  if (g_str_equal (kind, "present"))
-    return is_own ? NULL : g_strdup_printf ("· %s is here", lookup_text (event, "name"));
-  if (g_str_equal (kind, "left"))
-    return g_strdup_printf ("· %s left", lookup_text (event, "name"));
-  if (g_str_equal (kind, "refused"))
-    return g_strdup_printf ("· not sent: %s", lookup_text (event, "reason"));
-  if (g_str_equal (kind, "lost") || g_str_equal (kind, "closed"))
-    return g_strdup_printf ("· %s", lookup_text (event, "text"));
-  if (g_str_equal (kind, "typing") || g_str_equal (kind, "delivered")
-      || g_str_equal (kind, "transport"))
-    return NULL;
-  return moderation_text (event);
+  switch (event->kind)
+    {
+    case INF_CHAT_EVENT_ENTERED:
+      return g_strdup_printf ("· entered room '%s' on %s (transport: %s)%s", event->room,
+                              event->server, event->transport,
+                              event->is_muted ? "; the moderator has muted you" : "");
+    case INF_CHAT_EVENT_PRESENT:
+      return event->is_own ? NULL : g_strdup_printf ("· %s is here", event->name);
+    case INF_CHAT_EVENT_LEFT:
+      return g_strdup_printf ("· %s left", event->name);
+    case INF_CHAT_EVENT_REFUSED:
+      return g_strdup_printf ("· not sent: %s", event->reason);
+    case INF_CHAT_EVENT_LOST:
+    case INF_CHAT_EVENT_CLOSED:
+      return g_strdup_printf ("· %s", event->text);
+    case INF_CHAT_EVENT_TYPING:
+    case INF_CHAT_EVENT_DELIVERED:
+    case INF_CHAT_EVENT_TRANSPORT:
+      return NULL;
+    default:
+      return g_strdup_printf ("· %s %s %s%s%s", event->name, inf_chat_event_names[event->kind],
+                              *event->target_name ? event->target_name : event->target,
+                              *event->text ? ": " : "", event->text);
+    }
 }
 
 /**
  * inf_chat_text_of_event:
- * @event: a Chat1 event
+ * @value: a Chat1 event
  *
  * Returns: (transfer full) (nullable): escaped text without a final newline, or %NULL if the event
  *   is not shown
  */
 char *
-inf_chat_text_of_event (GVariant *event, gint64 now_unix_us)
+inf_chat_text_of_event (GVariant *value, gint64 now_unix_us)
 {
-  const char *kind = lookup_text (event, "event");
-  g_autofree char *time = time_text (event, now_unix_us);
+  g_autoptr (InfChatEventView) event
+      = inf_record_from_variant (&inf_chat_event_view_type, value, NULL);
   g_autofree char *head = NULL;
-  gboolean is_own = FALSE;
 
-  g_variant_lookup (event, "own", "b", &is_own);
-  if (g_str_equal (kind, "message"))
-    head = g_strdup_printf ("%s %s:", time, lookup_text (event, "name"));
-  else if (g_str_equal (kind, "direct-message") && is_own)
-    head = g_strdup_printf ("%s you → %s:", time, lookup_text (event, "target"));
-  else if (g_str_equal (kind, "direct-message"))
-    head = g_strdup_printf ("%s %s → you:", time, lookup_text (event, "name"));
+  if (!event)
+    return NULL;
+  g_autofree char *time
+      = time_text (event->time_unix ? event->time_unix : now_unix_us, now_unix_us);
+  if (event->kind == INF_CHAT_EVENT_MESSAGE)
+    head = g_strdup_printf ("%s %s:", time, event->name);
+  else if (event->kind == INF_CHAT_EVENT_DIRECT_MESSAGE && event->is_own)
+    head = g_strdup_printf ("%s you → %s:", time, event->target);
+  else if (event->kind == INF_CHAT_EVENT_DIRECT_MESSAGE)
+    head = g_strdup_printf ("%s %s → you:", time, event->name);
   if (head)
-    return text_below (head, lookup_text (event, "text"));
-  g_autofree char *status = status_text (event, kind);
+    return text_below (head, event->text);
+  g_autofree char *status = status_text (event);
   return status ? inf_text_make_safe (status) : NULL;
 }

@@ -22,7 +22,7 @@ static const InfColumn columns[] = {
   { "since-unix", "SINCE", INF_CELL_TIME },
   { "server", "SERVER", INF_CELL_TEXT },
   { "moderator", "MODERATOR", INF_CELL_ID, .is_extra = TRUE },
-  { NULL },
+  { .row_type = &inf_chat_member_view_type },
 };
 
 static int

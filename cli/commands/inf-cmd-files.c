@@ -1,4 +1,3 @@
-#include "common/record/inf-record-json.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
@@ -20,13 +19,10 @@ static char *opt_name;
 static char *opt_to;
 
 static const InfColumn file_columns[] = {
-  { "sha256", "SHA-256", INF_CELL_ID },
-  { "name", "NAME", INF_CELL_TEXT },
-  { "size", "SIZE", INF_CELL_SIZE },
-  { "added-unix", "ADDED", INF_CELL_TIME },
-  { "shared", "SHARED", INF_CELL_YES_NO },
-  { "in-use", "IN USE", INF_CELL_YES_NO },
-  { NULL },
+  { "sha256", "SHA-256", INF_CELL_ID },    { "name", "NAME", INF_CELL_TEXT },
+  { "size", "SIZE", INF_CELL_SIZE },       { "added-unix", "ADDED", INF_CELL_TIME },
+  { "shared", "SHARED", INF_CELL_YES_NO }, { "in-use", "IN USE", INF_CELL_YES_NO },
+  { .row_type = &inf_file_view_type },
 };
 
 static const InfColumn transfer_columns[] = {
@@ -42,43 +38,40 @@ static const InfColumn transfer_columns[] = {
   { "to", "TO", INF_CELL_TEXT, .is_extra = TRUE },
   { "started-unix", "STARTED", INF_CELL_TIME, .is_extra = TRUE },
   { "ended-unix", "ENDED", INF_CELL_TIME, .is_extra = TRUE },
-  { NULL },
+  { .row_type = &inf_transfer_view_type },
 };
 
 /* Formats the node that has the file: a grid member, or an external node that registered over
  * HTTP. */
 static char *
-format_node (GVariant *row)
+format_node (gconstpointer record)
 {
-  const char *name = "", *guest = "", *address = "";
+  const InfFindingView *found = record;
 
-  g_variant_lookup (row, "peer-name", "&s", &name);
-  g_variant_lookup (row, "guest", "&s", &guest);
-  g_variant_lookup (row, "guest-address", "&s", &address);
-  return *address ? g_strdup_printf ("%s (%s)", guest, address) : g_strdup (name);
+  return *found->guest_address ? g_strdup_printf ("%s (%s)", found->guest, found->guest_address)
+                               : g_strdup (found->peer_name);
 }
 
 static char *
-format_rtt (GVariant *row)
+format_rtt (gconstpointer record)
 {
-  gboolean is_estimate = FALSE;
-  gint64 rtt_us = -1;
+  const InfFindingView *found = record;
 
-  g_variant_lookup (row, "rtt-estimated", "b", &is_estimate);
-  if (!g_variant_lookup (row, "rtt-us", "x", &rtt_us) || rtt_us < 0)
+  if (found->rtt_us < 0)
     return NULL;
-  g_autofree char *text = rtt_us == 0 ? g_strdup ("local") : inf_quantity_format_duration (rtt_us);
-  return g_strconcat (is_estimate ? "~" : "", text, NULL);
+  g_autofree char *text
+      = found->rtt_us == 0 ? g_strdup ("local") : inf_quantity_format_duration (found->rtt_us);
+  return g_strconcat (found->is_estimate ? "~" : "", text, NULL);
 }
 
 static const InfColumn found_columns[] = {
   { "sha256", "SHA-256", INF_CELL_ID },
   { "name", "NAME", INF_CELL_TEXT },
   { "size", "SIZE", INF_CELL_SIZE },
-  { "peer-name", "NODE", INF_CELL_TEXT, .format = format_node },
-  { "rtt-us", "RTT", INF_CELL_RTT, .format = format_rtt },
+  { "peer-name", "NODE", INF_CELL_TEXT, .format_record = format_node },
+  { "rtt-us", "RTT", INF_CELL_RTT, .format_record = format_rtt },
   { "peer", "PEER", INF_CELL_ID, .is_extra = TRUE },
-  { NULL },
+  { .row_type = &inf_finding_view_type },
 };
 
 /* Returns the absolute path, or NULL if it is not UTF-8 and so cannot be sent over D-Bus. */
@@ -195,28 +188,23 @@ run_add (char **arguments, GError **error)
 }
 
 static int
-report_transfer (GVariant *transfer, int number, GError **error)
+report_transfer (const InfTransferView *transfer, int number, GError **error)
 {
-  const char *state = "", *message = "", *to = "";
+  g_autoptr (GVariant) row
+      = g_variant_ref_sink (inf_record_to_variant (&inf_transfer_view_type, transfer));
 
-  g_variant_lookup (transfer, "state", "&s", &state);
-  g_variant_lookup (transfer, "message", "&s", &message);
-  g_variant_lookup (transfer, "to", "&s", &to);
   if (inf_list_options.is_json)
-    {
-      g_autofree char *json = inf_record_json_write (NULL, transfer);
-      inf_terminal_print (json);
-    }
-  if (g_str_equal (state, "done"))
+    inf_list_print_record (transfer_columns, row);
+  if (transfer->state == INF_TRANSFER_DONE)
     {
       if (!inf_list_options.is_quiet)
-        inf_terminal_message ("Saved as %s.", to);
+        inf_terminal_message ("Saved as %s.", transfer->to);
       return INF_EXIT_SUCCESS;
     }
   if (number)
     return 128 + number;
   g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s",
-               *message ? message : "the transfer was cancelled");
+               *transfer->message ? transfer->message : "the transfer was cancelled");
   return INF_EXIT_FAILURE;
 }
 
@@ -224,7 +212,7 @@ static int
 run_get (char **arguments, GError **error)
 {
   g_autofree char *to = make_target (error);
-  g_autoptr (GVariant) transfer = NULL;
+  g_autoptr (InfTransferView) transfer = NULL;
   g_autofree char *id = NULL;
   InfDBusFiles1 *files = to ? inf_client_get_files (inf_connection_open (error), error) : NULL;
   int number;
@@ -246,7 +234,8 @@ run_accept (char **arguments, GError **error)
 
   if (!files || !inf_dbus_files1_call_accept_sync (files, arguments[0], to, NULL, error))
     return INF_EXIT_FAILURE;
-  g_autoptr (GVariant) transfer = inf_transfer_watch (files, arguments[0], TRUE, &number, error);
+  g_autoptr (InfTransferView) transfer
+      = inf_transfer_watch (files, arguments[0], TRUE, &number, error);
   return transfer ? report_transfer (transfer, number, error) : INF_EXIT_FAILURE;
 }
 
@@ -288,15 +277,21 @@ set_shared (InfDBusFiles1 *files, char **arguments, gboolean is_shared, GError *
 
 /* Describes the remaining hashing work, or returns NULL if there is none. */
 static char *
-describe_hashing (GVariant *sharing)
+describe_hashing (const InfFoldersView *sharing)
 {
-  gboolean is_busy = FALSE;
-  guint64 left_bytes = 0;
+  g_autofree char *left = inf_quantity_format_size (sharing->left_bytes);
 
-  g_variant_lookup (sharing, "busy", "b", &is_busy);
-  g_variant_lookup (sharing, "to-hash", "t", &left_bytes);
-  g_autofree char *left = inf_quantity_format_size (left_bytes);
-  return is_busy ? g_strconcat (left, " left to hash", NULL) : NULL;
+  return sharing->is_busy ? g_strconcat (left, " left to hash", NULL) : NULL;
+}
+
+static InfFoldersView *
+get_sharing (InfDBusFiles1 *files, GError **error)
+{
+  g_autoptr (GVariant) value = NULL;
+
+  if (!inf_dbus_files1_call_get_sharing_sync (files, &value, NULL, error))
+    return NULL;
+  return inf_record_from_variant (&inf_folders_view_type, value, error);
 }
 
 static gboolean
@@ -306,8 +301,8 @@ await_hashing (InfDBusFiles1 *files, GError **error)
 
   for (;; g_usleep (SHARING_POLL_US))
     {
-      g_autoptr (GVariant) sharing = NULL;
-      if (!inf_dbus_files1_call_get_sharing_sync (files, &sharing, NULL, error))
+      g_autoptr (InfFoldersView) sharing = get_sharing (files, error);
+      if (!sharing)
         return FALSE;
       g_autofree char *text = describe_hashing (sharing);
       if (!text)
@@ -320,35 +315,30 @@ static int
 run_share (char **arguments, GError **error)
 {
   InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
-  g_autoptr (GVariant) sharing = NULL;
-  g_autofree const char **paths = NULL;
-  guint32 n_files = 0, n_skipped = 0;
+  g_autoptr (InfFoldersView) sharing = NULL;
 
   if (!files || !set_shared (files, arguments, TRUE, error)
-      || (arguments[0] && !await_hashing (files, error))
-      || !inf_dbus_files1_call_get_sharing_sync (files, &sharing, NULL, error))
+      || (arguments[0] && !await_hashing (files, error)) || !(sharing = get_sharing (files, error)))
     return INF_EXIT_FAILURE;
-  g_variant_lookup (sharing, "files", "u", &n_files);
-  g_variant_lookup (sharing, "skipped", "u", &n_skipped);
-  if (!g_variant_lookup (sharing, "paths", "^a&s", &paths) || !paths[0])
+  if (!sharing->paths[0])
     {
       inf_terminal_message ("No shared folders. Run 'infinity files share FOLDER' to share one.");
       return INF_EXIT_SUCCESS;
     }
-  for (guint i = 0; paths[i]; i++)
+  for (guint i = 0; sharing->paths[i]; i++)
     {
-      g_autofree char *shown = inf_text_make_safe (paths[i]);
+      g_autofree char *shown = inf_text_make_safe (sharing->paths[i]);
       g_autofree char *line = g_strconcat (shown, "\n", NULL);
       inf_terminal_print (line);
     }
   g_autofree char *hashing = describe_hashing (sharing);
-  inf_terminal_message ("Sharing %u %s with the grid%s%s.", n_files,
-                        n_files == 1 ? "file" : "files", hashing ? "; " : "",
+  inf_terminal_message ("Sharing %u %s with the grid%s%s.", sharing->n_files,
+                        sharing->n_files == 1 ? "file" : "files", hashing ? "; " : "",
                         hashing ? hashing : "");
-  if (n_skipped > 0)
+  if (sharing->n_skipped > 0)
     inf_terminal_message (
         "Skipped files: %u (unreadable, unprintable name, or over the limit of 100,000 files).",
-        n_skipped);
+        sharing->n_skipped);
   return INF_EXIT_SUCCESS;
 }
 

@@ -6,6 +6,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
+#include "common/views/inf-peer-view.h"
 
 static char *opt_node_name;
 static char *opt_grant;
@@ -187,11 +188,9 @@ run_inviters (char **arguments, GError **error)
 }
 
 static const InfColumn member_columns[] = {
-  { "name", "NAME", INF_CELL_TEXT },
-  { "id", "ID", INF_CELL_ID },
-  { "state", "STATE", INF_CELL_TEXT },
-  { "address", "ADDRESS", INF_CELL_TEXT },
-  { NULL },
+  { "name", "NAME", INF_CELL_TEXT },   { "id", "ID", INF_CELL_ID },
+  { "state", "STATE", INF_CELL_TEXT }, { "address", "ADDRESS", INF_CELL_TEXT },
+  { .row_type = &inf_peer_view_type },
 };
 
 static int

@@ -32,7 +32,7 @@ check_graph_format (int *ret_status, GError **error)
 }
 
 static int
-print_graph (GVariant *peers)
+print_graph (GPtrArray *peers)
 {
   g_autoptr (InfGridGraph) graph = inf_grid_graph_new (peers);
   g_autofree char *text = g_str_equal (graph_format, "dot") ? inf_grid_graph_to_dot (graph)
@@ -42,47 +42,35 @@ print_graph (GVariant *peers)
   return INF_EXIT_SUCCESS;
 }
 
-/* Returns the escaped value of @key for the peer at @index, or "". */
-static char *
-dup_peer_text (GVariant *peers, gsize index, const char *key)
-{
-  g_autoptr (GVariant) peer = g_variant_get_child_value (peers, index);
-  const char *text = "";
-
-  g_variant_lookup (peer, key, "&s", &text);
-  return inf_text_make_safe (text);
-}
-
 static void
-print_outdated (GVariant *peers)
+print_outdated (const GPtrArray *peers)
 {
-  g_autofree char *newest = g_strdup ("");
   g_autoptr (GString) list = g_string_new (NULL);
+  const char *newest = "";
 
-  for (gsize i = 0; i < g_variant_n_children (peers); i++)
+  for (guint i = 0; i < peers->len; i++)
     {
-      g_autofree char *version = dup_peer_text (peers, i, "version");
-      if (strverscmp (version, newest) <= 0)
-        continue;
-      g_free (newest);
-      newest = g_steal_pointer (&version);
+      const InfPeerView *peer = peers->pdata[i];
+      if (strverscmp (peer->version, newest) > 0)
+        newest = peer->version;
     }
-  for (gsize i = 0; i < g_variant_n_children (peers); i++)
+  for (guint i = 0; i < peers->len; i++)
     {
-      g_autofree char *version = dup_peer_text (peers, i, "version");
-      g_autofree char *name = dup_peer_text (peers, i, "name");
-      if (!g_str_equal (version, newest))
-        g_string_append_printf (list, "%s%s (%s)", list->len ? ", " : "", name,
-                                *version ? version : "unknown");
+      const InfPeerView *peer = peers->pdata[i];
+      if (!g_str_equal (peer->version, newest))
+        g_string_append_printf (list, "%s%s (%s)", list->len ? ", " : "", peer->name,
+                                *peer->version ? peer->version : "unknown");
     }
+  g_autofree char *version = inf_text_make_safe (newest), *names = inf_text_make_safe (list->str);
   if (list->len)
-    inf_terminal_message ("Not yet updated to %s: %s.", newest, list->str);
+    inf_terminal_message ("Not yet updated to %s: %s.", version, names);
 }
 
 static int
 run_peers (char **arguments, GError **error)
 {
-  g_autoptr (GVariant) peers = NULL;
+  g_autoptr (GVariant) rows = NULL;
+  g_autoptr (GPtrArray) peers = NULL;
   InfDBusNode1 *node;
   int status;
 
@@ -90,13 +78,14 @@ run_peers (char **arguments, GError **error)
       || !check_graph_format (&status, error))
     return status;
   node = inf_client_get_node (inf_connection_open (error), error);
-  if (!node || !inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, error))
+  if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error)
+      || !(peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error)))
     return INF_EXIT_FAILURE;
   if (graph_format)
     return print_graph (peers);
   inf_peer_columns_set_peers (peers);
   status = inf_list_print (
-      inf_peer_list_columns, "id", peers,
+      inf_peer_list_columns, "id", rows,
       "No peers: this node is not in a grid. Run 'infinity grid create' or 'infinity grid join'.",
       error);
   inf_peer_columns_clear ();
@@ -119,7 +108,8 @@ run_add (char **arguments, GError **error)
 static int
 run_show (char **arguments, GError **error)
 {
-  g_autoptr (GVariant) peer = NULL, peers = NULL;
+  g_autoptr (GVariant) peer = NULL, rows = NULL;
+  g_autoptr (GPtrArray) peers = NULL;
   InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
   int status;
 
@@ -127,7 +117,8 @@ run_show (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   /* The peer list provides the neighbors' names and the data to estimate the round-trip time. If
    * the call fails, print the peer without them. */
-  if (!inf_list_options.is_json && inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, NULL))
+  if (!inf_list_options.is_json && inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, NULL)
+      && (peers = inf_record_list_from_variant (&inf_peer_view_type, rows, NULL)))
     inf_peer_columns_set_peers (peers);
   status = inf_list_print_record (inf_peer_record_columns, peer);
   inf_peer_columns_clear ();

@@ -6,6 +6,7 @@
 #include "cli/inf-terminal.h"
 #include "common/inf-damaged-file.h"
 #include "libinfinity/inf-warning.h"
+#include "common/views/inf-file-view.h"
 
 #include <string.h>
 
@@ -185,17 +186,14 @@ print_offers (InfClient *client)
     return;
   for (gsize i = 0; i < g_variant_n_children (transfers); i++)
     {
-      g_autoptr (GVariant) transfer = g_variant_get_child_value (transfers, i);
-      const char *id = "", *state = "", *name = "", *from = "";
+      g_autoptr (GVariant) value = g_variant_get_child_value (transfers, i);
+      g_autoptr (InfTransferView) offer
+          = inf_record_from_variant (&inf_transfer_view_type, value, NULL);
 
-      g_variant_lookup (transfer, "id", "&s", &id);
-      g_variant_lookup (transfer, "state", "&s", &state);
-      g_variant_lookup (transfer, "name", "&s", &name);
-      g_variant_lookup (transfer, "from", "&s", &from);
-      if (g_str_equal (state, "offered"))
+      if (offer && offer->state == INF_TRANSFER_OFFERED)
         inf_terminal_message ("%s wants to send you '%s'. Run 'infinity files accept %s' to "
                               "accept, or 'infinity files cancel %s' to decline.",
-                              from, name, id, id);
+                              offer->from, offer->name, offer->id, offer->id);
     }
 }
 

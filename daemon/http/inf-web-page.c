@@ -1,5 +1,7 @@
 #include "common/views/inf-credits-view.h"
+#include "common/views/inf-file-view.h"
 #include "common/views/inf-job-view.h"
+#include "common/views/inf-peer-view.h"
 #include "common/views/inf-lease-view.h"
 #include "common/views/inf-node-view.h"
 #include "common/views/inf-result-view.h"
@@ -129,6 +131,8 @@ static const struct
   gboolean is_request;
 } schemas[] = {
   { "Job", &inf_job_view_type },
+  { "Peer", &inf_peer_view_type },
+  { "SearchResult", &inf_finding_view_type },
   { "Result", &inf_result_view_type },
   { "Credits", &inf_credits_view_type },
   { "Lease", &inf_lease_view_type },

@@ -44,16 +44,16 @@ static void
 add_row (GVariantBuilder *rows, const InfChatListing *place, const InfChatAttendee *seen)
 {
   g_autofree char *moderator = inf_peer_id_to_short (&place->descriptor->moderator_id);
-  g_auto (GVariantDict) row = G_VARIANT_DICT_INIT (NULL);
+  const InfChatMemberView row = {
+    .room = place->descriptor->name,
+    .server = place->server_name,
+    .moderator = moderator,
+    .member = seen ? seen->name : NULL,
+    .transport = seen ? inf_chat_transport_names[seen->transport] : NULL,
+    .since_unix = seen ? seen->since_unix_us : 0,
+  };
 
-  g_variant_dict_insert (&row, "room", "s", place->descriptor->name);
-  g_variant_dict_insert (&row, "server", "s", place->server_name);
-  g_variant_dict_insert (&row, "moderator", "s", moderator);
-  g_variant_dict_insert (&row, "member", "s", seen ? seen->name : "");
-  g_variant_dict_insert (&row, "transport", "s",
-                         seen ? inf_chat_transport_names[seen->transport] : "");
-  g_variant_dict_insert (&row, "since-unix", "x", seen ? seen->since_unix_us : 0);
-  g_variant_builder_add_value (rows, g_variant_dict_end (&row));
+  g_variant_builder_add_value (rows, inf_record_to_variant (&inf_chat_member_view_type, &row));
 }
 
 static void
@@ -93,7 +93,8 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
   GVariantBuilder events = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
 
   for (guint i = 0; entries && i < entries->len; i++)
-    g_variant_builder_add_value (&events, inf_chat_event_new_found (entries->pdata[i], own));
+    g_variant_builder_add_value (
+        &events, inf_chat_event_new_entry (entries->pdata[i], (InfChatEventView){ 0 }, own));
   inf_op_return (op, g_variant_builder_end (&events), error);
 }
 

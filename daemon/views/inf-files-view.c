@@ -2,40 +2,39 @@
 
 #define RECENT_UPLOAD_US (2 * G_USEC_PER_SEC)
 
+static gint64
+get_added_unix_us (InfNode *node, const InfStoreObject *object)
+{
+  const InfOwnerFile *file
+      = inf_owner_files_lookup (inf_node_get_storage (node)->owner_files, &object->id);
+
+  return file ? file->added_unix_us : object->added_unix_us;
+}
+
 GVariant *
 inf_view_describe_file (InfNode *node, const InfStoreObject *object)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   const InfOwnerFile *file
       = inf_owner_files_lookup (inf_node_get_storage (node)->owner_files, &object->id);
   g_autofree char *hex = inf_sha256_to_hex (object->id.bytes);
+  const InfFileView view = {
+    .sha256 = hex,
+    .size_bytes = object->size_bytes,
+    .name = file ? file->name : NULL,
+    .added_unix = get_added_unix_us (node, object),
+    .is_shared = file != NULL,
+    .is_in_folder = file && file->is_in_folder,
+    /* A file that the owner added always has one pin, which keeps it in the store. */
+    .is_in_use = object->n_pins > (file ? 1 : 0),
+  };
 
-  g_variant_dict_insert (&dict, "sha256", "s", hex);
-  g_variant_dict_insert (&dict, "size", "t", object->size_bytes);
-  g_variant_dict_insert (&dict, "name", "s", file ? file->name : "");
-  g_variant_dict_insert (&dict, "added-unix", "x",
-                         file ? file->added_unix_us : object->added_unix_us);
-  g_variant_dict_insert (&dict, "shared", "b", file != NULL);
-  g_variant_dict_insert (&dict, "in-folder", "b", file && file->is_in_folder);
-  /* A pin keeps a file in the store. A file that the owner added always has one pin, so only
-   * further pins mean that it is in use. */
-  g_variant_dict_insert (&dict, "in-use", "b", object->n_pins > (file ? 1 : 0));
-  return g_variant_dict_end (&dict);
-}
-
-static gint64
-get_added (GVariant *file)
-{
-  gint64 added_unix_us = 0;
-
-  g_variant_lookup (file, "added-unix", "x", &added_unix_us);
-  return added_unix_us;
+  return inf_record_to_variant (&inf_file_view_type, &view);
 }
 
 static int
-compare_newest_first (gconstpointer a, gconstpointer b)
+compare_newest_first (gconstpointer a, gconstpointer b, gpointer node)
 {
-  gint64 one = get_added (*(GVariant **)a), other = get_added (*(GVariant **)b);
+  gint64 one = get_added_unix_us (node, a), other = get_added_unix_us (node, b);
 
   return (one < other) - (one > other);
 }
@@ -45,40 +44,36 @@ GVariant *
 inf_view_list_files (InfNode *node)
 {
   g_autoptr (GArray) objects = inf_store_list (inf_node_get_storage (node)->store);
-  g_autoptr (GPtrArray) files = g_ptr_array_new_with_free_func ((GDestroyNotify)g_variant_unref);
-  GVariantBuilder builder;
+  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
 
+  g_array_sort_with_data (objects, compare_newest_first, node);
   for (guint i = 0; i < objects->len; i++)
-    g_ptr_array_add (files, g_variant_ref_sink (inf_view_describe_file (
-                                node, &g_array_index (objects, InfStoreObject, i))));
-  g_ptr_array_sort (files, compare_newest_first);
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
-  for (guint i = 0; i < files->len; i++)
-    g_variant_builder_add_value (&builder, files->pdata[i]);
+    g_variant_builder_add_value (
+        &builder, inf_view_describe_file (node, &g_array_index (objects, InfStoreObject, i)));
   return g_variant_builder_end (&builder);
 }
 
 static GVariant *
 describe_finding (const InfSearchMatch *finding)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   const InfResource *resource = finding->resource;
   g_autofree char *hex = inf_sha256_to_hex (resource->id.bytes);
   g_autofree char *peer = inf_peer_id_to_text (&finding->peer->id);
-  char **addresses = finding->peer->addresses;
+  const InfFindingView view = {
+    .sha256 = hex,
+    .name = resource->name,
+    .size_bytes = resource->size_bytes,
+    .peer = peer,
+    .peer_name = finding->peer->name,
+    .peer_address = finding->peer->addresses ? finding->peer->addresses[0] : NULL,
+    .is_local = finding->peer->is_self && !*resource->address,
+    .rtt_us = finding->rtt_us,
+    .is_estimate = finding->is_estimate,
+    .guest = resource->guest,
+    .guest_address = resource->address,
+  };
 
-  g_variant_dict_insert (&dict, "sha256", "s", hex);
-  g_variant_dict_insert (&dict, "name", "s", resource->name);
-  g_variant_dict_insert (&dict, "size", "t", resource->size_bytes);
-  g_variant_dict_insert (&dict, "peer", "s", peer);
-  g_variant_dict_insert (&dict, "peer-name", "s", finding->peer->name);
-  g_variant_dict_insert (&dict, "peer-address", "s", addresses && addresses[0] ? addresses[0] : "");
-  g_variant_dict_insert (&dict, "local", "b", finding->peer->is_self && !*resource->address);
-  g_variant_dict_insert (&dict, "rtt-us", "x", finding->rtt_us);
-  g_variant_dict_insert (&dict, "rtt-estimated", "b", finding->is_estimate);
-  g_variant_dict_insert (&dict, "guest", "s", resource->guest);
-  g_variant_dict_insert (&dict, "guest-address", "s", resource->address);
-  return g_variant_dict_end (&dict);
+  return inf_record_to_variant (&inf_finding_view_type, &view);
 }
 
 /**
@@ -101,27 +96,27 @@ inf_view_list_findings (GPtrArray *findings)
 GVariant *
 inf_view_describe_transfer (const InfTransfer *transfer)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *id = g_strdup_printf ("%u", transfer->id);
   g_autofree char *hex = inf_sha256_to_hex (transfer->object.bytes);
   g_autofree char *from_id = inf_peer_id_to_text (&transfer->from_id);
+  const InfTransferView view = {
+    .id = id,
+    .sha256 = hex,
+    .name = transfer->name,
+    .size_bytes = transfer->size_bytes,
+    .received_bytes = transfer->got_bytes,
+    .rate = transfer->rate,
+    .n_sources = transfer->n_sources,
+    .from = transfer->from,
+    .from_id = *transfer->from ? from_id : NULL,
+    .state = transfer->state,
+    .message = transfer->state == INF_TRANSFER_FAILED ? transfer->message : NULL,
+    .to = transfer->to,
+    .started_unix = transfer->started_unix_us,
+    .ended_unix = transfer->ended_unix_us,
+  };
 
-  g_variant_dict_insert (&dict, "id", "s", id);
-  g_variant_dict_insert (&dict, "sha256", "s", hex);
-  g_variant_dict_insert (&dict, "name", "s", transfer->name);
-  g_variant_dict_insert (&dict, "size", "t", transfer->size_bytes);
-  g_variant_dict_insert (&dict, "received", "t", transfer->got_bytes);
-  g_variant_dict_insert (&dict, "rate", "t", transfer->rate);
-  g_variant_dict_insert (&dict, "sources", "u", transfer->n_sources);
-  g_variant_dict_insert (&dict, "from", "s", transfer->from);
-  g_variant_dict_insert (&dict, "from-id", "s", *transfer->from ? from_id : "");
-  g_variant_dict_insert (&dict, "state", "s", inf_transfer_state_to_text (transfer->state));
-  g_variant_dict_insert (&dict, "message", "s",
-                         transfer->state == INF_TRANSFER_FAILED ? transfer->message : "");
-  g_variant_dict_insert (&dict, "to", "s", transfer->to ? transfer->to : "");
-  g_variant_dict_insert (&dict, "started-unix", "x", transfer->started_unix_us);
-  g_variant_dict_insert (&dict, "ended-unix", "x", transfer->ended_unix_us);
-  return g_variant_dict_end (&dict);
+  return inf_record_to_variant (&inf_transfer_view_type, &view);
 }
 
 GVariant *
@@ -159,14 +154,8 @@ inf_view_list_recipients (InfNode *node)
 GVariant *
 inf_view_describe_shared_folders (InfNode *node)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  InfSharingState state;
+  InfFoldersView state;
 
   inf_shared_folders_get_state (inf_node_get_storage (node)->folders, &state);
-  g_variant_dict_insert (&dict, "paths", "^as", state.roots);
-  g_variant_dict_insert (&dict, "files", "u", state.n_files);
-  g_variant_dict_insert (&dict, "skipped", "u", state.n_skipped);
-  g_variant_dict_insert (&dict, "busy", "b", state.is_busy);
-  g_variant_dict_insert (&dict, "to-hash", "t", state.left_bytes);
-  return g_variant_dict_end (&dict);
+  return inf_record_to_variant (&inf_folders_view_type, &state);
 }

@@ -1,32 +1,5 @@
 #include "daemon/views/inf-views.h"
 
-static GVariant *
-describe_neighbors (const InfPeerInfo *info)
-{
-  GVariantBuilder builder;
-
-  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(sxi)"));
-  for (guint i = 0; i < info->neighbors->len; i++)
-    {
-      const InfNeighbor *neighbor = &g_array_index (info->neighbors, InfNeighbor, i);
-      g_autofree char *id = inf_peer_id_to_text (&neighbor->id);
-      int loss = neighbor->loss_permille == INF_LOSS_UNKNOWN ? -1 : neighbor->loss_permille;
-      g_variant_builder_add (&builder, "(sxi)", id, (gint64)neighbor->rtt_us, loss);
-    }
-  return g_variant_builder_end (&builder);
-}
-
-static GVariant *
-describe_coordinate (const InfCoordinate *coordinate)
-{
-  const double values[]
-      = { coordinate->x_us, coordinate->y_us, coordinate->height_us, coordinate->error };
-
-  return g_variant_new_fixed_array (
-      G_VARIANT_TYPE_DOUBLE, values,
-      inf_coordinate_is_known (coordinate) ? G_N_ELEMENTS (values) : 0, sizeof *values);
-}
-
 static gint64
 last_seen_ms (const InfPeerInfo *info)
 {
@@ -35,57 +8,73 @@ last_seen_ms (const InfPeerInfo *info)
   return info->last_seen_us ? (g_get_monotonic_time () - info->last_seen_us) / 1000 : -1;
 }
 
-static const char *
-state_of (const InfPeerInfo *info)
+static InfPeerStatus
+get_status (const InfPeerInfo *info)
 {
+  guint status = INF_PEER_STATUS_DEAD;
+
   if (info->is_self)
-    return "self";
+    return INF_PEER_STATUS_SELF;
   if (info->state == INF_PEER_ALIVE && info->is_reclaimed)
-    return "reclaimed";
-  return inf_peer_state_to_text (info->state);
+    return INF_PEER_STATUS_RECLAIMED;
+  inf_enum_from_name (inf_peer_status_names, inf_peer_state_to_text (info->state), &status);
+  return status;
 }
 
-static void
-describe_contact (const InfPeerInfo *info, GVariantDict *dict)
+static GPtrArray *
+list_neighbors (const InfPeerInfo *info)
 {
-  const char *address = info->addresses && info->addresses[0] ? info->addresses[0] : "";
+  GPtrArray *list = inf_record_list_new ();
 
-  g_variant_dict_insert (dict, "state", "s", state_of (info));
-  g_variant_dict_insert (dict, "address", "s", address);
-  g_variant_dict_insert (dict, "observed-address", "s", info->observed_address);
-  g_variant_dict_insert (dict, "away-until-unix", "x", info->away_until_unix_us);
-  g_variant_dict_insert (dict, "expires-unix", "x", info->expires_unix_us);
-  g_variant_dict_insert (dict, "rtt-us", "x", info->rtt_us ? (gint64)info->rtt_us : -1);
-  g_variant_dict_insert (dict, "loss-permille", "i",
-                         info->loss_permille == INF_LOSS_UNKNOWN ? -1 : info->loss_permille);
-  g_variant_dict_insert (dict, "last-seen-ms", "x", last_seen_ms (info));
-  g_variant_dict_insert_value (dict, "coordinate", describe_coordinate (&info->coordinate));
-  g_variant_dict_insert_value (dict, "neighbors", describe_neighbors (info));
+  for (guint i = 0; i < info->neighbors->len; i++)
+    {
+      const InfNeighbor *neighbor = &g_array_index (info->neighbors, InfNeighbor, i);
+      InfNeighborView *view = inf_record_new (&inf_neighbor_view_type);
+
+      inf_set_string ((char **)&view->id, inf_peer_id_to_text (&neighbor->id));
+      view->rtt_us = neighbor->rtt_us;
+      view->loss_permille
+          = neighbor->loss_permille == INF_LOSS_UNKNOWN ? -1 : neighbor->loss_permille;
+      g_ptr_array_add (list, view);
+    }
+  return list;
 }
 
 GVariant *
 inf_view_describe_peer (const InfPeerInfo *info)
 {
   g_autofree char *id = inf_peer_id_to_text (&info->id);
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+  g_autoptr (GPtrArray) neighbors = list_neighbors (info);
+  const InfCoordinate *at = &info->coordinate;
+  const InfPeerView view = {
+    .id = id,
+    .name = info->name,
+    .state = get_status (info),
+    .away_until_unix = info->away_until_unix_us,
+    .expires_unix = info->expires_unix_us,
+    .address = info->addresses ? info->addresses[0] : NULL,
+    .observed_address = info->observed_address,
+    .cores = info->cores,
+    .memory_bytes = info->memory_bytes,
+    .slots_total = info->slots_total,
+    .slots_free = info->slots_free,
+    .load_milli = info->load_milli,
+    .price = info->price_ucredits,
+    .is_hosting = info->hosting,
+    .open_mpi = info->open_mpi_version,
+    .arch = info->arch,
+    .os = info->os,
+    .version = info->version,
+    .offers = info->offers,
+    .is_supernode = info->supernode >= INF_SUPERNODE_ELECTED,
+    .rtt_us = info->rtt_us ? (gint64)info->rtt_us : -1,
+    .loss_permille = info->loss_permille == INF_LOSS_UNKNOWN ? -1 : info->loss_permille,
+    .last_seen_ms = last_seen_ms (info),
+    .neighbors = neighbors,
+    .coordinate = { at->x_us, at->y_us, at->height_us, at->error },
+  };
 
-  g_variant_dict_insert (&dict, "id", "s", id);
-  g_variant_dict_insert (&dict, "name", "s", info->name);
-  g_variant_dict_insert (&dict, "cores", "u", info->cores);
-  g_variant_dict_insert (&dict, "memory-bytes", "t", info->memory_bytes);
-  g_variant_dict_insert (&dict, "slots-total", "u", info->slots_total);
-  g_variant_dict_insert (&dict, "slots-free", "u", info->slots_free);
-  g_variant_dict_insert (&dict, "load-milli", "u", info->load_milli);
-  g_variant_dict_insert (&dict, "price", "t", info->price_ucredits);
-  g_variant_dict_insert (&dict, "hosting", "b", info->hosting);
-  g_variant_dict_insert (&dict, "supernode", "b", info->supernode >= INF_SUPERNODE_ELECTED);
-  g_variant_dict_insert (&dict, "version", "s", info->version);
-  g_variant_dict_insert (&dict, "open-mpi", "s", info->open_mpi_version);
-  g_variant_dict_insert (&dict, "arch", "s", info->arch);
-  g_variant_dict_insert (&dict, "os", "s", info->os);
-  g_variant_dict_insert (&dict, "offers", "^as", info->offers);
-  describe_contact (info, &dict);
-  return g_variant_dict_end (&dict);
+  return inf_record_to_variant (&inf_peer_view_type, &view);
 }
 
 /**

@@ -1,7 +1,9 @@
 #pragma once
 
+#include "common/views/inf-file-view.h"
 #include "common/views/inf-job-view.h"
 #include "common/views/inf-node-view.h"
+#include "common/views/inf-peer-view.h"
 #include "common/views/inf-plan-view.h"
 #include "daemon/inf-node.h"
 

@@ -295,13 +295,13 @@ inf_shared_folders_free (InfSharedFolders *folders)
 }
 
 void
-inf_shared_folders_get_state (InfSharedFolders *folders, InfSharingState *ret_state)
+inf_shared_folders_get_state (InfSharedFolders *folders, InfFoldersView *ret_state)
 {
   guint64 done_bytes, total_bytes;
 
   inf_copy_get_progress (folders->hashing, &done_bytes, &total_bytes);
-  *ret_state = (InfSharingState){
-    .roots = (const char *const *)folders->roots->pdata,
+  *ret_state = (InfFoldersView){
+    .paths = (char **)folders->roots->pdata,
     .n_files = g_hash_table_size (folders->index->files),
     .n_skipped = folders->index->n_skipped,
     .is_busy = folders->next || folders->index->is_unfinished,

@@ -1,14 +1,5 @@
 #include "discovery/files/inf-transfer.h"
 
-const char *
-inf_transfer_state_to_text (InfTransferState state)
-{
-  static const char *const texts[]
-      = { "offered", "searching", "fetching", "done", "failed", "cancelled" };
-
-  return texts[state];
-}
-
 InfTransferPeer *
 inf_transfer_peer_new (InfEndpoint *endpoint, const char *name)
 {

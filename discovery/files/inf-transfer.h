@@ -2,25 +2,7 @@
 
 #include "discovery/files/inf-store.h"
 #include "discovery/link/inf-endpoint.h"
-
-/**
- * InfTransferState:
- * @INF_TRANSFER_OFFERED: a peer has offered the file, and the owner has not responded
- * @INF_TRANSFER_SEARCHING: peers are being queried
- * @INF_TRANSFER_FETCHING: the file is being downloaded or saved
- * @INF_TRANSFER_DONE: the file is downloaded and saved
- * @INF_TRANSFER_FAILED: the transfer failed; see its message
- * @INF_TRANSFER_CANCELLED: the owner cancelled it
- */
-typedef enum
-{
-  INF_TRANSFER_OFFERED,
-  INF_TRANSFER_SEARCHING,
-  INF_TRANSFER_FETCHING,
-  INF_TRANSFER_DONE,
-  INF_TRANSFER_FAILED,
-  INF_TRANSFER_CANCELLED,
-} InfTransferState;
+#include "common/views/inf-file-view.h"
 
 /**
  * InfTransfer:
@@ -67,7 +49,5 @@ typedef struct
 
 InfTransferPeer *inf_transfer_peer_new (InfEndpoint *endpoint, const char *name);
 void inf_transfer_peer_free (InfTransferPeer *peer);
-
-const char *inf_transfer_state_to_text (InfTransferState state);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTransferPeer, inf_transfer_peer_free)

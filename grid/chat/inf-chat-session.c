@@ -202,7 +202,7 @@ static void
 end_with_reason (InfChatSession *self, const char *reason)
 {
   end_session (self);
-  emit (self, inf_chat_event_new_closed (reason));
+  emit (self, inf_chat_event_new ((InfChatEventView){ INF_CHAT_EVENT_CLOSED, .text = reason }));
 }
 
 static void
@@ -288,7 +288,7 @@ show_member (InfChatSession *self, const InfChatMember *member)
 
   inf_chat_roster_put (self->roster, &member->id, member->name, member->since_unix_us);
   if (is_new)
-    emit (self, inf_chat_event_new_present (member, own_id (self)));
+    emit (self, inf_chat_event_new_member (member, INF_CHAT_EVENT_PRESENT, own_id (self)));
 }
 
 static void
@@ -298,7 +298,7 @@ show_left (InfChatSession *self, const InfPeerId *id)
 
   if (!member)
     return;
-  emit (self, inf_chat_event_new_left (member, own_id (self)));
+  emit (self, inf_chat_event_new_member (member, INF_CHAT_EVENT_LEFT, own_id (self)));
   inf_chat_roster_remove (self->roster, id);
 }
 
@@ -347,15 +347,23 @@ handle_welcome (Connection *connection, gboolean may_write)
   inf_chat_store_put_room (inf_chat_get_store (self->chat), self->descriptor,
                            inf_peer_id_equal (&self->last_server, own_id (self)));
   if (is_back)
-    emit (self, inf_chat_event_new_transport (connection->transport));
+    emit (self, inf_chat_event_new ((InfChatEventView){
+                    INF_CHAT_EVENT_TRANSPORT,
+                    .transport = inf_chat_transport_names[connection->transport] }));
   else
     {
       g_autoptr (InfPeerInfo) server = look_up (self, &self->last_server);
 
       inf_chat_send_moderation (self->chat, self->descriptor, &self->last_server);
       emit (self,
-            inf_chat_event_new_entered (self->descriptor, server ? server->name : "",
-                                        connection->transport, self->is_muted, own_id (self)));
+            inf_chat_event_new ((InfChatEventView){
+                INF_CHAT_EVENT_ENTERED,
+                .room = self->descriptor->name,
+                .server = server ? server->name : NULL,
+                .transport = inf_chat_transport_names[connection->transport],
+                .is_moderator = inf_peer_id_equal (&self->descriptor->moderator_id, own_id (self)),
+                .is_muted = self->is_muted,
+            }));
     }
   for (guint i = 0; i < members->len; i++)
     show_member (self, members->pdata[i]);
@@ -404,8 +412,10 @@ show_entry (InfChatSession *self, const InfChatEntry *entry)
   if ((message->verb == INF_CHAT_MUTED || message->verb == INF_CHAT_UNMUTED)
       && inf_peer_id_equal (&message->subject, own_id (self)))
     self->is_muted = message->verb == INF_CHAT_MUTED;
-  emit (self, inf_chat_event_new_entry (entry, subject ? subject->name : NULL, !self->has_entered,
-                                        own_id (self)));
+  const InfChatEventView event = { .target_name = subject ? subject->name : NULL,
+                                   .is_history = !self->has_entered,
+                                   .has_history = TRUE };
+  emit (self, inf_chat_event_new_entry (entry, event, own_id (self)));
 }
 
 static gboolean
@@ -488,7 +498,8 @@ handle_typing (Connection *connection, const InfPeerId *id)
   const InfChatMember *member = inf_chat_roster_get (connection->roster, id);
 
   if (member)
-    emit (connection->session, inf_chat_event_new_typing (member, own_id (connection->session)));
+    emit (connection->session,
+          inf_chat_event_new_member (member, INF_CHAT_EVENT_TYPING, own_id (connection->session)));
 }
 
 static void
@@ -497,7 +508,8 @@ handle_refusal (InfChatSession *self, const InfChatFrame *frame)
   g_autoptr (InfChatMessage) message = inf_chat_outbox_steal (self->outbox, frame->number);
 
   if (message)
-    emit (self, inf_chat_event_new_refused (message, frame->reason));
+    emit (self, inf_chat_event_new ((InfChatEventView){
+                    INF_CHAT_EVENT_REFUSED, .text = message->text, .reason = frame->reason }));
 }
 
 static gboolean
@@ -580,7 +592,9 @@ handle_disconnect (InfChatSession *self)
     {
       self->is_lost = TRUE;
       self->lost_us = self->turns_begin_us = g_get_monotonic_time ();
-      emit (self, inf_chat_event_new_lost ());
+      emit (self, inf_chat_event_new ((InfChatEventView){
+                      INF_CHAT_EVENT_LOST,
+                      .text = "lost the connection to the room's server; reconnecting" }));
     }
   self->timer = g_timeout_add (has_entered ? 0 : SEARCH_RETRY_MS, retry_search, self);
 }
@@ -622,7 +636,8 @@ handle_frame (Connection *connection, GBytes *frame, GError **error)
       handle_typing (connection, &body->member);
       return TRUE;
     case INF_CHAT_DELIVERED:
-      emit (self, inf_chat_event_new_delivered (body->number));
+      emit (self, inf_chat_event_new (
+                      (InfChatEventView){ INF_CHAT_EVENT_DELIVERED, .number = body->number }));
       return TRUE;
     case INF_CHAT_REFUSED:
       handle_refusal (self, body);
@@ -864,7 +879,9 @@ on_direct_message (const InfChatMessage *message, gpointer user_data)
   const InfChatMember *member = inf_chat_roster_get (self->roster, &message->author_id);
   if (!member || memcmp (message->room, self->descriptor->id, sizeof message->room) != 0)
     return FALSE;
-  emit (self, inf_chat_event_new_direct_received (message, member->name, own_id (self)));
+  /* No room gives a direct message its time. */
+  const InfChatEventView event = { .name = member->name, .time_unix = g_get_real_time () };
+  emit (self, inf_chat_event_new_message (message, event, own_id (self)));
   return TRUE;
 }
 
@@ -918,9 +935,15 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!self->chat)
     return;
   if (inf_chat_direct_send_finish (result, &transport, &error))
-    emit (self, inf_chat_event_new_direct_sent (message, name, transport));
+    emit (self, inf_chat_event_new_message (
+                    message,
+                    (InfChatEventView){ .time_unix = g_get_real_time (),
+                                        .target = name,
+                                        .transport = inf_chat_transport_names[transport] },
+                    &message->author_id));
   else
-    emit (self, inf_chat_event_new_refused (message, error->message));
+    emit (self, inf_chat_event_new ((InfChatEventView){
+                    INF_CHAT_EVENT_REFUSED, .text = message->text, .reason = error->message }));
 }
 
 static void

@@ -6,6 +6,7 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
+#include "common/views/inf-peer-view.h"
 
 #include <glib/gi18n.h>
 #include <math.h>
@@ -262,11 +263,11 @@ on_peers (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   for (gsize i = 0; i < g_variant_n_children (peers); i++)
     {
-      g_autoptr (GVariant) peer = g_variant_get_child_value (peers, i);
-      const char *id, *name;
+      g_autoptr (GVariant) value = g_variant_get_child_value (peers, i);
+      g_autoptr (InfPeerView) peer = inf_record_from_variant (&inf_peer_view_type, value, NULL);
 
-      if (g_variant_lookup (peer, "id", "&s", &id) && g_variant_lookup (peer, "name", "&s", &name))
-        g_hash_table_insert (self->names, g_strdup (id), g_strdup (name));
+      if (peer)
+        g_hash_table_insert (self->names, g_strdup (peer->id), g_strdup (peer->name));
     }
   show_allowed (self);
 }

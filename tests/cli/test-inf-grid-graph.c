@@ -116,7 +116,8 @@ static void
 test_dot_is_well_formed (void)
 {
   g_autoptr (GVariant) peers = some_peers ();
-  g_autoptr (InfGridGraph) graph = inf_grid_graph_new (peers);
+  g_autoptr (GPtrArray) list = inf_record_list_from_variant (&inf_peer_view_type, peers, NULL);
+  g_autoptr (InfGridGraph) graph = inf_grid_graph_new (list);
   g_autofree char *dot = inf_grid_graph_to_dot (graph);
   guint n_nodes, n_edges;
 
@@ -130,7 +131,8 @@ static void
 test_dot_labels_both_ends (void)
 {
   g_autoptr (GVariant) peers = some_peers ();
-  g_autoptr (InfGridGraph) graph = inf_grid_graph_new (peers);
+  g_autoptr (GPtrArray) list = inf_record_list_from_variant (&inf_peer_view_type, peers, NULL);
+  g_autoptr (InfGridGraph) graph = inf_grid_graph_new (list);
   g_autofree char *dot = inf_grid_graph_to_dot (graph);
 
   g_assert_nonnull (strstr (dot, "  \"aaa\" -- \"bbb\" [taillabel=\"0.4 ms, 6.0% lost\", "
@@ -144,7 +146,8 @@ static void
 test_json_marks_what_is_unknown (void)
 {
   g_autoptr (GVariant) peers = some_peers ();
-  g_autoptr (InfGridGraph) graph = inf_grid_graph_new (peers);
+  g_autoptr (GPtrArray) list = inf_record_list_from_variant (&inf_peer_view_type, peers, NULL);
+  g_autoptr (InfGridGraph) graph = inf_grid_graph_new (list);
   g_autofree char *text = inf_grid_graph_to_json (graph);
   g_autoptr (GError) error = NULL;
   g_autoptr (JsonNode) node = json_from_string (text, &error);
@@ -172,7 +175,8 @@ static void
 test_empty_graph (void)
 {
   g_autoptr (GVariant) peers = g_variant_ref_sink (g_variant_new ("aa{sv}", NULL));
-  g_autoptr (InfGridGraph) graph = inf_grid_graph_new (peers);
+  g_autoptr (GPtrArray) list = inf_record_list_from_variant (&inf_peer_view_type, peers, NULL);
+  g_autoptr (InfGridGraph) graph = inf_grid_graph_new (list);
   g_autofree char *dot = inf_grid_graph_to_dot (graph);
   g_autofree char *json = inf_grid_graph_to_json (graph);
   guint n_nodes, n_edges;

@@ -8,6 +8,9 @@
 #include "common/views/inf-job-view.h"
 #include "common/views/inf-lease-view.h"
 #include "common/views/inf-node-view.h"
+#include "common/views/inf-peer-view.h"
+#include "common/views/inf-file-view.h"
+#include "common/views/inf-chat-view.h"
 #include "common/views/inf-plan-view.h"
 #include "common/views/inf-result-view.h"
 #include "common/views/inf-software-view.h"
@@ -55,6 +58,14 @@ static const InfRecordType *const records[] = {
   &inf_output_check_view_type,
   &inf_export_view_type,
   &inf_job_spec_type,
+  &inf_neighbor_view_type,
+  &inf_peer_view_type,
+  &inf_file_view_type,
+  &inf_transfer_view_type,
+  &inf_finding_view_type,
+  &inf_folders_view_type,
+  &inf_chat_event_view_type,
+  &inf_chat_member_view_type,
   &inf_credits_view_type,
   &inf_share_view_type,
   &inf_transaction_view_type,

@@ -51,32 +51,21 @@ inf_chat_line_init (InfChatLine *self)
 {
 }
 
-/* Returns the sanitized string at @key (transfer full). */
-static char *
-lookup_text (GVariant *event, const char *key)
-{
-  const char *text = "";
-
-  g_variant_lookup (event, key, "&s", &text);
-  return inf_chat_format_clean (text);
-}
-
 /* Creates a line from a Chat1 "message" or "direct-message" event. */
 InfChatLine *
-inf_chat_line_new (GVariant *event)
+inf_chat_line_new (const InfChatEventView *event)
 {
   InfChatLine *self = g_object_new (INF_TYPE_CHAT_LINE, NULL);
   InfChatLineInfo *info = &self->info;
 
-  info->kind = lookup_text (event, "event");
-  info->author_id = lookup_text (event, "id");
-  info->author = lookup_text (event, "name");
-  info->target = lookup_text (event, "target");
-  info->text = lookup_text (event, "text");
-  info->time_unix_us = g_get_real_time ();
-  g_variant_lookup (event, "own", "b", &info->is_own);
-  g_variant_lookup (event, "number", "t", &info->number);
-  g_variant_lookup (event, "time-unix", "x", &info->time_unix_us);
+  info->kind = g_strdup (inf_chat_event_names[event->kind]);
+  info->author_id = inf_chat_format_clean (event->id);
+  info->author = inf_chat_format_clean (event->name);
+  info->target = inf_chat_format_clean (event->target);
+  info->text = inf_chat_format_clean (event->text);
+  info->time_unix_us = event->time_unix ? event->time_unix : g_get_real_time ();
+  info->is_own = event->is_own;
+  info->number = event->number;
   info->mark = INF_CHAT_ACCEPTED;
   return self;
 }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "common/views/inf-chat-view.h"
+
 #include <glib-object.h>
 
 /**
@@ -42,7 +44,7 @@ typedef struct
 
 G_DECLARE_FINAL_TYPE (InfChatLine, inf_chat_line, INF, CHAT_LINE, GObject)
 
-InfChatLine *inf_chat_line_new (GVariant *event);
+InfChatLine *inf_chat_line_new (const InfChatEventView *event);
 InfChatLine *inf_chat_line_new_status (const char *text);
 
 const InfChatLineInfo *inf_chat_line_get_info (InfChatLine *self);

@@ -367,7 +367,11 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
   for (gsize i = 0; i < g_variant_n_children (events); i++)
     {
       g_autoptr (GVariant) event = g_variant_get_child_value (events, i);
-      g_autoptr (InfChatLine) line = inf_chat_line_new (event);
+      g_autoptr (InfChatEventView) view
+          = inf_record_from_variant (&inf_chat_event_view_type, event, NULL);
+      if (!view)
+        continue;
+      g_autoptr (InfChatLine) line = inf_chat_line_new (view);
       if (g_str_equal (inf_chat_line_get_info (line)->kind, "message"))
         g_list_store_append (found, line);
     }
@@ -428,26 +432,22 @@ typedef struct
 /* Groups the rows of Chat1.List, one per member, by room. Returns a table from room name to a
  * Known struct (transfer full). Its strings point into @rows. */
 static GHashTable *
-gather (GVariant *rows)
+gather (const GPtrArray *rows)
 {
   GHashTable *rooms = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, g_free);
 
-  for (gsize i = 0; i < g_variant_n_children (rows); i++)
+  for (guint i = 0; rows && i < rows->len; i++)
     {
-      g_autoptr (GVariant) row = g_variant_get_child_value (rows, i);
-      const char *name = "", *member = "", *server = "";
+      const InfChatMemberView *row = rows->pdata[i];
+      Known *known = g_hash_table_lookup (rooms, row->room);
 
-      g_variant_lookup (row, "room", "&s", &name);
-      g_variant_lookup (row, "member", "&s", &member);
-      g_variant_lookup (row, "server", "&s", &server);
-      Known *known = g_hash_table_lookup (rooms, name);
       if (!known)
         {
           known = g_new0 (Known, 1);
-          known->server = server;
-          g_hash_table_insert (rooms, (gpointer)name, known);
+          known->server = row->server;
+          g_hash_table_insert (rooms, (gpointer)row->room, known);
         }
-      known->n_people += *member != '\0';
+      known->n_people += *row->member != '\0';
     }
   return rooms;
 }
@@ -455,7 +455,9 @@ gather (GVariant *rows)
 static void
 update_rooms (InfConversationList *self, GVariant *rows)
 {
-  g_autoptr (GHashTable) open = gather (rows);
+  g_autoptr (GPtrArray) members
+      = inf_record_list_from_variant (&inf_chat_member_view_type, rows, NULL);
+  g_autoptr (GHashTable) open = gather (members);
   GHashTableIter iter;
   gpointer name, known;
 

@@ -290,14 +290,11 @@ add_line (InfConversation *self, InfChatLine *line)
 void
 inf_conversation_add_pending (InfConversation *self, const char *text)
 {
-  GVariantDict event;
+  const InfChatEventView pending = { INF_CHAT_EVENT_MESSAGE, .id = "",
+                                     .is_own = TRUE,         .name = "",
+                                     .text = text,           .target = "" };
+  g_autoptr (InfChatLine) line = inf_chat_line_new (&pending);
 
-  g_variant_dict_init (&event, NULL);
-  g_variant_dict_insert (&event, "event", "s", "message");
-  g_variant_dict_insert (&event, "own", "b", TRUE);
-  g_variant_dict_insert (&event, "text", "s", text);
-  g_autoptr (GVariant) pending = g_variant_ref_sink (g_variant_dict_end (&event));
-  g_autoptr (InfChatLine) line = inf_chat_line_new (pending);
   inf_chat_line_set_mark (line, INF_CHAT_WAITING);
   g_list_store_append (self->lines, line);
   emit_changed (self);
@@ -340,19 +337,17 @@ inf_conversation_fail (InfConversation *self, const char *text, const char *reas
 }
 
 static void
-handle_message (InfConversation *self, GVariant *event)
+handle_message (InfConversation *self, const InfChatEventView *event)
 {
   g_autoptr (InfChatLine) line = inf_chat_line_new (event);
   const InfChatLineInfo *info = inf_chat_line_get_info (line);
-  gboolean is_history = FALSE;
 
-  g_variant_lookup (event, "history", "b", &is_history);
   if (info->is_own)
     stop_waiting_for (self, info->text);
   if (g_strcmp0 (self->typing, info->author) == 0)
     g_clear_pointer (&self->typing, g_free);
   add_line (self, g_object_ref (line));
-  if (!info->is_own && !is_history && !self->is_read)
+  if (!info->is_own && !event->is_history && !self->is_read)
     {
       self->n_unread++;
       g_signal_emit (self, signals[UNREAD_MESSAGE], 0, line);
@@ -428,77 +423,61 @@ show_typing (InfConversation *self, const char *name)
 }
 
 static void
-handle_moderation (InfConversation *self, const char *verb, const char *name, GVariant *event)
+handle_moderation (InfConversation *self, const InfChatEventView *event)
 {
-  const char *target = "", *reason = "";
+  const char *known
+      = *event->target_name ? event->target_name : g_hash_table_lookup (self->names, event->target);
+  g_autofree char *shown = inf_chat_format_clean (known ? known : event->target);
+  g_autofree char *status = inf_chat_format_moderation (inf_chat_event_names[event->kind],
+                                                        event->name, shown, event->text);
 
-  g_variant_lookup (event, "target", "&s", &target);
-  g_variant_lookup (event, "text", "&s", &reason);
-  if (g_str_equal (verb, "muted"))
-    g_hash_table_add (self->muted, g_strdup (target));
-  else if (g_str_equal (verb, "unmuted"))
-    g_hash_table_remove (self->muted, target);
-  const char *known = g_hash_table_lookup (self->names, target);
-  g_variant_lookup (event, "target-name", "&s", &known);
-  g_autofree char *shown = inf_chat_format_clean (known ? known : target);
-  g_autofree char *status = inf_chat_format_moderation (verb, name, shown, reason);
+  if (event->kind == INF_CHAT_EVENT_MUTED)
+    g_hash_table_add (self->muted, g_strdup (event->target));
+  else if (event->kind == INF_CHAT_EVENT_UNMUTED)
+    g_hash_table_remove (self->muted, event->target);
   if (*status)
     add_status (self, status);
   emit_changed (self);
 }
 
-static void
-enter (InfConversation *self, GVariant *event)
-{
-  const char *server = "";
-
-  g_variant_lookup (event, "server", "&s", &server);
-  g_variant_lookup (event, "moderator", "b", &self->is_moderator);
-  g_free (self->server);
-  self->server = inf_chat_format_clean (server);
-  set_state (self, INF_CONVERSATION_IN, NULL);
-}
-
-/* Applies a Chat1 @event from this room's session. */
+/* Applies a Chat1 event from this room's session. */
 void
-inf_conversation_handle_event (InfConversation *self, GVariant *event)
+inf_conversation_handle_event (InfConversation *self, GVariant *value)
 {
-  const char *kind = "", *id = "", *name = "", *text = "", *reason = "";
-  guint64 number = 0;
-  gboolean is_own = FALSE;
+  g_autoptr (InfChatEventView) event
+      = inf_record_from_variant (&inf_chat_event_view_type, value, NULL);
 
-  g_variant_lookup (event, "event", "&s", &kind);
-  g_variant_lookup (event, "id", "&s", &id);
-  g_variant_lookup (event, "name", "&s", &name);
-  g_variant_lookup (event, "text", "&s", &text);
-  g_variant_lookup (event, "reason", "&s", &reason);
-  g_variant_lookup (event, "number", "t", &number);
-  g_variant_lookup (event, "own", "b", &is_own);
-  if (*id && *name)
-    g_hash_table_replace (self->names, shorten (id), g_strdup (name));
+  if (!event)
+    return;
+  if (*event->id && *event->name)
+    g_hash_table_replace (self->names, shorten (event->id), g_strdup (event->name));
 
-  if (g_str_equal (kind, "message") || g_str_equal (kind, "direct-message"))
+  if (event->kind == INF_CHAT_EVENT_MESSAGE || event->kind == INF_CHAT_EVENT_DIRECT_MESSAGE)
     handle_message (self, event);
-  else if (g_str_equal (kind, "entered"))
-    enter (self, event);
-  else if (g_str_equal (kind, "present") || g_str_equal (kind, "left"))
+  else if (event->kind == INF_CHAT_EVENT_ENTERED)
     {
-      if (!is_own)
-        handle_presence (self, id, name, g_str_equal (kind, "present"));
+      self->is_moderator = event->is_moderator;
+      inf_set_string (&self->server, inf_chat_format_clean (event->server));
+      set_state (self, INF_CONVERSATION_IN, NULL);
     }
-  else if (g_str_equal (kind, "typing"))
+  else if (event->kind == INF_CHAT_EVENT_PRESENT || event->kind == INF_CHAT_EVENT_LEFT)
     {
-      if (!is_own)
-        show_typing (self, name);
+      if (!event->is_own)
+        handle_presence (self, event->id, event->name, event->kind == INF_CHAT_EVENT_PRESENT);
     }
-  else if (g_str_equal (kind, "delivered"))
-    mark_delivered (self, number);
-  else if (g_str_equal (kind, "refused"))
-    inf_conversation_fail (self, text, reason);
-  else if (g_str_equal (kind, "lost"))
-    set_state (self, INF_CONVERSATION_LOST, text);
-  else if (g_str_equal (kind, "closed"))
-    inf_conversation_end (self, text);
-  else if (!g_str_equal (kind, "transport"))
-    handle_moderation (self, kind, name, event);
+  else if (event->kind == INF_CHAT_EVENT_TYPING)
+    {
+      if (!event->is_own)
+        show_typing (self, event->name);
+    }
+  else if (event->kind == INF_CHAT_EVENT_DELIVERED)
+    mark_delivered (self, event->number);
+  else if (event->kind == INF_CHAT_EVENT_REFUSED)
+    inf_conversation_fail (self, event->text, event->reason);
+  else if (event->kind == INF_CHAT_EVENT_LOST)
+    set_state (self, INF_CONVERSATION_LOST, event->text);
+  else if (event->kind == INF_CHAT_EVENT_CLOSED)
+    inf_conversation_end (self, event->text);
+  else if (event->kind != INF_CHAT_EVENT_TRANSPORT)
+    handle_moderation (self, event);
 }

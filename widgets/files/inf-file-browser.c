@@ -1,5 +1,6 @@
 #include "widgets/files/inf-file-browser.h"
 
+#include "common/views/inf-file-view.h"
 #include "libinfinity/inf-keyed-list.h"
 #include "widgets/inf-ui-format.h"
 
@@ -28,115 +29,91 @@ struct _InfFileBrowser
   GCancellable *cancellable; /* cancels the calls of the last refresh */
   GCancellable *search_cancellable;
   guint poll_id; /* set while infinityd is indexing folders */
+
+  char *node, *node_name;
+  char *text, *folded_text;
+  char *list_error, *search_error;
+  gboolean is_connected, is_loaded, is_truncated;
+
+  gboolean is_searching;
+  char *page;
+  char *status_title;
+  char *status_markup;
+  char *notice;
+  gboolean has_notice;
 };
 
 G_DEFINE_FINAL_TYPE (InfFileBrowser, inf_file_browser, INF_TYPE_ITEM)
 
 static gboolean
-shows_node (gpointer self, const char *node)
+shows_node (InfFileBrowser *self, const char *node)
 {
-  return g_str_equal (inf_item_get_string (self, "node"), node);
+  return g_str_equal (self->node, node);
 }
 
-/* Returns why the files of other nodes are missing, or "". */
+/* Returns why files are missing, or NULL. */
 static const char *
-get_search_problem (InfItem *record)
+get_error (InfFileBrowser *self)
 {
-  if (shows_node (record, INF_FILE_BROWSER_THIS_NODE))
-    return "";
-  if (!inf_item_get_boolean (record, "connected"))
-    return _ ("Connect this node to see the files of other nodes");
-  return inf_item_get_string (record, "search-error");
+  if (self->list_error || shows_node (self, INF_FILE_BROWSER_THIS_NODE))
+    return self->list_error;
+  return self->is_connected ? self->search_error
+                            : _ ("Connect this node to see the files of other nodes");
 }
 
-static const char *
-get_error (InfItem *record)
+static char *
+format_status_markup (InfFileBrowser *self)
 {
-  const char *error = inf_item_get_string (record, "list-error");
-
-  return *error ? error : get_search_problem (record);
-}
-
-static GVariant *
-derive_page (InfItem *record)
-{
-  if (inf_item_get_integer (record, "n-items") > 0)
-    return g_variant_new_string ("list");
-  if (!*get_error (record)
-      && (!inf_item_get_boolean (record, "loaded") || inf_item_get_boolean (record, "searching")))
-    return g_variant_new_string ("loading");
-  return g_variant_new_string ("status");
-}
-
-static GVariant *
-derive_status_title (InfItem *record)
-{
-  if (*get_error (record))
-    return g_variant_new_string (
-        inf_item_get_boolean (record, "connected") ? _ ("Could Not List Files") : _ ("Offline"));
-  return g_variant_new_string (*inf_item_get_string (record, "text") ? _ ("No Files Found")
-                                                                     : _ ("No Shared Files"));
-}
-
-static GVariant *
-derive_status_markup (InfItem *record)
-{
-  if (*get_error (record))
-    return g_variant_new_take_string (g_markup_escape_text (get_error (record), -1));
-  if (*inf_item_get_string (record, "text"))
-    return g_variant_new_string (_ ("Try the start of a file name, or a SHA-256 hash"));
-  if (shows_node (record, INF_FILE_BROWSER_ALL_NODES)
-      || shows_node (record, INF_FILE_BROWSER_THIS_NODE))
-    return g_variant_new_string (_ ("Drop a file or folder here to share it with the grid"));
+  if (get_error (self))
+    return g_markup_escape_text (get_error (self), -1);
+  if (*self->text)
+    return g_strdup (_ ("Try the start of a file name, or a SHA-256 hash"));
+  if (shows_node (self, INF_FILE_BROWSER_ALL_NODES)
+      || shows_node (self, INF_FILE_BROWSER_THIS_NODE))
+    return g_strdup (_ ("Drop a file or folder here to share it with the grid"));
   /* Translators: %s is a node name */
-  return g_variant_new_take_string (g_markup_printf_escaped (
-      _ ("%s does not share any files"), inf_item_get_string (record, "node-name")));
+  return g_markup_printf_escaped (_ ("%s does not share any files"), self->node_name);
 }
 
-static GVariant *
-derive_notice (InfItem *record)
+static void
+derive (gpointer item)
 {
-  if (inf_item_get_integer (record, "n-items") == 0)
-    return g_variant_new_string ("");
-  if (!*get_error (record) && inf_item_get_boolean (record, "truncated"))
-    return g_variant_new_string (
-        _ ("Not all files are listed. To find others, search for the start of a name."));
-  return g_variant_new_string (get_error (record));
+  InfFileBrowser *self = item;
+  const char *error = get_error (self);
+  gboolean has_items = g_list_model_get_n_items (self->items) > 0;
+  gboolean is_loading = !error && (!self->is_loaded || self->is_searching);
+
+  self->page = g_strdup (has_items ? "list" : is_loading ? "loading" : "status");
+  if (error)
+    self->status_title = g_strdup (self->is_connected ? _ ("Could Not List Files") : _ ("Offline"));
+  else
+    self->status_title = g_strdup (*self->text ? _ ("No Files Found") : _ ("No Shared Files"));
+  self->status_markup = format_status_markup (self);
+  self->has_notice = has_items && (error || self->is_truncated);
+  if (self->has_notice)
+    self->notice = g_strdup (
+        error ? error
+              : _ ("Not all files are listed. To find others, search for the start of a name."));
 }
 
-static GVariant *
-derive_has_notice (InfItem *record)
-{
-  return g_variant_new_boolean (*inf_item_get_string (record, "notice") != '\0');
-}
-
-static const InfItemField fields[] = {
-  { "node", "s" },
-  { "node-name", "s" },
-  { "text", "s" },
-  { "folded-text", "s" },
-  { "connected", "b", "true" },
-  { "loaded", "b" },
-  { "list-error", "s" },
-  { "searching", "b" },
-  { "search-error", "s" },
-  { "truncated", "b" },
-  { "n-items", "u" },
-  { "page", "s", .derive = derive_page }, /* "loading", "list" or "status" */
-  { "status-title", "s", .derive = derive_status_title },
-  { "status-markup", "s", .derive = derive_status_markup },
-  { "notice", "s", .derive = derive_notice },
-  { "has-notice", "b", .derive = derive_has_notice },
+static const InfField fields[] = {
+  { "searching", INF_BOOLEAN (InfFileBrowser, is_searching) },
+  { "page", INF_STRING (InfFileBrowser, page), .initial_text = "loading",
+    .help = "loading, list or status" },
+  { "status-title", INF_STRING (InfFileBrowser, status_title) },
+  { "status-markup", INF_STRING (InfFileBrowser, status_markup) },
+  { "notice", INF_STRING (InfFileBrowser, notice) },
+  { "has-notice", INF_BOOLEAN (InfFileBrowser, has_notice) },
 };
 
 static gboolean
-is_shown (gpointer item, gpointer self)
+is_shown (gpointer item, gpointer user_data)
 {
-  const char *folded = inf_item_get_string (self, "folded-text");
-  gboolean is_local = inf_file_item_is_local (item);
-  gboolean is_remote = inf_item_get_integer (item, "sources") > 0;
+  InfFileBrowser *self = user_data;
+  InfFileItem *file = item;
+  gboolean is_local = !file->can_download, is_remote = file->row.n_sources > 0;
 
-  if (inf_item_get_boolean (item, "removing") || (*folded && !inf_file_item_matches (item, folded)))
+  if (file->is_removing || (*self->folded_text && !inf_file_item_matches (file, self->folded_text)))
     return FALSE;
   if (shows_node (self, INF_FILE_BROWSER_ALL_NODES))
     return is_local || is_remote;
@@ -152,7 +129,7 @@ refilter (InfFileBrowser *self)
 static void
 on_items_changed (InfFileBrowser *self)
 {
-  inf_item_set (self, "n-items", g_variant_new_uint32 (g_list_model_get_n_items (self->items)));
+  inf_item_update (self, NULL);
 }
 
 /* Returns FALSE if the call was cancelled, in which case the browser may no longer exist. */
@@ -164,14 +141,14 @@ finish_call (GObject *proxy, GAsyncResult *result, GVariant **ret_reply, char **
   *ret_reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (proxy), result, &error);
   if (error)
     g_dbus_error_strip_remote_error (error);
-  *ret_message = g_strdup (error ? error->message : "");
+  *ret_message = error ? g_strdup (error->message) : NULL;
   return !g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED);
 }
 
 /* The search results that have the same hash. */
 typedef struct
 {
-  GVariant *nearest;
+  const InfFindingView *nearest;
   GHashTable *peers; /* set of the ids of other nodes */
   GString *names;
   gboolean is_local;
@@ -182,56 +159,49 @@ match_free (gpointer data)
 {
   Match *match = data;
 
-  g_variant_unref (match->nearest);
   g_hash_table_unref (match->peers);
   g_string_free (match->names, TRUE);
   g_free (match);
 }
 
-/* Groups the `aa{sv}` of Files1.Search by hash, and appends the hashes to @order. The strings
+/* Groups a list of #InfFindingView by hash, and appends the hashes to @order. The strings
  * belong to @found. */
 static GHashTable *
-group_results (InfFileBrowser *self, GVariant *found, GPtrArray *order)
+group_results (InfFileBrowser *self, const GPtrArray *found, GPtrArray *order)
 {
   GHashTable *matches = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, match_free);
   gboolean is_any_node = shows_node (self, INF_FILE_BROWSER_ALL_NODES);
   gboolean is_this_node = shows_node (self, INF_FILE_BROWSER_THIS_NODE);
 
-  for (gsize i = 0; found && i < g_variant_n_children (found); i++)
+  for (guint i = 0; found && i < found->len; i++)
     {
-      g_autoptr (GVariant) result = g_variant_get_child_value (found, i);
-      const char *sha256 = "", *name = "", *peer = "", *guest_address = "";
-      gboolean is_local = FALSE;
+      const InfFindingView *result = found->pdata[i];
 
-      g_variant_lookup (result, "sha256", "&s", &sha256);
-      g_variant_lookup (result, "name", "&s", &name);
-      g_variant_lookup (result, "peer", "&s", &peer);
-      g_variant_lookup (result, "guest-address", "&s", &guest_address);
-      g_variant_lookup (result, "local", "b", &is_local);
       /* infinityd cannot download from HTTP guests. */
-      if (*guest_address || !(is_any_node || (is_this_node ? is_local : shows_node (self, peer))))
+      if (*result->guest_address
+          || !(is_any_node || (is_this_node ? result->is_local : shows_node (self, result->peer))))
         continue;
-      Match *match = g_hash_table_lookup (matches, sha256);
+      Match *match = g_hash_table_lookup (matches, result->sha256);
       if (!match)
         {
           match = g_new0 (Match, 1);
-          match->nearest = g_variant_ref (result);
+          match->nearest = result;
           match->peers = g_hash_table_new (g_str_hash, g_str_equal);
           match->names = g_string_new (NULL);
-          g_hash_table_insert (matches, (gpointer)sha256, match);
-          g_ptr_array_add (order, (gpointer)sha256);
+          g_hash_table_insert (matches, (gpointer)result->sha256, match);
+          g_ptr_array_add (order, (gpointer)result->sha256);
         }
-      g_string_append_printf (match->names, "%s\n", name);
-      match->is_local |= is_local;
-      if (!is_local)
-        g_hash_table_add (match->peers, (gpointer)peer);
+      g_string_append_printf (match->names, "%s\n", result->name);
+      match->is_local |= result->is_local;
+      if (!result->is_local)
+        g_hash_table_add (match->peers, (gpointer)result->peer);
     }
   return matches;
 }
 
 /* Replaces the previous search results. @found may be NULL. */
 static void
-set_results (InfFileBrowser *self, GVariant *found)
+set_results (InfFileBrowser *self, const GPtrArray *found)
 {
   g_autoptr (GPtrArray) order = g_ptr_array_new ();
   g_autoptr (GHashTable) matches = group_results (self, found, order);
@@ -240,30 +210,31 @@ set_results (InfFileBrowser *self, GVariant *found)
   for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self->files)); i > 0; i--)
     {
       g_autoptr (InfFileItem) item = g_list_model_get_item (G_LIST_MODEL (self->files), i - 1);
-      const char *sha256 = inf_item_get_string (item, "sha256");
+      const char *sha256 = item->row.sha256;
 
       if (g_hash_table_contains (matches, sha256))
         continue;
-      if (!inf_item_get_boolean (item, "shared"))
+      if (!item->row.is_shared)
         inf_keyed_list_remove (self->files, sha256);
-      else if (inf_item_get_integer (item, "sources") > 0)
-        inf_item_set (item, "sources", g_variant_new_uint32 (0));
+      else
+        item->row.n_sources = 0;
     }
   for (guint i = 0; i < order->len; i++)
     {
       const Match *match = g_hash_table_lookup (matches, order->pdata[i]);
       InfFileItem *item = inf_keyed_list_find (self->files, order->pdata[i]);
-      g_autoptr (GVariantDict) dict = g_variant_dict_new (match->nearest);
+      InfFileRow row = item ? item->row : (InfFileRow){ .sha256 = order->pdata[i] };
 
-      if (item && inf_item_get_boolean (item, "shared"))
+      if (!row.is_shared)
         {
-          g_variant_dict_remove (dict, "name");
-          g_variant_dict_remove (dict, "size");
+          row.name = match->nearest->name;
+          row.size_bytes = match->nearest->size_bytes;
         }
-      g_variant_dict_insert (dict, "local", "b", match->is_local);
-      g_variant_dict_insert (dict, "sources", "u", g_hash_table_size (match->peers));
-      g_variant_dict_insert (dict, "all-names", "s", match->names->str);
-      g_variant_builder_add_value (&builder, g_variant_dict_end (dict));
+      row.is_local = match->is_local;
+      row.n_sources = g_hash_table_size (match->peers);
+      row.peer_name = match->nearest->peer_name;
+      row.all_names = match->names->str;
+      g_variant_builder_add_value (&builder, inf_record_to_variant (&inf_file_row_type, &row));
     }
   g_autoptr (GVariant) files = g_variant_ref_sink (g_variant_builder_end (&builder));
   inf_keyed_list_update_all (self->files, files, INF_LIST_LAST);
@@ -271,20 +242,23 @@ set_results (InfFileBrowser *self, GVariant *found)
 }
 
 static void
-on_searched (GObject *proxy, GAsyncResult *result, gpointer self)
+on_searched (GObject *proxy, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (GVariant) reply = NULL, found = NULL;
+  InfFileBrowser *self = user_data;
+  g_autoptr (GVariant) reply = NULL, rows = NULL;
   g_autofree char *message = NULL;
-  gboolean is_truncated = FALSE;
 
   if (!finish_call (proxy, result, &reply, &message))
     return;
+  self->is_truncated = FALSE;
   if (reply)
-    g_variant_get (reply, "(@aa{sv}b)", &found, &is_truncated);
+    g_variant_get (reply, "(@aa{sv}b)", &rows, &self->is_truncated);
+  g_autoptr (GPtrArray) found
+      = rows ? inf_record_list_from_variant (&inf_finding_view_type, rows, NULL) : NULL;
   set_results (self, found);
-  inf_item_update (
-      self, g_variant_new_parsed ("{'searching': <false>, 'search-error': <%s>, 'truncated': <%b>}",
-                                  message, is_truncated));
+  self->is_searching = FALSE;
+  inf_set_string (&self->search_error, g_steal_pointer (&message));
+  inf_item_update (self, NULL);
 }
 
 static void
@@ -299,13 +273,13 @@ static void
 search (InfFileBrowser *self)
 {
   InfDBusFiles1 *files = self->is_active ? inf_service_get_files (self->service) : NULL;
-  const char *text = inf_item_get_string (self, "text");
-  const char *node = inf_item_get_string (self, "node");
-  gboolean is_possible = files && inf_item_get_boolean (self, "connected");
+  const char *text = self->text;
+  const char *node = self->node;
 
   renew (&self->search_cancellable);
-  inf_item_set (self, "searching", g_variant_new_boolean (is_possible));
-  if (!is_possible)
+  self->is_searching = files && self->is_connected;
+  inf_item_update (self, NULL);
+  if (!self->is_searching)
     return;
   if (shows_node (self, INF_FILE_BROWSER_THIS_NODE))
     node = inf_dbus_identity1_get_peer_id (inf_service_get_identity (self->service));
@@ -322,13 +296,11 @@ search (InfFileBrowser *self)
 /* Job files are not shared. Files in shared folders can be too many to list, so they appear only as
  * search results. */
 static gboolean
-is_listed (GVariant *file)
+is_listed (GVariant *value)
 {
-  gboolean is_shared = FALSE, is_in_folder = FALSE;
+  g_autoptr (InfFileView) file = inf_record_from_variant (&inf_file_view_type, value, NULL);
 
-  g_variant_lookup (file, "shared", "b", &is_shared);
-  g_variant_lookup (file, "in-folder", "b", &is_in_folder);
-  return is_shared && !is_in_folder;
+  return file && file->is_shared && !file->is_in_folder;
 }
 
 static void
@@ -351,8 +323,9 @@ on_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) files = g_variant_ref_sink (g_variant_builder_end (&builder));
   inf_keyed_list_update_all (self->files, files, INF_LIST_FIRST);
   refilter (self);
-  inf_item_update (
-      self, g_variant_new_parsed ("{'loaded': <%b>, 'list-error': <%s>}", reply != NULL, message));
+  self->is_loaded = reply != NULL;
+  inf_set_string (&self->list_error, g_steal_pointer (&message));
+  inf_item_update (self, NULL);
 }
 
 static void
@@ -369,36 +342,34 @@ on_file_removed (InfFileBrowser *self, const char *sha256)
 {
   InfFileItem *item = inf_keyed_list_find (self->files, sha256);
 
-  if (!item || inf_item_get_integer (item, "sources") == 0)
+  if (!item || item->row.n_sources == 0)
     {
       inf_keyed_list_remove (self->files, sha256);
       return;
     }
-  inf_item_update (item, g_variant_new_parsed ("{'shared': <false>, 'local': <false>}"));
+  InfFileRow row = item->row;
+  row.is_shared = row.is_local = FALSE;
+  inf_item_set_record (item, &row);
   refilter (self);
 }
 
-/* @sharing is the reply of Files1.GetSharing, which counts the files of all folders together. */
+/* infinityd counts the files of all folders together. */
 static char *
-format_folder_state (GVariant *sharing, guint n_folders, gboolean is_busy)
+format_folder_state (const InfFoldersView *sharing)
 {
-  guint n_files = 0, n_skipped = 0;
-  guint64 left_bytes = 0;
+  guint n_files = sharing->n_files, n_skipped = sharing->n_skipped;
+  g_autofree char *left = inf_ui_format_size (sharing->left_bytes);
   GString *text = g_string_new (NULL);
 
-  g_variant_lookup (sharing, "files", "u", &n_files);
-  g_variant_lookup (sharing, "skipped", "u", &n_skipped);
-  g_variant_lookup (sharing, "to-hash", "t", &left_bytes);
-  g_autofree char *left = inf_ui_format_size (left_bytes);
-  if (is_busy)
+  if (sharing->is_busy)
     /* Translators: %s is a size */
-    g_string_printf (text, left_bytes ? _ ("Indexing, %s left") : _ ("Indexing…"), left);
-  else if (n_folders == 1)
+    g_string_printf (text, sharing->left_bytes ? _ ("Indexing, %s left") : _ ("Indexing…"), left);
+  else if (g_strv_length (sharing->paths) == 1)
     g_string_printf (text, ngettext ("Sharing %u file", "Sharing %u files", n_files), n_files);
   else
     g_string_printf (text, ngettext ("%u file in all folders", "%u files in all folders", n_files),
                      n_files);
-  if (!is_busy && n_skipped > 0)
+  if (!sharing->is_busy && n_skipped > 0)
     g_string_append_printf (text, ngettext (", %u skipped", ", %u skipped", n_skipped), n_skipped);
   return g_string_free (text, FALSE);
 }
@@ -418,34 +389,35 @@ on_folders_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
   InfFileBrowser *self = user_data;
   g_autoptr (GVariant) reply = NULL;
   g_autofree char *message = NULL;
-  g_autofree const char **paths = NULL;
-  gboolean is_busy = FALSE;
 
   if (!finish_call (proxy, result, &reply, &message) || !reply)
     return;
-  g_autoptr (GVariant) sharing = g_variant_get_child_value (reply, 0);
-  if (!g_variant_lookup (sharing, "paths", "^a&s", &paths))
+  g_autoptr (GVariant) value = g_variant_get_child_value (reply, 0);
+  g_autoptr (InfFoldersView) sharing
+      = inf_record_from_variant (&inf_folders_view_type, value, NULL);
+  if (!sharing)
     return;
-  g_variant_lookup (sharing, "busy", "b", &is_busy);
 
-  g_autofree char *state = format_folder_state (sharing, g_strv_length ((char **)paths), is_busy);
+  const char *const *paths = (const char *const *)sharing->paths;
+  g_autofree char *state = format_folder_state (sharing);
   for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self->folders)); i > 0; i--)
     {
       g_autoptr (InfFileItem) item = g_list_model_get_item (G_LIST_MODEL (self->folders), i - 1);
-      if (!g_strv_contains (paths, inf_item_get_string (item, "path")))
-        inf_keyed_list_remove (self->folders, inf_item_get_string (item, "path"));
+      if (!g_strv_contains (paths, item->row.path))
+        inf_keyed_list_remove (self->folders, item->row.path);
     }
   for (guint i = 0; paths[i]; i++)
     {
-      g_autoptr (GVariant) folder = g_variant_ref_sink (
-          g_variant_new_parsed ("{'path': <%s>, 'folder-state': <%s>}", paths[i], state));
+      const InfFileRow row = { .path = paths[i], .folder_state = state };
+      g_autoptr (GVariant) folder
+          = g_variant_ref_sink (inf_record_to_variant (&inf_file_row_type, &row));
       inf_keyed_list_update (self->folders, folder, INF_LIST_FIRST);
     }
 
   /* Indexing has no signal. When it ends, the search finds the folders' files. */
-  if (is_busy && !self->poll_id)
+  if (sharing->is_busy && !self->poll_id)
     self->poll_id = g_timeout_add_seconds (1, on_poll, self);
-  else if (!is_busy && self->poll_id)
+  else if (!sharing->is_busy && self->poll_id)
     {
       g_clear_handle_id (&self->poll_id, g_source_remove);
       search (self);
@@ -470,12 +442,11 @@ inf_file_browser_refresh (InfFileBrowser *self)
   if (files)
     {
       const char *state = inf_dbus_node1_get_state (inf_service_get_node (self->service));
-      gboolean is_connected = g_strcmp0 (state, "connected") == 0;
 
-      inf_item_set (self, "connected", g_variant_new_boolean (is_connected));
-      if (!is_connected)
+      self->is_connected = g_strcmp0 (state, "connected") == 0;
+      if (!self->is_connected)
         set_results (self, NULL);
-      if (!inf_item_get_boolean (self, "loaded"))
+      if (!self->is_loaded)
         inf_dbus_files1_call_list (files, self->cancellable, on_listed, self);
       load_folders (self);
     }
@@ -487,7 +458,8 @@ on_service_state (InfFileBrowser *self)
 {
   InfDBusFiles1 *files = inf_service_get_files (self->service);
 
-  inf_item_update (self, g_variant_new_parsed ("{'loaded': <false>, 'list-error': <''>}"));
+  self->is_loaded = FALSE;
+  g_clear_pointer (&self->list_error, g_free);
   inf_keyed_list_replace (self->folders, NULL);
   inf_keyed_list_replace (self->files, NULL);
   if (inf_service_get_state (self->service) == INF_SERVICE_UP)
@@ -512,11 +484,18 @@ inf_file_browser_finalize (GObject *object)
   g_clear_object (&self->cancellable);
   g_clear_object (&self->search_cancellable);
   g_clear_handle_id (&self->poll_id, g_source_remove);
+  g_signal_handlers_disconnect_by_data (self->items, self);
   gtk_filter_list_model_set_model (GTK_FILTER_LIST_MODEL (self->items), NULL);
   g_object_unref (self->items);
   g_object_unref (self->folders);
   g_object_unref (self->files);
   g_clear_object (&self->service);
+  g_free (self->node);
+  g_free (self->node_name);
+  g_free (self->text);
+  g_free (self->folded_text);
+  g_free (self->list_error);
+  g_free (self->search_error);
   G_OBJECT_CLASS (inf_file_browser_parent_class)->finalize (object);
 }
 
@@ -524,7 +503,7 @@ static void
 inf_file_browser_class_init (InfFileBrowserClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_file_browser_finalize;
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_derived (klass, fields, G_N_ELEMENTS (fields), derive);
 }
 
 static void
@@ -543,7 +522,10 @@ inf_file_browser_init (InfFileBrowser *self)
       G_LIST_MODEL (gtk_flatten_list_model_new (G_LIST_MODEL (lists))), self->filter));
   g_signal_connect_object (self->items, "items-changed", G_CALLBACK (on_items_changed), self,
                            G_CONNECT_SWAPPED);
-  inf_item_update (self, NULL);
+  self->node = g_strdup (INF_FILE_BROWSER_ALL_NODES);
+  self->text = g_strdup ("");
+  self->folded_text = g_strdup ("");
+  self->is_connected = TRUE;
 }
 
 /* Must be called once, before the browser becomes active. */
@@ -569,9 +551,10 @@ inf_file_browser_set_node (InfFileBrowser *self, const char *node, const char *n
 {
   if (shows_node (self, node))
     return;
-  inf_item_update (self, g_variant_new_parsed ("{'node': <%s>, 'node-name': <%s>,"
-                                               " 'truncated': <false>, 'search-error': <''>}",
-                                               node, name));
+  inf_set_string (&self->node, g_strdup (node));
+  inf_set_string (&self->node_name, g_strdup (name));
+  g_clear_pointer (&self->search_error, g_free);
+  self->is_truncated = FALSE;
   search (self);
   set_results (self, NULL);
 }
@@ -584,9 +567,8 @@ inf_file_browser_set_text (InfFileBrowser *self, const char *text)
 
   if (strspn (term, "0123456789abcdefABCDEF") == HASH_LENGTH && term[HASH_LENGTH] == ' ')
     term[HASH_LENGTH] = '\0';
-  g_autofree char *folded = g_utf8_casefold (term, -1);
-  inf_item_update (self,
-                   g_variant_new_parsed ("{'text': <%s>, 'folded-text': <%s>}", term, folded));
+  inf_set_string (&self->folded_text, g_utf8_casefold (term, -1));
+  inf_set_string (&self->text, g_steal_pointer (&term));
   search (self);
   refilter (self);
 }
@@ -598,8 +580,14 @@ inf_file_browser_set_removing (InfFileBrowser *self, const char *sha256, gboolea
   InfFileItem *item = inf_file_browser_find (self, sha256);
 
   if (item)
-    inf_item_set (item, "removing", g_variant_new_boolean (is_removing));
+    item->is_removing = is_removing;
   refilter (self);
+}
+
+gboolean
+inf_file_browser_is_searching (InfFileBrowser *self)
+{
+  return self->is_searching;
 }
 
 /* Returns (transfer none) the #InfFileItem objects to show: folders first, then files. */

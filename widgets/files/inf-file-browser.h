@@ -3,7 +3,7 @@
 #include "libinfinity/inf-service.h"
 #include "widgets/files/inf-file-item.h"
 
-/* Values of the field "node", besides the id of a peer. */
+/* Nodes to show, besides the id of a peer. */
 #define INF_FILE_BROWSER_ALL_NODES ""
 #define INF_FILE_BROWSER_THIS_NODE "self"
 
@@ -17,5 +17,6 @@ void inf_file_browser_set_text (InfFileBrowser *self, const char *text);
 void inf_file_browser_set_removing (InfFileBrowser *self, const char *sha256, gboolean is_removing);
 void inf_file_browser_refresh (InfFileBrowser *self);
 
+gboolean inf_file_browser_is_searching (InfFileBrowser *self);
 GListModel *inf_file_browser_get_items (InfFileBrowser *self);
 InfFileItem *inf_file_browser_find (InfFileBrowser *self, const char *sha256);

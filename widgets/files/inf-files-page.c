@@ -1,5 +1,6 @@
 #include "widgets/files/inf-files-page.h"
 
+#include "common/views/inf-peer-view.h"
 #include "widgets/files/inf-file-browser.h"
 #include "widgets/files/inf-send-file.h"
 #include "widgets/files/inf-transfer-list.h"
@@ -78,29 +79,28 @@ static void
 on_transfers_changed (InfFilesPage *self)
 {
   g_object_notify (G_OBJECT (self), "n-offers");
-  gtk_widget_action_set_enabled (GTK_WIDGET (self), "files.clear",
-                                 inf_transfer_list_count (self->transfers, "has-ended") > 0);
+  gtk_widget_action_set_enabled (
+      GTK_WIDGET (self), "files.clear",
+      inf_transfer_list_count (self->transfers, INF_TRANSFER_DONE, INF_TRANSFER_CANCELLED) > 0);
 }
 
 static void
 on_transfer_state_changed (InfFilesPage *self, InfTransferItem *item)
 {
-  const char *name = inf_item_get_string (item, "title");
+  const char *name = item->title;
   g_autofree char *text = NULL;
 
   on_transfers_changed (self);
   if (gtk_widget_get_mapped (GTK_WIDGET (self)))
     return;
-  if (inf_item_get_boolean (item, "is-offer"))
+  if (item->is_offer)
     /* Translators: node name, file name */
-    text = g_strdup_printf (_ ("%s wants to send you “%s”"), inf_item_get_string (item, "from"),
-                            name);
-  else if (inf_transfer_item_has_kind (item, "download") && !*inf_item_get_string (item, "to"))
+    text = g_strdup_printf (_ ("%s wants to send you “%s”"), item->view.from, name);
+  else if (item->kind == INF_TRANSFER_KIND_DOWNLOAD && !*item->view.to)
     return; /* a withdrawn offer, or a download from the command line */
-  else if (inf_transfer_item_has_state (item, "waiting")
-           || inf_transfer_item_has_state (item, "done")
-           || inf_transfer_item_has_state (item, "failed"))
-    text = g_strdup_printf ("%s: %s", name, inf_item_get_string (item, "status"));
+  else if (item->is_waiting || item->view.state == INF_TRANSFER_DONE
+           || item->view.state == INF_TRANSFER_FAILED)
+    text = g_strdup_printf ("%s: %s", name, item->status);
   else
     return;
 
@@ -110,8 +110,8 @@ on_transfer_state_changed (InfFilesPage *self, InfTransferItem *item)
   /* The toast would cover the transfer on the page. */
   g_signal_connect_object (self, "map", G_CALLBACK (adw_toast_dismiss), toast, G_CONNECT_SWAPPED);
   /* The next state makes the toast untrue. */
-  g_signal_connect_object (item, "notify::state", G_CALLBACK (adw_toast_dismiss), toast,
-                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (item, item->is_waiting ? "notify::is-waiting" : "notify::state",
+                           G_CALLBACK (adw_toast_dismiss), toast, G_CONNECT_SWAPPED);
 }
 
 static const char *
@@ -147,22 +147,20 @@ on_peers_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfFilesPage) self = user_data;
   g_autoptr (GHashTable) online = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (GVariant) peers = NULL;
+  g_autoptr (GVariant) reply = NULL;
+  g_autoptr (GPtrArray) peers = NULL;
 
-  if (!inf_dbus_node1_call_list_peers_finish (INF_DBUS_NODE1 (proxy), &peers, result, NULL)
-      || !self->service)
+  if (!inf_dbus_node1_call_list_peers_finish (INF_DBUS_NODE1 (proxy), &reply, result, NULL)
+      || !self->service
+      || !(peers = inf_record_list_from_variant (&inf_peer_view_type, reply, NULL)))
     return;
-  for (gsize i = 0; i < g_variant_n_children (peers); i++)
+  for (guint i = 0; i < peers->len; i++)
     {
-      g_autoptr (GVariant) peer = g_variant_get_child_value (peers, i);
-      const char *const other_states[] = { "self", "away", "dead", "left", NULL };
-      const char *id = "", *name = "", *state = "";
+      const InfPeerView *peer = peers->pdata[i];
 
-      g_variant_lookup (peer, "id", "&s", &id);
-      g_variant_lookup (peer, "name", "&s", &name);
-      g_variant_lookup (peer, "state", "&s", &state);
-      if (!g_strv_contains (other_states, state) && g_hash_table_add (online, g_strdup (id)))
-        ensure_node (self, id, name);
+      if (peer->state != INF_PEER_STATUS_SELF && peer->state < INF_PEER_STATUS_AWAY
+          && g_hash_table_add (online, g_strdup (peer->id)))
+        ensure_node (self, peer->id, peer->name);
     }
   for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self->nodes)); i > FIRST_PEER; i--)
     {
@@ -181,7 +179,7 @@ load_nodes (InfFilesPage *self)
   InfDBusNode1 *node = self->service ? inf_service_get_node (self->service) : NULL;
 
   if (node && gtk_widget_get_mapped (GTK_WIDGET (self))
-      && !inf_item_get_boolean (self->browser, "searching"))
+      && !inf_file_browser_is_searching (self->browser))
     inf_dbus_node1_call_list_peers (node, NULL, on_peers_listed, g_object_ref (self));
 }
 
@@ -287,10 +285,8 @@ choose_files (GtkWidget *self, const char *title, GtkFileChooserAction action, I
   else
     {
       inf_start_folder_use_downloads (GTK_FILE_CHOOSER (chooser));
-      g_object_set_data_full (G_OBJECT (chooser), "sha256",
-                              g_strdup (inf_item_get_string (to_save, "sha256")), g_free);
-      gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (chooser),
-                                         inf_item_get_string (to_save, "title"));
+      g_object_set_data_full (G_OBJECT (chooser), "sha256", g_strdup (to_save->row.sha256), g_free);
+      gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (chooser), to_save->title);
     }
   gtk_file_chooser_set_select_multiple (GTK_FILE_CHOOSER (chooser),
                                         action == GTK_FILE_CHOOSER_ACTION_OPEN);
@@ -382,7 +378,7 @@ static void
 remove_file (InfFilesPage *self, InfFileItem *file, const char *sha256)
 {
   /* Translators: %s is a file name */
-  g_autofree char *text = g_strdup_printf (_ ("Removed %s"), inf_item_get_string (file, "title"));
+  g_autofree char *text = g_strdup_printf (_ ("Removed %s"), file->title);
   g_autoptr (AdwToast) toast = add_toast (self, text, _ ("_Undo"));
 
   /* Closing the window dismisses the toast, and the page must outlive that. */
@@ -409,7 +405,7 @@ do_file_action (GtkWidget *widget, const char *action, GVariant *parameter)
       show_message (self, _ ("Hash copied to clipboard"));
     }
   else if (file && g_str_equal (action, "files.download"))
-    inf_transfer_list_download (self->transfers, key, inf_item_get_string (file, "name"));
+    inf_transfer_list_download (self->transfers, key, file->row.name);
   else if (file && g_str_equal (action, "files.save"))
     choose_files (widget, _ ("Save a Copy"), GTK_FILE_CHOOSER_ACTION_SAVE, file);
   else if (file)
@@ -430,7 +426,7 @@ do_transfer_action (GtkWidget *widget, const char *action, GVariant *parameter)
     inf_transfer_list_cancel (self->transfers, id);
   else if (item)
     {
-      g_autofree char *folder = g_path_get_dirname (inf_item_get_string (item, "to"));
+      g_autofree char *folder = g_path_get_dirname (item->view.to);
       g_autofree char *uri = g_filename_to_uri (folder, NULL, NULL);
 
       gtk_show_uri (GTK_WINDOW (gtk_widget_get_root (widget)), uri, GDK_CURRENT_TIME);
@@ -463,8 +459,9 @@ inf_files_page_get_property (GObject *object, guint id, GValue *value, GParamSpe
 {
   InfFilesPage *self = INF_FILES_PAGE (object);
 
-  g_value_set_uint (value,
-                    self->service ? inf_transfer_list_count (self->transfers, "is-offer") : 0);
+  g_value_set_uint (value, self->service ? inf_transfer_list_count (
+                               self->transfers, INF_TRANSFER_OFFERED, INF_TRANSFER_OFFERED)
+                                         : 0);
 }
 
 static void

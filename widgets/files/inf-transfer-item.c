@@ -4,193 +4,125 @@
 
 #include <glib/gi18n.h>
 
-/**
- * InfTransferItem:
- *
- * A transfer of Files1, whose `kind` is "download", or an operation that this app started: "send",
- * "add" or "save". An operation starts in the state "copying". A file that is sent then goes
- * through "waiting" (for the peer to accept it) and "sending". All end like a download.
- */
-struct _InfTransferItem
-{
-  InfItem parent_instance;
-};
-
 G_DEFINE_FINAL_TYPE (InfTransferItem, inf_transfer_item, INF_TYPE_ITEM)
 
-gboolean
-inf_transfer_item_has_state (gpointer item, const char *state)
+static const char *
+get_icon_name (const InfTransferItem *self)
 {
-  return g_str_equal (inf_item_get_string (item, "state"), state);
+  if (self->view.state == INF_TRANSFER_FAILED)
+    return "dialog-warning-symbolic";
+  if (self->view.state == INF_TRANSFER_DONE)
+    return "emblem-ok-symbolic";
+  if (self->kind == INF_TRANSFER_KIND_DOWNLOAD || self->kind == INF_TRANSFER_KIND_SAVE)
+    return "folder-download-symbolic";
+  return "send-to-symbolic";
 }
 
-gboolean
-inf_transfer_item_has_kind (gpointer item, const char *kind)
+static char *
+format_progress (const InfTransferItem *self)
 {
-  return g_str_equal (inf_item_get_string (item, "kind"), kind);
-}
-
-static GVariant *
-derive_title (InfItem *record)
-{
-  const char *name = inf_item_get_string (record, "name");
-
-  return g_variant_new_string (*name ? name : _ ("Unnamed File"));
-}
-
-static GVariant *
-derive_icon_name (InfItem *record)
-{
-  if (inf_transfer_item_has_state (record, "failed"))
-    return g_variant_new_string ("dialog-warning-symbolic");
-  if (inf_transfer_item_has_state (record, "done"))
-    return g_variant_new_string ("emblem-ok-symbolic");
-  if (inf_transfer_item_has_kind (record, "download")
-      || inf_transfer_item_has_kind (record, "save"))
-    return g_variant_new_string ("folder-download-symbolic");
-  return g_variant_new_string ("send-to-symbolic");
-}
-
-static GVariant *
-format_progress (InfItem *record)
-{
-  gint64 size_bytes = inf_item_get_integer (record, "size");
-  gint64 done_bytes = MIN (inf_item_get_integer (record, "received"), size_bytes);
-  gint64 rate = inf_item_get_integer (record, "rate");
-  const char *peer = inf_item_get_string (record, "from");
-  g_autofree char *size = inf_ui_format_size (size_bytes);
+  const InfTransferView *view = &self->view;
+  guint64 done_bytes = MIN (view->received_bytes, view->size_bytes);
+  g_autofree char *size = inf_ui_format_size (view->size_bytes);
   g_autofree char *done = inf_ui_format_size (done_bytes);
 
-  if (inf_transfer_item_has_state (record, "copying"))
-    /* Translators: copied size, total size */
-    return size_bytes ? g_variant_new_printf (_ ("Copying %s of %s"), done, size)
-                      : g_variant_new_string (_ ("Copying…"));
-  if (inf_transfer_item_has_state (record, "sending"))
+  if (self->is_waiting)
+    /* Translators: %s is a node name */
+    return g_strdup_printf (_ ("Waiting for %s"), view->from);
+  if (self->is_sent)
     /* Translators: sent size, total size, node name */
-    return g_variant_new_printf (_ ("%s of %s to %s"), done, size, peer);
-  if (rate == 0)
+    return g_strdup_printf (_ ("%s of %s to %s"), done, size, view->from);
+  if (self->kind != INF_TRANSFER_KIND_DOWNLOAD)
+    /* Translators: copied size, total size */
+    return view->size_bytes ? g_strdup_printf (_ ("Copying %s of %s"), done, size)
+                            : g_strdup (_ ("Copying…"));
+  if (view->rate == 0)
     /* Translators: downloaded size, total size, node name */
-    return g_variant_new_printf (_ ("%s of %s from %s"), done, size, peer);
+    return g_strdup_printf (_ ("%s of %s from %s"), done, size, view->from);
 
-  gint64 left_s = MIN ((size_bytes - done_bytes) / rate, 365 * 24 * 3600) + 1;
+  gint64 left_s = MIN ((view->size_bytes - done_bytes) / view->rate, 365 * 24 * 3600) + 1;
   g_autofree char *left = inf_ui_format_duration (left_s * G_USEC_PER_SEC);
-  g_autofree char *speed = inf_ui_format_size (rate);
+  g_autofree char *speed = inf_ui_format_size (view->rate);
   /* Translators: downloaded size, total size, node name, size per second, remaining time */
-  return g_variant_new_printf (_ ("%s of %s from %s · %s/s · %s left"), done, size, peer, speed,
-                               left);
+  return g_strdup_printf (_ ("%s of %s from %s · %s/s · %s left"), done, size, view->from, speed,
+                          left);
 }
 
-static GVariant *
-format_success (InfItem *record)
+static char *
+format_success (const InfTransferItem *self)
 {
-  const char *peer = inf_item_get_string (record, "from");
-  const char *to = inf_item_get_string (record, "to");
+  const char *peer = self->view.from;
 
-  if (inf_transfer_item_has_kind (record, "send"))
+  if (self->kind == INF_TRANSFER_KIND_SEND)
     /* Translators: %s is a node name */
-    return g_variant_new_printf (_ ("Sent to %s"), peer);
-  if (inf_transfer_item_has_kind (record, "add"))
-    return g_variant_new_string (_ ("Shared with the grid"));
-  if (*to)
+    return g_strdup_printf (_ ("Sent to %s"), peer);
+  if (self->kind == INF_TRANSFER_KIND_ADD)
+    return g_strdup (_ ("Shared with the grid"));
+  if (*self->view.to)
     /* Translators: %s is a path */
-    return g_variant_new_printf (_ ("Saved as %s"), to);
+    return g_strdup_printf (_ ("Saved as %s"), self->view.to);
   /* Translators: %s is a node name */
-  return *peer ? g_variant_new_printf (_ ("Downloaded from %s"), peer)
-               : g_variant_new_string (_ ("Downloaded"));
+  return *peer ? g_strdup_printf (_ ("Downloaded from %s"), peer) : g_strdup (_ ("Downloaded"));
 }
 
-static GVariant *
-derive_status (InfItem *record)
+static char *
+format_status (const InfTransferItem *self)
 {
-  const char *peer = inf_item_get_string (record, "from");
-  g_autofree char *size = inf_ui_format_size (inf_item_get_integer (record, "size"));
+  g_autofree char *size = inf_ui_format_size (self->view.size_bytes);
 
-  if (inf_transfer_item_has_state (record, "offered"))
-    /* Translators: node name, file size */
-    return g_variant_new_printf (_ ("Offered by %s · %s"), peer, size);
-  if (inf_transfer_item_has_state (record, "waiting"))
-    /* Translators: %s is a node name */
-    return g_variant_new_printf (_ ("Waiting for %s"), peer);
-  if (inf_transfer_item_has_state (record, "searching"))
-    return g_variant_new_string (_ ("Searching for the file…"));
-  if (inf_transfer_item_has_state (record, "cancelled"))
-    return g_variant_new_string (_ ("Cancelled"));
-  if (inf_transfer_item_has_state (record, "failed"))
-    return g_variant_new_printf (_ ("Failed: %s"), inf_item_get_string (record, "message"));
-  return inf_transfer_item_has_state (record, "done") ? format_success (record)
-                                                      : format_progress (record);
+  switch (self->view.state)
+    {
+    case INF_TRANSFER_OFFERED:
+      /* Translators: node name, file size */
+      return g_strdup_printf (_ ("Offered by %s · %s"), self->view.from, size);
+    case INF_TRANSFER_SEARCHING:
+      return g_strdup (_ ("Searching for the file…"));
+    case INF_TRANSFER_CANCELLED:
+      return g_strdup (_ ("Cancelled"));
+    case INF_TRANSFER_FAILED:
+      return g_strdup_printf (_ ("Failed: %s"), self->view.message);
+    case INF_TRANSFER_DONE:
+      return format_success (self);
+    default:
+      return format_progress (self);
+    }
 }
 
-static GVariant *
-derive_fraction (InfItem *record)
+static void
+derive (gpointer item)
 {
-  double size_bytes = (double)inf_item_get_integer (record, "size");
-  double done_bytes = (double)inf_item_get_integer (record, "received");
+  InfTransferItem *self = item;
+  const InfTransferView *view = &self->view;
 
-  return g_variant_new_double (size_bytes > 0 ? MIN (done_bytes / size_bytes, 1) : 0);
+  self->is_offer = view->state == INF_TRANSFER_OFFERED;
+  self->has_ended = view->state >= INF_TRANSFER_DONE;
+  self->is_running = !self->is_offer && !self->has_ended;
+  self->is_waiting = self->is_running && self->is_sent && view->received_bytes == 0;
+  self->is_saved = view->state == INF_TRANSFER_DONE && *view->to;
+  self->title = g_strdup (*view->name ? view->name : _ ("Unnamed File"));
+  self->icon_name = g_strdup (get_icon_name (self));
+  self->status = format_status (self);
+  self->fraction = view->size_bytes ? MIN ((double)view->received_bytes / view->size_bytes, 1) : 0;
+  self->target = view->id;
 }
 
-static GVariant *
-derive_is_offer (InfItem *record)
-{
-  return g_variant_new_boolean (inf_transfer_item_has_state (record, "offered"));
-}
-
-static GVariant *
-derive_has_ended (InfItem *record)
-{
-  return g_variant_new_boolean (inf_transfer_item_has_state (record, "done")
-                                || inf_transfer_item_has_state (record, "failed")
-                                || inf_transfer_item_has_state (record, "cancelled"));
-}
-
-static GVariant *
-derive_is_running (InfItem *record)
-{
-  return g_variant_new_boolean (!inf_item_get_boolean (record, "is-offer")
-                                && !inf_item_get_boolean (record, "has-ended"));
-}
-
-static GVariant *
-derive_is_saved (InfItem *record)
-{
-  return g_variant_new_boolean (inf_transfer_item_has_state (record, "done")
-                                && *inf_item_get_string (record, "to"));
-}
-
-static GVariant *
-derive_target (InfItem *record)
-{
-  return g_variant_new ("(s)", inf_item_get_string (record, "id"));
-}
-
-static const InfItemField fields[] = {
-  { "id", "s" },
-  { "kind", "s", "'download'" },
-  { "name", "s" },
-  { "size", "t" },
-  { "received", "t" }, /* or sent, or copied */
-  { "rate", "t" },
-  { "from", "s" }, /* the other node, also when sending */
-  { "state", "s" },
-  { "message", "s" },
-  { "to", "s" },
-
-  { "title", "s", .derive = derive_title },
-  { "icon-name", "s", .derive = derive_icon_name },
-  { "status", "s", .derive = derive_status },
-  { "fraction", "d", .derive = derive_fraction },
-  { "is-offer", "b", .derive = derive_is_offer },
-  { "has-ended", "b", .derive = derive_has_ended },
-  { "is-running", "b", .derive = derive_is_running },
-  { "is-saved", "b", .derive = derive_is_saved },
-  { "target", "(s)", .derive = derive_target }, /* the parameter of the row's actions */
+static const InfField derived_fields[] = {
+  { "title", INF_STRING (InfTransferItem, title) },
+  { "icon-name", INF_STRING (InfTransferItem, icon_name) },
+  { "status", INF_STRING (InfTransferItem, status) },
+  { "fraction", INF_DOUBLE (InfTransferItem, fraction) },
+  { "is-offer", INF_BOOLEAN (InfTransferItem, is_offer) },
+  { "is-waiting", INF_BOOLEAN (InfTransferItem, is_waiting) },
+  { "is-running", INF_BOOLEAN (InfTransferItem, is_running) },
+  { "is-saved", INF_BOOLEAN (InfTransferItem, is_saved) },
+  { "target", INF_ACTION_TARGET (InfTransferItem, target) },
 };
 
 static void
 inf_transfer_item_class_init (InfTransferItemClass *klass)
 {
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_record (klass, &inf_transfer_view_type, offsetof (InfTransferItem, view));
+  inf_item_class_set_derived (klass, derived_fields, G_N_ELEMENTS (derived_fields), derive);
 }
 
 static void

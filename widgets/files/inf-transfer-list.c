@@ -29,22 +29,22 @@ G_DEFINE_FINAL_TYPE (InfTransferList, inf_transfer_list, INF_TYPE_KEYED_LIST)
 
 static guint state_changed_signal, error_signal;
 
-/* Adds or updates an item. Consumes a floating @changes. */
 static void
-update (InfTransferList *self, GVariant *changes)
+announce (InfTransferList *self, InfTransferItem *item)
 {
-  g_autoptr (GVariant) info = g_variant_ref_sink (changes);
-  const char *id = "";
-
-  g_variant_lookup (info, "id", "&s", &id);
-  InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), id);
-  g_autofree char *old_state = g_strdup (item ? inf_item_get_string (item, "state") : "");
-
-  item = inf_keyed_list_update (INF_KEYED_LIST (self), info, INF_LIST_FIRST);
-  if (!item || inf_transfer_item_has_state (item, old_state))
-    return;
   g_signal_emit (self, state_changed_signal, 0, item);
   inf_transfer_list_trim (self, MAX_ENDED);
+}
+
+static void
+on_transfer_changed (InfTransferList *self, GVariant *info)
+{
+  InfTransferItem *item = inf_keyed_list_find_item (INF_KEYED_LIST (self), info);
+  int old_state = item ? (int)item->view.state : -1;
+
+  item = inf_keyed_list_update (INF_KEYED_LIST (self), info, INF_LIST_FIRST);
+  if (item && (int)item->view.state != old_state)
+    announce (self, item);
 }
 
 static void
@@ -59,23 +59,44 @@ on_transfers_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
   for (gsize i = g_variant_n_children (all); i > 0; i--)
     {
       g_autoptr (GVariant) info = g_variant_get_child_value (all, i - 1);
-      const char *state = "";
+      gboolean is_new = !inf_keyed_list_find_item (INF_KEYED_LIST (self), info);
+      InfTransferItem *item = inf_keyed_list_update (INF_KEYED_LIST (self), info, INF_LIST_FIRST);
 
-      g_variant_lookup (info, "state", "&s", &state);
-      if (g_str_equal (state, "offered"))
-        update (self, info);
-      else
-        inf_keyed_list_update (INF_KEYED_LIST (self), info, INF_LIST_FIRST);
+      if (is_new && item && item->is_offer)
+        announce (self, item);
     }
+}
+
+static void
+set_progress (InfTransferItem *item, guint64 done_bytes, guint64 total_bytes)
+{
+  item->view.received_bytes = done_bytes;
+  item->view.size_bytes = total_bytes;
+  inf_item_update (item, NULL);
+}
+
+static void
+end (InfTransferItem *item, InfTransferState state, const char *message)
+{
+  InfTransferView view = item->view;
+
+  view.state = state;
+  view.message = message;
+  inf_item_set_record (item, &view);
 }
 
 static void
 on_send_progress (InfTransferList *self, const char *id, guint64 sent_bytes, guint64 total_bytes)
 {
-  if (g_hash_table_contains (self->operations, id))
-    update (self,
-            g_variant_new_parsed ("{'id': <%s>, 'state': <%s>, 'received': <%t>, 'size': <%t>}", id,
-                                  sent_bytes ? "sending" : "waiting", sent_bytes, total_bytes));
+  InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), id);
+
+  if (!item || !g_hash_table_contains (self->operations, id))
+    return;
+  gboolean was_waiting = item->is_waiting;
+  item->is_sent = TRUE;
+  set_progress (item, sent_bytes, total_bytes);
+  if (item->is_waiting != was_waiting)
+    announce (self, item);
 }
 
 static void
@@ -88,16 +109,17 @@ on_service_state (InfTransferList *self)
     {
       g_autoptr (InfTransferItem) item = g_list_model_get_item (G_LIST_MODEL (self), i - 1);
 
-      if (!inf_transfer_item_has_kind (item, "download"))
+      if (item->kind != INF_TRANSFER_KIND_DOWNLOAD)
         continue;
       /* Withdraw the toast and notification of an offer. */
-      inf_item_set (item, "state", g_variant_new_string ("cancelled"));
+      end (item, INF_TRANSFER_CANCELLED, NULL);
       g_signal_emit (self, state_changed_signal, 0, item);
-      inf_keyed_list_remove (INF_KEYED_LIST (self), inf_item_get_string (item, "id"));
+      inf_keyed_list_remove (INF_KEYED_LIST (self), item->view.id);
     }
   if (inf_service_get_state (self->service) != INF_SERVICE_UP)
     return;
-  g_signal_connect_object (files, "transfer-changed", G_CALLBACK (update), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (files, "transfer-changed", G_CALLBACK (on_transfer_changed), self,
+                           G_CONNECT_SWAPPED);
   g_signal_connect_object (files, "send-progress", G_CALLBACK (on_send_progress), self,
                            G_CONNECT_SWAPPED);
   inf_dbus_files1_call_list_transfers (files, NULL, on_transfers_listed, g_object_ref (self));
@@ -164,32 +186,36 @@ on_copy_progress (InfCopyOp *op, InfTransferList *self)
 {
   InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), inf_copy_op_get_id (op));
 
-  if (item && inf_transfer_item_has_state (item, "copying"))
-    inf_item_update (item, g_variant_new_parsed ("{'received': <%t>, 'size': <%t>}",
-                                                 inf_copy_op_get_done_bytes (op),
-                                                 inf_copy_op_get_total_bytes (op)));
+  if (item && item->is_running && !item->is_sent)
+    set_progress (item, inf_copy_op_get_done_bytes (op), inf_copy_op_get_total_bytes (op));
 }
 
 static void
 on_operation_ended (InfCopyOp *op, GVariant *reply, GError *error, gpointer user_data)
 {
   g_autoptr (InfTransferList) self = user_data;
-  const char *state = !error ? "done" : inf_error_is_cancelled (error) ? "cancelled" : "failed";
+  InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), inf_copy_op_get_id (op));
 
-  update (self, g_variant_new_parsed ("{'id': <%s>, 'state': <%s>, 'message': <%s>}",
-                                      inf_copy_op_get_id (op), state, error ? error->message : ""));
+  if (error)
+    end (item, inf_error_is_cancelled (error) ? INF_TRANSFER_CANCELLED : INF_TRANSFER_FAILED,
+         error->message);
+  else
+    end (item, INF_TRANSFER_DONE, NULL);
+  announce (self, item);
   g_hash_table_remove (self->operations, inf_copy_op_get_id (op));
   if (g_application_get_default ())
     g_application_release (g_application_get_default ());
 }
 
-/* Calls @method with the strings @first, @second (unless it is NULL) and the operation's id. */
+/* Calls the method for @kind with the strings @first, @second (unless it is NULL) and the
+ * operation's id. */
 static void
-begin_operation (InfTransferList *self, const char *method, const char *first, const char *second,
+begin_operation (InfTransferList *self, InfTransferKind kind, const char *first, const char *second,
                  const char *peer_name)
 {
   InfDBusFiles1 *files = require_files (self);
-  gboolean is_save = g_str_equal (method, "Save");
+  gboolean is_save = kind == INF_TRANSFER_KIND_SAVE;
+  const char *method = is_save ? "Save" : kind == INF_TRANSFER_KIND_SEND ? "Send" : "Add";
   const char *path = is_save ? second : first;
 
   if (!files)
@@ -202,13 +228,20 @@ begin_operation (InfTransferList *self, const char *method, const char *first, c
   InfCopyOp *op = inf_copy_op_new (self->service);
   const char *id = inf_copy_op_get_id (op);
   g_autofree char *name = g_path_get_basename (path);
-  g_autofree char *kind = g_ascii_strdown (method, -1);
+  const InfTransferView view = { .id = id,
+                                 .name = name,
+                                 .from = peer_name,
+                                 .to = is_save ? path : NULL,
+                                 .state = INF_TRANSFER_FETCHING };
+  g_autoptr (GVariant) info
+      = g_variant_ref_sink (inf_record_to_variant (&inf_transfer_view_type, &view));
+  InfTransferItem *item = inf_keyed_list_update (INF_KEYED_LIST (self), info, INF_LIST_FIRST);
 
   g_hash_table_insert (self->operations, (gpointer)id, op);
   g_signal_connect_object (op, "changed", G_CALLBACK (on_copy_progress), self, 0);
-  update (self, g_variant_new_parsed ("{'id': <%s>, 'kind': <%s>, 'name': <%s>, 'from': <%s>,"
-                                      " 'to': <%s>, 'state': <'copying'>}",
-                                      id, kind, name, peer_name, is_save ? path : ""));
+  item->kind = kind;
+  inf_item_update (item, NULL);
+  announce (self, item);
   /* infinityd withdraws an offer when the app exits, so keep running if the window is closed. */
   if (g_application_get_default ())
     g_application_hold (g_application_get_default ());
@@ -222,14 +255,14 @@ begin_operation (InfTransferList *self, const char *method, const char *first, c
 void
 inf_transfer_list_add (InfTransferList *self, const char *path)
 {
-  begin_operation (self, "Add", path, NULL, "");
+  begin_operation (self, INF_TRANSFER_KIND_ADD, path, NULL, "");
 }
 
 /* Copies a stored file to @path. */
 void
 inf_transfer_list_save (InfTransferList *self, const char *sha256, const char *path)
 {
-  begin_operation (self, "Save", sha256, path, "");
+  begin_operation (self, INF_TRANSFER_KIND_SAVE, sha256, path, "");
 }
 
 /* Offers a local file to one node. */
@@ -237,7 +270,7 @@ void
 inf_transfer_list_send (InfTransferList *self, const char *path, const char *peer_id,
                         const char *peer_name)
 {
-  begin_operation (self, "Send", path, peer_id, peer_name);
+  begin_operation (self, INF_TRANSFER_KIND_SEND, path, peer_id, peer_name);
 }
 
 static void
@@ -259,8 +292,7 @@ is_path_taken (InfTransferList *self, const char *path)
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self)); i++)
     {
       g_autoptr (InfTransferItem) item = g_list_model_get_item (G_LIST_MODEL (self), i);
-      if (inf_item_get_boolean (item, "is-running")
-          && g_str_equal (inf_item_get_string (item, "to"), path))
+      if (item->is_running && g_str_equal (item->view.to, path))
         return TRUE;
     }
   return g_file_test (path, G_FILE_TEST_EXISTS);
@@ -306,7 +338,7 @@ inf_transfer_list_accept (InfTransferList *self, const char *id)
 
   if (!files || !item)
     return;
-  g_autofree char *path = choose_download_path (self, inf_item_get_string (item, "title"));
+  g_autofree char *path = choose_download_path (self, item->title);
   inf_dbus_files1_call_accept (files, id, path, NULL, on_reply, g_object_ref (self));
 }
 
@@ -327,29 +359,29 @@ inf_transfer_list_cancel (InfTransferList *self, const char *id)
 void
 inf_transfer_list_trim (InfTransferList *self, guint n_kept)
 {
-  guint n_ended = inf_transfer_list_count (self, "has-ended");
+  guint n_ended = inf_transfer_list_count (self, INF_TRANSFER_DONE, INF_TRANSFER_CANCELLED);
 
   for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self)); n_ended > n_kept; i--)
     {
       g_autoptr (InfTransferItem) item = g_list_model_get_item (G_LIST_MODEL (self), i - 1);
 
-      if (!inf_item_get_boolean (item, "has-ended"))
+      if (!item->has_ended)
         continue;
-      inf_keyed_list_remove (INF_KEYED_LIST (self), inf_item_get_string (item, "id"));
+      inf_keyed_list_remove (INF_KEYED_LIST (self), item->view.id);
       n_ended--;
     }
 }
 
-/* Returns the number of items whose boolean @field is set. */
+/* Returns the number of items whose state is between @first and @last. */
 guint
-inf_transfer_list_count (InfTransferList *self, const char *field)
+inf_transfer_list_count (InfTransferList *self, InfTransferState first, InfTransferState last)
 {
   guint n = 0;
 
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self)); i++)
     {
       g_autoptr (InfTransferItem) item = g_list_model_get_item (G_LIST_MODEL (self), i);
-      n += inf_item_get_boolean (item, field);
+      n += item->view.state >= first && item->view.state <= last;
     }
   return n;
 }

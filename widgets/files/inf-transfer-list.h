@@ -18,4 +18,5 @@ void inf_transfer_list_accept (InfTransferList *self, const char *id);
 void inf_transfer_list_cancel (InfTransferList *self, const char *id);
 void inf_transfer_list_trim (InfTransferList *self, guint n_kept);
 
-guint inf_transfer_list_count (InfTransferList *self, const char *field);
+guint inf_transfer_list_count (InfTransferList *self, InfTransferState first,
+                               InfTransferState last);

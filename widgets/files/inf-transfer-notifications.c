@@ -10,19 +10,18 @@ static void
 on_state_changed (InfApplication *application, InfTransferItem *item)
 {
   GtkWindow *window = gtk_application_get_active_window (GTK_APPLICATION (application));
-  const char *transfer = inf_item_get_string (item, "id");
-  const char *name = inf_item_get_string (item, "title");
-  gboolean is_offer = inf_item_get_boolean (item, "is-offer");
+  const char *transfer = item->view.id;
+  const char *name = item->title;
+  gboolean is_offer = item->is_offer;
   g_autofree char *id = g_strconcat ("transfer-", transfer, NULL);
   g_autofree char *title = NULL;
 
   if (is_offer)
     /* Translators: node name, file name */
-    title = g_strdup_printf (_ ("%s wants to send you “%s”"), inf_item_get_string (item, "from"),
-                             name);
-  else if (inf_transfer_item_has_kind (item, "send") && inf_item_get_boolean (item, "has-ended")
-           && !inf_transfer_item_has_state (item, "cancelled"))
-    title = g_strdup_printf ("%s: %s", name, inf_item_get_string (item, "status"));
+    title = g_strdup_printf (_ ("%s wants to send you “%s”"), item->view.from, name);
+  else if (item->kind == INF_TRANSFER_KIND_SEND && item->has_ended
+           && item->view.state != INF_TRANSFER_CANCELLED)
+    title = g_strdup_printf ("%s: %s", name, item->status);
 
   /* An active window shows a toast instead. */
   if (!title || (window && gtk_window_is_active (window)))

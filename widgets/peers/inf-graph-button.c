@@ -52,8 +52,7 @@ inf_graph_button_new (InfPeerItem *peer)
   InfGraphButton *self = g_object_new (INF_TYPE_GRAPH_BUTTON, NULL);
 
   self->peer = g_object_ref (peer);
-  self->key = g_strconcat (inf_item_get_string (peer, "name"), " ",
-                           inf_item_get_string (peer, "id"), NULL);
+  self->key = g_strconcat (peer->view.name, " ", peer->view.id, NULL);
   self->node = (InfGraphNode){ .key = self->key, .label = INF_GRAPH_LABEL_NONE };
   return self;
 }
@@ -80,13 +79,12 @@ inf_graph_button_get_node (InfGraphButton *self)
 gboolean
 inf_graph_button_update (InfGraphButton *self, gboolean is_searched, gboolean is_match)
 {
-  const char *summary = inf_item_get_string (self->peer, "summary");
-  const char *style = inf_item_get_string (self->peer, "style");
-  gboolean is_self = inf_item_get_boolean (self->peer, "is-self");
+  const char *summary = self->peer->summary;
+  const char *style = self->peer->style;
+  gboolean is_self = self->peer->is_self;
   gboolean is_dimmed = is_searched && !is_match;
-  int priority
-      = 8 * (is_searched && is_match) + 4 * (*inf_item_get_string (self->peer, "role") != '\0')
-        + 2 * inf_item_get_boolean (self->peer, "is-job-host") + g_str_equal (style, "busy");
+  int priority = 8 * (is_searched && is_match) + 4 * (*self->peer->role != '\0')
+                 + 2 * self->peer->is_job_host + g_str_equal (style, "busy");
   gboolean has_changed = priority != self->node.priority || is_dimmed != self->is_dimmed;
 
   if (!gtk_widget_has_css_class (GTK_WIDGET (self), style))
@@ -117,9 +115,9 @@ append_part (GString *text, const char *separator, const char *part)
 static PangoLayout *
 create_layout (InfGraphButton *self, InfGraphLabel label)
 {
-  const char *ip = inf_item_get_string (self->peer, "ip");
-  const char *role = inf_item_get_string (self->peer, "role");
-  g_autoptr (GString) text = g_string_new (inf_item_get_string (self->peer, "name"));
+  const char *ip = self->peer->ip;
+  const char *role = self->peer->role;
+  g_autoptr (GString) text = g_string_new (self->peer->view.name);
   g_autoptr (PangoAttrList) attributes = pango_attr_list_new ();
   PangoAttribute *bold = pango_attr_weight_new (PANGO_WEIGHT_BOLD);
   PangoAttribute *dim = pango_attr_foreground_alpha_new ((guint16)(DETAILS_ALPHA * G_MAXUINT16));
@@ -136,8 +134,7 @@ create_layout (InfGraphButton *self, InfGraphLabel label)
     {
       append_part (text, " · ", role);
       append_part (text, "\n", ip);
-      append_part (text, label == INF_GRAPH_LABEL_WIDE && *ip ? " · " : "\n",
-                   inf_item_get_string (self->peer, "capacity"));
+      append_part (text, label == INF_GRAPH_LABEL_WIDE && *ip ? " · " : "\n", self->peer->capacity);
     }
   PangoLayout *layout
       = gtk_widget_create_pango_layout (gtk_widget_get_parent (GTK_WIDGET (self)), text->str);

@@ -1,5 +1,9 @@
 #include "widgets/peers/inf-grid-activity.h"
 
+#include "common/views/inf-file-view.h"
+#include "common/views/inf-job-view.h"
+#include "common/views/inf-lease-view.h"
+
 #define POLL_INTERVAL_MS 1000
 
 struct _InfGridActivity
@@ -33,66 +37,58 @@ set_links (InfGridActivity *self, const char *type, const char *id, GVariantBuil
   g_signal_emit (self, changed_signal, 0);
 }
 
-static const char *
-lookup_string (GVariant *dictionary, const char *key)
-{
-  const char *text = "";
-
-  g_variant_lookup (dictionary, key, "&s", &text);
-  return text;
-}
-
 static void
-update_job (InfGridActivity *self, GVariant *job)
+update_job (InfGridActivity *self, GVariant *value)
 {
-  static const char *const states[]
-      = { "staging", "checking", "launching", "running", "collecting", NULL };
+  g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, value, NULL);
   GVariantBuilder links = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(uss)"));
-  g_autoptr (GVariant) usage = g_variant_lookup_value (job, "usage", G_VARIANT_TYPE ("aa{sv}"));
-  const char *state = lookup_string (job, "state");
 
-  for (gsize i = 0; usage && g_strv_contains (states, state) && i < g_variant_n_children (usage);
-       i++)
+  if (!job)
+    return;
+  gboolean is_on_hosts = job->state >= INF_JOB_STAGING && job->state <= INF_JOB_COLLECTING;
+  for (guint i = 0; is_on_hosts && i < job->usage->len; i++)
     {
-      g_autoptr (GVariant) host = g_variant_get_child_value (usage, i);
+      const InfUsageView *host = job->usage->pdata[i];
 
-      g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_JOB, "", lookup_string (host, "id"));
-      if (g_str_equal (state, "collecting"))
-        g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_TRANSFER, lookup_string (host, "id"),
-                               "");
+      g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_JOB, "", host->id);
+      if (job->state == INF_JOB_COLLECTING)
+        g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_TRANSFER, host->id, "");
     }
-  set_links (self, "job", lookup_string (job, "id"), &links);
+  set_links (self, "job", job->id, &links);
 }
 
 static void
-update_lease (InfGridActivity *self, GVariant *lease)
+update_lease (InfGridActivity *self, GVariant *value)
 {
+  g_autoptr (InfLeaseView) lease = inf_record_from_variant (&inf_lease_view_type, value, NULL);
   GVariantBuilder links = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(uss)"));
-  const char *submitter = lookup_string (lease, "submitter");
-  const char *state = lookup_string (lease, "state");
-  g_autofree const char **hosts = NULL;
 
-  if (*submitter && !g_str_equal (state, "closed"))
+  if (!lease)
+    return;
+  if (*lease->submitter && lease->state != INF_HOST_LEASE_CLOSED)
     {
-      g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_JOB, submitter, "");
-      g_variant_lookup (lease, "hosts", "^a&s", &hosts);
-      for (guint i = 0; hosts && hosts[i]; i++)
-        g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_JOB, submitter, hosts[i]);
-      if (g_str_equal (state, "staging"))
-        g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_TRANSFER, submitter, "");
+      g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_JOB, lease->submitter, "");
+      for (guint i = 0; lease->hosts[i]; i++)
+        g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_JOB, lease->submitter,
+                               lease->hosts[i]);
+      if (lease->state == INF_HOST_LEASE_STAGING)
+        g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_TRANSFER, lease->submitter, "");
     }
-  set_links (self, "lease", lookup_string (lease, "id"), &links);
+  set_links (self, "lease", lease->id, &links);
 }
 
 static void
-update_transfer (InfGridActivity *self, GVariant *transfer)
+update_transfer (InfGridActivity *self, GVariant *value)
 {
+  g_autoptr (InfTransferView) transfer
+      = inf_record_from_variant (&inf_transfer_view_type, value, NULL);
   GVariantBuilder links = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(uss)"));
-  const char *sender = lookup_string (transfer, "from-id");
 
-  if (*sender && g_str_equal (lookup_string (transfer, "state"), "fetching"))
-    g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_TRANSFER, sender, "");
-  set_links (self, "transfer", lookup_string (transfer, "id"), &links);
+  if (!transfer)
+    return;
+  if (*transfer->from_id && transfer->state == INF_TRANSFER_FETCHING)
+    g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_TRANSFER, transfer->from_id, "");
+  set_links (self, "transfer", transfer->id, &links);
 }
 
 static void

@@ -94,16 +94,12 @@ update_edges (InfPeerGraph *self)
   FOR_EACH_BUTTON (button, self)
     {
       InfPeerItem *peer = inf_graph_button_get_peer (button);
-      GVariantIter iter;
-      const char *id;
 
-      if (self->layout.nodes->len > MAX_NODES_WITH_ALL_EDGES && button != pointed
-          && !inf_item_get_boolean (peer, "is-self"))
+      if (self->layout.nodes->len > MAX_NODES_WITH_ALL_EDGES && button != pointed && !peer->is_self)
         continue;
-      g_variant_iter_init (&iter, inf_item_get (peer, "neighbor-ids"));
-      while (g_variant_iter_next (&iter, "&s", &id))
+      for (char **id = peer->neighbor_ids; *id; id++)
         add_edge (self, edges, button == pointed ? INF_GRAPH_EDGE_POINTED : INF_GRAPH_EDGE_NEIGHBOR,
-                  peer, inf_peer_list_find (self->list, id));
+                  peer, inf_peer_list_find (self->list, *id));
     }
   for (guint i = 0; i < links->len; i++)
     {
@@ -233,7 +229,7 @@ choose_peers (InfPeerGraph *self)
         g_autoptr (InfPeerItem) peer = g_list_model_get_item (G_LIST_MODEL (self->list), i);
 
         if (pass == 2 || (pass == 1 && is_searched (self) && gtk_filter_match (self->filter, peer))
-            || *inf_item_get_string (peer, "role") || inf_item_get_boolean (peer, "is-job-host"))
+            || *peer->role || peer->is_job_host)
           g_hash_table_add (chosen, peer);
       }
   return chosen;

@@ -6,262 +6,143 @@
 #include <glib/gi18n.h>
 #include <string.h>
 
-struct _InfPeerItem
-{
-  InfItem parent_instance;
-};
-
 G_DEFINE_FINAL_TYPE (InfPeerItem, inf_peer_item, INF_TYPE_ITEM)
 
-static gboolean
-has_state (InfItem *peer, const char *state)
+static char *
+get_ip (const char *address)
 {
-  return g_str_equal (inf_item_get_string (peer, "state"), state);
-}
-
-static GVariant *
-derive_is_self (InfItem *peer)
-{
-  return g_variant_new_boolean (has_state (peer, "self"));
-}
-
-static GVariant *
-derive_is_remote (InfItem *peer)
-{
-  return g_variant_new_boolean (!has_state (peer, "self"));
-}
-
-static GVariant *
-derive_is_online (InfItem *peer)
-{
-  return g_variant_new_boolean (has_state (peer, "self") || has_state (peer, "alive")
-                                || has_state (peer, "reclaimed"));
-}
-
-static GVariant *
-derive_ip (InfItem *peer)
-{
-  const char *address = inf_item_get_string (peer, "address");
   const char *start = address + (*address == '[');
 
-  return g_variant_new_take_string (
-      g_strndup (start, strcspn (start, *address == '[' ? "]" : ":")));
+  return g_strndup (start, strcspn (start, *address == '[' ? "]" : ":"));
 }
 
 /* Sorts by the first 8 bytes of the address, so that 10.0.0.9 comes before 10.0.0.10. */
-static GVariant *
-derive_ip_order (InfItem *peer)
+static guint64
+get_ip_order (const char *text)
 {
-  g_autoptr (GInetAddress) ip = g_inet_address_new_from_string (inf_item_get_string (peer, "ip"));
+  g_autoptr (GInetAddress) ip = g_inet_address_new_from_string (text);
   guint64 order = 0;
 
   for (gsize i = 0; ip && i < MIN (g_inet_address_get_native_size (ip), sizeof order); i++)
     order = order << 8 | g_inet_address_to_bytes (ip)[i];
-  return g_variant_new_uint64 (order);
+  return order;
 }
 
-/* A node that does not share reports no free slots, although none may be in use. */
-static GVariant *
-derive_slots_busy (InfItem *peer)
+static char *
+format_capacity (const InfPeerItem *self)
 {
-  gint64 busy
-      = inf_item_get_integer (peer, "slots-total") - inf_item_get_integer (peer, "slots-free");
-
-  return g_variant_new_uint32 (inf_item_get_boolean (peer, "is-sharing") ? MAX (busy, 0) : 0);
-}
-
-static GVariant *
-derive_is_sharing (InfItem *peer)
-{
-  return g_variant_new_boolean (inf_item_get_boolean (peer, "hosting")
-                                && inf_item_get_boolean (peer, "is-online")
-                                && !has_state (peer, "reclaimed"));
-}
-
-static GVariant *
-derive_capacity (InfItem *peer)
-{
-  static const char *const states[][2] = {
-    { "reclaimed", N_ ("Sharing paused") },
-    { "suspect", N_ ("Not responding") },
-    { "dead", N_ ("Offline") },
-    { "left", N_ ("Disconnected") },
-    { "away", N_ ("Suspended") },
+  static const char *const states[] = {
+    [INF_PEER_STATUS_RECLAIMED] = N_ ("Sharing paused"),
+    [INF_PEER_STATUS_SUSPECT] = N_ ("Not responding"),
+    [INF_PEER_STATUS_AWAY] = N_ ("Suspended"),
+    [INF_PEER_STATUS_DEAD] = N_ ("Offline"),
+    [INF_PEER_STATUS_LEFT] = N_ ("Disconnected"),
   };
-  guint total = (guint)inf_item_get_integer (peer, "slots-total");
-  guint busy = (guint)inf_item_get_integer (peer, "slots-busy");
+  guint total = self->view.slots_total;
 
-  for (guint i = 0; i < G_N_ELEMENTS (states); i++)
-    if (has_state (peer, states[i][0]))
-      return g_variant_new_string (_ (states[i][1]));
-  if (!inf_item_get_boolean (peer, "is-sharing"))
-    return g_variant_new_string (_ ("Not sharing"));
-  if (busy == 0)
-    return g_variant_new_printf (ngettext ("%u core free", "%u cores free", total), total);
-  return g_variant_new_printf (ngettext ("%u of %u core busy", "%u of %u cores busy", total), busy,
-                               total);
+  if (states[self->view.state])
+    return g_strdup (_ (states[self->view.state]));
+  if (!self->is_sharing)
+    return g_strdup (_ ("Not sharing"));
+  if (self->slots_busy == 0)
+    return g_strdup_printf (ngettext ("%u core free", "%u cores free", total), total);
+  return g_strdup_printf (ngettext ("%u of %u core busy", "%u of %u cores busy", total),
+                          self->slots_busy, total);
 }
 
 /* The CSS class for the node's color. */
-static GVariant *
-derive_style (InfItem *peer)
+static const char *
+get_style (const InfPeerItem *self)
 {
-  if (has_state (peer, "suspect"))
-    return g_variant_new_string ("suspect");
-  if (!inf_item_get_boolean (peer, "is-online"))
-    return g_variant_new_string ("offline");
-  if (inf_item_get_boolean (peer, "is-job-host") || inf_item_get_integer (peer, "slots-busy"))
-    return g_variant_new_string ("busy");
-  if (inf_item_get_boolean (peer, "is-submitter"))
-    return g_variant_new_string ("submitter");
-  return g_variant_new_string (inf_item_get_boolean (peer, "is-sharing") ? "free" : "idle");
-}
-
-static GVariant *
-derive_role (InfItem *peer)
-{
-  if (inf_item_get_boolean (peer, "is-self"))
-    return g_variant_new_string (_ ("this node"));
-  return g_variant_new_string (inf_item_get_boolean (peer, "is-submitter") ? _ ("submitter") : "");
+  if (self->view.state == INF_PEER_STATUS_SUSPECT)
+    return "suspect";
+  if (!self->is_online)
+    return "offline";
+  if (self->is_job_host || self->slots_busy)
+    return "busy";
+  if (self->is_submitter)
+    return "submitter";
+  return self->is_sharing ? "free" : "idle";
 }
 
 /* Describes the node in one line, for tooltips and screen readers. */
-static GVariant *
-derive_summary (InfItem *peer)
+static char *
+summarize (const InfPeerItem *self)
 {
-  static const char *const parts[] = { "role", "ip", "capacity" };
-  GString *text = g_string_new (inf_item_get_string (peer, "name"));
+  const char *parts[]
+      = { self->role, self->ip, self->capacity, self->is_receiving ? _ ("receiving files") : "" };
+  GString *text = g_string_new (self->view.name);
 
   for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
-    if (*inf_item_get_string (peer, parts[i]))
-      g_string_append_printf (text, " · %s", inf_item_get_string (peer, parts[i]));
-  if (inf_item_get_boolean (peer, "is-receiving"))
-    g_string_append_printf (text, " · %s", _ ("receiving files"));
-  return g_variant_new_take_string (g_string_free (text, FALSE));
+    if (*parts[i])
+      g_string_append_printf (text, " · %s", parts[i]);
+  return g_string_free (text, FALSE);
 }
 
-static GVariant *
-derive_search_text (InfItem *peer)
+static void
+derive (gpointer item)
 {
-  return g_variant_new_printf (
-      "%s\n%s\n%s\n%s", inf_item_get_string (peer, "name"), inf_item_get_string (peer, "id"),
-      inf_item_get_string (peer, "address"), inf_item_get_string (peer, "os"));
+  InfPeerItem *self = item;
+  const InfPeerView *peer = &self->view;
+
+  self->is_self = peer->state == INF_PEER_STATUS_SELF;
+  self->is_remote = !self->is_self;
+  gboolean is_available = self->is_self || peer->state == INF_PEER_STATUS_ALIVE;
+  self->is_online = is_available || peer->state == INF_PEER_STATUS_RECLAIMED;
+  self->is_sharing = is_available && peer->is_hosting;
+  /* A node that does not share reports no free slots, although none may be in use. */
+  self->slots_busy
+      = self->is_sharing ? peer->slots_total - MIN (peer->slots_free, peer->slots_total) : 0;
+  self->ip = get_ip (peer->address);
+  self->ip_order = get_ip_order (self->ip);
+  self->capacity = format_capacity (self);
+  self->style = g_strdup (get_style (self));
+  self->role = g_strdup (self->is_self        ? _ ("this node")
+                         : self->is_submitter ? _ ("submitter")
+                                              : "");
+  self->summary = summarize (self);
+  self->search_text = g_strjoin ("\n", peer->name, peer->id, peer->address, peer->os, NULL);
+  self->memory_text = peer->memory_bytes ? inf_ui_format_size (peer->memory_bytes) : NULL;
+  self->price_text = self->is_sharing ? inf_ui_format_price (MIN (peer->price, G_MAXINT64)) : NULL;
+  self->rtt_text = inf_ui_format_round_trip (self->is_online ? peer->rtt_us : -1);
+  self->rtt_order = (guint64)peer->rtt_us; /* sorts unknown times (-1) last */
+  self->system = g_strconcat (peer->os, *peer->os && *peer->arch ? ", " : "", peer->arch, NULL);
+  self->short_id = inf_ui_format_short_id (peer->id);
+
+  /* Unlike "neighbors", these do not change with every round-trip time. */
+  self->n_neighbors = self->is_online ? peer->neighbors->len : 0;
+  self->neighbor_ids = g_new0 (char *, self->n_neighbors + 1);
+  for (guint i = 0; i < self->n_neighbors; i++)
+    self->neighbor_ids[i] = g_strdup (((InfNeighborView *)peer->neighbors->pdata[i])->id);
 }
 
-/* Unlike "neighbors", this does not change with every round-trip time. */
-static GVariant *
-derive_neighbor_ids (InfItem *peer)
-{
-  GVariantBuilder ids;
-  GVariantIter iter;
-  const char *id;
-
-  g_variant_builder_init (&ids, G_VARIANT_TYPE_STRING_ARRAY);
-  g_variant_iter_init (&iter, inf_item_get (peer, "neighbors"));
-  while (inf_item_get_boolean (peer, "is-online")
-         && g_variant_iter_next (&iter, "(&sxi)", &id, NULL, NULL))
-    g_variant_builder_add (&ids, "s", id);
-  return g_variant_builder_end (&ids);
-}
-
-static GVariant *
-derive_n_neighbors (InfItem *peer)
-{
-  return g_variant_new_uint32 ((guint)g_variant_n_children (inf_item_get (peer, "neighbor-ids")));
-}
-
-static GVariant *
-derive_memory_text (InfItem *peer)
-{
-  gint64 size_bytes = inf_item_get_integer (peer, "memory-bytes");
-
-  return g_variant_new_take_string (size_bytes ? inf_ui_format_size (size_bytes) : g_strdup (""));
-}
-
-static GVariant *
-derive_price_text (InfItem *peer)
-{
-  if (!inf_item_get_boolean (peer, "is-sharing"))
-    return g_variant_new_string ("");
-  return g_variant_new_take_string (inf_ui_format_price (inf_item_get_integer (peer, "price")));
-}
-
-static GVariant *
-derive_rtt_text (InfItem *peer)
-{
-  gboolean is_online = inf_item_get_boolean (peer, "is-online");
-
-  return g_variant_new_take_string (
-      inf_ui_format_round_trip (is_online ? inf_item_get_integer (peer, "rtt-us") : -1));
-}
-
-/* Sorts unknown times (-1) last. */
-static GVariant *
-derive_rtt_order (InfItem *peer)
-{
-  return g_variant_new_uint64 ((guint64)inf_item_get_integer (peer, "rtt-us"));
-}
-
-static GVariant *
-derive_system (InfItem *peer)
-{
-  const char *os = inf_item_get_string (peer, "os");
-  const char *arch = inf_item_get_string (peer, "arch");
-
-  return g_variant_new_printf ("%s%s%s", os, *os && *arch ? ", " : "", arch);
-}
-
-static GVariant *
-derive_short_id (InfItem *peer)
-{
-  return g_variant_new_take_string (inf_ui_format_short_id (inf_item_get_string (peer, "id")));
-}
+static const InfField derived_fields[] = {
+  { "is-self", INF_BOOLEAN (InfPeerItem, is_self) },
+  { "is-remote", INF_BOOLEAN (InfPeerItem, is_remote) },
+  { "is-online", INF_BOOLEAN (InfPeerItem, is_online) },
+  { "ip", INF_STRING (InfPeerItem, ip) },
+  { "ip-order", INF_UINT64 (InfPeerItem, ip_order) },
+  { "slots-busy", INF_UINT32 (InfPeerItem, slots_busy) },
+  { "capacity", INF_STRING (InfPeerItem, capacity) },
+  { "style", INF_STRING (InfPeerItem, style) },
+  { "role", INF_STRING (InfPeerItem, role) },
+  { "summary", INF_STRING (InfPeerItem, summary) },
+  { "search-text", INF_STRING (InfPeerItem, search_text) },
+  { "neighbor-ids", INF_STRV (InfPeerItem, neighbor_ids) },
+  { "n-neighbors", INF_UINT32 (InfPeerItem, n_neighbors) },
+  { "memory-text", INF_STRING (InfPeerItem, memory_text) },
+  { "price-text", INF_STRING (InfPeerItem, price_text) },
+  { "rtt-text", INF_STRING (InfPeerItem, rtt_text) },
+  { "rtt-order", INF_UINT64 (InfPeerItem, rtt_order) },
+  { "system", INF_STRING (InfPeerItem, system) },
+  { "short-id", INF_STRING (InfPeerItem, short_id) },
+};
 
 static void
 inf_peer_item_class_init (InfPeerItemClass *klass)
 {
-  static const InfItemField fields[] = {
-    { "id", "s" },
-    { "name", "s" },
-    { "state", "s" },
-    { "address", "s" },
-    { "os", "s" },
-    { "arch", "s" },
-    { "version", "s" },
-    { "hosting", "b" },
-    { "slots-total", "u" },
-    { "slots-free", "u" },
-    { "memory-bytes", "t" },
-    { "price", "t" },
-    { "rtt-us", "x", "-1" },
-    { "neighbors", "a(sxi)" },
-    /* InfPeerList sets these three from the jobs and transfers. */
-    { "is-submitter", "b" },
-    { "is-job-host", "b" },
-    { "is-receiving", "b" },
-    { "is-self", "b", NULL, derive_is_self },
-    { "is-remote", "b", NULL, derive_is_remote },
-    { "is-online", "b", NULL, derive_is_online },
-    { "is-sharing", "b", NULL, derive_is_sharing },
-    { "ip", "s", NULL, derive_ip },
-    { "ip-order", "t", NULL, derive_ip_order },
-    { "slots-busy", "u", NULL, derive_slots_busy },
-    { "capacity", "s", NULL, derive_capacity },
-    { "style", "s", NULL, derive_style },
-    { "role", "s", NULL, derive_role },
-    { "summary", "s", NULL, derive_summary },
-    { "search-text", "s", NULL, derive_search_text },
-    { "neighbor-ids", "as", NULL, derive_neighbor_ids },
-    { "n-neighbors", "u", NULL, derive_n_neighbors },
-    { "memory-text", "s", NULL, derive_memory_text },
-    { "price-text", "s", NULL, derive_price_text },
-    { "rtt-text", "s", NULL, derive_rtt_text },
-    { "rtt-order", "t", NULL, derive_rtt_order },
-    { "system", "s", NULL, derive_system },
-    { "short-id", "s", NULL, derive_short_id },
-  };
-
-  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_record (klass, &inf_peer_view_type, offsetof (InfPeerItem, view));
+  inf_item_class_set_derived (klass, derived_fields, G_N_ELEMENTS (derived_fields), derive);
 }
 
 static void

@@ -48,7 +48,7 @@ find_self (InfPeerList *self)
     {
       g_autoptr (InfPeerItem) item = g_list_model_get_item (G_LIST_MODEL (self), i);
 
-      if (inf_item_get_boolean (item, "is-self"))
+      if (item->is_self)
         return item;
     }
   return NULL;
@@ -61,13 +61,6 @@ clear_link (gpointer data)
 
   g_object_unref (link->from);
   g_object_unref (link->to);
-}
-
-static void
-set_flag (InfPeerItem *item, const char *name, gboolean value)
-{
-  if (inf_item_get_boolean (item, name) != value)
-    inf_item_set (item, name, g_variant_new_boolean (value));
 }
 
 static void
@@ -87,9 +80,13 @@ update_roles (InfPeerList *self, GArray *links_to_update)
           is_host |= link->kind == INF_ACTIVITY_JOB && link->to == item;
           is_receiving |= link->kind == INF_ACTIVITY_TRANSFER && link->to == item;
         }
-      set_flag (item, "is-submitter", is_submitter);
-      set_flag (item, "is-job-host", is_host);
-      set_flag (item, "is-receiving", is_receiving);
+      if (item->is_submitter == is_submitter && item->is_job_host == is_host
+          && item->is_receiving == is_receiving)
+        continue;
+      item->is_submitter = is_submitter;
+      item->is_job_host = is_host;
+      item->is_receiving = is_receiving;
+      inf_item_update (item, NULL);
     }
 }
 
@@ -166,22 +163,19 @@ on_items_changed (InfPeerList *self, guint position, guint n_removed, guint n_ad
 static void
 merge_peers (InfPeerList *self, GVariant *peers)
 {
-  g_autoptr (GHashTable) listed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) listed = g_hash_table_new (NULL, NULL);
 
   for (gsize i = 0; i < g_variant_n_children (peers); i++)
     {
       g_autoptr (GVariant) peer = g_variant_get_child_value (peers, i);
-      char *id;
-
-      if (g_variant_lookup (peer, "id", "s", &id))
-        g_hash_table_add (listed, id);
+      g_hash_table_add (listed, inf_keyed_list_find_item (INF_KEYED_LIST (self), peer));
     }
   for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self)); i > 0; i--)
     {
       g_autoptr (InfPeerItem) item = g_list_model_get_item (G_LIST_MODEL (self), i - 1);
 
-      if (!g_hash_table_contains (listed, inf_item_get_string (item, "id")))
-        inf_keyed_list_remove (INF_KEYED_LIST (self), inf_item_get_string (item, "id"));
+      if (!g_hash_table_contains (listed, item))
+        inf_keyed_list_remove (INF_KEYED_LIST (self), item->view.id);
     }
   inf_keyed_list_update_all (INF_KEYED_LIST (self), peers, INF_LIST_LAST);
 }
@@ -300,9 +294,9 @@ summarize (InfPeerList *self)
     {
       g_autoptr (InfPeerItem) item = g_list_model_get_item (G_LIST_MODEL (self), i);
 
-      if (inf_item_get_boolean (item, "is-sharing"))
-        total += (guint)inf_item_get_integer (item, "slots-total");
-      busy += (guint)inf_item_get_integer (item, "slots-busy");
+      if (item->is_sharing)
+        total += item->view.slots_total;
+      busy += item->slots_busy;
     }
   if (total == 0)
     return g_steal_pointer (&nodes);

@@ -50,8 +50,7 @@ format_neighbors (GBinding *binding, const GValue *from, GValue *result, gpointe
       InfPeerItem *neighbor = inf_peer_list_find (list, *id);
 
       if (neighbor)
-        g_string_append_printf (names, "%s%s", names->len ? ", " : "",
-                                inf_item_get_string (neighbor, "name"));
+        g_string_append_printf (names, "%s%s", names->len ? ", " : "", neighbor->view.name);
     }
   g_value_take_string (result, g_string_free (names, FALSE));
   return TRUE;
@@ -79,18 +78,16 @@ add_detail (InfPeerWindow *self, const char *title, const char *property,
 static void
 on_send_clicked (InfPeerWindow *self)
 {
-  inf_send_file_choose (self->parent, inf_peer_list_get_service (self->list),
-                        inf_item_get_string (self->peer, "id"),
-                        inf_item_get_string (self->peer, "name"));
+  inf_send_file_choose (self->parent, inf_peer_list_get_service (self->list), self->peer->view.id,
+                        self->peer->view.name);
   gtk_window_destroy (GTK_WINDOW (self));
 }
 
 static void
 on_browse_clicked (InfPeerWindow *self)
 {
-  gtk_widget_activate_action (self->parent, "win.browse-files", "(ss)",
-                              inf_item_get_string (self->peer, "id"),
-                              inf_item_get_string (self->peer, "name"));
+  gtk_widget_activate_action (self->parent, "win.browse-files", "(ss)", self->peer->view.id,
+                              self->peer->view.name);
   gtk_window_destroy (GTK_WINDOW (self));
 }
 
@@ -99,7 +96,7 @@ on_removed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfPeerWindow) self = user_data;
   GtkWidget *toasts = gtk_widget_get_ancestor (self->parent, ADW_TYPE_TOAST_OVERLAY);
-  const char *name = inf_item_get_string (self->peer, "name");
+  const char *name = self->peer->view.name;
   gboolean is_closed = g_cancellable_is_cancelled (self->cancellable);
   g_autoptr (GError) error = NULL;
   g_autofree char *message = NULL;
@@ -107,7 +104,7 @@ on_removed (GObject *source, GAsyncResult *result, gpointer user_data)
   if (inf_dbus_node1_call_remove_member_finish (INF_DBUS_NODE1 (source), result, &error))
     {
       message = g_strdup_printf (_ ("Removed %s from the grid"), name);
-      inf_keyed_list_remove (INF_KEYED_LIST (self->list), inf_item_get_string (self->peer, "id"));
+      inf_keyed_list_remove (INF_KEYED_LIST (self->list), self->peer->view.id);
     }
   else
     {
@@ -133,15 +130,15 @@ static void
 on_remove_confirmed (InfPeerWindow *self)
 {
   gtk_widget_set_sensitive (self->remove, FALSE);
-  inf_dbus_node1_call_remove_member (get_node (self), inf_item_get_string (self->peer, "id"), NULL,
-                                     on_removed, g_object_ref (self));
+  inf_dbus_node1_call_remove_member (get_node (self), self->peer->view.id, NULL, on_removed,
+                                     g_object_ref (self));
 }
 
 static void
 on_remove_clicked (InfPeerWindow *self)
 {
   g_autofree char *heading
-      = g_strdup_printf (_ ("Remove %s from the Grid?"), inf_item_get_string (self->peer, "name"));
+      = g_strdup_printf (_ ("Remove %s from the Grid?"), self->peer->view.name);
   AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
       GTK_WINDOW (self), heading,
       _ ("The node will no longer be able to run jobs, host jobs or share files in this grid.")));
@@ -172,7 +169,7 @@ on_inviters_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_variant_iter_init (&iter, inviters);
   while (g_variant_iter_next (&iter, "(&s&s)", &id, NULL))
     {
-      if (g_str_equal (id, inf_item_get_string (self->peer, "id")))
+      if (g_str_equal (id, self->peer->view.id))
         return;
       is_inviter |= g_strcmp0 (id, inf_dbus_node1_get_peer_id (node)) == 0;
     }
@@ -248,9 +245,9 @@ inf_peer_window_show (GtkWidget *parent, InfPeerList *list, InfPeerItem *peer)
   add_detail (self, _ ("Node ID"), "short-id", NULL);
   g_signal_connect_object (service, "notify::state", G_CALLBACK (gtk_window_close), self,
                            G_CONNECT_SWAPPED);
-  if (inf_item_get_boolean (peer, "is-remote") && inf_dbus_node1_get_is_founder (node))
+  if (peer->is_remote && inf_dbus_node1_get_is_founder (node))
     gtk_widget_set_visible (self->remove, TRUE);
-  else if (inf_item_get_boolean (peer, "is-remote"))
+  else if (peer->is_remote)
     inf_dbus_node1_call_list_inviters (node, self->cancellable, on_inviters_listed, self);
   gtk_window_present (GTK_WINDOW (self));
 }

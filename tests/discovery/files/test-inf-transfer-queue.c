@@ -70,7 +70,7 @@ static void
 on_changed (InfTransferQueue *transfers, const InfTransfer *transfer, gpointer user_data)
 {
   Fixture *f = user_data;
-  const char *state = inf_transfer_state_to_text (transfer->state);
+  const char *state = inf_transfer_state_names[transfer->state];
   g_autofree char *before = f->states;
 
   f->states = before && g_str_has_suffix (before, state)
