@@ -3,13 +3,11 @@
 #include <gio/gio.h>
 
 /* Lower property ids are left for the subclass. */
-#define FIRST_FIELD_ID 1000
 #define FIRST_RECORD_ID 2000
 #define FIRST_DERIVED_ID 3000
 
 typedef struct
 {
-  GPtrArray *values;   /* a GVariant for each field; NULL until first use */
   GPtrArray *notified; /* for each derived field, the GVariant that was last notified */
 } InfItemPrivate;
 
@@ -77,7 +75,6 @@ inf_item_finalize (GObject *object)
     inf_record_clear (klass->record, get_record (object));
   clear_derived (INF_ITEM (object));
   g_ptr_array_unref (priv->notified);
-  g_clear_pointer (&priv->values, g_ptr_array_unref);
   G_OBJECT_CLASS (inf_item_parent_class)->finalize (object);
 }
 
@@ -94,31 +91,6 @@ inf_item_class_init (InfItemClass *klass)
 static void
 inf_item_init (InfItem *self)
 {
-}
-
-static GPtrArray *
-get_values (InfItem *self)
-{
-  InfItemPrivate *priv = inf_item_get_instance_private (self);
-  InfItemClass *klass = INF_ITEM_GET_CLASS (self);
-
-  if (!priv->values)
-    {
-      priv->values = g_ptr_array_new_full (klass->n_fields, (GDestroyNotify)g_variant_unref);
-      for (guint i = 0; i < klass->n_fields; i++)
-        g_ptr_array_add (priv->values, g_variant_ref (klass->initial_values[i]));
-    }
-  return priv->values;
-}
-
-/* Returns the index of a field, or -1. */
-static int
-find_field (InfItemClass *klass, const char *name)
-{
-  for (guint i = 0; i < klass->n_fields; i++)
-    if (g_str_equal (klass->fields[i].name, name))
-      return i;
-  return -1;
 }
 
 static GParamSpec *
@@ -148,47 +120,6 @@ create_property (const char *name, const char *type)
       if (g_str_equal (type, "as"))
         return g_param_spec_boxed (name, NULL, NULL, G_TYPE_STRV, flags);
       return g_param_spec_variant (name, NULL, NULL, G_VARIANT_TYPE (type), NULL, flags);
-    }
-}
-
-static GVariant *
-create_initial_value (const InfItemField *field)
-{
-  const GVariantType *type = G_VARIANT_TYPE (field->type);
-
-  if (field->initial)
-    return g_variant_parse (type, field->initial, NULL, NULL, NULL);
-
-  /* Empty serialized data stands for the zero value of any type. */
-  g_autoptr (GVariant) empty
-      = g_variant_ref_sink (g_variant_new_from_data (type, "", 0, FALSE, NULL, NULL));
-  return g_variant_get_normal_form (empty);
-}
-
-/**
- * inf_item_class_set_fields:
- * @fields: a static table
- *
- * Installs a property for each field. A subclass that has properties of its own sets its
- * `get_property` first, and passes unknown ids on to inf_item_get_property().
- */
-void
-inf_item_class_set_fields (InfItemClass *klass, const InfItemField *fields, guint n_fields)
-{
-  GObjectClass *object_class = G_OBJECT_CLASS (klass);
-
-  if (!object_class->get_property)
-    object_class->get_property = inf_item_get_property;
-  klass->fields = fields;
-  klass->n_fields = n_fields;
-  klass->properties = g_new (GParamSpec *, n_fields);
-  klass->initial_values = g_new (GVariant *, n_fields);
-  for (guint i = 0; i < n_fields; i++)
-    {
-      klass->initial_values[i] = create_initial_value (&fields[i]);
-      g_assert (klass->initial_values[i]);
-      klass->properties[i] = create_property (fields[i].name, fields[i].type);
-      g_object_class_install_property (object_class, FIRST_FIELD_ID + i, klass->properties[i]);
     }
 }
 
@@ -241,15 +172,11 @@ void
 inf_item_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
 {
   InfItemClass *klass = INF_ITEM_GET_CLASS (object);
-  g_autoptr (GVariant) current = NULL;
+  gboolean is_derived = id >= FIRST_DERIVED_ID;
+  const InfField *field = is_derived ? &klass->derived[id - FIRST_DERIVED_ID]
+                                     : &klass->record->fields[id - FIRST_RECORD_ID];
+  g_autoptr (GVariant) current = inf_field_get (field, is_derived ? object : get_record (object));
   g_auto (GValue) converted = G_VALUE_INIT;
-
-  if (id >= FIRST_DERIVED_ID)
-    current = inf_field_get (&klass->derived[id - FIRST_DERIVED_ID], object);
-  else if (id >= FIRST_RECORD_ID)
-    current = inf_field_get (&klass->record->fields[id - FIRST_RECORD_ID], get_record (object));
-  else
-    current = g_variant_ref (get_values (INF_ITEM (object))->pdata[id - FIRST_FIELD_ID]);
 
   if (G_VALUE_HOLDS_VARIANT (value))
     g_value_set_variant (value, current);
@@ -299,23 +226,6 @@ update_derived (InfItem *self)
   return has_changed;
 }
 
-/* Returns whether the field changed. */
-static gboolean
-store_value (InfItem *self, guint index, GVariant *value)
-{
-  GPtrArray *values = get_values (self);
-
-  if (g_variant_equal (values->pdata[index], value))
-    return FALSE;
-  g_variant_unref (values->pdata[index]);
-  /* A child of a large reply would keep the whole reply in memory, so store a copy. */
-  g_autoptr (GBytes) copy = g_bytes_new (g_variant_get_data (value), g_variant_get_size (value));
-  values->pdata[index]
-      = g_variant_ref_sink (g_variant_new_from_bytes (g_variant_get_type (value), copy, FALSE));
-  g_object_notify_by_pspec (G_OBJECT (self), INF_ITEM_GET_CLASS (self)->properties[index]);
-  return TRUE;
-}
-
 /**
  * inf_item_update:
  * @changes: (nullable) (transfer floating): an `a{sv}` with some or all fields; unknown keys and
@@ -327,7 +237,6 @@ void
 inf_item_update (gpointer item, GVariant *changes)
 {
   InfItem *self = item;
-  InfItemClass *klass = INF_ITEM_GET_CLASS (self);
   g_autoptr (GVariant) dictionary = changes ? g_variant_ref_sink (changes) : NULL;
   g_autoptr (InfItem) held = g_object_ref (self);
   gboolean has_changed = FALSE;
@@ -341,23 +250,8 @@ inf_item_update (gpointer item, GVariant *changes)
 
       g_variant_iter_init (&iter, dictionary);
       while (g_variant_iter_loop (&iter, "{&sv}", &key, &value))
-        {
-          int index = find_field (klass, key);
-
-          has_changed |= update_field (self, key, value);
-          if (index >= 0 && !klass->fields[index].derive
-              && g_variant_is_of_type (value, G_VARIANT_TYPE (klass->fields[index].type)))
-            has_changed |= store_value (self, index, value);
-        }
+        has_changed |= update_field (self, key, value);
     }
-  for (guint i = 0; i < klass->n_fields; i++)
-    if (klass->fields[i].derive)
-      {
-        g_autoptr (GVariant) value = g_variant_take_ref (klass->fields[i].derive (self));
-
-        g_assert (g_variant_is_of_type (value, G_VARIANT_TYPE (klass->fields[i].type)));
-        has_changed |= store_value (self, i, value);
-      }
   has_changed |= update_derived (self);
   g_object_thaw_notify (G_OBJECT (held));
   if (has_changed)
@@ -372,70 +266,4 @@ inf_item_set_record (gpointer item, gconstpointer record)
 
   type.form = INF_RECORD_DICTIONARY;
   inf_item_update (item, inf_record_to_variant (&type, record));
-}
-
-/**
- * inf_item_set:
- * @value: (transfer floating): the new value, of the field's type
- */
-void
-inf_item_set (gpointer item, const char *name, GVariant *value)
-{
-  g_return_if_fail (g_variant_is_of_type (value, g_variant_get_type (inf_item_get (item, name))));
-
-  inf_item_update (item, g_variant_new_parsed ("{%s: %v}", name, value));
-}
-
-/**
- * inf_item_get:
- * @name: a field of the item's class; any other name aborts
- *
- * Returns: (transfer none): the value, which is valid until the next update
- */
-GVariant *
-inf_item_get (gpointer item, const char *name)
-{
-  int index = find_field (INF_ITEM_GET_CLASS (item), name);
-
-  if (index < 0)
-    g_error ("%s has no field '%s'", G_OBJECT_TYPE_NAME (item), name);
-  return get_values (item)->pdata[index];
-}
-
-/* Returns a string that is valid until the next update. */
-const char *
-inf_item_get_string (gpointer item, const char *name)
-{
-  return g_variant_get_string (inf_item_get (item, name), NULL);
-}
-
-gboolean
-inf_item_get_boolean (gpointer item, const char *name)
-{
-  return g_variant_get_boolean (inf_item_get (item, name));
-}
-
-/* Reads a field of type `i`, `u`, `x` or `t`. Larger values are clamped to %G_MAXINT64. */
-gint64
-inf_item_get_integer (gpointer item, const char *name)
-{
-  GVariant *value = inf_item_get (item, name);
-
-  switch (g_variant_classify (value))
-    {
-    case G_VARIANT_CLASS_INT32:
-      return g_variant_get_int32 (value);
-    case G_VARIANT_CLASS_UINT32:
-      return g_variant_get_uint32 (value);
-    case G_VARIANT_CLASS_UINT64:
-      return MIN (g_variant_get_uint64 (value), (guint64)G_MAXINT64);
-    default:
-      return g_variant_get_int64 (value);
-    }
-}
-
-double
-inf_item_get_double (gpointer item, const char *name)
-{
-  return g_variant_get_double (inf_item_get (item, name));
 }

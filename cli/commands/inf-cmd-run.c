@@ -19,6 +19,7 @@
 #include "common/inf-job-file.h"
 #include "common/inf-job-paths.h"
 #include "common/inf-task.h"
+#include "common/views/inf-peer-view.h"
 
 #include <string.h>
 
@@ -239,10 +240,10 @@ has_peer (GVariant *peers, const char *name)
 {
   for (gsize i = 0; i < g_variant_n_children (peers); i++)
     {
-      g_autoptr (GVariant) peer = g_variant_get_child_value (peers, i);
-      const char *each;
+      g_autoptr (GVariant) value = g_variant_get_child_value (peers, i);
+      g_autoptr (InfPeerView) peer = inf_record_from_variant (&inf_peer_view_type, value, NULL);
 
-      if (g_variant_lookup (peer, "name", "&s", &each) && g_str_equal (each, name))
+      if (peer && g_str_equal (peer->name, name))
         return TRUE;
     }
   return FALSE;

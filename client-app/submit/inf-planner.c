@@ -1,4 +1,5 @@
 #include "client-app/submit/inf-planner.h"
+#include "common/views/inf-peer-view.h"
 
 #include <glib/gi18n.h>
 
@@ -13,7 +14,7 @@
  * changed, and then plans the job. If the request leaves the number of nodes open, the planner uses
  * as many as are suitable, up to DEFAULT_NODES.
  *
- * Emits "hosts-changed" with the peers that accept jobs (`aa{sv}`).
+ * Emits "hosts-changed" with the peers that accept jobs (an array of #InfPeerView).
  */
 struct _InfPlanner
 {
@@ -24,7 +25,7 @@ struct _InfPlanner
   InfDBusNode1 *node; /* the proxy whose signals are connected, or NULL */
   gboolean is_active;
 
-  GVariant *hosts; /* the peers that accept jobs; NULL if they must be listed again */
+  GPtrArray *hosts; /* the peers that accept jobs; NULL if they must be listed again */
   InfJobSpec *request;
   InfJobSpec *spec; /* the request with its number of nodes, as shown in the summary */
 
@@ -39,24 +40,6 @@ G_DEFINE_FINAL_TYPE (InfPlanner, inf_planner, G_TYPE_OBJECT)
 
 static void schedule_round (InfPlanner *self, guint interval_ms);
 static void try_spec (InfPlanner *self, InfJobSpec *spec);
-
-static guint
-get_count (GVariant *dict, const char *key)
-{
-  guint32 count = 0;
-
-  g_variant_lookup (dict, key, "u", &count);
-  return count;
-}
-
-/* References @value, which may be %NULL or floating. */
-static void
-replace (GVariant **variant, GVariant *value)
-{
-  g_autoptr (GVariant) old = *variant;
-
-  *variant = value ? g_variant_ref_sink (value) : NULL;
-}
 
 /* Takes @spec, which may be %NULL. */
 static void
@@ -85,7 +68,7 @@ chooses_nodes (InfPlanner *self)
 static InfJobSpec *
 create_first_trial (InfPlanner *self)
 {
-  guint n_nodes = self->hosts ? CLAMP (g_variant_n_children (self->hosts), 1, DEFAULT_NODES) : 1;
+  guint n_nodes = self->hosts ? CLAMP (self->hosts->len, 1, DEFAULT_NODES) : 1;
 
   if (self->request->hosts[0])
     n_nodes = g_strv_length (self->request->hosts);
@@ -100,7 +83,7 @@ cancel_round (InfPlanner *self)
   g_cancellable_cancel (self->round);
   g_clear_object (&self->round);
   if (self->is_outdated)
-    replace (&self->hosts, NULL);
+    g_clear_pointer (&self->hosts, g_ptr_array_unref);
   self->is_outdated = FALSE;
 }
 
@@ -177,25 +160,23 @@ plan_request (InfPlanner *self)
 static void
 set_peers (InfPlanner *self, GVariant *peers)
 {
-  g_auto (GVariantBuilder) hosts = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  g_autoptr (GPtrArray) all = inf_record_list_from_variant (&inf_peer_view_type, peers, NULL);
   gboolean is_connected = inf_client_model_can_submit (self->model);
   guint n_hosts = 0, n_slots = 0;
 
-  for (gsize i = 0; is_connected && i < g_variant_n_children (peers); i++)
+  g_clear_pointer (&self->hosts, g_ptr_array_unref);
+  self->hosts = inf_record_list_new ();
+  for (guint i = 0; is_connected && all && i < all->len; i++)
     {
-      g_autoptr (GVariant) peer = g_variant_get_child_value (peers, i);
-      gboolean is_hosting = FALSE;
-      const char *state = "";
+      InfPeerView *peer = all->pdata[i];
 
-      g_variant_lookup (peer, "hosting", "b", &is_hosting);
-      g_variant_lookup (peer, "state", "&s", &state);
-      if (!is_hosting || !(g_str_equal (state, "alive") || g_str_equal (state, "self")))
+      if (!peer->is_hosting
+          || (peer->state != INF_PEER_STATUS_ALIVE && peer->state != INF_PEER_STATUS_SELF))
         continue;
-      g_variant_builder_add_value (&hosts, peer);
-      n_hosts += get_count (peer, "slots-free") > 0;
-      n_slots += get_count (peer, "slots-free");
+      g_ptr_array_add (self->hosts, inf_record_ref (peer));
+      n_hosts += peer->slots_free > 0;
+      n_slots += peer->slots_free;
     }
-  replace (&self->hosts, g_variant_builder_end (&hosts));
   /* Translators: number of nodes, number of their free processor cores */
   g_autofree char *available = g_strdup_printf (
       ngettext ("%u available · %u core", "%u available · %u cores", n_slots), n_hosts, n_slots);
@@ -254,7 +235,7 @@ on_grid_changed (InfPlanner *self)
       self->is_outdated = TRUE;
       return;
     }
-  replace (&self->hosts, NULL);
+  g_clear_pointer (&self->hosts, g_ptr_array_unref);
   schedule_round (self, GRID_INTERVAL_MS);
 }
 
@@ -293,7 +274,7 @@ follow_node (InfPlanner *self)
       inf_service_release_peers (service);
     }
   cancel_round (self);
-  replace (&self->hosts, NULL);
+  g_clear_pointer (&self->hosts, g_ptr_array_unref);
   g_set_object (&self->node, node);
   if (!node)
     return;
@@ -324,7 +305,7 @@ inf_planner_class_init (InfPlannerClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_planner_finalize;
   g_signal_new ("hosts-changed", INF_TYPE_PLANNER, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                G_TYPE_NONE, 1, G_TYPE_VARIANT);
+                G_TYPE_NONE, 1, G_TYPE_PTR_ARRAY);
 }
 
 static void

@@ -1,6 +1,7 @@
 #include "client-app/submit/inf-task-tiles.h"
 
 #include "widgets/inf-accessible.h"
+#include "common/views/inf-peer-view.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -191,19 +192,17 @@ compare_names (gconstpointer a, gconstpointer b)
   return strcmp (*(char *const *)a, *(char *const *)b);
 }
 
-/* Lists the programs that @hosts, an array of peers, offer. */
+/* Lists the programs that @hosts, an array of #InfPeerView, offer. */
 void
-inf_task_tiles_set_hosts (InfTaskTiles *self, GVariant *hosts)
+inf_task_tiles_set_hosts (InfTaskTiles *self, const GPtrArray *hosts)
 {
   g_autoptr (GPtrArray) names = g_ptr_array_new_null_terminated (1, g_free, TRUE);
 
-  for (gsize i = 0; i < g_variant_n_children (hosts); i++)
+  for (guint i = 0; i < hosts->len; i++)
     {
-      g_autoptr (GVariant) host = g_variant_get_child_value (hosts, i);
-      g_autofree const char **offers = NULL;
+      const InfPeerView *host = hosts->pdata[i];
 
-      g_variant_lookup (host, "offers", "^a&s", &offers);
-      for (const char **name = offers; name && *name && names->len < MAX_OFFERS; name++)
+      for (char **name = host->offers; *name && names->len < MAX_OFFERS; name++)
         if (!g_ptr_array_find_with_equal_func (names, *name, g_str_equal, NULL))
           g_ptr_array_add (names, g_strdup (*name));
     }

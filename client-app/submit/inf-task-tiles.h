@@ -9,4 +9,4 @@ G_DECLARE_FINAL_TYPE (InfTaskTiles, inf_task_tiles, INF, TASK_TILES, GtkBox)
 
 void inf_task_tiles_set_draft (InfTaskTiles *self, InfJobDraft *draft);
 void inf_task_tiles_set_tasks (InfTaskTiles *self, GPtrArray *tasks);
-void inf_task_tiles_set_hosts (InfTaskTiles *self, GVariant *hosts);
+void inf_task_tiles_set_hosts (InfTaskTiles *self, const GPtrArray *hosts);

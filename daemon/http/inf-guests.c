@@ -1,6 +1,7 @@
 #include "daemon/http/inf-guests.h"
 
 #include "common/inf-error.h"
+#include "common/views/inf-web-view.h"
 
 #include <libsoup/soup.h>
 #include <string.h>
@@ -322,14 +323,10 @@ inf_guests_register (InfGuests *guests, const char *name, const char *address, G
 static GVariant *
 describe_guest (const Guest *guest)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+  const InfLiveNodeView view
+      = { guest->name, guest->address, guest->n_misses ? "suspect" : "alive", .is_guest = TRUE };
 
-  g_variant_dict_insert (&dict, "name", "s", guest->name);
-  g_variant_dict_insert (&dict, "address", "s", guest->address);
-  g_variant_dict_insert (&dict, "state", "s", guest->n_misses ? "suspect" : "alive");
-  g_variant_dict_insert (&dict, "guest", "b", TRUE);
-  g_variant_dict_insert (&dict, "supernode", "b", FALSE);
-  return g_variant_dict_end (&dict);
+  return inf_record_to_variant (&inf_live_node_view_type, &view);
 }
 
 /* Appends an `a{sv}` for each guest, in no particular order. */

@@ -5,6 +5,7 @@
 #include "common/views/inf-lease-view.h"
 #include "common/views/inf-node-view.h"
 #include "common/views/inf-result-view.h"
+#include "common/views/inf-web-view.h"
 #include "daemon/http/inf-web-private.h"
 
 #include "common/inf-error.h"
@@ -133,6 +134,8 @@ static const struct
   { "Job", &inf_job_view_type },
   { "Peer", &inf_peer_view_type },
   { "SearchResult", &inf_finding_view_type },
+  { "Resource", &inf_resource_view_type },
+  { "LiveNode", &inf_live_node_view_type },
   { "Result", &inf_result_view_type },
   { "Credits", &inf_credits_view_type },
   { "Lease", &inf_lease_view_type },

@@ -11,14 +11,10 @@
 static GVariant *
 describe_file (const InfOwnerFile *file)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *hex = inf_sha256_to_hex (file->id.bytes);
+  const InfResourceView view = { hex, file->size_bytes, file->name, file->added_unix_us };
 
-  g_variant_dict_insert (&dict, "sha256", "s", hex);
-  g_variant_dict_insert (&dict, "size", "t", file->size_bytes);
-  g_variant_dict_insert (&dict, "name", "s", file->name);
-  g_variant_dict_insert (&dict, "added-unix", "x", file->added_unix_us);
-  return g_variant_dict_end (&dict);
+  return inf_record_to_variant (&inf_resource_view_type, &view);
 }
 
 static int
@@ -155,20 +151,19 @@ static void
 send_sources (InfOp *op, GVariant *value)
 {
   g_autoptr (GVariant) findings = g_variant_get_child_value (value, 0);
+  g_autoptr (GPtrArray) found
+      = inf_record_list_from_variant (&inf_finding_view_type, findings, NULL);
 
-  if (g_variant_n_children (findings) == 0)
+  if (!found || found->len == 0)
     {
       inf_http_call_respond_error (op->call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
                                                           "no connected node shares this file"));
       return;
     }
-  g_autoptr (GVariant) first = g_variant_get_child_value (findings, 0);
-  g_autoptr (GVariant) size = g_variant_lookup_value (first, "size", NULL);
-  g_autoptr (GVariant) name = g_variant_lookup_value (first, "name", NULL);
-  inf_http_call_respond (
-      op->call, 200,
-      g_variant_new_parsed ("{'sha256': <%s>, 'size': %v, 'name': %v, 'found': %v}",
-                            inf_http_call_get_name (op->call), size, name, findings));
+  const InfFindingView *first = found->pdata[0];
+  const InfResourceView view
+      = { inf_http_call_get_name (op->call), first->size_bytes, first->name, .found = found };
+  inf_http_call_respond (op->call, 200, inf_record_to_variant (&inf_resource_view_type, &view));
 }
 
 /* GET /api/node/resources/{hash} */

@@ -98,16 +98,14 @@ inf_web_handle_search (InfHttpCall *call, InfWeb *web, GError **error)
 static GVariant *
 describe_member (const InfPeerInfo *info)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  const char *address = info->addresses && info->addresses[0] ? info->addresses[0] : "";
+  const InfLiveNodeView view = {
+    .name = info->name,
+    .address = info->addresses ? info->addresses[0] : NULL,
+    .state = info->is_self ? "alive" : inf_peer_state_to_text (info->state),
+    .is_supernode = info->supernode >= INF_SUPERNODE_ELECTED,
+  };
 
-  g_variant_dict_insert (&dict, "name", "s", info->name);
-  g_variant_dict_insert (&dict, "address", "s", address);
-  g_variant_dict_insert (&dict, "state", "s",
-                         info->is_self ? "alive" : inf_peer_state_to_text (info->state));
-  g_variant_dict_insert (&dict, "guest", "b", FALSE);
-  g_variant_dict_insert (&dict, "supernode", "b", info->supernode >= INF_SUPERNODE_ELECTED);
-  return g_variant_dict_end (&dict);
+  return inf_record_to_variant (&inf_live_node_view_type, &view);
 }
 
 /* GET /api/supernode/alive */

@@ -5,6 +5,7 @@
 #include "common/views/inf-node-view.h"
 #include "common/views/inf-peer-view.h"
 #include "common/views/inf-plan-view.h"
+#include "common/views/inf-web-view.h"
 #include "daemon/inf-node.h"
 
 #include <gio/gio.h>

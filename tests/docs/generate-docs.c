@@ -11,6 +11,7 @@
 #include "common/views/inf-peer-view.h"
 #include "common/views/inf-file-view.h"
 #include "common/views/inf-chat-view.h"
+#include "common/views/inf-web-view.h"
 #include "common/views/inf-plan-view.h"
 #include "common/views/inf-result-view.h"
 #include "common/views/inf-software-view.h"
@@ -66,6 +67,8 @@ static const InfRecordType *const records[] = {
   &inf_folders_view_type,
   &inf_chat_event_view_type,
   &inf_chat_member_view_type,
+  &inf_resource_view_type,
+  &inf_live_node_view_type,
   &inf_credits_view_type,
   &inf_share_view_type,
   &inf_transaction_view_type,
