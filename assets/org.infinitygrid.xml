@@ -937,7 +937,7 @@
       closed                the last event of the session
   -->
   <interface name="org.infinitygrid.Chat1">
-    <!-- Returns the view "chat member" for each member of each room. -->
+    <!-- Returns the view "room member" for each member of each room. -->
     <method name="List">
       <arg name="people" type="aa{sv}" direction="out"/>
     </method>

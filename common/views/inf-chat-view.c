@@ -56,4 +56,4 @@ static const InfField chat_member_fields[] = {
     .help = "When the member entered" },
 };
 const InfRecordType inf_chat_member_view_type
-    = { "chat member", INF_FIELDS (InfChatMemberView, chat_member_fields), INF_RECORD_DICTIONARY };
+    = { "room member", INF_FIELDS (InfChatMemberView, chat_member_fields), INF_RECORD_DICTIONARY };
