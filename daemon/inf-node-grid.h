@@ -1,9 +1,8 @@
 #pragma once
 
 #include "daemon/inf-node.h"
-#include "discovery/identity/inf-grid-command.h"
 
-/* Creates, joins and leaves grids, and sends administrative requests to the founder's node. */
+/* Creates, joins and leaves grids. */
 
 #define INF_NODE_DEFAULT_GRANT_UCREDITS G_GUINT64_CONSTANT (1000000000000)
 
@@ -14,8 +13,4 @@ gboolean inf_node_leave_grid (InfNode *node, GError **error);
 void inf_node_join_async (InfNode *node, const char *token, const char *node_name,
                           GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_node_join_finish (InfNode *node, GAsyncResult *result, GError **error);
-void inf_node_call_founder_async (InfNode *node, const InfGridCommand *command,
-                                  GAsyncReadyCallback callback, gpointer user_data);
-InfGridCommandReply *inf_node_call_founder_finish (InfNode *node, GAsyncResult *result,
-                                                   GError **error);
 InfPeerInfo *inf_node_find_peer (InfNode *node, const char *text, GError **error);

@@ -96,6 +96,7 @@ daemon_lib = static_library('inf-daemon', http_resources,
   'views/inf-preview-view.c',
   'views/inf-results-view.c',
   'views/inf-table-view.c',
+  'views/inf-usage-view.c',
   c_pch: gio_pch,
   dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, table_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
 

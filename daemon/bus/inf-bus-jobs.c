@@ -50,21 +50,6 @@ handle_list_tasks (InfNode *node, const char *language, GError **error)
   return NULL;
 }
 
-static void
-on_listed (GObject *source, GAsyncResult *result, gpointer op)
-{
-  GError *error = NULL;
-  GVariant *jobs = inf_view_list_jobs_finish (result, NULL, &error);
-
-  inf_op_return (op, jobs, error);
-}
-
-static void
-handle_list (InfOp *op, const char *filter, GError **error)
-{
-  inf_view_list_jobs_async (op->node, filter, 0, G_MAXUINT, on_listed, op);
-}
-
 static GVariant *
 handle_get_spec (InfNode *node, const char *text, GError **error)
 {
@@ -110,8 +95,8 @@ static const InfBusMethod methods[] = {
   { "Submit", G_CALLBACK (handle_submit), INF_BUS_OP },
   { "SubmitWithInput", G_CALLBACK (handle_submit_with_input), INF_BUS_OP },
   { "ListTasks", G_CALLBACK (handle_list_tasks) },
-  { "List", G_CALLBACK (handle_list), INF_BUS_LARGE_OP },
-  { "ListRange", G_CALLBACK (inf_ops_list_jobs), INF_BUS_LARGE_OP },
+  { "List", G_CALLBACK (inf_ops_list_jobs), INF_BUS_LARGE_OP },
+  { "ListRange", G_CALLBACK (inf_ops_list_job_range), INF_BUS_LARGE_OP },
   { "GetSpec", G_CALLBACK (handle_get_spec) },
   { "Get", G_CALLBACK (inf_ops_get_job) },
   { "Cancel", G_CALLBACK (inf_ops_cancel_job), INF_BUS_OP },

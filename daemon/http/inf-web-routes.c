@@ -94,8 +94,8 @@ handle_jobs (InfHttpCall *call, InfWeb *web, GError **error)
   guint offset = 0, limit = MAX_LISTED;
 
   if (read_paging (call, &offset, &limit, error))
-    inf_ops_list_jobs (inf_http_call_begin_op (call, web->node, send_jobs), state ? state : "",
-                       offset, limit, error);
+    inf_ops_list_job_range (inf_http_call_begin_op (call, web->node, send_jobs), state ? state : "",
+                            offset, limit, error);
 }
 
 static void
@@ -166,24 +166,28 @@ handle_submit (InfHttpCall *call, InfWeb *web, GError **error)
     submit (inf_http_call_begin_op (call, web->node, send_new_job), spec, error);
 }
 
-static void
-on_upload_read (GObject *source, GAsyncResult *result, gpointer op)
+static gboolean
+read_upload (InfOp *op, GError **error)
 {
-  GError *error = NULL;
-  InfWebUpload *upload = inf_web_upload_read_finish (result, &error);
+  InfWebUpload *upload = inf_web_upload_read (inf_http_call_get_header (op->call, "content-type"),
+                                              inf_http_call_get_body (op->call), error);
 
-  if (inf_op_own (op, upload, (GDestroyNotify)inf_web_upload_free))
-    submit (op, upload->spec, &error);
-  if (error)
-    inf_op_return (op, NULL, error);
+  op->data = inf_op_own (op, upload, (GDestroyNotify)inf_web_upload_free);
+  return upload != NULL;
+}
+
+static gboolean
+submit_upload (InfOp *op, GError **error)
+{
+  submit (op, ((InfWebUpload *)op->data)->spec, error);
+  return *error == NULL;
 }
 
 static void
 handle_upload (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  inf_web_upload_read_async (inf_http_call_get_header (call, "content-type"),
-                             inf_http_call_get_body (call), on_upload_read,
-                             inf_http_call_begin_op (call, web->node, send_new_job));
+  inf_op_run_in_thread (inf_http_call_begin_op (call, web->node, send_new_job), read_upload,
+                        submit_upload);
 }
 
 static void

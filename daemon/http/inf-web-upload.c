@@ -9,22 +9,6 @@
 
 /* A job that is submitted together with its input files, as multipart/form-data (RFC 7578). */
 
-typedef struct
-{
-  char *content_type;
-  GBytes *body;
-} Request;
-
-static void
-request_free (gpointer data)
-{
-  Request *request = data;
-
-  g_free (request->content_type);
-  g_bytes_unref (request->body);
-  g_free (request);
-}
-
 /* Deletes the uploaded files. */
 void
 inf_web_upload_free (InfWebUpload *upload)
@@ -118,57 +102,29 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
   return g_steal_pointer (&spec);
 }
 
-static void
-read_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
-{
-  const Request *request = task_data;
-  g_autoptr (SoupMessageHeaders) headers = soup_message_headers_new (SOUP_MESSAGE_HEADERS_REQUEST);
-  g_autoptr (InfWebUpload) upload = g_new0 (InfWebUpload, 1);
-  GError *error = NULL;
-
-  soup_message_headers_append (headers, "Content-Type", request->content_type);
-  g_autoptr (SoupMultipart) multipart
-      = g_bytes_get_size (request->body) > 0
-            ? soup_multipart_new_from_message (headers, request->body)
-            : NULL;
-  if (!multipart)
-    g_task_return_new_error (task, INF_ERROR, INF_ERROR_INVALID,
-                             "the request body is not valid " INF_WEB_UPLOAD_TYPE);
-  else if ((upload->directory = g_dir_make_tmp ("infinity-upload-XXXXXX", &error))
-           && (upload->spec = read_parts (multipart, upload->directory, &error)))
-    g_task_return_pointer (task, g_steal_pointer (&upload), (GDestroyNotify)inf_web_upload_free);
-  else
-    g_task_return_error (task, error);
-}
-
 /**
- * inf_web_upload_read_async:
+ * inf_web_upload_read:
  * @content_type: the request's Content-Type header, which has the boundary between the parts
  * @body: untrusted; a job spec as JSON in the field "spec", and files in fields named "input"
- *
- * Parses @body and saves its files in a thread.
- */
-void
-inf_web_upload_read_async (const char *content_type, GBytes *body, GAsyncReadyCallback callback,
-                           gpointer user_data)
-{
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
-  Request *request = g_new0 (Request, 1);
-
-  request->content_type = g_strdup (content_type);
-  request->body = g_bytes_ref (body);
-  g_task_set_task_data (task, request, request_free);
-  g_task_run_in_thread (task, read_in_thread);
-}
-
-/**
- * inf_web_upload_read_finish:
  * @error: #INF_ERROR_INVALID, or the error from saving a file
+ *
+ * Parses @body and saves its files. Blocks, and may be called from any thread.
  *
  * Returns: (transfer full) (nullable): the upload
  */
 InfWebUpload *
-inf_web_upload_read_finish (GAsyncResult *result, GError **error)
+inf_web_upload_read (const char *content_type, GBytes *body, GError **error)
 {
-  return g_task_propagate_pointer (G_TASK (result), error);
+  g_autoptr (SoupMessageHeaders) headers = soup_message_headers_new (SOUP_MESSAGE_HEADERS_REQUEST);
+  g_autoptr (InfWebUpload) upload = g_new0 (InfWebUpload, 1);
+
+  soup_message_headers_append (headers, "Content-Type", content_type);
+  g_autoptr (SoupMultipart) multipart
+      = g_bytes_get_size (body) > 0 ? soup_multipart_new_from_message (headers, body) : NULL;
+  if (!multipart)
+    inf_error_set (error, INF_ERROR_INVALID, "the request body is not valid " INF_WEB_UPLOAD_TYPE);
+  else if ((upload->directory = g_dir_make_tmp ("infinity-upload-XXXXXX", error))
+           && (upload->spec = read_parts (multipart, upload->directory, error)))
+    return g_steal_pointer (&upload);
+  return NULL;
 }

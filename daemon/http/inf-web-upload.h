@@ -18,9 +18,7 @@ typedef struct
   char *directory;
 } InfWebUpload;
 
-void inf_web_upload_read_async (const char *content_type, GBytes *body,
-                                GAsyncReadyCallback callback, gpointer user_data);
-InfWebUpload *inf_web_upload_read_finish (GAsyncResult *result, GError **error);
+InfWebUpload *inf_web_upload_read (const char *content_type, GBytes *body, GError **error);
 void inf_web_upload_free (InfWebUpload *upload);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfWebUpload, inf_web_upload_free)

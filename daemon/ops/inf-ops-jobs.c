@@ -11,6 +11,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#define MAX_LISTED 1000
+#define JOBS_PER_BATCH 20
 #define READ_SIZE_BYTES 65536
 
 /* Decodes a job spec and fills in its defaults. A node without a grid creates its own.
@@ -259,18 +261,73 @@ inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const char
     inf_job_files_read_async (runner->hosts, host, file, offset, on_file_read, op);
 }
 
-static void
-on_jobs_listed (GObject *source, GAsyncResult *result, gpointer op)
+/* Jobs are listed in batches, because 1000 at once would block the main loop for too long. */
+typedef struct
 {
-  GError *error = NULL;
+  gboolean has_total; /* whether the result starts with @total */
   guint total;
-  g_autoptr (GVariant) jobs = inf_view_list_jobs_finish (result, &total, &error);
+  InfJobRows *rows; /* the selected jobs; NULL if the node is not connected */
+  guint next;
+  GVariantBuilder *builder;
+} Listing;
 
-  inf_op_return (op, jobs ? g_variant_new ("(u@aa{sv})", total, jobs) : NULL, error);
+static gboolean
+describe_some (gpointer user_data)
+{
+  InfOp *op = user_data;
+  Listing *listing = op->data;
+  InfJobQueue *jobs = inf_node_get_jobs (op->node);
+  /* The node may have disconnected since the last batch. */
+  guint n_rows = jobs && listing->rows ? inf_job_rows_get_n (listing->rows) : 0;
+  guint end = MIN (listing->next + JOBS_PER_BATCH, n_rows);
+
+  for (; listing->next < end; listing->next++)
+    {
+      g_autoptr (InfJob) job = inf_job_queue_read (jobs, listing->rows, listing->next);
+      if (job)
+        g_variant_builder_add_value (listing->builder, inf_view_describe_job (op->node, job, NULL));
+    }
+  if (listing->next < n_rows)
+    return G_SOURCE_CONTINUE;
+  GVariant *list = g_variant_builder_end (listing->builder);
+  inf_op_return (op, listing->has_total ? g_variant_new ("(u@aa{sv})", listing->total, list) : list,
+                 NULL);
+  return G_SOURCE_REMOVE;
+}
+
+/* A node that is not in a grid returns an empty list, not an error, so that status commands work.
+ */
+static void
+list_jobs (InfOp *op, const char *filter, guint offset, guint limit, gboolean has_total,
+           GError **error)
+{
+  InfJobQueue *jobs = inf_node_get_jobs (op->node);
+  Listing *listing = inf_op_set_data (op, &(Listing){ has_total }, sizeof *listing);
+
+  if (!g_str_equal (filter, INF_JOB_FILTER_ALL) && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
+      && !g_strv_contains (inf_job_state_names, filter))
+    {
+      inf_error_set (error, INF_ERROR_INVALID, "unknown job state '%s'", filter);
+      return;
+    }
+  if (jobs
+      && !(listing->rows = inf_job_queue_select (jobs, filter, offset, MIN (limit, MAX_LISTED),
+                                                 &listing->total, error)))
+    return;
+  inf_op_own (op, listing->rows, (GDestroyNotify)inf_job_rows_free);
+  listing->builder = inf_op_own (op, g_variant_builder_new (G_VARIANT_TYPE ("aa{sv}")),
+                                 (GDestroyNotify)g_variant_builder_unref);
+  inf_op_add_timeout (op, 0, describe_some);
 }
 
 void
-inf_ops_list_jobs (InfOp *op, const char *filter, guint offset, guint limit, GError **error)
+inf_ops_list_jobs (InfOp *op, const char *filter, GError **error)
 {
-  inf_view_list_jobs_async (op->node, filter, offset, limit, on_jobs_listed, op);
+  list_jobs (op, filter, 0, G_MAXUINT, FALSE, error);
+}
+
+void
+inf_ops_list_job_range (InfOp *op, const char *filter, guint offset, guint limit, GError **error)
+{
+  list_jobs (op, filter, offset, limit, TRUE, error);
 }

@@ -1,6 +1,8 @@
 #include "daemon/ops/inf-ops.h"
 
+#include "common/inf-error.h"
 #include "daemon/inf-node-grid.h"
+#include "discovery/identity/inf-grid-command.h"
 
 static GVariant *
 describe_reply (InfGridCommandVerb verb, const InfGridCommandReply *reply)
@@ -19,35 +21,60 @@ on_founder_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfOp *op = user_data;
   GError *error = NULL;
-  g_autoptr (InfGridCommandReply) reply = inf_node_call_founder_finish (op->node, result, &error);
+  g_autoptr (InfGridCommandReply) reply = NULL;
 
+  inf_rpc_call_finish (result, &reply, &error);
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_UNREACHABLE)
+      || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT))
+    g_prefix_error (&error, "cannot reach the founder's node: ");
   inf_op_return (op, reply ? describe_reply (GPOINTER_TO_INT (op->data), reply) : NULL, error);
 }
 
+/* Sends an administrative request to the founder's node, which may be this node. */
 static void
-call_founder (InfOp *op, const InfGridCommand *command)
+call_founder (InfOp *op, const InfGridCommand *command, GError **error)
 {
+  InfJobContext *context = inf_node_get_context (op->node);
+  InfPeerId id;
+
+  if (!inf_connector_require_session (inf_node_get_connector (op->node), error))
+    return;
+  inf_peer_id_of_key (
+      inf_grid_get_founder (inf_membership_get_grid (inf_node_get_account (op->node)->membership)),
+      &id);
+  g_autoptr (InfPeerInfo) founder = inf_gossip_lookup (context->gossip, &id);
+  if (!founder)
+    {
+      inf_error_set (error, INF_ERROR_UNREACHABLE,
+                     "cannot reach the founder's node: it is not connected");
+      return;
+    }
+  g_autoptr (InfEndpoint) endpoint
+      = inf_endpoint_new (&id, (const char *const *)founder->addresses);
   op->data = GINT_TO_POINTER (command->verb);
-  inf_node_call_founder_async (op->node, command, on_founder_reply, op);
+  inf_rpc_call_async (context->links, endpoint, &inf_grid_command_method, command, NULL,
+                      on_founder_reply, op);
 }
 
 void
 inf_ops_invite (InfOp *op, guint lifetime_s, guint uses, gboolean gives_grant, GError **error)
 {
-  call_founder (op, &(InfGridCommand){ INF_GRID_COMMAND_INVITE, .lifetime_s = lifetime_s,
-                                       .n_uses = uses, .gives_grant = gives_grant });
+  call_founder (op,
+                &(InfGridCommand){ INF_GRID_COMMAND_INVITE, .lifetime_s = lifetime_s,
+                                   .n_uses = uses, .gives_grant = gives_grant },
+                error);
 }
 
 void
 inf_ops_withdraw_invites (InfOp *op, GError **error)
 {
-  call_founder (op, &(InfGridCommand){ INF_GRID_COMMAND_WITHDRAW });
+  call_founder (op, &(InfGridCommand){ INF_GRID_COMMAND_WITHDRAW }, error);
 }
 
 void
 inf_ops_list_inviters (InfOp *op, GError **error)
 {
-  call_founder (op, &(InfGridCommand){ INF_GRID_COMMAND_LIST });
+  call_founder (op, &(InfGridCommand){ INF_GRID_COMMAND_LIST }, error);
 }
 
 /* Asks the founder's node to apply @verb to @member, a name or a peer id. A full peer id needs
@@ -64,7 +91,7 @@ change_member (InfOp *op, InfGridCommandVerb verb, const char *member, GError **
         return;
       command.member = peer->id;
     }
-  call_founder (op, &command);
+  call_founder (op, &command, error);
 }
 
 void

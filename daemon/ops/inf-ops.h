@@ -52,7 +52,9 @@ void inf_ops_submit (InfOp *op, InfJobSpec *spec, InfJobStdin *in, const char *c
                      InfDescribeJobFunc describe, GError **error);
 InfJob *inf_ops_find_job (InfNode *node, const char *text, GError **error);
 GVariant *inf_ops_get_job (InfNode *node, const char *text, GError **error);
-void inf_ops_list_jobs (InfOp *op, const char *filter, guint offset, guint limit, GError **error);
+void inf_ops_list_jobs (InfOp *op, const char *filter, GError **error);
+void inf_ops_list_job_range (InfOp *op, const char *filter, guint offset, guint limit,
+                             GError **error);
 void inf_ops_cancel_job (InfOp *op, const char *text, GError **error);
 char *inf_ops_find_job_log (InfNode *node, const char *text, GError **error);
 GVariant *inf_ops_read_job_log (InfNode *node, const char *text, guint64 offset, GError **error);

@@ -1,10 +1,7 @@
 #include "daemon/views/inf-views.h"
 
-#include "common/inf-error.h"
-
 #include <sys/wait.h>
 
-#define MAX_LISTED 1000
 #define MAX_SKIPPED 100
 
 /* Returns: (transfer container): @steps, filled with the steps that have begun */
@@ -212,112 +209,4 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
                            &(InfPlanHostView){ host->name, host->slots, host->price_ucredits });
     }
   return inf_record_to_variant (&inf_plan_view_type, &view);
-}
-
-/* Jobs are listed in batches, because 1000 at once would block the main loop for too long. */
-
-#define JOBS_PER_BATCH 20
-
-typedef struct
-{
-  InfNode *node;
-  InfJobRows *rows; /* the selected jobs; NULL if the node is not connected */
-  guint next;
-  guint total;
-  GVariantBuilder builder;
-} Listing;
-
-static void
-listing_free (gpointer data)
-{
-  Listing *listing = data;
-
-  g_object_unref (listing->node);
-  inf_job_rows_free (listing->rows);
-  g_variant_builder_clear (&listing->builder);
-  g_free (listing);
-}
-
-static gboolean
-describe_some (gpointer user_data)
-{
-  GTask *task = user_data;
-  Listing *listing = g_task_get_task_data (task);
-  InfJobQueue *jobs = inf_node_get_jobs (listing->node);
-  /* The node may have disconnected since the last batch. */
-  guint n_rows = jobs && listing->rows ? inf_job_rows_get_n (listing->rows) : 0;
-  guint end = MIN (listing->next + JOBS_PER_BATCH, n_rows);
-
-  for (; listing->next < end; listing->next++)
-    {
-      g_autoptr (InfJob) job = inf_job_queue_read (jobs, listing->rows, listing->next);
-      if (job)
-        g_variant_builder_add_value (&listing->builder,
-                                     inf_view_describe_job (listing->node, job, NULL));
-    }
-  if (listing->next < n_rows)
-    return G_SOURCE_CONTINUE;
-  g_task_return_pointer (task, g_variant_ref_sink (g_variant_builder_end (&listing->builder)),
-                         (GDestroyNotify)g_variant_unref);
-  return G_SOURCE_REMOVE;
-}
-
-/* Selects the jobs to list. A node that is not in a grid returns an empty list, not an error, so
- * that status commands work. */
-static gboolean
-select_rows (Listing *listing, const char *filter, guint offset, guint limit, GError **error)
-{
-  InfJobQueue *jobs = inf_node_get_jobs (listing->node);
-
-  if (!g_str_equal (filter, INF_JOB_FILTER_ALL) && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
-      && !g_strv_contains (inf_job_state_names, filter))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown job state '%s'", filter);
-      return FALSE;
-    }
-  if (jobs)
-    listing->rows = inf_job_queue_select (jobs, filter, offset, MIN (limit, MAX_LISTED),
-                                          &listing->total, error);
-  return !jobs || listing->rows;
-}
-
-/**
- * inf_view_list_jobs_async:
- * @filter: "" for all jobs, "active", or the name of a state
- * @offset: the number of newest jobs to skip
- * @limit: the maximum number of jobs to list, capped at 1000
- */
-void
-inf_view_list_jobs_async (InfNode *node, const char *filter, guint offset, guint limit,
-                          GAsyncReadyCallback callback, gpointer user_data)
-{
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
-  Listing *listing = g_new0 (Listing, 1);
-  GError *error = NULL;
-
-  listing->node = g_object_ref (node);
-  g_variant_builder_init (&listing->builder, G_VARIANT_TYPE ("aa{sv}"));
-  g_task_set_task_data (task, listing, listing_free);
-  if (select_rows (listing, filter, offset, limit, &error))
-    g_idle_add_full (G_PRIORITY_DEFAULT, describe_some, g_steal_pointer (&task), g_object_unref);
-  else
-    g_task_return_error (task, error);
-}
-
-/**
- * inf_view_list_jobs_finish:
- * @ret_total: (out) (optional): the number of jobs that match the filter
- * @error: #INF_ERROR_INVALID for an unknown filter, or an error from the job store
- *
- * Returns: (transfer full) (nullable): `aa{sv}`
- */
-GVariant *
-inf_view_list_jobs_finish (GAsyncResult *result, guint *ret_total, GError **error)
-{
-  GVariant *jobs = g_task_propagate_pointer (G_TASK (result), error);
-  const Listing *listing = g_task_get_task_data (G_TASK (result));
-
-  if (jobs && ret_total)
-    *ret_total = listing->total;
-  return jobs;
 }

@@ -28,9 +28,6 @@ GVariant *inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec);
 InfPreviewView *inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec,
                                            InfCopy *copy, GError **error);
 char **inf_view_list_skipped (GPtrArray *skipped);
-void inf_view_list_jobs_async (InfNode *node, const char *filter, guint offset, guint limit,
-                               GAsyncReadyCallback callback, gpointer user_data);
-GVariant *inf_view_list_jobs_finish (GAsyncResult *result, guint *ret_total, GError **error);
 
 GVariant *inf_view_describe_result (InfNode *node, const char *name, GError **error);
 GVariant *inf_view_list_results (InfNode *node, guint limit, GError **error);
@@ -55,3 +52,7 @@ GVariant *inf_view_list_past_leases (InfNode *node, guint offset, guint limit, G
 GVariant *inf_view_describe_request (const InfRequest *request);
 GVariant *inf_view_list_requests (InfNode *node);
 char *inf_view_get_lease_id (InfHostLease *lease);
+
+GVariant *inf_view_list_samples (InfNode *node, const char *kind_text, gint64 since_unix_us,
+                                 guint step_s, GError **error);
+GVariant *inf_view_list_earnings (InfNode *node, guint n_days, GError **error);

@@ -351,7 +351,9 @@ change_roots (InfSharedFolders *self, const char *path, gboolean is_shared, GErr
 /**
  * inf_shared_folders_set_async:
  * @path: the absolute path of a folder or file
- * @callback: called once the change is saved and unshared files are unlisted
+ * @callback: called once the change is saved and unshared files are unlisted. The #GTask
+ *   returns a boolean, or fails with #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_REFUSED
+ *   or #INF_ERROR_FAILED.
  *
  * Shares or unshares @path. Hashing continues in the background.
  */
@@ -373,11 +375,4 @@ inf_shared_folders_set_async (InfSharedFolders *folders, const char *path, gbool
     inf_copy_cancel (folders->hashing);
   else
     begin_scan (folders);
-}
-
-/* @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_REFUSED, #INF_ERROR_FAILED */
-gboolean
-inf_shared_folders_set_finish (GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
 }

@@ -20,4 +20,3 @@ void inf_shared_folders_free (InfSharedFolders *folders);
 void inf_shared_folders_get_state (InfSharedFolders *folders, InfFoldersView *ret_state);
 void inf_shared_folders_set_async (InfSharedFolders *folders, const char *path, gboolean is_shared,
                                    GAsyncReadyCallback callback, gpointer user_data);
-gboolean inf_shared_folders_set_finish (GAsyncResult *result, GError **error);

@@ -538,12 +538,6 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
     finish_stop (lease);
 }
 
-gboolean
-inf_host_lease_end_finish (InfHostLease *lease, GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
-}
-
 static gboolean
 on_grace_over (gpointer user_data)
 {
@@ -567,8 +561,7 @@ on_all_hosts_saved (GObject *source, GAsyncResult *result, gpointer user_data)
  * inf_host_lease_withdraw_async:
  * @reason: why the owner reclaims the machine; sent to the submitter
  * @notice_s: the grace period; if called repeatedly, the earliest deadline applies
- * @callback: called after all of the lease's processes have ended; finish with
- *   inf_host_lease_end_finish()
+ * @callback: called after all of the lease's processes have ended, with a boolean #GTask
  *
  * Ends the lease like inf_host_lease_end_async(), but first sends SIGTERM on all of the job's
  * hosts, so that the program can write a checkpoint.

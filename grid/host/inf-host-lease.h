@@ -71,4 +71,3 @@ void inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, gui
                                     GAsyncReadyCallback callback, gpointer user_data);
 void inf_host_lease_end_async (InfHostLease *lease, const char *reason,
                                GAsyncReadyCallback callback, gpointer user_data);
-gboolean inf_host_lease_end_finish (InfHostLease *lease, GAsyncResult *result, GError **error);

@@ -698,7 +698,7 @@ inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error)
  * inf_job_queue_cancel_async:
  * @reason: (nullable): shown as the job's reason
  *
- * Cancels @job. Completes when the job has finished.
+ * Cancels @job. The #GTask returns a boolean when the job has finished.
  */
 void
 inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
@@ -712,12 +712,6 @@ inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
   if (runner)
     inf_job_driver_cancel (runner->driver, reason);
   complete_waiters (jobs);
-}
-
-gboolean
-inf_job_queue_cancel_finish (InfJobQueue *jobs, GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
 }
 
 static gboolean

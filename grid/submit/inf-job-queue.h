@@ -41,6 +41,5 @@ gboolean inf_job_queue_is_idle (InfJobQueue *jobs);
 gboolean inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error);
 void inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
                                  GAsyncReadyCallback callback, gpointer user_data);
-gboolean inf_job_queue_cancel_finish (InfJobQueue *jobs, GAsyncResult *result, GError **error);
 void inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,
                                gpointer user_data);
