@@ -1,6 +1,7 @@
 #include "common/inf-autostart.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-paths.h"
 
 #include <errno.h>
@@ -36,10 +37,8 @@ typedef struct
 static void
 start_clear (Start *start)
 {
-  if (start->lock_fd >= 0)
-    close (start->lock_fd);
-  if (start->log_fd >= 0)
-    close (start->log_fd);
+  inf_fd_clear (&start->lock_fd);
+  inf_fd_clear (&start->log_fd);
   g_free (start->state_dir);
   g_free (start->log_path);
 }

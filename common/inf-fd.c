@@ -31,3 +31,14 @@ inf_fd_pwrite_all (int fd, const void *data, gsize size_bytes, guint64 offset)
     }
   return TRUE;
 }
+
+/* Closes *@fd unless it is negative, and sets it to -1. Preserves errno. */
+void
+inf_fd_clear (int *fd)
+{
+  int saved = errno;
+
+  if (*fd >= 0)
+    close (g_steal_fd (fd));
+  errno = saved;
+}

@@ -1,6 +1,7 @@
 #include "results/inf-result-file.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-sparse.h"
 #include "common/inf-job-name.h"
 
@@ -26,16 +27,11 @@ open_parent (int dir_fd, const char *path, gboolean make, const char **ret_base)
   while (fd >= 0 && (slash = strchr (path, '/')))
     {
       g_autofree char *name = g_strndup (path, (gsize)(slash - path));
-      if (make && mkdirat (fd, name, 0777) != 0 && errno != EEXIST)
-        {
-          close (fd);
-          return -1;
-        }
-      int next = openat (fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-      int saved = errno;
-      close (fd);
-      errno = saved;
-      fd = next;
+      inf_autofd int parent = fd;
+
+      if (make && mkdirat (parent, name, 0777) != 0 && errno != EEXIST)
+        return -1;
+      fd = openat (parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
       path = slash + 1;
     }
   *ret_base = path;
@@ -47,27 +43,18 @@ int
 inf_result_file_open (int dir_fd, const char *path, GError **error)
 {
   const char *base;
-  int parent = open_parent (dir_fd, path, FALSE, &base);
-  int fd = -1;
+  inf_autofd int parent = open_parent (dir_fd, path, FALSE, &base);
+  /* O_NONBLOCK prevents a FIFO at this path from blocking the open. */
+  inf_autofd int fd
+      = parent >= 0 ? openat (parent, base, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
   struct stat status;
 
-  if (parent >= 0)
-    {
-      /* O_NONBLOCK prevents a FIFO at this path from blocking the open. */
-      fd = openat (parent, base, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-      int saved = errno;
-      close (parent);
-      errno = saved;
-    }
-  if (fd >= 0 && (fstat (fd, &status) != 0 || !S_ISREG (status.st_mode)))
-    {
-      close (fd);
-      fd = -1;
-      errno = ENOENT;
-    }
-  if (fd < 0)
-    inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot open '%s'", path);
-  return fd;
+  if (fd >= 0 && fstat (fd, &status) == 0 && S_ISREG (status.st_mode))
+    return g_steal_fd (&fd);
+  if (fd >= 0)
+    errno = ENOENT;
+  inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot open '%s'", path);
+  return -1;
 }
 
 /* Sets @ret_status to that of @path itself, or to all zero if there is no such file.
@@ -76,12 +63,10 @@ gboolean
 inf_result_file_stat (int dir_fd, const char *path, struct stat *ret_status)
 {
   const char *base;
-  int parent = open_parent (dir_fd, path, FALSE, &base);
+  inf_autofd int parent = open_parent (dir_fd, path, FALSE, &base);
   gboolean exists = parent >= 0 && fstatat (parent, base, ret_status, AT_SYMLINK_NOFOLLOW) == 0;
   gboolean is_reachable = exists || errno == ENOENT;
 
-  if (parent >= 0)
-    close (parent);
   if (!exists)
     *ret_status = (struct stat){ 0 };
   return is_reachable;
@@ -177,7 +162,7 @@ inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir
   gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
   g_autofree char *path = g_strconcat (output->path, is_directory ? "/" : NULL, NULL);
   const char *base;
-  int parent = open_parent (dir_fd, path, TRUE, &base);
+  inf_autofd int parent = open_parent (dir_fd, path, TRUE, &base);
 
   if (parent < 0)
     return inf_error_set_errno (error, inf_error_code_for_read (errno),
@@ -185,7 +170,6 @@ inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir
   if (is_directory)
     {
       inf_file_time_set (parent, ".", output->mtime_unix_ns);
-      close (parent);
       return TRUE;
     }
   g_autofree char *temporary
@@ -204,7 +188,6 @@ inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir
                               output->path);
   if (!ok)
     unlinkat (parent, temporary, 0);
-  close (parent);
   return ok;
 }
 
@@ -299,18 +282,12 @@ gboolean
 inf_result_file_move (int from_fd, int to_fd, const char *path, GError **error)
 {
   const char *base;
-  int from = open_parent (from_fd, path, FALSE, &base);
-  int to = open_parent (to_fd, path, TRUE, &base);
-  gboolean ok = from >= 0 && to >= 0 && keep_permissions (from, to, base)
-                && renameat (from, base, to, base) == 0;
+  inf_autofd int from = open_parent (from_fd, path, FALSE, &base);
+  inf_autofd int to = open_parent (to_fd, path, TRUE, &base);
 
-  if (!ok)
-    inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'", path);
-  if (from >= 0)
-    close (from);
-  if (to >= 0)
-    close (to);
-  return ok;
+  return (from >= 0 && to >= 0 && keep_permissions (from, to, base)
+          && renameat (from, base, to, base) == 0)
+         || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'", path);
 }
 
 static gboolean

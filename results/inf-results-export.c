@@ -1,6 +1,7 @@
 #include "results/inf-results-private.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-sparse.h"
 #include "grid/job/inf-output-filter.h"
@@ -207,12 +208,10 @@ copy_file (const InfResultManifestOutput *output, int from_dir_fd, const char *f
 {
   if (output->kind != INF_LISTED_FILE)
     return inf_result_file_put (output, -1, to_dir_fd, copy, error);
-  int fd = inf_result_file_open (from_dir_fd, from_path, error);
+  inf_autofd int fd = inf_result_file_open (from_dir_fd, from_path, error);
   if (fd < 0)
     return FALSE;
-  gboolean ok = inf_result_file_put (output, fd, to_dir_fd, copy, error);
-  close (fd);
-  return ok;
+  return inf_result_file_put (output, fd, to_dir_fd, copy, error);
 }
 
 static gboolean

@@ -1,6 +1,7 @@
 #include "results/inf-results-private.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-sparse.h"
 #include "common/inf-tree.h"
 #include "common/inf-job-name.h"
@@ -202,13 +203,12 @@ inf_results_add (InfResults *results, const char *name, InfResultManifest *manif
     .verified_ctime_ns = is_verified ? inf_result_file_get_ctime_ns (fd) : 0,
   };
   memcpy (output.sha256, file->object.sha256, sizeof output.sha256);
-  int dir_fd = inf_results_open_folder (results, name, error);
+  inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
   if (dir_fd < 0)
     return FALSE;
   gboolean ok = inf_result_file_put (&output, fd, dir_fd, NULL, error);
   struct stat written = { 0 }; /* a ctime of 0 means unverified */
   inf_result_file_stat (dir_fd, result_path, &written);
-  close (dir_fd);
   if (!ok)
     {
       g_prefix_error (error, "output from %s: ", host->name);
@@ -280,10 +280,8 @@ inf_results_finish (InfResults *results, const char *name, const InfResultManife
   inf_sha256_of_data (json, strlen (json), sha256);
   g_autofree char *hex = inf_sha256_to_hex (sha256);
   g_autofree char *line = g_strdup_printf ("%s  %s\n", hex, INF_RESULTS_MANIFEST);
-  int dir_fd = inf_results_open_folder (results, name, error);
+  inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
   gboolean is_synced = dir_fd >= 0 && inf_result_file_sync (dir_fd, manifest->outputs, error);
-  if (dir_fd >= 0)
-    close (dir_fd);
   return is_synced && write_file (folder, INF_RESULTS_MANIFEST_HASH, line, error)
          && write_file (folder, INF_RESULTS_MANIFEST, json, error);
 }
@@ -322,7 +320,7 @@ inf_results_add_log (InfResults *results, const char *name, const char *path, GE
 static GBytes *
 read_file (int dir_fd, const char *name, GError **error)
 {
-  int fd = inf_result_file_open (dir_fd, name, error);
+  inf_autofd int fd = inf_result_file_open (dir_fd, name, error);
   struct stat status;
 
   if (fd < 0)
@@ -330,7 +328,6 @@ read_file (int dir_fd, const char *name, GError **error)
   if (fstat (fd, &status) != 0 || status.st_size > MAX_MANIFEST_SIZE_BYTES)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "'%s' is too large", name);
-      close (fd);
       return NULL;
     }
   g_autofree guint8 *data = g_malloc ((gsize)status.st_size + 1);
@@ -342,7 +339,6 @@ read_file (int dir_fd, const char *name, GError **error)
       if (n > 0)
         size += (gsize)n;
     }
-  close (fd);
   return g_bytes_new_take (g_steal_pointer (&data), size);
 }
 
@@ -391,12 +387,11 @@ inf_results_load_from (int dir_fd, GBytes **ret_json, GError **error)
 InfResultManifest *
 inf_results_load (InfResults *results, const char *name, GError **error)
 {
-  int dir_fd = inf_results_open_folder (results, name, error);
+  inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
 
   if (dir_fd < 0)
     return NULL;
   InfResultManifest *manifest = inf_results_load_from (dir_fd, NULL, error);
-  close (dir_fd);
   if (!manifest)
     g_prefix_error (error, "result '%s': ", name);
   return manifest;
@@ -410,11 +405,10 @@ check_output (int dir_fd, const InfResultManifestOutput *output)
 
   if (output->kind != INF_LISTED_FILE)
     return inf_result_file_check_special (output, dir_fd);
-  int fd = inf_result_file_open (dir_fd, output->path, NULL);
+  inf_autofd int fd = inf_result_file_open (dir_fd, output->path, NULL);
   if (fd < 0)
     return INF_RESULT_MISSING;
   gboolean ok = inf_sparse_copy (fd, -1, output->size_bytes, NULL, sha256, &size_bytes, NULL);
-  close (fd);
   if (ok && size_bytes == output->size_bytes && memcmp (sha256, output->sha256, 32) == 0)
     return INF_RESULT_VERIFIED;
   return INF_RESULT_CHANGED;
@@ -432,7 +426,7 @@ check_output (int dir_fd, const InfResultManifestOutput *output)
 GPtrArray *
 inf_results_verify (InfResults *results, const char *name, GError **error)
 {
-  int dir_fd = inf_results_open_folder (results, name, error);
+  inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
   g_autoptr (InfResultManifest) manifest
       = dir_fd >= 0 ? inf_results_load_from (dir_fd, NULL, error) : NULL;
   GPtrArray *files = NULL;
@@ -448,8 +442,6 @@ inf_results_verify (InfResults *results, const char *name, GError **error)
       file->check = check_output (dir_fd, output);
       g_ptr_array_add (files, file);
     }
-  if (dir_fd >= 0)
-    close (dir_fd);
   return files;
 }
 
@@ -538,10 +530,8 @@ inf_results_open_output (InfResults *results, const char *name, const char *path
                    path);
       return -1;
     }
-  int dir_fd = inf_results_open_folder (results, name, error);
+  inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
   int fd = dir_fd >= 0 ? inf_result_file_open (dir_fd, path, error) : -1;
-  if (dir_fd >= 0)
-    close (dir_fd);
   if (fd >= 0 && fstat (fd, &status) == 0)
     *ret_size_bytes = (guint64)status.st_size;
   return fd;

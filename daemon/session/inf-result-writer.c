@@ -1,6 +1,7 @@
 #include "daemon/session/inf-result-writer.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "discovery/files/inf-store-pins.h"
 #include "grid/job/inf-output-filter.h"
 #include "grid/submit/inf-job-snapshot.h"
@@ -291,7 +292,7 @@ add_output (Writing *writing, const InfResultManifestHost *host, const InfListed
 {
   InfObjectId id;
   guint64 size;
-  int fd = -1;
+  inf_autofd int fd = -1;
 
   memcpy (id.bytes, file->object.sha256, sizeof id.bytes);
   if (file->kind == INF_LISTED_FILE
@@ -301,11 +302,8 @@ add_output (Writing *writing, const InfResultManifestHost *host, const InfListed
       return FALSE;
     }
   gboolean is_verified = fd >= 0 && inf_store_is_verified (writing->store, &id, fd);
-  gboolean added = inf_results_add (writing->results, writing->manifest->job_name,
-                                    writing->manifest, host, file, fd, is_verified, error);
-  if (fd >= 0)
-    close (fd);
-  return added;
+  return inf_results_add (writing->results, writing->manifest->job_name, writing->manifest, host,
+                          file, fd, is_verified, error);
 }
 
 /* Adds the output files of one host to the result, and appends their #InfFileList to @lists. */

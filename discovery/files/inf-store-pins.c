@@ -1,6 +1,7 @@
 #include "discovery/files/inf-store-pins.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "discovery/files/inf-store-private.h"
 
 #include <errno.h>
@@ -112,13 +113,9 @@ inf_store_pins_sync (InfStorePins *pins, GError **error)
           return FALSE;
       return TRUE;
     }
-  int fd = open (pins->store->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  gboolean is_synced = fd >= 0 && syncfs (fd) == 0;
-  if (!is_synced)
-    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", pins->store->dir);
-  if (fd >= 0)
-    close (fd);
-  return is_synced;
+  inf_autofd int fd = open (pins->store->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  return (fd >= 0 && syncfs (fd) == 0)
+         || inf_error_set_errno (error, INF_ERROR_FAILED, "%s", pins->store->dir);
 }
 
 /**

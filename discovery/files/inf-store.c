@@ -1,5 +1,6 @@
 #include "discovery/files/inf-store-private.h"
 
+#include "common/inf-fd.h"
 #include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
@@ -652,7 +653,7 @@ inf_store_add_reference (InfStore *store, const char *path, InfCopy *copy, InfOb
   /* Another user with write access could replace a path component with a symbolic link. */
   struct open_how how
       = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK, .resolve = RESOLVE_NO_SYMLINKS };
-  int fd = (int)syscall (SYS_openat2, AT_FDCWD, path, &how, sizeof how);
+  inf_autofd int fd = (int)syscall (SYS_openat2, AT_FDCWD, path, &how, sizeof how);
   gboolean is_added = FALSE;
   struct stat info;
 
@@ -666,8 +667,6 @@ inf_store_add_reference (InfStore *store, const char *path, InfCopy *copy, InfOb
       inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
       inf_store_discard (store, link);
     }
-  if (fd >= 0)
-    close (fd);
   return is_added;
 }
 
@@ -733,19 +732,17 @@ inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectI
                     guint64 *ret_size_bytes, GError **error)
 {
   struct stat info;
-  int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
   if (fd < 0)
     return inf_error_set_errno (error, inf_error_code_for_read (errno), "%s", path);
   if (fstat (fd, &info) != 0 || !S_ISREG (info.st_mode))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not a regular file", path);
-      close (fd);
       return FALSE;
     }
   inf_copy_expect (copy, (guint64)info.st_size);
   gboolean added = inf_store_add_fd (store, fd, copy, ret_id, ret_size_bytes, error);
-  close (fd);
   if (!added)
     g_prefix_error (error, "%s: ", path);
   return added;
@@ -832,14 +829,12 @@ gboolean
 inf_store_check (InfStore *store, const InfObjectId *id, InfCopy *copy, GError **error)
 {
   guint64 size_bytes;
-  int fd = inf_store_open_unchecked (store, id, &size_bytes, error);
+  inf_autofd int fd = inf_store_open_unchecked (store, id, &size_bytes, error);
 
   if (fd < 0)
     return FALSE;
   inf_store_mark_unverified (store, id);
-  gboolean is_whole = verify (store, id, fd, copy, error);
-  close (fd);
-  return is_whole;
+  return verify (store, id, fd, copy, error);
 }
 
 /**
@@ -893,19 +888,17 @@ inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_s
   g_autofree char *path = inf_store_get_path (store, id);
   g_autofree char *hex = inf_sha256_to_hex (id->bytes);
   struct stat info;
-  int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
   if (fd >= 0 && fstat (fd, &info) == 0 && inf_store_is_current (path, &info))
     {
       *ret_size_bytes = (guint64)info.st_size;
-      return fd;
+      return g_steal_fd (&fd);
     }
   if (fd >= 0)
     errno = ENOENT;
   g_set_error (error, INF_ERROR, inf_error_code_for_read (errno), "cannot open object %.12s…: %s",
                hex, errno == ENOENT ? "not in the store" : g_strerror (errno));
-  if (fd >= 0)
-    close (fd);
   return -1;
 }
 
@@ -924,27 +917,22 @@ inf_store_open_object (InfStore *store, const InfObjectId *id, guint64 *ret_size
                        GError **error)
 {
   guint64 size_bytes;
-  int fd = inf_store_open_unchecked (store, id, &size_bytes, error);
+  inf_autofd int fd = inf_store_open_unchecked (store, id, &size_bytes, error);
 
   if (fd >= 0 && verify (store, id, fd, NULL, error))
     {
       *ret_size_bytes = size_bytes;
-      return fd;
+      return g_steal_fd (&fd);
     }
-  if (fd >= 0)
-    close (fd);
   return -1;
 }
 
 static gboolean
 sync_path (const char *path, int flags)
 {
-  int fd = open (path, O_RDONLY | O_CLOEXEC | flags);
-  gboolean is_synced = fd >= 0 && fsync (fd) == 0;
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | flags);
 
-  if (fd >= 0)
-    close (fd);
-  return is_synced;
+  return fd >= 0 && fsync (fd) == 0;
 }
 
 /**

@@ -1,5 +1,6 @@
 #include "discovery/files/inf-traffic.h"
 
+#include "common/inf-fd.h"
 #include "common/inf-rate-limiter.h"
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
@@ -159,11 +160,9 @@ save_beyond (InfTraffic *self, guint64 n_bytes)
   g_mutex_unlock (&self->lock);
   if (!line)
     return;
-  int fd = open (self->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  inf_autofd int fd = open (self->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0 || write (fd, line, strlen (line)) < 0)
     g_info ("cannot save the monthly traffic count to '%s'", self->path);
-  if (fd >= 0)
-    close (fd);
 }
 
 /* Saves the monthly count. Call this before the node exits. */

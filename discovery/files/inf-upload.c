@@ -1,5 +1,6 @@
 #include "discovery/files/inf-upload.h"
 
+#include "common/inf-fd.h"
 #include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
 #include "common/inf-sparse.h"
@@ -152,7 +153,7 @@ send_object (InfUpload *self)
   guint8 head[INF_OBJECT_STREAM_HEAD_BYTES];
   g_autoptr (GError) error = NULL;
   guint64 size_bytes;
-  int fd = inf_store_open_unchecked (self->store, self->sending, &size_bytes, &error);
+  inf_autofd int fd = inf_store_open_unchecked (self->store, self->sending, &size_bytes, &error);
 
   if (fd < 0)
     {
@@ -160,9 +161,7 @@ send_object (InfUpload *self)
       inf_object_stream_write_missing (head);
       return send_number (self, head, sizeof head);
     }
-  gboolean is_sent = send_framed (self, fd, size_bytes);
-  close (fd);
-  return is_sent;
+  return send_framed (self, fd, size_bytes);
 }
 
 /* Verifies the objects after sending, so that a corrupt one is not sent again. Verifying first

@@ -1,6 +1,7 @@
 #include "grid/chat/inf-agent-call.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "grid/chat/inf-agent-protocol.h"
 #include "grid/sandbox/inf-sandbox-config.h"
 
@@ -44,9 +45,7 @@ close_connection (InfAgentCall *self)
   if (self->watching)
     g_source_destroy (self->watching);
   g_clear_pointer (&self->watching, g_source_unref);
-  if (self->fd >= 0)
-    close (self->fd);
-  self->fd = -1;
+  inf_fd_clear (&self->fd);
   self->open = FALSE;
 }
 
@@ -57,8 +56,7 @@ inf_agent_call_finalize (GObject *object)
 
   close_connection (self);
   for (guint i = 0; i < INF_AGENT_N_STREAMS; i++)
-    if (self->streams[i] >= 0)
-      close (self->streams[i]);
+    inf_fd_clear (&self->streams[i]);
   g_free (self->command_line);
   G_OBJECT_CLASS (inf_agent_call_parent_class)->finalize (object);
 }

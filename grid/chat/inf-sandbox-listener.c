@@ -1,6 +1,7 @@
 #include "grid/chat/inf-sandbox-listener.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 
 #include <fcntl.h>
 #include <glib/gstdio.h>
@@ -23,8 +24,8 @@ inf_sandbox_listener_open (const char *dir, const char *name, int type, int back
 {
   struct sockaddr_un address = { .sun_family = AF_UNIX };
   g_autofree char *path = g_build_filename (dir, name, NULL);
-  int dir_fd = open (dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-  int fd = socket (AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  inf_autofd int dir_fd = open (dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  inf_autofd int fd = socket (AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   gboolean ok = dir_fd >= 0 && fd >= 0;
 
   g_snprintf (address.sun_path, sizeof address.sun_path, "/proc/self/fd/%d/%s", dir_fd, name);
@@ -35,9 +36,5 @@ inf_sandbox_listener_open (const char *dir, const char *name, int type, int back
        && g_chmod (path, 0666) == 0 && g_chmod (dir, 0711) == 0 && listen (fd, backlog) == 0;
   if (!ok)
     inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
-  if (dir_fd >= 0)
-    close (dir_fd);
-  if (!ok && fd >= 0)
-    close (fd);
-  return ok ? fd : -1;
+  return ok ? g_steal_fd (&fd) : -1;
 }

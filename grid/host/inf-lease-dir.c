@@ -1,6 +1,7 @@
 #include "grid/host/inf-lease-dir.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-sparse.h"
 #include "common/inf-tree.h"
@@ -152,20 +153,13 @@ place_object (InfStore *store, const InfJobObject *object, const char *path, mod
         return inf_copy_advance (copy, object->size_bytes, error);
       return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
     }
-  int from = inf_store_open_object (store, &id, &size, error);
+  inf_autofd int from = inf_store_open_object (store, &id, &size, error);
   if (from < 0)
     return FALSE;
-  int to = open (path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, mode);
-  gboolean is_placed = to >= 0 && fchmod (to, mode) == 0;
-  if (!is_placed)
-    inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
-  else
-    is_placed = inf_sparse_copy (from, to, G_MAXUINT64, copy, NULL, NULL, error);
-
-  close (from);
-  if (to >= 0)
-    close (to);
-  return is_placed;
+  inf_autofd int to = open (path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, mode);
+  if (to < 0 || fchmod (to, mode) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
+  return inf_sparse_copy (from, to, G_MAXUINT64, copy, NULL, NULL, error);
 }
 
 /* Returns: (transfer full): the path on this host of the file with the job path @job_path */

@@ -1,6 +1,7 @@
 #include "grid/host/inf-live-files.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-job-folder.h"
 #include "grid/folder/inf-placeholder.h"
 #include "common/inf-job-name.h"
@@ -118,19 +119,16 @@ inf_live_files_read (const char *folder, const char *working_dir, const char *pa
                      GError **error)
 {
   g_autofree char *data = g_malloc (INF_LEASE_BROWSE_MAX_BYTES);
-  int dir_fd = open_top (folder, error);
+  inf_autofd int dir_fd = open_top (folder, error);
   struct stat info;
 
   if (dir_fd < 0)
     return NULL;
   g_autofree char *place = inf_job_path_to_absolute (working_dir, path);
-  int fd = open_below (dir_fd, place, 0);
+  inf_autofd int fd = open_below (dir_fd, place, 0);
   gboolean is_file = fd >= 0 && fstat (fd, &info) == 0 && S_ISREG (info.st_mode);
   gssize n = is_file ? pread (fd, data, INF_LEASE_BROWSE_MAX_BYTES, (off_t)offset) : 0;
 
-  close (dir_fd);
-  if (fd >= 0)
-    close (fd);
   if (is_file && n >= 0)
     return g_bytes_new (data, (gsize)n);
   g_set_error (error, INF_ERROR, is_file ? INF_ERROR_FAILED : INF_ERROR_NOT_FOUND,

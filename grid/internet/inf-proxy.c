@@ -1,5 +1,6 @@
 #include "grid/internet/inf-proxy.h"
 
+#include "common/inf-fd.h"
 #include "common/inf-thread-pool.h"
 #include "common/inf-error.h"
 #include "common/inf-name-list.h"
@@ -88,8 +89,7 @@ proxy_unref (InfProxy *self)
   inf_relay_budget_free (self->budget);
   close (self->stop_fd);
   close (self->overload_fd);
-  if (self->listening_fd >= 0)
-    close (self->listening_fd);
+  inf_fd_clear (&self->listening_fd);
   g_mutex_clear (&self->mutex);
   g_cond_clear (&self->slot_freed);
   g_free (self);
@@ -243,16 +243,13 @@ connect_to (InfProxy *self, const InfAddress *address, GError **error)
 {
   struct sockaddr_storage sockaddr;
   socklen_t length = inf_address_to_sockaddr (address, &sockaddr);
-  int fd = socket (sockaddr.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  inf_autofd int fd = socket (sockaddr.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   int code = 0, one = 1;
 
   if (fd < 0 || (connect (fd, (struct sockaddr *)&sockaddr, length) < 0 && errno != EINPROGRESS))
     code = errno;
   else if (!wait_for (self, fd, POLLOUT, CONNECT_TIMEOUT_MS, error))
-    {
-      close (fd);
-      return -1;
-    }
+    return -1;
   else
     {
       length = sizeof code;
@@ -261,11 +258,9 @@ connect_to (InfProxy *self, const InfAddress *address, GError **error)
   if (code == 0)
     {
       setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-      return fd;
+      return g_steal_fd (&fd);
     }
   g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "%s", g_strerror (code));
-  if (fd >= 0)
-    close (fd);
   return -1;
 }
 

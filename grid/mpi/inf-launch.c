@@ -1,6 +1,7 @@
 #include "grid/mpi/inf-launch.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-paths.h"
 #include "grid/mpi/inf-step-protocol.h"
 
@@ -231,13 +232,11 @@ open_frame (const GString *setup, GError **error)
                            "the job's arguments and environment are too long");
       return -1;
     }
-  int fd = memfd_create ("infinity-setup", MFD_CLOEXEC);
+  inf_autofd int fd = memfd_create ("infinity-setup", MFD_CLOEXEC);
   if (fd >= 0 && pwrite (fd, &header, sizeof header, 0) == sizeof header
       && pwrite (fd, setup->str, setup->len, sizeof header) == (gssize)setup->len)
-    return fd;
+    return g_steal_fd (&fd);
   inf_error_set_errno (error, INF_ERROR_FAILED, "cannot prepare the job's command");
-  if (fd >= 0)
-    close (fd);
   return -1;
 }
 

@@ -1,6 +1,7 @@
 #include "grid/sandbox/inf-sandbox.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-paths.h"
 #include "grid/sandbox/inf-sandbox-requests.h"
 
@@ -95,9 +96,7 @@ inf_sandbox_dispose (GObject *object)
   clear_source (&self->timer);
   clear_source (&self->cancelling);
   /* Closing the control socket ends the infinity-sandbox process and all its descendants. */
-  if (self->control_fd >= 0)
-    close (self->control_fd);
-  self->control_fd = -1;
+  inf_fd_clear (&self->control_fd);
   if (self->connect_destroy)
     g_clear_pointer (&self->connect_data, self->connect_destroy);
   self->connect_destroy = NULL;
@@ -361,9 +360,7 @@ finish_ended (InfSandbox *self)
   clear_source (&self->cancelling);
   clear_source (&self->reading);
   clear_source (&self->writing);
-  if (self->control_fd >= 0)
-    close (self->control_fd);
-  self->control_fd = -1;
+  inf_fd_clear (&self->control_fd);
   if (start)
     g_task_return_error (start, new_ended_error (self));
   g_autoptr (GError) error = new_ended_error (self);

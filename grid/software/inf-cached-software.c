@@ -3,6 +3,7 @@
 #include "grid/software/inf-software-cache-private.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-tree.h"
 #include "grid/software/inf-content-file.h"
 
@@ -288,7 +289,7 @@ find_in_cache (InfCachedSoftware *software, Need *need, InfCopy *copy, GError **
     return TRUE;
 
   g_autofree char *path = inf_software_cache_dup_content_path (cache, content);
-  int fd = open (path, O_RDONLY | O_CLOEXEC);
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC);
   if (fd < 0 && errno != ENOENT)
     return inf_content_file_set_error (error, errno);
   gboolean is_intact
@@ -296,8 +297,6 @@ find_in_cache (InfCachedSoftware *software, Need *need, InfCopy *copy, GError **
         && (state == INF_CONTENT_PRESENT
             || copy_verified (get_file (software, need->index), inf_content_file_read_fd,
                               GINT_TO_POINTER (fd), -1, copy, NULL));
-  if (fd >= 0)
-    close (fd);
   if (!inf_copy_advance (copy, 0, error))
     return FALSE;
 
@@ -586,12 +585,10 @@ place_file (InfCachedSoftware *software, int tree_fd, const InfManifestEntry *fi
       if (!reserve_copy (software, file, error))
         return FALSE;
     }
-  int fd = open (source, O_RDONLY | O_CLOEXEC);
+  inf_autofd int fd = open (source, O_RDONLY | O_CLOEXEC);
   if (fd < 0)
     return inf_content_file_set_error (error, errno);
-  gboolean is_ok = create_file (tree_fd, file, fd, copy, error);
-  close (fd);
-  return is_ok;
+  return create_file (tree_fd, file, fd, copy, error);
 }
 
 /* Every entry is created exclusively and after its parent directory, so no link is followed. */
@@ -626,11 +623,9 @@ build_tree (InfCachedSoftware *software, InfCopy *copy, GError **error)
 
   if (!g_mkdtemp (temporary))
     return inf_content_file_set_error (error, errno);
-  int fd = open (temporary, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  inf_autofd int fd = open (temporary, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   gboolean is_ok
       = fd >= 0 ? fill_tree (software, fd, copy, error) : inf_content_file_set_error (error, errno);
-  if (fd >= 0)
-    close (fd);
   if (is_ok && g_rename (temporary, software->tree) != 0)
     is_ok = inf_content_file_set_error (error, errno);
   if (!is_ok)

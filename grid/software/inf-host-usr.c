@@ -1,5 +1,6 @@
 #include "grid/software/inf-host-usr.h"
 
+#include "common/inf-fd.h"
 #include "grid/software/inf-content-file.h"
 #include "grid/software/inf-module-dirs.h"
 
@@ -251,12 +252,10 @@ inf_host_usr_plan (InfHostUsr *usr, const InfManifest *manifest, gboolean can_ov
   if (*manifest->release && g_str_equal (manifest->release, usr->release) && uname (&system) == 0
       && g_str_equal (manifest->arch, system.machine))
     {
-      int usr_fd = open (usr->dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+      inf_autofd int usr_fd = open (usr->dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
       plan.is_layer = usr_fd >= 0 && plan_layer (usr, usr_fd, manifest, &plan, copy)
                       && (can_overlay || !plan.overlays_usr);
-      if (usr_fd >= 0)
-        close (usr_fd);
     }
   if (!inf_copy_advance (copy, 0, error))
     {

@@ -11,6 +11,7 @@
 #include "grid/software/inf-image.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-tree.h"
 #include "common/record/inf-field-filename.h"
 #include "grid/software/inf-content-file.h"
@@ -191,7 +192,7 @@ inf_image_cache_clear (const char *cache_dir)
 {
   g_autofree char *images_dir = g_build_filename (cache_dir, "images", NULL);
   g_autoptr (GPtrArray) images = list_images (images_dir);
-  int fd = open (images_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  inf_autofd int fd = open (images_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   guint64 freed_bytes = 0;
 
   for (guint i = 0; i < images->len; i++)
@@ -202,8 +203,6 @@ inf_image_cache_clear (const char *cache_dir)
     }
   if (fd >= 0 && flock (fd, LOCK_EX | LOCK_NB) == 0)
     remove_leftovers (images_dir);
-  if (fd >= 0)
-    close (fd);
   return freed_bytes;
 }
 
@@ -283,12 +282,9 @@ save_image (InfSoftware *software, const char *path, const char *dir, GError **e
 static gboolean
 sync_disk (const char *dir)
 {
-  int fd = open (dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  gboolean is_synced = fd >= 0 && syncfs (fd) == 0;
+  inf_autofd int fd = open (dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-  if (fd >= 0)
-    close (fd);
-  return is_synced;
+  return fd >= 0 && syncfs (fd) == 0;
 }
 
 /* Unpacks the archive into @temporary, and renames that once it is on the disk. */
@@ -393,7 +389,7 @@ read_archive (int fd, const char *path, const struct stat *info, const char *cac
 InfSoftware *
 inf_image_read (const char *path, const char *cache_dir, InfCopy *copy, GError **error)
 {
-  int fd = open (path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  inf_autofd int fd = open (path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   g_autofree char *name = g_filename_display_name (path);
   InfSoftware *software = NULL;
   struct stat info;
@@ -404,8 +400,6 @@ inf_image_read (const char *path, const char *cache_dir, InfCopy *copy, GError *
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "it is not a regular file");
   else
     software = read_archive (fd, path, &info, cache_dir, copy, error);
-  if (fd >= 0)
-    close (fd);
   if (!software)
     g_prefix_error (error, "cannot read image '%s': ", name);
   return software;

@@ -1,6 +1,7 @@
 #include "grid/submit/inf-job-snapshot.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-sparse.h"
 #include "common/record/inf-field-filename.h"
 #include "common/record/inf-message.h"
@@ -75,7 +76,7 @@ static gboolean
 read_file (const char *source, InfStore *store, InfStorePins *pins, InfCopy *copy,
            InfListedFile *file, GError **error)
 {
-  int fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  inf_autofd int fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   InfJobObject *object = &file->object;
   gboolean is_read = FALSE;
   struct stat info;
@@ -90,8 +91,6 @@ read_file (const char *source, InfStore *store, InfStorePins *pins, InfCopy *cop
   else
     is_read
         = inf_sparse_copy (fd, -1, G_MAXUINT64, copy, object->sha256, &object->size_bytes, error);
-  if (fd >= 0)
-    close (fd);
   if (!is_read)
     {
       if (inf_copy_advance (copy, 0, NULL))

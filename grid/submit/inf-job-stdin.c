@@ -1,6 +1,7 @@
 #include "grid/submit/inf-job-stdin.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -53,9 +54,7 @@ static void
 end_attempt (InfJobStdin *in)
 {
   g_clear_handle_id (&in->source, g_source_remove);
-  if (in->to >= 0)
-    close (in->to);
-  in->to = -1;
+  inf_fd_clear (&in->to);
 }
 
 void
@@ -114,17 +113,15 @@ static int
 open_file (InfJobStdin *in, GError **error)
 {
   g_autofree char *path = g_strdup_printf ("/proc/self/fd/%d", in->fd);
-  int fd = open (path, O_RDONLY | O_CLOEXEC);
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC);
 
   /* If reopening the file failed, duplicate the descriptor instead. The process that opened the
    * file may have had other permissions. */
   if (fd < 0)
     fd = fcntl (in->fd, F_DUPFD_CLOEXEC, 3);
   if (fd >= 0 && lseek (fd, in->begin, SEEK_SET) >= 0)
-    return fd;
+    return g_steal_fd (&fd);
   inf_error_set_errno (error, INF_ERROR_FAILED, "cannot read standard input");
-  if (fd >= 0)
-    close (fd);
   return -1;
 }
 

@@ -1,6 +1,7 @@
 #include "discovery/gossip/socket/inf-gossip-socket.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/socket/inf-multicast-group.h"
 
@@ -33,7 +34,7 @@ open_and_bind (int family, guint16 port, GError **error)
   InfAddress any = { .port = port };
   struct sockaddr_storage name;
   const int yes = 1, buffer_bytes = RECEIVE_BUFFER_BYTES;
-  int fd = socket (family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  inf_autofd int fd = socket (family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
   if (family == AF_INET)
     memset (any.ip + 10, 0xff, 2);
@@ -43,7 +44,7 @@ open_and_bind (int family, guint16 port, GError **error)
     setsockopt (fd, IPPROTO_IPV6, IPV6_V6ONLY, &yes, sizeof yes);
   socklen_t name_size = inf_address_to_sockaddr (&any, &name);
   if (fd >= 0 && bind (fd, (struct sockaddr *)&name, name_size) == 0)
-    return fd;
+    return g_steal_fd (&fd);
 
   int saved_errno = errno;
   g_set_error (error, INF_ERROR, saved_errno == EADDRINUSE ? INF_ERROR_EXISTS : INF_ERROR_FAILED,
@@ -51,8 +52,6 @@ open_and_bind (int family, guint16 port, GError **error)
                saved_errno == EADDRINUSE
                    ? "; stop the node or program that uses it, or choose another port"
                    : "");
-  if (fd >= 0)
-    close (fd);
   return -1;
 }
 
@@ -114,8 +113,7 @@ inf_gossip_socket_free (InfGossipSocket *self)
     g_source_destroy (g_ptr_array_index (self->sources, i));
   g_ptr_array_unref (self->sources);
   close (self->ipv4_fd);
-  if (self->ipv6_fd >= 0)
-    close (self->ipv6_fd);
+  inf_fd_clear (&self->ipv6_fd);
   inf_multicast_group_free (self->ipv4_group);
   inf_multicast_group_free (self->ipv6_group);
   g_free (self);

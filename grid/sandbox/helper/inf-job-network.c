@@ -1,6 +1,7 @@
 #include "grid/sandbox/helper/inf-job-network.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "grid/sandbox/helper/inf-namespaces.h"
 #include "grid/sandbox/helper/inf-netlink.h"
 #include "grid/sandbox/inf-sandbox-config.h"
@@ -59,14 +60,12 @@ open_packet_socket (GError **error)
   };
   const struct sock_fprog filter = { G_N_ELEMENTS (only_syns), only_syns };
   const int one = 1;
-  int fd = socket (AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP);
+  inf_autofd int fd = socket (AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP);
 
   if (fd >= 0 && setsockopt (fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0
       && setsockopt (fd, IPPROTO_IP, IP_HDRINCL, &one, sizeof one) == 0)
-    return fd;
+    return g_steal_fd (&fd);
   inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open a raw socket");
-  if (fd >= 0)
-    close (fd);
   return -1;
 }
 
@@ -179,7 +178,7 @@ gboolean
 inf_job_network_set_up (InfJobNetwork *network, guint own_index, GError **error)
 {
   g_autoptr (InfNetlink) netlink = inf_netlink_open (error);
-  int inside_fd = open ("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
+  inf_autofd int inside_fd = open ("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
   gboolean ok = FALSE;
 
   *network = (InfJobNetwork){ own_index, -1, -1 };
@@ -190,8 +189,6 @@ inf_job_network_set_up (InfJobNetwork *network, guint own_index, GError **error)
   else if (set_up_outside (network, inside_fd, error))
     ok = setns (inside_fd, CLONE_NEWNET) == 0
          || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot switch network namespace");
-  if (inside_fd >= 0)
-    close (inside_fd);
   if (ok)
     use_reno ();
   return ok && inf_netlink_set_up (netlink, INSIDE, error)

@@ -58,7 +58,7 @@ node_free (gpointer data)
   Node *node = data;
 
   g_hash_table_unref (node->children);
-  inf_path_fd_clear (&node->fd);
+  inf_fd_clear (&node->fd);
   g_free (node->path);
   g_free (node);
 }
@@ -119,7 +119,7 @@ inf_mount_tree_add (InfMountTree *tree, const char *path, InfMountAccess access,
         g_hash_table_insert (node->children, g_strdup (*name), node_new (node->path, *name));
       node = g_hash_table_lookup (node->children, *name);
     }
-  inf_path_fd_clear (&node->fd);
+  inf_fd_clear (&node->fd);
   node->is_added = TRUE;
   node->access = access;
   node->fd = fd;
@@ -186,7 +186,7 @@ attach (InfPathFd mount_fd, InfPathFd point_fd)
   if (mount_fd >= 0
       && move_mount (mount_fd, "", point_fd, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH)
              < 0)
-    inf_path_fd_clear (&mount_fd);
+    inf_fd_clear (&mount_fd);
   return mount_fd;
 }
 
@@ -201,7 +201,7 @@ bind_mount (InfPathFd source_fd, InfMountAccess access, InfPathFd point_fd)
 
   if (fd >= 0
       && mount_setattr (fd, "", AT_EMPTY_PATH | AT_RECURSIVE, &attributes, sizeof attributes) < 0)
-    inf_path_fd_clear (&fd);
+    inf_fd_clear (&fd);
   return attach (fd, point_fd);
 }
 

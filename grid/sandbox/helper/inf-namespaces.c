@@ -1,6 +1,7 @@
 #include "grid/sandbox/helper/inf-namespaces.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,14 +18,10 @@ static gboolean
 write_map (const char *path, guint inside, guint outside, GError **error)
 {
   g_autofree char *text = g_strdup_printf ("%u %u 1", inside, outside);
-  int fd = open (path, O_WRONLY | O_CLOEXEC);
-  gboolean ok = fd >= 0 && write (fd, text, strlen (text)) > 0;
+  inf_autofd int fd = open (path, O_WRONLY | O_CLOEXEC);
 
-  if (!ok)
-    inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
-  if (fd >= 0)
-    close (fd);
-  return ok;
+  return (fd >= 0 && write (fd, text, strlen (text)) > 0)
+         || inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
 }
 
 /**
@@ -41,7 +38,7 @@ inf_namespaces_enter (GError **error)
   uid_t uid = geteuid ();
   gid_t gid = getegid ();
   gboolean ok;
-  int fd;
+  inf_autofd int fd = -1;
 
   if (unshare (CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWPID | CLONE_NEWIPC) < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create namespaces");
@@ -49,8 +46,6 @@ inf_namespaces_enter (GError **error)
   ok = fd >= 0 && write (fd, "deny", 4) == 4;
   if (!ok)
     inf_error_set_errno (error, INF_ERROR_FAILED, "/proc/self/setgroups");
-  if (fd >= 0)
-    close (fd);
   return ok && write_map ("/proc/self/uid_map", JOB_UID, uid, error)
          && write_map ("/proc/self/gid_map", JOB_UID, gid, error);
 }

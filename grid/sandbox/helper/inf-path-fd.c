@@ -68,18 +68,6 @@ inf_path_fd_open_or_create (InfPathFd dir_fd, const char *name, InfPathFd model_
   return inf_path_fd_open (dir_fd, name);
 }
 
-/* Closes *@fd, if it is open, without changing errno. */
-void
-inf_path_fd_clear (InfPathFd *fd)
-{
-  int code = errno;
-
-  if (*fd >= 0)
-    close (*fd);
-  *fd = -1;
-  errno = code;
-}
-
 /* Returns the S_IFMT bits of the file's mode, or 0 if @fd is -1. A file's type never changes, so
  * this sends no request to the shared folder's server. */
 mode_t

@@ -1,6 +1,7 @@
 #include "grid/sandbox/helper/inf-proxy-socket.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "grid/sandbox/helper/inf-netlink.h"
 #include "grid/sandbox/inf-sandbox-config.h"
 
@@ -29,7 +30,7 @@ inf_proxy_socket_new (GError **error)
                                        .sin_addr.s_addr = inet_addr (INF_SANDBOX_PROXY_ADDRESS),
                                        .sin_port = htons (INF_SANDBOX_PROXY_PORT) };
   g_autoptr (InfNetlink) netlink = inf_netlink_open (error);
-  int fd;
+  inf_autofd int fd = -1;
 
   if (!netlink
       || !inf_netlink_add_address (netlink, "lo", ntohl (address.sin_addr.s_addr), 32, error))
@@ -37,9 +38,7 @@ inf_proxy_socket_new (GError **error)
   fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (fd >= 0 && bind (fd, (const struct sockaddr *)&address, sizeof address) == 0
       && listen (fd, BACKLOG) == 0)
-    return fd;
+    return g_steal_fd (&fd);
   inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create the proxy socket");
-  if (fd >= 0)
-    close (fd);
   return -1;
 }

@@ -1,6 +1,7 @@
 #include "grid/sandbox/helper/inf-staging.h"
 
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "grid/sandbox/inf-sandbox-config.h"
 #include "grid/sandbox/helper/inf-seccomp.h"
 
@@ -163,13 +164,11 @@ write_files (Sources *staging, GError **error)
 static gboolean
 write_filter (gboolean memory_is_accounted, GError **error)
 {
-  int fd = open (INF_STAGING_SECCOMP, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+  inf_autofd int fd = open (INF_STAGING_SECCOMP, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 
   if (fd < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", INF_STAGING_SECCOMP);
-  gboolean written = inf_seccomp_write (fd, memory_is_accounted, error);
-  close (fd);
-  return written;
+  return inf_seccomp_write (fd, memory_is_accounted, error);
 }
 
 static gboolean
