@@ -1,5 +1,7 @@
 #include "discovery/files/inf-object-stream.h"
 
+#include "common/inf-little-endian.h"
+
 #include <string.h>
 
 /* An `infinity-objects` channel carries the requested objects in order. All numbers are 64 bits,
@@ -22,22 +24,6 @@ enum
   STATE_DATA,
   STATE_BROKEN,
 };
-
-static guint64
-get_number (const guint8 *bytes)
-{
-  guint64 number;
-
-  memcpy (&number, bytes, sizeof number);
-  return GUINT64_FROM_LE (number);
-}
-
-static void
-put_number (guint8 *bytes, guint64 number)
-{
-  number = GUINT64_TO_LE (number);
-  memcpy (bytes, &number, sizeof number);
-}
 
 /* Collects a number that may be split across reads. Returns whether @size bytes are buffered. */
 static gboolean
@@ -65,8 +51,8 @@ fail_stream (InfObjectStream *stream)
 static InfObjectStreamEvent
 read_head (InfObjectStream *stream)
 {
-  guint64 size_bytes = get_number (stream->word);
-  guint64 data_bytes = get_number (stream->word + 8);
+  guint64 size_bytes = inf_le_read (stream->word, 8);
+  guint64 data_bytes = inf_le_read (stream->word + 8, 8);
 
   if (size_bytes == MISSING && data_bytes == MISSING)
     return INF_OBJECT_STREAM_MISSING;
@@ -83,7 +69,7 @@ read_head (InfObjectStream *stream)
 static InfObjectStreamEvent
 read_part (InfObjectStream *stream)
 {
-  guint64 number = get_number (stream->word);
+  guint64 number = inf_le_read (stream->word, 8);
   guint64 size_bytes = number & ~HOLE;
 
   if (size_bytes == 0 || size_bytes > stream->left_bytes
@@ -161,8 +147,8 @@ void
 inf_object_stream_write_head (guint8 ret_head[INF_OBJECT_STREAM_HEAD_BYTES], guint64 size_bytes,
                               guint64 data_bytes)
 {
-  put_number (ret_head, size_bytes);
-  put_number (ret_head + 8, data_bytes);
+  inf_le_write (ret_head, 8, size_bytes);
+  inf_le_write (ret_head + 8, 8, data_bytes);
 }
 
 void
@@ -181,5 +167,5 @@ void
 inf_object_stream_write_part (guint8 ret_part[INF_OBJECT_STREAM_PART_BYTES], guint64 size_bytes,
                               gboolean is_hole)
 {
-  put_number (ret_part, size_bytes | (is_hole ? HOLE : 0));
+  inf_le_write (ret_part, 8, size_bytes | (is_hole ? HOLE : 0));
 }

@@ -1,5 +1,6 @@
 #include "discovery/gossip/message/inf-accusation.h"
 
+#include "common/inf-little-endian.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
 #include <string.h>
@@ -14,19 +15,16 @@
 #define CONTEXT "infinity accusation"
 #define CLAIM_SIZE_BYTES (8 + 4 + 8)
 #define SIGNED_SIZE_BYTES (INF_GRID_ID_SIZE_BYTES + CLAIM_SIZE_BYTES)
+#define AGE_OFFSET (1 + CLAIM_SIZE_BYTES + INF_SIGNATURE_SIZE_BYTES)
 
-G_STATIC_ASSERT (INF_ACCUSATION_SIZE_BYTES == 1 + CLAIM_SIZE_BYTES + INF_SIGNATURE_SIZE_BYTES + 2);
+G_STATIC_ASSERT (INF_ACCUSATION_SIZE_BYTES == AGE_OFFSET + 2);
 
 static void
 write_claim (const InfAccusation *accusation, guint8 *data)
 {
-  guint64 subject = GUINT64_TO_LE (accusation->subject);
-  guint64 accuser = GUINT64_TO_LE (accusation->accuser);
-  guint32 incarnation = GUINT32_TO_LE (accusation->incarnation);
-
-  memcpy (data, &subject, 8);
-  memcpy (data + 8, &incarnation, 4);
-  memcpy (data + 12, &accuser, 8);
+  inf_le_write (data, 8, accusation->subject);
+  inf_le_write (data + 8, 4, accusation->incarnation);
+  inf_le_write (data + 12, 8, accusation->accuser);
 }
 
 static void
@@ -84,12 +82,11 @@ GBytes *
 inf_accusation_encode (const InfAccusation *accusation, gint64 age_us)
 {
   guint8 *data = g_malloc (INF_ACCUSATION_SIZE_BYTES);
-  guint16 age_ms = GUINT16_TO_LE ((guint16)CLAMP (age_us / 1000, 0, G_MAXUINT16));
 
   data[0] = INF_LIVENESS_ACCUSATION;
   write_claim (accusation, data + 1);
   memcpy (data + 1 + CLAIM_SIZE_BYTES, accusation->signature, INF_SIGNATURE_SIZE_BYTES);
-  memcpy (data + 1 + CLAIM_SIZE_BYTES + INF_SIGNATURE_SIZE_BYTES, &age_ms, 2);
+  inf_le_write (data + AGE_OFFSET, 2, CLAMP (age_us / 1000, 0, G_MAXUINT16));
   return g_bytes_new_take (data, INF_ACCUSATION_SIZE_BYTES);
 }
 
@@ -104,21 +101,16 @@ inf_accusation_decode (GBytes *bytes, InfAccusation *ret_accusation, gint64 *ret
   gsize size;
   const guint8 *data = g_bytes_get_data (bytes, &size);
   InfAccusation accusation;
-  guint16 age_ms;
 
   if (size != INF_ACCUSATION_SIZE_BYTES || data[0] != INF_LIVENESS_ACCUSATION)
     return FALSE;
-  memcpy (&accusation.subject, data + 1, 8);
-  memcpy (&accusation.incarnation, data + 9, 4);
-  memcpy (&accusation.accuser, data + 13, 8);
+  accusation.subject = inf_le_read (data + 1, 8);
+  accusation.incarnation = inf_le_read (data + 9, 4);
+  accusation.accuser = inf_le_read (data + 13, 8);
   memcpy (accusation.signature, data + 1 + CLAIM_SIZE_BYTES, INF_SIGNATURE_SIZE_BYTES);
-  memcpy (&age_ms, data + 1 + CLAIM_SIZE_BYTES + INF_SIGNATURE_SIZE_BYTES, 2);
-  accusation.subject = GUINT64_FROM_LE (accusation.subject);
-  accusation.incarnation = GUINT32_FROM_LE (accusation.incarnation);
-  accusation.accuser = GUINT64_FROM_LE (accusation.accuser);
   if (accusation.incarnation == 0 || accusation.subject == accusation.accuser)
     return FALSE;
   *ret_accusation = accusation;
-  *ret_age_us = GUINT16_FROM_LE (age_ms) * G_GINT64_CONSTANT (1000);
+  *ret_age_us = (gint64)inf_le_read (data + AGE_OFFSET, 2) * 1000;
   return TRUE;
 }

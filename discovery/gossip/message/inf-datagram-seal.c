@@ -1,5 +1,6 @@
 #include "discovery/gossip/message/inf-datagram-seal.h"
 
+#include "common/inf-little-endian.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-replay-window.h"
 
@@ -162,26 +163,10 @@ prepare_key (InfSealer *sealer, PeerState *peer, const InfPublicKey *other)
 }
 
 static void
-put_u64 (guint8 *data, guint64 value)
-{
-  value = GUINT64_TO_LE (value);
-  memcpy (data, &value, sizeof value);
-}
-
-static guint64
-get_u64 (const guint8 *data)
-{
-  guint64 value;
-
-  memcpy (&value, data, sizeof value);
-  return GUINT64_FROM_LE (value);
-}
-
-static void
 make_nonce (const guint8 header[16], guint64 hint, guint8 ret_nonce[NONCE_SIZE_BYTES])
 {
   memcpy (ret_nonce, header, 16);
-  put_u64 (ret_nonce + 16, hint);
+  inf_le_write (ret_nonce + 16, 8, hint);
 }
 
 /* Encrypts or decrypts the type and sender fields of @header by XORing them with a key stream. */
@@ -201,7 +186,7 @@ make_associated_data (const guint8 header[HEADER_SIZE_BYTES], guint64 recipient_
                       guint8 ret_statement[STATEMENT_SIZE_BYTES])
 {
   memcpy (ret_statement, header, HEADER_SIZE_BYTES);
-  put_u64 (ret_statement + HEADER_SIZE_BYTES, recipient_session);
+  inf_le_write (ret_statement + HEADER_SIZE_BYTES, 8, recipient_session);
 }
 
 /**
@@ -223,10 +208,10 @@ static void
 write_header (const InfSealer *sealer, guint8 type, guint64 counter,
               guint8 ret_header[HEADER_SIZE_BYTES])
 {
-  put_u64 (ret_header, sealer->session);
-  put_u64 (ret_header + 8, counter);
+  inf_le_write (ret_header, 8, sealer->session);
+  inf_le_write (ret_header + 8, 8, counter);
   ret_header[16] = type;
-  put_u64 (ret_header + 17, sealer->own_hint);
+  inf_le_write (ret_header + 17, 8, sealer->own_hint);
 }
 
 static GBytes *
@@ -277,7 +262,7 @@ make_tag (const PeerState *other, const guint8 header[HEADER_SIZE_BYTES], guint6
   g_autofree guint8 *statement = g_malloc (STATEMENT_SIZE_BYTES + payload_size);
   guint8 nonce[NONCE_SIZE_BYTES];
 
-  make_nonce (header, get_u64 (header + 17), nonce);
+  make_nonce (header, inf_le_read (header + 17, 8), nonce);
   make_associated_data (header, recipient_session, statement);
   memcpy (statement + STATEMENT_SIZE_BYTES, payload, payload_size);
   crypto_aead_xchacha20poly1305_ietf_encrypt (ret_tag, NULL, NULL, 0, statement,
@@ -331,7 +316,8 @@ check_tags (InfSealer *sealer, const guint8 header[HEADER_SIZE_BYTES], const gui
   if (*size <= n_tags * TAG_SIZE_BYTES)
     return FALSE;
   *size -= n_tags * TAG_SIZE_BYTES + 1;
-  make_tag (get_peer (sealer, get_u64 (header + 17)), header, sealer->session, plain, *size, tag);
+  make_tag (get_peer (sealer, inf_le_read (header + 17, 8)), header, sealer->session, plain, *size,
+            tag);
   for (guint i = 0; i < n_tags; i++)
     if (crypto_verify_16 (tag, plain + *size + i * TAG_SIZE_BYTES) == 0)
       return TRUE;
@@ -347,8 +333,8 @@ first_contact_statement (guint64 session, guint64 counter, GBytes *payload)
   GByteArray *statement = g_byte_array_new ();
   guint8 numbers[16];
 
-  put_u64 (numbers, session);
-  put_u64 (numbers + 8, counter);
+  inf_le_write (numbers, 8, session);
+  inf_le_write (numbers + 8, 8, counter);
   g_byte_array_append (statement, numbers, sizeof numbers);
   g_byte_array_append (statement, g_bytes_get_data (payload, NULL),
                        (guint)g_bytes_get_size (payload));
@@ -430,7 +416,7 @@ inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,
   memcpy (header, data, sizeof header);
   apply_mask (sealer, header);
   guint8 type = header[16];
-  guint64 hint = get_u64 (header + 17);
+  guint64 hint = inf_le_read (header + 17, 8);
   const guint8 *key
       = hint == sealer->own_hint ? NULL : key_for (sealer, type, hint, lookup, lookup_data);
   if (!key)
@@ -448,8 +434,8 @@ inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,
 
   InfOpened opened = {
     .sender_hint = hint,
-    .session = get_u64 (header),
-    .counter = get_u64 (header + 8),
+    .session = inf_le_read (header, 8),
+    .counter = inf_le_read (header + 8, 8),
     .is_first_contact = type == TYPE_FIRST_CONTACT,
     .is_multicast = type == TYPE_MULTICAST,
   };
@@ -484,7 +470,7 @@ inf_sealer_is_from (const InfSealer *sealer, const guint8 *data, gsize size_byte
     return FALSE;
   memcpy (header, data, sizeof header);
   apply_mask (sealer, header);
-  return get_u64 (header + 17) == hint;
+  return inf_le_read (header + 17, 8) == hint;
 }
 
 /**

@@ -1,5 +1,6 @@
 #include "discovery/gossip/message/inf-digest-message.h"
 
+#include "common/inf-little-endian.h"
 #include "common/inf-wire.h"
 
 #include <string.h>
@@ -89,14 +90,11 @@ entries_to_variant (const InfDigest *digest)
   for (guint i = 0; i < digest->entries->len; i++)
     {
       const InfDigestEntry *entry = &g_array_index (digest->entries, InfDigestEntry, i);
-      guint64 hint = GUINT64_TO_LE (entry->hint);
-      guint32 incarnation = GUINT32_TO_LE (entry->incarnation);
-      guint32 sequence = GUINT32_TO_LE (entry->sequence);
-      guint8 state = (guint8)entry->state;
-      g_byte_array_append (packed, (const guint8 *)&hint, sizeof hint);
-      g_byte_array_append (packed, (const guint8 *)&incarnation, sizeof incarnation);
-      g_byte_array_append (packed, (const guint8 *)&sequence, sizeof sequence);
-      g_byte_array_append (packed, &state, sizeof state);
+      guint8 data[INF_DIGEST_ENTRY_SIZE_BYTES] = { [16] = (guint8)entry->state };
+      inf_le_write (data, 8, entry->hint);
+      inf_le_write (data + 8, 4, entry->incarnation);
+      inf_le_write (data + 12, 4, entry->sequence);
+      g_byte_array_append (packed, data, sizeof data);
     }
   return inf_wire_variant_from_data (packed->data, packed->len);
 }
@@ -150,12 +148,9 @@ read_entries (GVariant *body, InfDigest *digest)
       InfDigestEntry entry;
       if (data[16] > INF_PEER_AWAY)
         return FALSE;
-      memcpy (&entry.hint, data, 8);
-      memcpy (&entry.incarnation, data + 8, 4);
-      memcpy (&entry.sequence, data + 12, 4);
-      entry.hint = GUINT64_FROM_LE (entry.hint);
-      entry.incarnation = GUINT32_FROM_LE (entry.incarnation);
-      entry.sequence = GUINT32_FROM_LE (entry.sequence);
+      entry.hint = inf_le_read (data, 8);
+      entry.incarnation = inf_le_read (data + 8, 4);
+      entry.sequence = inf_le_read (data + 12, 4);
       entry.state = (InfPeerState)data[16];
       g_array_append_val (digest->entries, entry);
     }

@@ -1,5 +1,6 @@
 #include "discovery/gossip/message/inf-heartbeat.h"
 
+#include "common/inf-little-endian.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
 #include <string.h>
@@ -15,11 +16,8 @@ G_STATIC_ASSERT (INF_HEARTBEAT_SIZE_BYTES == 1 + CLAIM_SIZE_BYTES + INF_SIGNATUR
 static void
 write_claim (const InfHeartbeat *heartbeat, guint8 *data)
 {
-  guint64 subject = GUINT64_TO_LE (heartbeat->subject);
-  guint32 incarnation = GUINT32_TO_LE (heartbeat->incarnation);
-
-  memcpy (data, &subject, 8);
-  memcpy (data + 8, &incarnation, 4);
+  inf_le_write (data, 8, heartbeat->subject);
+  inf_le_write (data + 8, 4, heartbeat->incarnation);
 }
 
 static void
@@ -94,11 +92,9 @@ inf_heartbeat_decode (GBytes *bytes, InfHeartbeat *ret_heartbeat)
 
   if (size != INF_HEARTBEAT_SIZE_BYTES || data[0] != INF_LIVENESS_HEARTBEAT)
     return FALSE;
-  memcpy (&heartbeat.subject, data + 1, 8);
-  memcpy (&heartbeat.incarnation, data + 9, 4);
+  heartbeat.subject = inf_le_read (data + 1, 8);
+  heartbeat.incarnation = inf_le_read (data + 9, 4);
   memcpy (heartbeat.signature, data + 1 + CLAIM_SIZE_BYTES, INF_SIGNATURE_SIZE_BYTES);
-  heartbeat.subject = GUINT64_FROM_LE (heartbeat.subject);
-  heartbeat.incarnation = GUINT32_FROM_LE (heartbeat.incarnation);
   if (heartbeat.incarnation == 0)
     return FALSE;
   *ret_heartbeat = heartbeat;

@@ -1,3 +1,4 @@
+#include "common/inf-little-endian.h"
 #include "common/inf-protocols.h"
 #include "common/inf-wire.h"
 #include "config.h"
@@ -55,12 +56,10 @@ neighbors_to_variant (GArray *neighbors)
     {
       const InfNeighbor *neighbor = &g_array_index (neighbors, InfNeighbor, i);
       guint8 *entry = data + i * INF_PEER_RECORD_NEIGHBOR_SIZE_BYTES;
-      guint64 hint = GUINT64_TO_LE (inf_peer_hint (&neighbor->id));
-      guint32 rtt_us = GUINT32_TO_LE (MIN (neighbor->rtt_us, INF_PEER_RECORD_NEIGHBOR_MAX_RTT_US));
       guint loss = (neighbor->loss_permille + INF_PEER_RECORD_LOSS_STEP_PERMILLE / 2)
                    / INF_PEER_RECORD_LOSS_STEP_PERMILLE;
-      memcpy (entry, &hint, 8);
-      memcpy (entry + 8, &rtt_us, 3);
+      inf_le_write (entry, 8, inf_peer_hint (&neighbor->id));
+      inf_le_write (entry + 8, 3, MIN (neighbor->rtt_us, INF_PEER_RECORD_NEIGHBOR_MAX_RTT_US));
       entry[11] = neighbor->loss_permille == INF_LOSS_UNKNOWN
                       ? INF_PEER_RECORD_LOSS_UNKNOWN
                       : (guint8)MIN (loss, INF_PEER_RECORD_LOSS_MAX);

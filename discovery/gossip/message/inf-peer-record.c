@@ -1,4 +1,5 @@
 #include "common/inf-error.h"
+#include "common/inf-little-endian.h"
 #include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/message/inf-peer-record-private.h"
@@ -36,10 +37,7 @@ inf_peer_record_text_is_acceptable (const char *text)
 guint64
 inf_peer_record_grid_hint (const InfGrid *grid)
 {
-  guint64 hint;
-
-  memcpy (&hint, inf_grid_get_id (grid)->bytes, sizeof hint);
-  return GUINT64_FROM_LE (hint);
+  return inf_le_read (inf_grid_get_id (grid)->bytes, 8);
 }
 
 static gboolean
@@ -111,12 +109,8 @@ read_away_until_s (GVariant *body)
   g_autoptr (GVariant) value = find_extension (body, INF_PEER_RECORD_EXTENSION_AWAY);
   gsize size;
   const guint8 *data = extension_data (value, &size);
-  guint32 until_s;
 
-  if (size != sizeof until_s)
-    return 0;
-  memcpy (&until_s, data, sizeof until_s);
-  return GUINT32_FROM_LE (until_s);
+  return size == 4 ? inf_le_read (data, 4) : 0;
 }
 
 /**
@@ -420,11 +414,9 @@ inf_peer_record_get_neighbors (const InfPeerRecord *record,
   for (guint i = 0; i < n; i++, data += INF_PEER_RECORD_NEIGHBOR_SIZE_BYTES)
     {
       guint loss = MIN (data[11], INF_PEER_RECORD_LOSS_MAX) * INF_PEER_RECORD_LOSS_STEP_PERMILLE;
-      guint64 hint;
-      memcpy (&hint, data, sizeof hint);
       ret_neighbors[i] = (InfPeerRecordNeighbor){
-        .hint = GUINT64_FROM_LE (hint),
-        .rtt_us = data[8] | (guint)data[9] << 8 | (guint)data[10] << 16,
+        .hint = inf_le_read (data, 8),
+        .rtt_us = inf_le_read (data + 8, 3),
         .loss_permille
         = data[11] == INF_PEER_RECORD_LOSS_UNKNOWN ? INF_LOSS_UNKNOWN : (guint16)loss,
       };

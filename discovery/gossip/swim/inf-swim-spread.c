@@ -1,5 +1,7 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
+#include "common/inf-little-endian.h"
+
 #include <string.h>
 
 /* Spreads updates through the grid. A node forwards a new update immediately and then repeats it
@@ -68,14 +70,11 @@ inf_swim_get_spread_deadline_us (const InfSwim *swim)
 static GBytes *
 make_brief (const InfPeer *peer)
 {
-  guint64 hint = GUINT64_TO_LE (peer->hint);
-  guint32 incarnation = GUINT32_TO_LE (inf_peer_record_get_incarnation (peer->record));
-  guint32 sequence = GUINT32_TO_LE (inf_peer_record_get_sequence (peer->record));
   guint8 data[BRIEF_SIZE_BYTES];
 
-  memcpy (data, &hint, sizeof hint);
-  memcpy (data + 8, &incarnation, sizeof incarnation);
-  memcpy (data + 12, &sequence, sizeof sequence);
+  inf_le_write (data, 8, peer->hint);
+  inf_le_write (data + 8, 4, inf_peer_record_get_incarnation (peer->record));
+  inf_le_write (data + 12, 4, inf_peer_record_get_sequence (peer->record));
   return g_bytes_new (data, sizeof data);
 }
 
@@ -300,15 +299,8 @@ static void
 receive_briefs (InfSwim *swim, const InfPeer *sender, const guint8 *data, gsize size, gint64 now_us)
 {
   for (; size >= BRIEF_SIZE_BYTES; data += BRIEF_SIZE_BYTES, size -= BRIEF_SIZE_BYTES)
-    {
-      guint64 hint;
-      guint32 incarnation, sequence;
-      memcpy (&hint, data, sizeof hint);
-      memcpy (&incarnation, data + 8, sizeof incarnation);
-      memcpy (&sequence, data + 12, sizeof sequence);
-      inf_swim_receive_version (swim, sender, GUINT64_FROM_LE (hint), GUINT32_FROM_LE (incarnation),
-                                GUINT32_FROM_LE (sequence), now_us);
-    }
+    inf_swim_receive_version (swim, sender, inf_le_read (data, 8), inf_le_read (data + 8, 4),
+                              inf_le_read (data + 12, 4), now_us);
 }
 
 /* Handles the records and the revocation list that are piggybacked on @probe. */

@@ -1,6 +1,7 @@
 #include "discovery/link/mux/inf-link-frame.h"
 
 #include "common/inf-error.h"
+#include "common/inf-little-endian.h"
 
 #include <string.h>
 
@@ -20,22 +21,6 @@ struct _InfLinkFrameParser
   gsize body_left;
   GByteArray *body;
 };
-
-static guint32
-read_u32 (const guint8 *bytes)
-{
-  guint32 value;
-
-  memcpy (&value, bytes, sizeof value);
-  return GUINT32_FROM_LE (value);
-}
-
-static void
-write_u32 (guint8 *bytes, guint32 value)
-{
-  value = GUINT32_TO_LE (value);
-  memcpy (bytes, &value, sizeof value);
-}
 
 /**
  * inf_link_frame_parser_new:
@@ -95,9 +80,9 @@ parse_header (InfLinkFrameParser *parser, GError **error)
 {
   InfLinkFrameHeader *header = &parser->header;
 
-  header->body_bytes = read_u32 (parser->header_bytes);
+  header->body_bytes = inf_le_read (parser->header_bytes, 4);
   header->type = parser->header_bytes[4];
-  header->stream_id = read_u32 (parser->header_bytes + 5);
+  header->stream_id = inf_le_read (parser->header_bytes + 5, 4);
   if (header->type < INF_LINK_FRAME_OPEN || header->type > INF_LINK_FRAME_HELLO)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown link frame type %u", header->type);
@@ -180,7 +165,7 @@ void
 inf_link_frame_write_header (const InfLinkFrameHeader *header,
                              guint8 ret_bytes[INF_LINK_FRAME_HEADER_BYTES])
 {
-  write_u32 (ret_bytes, header->body_bytes);
+  inf_le_write (ret_bytes, 4, header->body_bytes);
   ret_bytes[4] = header->type;
-  write_u32 (ret_bytes + 5, header->stream_id);
+  inf_le_write (ret_bytes + 5, 4, header->stream_id);
 }

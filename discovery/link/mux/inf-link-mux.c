@@ -1,6 +1,7 @@
 #include "discovery/link/mux/inf-link-mux.h"
 
 #include "common/inf-error.h"
+#include "common/inf-little-endian.h"
 #include "common/inf-protocols.h"
 
 #include <string.h>
@@ -412,15 +413,6 @@ handle_close (InfLinkMux *mux, InfLinkStream *stream, const GError *error)
   remove_stream (mux, stream);
 }
 
-static guint32
-read_u32 (const guint8 *body)
-{
-  guint32 value;
-
-  memcpy (&value, body, sizeof value);
-  return GUINT32_FROM_LE (value);
-}
-
 /* The parser has already checked the body length for this frame type. */
 static gboolean
 handle_control (InfLinkMux *mux, InfLinkStream *stream, const InfLinkFrameHeader *header,
@@ -438,10 +430,10 @@ handle_control (InfLinkMux *mux, InfLinkStream *stream, const InfLinkFrameHeader
     case INF_LINK_FRAME_END:
       return handle_end (mux, stream, body[0], error);
     case INF_LINK_FRAME_CREDIT:
-      return handle_credit (mux, stream, read_u32 (body), error);
+      return handle_credit (mux, stream, inf_le_read (body, 4), error);
     case INF_LINK_FRAME_EXIT:
       if (!stream->is_closing)
-        mux->funcs.exited (stream, (int)read_u32 (body), mux->user_data);
+        mux->funcs.exited (stream, (int)inf_le_read (body, 4), mux->user_data);
       return TRUE;
     case INF_LINK_FRAME_CLOSE:
       handle_close (mux, stream, NULL);
