@@ -174,8 +174,6 @@ typedef enum
   INF_JOB_EVENT_SAVE_REQUESTED,
 } InfJobEventType;
 
-#define INF_JOB_N_EVENTS (INF_JOB_EVENT_SAVE_REQUESTED + 1)
-
 /**
  * InfJobEvent:
  * @type: determines which other fields are used

@@ -6,19 +6,7 @@
 
 /* The accessors of a job. The state machine is in inf-job.c. */
 
-#define SHORT_ID_LENGTH 8
 #define MAX_SAVE_ERROR_BYTES 500
-
-/**
- * inf_job_dup_short_id:
- *
- * Returns: (transfer full): the abbreviated id that is shown to users
- */
-char *
-inf_job_dup_short_id (const InfJob *job)
-{
-  return g_strndup (job->id_text, SHORT_ID_LENGTH);
-}
 
 gboolean
 inf_job_is_finished (const InfJob *job)
@@ -199,57 +187,4 @@ inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_output
   job->copied_to = g_strdup (copied_to);
   job->has_lost_outputs = has_lost_outputs;
   job->notice = g_strdup (notice);
-}
-
-static guint
-count_replies (const InfJob *job)
-{
-  guint n = 0;
-
-  for (guint i = 0; i < job->hosts->len; i++)
-    {
-      const InfJobHost *host = job->hosts->pdata[i];
-      if (job->state == INF_JOB_LEASING)
-        n += host->lease == INF_JOB_LEASE_HELD;
-      else if (job->state == INF_JOB_SETTLING)
-        n += host->lease == INF_JOB_LEASE_CLOSED || host->lease == INF_JOB_LEASE_NONE;
-      else
-        n += host->is_ready;
-    }
-  return n;
-}
-
-/**
- * inf_job_dup_state_text:
- *
- * Returns: (transfer full): the state and its reason, as one line for display
- */
-char *
-inf_job_dup_state_text (const InfJob *job)
-{
-  const char *state = inf_job_state_to_text (job->state);
-  g_autofree char *attempt
-      = job->attempt > 1 ? g_strdup_printf (", attempt %u", job->attempt) : g_strdup ("");
-
-  if (job->state == INF_JOB_COLLECTING && job->is_stopping)
-    return g_strdup_printf ("stopping%s%s", job->reason ? ": " : "",
-                            job->reason ? job->reason : "");
-  switch (job->state)
-    {
-    case INF_JOB_LEASING:
-    case INF_JOB_STAGING:
-    case INF_JOB_CHECKING:
-    case INF_JOB_COLLECTING:
-    case INF_JOB_SETTLING:
-      return g_strdup_printf ("%s, %u of %u hosts%s", state, count_replies (job), job->hosts->len,
-                              attempt);
-    case INF_JOB_QUEUED:
-    case INF_JOB_FAILED:
-    case INF_JOB_CANCELLED:
-      if (job->reason)
-        return g_strdup_printf ("%s%s: %s", state, attempt, job->reason);
-      G_GNUC_FALLTHROUGH;
-    default:
-      return g_strdup_printf ("%s%s", state, attempt);
-    }
 }

@@ -112,7 +112,6 @@ InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, I
 GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
 gint64 inf_job_grace_us (gint64 limit_us);
 
-char *inf_job_dup_short_id (const InfJob *job);
 gboolean inf_job_is_finished (const InfJob *job);
 InfJobState inf_job_get_end_state (const InfJob *job);
 void inf_job_shift_times (InfJob *job, gint64 step_us);
@@ -126,7 +125,6 @@ gboolean inf_job_is_declined_by (const InfJob *job, const InfPeerId *peer_id);
 gboolean inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id);
 
 void inf_job_set_save_error (InfJob *job, const char *text);
-char *inf_job_dup_state_text (const InfJob *job);
 const char *inf_job_get_progress_text (const InfJob *job);
 double inf_job_get_transfer_progress (const InfJob *job);
 gboolean inf_job_is_blocked (const InfJob *job);

@@ -312,17 +312,6 @@ inf_meter_client_acknowledged (InfMeterClient *meter, guint64 cumulative_ucredit
 }
 
 /**
- * inf_meter_client_set_escrowed:
- *
- * Raises the amount of reserved credits. A lower amount is ignored.
- */
-void
-inf_meter_client_set_escrowed (InfMeterClient *meter, guint64 escrowed_ucredits)
-{
-  meter->escrowed_ucredits = MAX (meter->escrowed_ucredits, escrowed_ucredits);
-}
-
-/**
  * inf_meter_client_finish:
  * @now_us: the monotonic time at which the program ended or was told to stop
  *

@@ -34,7 +34,6 @@ InfMeterClientAction inf_meter_client_poll (InfMeterClient *meter, gint64 now_us
                                             InfVoucher *ret_voucher);
 void inf_meter_client_acknowledged (InfMeterClient *meter, guint64 cumulative_ucredits,
                                     gint64 now_us);
-void inf_meter_client_set_escrowed (InfMeterClient *meter, guint64 escrowed_ucredits);
 void inf_meter_client_finish (InfMeterClient *meter, gint64 now_us);
 
 gboolean inf_meter_client_settle_bill (InfMeterClient *meter, const InfBill *bill,

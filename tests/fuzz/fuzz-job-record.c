@@ -47,7 +47,6 @@ try_record (GBytes *bytes)
 
   for (guint i = 0; job && i < G_N_ELEMENTS (types); i++)
     {
-      g_autofree char *text = inf_job_dup_state_text (job);
       g_autoptr (GPtrArray) actions
           = inf_job_handle (job, i * G_USEC_PER_SEC, 0, &(InfJobEvent){ .type = types[i] });
     }

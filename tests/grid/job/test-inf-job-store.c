@@ -133,7 +133,7 @@ test_finds_by_prefix (Fixture *f, gconstpointer data)
   put_new (f, 1, "taskadd-1", FALSE);
   put_new (f, 2, "taskadd-10", FALSE);
   put (f, job);
-  g_autofree char *short_id = inf_job_dup_short_id (job);
+  g_autofree char *short_id = g_strndup (job->id_text, 8);
   assert_found (f, "taskadd-1", "taskadd-1");
   assert_found (f, "oth", "other");
   assert_found (f, short_id, "other");

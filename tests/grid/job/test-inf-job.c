@@ -402,22 +402,6 @@ test_cancel_of_a_cancelled_job_cuts_collecting_short (void)
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL), "settle oak ash");
 }
 
-static void
-test_state_text (void)
-{
-  g_auto (JobFixture) f;
-
-  job_fixture_init (&f, 2, 0, FALSE);
-  job_fixture_advance (&f, INF_JOB_LEASING);
-  job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "oak");
-  g_autofree char *leasing = inf_job_dup_state_text (f.job);
-  g_assert_cmpstr (leasing, ==, "leasing, 1 of 2 hosts");
-  job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL);
-  job_fixture_advance (&f, INF_JOB_CANCELLED);
-  g_autofree char *cancelled = inf_job_dup_state_text (f.job);
-  g_assert_cmpstr (cancelled, ==, "cancelled: cancelled by the submitter");
-}
-
 int
 main (int argc, char **argv)
 {
@@ -443,7 +427,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job/done-when-saved", test_is_done_when_result_is_saved);
   g_test_add_func ("/job/failed-with-save-error", test_failed_job_keeps_its_own_reason);
   g_test_add_func ("/job/cancel-twice", test_cancel_of_a_cancelled_job_cuts_collecting_short);
-  g_test_add_func ("/job/state-text", test_state_text);
   g_test_add_func ("/job/reports-answer-and-usage", test_reports_answer_and_usage);
   return g_test_run ();
 }

@@ -150,18 +150,6 @@ test_job_stops_before_credits_are_used_up (void)
 }
 
 static void
-test_more_credits_extend_the_run (void)
-{
-  g_autoptr (InfMeterClient) client = started_client (10000, HOUR);
-  InfMeterClientAction action;
-
-  run (client, NULL, T0 + 8 * SECOND, &action);
-  inf_meter_client_set_escrowed (client, 20000);
-  gint64 stopped_us = run (client, NULL, T0 + HOUR, &action);
-  g_assert_cmpint (stopped_us, ==, T0 + 19 * SECOND);
-}
-
-static void
 test_time_limit_is_used_to_the_end (void)
 {
   g_autoptr (InfMeterClient) client = started_client (10000, 10 * SECOND);
@@ -508,7 +496,6 @@ main (int argc, char **argv)
   ADD ("no-payment-without-acknowledgement", test_no_payment_without_acknowledgement);
   ADD ("stale-acknowledgement-is-ignored", test_stale_acknowledgement_is_ignored);
   ADD ("job-stops-before-credits-are-used-up", test_job_stops_before_credits_are_used_up);
-  ADD ("more-credits-extend-the-run", test_more_credits_extend_the_run);
   ADD ("time-limit-is-used-to-the-end", test_time_limit_is_used_to_the_end);
   ADD ("start-needs-one-step", test_start_needs_one_step);
   ADD ("free-lease-is-kept-alive-by-vouchers", test_free_lease_is_kept_alive_by_vouchers);
