@@ -90,23 +90,27 @@ inf_output_file_open (InfOutputFile *file, const char *path, InfTaskError *error
   return fail_with_errno (file, "create", error);
 }
 
+/* Writes all of @data to @fd. Sets errno on failure, after which a part may have been written. */
+bool
+inf_write_all (int fd, const void *data, size_t size_bytes)
+{
+  for (size_t done = 0; done < size_bytes;)
+    {
+      ssize_t n = write (fd, (const char *)data + done, size_bytes - done);
+
+      if (n < 0 && errno != EINTR)
+        return false;
+      done += n > 0 ? (size_t)n : 0;
+    }
+  return true;
+}
+
 /* Appends to the file. Sets INF_TASK_IO on failure, such as a full disk. */
 bool
 inf_output_file_write (InfOutputFile *file, const char *data, size_t size_bytes,
                        InfTaskError *error)
 {
-  while (size_bytes > 0)
-    {
-      ssize_t n = write (file->fd, data, size_bytes);
-
-      if (n < 0 && errno == EINTR)
-        continue;
-      if (n < 0)
-        return fail_with_errno (file, "write", error);
-      data += n;
-      size_bytes -= (size_t)n;
-    }
-  return true;
+  return inf_write_all (file->fd, data, size_bytes) || fail_with_errno (file, "write", error);
 }
 
 static bool

@@ -22,3 +22,5 @@ bool inf_output_file_write (InfOutputFile *file, const char *data, size_t size_b
 bool inf_output_file_commit (InfOutputFile *file, InfTaskError *error);
 void inf_output_file_discard (InfOutputFile *file);
 void inf_output_file_discard_all_on_signals (void);
+
+bool inf_write_all (int fd, const void *data, size_t size_bytes);

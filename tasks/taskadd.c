@@ -7,29 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Sums @value over all ranks into rank 0's @value, using a binary tree. Collective. */
-static void
-reduce (const InfTask *task, mpz_t value)
-{
-  mpz_t other;
-
-  mpz_init (other);
-  for (int step = 1; step < task->n_ranks; step *= 2)
-    {
-      if (task->rank % (2 * step) == step)
-        {
-          inf_mpi_send_integer (value, task->rank - step, task->comm);
-          break;
-        }
-      if (task->rank + step < task->n_ranks)
-        {
-          inf_mpi_receive_integer (other, task->rank + step, task->comm);
-          mpz_add (value, value, other);
-        }
-    }
-  mpz_clear (other);
-}
-
 /* Writes the sum to the output file on rank 0, and tells all ranks whether that succeeded.
  * Collective. */
 static bool
@@ -74,7 +51,7 @@ add_integers (const InfTask *task, const InfIntegerOptions *options, InfTaskErro
     {
       inf_sum_get (&sum, total);
       inf_task_progress (task, 0.98, "combining partial sums");
-      reduce (task, total);
+      inf_mpi_reduce_integer (total, mpz_add, task->comm);
       write_sum (task, &file, total, options, n_integers, error);
     }
   inf_output_file_discard (&file);

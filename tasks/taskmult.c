@@ -6,29 +6,6 @@
 #include "tasks/integers/inf-product.h"
 #include "tasks/integers/inf-rank-decimal.h"
 
-/* Multiplies @value over all ranks into rank 0's @value, using a binary tree. Collective. */
-static void
-reduce (const InfTask *task, mpz_t value)
-{
-  mpz_t other;
-
-  mpz_init (other);
-  for (int step = 1; step < task->n_ranks; step *= 2)
-    {
-      if (task->rank % (2 * step) == step)
-        {
-          inf_mpi_send_integer (value, task->rank - step, task->comm);
-          break;
-        }
-      if (task->rank + step < task->n_ranks)
-        {
-          inf_mpi_receive_integer (other, task->rank + step, task->comm);
-          mpz_mul (value, value, other);
-        }
-    }
-  mpz_clear (other);
-}
-
 /* Computes the product into rank 0's @value, and returns an upper bound on its length in bits.
  * Collective. */
 static size_t
@@ -50,7 +27,7 @@ multiply (const InfTask *task, InfProduct *product, mpz_t value)
   MPI_Iallreduce (MPI_IN_PLACE, &n_bits, 1, MPI_UINT64_T, MPI_SUM, task->comm, &request);
   inf_mpi_wait (&request);
   inf_task_progress (task, 0.3, "combining partial products");
-  reduce (task, value);
+  inf_mpi_reduce_integer (value, mpz_mul, task->comm);
   return n_bits;
 }
 

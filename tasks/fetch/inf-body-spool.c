@@ -1,5 +1,6 @@
 #include "tasks/fetch/inf-body-spool.h"
 
+#include "tasks/inf-output-file.h"
 #include "tasks/inf-task-memory.h"
 
 #include <errno.h>
@@ -39,20 +40,10 @@ open_file (InfBodySpool *spool, InfTaskError *error)
 static bool
 write_file (InfBodySpool *spool, const char *data, size_t size_bytes, InfTaskError *error)
 {
-  while (size_bytes > 0)
-    {
-      ssize_t n = write (spool->fd, data, size_bytes);
-
-      if (n < 0 && errno == EINTR)
-        continue;
-      if (n < 0)
-        return inf_task_error_set (error, INF_TASK_IO,
-                                   "cannot write a response body to a temporary file: %s",
-                                   strerror (errno));
-      data += n;
-      size_bytes -= (size_t)n;
-    }
-  return true;
+  return inf_write_all (spool->fd, data, size_bytes)
+         || inf_task_error_set (error, INF_TASK_IO,
+                                "cannot write a response body to a temporary file: %s",
+                                strerror (errno));
 }
 
 /* Appends to the body. Sets INF_TASK_IO on failure, such as a full disk. */

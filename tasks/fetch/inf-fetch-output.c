@@ -153,20 +153,12 @@ inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList
 static bool
 append (InfFetchOutput *output, const char *text, size_t size_bytes, InfTaskError *error)
 {
-  for (size_t n_written = 0; n_written < size_bytes;)
+  if (!inf_write_all (output->fd, text, size_bytes))
     {
-      ssize_t n = write (output->fd, text + n_written, size_bytes - n_written);
-
-      if (n < 0 && errno == EINTR)
-        continue;
-      if (n < 0)
-        {
-          fail_to_write (output, error);
-          if (ftruncate (output->fd, (off_t)output->size_bytes) < 0)
-            return false;
-          return false;
-        }
-      n_written += (size_t)n;
+      fail_to_write (output, error);
+      if (ftruncate (output->fd, (off_t)output->size_bytes) < 0)
+        return false;
+      return false;
     }
   output->size_bytes += size_bytes;
   return true;

@@ -1,5 +1,7 @@
 #include "tasks/fetch/inf-warc.h"
 
+#include "tasks/inf-output-file.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -15,21 +17,10 @@
 static bool
 write_compressed (InfWarc *warc, InfTaskError *error)
 {
-  const unsigned char *data = warc->compressed;
-  size_t size_bytes = sizeof warc->compressed - warc->deflater.avail_out;
-
-  while (size_bytes > 0)
-    {
-      ssize_t n = write (warc->fd, data, size_bytes);
-
-      if (n < 0 && errno == EINTR)
-        continue;
-      if (n < 0)
-        return inf_task_error_set (error, INF_TASK_IO, "cannot write '%s': %s", warc->path,
-                                   strerror (errno));
-      data += n;
-      size_bytes -= (size_t)n;
-    }
+  if (!inf_write_all (warc->fd, warc->compressed,
+                      sizeof warc->compressed - warc->deflater.avail_out))
+    return inf_task_error_set (error, INF_TASK_IO, "cannot write '%s': %s", warc->path,
+                               strerror (errno));
   warc->deflater.next_out = warc->compressed;
   warc->deflater.avail_out = sizeof warc->compressed;
   return true;

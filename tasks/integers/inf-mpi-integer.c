@@ -110,3 +110,30 @@ inf_mpi_broadcast_integer (mpz_t value, int root, MPI_Comm comm)
     }
   mpz_limbs_finish (value, (mp_size_t)size);
 }
+
+/* Combines @value of all ranks into rank 0's @value, using a binary tree. Collective. */
+void
+inf_mpi_reduce_integer (mpz_t value, void (*combine) (mpz_ptr, mpz_srcptr, mpz_srcptr),
+                        MPI_Comm comm)
+{
+  mpz_t other;
+  int rank, n_ranks;
+
+  MPI_Comm_rank (comm, &rank);
+  MPI_Comm_size (comm, &n_ranks);
+  mpz_init (other);
+  for (int step = 1; step < n_ranks; step *= 2)
+    {
+      if (rank % (2 * step) == step)
+        {
+          inf_mpi_send_integer (value, rank - step, comm);
+          break;
+        }
+      if (rank + step < n_ranks)
+        {
+          inf_mpi_receive_integer (other, rank + step, comm);
+          combine (value, value, other);
+        }
+    }
+  mpz_clear (other);
+}
