@@ -68,9 +68,8 @@ second_member (InfMembership *founders)
   g_autoptr (InfCertificate) certificate = inf_membership_issue (
       founders, inf_keypair_get_public_key (keypair), "member", TRUE, g_get_real_time (), NULL);
 
-  return inf_membership_join (keypair, inf_membership_get_grid (founders),
-                              inf_certificate_get_bytes (certificate), NULL, g_get_real_time (),
-                              NULL);
+  return inf_membership_join (keypair, inf_membership_get_grid (founders), certificate->bytes, NULL,
+                              g_get_real_time (), NULL);
 }
 
 /* Sends random datagrams as fast as possible until killed, and writes the count to @out_fd. */

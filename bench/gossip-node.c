@@ -70,9 +70,8 @@ make (const char *dir, guint n_members)
       g_autofree char *name = g_strdup_printf ("n%u", i);
       g_autoptr (InfCertificate) certificate = inf_membership_issue (
           founders, inf_keypair_get_public_key (keypair), name, TRUE, now_unix_us, NULL);
-      g_autoptr (InfMembership) membership
-          = inf_membership_join (keypair, inf_membership_get_grid (founders),
-                                 inf_certificate_get_bytes (certificate), NULL, now_unix_us, NULL);
+      g_autoptr (InfMembership) membership = inf_membership_join (
+          keypair, inf_membership_get_grid (founders), certificate->bytes, NULL, now_unix_us, NULL);
       save_member (dir, i, membership);
     }
   return 0;

@@ -58,7 +58,7 @@ gboolean
 inf_account_set_membership (InfAccount *self, InfMembership *membership, GError **error)
 {
   InfGrid *grid = inf_membership_get_grid (membership);
-  g_autofree char *grid_id = inf_grid_id_to_text (inf_grid_get_id (grid));
+  g_autofree char *grid_id = inf_grid_id_to_text (&grid->id);
   g_autofree char *name = g_strdup_printf ("ledger-%.16s.db", grid_id);
   g_autofree char *path = g_build_filename (self->state_dir, name, NULL);
 

@@ -34,7 +34,7 @@ leave_if_alone (InfNode *self, GError **error)
       InfGrid *grid = inf_membership_get_grid (account->membership);
       g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
                    "this node is already in the grid '%s'; run 'infinity grid leave' first",
-                   inf_grid_get_name (grid));
+                   grid->name);
       return FALSE;
     }
   return inf_node_leave_grid (self, error);
@@ -157,8 +157,7 @@ inf_node_join_async (InfNode *node, const char *token, const char *node_name,
     }
   g_autoptr (InfInvite) invite = inf_invite_from_text (token, NULL);
   if (invite && account->membership && inf_membership_is_founder (account->membership)
-      && inf_grid_id_equal (&invite->grid_id,
-                            inf_grid_get_id (inf_membership_get_grid (account->membership))))
+      && inf_grid_id_equal (&invite->grid_id, &inf_membership_get_grid (account->membership)->id))
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
                                "this node created that grid; use the invite on another machine");

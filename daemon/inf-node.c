@@ -374,7 +374,7 @@ inf_node_get_name (InfNode *node)
 {
   if (!node->account->membership)
     return "";
-  return inf_certificate_get_name (inf_membership_get_certificate (node->account->membership));
+  return inf_membership_get_certificate (node->account->membership)->terms.name;
 }
 
 guint16

@@ -10,10 +10,10 @@ export_properties (InfNode *node, gpointer user_data)
   InfDBusNode1 *skeleton = user_data;
   InfMembership *membership = inf_node_get_account (node)->membership;
   InfGrid *grid = membership ? inf_membership_get_grid (membership) : NULL;
-  g_autofree char *grid_id = grid ? inf_grid_id_to_text (inf_grid_get_id (grid)) : g_strdup ("");
+  g_autofree char *grid_id = grid ? inf_grid_id_to_text (&grid->id) : g_strdup ("");
 
   inf_dbus_node1_set_name (skeleton, inf_node_get_name (node));
-  inf_dbus_node1_set_grid_name (skeleton, grid ? inf_grid_get_name (grid) : "");
+  inf_dbus_node1_set_grid_name (skeleton, grid ? grid->name : "");
   inf_dbus_node1_set_grid_id (skeleton, grid_id);
   inf_dbus_node1_set_is_founder (skeleton, membership && inf_membership_is_founder (membership));
   inf_dbus_node1_set_port (skeleton, inf_node_get_port (node));

@@ -39,8 +39,7 @@ add_info (GString *out, InfNode *node)
 {
   InfMembership *membership = inf_node_get_account (node)->membership;
   g_autofree char *name = escape (inf_node_get_name (node));
-  g_autofree char *grid
-      = escape (membership ? inf_grid_get_name (inf_membership_get_grid (membership)) : "");
+  g_autofree char *grid = escape (membership ? inf_membership_get_grid (membership)->name : "");
 
   g_string_append_printf (out,
                           "# HELP infinity_node_info The name, grid and version of this node.\n"

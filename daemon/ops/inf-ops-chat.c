@@ -77,10 +77,9 @@ void
 inf_ops_list_rooms (InfOp *op, GError **error)
 {
   if (hold_chat (op, error))
-    inf_chat_find_async (
-        inf_node_get_context (op->node), NULL,
-        inf_grid_get_id (inf_membership_get_grid (inf_node_get_account (op->node)->membership)),
-        NULL, on_listed, op);
+    inf_chat_find_async (inf_node_get_context (op->node), NULL,
+                         &inf_membership_get_grid (inf_node_get_account (op->node)->membership)->id,
+                         NULL, on_listed, op);
 }
 
 static void

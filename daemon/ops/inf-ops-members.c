@@ -40,8 +40,7 @@ call_founder (InfOp *op, const InfGridCommand *command, GError **error)
   if (!inf_connector_require_session (inf_node_get_connector (op->node), error))
     return;
   inf_peer_id_of_key (
-      inf_grid_get_founder (inf_membership_get_grid (inf_node_get_account (op->node)->membership)),
-      &id);
+      &inf_membership_get_grid (inf_node_get_account (op->node)->membership)->founder, &id);
   g_autoptr (InfPeerInfo) founder = inf_gossip_lookup (context->gossip, &id);
   if (!founder)
     {

@@ -54,7 +54,7 @@ authorize (const InfPublicKey *key, GBytes *bytes, gpointer user_data, GError **
 
   if (!certificate)
     return FALSE;
-  if (memcmp (inf_certificate_get_subject (certificate), key, sizeof *key) == 0)
+  if (memcmp (&certificate->terms.subject, key, sizeof *key) == 0)
     return TRUE;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                        "the certificate belongs to a different key");
@@ -89,7 +89,7 @@ start_links (InfSession *self, GError **error)
   InfCertificate *certificate = inf_membership_get_certificate (self->parts.membership);
 
   self->links = inf_links_new (self->parts.keypair);
-  inf_links_set_certificate (self->links, inf_certificate_get_bytes (certificate));
+  inf_links_set_certificate (self->links, certificate->bytes);
   inf_links_set_authorize (self->links, authorize, self, NULL);
   inf_links_set_name_func (self->links, find_peer_name, self);
   return listen_somewhere (self->links, self->parts.settings->port, error);
@@ -299,9 +299,8 @@ take_grant (InfSession *self, GError **error)
   InfCertificate *certificate = inf_membership_get_certificate (self->parts.membership);
   InfGrid *grid = inf_membership_get_grid (self->parts.membership);
 
-  return inf_ledger_grant (
-      self->parts.ledger, inf_grid_get_id (grid)->bytes, inf_certificate_get_serial (certificate),
-      inf_certificate_get_grant_ucredits (certificate), g_get_real_time (), error);
+  return inf_ledger_grant (self->parts.ledger, grid->id.bytes, certificate->terms.serial,
+                           certificate->terms.grant_ucredits, g_get_real_time (), error);
 }
 
 /**

@@ -55,7 +55,7 @@ inf_view_describe_node (InfNode *node)
   InfMembership *membership = inf_node_get_account (node)->membership;
   InfGrid *grid = membership ? inf_membership_get_grid (membership) : NULL;
   g_autofree char *id = inf_identity_dup_peer_id_text (inf_node_get_account (node)->identity);
-  g_autofree char *grid_id = grid ? inf_grid_id_to_text (inf_grid_get_id (grid)) : g_strdup ("");
+  g_autofree char *grid_id = grid ? inf_grid_id_to_text (&grid->id) : g_strdup ("");
   InfHostService *host = inf_node_get_host_service (node);
   g_autoptr (GPtrArray) leases = host ? inf_host_service_list (host) : g_ptr_array_new ();
   InfCreditsView credits = inf_view_get_credits (node);
@@ -71,7 +71,7 @@ inf_view_describe_node (InfNode *node)
     .id = id,
     .connection = inf_connector_get_state (connector),
     .detail = *detail,
-    .grid = grid ? inf_grid_get_name (grid) : "",
+    .grid = grid ? grid->name : "",
     .grid_id = grid_id,
     .version = INF_VERSION,
     .state_dir = inf_node_get_storage (node)->state_dir,

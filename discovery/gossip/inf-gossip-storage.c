@@ -193,7 +193,7 @@ append_peer (GPtrArray *peers, const InfPeer *peer)
   const InfGossipStatePeer saved = {
     .has_address = contact->is_confirmed && !inf_address_is_link (&contact->address),
     .address = contact->address,
-    .certificate = inf_certificate_get_bytes (peer->certificate),
+    .certificate = peer->certificate->bytes,
     .record = inf_peer_record_get_bytes (peer->record),
   };
 

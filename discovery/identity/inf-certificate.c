@@ -7,13 +7,6 @@
 
 #define CONTEXT "infinity certificate"
 
-struct _InfCertificate
-{
-  InfCertificateTerms terms;
-  GBytes *bytes;
-  InfPeerId peer_id;
-};
-
 static void
 certificate_clear (gpointer record)
 {
@@ -76,53 +69,6 @@ inf_certificate_from_bytes (GBytes *bytes, GError **error)
 }
 
 /**
- * inf_certificate_get_bytes:
- *
- * Returns: (transfer none): the signed certificate in wire format
- */
-GBytes *
-inf_certificate_get_bytes (const InfCertificate *certificate)
-{
-  return certificate->bytes;
-}
-
-const InfCertificateTerms *
-inf_certificate_get_terms (const InfCertificate *certificate)
-{
-  return &certificate->terms;
-}
-
-const InfPeerId *
-inf_certificate_get_peer_id (const InfCertificate *certificate)
-{
-  return &certificate->peer_id;
-}
-
-const InfPublicKey *
-inf_certificate_get_subject (const InfCertificate *certificate)
-{
-  return &certificate->terms.subject;
-}
-
-const char *
-inf_certificate_get_name (const InfCertificate *certificate)
-{
-  return certificate->terms.name;
-}
-
-guint64
-inf_certificate_get_serial (const InfCertificate *certificate)
-{
-  return certificate->terms.serial;
-}
-
-guint64
-inf_certificate_get_grant_ucredits (const InfCertificate *certificate)
-{
-  return certificate->terms.grant_ucredits;
-}
-
-/**
  * inf_certificate_verify:
  * @error: #INF_ERROR_DENIED if it is for another grid, #INF_ERROR_CORRUPT if the founder did not
  *   sign it, or #INF_ERROR_EXPIRED
@@ -139,18 +85,17 @@ inf_certificate_verify (const InfCertificate *certificate, const InfGrid *grid, 
 {
   const InfCertificateTerms *terms = &certificate->terms;
 
-  if (!inf_grid_id_equal (&terms->grid, inf_grid_get_id (grid)))
+  if (!inf_grid_id_equal (&terms->grid, &grid->id))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
                    "the certificate of '%s' is for another grid", terms->name);
       return FALSE;
     }
-  if (!inf_signed_verify (certificate->bytes, INF_KIND_CERTIFICATE, CONTEXT,
-                          inf_grid_get_founder (grid)))
+  if (!inf_signed_verify (certificate->bytes, INF_KIND_CERTIFICATE, CONTEXT, &grid->founder))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
                    "the certificate of '%s' is not signed by the founder of grid '%s'", terms->name,
-                   inf_grid_get_name (grid));
+                   grid->name);
       return FALSE;
     }
   if (now_unix_us >= terms->expires_unix_us)

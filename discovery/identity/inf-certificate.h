@@ -52,19 +52,16 @@ typedef struct
  * The founder's signed statement that a key belongs to a grid. It is reference counted and
  * immutable, and stores the exact bytes that were signed.
  */
-typedef struct _InfCertificate InfCertificate;
+typedef struct
+{
+  InfCertificateTerms terms;
+  GBytes *bytes;     /* the signed wire form */
+  InfPeerId peer_id; /* of the subject */
+} InfCertificate;
 
 InfCertificate *inf_certificate_issue (const InfKeypair *issuer, const InfCertificateTerms *terms,
                                        GError **error);
 InfCertificate *inf_certificate_from_bytes (GBytes *bytes, GError **error);
-
-GBytes *inf_certificate_get_bytes (const InfCertificate *certificate);
-const InfCertificateTerms *inf_certificate_get_terms (const InfCertificate *certificate);
-const InfPeerId *inf_certificate_get_peer_id (const InfCertificate *certificate);
-const InfPublicKey *inf_certificate_get_subject (const InfCertificate *certificate);
-const char *inf_certificate_get_name (const InfCertificate *certificate);
-guint64 inf_certificate_get_serial (const InfCertificate *certificate);
-guint64 inf_certificate_get_grant_ucredits (const InfCertificate *certificate);
 
 gboolean inf_certificate_verify (const InfCertificate *certificate, const InfGrid *grid,
                                  gint64 now_unix_us, GError **error);

@@ -111,7 +111,7 @@ inf_enrollment_admit (InfMembership *membership, InfInviteStore *store, GBytes *
       return NULL;
     }
   InfGrid *grid = inf_membership_get_grid (membership);
-  if (!inf_grid_id_equal (&parsed->grid_id, inf_grid_get_id (grid)))
+  if (!inf_grid_id_equal (&parsed->grid_id, &grid->id))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the invite is for another grid");
       return NULL;
@@ -128,7 +128,7 @@ inf_enrollment_admit (InfMembership *membership, InfInviteStore *store, GBytes *
       inf_invite_store_gives_grant (store, parsed->secret), now_unix_us, error);
   if (!certificate)
     return NULL;
-  GBytes *certificate_bytes = inf_certificate_get_bytes (certificate);
+  GBytes *certificate_bytes = certificate->bytes;
   inf_invite_store_redeem (store, parsed->secret, &peer_id, certificate_bytes);
   return reply_new (membership, certificate_bytes);
 }

@@ -107,9 +107,8 @@ make_invite (const InfGridCommand *command, const InfPeerId *sender,
   randombytes_buf (secret, sizeof secret);
   if (!inf_invite_store_add (store, secret, now_unix_us, &terms, error))
     return FALSE;
-  g_autoptr (InfInvite) invite
-      = inf_invite_new (membership->grid, inf_grid_get_founder (membership->grid), addresses,
-                        secret, expires_unix_us);
+  g_autoptr (InfInvite) invite = inf_invite_new (membership->grid, &membership->grid->founder,
+                                                 addresses, secret, expires_unix_us);
   g_free (reply->token);
   reply->token = inf_invite_to_text (invite);
   reply->expires_unix_us = expires_unix_us;

@@ -62,35 +62,6 @@ inf_grid_create (const InfPublicKey *founder, const char *name, GError **error)
   return grid;
 }
 
-const InfGridId *
-inf_grid_get_id (const InfGrid *grid)
-{
-  return &grid->id;
-}
-
-const char *
-inf_grid_get_name (const InfGrid *grid)
-{
-  return grid->name;
-}
-
-const InfPublicKey *
-inf_grid_get_founder (const InfGrid *grid)
-{
-  return &grid->founder;
-}
-
-/**
- * inf_grid_get_key:
- *
- * Returns: (transfer none) (array fixed-size=32): the secret key that all members share
- */
-const guint8 *
-inf_grid_get_key (const InfGrid *grid)
-{
-  return grid->key;
-}
-
 gboolean
 inf_grid_id_equal (const InfGridId *a, const InfGridId *b)
 {

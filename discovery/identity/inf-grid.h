@@ -39,11 +39,6 @@ extern const InfRecordType inf_grid_type;
 
 InfGrid *inf_grid_create (const InfPublicKey *founder, const char *name, GError **error);
 
-const InfGridId *inf_grid_get_id (const InfGrid *grid);
-const char *inf_grid_get_name (const InfGrid *grid);
-const InfPublicKey *inf_grid_get_founder (const InfGrid *grid);
-const guint8 *inf_grid_get_key (const InfGrid *grid);
-
 gboolean inf_grid_id_equal (const InfGridId *a, const InfGridId *b);
 char *inf_grid_id_to_text (const InfGridId *id);
 GVariant *inf_grid_id_to_variant (const InfGridId *id);

@@ -62,8 +62,8 @@ inf_invite_new (const InfGrid *grid, const InfPublicKey *issuer, const char *con
   for (guint i = 0; i < INF_INVITE_MAX_ADDRESSES && addresses[i]; i++)
     g_strv_builder_add (builder, addresses[i]);
   inf_record_clear (&invite_type, invite);
-  invite->grid_id = *inf_grid_get_id (grid);
-  invite->grid_name = g_strdup (inf_grid_get_name (grid));
+  invite->grid_id = grid->id;
+  invite->grid_name = g_strdup (grid->name);
   invite->issuer = *issuer;
   invite->addresses = g_strv_builder_end (builder);
   memcpy (invite->secret, secret, sizeof invite->secret);

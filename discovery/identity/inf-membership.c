@@ -96,12 +96,10 @@ check_own (const InfMembership *membership, GBytes *bytes, gint64 now_unix_us, G
 
   if (!certificate)
     return NULL;
-  if (!inf_peer_id_equal (inf_certificate_get_peer_id (certificate),
-                          inf_keypair_get_peer_id (membership->keypair)))
+  if (!inf_peer_id_equal (&certificate->peer_id, inf_keypair_get_peer_id (membership->keypair)))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-                   "the certificate belongs to another node, '%s'",
-                   inf_certificate_get_name (certificate));
+                   "the certificate belongs to another node, '%s'", certificate->terms.name);
       return NULL;
     }
   return g_steal_pointer (&certificate);
@@ -127,7 +125,7 @@ inf_membership_join (InfKeypair *keypair, const InfGrid *grid, GBytes *certifica
   membership->certificate = check_own (membership, certificate, now_unix_us, error);
   if (!membership->certificate)
     return NULL;
-  membership->grant_ucredits = inf_certificate_get_grant_ucredits (membership->certificate);
+  membership->grant_ucredits = membership->certificate->terms.grant_ucredits;
   return g_steal_pointer (&membership);
 }
 
@@ -195,8 +193,8 @@ inf_membership_get_revocations_version (const InfMembership *membership)
 gboolean
 inf_membership_is_founder (const InfMembership *membership)
 {
-  return memcmp (inf_keypair_get_public_key (membership->keypair),
-                 inf_grid_get_founder (membership->grid), sizeof (InfPublicKey))
+  return memcmp (inf_keypair_get_public_key (membership->keypair), &membership->grid->founder,
+                 sizeof (InfPublicKey))
          == 0;
 }
 
@@ -249,11 +247,10 @@ inf_membership_check_certificate (const InfMembership *membership,
   if (!inf_certificate_verify (certificate, membership->grid, now_unix_us, error))
     return FALSE;
   if (membership->revocations
-      && inf_revocations_contains (membership->revocations,
-                                   inf_certificate_get_serial (certificate)))
+      && inf_revocations_contains (membership->revocations, certificate->terms.serial))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "'%s' was removed from grid '%s'",
-                   inf_certificate_get_name (certificate), inf_grid_get_name (membership->grid));
+                   certificate->terms.name, membership->grid->name);
       return FALSE;
     }
   return TRUE;
@@ -266,7 +263,7 @@ require_founder (const InfMembership *membership, GError **error)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
                "only the founder of grid '%s' can do this; run the command on that node",
-               inf_grid_get_name (membership->grid));
+               membership->grid->name);
   return FALSE;
 }
 
@@ -289,9 +286,9 @@ inf_membership_issue (InfMembership *membership, const InfPublicKey *subject, co
   if (!require_founder (membership, error))
     return NULL;
 
-  gboolean is_own = memcmp (subject, inf_grid_get_founder (membership->grid), sizeof *subject) == 0;
+  gboolean is_own = memcmp (subject, &membership->grid->founder, sizeof *subject) == 0;
   const InfCertificateTerms terms = {
-    .grid = *inf_grid_get_id (membership->grid),
+    .grid = membership->grid->id,
     .subject = *subject,
     .name = node_name,
     .roles = is_own ? INF_ROLE_FOUNDER : INF_ROLES_NONE,
@@ -304,8 +301,8 @@ inf_membership_issue (InfMembership *membership, const InfPublicKey *subject, co
   if (!certificate)
     return NULL;
 
-  const InfIssued issued = { membership->next_serial++, *inf_certificate_get_peer_id (certificate),
-                             node_name, now_unix_us };
+  const InfIssued issued
+      = { membership->next_serial++, certificate->peer_id, node_name, now_unix_us };
   g_ptr_array_add (membership->issued, inf_record_copy (&issued_type, &issued));
   return certificate;
 }
@@ -352,7 +349,7 @@ inf_membership_revoke (InfMembership *membership, const InfPeerId *peer_id, GErr
     {
       g_autofree char *short_id = inf_peer_id_to_short (peer_id);
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "node %s is not a member of grid '%s'",
-                   short_id, inf_grid_get_name (membership->grid));
+                   short_id, membership->grid->name);
       return FALSE;
     }
   g_clear_pointer (&membership->revocations, inf_record_unref);
@@ -409,8 +406,7 @@ membership_from_file (MembershipFile *file, InfKeypair *keypair, GError **error)
   if (!membership->certificate
       || !inf_certificate_verify (membership->certificate, &file->grid, G_MININT64, error))
     return NULL;
-  if (!inf_peer_id_equal (inf_certificate_get_peer_id (membership->certificate),
-                          inf_keypair_get_peer_id (keypair)))
+  if (!inf_peer_id_equal (&membership->certificate->peer_id, inf_keypair_get_peer_id (keypair)))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                            "the membership file does not belong to this node's identity");
@@ -458,7 +454,7 @@ inf_membership_save (const InfMembership *membership, const char *state_dir, GEr
 {
   const MembershipFile file = {
     .grid = *membership->grid,
-    .certificate = inf_certificate_get_bytes (membership->certificate),
+    .certificate = membership->certificate->bytes,
     .revocations
     = membership->revocations ? inf_revocations_get_bytes (membership->revocations) : NULL,
     .next_serial = membership->next_serial,

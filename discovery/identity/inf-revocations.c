@@ -91,11 +91,10 @@ inf_revocations_from_bytes (GBytes *bytes, const InfGrid *grid, GError **error)
                            "the revocation list is for another grid");
       return NULL;
     }
-  if (!inf_signed_verify (bytes, INF_KIND_REVOCATIONS, CONTEXT, inf_grid_get_founder (grid)))
+  if (!inf_signed_verify (bytes, INF_KIND_REVOCATIONS, CONTEXT, &grid->founder))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "the revocation list is not signed by the founder of grid '%s'",
-                   inf_grid_get_name (grid));
+                   "the revocation list is not signed by the founder of grid '%s'", grid->name);
       return NULL;
     }
   revocations->bytes = g_bytes_ref (bytes);

@@ -87,8 +87,7 @@ static void
 take_proof (InfDht *self, const InfPeerId *peer, GBytes *bytes)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfDhtProof) proof
-      = inf_dht_proof_decode (bytes, inf_grid_get_id (self->grid), &error);
+  g_autoptr (InfDhtProof) proof = inf_dht_proof_decode (bytes, &self->grid->id, &error);
 
   if (!proof)
     g_message ("%s", error->message);
@@ -231,8 +230,7 @@ on_agreed (const InfDhtOutcome *outcome, gpointer user_data)
   if (outcome->result <= INF_DHT_CONFLICT && outcome->state.item
       && inf_dht_item_open (&item, key, outcome->state.item, NULL))
     {
-      g_autoptr (InfDhtProof) proof
-          = inf_dht_proof_decode (item.value, inf_grid_get_id (self->grid), NULL);
+      g_autoptr (InfDhtProof) proof = inf_dht_proof_decode (item.value, &self->grid->id, NULL);
       if (proof && inf_dht_proof_get_epoch (proof)->number == get_epoch (self)->number + 1)
         {
           follow (self, g_steal_pointer (&proof));
@@ -251,7 +249,7 @@ propose (InfDht *self, const InfDhtMember *members, guint n_members)
   order.key = inf_dht_epoch_key (&epoch);
   order.writer = *inf_dht_get_self (self);
   inf_dht_epoch_succeed (&epoch, members, n_members);
-  g_autoptr (InfDhtProof) proof = inf_dht_proof_new (inf_grid_get_id (self->grid), &epoch);
+  g_autoptr (InfDhtProof) proof = inf_dht_proof_new (&self->grid->id, &epoch);
   g_autoptr (GBytes) value = inf_dht_proof_encode (proof);
   order.item = inf_dht_item_sign (self->keypair, order.key, value, 0, g_get_real_time ());
   inf_dht_order (self, &order, on_agreed, inf_dht_ref (self));
@@ -261,7 +259,7 @@ propose (InfDht *self, const InfDhtMember *members, guint n_members)
 void
 inf_dht_news_force (InfDht *dht, const InfDhtEpoch *epoch)
 {
-  follow (dht, inf_dht_proof_new (inf_grid_get_id (dht->grid), epoch));
+  follow (dht, inf_dht_proof_new (&dht->grid->id, epoch));
   spread (dht);
 }
 
@@ -419,7 +417,7 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 gboolean
 inf_dht_news_load (InfDht *dht, GBytes *row, GError **error)
 {
-  dht->proof = inf_dht_proof_decode (row, inf_grid_get_id (dht->grid), error);
+  dht->proof = inf_dht_proof_decode (row, &dht->grid->id, error);
   return dht->proof != NULL;
 }
 

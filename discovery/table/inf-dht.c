@@ -643,14 +643,14 @@ inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership, cons
     g_signal_connect (gossip, peer_signals[i], G_CALLBACK (forget_peer), dht);
   dht->keypair = inf_keypair_ref (inf_membership_get_keypair (membership));
   dht->grid = inf_record_ref (inf_membership_get_grid (membership));
-  inf_peer_id_of_key (inf_grid_get_founder (dht->grid), &dht->founder);
+  inf_peer_id_of_key (&dht->grid->founder, &dht->founder);
   dht->founded_alone = inf_membership_count_issued (membership) <= 1;
   dht->cancellable = g_cancellable_new ();
   dht->early = g_ptr_array_new_with_free_func (g_object_unref);
   dht->backlog
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_bytes_unref);
 
-  g_autofree char *grid_id = inf_grid_id_to_text (inf_grid_get_id (dht->grid));
+  g_autofree char *grid_id = inf_grid_id_to_text (&dht->grid->id);
   g_autofree char *name = g_strdup_printf ("table-%.16s.db", grid_id);
   dht->path = g_build_filename (state_dir, name, NULL);
   store->path = g_strdup (dht->path);

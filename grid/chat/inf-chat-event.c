@@ -40,7 +40,7 @@ inf_chat_event_new_entry (const InfChatEntry *entry, InfChatEventView event, con
 {
   g_autofree char *subject = inf_peer_id_to_short (&entry->message->subject);
 
-  event.name = inf_certificate_get_name (entry->author);
+  event.name = entry->author->terms.name;
   event.time_unix = entry->time_unix_us;
   event.number = entry->number;
   event.target = entry->message->verb != INF_CHAT_MESSAGE ? subject : NULL;

@@ -137,9 +137,8 @@ InfChatEntry *
 inf_chat_entry_new (guint64 number, gint64 time_unix_us, InfChatMessage *message,
                     InfCertificate *author)
 {
-  const InfChatFrame frame
-      = { INF_CHAT_ENTRY, .number = number, .time_unix_us = time_unix_us, .message = message->bytes,
-          .certificate = inf_certificate_get_bytes (author) };
+  const InfChatFrame frame = { INF_CHAT_ENTRY, .number = number, .time_unix_us = time_unix_us,
+                               .message = message->bytes, .certificate = author->bytes };
 
   return entry_new (&(InfChatEntry){ number, time_unix_us, message, inf_record_ref (author),
                                      inf_chat_frame_encode (&frame) });
@@ -166,7 +165,7 @@ inf_chat_entry_parse (GBytes *frame, GError **error)
 
   if (!author)
     return NULL;
-  if (!inf_peer_id_equal (inf_certificate_get_peer_id (author), &message->author_id))
+  if (!inf_peer_id_equal (&author->peer_id, &message->author_id))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                            "the chat entry has the wrong certificate");
@@ -184,9 +183,7 @@ check_author (const InfChatEntry *entry, const InfGrid *grid, GHashTable *known,
   const InfPeerId *id = &entry->message->author_id;
   InfCertificate *before = known ? g_hash_table_lookup (known, id) : NULL;
 
-  if (before
-      && g_bytes_equal (inf_certificate_get_bytes (before),
-                        inf_certificate_get_bytes (entry->author)))
+  if (before && g_bytes_equal (before->bytes, entry->author->bytes))
     return TRUE;
   /* Verify as of the message's time, because the author may have left the grid since. */
   if (!inf_certificate_verify (entry->author, grid, entry->time_unix_us, error))

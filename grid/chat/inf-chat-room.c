@@ -256,9 +256,8 @@ inf_chat_room_get_moderation (const InfChatRoom *room)
 static GBytes *
 encode_presence (const Guest *guest, gboolean is_here)
 {
-  const InfChatFrame frame
-      = { INF_CHAT_PRESENCE, .certificate = inf_certificate_get_bytes (guest->certificate),
-          .time_unix_us = guest->since_unix_us, .is_present = is_here };
+  const InfChatFrame frame = { INF_CHAT_PRESENCE, .certificate = guest->certificate->bytes,
+                               .time_unix_us = guest->since_unix_us, .is_present = is_here };
 
   return inf_chat_frame_encode (&frame);
 }
@@ -406,14 +405,13 @@ identify (const InfChatRoom *room, const Guest *guest, const InfChatFrame *frame
 
   if (!certificate)
     return NULL;
-  if (!inf_signed_is_from (&inf_chat_response_type, frame->response,
-                           inf_certificate_get_subject (certificate)))
+  if (!inf_signed_is_from (&inf_chat_response_type, frame->response, &certificate->terms.subject))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
                          "invalid signature on the challenge response");
   else if (!matches_challenge (room, guest, response))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                          "the response does not match the challenge");
-  else if (!inf_peer_id_equal (inf_certificate_get_peer_id (certificate), &guest->peer))
+  else if (!inf_peer_id_equal (&certificate->peer_id, &guest->peer))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                          "the certificate belongs to another node");
   else if (inf_chat_moderation_is_removed (room->moderation, &guest->peer))
@@ -901,8 +899,8 @@ inf_chat_room_list_people (const InfChatRoom *room, GPtrArray *people)
       Guest *guest = room->guests->pdata[i];
       if (guest->state != ENTERED || !g_hash_table_add (listed, &guest->peer))
         continue;
-      const InfChatAttendee person = { inf_certificate_get_name (guest->certificate),
-                                       guest->transport, guest->since_unix_us };
+      const InfChatAttendee person
+          = { guest->certificate->terms.name, guest->transport, guest->since_unix_us };
       g_ptr_array_add (people, inf_record_copy (&inf_chat_attendee_type, &person));
     }
 }

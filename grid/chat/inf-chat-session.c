@@ -275,9 +275,8 @@ handle_challenge (Connection *connection, const InfChatFrame *frame, GError **er
   memcpy (response.nonce, frame->nonce, sizeof response.nonce);
   g_autoptr (GBytes) signed_response = inf_signed_encode (
       &inf_chat_response_type, &response, inf_chat_get_context (self->chat)->keypair);
-  send_frame (connection,
-              &(InfChatFrame){ INF_CHAT_ENTER, .certificate = inf_certificate_get_bytes (own),
-                               .response = signed_response });
+  send_frame (connection, &(InfChatFrame){ INF_CHAT_ENTER, .certificate = own->bytes,
+                                           .response = signed_response });
   return TRUE;
 }
 
@@ -469,7 +468,7 @@ handle_presence (Connection *connection, const InfChatFrame *frame, GError **err
 
   if (!certificate)
     return FALSE;
-  const InfPeerId *id = inf_certificate_get_peer_id (certificate);
+  const InfPeerId *id = &certificate->peer_id;
   if (!frame->is_present)
     {
       inf_chat_roster_remove (connection->roster, id);
@@ -485,8 +484,7 @@ handle_presence (Connection *connection, const InfChatFrame *frame, GError **err
       g_debug ("chat: ignoring a member with an invalid certificate: %s", reason->message);
       return TRUE;
     }
-  inf_chat_roster_put (connection->roster, id, inf_certificate_get_name (certificate),
-                       frame->time_unix_us);
+  inf_chat_roster_put (connection->roster, id, certificate->terms.name, frame->time_unix_us);
   if (connection->is_entered)
     show_member (self, inf_chat_roster_get (connection->roster, id));
   return TRUE;
@@ -860,8 +858,8 @@ search_for_room (InfChatSession *self)
    * the old server. */
   InfDht *table = self->descriptor ? NULL : inf_chat_get_table (self->chat);
 
-  inf_chat_find_async (inf_chat_get_context (self->chat), table, inf_grid_get_id (get_grid (self)),
-                       name, on_found, g_object_ref (self));
+  inf_chat_find_async (inf_chat_get_context (self->chat), table, &get_grid (self)->id, name,
+                       on_found, g_object_ref (self));
 }
 
 static gboolean

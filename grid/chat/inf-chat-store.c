@@ -237,7 +237,7 @@ load_rooms (InfChatStore *store, GError **error)
   while (inf_db_next (&rows, INF_DB_INTO (bytes), INF_DB_INTO (is_served)))
     {
       g_autoptr (InfChatDescriptor) descriptor
-          = inf_chat_descriptor_from_bytes (bytes, inf_grid_get_id (store->grid), NULL);
+          = inf_chat_descriptor_from_bytes (bytes, &store->grid->id, NULL);
       if (descriptor) /* skip rooms of a grid that this node has left */
         g_ptr_array_add (store->rooms, room_new (descriptor, is_served));
       g_bytes_unref (bytes);

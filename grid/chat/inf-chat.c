@@ -149,7 +149,7 @@ is_same_room (gconstpointer a, gconstpointer b)
 static void
 compare (InfChat *chat, const InfPeerId *peer, GPtrArray *theirs)
 {
-  const InfGridId *grid = inf_grid_get_id (inf_membership_get_grid (chat->membership));
+  const InfGridId *grid = &inf_membership_get_grid (chat->membership)->id;
 
   if (theirs->len == 0 || !inf_chat_listings_verify (theirs, grid, NULL))
     return;
@@ -406,9 +406,9 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
   InfChatDescriptor *former = error ? NULL : inf_chat_store_find_room (chat->store, name);
   g_autoptr (InfChatDescriptor) descriptor = former ? inf_record_ref (former) : NULL;
   if (!error && !descriptor)
-    descriptor = inf_chat_descriptor_new (
-        chat->context->keypair, inf_grid_get_id (inf_membership_get_grid (chat->membership)), name,
-        g_get_real_time (), &error);
+    descriptor = inf_chat_descriptor_new (chat->context->keypair,
+                                          &inf_membership_get_grid (chat->membership)->id, name,
+                                          g_get_real_time (), &error);
   if (descriptor)
     {
       open_descriptor (task, descriptor);
@@ -432,8 +432,7 @@ inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callba
   GTask *task = task_new (chat, callback, user_data);
 
   g_object_set_data_full (G_OBJECT (task), "name", g_strdup (name), g_free);
-  inf_chat_find_async (chat->context, NULL,
-                       inf_grid_get_id (inf_membership_get_grid (chat->membership)), name,
+  inf_chat_find_async (chat->context, NULL, &inf_membership_get_grid (chat->membership)->id, name,
                        on_searched, task);
 }
 

@@ -15,7 +15,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
     membership = fuzz_membership (1);
   if (certificate)
     {
-      g_assert (g_bytes_equal (inf_certificate_get_bytes (certificate), bytes));
+      g_assert (g_bytes_equal (certificate->bytes, bytes));
       inf_membership_check_certificate (membership, certificate, FUZZ_NOW_UNIX_US, NULL);
     }
   inf_membership_update_revocations (membership, bytes, &changed, NULL);

@@ -17,7 +17,7 @@ grid_id (void)
 
   if (!grid)
     grid = fuzz_grid ();
-  return inf_grid_get_id (grid);
+  return &grid->id;
 }
 
 static void
@@ -92,9 +92,8 @@ admit_guest (InfChatRoom *room)
   memcpy (response.room, descriptor->id, sizeof response.room);
   g_autoptr (GBytes) signed_response
       = inf_signed_encode (&inf_chat_response_type, &response, keypair);
-  g_autoptr (GBytes) frame = inf_chat_frame_encode (
-      &(InfChatFrame){ INF_CHAT_ENTER, .certificate = inf_certificate_get_bytes (certificate),
-                       .response = signed_response });
+  g_autoptr (GBytes) frame = inf_chat_frame_encode (&(InfChatFrame){
+      INF_CHAT_ENTER, .certificate = certificate->bytes, .response = signed_response });
   inf_chat_room_connect (room, 1, inf_keypair_get_peer_id (keypair), INF_CHAT_BY_LINK,
                          response.nonce, FUZZ_NOW_UNIX_US);
   inf_chat_room_receive (room, 1, frame, FUZZ_NOW_UNIX_US);

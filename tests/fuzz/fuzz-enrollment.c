@@ -22,8 +22,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
       founder = fuzz_membership (1);
       joiner = fuzz_keypair (9);
       invite = inf_invite_new (inf_membership_get_grid (founder),
-                               inf_grid_get_founder (inf_membership_get_grid (founder)), addresses,
-                               secret, FUZZ_NOW_UNIX_US + G_USEC_PER_SEC);
+                               &inf_membership_get_grid (founder)->founder, addresses, secret,
+                               FUZZ_NOW_UNIX_US + G_USEC_PER_SEC);
     }
   const InfInviteTerms once = { G_USEC_PER_SEC, 1, TRUE };
   inf_invite_store_add (store, secret, FUZZ_NOW_UNIX_US, &once, NULL);

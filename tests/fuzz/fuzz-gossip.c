@@ -24,7 +24,7 @@ hello_of (guint8 number)
   g_autoptr (InfPeerRecord) record = inf_peer_record_new (keypair, grid, &draft);
   const InfHello hello = {
     .type = INF_HELLO_REQUEST,
-    .certificate = inf_certificate_get_bytes (certificate),
+    .certificate = certificate->bytes,
     .record = inf_peer_record_get_bytes (record),
   };
 

@@ -29,7 +29,7 @@ fuzz_certificate (guint8 number)
   g_autoptr (InfGrid) grid = fuzz_grid ();
   g_autofree char *name = g_strdup_printf ("node %u", number);
   const InfCertificateTerms terms = {
-    .grid = *inf_grid_get_id (grid),
+    .grid = grid->id,
     .subject = *inf_keypair_get_public_key (subject),
     .name = name,
     .serial = number,
@@ -46,8 +46,8 @@ fuzz_membership (guint8 number)
   g_autoptr (InfKeypair) keypair = fuzz_keypair (number);
   g_autoptr (InfGrid) grid = fuzz_grid ();
   g_autoptr (InfCertificate) certificate = fuzz_certificate (number);
-  InfMembership *membership = inf_membership_join (
-      keypair, grid, inf_certificate_get_bytes (certificate), NULL, FUZZ_NOW_UNIX_US, NULL);
+  InfMembership *membership
+      = inf_membership_join (keypair, grid, certificate->bytes, NULL, FUZZ_NOW_UNIX_US, NULL);
 
   g_assert (membership);
   return membership;

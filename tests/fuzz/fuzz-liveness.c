@@ -38,7 +38,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 
   if (!grid)
     grid = fuzz_grid ();
-  try_accusation (bytes, grid, inf_grid_get_founder (grid));
-  try_heartbeat (bytes, grid, inf_grid_get_founder (grid));
+  try_accusation (bytes, grid, &grid->founder);
+  try_heartbeat (bytes, grid, &grid->founder);
   return 0;
 }

@@ -164,11 +164,11 @@ write_introductions (void)
   g_autoptr (GBytes) record = make_record (3);
   const InfHello hello = {
     .type = INF_HELLO_IF_NEEDED,
-    .certificate = inf_certificate_get_bytes (certificate),
+    .certificate = certificate->bytes,
     .record = record,
   };
   const InfIntroduction introduction = {
-    .certificate = inf_certificate_get_bytes (certificate),
+    .certificate = certificate->bytes,
     .record = record,
     .has_address = TRUE,
     .address = { .ip = { [10] = 0xff, [11] = 0xff, 192, 0, 2, 3 }, .port = 7848 },
@@ -178,7 +178,7 @@ write_introductions (void)
 
   write_seed ("gossip", "hello", hello_bytes);
   write_seed ("hello", "if-needed", hello_bytes);
-  write_hellos (inf_certificate_get_bytes (certificate), record);
+  write_hellos (certificate->bytes, record);
   write_seed ("gossip", "introduction", introduction_bytes);
 }
 
@@ -241,8 +241,8 @@ write_identity (void)
       = inf_revocations_update_encode (inf_revocations_get_bytes (revocations));
   const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES] = "fuzzed";
   const char *addresses[] = { "192.0.2.1:7848", "[2001:db8::1]:7848", NULL };
-  g_autoptr (InfInvite) invite = inf_invite_new (grid, inf_grid_get_founder (grid), addresses,
-                                                 secret, FUZZ_NOW_UNIX_US + G_USEC_PER_SEC);
+  g_autoptr (InfInvite) invite
+      = inf_invite_new (grid, &grid->founder, addresses, secret, FUZZ_NOW_UNIX_US + G_USEC_PER_SEC);
   char *token = inf_invite_to_text (invite);
   g_autoptr (GBytes) token_bytes = g_bytes_new_take (token, strlen (token));
 
@@ -251,7 +251,7 @@ write_identity (void)
   g_autoptr (GBytes) request = inf_enrollment_apply (joiner, invite, "joiner", NULL);
   g_autoptr (InfEnrollmentReply) reply
       = inf_enrollment_admit (membership, store, request, FUZZ_NOW_UNIX_US, NULL);
-  write_seed ("certificate", "certificate", inf_certificate_get_bytes (certificate));
+  write_seed ("certificate", "certificate", certificate->bytes);
   write_seed ("certificate", "revocations", inf_revocations_get_bytes (revocations));
   write_seed ("gossip", "revocations", update);
   write_seed ("invite", "token", token_bytes);
@@ -337,7 +337,7 @@ write_gossip_state (void)
   const InfGossipStatePeer peer = {
     .has_address = TRUE,
     .address = address,
-    .certificate = inf_certificate_get_bytes (certificate),
+    .certificate = certificate->bytes,
     .record = record,
   };
   const InfGossipStateSeed seed = { .address = address, .is_manual = TRUE };
@@ -504,7 +504,7 @@ write_chat (void)
   g_autoptr (InfCertificate) certificate = fuzz_certificate (2);
   g_autoptr (InfGrid) grid = fuzz_grid ();
   g_autoptr (InfChatDescriptor) descriptor
-      = inf_chat_descriptor_new (founder, inf_grid_get_id (grid), "lobby", FUZZ_NOW_UNIX_US, NULL);
+      = inf_chat_descriptor_new (founder, &grid->id, "lobby", FUZZ_NOW_UNIX_US, NULL);
   InfChatMessage *message
       = inf_chat_message_new (guest, descriptor->id, INF_CHAT_MESSAGE, NULL, 1, "hello", NULL);
   g_autoptr (InfChatEntry) entry = inf_chat_entry_new (1, FUZZ_NOW_UNIX_US, message, certificate);

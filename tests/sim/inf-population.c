@@ -44,7 +44,7 @@ make_membership (InfGrid *grid, InfKeypair *founder, guint number)
   g_autofree char *name = g_strdup_printf ("node %u", number);
   g_autoptr (GError) error = NULL;
   const InfCertificateTerms terms = {
-    .grid = *inf_grid_get_id (grid),
+    .grid = grid->id,
     .subject = *inf_keypair_get_public_key (keypair),
     .name = name,
     .roles = number == 0 ? INF_ROLE_FOUNDER : INF_ROLES_NONE,
@@ -54,8 +54,8 @@ make_membership (InfGrid *grid, InfKeypair *founder, guint number)
   };
   g_autoptr (InfCertificate) certificate = inf_certificate_issue (founder, &terms, &error);
   g_assert_no_error (error);
-  InfMembership *membership = inf_membership_join (
-      keypair, grid, inf_certificate_get_bytes (certificate), NULL, INF_POPULATION_UNIX_US, &error);
+  InfMembership *membership = inf_membership_join (keypair, grid, certificate->bytes, NULL,
+                                                   INF_POPULATION_UNIX_US, &error);
   g_assert_no_error (error);
   return membership;
 }

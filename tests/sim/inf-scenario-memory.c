@@ -38,7 +38,7 @@ meet (InfSwim *swim, const InfScenarioOptions *options, guint number, guint run)
   const InfPeer *self = inf_roster_find (inf_swim_get_roster (other), hint);
   const InfHello hello = {
     .type = INF_HELLO_REPLY,
-    .certificate = inf_certificate_get_bytes (self->certificate),
+    .certificate = self->certificate->bytes,
     .record = inf_peer_record_get_bytes (self->record),
   };
   g_autoptr (GBytes) payload = inf_hello_encode (&hello);

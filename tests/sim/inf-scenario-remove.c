@@ -29,7 +29,7 @@ has_everyone (InfSim *sim, gpointer data)
 static void
 revoke_certificate (InfMembership *founder, const InfMembership *removed)
 {
-  guint64 serial = inf_certificate_get_serial (inf_membership_get_certificate (removed));
+  guint64 serial = inf_membership_get_certificate (removed)->terms.serial;
   g_autoptr (GError) error = NULL;
   g_autoptr (InfRevocations) revocations = inf_revocations_add (
       inf_membership_get_revocations (founder), inf_membership_get_keypair (founder),

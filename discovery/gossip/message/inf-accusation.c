@@ -30,7 +30,7 @@ write_claim (const InfAccusation *accusation, guint8 *data)
 static void
 write_signed_part (const InfAccusation *accusation, const InfGrid *grid, guint8 *data)
 {
-  memcpy (data, inf_grid_get_id (grid)->bytes, INF_GRID_ID_SIZE_BYTES);
+  memcpy (data, grid->id.bytes, INF_GRID_ID_SIZE_BYTES);
   write_claim (accusation, data + INF_GRID_ID_SIZE_BYTES);
 }
 

@@ -79,8 +79,8 @@ peer_free (gpointer data)
 static void
 derive (const InfGrid *grid, const char *purpose, guint8 ret_key[KEY_SIZE_BYTES])
 {
-  crypto_generichash (ret_key, KEY_SIZE_BYTES, (const guint8 *)purpose, strlen (purpose),
-                      inf_grid_get_key (grid), INF_GRID_KEY_SIZE_BYTES);
+  crypto_generichash (ret_key, KEY_SIZE_BYTES, (const guint8 *)purpose, strlen (purpose), grid->key,
+                      INF_GRID_KEY_SIZE_BYTES);
 }
 
 /**
@@ -155,7 +155,7 @@ prepare_key (InfSealer *sealer, PeerState *peer, const InfPublicKey *other)
   material.first = own_is_first ? *own : *other;
   material.second = own_is_first ? *other : *own;
   crypto_generichash (peer->key, sizeof peer->key, (const guint8 *)&material, sizeof material,
-                      inf_grid_get_key (sealer->grid), INF_GRID_KEY_SIZE_BYTES);
+                      sealer->grid->key, INF_GRID_KEY_SIZE_BYTES);
   sodium_memzero (&material, sizeof material);
   peer->public_key = *other;
   peer->has_key = TRUE;

@@ -23,7 +23,7 @@ write_claim (const InfHeartbeat *heartbeat, guint8 *data)
 static void
 write_signed_part (const InfHeartbeat *heartbeat, const InfGrid *grid, guint8 *data)
 {
-  memcpy (data, inf_grid_get_id (grid)->bytes, INF_GRID_ID_SIZE_BYTES);
+  memcpy (data, grid->id.bytes, INF_GRID_ID_SIZE_BYTES);
   write_claim (heartbeat, data + INF_GRID_ID_SIZE_BYTES);
 }
 

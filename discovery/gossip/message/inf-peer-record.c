@@ -37,7 +37,7 @@ inf_peer_record_text_is_acceptable (const char *text)
 guint64
 inf_peer_record_grid_hint (const InfGrid *grid)
 {
-  return inf_le_read (inf_grid_get_id (grid)->bytes, 8);
+  return inf_le_read (grid->id.bytes, 8);
 }
 
 static gboolean

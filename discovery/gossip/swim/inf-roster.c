@@ -483,7 +483,7 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
 
   info->certificate = inf_record_ref (peer->certificate);
   g_free (info->name);
-  info->name = g_strdup (inf_certificate_get_name (peer->certificate));
+  info->name = g_strdup (peer->certificate->terms.name);
   g_strfreev (info->addresses);
   info->addresses = list_addresses (peer);
   info->is_self = peer->is_self;

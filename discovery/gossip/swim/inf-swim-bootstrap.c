@@ -89,7 +89,7 @@ make_hello (InfSwim *swim, InfHelloType type, guint64 recipient_session)
     .type = type,
     .summary = inf_swim_get_summary (swim),
     .recipient_session = recipient_session,
-    .certificate = inf_certificate_get_bytes (self->certificate),
+    .certificate = self->certificate->bytes,
     .record = inf_peer_record_get_bytes (self->record),
   };
 
@@ -166,7 +166,7 @@ inf_swim_send_hello_to (InfSwim *swim, guint64 hint, const InfAddress *address, 
   if (id)
     action->peer = *id;
   else
-    inf_peer_id_of_key (inf_grid_get_founder (grid), &action->peer);
+    inf_peer_id_of_key (&grid->founder, &action->peer);
 }
 
 /**
@@ -188,7 +188,7 @@ inf_swim_check_hello (InfSwim *swim, GBytes *payload, gint64 now_us)
   g_autoptr (InfCertificate) certificate = inf_swim_check_member (swim, hello.certificate, now_us);
   if (!certificate)
     return NULL;
-  swim->bootstrap->checked_key = *inf_certificate_get_subject (certificate);
+  swim->bootstrap->checked_key = certificate->terms.subject;
   return &swim->bootstrap->checked_key;
 }
 

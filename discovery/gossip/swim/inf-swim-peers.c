@@ -149,7 +149,7 @@ static gboolean
 is_certificate_void (const InfSwim *swim, const InfCertificate *certificate, gint64 now_us)
 {
   InfRevocations *revocations = inf_membership_get_revocations (swim->membership);
-  const InfCertificateTerms *terms = inf_certificate_get_terms (certificate);
+  const InfCertificateTerms *terms = &certificate->terms;
 
   return now_us + swim->unix_offset_us >= terms->expires_unix_us
          || (revocations && inf_revocations_contains (revocations, terms->serial));
@@ -173,8 +173,7 @@ check_certificate (InfSwim *swim, GBytes *bytes, const InfPeerRecord *record, gi
   g_autoptr (InfCertificate) certificate = inf_swim_check_member (swim, bytes, now_us);
 
   if (!certificate
-      || !inf_peer_id_equal (inf_certificate_get_peer_id (certificate),
-                             inf_peer_record_get_peer_id (record)))
+      || !inf_peer_id_equal (&certificate->peer_id, inf_peer_record_get_peer_id (record)))
     return NULL;
   return g_steal_pointer (&certificate);
 }
@@ -199,9 +198,7 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
       return NULL;
     }
   gboolean knows_certificate
-      = peer
-        && (!certificate_bytes
-            || g_bytes_equal (inf_certificate_get_bytes (peer->certificate), certificate_bytes));
+      = peer && (!certificate_bytes || g_bytes_equal (peer->certificate->bytes, certificate_bytes));
   if (!certificate_bytes && !knows_certificate)
     return NULL;
   g_autoptr (InfCertificate) certificate
@@ -220,7 +217,7 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
       *ret_is_new = TRUE;
       return add_peer (swim, certificate, verified, now_us);
     }
-  if (inf_certificate_get_serial (certificate) > inf_certificate_get_serial (peer->certificate))
+  if (certificate->terms.serial > peer->certificate->terms.serial)
     {
       g_clear_pointer (&peer->certificate, inf_record_unref);
       peer->certificate = g_steal_pointer (&certificate);

@@ -80,7 +80,7 @@ make_schedule_secret (const InfGrid *grid)
   guint64 secret;
 
   inf_sha256_update (hash, context, sizeof context);
-  inf_sha256_update (hash, inf_grid_get_key (grid), INF_GRID_KEY_SIZE_BYTES);
+  inf_sha256_update (hash, grid->key, INF_GRID_KEY_SIZE_BYTES);
   inf_sha256_finish (hash, digest);
   memcpy (&secret, digest, sizeof secret);
   return GUINT64_FROM_LE (secret);

@@ -377,7 +377,7 @@ receive_heartbeat (InfSwim *swim, const InfHeartbeat *heartbeat, gint64 now_us)
   guint32 known = peer->is_self ? swim->self.incarnation : inf_swim_get_incarnation_of (swim, peer);
   if (heartbeat->incarnation <= known || peer->state == INF_PEER_LEFT
       || !inf_verify_cache_check_heartbeat (swim->verify_cache, heartbeat,
-                                            inf_certificate_get_subject (peer->certificate)))
+                                            &peer->certificate->terms.subject))
     return;
   if (peer->is_self)
     {

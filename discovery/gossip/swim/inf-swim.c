@@ -205,8 +205,8 @@ inf_swim_find_key (const InfSwim *swim, guint64 hint)
   const InfSwimSavedPeer *saved = peer ? NULL : inf_swim_get_saved_peer (swim, hint);
 
   if (saved)
-    return inf_certificate_get_subject (saved->certificate);
-  return peer ? inf_certificate_get_subject (peer->certificate) : NULL;
+    return &saved->certificate->terms.subject;
+  return peer ? &peer->certificate->terms.subject : NULL;
 }
 
 void
@@ -229,7 +229,7 @@ inf_swim_send_to (InfSwim *swim, const InfPeer *peer, const InfAddress *address,
 
   action->type = INF_SWIM_SEND;
   action->peer = *inf_peer_record_get_peer_id (peer->record);
-  action->recipient = *inf_certificate_get_subject (peer->certificate);
+  action->recipient = peer->certificate->terms.subject;
   action->address = *address;
   action->over_link = g_bytes_get_size (payload) > INF_PAYLOAD_MAX_SIZE_BYTES;
   action->payload = g_bytes_ref (payload);

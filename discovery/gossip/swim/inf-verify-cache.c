@@ -177,8 +177,8 @@ inf_verify_cache_check_certificate (InfVerifyCache *cache, GBytes *bytes)
   cache->n_verified++;
   if (!inf_certificate_verify (certificate, cache->grid, G_MININT64, NULL))
     return NULL;
-  pool_add (&cache->certificates, inf_certificate_get_bytes (certificate),
-            inf_record_ref (certificate), certificate_is_unused);
+  pool_add (&cache->certificates, certificate->bytes, inf_record_ref (certificate),
+            certificate_is_unused);
   return g_steal_pointer (&certificate);
 }
 

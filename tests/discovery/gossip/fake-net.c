@@ -82,8 +82,7 @@ make_member (FakeNet *net, guint number)
                               TRUE, FAKE_NET_NOW_UNIX_US, NULL);
 
   return inf_membership_join (keypair, inf_membership_get_grid (net->founder_membership),
-                              inf_certificate_get_bytes (certificate), NULL, FAKE_NET_NOW_UNIX_US,
-                              NULL);
+                              certificate->bytes, NULL, FAKE_NET_NOW_UNIX_US, NULL);
 }
 
 /* Adds a node without starting it. The first node is the founder. */

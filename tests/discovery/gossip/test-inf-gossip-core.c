@@ -75,8 +75,7 @@ test_new_member_gets_reply (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCertificate) certificate
       = inf_membership_issue (fixture->net->founder_membership,
                               inf_keypair_get_public_key (keypair), "elm", TRUE, NOW_UNIX_US, NULL);
-  g_autoptr (GBytes) datagram
-      = hello_from (keypair, grid_of (fixture->net), inf_certificate_get_bytes (certificate));
+  g_autoptr (GBytes) datagram = hello_from (keypair, grid_of (fixture->net), certificate->bytes);
 
   g_assert_true (gets_reply (fixture->net, datagram));
 }
@@ -112,8 +111,7 @@ test_hello_over_link_gets_reply_over_link (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCertificate) certificate
       = inf_membership_issue (net->founder_membership, inf_keypair_get_public_key (keypair), "elm",
                               TRUE, NOW_UNIX_US, NULL);
-  g_autoptr (GBytes) hello
-      = hello_from (keypair, grid_of (net), inf_certificate_get_bytes (certificate));
+  g_autoptr (GBytes) hello = hello_from (keypair, grid_of (net), certificate->bytes);
 
   fake_net_collect (net, 0);
   g_assert_false (
@@ -130,18 +128,15 @@ test_outsider_gets_no_reply (Fixture *fixture, gconstpointer data)
   g_autoptr (InfKeypair) outsider = inf_keypair_generate ();
   g_autoptr (InfMembership) own_grid
       = inf_membership_create_grid (outsider, "lab", "elm", 0, NOW_UNIX_US, NULL);
-  GBytes *foreign = inf_certificate_get_bytes (inf_membership_get_certificate (own_grid));
-  GBytes *stolen
-      = inf_certificate_get_bytes (inf_membership_get_certificate (net->nodes[1].membership));
-  InfCertificateTerms terms
-      = *inf_certificate_get_terms (inf_membership_get_certificate (net->nodes[1].membership));
+  GBytes *foreign = inf_membership_get_certificate (own_grid)->bytes;
+  GBytes *stolen = inf_membership_get_certificate (net->nodes[1].membership)->bytes;
+  InfCertificateTerms terms = inf_membership_get_certificate (net->nodes[1].membership)->terms;
   terms.subject = *inf_keypair_get_public_key (outsider);
   g_autoptr (InfCertificate) self_made = inf_certificate_issue (outsider, &terms, NULL);
 
   g_autoptr (GBytes) with_foreign = hello_from (outsider, grid_of (net), foreign);
   g_autoptr (GBytes) with_stolen = hello_from (outsider, grid_of (net), stolen);
-  g_autoptr (GBytes) with_self_made
-      = hello_from (outsider, grid_of (net), inf_certificate_get_bytes (self_made));
+  g_autoptr (GBytes) with_self_made = hello_from (outsider, grid_of (net), self_made->bytes);
   g_autoptr (GBytes) without_key
       = hello_from (outsider, inf_membership_get_grid (own_grid), foreign);
   g_autoptr (GBytes) noise

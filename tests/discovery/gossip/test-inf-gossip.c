@@ -57,8 +57,8 @@ new_member (const Fixture *fixture, guint number)
   g_autoptr (InfCertificate) certificate = inf_membership_issue (
       founders, inf_keypair_get_public_key (keypair), name, TRUE, NOW_UNIX_US, NULL);
 
-  return inf_membership_join (keypair, inf_membership_get_grid (founders),
-                              inf_certificate_get_bytes (certificate), NULL, NOW_UNIX_US, NULL);
+  return inf_membership_join (keypair, inf_membership_get_grid (founders), certificate->bytes, NULL,
+                              NOW_UNIX_US, NULL);
 }
 
 static void

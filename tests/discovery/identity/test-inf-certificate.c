@@ -33,7 +33,7 @@ static InfCertificate *
 issue (Fixture *fixture, InfKeypair *issuer, const char *name)
 {
   const InfCertificateTerms terms = {
-    .grid = *inf_grid_get_id (fixture->grid),
+    .grid = fixture->grid->id,
     .subject = *inf_keypair_get_public_key (fixture->member),
     .name = name,
     .serial = 7,
@@ -50,17 +50,15 @@ test_round_trip (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (InfCertificate) issued = issue (fixture, fixture->founder, "oak");
-  g_autoptr (InfCertificate) read
-      = inf_certificate_from_bytes (inf_certificate_get_bytes (issued), &error);
+  g_autoptr (InfCertificate) read = inf_certificate_from_bytes (issued->bytes, &error);
 
   g_assert_no_error (error);
   g_assert_true (inf_certificate_verify (read, fixture->grid, NOW_US, &error));
   g_assert_no_error (error);
-  g_assert_cmpstr (inf_certificate_get_name (read), ==, "oak");
-  g_assert_cmpuint (inf_certificate_get_serial (read), ==, 7);
-  g_assert_cmpuint (inf_certificate_get_grant_ucredits (read), ==, 42);
-  g_assert_true (inf_peer_id_equal (inf_certificate_get_peer_id (read),
-                                    inf_keypair_get_peer_id (fixture->member)));
+  g_assert_cmpstr (read->terms.name, ==, "oak");
+  g_assert_cmpuint (read->terms.serial, ==, 7);
+  g_assert_cmpuint (read->terms.grant_ucredits, ==, 42);
+  g_assert_true (inf_peer_id_equal (&read->peer_id, inf_keypair_get_peer_id (fixture->member)));
 }
 
 static void
@@ -91,7 +89,7 @@ static void
 test_refuses_every_flipped_bit (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCertificate) issued = issue (fixture, fixture->founder, "oak");
-  GBytes *bytes = inf_certificate_get_bytes (issued);
+  GBytes *bytes = issued->bytes;
   gsize size = g_bytes_get_size (bytes);
 
   for (gsize i = 0; i < size; i++)

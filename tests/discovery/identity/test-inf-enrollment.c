@@ -95,7 +95,7 @@ test_token_makes_a_member (Fixture *fixture, gconstpointer data)
   g_assert_true (
       inf_membership_check_certificate (fixture->membership, certificate, NOW_US, &error));
   g_assert_no_error (error);
-  g_assert_cmpstr (inf_certificate_get_name (certificate), ==, "oak");
+  g_assert_cmpstr (certificate->terms.name, ==, "oak");
 }
 
 static void
@@ -199,7 +199,7 @@ join_and_read_grant (Fixture *fixture, const InfInvite *invite)
   g_assert_nonnull (reply);
   g_assert_true (g_bytes_equal (reply->certificate, second->certificate));
   g_autoptr (InfMembership) joined = inf_enrollment_accept (joiner, invite, reply, NOW_US, NULL);
-  return inf_certificate_get_grant_ucredits (inf_membership_get_certificate (joined));
+  return inf_membership_get_certificate (joined)->terms.grant_ucredits;
 }
 
 static void

@@ -38,9 +38,9 @@ static InfMembership *
 join (Fixture *fixture)
 {
   g_autoptr (GError) error = NULL;
-  InfMembership *joined = inf_membership_join (
-      fixture->member, inf_membership_get_grid (fixture->membership),
-      inf_certificate_get_bytes (fixture->certificate), NULL, NOW_US, &error);
+  InfMembership *joined
+      = inf_membership_join (fixture->member, inf_membership_get_grid (fixture->membership),
+                             fixture->certificate->bytes, NULL, NOW_US, &error);
 
   g_assert_no_error (error);
   return joined;
@@ -68,7 +68,7 @@ test_file_round_trip (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_revocations_contains (inf_membership_get_revocations (loaded), 2));
   g_autoptr (InfCertificate) next = inf_membership_issue (
       loaded, inf_keypair_get_public_key (fixture->member), "elm", TRUE, NOW_US, &error);
-  g_assert_cmpuint (inf_certificate_get_serial (next), ==, 3);
+  g_assert_cmpuint (next->terms.serial, ==, 3);
 
   g_assert_null (inf_membership_load (dir, fixture->member, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
@@ -133,8 +133,7 @@ test_certificate_of_another_key_is_rejected (Fixture *fixture, gconstpointer dat
   g_autoptr (InfKeypair) thief = inf_keypair_generate ();
 
   g_assert_null (inf_membership_join (thief, inf_membership_get_grid (fixture->membership),
-                                      inf_certificate_get_bytes (fixture->certificate), NULL,
-                                      NOW_US, &error));
+                                      fixture->certificate->bytes, NULL, NOW_US, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
 }
 

@@ -19,13 +19,11 @@ chat_grid_new (void)
                                   TRUE, CHAT_NOW_UNIX_US, &error);
       g_assert_no_error (error);
       grid->members[i] = inf_membership_join (keypair, inf_membership_get_grid (grid->members[0]),
-                                              inf_certificate_get_bytes (certificate), NULL,
-                                              CHAT_NOW_UNIX_US, &error);
+                                              certificate->bytes, NULL, CHAT_NOW_UNIX_US, &error);
       g_assert_no_error (error);
     }
   grid->descriptor = inf_chat_descriptor_new (
-      founder, inf_grid_get_id (inf_membership_get_grid (grid->members[0])), "lobby",
-      CHAT_NOW_UNIX_US, &error);
+      founder, &inf_membership_get_grid (grid->members[0])->id, "lobby", CHAT_NOW_UNIX_US, &error);
   g_assert_no_error (error);
   return grid;
 }

@@ -27,7 +27,7 @@ test_entry_round_trip (void)
   g_assert_cmpuint (read->number, ==, 7);
   g_assert_cmpint (read->time_unix_us, ==, CHAT_NOW_UNIX_US + 7);
   g_assert_cmpstr (read->message->text, ==, "Grüße \u202e \033[31m\n");
-  g_assert_cmpstr (inf_certificate_get_name (read->author), ==, "elm");
+  g_assert_cmpstr (read->author->terms.name, ==, "elm");
 }
 
 static void
@@ -77,9 +77,8 @@ test_wrong_room_is_rejected (void)
   g_autoptr (GError) error = NULL;
 
   inf_record_unref (grid->descriptor);
-  grid->descriptor
-      = inf_chat_descriptor_new (chat_keypair (grid, 0), inf_grid_get_id (get_grid (grid)), "lobby",
-                                 CHAT_NOW_UNIX_US + 1, &error);
+  grid->descriptor = inf_chat_descriptor_new (chat_keypair (grid, 0), &get_grid (grid)->id, "lobby",
+                                              CHAT_NOW_UNIX_US + 1, &error);
   g_assert_no_error (error);
   assert_verify_fails (grid, entry, INF_ERROR_INVALID);
 }

@@ -113,8 +113,7 @@ respond (Room *room, guint guest, guint signer, guint certified, guint64 session
   InfCertificate *certificate = inf_membership_get_certificate (room->grid->members[certified]);
 
   receive (room, guest,
-           &(InfChatFrame){ INF_CHAT_ENTER, .certificate = inf_certificate_get_bytes (certificate),
-                            .response = bytes });
+           &(InfChatFrame){ INF_CHAT_ENTER, .certificate = certificate->bytes, .response = bytes });
 }
 
 static void

@@ -34,7 +34,7 @@ settle (FakeNet *net)
 static void
 remember (FakeNet *net, guint at, const InfPeer *peer, const InfAddress *address)
 {
-  inf_swim_add_saved_peer (fake_net_swim (net, at), inf_certificate_get_bytes (peer->certificate),
+  inf_swim_add_saved_peer (fake_net_swim (net, at), peer->certificate->bytes,
                            inf_peer_record_get_bytes (peer->record), address, net->now_us);
 }
 
@@ -71,9 +71,9 @@ test_saved_non_member_is_rejected (void)
   FakeNet *net = lonely_net (33, 2), *other = lonely_net (34, 2);
   settle (net);
 
-  inf_swim_add_saved_peer (
-      fake_net_swim (other, 0), inf_certificate_get_bytes (fake_net_peer (net, 0, 1)->certificate),
-      inf_peer_record_get_bytes (fake_net_peer (net, 0, 1)->record), NULL, other->now_us);
+  inf_swim_add_saved_peer (fake_net_swim (other, 0), fake_net_peer (net, 0, 1)->certificate->bytes,
+                           inf_peer_record_get_bytes (fake_net_peer (net, 0, 1)->record), NULL,
+                           other->now_us);
   const InfPublicKey *key
       = inf_keypair_get_public_key (inf_membership_get_keypair (net->nodes[1].membership));
   InfPeerId id;
@@ -209,7 +209,7 @@ receive_from (FakeNet *net, const InfAddress *from, gboolean is_answer)
   const InfHello hello = {
     .type = is_answer ? INF_HELLO_REPLY : INF_HELLO_REQUEST,
     .recipient_session = inf_peer_record_get_session (fake_net_peer (net, 0, 0)->record),
-    .certificate = inf_certificate_get_bytes (self->certificate),
+    .certificate = self->certificate->bytes,
     .record = inf_peer_record_get_bytes (self->record),
   };
   g_autoptr (GBytes) payload = inf_hello_encode (&hello);

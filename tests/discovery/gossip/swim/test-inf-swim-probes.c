@@ -69,8 +69,7 @@ scene_new (void)
   scene->peers = fake_peers_new (N_PEERS);
   scene->membership = inf_membership_join (
       scene->peers->keypairs[0], inf_membership_get_grid (scene->peers->founder),
-      inf_certificate_get_bytes (scene->peers->certificates[0]), NULL, FAKE_PEERS_NOW_UNIX_US,
-      NULL);
+      scene->peers->certificates[0]->bytes, NULL, FAKE_PEERS_NOW_UNIX_US, NULL);
   scene->begin_us = scene->now_us = 1000 * SECOND_US;
   scene->answers_requests = TRUE;
   scene->answers = g_array_new (FALSE, FALSE, sizeof (Answer));

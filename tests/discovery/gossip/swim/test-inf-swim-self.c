@@ -94,7 +94,7 @@ greet (InfSwim *swim, FakePeers *peers, guint peer, gint64 now_us)
   const InfAddress from = { .ip = { [10] = 0xff, [11] = 0xff, 10, 0, 0, 1 }, .port = 7848 };
   const InfHello hello = {
     .type = INF_HELLO_REPLY,
-    .certificate = inf_certificate_get_bytes (peers->certificates[peer]),
+    .certificate = peers->certificates[peer]->bytes,
     .record = inf_peer_record_get_bytes (peers->records[peer]),
   };
   g_autoptr (GBytes) payload = inf_hello_encode (&hello);
@@ -142,7 +142,7 @@ test_unknown_extension_is_forwarded (void)
   g_autoptr (GBytes) bytes = sign_with_unknown_extension (newer, net->now_us);
   const InfHello hello = {
     .type = INF_HELLO_REPLY,
-    .certificate = inf_certificate_get_bytes (inf_membership_get_certificate (newer)),
+    .certificate = inf_membership_get_certificate (newer)->bytes,
     .record = bytes,
   };
   g_autoptr (GBytes) payload = inf_hello_encode (&hello);

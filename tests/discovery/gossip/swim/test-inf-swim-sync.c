@@ -47,8 +47,7 @@ start_side (Pair *pair, guint number)
 
   side->membership = inf_membership_join (
       pair->peers->keypairs[number], inf_membership_get_grid (pair->peers->founder),
-      inf_certificate_get_bytes (pair->peers->certificates[number]), NULL, FAKE_PEERS_NOW_UNIX_US,
-      NULL);
+      pair->peers->certificates[number]->bytes, NULL, FAKE_PEERS_NOW_UNIX_US, NULL);
   side->swim = inf_swim_new (side->membership, &timing, number + 5, 1, 7848, pair->now_us,
                              FAKE_PEERS_NOW_UNIX_US);
   g_assert_true (inf_address_from_text (text, 0, &side->address));

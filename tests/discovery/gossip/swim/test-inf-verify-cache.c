@@ -45,7 +45,7 @@ static void
 test_items_are_verified_once (Fixture *fixture, gconstpointer data)
 {
   GBytes *record_bytes = inf_peer_record_get_bytes (fixture->peers->records[0]);
-  GBytes *certificate_bytes = inf_certificate_get_bytes (fixture->peers->certificates[0]);
+  GBytes *certificate_bytes = fixture->peers->certificates[0]->bytes;
   g_autoptr (GBytes) record_copy = copy_of (record_bytes, 0);
   g_autoptr (GBytes) certificate_copy = copy_of (certificate_bytes, 0);
   g_autoptr (InfPeerRecord) record = prove (fixture, record_bytes);
@@ -66,7 +66,7 @@ static void
 test_forgeries_are_never_cached (Fixture *fixture, gconstpointer data)
 {
   GBytes *record_bytes = inf_peer_record_get_bytes (fixture->peers->records[0]);
-  GBytes *certificate_bytes = inf_certificate_get_bytes (fixture->peers->certificates[0]);
+  GBytes *certificate_bytes = fixture->peers->certificates[0]->bytes;
 
   /* Try the forgeries first with an empty cache, then with the genuine items cached. */
   for (guint round = 0; round < 2; round++)
