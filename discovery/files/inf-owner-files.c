@@ -66,8 +66,7 @@ inf_owner_file_has_name (const InfOwnerFile *file, const char *name)
 static void
 set_folder_names (InfOwnerFile *file, const char *const *names)
 {
-  g_strfreev (file->folder_names);
-  file->folder_names = g_strdupv ((char **)names);
+  inf_set_strv (&file->folder_names, g_strdupv ((char **)names));
   file->n_folder_names = names ? g_strv_length (file->folder_names) : 0;
 }
 
@@ -249,8 +248,7 @@ inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const ch
     present->is_in_folder = FALSE;
   if (present && *name)
     {
-      g_free (present->name);
-      present->name = g_strdup (name);
+      inf_set_string (&present->name, g_strdup (name));
     }
   else if (!present)
     {

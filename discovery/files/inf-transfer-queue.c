@@ -233,8 +233,7 @@ end_transfer (Work *work, InfTransferState state, const char *message)
   if (work->offer)
     reply_to_offer (work, state);
   work->info.state = state;
-  g_free (work->info.message);
-  work->info.message = g_strdup (message);
+  inf_set_string (&work->info.message, g_strdup (message));
   work->info.started_unix_us += inf_clock_take_step_us (&work->boot_unix_us);
   work->info.ended_unix_us = g_get_real_time ();
   g_clear_pointer (&work->finder, inf_file_finder_free);
@@ -349,13 +348,11 @@ arrive (Work *work)
 static void
 set_source (Work *work, const Source *source)
 {
-  g_free (work->info.from);
-  work->info.from = g_strdup (source->peer->name);
+  inf_set_string (&work->info.from, g_strdup (source->peer->name));
   work->info.from_id = *inf_endpoint_get_peer_id (source->peer->endpoint);
   if (work->has_own_name)
     return;
-  g_free (work->info.name);
-  work->info.name = g_strdup (source->name);
+  inf_set_string (&work->info.name, g_strdup (source->name));
 }
 
 /* Peers may claim different sizes for the file, and each size has its own download. Only the

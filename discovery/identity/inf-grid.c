@@ -53,8 +53,7 @@ inf_grid_create (const InfPublicKey *founder, const char *name, GError **error)
     return NULL;
 
   InfGrid *grid = inf_record_new (&inf_grid_type);
-  g_free (grid->name);
-  grid->name = g_strdup (name);
+  inf_set_string (&grid->name, g_strdup (name));
   grid->founder = *founder;
   randombytes_buf (grid->nonce, sizeof grid->nonce);
   randombytes_buf (grid->key, sizeof grid->key);

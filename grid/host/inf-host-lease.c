@@ -220,8 +220,7 @@ void
 inf_host_lease_set_status (InfHostLease *lease, const InfLeaseStatus *status)
 {
   lease->progress_fraction = status->progress;
-  g_free (lease->progress_text);
-  lease->progress_text = g_strdup (status->text);
+  inf_set_string (&lease->progress_text, g_strdup (status->text));
 }
 
 guint64

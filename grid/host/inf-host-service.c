@@ -601,15 +601,11 @@ inf_host_service_set_machine (InfHostService *service, const char *arch,
                               const char *open_mpi_version, const char *const *offers,
                               gboolean can_overlay, const char *blocked_reason)
 {
-  g_free (service->arch);
-  service->arch = g_strdup (arch);
-  g_free (service->open_mpi_version);
-  service->open_mpi_version = g_strdup (open_mpi_version);
-  g_strfreev (service->offers);
-  service->offers = g_strdupv ((char **)offers);
+  inf_set_string (&service->arch, g_strdup (arch));
+  inf_set_string (&service->open_mpi_version, g_strdup (open_mpi_version));
+  inf_set_strv (&service->offers, g_strdupv ((char **)offers));
   service->can_overlay = can_overlay;
-  g_free (service->blocked_reason);
-  service->blocked_reason = g_strdup (blocked_reason);
+  inf_set_string (&service->blocked_reason, g_strdup (blocked_reason));
 }
 
 /**

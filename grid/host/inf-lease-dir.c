@@ -338,10 +338,8 @@ inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *pr
 {
   inf_file_list_unref (dir->files);
   dir->files = inf_file_list_ref (prepare->files);
-  g_free (dir->working_dir);
-  dir->working_dir = g_strdup (prepare->working_dir);
-  g_strfreev (dir->shared_paths);
-  dir->shared_paths = g_strdupv (prepare->shared_paths);
+  inf_set_string (&dir->working_dir, g_strdup (prepare->working_dir));
+  inf_set_strv (&dir->shared_paths, g_strdupv (prepare->shared_paths));
   if (!make_directory (dir, dir->working_dir, error)
       || (inf_job_object_is_known (&prepare->program)
           && !place_program (dir, store, prepare, copy, error))

@@ -21,8 +21,7 @@ inf_participants_resolve (InfJobContext *context, GPtrArray *participants, GErro
                        each->index, name);
           return FALSE;
         }
-      g_strfreev (each->addresses);
-      each->addresses = g_strdupv (info->addresses);
+      inf_set_strv (&each->addresses, g_strdupv (info->addresses));
     }
   return TRUE;
 }

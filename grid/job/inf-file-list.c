@@ -138,8 +138,7 @@ inf_file_list_add (InfFileList *list, const char *path, InfListedKind kind)
 {
   InfListedFile *file = inf_record_new (&listed_file_type);
 
-  g_free (file->path);
-  file->path = g_strdup (path);
+  inf_set_string (&file->path, g_strdup (path));
   file->kind = kind;
   g_ptr_array_add (list->files, file);
   return file;

@@ -21,8 +21,7 @@ inf_job_can_add_software (const InfJob *job)
 void
 inf_job_set_missing (InfJob *job, const char *const *missing)
 {
-  g_strfreev (job->missing);
-  job->missing = missing ? g_strdupv ((char **)missing) : g_new0 (char *, 1);
+  inf_set_strv (&job->missing, missing ? g_strdupv ((char **)missing) : g_new0 (char *, 1));
 }
 
 /* Returns: whether the attempt's outcome depends on a search, which has then been started */
@@ -52,8 +51,7 @@ software_added (InfJob *job, const InfJobEvent *event)
   g_strv_builder_addv (added, (const char **)job->added);
   if (event->missing)
     g_strv_builder_addv (added, (const char **)event->missing);
-  g_strfreev (job->added);
-  job->added = g_strv_builder_end (added);
+  inf_set_strv (&job->added, g_strv_builder_end (added));
   job->n_software_retries++;
   job->outcome = INF_JOB_OUTCOME_RETRY;
   inf_job_set_cause (

@@ -59,8 +59,7 @@ inf_lease_participant_new (guint index, const InfPublicKey *public_key,
   participant->index = index;
   participant->public_key = *public_key;
   inf_peer_id_of_key (public_key, &participant->peer_id);
-  g_strfreev (participant->addresses);
-  participant->addresses = g_strdupv ((char **)addresses);
+  inf_set_strv (&participant->addresses, g_strdupv ((char **)addresses));
   participant->slots = slots;
   return participant;
 }

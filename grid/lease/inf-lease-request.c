@@ -49,8 +49,7 @@ inf_lease_request_set_libraries (InfLeaseRequest *request, char *const *names)
         g_strv_builder_add (libraries, *names);
         size_bytes += strlen (*names) + 1;
       }
-  g_strfreev (request->libraries);
-  request->libraries = g_strv_builder_end (libraries);
+  inf_set_strv (&request->libraries, g_strv_builder_end (libraries));
 }
 
 /**

@@ -131,8 +131,7 @@ inf_sandbox_index_from_address (guint32 address, guint *ret_index)
 static void
 set_string (char **member, const char *text)
 {
-  g_free (*member);
-  *member = g_strdup (text);
+  inf_set_string (member, g_strdup (text));
 }
 
 static void

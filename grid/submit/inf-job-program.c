@@ -133,8 +133,7 @@ on_line (const InfProgressLine *line, gpointer user_data)
 
   if (line->kind == INF_PROGRESS_PLAIN)
     return;
-  g_free (*text);
-  *text = g_strdup (line->text ? line->text : "");
+  inf_set_string (text, g_strdup (line->text ? line->text : ""));
   if (line->kind == INF_PROGRESS_STEP)
     self->fraction = line->fraction;
   if (self->lines_timer == 0)

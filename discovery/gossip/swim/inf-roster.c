@@ -482,10 +482,8 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
   guint n_neighbors = inf_peer_record_get_neighbors (peer->record, neighbors);
 
   info->certificate = inf_record_ref (peer->certificate);
-  g_free (info->name);
-  info->name = g_strdup (peer->certificate->terms.name);
-  g_strfreev (info->addresses);
-  info->addresses = list_addresses (peer);
+  inf_set_string (&info->name, g_strdup (peer->certificate->terms.name));
+  inf_set_strv (&info->addresses, list_addresses (peer));
   info->is_self = peer->is_self;
   info->state = peer->state;
   info->rtt_us = contact->rtt.smoothed_us;

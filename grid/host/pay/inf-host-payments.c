@@ -46,8 +46,7 @@ inf_host_payments_get_meter (InfHostPayments *self)
 void
 inf_host_payments_set_program (InfHostPayments *self, const char *name)
 {
-  g_free (self->program);
-  self->program = g_strdup (name);
+  inf_set_string (&self->program, g_strdup (name));
 }
 
 /* Includes the earnings so far in the balance. Once the lease is closed, they are either in the

@@ -474,8 +474,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
   remove_empty_parts (software);
   if (spec->software_env)
     {
-      g_strfreev (software->env);
-      software->env = inf_job_places_filter_env (places, tree, manifest, spec->software_env);
+      inf_set_strv (&software->env,
+                    inf_job_places_filter_env (places, tree, manifest, spec->software_env));
     }
   return g_steal_pointer (&software);
 }
