@@ -55,8 +55,7 @@
       <arg name="passphrase" type="s" direction="in"/>
     </method>
     <!-- Unlocks the identity, which takes about a second. The node then connects to its grid,
-         unless the owner has disconnected it. OPTIONS:
-           reclaim b  take back an identity that was moved to another machine -->
+         unless the owner has disconnected it. OPTIONS is the view "unlock options". -->
     <method name="Unlock">
       <arg name="passphrase" type="s" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
@@ -73,9 +72,7 @@
     </method>
     <!-- Returns the identity, its grid membership and its ledger as one encrypted file.
          PASSPHRASE is the identity's passphrase or, if it has none, a passphrase for the file.
-         OPTIONS:
-           move b  disconnect and enter the state "moved", instead of making a backup copy;
-                   fails with Refused while jobs or leases are active -->
+         OPTIONS is the view "export options". -->
     <method name="Export">
       <arg name="passphrase" type="s" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
@@ -129,8 +126,7 @@
     <property name="StateDetail" type="a{sv}" access="read"/>
 
     <!-- Creates a grid named NAME. NODE_NAME is this node's name in it; "" selects the
-         identity's name, or else the host name. OPTIONS:
-           grant t  the welcome grant for every member (default: 1,000,000 credits) -->
+         identity's name, or else the host name. OPTIONS is the view "grid options". -->
     <method name="CreateGrid">
       <arg name="name" type="s" direction="in"/>
       <arg name="node_name" type="s" direction="in"/>

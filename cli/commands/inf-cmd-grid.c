@@ -7,6 +7,7 @@
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
 #include "common/views/inf-peer-view.h"
+#include "common/views/inf-identity-view.h"
 
 static char *opt_node_name;
 static char *opt_grant;
@@ -17,21 +18,16 @@ static gboolean opt_gives_grant;
 static int
 run_create (char **arguments, GError **error)
 {
-  g_auto (GVariantDict) options = G_VARIANT_DICT_INIT (NULL);
+  InfGridOptions options = { .has_grant = opt_grant != NULL };
   InfDBusNode1 *node;
-  guint64 grant_ucredits;
 
-  if (opt_grant)
-    {
-      if (!inf_quantity_parse_credits (opt_grant, &grant_ucredits, error))
-        return INF_EXIT_USAGE;
-      g_variant_dict_insert (&options, "grant", "t", grant_ucredits);
-    }
+  if (opt_grant && !inf_quantity_parse_credits (opt_grant, &options.grant_ucredits, error))
+    return INF_EXIT_USAGE;
   node = inf_client_get_node (inf_connection_open (error), error);
   if (!node
-      || !inf_dbus_node1_call_create_grid_sync (node, arguments[0],
-                                                opt_node_name ? opt_node_name : "",
-                                                g_variant_dict_end (&options), NULL, error))
+      || !inf_dbus_node1_call_create_grid_sync (
+          node, arguments[0], opt_node_name ? opt_node_name : "",
+          inf_record_to_variant (&inf_grid_options_type, &options), NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Created grid '%s'. Run 'infinity grid invite' to add nodes.",
                         arguments[0]);

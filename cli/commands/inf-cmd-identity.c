@@ -5,6 +5,7 @@
 #include "cli/inf-passphrase.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "common/views/inf-identity-view.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -52,7 +53,7 @@ static int
 run_unlock (char **arguments, GError **error)
 {
   InfDBusIdentity1 *identity = inf_client_get_identity (inf_connection_open (error), error);
-  g_auto (GVariantDict) options = G_VARIANT_DICT_INIT (NULL);
+  const InfUnlockOptions options = { opt_reclaim };
   g_autoptr (InfPassphrase) passphrase = NULL;
 
   if (!identity)
@@ -60,10 +61,9 @@ run_unlock (char **arguments, GError **error)
   if (inf_dbus_identity1_get_sealed (identity)
       && !(passphrase = inf_passphrase_read (opt_passphrase_fd, "Passphrase", error)))
     return INF_EXIT_USAGE;
-  if (opt_reclaim)
-    g_variant_dict_insert (&options, "reclaim", "b", TRUE);
-  if (!inf_dbus_identity1_call_unlock_sync (identity, passphrase ? passphrase : "",
-                                            g_variant_dict_end (&options), NULL, error))
+  if (!inf_dbus_identity1_call_unlock_sync (
+          identity, passphrase ? passphrase : "",
+          inf_record_to_variant (&inf_unlock_options_type, &options), NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("The identity is unlocked.");
   return INF_EXIT_SUCCESS;
@@ -135,7 +135,7 @@ static int
 run_export (char **arguments, GError **error)
 {
   InfDBusIdentity1 *identity = inf_client_get_identity (inf_connection_open (error), error);
-  g_auto (GVariantDict) options = G_VARIANT_DICT_INIT (NULL);
+  const InfExportOptions options = { opt_move };
   g_autoptr (GVariant) data = NULL;
   g_autoptr (InfPassphrase) passphrase = NULL;
 
@@ -148,10 +148,9 @@ run_export (char **arguments, GError **error)
     return INF_EXIT_USAGE;
   if (!make_file (arguments[0], error))
     return INF_EXIT_FAILURE;
-  if (opt_move)
-    g_variant_dict_insert (&options, "move", "b", TRUE);
-  inf_dbus_identity1_call_export_sync (identity, passphrase, g_variant_dict_end (&options), &data,
-                                       NULL, error);
+  inf_dbus_identity1_call_export_sync (identity, passphrase,
+                                       inf_record_to_variant (&inf_export_options_type, &options),
+                                       &data, NULL, error);
   if (!data || !write_export (arguments[0], data, error))
     {
       g_unlink (arguments[0]);

@@ -11,7 +11,7 @@ static const InfField resource_fields[] = {
     .help = "The other nodes that have it" },
 };
 const InfRecordType inf_resource_view_type
-    = { "shared file", INF_FIELDS (InfResourceView, resource_fields), INF_RECORD_DICTIONARY };
+    = { "HTTP resource", INF_FIELDS (InfResourceView, resource_fields), INF_RECORD_DICTIONARY };
 
 static const InfField live_node_fields[] = {
   { "name", INF_STRING (InfLiveNodeView, name), .help = "The name of the member or guest" },

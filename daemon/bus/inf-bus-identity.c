@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "daemon/inf-node-export.h"
+#include "common/views/inf-identity-view.h"
 
 /* This file stores no passphrases. A passphrase is in memory in the D-Bus call, which is freed
  * without wiping, and in the node's own copy, which is wiped after use. */
@@ -28,32 +29,13 @@ handle_register (InfOp *op, const char *name, const char *passphrase, GError **e
   inf_identity_register_async (op->context, name, passphrase, inf_op_on_done, op);
 }
 
-/* Reads the boolean option @name. Any other option or type is an error. */
-static gboolean
-read_option (GVariant *options, const char *name, gboolean *ret_value, GError **error)
-{
-  *ret_value = FALSE;
-  for (gsize i = 0; i < g_variant_n_children (options); i++)
-    {
-      g_autoptr (GVariant) value = NULL;
-      const char *key;
-
-      g_variant_get_child (options, i, "{&sv}", &key, &value);
-      if (!g_str_equal (key, name) || !g_variant_is_of_type (value, G_VARIANT_TYPE_BOOLEAN))
-        return inf_error_set (error, INF_ERROR_INVALID, "unknown option '%s' of type %s", key,
-                              g_variant_get_type_string (value));
-      *ret_value = g_variant_get_boolean (value);
-    }
-  return TRUE;
-}
-
 static void
 handle_unlock (InfOp *op, const char *passphrase, GVariant *options, GError **error)
 {
-  gboolean reclaims;
+  InfUnlockOptions read = { 0 };
 
-  if (read_option (options, "reclaim", &reclaims, error))
-    inf_identity_unlock_async (op->context, passphrase, reclaims, inf_op_on_done, op);
+  if (inf_record_update (&inf_unlock_options_type, &read, options, error))
+    inf_identity_unlock_async (op->context, passphrase, read.reclaims, inf_op_on_done, op);
 }
 
 static void
@@ -81,10 +63,10 @@ on_exported (GObject *source, GAsyncResult *result, gpointer op)
 static void
 handle_export (InfOp *op, const char *passphrase, GVariant *options, GError **error)
 {
-  gboolean moves;
+  InfExportOptions read = { 0 };
 
-  if (read_option (options, "move", &moves, error))
-    inf_node_export_async (op->node, passphrase, moves, on_exported, op);
+  if (inf_record_update (&inf_export_options_type, &read, options, error))
+    inf_node_export_async (op->node, passphrase, read.moves, on_exported, op);
 }
 
 static void

@@ -3,6 +3,7 @@
 #include "config.h"
 #include "daemon/inf-node-grid.h"
 #include "daemon/session/inf-port-check.h"
+#include "common/views/inf-identity-view.h"
 
 static void
 export_properties (InfNode *node, gpointer user_data)
@@ -52,10 +53,10 @@ static gboolean
 handle_create_grid (InfNode *node, const char *name, const char *node_name, GVariant *options,
                     GError **error)
 {
-  guint64 grant = INF_NODE_DEFAULT_GRANT_UCREDITS;
+  InfGridOptions read = { INF_NODE_DEFAULT_GRANT_UCREDITS };
 
-  g_variant_lookup (options, "grant", "t", &grant);
-  return inf_node_create_grid (node, name, node_name, grant, error);
+  return inf_record_update (&inf_grid_options_type, &read, options, error)
+         && inf_node_create_grid (node, name, node_name, read.grant_ucredits, error);
 }
 
 static void

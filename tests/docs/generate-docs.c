@@ -12,6 +12,7 @@
 #include "common/views/inf-file-view.h"
 #include "common/views/inf-chat-view.h"
 #include "common/views/inf-web-view.h"
+#include "common/views/inf-identity-view.h"
 #include "common/views/inf-plan-view.h"
 #include "common/views/inf-result-view.h"
 #include "common/views/inf-software-view.h"
@@ -69,6 +70,9 @@ static const InfRecordType *const records[] = {
   &inf_chat_member_view_type,
   &inf_resource_view_type,
   &inf_live_node_view_type,
+  &inf_grid_options_type,
+  &inf_unlock_options_type,
+  &inf_export_options_type,
   &inf_credits_view_type,
   &inf_share_view_type,
   &inf_transaction_view_type,

@@ -6,6 +6,7 @@
 #include "widgets/inf-ui-format.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-toast.h"
+#include "common/views/inf-identity-view.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -221,15 +222,13 @@ static void
 on_export_response (AdwMessageDialog *dialog, const char *response, gpointer user_data)
 {
   InfSettingsWindow *self = user_data;
-  g_auto (GVariantDict) options = G_VARIANT_DICT_INIT (NULL);
+  const InfExportOptions options = { self->is_moving };
 
   if (!g_str_equal (response, "do") || !get_identity (self))
     return;
-  if (self->is_moving)
-    g_variant_dict_insert (&options, "move", "b", TRUE);
   inf_dbus_identity1_call_export (get_identity (self), get_entry (dialog, 0),
-                                  g_variant_dict_end (&options), NULL, on_exported,
-                                  g_object_ref (self));
+                                  inf_record_to_variant (&inf_export_options_type, &options), NULL,
+                                  on_exported, g_object_ref (self));
 }
 
 static void

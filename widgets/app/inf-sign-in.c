@@ -5,6 +5,7 @@
 #include "widgets/app/inf-keyring.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
+#include "common/views/inf-identity-view.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -462,17 +463,16 @@ on_unlock_clicked (InfSignIn *self)
 {
   const char *passphrase = gtk_editable_get_text (self->passphrase);
   gboolean is_moved = g_str_equal (get_identity_state (self->service), "moved");
-  g_auto (GVariantDict) options = G_VARIANT_DICT_INIT (NULL);
+  const InfUnlockOptions options = { is_moved };
 
   if (!*passphrase || get_wait_s (self))
     return;
-  if (is_moved)
-    g_variant_dict_insert (&options, "reclaim", "b", TRUE);
   if (gtk_switch_get_active (self->remember))
     self->secret = g_strdup (passphrase);
   call_node (self, inf_service_get_identity (self->service), "Unlock",
-             g_variant_new ("(s@a{sv})", passphrase, g_variant_dict_end (&options)), "unlock",
-             _ ("Signing in…"));
+             g_variant_new ("(s@a{sv})", passphrase,
+                            inf_record_to_variant (&inf_unlock_options_type, &options)),
+             "unlock", _ ("Signing in…"));
 }
 
 static void
