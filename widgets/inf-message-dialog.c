@@ -1,5 +1,7 @@
 #include "widgets/inf-message-dialog.h"
 
+#include <glib/gi18n.h>
+
 #define MIN_WIDTH 100 /* label width in pixels; wider than any glyph */
 
 static void
@@ -20,13 +22,29 @@ wrap_labels (GtkWidget *widget)
  * labels in different font sizes, and measures each at the minimum width of the other. If those
  * widths differ, GTK logs dozens of warnings per dialog.
  *
- * Returns: (transfer none): an #AdwMessageDialog
+ * Returns: (transfer none): the dialog
  */
-GtkWidget *
+AdwMessageDialog *
 inf_message_dialog_new (GtkWindow *parent, const char *heading, const char *body)
 {
   GtkWidget *dialog = adw_message_dialog_new (parent, heading, body);
 
   wrap_labels (dialog);
+  return ADW_MESSAGE_DIALOG (dialog);
+}
+
+/* Returns (transfer none) a dialog with the responses "cancel" and "confirm", whose label is @verb.
+ * Enter confirms, unless that is destructive. */
+AdwMessageDialog *
+inf_message_dialog_new_question (GtkWindow *parent, const char *heading, const char *body,
+                                 const char *verb, AdwResponseAppearance appearance)
+{
+  AdwMessageDialog *dialog = inf_message_dialog_new (parent, heading, body);
+
+  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "confirm", verb, NULL);
+  adw_message_dialog_set_response_appearance (dialog, "confirm", appearance);
+  adw_message_dialog_set_default_response (
+      dialog, appearance == ADW_RESPONSE_DESTRUCTIVE ? "cancel" : "confirm");
+  adw_message_dialog_set_close_response (dialog, "cancel");
   return dialog;
 }

@@ -2,4 +2,7 @@
 
 #include <adwaita.h>
 
-GtkWidget *inf_message_dialog_new (GtkWindow *parent, const char *heading, const char *body);
+AdwMessageDialog *inf_message_dialog_new (GtkWindow *parent, const char *heading, const char *body);
+AdwMessageDialog *inf_message_dialog_new_question (GtkWindow *parent, const char *heading,
+                                                   const char *body, const char *verb,
+                                                   AdwResponseAppearance appearance);

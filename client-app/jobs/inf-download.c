@@ -112,11 +112,10 @@ on_report_response (AdwMessageDialog *dialog, const char *response, gpointer sel
 static void
 show_report (InfDownload *self, const InfExportView *report, const char *text)
 {
-  AdwMessageDialog *dialog;
-
-  dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
+  AdwMessageDialog *dialog = inf_message_dialog_new (
       self->window, report->is_complete ? _ ("Result Saved") : _ ("Some Files Were Not Saved"),
-      text));
+      text);
+
   adw_message_dialog_add_response (dialog, "close", _ ("_Close"));
   adw_message_dialog_set_default_response (dialog, "close");
   if (report->conflicts[0])

@@ -78,7 +78,7 @@ static AdwMessageDialog *
 create_dialog (InfJobActions *self, const char *heading, const char *body, const char *close_label)
 {
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (self->widget));
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (window, heading, body));
+  AdwMessageDialog *dialog = inf_message_dialog_new (window, heading, body);
 
   adw_message_dialog_add_response (dialog, "close", close_label);
   adw_message_dialog_set_default_response (dialog, "close");

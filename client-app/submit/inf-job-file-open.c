@@ -62,7 +62,7 @@ static void
 on_response (GtkWidget *dialog, const char *response, GTask *task)
 {
   g_signal_handlers_block_by_func (dialog, on_response, task);
-  if (g_str_equal (response, "open"))
+  if (g_str_equal (response, "confirm"))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_new_error (task, G_IO_ERROR, G_IO_ERROR_CANCELLED, "not confirmed");
@@ -71,10 +71,11 @@ on_response (GtkWidget *dialog, const char *response, GTask *task)
 static void
 confirm_paths (GTask *task, GtkWindow *window, const char *risks)
 {
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
       window, _ ("Allow Access to These Files?"),
       _ ("This job file uses paths that may not belong to it. The owners of other nodes can read "
-         "every file that a job sends.")));
+         "every file that a job sends."),
+      _ ("_Allow"), ADW_RESPONSE_DESTRUCTIVE);
   GtkWidget *label = g_object_new (GTK_TYPE_LABEL, "label", risks, "xalign", 0.0, "wrap", TRUE,
                                    "wrap-mode", PANGO_WRAP_WORD_CHAR, NULL);
 
@@ -82,10 +83,6 @@ confirm_paths (GTask *task, GtkWindow *window, const char *risks)
       dialog, g_object_new (GTK_TYPE_SCROLLED_WINDOW, "child", label, "hscrollbar-policy",
                             GTK_POLICY_NEVER, "overlay-scrolling", FALSE, "min-content-height", 64,
                             "propagate-natural-height", TRUE, "max-content-height", 240, NULL));
-  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "open", _ ("_Allow"), NULL);
-  adw_message_dialog_set_response_appearance (dialog, "open", ADW_RESPONSE_DESTRUCTIVE);
-  adw_message_dialog_set_default_response (dialog, "cancel");
-  adw_message_dialog_set_close_response (dialog, "cancel");
   g_object_set_data_full (G_OBJECT (dialog), "task", g_object_ref (task), g_object_unref);
   g_signal_connect (dialog, "response", G_CALLBACK (on_response), task);
   gtk_window_present (GTK_WINDOW (dialog));

@@ -48,7 +48,7 @@ on_passphrase (AdwMessageDialog *dialog, const char *response, gpointer user_dat
   /* Clear the focus before the dialog closes. Otherwise GTK 4.8 keeps the focused text widget
    * alive, and then accesses its destroyed parent entry. */
   gtk_window_set_focus (GTK_WINDOW (dialog), NULL);
-  if (g_str_equal (response, "import"))
+  if (g_str_equal (response, "confirm"))
     request->func (request->owner, request->bytes, gtk_editable_get_text (GTK_EDITABLE (entry)),
                    NULL);
   request_free (request);
@@ -57,19 +57,15 @@ on_passphrase (AdwMessageDialog *dialog, const char *response, gpointer user_dat
 static void
 prompt_for_passphrase (Request *request)
 {
-  GtkWidget *widget
-      = inf_message_dialog_new (request->parent, _ ("Enter Passphrase"),
-                                _ ("The identity file is protected by a passphrase."));
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (widget);
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
+      request->parent, _ ("Enter Passphrase"),
+      _ ("The identity file is protected by a passphrase."), _ ("_Import"), ADW_RESPONSE_SUGGESTED);
   GtkWidget *entry = gtk_password_entry_new ();
 
   g_object_set (entry, "show-peek-icon", TRUE, "activates-default", TRUE, NULL);
   gtk_accessible_update_property (GTK_ACCESSIBLE (entry), GTK_ACCESSIBLE_PROPERTY_LABEL,
                                   _ ("Passphrase"), -1);
   adw_message_dialog_set_extra_child (dialog, entry);
-  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "import", _ ("_Import"), NULL);
-  adw_message_dialog_set_response_appearance (dialog, "import", ADW_RESPONSE_SUGGESTED);
-  adw_message_dialog_set_default_response (dialog, "import");
   g_signal_connect (dialog, "response", G_CALLBACK (on_passphrase), request);
   gtk_window_present (GTK_WINDOW (dialog));
 }

@@ -24,7 +24,7 @@ on_response (AdwMessageDialog *dialog, const char *response, gpointer user_data)
 void
 inf_leave_confirm (GtkWindow *window, const char *heading, const char *body, InfLeaveFunc leave)
 {
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (window, heading, body));
+  AdwMessageDialog *dialog = inf_message_dialog_new (window, heading, body);
 
   g_object_set_data (G_OBJECT (dialog), "leave", leave);
   adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "stop", _ ("_Stop Now"),

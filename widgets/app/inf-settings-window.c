@@ -80,18 +80,6 @@ call (InfSettingsWindow *self, gpointer proxy, const char *method, GVariant *arg
     g_variant_unref (g_variant_ref_sink (arguments));
 }
 
-static AdwMessageDialog *
-make_dialog (InfSettingsWindow *self, const char *heading, const char *body, const char *verb)
-{
-  AdwMessageDialog *dialog
-      = ADW_MESSAGE_DIALOG (inf_message_dialog_new (GTK_WINDOW (self), heading, body));
-
-  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "do", verb, NULL);
-  adw_message_dialog_set_default_response (dialog, "do");
-  adw_message_dialog_set_close_response (dialog, "cancel");
-  return dialog;
-}
-
 /* Clears the focus before the dialog closes. Otherwise the focused entry would outlive its row,
  * which libadwaita 1.2 still accesses. */
 static void
@@ -137,8 +125,6 @@ on_passphrase_response (AdwMessageDialog *dialog, const char *response, gpointer
   const char *new_passphrase = get_entry (dialog, is_sealed ? 1 : 0);
   const char *confirmation = get_entry (dialog, is_sealed ? 2 : 1);
 
-  if (!g_str_equal (response, "do"))
-    return;
   if (!g_str_equal (new_passphrase, confirmation))
     show_toast (self, _ ("The passphrases do not match"));
   else if (g_utf8_strlen (new_passphrase, -1) < MIN_PASSPHRASE_CHARS)
@@ -154,11 +140,12 @@ on_passphrase_activated (InfSettingsWindow *self)
   const char *const titles[]
       = { _ ("Current Passphrase"), _ ("New Passphrase"), _ ("Confirm New Passphrase"), NULL };
   gboolean is_sealed = inf_dbus_identity1_get_sealed (get_identity (self));
-  AdwMessageDialog *dialog = make_dialog (self, _ ("Change Passphrase"), NULL, _ ("C_hange"));
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
+      GTK_WINDOW (self), _ ("Change Passphrase"), NULL, _ ("C_hange"), ADW_RESPONSE_SUGGESTED);
 
   add_entries (dialog, is_sealed ? titles : titles + 1);
-  adw_message_dialog_set_response_appearance (dialog, "do", ADW_RESPONSE_SUGGESTED);
-  g_signal_connect_object (dialog, "response", G_CALLBACK (on_passphrase_response), self, 0);
+  g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (on_passphrase_response), self,
+                           0);
   gtk_window_present (GTK_WINDOW (dialog));
 }
 
@@ -224,7 +211,7 @@ on_export_response (AdwMessageDialog *dialog, const char *response, gpointer use
   InfSettingsWindow *self = user_data;
   const InfExportOptions options = { self->is_moving };
 
-  if (!g_str_equal (response, "do") || !get_identity (self))
+  if (!get_identity (self))
     return;
   inf_dbus_identity1_call_export (get_identity (self), get_entry (dialog, 0),
                                   inf_record_to_variant (&inf_export_options_type, &options), NULL,
@@ -239,15 +226,15 @@ prompt_for_export (InfSettingsWindow *self, gboolean is_moving)
   const char *body = is_sealed
                          ? _ ("Enter your passphrase. It will also protect the exported file.")
                          : _ ("Choose a passphrase to protect the exported file.");
-  AdwMessageDialog *dialog
-      = make_dialog (self, is_moving ? _ ("Move to Another Machine") : _ ("Export Identity"), body,
-                     is_moving ? _ ("_Move") : _ ("_Export"));
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
+      GTK_WINDOW (self), is_moving ? _ ("Move to Another Machine") : _ ("Export Identity"), body,
+      is_moving ? _ ("_Move") : _ ("_Export"),
+      is_moving ? ADW_RESPONSE_DESTRUCTIVE : ADW_RESPONSE_SUGGESTED);
 
   self->is_moving = is_moving;
   add_entries (dialog, titles);
-  adw_message_dialog_set_response_appearance (
-      dialog, "do", is_moving ? ADW_RESPONSE_DESTRUCTIVE : ADW_RESPONSE_SUGGESTED);
-  g_signal_connect_object (dialog, "response", G_CALLBACK (on_export_response), self, 0);
+  adw_message_dialog_set_default_response (dialog, "confirm");
+  g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (on_export_response), self, 0);
   gtk_window_present (GTK_WINDOW (dialog));
 }
 
@@ -274,22 +261,19 @@ on_leave_response (AdwMessageDialog *dialog, const char *response, gpointer user
 {
   InfSettingsWindow *self = user_data;
 
-  if (g_str_equal (response, "do"))
-    call (self, inf_service_get_node (self->service), "LeaveGrid", NULL);
+  call (self, inf_service_get_node (self->service), "LeaveGrid", NULL);
 }
 
 static void
 on_leave_activated (InfSettingsWindow *self)
 {
-  AdwMessageDialog *dialog
-      = make_dialog (self, _ ("Leave Grid?"),
-                     _ ("This node will lose its membership and the credits it has earned in this "
-                        "grid. You will need a new invite to rejoin."),
-                     _ ("_Leave"));
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
+      GTK_WINDOW (self), _ ("Leave Grid?"),
+      _ ("This node will lose its membership and the credits it has earned in this "
+         "grid. You will need a new invite to rejoin."),
+      _ ("_Leave"), ADW_RESPONSE_DESTRUCTIVE);
 
-  adw_message_dialog_set_response_appearance (dialog, "do", ADW_RESPONSE_DESTRUCTIVE);
-  adw_message_dialog_set_default_response (dialog, "cancel");
-  g_signal_connect_object (dialog, "response", G_CALLBACK (on_leave_response), self, 0);
+  g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (on_leave_response), self, 0);
   gtk_window_present (GTK_WINDOW (dialog));
 }
 

@@ -170,7 +170,7 @@ on_name_response (AdwMessageDialog *dialog, const char *response, gpointer user_
   GtkWidget *entry = adw_message_dialog_get_extra_child (dialog);
   g_autofree char *name = g_strdup (gtk_editable_get_text (GTK_EDITABLE (entry)));
 
-  if (g_str_equal (response, "open") && *g_strstrip (name))
+  if (g_str_equal (response, "confirm") && *g_strstrip (name))
     open_room (user_data, name);
 }
 
@@ -179,26 +179,23 @@ on_name_typed (GtkEditable *entry, gpointer dialog)
 {
   g_autofree char *name = g_strdup (gtk_editable_get_text (entry));
 
-  adw_message_dialog_set_response_enabled (dialog, "open", *g_strstrip (name) != '\0');
+  adw_message_dialog_set_response_enabled (dialog, "confirm", *g_strstrip (name) != '\0');
 }
 
 static void
 on_open_another (InfChatPage *self)
 {
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self)));
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
-      window, _ ("New Room"), _ ("Anyone in this grid can join the room.")));
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
+      window, _ ("New Room"), _ ("Anyone in this grid can join the room."), _ ("C_reate"),
+      ADW_RESPONSE_SUGGESTED);
   GtkWidget *entry = gtk_entry_new ();
 
   gtk_entry_set_activates_default (GTK_ENTRY (entry), TRUE);
   gtk_accessible_update_property (GTK_ACCESSIBLE (entry), GTK_ACCESSIBLE_PROPERTY_LABEL,
                                   _ ("Room Name"), -1);
   adw_message_dialog_set_extra_child (dialog, entry);
-  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "open", _ ("C_reate"), NULL);
-  adw_message_dialog_set_response_appearance (dialog, "open", ADW_RESPONSE_SUGGESTED);
-  adw_message_dialog_set_response_enabled (dialog, "open", FALSE);
-  adw_message_dialog_set_default_response (dialog, "open");
-  adw_message_dialog_set_close_response (dialog, "cancel");
+  adw_message_dialog_set_response_enabled (dialog, "confirm", FALSE);
   g_signal_connect_object (entry, "changed", G_CALLBACK (on_name_typed), dialog, 0);
   g_signal_connect_object (dialog, "response", G_CALLBACK (on_name_response), self, 0);
   gtk_window_present (GTK_WINDOW (dialog));

@@ -319,9 +319,10 @@ static void
 do_send (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfFilesPage *self = INF_FILES_PAGE (widget);
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
       GTK_WINDOW (gtk_widget_get_root (widget)), _ ("Send File"),
-      _ ("The file is sent only to the selected node, after its owner accepts it.")));
+      _ ("The file is sent only to the selected node, after its owner accepts it."),
+      _ ("Choose _File…"), ADW_RESPONSE_SUGGESTED);
   GtkSliceListModel *peers
       = gtk_slice_list_model_new (G_LIST_MODEL (g_object_ref (self->nodes)), FIRST_PEER, G_MAXINT);
   GtkWidget *choice = gtk_drop_down_new (
@@ -334,12 +335,7 @@ do_send (GtkWidget *widget, const char *action, GVariant *parameter)
                                   _ ("Receiving Node"), -1);
   inf_accessible_name_inner (choice, GTK_TYPE_TOGGLE_BUTTON, _ ("Receiving Node"));
   adw_message_dialog_set_extra_child (dialog, choice);
-  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "choose", _ ("Choose _File…"),
-                                    NULL);
-  adw_message_dialog_set_response_appearance (dialog, "choose", ADW_RESPONSE_SUGGESTED);
-  adw_message_dialog_set_default_response (dialog, "choose");
-  adw_message_dialog_set_close_response (dialog, "cancel");
-  g_signal_connect_object (dialog, "response::choose", G_CALLBACK (on_receiver_chosen), self, 0);
+  g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (on_receiver_chosen), self, 0);
   gtk_window_present (GTK_WINDOW (dialog));
 }
 

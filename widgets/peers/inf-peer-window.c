@@ -139,15 +139,12 @@ on_remove_clicked (InfPeerWindow *self)
 {
   g_autofree char *heading
       = g_strdup_printf (_ ("Remove %s from the Grid?"), self->peer->view.name);
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
       GTK_WINDOW (self), heading,
-      _ ("The node will no longer be able to run jobs, host jobs or share files in this grid.")));
+      _ ("The node will no longer be able to run jobs, host jobs or share files in this grid."),
+      _ ("_Remove"), ADW_RESPONSE_DESTRUCTIVE);
 
-  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "remove", _ ("_Remove"), NULL);
-  adw_message_dialog_set_response_appearance (dialog, "remove", ADW_RESPONSE_DESTRUCTIVE);
-  adw_message_dialog_set_default_response (dialog, "cancel");
-  adw_message_dialog_set_close_response (dialog, "cancel");
-  g_signal_connect_object (dialog, "response::remove", G_CALLBACK (on_remove_confirmed), self,
+  g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (on_remove_confirmed), self,
                            G_CONNECT_SWAPPED);
   gtk_window_present (GTK_WINDOW (dialog));
 }
