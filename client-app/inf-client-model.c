@@ -39,13 +39,7 @@ emit_changed (InfClientModel *self)
 static void
 on_service_up (InfClientModel *self)
 {
-  gpointer followed[]
-      = { inf_service_get_node (self->service), inf_service_get_identity (self->service) };
-
   self->cancellable = g_cancellable_new ();
-  for (guint i = 0; i < G_N_ELEMENTS (followed); i++)
-    g_signal_connect_object (followed[i], "g-properties-changed", G_CALLBACK (emit_changed), self,
-                             G_CONNECT_SWAPPED);
   g_signal_connect_object (inf_service_get_credits (self->service), "notify::available",
                            G_CALLBACK (emit_changed), self, G_CONNECT_SWAPPED);
 }
@@ -63,7 +57,6 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
       g_cancellable_cancel (self->cancellable);
       g_clear_object (&self->cancellable);
     }
-  emit_changed (self);
 }
 
 static void
@@ -105,6 +98,7 @@ inf_client_model_new (InfService *service)
 
   self->service = g_object_ref (service);
   g_signal_connect (service, "notify::state", G_CALLBACK (on_service_state), self);
+  g_signal_connect_swapped (service, "node-changed", G_CALLBACK (emit_changed), self);
   inf_job_list_follow (self->jobs, service);
   self->rooms = inf_conversation_list_new (service);
   on_service_state (service, NULL, self);

@@ -42,18 +42,15 @@ struct _InfService
   gpointer proxies[INF_CONTRACT_N_PARTS];
 };
 
-enum
-{
-  PROP_0,
-  PROP_STATE,
-  N_PROPS
-};
-
-static GParamSpec *props[N_PROPS];
-
 G_DEFINE_FINAL_TYPE (InfService, inf_service, G_TYPE_OBJECT)
 
 static void try_to_connect (InfService *self);
+
+static void
+emit_node_changed (InfService *self)
+{
+  g_signal_emit_by_name (self, "node-changed");
+}
 
 static void
 set_state (InfService *self, InfServiceState state, const char *error_message)
@@ -66,8 +63,10 @@ set_state (InfService *self, InfServiceState state, const char *error_message)
       self->error_message = g_strdup (error_message);
     }
   self->state = state;
-  if (!is_same)
-    g_object_notify_by_pspec (G_OBJECT (self), props[PROP_STATE]);
+  if (is_same)
+    return;
+  g_object_notify (G_OBJECT (self), "state");
+  emit_node_changed (self);
 }
 
 static void on_closed (GDBusConnection *connection, gboolean remote_vanished, GError *error,
@@ -180,6 +179,10 @@ on_proxy_made (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_dbus_resources1_call_subscribe (self->proxies[INF_CONTRACT_RESOURCES], NULL, NULL, NULL);
   if (self->n_peer_holds)
     inf_dbus_node1_call_subscribe_peers (self->proxies[INF_CONTRACT_NODE], NULL, NULL, NULL);
+  g_signal_connect_object (self->proxies[INF_CONTRACT_NODE], "g-properties-changed",
+                           G_CALLBACK (emit_node_changed), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->proxies[INF_CONTRACT_IDENTITY], "g-properties-changed",
+                           G_CALLBACK (emit_node_changed), self, G_CONNECT_SWAPPED);
   set_state (self, INF_SERVICE_UP, NULL);
 }
 
@@ -322,14 +325,7 @@ inf_service_finalize (GObject *object)
 static void
 inf_service_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
 {
-  switch (id)
-    {
-    case PROP_STATE:
-      g_value_set_uint (value, INF_SERVICE (object)->state);
-      break;
-    default:
-      G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
-    }
+  g_value_set_uint (value, INF_SERVICE (object)->state);
 }
 
 static void
@@ -342,9 +338,12 @@ inf_service_class_init (InfServiceClass *klass)
   object_class->get_property = inf_service_get_property;
 
   /* An #InfServiceState. It is also notified when the error message changes. */
-  props[PROP_STATE] = g_param_spec_uint ("state", NULL, NULL, 0, INF_SERVICE_UP, 0,
-                                         G_PARAM_READABLE | G_PARAM_STATIC_STRINGS);
-  g_object_class_install_properties (object_class, N_PROPS, props);
+  g_object_class_install_property (
+      object_class, 1,
+      g_param_spec_uint ("state", NULL, NULL, 0, INF_SERVICE_UP, 0, G_PARAM_READABLE));
+  /* Follows a change of the state, or of a property of the node or its identity. */
+  g_signal_new ("node-changed", INF_TYPE_SERVICE, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
 }
 
 static void

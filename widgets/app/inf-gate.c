@@ -81,16 +81,7 @@ static void
 on_service_state (InfGate *self)
 {
   if (inf_service_get_state (self->service) == INF_SERVICE_UP)
-    {
-      gpointer followed[]
-          = { inf_service_get_node (self->service), inf_service_get_identity (self->service) };
-
-      for (guint i = 0; i < G_N_ELEMENTS (followed); i++)
-        g_signal_connect_object (followed[i], "g-properties-changed", G_CALLBACK (update_gate),
-                                 self, G_CONNECT_SWAPPED);
-      warn_of_damaged_files (self);
-    }
-  update_gate (self);
+    warn_of_damaged_files (self);
 }
 
 static void
@@ -188,6 +179,8 @@ inf_gate_set_service (InfGate *self, InfService *service)
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   g_signal_connect_swapped (service, "notify::state", G_CALLBACK (on_service_state), self);
   on_service_state (self);
+  g_signal_connect_swapped (service, "node-changed", G_CALLBACK (update_gate), self);
+  update_gate (self);
 }
 
 /* See inf_sign_in_ask_about_sharing(). */

@@ -113,17 +113,6 @@ update_sign_out (InfMainWindow *self)
 }
 
 static void
-on_service_state (InfMainWindow *self)
-{
-  InfDBusIdentity1 *identity = inf_service_get_identity (get_private (self)->service);
-
-  if (identity)
-    g_signal_connect_object (identity, "notify::sealed", G_CALLBACK (update_sign_out), self,
-                             G_CONNECT_SWAPPED);
-  update_sign_out (self);
-}
-
-static void
 on_screen (InfMainWindow *self)
 {
   update_title (self);
@@ -577,8 +566,8 @@ inf_main_window_start (InfMainWindow *self, InfService *service, GSettings *sett
       GTK_ACTIONABLE (private->balance), "s",
       adw_view_stack_get_child_by_name (private->pages, "credits") ? "credits" : "earnings");
   gtk_actionable_set_action_name (GTK_ACTIONABLE (private->balance), "win.show-page");
-  g_signal_connect_swapped (service, "notify::state", G_CALLBACK (on_service_state), self);
-  on_service_state (self);
+  g_signal_connect_swapped (service, "node-changed", G_CALLBACK (update_sign_out), self);
+  update_sign_out (self);
 }
 
 /* For an app without pages about hosting: asks during setup whether to share this node, and adds a

@@ -144,17 +144,6 @@ update (InfNodeStatus *self)
 }
 
 static void
-on_service_state (InfNodeStatus *self)
-{
-  InfDBusNode1 *node = inf_service_get_node (self->service);
-
-  if (node)
-    g_signal_connect_object (node, "g-properties-changed", G_CALLBACK (update), self,
-                             G_CONNECT_SWAPPED);
-  update (self);
-}
-
-static void
 inf_node_status_finalize (GObject *object)
 {
   InfNodeStatus *self = INF_NODE_STATUS (object);
@@ -181,9 +170,8 @@ void
 inf_node_status_follow (InfNodeStatus *self, InfService *service)
 {
   self->service = g_object_ref (service);
-  g_signal_connect_object (service, "notify::state", G_CALLBACK (on_service_state), self,
-                           G_CONNECT_SWAPPED);
-  on_service_state (self);
+  g_signal_connect_object (service, "node-changed", G_CALLBACK (update), self, G_CONNECT_SWAPPED);
+  update (self);
 }
 
 /* Repeats the checks whose results infinityd does not report by itself: the port and damaged

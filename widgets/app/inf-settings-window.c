@@ -303,19 +303,6 @@ show_settings (InfSettingsWindow *self)
 }
 
 static void
-on_service_state (InfSettingsWindow *self)
-{
-  if (inf_service_get_state (self->service) == INF_SERVICE_UP)
-    {
-      g_signal_connect_object (get_identity (self), "g-properties-changed",
-                               G_CALLBACK (show_settings), self, G_CONNECT_SWAPPED);
-      g_signal_connect_object (inf_service_get_node (self->service), "g-properties-changed",
-                               G_CALLBACK (show_settings), self, G_CONNECT_SWAPPED);
-    }
-  show_settings (self);
-}
-
-static void
 inf_settings_window_dispose (GObject *object)
 {
   InfSettingsWindow *self = INF_SETTINGS_WINDOW (object);
@@ -374,8 +361,8 @@ inf_settings_window_new (GtkWindow *parent, InfService *service)
   InfSettingsWindow *self = g_object_new (INF_TYPE_SETTINGS_WINDOW, "transient-for", parent, NULL);
 
   self->service = g_object_ref (service);
-  g_signal_connect_swapped (service, "notify::state", G_CALLBACK (on_service_state), self);
-  on_service_state (self);
+  g_signal_connect_swapped (service, "node-changed", G_CALLBACK (show_settings), self);
+  show_settings (self);
   return self;
 }
 

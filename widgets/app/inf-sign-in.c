@@ -551,25 +551,13 @@ on_import_clicked (InfSignIn *self)
 }
 
 static void
-on_properties (InfSignIn *self)
+on_node_changed (InfSignIn *self)
 {
-  if (!self->cancellable && !inf_sign_in_is_needed (self->service))
+  if (inf_service_get_state (self->service) != INF_SERVICE_UP
+      || (!self->cancellable && !inf_sign_in_is_needed (self->service)))
     g_clear_pointer (&self->join_call, join_call_free);
   update_sign_in (self);
   remember_secret (self);
-}
-
-static void
-on_service_state (InfSignIn *self)
-{
-  g_clear_pointer (&self->join_call, join_call_free);
-  if (inf_service_get_state (self->service) != INF_SERVICE_UP)
-    return;
-  g_signal_connect_object (inf_service_get_identity (self->service), "g-properties-changed",
-                           G_CALLBACK (on_properties), self, G_CONNECT_SWAPPED);
-  g_signal_connect_object (inf_service_get_node (self->service), "g-properties-changed",
-                           G_CALLBACK (on_properties), self, G_CONNECT_SWAPPED);
-  update_sign_in (self);
 }
 
 static void
@@ -697,8 +685,8 @@ inf_sign_in_set_service (InfSignIn *self, InfService *service)
   g_return_if_fail (!self->service);
 
   self->service = g_object_ref (service);
-  g_signal_connect_swapped (service, "notify::state", G_CALLBACK (on_service_state), self);
-  on_service_state (self);
+  g_signal_connect_swapped (service, "node-changed", G_CALLBACK (on_node_changed), self);
+  on_node_changed (self);
 }
 
 /* Makes the user choose whether to share this node before it creates or joins a grid. */
