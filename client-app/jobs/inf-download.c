@@ -1,9 +1,9 @@
 #include "client-app/jobs/inf-download.h"
 
-#include "client-app/inf-file-prompt.h"
 #include "common/inf-error.h"
 #include "common/views/inf-result-view.h"
 #include "libinfinity/inf-copy-op.h"
+#include "widgets/inf-file-prompt.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"
 

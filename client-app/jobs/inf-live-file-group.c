@@ -1,7 +1,7 @@
 #include "client-app/jobs/inf-live-file-group.h"
 
-#include "client-app/inf-file-prompt.h"
 #include "common/views/inf-job-view.h"
+#include "widgets/inf-file-prompt.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>

@@ -1,6 +1,5 @@
 #include "client-app/submit/inf-client-submit.h"
 
-#include "client-app/inf-file-prompt.h"
 #include "client-app/submit/inf-form-row.h"
 #include "client-app/submit/inf-job-file-open.h"
 #include "client-app/submit/inf-planner.h"
@@ -10,6 +9,7 @@
 #include "common/inf-job-file.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
+#include "widgets/inf-file-prompt.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>

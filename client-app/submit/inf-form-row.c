@@ -1,8 +1,8 @@
 #include "client-app/submit/inf-form-row.h"
 
-#include "client-app/inf-file-prompt.h"
 #include "client-app/submit/inf-job-field.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-file-prompt.h"
 #include "widgets/inf-property.h"
 
 #include <glib/gi18n.h>

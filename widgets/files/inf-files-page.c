@@ -5,10 +5,10 @@
 #include "widgets/files/inf-send-file.h"
 #include "widgets/files/inf-transfer-list.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-file-prompt.h"
 #include "widgets/inf-list-view.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-toast.h"
-#include "widgets/inf-start-folder.h"
 
 #include <glib/gi18n.h>
 
@@ -255,53 +255,38 @@ on_drop (InfFilesPage *self, const GValue *value)
 }
 
 static void
-on_files_chosen (GtkFileChooser *chooser, int response, InfFilesPage *self)
+on_destination_chosen (gpointer page, GFile *file)
 {
-  g_autoptr (GListModel) files = gtk_file_chooser_get_files (chooser);
-  const char *sha256 = g_object_get_data (G_OBJECT (chooser), "sha256");
+  InfFilesPage *self = page;
 
-  for (guint i = 0; response == GTK_RESPONSE_ACCEPT && i < g_list_model_get_n_items (files); i++)
-    {
-      g_autoptr (GFile) file = g_list_model_get_item (files, i);
-
-      if (!sha256)
-        share (self, file);
-      else if (require_path (self, file))
-        inf_transfer_list_save (self->transfers, sha256, g_file_peek_path (file));
-    }
-  g_object_unref (chooser);
+  if (require_path (self, file))
+    inf_transfer_list_save (self->transfers, g_object_get_data (page, "sha256"),
+                            g_file_peek_path (file));
 }
 
-/* Asks where to save the file @to_save or, if it is NULL, what to share. */
 static void
-choose_files (GtkWidget *self, const char *title, GtkFileChooserAction action, InfFileItem *to_save)
+save_copy (GtkWidget *self, InfFileItem *to_save)
 {
-  GtkFileChooserNative *chooser
-      = gtk_file_chooser_native_new (title, GTK_WINDOW (gtk_widget_get_root (self)), action,
-                                     to_save ? _ ("_Save") : _ ("_Share"), _ ("_Cancel"));
+  GtkFileChooser *chooser
+      = inf_file_prompt_new (self, self, _ ("Save a Copy"), GTK_FILE_CHOOSER_ACTION_SAVE,
+                             _ ("_Save"), on_destination_chosen);
 
-  if (!to_save)
-    inf_start_folder_use_last (GTK_FILE_CHOOSER (chooser));
-  else
-    {
-      inf_start_folder_use_downloads (GTK_FILE_CHOOSER (chooser));
-      g_object_set_data_full (G_OBJECT (chooser), "sha256", g_strdup (to_save->row.sha256), g_free);
-      gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (chooser), to_save->title);
-    }
-  gtk_file_chooser_set_select_multiple (GTK_FILE_CHOOSER (chooser),
-                                        action == GTK_FILE_CHOOSER_ACTION_OPEN);
-  g_signal_connect_object (chooser, "response", G_CALLBACK (on_files_chosen), self, 0);
-  gtk_native_dialog_set_modal (GTK_NATIVE_DIALOG (chooser), TRUE);
+  g_object_set_data_full (G_OBJECT (self), "sha256", g_strdup (to_save->row.sha256), g_free);
+  gtk_file_chooser_set_current_name (chooser, to_save->title);
   gtk_native_dialog_show (GTK_NATIVE_DIALOG (chooser));
 }
 
 static void
 do_share (GtkWidget *self, const char *action, GVariant *parameter)
 {
-  if (g_str_equal (action, "files.share-folder"))
-    choose_files (self, _ ("Share Folder"), GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, NULL);
-  else
-    choose_files (self, _ ("Share Files"), GTK_FILE_CHOOSER_ACTION_OPEN, NULL);
+  gboolean is_folder = g_str_equal (action, "files.share-folder");
+  GtkFileChooser *chooser = inf_file_prompt_new_full (
+      self, self, is_folder ? _ ("Share Folder") : _ ("Share Files"),
+      is_folder ? GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER : GTK_FILE_CHOOSER_ACTION_OPEN,
+      _ ("_Share"), (InfFilePromptFunc)share, TRUE);
+
+  gtk_file_chooser_set_select_multiple (chooser, !is_folder);
+  gtk_native_dialog_show (GTK_NATIVE_DIALOG (chooser));
 }
 
 static void
@@ -403,7 +388,7 @@ do_file_action (GtkWidget *widget, const char *action, GVariant *parameter)
   else if (file && g_str_equal (action, "files.download"))
     inf_transfer_list_download (self->transfers, key, file->row.name);
   else if (file && g_str_equal (action, "files.save"))
-    choose_files (widget, _ ("Save a Copy"), GTK_FILE_CHOOSER_ACTION_SAVE, file);
+    save_copy (widget, file);
   else if (file)
     remove_file (self, file, key);
 }

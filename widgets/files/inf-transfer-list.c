@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "libinfinity/inf-copy-op.h"
-#include "widgets/inf-start-folder.h"
+#include "widgets/inf-file-prompt.h"
 
 #include <glib/gi18n.h>
 
@@ -302,7 +302,7 @@ is_path_taken (InfTransferList *self, const char *path)
 static char *
 choose_download_path (InfTransferList *self, const char *name)
 {
-  const char *folder = inf_start_folder_get_downloads ();
+  const char *folder = inf_file_prompt_get_downloads ();
   g_autofree char *base = g_path_get_basename (name);
 
   /* A peer chose the name. It must not create a hidden file such as ~/.bash_profile. */

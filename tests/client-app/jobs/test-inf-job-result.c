@@ -1,8 +1,8 @@
 #include "client-app/jobs/inf-job-page.h"
-#include "widgets/inf-start-folder.h"
 
 #include "tests/client-app/inf-client-fixture.h"
 #include "tests/client-app/inf-jobs-scenario.h"
+#include "widgets/inf-file-prompt.h"
 #include "widgets/inf-progress-bar.h"
 
 #include <glib/gstdio.h>
@@ -159,7 +159,7 @@ is_in_downloads (GtkWidget *dialog)
 {
   g_autoptr (GFile) folder = gtk_file_chooser_get_current_folder (GTK_FILE_CHOOSER (dialog));
 
-  return folder && g_str_equal (g_file_peek_path (folder), inf_start_folder_get_downloads ());
+  return folder && g_str_equal (g_file_peek_path (folder), inf_file_prompt_get_downloads ());
 }
 
 /* Waits for the file chooser and selects the node's directory. */
