@@ -6,6 +6,8 @@
 #include "widgets/inf-property.h"
 #include "widgets/inf-relative-time.h"
 
+#include <glib/gi18n.h>
+
 /* The Jobs page: requests and running jobs above a sortable table of past jobs. */
 struct _InfHostJobs
 {
@@ -16,10 +18,27 @@ struct _InfHostJobs
   InfActiveJobs *active;
   GtkStack *stack;
   GtkColumnView *past;
-  GtkColumnViewColumn *ended;
+  GtkWidget *adaptive;
   GtkFilterListModel *shown_leases;
   GtkFilterListModel *shown_past;
   GListModel *sorted_past;
+};
+
+/* A column of past jobs. @text and @order are properties of #InfLeaseItem. */
+typedef struct
+{
+  const char *title, *text, *order;
+  gboolean is_essential;
+  const char *css_class;
+} Column;
+
+static const Column columns[] = {
+  { N_ ("Program"), "name", "name", TRUE },
+  { N_ ("Submitter"), "submitter-name", "submitter-name", TRUE },
+  { N_ ("Ended"), "ended-unix", "ended-unix" },
+  { N_ ("Duration"), "duration-text", .css_class = "numeric" },
+  { N_ ("End Reason"), "end-reason", .css_class = "dim-label" },
+  { N_ ("Earned"), "earned-text", "earned", TRUE, "numeric success" },
 };
 
 G_DEFINE_FINAL_TYPE (InfHostJobs, inf_host_jobs, ADW_TYPE_BIN)
@@ -28,6 +47,52 @@ static char *
 escape_markup (InfHostJobs *self, const char *text)
 {
   return g_markup_escape_text (text, -1);
+}
+
+static void
+set_up_cell (GtkListItemFactory *factory, GtkListItem *item, const Column *column)
+{
+  GtkExpression *value = gtk_property_expression_new (
+      INF_TYPE_LEASE_ITEM, gtk_property_expression_new (GTK_TYPE_LIST_ITEM, NULL, "item"),
+      column->text);
+  gboolean is_time = g_str_has_suffix (column->text, "-unix");
+  g_auto (GStrv) classes = g_strsplit (column->css_class ?: "", " ", -1);
+  GtkWidget *cell = g_object_new (is_time ? INF_TYPE_RELATIVE_TIME : GTK_TYPE_LABEL, "css-classes",
+                                  classes, NULL);
+
+  if (!is_time)
+    g_object_set (cell, "xalign", gtk_widget_has_css_class (cell, "numeric") ? 1.0 : 0.0,
+                  "ellipsize", PANGO_ELLIPSIZE_END, NULL);
+  if (g_str_equal (column->text, "end-reason"))
+    gtk_label_set_max_width_chars (GTK_LABEL (cell), 16);
+  gtk_expression_bind (value, cell, is_time ? "time-unix" : "label", item);
+  gtk_list_item_set_child (item, cell);
+}
+
+static GtkSorter *
+create_sorter (const char *property)
+{
+  GtkExpression *value = gtk_property_expression_new (INF_TYPE_LEASE_ITEM, NULL, property);
+
+  if (gtk_expression_get_value_type (value) == G_TYPE_STRING)
+    return GTK_SORTER (gtk_string_sorter_new (value));
+  return GTK_SORTER (gtk_numeric_sorter_new (value));
+}
+
+static void
+add_column (InfHostJobs *self, const Column *info)
+{
+  GtkListItemFactory *factory = gtk_signal_list_item_factory_new ();
+  g_autoptr (GtkColumnViewColumn) column = gtk_column_view_column_new (_ (info->title), factory);
+  g_autoptr (GtkSorter) sorter = info->order ? create_sorter (info->order) : NULL;
+
+  g_signal_connect (factory, "setup", G_CALLBACK (set_up_cell), (gpointer)info);
+  g_object_set (column, "sorter", sorter, "resizable", TRUE, "expand", info == columns, NULL);
+  if (!info->is_essential)
+    g_object_bind_property (self->adaptive, "narrow", column, "visible", G_BINDING_INVERT_BOOLEAN);
+  gtk_column_view_append_column (self->past, column);
+  if (g_strcmp0 (info->order, "ended-unix") == 0)
+    gtk_column_view_sort_by_column (self->past, column, GTK_SORT_DESCENDING);
 }
 
 static void
@@ -91,14 +156,13 @@ inf_host_jobs_class_init (InfHostJobsClass *klass)
   widget_class->unmap = inf_host_jobs_unmap;
   g_type_ensure (INF_TYPE_ACTIVE_JOBS);
   g_type_ensure (INF_TYPE_LEASE_ITEM);
-  g_type_ensure (INF_TYPE_RELATIVE_TIME);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Host/inf-host-jobs.ui");
   gtk_widget_class_bind_template_child (widget_class, InfHostJobs, search);
   gtk_widget_class_bind_template_child (widget_class, InfHostJobs, active);
   gtk_widget_class_bind_template_child (widget_class, InfHostJobs, stack);
   gtk_widget_class_bind_template_child (widget_class, InfHostJobs, past);
-  gtk_widget_class_bind_template_child (widget_class, InfHostJobs, ended);
+  gtk_widget_class_bind_template_child (widget_class, InfHostJobs, adaptive);
   gtk_widget_class_bind_template_child (widget_class, InfHostJobs, shown_leases);
   gtk_widget_class_bind_template_child (widget_class, InfHostJobs, shown_past);
   gtk_widget_class_bind_template_child (widget_class, InfHostJobs, sorted_past);
@@ -113,7 +177,8 @@ inf_host_jobs_init (InfHostJobs *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
-  gtk_column_view_sort_by_column (self->past, self->ended, GTK_SORT_DESCENDING);
+  for (guint i = 0; i < G_N_ELEMENTS (columns); i++)
+    add_column (self, &columns[i]);
 }
 
 /* Call this once, before the page is mapped. */
