@@ -49,6 +49,25 @@ enum
   INTERNET_ALL,
 };
 
+/* A setting with a spin button. @key is the editor's property and the id of the template's row. */
+typedef struct
+{
+  const char *key;
+  double lower, upper, step, page_step;
+  gboolean has_decimals;
+} Number;
+
+static const Number numbers[] = {
+  { "price", 0, 1000000, 0.5, 5, TRUE },
+  { "idle-minutes", 1, 1440, 1, 10 },
+  { "busy-percent", 1, 100, 5, 50 },
+  { "grace-seconds", 5, 90, 5, 50 },
+  { "max-seconds", 0.01, 10000, 0.5, 5, TRUE },
+  { "upload-rate", 0.001, 65536, 1, 10, TRUE },
+  { "download-rate", 0.001, 65536, 1, 10, TRUE },
+  { "monthly-bytes", 0.001, 65536, 1, 10, TRUE },
+};
+
 G_DEFINE_FINAL_TYPE (InfHostSharing, inf_host_sharing, ADW_TYPE_BIN)
 
 static char *
@@ -65,7 +84,7 @@ format_share (InfHostSharing *self, double gibibytes, guint64 total_bytes)
 
 /* Shows "0.25" rather than "0.250000". */
 static gboolean
-show_without_zeros (InfHostSharing *self, GtkSpinButton *spin)
+show_without_zeros (GtkSpinButton *spin)
 {
   g_autofree char *text = g_strdup_printf ("%.6f", gtk_spin_button_get_value (spin));
   gsize length = strlen (text);
@@ -324,9 +343,10 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, allowed);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, internet);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, internet_names);
+  for (guint i = 0; i < G_N_ELEMENTS (numbers); i++)
+    gtk_widget_class_bind_template_child_full (widget_class, numbers[i].key, FALSE, 0);
   gtk_widget_class_bind_template_callback (widget_class, format_cores);
   gtk_widget_class_bind_template_callback (widget_class, format_share);
-  gtk_widget_class_bind_template_callback (widget_class, show_without_zeros);
   gtk_widget_class_bind_template_callback (widget_class, show_hours);
   gtk_widget_class_bind_template_callback (widget_class, show_internet);
   gtk_widget_class_bind_template_callback (widget_class, show_allowed);
@@ -378,6 +398,26 @@ ignore_wheel (GtkWidget *control)
 }
 
 static void
+add_spin_button (InfHostSharing *self, const Number *number)
+{
+  gpointer row
+      = gtk_widget_get_template_child (GTK_WIDGET (self), INF_TYPE_HOST_SHARING, number->key);
+  GtkAdjustment *adjustment
+      = gtk_adjustment_new (0, number->lower, number->upper, number->step, number->page_step, 0);
+  GtkWidget *spin = gtk_spin_button_new (adjustment, 0, number->has_decimals ? 6 : 0);
+
+  g_object_set (spin, "valign", GTK_ALIGN_CENTER, "numeric", TRUE, "width-chars", 5, NULL);
+  gtk_accessible_update_property (GTK_ACCESSIBLE (spin), GTK_ACCESSIBLE_PROPERTY_LABEL,
+                                  adw_preferences_row_get_title (row), -1);
+  if (number->has_decimals)
+    g_signal_connect (spin, "output", G_CALLBACK (show_without_zeros), NULL);
+  g_object_bind_property (self->editor, number->key, adjustment, "value",
+                          G_BINDING_SYNC_CREATE | G_BINDING_BIDIRECTIONAL);
+  adw_action_row_add_suffix (row, spin);
+  adw_action_row_set_activatable_widget (row, spin);
+}
+
+static void
 prepare_controls (GtkWidget *widget)
 {
   if (GTK_IS_SPIN_BUTTON (widget) || GTK_IS_SCALE (widget))
@@ -396,6 +436,8 @@ inf_host_sharing_init (InfHostSharing *self)
   self->names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   gtk_widget_init_template (GTK_WIDGET (self));
   add_schedule_choices (self);
+  for (guint i = 0; i < G_N_ELEMENTS (numbers); i++)
+    add_spin_button (self, &numbers[i]);
   prepare_controls (GTK_WIDGET (self));
 }
 
