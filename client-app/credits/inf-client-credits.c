@@ -6,6 +6,8 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-credits-account.h"
 
+#include <glib/gi18n.h>
+
 #define PAGE_ROWS 30
 
 /**
@@ -30,6 +32,7 @@ struct _InfClientCredits
   GListModel *matches;
   GtkSliceListModel *shown;
   GtkScrolledWindow *scrolled;
+  GtkFlowBox *totals;
   GtkWidget *search;
   GtkStack *stack;
   GtkLabel *problem;
@@ -210,6 +213,7 @@ inf_client_credits_class_init (InfClientCreditsClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientCredits, matches);
   gtk_widget_class_bind_template_child (widget_class, InfClientCredits, shown);
   gtk_widget_class_bind_template_child (widget_class, InfClientCredits, scrolled);
+  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, totals);
   gtk_widget_class_bind_template_child (widget_class, InfClientCredits, search);
   gtk_widget_class_bind_template_child (widget_class, InfClientCredits, stack);
   gtk_widget_class_bind_template_child (widget_class, InfClientCredits, problem);
@@ -222,6 +226,24 @@ inf_client_credits_class_init (InfClientCreditsClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, show_older);
 }
 
+/* Shows a property of the account below the balance. */
+static void
+add_total (InfClientCredits *self, const char *title, const char *property)
+{
+  GtkWidget *box = gtk_box_new (GTK_ORIENTATION_VERTICAL, 3);
+  GtkWidget *caption = gtk_label_new (title);
+  GtkWidget *amount = gtk_label_new (NULL);
+
+  gtk_widget_add_css_class (caption, "caption");
+  gtk_widget_add_css_class (caption, "dim-label");
+  gtk_widget_add_css_class (amount, "numeric");
+  g_object_bind_property (self->account, property, amount, "label", G_BINDING_SYNC_CREATE);
+  gtk_box_append (GTK_BOX (box), caption);
+  gtk_box_append (GTK_BOX (box), amount);
+  gtk_flow_box_append (
+      self->totals, g_object_new (GTK_TYPE_FLOW_BOX_CHILD, "focusable", FALSE, "child", box, NULL));
+}
+
 static void
 inf_client_credits_init (InfClientCredits *self)
 {
@@ -229,6 +251,10 @@ inf_client_credits_init (InfClientCredits *self)
                                            inf_transaction_item_new, inf_item_update);
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
+  add_total (self, _ ("Available"), "available-text");
+  add_total (self, _ ("Reserved for Jobs"), "escrowed-text");
+  add_total (self, _ ("Total Spent"), "paid-text");
+  add_total (self, _ ("Total Earned"), "earned-text");
   gtk_slice_list_model_set_size (self->shown, PAGE_ROWS);
   gtk_filter_list_model_set_model (GTK_FILTER_LIST_MODEL (self->matches),
                                    G_LIST_MODEL (self->transactions));
