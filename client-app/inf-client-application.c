@@ -20,7 +20,6 @@ struct _InfClientApplication
 
   InfClientModel *model;
   InfClientNotifications *notifications;
-  InfChatNotifications *chat_notifications;
 };
 
 G_DEFINE_FINAL_TYPE (InfClientApplication, inf_client_application, INF_TYPE_APPLICATION)
@@ -52,8 +51,7 @@ inf_client_application_start (InfApplication *application)
   self->model = inf_client_model_new (inf_application_get_service (application));
   self->notifications = inf_client_notifications_new (G_APPLICATION (self), self->model,
                                                       inf_application_get_settings (application));
-  self->chat_notifications
-      = inf_chat_notifications_new (application, inf_client_model_get_rooms (self->model));
+  inf_chat_notifications_start (application, inf_client_model_get_rooms (self->model));
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);
   inf_application_set_keys (INF_APPLICATION (self), keys, G_N_ELEMENTS (keys));
 }
@@ -97,7 +95,6 @@ inf_client_application_finalize (GObject *object)
   InfClientApplication *self = INF_CLIENT_APPLICATION (object);
 
   g_clear_object (&self->notifications);
-  g_clear_object (&self->chat_notifications);
   g_clear_object (&self->model);
   G_OBJECT_CLASS (inf_client_application_parent_class)->finalize (object);
 }

@@ -20,7 +20,6 @@ struct _InfHostApplication
   InfApplication parent_instance;
 
   InfHostModel *model;
-  InfChatNotifications *chat_notifications;
 };
 
 G_DEFINE_FINAL_TYPE (InfHostApplication, inf_host_application, INF_TYPE_APPLICATION)
@@ -87,8 +86,7 @@ inf_host_application_start (InfApplication *application)
 
   self->model = inf_host_model_new (service);
   inf_host_notifications_start (application, self->model);
-  self->chat_notifications
-      = inf_chat_notifications_new (application, inf_host_model_get_rooms (self->model));
+  inf_chat_notifications_start (application, inf_host_model_get_rooms (self->model));
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);
   if (can_run_in_background (self))
     g_application_hold (G_APPLICATION (self));
@@ -150,7 +148,6 @@ inf_host_application_finalize (GObject *object)
 {
   InfHostApplication *self = INF_HOST_APPLICATION (object);
 
-  g_clear_object (&self->chat_notifications);
   g_clear_object (&self->model);
   G_OBJECT_CLASS (inf_host_application_parent_class)->finalize (object);
 }

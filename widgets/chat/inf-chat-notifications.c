@@ -5,22 +5,8 @@
 
 #include <glib/gi18n.h>
 
-/**
- * InfChatNotifications:
- *
- * Shows a desktop notification for the latest unread message of each room, and withdraws it when
- * the room is read. Clicking it opens the room with the action "win.show-room".
- */
-struct _InfChatNotifications
-{
-  GObject parent_instance;
-
-  InfApplication *application; /* not owned; it owns this object */
-  InfConversationList *list;
-  GHashTable *notified; /* set of the rooms that have a notification showing */
-};
-
-G_DEFINE_FINAL_TYPE (InfChatNotifications, inf_chat_notifications, G_TYPE_OBJECT)
+/* The list's set of the rooms that have a notification showing. */
+#define NOTIFIED_KEY "inf-notified-rooms"
 
 static char *
 make_notification_id (const char *room)
@@ -30,12 +16,11 @@ make_notification_id (const char *room)
 
 static void
 on_unread_message (InfConversationList *list, InfConversation *conversation, InfChatLine *line,
-                   gpointer user_data)
+                   gpointer application)
 {
-  InfChatNotifications *self = user_data;
   const InfChatLineInfo *info = inf_chat_line_get_info (line);
   const char *room = inf_conversation_get_room (conversation);
-  GSettings *settings = inf_application_get_settings (self->application);
+  GSettings *settings = inf_application_get_settings (application);
   /* Translators: title of a chat notification; the author's name, then the room's name */
   g_autofree char *title = g_strdup_printf (_ ("%s in %s"), info->author, room);
   g_autofree char *id = make_notification_id (room);
@@ -46,25 +31,25 @@ on_unread_message (InfConversationList *list, InfConversation *conversation, Inf
     return;
   g_notification_set_body (notification, excerpt ? excerpt : info->text);
   g_notification_set_default_action_and_target (notification, "app.show-room", "s", room);
-  inf_notification_send (G_APPLICATION (self->application), id, notification);
-  g_hash_table_add (self->notified, g_strdup (room));
+  inf_notification_send (application, id, notification);
+  g_hash_table_add (g_object_get_data (G_OBJECT (list), NOTIFIED_KEY), g_strdup (room));
 }
 
 /* Withdraws the notifications of rooms that have no unread messages. */
 static void
-withdraw_read (InfChatNotifications *self)
+withdraw_read (InfConversationList *list, gpointer application)
 {
   GHashTableIter iter;
   gpointer room;
 
-  g_hash_table_iter_init (&iter, self->notified);
+  g_hash_table_iter_init (&iter, g_object_get_data (G_OBJECT (list), NOTIFIED_KEY));
   while (g_hash_table_iter_next (&iter, &room, NULL))
     {
-      InfConversation *conversation = inf_conversation_list_find (self->list, room);
+      InfConversation *conversation = inf_conversation_list_find (list, room);
       g_autofree char *id = make_notification_id (room);
       if (conversation && inf_conversation_get_n_unread (conversation))
         continue;
-      inf_notification_withdraw (G_APPLICATION (self->application), id);
+      inf_notification_withdraw (application, id);
       g_hash_table_iter_remove (&iter);
     }
 }
@@ -77,46 +62,19 @@ do_show_room (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   gtk_widget_activate_action_variant (GTK_WIDGET (window), "win.show-room", parameter);
 }
 
-static void
-inf_chat_notifications_finalize (GObject *object)
-{
-  InfChatNotifications *self = INF_CHAT_NOTIFICATIONS (object);
-
-  g_signal_handlers_disconnect_by_data (self->list, self);
-  g_object_unref (self->list);
-  g_hash_table_unref (self->notified);
-  G_OBJECT_CLASS (inf_chat_notifications_parent_class)->finalize (object);
-}
-
-static void
-inf_chat_notifications_class_init (InfChatNotificationsClass *klass)
-{
-  G_OBJECT_CLASS (klass)->finalize = inf_chat_notifications_finalize;
-}
-
-static void
-inf_chat_notifications_init (InfChatNotifications *self)
-{
-  self->notified = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-}
-
-/**
- * inf_chat_notifications_new:
- * @application: must outlive the result and have the setting "notify-chat"
- *
- * Returns: (transfer full): an object that sends notifications until it is freed
+/* Shows a desktop notification for the latest unread message of each room, and withdraws it when
+ * the room is read. Clicking it opens the room. @application must have the setting "notify-chat".
  */
-InfChatNotifications *
-inf_chat_notifications_new (InfApplication *application, InfConversationList *list)
+void
+inf_chat_notifications_start (InfApplication *application, InfConversationList *list)
 {
   static const GActionEntry entries[] = { { "show-room", do_show_room, "s" } };
-  InfChatNotifications *self = g_object_new (INF_TYPE_CHAT_NOTIFICATIONS, NULL);
 
-  self->application = application;
-  self->list = g_object_ref (list);
+  g_object_set_data_full (G_OBJECT (list), NOTIFIED_KEY,
+                          g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+                          (GDestroyNotify)g_hash_table_unref);
   g_action_map_add_action_entries (G_ACTION_MAP (application), entries, G_N_ELEMENTS (entries),
                                    application);
-  g_signal_connect (list, "unread-message", G_CALLBACK (on_unread_message), self);
-  g_signal_connect_swapped (list, "changed", G_CALLBACK (withdraw_read), self);
-  return self;
+  g_signal_connect_object (list, "unread-message", G_CALLBACK (on_unread_message), application, 0);
+  g_signal_connect_object (list, "changed", G_CALLBACK (withdraw_read), application, 0);
 }
