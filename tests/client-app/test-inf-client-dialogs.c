@@ -30,6 +30,7 @@ test_settings (InfClientFixture *fixture, gconstpointer data)
   GtkWidget *jobs;
 
   inf_client_scenario_ready (fixture->node);
+  inf_desktop_node_set (fixture->node, "Host1.Policy", "{'hosting': <false>}");
   inf_client_fixture_open (fixture, "submit");
   settings
       = inf_client_settings_show (GTK_WINDOW (fixture->window), fixture->model, fixture->settings);
