@@ -412,6 +412,20 @@ def test_table(node):
     node.must_fail(404, "GET", path)
 
 
+def test_connection_is_reused(node):
+    """Requests of every kind, including refused ones, leave the connection open."""
+    headers = {"Authorization": f"Bearer {node.token}", "Content-Type": "application/octet-stream"}
+    with contextlib.closing(http.client.HTTPConnection(node.address.netloc, timeout=TIMEOUT_S)) as connection:
+        connection.connect()
+        first = connection.sock
+        for method, body, status in (("PUT", b"1", 200), ("HEAD", None, 200), ("DELETE", None, 204),
+                                     ("GET", None, 404), ("POST", b"1", 405)) * 2:
+            connection.request(method, "/api/table/user/reused", body, headers)
+            response = connection.getresponse()
+            response.read()
+            assert response.status == status and connection.sock is first, (method, response.status)
+
+
 def test_table_by_etags(node):
     path, typed = "/api/table/user/tagged", {"Content_Type": "application/octet-stream"}
     first = node.call("PUT", path, b"1", If_None_Match="*", **typed)[1]["ETag"]
@@ -567,7 +581,7 @@ def test_endless_guest_response(node):
 TESTS = (test_connections_do_not_leak, test_unauthenticated_bodies_are_discarded,
          test_description, test_same_as_the_command_line, test_health_is_open, test_bad_requests, test_jobs,
          test_foreign_pages, test_cookie, test_invalid_uploads, test_node_token, test_resources, test_table,
-         test_table_by_etags, test_table_by_prefix, test_guests, test_a_guest_may_miss_once,
+         test_connection_is_reused, test_table_by_etags, test_table_by_prefix, test_guests, test_a_guest_may_miss_once,
          test_guest_redirects_are_not_followed, test_endless_guest_response, test_metrics, test_prometheus_accepts_the_metrics,
          test_only_files_support_ranges, test_anonymous_clients_do_not_evict_downloads, test_long_polls_are_evicted,
          test_disconnecting_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,

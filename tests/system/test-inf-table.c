@@ -206,7 +206,7 @@ test_hostile_ranks (void)
    * also needs. */
   g_autoptr (GridResult) result
       = grid_call (grid, "elm", "run", "--quiet", "--host", "oak", "/bin/bash", "-c", script, NULL);
-  g_assert_cmpstr (result->out, ==, "HTTP/1.0 403HTTP/1.1 413HTTP/1.1 503");
+  g_assert_cmpstr (result->out, ==, "HTTP/1.1 403HTTP/1.1 413HTTP/1.1 503");
   g_assert_cmpint (result->status, ==, 0);
   grid_must (grid, "elm", "put", "user/b", "1", NULL);
 }
