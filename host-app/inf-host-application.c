@@ -5,6 +5,7 @@
 #include "host-app/inf-host-window.h"
 #include "inf-host-resources.h"
 #include "widgets/chat/inf-chat-notifications.h"
+#include "widgets/files/inf-transfer-notifications.h"
 #include "widgets/inf-notification.h"
 
 #include <glib/gi18n.h>
@@ -86,6 +87,7 @@ inf_host_application_start (InfApplication *application)
 
   self->model = inf_host_model_new (service);
   inf_host_notifications_start (application, self->model);
+  inf_transfer_notifications_start (application);
   inf_chat_notifications_start (application, inf_host_model_get_rooms (self->model));
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);
   if (can_run_in_background (self))

@@ -4,7 +4,6 @@
 #include "widgets/app/inf-about.h"
 #include "widgets/app/inf-help.h"
 #include "widgets/app/inf-unlock.h"
-#include "widgets/files/inf-transfer-notifications.h"
 #include "widgets/inf-widgets.h"
 
 #include <glib/gi18n.h>
@@ -141,7 +140,6 @@ inf_application_startup (GApplication *application)
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);
   inf_application_set_keys (self, common_keys, G_N_ELEMENTS (common_keys));
   INF_APPLICATION_GET_CLASS (self)->start (self);
-  inf_transfer_notifications_start (self);
   g_signal_connect (private->service, "notify::state", G_CALLBACK (on_service_state), self);
   inf_service_open (private->service);
 }
