@@ -111,12 +111,9 @@ inf_absence_set (InfAbsence *absence, gint64 until_unix_us, GError **error)
 
   if (until_unix_us != 0
       && (until_unix_us <= now_unix_us || until_unix_us > now_unix_us + MAX_ABSENCE_US))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the absence must end within the next 7 days; for a longer one, run "
-                           "'infinity daemon stop'");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the absence must end within the next 7 days; for a longer one, run "
+                          "'infinity daemon stop'");
   absence->requested_unix_us = until_unix_us;
   g_clear_handle_id (&absence->timer, g_source_remove);
   if (until_unix_us != 0)

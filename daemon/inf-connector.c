@@ -205,9 +205,8 @@ inf_connector_set_away (InfConnector *self, gint64 until_unix_us, GError **error
 {
   if (self->session)
     return inf_absence_set (self->absence, until_unix_us, error);
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                       "cannot announce an absence: this node is not connected to a grid");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                        "cannot announce an absence: this node is not connected to a grid");
 }
 
 /* Completes the waiting tasks, with an error if @problem is set. */
@@ -303,12 +302,9 @@ inf_connector_connect (InfConnector *self, GError **error)
   if (!self->departure.stage)
     return TRUE;
   if (self->departure.is_stopping)
-    {
-      g_set_error_literal (
-          error, INF_ERROR, INF_ERROR_REFUSED,
-          "this node is stopping its jobs; wait until it has disconnected, then connect again");
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_REFUSED,
+        "this node is stopping its jobs; wait until it has disconnected, then connect again");
   end_departure (steal_departure (self), "the disconnect was cancelled");
   inf_capacity_set_draining (self->session->capacity, FALSE);
   update_state (self);
@@ -403,20 +399,17 @@ inf_connector_check_mode (InfConnector *self, const char *mode, GError **error)
   if (!self->session || g_str_equal (mode, "finish") || g_str_equal (mode, "stop"))
     return TRUE;
   if (*mode)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "invalid disconnect mode '%s'; use 'finish' or 'stop'", mode);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "invalid disconnect mode '%s'; use 'finish' or 'stop'", mode);
   guint leases = inf_session_count_leases (self->session);
   guint jobs = inf_job_queue_count_active (self->session->jobs);
   if (leases + jobs == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-               "jobs are still active (%u hosted here, %u submitted from here); let them finish or "
-               "stop them",
-               leases, jobs);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_REFUSED,
+      "jobs are still active (%u hosted here, %u submitted from here); let them finish or "
+      "stop them",
+      leases, jobs);
 }
 
 static void

@@ -229,14 +229,11 @@ inf_identity_ensure (InfIdentity *identity, GError **error)
     return inf_identity_require_unlocked (identity, error);
   if (inf_damaged_file_exists (identity->state_dir, FILE_NAME)
       || inf_identity_export_has_account (identity->state_dir))
-    {
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_NOT_FOUND,
-          "this node's identity is damaged or missing; restore %s/" FILE_NAME
-          " from a backup, or run 'infinity identity import' or 'infinity identity create'",
-          identity->state_dir);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_NOT_FOUND,
+        "this node's identity is damaged or missing; restore %s/" FILE_NAME
+        " from a backup, or run 'infinity identity import' or 'infinity identity create'",
+        identity->state_dir);
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
   return inf_identity_adopt (identity, inf_identity_file_new_plain (keypair, ""), keypair, error);
 }
@@ -291,10 +288,7 @@ inf_identity_mark_moved (InfIdentity *identity, GError **error)
   if (!g_file_set_contents_full (moved, "", 0,
                                  G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600,
                                  &local_error))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", moved, local_error->message);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_FAILED, "%s: %s", moved, local_error->message);
   identity->is_moved = TRUE;
   inf_identity_lock (identity);
   return TRUE;

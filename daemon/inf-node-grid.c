@@ -32,10 +32,9 @@ leave_if_alone (InfNode *self, GError **error)
   if (!inf_node_get_gossip (self) || !inf_account_is_only_member (account))
     {
       InfGrid *grid = inf_membership_get_grid (account->membership);
-      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
-                   "this node is already in the grid '%s'; run 'infinity grid leave' first",
-                   grid->name);
-      return FALSE;
+      return inf_error_set (
+          error, INF_ERROR_EXISTS,
+          "this node is already in the grid '%s'; run 'infinity grid leave' first", grid->name);
     }
   return inf_node_leave_grid (self, error);
 }
@@ -87,19 +86,13 @@ inf_node_leave_grid (InfNode *node, GError **error)
   InfSession *session = inf_connector_get_session (inf_node_get_connector (node));
 
   if (!inf_node_get_account (node)->membership)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "this node is not in a grid");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "this node is not in a grid");
   /* Stopped leases count too, because they may still be hashing their output files. */
   if (session
       && inf_job_queue_count_active (session->jobs) + inf_session_count_leases (session) > 0)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                           "cannot leave the grid while jobs or leases are active; cancel them or "
-                           "wait for them to finish");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "cannot leave the grid while jobs or leases are active; cancel them or "
+                          "wait for them to finish");
   if (!inf_membership_delete (inf_node_get_storage (node)->state_dir, error))
     return FALSE;
   inf_connector_drop_membership (inf_node_get_connector (node));

@@ -37,11 +37,9 @@ check_keys (GKeyFile *file, GError **error)
 
       for (char **key = keys; *key; key++)
         if (!inf_record_find_key (&inf_settings_type, *group, *key) && !is_join_key (*group, *key))
-          {
-            g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                         "settings.ini: unknown key [%s] %s; correct or remove it", *group, *key);
-            return FALSE;
-          }
+          return inf_error_set (error, INF_ERROR_INVALID,
+                                "settings.ini: unknown key [%s] %s; correct or remove it", *group,
+                                *key);
     }
   return TRUE;
 }
@@ -97,10 +95,7 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
     return FALSE;
   if (!g_key_file_load_from_file (file, path, G_KEY_FILE_NONE, &local_error)
       && !g_error_matches (local_error, G_FILE_ERROR, G_FILE_ERROR_NOENT))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s: %s", path, local_error->message);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "%s: %s", path, local_error->message);
   /* A damaged settings file was moved aside, but a full disk may have prevented writing a new
    * file. Keep hosting off in that case too. */
   if (local_error && inf_damaged_file_exists (state_dir, "settings.ini"))
@@ -109,10 +104,7 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
   if (!check_keys (file, error))
     return FALSE;
   if (!inf_record_read_key_file (&inf_settings_type, &read, file, NULL, &local_error))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "settings.ini: %s", local_error->message);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "settings.ini: %s", local_error->message);
   *settings = read;
   return TRUE;
 }
@@ -133,6 +125,5 @@ inf_settings_save (const InfSettings *settings, const char *state_dir, GError **
   g_autofree char *text = g_strconcat (FIRST_LINE "\n\n", keys, "\n" LAST_LINE "\n", NULL);
   if (g_file_set_contents (path, text, -1, &local_error))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, local_error->message);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_FAILED, "%s: %s", path, local_error->message);
 }

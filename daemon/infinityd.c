@@ -121,10 +121,10 @@ make_state_dir (const char *state_dir, GError **error)
 {
   if (g_mkdir_with_parents (state_dir, 0700) == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-               "cannot create the state directory '%s': %s; set INFINITY_HOME to use another",
-               state_dir, g_strerror (errno));
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_FAILED,
+      "cannot create the state directory '%s': %s; set INFINITY_HOME to use another", state_dir,
+      g_strerror (errno));
 }
 
 static void

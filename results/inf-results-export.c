@@ -463,11 +463,8 @@ mark_requested (GPtrArray *items, const char *result, const char *const *names, 
       if (item)
         item->is_selected = item->is_requested = TRUE;
       else if (!select_directory (items, name))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "result '%s' has no output '%s'",
-                       result, *names);
-          return FALSE;
-        }
+        return inf_error_set (error, INF_ERROR_NOT_FOUND, "result '%s' has no output '%s'", result,
+                              *names);
     }
   return TRUE;
 }

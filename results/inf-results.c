@@ -85,8 +85,7 @@ check_name (const char *name, GError **error)
 {
   if (inf_job_name_is_safe (name))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid result name '%s'", name);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID, "invalid result name '%s'", name);
 }
 
 int
@@ -188,11 +187,8 @@ inf_results_add (InfResults *results, const char *name, InfResultManifest *manif
   g_autofree char *target = dup_target (manifest, host, file, result_path);
   if (!inf_job_path_is_safe (file->path) || !inf_job_path_is_safe (result_path)
       || (target && !inf_link_target_is_safe (result_path, target)))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "output '%s' from %s has an unsafe path",
-                   file->path, host->name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "output '%s' from %s has an unsafe path",
+                          file->path, host->name);
   InfResultManifestOutput output = {
     .path = result_path,
     .kind = file->kind,
@@ -313,8 +309,7 @@ inf_results_add_log (InfResults *results, const char *name, const char *path, GE
                       NULL, &local)
       || g_error_matches (local, G_IO_ERROR, G_IO_ERROR_NOT_FOUND))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot save the job's log: %s", local->message);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_FAILED, "cannot save the job's log: %s", local->message);
 }
 
 static GBytes *
@@ -551,9 +546,6 @@ inf_results_remove (InfResults *results, const char *name, GError **error)
     return FALSE;
   /* Remove the manifest first, so that an interrupted removal does not leave a partial result. */
   if (g_unlink (manifest) != 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no result named '%s'", name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "no result named '%s'", name);
   return inf_tree_remove (path, error);
 }

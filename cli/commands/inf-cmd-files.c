@@ -93,8 +93,7 @@ check_not_folder (const char *path, const char *advice, GError **error)
 {
   if (!g_file_test (path, G_FILE_TEST_IS_DIR))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "'%s' is a folder; %s", path, advice);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_FAILED, "'%s' is a folder; %s", path, advice);
 }
 
 /* Returns the absolute destination. A trailing slash is preserved, because it marks a folder. */

@@ -229,10 +229,9 @@ confirm_low_balance (const InfPlanView *plan, GError **error)
     inf_terminal_message ("Your credits cover only %s, which is less than the time limit.", last);
   if (has_max_price || inf_terminal_confirm ("Run the job anyway?"))
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_CREDITS,
-                       "the job could use up all your credits; set a shorter --time-limit, or set "
-                       "--max-price to accept the risk");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_NO_CREDITS,
+                        "the job could use up all your credits; set a shorter --time-limit, or set "
+                        "--max-price to accept the risk");
 }
 
 static gboolean

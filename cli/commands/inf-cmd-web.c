@@ -15,10 +15,9 @@ require_address (const char *address, GError **error)
 {
   if (*address)
     return TRUE;
-  g_set_error_literal (
-      error, INF_ERROR, INF_ERROR_UNREACHABLE,
+  return inf_error_set (
+      error, INF_ERROR_UNREACHABLE,
       "this node is not listening for HTTP; see daemon.log in the state directory for the reason");
-  return FALSE;
 }
 
 /* The certificate is self-signed, so the user needs its fingerprint to verify it. */

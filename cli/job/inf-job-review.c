@@ -118,9 +118,8 @@ inf_job_review_confirm (const char *path, const InfJobSpec *spec, const InfJobOp
   if (!risky
       || inf_terminal_confirm ("These paths may include your private files. Run the job anyway?"))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "the job file %s '%s', which %s; to allow this, name it with %s",
-               risky->is_destination ? "writes to" : "sends", risky->path, risks[risky->risk],
-               choose_option (spec, risky));
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_DENIED,
+                        "the job file %s '%s', which %s; to allow this, name it with %s",
+                        risky->is_destination ? "writes to" : "sends", risky->path,
+                        risks[risky->risk], choose_option (spec, risky));
 }

@@ -79,12 +79,9 @@ check_folder (const char *path, GError **error)
   if (!inf_local_path_check_encoding (path, error))
     return FALSE;
   if (g_str_has_prefix (home, inside))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "cannot send '%s': it contains your whole home directory; choose a subfolder",
-                   path);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "cannot send '%s': it contains your whole home directory; choose a subfolder", path);
   if (access (path, R_OK | X_OK) == 0)
     return TRUE;
   int saved = errno;

@@ -157,11 +157,9 @@ inf_allow_list_add (InfAllowList *list, const guint8 *id, GError **error)
   if (inf_allow_list_has (list, id))
     return TRUE;
   if (list->n_ids == INF_SETTINGS_MAX_ALLOWED)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "the allow list is full (at most %u submitters)", INF_SETTINGS_MAX_ALLOWED);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "the allow list is full (at most %u submitters)",
+                          INF_SETTINGS_MAX_ALLOWED);
   memcpy (list->ids[list->n_ids++], id, sizeof *list->ids);
   return TRUE;
 }

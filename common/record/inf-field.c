@@ -372,11 +372,8 @@ static gboolean
 check_length (const InfField *field, gsize length, const char *unit, GError **error)
 {
   if (field->max && length > (guint64)field->max)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "must have at most %" G_GINT64_FORMAT " %s", field->max, unit);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_TOO_LARGE, "must have at most %" G_GINT64_FORMAT " %s",
+                          field->max, unit);
   if (length >= (guint64)field->min || (length == 0 && field->flags & INF_FIELD_NULLABLE))
     return TRUE;
   if (field->min == 1)

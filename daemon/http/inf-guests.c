@@ -260,17 +260,15 @@ is_free (InfGuests *guests, const char *name, const char *address, GError **erro
       const Guest *guest = value;
       if (!g_str_equal (guest->address, address) || g_str_equal (guest->name, name))
         continue;
-      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "%s is already registered at %s",
-                   guest->name, address);
-      return FALSE;
+      return inf_error_set (error, INF_ERROR_EXISTS, "%s is already registered at %s", guest->name,
+                            address);
     }
   if (g_hash_table_size (guests->by_name) < INF_GUESTS_MAX
       || g_hash_table_contains (guests->by_name, name))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-               "this node already has the maximum of %d guests; register with another node",
-               INF_GUESTS_MAX);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_REFUSED,
+      "this node already has the maximum of %d guests; register with another node", INF_GUESTS_MAX);
 }
 
 static Guest *

@@ -78,9 +78,8 @@ read_number (InfHttpCall *call, const char *key, guint64 max, guint64 *value, GE
 
   if (!text || g_ascii_string_to_unsigned (text, 10, 0, max, value, NULL))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' must be a non-negative integer, not '%s'",
-               key, text);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID, "'%s' must be a non-negative integer, not '%s'",
+                        key, text);
 }
 
 /**

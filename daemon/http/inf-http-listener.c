@@ -12,10 +12,7 @@ add_socket (GPtrArray *sockets, const char *ip, guint16 *port, GError **error)
   g_autoptr (GSocketAddress) address = g_inet_socket_address_new_from_string (ip, *port);
 
   if (!address)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not an IP address", ip);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an IP address", ip);
   GSocketFamily family = g_socket_address_get_family (address);
   g_autoptr (GSocket) socket
       = g_socket_new (family, G_SOCKET_TYPE_STREAM, G_SOCKET_PROTOCOL_DEFAULT, error);

@@ -460,10 +460,7 @@ start_daemon (InfHttpServer *server, GTlsCertificate *certificate, GError **erro
       keep_escapes, NULL, MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_MEMORY_BYTES,
       MHD_OPTION_ARRAY, certificate ? tls_options : no_options, MHD_OPTION_END);
   if (!server->daemon)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, "cannot start libmicrohttpd");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_FAILED, "cannot start libmicrohttpd");
   server->daemon_source = watch (
       server, MHD_get_daemon_info (server->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd, run_daemon);
   return TRUE;

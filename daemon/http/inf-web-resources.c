@@ -51,9 +51,8 @@ read_hash (const char *text, InfObjectId *ret_id, GError **error)
 {
   if (inf_sha256_from_hex (text, ret_id->bytes))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "'%s' is not a SHA-256 hash; expected 64 hexadecimal digits", text);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "'%s' is not a SHA-256 hash; expected 64 hexadecimal digits", text);
 }
 
 /* GET /api/node/resources/find?hash_ids=… */

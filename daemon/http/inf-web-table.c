@@ -112,10 +112,9 @@ read_condition (InfHttpCall *call, guint64 *version, const guint64 **ret_version
   if (n_conditions <= 1 && (!match || g_str_equal (match, tag))
       && (!none_match || g_str_equal (none_match, "*")))
     return inf_http_call_get_number64 (call, "if-version", version, error);
-  g_set_error_literal (
-      error, INF_ERROR, INF_ERROR_INVALID,
+  return inf_error_set (
+      error, INF_ERROR_INVALID,
       "use at most one condition: If-Match with one ETag, If-None-Match with *, or ?if-version=");
-  return FALSE;
 }
 
 /* Prepares a write, and sets @ret_version as read_condition() does.

@@ -34,10 +34,7 @@ add_input (const char *directory, int index, const char *name, GBytes *content,
   const char *data = g_bytes_get_data (content, &size_bytes);
 
   if (!g_utf8_validate (name, -1, NULL))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a file name is not valid UTF-8");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "a file name is not valid UTF-8");
   inf_job_spec_add_input (uploaded, name, path);
   return g_file_set_contents_full (path, data ?: "", size_bytes, G_FILE_SET_CONTENTS_NONE, 0644,
                                    error);

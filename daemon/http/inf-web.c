@@ -147,10 +147,7 @@ inf_web_listen (InfWeb *web, const char *address, gboolean is_plain, GError **er
   InfSettings settings = before;
 
   if (*address && !g_hostname_is_ip_address (address))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not an IP address", address);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an IP address", address);
   g_strlcpy (settings.web_address, address, sizeof settings.web_address);
   settings.web_is_plain = is_plain;
   if (!inf_node_set_settings (web->node, &settings, error))

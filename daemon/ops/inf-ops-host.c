@@ -34,12 +34,9 @@ read_until (const char *until, guint seconds, gint64 *ret_unix_us, GError **erro
   else if (g_str_equal (until, "time") && seconds > 0)
     *ret_unix_us = g_get_real_time () + (gint64)seconds * G_USEC_PER_SEC;
   else
-    {
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_INVALID,
-          "invalid end of pause; use 'tomorrow', 'resumed', or 'time' with at least 1 second");
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "invalid end of pause; use 'tomorrow', 'resumed', or 'time' with at least 1 second");
   return TRUE;
 }
 

@@ -86,24 +86,14 @@ check_search (const Search *search, GError **error)
   InfObjectId first, last;
 
   if (!search->hashes[0] && !search->file_name && !search->node_name)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "one of the parameters hash_ids, file_name and node_name is required");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "one of the parameters hash_ids, file_name and node_name is required");
   if (search->node_name && !inf_name_is_valid (search->node_name))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "node_name is not a valid node name");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "node_name is not a valid node name");
   for (char **hashes = search->hashes; *hashes; hashes++)
     if (!inf_hash_range (*hashes, &first, &last))
-      {
-        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "'%s' is not a SHA-256 hash or a prefix of one", *hashes);
-        return FALSE;
-      }
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "'%s' is not a SHA-256 hash or a prefix of one", *hashes);
   return TRUE;
 }
 
@@ -160,25 +150,17 @@ choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GErro
                   : !inf_resource_has_hash (finding->resource, file))
         continue;
       if (found && !inf_object_id_equal (&found->id, &finding->resource->id))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "'%s' matches several files; list them with 'infinity files search'", file);
-          return FALSE;
-        }
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "'%s' matches several files; list them with 'infinity files search'",
+                              file);
       found = finding->resource;
     }
   if (!found && findings->len > 0)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                   "no connected node shares '%s'; did you mean '%s'?", file,
-                   ((InfSearchMatch *)findings->pdata[0])->resource->name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "no connected node shares '%s'; did you mean '%s'?", file,
+                          ((InfSearchMatch *)findings->pdata[0])->resource->name);
   if (!found)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no connected node shares '%s'", file);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "no connected node shares '%s'", file);
   *ret_id = found->id;
   return TRUE;
 }
@@ -201,10 +183,9 @@ has_member (GPtrArray *findings, const InfObjectId *id, GError **error)
     }
   if (!guests)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-               "cannot download this file: only the HTTP guest '%s' at %s has it", guests->guest,
-               guests->address);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                        "cannot download this file: only the HTTP guest '%s' at %s has it",
+                        guests->guest, guests->address);
 }
 
 /* Returns the destination path. Inside a folder, the file gets the requested name, else its name

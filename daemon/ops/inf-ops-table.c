@@ -21,9 +21,9 @@ may_write_job (InfNode *node, const char *key, GError **error)
 
   if (job && g_str_equal (job->id_text, text) && !inf_job_is_finished (job))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "cannot write '%s': only the job's submitter can, and only while the job runs", key);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_DENIED,
+      "cannot write '%s': only the job's submitter can, and only while the job runs", key);
 }
 
 /* Checks that this node's clients may change @key. They may delete the keys of finished jobs. */

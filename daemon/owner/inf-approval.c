@@ -283,12 +283,9 @@ gboolean
 inf_approval_decide (InfApproval *requests, guint64 id, gboolean accepts, GError **error)
 {
   if (!inf_request_queue_decide (requests->queue, id, accepts, inf_clock_get_boottime_us ()))
-    {
-      g_set_error_literal (
-          error, INF_ERROR, INF_ERROR_NOT_FOUND,
-          "the request was already accepted, declined or withdrawn, or has expired");
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_NOT_FOUND,
+        "the request was already accepted, declined or withdrawn, or has expired");
   if (accepts)
     inf_host_service_serve_request (requests->host, close_request (requests, id, "accepted"));
   else

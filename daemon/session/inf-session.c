@@ -56,9 +56,7 @@ authorize (const InfPublicKey *key, GBytes *bytes, gpointer user_data, GError **
     return FALSE;
   if (memcmp (&certificate->terms.subject, key, sizeof *key) == 0)
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                       "the certificate belongs to a different key");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_DENIED, "the certificate belongs to a different key");
 }
 
 /* TCP and UDP use the same port number. If it is in use, any free port works, because peers

@@ -92,13 +92,10 @@ begin_object (InfDownload *self, const InfObjectStream *stream, GError **error)
   const InfObject *expected = get_expected (self);
 
   if (stream->size_bytes != expected->size_bytes)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "the peer sent a file of %" G_GUINT64_FORMAT
-                   " bytes instead of %" G_GUINT64_FORMAT,
-                   stream->size_bytes, expected->size_bytes);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_CORRUPT,
+                          "the peer sent a file of %" G_GUINT64_FORMAT
+                          " bytes instead of %" G_GUINT64_FORMAT,
+                          stream->size_bytes, expected->size_bytes);
   if (!inf_store_has_space (self->store, stream->size_bytes, stream->data_bytes, error))
     return FALSE;
   self->incoming = (Incoming){ .fd = -1, .checked_until_bytes = STEP_BYTES };
@@ -228,11 +225,10 @@ read_all (InfDownload *self, GError **error)
     }
   if (self->next == self->objects->len)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-               "the transfer was interrupted after %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
-               " bytes",
-               self->incoming.path ? self->incoming.offset : 0, get_expected (self)->size_bytes);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_UNREACHABLE,
+      "the transfer was interrupted after %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT " bytes",
+      self->incoming.path ? self->incoming.offset : 0, get_expected (self)->size_bytes);
 }
 
 static gboolean

@@ -95,8 +95,7 @@ admit_peer (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
 static gboolean
 refuse_as_missing (GError **error)
 {
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "the file is no longer available");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_NOT_FOUND, "the file is no longer available");
 }
 
 /* Unauthorized peers get "not found", so that they cannot learn which objects exist. */

@@ -240,10 +240,7 @@ inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const ch
   g_autofree char *old_name = present ? g_strdup (present->name) : NULL;
 
   if (*name && !inf_file_name_is_safe (name))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid file name '%s'", name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid file name '%s'", name);
   if (present && inf_store_owns (owner_files->store, id))
     present->is_in_folder = FALSE;
   if (present && *name)
@@ -289,25 +286,17 @@ inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GErro
   InfStoreObject object = { .n_pins = 1 };
 
   if (!file)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                           "the file is not one of this node's added files");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "the file is not one of this node's added files");
   if (file->is_in_folder)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-                   "cannot remove '%s': it is shared in place; move the file or unshare its folder",
-                   name);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_REFUSED,
+        "cannot remove '%s': it is shared in place; move the file or unshare its folder", name);
   inf_store_stat (owner_files->store, id, &object);
   if (object.n_pins > 1)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-                   "cannot remove '%s': it is in use; wait for the job or transfer to end", name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "cannot remove '%s': it is in use; wait for the job or transfer to end",
+                          name);
   g_hash_table_remove (owner_files->files, id);
   if (!save (owner_files, error))
     {

@@ -237,11 +237,8 @@ copy_verified (int from, int to, const InfObjectId *id, const char *path, InfCop
   if (!inf_sparse_copy (from, to, G_MAXUINT64, copy, copied.bytes, NULL, error))
     return FALSE;
   if (!inf_object_id_equal (&copied, id))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "cannot write '%s': the stored copy is corrupt", path);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_CORRUPT, "cannot write '%s': the stored copy is corrupt",
+                          path);
   if (fsync (to) == 0)
     return inf_copy_advance (copy, 0, error);
   return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);

@@ -258,10 +258,10 @@ inf_store_has_space (InfStore *store, guint64 size_bytes, guint64 data_bytes, GE
   g_autofree char *needed = g_format_size (size_bytes <= disk_bytes ? data_bytes : size_bytes);
   g_autofree char *available = g_format_size (free_bytes);
   g_autofree char *reserved = g_format_size (reserved_bytes);
-  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "not enough disk space for %s: the node has %s free and keeps %s in reserve", needed,
-               available, reserved);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_TOO_LARGE,
+      "not enough disk space for %s: the node has %s free and keeps %s in reserve", needed,
+      available, reserved);
 }
 
 /**
@@ -737,10 +737,7 @@ inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectI
   if (fd < 0)
     return inf_error_set_errno (error, inf_error_code_for_read (errno), "%s", path);
   if (fstat (fd, &info) != 0 || !S_ISREG (info.st_mode))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not a regular file", path);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not a regular file", path);
   inf_copy_expect (copy, (guint64)info.st_size);
   gboolean added = inf_store_add_fd (store, fd, copy, ret_id, ret_size_bytes, error);
   if (!added)
@@ -813,9 +810,8 @@ verify (InfStore *store, const InfObjectId *id, int fd, InfCopy *copy, GError **
   if (is_whole)
     return TRUE;
   g_autofree char *hex = inf_sha256_to_hex (id->bytes);
-  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-               "file %.12s… is corrupt on disk and was removed", hex);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_CORRUPT, "file %.12s… is corrupt on disk and was removed",
+                        hex);
 }
 
 /**

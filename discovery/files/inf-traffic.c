@@ -208,9 +208,9 @@ inf_traffic_check_month (InfTraffic *traffic, GError **error)
     return TRUE;
   g_autofree char *limit
       = g_format_size_full (traffic->limits.month_bytes, G_FORMAT_SIZE_IEC_UNITS);
-  g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-               "the monthly transfer limit of %s has been reached; the node's owner can raise it "
-               "with 'infinity host set --monthly-limit'",
-               limit);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_REFUSED,
+      "the monthly transfer limit of %s has been reached; the node's owner can raise it "
+      "with 'infinity host set --monthly-limit'",
+      limit);
 }

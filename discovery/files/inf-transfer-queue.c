@@ -631,8 +631,7 @@ inf_transfer_queue_cancel (InfTransferQueue *transfers, guint id, GError **error
       end_transfer (work, INF_TRANSFER_CANCELLED, NULL);
       return TRUE;
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no active transfer has id %u", id);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_NOT_FOUND, "no active transfer has id %u", id);
 }
 
 /**
@@ -748,9 +747,8 @@ inf_transfer_queue_accept (InfTransferQueue *transfers, guint id, const char *to
                   &(InfFileFound){ .size_bytes = work->info.size_bytes });
       return TRUE;
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-               "no offer has that id; 'infinity files transfers' lists the offers");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                        "no offer has that id; 'infinity files transfers' lists the offers");
 }
 
 /**

@@ -86,24 +86,15 @@ inf_certificate_verify (const InfCertificate *certificate, const InfGrid *grid, 
   const InfCertificateTerms *terms = &certificate->terms;
 
   if (!inf_grid_id_equal (&terms->grid, &grid->id))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-                   "the certificate of '%s' is for another grid", terms->name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_DENIED, "the certificate of '%s' is for another grid",
+                          terms->name);
   if (!inf_signed_verify (certificate->bytes, INF_KIND_CERTIFICATE, CONTEXT, &grid->founder))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "the certificate of '%s' is not signed by the founder of grid '%s'", terms->name,
-                   grid->name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_CORRUPT,
+                          "the certificate of '%s' is not signed by the founder of grid '%s'",
+                          terms->name, grid->name);
   if (now_unix_us >= terms->expires_unix_us)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_EXPIRED,
-                   "the certificate of '%s' has expired; join the grid again with a new invite",
-                   terms->name);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_EXPIRED,
+        "the certificate of '%s' has expired; join the grid again with a new invite", terms->name);
   return TRUE;
 }

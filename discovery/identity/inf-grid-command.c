@@ -119,11 +119,8 @@ static gboolean
 appoint_inviter (InfMembership *membership, const InfPeerId *id, GError **error)
 {
   if (is_founder (membership, id) || !find_member_name (membership, id))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "an inviter must be a member of the grid other than the founder");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "an inviter must be a member of the grid other than the founder");
   if (!find_inviter (membership, id, NULL))
     g_ptr_array_add (membership->inviters, inf_record_copy (&inf_peer_id_type, id));
   return TRUE;
@@ -138,12 +135,8 @@ dismiss_inviter (InfMembership *membership, InfInviteStore *store, const InfPeer
   guint index;
 
   if (!find_inviter (membership, id, &index))
-    {
-      g_set_error_literal (
-          error, INF_ERROR, INF_ERROR_NOT_FOUND,
-          "that node is not an inviter; run 'infinity grid inviters' to list them");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "that node is not an inviter; run 'infinity grid inviters' to list them");
   g_ptr_array_remove_index (membership->inviters, index);
   inf_invite_store_withdraw (store, id, now_unix_us);
   return TRUE;

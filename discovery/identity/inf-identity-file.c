@@ -202,7 +202,6 @@ inf_identity_file_save (const InfIdentityFile *file, const char *path, GError **
                                 G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600,
                                 &local_error))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write identity file '%s': %s", path,
-               local_error->message);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_FAILED, "cannot write identity file '%s': %s", path,
+                        local_error->message);
 }

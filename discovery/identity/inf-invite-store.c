@@ -131,15 +131,12 @@ inf_invite_store_add (InfInviteStore *store, const guint8 secret[INF_INVITE_SECR
   g_return_val_if_fail (terms->n_uses > 0, FALSE);
   prune_entries (store, now_unix_us);
   if (store->entries->len + (guint64)terms->n_uses > INF_INVITE_STORE_MAX_ENTRIES)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "too many open invites: %u more nodes can be invited, not %u; run 'infinity "
-                   "grid revoke-invites' to cancel the open invites",
-                   INF_INVITE_STORE_MAX_ENTRIES
-                       - MIN (store->entries->len, INF_INVITE_STORE_MAX_ENTRIES),
-                   terms->n_uses);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_TOO_LARGE,
+        "too many open invites: %u more nodes can be invited, not %u; run 'infinity "
+        "grid revoke-invites' to cancel the open invites",
+        INF_INVITE_STORE_MAX_ENTRIES - MIN (store->entries->len, INF_INVITE_STORE_MAX_ENTRIES),
+        terms->n_uses);
 
   for (guint i = 0; i < terms->n_uses; i++)
     {
@@ -170,26 +167,17 @@ inf_invite_store_check (InfInviteStore *store, const guint8 secret[INF_INVITE_SE
   const Entry *entry = find (store, secret, subject);
 
   if (!entry)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                           "the issuing node does not know this invite (it is forged, or the node "
-                           "lost its state); ask for a new one");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_DENIED,
+                          "the issuing node does not know this invite (it is forged, or the node "
+                          "lost its state); ask for a new one");
   if (entry->is_redeemed && subject && inf_peer_id_equal (&entry->subject, subject))
     return TRUE;
   if (entry->is_redeemed)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                           "this invite has already been used; ask for a new one");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "this invite has already been used; ask for a new one");
   if (now_unix_us >= entry->expires_unix_us)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_EXPIRED,
-                           "this invite has expired or was revoked; ask for a new one");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_EXPIRED,
+                          "this invite has expired or was revoked; ask for a new one");
   return TRUE;
 }
 
@@ -212,10 +200,7 @@ inf_invite_store_check_text (InfInviteStore *store, const char *secret_text, gin
   g_autofree guint8 *secret = inf_base32_decode (secret_text, &size);
 
   if (!secret || size != INF_INVITE_SECRET_SIZE_BYTES)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "malformed invite secret");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_DENIED, "malformed invite secret");
   return inf_invite_store_check (store, secret, NULL, now_unix_us, error);
 }
 

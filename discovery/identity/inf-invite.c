@@ -166,7 +166,7 @@ inf_invite_check_expiry (const InfInvite *invite, gint64 now_unix_us, GError **e
 {
   if (now_unix_us < invite->expires_unix_us)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_EXPIRED,
-               "the invite to grid '%s' has expired; ask for a new one", invite->grid_name);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_EXPIRED,
+                        "the invite to grid '%s' has expired; ask for a new one",
+                        invite->grid_name);
 }

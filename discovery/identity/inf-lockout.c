@@ -52,11 +52,10 @@ inf_lockout_check (InfLockout *lockout, gint64 now_unix_us, GError **error)
 
   if (retry_unix_us == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-               "%u wrong passphrases in a row; try again in %" G_GINT64_FORMAT " s",
-               lockout->failures,
-               (retry_unix_us - now_unix_us + G_USEC_PER_SEC - 1) / G_USEC_PER_SEC);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_REFUSED,
+                        "%u wrong passphrases in a row; try again in %" G_GINT64_FORMAT " s",
+                        lockout->failures,
+                        (retry_unix_us - now_unix_us + G_USEC_PER_SEC - 1) / G_USEC_PER_SEC);
 }
 
 void

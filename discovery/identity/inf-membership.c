@@ -248,11 +248,8 @@ inf_membership_check_certificate (const InfMembership *membership,
     return FALSE;
   if (membership->revocations
       && inf_revocations_contains (membership->revocations, certificate->terms.serial))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "'%s' was removed from grid '%s'",
-                   certificate->terms.name, membership->grid->name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_DENIED, "'%s' was removed from grid '%s'",
+                          certificate->terms.name, membership->grid->name);
   return TRUE;
 }
 
@@ -261,10 +258,9 @@ require_founder (const InfMembership *membership, GError **error)
 {
   if (inf_membership_is_founder (membership))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "only the founder of grid '%s' can do this; run the command on that node",
-               membership->grid->name);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_DENIED,
+                        "only the founder of grid '%s' can do this; run the command on that node",
+                        membership->grid->name);
 }
 
 /**
@@ -325,11 +321,7 @@ inf_membership_revoke (InfMembership *membership, const InfPeerId *peer_id, GErr
   if (!require_founder (membership, error))
     return FALSE;
   if (inf_peer_id_equal (peer_id, inf_keypair_get_peer_id (membership->keypair)))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                           "cannot remove the founder from its own grid");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_DENIED, "cannot remove the founder from its own grid");
   for (guint i = 0; i < membership->issued->len; i++)
     {
       const InfIssued *issued = g_ptr_array_index (membership->issued, i);
@@ -348,9 +340,8 @@ inf_membership_revoke (InfMembership *membership, const InfPeerId *peer_id, GErr
   if (!is_known)
     {
       g_autofree char *short_id = inf_peer_id_to_short (peer_id);
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "node %s is not a member of grid '%s'",
-                   short_id, membership->grid->name);
-      return FALSE;
+      return inf_error_set (error, INF_ERROR_NOT_FOUND, "node %s is not a member of grid '%s'",
+                            short_id, membership->grid->name);
     }
   g_clear_pointer (&membership->revocations, inf_record_unref);
   membership->revocations = g_steal_pointer (&list);

@@ -38,8 +38,8 @@ inf_name_check (const char *name, const char *kind, GError **error)
 {
   if (inf_name_is_valid (name))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "invalid %s name: use 1 to %d printable characters, starting with a letter or digit",
-               kind, INF_NAME_MAX_BYTES);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_INVALID,
+      "invalid %s name: use 1 to %d printable characters, starting with a letter or digit", kind,
+      INF_NAME_MAX_BYTES);
 }

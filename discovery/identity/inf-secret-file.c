@@ -49,10 +49,7 @@ inf_secret_file_save (const char *state_dir, const char *name, GBytes *bytes, GE
   if (!g_file_set_contents_full (path, data, (gssize)size,
                                  G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600,
                                  &local_error))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, local_error->message);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_FAILED, "%s: %s", path, local_error->message);
   return TRUE;
 }
 

@@ -103,12 +103,9 @@ inf_links_listen (InfLinks *links, guint16 port, GError **error)
   if (!links->listener)
     links->listener = bind_family (G_SOCKET_FAMILY_IPV4, port, &local_error);
   if (!links->listener)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-                   "cannot listen on TCP port %u: %s; choose another port", port,
-                   local_error->message);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_FAILED,
+                          "cannot listen on TCP port %u: %s; choose another port", port,
+                          local_error->message);
   links->port = port_of (links->listener);
   watch_listener (links);
   return TRUE;

@@ -123,16 +123,16 @@ inf_search_check_terms (const char *const *terms, GError **error)
       size += length + 3;
       if (length > 0 && length <= MAX_TERM_BYTES)
         continue;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "a search term must be 1 to %u bytes long, not %zu", MAX_TERM_BYTES, length);
-      return FALSE;
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "a search term must be 1 to %u bytes long, not %zu", MAX_TERM_BYTES,
+                            length);
     }
   if (n > 0 && n <= INF_SEARCH_MAX_TERMS && size <= MAX_TERMS_SIZE_BYTES)
     return TRUE;
-  g_set_error (error, INF_ERROR, n == 0 ? INF_ERROR_INVALID : INF_ERROR_TOO_LARGE,
-               "a search must have 1 to %u hashes or names, with at most %u bytes in total",
-               INF_SEARCH_MAX_TERMS, MAX_TERMS_SIZE_BYTES);
-  return FALSE;
+  return inf_error_set (
+      error, n == 0 ? INF_ERROR_INVALID : INF_ERROR_TOO_LARGE,
+      "a search must have 1 to %u hashes or names, with at most %u bytes in total",
+      INF_SEARCH_MAX_TERMS, MAX_TERMS_SIZE_BYTES);
 }
 
 /**

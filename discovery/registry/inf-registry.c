@@ -173,11 +173,8 @@ inf_registry_set_guest (InfRegistry *registry, const char *name, const char *add
   gboolean fits = TRUE;
 
   if (!inf_resource_address_is_valid (address))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid address '%s': expected HOST:PORT",
-                   address);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid address '%s': expected HOST:PORT",
+                          address);
   for (guint i = 0; i < resources->len && fits; i++)
     {
       InfResource draft = *(const InfResource *)resources->pdata[i];
@@ -192,11 +189,10 @@ inf_registry_set_guest (InfRegistry *registry, const char *name, const char *add
     {
       g_autoptr (GPtrArray) empty = g_ptr_array_new ();
       inf_registry_set_guest (registry, name, address, empty, NULL);
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_TOO_LARGE,
+      return inf_error_set (
+          error, INF_ERROR_TOO_LARGE,
           "too many files: this node can register at most %u, including those of its guests",
           INF_RESOURCE_TABLE_MAX_OF_PEER);
-      return FALSE;
     }
   for (guint i = 0; i < former->len; i++)
     {

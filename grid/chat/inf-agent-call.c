@@ -106,16 +106,10 @@ inf_agent_call_parse (InfAgentCall *self, const char *request, gsize size_bytes,
 
   if (!end || host_length == 0 || host_length + 1 == size_bytes
       || memchr (end + 1, '\0', size_bytes - host_length - 1))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "invalid agent request");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid agent request");
   if (inet_pton (AF_INET, request, &address) != 1
       || !inf_sandbox_index_from_address (ntohl (address.s_addr), &self->host_index))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "no such host in the job network");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "no such host in the job network");
   g_free (self->command_line);
   self->command_line = g_strndup (end + 1, size_bytes - host_length - 1);
   return TRUE;

@@ -153,12 +153,9 @@ inf_chat_parser_pop (InfChatParser *parser, GBytes **ret_frame, GError **error)
   memcpy (&length, data, sizeof length);
   length = GUINT32_FROM_LE (length);
   if (length > INF_CHAT_MAX_FRAME_BYTES)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "chat frame is too large: %u bytes (limit: %d)", length,
-                   INF_CHAT_MAX_FRAME_BYTES);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "chat frame is too large: %u bytes (limit: %d)", length,
+                          INF_CHAT_MAX_FRAME_BYTES);
   if (available < LENGTH_SIZE_BYTES + length)
     return TRUE;
   *ret_frame = g_bytes_new (data + LENGTH_SIZE_BYTES, length);

@@ -112,8 +112,7 @@ inf_chat_message_verify (const InfChatMessage *message, GError **error)
 {
   if (inf_signed_is_from (&message_type, message->bytes, &message->author))
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "invalid signature on a chat message");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_CORRUPT, "invalid signature on a chat message");
 }
 
 /* Takes ownership of the pointers in @fields. */
@@ -211,19 +210,12 @@ inf_chat_entry_verify (const InfChatEntry *entry, const InfChatDescriptor *descr
 
   if (memcmp (message->room, descriptor->id, sizeof descriptor->id) != 0
       || message->verb == INF_CHAT_DIRECT_MESSAGE)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the message does not belong to this room");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "the message does not belong to this room");
   if (message->verb != INF_CHAT_MESSAGE
       && (!inf_peer_id_equal (&message->author_id, &descriptor->moderator_id)
           || inf_peer_id_equal (&message->subject, &descriptor->moderator_id)))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                           "only the room's moderator can mute or remove, and only other members");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_DENIED,
+                          "only the room's moderator can mute or remove, and only other members");
   return check_author (entry, grid, known, error) && inf_chat_message_verify (message, error);
 }
 

@@ -293,11 +293,7 @@ make_launcher (InfChatPair *pair, GPtrArray *participants, GError **error)
   g_autofree char *job_dir = g_build_filename (pair->dir ? pair->dir : "", "job", NULL);
   g_autofree char *agent_dir = g_build_filename (pair->dir ? pair->dir : "", "agent", NULL);
   if (!pair->dir || g_mkdir (job_dir, 0700) != 0 || g_mkdir (agent_dir, 0700) != 0)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
-                           "cannot create a directory for mpiexec");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_FAILED, "cannot create a directory for mpiexec");
   pair->agents = inf_agent_server_new (agent_dir, on_agent, pair, NULL, error);
   if (!pair->agents)
     return FALSE;

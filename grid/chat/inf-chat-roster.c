@@ -86,19 +86,16 @@ inf_chat_roster_find (const InfChatRoster *roster, const char *text, InfPeerId *
       if (!is_called (member, text))
         continue;
       if (found)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "several members are named '%s'; use an id from '/who' instead", text);
-          return FALSE;
-        }
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "several members are named '%s'; use an id from '/who' instead",
+                              text);
       found = member;
     }
   if (found)
     *ret_id = found->id;
   if (found || inf_peer_id_from_text (text, ret_id))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no member named '%s' is in this room", text);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_NOT_FOUND, "no member named '%s' is in this room", text);
 }
 
 /**

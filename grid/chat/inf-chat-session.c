@@ -266,11 +266,8 @@ handle_challenge (Connection *connection, const InfChatFrame *frame, GError **er
   };
 
   if (!g_bytes_equal (frame->descriptor, self->descriptor->bytes))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the server sent an invalid challenge for this room");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the server sent an invalid challenge for this room");
   memcpy (response.room, self->descriptor->id, sizeof response.room);
   memcpy (response.nonce, frame->nonce, sizeof response.nonce);
   g_autoptr (GBytes) signed_response = inf_signed_encode (
@@ -431,12 +428,9 @@ handle_entry (Connection *connection, GBytes *frame, GError **error)
   gint64 latest_unix_us = g_get_real_time () + MAX_CLOCK_LEAD_US;
   if (entry->time_unix_us <= 0 || entry->time_unix_us > latest_unix_us
       || entry->number > (guint64)entry->time_unix_us)
-    {
-      g_set_error_literal (
-          error, INF_ERROR, INF_ERROR_INVALID,
-          "the room's server sent an invalid time or entry number; check the clocks of both nodes");
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "the room's server sent an invalid time or entry number; check the clocks of both nodes");
   self->last_entry = entry->number;
   if (!connection->is_entered && !connection->history_unix_us
       && entry->message->verb == INF_CHAT_MESSAGE)
@@ -989,16 +983,10 @@ inf_chat_session_send (InfChatSession *session, InfChatVerb verb, const char *ta
   InfPeerId subject;
 
   if (!session->chat || !session->has_entered)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "you are not in a room");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_CANCELLED, "you are not in a room");
   if (inf_chat_outbox_count_waiting (session->outbox) >= MAX_WAITING)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                           "too many messages are waiting for the room's server; wait a moment");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "too many messages are waiting for the room's server; wait a moment");
   if (verb != INF_CHAT_MESSAGE && !find_subject (session, verb, target, &subject, error))
     return FALSE;
   guint64 number = MAX ((guint64)g_get_real_time (), session->last_sent + 1);

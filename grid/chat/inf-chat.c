@@ -459,13 +459,9 @@ inf_chat_close (InfChat *chat, const char *name, GError **error)
   InfChatServer *server = find_by_name (chat, name);
 
   if (!server)
-    {
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_NOT_FOUND,
-          "this node does not serve room '%s'; run 'infinity chat --list' to find its server",
-          name);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_NOT_FOUND,
+        "this node does not serve room '%s'; run 'infinity chat --list' to find its server", name);
   inf_chat_store_put_room (chat->store, inf_chat_server_get_descriptor (server), FALSE);
   g_ptr_array_remove_fast (chat->servers, server);
   inf_chat_server_close (server, INF_ERROR_NOT_FOUND, "the room was closed");

@@ -130,11 +130,11 @@ inf_host_disk_check_space (InfHostDisk *self, guint64 needed_bytes, GError **err
   g_autofree char *needed = g_format_size (needed_bytes);
   g_autofree char *free = g_format_size (limit_bytes - MIN (used_bytes, limit_bytes));
   g_autofree char *limit = g_format_size (limit_bytes);
-  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "not enough disk space: %s of the %s allowed for jobs is free, but the files need "
-               "%s; try other hosts or smaller files",
-               free, limit, needed);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_TOO_LARGE,
+      "not enough disk space: %s of the %s allowed for jobs is free, but the files need "
+      "%s; try other hosts or smaller files",
+      free, limit, needed);
 }
 
 /* See #InfSoftwareLimits. */

@@ -214,10 +214,7 @@ inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
     {
       g_autofree char *reason = checks[i](policy, state, request, submitter);
       if (reason)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "lease refused: %s", reason);
-          return FALSE;
-        }
+        return inf_error_set (error, INF_ERROR_REFUSED, "lease refused: %s", reason);
     }
   return TRUE;
 }

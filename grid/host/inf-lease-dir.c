@@ -189,8 +189,7 @@ check_canonical (const InfLeaseDir *dir, const char *job_path, GError **error)
 
   if (place[1] && g_str_equal (canonical, job_path))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid input path '%s'", job_path);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID, "invalid input path '%s'", job_path);
 }
 
 /* Creates one input file, directory or link in the job directory. No path can lead through a

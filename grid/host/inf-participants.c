@@ -15,12 +15,10 @@ inf_participants_resolve (InfJobContext *context, GPtrArray *participants, GErro
       if (inf_peer_id_equal (&each->peer_id, own))
         continue;
       if (!info)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                       "participant %u of the job (%s) is not a grid member known to this host",
-                       each->index, name);
-          return FALSE;
-        }
+        return inf_error_set (
+            error, INF_ERROR_NOT_FOUND,
+            "participant %u of the job (%s) is not a grid member known to this host", each->index,
+            name);
       inf_set_strv (&each->addresses, g_strdupv (info->addresses));
     }
   return TRUE;

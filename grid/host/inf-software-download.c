@@ -334,10 +334,9 @@ check_proof (InfSoftwareDownload *self, const Batch *batch, GError **error)
   inf_sha256_finish (hash, proof);
   if (sodium_memcmp (proof, batch->reply.sha256, sizeof proof) == 0)
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                       "the submitter's copy of the job's software does not match the cached one; "
-                       "the host's owner can run 'infinity cache clear'");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_CORRUPT,
+                        "the submitter's copy of the job's software does not match the cached one; "
+                        "the host's owner can run 'infinity cache clear'");
 }
 
 static void
@@ -565,11 +564,11 @@ make_space (InfSoftwareDownload *self, GError **error)
   if (used_bytes + needed_bytes <= space_bytes)
     return TRUE;
   g_autofree char *missing = g_format_size (used_bytes + needed_bytes - space_bytes);
-  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "not enough disk space: the job's files and software would exceed the host's disk "
-               "limit by %s",
-               missing);
-  return FALSE;
+  return inf_error_set (
+      error, INF_ERROR_TOO_LARGE,
+      "not enough disk space: the job's files and software would exceed the host's disk "
+      "limit by %s",
+      missing);
 }
 
 /* Succeeds without opening the entry if the manifest must be downloaded first. */

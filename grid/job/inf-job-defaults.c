@@ -18,9 +18,8 @@ refuse_task (const char *program, const InfTaskCatalog *tasks, GError **error)
 {
   g_autofree char *names = tasks ? inf_task_catalog_dup_names (tasks) : g_strdup ("");
 
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "unknown built-in task '%s'; available tasks: %s", program, *names ? names : "none");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID, "unknown built-in task '%s'; available tasks: %s",
+                        program, *names ? names : "none");
 }
 
 static InfProgramKind
@@ -131,13 +130,10 @@ connect_task_inputs (InfJobSpec *spec, const InfTask *task, GError **error)
       if (is_top ? source == INF_TASK_SOURCE_FILE : is_input_used (spec, input))
         continue;
       if (is_top || source != INF_TASK_SOURCE_MISSING)
-        {
-          g_set_error (
-              error, INF_ERROR, INF_ERROR_INVALID,
-              "%s would not read input '%s'; remove it, or pass it as the task's input file",
-              spec->program, input->name);
-          return FALSE;
-        }
+        return inf_error_set (
+            error, INF_ERROR_INVALID,
+            "%s would not read input '%s'; remove it, or pass it as the task's input file",
+            spec->program, input->name);
       inf_set_strv (&spec->args, inf_task_add_input (task, spec->args, input->name));
     }
   return TRUE;

@@ -361,11 +361,8 @@ gboolean
 inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
 {
   if (!inf_job_is_finished (job))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
-                   job->name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
+                          job->name);
   return inf_db_execute (store->db, error, "DELETE FROM jobs WHERE id = ?1",
                          INF_DB_TEXT (job->id_text))
          && delete_parts (store, job, error);

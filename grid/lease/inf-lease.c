@@ -165,16 +165,9 @@ inf_lease_verify (const InfLease *lease, const InfPublicKey *host, const InfPubl
 
   if (memcmp (&terms->host, host, sizeof *host) != 0
       || memcmp (&terms->submitter, submitter, sizeof *submitter) != 0)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                           "lease names the wrong host or submitter");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_CORRUPT, "lease names the wrong host or submitter");
   const char *deviation = find_deviation (terms, request);
   if (deviation)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "lease has %s than requested", deviation);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "lease has %s than requested", deviation);
   return TRUE;
 }

@@ -33,9 +33,8 @@ deduct (guint64 *from, guint64 amount_ucredits, InfError code, const char *what,
           = inf_credits_format_exact ((gint64)MIN (amount_ucredits, MAX_UCREDITS));
       g_autofree char *present = inf_credits_format_exact ((gint64)*from);
 
-      g_set_error (error, INF_ERROR, code, "%s credits needed, but only %s are %s", needed, present,
-                   what);
-      return FALSE;
+      return inf_error_set (error, code, "%s credits needed, but only %s are %s", needed, present,
+                            what);
     }
   *from -= amount_ucredits;
   return TRUE;
@@ -158,12 +157,10 @@ inf_account_apply (InfAccount *account, InfAccountSubject *subject, const InfEnt
   InfAccountSubject subject_after = *subject;
 
   if (entry->number != account->number + 1)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "ledger entry has number %" G_GUINT64_FORMAT ", expected %" G_GUINT64_FORMAT,
-                   entry->number, account->number + 1);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_CORRUPT,
+                          "ledger entry has number %" G_GUINT64_FORMAT
+                          ", expected %" G_GUINT64_FORMAT,
+                          entry->number, account->number + 1);
   if (memcmp (entry->previous, account->head, sizeof account->head) != 0)
     return refuse (error, INF_ERROR_CORRUPT, "ledger entry does not chain to the previous entry");
   if (!apply_amount (&after, &subject_after, entry->kind, entry->amount_ucredits, error))

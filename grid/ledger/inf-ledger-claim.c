@@ -55,10 +55,9 @@ save_claim (InfLedger *ledger, const InfLedgerClaim *claim, GError **error)
 static gboolean
 fail_closed (const Claim *claim, GError **error)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
-               "lease is already closed, with %" G_GUINT64_FORMAT " micro-credits earned",
-               claim->earned_ucredits);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_EXISTS,
+                        "lease is already closed, with %" G_GUINT64_FORMAT " micro-credits earned",
+                        claim->earned_ucredits);
 }
 
 /**
@@ -85,15 +84,12 @@ inf_ledger_record_earned (InfLedger *ledger, const InfLedgerClaim *claim, GError
     return fail_closed (&known, error);
   if (claim->prepaid_ucredits < known.prepaid_ucredits || claim->served_ms < known.served_ms
       || (known.is_billed && (!claim->is_billed || claim->served_ms != known.served_ms)))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "voucher of %" G_GUINT64_FORMAT " micro-credits after %" G_GUINT64_FORMAT
-                   " ms conflicts with %" G_GUINT64_FORMAT " after %" G_GUINT64_FORMAT
-                   " ms already recorded%s",
-                   claim->prepaid_ucredits, claim->served_ms, known.prepaid_ucredits,
-                   known.served_ms, known.is_billed ? " and billed" : "");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "voucher of %" G_GUINT64_FORMAT " micro-credits after %" G_GUINT64_FORMAT
+                          " ms conflicts with %" G_GUINT64_FORMAT " after %" G_GUINT64_FORMAT
+                          " ms already recorded%s",
+                          claim->prepaid_ucredits, claim->served_ms, known.prepaid_ucredits,
+                          known.served_ms, known.is_billed ? " and billed" : "");
   /* A voucher of a free lease changes no amount, and is wanted all the same. */
   if (!claim->voucher && claim->served_ms == known.served_ms && claim->is_billed == known.is_billed
       && claim->prepaid_ucredits == known.prepaid_ucredits)
@@ -139,21 +135,14 @@ inf_ledger_close_earned (InfLedger *ledger, const guint8 *lease_id, guint64 amou
   if (!load_claim (ledger, lease_id, &claim, &found, error))
     return FALSE;
   if (!found)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                           "no voucher is recorded for this lease");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "no voucher is recorded for this lease");
   if (claim.is_closed)
     return claim.earned_ucredits == amount_ucredits || fail_closed (&claim, error);
   if (!settlement && amount_ucredits > claim.prepaid_ucredits)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%" G_GUINT64_FORMAT
-                   " micro-credits claimed, but vouchers cover only %" G_GUINT64_FORMAT,
-                   amount_ucredits, claim.prepaid_ucredits);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "%" G_GUINT64_FORMAT
+                          " micro-credits claimed, but vouchers cover only %" G_GUINT64_FORMAT,
+                          amount_ucredits, claim.prepaid_ucredits);
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
   gboolean went_well

@@ -23,10 +23,9 @@ typedef struct
 static gboolean
 fail_unknown (const guint8 *lease_id, GError **error)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-               "no credits are reserved for lease %02x%02x%02x%02x…", lease_id[0], lease_id[1],
-               lease_id[2], lease_id[3]);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                        "no credits are reserved for lease %02x%02x%02x%02x…", lease_id[0],
+                        lease_id[1], lease_id[2], lease_id[3]);
 }
 
 static gboolean
@@ -82,11 +81,7 @@ append_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix
   if (!load_escrow (ledger, wanted->lease_id, &escrow, &found, error))
     return FALSE;
   if (found)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_EXISTS,
-                           "credits are already reserved for this lease");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_EXISTS, "credits are already reserved for this lease");
   memcpy (escrow.entry.lease_id, wanted->lease_id, sizeof escrow.entry.lease_id);
   memcpy (escrow.entry.job_id, wanted->job_id, sizeof escrow.entry.job_id);
   escrow.entry.peer = wanted->host;
@@ -128,10 +123,9 @@ inf_ledger_escrow (InfLedger *ledger, const InfLedgerEscrow *escrows, guint n_es
 static gboolean
 fail_closed (const Escrow *escrow, GError **error)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
-               "lease is already settled for %" G_GUINT64_FORMAT " micro-credits",
-               escrow->paid_ucredits);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_EXISTS,
+                        "lease is already settled for %" G_GUINT64_FORMAT " micro-credits",
+                        escrow->paid_ucredits);
 }
 
 /**
@@ -158,13 +152,10 @@ inf_ledger_note_signed (InfLedger *ledger, const guint8 *lease_id, guint64 cumul
   if (escrow.is_closed)
     return fail_closed (&escrow, error);
   if (cumulative_ucredits > escrow.subject.escrowed_ucredits)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_NO_CREDITS,
-                   "voucher of %" G_GUINT64_FORMAT " micro-credits exceeds the %" G_GUINT64_FORMAT
-                   " reserved",
-                   cumulative_ucredits, escrow.subject.escrowed_ucredits);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NO_CREDITS,
+                          "voucher of %" G_GUINT64_FORMAT
+                          " micro-credits exceeds the %" G_GUINT64_FORMAT " reserved",
+                          cumulative_ucredits, escrow.subject.escrowed_ucredits);
   if (cumulative_ucredits <= escrow.signed_ucredits)
     return TRUE;
   return inf_db_execute (ledger->db, error, "UPDATE escrows SET signed = ?2 WHERE lease = ?1",
@@ -178,13 +169,10 @@ settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, GBytes *sett
   guint64 escrowed_ucredits = escrow->subject.escrowed_ucredits;
 
   if (amount_ucredits > escrowed_ucredits)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_NO_CREDITS,
-                   "settlement of %" G_GUINT64_FORMAT
-                   " micro-credits exceeds the %" G_GUINT64_FORMAT " reserved",
-                   amount_ucredits, escrowed_ucredits);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_NO_CREDITS,
+                          "settlement of %" G_GUINT64_FORMAT
+                          " micro-credits exceeds the %" G_GUINT64_FORMAT " reserved",
+                          amount_ucredits, escrowed_ucredits);
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
   gboolean went_well

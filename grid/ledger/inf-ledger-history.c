@@ -93,11 +93,8 @@ replay_entry (InfLedger *ledger, Replay *replay, GBytes *bytes, const guint8 *st
       || memcmp (&entry.account, inf_keypair_get_public_key (ledger->owner), sizeof entry.account)
              != 0
       || !inf_entry_verify (&entry, bytes))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                           "ledger entry is not signed by the account holder");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_CORRUPT,
+                          "ledger entry is not signed by the account holder");
   return inf_account_apply (&replay->account, subject_of (replay, &entry), &entry, hash, error);
 }
 
@@ -151,10 +148,9 @@ check_escrows (InfLedger *ledger, Replay *replay, GError **error)
     }
   if (sum_ucredits == ledger->account.escrowed_ucredits)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-               "ledger '%s' is corrupt: the reserved credits do not match its entries",
-               ledger->path);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_CORRUPT,
+                        "ledger '%s' is corrupt: the reserved credits do not match its entries",
+                        ledger->path);
 }
 
 /**
@@ -174,11 +170,8 @@ inf_ledger_verify (InfLedger *ledger, GError **error)
   if (!replay_entries (ledger, &replay, error))
     return FALSE;
   if (!are_equal (&replay.account, &ledger->account))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "ledger '%s' is corrupt: the account totals do not match its entries",
-                   ledger->path);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_CORRUPT,
+                          "ledger '%s' is corrupt: the account totals do not match its entries",
+                          ledger->path);
   return check_escrows (ledger, &replay, error);
 }

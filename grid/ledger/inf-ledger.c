@@ -88,11 +88,10 @@ check_head (InfLedger *ledger, GError **error)
     return FALSE;
   if (number == ledger->account.number && memcmp (head, ledger->account.head, sizeof head) == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-               "ledger '%s' is corrupt: the last entry is number %" G_GUINT64_FORMAT
-               ", but the totals are for entry %" G_GUINT64_FORMAT,
-               ledger->path, number, ledger->account.number);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_CORRUPT,
+                        "ledger '%s' is corrupt: the last entry is number %" G_GUINT64_FORMAT
+                        ", but the totals are for entry %" G_GUINT64_FORMAT,
+                        ledger->path, number, ledger->account.number);
 }
 
 /* A new file has none yet. */

@@ -77,10 +77,7 @@ inf_input_filter_enter (InfInputFilter *filter, const char *dir, GError **error)
         level.file = inf_ignore_file_parse (text);
     }
   if (problem)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot read '%s': %s", path, problem);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_FAILED, "cannot read '%s': %s", path, problem);
   level.dir = g_build_filename (dir, "/", NULL);
   level.real_dir = g_build_filename (real_dir ? real_dir : dir, "/", NULL);
   g_array_append_val (filter->levels, level);

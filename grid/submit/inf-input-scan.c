@@ -192,28 +192,22 @@ add_path (Walk *walk, const char *source, const char *place, const char *below,
   if (!is_valid_place (walk, place))
     {
       g_autofree char *shown = g_filename_display_name (source);
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "cannot send input '%s': its name is reserved or not printable UTF-8, "
-                   "or it is nested too deeply; rename it, or add it to .infinityignore",
-                   shown);
-      return FALSE;
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "cannot send input '%s': its name is reserved or not printable UTF-8, "
+                            "or it is nested too deeply; rename it, or add it to .infinityignore",
+                            shown);
     }
   if (walk->scan->files->files->len >= INF_FILE_LIST_MAX_FILES
       || g_hash_table_size (walk->scan->files->parent_times) >= INF_FILE_LIST_MAX_FILES)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "more than %d input files; pack some of them into an archive",
-                   INF_FILE_LIST_MAX_FILES);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "more than %d input files; pack some of them into an archive",
+                          INF_FILE_LIST_MAX_FILES);
   if (S_ISDIR (info->st_mode))
     return add_directory (walk, source, place, below, info, error);
   if (inf_path_get_below (walk->working_dir, place))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "cannot send input '%s': the file would replace the working directory", source);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "cannot send input '%s': the file would replace the working directory",
+                          source);
 
   InfListedFile *file = put_entry (walk, place, INF_LISTED_FILE, info);
   file->mode = info->st_mode & 0777;
@@ -246,11 +240,8 @@ add_named (Walk *walk, const char *source, const char *place, GError **error)
     return inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read input '%s'",
                                 source);
   if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "cannot read input '%s': not a regular file or directory", source);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "cannot read input '%s': not a regular file or directory", source);
   if (S_ISDIR (info.st_mode) && !(filter = inf_input_filter_new (source, error)))
     return FALSE;
   if (S_ISDIR (info.st_mode) || !inf_job_layout_share_parent (walk->layout, place))
@@ -411,20 +402,17 @@ list_shared_paths (Walk *walk, GError **error)
   char **paths = walk->scan->shared_paths = inf_job_layout_list_shared (walk->layout);
 
   if (g_strv_length (paths) > INF_JOB_FOLDER_MAX_SHARED_PATHS)
-    {
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_TOO_LARGE,
-          "the inputs are in more than %d directories; send a directory that contains them",
-          INF_JOB_FOLDER_MAX_SHARED_PATHS);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_TOO_LARGE,
+        "the inputs are in more than %d directories; send a directory that contains them",
+        INF_JOB_FOLDER_MAX_SHARED_PATHS);
   for (; *paths; paths++)
     if (!inf_job_folder_can_hold (*paths))
       {
         g_autofree char *shown = g_filename_display_name (*paths);
-        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "a job cannot have files in '%s'; move them to another directory", shown);
-        return FALSE;
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "a job cannot have files in '%s'; move them to another directory",
+                              shown);
       }
   return TRUE;
 }
@@ -448,11 +436,10 @@ check_parents (Walk *walk, GError **error)
           const InfListedFile *file = g_hash_table_lookup (walk->entries, parent);
           if (!file || file->kind == INF_LISTED_DIRECTORY)
             continue;
-          g_set_error (
-              error, INF_ERROR, INF_ERROR_INVALID,
+          return inf_error_set (
+              error, INF_ERROR_INVALID,
               "'%s' is a directory in one input and a file or link in another; rename one of them",
               file->path);
-          return FALSE;
         }
     }
   return TRUE;

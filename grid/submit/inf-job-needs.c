@@ -90,26 +90,20 @@ add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *
 
   needs->needs_mpi |= !program || !program->is_self_contained || overrides_loader;
   if (native && !spec->image && native->machine != program->machine)
-    {
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-          "'%s' was built for a different processor architecture; rebuild it on this machine",
-          path);
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_UNSUPPORTED,
+        "'%s' was built for a different processor architecture; rebuild it on this machine", path);
   for (guint i = 0;
        program && (needs->software || !overrides_loader) && i < program->libraries->len; i++)
     {
       /* Under Open MPI's mpiexec, each process would run as a separate rank 0. */
       if (inf_library_is_mpich (program->libraries->pdata[i])
           && !(needs->software && inf_job_spec_is_one_process (spec)))
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                       "'%s' is linked with MPICH, but Infinity uses Open MPI; rebuild it with "
-                       "mpicc.openmpi",
-                       path);
-          return FALSE;
-        }
+        return inf_error_set (
+            error, INF_ERROR_UNSUPPORTED,
+            "'%s' is linked with MPICH, but Infinity uses Open MPI; rebuild it with "
+            "mpicc.openmpi",
+            path);
       if (!program->has_own_path && !needs->software)
         g_strv_builder_add (needs->libraries, program->libraries->pdata[i]);
     }

@@ -389,18 +389,12 @@ open_stdin (InfJobProgram *self, GError **error)
   if (!self->in && !self->job->spec->needs_stdin)
     return TRUE;
   if (!self->in)
-    {
-      g_set_error_literal (
-          error, INF_ERROR, INF_ERROR_FAILED,
-          "the job's standard input was lost when this node restarted; submit the job again");
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_FAILED,
+        "the job's standard input was lost when this node restarted; submit the job again");
   if (!self->net_member)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
-                           "cannot send standard input: the job network is not available");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_FAILED,
+                          "cannot send standard input: the job network is not available");
   int fd = inf_job_stdin_open (self->in, error);
   if (fd >= 0)
     inf_job_net_member_offer_stdin (self->net_member, fd);

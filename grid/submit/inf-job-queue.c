@@ -627,11 +627,8 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
   g_autofree char *log = inf_job_runner_dup_log_path (jobs->context, job);
 
   if (g_hash_table_contains (jobs->runners, job->id_text))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
-                   job->name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
+                          job->name);
   if (!inf_job_store_remove (jobs->context->job_store, job, error))
     return FALSE;
   jobs->result_store.release_outputs (jobs->result_store.writer, job);
@@ -677,17 +674,12 @@ gboolean
 inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error)
 {
   if (g_hash_table_contains (jobs->runners, job->id_text))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "job %s is still active; its result will be saved when it finishes", job->name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "job %s is still active; its result will be saved when it finishes",
+                          job->name);
   if (!job->save_error)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "job %s has no unsaved result; see 'infinity results'", job->name);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "job %s has no unsaved result; see 'infinity results'", job->name);
   if (!check_open (jobs, error))
     return FALSE;
   start_runner (jobs, job, NULL, INF_JOB_EVENT_SAVE_REQUESTED);

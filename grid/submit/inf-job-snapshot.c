@@ -292,11 +292,11 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *sto
         return FALSE;
       if (inf_object_id_equal (get_id (&current.object), get_id (&file->object)))
         continue;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "input '%s' changed after the job was submitted (large inputs are copied only "
-                   "when the job starts); submit the job again",
-                   source);
-      return FALSE;
+      return inf_error_set (
+          error, INF_ERROR_INVALID,
+          "input '%s' changed after the job was submitted (large inputs are copied only "
+          "when the job starts); submit the job again",
+          source);
     }
   return TRUE;
 }

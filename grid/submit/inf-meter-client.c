@@ -152,10 +152,9 @@ inf_meter_client_start (InfMeterClient *meter, gint64 now_us, GError **error)
       g_autofree char *needed
           = inf_credits_format_exact ((gint64)inf_price_cost (terms->price_ucredits, first_ms));
       g_autofree char *reserved = inf_credits_format_exact ((gint64)meter->escrowed_ucredits);
-      g_set_error (error, INF_ERROR, INF_ERROR_NO_CREDITS,
-                   "not enough credits: the first payment is %s, but only %s are reserved", needed,
-                   reserved);
-      return FALSE;
+      return inf_error_set (error, INF_ERROR_NO_CREDITS,
+                            "not enough credits: the first payment is %s, but only %s are reserved",
+                            needed, reserved);
     }
   meter->phase = RUNNING;
   meter->start_us = now_us;
@@ -354,21 +353,14 @@ inf_meter_client_settle_bill (InfMeterClient *meter, const InfBill *bill,
 
   g_return_val_if_fail (meter->phase == FINISHED, FALSE);
   if (memcmp (bill->lease_id, terms->lease_id, sizeof bill->lease_id) != 0)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the bill is for a different lease");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "the bill is for a different lease");
   if (bill->served_ms > meter->covers_ms
       || bill->served_ms > own_ms + (guint64)terms->step_us / 1000)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "the bill is for %" G_GUINT64_FORMAT
-                   " ms, but this node measured %" G_GUINT64_FORMAT
-                   " ms and its vouchers cover %" G_GUINT64_FORMAT " ms",
-                   bill->served_ms, own_ms, meter->covers_ms);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the bill is for %" G_GUINT64_FORMAT
+                          " ms, but this node measured %" G_GUINT64_FORMAT
+                          " ms and its vouchers cover %" G_GUINT64_FORMAT " ms",
+                          bill->served_ms, own_ms, meter->covers_ms);
   settle (meter, bill->served_ms, ret_settlement);
   return TRUE;
 }

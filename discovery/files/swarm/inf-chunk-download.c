@@ -131,9 +131,7 @@ send_frame (InfChunkDownload *self, InfChunkFrameType type, guint number)
 static gboolean
 fail_protocol (InfChunkDownload *self)
 {
-  g_set_error_literal (&self->error, INF_ERROR, INF_ERROR_CORRUPT,
-                       "the peer violated the transfer protocol");
-  return FALSE;
+  return inf_error_set (&self->error, INF_ERROR_CORRUPT, "the peer violated the transfer protocol");
 }
 
 static gboolean
@@ -171,11 +169,8 @@ store_chunk (InfChunkDownload *self)
   InfPartial *partial = self->current->partial;
 
   if (!inf_chunk_list_check (self->list, index, self->chunk, self->got_bytes))
-    {
-      g_set_error (&self->error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "checksum mismatch in chunk %u of the file", index);
-      return FALSE;
-    }
+    return inf_error_set (&self->error, INF_ERROR_CORRUPT,
+                          "checksum mismatch in chunk %u of the file", index);
   self->write_failed
       = partial && !inf_partial_put (partial, self->list, index, self->chunk, &self->error);
   if (self->write_failed)

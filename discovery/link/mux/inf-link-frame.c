@@ -84,18 +84,12 @@ parse_header (InfLinkFrameParser *parser, GError **error)
   header->type = parser->header_bytes[4];
   header->stream_id = inf_le_read (parser->header_bytes + 5, 4);
   if (header->type < INF_LINK_FRAME_OPEN || header->type > INF_LINK_FRAME_HELLO)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown link frame type %u", header->type);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "unknown link frame type %u", header->type);
   int fixed = fixed_body_bytes (header->type);
   if (header->body_bytes > INF_LINK_FRAME_MAX_BODY_BYTES
       || (fixed >= 0 && header->body_bytes != (guint32)fixed))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "link frame of type %u has invalid length %u", header->type, header->body_bytes);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "link frame of type %u has invalid length %u",
+                          header->type, header->body_bytes);
   parser->body_left = header->body_bytes;
   g_byte_array_set_size (parser->body, 0);
   return TRUE;

@@ -322,9 +322,8 @@ inf_link_mux_ping (InfLinkMux *mux)
 static gboolean
 protocol_violation (GError **error, const char *reason, guint32 stream_id)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "link protocol violation: %s on stream %u",
-               reason, stream_id);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_INVALID, "link protocol violation: %s on stream %u",
+                        reason, stream_id);
 }
 
 static gboolean

@@ -23,11 +23,7 @@ parse_address (const char *text, struct sockaddr_storage *ret_address, socklen_t
     address = g_inet_socket_address_new_from_string (
         g_network_address_get_hostname (G_NETWORK_ADDRESS (parsed)), port);
   if (!address)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid address '%s': expected IP:PORT",
-                   text);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID, "invalid address '%s': expected IP:PORT", text);
   *ret_length = g_socket_address_get_native_size (address);
   return g_socket_address_to_native (address, ret_address, sizeof *ret_address, error);
 }

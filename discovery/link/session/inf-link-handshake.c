@@ -64,9 +64,8 @@ from_text (const char *text)
 static gboolean
 fail_ssh (InfLinkSession *session, const char *prefix, GError **error)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "%s: %s", prefix,
-               ssh_get_error (session->ssh));
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_UNREACHABLE, "%s: %s", prefix,
+                        ssh_get_error (session->ssh));
 }
 
 static void
@@ -97,11 +96,9 @@ open_out_channel (InfLinkSession *session, GError **error)
   if (!inf_ssh_channel_open (session->out_channel, &max_packet_bytes, error))
     return FALSE;
   if (max_packet_bytes < MIN_PACKET_BYTES)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "the peer's maximum SSH packet size is too small (%u bytes)", max_packet_bytes);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the peer's maximum SSH packet size is too small (%u bytes)",
+                          max_packet_bytes);
   return TRUE;
 }
 
@@ -228,8 +225,7 @@ authenticate_client (InfLinkSession *session, GError **error)
   if (session->is_authenticated)
     return TRUE;
   ssh_blocking_flush (session->ssh, 100);
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the peer is not a member of this grid");
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_DENIED, "the peer is not a member of this grid");
 }
 
 static gboolean
@@ -267,9 +263,8 @@ verify_host (InfLinkSession *session, GError **error)
     inf_peer_id_of_key (&session->remote_key, &actual);
   if (has_key && inf_peer_id_equal (&actual, expected))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-               "the address belongs to a node other than %s", session->peer_name);
-  return FALSE;
+  return inf_error_set (error, INF_ERROR_UNREACHABLE, "the address belongs to a node other than %s",
+                        session->peer_name);
 }
 
 static gboolean

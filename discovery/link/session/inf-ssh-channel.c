@@ -50,19 +50,13 @@ inf_ssh_channel_open (ssh_channel channel, guint *ret_max_packet_bytes, GError *
   ssh_set_log_level (SSH_LOG_NOLOG);
   ssh_set_log_userdata (NULL);
   if (status != SSH_OK)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "cannot open an SSH channel: %s",
-                   ssh_get_error (ssh_channel_get_session (channel)));
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_UNREACHABLE, "cannot open an SSH channel: %s",
+                          ssh_get_error (ssh_channel_get_session (channel)));
   if (!limit.is_found)
-    {
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_FAILED,
-          "unsupported libssh version %s: it does not report the peer's maximum packet size",
-          ssh_version (0));
-      return FALSE;
-    }
+    return inf_error_set (
+        error, INF_ERROR_FAILED,
+        "unsupported libssh version %s: it does not report the peer's maximum packet size",
+        ssh_version (0));
   *ret_max_packet_bytes = limit.max_packet_bytes;
   return TRUE;
 }

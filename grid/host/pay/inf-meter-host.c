@@ -162,21 +162,15 @@ gboolean
 inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_us, GError **error)
 {
   if (meter->is_finished)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_EXPIRED,
-                           "cannot accept a voucher: the job has already ended on this host");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_EXPIRED,
+                          "cannot accept a voucher: the job has already ended on this host");
   if (voucher->sequence <= meter->sequence)
     return TRUE;
   if (voucher->covers_ms < meter->covers_ms)
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "voucher for %" G_GUINT64_FORMAT
-                   " ms covers less than the previous voucher for %" G_GUINT64_FORMAT " ms",
-                   voucher->covers_ms, meter->covers_ms);
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "voucher for %" G_GUINT64_FORMAT
+                          " ms covers less than the previous voucher for %" G_GUINT64_FORMAT " ms",
+                          voucher->covers_ms, meter->covers_ms);
   if (!meter->is_started)
     {
       meter->is_started = TRUE;
@@ -292,20 +286,16 @@ inf_meter_host_accept (const InfMeterHost *meter, const InfSettlement *settlemen
   InfBill bill;
 
   if (!inf_meter_host_get_bill (meter, &bill))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "cannot settle a lease whose job is still running");
-      return FALSE;
-    }
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "cannot settle a lease whose job is still running");
   if (settlement->amount_ucredits < bill.amount_ucredits)
     {
       g_autofree char *offered = inf_credits_format_exact ((gint64)settlement->amount_ucredits);
       g_autofree char *billed = inf_credits_format_exact ((gint64)bill.amount_ucredits);
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_DENIED,
+      return inf_error_set (
+          error, INF_ERROR_DENIED,
           "settlement of %s credits is below the bill of %s, which is covered by signed vouchers",
           offered, billed);
-      return FALSE;
     }
   return TRUE;
 }
