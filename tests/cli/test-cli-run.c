@@ -412,12 +412,14 @@ test_terminal_is_read (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (run->status, ==, 0);
 }
 
+/* The job's output erases an earlier bar, so only one that follows the output counts. */
 static gboolean
 has_bar (gpointer user_data)
 {
   InfCliRun *run = user_data;
+  const char *output = strstr (run->out->str, "adding");
 
-  return strstr (run->out->str, "Running [#####...............]  25%") != NULL;
+  return output && strstr (output, "Running [#####...............]  25%");
 }
 
 static void
@@ -429,7 +431,6 @@ test_terminal_gets_a_bar (Fixture *fixture, gconstpointer data)
 
   fixture->fake->on_submitted = start_running;
   run = inf_cli_run_start_on_terminal (fixture->dir, 80, data, arguments);
-  inf_cli_run_wait_for (run, has_output, run);
   inf_cli_run_wait_for (run, has_bar, run);
   inf_fake_node_set_state (fixture->fake, "done", "");
   inf_cli_run_wait (run);
