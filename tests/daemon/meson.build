@@ -22,6 +22,8 @@ test('inf-result-writer',
   executable('test-inf-result-writer', 'session/test-inf-result-writer.c', link_with: job_fixture_lib, dependencies: daemon_dep),
   suite: 'unit', protocol: 'tap', env: test_env)
 
+test('bus-methods', find_program('bus/test-methods.py'), suite: 'unit')
+
 # Tests of the HTTP interface, from a script and from a browser.
 http_suites = { 'http': 'dbus', 'web-page': 'gui' }
 foreach name, suite : http_suites
