@@ -8,34 +8,11 @@
 /* Converts a record's GVariant to JSON and back. Values are not rounded or converted: amounts stay
  * in microcredits, and times in the unit that their key names. */
 
-/* JSON names for the fields of D-Bus tuples, as documented in assets/org.infinitygrid.xml. A
- * tuple is identified by its dictionary key and its type. */
-typedef struct
-{
-  const char *key;
-  const char *type;
-  const char *names[6];
-} TupleNames;
-
-static const TupleNames tuple_names[] = {
-  { "neighbors", "(sxi)", { "peer", "rtt-us", "loss-permille" } },
-};
-
-static const TupleNames *
-find_tuple_names (GVariant *tuple, const char *key)
-{
-  for (guint i = 0; key && i < G_N_ELEMENTS (tuple_names); i++)
-    if (g_str_equal (tuple_names[i].key, key)
-        && g_str_equal (tuple_names[i].type, g_variant_get_type_string (tuple)))
-      return &tuple_names[i];
-  return NULL;
-}
-
-static JsonNode *build_node (const InfRecordType *type, GVariant *value, const char *key);
+static JsonNode *build_node (const InfRecordType *type, GVariant *value);
 
 /* The items of an array are of @type, and the members of a tuple are its fields. */
 static JsonNode *
-build_array (const InfRecordType *type, GVariant *value, const char *key)
+build_array (const InfRecordType *type, GVariant *value)
 {
   g_autoptr (JsonArray) array = json_array_new ();
   gboolean has_fields = type && g_variant_is_of_type (value, G_VARIANT_TYPE_TUPLE);
@@ -44,7 +21,7 @@ build_array (const InfRecordType *type, GVariant *value, const char *key)
     {
       g_autoptr (GVariant) child = g_variant_get_child_value (value, i);
       json_array_add_element (array,
-                              build_node (has_fields ? type->fields[i].record : type, child, key));
+                              build_node (has_fields ? type->fields[i].record : type, child));
     }
   return json_node_init_array (json_node_alloc (), array);
 }
@@ -62,33 +39,31 @@ build_dictionary (const InfRecordType *type, GVariant *value)
     {
       const InfField *field
           = type && g_variant_is_container (member) ? inf_record_find_field (type, key) : NULL;
-      json_object_set_member (object, key, build_node (field ? field->record : NULL, member, key));
+      json_object_set_member (object, key, build_node (field ? field->record : NULL, member));
     }
   return json_node_init_object (json_node_alloc (), object);
 }
 
 static JsonNode *
-build_tuple (const InfRecordType *type, GVariant *value, const char *key)
+build_tuple (const InfRecordType *type, GVariant *value)
 {
-  const TupleNames *names = find_tuple_names (value, key);
-
-  if (!names && (!type || g_variant_n_children (value) > type->n_fields))
-    return build_array (NULL, value, NULL);
-  if (!names && type->is_json_array)
-    return build_array (type, value, NULL);
+  if (!type || g_variant_n_children (value) > type->n_fields)
+    return build_array (NULL, value);
+  if (type->is_json_array)
+    return build_array (type, value);
 
   g_autoptr (JsonObject) object = json_object_new ();
   for (gsize i = 0; i < g_variant_n_children (value); i++)
     {
       g_autoptr (GVariant) child = g_variant_get_child_value (value, i);
-      json_object_set_member (object, names ? names->names[i] : type->fields[i].name,
-                              build_node (names ? NULL : type->fields[i].record, child, NULL));
+      json_object_set_member (object, type->fields[i].name,
+                              build_node (type->fields[i].record, child));
     }
   return json_node_init_object (json_node_alloc (), object);
 }
 
 static JsonNode *
-build_node (const InfRecordType *type, GVariant *value, const char *key)
+build_node (const InfRecordType *type, GVariant *value)
 {
   if (g_variant_is_of_type (value, G_VARIANT_TYPE_VARDICT))
     return build_dictionary (type, value);
@@ -97,12 +72,12 @@ build_node (const InfRecordType *type, GVariant *value, const char *key)
     case G_VARIANT_CLASS_VARIANT:
       {
         g_autoptr (GVariant) inner = g_variant_get_variant (value);
-        return build_node (type, inner, key);
+        return build_node (type, inner);
       }
     case G_VARIANT_CLASS_ARRAY:
-      return build_array (type, value, key);
+      return build_array (type, value);
     case G_VARIANT_CLASS_TUPLE:
-      return build_tuple (type, value, key);
+      return build_tuple (type, value);
     case G_VARIANT_CLASS_UINT64:
       /* json-glib has only signed integers. No real amount or size comes near the limit. */
       return json_node_init_int (json_node_alloc (),
@@ -127,7 +102,7 @@ char *
 inf_record_json_write (const InfRecordType *type, GVariant *value)
 {
   g_autoptr (GVariant) owned = g_variant_ref_sink (value);
-  g_autoptr (JsonNode) node = build_node (type, owned, NULL);
+  g_autoptr (JsonNode) node = build_node (type, owned);
 
   return inf_json_format (node, TRUE);
 }
@@ -136,7 +111,7 @@ inf_record_json_write (const InfRecordType *type, GVariant *value)
 char *
 inf_record_json_write_line (const InfRecordType *type, GVariant *value)
 {
-  g_autoptr (JsonNode) node = build_node (type, value, NULL);
+  g_autoptr (JsonNode) node = build_node (type, value);
 
   return inf_json_format (node, FALSE);
 }

@@ -24,14 +24,14 @@ unpack_coordinate (const InfField *field, gpointer member, GVariant *value, GErr
 static const InfFieldType coordinate_type = { "ad", pack_coordinate, unpack_coordinate };
 
 static const InfField neighbor_fields[] = {
-  { "id", INF_STRING (InfNeighborView, id), .help = "The full peer id" },
+  { "peer", INF_STRING (InfNeighborView, id), .help = "The full peer id" },
   { "rtt-us", INF_INT64 (InfNeighborView, rtt_us), .unit = INF_UNIT_MICROSECONDS,
     .help = "The round-trip time; -1 if unknown" },
   { "loss-permille", INF_INT32 (InfNeighborView, loss_permille),
     .help = "Unanswered probes per thousand; -1 if unknown" },
 };
 const InfRecordType inf_neighbor_view_type
-    = { "neighbor", INF_FIELDS (InfNeighborView, neighbor_fields), .is_json_array = TRUE };
+    = { "neighbor", INF_FIELDS (InfNeighborView, neighbor_fields) };
 
 static const InfField peer_fields[] = {
   { "id", INF_STRING (InfPeerView, id), .help = "The full peer id (52 characters)" },

@@ -53,13 +53,14 @@ handle_metrics (InfHttpCall *call, InfWeb *web, GError **error)
 static void
 handle_peers (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  respond (call, NULL, inf_view_list_peers (web->node, error));
+  respond (call, &inf_peer_view_type, inf_view_list_peers (web->node, error));
 }
 
 static void
 handle_peer (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  respond (call, NULL, inf_ops_get_peer (web->node, inf_http_call_get_name (call), error));
+  respond (call, &inf_peer_view_type,
+           inf_ops_get_peer (web->node, inf_http_call_get_name (call), error));
 }
 
 static void

@@ -97,6 +97,7 @@ test_peers_json (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (json_object_get_int_member (peer, "price"), ==, 1500000);
   neighbor = json_array_get_object_element (json_object_get_array_member (peer, "neighbors"), 0);
   g_assert_cmpint (json_object_get_int_member (neighbor, "rtt-us"), ==, 420);
+  g_assert_true (json_object_has_member (neighbor, "peer"));
 }
 
 static void
