@@ -247,63 +247,11 @@
     A lease is the view "lease".
 
     A request is a lease that awaits the owner's approval. Requests exist only if the policy key
-    "submitters" is "ask". A request is an a{sv}:
-      BEGIN GENERATED dictionary: pending request
-      id s                  the request id
-      submitter s           the submitter's peer id
-      submitter-name s      the submitter's name
-      program s             an installed program; empty if the submitter sends its own
-      slots u               the number of ranks
-      memory-bytes t        the requested memory (bytes)
-      seconds u             the maximum duration (seconds)
-      price t               the price per second (micro-credits)
-      max-earnings t        the price times the maximum duration (micro-credits)
-      requested-unix x      when it arrived (microseconds since 1970)
-      expires-unix x        when it is declined automatically (microseconds since 1970)
-      END GENERATED
+    "submitters" is "ask". A request is the view "pending request".
   -->
   <interface name="org.infinitygrid.Host1">
-    <!-- The owner's hosting settings. infinityd enforces them whether or not an app is running.
-           BEGIN GENERATED dictionary: settings
-           hosting b             Accept jobs; set by 'host start' and 'host stop'
-           slots u               Run up to N ranks at once; 0: one per core
-           memory-bytes t        Limit the memory of all jobs to SIZE (bytes); 0: 75% of physical
-                                 memory
-           price t               Charge each job CREDITS per second (micro-credits)
-           max-seconds u         Limit each lease to DURATION (seconds); 0: unlimited
-           grace-seconds u       Give a stopped program DURATION to exit, 5s to 90s (seconds)
-           submitter-timeout-seconds u Stop a job whose submitter is unreachable for DURATION, up to
-                                 10m (seconds); 0: 1m00s
-           offers s              Let jobs run these installed programs, comma-separated; empty: none
-           disk-bytes t          Limit the disk space of all jobs to SIZE (bytes); 0: unlimited
-           upload-rate t         Limit file uploads to SIZE per second (bytes per second); 0:
-                                 unlimited
-           download-rate t       Limit file downloads to SIZE per second (bytes per second); 0:
-                                 unlimited
-           monthly-bytes t       Limit uploads plus downloads to SIZE per month (bytes); 0:
-                                 unlimited
-           hours a(uuu)          Host only during HOURS, such as 'mon-fri 18:00-8:00, sat sun';
-                                 empty: always
-           idle-minutes u        Host only after N minutes without user activity; 0: not required
-           mains-only b          Host only on AC power
-           busy-percent u        Pause while other programs use over N percent of the CPU; 0: none
-           submitters s          Accept all submitters, only those in allow, or ask about others
-                                 (all, listed, ask)
-           allowed as            Allowed submitters as full node ids, comma-separated
-           when-paused s         Let running jobs finish or stop them when hosting pauses (finish,
-                                 stop)
-           inhibit-suspend b     Prevent suspend while jobs are running
-           internet s            Let jobs access the internet, or only these comma-separated
-                                 domains; empty: none
-           internet-inside s     Allow these domains even if they resolve to a local network
-           internet-ports s      Allow HTTP CONNECT to these ports, comma-separated
-           internet-rate t       Limit a job's internet traffic to SIZE per second; 0 is unlimited
-                                 (bytes per second)
-           internet-volume t     Limit a job's total internet traffic to SIZE; 0 is unlimited
-                                 (bytes)
-           supernode s           Serve the registry of shared files; auto serves it when needed
-                                 (auto, yes, no)
-           END GENERATED
+    <!-- The owner's hosting settings: the view "settings". infinityd enforces them whether or not
+         an app is running.
          hosting cannot be turned on while BlockedReason is set. Each range in hours is a weekday
          (1 is Monday, 7 is Sunday), a start and an end in minutes of local time (0 to 1440).
          internet is "*" for all domains; a name such as *.example.org covers subdomains. -->
@@ -336,20 +284,7 @@
     <signal name="LeaseChanged">
       <arg name="lease" type="a{sv}"/>
     </signal>
-    <!-- The sharing state:
-           BEGIN GENERATED dictionary: sharing state
-           state s               hosting (a job is running), ready, paused (by a rule or the owner),
-                                 off, or unable
-           reason s              a code that depends on state. hosting and ready: empty. off:
-                                 sharing-off. unable: no-sandbox (see BlockedReason), or Node1.State
-                                 if the node is not connected. paused: snoozed (by the owner),
-                                 outside-hours, on-battery, power-unknown, in-use, idle-unknown,
-                                 busy, shared-by-other-node, traffic-limit
-           until-unix x          when the pause is expected to end (microseconds since 1970); 0:
-                                 unknown
-           leases u              the number of jobs hosted now
-           running s             finish or stop while paused with leases; else empty
-           END GENERATED -->
+    <!-- The view "sharing state". -->
     <property name="State" type="a{sv}" access="read"/>
     <!-- Stops accepting jobs temporarily, even across restarts. UNTIL is "time" (SECONDS from
          now), "tomorrow" (the next 06:00) or "resumed" (until Resume). RUNNING says what
@@ -361,13 +296,7 @@
     </method>
     <!-- Ends a pause that Pause started. The policy's rules still apply. -->
     <method name="Resume"/>
-    <!-- Returns the readings that the policy's rules use:
-           BEGIN GENERATED dictionary: sensor readings
-           idle-seconds x        the machine's idle time; -1 if unknown
-           idle-source s         logind, terminals or empty
-           power s               the power source (unknown, mains, battery)
-           busy-percent i        the CPU use of everything except jobs; -1 if not known yet
-           END GENERATED -->
+    <!-- Returns the view "sensor readings", which the policy's rules use. -->
     <method name="GetSensors">
       <arg name="sensors" type="a{sv}" direction="out"/>
     </method>
@@ -388,19 +317,7 @@
       <arg name="leases" type="aa{sv}" direction="out"/>
     </method>
     <!-- Returns the cached software: the environments of hosted jobs, then this node's unpacked
-         images, each most recently used first. An entry has:
-           BEGIN GENERATED dictionary: cache entry
-           id s                  a hash, in hexadecimal
-           description s         the first program that used it and its directories, or an image's
-                                 name
-           kind s                layer (over this machine's /usr), root, partial or image
-           origin s              the submitter's name, or the path of an image's archive
-           files u               the number of files
-           size-bytes t          its disk space, including files that it shares with other entries
-                                 (bytes)
-           used-unix x           when a job last started with it (microseconds since 1970)
-           in-use b              whether a job is using it
-           END GENERATED -->
+         images, each most recently used first. An entry is the view "cache entry". -->
     <method name="ListCache">
       <arg name="entries" type="aa{sv}" direction="out"/>
     </method>
@@ -469,32 +386,8 @@
     A job spec is an a{sv}; docs/reference/job-file.md lists its keys. A JOB argument is a job name
     or a unique id prefix. A job is the view "job".
 
-    A task is a built-in program, described by its NAME.task file (see tasks/README.md). It is an
-    a{sv}:
-      BEGIN GENERATED dictionary: task
-      name s                the program name
-      title s               the display name, translated if possible
-      description s         one or two sentences
-      icon s                the name of a symbolic icon, or ""
-      internet b            whether its jobs request internet access by default
-      parameters aa{sv}     the fields of its form, in order
-      END GENERATED
-
-    A parameter is an a{sv}:
-      BEGIN GENERATED dictionary: task parameter
-      name s                unique within the task
-      title s               the label
-      description s         help text, or ""
-      type s                file, integer, size, text, choice, boolean
-      required b            whether it must be given
-      default s             the default as a user would type it, or ""
-      minimum x             the lowest integer or size
-      maximum x             the highest integer or size
-      choices a(ss)         the values and labels of a choice
-      option s              the argument that precedes the value, or "". A true boolean passes only
-                            the option
-      excludes s            a parameter that cannot be combined with this one, or ""
-      END GENERATED
+    A task is a built-in program, described by its NAME.task file (see tasks/README.md). It is the
+    view "task", and each of its parameters is the view "task parameter".
   -->
   <interface name="org.infinitygrid.Jobs1">
     <!-- Returns what Submit would do now, without spending or reserving anything: the view "plan". -->

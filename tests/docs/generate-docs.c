@@ -31,7 +31,7 @@
  *                           by hand, and are kept.
  *   key-file: RECORD        a Markdown table of the record's keys, with their limits
  *   settings: GROUP         a Markdown table of all keys in this group of a key file
- *   dictionary: RECORD      the record's D-Bus keys and types, indented like the marker */
+ *   dictionary: RECORD      the record's D-Bus keys and types */
 
 #define WIDTH 100
 
@@ -85,7 +85,7 @@ static const InfRecordType *const records[] = {
 };
 
 static const char *const paths[] = {
-  "assets/org.infinitygrid.xml", "cli/infinity.1",
+  "cli/infinity.1",
   "docs/reference/commands.md",  "docs/reference/job-file.md",
   "docs/reference/settings.md",  "common/views/KEYS.md",
 };
@@ -326,7 +326,7 @@ append_wrapped (GString *out, const char *text, int column)
 }
 
 static void
-write_dictionary (GString *out, const InfRecordType *type, int indent)
+write_dictionary (GString *out, const InfRecordType *type)
 {
   for (const InfField *field = type->fields; field < type->fields + type->n_fields; field++)
     {
@@ -342,10 +342,8 @@ write_dictionary (GString *out, const InfRecordType *type, int indent)
       if (field->zero_help && !field->initial)
         g_string_append_printf (text, "; %s: %s", strchr ("as", *signature) ? "empty" : "0",
                                 field->zero_help);
-      /* An XML comment cannot contain two dashes. */
-      g_string_replace (text, "--", "", 0);
-      g_string_append_printf (out, "%*s%s %s", indent, "", field->name, signature);
-      append_wrapped (out, text->str, indent + 22);
+      g_string_append_printf (out, "%s %s", field->name, signature);
+      append_wrapped (out, text->str, 22);
     }
 }
 
@@ -365,7 +363,7 @@ write_region (const GMatchInfo *match, GString *out, gpointer user_data)
   else if (g_str_equal (form, "settings"))
     write_settings (out, subject);
   else if (g_str_equal (form, "dictionary"))
-    write_dictionary (out, find_record (subject), (int)strspn (begin, " "));
+    write_dictionary (out, find_record (subject));
   else
     g_error ("unknown form '%s'", form);
   g_string_append (out, parts[5]);
