@@ -121,6 +121,8 @@ on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
                         self->driver->job->round, NULL, error);
 }
 
+/* Actions wait while the job store cannot be written. By the time they are performed, the job may
+ * have been cancelled, or have chosen other hosts. */
 static void
 on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
 {
@@ -135,11 +137,14 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       self->staging = inf_staging_start (self->hosts, action->round, self->leaser->software);
       break;
     case INF_JOB_ACTION_CHECK:
+      if (!inf_job_driver_is_at (driver, action->round, INF_JOB_CHECKING))
+        break;
       inf_job_program_prepare (self->program, self->leaser->software, self->leaser->needs_mpi);
       inf_staging_check (self->staging, action);
       break;
     case INF_JOB_ACTION_LAUNCH:
-      inf_job_program_launch (self->program);
+      if (inf_job_driver_is_at (driver, action->round, INF_JOB_LAUNCHING))
+        inf_job_program_launch (self->program);
       break;
     case INF_JOB_ACTION_TERMINATE:
       inf_job_program_terminate (self->program, action);
@@ -153,6 +158,8 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
                                  action->hosts->pdata[i]);
       break;
     case INF_JOB_ACTION_FIND_SOFTWARE:
+      if (!driver->job->is_finding_software)
+        break;
       self->search = inf_copy_watch_new (self->hosts, "reading files");
       inf_software_repair_async (driver->context, driver->job, check_retry (self),
                                  self->search->copy, on_repaired, g_object_ref (self));

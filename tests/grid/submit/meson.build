@@ -6,6 +6,11 @@ foreach path : ['inf-ignore-file', 'inf-job-log', 'inf-job-snapshot', 'inf-job-s
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
+test('inf-job-runner',
+  executable('test-inf-job-runner', 'test-inf-job-runner.c', link_with: job_fixture_lib,
+    dependencies: grid_submit_dep),
+  suite: 'unit', protocol: 'tap', env: test_env)
+
 test('inf-lease-client',
   executable('test-inf-lease-client', 'test-inf-lease-client.c', link_with: link_fixture,
     dependencies: [grid_submit_dep, ssh_dep]),
