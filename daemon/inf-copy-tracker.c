@@ -194,9 +194,3 @@ inf_copy_tracker_stop_async (InfCopyTracker *copies, GAsyncReadyCallback callbac
   if (copies->entries->len == 0)
     complete_stop_tasks (copies);
 }
-
-gboolean
-inf_copy_tracker_stop_finish (InfCopyTracker *copies, GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
-}

@@ -27,5 +27,3 @@ gboolean inf_copy_tracker_cancel (InfCopyTracker *copies, gpointer client, const
 
 void inf_copy_tracker_stop_async (InfCopyTracker *copies, GAsyncReadyCallback callback,
                                   gpointer user_data);
-gboolean inf_copy_tracker_stop_finish (InfCopyTracker *copies, GAsyncResult *result,
-                                       GError **error);

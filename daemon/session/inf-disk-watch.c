@@ -106,11 +106,6 @@ scan_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   g_task_return_boolean (task, TRUE);
 }
 
-static void
-on_ended (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-}
-
 /* Ends the largest running job if all jobs together exceed the disk limit. The files of finished
  * jobs count toward the total until they are downloaded, and so does software that is in use. */
 static void
@@ -133,7 +128,7 @@ end_largest (InfDiskWatch *self, const Scan *scan)
     return;
   g_autofree char *limit = g_format_size_full (self->limit_bytes, G_FORMAT_SIZE_IEC_UNITS);
   g_autofree char *reason = g_strdup_printf ("exceeded the host's disk limit of %s", limit);
-  inf_host_lease_end_async (largest, reason, on_ended, NULL);
+  inf_host_lease_end_async (largest, reason, NULL, NULL);
 }
 
 static void

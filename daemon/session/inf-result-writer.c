@@ -193,9 +193,8 @@ release_outputs (InfResultWriter *self, InfJob *job)
 }
 
 static gboolean
-has (InfResultWriter *self, InfJob *job, const InfJobHost *host)
+has_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host)
 {
-
   if (!g_hash_table_contains (self->pins, job->id_text))
     return FALSE;
   g_autoptr (GPtrArray) parts = list_parts (self, job, NULL);
@@ -705,7 +704,7 @@ inf_result_writer_get_store (InfResultWriter *writer)
 {
   return (InfJobResultStore){ .hold_inputs = hold_inputs,
                               .release_inputs = release_inputs,
-                              .has_outputs = has,
+                              .has_outputs = has_outputs,
                               .add_outputs = take_outputs,
                               .release_outputs = release_outputs,
                               .save = save_result,

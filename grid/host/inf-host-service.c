@@ -285,7 +285,8 @@ static void
 serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
 {
   InfHostState state = current_state (self);
-  /* A copy, because a request that waits for approval is completed again afterward. */
+  /* Fill in the defaults on a copy, because the policy may change while the request waits for
+   * approval. */
   InfLeaseRequest request = *(InfLeaseRequest *)inf_rpc_get_request (call);
   g_autoptr (GError) error = NULL;
 

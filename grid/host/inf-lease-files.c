@@ -96,7 +96,7 @@ inf_lease_files_new (InfJobContext *context, InfEndpoint *submitter, InfMeterHos
   return self;
 }
 
-/* Creates the directory, and keeps a reference to @prepare. Call this only while there is none. */
+/* Creates the lease's directory, which must not exist yet. Keeps a reference to @prepare. */
 gboolean
 inf_lease_files_open (InfLeaseFiles *self, InfLeasePrepare *prepare, GError **error)
 {
@@ -130,7 +130,8 @@ end_staging (InfLeaseFiles *self, GError *error)
     g_task_return_boolean (task, TRUE);
 }
 
-/* Takes the @error of a step, if any. Returns whether staging goes on; otherwise ends it. */
+/* Ends staging if a step failed with @error (transfer full) or the lease was stopped. Returns
+ * whether staging continues. */
 static gboolean
 end_step (InfLeaseFiles *self, GError *error)
 {
@@ -346,7 +347,8 @@ inf_lease_files_note_progress (InfLeaseFiles *self)
 {
   InfFetchProgress software;
 
-  /* The submitter may pack software for long, so only the total wait limits this step. */
+  /* The submitter may need a long time to pack software, so only the total wait limits this step.
+   */
   if (self->download && inf_software_download_is_running (self->download))
     inf_meter_host_expect (self->meter, g_get_monotonic_time (),
                            self->disk_bytes

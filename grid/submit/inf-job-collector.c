@@ -32,8 +32,7 @@ collector_free (Collector *self)
 
 static void collect (gpointer user_data);
 
-/* Reports that the download is blocked, and retries it later. Takes ownership of @self and @text.
- */
+/* Reports that the download is blocked, and retries later. Takes ownership of @self and @text. */
 static void
 wait_for_space (Collector *self, char *text)
 {

@@ -131,8 +131,6 @@ on_line (const InfProgressLine *line, gpointer user_data)
                 : line->kind == INF_PROGRESS_ANSWER ? &self->answer
                                                     : &self->summary;
 
-  if (line->kind == INF_PROGRESS_PLAIN)
-    return;
   inf_set_string (text, g_strdup (line->text ? line->text : ""));
   if (line->kind == INF_PROGRESS_STEP)
     self->fraction = line->fraction;
@@ -356,28 +354,27 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
   gboolean ran
       = inf_job_launcher_run_finish (INF_JOB_LAUNCHER (source), result, &wait_status, &error);
 
-  if (self->launcher == INF_JOB_LAUNCHER (source))
+  if (self->launcher != INF_JOB_LAUNCHER (source))
+    return;
+  self->is_running = FALSE;
+  if (self->log)
     {
-      self->is_running = FALSE;
-      if (self->log)
-        {
-          inf_job_log_end_output (self->log);
-          self->has_lost_daemon |= inf_job_log_get_epilogue (self->log)->has_lost_daemon;
-        }
-      /* mpiexec 5.0 exits with status 0 when it loses a host. */
-      if (ran && wait_status == 0
-          && (self->has_lost_daemon || inf_job_launcher_has_lost_host (self->launcher)))
-        wait_status = 1 << 8;
-      if (self->stop)
-        {
-          self->stop->wait_status = wait_status;
-          stop_reply_received (self->stop);
-        }
-      else if (ran)
-        report_exit (self, self->round, wait_status);
-      else
-        inf_job_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, self->round, NULL, error);
+      inf_job_log_end_output (self->log);
+      self->has_lost_daemon |= inf_job_log_get_epilogue (self->log)->has_lost_daemon;
     }
+  /* mpiexec 5.0 exits with status 0 when it loses a host. */
+  if (ran && wait_status == 0
+      && (self->has_lost_daemon || inf_job_launcher_has_lost_host (self->launcher)))
+    wait_status = W_EXITCODE (1, 0);
+  if (self->stop)
+    {
+      self->stop->wait_status = wait_status;
+      stop_reply_received (self->stop);
+    }
+  else if (ran)
+    report_exit (self, self->round, wait_status);
+  else
+    inf_job_driver_reply (self->driver, INF_JOB_EVENT_LAUNCH_FAILED, self->round, NULL, error);
 }
 
 /* Opens the standard input of rank 0. It is not sent through mpiexec, which reads ahead without

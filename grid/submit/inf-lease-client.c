@@ -201,7 +201,7 @@ inf_lease_client_take_reply (GTask *task, GAsyncResult *result, gpointer ret_rep
   return FALSE;
 }
 
-/* Completes a task, whose data becomes the reply. */
+/* Completes a task, and stores the reply as its data. */
 static void
 on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {

@@ -143,7 +143,7 @@ inf_host_payments_accept_voucher (InfHostPayments *self, GBytes *voucher, InfLea
 
 /**
  * inf_host_payments_make_bill:
- * @payments: of a stopped lease
+ * @self: the payments of a stopped lease
  *
  * Returns: (transfer full) (nullable): the signed bill; %NULL if the submitter never sent a voucher
  */
