@@ -289,7 +289,8 @@ add_parameter (void *data, enum MHD_ValueKind kind, const char *raw_name, const 
                                  "the query string is not valid percent-encoded UTF-8");
       return MHD_NO;
     }
-  g_hash_table_insert (call->query, g_steal_pointer (&name), g_steal_pointer (&value));
+  if (raw_value)
+    g_hash_table_insert (call->query, g_steal_pointer (&name), g_steal_pointer (&value));
   return MHD_YES;
 }
 
@@ -322,6 +323,25 @@ dup_remote_address (int fd)
       g_inet_socket_address_get_address (G_INET_SOCKET_ADDRESS (address)));
 }
 
+/* Returns whether a proxy could disagree with libmicrohttpd about where the body ends, and so pass
+ * on a request that is hidden in it. Version 0.9.75 appends a folded line to the header's name. */
+static gboolean
+has_ambiguous_length (InfHttpCall *call)
+{
+  const char *encoding = inf_http_call_get_header (call, "transfer-encoding");
+  GHashTableIter iter;
+  gpointer name;
+  guint n_headers = 0;
+
+  g_hash_table_iter_init (&iter, call->headers);
+  while (g_hash_table_iter_next (&iter, &name, NULL))
+    n_headers += g_str_has_prefix (name, "content-length")
+                 || g_str_has_prefix (name, "transfer-encoding");
+  if (encoding)
+    return n_headers > 1 || g_ascii_strcasecmp (encoding, "chunked") != 0;
+  return n_headers > (inf_http_call_get_header (call, "content-length") ? 1 : 0);
+}
+
 static enum MHD_Result
 on_headers (Request *request, const char *method, const char *target)
 {
@@ -333,6 +353,12 @@ on_headers (Request *request, const char *method, const char *target)
   call->remote_address = dup_remote_address (request->fd);
   call->caller = server->port == 0 ? INF_WEB_CALLER_OWNER : INF_WEB_CALLER_ANONYMOUS;
   MHD_get_connection_values (request->connection, MHD_HEADER_KIND, add_header, call);
+  if (has_ambiguous_length (call))
+    {
+      inf_http_call_set_problem (call, MHD_HTTP_LENGTH_REQUIRED, INF_ERROR_INVALID,
+                                 "one Content-Length is required, without Transfer-Encoding");
+      return send_response (request);
+    }
   MHD_get_connection_values (request->connection, MHD_GET_ARGUMENT_KIND, add_parameter, call);
   if (!call->status
       && inf_http_route (call, method, scheme_end ? strchrnul (scheme_end + 3, '/') : target,
