@@ -78,9 +78,15 @@ read_group (GKeyFile *file, const char *group, const InfRecordType *type, gpoint
 
       if (!field && !(g_str_equal (group, GROUP) && g_str_equal (*key, "Version")))
         return refuse_entry (*key, error);
-      if (field
-          && !(inf_field_read_key (field, record, file, group, NULL)
-               && resolve_field (field, record, folder)))
+      /* The codec's message lists the choices or the range, which the user cannot guess. */
+      if (field && (field->names || field->min))
+        {
+          if (!inf_field_read_key (field, record, file, group, error))
+            return FALSE;
+        }
+      else if (field
+               && !(inf_field_read_key (field, record, file, group, NULL)
+                    && resolve_field (field, record, folder)))
         {
           g_autofree char *place = g_strdup_printf ("[%s] %s", group, *key);
 

@@ -90,7 +90,8 @@ static gboolean
 validate_input (const InfJobInput *input, GHashTable *names, GError **error)
 {
   if (!input->name)
-    return inf_error_set (error, INF_ERROR_INVALID, "an input has no name");
+    return inf_error_set (error, INF_ERROR_INVALID, "input '%s' has no name",
+                          input->path ? input->path : "");
   if (*input->name == '/'
           ? !inf_job_folder_can_hold (input->name)
           : !inf_job_path_is_safe (input->name) && !g_str_equal (input->name, INF_JOB_INPUT_TOP))

@@ -13,7 +13,7 @@
 #define MAX_WITH 256
 
 /* The flags of a string that may be unset. */
-#define UNSET (INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE)
+#define UNSET (INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE | INF_FIELD_NOT_EMPTY)
 
 /* In a spec, a count of 0 means unset, so an option must be at least 1. */
 static GVariant *

@@ -136,6 +136,12 @@ inf_json_parse_object (const char *text, gsize size_bytes)
 {
   g_autoptr (JsonParser) parser = json_parser_new ();
 
+  /* Windows programs often write a byte order mark. */
+  if (size_bytes >= 3 && memcmp (text, "\xef\xbb\xbf", 3) == 0)
+    {
+      text += 3;
+      size_bytes -= 3;
+    }
   if (size_bytes == 0 || !g_utf8_validate (text, (gssize)size_bytes, NULL)
       || !inf_json_is_safe_to_parse (text, size_bytes, MAX_DEPTH)
       || !json_parser_load_from_data (parser, text, (gssize)size_bytes, NULL))

@@ -3,6 +3,7 @@
 #include "cli/job/inf-job-inputs.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
+#include "common/inf-error.h"
 #include "common/inf-job-folder.h"
 
 /* Converts a command line into a job spec for Jobs1.Submit. Arguments after PROGRAM pass through
@@ -53,6 +54,30 @@ add_commands (InfJobSpec *spec, char **words, gboolean has_ranks, GError **error
       words += 4;
       inf_set_strv (&command->args, take_arguments (&words, FALSE));
       g_ptr_array_add (spec->commands, command);
+    }
+  return TRUE;
+}
+
+/* infinityd checks these limits too, but its messages name the keys of the spec. */
+static gboolean
+check_programs (const InfJobSpec *spec, GError **error)
+{
+  if (spec->commands->len > INF_JOB_SPEC_MAX_COMMANDS)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "too many additional programs: %u (limit: %d)", spec->commands->len,
+                          INF_JOB_SPEC_MAX_COMMANDS);
+  for (guint i = 0; i <= spec->commands->len; i++)
+    {
+      const InfJobCommand *command = i > 0 ? spec->commands->pdata[i - 1] : NULL;
+      guint n_args = g_strv_length (inf_job_spec_get_args (spec, i));
+
+      if (n_args > INF_JOB_SPEC_MAX_ARGS)
+        return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                              "argument list too long: %u arguments (limit: %d)", n_args,
+                              INF_JOB_SPEC_MAX_ARGS);
+      if (command && command->ranks > INF_JOB_SPEC_MAX_RANKS)
+        return inf_error_set (error, INF_ERROR_INVALID, "the number of ranks must be at most %d",
+                              INF_JOB_SPEC_MAX_RANKS);
     }
   return TRUE;
 }
@@ -118,6 +143,7 @@ inf_job_request_build (const InfJobOptions *options, const InfTask *task, char *
   inf_set_strv (&spec->args, take_arguments (&rest, options->is_literal));
   spec->working_dir = inf_local_path_dup_current_dir ();
   if (!add_commands (spec, rest, inf_record_options_get (&options->fields, "ranks") != NULL, error)
+      || !check_programs (spec, error)
       || !inf_job_request_override (options, spec, task != NULL, error)
       || (task && !inf_job_inputs_add_task_files (spec, task, error)))
     return NULL;

@@ -346,7 +346,7 @@ static const InfField fields[] = {
     .help = "Connect to the grid; set by 'connect' and 'disconnect'" },
   { "web-address", INF_CHARS (InfSettings, web_address),
     .flags = INF_FIELD_KEY_FILE_ONLY | INF_FIELD_NULLABLE, .is_valid = g_hostname_is_ip_address,
-    .key = "web/address", .default_help = "this machine only",
+    .expected = "an IP address", .key = "web/address", .default_help = "this machine only",
     .help = "IP address of the HTTP server, '::' for all; set by 'web listen'" },
   { "web-port", INF_UINT16 (InfSettings, web_port), .flags = INF_FIELD_KEY_FILE_ONLY,
     .initial = 7849, .key = "web/port", .help = "HTTP port; a free one is used if it is taken" },

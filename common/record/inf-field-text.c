@@ -85,7 +85,12 @@ inf_field_parse_quantity (const InfField *field, const char *text, GError **erro
     return value;
   g_autofree char *min = inf_field_format_quantity (field, field->min);
   g_autofree char *max = inf_field_format_quantity (field, get_max (field));
-  if (get_max (field) < G_MAXINT64)
+  /* A limit that only reflects the size of the integer means nothing to the user. */
+  gboolean has_max = get_max (field) < G_MAXINT32
+                     || (get_max (field) > G_MAXUINT32 && get_max (field) < G_MAXINT64);
+  if (has_max && field->min == 0)
+    inf_field_reject (error, "must be at most %s", max);
+  else if (has_max)
     inf_field_reject (error, "must be between %s and %s", min, max);
   else if (number < (guint64)field->min)
     inf_field_reject (error, "must be at least %s", min);

@@ -364,6 +364,10 @@ check_number (const InfField *field, long double number, GError **error)
     return TRUE;
   if (number < field->min && max == G_MAXINT64)
     return inf_field_reject (error, "must be at least %" G_GINT64_FORMAT, field->min);
+  if (number > max && max == G_MAXINT64)
+    return inf_field_reject (error, "is too large");
+  if (number > max && field->min == 0)
+    return inf_field_reject (error, "must be at most %" G_GINT64_FORMAT, max);
   return inf_field_reject (error, "must be between %" G_GINT64_FORMAT " and %" G_GINT64_FORMAT,
                            field->min, max);
 }
@@ -387,6 +391,8 @@ check_text (const InfField *field, const char *text, GError **error)
   if (!field->is_valid || field->is_valid (text))
     return TRUE;
   g_autofree char *shown = inf_sanitize_line (text, -1, 80);
+  if (field->expected)
+    return inf_field_reject (error, "must be %s, not '%s'", field->expected, shown);
   return inf_field_reject (error, "cannot be '%s'", shown);
 }
 
@@ -410,6 +416,8 @@ inf_field_check (const InfField *field, GVariant *value, GError **error)
       gsize length;
       const char *text = g_variant_get_string (value, &length);
 
+      if (!length && field->flags & INF_FIELD_NOT_EMPTY)
+        return inf_field_reject (error, "cannot be empty");
       if (field->flags & INF_FIELD_SANITIZED || (!length && field->flags & INF_FIELD_NULLABLE))
         return TRUE;
       return check_length (field, length, "bytes", error) && check_text (field, text, error);

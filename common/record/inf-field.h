@@ -31,6 +31,8 @@ typedef struct
  *   before it. To extend a message, append a field with this flag.
  * @INF_FIELD_NULLABLE: zero or empty means unset, and is valid whatever the range. An empty string
  *   or byte array is stored as %NULL.
+ * @INF_FIELD_NOT_EMPTY: an empty string is rejected, even if the field is nullable. For optional
+ *   keys of a dictionary, which are left out to be unset.
  * @INF_FIELD_PATH: a local path, which is relative to the current directory in an option, and to
  *   the file's folder in a key file. The record's module resolves it.
  * @INF_FIELD_KEY_FILE_ONLY: a dictionary never has the field, so inf_record_copy() loses it
@@ -43,6 +45,7 @@ typedef enum
   INF_FIELD_OPTIONAL = 1 << 1,
   INF_FIELD_NULLABLE = 1 << 2,
   INF_FIELD_SANITIZED = 1 << 3,
+  INF_FIELD_NOT_EMPTY = 1 << 7,
   INF_FIELD_PATH = 1 << 8,
   INF_FIELD_KEY_FILE_ONLY = 1 << 9,
 } InfFieldFlags;
@@ -72,6 +75,7 @@ typedef GVariant *(*InfParseFunc) (const char *text, GError **error);
  * @max: the highest number, or the most bytes or items; 0 for no limit. A number has no range only
  *   if both are 0.
  * @is_valid: (nullable): accepts or rejects a string, or each string of a list
+ * @expected: (nullable): what @is_valid accepts, such as "an IP address"; for errors
  * @initial: the default of a number, boolean or enum
  * @initial_text: (nullable): the default of a string
  * @help: (nullable): the description in help and reference pages
@@ -100,6 +104,7 @@ struct _InfField
   gint64 min;
   gint64 max;
   gboolean (*is_valid) (const char *text);
+  const char *expected;
   gint64 initial;
   const char *initial_text;
   InfUnit unit;

@@ -122,7 +122,7 @@ parse_text (const InfField *field, const char *text, GError **error)
   else if (field->parse_option)
     return field->parse_option (text, error);
   else if (has_signature (field, "s"))
-    return g_variant_new_string (text);
+    return g_variant_new_string (!*text && field->flags & INF_FIELD_PATH ? "." : text);
   else if (has_signature (field, "as"))
     return g_variant_new_strv (&text, 1);
   else if (!has_signature (field, "b"))

@@ -25,8 +25,26 @@ inf_http_body_parse (GBytes *body, GError **error)
   return object;
 }
 
+/* Shell scripts and web forms often put a number in quotes. */
+static void
+unquote_integers (const InfRecordType *type, JsonObject *object)
+{
+  for (const InfField *field = type->fields; field < type->fields + type->n_fields; field++)
+    {
+      JsonNode *node = json_object_get_member (object, field->name);
+      gint64 number;
+
+      if ((field->type == &inf_field_uint32 || field->type == &inf_field_uint64) && node
+          && json_node_get_value_type (node) == G_TYPE_STRING
+          && g_ascii_string_to_signed (json_node_get_string (node), 10, 0, G_MAXINT64, &number,
+                                       NULL))
+        json_object_set_int_member (object, field->name, number);
+    }
+}
+
 /**
  * inf_http_body_read_job:
+ * @object: its quoted integers are replaced
  * @error: as for inf_job_spec_from_dictionary()
  *
  * Returns: (transfer full) (nullable): a job spec within the limits of its table
@@ -34,6 +52,7 @@ inf_http_body_parse (GBytes *body, GError **error)
 InfJobSpec *
 inf_http_body_read_job (JsonObject *object, GError **error)
 {
+  unquote_integers (&inf_job_spec_request_type, object);
   g_autoptr (GVariant) dictionary
       = inf_record_json_read_variant (&inf_job_spec_request_type, object, error);
 
@@ -50,7 +69,8 @@ is_sha256 (const char *text)
 
 static const InfField guest_file_fields[] = {
   { "hash_id", INF_STRING (InfGuestFile, sha256), .is_valid = is_sha256,
-    .flags = INF_FIELD_REQUIRED, .help = "The SHA-256 hash, as 64 hexadecimal digits" },
+    .expected = "a SHA-256 hash of 64 hexadecimal digits", .flags = INF_FIELD_REQUIRED,
+    .help = "The SHA-256 hash, as 64 hexadecimal digits" },
   { "file_name", INF_STRING (InfGuestFile, name), .is_valid = inf_file_name_is_safe,
     .flags = INF_FIELD_NULLABLE, .help = "A plain file name" },
   { "size", INF_UINT64 (InfGuestFile, size_bytes), .unit = INF_UNIT_BYTES },

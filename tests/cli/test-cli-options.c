@@ -134,6 +134,9 @@ test_refused (Fixture *fixture, gconstpointer command)
     { "-tag-output", "-tag-output is not supported" },
     { "--ntasks-per-node=2", "--slots" },
     { "-c0", "at least 1" },
+    { "--name ''", "--name cannot be empty" },
+    { "-N 251", "--nodes must be at most 250" },
+    { "-n 1 a : -n 999999", "the number of ranks must be at most" },
     { "-J melt", "--name" },
     { "--force=no", "takes no value" },
   };

@@ -93,6 +93,15 @@ test_rejects_invalid_files (void)
 }
 
 static void
+test_error_lists_the_choices (void)
+{
+  g_autoptr (GError) error = NULL;
+
+  g_assert_null (parse ("[Infinity Job]\nVersion=1\nProgram=a\nKind=mine\n", &error));
+  g_assert_nonnull (strstr (error->message, "Kind must be one of: builtin, own, installed"));
+}
+
+static void
 test_rejects_oversized_file (void)
 {
   g_autofree char *text = g_strnfill (INF_JOB_FILE_MAX_BYTES + 1, '#');
@@ -150,5 +159,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-file/rejects-oversized-file", test_rejects_oversized_file);
   g_test_add_func ("/job-file/too-many-inputs-are-refused", test_too_many_inputs_are_refused);
   g_test_add_func ("/job-file/round-trip-to-another-folder", test_round_trip_to_another_folder);
+  g_test_add_func ("/job-file/error-lists-choices", test_error_lists_the_choices);
   return g_test_run ();
 }

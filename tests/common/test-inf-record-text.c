@@ -77,7 +77,7 @@ test_option_errors (void)
   static const char *const cases[][2] = {
     { "--fast true", "--fast: expected 'yes' or 'no', not 'true'" },
     { "--slots x", "--slots: 'x' is not a whole number" },
-    { "--slots 5", "--slots must be between 0 and 4" },
+    { "--slots 5", "--slots must be at most 4" },
     { "--grace 3m", "--grace must be between 5s and 2m" },
     { "--grace 30", "--grace: '30' is not a valid duration" },
     { "--rate 5B", "--rate must be at least 1K" },

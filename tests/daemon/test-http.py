@@ -89,6 +89,11 @@ def test_jobs(node):
     for job in ({}, {"program": ""}, {"program": "taskadd", "nodes": "many"},
                 {"program": "taskadd", "color": "red"}, {"program": "taskadd", "nodes": 2 ** 32 + 1}, [], 7):
         assert node.post("/api/jobs", job)[0] == 400, job
+    # A byte order mark and a quoted number are accepted, so the error is about the range.
+    status, _, problem = node.call("POST", "/api/jobs", '{"program": "taskadd", "nodes": "251"}'.encode("utf-8-sig"),
+                                   Content_Type="application/json")
+    assert status == 400 and "'nodes' must be at most 250" in problem["detail"], (status, problem)
+    assert node.get("/api/jobs?limit") == []
     for command in ([2 ** 32 + 1, "true", []], [1, "true"]):
         status, _, problem = node.post("/api/jobs", {"program": "true", "ranks": 1, "commands": [command]})
         assert status == 400 and "invalid job spec: 'commands'" in str(problem), (status, problem)
@@ -262,6 +267,18 @@ def test_a_file_shrinks(node):
             answer.read()
             raise AssertionError("all of it came")
     assert node.get("/api/node")["name"] == "oak"
+
+
+def test_ambiguous_length(node):
+    """The connection is closed, so that a request that is hidden in the body is not served."""
+    hidden = b"GET /api/node/health HTTP/1.1\r\nHost: localhost\r\n\r\n"
+    for rest in (b"Content-Length:\r\n %d\r\n\r\n" % len(hidden),
+                 b"Content-Length: %d\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n" % (5 + len(hidden)),
+                 b"Transfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n"):
+        with node.connect() as client:
+            client.sendall(b"POST /api/jobs HTTP/1.1\r\nHost: localhost\r\n" + rest + hidden)
+            received = client.makefile("rb").read()
+        assert received.startswith(b"HTTP/1.1 4") and b"200 OK" not in received, (rest, received)
 
 
 def test_endless_requests(node):
@@ -585,7 +602,7 @@ TESTS = (test_connections_do_not_leak, test_unauthenticated_bodies_are_discarded
          test_guest_redirects_are_not_followed, test_endless_guest_response, test_metrics, test_prometheus_accepts_the_metrics,
          test_only_files_support_ranges, test_anonymous_clients_do_not_evict_downloads, test_long_polls_are_evicted,
          test_disconnecting_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,
-         test_a_file_shrinks)
+         test_ambiguous_length, test_a_file_shrinks)
 
 
 def main():

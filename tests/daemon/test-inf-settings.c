@@ -88,7 +88,7 @@ test_error_names_the_invalid_key (Fixture *fixture, gconstpointer data)
     { "[rules]\npause-stops=stop\n", "pause-stops" },
     { "[host]\nallowed=oak;\n", "allowed" },
     { "[internet]\ninside=*\n", "inside" },
-    { "[web]\naddress=oak\n", "address" },
+    { "[web]\naddress=oak\n", "address must be an IP address" },
     { "[host]\nsubmiters=listed\n", "[host] submiters" },
     { "[hots]\nsubmitters=listed\n", "[hots] submitters" },
     { "[join]\nnmae=a\n", "[join] nmae" },

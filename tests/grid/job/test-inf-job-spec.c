@@ -91,6 +91,14 @@ test_error_messages (void)
   assert_refused ("{'program': <'taskadd'>, 'nodes': <uint32 9999>}", INF_ERROR_INVALID, "nodes");
   assert_refused ("{'program': <'taskadd'>, 'retries': <uint32 99>}", INF_ERROR_INVALID, "retries");
   assert_refused ("{'program': <'taskadd'>, 'name': <'../x'>}", INF_ERROR_INVALID, "../x");
+  assert_refused ("{'program': <'/a'>, 'name': <''>}", INF_ERROR_INVALID, "'name' cannot be empty");
+  assert_refused ("{'program': <'/a'>, 'to': <''>}", INF_ERROR_INVALID, "'to' cannot be empty");
+  assert_refused ("{'program': <'/a'>, 'image': <''>}", INF_ERROR_INVALID,
+                  "'image' cannot be empty");
+  assert_refused ("{'program': <'/a'>, 'working-dir': <''>}", INF_ERROR_INVALID,
+                  "'working-dir' cannot be empty");
+  assert_refused ("{'program': <'/a'>, 'home-dir': <''>}", INF_ERROR_INVALID,
+                  "'home-dir' cannot be empty");
   assert_refused ("{'program': <'taskadd'>, 'env': <['A']>}", INF_ERROR_INVALID, "'A'");
   assert_refused ("{'program': <'taskadd'>, 'env': <['-x=1']>}", INF_ERROR_INVALID, "'-x=1'");
   assert_refused ("{'program': <'taskadd'>, 'inputs': <[('a', 'b')]>}", INF_ERROR_INVALID, "'a'");
