@@ -165,7 +165,7 @@ test_checkpoint_is_retrieved (void)
 {
   grid_write_script (grid, "saver",
                      "trap 'echo 7 > restart.1' TERM; echo up; sleep 1000 & wait; wait");
-  grid_refused (grid, 1, "5 to 90", "fir", "host", "set", "--grace-period", "4s", NULL);
+  grid_refused (grid, 1, "between 5s and 90s", "fir", "host", "set", "--grace-period", "4s", NULL);
   grid_must (grid, "fir", "host", "set", "--grace-period", "6s", NULL);
   g_autoptr (InfLabProcess) run
       = grid_spawn (grid, "oak", "saver", "run", "--host", "fir", "--to",
