@@ -1,6 +1,7 @@
 #include "common/inf-job-file.h"
 
 #include "common/inf-error.h"
+#include "common/inf-job-paths.h"
 
 #include <string.h>
 
@@ -149,6 +150,42 @@ test_round_trip_to_another_folder (void)
   g_assert_true (again->nodes == 7 && !again->has_slots && !again->has_retries);
 }
 
+static void
+assert_needs_confirmation (const char *lines)
+{
+  g_autofree char *text = g_strconcat ("[Infinity Job]\nVersion=1\nProgram=true\n"
+                                       "WorkingDirectory=.\n",
+                                       lines, NULL);
+  g_autoptr (InfJobSpec) spec = inf_job_file_parse (text, strlen (text), "/nonexistent/job", NULL);
+
+  g_test_message ("%s", lines);
+  g_assert_nonnull (spec);
+  g_autoptr (GPtrArray) paths = inf_job_paths_list ("/nonexistent/job/a.infinity-job", spec, NULL);
+  g_assert_cmpuint (paths->len, ==, 1);
+  const InfJobPath *path = paths->pdata[0];
+  g_assert_cmpstr (path->path, ==, "/nonexistent/private");
+  g_assert_cmpint (path->risk, ==, INF_JOB_PATH_OUTSIDE);
+}
+
+/* This fails if a new option names a path that inf_job_paths_list() does not know. */
+static void
+test_every_path_is_reviewed (void)
+{
+  for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
+    {
+      const InfField *field = &inf_job_spec_type.fields[i];
+
+      /* The working directory is not sent. */
+      if (!field->key || !(field->flags & INF_FIELD_PATH)
+          || g_str_equal (field->name, "working-dir"))
+        continue;
+      g_autofree char *line = g_strconcat (field->key, "=../private\n", NULL);
+      assert_needs_confirmation (line);
+    }
+  assert_needs_confirmation ("[Input 1]\nPath=../private\n");
+  assert_needs_confirmation ("[Program 2]\nRanks=1\nProgram=../private\n");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -160,5 +197,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-file/too-many-inputs-are-refused", test_too_many_inputs_are_refused);
   g_test_add_func ("/job-file/round-trip-to-another-folder", test_round_trip_to_another_folder);
   g_test_add_func ("/job-file/error-lists-choices", test_error_lists_the_choices);
+  g_test_add_func ("/job-file/every-path-is-reviewed", test_every_path_is_reviewed);
   return g_test_run ();
 }
