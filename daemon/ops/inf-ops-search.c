@@ -39,7 +39,7 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfOp *op = user_data;
   GError *error = NULL;
-  gboolean has_more;
+  gboolean has_more = FALSE;
   g_autoptr (GPtrArray) wanted = g_ptr_array_new ();
   g_autoptr (GPtrArray) findings
       = inf_registry_search_finish (INF_REGISTRY (source), result, &has_more, &error);

@@ -94,10 +94,8 @@ result_dir (InfNode *node, InfJob *job)
 /* Reports a finished job as still saving until its final state is synced to disk, so that a
  * power failure cannot undo what a client saw. */
 static InfJobState
-get_reported_state (InfNode *node, InfJob *job)
+get_reported_state (InfJobQueue *jobs, InfJob *job)
 {
-  InfJobQueue *jobs = inf_node_get_jobs (node);
-
   return jobs && inf_job_queue_is_finishing (jobs, job) ? INF_JOB_SAVING : job->state;
 }
 
@@ -122,7 +120,9 @@ GVariant *
 inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
 {
   const InfJobSpec *spec = job->spec;
-  InfJobState state = get_reported_state (node, job);
+  /* The node may have disconnected since the job was submitted. */
+  InfJobQueue *jobs = inf_node_get_jobs (node);
+  InfJobState state = get_reported_state (jobs, job);
   gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
   /* Only a finished job can have a result, so skip the file system check for others. */
   g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : NULL;
@@ -170,7 +170,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .copied_to = job->copied_to,
     .notice = job->notice,
     .has_lost_outputs = job->has_lost_outputs,
-    .log_bytes = inf_job_queue_get_log_size_bytes (inf_node_get_jobs (node), job),
+    .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
     .skipped = skipped_paths,
     .has_skipped = skipped != NULL,
     .n_skipped = skipped ? skipped->len : 0,
