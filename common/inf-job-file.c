@@ -205,7 +205,7 @@ make_relative (const char *path, const char *folder)
   return g_strdup (path);
 }
 
-/* Changes the paths in @record. Leaves out the keys that say nothing. */
+/* Makes the paths in @record relative. Omits empty values, and limits that are 0 (unset). */
 static void
 write_group (GKeyFile *file, const char *group, const InfRecordType *type, gpointer record,
              const char *folder)

@@ -212,7 +212,7 @@ write_log (InfJobWatch *watch, GBytes *bytes, gboolean is_error, GError **error)
 /* Handles a write error, usually a closed pipe. Like any program in a pipeline, `run` then stops
  * its work. */
 static void
-give_up_output (InfJobWatch *watch, GError *error)
+handle_write_error (InfJobWatch *watch, GError *error)
 {
   if (!(watch->flags & INF_JOB_WATCH_CANCEL))
     {
@@ -248,7 +248,7 @@ on_read_log (gpointer user_data)
   else if (write_log (watch, bytes, is_error, &error))
     return G_SOURCE_CONTINUE;
   else
-    give_up_output (watch, error);
+    handle_write_error (watch, error);
   show_progress (watch);
   check_over (watch);
   watch->read_source = 0;
@@ -363,7 +363,7 @@ inf_job_watch_new (InfJobWatchFlags flags, GError **error)
   watch->closed_handler = g_signal_connect (inf_client_get_connection (inf_connection_open (NULL)),
                                             "closed", G_CALLBACK (on_closed), watch);
   watch->trap = inf_signal_trap_new (TRUE, on_signal, watch);
-  /* SIGPIPE would kill this process before it could cancel the job. See give_up_output(). */
+  /* SIGPIPE would kill this process before it could cancel the job. See handle_write_error(). */
   signal (SIGPIPE, SIG_IGN);
   return watch;
 }

@@ -12,9 +12,9 @@ struct _InfLogReader
 {
   InfDBusJobs1 *jobs;
   char *job;
-  GUnixFDList *files; /* the log and its offsets; NULL until the job has a log */
+  GUnixFDList *files; /* the log, and the offsets where its stream switches; NULL at first */
   guint64 offset;
-  guint64 n_turns; /* how often the log has switched streams before @offset */
+  guint64 n_switches; /* how often the log has switched streams before @offset */
 };
 
 /* @jobs must outlive the reader. @job is a name or id prefix. */
@@ -38,7 +38,7 @@ inf_log_reader_free (InfLogReader *reader)
 
 /* Returns: the offset at which the current stream ends, if that is known yet */
 static guint64
-read_turn (int fd, guint64 index)
+read_switch_offset (int fd, guint64 index)
 {
   guint64 offset;
 
@@ -58,7 +58,7 @@ GBytes *
 inf_log_reader_next (InfLogReader *reader, gboolean *ret_is_error, GError **error)
 {
   g_autoptr (GUnixFDList) files = NULL;
-  guint64 turn;
+  guint64 switch_offset;
 
   if (!reader->files
       && !inf_dbus_jobs1_call_open_log_sync (reader->jobs, reader->job, NULL, NULL, &files, NULL,
@@ -73,9 +73,9 @@ inf_log_reader_next (InfLogReader *reader, gboolean *ret_is_error, GError **erro
   /* Get the size first, because only the offsets below it are certain to have been written. */
   off_t log_bytes = lseek (fds[0], 0, SEEK_END);
   guint64 end = (guint64)MAX (log_bytes, (off_t)reader->offset);
-  while ((turn = read_turn (fds[1], reader->n_turns)) <= reader->offset)
-    reader->n_turns++;
-  gsize size_bytes = (gsize)MIN (MIN (end, turn) - reader->offset, READ_SIZE_BYTES);
+  while ((switch_offset = read_switch_offset (fds[1], reader->n_switches)) <= reader->offset)
+    reader->n_switches++;
+  gsize size_bytes = (gsize)MIN (MIN (end, switch_offset) - reader->offset, READ_SIZE_BYTES);
   g_autofree char *data = g_malloc (size_bytes);
   gssize n_read = pread (fds[0], data, size_bytes, (off_t)reader->offset);
   if (n_read < 0)
@@ -84,6 +84,6 @@ inf_log_reader_next (InfLogReader *reader, gboolean *ret_is_error, GError **erro
       return NULL;
     }
   reader->offset += (guint64)n_read;
-  *ret_is_error = reader->n_turns % 2 == 1;
+  *ret_is_error = reader->n_switches % 2 == 1;
   return g_bytes_new_take (g_steal_pointer (&data), (gsize)n_read);
 }

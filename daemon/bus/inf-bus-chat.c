@@ -9,48 +9,48 @@
 typedef struct
 {
   guint id;
-  GHashTable *visits; /* the hash table of all sessions, including this one */
+  GHashTable *sessions; /* the hash table of all sessions, including this one */
   GDBusConnection *connection;
   InfChatSession *session;
-} Visit;
+} ClientSession;
 
 static void
-visit_free (gpointer data)
+client_session_free (gpointer data)
 {
-  Visit *session = data;
+  ClientSession *entry = data;
 
-  g_signal_handlers_disconnect_by_data (session->connection, session);
-  g_signal_handlers_disconnect_by_data (session->session, session);
-  inf_chat_session_end (session->session);
-  g_object_unref (session->session);
-  g_object_unref (session->connection);
-  g_free (session);
+  g_signal_handlers_disconnect_by_data (entry->connection, entry);
+  g_signal_handlers_disconnect_by_data (entry->session, entry);
+  inf_chat_session_end (entry->session);
+  g_object_unref (entry->session);
+  g_object_unref (entry->connection);
+  g_free (entry);
 }
 
 static void
 on_client_gone (GDBusConnection *connection, gboolean vanished, GError *error, gpointer user_data)
 {
-  Visit *session = user_data;
+  ClientSession *entry = user_data;
 
-  g_hash_table_remove (session->visits, GUINT_TO_POINTER (session->id));
+  g_hash_table_remove (entry->sessions, GUINT_TO_POINTER (entry->id));
 }
 
 static void
 on_event (InfChatSession *source, GVariant *event, gpointer user_data)
 {
-  Visit *session = user_data;
+  ClientSession *entry = user_data;
 
-  g_dbus_connection_emit_signal (session->connection, NULL, INF_BUS_OBJECT_PATH, INTERFACE, "Event",
-                                 g_variant_new ("(u@a{sv})", session->id, event), NULL);
+  g_dbus_connection_emit_signal (entry->connection, NULL, INF_BUS_OBJECT_PATH, INTERFACE, "Event",
+                                 g_variant_new ("(u@a{sv})", entry->id, event), NULL);
 }
 
 static InfChatSession *
 find_session (InfOp *op, guint id, GError **error)
 {
-  Visit *visit = g_hash_table_lookup (op->context, GUINT_TO_POINTER (id));
+  ClientSession *entry = g_hash_table_lookup (op->context, GUINT_TO_POINTER (id));
 
-  if (visit && visit->connection == op->client)
-    return visit->session;
+  if (entry && entry->connection == op->client)
+    return entry->session;
   inf_error_set (error, INF_ERROR_NOT_FOUND, "no chat session %u on this connection", id);
   return NULL;
 }
@@ -63,15 +63,15 @@ handle_enter (InfOp *op, const char *room, GError **error)
 
   if (!chat)
     return;
-  Visit *visit = g_new0 (Visit, 1);
-  visit->id = ++last_id;
-  visit->visits = op->context;
-  visit->connection = g_object_ref (op->client);
-  visit->session = inf_chat_session_new (chat, *room ? room : NULL);
-  g_hash_table_insert (visit->visits, GUINT_TO_POINTER (visit->id), visit);
-  g_signal_connect (visit->connection, "closed", G_CALLBACK (on_client_gone), visit);
-  g_signal_connect (visit->session, "event", G_CALLBACK (on_event), visit);
-  inf_op_return (op, g_variant_new_uint32 (visit->id), NULL);
+  ClientSession *entry = g_new0 (ClientSession, 1);
+  entry->id = ++last_id;
+  entry->sessions = op->context;
+  entry->connection = g_object_ref (op->client);
+  entry->session = inf_chat_session_new (chat, *room ? room : NULL);
+  g_hash_table_insert (entry->sessions, GUINT_TO_POINTER (entry->id), entry);
+  g_signal_connect (entry->connection, "closed", G_CALLBACK (on_client_gone), entry);
+  g_signal_connect (entry->session, "event", G_CALLBACK (on_event), entry);
+  inf_op_return (op, g_variant_new_uint32 (entry->id), NULL);
 }
 
 static void
@@ -125,10 +125,10 @@ GDBusInterfaceSkeleton *
 inf_bus_chat_new (InfNode *node)
 {
   InfDBusChat1 *skeleton = inf_dbus_chat1_skeleton_new ();
-  GHashTable *visits = g_hash_table_new_full (NULL, NULL, NULL, visit_free);
+  GHashTable *sessions = g_hash_table_new_full (NULL, NULL, NULL, client_session_free);
 
-  g_object_set_data_full (G_OBJECT (skeleton), "visits", visits,
+  g_object_set_data_full (G_OBJECT (skeleton), "sessions", sessions,
                           (GDestroyNotify)g_hash_table_unref);
-  inf_bus_add_methods (skeleton, methods, node, visits);
+  inf_bus_add_methods (skeleton, methods, node, sessions);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

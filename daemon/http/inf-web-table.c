@@ -81,7 +81,7 @@ inf_web_handle_entry (InfHttpCall *call, InfWeb *web, GError **error)
 /* A failed If-Match or If-None-Match returns status 412 (RFC 9110, section 13.1.1). Takes
  * ownership of @error. */
 static void
-refuse_change (InfOp *op, GError *error)
+send_write_error (InfOp *op, GError *error)
 {
   InfHttpCall *call = op->call;
 
@@ -121,12 +121,12 @@ read_condition (InfHttpCall *call, guint64 *version, const guint64 **ret_version
  *
  * Returns: (transfer none) (nullable): the operation */
 static InfOp *
-begin_change (InfHttpCall *call, InfWeb *web, InfOpValueFunc send, guint64 *version,
-              const guint64 **ret_version, GError **error)
+begin_write (InfHttpCall *call, InfWeb *web, InfOpValueFunc send, guint64 *version,
+             const guint64 **ret_version, GError **error)
 {
   InfOp *op = inf_http_call_begin_op (call, web->node, send);
 
-  op->on_error = refuse_change;
+  op->on_error = send_write_error;
   if (!web->key_prefix || g_str_has_prefix (inf_http_call_get_name (call), web->key_prefix))
     return read_condition (call, version, ret_version, error) ? op : NULL;
   inf_error_set (error, INF_ERROR_DENIED, "this job can only write keys that start with %s",
@@ -150,7 +150,7 @@ inf_web_handle_put (InfHttpCall *call, InfWeb *web, GError **error)
   const guint64 *if_version = NULL;
   guint64 version;
   guint ttl_s = 0;
-  InfOp *op = begin_change (call, web, send_version, &version, &if_version, error);
+  InfOp *op = begin_write (call, web, send_version, &version, &if_version, error);
 
   if (op && inf_http_call_get_number (call, "ttl-s", &ttl_s, error))
     inf_ops_put_key (op, inf_http_call_get_name (call), inf_http_call_get_body (call), ttl_s,
@@ -163,7 +163,7 @@ inf_web_handle_delete (InfHttpCall *call, InfWeb *web, GError **error)
 {
   const guint64 *if_version = NULL;
   guint64 version;
-  InfOp *op = begin_change (call, web, NULL, &version, &if_version, error);
+  InfOp *op = begin_write (call, web, NULL, &version, &if_version, error);
 
   if (op)
     inf_ops_delete_key (op, inf_http_call_get_name (call), if_version, error);

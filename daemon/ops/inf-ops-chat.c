@@ -41,16 +41,16 @@ inf_ops_close_room (InfNode *node, const char *room, GError **error)
 }
 
 static void
-add_row (GVariantBuilder *rows, const InfChatListing *place, const InfChatAttendee *seen)
+add_row (GVariantBuilder *rows, const InfChatListing *listing, const InfChatAttendee *attendee)
 {
-  g_autofree char *moderator = inf_peer_id_to_short (&place->descriptor->moderator_id);
+  g_autofree char *moderator = inf_peer_id_to_short (&listing->descriptor->moderator_id);
   const InfChatMemberView row = {
-    .room = place->descriptor->name,
-    .server = place->server_name,
+    .room = listing->descriptor->name,
+    .server = listing->server_name,
     .moderator = moderator,
-    .member = seen ? seen->name : NULL,
-    .transport = seen ? inf_chat_transport_names[seen->transport] : NULL,
-    .since_unix = seen ? seen->since_unix_us : 0,
+    .member = attendee ? attendee->name : NULL,
+    .transport = attendee ? inf_chat_transport_names[attendee->transport] : NULL,
+    .since_unix = attendee ? attendee->since_unix_us : 0,
   };
 
   g_variant_builder_add_value (rows, inf_record_to_variant (&inf_chat_member_view_type, &row));
@@ -59,16 +59,16 @@ add_row (GVariantBuilder *rows, const InfChatListing *place, const InfChatAttend
 static void
 on_listed (GObject *source, GAsyncResult *result, gpointer op)
 {
-  g_autoptr (GPtrArray) places = inf_chat_find_finish (result, NULL);
+  g_autoptr (GPtrArray) listings = inf_chat_find_finish (result, NULL);
   GVariantBuilder rows = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
 
-  for (guint i = 0; i < places->len; i++)
+  for (guint i = 0; i < listings->len; i++)
     {
-      const InfChatListing *place = places->pdata[i];
-      if (place->people->len == 0)
-        add_row (&rows, place, NULL);
-      for (guint k = 0; k < place->people->len; k++)
-        add_row (&rows, place, place->people->pdata[k]);
+      const InfChatListing *listing = listings->pdata[i];
+      if (listing->people->len == 0)
+        add_row (&rows, listing, NULL);
+      for (guint k = 0; k < listing->people->len; k++)
+        add_row (&rows, listing, listing->people->pdata[k]);
     }
   inf_op_return (op, g_variant_builder_end (&rows), NULL);
 }

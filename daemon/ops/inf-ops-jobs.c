@@ -42,7 +42,7 @@ inf_ops_plan (InfNode *node, GVariant *dictionary, GError **error)
 /* Begins a copy that is cancelled if the client disconnects. Otherwise a killed client would leave
  * a job that costs credits without the user knowing. */
 static gboolean
-begin_attended_copy (InfOp *op, const char *copy_id, GError **error)
+begin_cancellable_copy (InfOp *op, const char *copy_id, GError **error)
 {
   if (!inf_op_begin_copy (op, copy_id, error))
     return FALSE;
@@ -98,7 +98,7 @@ inf_ops_preview (InfOp *op, GVariant *dictionary, const char *copy_id, GError **
       = inf_op_own (op, inf_ops_read_spec (op->node, dictionary, error), inf_record_unref);
 
   inf_op_set_data (op, &(Preview){ spec }, sizeof (Preview));
-  if (spec && begin_attended_copy (op, copy_id, error))
+  if (spec && begin_cancellable_copy (op, copy_id, error))
     inf_op_run_in_thread (op, preview_in_thread, return_preview);
 }
 
@@ -146,7 +146,7 @@ inf_ops_submit (InfOp *op, InfJobSpec *spec, InfJobStdin *in, const char *copy_i
   g_autoptr (InfJobStdin) owned = in;
 
   inf_op_set_data (op, &describe, sizeof describe);
-  if (begin_attended_copy (op, copy_id, error))
+  if (begin_cancellable_copy (op, copy_id, error))
     inf_job_queue_submit_async (inf_node_get_jobs (op->node), spec, g_steal_pointer (&owned),
                                 op->copy, on_submitted, op);
 }
@@ -272,7 +272,7 @@ typedef struct
 } Listing;
 
 static gboolean
-describe_some (gpointer user_data)
+describe_batch (gpointer user_data)
 {
   InfOp *op = user_data;
   Listing *listing = op->data;
@@ -317,7 +317,7 @@ list_jobs (InfOp *op, const char *filter, guint offset, guint limit, gboolean ha
   inf_op_own (op, listing->rows, (GDestroyNotify)inf_job_rows_free);
   listing->builder = inf_op_own (op, g_variant_builder_new (G_VARIANT_TYPE ("aa{sv}")),
                                  (GDestroyNotify)g_variant_builder_unref);
-  inf_op_add_timeout (op, 0, describe_some);
+  inf_op_add_timeout (op, 0, describe_batch);
 }
 
 void

@@ -61,7 +61,7 @@ inf_ops_search (InfOp *op, const char *const *terms, GError **error)
 /* Returns new search terms that select the files shared by the members named @name. If no live
  * member has that name, the terms select the files of the HTTP guest with that name. */
 static char **
-name_node (InfNode *node, const char *name)
+make_node_terms (InfNode *node, const char *name)
 {
   g_autoptr (GPtrArray) members = inf_gossip_list (inf_node_get_gossip (node));
   GPtrArray *terms = g_ptr_array_new ();
@@ -117,7 +117,7 @@ inf_ops_search_matching (InfOp *op, const char *hashes, const char *file_name,
     return;
   const char *by_name[] = { file_name, NULL };
   g_auto (GStrv) terms = search.hashes[0] ? g_strdupv (search.hashes)
-                         : !file_name     ? name_node (op->node, node_name)
+                         : !file_name     ? make_node_terms (op->node, node_name)
                                           : g_strdupv ((char **)by_name);
   inf_ops_search (op, (const char *const *)terms, error);
 }
@@ -170,7 +170,7 @@ choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GErro
 static gboolean
 has_member (GPtrArray *findings, const InfObjectId *id, GError **error)
 {
-  const InfResource *guests = NULL;
+  const InfResource *on_guest = NULL;
 
   for (guint i = 0; i < findings->len; i++)
     {
@@ -179,13 +179,13 @@ has_member (GPtrArray *findings, const InfObjectId *id, GError **error)
         continue;
       if (!*finding->resource->address)
         return TRUE;
-      guests = finding->resource;
+      on_guest = finding->resource;
     }
-  if (!guests)
+  if (!on_guest)
     return TRUE;
   return inf_error_set (error, INF_ERROR_NOT_FOUND,
                         "cannot download this file: only the HTTP guest '%s' at %s has it",
-                        guests->guest, guests->address);
+                        on_guest->guest, on_guest->address);
 }
 
 /* Returns the destination path. Inside a folder, the file gets the requested name, else its name
