@@ -104,7 +104,6 @@ create_property (const char *name, const char *type)
       return g_param_spec_boolean (name, NULL, NULL, FALSE, flags);
     case 'i':
       return g_param_spec_int (name, NULL, NULL, G_MININT, G_MAXINT, 0, flags);
-    case 'y':
     case 'q':
     case 'u':
       return g_param_spec_uint (name, NULL, NULL, 0, G_MAXUINT, 0, flags);

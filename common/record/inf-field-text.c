@@ -55,6 +55,38 @@ inf_field_parse_integer (const InfField *field, const char *text, GError **error
   return value;
 }
 
+/* Uses the largest of @units that divides @number. @steps are the factors between them. */
+static char *
+format_with_unit (gint64 number, const char *units, const int *steps)
+{
+  for (; units[1] && number % *steps == 0; units++)
+    number /= *steps++;
+  return g_strdup_printf ("%" G_GINT64_FORMAT "%c", number, *units);
+}
+
+/* Returns: (transfer full): @number as it is written in an option, such as "10M" or "30s" */
+static char *
+format_quantity (const InfField *field, gint64 number)
+{
+  switch (number == 0 ? INF_UNIT_NONE : field->unit)
+    {
+    case INF_UNIT_BYTES:
+    case INF_UNIT_BYTES_PER_SECOND:
+      return format_with_unit (number, "BKMGT", (const int[]){ 1024, 1024, 1024, 1024 });
+    case INF_UNIT_MICROSECONDS:
+      number = (number - 1) / G_USEC_PER_SEC + 1;
+      G_GNUC_FALLTHROUGH;
+    case INF_UNIT_SECONDS:
+      return format_with_unit (number, "smhd", (const int[]){ 60, 60, 24 });
+    case INF_UNIT_MICROCREDITS:
+      if (number % INF_UCREDITS_PER_CREDIT != 0)
+        return inf_credits_format_exact (number);
+      return g_strdup_printf ("%" G_GINT64_FORMAT, number / INF_UCREDITS_PER_CREDIT);
+    default:
+      return g_strdup_printf ("%" G_GINT64_FORMAT, number);
+    }
+}
+
 /**
  * inf_field_parse_quantity:
  * @text: untrusted; a size, a duration or credits as in inf-quantity.c, depending on the unit
@@ -83,8 +115,8 @@ inf_field_parse_quantity (const InfField *field, const char *text, GError **erro
   GVariant *value = number <= G_MAXINT64 / factor ? new_integer (field, number * factor) : NULL;
   if (value)
     return value;
-  g_autofree char *min = inf_field_format_quantity (field, field->min);
-  g_autofree char *max = inf_field_format_quantity (field, get_max (field));
+  g_autofree char *min = format_quantity (field, field->min);
+  g_autofree char *max = format_quantity (field, get_max (field));
   /* A limit that only reflects the size of the integer means nothing to the user. */
   gboolean has_max = get_max (field) < G_MAXINT32
                      || (get_max (field) > G_MAXUINT32 && get_max (field) < G_MAXINT64);
@@ -97,38 +129,6 @@ inf_field_parse_quantity (const InfField *field, const char *text, GError **erro
   else
     inf_field_reject (error, "is too large");
   return NULL;
-}
-
-/* Uses the largest of @units that divides @number. @steps are the factors between them. */
-static char *
-format_with_unit (gint64 number, const char *units, const int *steps)
-{
-  for (; units[1] && number % *steps == 0; units++)
-    number /= *steps++;
-  return g_strdup_printf ("%" G_GINT64_FORMAT "%c", number, *units);
-}
-
-/* Returns: (transfer full): @number as it is written in an option, such as "10M" or "30s" */
-char *
-inf_field_format_quantity (const InfField *field, gint64 number)
-{
-  switch (number == 0 ? INF_UNIT_NONE : field->unit)
-    {
-    case INF_UNIT_BYTES:
-    case INF_UNIT_BYTES_PER_SECOND:
-      return format_with_unit (number, "BKMGT", (const int[]){ 1024, 1024, 1024, 1024 });
-    case INF_UNIT_MICROSECONDS:
-      number = (number - 1) / G_USEC_PER_SEC + 1;
-      G_GNUC_FALLTHROUGH;
-    case INF_UNIT_SECONDS:
-      return format_with_unit (number, "smhd", (const int[]){ 60, 60, 24 });
-    case INF_UNIT_MICROCREDITS:
-      if (number % INF_UCREDITS_PER_CREDIT != 0)
-        return inf_credits_format_exact (number);
-      return g_strdup_printf ("%" G_GINT64_FORMAT, number / INF_UCREDITS_PER_CREDIT);
-    default:
-      return g_strdup_printf ("%" G_GINT64_FORMAT, number);
-    }
 }
 
 /* Returns: (transfer full): the default of @field, as the help of an option gives it */
@@ -147,5 +147,5 @@ inf_field_format_default (const InfField *field)
     return g_strdup (field->initial_text ?: field->zero_help ?: "none");
   if (field->zero_help && field->initial == 0)
     return g_strconcat ("0, which means ", field->zero_help, NULL);
-  return inf_field_format_quantity (field, field->initial);
+  return format_quantity (field, field->initial);
 }

@@ -51,10 +51,8 @@ init_integer (const InfField *field, gpointer member)
     *(gint64 *)member = field->initial;
   else if (field->size == sizeof (gint32))
     *(gint32 *)member = (gint32)field->initial;
-  else if (field->size == sizeof (guint16))
-    *(guint16 *)member = (guint16)field->initial;
   else
-    *(guint8 *)member = (guint8)field->initial;
+    *(guint16 *)member = (guint16)field->initial;
 }
 
 static void
@@ -70,7 +68,6 @@ pack_boolean (const InfField *field, gconstpointer member)
 }
 
 const InfFieldType inf_field_boolean = { "b", pack_boolean, unpack_number, NULL, init_integer };
-const InfFieldType inf_field_uint8 = { "y", pack_number, unpack_number, NULL, init_integer };
 const InfFieldType inf_field_uint16 = { "q", pack_number, unpack_number, NULL, init_integer };
 const InfFieldType inf_field_int32 = { "i", pack_number, unpack_number, NULL, init_integer };
 const InfFieldType inf_field_uint32 = { "u", pack_number, unpack_number, NULL, init_integer };
@@ -337,8 +334,6 @@ get_number (GVariant *value)
 {
   switch (g_variant_classify (value))
     {
-    case G_VARIANT_CLASS_BYTE:
-      return g_variant_get_byte (value);
     case G_VARIANT_CLASS_UINT16:
       return g_variant_get_uint16 (value);
     case G_VARIANT_CLASS_INT32:
@@ -409,7 +404,7 @@ inf_field_check (const InfField *field, GVariant *value, GError **error)
 {
   const char *signature = g_variant_get_type_string (value);
 
-  if (strchr ("yqiuxtd", *signature))
+  if (strchr ("qiuxtd", *signature))
     return check_number (field, get_number (value), error);
   if (*signature == 's')
     {

@@ -129,7 +129,6 @@ struct _InfField
 #define INF_IS(S, m, CType) __builtin_types_compatible_p (typeof (((S *)0)->m), CType)
 
 #define INF_BOOLEAN(S, m) INF_MEMBER (S, m, inf_field_boolean, INF_IS (S, m, gboolean))
-#define INF_UINT8(S, m) INF_MEMBER (S, m, inf_field_uint8, INF_IS (S, m, guint8))
 #define INF_UINT16(S, m) INF_MEMBER (S, m, inf_field_uint16, INF_IS (S, m, guint16))
 #define INF_INT32(S, m) INF_MEMBER (S, m, inf_field_int32, INF_IS (S, m, gint32))
 #define INF_UINT32(S, m) INF_MEMBER (S, m, inf_field_uint32, INF_IS (S, m, guint32))
@@ -156,10 +155,9 @@ struct _InfField
 /* A gboolean that says whether the dictionary has the key, for when no value can mean "unset". */
 #define INF_PRESENCE(S, m) .presence = offsetof (S, m) + 1
 
-extern const InfFieldType inf_field_boolean, inf_field_uint8, inf_field_uint16, inf_field_int32,
-    inf_field_uint32, inf_field_int64, inf_field_uint64, inf_field_double, inf_field_enum,
-    inf_field_string, inf_field_chars, inf_field_strv, inf_field_bytes, inf_field_fixed_bytes,
-    inf_field_dictionary;
+extern const InfFieldType inf_field_boolean, inf_field_uint16, inf_field_int32, inf_field_uint32,
+    inf_field_int64, inf_field_uint64, inf_field_double, inf_field_enum, inf_field_string,
+    inf_field_chars, inf_field_strv, inf_field_bytes, inf_field_fixed_bytes, inf_field_dictionary;
 
 gboolean inf_field_check (const InfField *field, GVariant *value, GError **error);
 gboolean inf_field_reject (GError **error, const char *format, ...) G_GNUC_PRINTF (2, 3);

@@ -29,8 +29,8 @@ is_left_to_caller (const InfField *field)
 }
 
 /* Returns: (transfer full) (nullable): the value of the option in help; %NULL for a flag */
-char *
-inf_field_dup_placeholder (const InfField *field)
+static char *
+dup_placeholder (const InfField *field)
 {
   if (field->placeholder || has_signature (field, "b"))
     return g_strdup (field->placeholder);
@@ -48,7 +48,7 @@ inf_field_dup_placeholder (const InfField *field)
 static GOptionEntry
 make_entry (const InfField *field, Value *value)
 {
-  char *placeholder = inf_field_dup_placeholder (field);
+  char *placeholder = dup_placeholder (field);
   g_autofree char *initial = inf_field_format_default (field);
   GString *help = g_string_new (field->help);
 

@@ -23,6 +23,5 @@ GVariant *inf_record_options_parse (const InfRecordOptions *options, GError **er
 void inf_record_options_clear (InfRecordOptions *options);
 
 GVariant *inf_option_parse_list (const char *text, GError **error);
-char *inf_field_dup_placeholder (const InfField *field);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfRecordOptions, inf_record_options_clear)

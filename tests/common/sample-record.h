@@ -19,7 +19,7 @@ typedef enum
 typedef struct
 {
   gboolean flag;
-  guint8 byte;
+  guint16 small;
   guint16 port;
   int status;
   guint count;
@@ -53,7 +53,7 @@ check_sample (gpointer record, GError **error)
 {
   const Sample *sample = record;
 
-  return sample->byte <= sample->count || inf_field_reject (error, "'byte' exceeds 'count'");
+  return sample->small <= sample->count || inf_field_reject (error, "'small' exceeds 'count'");
 }
 
 static const InfField host_fields[] = {
@@ -66,7 +66,7 @@ static const char *const color_names[] = { "red", "green", NULL };
 
 static const InfField sample_fields[] = {
   { "flag", INF_BOOLEAN (Sample, flag), .initial = TRUE },
-  { "byte", INF_UINT8 (Sample, byte) },
+  { "small", INF_UINT16 (Sample, small) },
   { "port", INF_UINT16 (Sample, port), .min = 1024, .flags = INF_FIELD_NULLABLE },
   { "status", INF_INT32 (Sample, status), .min = -1, .max = 255, .initial = -1 },
   { "count", INF_UINT32 (Sample, count), .min = 1, .max = 10, .initial = 3 },

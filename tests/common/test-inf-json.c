@@ -118,7 +118,7 @@ test_round_trip (void)
   for (guint i = 0; i < G_N_ELEMENTS (sample_types); i++)
     assert_round_trip (
         &sample_types[i],
-        "{\"flag\":false,\"byte\":5,\"port\":65535,\"status\":-1,\"count\":10,"
+        "{\"flag\":false,\"small\":5,\"port\":65535,\"status\":-1,\"count\":10,"
         "\"offset\":-9007199254740993,\"size-bytes\":9223372036854775807,\"progress\":0.5,"
         "\"color\":\"red\",\"text\":\"größe\",\"word\":\"\",\"reason\":\"\",\"words\":[\"a\"],"
         "\"data\":[255],\"id\":[1,2,3,4],\"first\":{\"name\":\"ada\",\"slots\":4},"
@@ -141,7 +141,8 @@ test_errors_name_the_field (void)
     { STRICT, "{\"count\": 1.5}", "'count' must be an integer" },
     { STRICT, "{\"count\": 11}", "'count' must be between 1 and 10" },
     { STRICT, "{\"count\": 4294967297}", "'count' cannot be 4294967297" },
-    { STRICT, "{\"byte\": 256}", "'byte' cannot be 256" },
+    { STRICT, "{\"small\": 65536}", "'small' cannot be 65536" },
+    { STRICT, "{\"data\": [256]}", "'data' item 1 cannot be 256" },
     { STRICT, "{\"size-bytes\": -1}", "'size-bytes' cannot be -1" },
     { STRICT, "{\"progress\": \"1\"}", "'progress' must be a number" },
     { STRICT, "{\"words\": \"a\"}", "'words' must be an array" },

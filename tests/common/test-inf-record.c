@@ -34,7 +34,7 @@ test_round_trip (void)
       g_autoptr (Sample) copy = inf_message_decode (&sample_types[i], bytes, &error);
 
       g_assert_no_error (error);
-      g_assert_true (copy->flag == TRUE && copy->byte == 5 && copy->port == 2000);
+      g_assert_true (copy->flag == TRUE && copy->small == 5 && copy->port == 2000);
       g_assert_true (copy->status == 255 && copy->count == 10 && copy->offset == G_MININT64);
       g_assert_true (copy->size_bytes == G_MAXINT64 && copy->progress == 0.5 && copy->color == RED);
       g_assert_cmpstr (copy->text, ==, text);
@@ -85,7 +85,7 @@ test_errors_name_the_field (void)
     { "'first': <1>", "'first' is an invalid host: must have type r, not i" },
     { "'first': <('a',)>", "'first' is an invalid host: 'slots' is missing" },
     { "'hosts': <[('a', @u 5)]>", "'hosts' has an invalid host: 'slots' must be between 1 and 4" },
-    { "'byte': <@y 4>", "'byte' exceeds 'count'" },
+    { "'small': <@q 4>", "'small' exceeds 'count'" },
     { "'cuont': <@u 1>", "unknown key 'cuont'" },
   };
 

@@ -14,7 +14,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 
       if (!sample)
         continue;
-      g_assert_true (sample->count >= 1 && sample->count <= 10 && sample->byte <= sample->count);
+      g_assert_true (sample->count >= 1 && sample->count <= 10 && sample->small <= sample->count);
       g_assert_true (sample->progress >= -1 && sample->progress <= 1 && sample->color <= GREEN);
       g_assert_true (strlen (sample->text) <= 8 && strlen (sample->reason) <= 6);
       g_assert_true (sample->hosts->len <= 2 && sample->first.slots >= 1);
