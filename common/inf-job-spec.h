@@ -128,8 +128,6 @@ extern const InfRecordType inf_job_input_type, inf_job_command_type;
 extern const char *const inf_program_kind_names[];
 
 InfJobSpec *inf_job_spec_new (InfProgramKind kind, const char *program);
-#define inf_job_spec_ref inf_record_ref
-#define inf_job_spec_unref inf_record_unref
 InfJobSpec *inf_job_spec_from_dictionary (GVariant *dictionary, GError **error);
 GVariant *inf_job_spec_to_dictionary (const InfJobSpec *spec);
 GVariant *inf_job_spec_new_time_limit (guint64 seconds, GError **error);

@@ -280,7 +280,7 @@ writing_free (gpointer data)
   g_free (writing->to);
   g_strfreev (writing->puts);
   g_hash_table_unref (writing->values);
-  inf_job_spec_unref (writing->spec);
+  inf_record_unref (writing->spec);
   g_string_free (writing->notice, TRUE);
   g_free (writing);
 }
@@ -558,7 +558,7 @@ finish_saving (Saving *saving)
       release_outputs (saving->writer, saving->job);
       g_task_return_boolean (saving->task, TRUE);
     }
-  inf_job_unref (saving->job);
+  inf_record_unref (saving->job);
   g_object_unref (saving->task);
   inf_result_writer_free (saving->writer);
   g_free (saving);
@@ -666,7 +666,7 @@ save_result (InfResultWriter *self, InfJob *job, GTask *task)
   writing->rounds = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   writing->log = g_strdup (job->log_path);
   writing->to = parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
-  writing->spec = inf_job_spec_ref (job->spec);
+  writing->spec = inf_record_ref (job->spec);
   writing->notice = g_string_new (job->notice);
   if (inf_job_get_end_state (job) == INF_JOB_DONE)
     writing->puts = g_strdupv (job->spec->puts);
@@ -678,7 +678,7 @@ save_result (InfResultWriter *self, InfJob *job, GTask *task)
 
   Saving *saving = g_new0 (Saving, 1);
   saving->writer = g_rc_box_acquire (self);
-  saving->job = inf_job_ref (job);
+  saving->job = inf_record_ref (job);
   saving->task = task;
   saving->n_awaited = 1;
   g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_written, saving);

@@ -247,7 +247,7 @@ read_jobs (InfDbQuery *query)
 
   if (!rows)
     return NULL;
-  jobs = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_unref);
+  jobs = g_ptr_array_new_with_free_func (inf_record_unref);
   for (guint i = 0; i < inf_job_rows_get_n (rows); i++)
     {
       InfJob *job = inf_job_rows_read (rows, i);
@@ -306,7 +306,7 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
     }
   InfJob *first = jobs->pdata[0];
   if (jobs->len == 1 || g_str_equal (first->name, text) || g_str_equal (first->id_text, text))
-    return inf_job_ref (first);
+    return inf_record_ref (first);
   g_autofree char *names = name_candidates (jobs);
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job '%s' is ambiguous: it matches %s", text,
                names);

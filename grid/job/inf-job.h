@@ -106,8 +106,6 @@ typedef struct _InfJob
 
 InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec,
                      gint64 unix_us);
-#define inf_job_ref inf_record_ref
-#define inf_job_unref inf_record_unref
 
 GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
 gint64 inf_job_grace_us (gint64 limit_us);
@@ -144,4 +142,4 @@ void inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_o
 extern const InfRecordType inf_job_type;
 InfJob *inf_job_decode (GBytes *bytes, InfJobSpec *spec, GError **error);
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJob, inf_job_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJob, inf_record_unref)

@@ -38,7 +38,7 @@ inf_job_driver_finalize (GObject *object)
   inf_job_driver_suspend (self);
   g_ptr_array_unref (self->waiting_actions);
   g_object_unref (self->cancellable);
-  inf_job_unref (self->job);
+  inf_record_unref (self->job);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_job_driver_parent_class)->finalize (object);
 }
@@ -83,7 +83,7 @@ inf_job_driver_new (InfJobContext *context, InfJob *job)
   InfJobDriver *self = g_object_new (INF_TYPE_JOB_DRIVER, NULL);
 
   self->context = inf_job_context_ref (context);
-  self->job = inf_job_ref (job);
+  self->job = inf_record_ref (job);
   return self;
 }
 

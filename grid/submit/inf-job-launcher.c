@@ -57,7 +57,7 @@ inf_job_launcher_finalize (GObject *object)
   g_object_unref (self->cancellable);
   inf_mpiexec_output_free (self->filter);
   g_clear_pointer (&self->software, inf_record_unref);
-  inf_job_unref (self->job);
+  inf_record_unref (self->job);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_job_launcher_parent_class)->finalize (object);
 }
@@ -95,7 +95,7 @@ inf_job_launcher_new (InfJobContext *context, InfJob *job, InfSoftware *software
   InfJobLauncher *self = g_object_new (INF_TYPE_JOB_LAUNCHER, NULL);
 
   self->context = inf_job_context_ref (context);
-  self->job = inf_job_ref (job);
+  self->job = inf_record_ref (job);
   self->software = software ? inf_record_ref (software) : NULL;
   self->needs_mpi = needs_mpi;
   self->round = job->round;

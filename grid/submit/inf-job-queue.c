@@ -207,7 +207,7 @@ on_finished (InfJobDriver *driver, InfJobQueue *self)
   Ending *ending = g_new0 (Ending, 1);
 
   ending->jobs = g_object_ref (self);
-  ending->job = inf_job_ref (driver->job);
+  ending->job = inf_record_ref (driver->job);
   inf_db_when_saved (on_end_saved, ending);
 }
 
@@ -345,7 +345,7 @@ submission_free (gpointer data)
 {
   Submission *submission = data;
 
-  inf_job_spec_unref (submission->spec);
+  inf_record_unref (submission->spec);
   g_clear_pointer (&submission->in, inf_job_stdin_free);
   inf_copy_unref (submission->copy);
   inf_job_context_unref (submission->context);
@@ -353,7 +353,7 @@ submission_free (gpointer data)
   inf_image_pin_free (submission->image);
   g_clear_pointer (&submission->snapshot, g_bytes_unref);
   g_clear_pointer (&submission->skipped, g_ptr_array_unref);
-  g_clear_pointer (&submission->job, inf_job_unref);
+  g_clear_pointer (&submission->job, inf_record_unref);
   g_free (submission);
 }
 
@@ -480,7 +480,7 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
   Submission *submission = g_new0 (Submission, 1);
   GError *error = NULL;
 
-  submission->spec = inf_job_spec_ref (spec);
+  submission->spec = inf_record_ref (spec);
   submission->in = in;
   submission->copy = inf_copy_ref (copy);
   submission->context = inf_job_context_ref (jobs->context);
@@ -539,7 +539,7 @@ inf_job_queue_get (InfJobQueue *jobs, const char *text, GError **error)
   if (!stored)
     return NULL;
   InfJob *running = running_job (jobs, stored);
-  return running ? inf_job_ref (running) : g_steal_pointer (&stored);
+  return running ? inf_record_ref (running) : g_steal_pointer (&stored);
 }
 
 /**
@@ -568,7 +568,7 @@ inf_job_queue_read (InfJobQueue *jobs, const InfJobRows *rows, guint index)
   g_autoptr (InfJob) stored = inf_job_rows_read (rows, index);
   InfJob *running = stored ? running_job (jobs, stored) : NULL;
 
-  return running ? inf_job_ref (running) : g_steal_pointer (&stored);
+  return running ? inf_record_ref (running) : g_steal_pointer (&stored);
 }
 
 guint64

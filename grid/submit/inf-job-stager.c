@@ -40,7 +40,7 @@ hashing_free (Hashing *hashing)
   g_bytes_unref (hashing->snapshot);
   inf_staged_files_free (hashing->staged);
   inf_store_unref (hashing->store);
-  inf_job_spec_unref (hashing->spec);
+  inf_record_unref (hashing->spec);
   inf_copy_unref (hashing->copy);
   g_clear_pointer (&hashing->earlier, g_ptr_array_unref);
   g_free (hashing->task_path);
@@ -192,7 +192,7 @@ inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot, 
   Hashing *hashing = g_new0 (Hashing, 1);
 
   hashing->store = inf_store_ref (store);
-  hashing->spec = inf_job_spec_ref (spec);
+  hashing->spec = inf_record_ref (spec);
   hashing->snapshot = g_bytes_ref (snapshot);
   if (spec->kind == INF_PROGRAM_BUILTIN)
     hashing->task_path = inf_paths_helper (spec->program);

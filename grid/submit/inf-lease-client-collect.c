@@ -34,7 +34,7 @@ typedef struct
 static void
 collect_free (Collect *collect)
 {
-  inf_job_spec_unref (collect->spec);
+  inf_record_unref (collect->spec);
   inf_record_unref (collect->outputs);
   g_ptr_array_unref (collect->all_clients);
   inf_file_list_unref (collect->wanted);
@@ -259,7 +259,7 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrAr
   collect->files = inf_files_ref_for_peer (client->context->files,
                                            inf_endpoint_get_peer_id (client->endpoint));
   collect->pins = inf_store_pins_new (collect->store);
-  collect->spec = inf_job_spec_ref (spec);
+  collect->spec = inf_record_ref (spec);
   collect->all_clients = g_ptr_array_ref (all_clients);
   g_task_set_task_data (task, collect, (GDestroyNotify)collect_free);
   inf_lease_client_start_polling (client);

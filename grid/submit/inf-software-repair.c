@@ -35,7 +35,7 @@ query_free (gpointer data)
   Query *query = data;
 
   inf_job_context_unref (query->context);
-  inf_job_spec_unref (query->spec);
+  inf_record_unref (query->spec);
   g_bytes_unref (query->snapshot);
   g_strfreev (query->missing);
   g_strfreev (query->added_earlier);
@@ -239,7 +239,7 @@ inf_software_repair_async (InfJobContext *context, InfJob *job, const char *no_r
 
   const Query query = {
     .context = inf_job_context_ref (context),
-    .spec = inf_job_spec_ref (job->spec),
+    .spec = inf_record_ref (job->spec),
     .snapshot = snapshot,
     .missing = g_strdupv ((char **)job->missing),
     .added_earlier = g_strdupv ((char **)job->added),
@@ -275,7 +275,7 @@ learning_free (gpointer data)
   Learning *learning = data;
 
   g_free (learning->cache_dir);
-  inf_job_spec_unref (learning->spec);
+  inf_record_unref (learning->spec);
   g_strfreev (learning->items);
   g_free (learning);
 }
@@ -307,7 +307,7 @@ inf_software_repair_learn (InfJobContext *context, InfJob *job, const char *cons
     return;
   g_autoptr (GTask) task = g_task_new (NULL, NULL, NULL, NULL);
   Learning learning = { g_strdup (inf_software_finder_get_cache_dir (context->software_finder)),
-                        inf_job_spec_ref (job->spec), g_steal_pointer (&items) };
+                        inf_record_ref (job->spec), g_steal_pointer (&items) };
   g_task_set_task_data (task, g_memdup2 (&learning, sizeof learning), learning_free);
   g_task_run_in_thread (task, learn_in_thread);
 }

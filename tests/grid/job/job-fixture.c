@@ -30,7 +30,7 @@ job_fixture_init (JobFixture *fixture, guint nodes, guint retries, gboolean wait
 void
 job_fixture_clear (JobFixture *fixture)
 {
-  g_clear_pointer (&fixture->job, inf_job_unref);
+  g_clear_pointer (&fixture->job, inf_record_unref);
   g_clear_pointer (&fixture->actions, g_free);
 }
 
@@ -153,7 +153,7 @@ job_fixture_restart (JobFixture *fixture)
   InfJob *job = inf_job_decode (record, fixture->job->spec, &error);
 
   g_assert_no_error (error);
-  inf_job_unref (fixture->job);
+  inf_record_unref (fixture->job);
   fixture->job = job;
   fixture->now_us = 5;
 }

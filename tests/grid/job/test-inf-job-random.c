@@ -321,7 +321,7 @@ restart (World *world)
   g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, world->job);
   job = inf_job_decode (record, world->job->spec, &error);
   g_assert_no_error (error);
-  inf_job_unref (world->job);
+  inf_record_unref (world->job);
   world->job = job;
   for (guint i = 0; i < world->answers->len; i++)
     {
@@ -466,7 +466,7 @@ live_one_life (guint32 seed)
     deliver (&world, 0);
   assert_all_is_over (&world);
   InfJobState state = world.job->state;
-  inf_job_unref (world.job);
+  inf_record_unref (world.job);
   return state;
 }
 

@@ -65,7 +65,7 @@ tear_down (Fixture *fixture, gconstpointer data)
     g_thread_yield ();
   g_clear_pointer (&fixture->skipped, g_ptr_array_unref);
   g_clear_pointer (&fixture->manifest, inf_manifest_unref);
-  inf_job_spec_unref (fixture->spec);
+  inf_record_unref (fixture->spec);
   inf_copy_unref (fixture->copy);
   inf_store_unref (fixture->store);
   g_assert_true (inf_tree_remove (fixture->dir, NULL));

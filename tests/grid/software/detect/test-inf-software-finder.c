@@ -62,7 +62,7 @@ tear_down (Fixture *f, gconstpointer data)
   g_unsetenv ("DPKG_ADMINDIR");
   shell (f, "rm -rf @");
   g_free (f->top);
-  inf_job_spec_unref (f->spec);
+  inf_record_unref (f->spec);
   inf_record_unref (f->software);
   g_string_chunk_free (f->strings);
 }
