@@ -86,8 +86,10 @@ static const InfRecordType *const records[] = {
 
 static const char *const paths[] = {
   "cli/infinity.1",
-  "docs/reference/commands.md",  "docs/reference/job-file.md",
-  "docs/reference/settings.md",  "common/views/KEYS.md",
+  "docs/reference/commands.md",
+  "docs/reference/job-file.md",
+  "docs/reference/settings.md",
+  "common/views/KEYS.md",
 };
 
 static const InfRecordType *
