@@ -66,28 +66,26 @@ preview_in_thread (InfOp *op, GError **error)
   return inf_op_own (op, preview->view, inf_record_unref) != NULL;
 }
 
-/* Returns: (transfer floating): @value with the plan, which needs the software's architecture */
-static GVariant *
-add_plan (InfNode *node, InfJobSpec *spec, InfPreviewView *value)
-{
-  g_clear_pointer (&spec->software, g_variant_unref);
-  if (value->has_software)
-    spec->software
-        = g_variant_ref_sink (inf_record_to_variant (&inf_software_view_type, &value->software));
-  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (node), spec);
-  inf_record_update (&inf_plan_view_type, &value->plan, inf_view_describe_plan (plan, spec), NULL);
-  return inf_record_to_variant (&inf_preview_view_type, value);
-}
-
+/* Adds the plan last, because it needs the software's architecture. */
 static gboolean
 return_preview (InfOp *op, GError **error)
 {
   const Preview *preview = op->data;
+  InfJobSpec *spec = preview->spec;
+  InfPreviewView *view = preview->view;
 
   /* The node may have disconnected in the meantime. */
   if (!inf_view_require_grid (op->node, error))
     return FALSE;
-  inf_op_return (op, add_plan (op->node, preview->spec, preview->view), NULL);
+  g_clear_pointer (&spec->software, g_variant_unref);
+  if (view->has_software)
+    spec->software
+        = g_variant_ref_sink (inf_record_to_variant (&inf_software_view_type, &view->software));
+  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (op->node), spec);
+  if (!inf_record_update (&inf_plan_view_type, &view->plan, inf_view_describe_plan (plan, spec),
+                          error))
+    return FALSE;
+  inf_op_return (op, inf_record_to_variant (&inf_preview_view_type, view), NULL);
   return TRUE;
 }
 
@@ -277,10 +275,16 @@ describe_batch (gpointer user_data)
   InfOp *op = user_data;
   Listing *listing = op->data;
   InfJobQueue *jobs = inf_node_get_jobs (op->node);
-  /* The node may have disconnected since the last batch. */
-  guint n_rows = jobs && listing->rows ? inf_job_rows_get_n (listing->rows) : 0;
+  guint n_rows = listing->rows ? inf_job_rows_get_n (listing->rows) : 0;
   guint end = MIN (listing->next + JOBS_PER_BATCH, n_rows);
 
+  if (!jobs && listing->next < n_rows)
+    {
+      inf_op_return (op, NULL,
+                     g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED,
+                                          "cannot list all jobs: the node has disconnected"));
+      return G_SOURCE_REMOVE;
+    }
   for (; listing->next < end; listing->next++)
     {
       g_autoptr (InfJob) job = inf_job_queue_read (jobs, listing->rows, listing->next);
