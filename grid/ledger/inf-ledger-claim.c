@@ -145,12 +145,12 @@ inf_ledger_close_earned (InfLedger *ledger, const guint8 *lease_id, guint64 amou
                           amount_ucredits, claim.prepaid_ucredits);
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
-  gboolean went_well
+  gboolean ok
       = append_earned (ledger, &claim, amount_ucredits, now_unix_us, error)
         && inf_db_execute (
             ledger->db, error, "UPDATE claims SET earned = ?2, settlement = ?3 WHERE lease = ?1",
             INF_DB_LEASE_ID (lease_id), INF_DB_UINT (amount_ucredits), INF_DB_BYTES (settlement));
-  return inf_ledger_end_settlement (ledger, lease_id, TRUE, went_well, error);
+  return inf_ledger_end_settlement (ledger, lease_id, TRUE, ok, error);
 }
 
 /**

@@ -111,13 +111,13 @@ gboolean
 inf_ledger_escrow (InfLedger *ledger, const InfLedgerEscrow *escrows, guint n_escrows,
                    gint64 now_unix_us, GError **error)
 {
-  gboolean went_well = TRUE;
+  gboolean ok = TRUE;
 
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
-  for (guint i = 0; i < n_escrows && went_well; i++)
-    went_well = append_escrow (ledger, &escrows[i], now_unix_us, error);
-  return inf_ledger_end (ledger, went_well, error);
+  for (guint i = 0; i < n_escrows && ok; i++)
+    ok = append_escrow (ledger, &escrows[i], now_unix_us, error);
+  return inf_ledger_end (ledger, ok, error);
 }
 
 static gboolean
@@ -175,16 +175,15 @@ settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, GBytes *sett
                           amount_ucredits, escrowed_ucredits);
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
-  gboolean went_well
-      = append_moves (ledger, escrow, INF_ENTRY_PAY, amount_ucredits, now_unix_us, error)
-        && append_moves (ledger, escrow, INF_ENTRY_RELEASE, escrowed_ucredits - amount_ucredits,
-                         now_unix_us, error)
-        && inf_db_execute (
-            ledger->db, error,
-            "UPDATE escrows SET amount = 0, paid = ?2, settlement = ?3 WHERE lease = ?1",
-            INF_DB_ID (escrow->entry.lease_id), INF_DB_UINT (amount_ucredits),
-            INF_DB_BYTES (settlement));
-  return inf_ledger_end_settlement (ledger, escrow->entry.lease_id, FALSE, went_well, error);
+  gboolean ok = append_moves (ledger, escrow, INF_ENTRY_PAY, amount_ucredits, now_unix_us, error)
+                && append_moves (ledger, escrow, INF_ENTRY_RELEASE,
+                                 escrowed_ucredits - amount_ucredits, now_unix_us, error)
+                && inf_db_execute (
+                    ledger->db, error,
+                    "UPDATE escrows SET amount = 0, paid = ?2, settlement = ?3 WHERE lease = ?1",
+                    INF_DB_ID (escrow->entry.lease_id), INF_DB_UINT (amount_ucredits),
+                    INF_DB_BYTES (settlement));
+  return inf_ledger_end_settlement (ledger, escrow->entry.lease_id, FALSE, ok, error);
 }
 
 /**
