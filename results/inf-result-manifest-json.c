@@ -28,7 +28,9 @@ write_value (GString *json, GVariant *value, guint depth)
 
   if (text && !text[strspn (text, PLAIN_CHARACTERS)])
     {
-      g_string_append_c (g_string_append (g_string_append_c (json, '"'), text), '"');
+      g_string_append_c (json, '"');
+      g_string_append (json, text);
+      g_string_append_c (json, '"');
       return;
     }
   g_autoptr (JsonNode) node = json_gvariant_serialize (value);
@@ -58,7 +60,9 @@ write_record (GString *json, const InfRecordType *type, gconstpointer record, gu
         continue;
       g_string_append_c (json, field == type->fields ? '{' : ',');
       append_line_break (json, depth + 1);
-      g_string_append (g_string_append (g_string_append_c (json, '"'), field->name), "\" : ");
+      g_string_append_c (json, '"');
+      g_string_append (json, field->name);
+      g_string_append (json, "\" : ");
       if (field->flags & INF_FIELD_NULLABLE && !*(const gpointer *)member)
         g_string_append (json, "null");
       else if (field->type == &inf_field_list)
@@ -68,7 +72,9 @@ write_record (GString *json, const InfRecordType *type, gconstpointer record, gu
           g_string_append_c (json, '[');
           for (guint i = 0; i < list->len; i++)
             {
-              append_line_break (g_string_append (json, i > 0 ? "," : ""), depth + 2);
+              if (i > 0)
+                g_string_append_c (json, ',');
+              append_line_break (json, depth + 2);
               write_record (json, field->record, list->pdata[i], depth + 2);
             }
           append_line_break (json, depth + 1);
