@@ -92,7 +92,7 @@ def watch_a_running_job(lab, client, host, steps):
         for node in ("ash", "fir", "yew"):
             lab.on(node, "host", "set", "--price", "500000")
         client.select("Pages", "New Job")
-        client.wait_shows("credits available")
+        client.wait_shows("enough credits")
 
 
 def open_and_close_the_demo(build):
