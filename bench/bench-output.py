@@ -50,7 +50,7 @@ def main():
                 options.rounds, lambda: throughput(infinity, line_bytes),
                 lambda: throughput(mpiexec, line_bytes))
             table.append(rows.Row(f"100 MB of output in lines of {line_bytes} bytes; mpiexec",
-                                  "MB/s", ours, plain, 1 / ratio, ">= 0.5"))
+                                  "MB/s", ours, plain, 1 / ratio, ">= 0.7"))
     return rows.finish(table, options.json)
 
 
