@@ -16,12 +16,3 @@ executable('link-tunnel', 'link-tunnel.c', dependencies: link_dep)
 executable('files-probe', 'files-probe.c', dependencies: files_dep)
 shared_module('stall-probe', 'stall-probe.c', name_prefix: '', dependencies: glib_dep)
 shared_module('timer-probe', 'timer-probe.c', name_prefix: '', dependencies: glib_dep)
-
-# infinityd with table-probe.c linked in, a fixed number of replicas, and no delay before nodes join
-# the DHT.
-foreach n_owners : ['1', '3']
-  executable('table-node-' + n_owners, 'table-probe.c', '../daemon/infinityd.c',
-    '../discovery/table/inf-dht-epoch.c', '../discovery/table/inf-dht-planner.c',
-    c_args: ['-DINF_DHT_MAX_OWNERS=' + n_owners, '-DJOINS_AFTER_US=0'], link_args: '-Wl,--wrap=inf_dht_new',
-    dependencies: daemon_dep)
-endforeach

@@ -98,11 +98,11 @@ daemon_lib = static_library('inf-daemon', http_resources,
   'views/inf-table-view.c',
   'views/inf-usage-view.c',
   c_pch: gio_pch,
-  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, table_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
+  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, dht_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
 
 daemon_dep = declare_dependency(
   link_with: daemon_lib,
-  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, table_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
+  dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, dht_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
 
 infinityd = executable('infinityd', 'infinityd.c',
   dependencies: daemon_dep,

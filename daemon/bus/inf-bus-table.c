@@ -38,7 +38,6 @@ static const InfBusMethod methods[] = {
   { "Delete", G_CALLBACK (handle_delete), INF_BUS_OP },
   { "Watch", G_CALLBACK (inf_ops_watch_key), INF_BUS_OP },
   { "List", G_CALLBACK (inf_ops_list_keys), INF_BUS_OP },
-  { "Recover", G_CALLBACK (inf_ops_recover_table), INF_BUS_OP },
   { "ListReplicas", G_CALLBACK (inf_ops_list_replicas) },
   { "Stats", G_CALLBACK (inf_ops_get_table_stats) },
   { NULL },

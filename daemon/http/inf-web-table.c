@@ -20,7 +20,7 @@ send_entry (InfOp *op, GVariant *result)
 {
   InfHttpCall *call = op->call;
   const InfDhtEntry *entry = op->data;
-  GBytes *value = entry->item.value;
+  GBytes *value = entry->value;
   g_autofree char *tag = make_tag (entry->version);
 
   inf_http_call_set_header (call, "ETag", tag);

@@ -50,9 +50,8 @@ on_entry (GObject *source, GAsyncResult *result, gpointer user_data)
 
   op->data = &entry;
   if (inf_dht_finish (result, &entry, &error))
-    inf_op_set_value (op,
-                      g_variant_new ("(@ay@a{sv})", inf_wire_variant_from_bytes (entry.item.value),
-                                     inf_view_describe_entry (op->node, &entry)));
+    inf_op_set_value (op, g_variant_new ("(@ay@a{sv})", inf_wire_variant_from_bytes (entry.value),
+                                         inf_view_describe_entry (op->node, &entry)));
   inf_op_return (op, NULL, error);
 }
 
@@ -63,7 +62,7 @@ inf_ops_get_key (InfOp *op, const char *key, gboolean is_local, GError **error)
   InfDht *table = require_table (op->node, error);
 
   if (table)
-    inf_dht_get_async (table, key, is_local, NULL, on_entry, op);
+    inf_dht_get_async (table, key, on_entry, op);
 }
 
 /* Like inf_ops_get_key(), once the entry's version differs from @version. */
@@ -94,7 +93,9 @@ inf_ops_put_key (InfOp *op, const char *key, GBytes *value, guint ttl_s, const g
   InfDht *table = require_table (op->node, error);
 
   if (table && may_write (op->node, key, FALSE, error))
-    inf_dht_put_async (table, key, value, ttl_s, if_version, NULL, on_put, op);
+    inf_dht_write_async (
+        table, &(InfDhtWrite){ key, value, ttl_s, !!if_version, if_version ? *if_version : 0 },
+        on_put, op);
 }
 
 static void
@@ -113,7 +114,9 @@ inf_ops_delete_key (InfOp *op, const char *key, const guint64 *if_version, GErro
   InfDht *table = require_table (op->node, error);
 
   if (table && may_write (op->node, key, TRUE, error))
-    inf_dht_delete_async (table, key, if_version, NULL, on_deleted, op);
+    inf_dht_write_async (table,
+                         &(InfDhtWrite){ key, NULL, 0, !!if_version, if_version ? *if_version : 0 },
+                         on_deleted, op);
 }
 
 static void
@@ -137,33 +140,6 @@ inf_ops_list_keys (InfOp *op, const char *prefix, const char *after, GError **er
     inf_dht_list_async (table, prefix, after, on_listed, op);
 }
 
-static void
-on_recovered (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  InfOp *op = user_data;
-  GError *error = NULL;
-  g_autofree InfDhtRecovery *recovery = inf_dht_recover_finish (result, &error);
-
-  if (recovery)
-    {
-      g_auto (GStrv) missing = g_new0 (char *, recovery->n_missing + 1);
-      for (guint i = 0; i < recovery->n_missing; i++)
-        missing[i] = inf_view_get_peer_name (op->node, &recovery->missing[i]);
-      inf_op_set_value (op,
-                        g_variant_new ("(^asuu)", missing, recovery->n_behind, recovery->n_lost));
-    }
-  inf_op_return (op, NULL, error);
-}
-
-void
-inf_ops_recover_table (InfOp *op, gboolean is_confirmed, GError **error)
-{
-  InfDht *table = require_table (op->node, error);
-
-  if (table)
-    inf_dht_recover_async (table, is_confirmed, on_recovered, op);
-}
-
 static GVariant *
 describe_replica (InfNode *node, const InfPeerId *id)
 {
@@ -183,13 +159,13 @@ inf_ops_list_replicas (InfNode *node, const char *key, GError **error)
 {
   InfDht *table = require_table (node, error);
   GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
-  InfPeerId replicas[3];
 
   if (!table || !inf_dht_key_check (key, error))
     return NULL;
-  guint n = inf_dht_find_owners (table, key, replicas);
-  for (guint i = 0; i < n; i++)
-    g_variant_builder_add_value (&builder, describe_replica (node, &replicas[i]));
+  g_autoptr (GArray) replicas = inf_dht_list_replicas (table, key);
+  for (guint i = 0; i < replicas->len; i++)
+    g_variant_builder_add_value (&builder,
+                                 describe_replica (node, &g_array_index (replicas, InfPeerId, i)));
   return g_variant_builder_end (&builder);
 }
 

@@ -76,7 +76,6 @@ void inf_ops_put_key (InfOp *op, const char *key, GBytes *value, guint ttl_s,
                       const guint64 *if_version, GError **error);
 void inf_ops_delete_key (InfOp *op, const char *key, const guint64 *if_version, GError **error);
 void inf_ops_list_keys (InfOp *op, const char *prefix, const char *after, GError **error);
-void inf_ops_recover_table (InfOp *op, gboolean is_confirmed, GError **error);
 GVariant *inf_ops_list_replicas (InfNode *node, const char *key, GError **error);
 GVariant *inf_ops_get_table_stats (InfNode *node, GError **error);
 

@@ -3,6 +3,7 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "grid/ledger/inf-account-head.h"
+#include "grid/ledger/inf-entry.h"
 
 /* The leases of one job are paid almost together. This delay merges their ledger entries into
  * one DHT update. */
@@ -13,6 +14,7 @@ struct _InfHeadPublisher
 {
   InfDht *table; /* the DHT; NULL after inf_head_publisher_stop() */
   InfLedger *ledger;
+  InfPeerId account;
   char *key;
   guint timer;
   GBytes *entry;            /* the entry being published; NULL if none */
@@ -30,17 +32,24 @@ make_key (const InfPeerId *account)
   return g_strconcat (INF_HEAD_KEY_PREFIX, id, NULL);
 }
 
-static GBytes *
-merge_head (const char *key, const InfPeerId *writer, GBytes *stored, GBytes *offered,
-            GError **error)
+/* The #InfDhtRankFunc of account heads. The proof of a fork outranks any honest head. */
+gboolean
+inf_head_publisher_rank (const char *key, const InfPeerId *writer, GBytes *value, gint64 *ret_rank,
+                         GError **error)
 {
+  const gint64 fork_rank = G_GINT64_CONSTANT (1) << 62;
   g_autofree char *own = make_key (writer);
+  InfEntry last;
 
-  if (g_str_equal (key, own))
-    return inf_account_head_advance (stored, offered, writer, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "cannot write '%s': it is another node's account", key);
-  return NULL;
+  if (!g_str_equal (key, own))
+    return inf_error_set (error, INF_ERROR_DENIED,
+                          "cannot write '%s': it is another node's account", key);
+  g_autoptr (GPtrArray) entries = inf_account_head_open (value, writer, error);
+  if (!entries || !inf_entry_parse (&last, entries->pdata[entries->len - 1], error))
+    return FALSE;
+  *ret_rank
+      = (gint64)MIN (last.number, (guint64)fork_rank - 1) + (entries->len > 1 ? fork_rank : 0);
+  return TRUE;
 }
 
 static void
@@ -86,6 +95,23 @@ on_head_put (GObject *source, GAsyncResult *result, gpointer user_data)
   end_attempt (user_data, inf_dht_finish (result, &entry, &error) ? NULL : error->message);
 }
 
+static void
+on_head_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfHeadPublisher *self = user_data;
+  g_auto (InfDhtEntry) stored = { 0 };
+  g_autoptr (GError) error = NULL;
+
+  /* If the head cannot be read, publish anyway. Replicas keep the one with the higher rank. */
+  inf_dht_finish (result, &stored, NULL);
+  g_autoptr (GBytes) head
+      = inf_account_head_advance (stored.value, self->entry, &self->account, &error);
+  if (head && self->table)
+    inf_dht_write_async (self->table, &(InfDhtWrite){ self->key, head }, on_head_put, self);
+  else
+    end_attempt (self, error ? error->message : NULL);
+}
+
 /* Publishes a ledger entry only after it is synced to disk. An entry lost in a power failure
  * would be replaced by a different entry with the same number, which looks like double spending. */
 static void
@@ -94,7 +120,7 @@ on_entry_saved (gboolean is_saved, gpointer user_data)
   InfHeadPublisher *self = user_data;
 
   if (is_saved && self->table)
-    inf_dht_put_async (self->table, self->key, self->entry, 0, NULL, NULL, on_head_put, self);
+    inf_dht_get_async (self->table, self->key, on_head_read, self);
   else
     end_attempt (self, "cannot save the ledger to disk");
 }
@@ -145,8 +171,8 @@ inf_head_publisher_new (InfDht *table, InfLedger *ledger, const InfPeerId *accou
 
   self->table = table;
   self->ledger = ledger;
+  self->account = *account;
   self->key = make_key (account);
-  inf_dht_set_merge (table, INF_HEAD_KEY_PREFIX, merge_head);
   inf_head_publisher_update (self);
   return self;
 }

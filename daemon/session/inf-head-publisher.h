@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/table/inf-dht.h"
+#include "discovery/dht/inf-dht.h"
 #include "grid/ledger/inf-ledger.h"
 
 #define INF_HEAD_KEY_PREFIX "account/"
@@ -9,8 +9,6 @@
  * InfHeadPublisher:
  *
  * Publishes the last entry of this node's credit ledger in the DHT whenever a lease has been paid.
- * It also makes the DHT validate other nodes' entries with the rules in
- * grid/ledger/inf-account-head.c.
  */
 typedef struct _InfHeadPublisher InfHeadPublisher;
 
@@ -19,3 +17,6 @@ InfHeadPublisher *inf_head_publisher_new (InfDht *table, InfLedger *ledger,
 void inf_head_publisher_stop (InfHeadPublisher *publisher);
 
 void inf_head_publisher_update (InfHeadPublisher *publisher);
+
+gboolean inf_head_publisher_rank (const char *key, const InfPeerId *writer, GBytes *value,
+                                  gint64 *ret_rank, GError **error);

@@ -581,7 +581,7 @@ put_value (gpointer key, gpointer value, gpointer user_data)
   Saving *saving = user_data;
 
   saving->n_awaited++;
-  inf_dht_put_async (saving->writer->table, key, value, 0, NULL, NULL, on_value_put, saving);
+  inf_dht_write_async (saving->writer->table, &(InfDhtWrite){ key, value }, on_value_put, saving);
 }
 
 static void

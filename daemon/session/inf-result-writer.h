@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/files/inf-store.h"
-#include "discovery/table/inf-dht.h"
+#include "discovery/dht/inf-dht.h"
 #include "grid/job/inf-job-store.h"
 #include "grid/submit/inf-job-result-store.h"
 #include "results/inf-results.h"

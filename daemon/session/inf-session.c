@@ -17,6 +17,11 @@ enum
 
 static guint signals[N_SIGNALS];
 
+static const InfDhtNamespace dht_namespaces[] = {
+  { INF_HEAD_KEY_PREFIX, inf_head_publisher_rank },
+  { NULL },
+};
+
 static void
 inf_session_dispose (GObject *object)
 {
@@ -319,7 +324,8 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   if (!take_grant (self, error) || !start_links (self, error))
     return NULL;
   create_gossip (self);
-  self->table = inf_dht_new (self->links, self->gossip, parts->membership, storage->state_dir);
+  self->table = inf_dht_new (self->links, self->gossip, parts->membership, dht_namespaces,
+                             storage->state_dir);
   self->heads = inf_head_publisher_new (self->table, parts->ledger,
                                         inf_keypair_get_peer_id (parts->keypair));
   self->context = create_context (self);
@@ -420,11 +426,22 @@ typedef struct
 } Stop;
 
 static void
-on_host_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
+on_handed_over (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
 
   g_task_return_boolean (task, TRUE);
+}
+
+static void
+on_host_stopped (GObject *source, GAsyncResult *result, gpointer task)
+{
+  InfSession *self = g_task_get_source_object (task);
+
+  if (self->table)
+    inf_dht_hand_over_async (self->table, FALSE, on_handed_over, task);
+  else
+    on_handed_over (NULL, NULL, task);
 }
 
 static void

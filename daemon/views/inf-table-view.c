@@ -4,16 +4,14 @@ GVariant *
 inf_view_describe_entry (InfNode *node, const InfDhtEntry *entry)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  const InfDhtItem *item = &entry->item;
-  g_autofree char *writer = item->value ? inf_peer_id_to_text (&item->writer) : g_strdup ("");
+  g_autofree char *writer = entry->value ? inf_peer_id_to_text (&entry->writer) : g_strdup ("");
   g_autofree char *name
-      = item->value ? inf_view_get_peer_name (node, &item->writer) : g_strdup ("");
+      = entry->value ? inf_view_get_peer_name (node, &entry->writer) : g_strdup ("");
 
   g_variant_dict_insert (&dict, "version", "t", entry->version);
   g_variant_dict_insert (&dict, "writer", "s", writer);
   g_variant_dict_insert (&dict, "writer-name", "s", name);
-  g_variant_dict_insert (&dict, "written-unix", "x", item->written_unix_us);
-  g_variant_dict_insert (&dict, "ttl-s", "u", item->ttl_s);
+  g_variant_dict_insert (&dict, "expires-unix", "x", entry->expires_unix_us);
   g_variant_dict_insert (&dict, "stale", "b", entry->is_stale);
   return g_variant_dict_end (&dict);
 }
@@ -25,7 +23,7 @@ inf_view_list_keys (const InfDhtPage *page)
 
   for (guint i = 0; i < page->keys->len; i++)
     {
-      const InfDhtListed *listed = &g_array_index (page->keys, InfDhtListed, i);
+      const InfDhtListedKey *listed = &g_array_index (page->keys, InfDhtListedKey, i);
       g_variant_builder_add_parsed (&keys, "{'key': <%s>, 'version': <%t>}", listed->key,
                                     listed->version);
     }
@@ -39,11 +37,9 @@ inf_view_describe_table (InfDht *table)
   InfDhtStats stats;
 
   inf_dht_get_stats (table, &stats);
-  g_variant_dict_insert (&dict, "epoch", "t", stats.epoch);
-  g_variant_dict_insert (&dict, "members", "u", stats.n_members);
-  g_variant_dict_insert (&dict, "member", "b", stats.is_member);
+  g_variant_dict_insert (&dict, "members", "u", stats.n_nodes);
   g_variant_dict_insert (&dict, "shards", "u", stats.n_shards);
-  g_variant_dict_insert (&dict, "ready", "u", stats.n_ready);
+  g_variant_dict_insert (&dict, "ready", "u", stats.n_current_shards);
   g_variant_dict_insert (&dict, "keys", "u", stats.n_keys);
   g_variant_dict_insert (&dict, "used", "t", stats.used_bytes);
   return g_variant_dict_end (&dict);

@@ -277,8 +277,8 @@ on_dht_reply (GObject *source, GAsyncResult *result, gpointer user_data)
   g_auto (InfDhtEntry) entry = { 0 };
   g_autoptr (InfPeerInfo) server = NULL;
 
-  if (inf_dht_finish (result, &entry, NULL) && entry.item.value)
-    server = inf_gossip_lookup (search->context->gossip, &entry.item.writer);
+  if (inf_dht_finish (result, &entry, NULL) && entry.value)
+    server = inf_gossip_lookup (search->context->gossip, &entry.writer);
   if (!search->head_start)
     return;
   if (server && is_reachable (server))
@@ -298,7 +298,7 @@ inf_chat_announce (InfDht *table, const char *name)
   g_autofree char *key = g_strconcat (KEY_PREFIX, name, NULL);
   g_autoptr (GBytes) nothing = g_bytes_new (NULL, 0);
 
-  inf_dht_put_async (table, key, nothing, KEY_TTL_S, NULL, NULL, NULL, NULL);
+  inf_dht_write_async (table, &(InfDhtWrite){ key, nothing, KEY_TTL_S }, NULL, NULL);
 }
 
 /**
@@ -331,7 +331,7 @@ inf_chat_find_async (InfJobContext *context, InfDht *table, const InfGridId *gri
   g_autofree char *key = g_strconcat (KEY_PREFIX, name, NULL);
   search->head_start = g_timeout_add_full (G_PRIORITY_DEFAULT, HEAD_START_MS, query_all,
                                            g_object_ref (task), g_object_unref);
-  inf_dht_get_async (table, key, FALSE, search->cancellable, on_dht_reply, g_object_ref (task));
+  inf_dht_get_async (table, key, on_dht_reply, g_object_ref (task));
 }
 
 /**

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/rpc/inf-rpc.h"
-#include "discovery/table/inf-dht.h"
+#include "discovery/dht/inf-dht.h"
 #include "grid/chat/inf-chat-descriptor.h"
 #include "grid/chat/inf-chat-room.h"
 #include "grid/inf-job-context.h"

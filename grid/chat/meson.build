@@ -24,8 +24,8 @@ grid_chat_lib = static_library('inf-grid-chat',
   'inf-daemon-command.c',
   'inf-sandbox-listener.c',
   c_pch: gio_pch,
-  dependencies: [job_context_dep, grid_mpi_dep, rpc_dep, table_dep, db_dep, sodium_dep])
+  dependencies: [job_context_dep, grid_mpi_dep, rpc_dep, dht_dep, db_dep, sodium_dep])
 
 grid_chat_dep = declare_dependency(
   link_with: grid_chat_lib,
-  dependencies: [job_context_dep, grid_mpi_dep, rpc_dep, table_dep])
+  dependencies: [job_context_dep, grid_mpi_dep, rpc_dep, dht_dep])

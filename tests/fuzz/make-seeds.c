@@ -17,11 +17,6 @@
 #include "discovery/identity/inf-signed.h"
 #include "discovery/link/mux/inf-link-message.h"
 #include "discovery/registry/inf-registry-messages.h"
-#include "discovery/table/inf-dht-codec.h"
-#include "discovery/table/inf-dht-item.h"
-#include "discovery/table/inf-dht-order-message.h"
-#include "discovery/table/inf-dht-page.h"
-#include "discovery/table/inf-dht-proof.h"
 #include "grid/job/inf-file-list.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-price.h"
@@ -349,7 +344,7 @@ write_gossip_state (void)
   write_record ("gossip-state", "state", &inf_gossip_state_type, state);
 }
 
-/* The first byte selects the decoder; see fuzz-table.c and fuzz-chat.c. */
+/* The first byte selects the decoder; see fuzz-chat.c. */
 static void
 write_chosen_seed (const char *target, guint8 decoder, const char *name, GBytes *bytes)
 {
@@ -423,58 +418,6 @@ write_registry (void)
   write_chosen_seed ("registry", 0, "empty-update", empty);
   write_chosen_seed ("registry", 0, "update", update);
   write_chosen_seed ("registry", 1, "updated", reply);
-}
-
-static void
-write_table (void)
-{
-  static const InfGridId grid = { { 0 } };
-  g_autoptr (InfKeypair) keypair = fuzz_keypair (1);
-  g_autoptr (GBytes) value = g_bytes_new_static ("1", 1);
-  g_autoptr (GBytes) item = inf_dht_item_sign (keypair, "user/a", value, 60, FUZZ_NOW_UNIX_US);
-  const InfDhtState state = { .version = 3, .item = item };
-  const InfDhtRequest request = {
-    .verb = INF_DHT_ACCEPT, .epoch = 1, .key = (char *)"user/a", .number = 3, .state = state
-  };
-  InfDhtRow *row = g_new0 (InfDhtRow, 1);
-  g_autoptr (GPtrArray) rows = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_dht_row_free);
-  const InfDhtReply reply = { .epoch = 1, .clock = 4, .rows = rows, .is_last = TRUE };
-  const InfDhtOrder order
-      = { .action = INF_DHT_PUT, .key = (char *)"user/a", .item = item, .is_conditional = TRUE };
-  const InfDhtOutcome outcome = { .state = state, .n_owners = 3, .n_answering = 2 };
-  const InfDhtReport report = { .epoch = 2, .store = 7 };
-  InfDhtEpoch epoch;
-
-  row->key = g_strdup ("user/a");
-  row->accepted = 3;
-  inf_dht_state_copy (&row->state, &state);
-  g_ptr_array_add (rows, row);
-  inf_dht_epoch_init_first (&epoch, inf_keypair_get_peer_id (keypair));
-  inf_dht_epoch_succeed (&epoch, epoch.members, 1);
-  g_autoptr (InfDhtProof) proof = inf_dht_proof_new (&grid, &epoch);
-  inf_dht_proof_sign (proof, keypair);
-
-  g_autoptr (GBytes) proof_bytes = inf_dht_proof_encode (proof);
-  g_autoptr (GBytes) request_bytes = inf_dht_request_encode (&request);
-  g_autoptr (GBytes) reply_bytes = inf_dht_reply_encode (&reply);
-  g_autoptr (GBytes) order_bytes = inf_dht_order_encode (&order);
-  g_autoptr (GBytes) outcome_bytes = inf_dht_outcome_encode (&outcome);
-  g_autoptr (GBytes) news_bytes = inf_dht_news_encode (proof_bytes, &report);
-  g_autoptr (GBytes) row_bytes = inf_dht_register_encode (3, &state);
-  write_chosen_seed ("table", 0, "request", request_bytes);
-  write_chosen_seed ("table", 1, "reply", reply_bytes);
-  write_chosen_seed ("table", 2, "order", order_bytes);
-  write_chosen_seed ("table", 3, "outcome", outcome_bytes);
-  write_chosen_seed ("table", 4, "news", news_bytes);
-  write_chosen_seed ("table", 5, "row", row_bytes);
-
-  g_autoptr (InfDhtPage) page = inf_dht_page_new ();
-  inf_dht_page_append (page, "user/a", 3, 3);
-  inf_dht_page_append (page, "user/b", 4, 0);
-  g_autoptr (GBytes) page_bytes = inf_dht_page_encode (page, &report);
-  g_autoptr (GBytes) page_request = inf_dht_page_request_encode ("user/", "user/a");
-  write_chosen_seed ("table", 6, "page", page_bytes);
-  write_chosen_seed ("table", 6, "page-request", page_request);
 }
 
 static void
@@ -677,7 +620,6 @@ main (int argc, char **argv)
   write_link ();
   write_files ();
   write_registry ();
-  write_table ();
   write_account_head ();
   write_file_list ();
   write_ledger_entries ();

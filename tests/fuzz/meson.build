@@ -4,7 +4,7 @@ fuzz_grid_dep = declare_dependency(
   dependencies: gossip_dep)
 
 executable('make-seeds', 'make-seeds.c',
-  dependencies: [fuzz_grid_dep, registry_dep, table_dep, grid_chat_dep, grid_lease_dep],
+  dependencies: [fuzz_grid_dep, registry_dep, dht_dep, grid_chat_dep, grid_lease_dep],
   build_by_default: false)
 
 # There is one target for each decoder of untrusted data: fuzz-NAME.c, with its inputs in
@@ -60,7 +60,6 @@ fuzz_targets = {
   'sandbox-message': grid_sandbox_dep,
   'shell-script': common_dep,
   'software-manifest': grid_software_dep,
-  'table': table_dep,
   'task-form': grid_job_dep,
   'tcp-syn': grid_sandbox_dep,
   'voucher': grid_lease_dep,

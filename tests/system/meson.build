@@ -34,9 +34,6 @@ grid_payload = executable('grid-payload', 'fixture/grid-payload.c',
   c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
 grid_replayer = executable('grid-replayer', 'fixture/grid-replayer.c')
 grid_outsider = executable('grid-outsider', 'fixture/grid-outsider.c', dependencies: ssh_dep)
-# An infinityd whose hash table reacts to joins and departures in seconds instead of minutes.
-grid_fast_rebalance_node = executable('infinityd', '../../daemon/infinityd.c', '../../discovery/table/inf-dht-planner.c',
-  c_args: ['-DJOINS_AFTER_US=0', '-DLEAVES_AFTER_US=1000000'], dependencies: daemon_dep)
 
 system_tests = {
   'inf-cancel': [],
@@ -83,7 +80,7 @@ system_tests = {
   'inf-verify': [],
 }
 system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, grid_payload, grid_replayer,
-  grid_faulty_host, grid_corrupt, grid_halt, grid_fast_rebalance_node, grid_outsider, reference_sum_product, system_mpi]
+  grid_faulty_host, grid_corrupt, grid_halt, grid_outsider, reference_sum_product, system_mpi]
 
 # Tests that behave differently when infinityd runs as root: the job's user, the enforcement of
 # limits and file ownership all change.

@@ -1,0 +1,20 @@
+dht_lib = static_library('inf-dht',
+  'inf-dht-batcher.c',
+  'inf-dht-coordinator.c',
+  'inf-dht-core.c',
+  'inf-dht-history.c',
+  'inf-dht-item.c',
+  'inf-dht-key.c',
+  'inf-dht-lister.c',
+  'inf-dht-messages.c',
+  'inf-dht-peers.c',
+  'inf-dht-port.c',
+  'inf-dht-quorum.c',
+  'inf-dht-replica.c',
+  'inf-dht-store.c',
+  'inf-dht-sync.c',
+  'inf-dht.c',
+  c_pch: gio_pch,
+  dependencies: [gossip_dep, rpc_dep, sodium_dep])
+
+dht_dep = declare_dependency(link_with: dht_lib, dependencies: [gossip_dep, rpc_dep])
