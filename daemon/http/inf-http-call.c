@@ -12,7 +12,8 @@ inf_http_call_new (void)
 {
   InfHttpCall *call = g_new0 (InfHttpCall, 1);
 
-  call->query = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  call->query
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_ptr_array_unref);
   call->headers = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   call->response_headers = g_ptr_array_new_with_free_func (g_free);
   call->fd = -1;
@@ -68,7 +69,18 @@ inf_http_call_get_header (InfHttpCall *call, const char *name)
 const char *
 inf_http_call_get_query (InfHttpCall *call, const char *key)
 {
-  return g_hash_table_lookup (call->query, key);
+  return inf_http_call_get_query_list (call, key)[0];
+}
+
+/* Returns all values of the query parameter @key, which must be in InfHttpRoute.repeatable. The
+ * list is empty if the parameter is missing. */
+const char *const *
+inf_http_call_get_query_list (InfHttpCall *call, const char *key)
+{
+  static const char *const none[] = { NULL };
+  const GPtrArray *values = g_hash_table_lookup (call->query, key);
+
+  return values ? (const char *const *)values->pdata : none;
 }
 
 static gboolean

@@ -13,7 +13,7 @@ struct _InfHttpCall
 
   const InfHttpRoute *route;
   char *name;          /* the part of the path that matches the route's {…} */
-  GHashTable *query;   /* decoded names and values */
+  GHashTable *query;   /* decoded name → NULL-terminated GPtrArray of its values */
   GHashTable *headers; /* by lowercase name; repeated headers are joined with commas */
   char *remote_address;
   InfWebCaller caller;

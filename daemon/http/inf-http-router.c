@@ -91,6 +91,26 @@ check_body (InfHttpCall *call, const InfHttpRoute *route)
   return TRUE;
 }
 
+/* Refuses a repeated query parameter, unless the route uses all of its values. */
+static gboolean
+check_query (InfHttpCall *call, const InfHttpRoute *route)
+{
+  GHashTableIter iter;
+  gpointer name, values;
+
+  g_hash_table_iter_init (&iter, call->query);
+  while (g_hash_table_iter_next (&iter, &name, &values))
+    {
+      if (((GPtrArray *)values)->len == 1
+          || (route->repeatable && g_strv_contains (route->repeatable, name)))
+        continue;
+      g_autofree char *reason
+          = g_strdup_printf ("the parameter '%s' can be given only once", (char *)name);
+      return refuse (call, MHD_HTTP_BAD_REQUEST, INF_ERROR_INVALID, reason);
+    }
+  return TRUE;
+}
+
 /**
  * inf_http_route:
  * @call: has its headers. Its caller is identified here, unless it is already the owner.
@@ -135,8 +155,8 @@ inf_http_route (InfHttpCall *call, const char *method, const char *path, const I
     }
   if (call->caller < route->caller)
     return refuse (call, MHD_HTTP_FORBIDDEN, INF_ERROR_DENIED,
-                   "a node token is only valid for /api/supernode/");
-  if (!check_body (call, route))
+                   "this route needs the owner's token, not a guest token");
+  if (!check_query (call, route) || !check_body (call, route))
     return FALSE;
   call->route = route;
   return TRUE;

@@ -289,8 +289,15 @@ add_parameter (void *data, enum MHD_ValueKind kind, const char *raw_name, const 
                                  "the query string is not valid percent-encoded UTF-8");
       return MHD_NO;
     }
-  if (raw_value)
-    g_hash_table_insert (call->query, g_steal_pointer (&name), g_steal_pointer (&value));
+  if (!raw_value)
+    return MHD_YES;
+  GPtrArray *values = g_hash_table_lookup (call->query, name);
+  if (!values)
+    {
+      values = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+      g_hash_table_insert (call->query, g_steal_pointer (&name), values);
+    }
+  g_ptr_array_add (values, g_steal_pointer (&value));
   return MHD_YES;
 }
 

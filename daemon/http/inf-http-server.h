@@ -36,6 +36,8 @@ typedef struct _InfHttpCall InfHttpCall;
  * @cache_ms: how long the server thread may cache the response; only for routes that return the
  *   same JSON text to every caller
  * @max_body_bytes: the size limit for the request body; 0 for %INF_HTTP_MAX_BODY_BYTES
+ * @repeatable: (nullable): the query parameters that the handler reads with
+ *   inf_http_call_get_query_list(). A request that repeats any other parameter is refused.
  */
 typedef struct
 {
@@ -46,6 +48,7 @@ typedef struct
   void (*handler) (InfHttpCall *call, InfWeb *web, GError **error);
   guint cache_ms;
   gsize max_body_bytes;
+  const char *const *repeatable;
 } InfHttpRoute;
 
 #define INF_WEB_BYTES_TYPE "application/octet-stream"
@@ -75,6 +78,7 @@ int inf_http_server_connect (InfHttpServer *server, GError **error);
 const char *inf_http_call_get_name (InfHttpCall *call);
 const char *inf_http_call_get_header (InfHttpCall *call, const char *name);
 const char *inf_http_call_get_query (InfHttpCall *call, const char *key);
+const char *const *inf_http_call_get_query_list (InfHttpCall *call, const char *key);
 gboolean inf_http_call_get_number (InfHttpCall *call, const char *key, guint *value,
                                    GError **error);
 gboolean inf_http_call_get_number64 (InfHttpCall *call, const char *key, guint64 *value,

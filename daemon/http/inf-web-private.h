@@ -35,6 +35,7 @@ void inf_web_start_serving_ranks (InfWeb *web);
 void inf_web_stop_serving_ranks (InfWeb *web);
 
 /* Implemented in inf-web-resources.c. */
+char **inf_web_dup_hash_ids (InfHttpCall *call);
 void inf_web_handle_resources (InfHttpCall *call, InfWeb *web, GError **error);
 void inf_web_handle_find_resources (InfHttpCall *call, InfWeb *web, GError **error);
 void inf_web_handle_resource (InfHttpCall *call, InfWeb *web, GError **error);

@@ -6,7 +6,6 @@
 /* The routes under /api/node/resources, which serve the files that this node shares. */
 
 #define MAX_LISTED 1000
-#define MAX_IDS 1000
 
 static GVariant *
 describe_file (const InfOwnerFile *file)
@@ -55,13 +54,22 @@ read_hash (const char *text, InfObjectId *ret_id, GError **error)
                         "'%s' is not a SHA-256 hash; expected 64 hexadecimal digits", text);
 }
 
+/* Returns the hashes in all `hash_ids` parameters, each of which is a comma-separated list. */
+char **
+inf_web_dup_hash_ids (InfHttpCall *call)
+{
+  g_autofree char *joined
+      = g_strjoinv (",", (char **)inf_http_call_get_query_list (call, "hash_ids"));
+
+  return g_strsplit (joined, ",", -1);
+}
+
 /* GET /api/node/resources/find?hash_ids=… */
 void
 inf_web_handle_find_resources (InfHttpCall *call, InfWeb *web, GError **error)
 {
   InfOwnerFiles *owner_files = inf_node_get_storage (web->node)->owner_files;
-  const char *text = inf_http_call_get_query (call, "hash_ids");
-  g_auto (GStrv) hashes = g_strsplit (text ? text : "", ",", MAX_IDS);
+  g_auto (GStrv) hashes = inf_web_dup_hash_ids (call);
   g_auto (GVariantBuilder) found = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
 
   if (!hashes[0])

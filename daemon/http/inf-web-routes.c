@@ -259,16 +259,20 @@ handle_credit_history (InfHttpCall *call, InfWeb *web, GError **error)
     respond (call, NULL, inf_view_list_transactions (web->node, offset, limit, error));
 }
 
+static const char *const hash_filter[] = { "hash_ids", NULL };
+static const char *const search_filters[] = { "hash_ids", "file_name", "node_name", NULL };
+
 /* The first matching route is used. A test checks this list against openapi.json. */
 const InfHttpRoute inf_web_routes[] = {
   { "GET", "/", INF_WEB_CALLER_ANONYMOUS, NULL, inf_web_handle_page },
   { "GET", "/page/{part}", INF_WEB_CALLER_ANONYMOUS, NULL, inf_web_handle_asset },
   { "GET", "/metrics", INF_WEB_CALLER_OWNER, NULL, handle_metrics },
-  { "GET", "/api/openapi.json", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_openapi },
+  { "GET", "/api/openapi.json", INF_WEB_CALLER_NODE, NULL, inf_web_handle_openapi },
   { "GET", "/api/node", INF_WEB_CALLER_OWNER, NULL, handle_node },
   { "GET", "/api/node/health", INF_WEB_CALLER_ANONYMOUS, NULL, handle_health, HEALTH_CACHE_MS },
   { "GET", "/api/node/resources", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_resources },
-  { "GET", "/api/node/resources/find", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_find_resources },
+  { "GET", "/api/node/resources/find", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_find_resources,
+    .repeatable = hash_filter },
   { "GET", "/api/node/resources/{hash}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_resource },
   { "GET", "/api/peers", INF_WEB_CALLER_OWNER, NULL, handle_peers },
   { "GET", "/api/peers/{peer}", INF_WEB_CALLER_OWNER, NULL, handle_peer },
@@ -292,8 +296,10 @@ const InfHttpRoute inf_web_routes[] = {
   { "PUT", "/api/table/{+key}", INF_WEB_CALLER_OWNER, INF_WEB_BYTES_TYPE, inf_web_handle_put },
   { "DELETE", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_delete },
   { "POST", "/api/supernode/register", INF_WEB_CALLER_NODE, NULL, inf_web_handle_register },
-  { "GET", "/api/supernode/search", INF_WEB_CALLER_NODE, NULL, inf_web_handle_search },
-  { "GET", "/api/supernode/search/{hash}", INF_WEB_CALLER_NODE, NULL, inf_web_handle_search },
+  { "GET", "/api/supernode/search", INF_WEB_CALLER_NODE, NULL, inf_web_handle_search,
+    .repeatable = search_filters },
+  { "GET", "/api/supernode/search/{hash}", INF_WEB_CALLER_NODE, NULL, inf_web_handle_search,
+    .repeatable = search_filters },
   { "GET", "/api/supernode/alive", INF_WEB_CALLER_NODE, NULL, inf_web_handle_list_alive },
   { "POST", "/api/supernode/alive", INF_WEB_CALLER_NODE, NULL, inf_web_handle_check_alive },
   { NULL },

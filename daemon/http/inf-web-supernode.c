@@ -87,12 +87,19 @@ send_findings (InfOp *op, GVariant *value)
 void
 inf_web_handle_search (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  const char *hashes = inf_http_call_get_name (call);
+  InfOp *op = inf_http_call_begin_op (call, web->node, send_findings);
+  g_auto (GStrv) parameters = inf_web_dup_hash_ids (call);
+  g_autoptr (GStrvBuilder) hashes = g_strv_builder_new ();
 
-  inf_ops_search_matching (inf_http_call_begin_op (call, web->node, send_findings),
-                           hashes ? hashes : inf_http_call_get_query (call, "hash_ids"),
-                           inf_http_call_get_query (call, "file_name"),
-                           inf_http_call_get_query (call, "node_name"), error);
+  if (inf_http_call_get_name (call))
+    g_strv_builder_add (hashes, inf_http_call_get_name (call));
+  g_strv_builder_addv (hashes, (const char **)parameters);
+  const InfFileFilter filter = {
+    .hashes = inf_op_own (op, g_strv_builder_end (hashes), (GDestroyNotify)g_strfreev),
+    .names = inf_http_call_get_query_list (call, "file_name"),
+    .nodes = inf_http_call_get_query_list (call, "node_name"),
+  };
+  inf_ops_search_matching (op, &filter, error);
 }
 
 static GVariant *

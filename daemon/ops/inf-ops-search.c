@@ -12,26 +12,25 @@ inf_ops_is_live (const InfPeerInfo *info)
   return info->is_self || info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT;
 }
 
-/* A search for shared files. A result must match all criteria that are given: one of the hashes,
- * the file name prefix, and the node name. */
-typedef struct
+static gboolean
+matches_any (const InfResource *resource, gboolean (*matches) (const InfResource *, const char *),
+             const char *const *terms)
 {
-  char **hashes;
-  const char *file_name;
-  const char *node_name;
-} Search;
+  for (guint i = 0; terms[i]; i++)
+    if (matches (resource, terms[i]))
+      return TRUE;
+  return !terms[0];
+}
 
 static gboolean
-is_wanted (const Search *search, const InfSearchMatch *finding)
+is_wanted (const InfFileFilter *filter, const InfSearchMatch *finding)
 {
   const InfResource *resource = finding->resource;
   const char *node = *resource->address ? resource->guest : finding->peer->name;
-  gboolean has_hash = !search->hashes[0];
 
-  for (char **hash = search->hashes; *hash && !has_hash; hash++)
-    has_hash = inf_resource_has_hash (resource, *hash);
-  return has_hash && (!search->file_name || inf_resource_has_name (resource, search->file_name))
-         && (!search->node_name || g_str_equal (node, search->node_name));
+  return matches_any (resource, inf_resource_has_hash, filter->hashes)
+         && matches_any (resource, inf_resource_has_name, filter->names)
+         && (!filter->nodes[0] || g_strv_contains (filter->nodes, node));
 }
 
 static void
@@ -58,67 +57,65 @@ inf_ops_search (InfOp *op, const char *const *terms, GError **error)
     inf_registry_search_async (inf_node_get_registry (op->node), terms, NULL, on_searched, op);
 }
 
-/* Returns new search terms that select the files shared by the members named @name. If no live
- * member has that name, the terms select the files of the HTTP guest with that name. */
+/* Returns new search terms that select the files of the nodes named @names. A name that no live
+ * member has selects the HTTP guest with that name. */
 static char **
-make_node_terms (InfNode *node, const char *name)
+make_node_terms (InfNode *node, const char *const *names)
 {
   g_autoptr (GPtrArray) members = inf_gossip_list (inf_node_get_gossip (node));
   GPtrArray *terms = g_ptr_array_new ();
 
-  for (guint i = 0; i < members->len && terms->len < INF_SEARCH_MAX_TERMS; i++)
+  for (; *names; names++)
     {
-      const InfPeerInfo *member = members->pdata[i];
-      if (!g_str_equal (member->name, name) || !inf_ops_is_live (member))
-        continue;
-      g_autofree char *id = inf_peer_id_to_text (&member->id);
-      g_ptr_array_add (terms, g_strconcat (INF_TERM_MEMBER, id, NULL));
+      guint n_before = terms->len;
+      for (guint i = 0; i < members->len; i++)
+        {
+          const InfPeerInfo *member = members->pdata[i];
+          if (!g_str_equal (member->name, *names) || !inf_ops_is_live (member))
+            continue;
+          g_autofree char *id = inf_peer_id_to_text (&member->id);
+          g_ptr_array_add (terms, g_strconcat (INF_TERM_MEMBER, id, NULL));
+        }
+      if (terms->len == n_before)
+        g_ptr_array_add (terms, g_strconcat (INF_TERM_GUEST, *names, NULL));
     }
-  if (terms->len == 0)
-    g_ptr_array_add (terms, g_strconcat (INF_TERM_GUEST, name, NULL));
   g_ptr_array_add (terms, NULL);
   return (char **)g_ptr_array_free (terms, FALSE);
 }
 
 static gboolean
-check_search (const Search *search, GError **error)
+check_filter (const InfFileFilter *filter, GError **error)
 {
   InfObjectId first, last;
 
-  if (!search->hashes[0] && !search->file_name && !search->node_name)
+  if (!filter->hashes[0] && !filter->names[0] && !filter->nodes[0])
     return inf_error_set (error, INF_ERROR_INVALID,
                           "one of the parameters hash_ids, file_name and node_name is required");
-  if (search->node_name && !inf_name_is_valid (search->node_name))
-    return inf_error_set (error, INF_ERROR_INVALID, "node_name is not a valid node name");
-  for (char **hashes = search->hashes; *hashes; hashes++)
-    if (!inf_hash_range (*hashes, &first, &last))
+  for (const char *const *node = filter->nodes; *node; node++)
+    if (!inf_name_is_valid (*node))
+      return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not a valid node name", *node);
+  for (const char *const *hash = filter->hashes; *hash; hash++)
+    if (!inf_hash_range (*hash, &first, &last))
       return inf_error_set (error, INF_ERROR_INVALID,
-                            "'%s' is not a SHA-256 hash or a prefix of one", *hashes);
+                            "'%s' is not a SHA-256 hash or a prefix of one", *hash);
   return TRUE;
 }
 
 /**
  * inf_ops_search_matching:
- * @hashes: (nullable): SHA-256 hashes or their prefixes, separated by commas
- * @file_name: (nullable): a prefix of the file's name
- * @node_name: (nullable): the member or guest that shares the file
+ * @filter: has at least one non-empty list. The lists must stay valid until @op returns.
  *
- * Like inf_ops_search(), for the files that match all given criteria. At least one is required.
+ * Like inf_ops_search(), for the files that match @filter.
  */
 void
-inf_ops_search_matching (InfOp *op, const char *hashes, const char *file_name,
-                         const char *node_name, GError **error)
+inf_ops_search_matching (InfOp *op, const InfFileFilter *filter, GError **error)
 {
-  const Search search = { g_strsplit (hashes ? hashes : "", ",", -1), file_name, node_name };
-
-  inf_op_own (op, search.hashes, (GDestroyNotify)g_strfreev);
-  inf_op_set_data (op, &search, sizeof search);
-  if (!check_search (&search, error) || !inf_view_require_grid (op->node, error))
+  inf_op_set_data (op, filter, sizeof *filter);
+  if (!check_filter (filter, error) || !inf_view_require_grid (op->node, error))
     return;
-  const char *by_name[] = { file_name, NULL };
-  g_auto (GStrv) terms = search.hashes[0] ? g_strdupv (search.hashes)
-                         : !file_name     ? make_node_terms (op->node, node_name)
-                                          : g_strdupv ((char **)by_name);
+  g_auto (GStrv) terms = filter->hashes[0]  ? g_strdupv ((char **)filter->hashes)
+                         : filter->names[0] ? g_strdupv ((char **)filter->names)
+                                            : make_node_terms (op->node, filter->nodes);
   inf_ops_search (op, (const char *const *)terms, error);
 }
 

@@ -28,10 +28,24 @@ void inf_ops_check_files (InfOp *op, const char *copy_id, GError **error);
 void inf_ops_send_file (InfOp *op, const char *path, const char *peer_text, const char *copy_id,
                         InfSendProgressFunc progress, GError **error);
 
+/**
+ * InfFileFilter:
+ * @hashes: SHA-256 hashes or their prefixes
+ * @names: file names or their prefixes
+ * @nodes: names of members or guests
+ *
+ * Selects the shared files that match at least one item of each non-empty list.
+ */
+typedef struct
+{
+  const char *const *hashes;
+  const char *const *names;
+  const char *const *nodes;
+} InfFileFilter;
+
 gboolean inf_ops_is_live (const InfPeerInfo *info);
 void inf_ops_search (InfOp *op, const char *const *terms, GError **error);
-void inf_ops_search_matching (InfOp *op, const char *hashes, const char *file_name,
-                              const char *node_name, GError **error);
+void inf_ops_search_matching (InfOp *op, const InfFileFilter *filter, GError **error);
 void inf_ops_fetch (InfOp *op, const char *file, const char *name, const char *to, GError **error);
 
 gboolean inf_ops_set_policy (InfNode *node, GVariant *policy, GError **error);

@@ -12,10 +12,14 @@
 #define QUERY_TYPE "(tas)"
 #define RESPONSE_TYPE "(tb" RESOURCES ")"
 
-/* The size limits for all terms of a search together, which must fit in a datagram, and for a
- * single term. */
-#define MAX_TERMS_SIZE_BYTES 1000
+/* The size limits for all terms of a search together, and for a single term. */
+#define MAX_TERMS_SIZE_BYTES (INF_SEARCH_MAX_TERMS * 2 * INF_SHA256_SIZE_BYTES)
 #define MAX_TERM_BYTES 255
+
+/* A query must fit in a datagram. Each term adds a terminator and an offset, and the header and the
+ * search number take less than 20 bytes. */
+G_STATIC_ASSERT (MAX_TERMS_SIZE_BYTES + 3 * INF_SEARCH_MAX_TERMS + 20
+                 <= INF_PAYLOAD_MAX_SIZE_BYTES);
 
 /* inf_resource_new() replaces unsafe names. */
 static const InfField resource_fields[] = {
@@ -120,19 +124,22 @@ inf_search_check_terms (const char *const *terms, GError **error)
   for (; terms[n]; n++)
     {
       gsize length = strlen (terms[n]);
-      size += length + 3;
+      size += length;
       if (length > 0 && length <= MAX_TERM_BYTES)
         continue;
       return inf_error_set (error, INF_ERROR_INVALID,
                             "a search term must be 1 to %u bytes long, not %zu", MAX_TERM_BYTES,
                             length);
     }
-  if (n > 0 && n <= INF_SEARCH_MAX_TERMS && size <= MAX_TERMS_SIZE_BYTES)
-    return TRUE;
-  return inf_error_set (
-      error, n == 0 ? INF_ERROR_INVALID : INF_ERROR_TOO_LARGE,
-      "a search must have 1 to %u hashes or names, with at most %u bytes in total",
-      INF_SEARCH_MAX_TERMS, MAX_TERMS_SIZE_BYTES);
+  if (n == 0 || n > INF_SEARCH_MAX_TERMS)
+    return inf_error_set (error, n == 0 ? INF_ERROR_INVALID : INF_ERROR_TOO_LARGE,
+                          "a search must have 1 to %u hashes or names, not %u",
+                          INF_SEARCH_MAX_TERMS, n);
+  if (size > (gsize)MAX_TERMS_SIZE_BYTES)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "the names in a search must total at most %u bytes, not %zu",
+                          MAX_TERMS_SIZE_BYTES, size);
+  return TRUE;
 }
 
 /**

@@ -182,9 +182,39 @@ def test_invalid_uploads(node):
     assert node.get("/api/jobs") == before
 
 
+def test_repeated_parameters(node):
+    """Every value of a parameter counts if it is described as an array. Any other repetition is an error."""
+    for template, operations in node.get("/api/openapi.json")["paths"].items():
+        for method, operation in operations.items():
+            for each in operation.get("parameters", []):
+                if each["in"] == "query" and each["schema"]["type"] != "array":
+                    path = re.sub(r"{\w+}", "x", template) + f"?{each['name']}=1&{each['name']}=2"
+                    status, _, problem = node.call(method.upper(), path)
+                    assert status == 400 and f"'{each['name']}' can be given only once" in problem["detail"], (path, problem)
+    for route, name, value, other in (("node/resources/find", "hash_ids", node.hash, "0" * 64),
+                                      ("supernode/search", "hash_ids", node.hash, "0" * 64),
+                                      ("supernode/search", "file_name", "big", "none"),
+                                      ("supernode/search", "node_name", "oak", "none")):
+        for values in ([value, other], [other, value]):
+            found = node.get(f"/api/{route}?" + urllib.parse.urlencode({name: values}, doseq=True))
+            assert [file["sha256"] for file in found] == [node.hash], (route, values, found)
+
+
+def test_search_takes_the_stated_number_of_hashes(node):
+    def search(n_hashes):
+        hashes = [f"{i:064x}" for i in range(n_hashes - 1)] + [node.hash]
+        return node.call("GET", "/api/supernode/search?hash_ids=" + ",".join(hashes))
+
+    limit = int(re.search(r"1 to (\d+) hashes", search(100)[2]["detail"])[1])
+    status, _, found = search(limit)
+    assert status == 200 and [file["sha256"] for file in found] == [node.hash], found
+    assert search(limit + 1)[0] >= 400
+
+
 def test_node_token(node):
-    """A node token allows only the routes under /api/supernode/."""
+    """A guest token allows only the description and the routes under /api/supernode/."""
     token = node.run("web", "token", "--node", "ash")
+    assert node.get("/api/openapi.json", token=token) == node.get("/api/openapi.json")
     for method, path in (("GET", "/api/jobs"), ("POST", "/api/jobs"), ("GET", "/api/node"), ("GET", "/metrics"),
                          ("GET", f"/api/node/resources/{node.hash}")):
         node.must_fail(403, method, path, token=token)
@@ -602,6 +632,7 @@ TESTS = (test_connections_do_not_leak, test_unauthenticated_bodies_are_discarded
          test_guest_redirects_are_not_followed, test_endless_guest_response, test_metrics, test_prometheus_accepts_the_metrics,
          test_only_files_support_ranges, test_anonymous_clients_do_not_evict_downloads, test_long_polls_are_evicted,
          test_disconnecting_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,
+         test_repeated_parameters, test_search_takes_the_stated_number_of_hashes,
          test_ambiguous_length, test_a_file_shrinks)
 
 

@@ -62,10 +62,29 @@ test_all_are_described (void)
   g_assert_cmpuint (n_routes, ==, count_operations (paths));
 }
 
+/* Code generators name their functions after the operation ids. */
+static void
+test_operation_ids_are_unique (void)
+{
+  g_autoptr (JsonParser) parser = json_parser_new ();
+  JsonObject *paths = json_object_get_object_member (load_description (parser), "paths");
+  g_autoptr (GHashTable) ids = g_hash_table_new (g_str_hash, g_str_equal);
+
+  for (const InfHttpRoute *route = inf_web_routes; route->path; route++)
+    {
+      const char *id = json_object_get_string_member_with_default (find_operation (paths, route),
+                                                                   "operationId", "");
+      g_test_message ("%s %s: %s", route->method, route->path, id);
+      g_assert_true (g_regex_match_simple ("^[a-z][A-Za-z]+$", id, 0, 0));
+      g_assert_true (g_hash_table_add (ids, (gpointer)id));
+    }
+}
+
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/web-routes/all-are-described", test_all_are_described);
+  g_test_add_func ("/web-routes/operation-ids-are-unique", test_operation_ids_are_unique);
   return g_test_run ();
 }
