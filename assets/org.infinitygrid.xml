@@ -465,15 +465,6 @@
     <method name="RetrySave">
       <arg name="job" type="s" direction="in"/>
     </method>
-    <!-- Returns up to 64 KiB of the log, starting at OFFSET. Empty DATA means that there is no
-         new output yet. -->
-    <method name="ReadLog">
-      <arg name="job" type="s" direction="in"/>
-      <arg name="offset" type="t" direction="in"/>
-      <arg name="data" type="ay" direction="out">
-        <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
-      </arg>
-    </method>
     <!-- Returns two read-only files, or none if the job has no log yet. The first is the log. The
          second has the offsets, as little-endian 64-bit integers, at which the log switches
          between standard output, which comes first, and standard error. An offset is written

@@ -3,7 +3,10 @@
 #include "common/inf-report-filter.h"
 #include "widgets/log/inf-log-lines.h"
 
-/* The maximum size of a reply to Jobs1.ReadLog. */
+#include <gio/gunixfdlist.h>
+#include <gio/gunixinputstream.h>
+#include <unistd.h>
+
 #define READ_SIZE_BYTES 65536
 
 /**
@@ -17,10 +20,11 @@ struct _InfClientLog
   InfDBusJobs1 *jobs;
   GCancellable *cancellable;
   char *job;
-  InfLogView *view;    /* not owned */
-  guint64 read_bytes;  /* the offset of the next read */
-  guint64 known_bytes; /* the last reported size */
+  InfLogView *view;      /* not owned */
+  GInputStream *file;    /* NULL until the job has a log */
+  guint64 skipped_bytes; /* the length of the start that the view has no space for */
   gboolean is_reading;
+  gboolean has_grown; /* whether output was announced since the current read started */
   InfReportFilter filter;
   GByteArray *text;
 };
@@ -28,46 +32,70 @@ struct _InfClientLog
 static void read_more (InfClientLog *self);
 
 static void
-on_read (GObject *source, GAsyncResult *result, gpointer user_data)
+end_read (InfClientLog *self, GError *error, gboolean has_data)
 {
-  g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) data = NULL;
-  InfClientLog *self;
-  const guint8 *bytes;
-  gsize size_bytes;
-
-  if (!inf_dbus_jobs1_call_read_log_finish (INF_DBUS_JOBS1 (source), &data, result, &error)
-      && g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-    return;
-  self = user_data;
   self->is_reading = FALSE;
   if (error)
     {
       g_dbus_error_strip_remote_error (error);
       inf_log_view_set_error (self->view, error->message);
-      return;
     }
-  bytes = g_variant_get_fixed_array (data, &size_bytes, 1);
-  g_byte_array_set_size (self->text, 0);
-  inf_report_filter_feed (&self->filter, bytes, size_bytes, self->text);
-  if (self->text->len)
-    inf_log_view_append (self->view, self->text->data, self->text->len);
-  self->read_bytes += size_bytes;
-  /* More data may follow a full reply. */
-  if (size_bytes > 0 && (size_bytes == READ_SIZE_BYTES || self->read_bytes < self->known_bytes))
+  else if (has_data || self->has_grown)
     read_more (self);
   else
     inf_log_view_set_loading (self->view, FALSE);
 }
 
 static void
+on_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfClientLog *self = user_data;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) bytes
+      = g_input_stream_read_bytes_finish (G_INPUT_STREAM (source), result, &error);
+  gsize size_bytes = bytes ? g_bytes_get_size (bytes) : 0;
+
+  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
+    return;
+  g_byte_array_set_size (self->text, 0);
+  if (size_bytes > 0)
+    inf_report_filter_feed (&self->filter, g_bytes_get_data (bytes, NULL), size_bytes, self->text);
+  if (self->text->len)
+    inf_log_view_append (self->view, self->text->data, self->text->len);
+  end_read (self, error, size_bytes > 0);
+}
+
+static void
+on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfClientLog *self = user_data;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GUnixFDList) files = NULL;
+  int fd = -1;
+
+  if (inf_dbus_jobs1_call_open_log_finish (INF_DBUS_JOBS1 (source), NULL, &files, result, &error)
+      && files && g_unix_fd_list_get_length (files) > 0)
+    fd = g_unix_fd_list_get (files, 0, &error);
+  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
+    return;
+  if (fd >= 0)
+    {
+      lseek (fd, (off_t)self->skipped_bytes, SEEK_SET);
+      self->file = g_unix_input_stream_new (fd, TRUE);
+    }
+  end_read (self, error, fd >= 0);
+}
+
+static void
 read_more (InfClientLog *self)
 {
-  if (self->is_reading)
-    return;
   self->is_reading = TRUE;
-  inf_dbus_jobs1_call_read_log (self->jobs, self->job, self->read_bytes, self->cancellable, on_read,
-                                self);
+  self->has_grown = FALSE;
+  if (self->file)
+    g_input_stream_read_bytes_async (self->file, READ_SIZE_BYTES, G_PRIORITY_DEFAULT,
+                                     self->cancellable, on_read, self);
+  else
+    inf_dbus_jobs1_call_open_log (self->jobs, self->job, NULL, self->cancellable, on_opened, self);
 }
 
 static void
@@ -77,8 +105,8 @@ on_log_appended (InfDBusJobs1 *jobs, const char *id, guint64 size_bytes, gpointe
 
   if (!g_str_equal (id, self->job))
     return;
-  self->known_bytes = size_bytes;
-  if (size_bytes > self->read_bytes)
+  self->has_grown = TRUE;
+  if (!self->is_reading)
     read_more (self);
 }
 
@@ -98,11 +126,10 @@ inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, In
   self->job = g_strdup (job);
   self->text = g_byte_array_new ();
   self->view = view;
-  self->known_bytes = size_bytes;
-  self->read_bytes = size_bytes > INF_LOG_MAX_BYTES ? size_bytes - INF_LOG_MAX_BYTES : 0;
+  self->skipped_bytes = size_bytes > INF_LOG_MAX_BYTES ? size_bytes - INF_LOG_MAX_BYTES : 0;
   inf_log_view_clear (view);
   inf_log_view_set_error (view, NULL);
-  inf_log_view_set_skipped (view, self->read_bytes);
+  inf_log_view_set_skipped (view, self->skipped_bytes);
   inf_log_view_set_loading (view, TRUE);
   g_signal_connect (self->jobs, "log-appended", G_CALLBACK (on_log_appended), self);
   read_more (self);
@@ -118,6 +145,7 @@ inf_client_log_free (InfClientLog *self)
   g_signal_handlers_disconnect_by_data (self->jobs, self);
   g_object_unref (self->cancellable);
   g_object_unref (self->jobs);
+  g_clear_object (&self->file);
   g_byte_array_unref (self->text);
   g_free (self->job);
   g_free (self);

@@ -101,7 +101,6 @@ static const InfBusMethod methods[] = {
   { "Get", G_CALLBACK (inf_ops_get_job) },
   { "Cancel", G_CALLBACK (inf_ops_cancel_job), INF_BUS_OP },
   { "RetrySave", G_CALLBACK (handle_retry_save) },
-  { "ReadLog", G_CALLBACK (inf_ops_read_job_log) },
   { "OpenLog", G_CALLBACK (handle_open_log), INF_BUS_OP },
   { "ListFiles", G_CALLBACK (inf_ops_list_job_files), INF_BUS_OP },
   { "ReadFile", G_CALLBACK (inf_ops_read_job_file), INF_BUS_OP },

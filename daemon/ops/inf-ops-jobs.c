@@ -7,13 +7,8 @@
 #include "grid/job/inf-job-defaults.h"
 #include "grid/submit/inf-job-files.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <unistd.h>
-
 #define MAX_LISTED 1000
 #define JOBS_PER_BATCH 20
-#define READ_SIZE_BYTES 65536
 
 /* Decodes a job spec and fills in its defaults. A node without a grid creates its own.
  *
@@ -182,36 +177,6 @@ inf_ops_find_job_log (InfNode *node, const char *text, GError **error)
   g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
 
   return job ? inf_job_runner_dup_log_path (inf_node_get_context (node), job) : NULL;
-}
-
-static GVariant *
-read_log (const char *path, guint64 offset, GError **error)
-{
-  g_autofree guint8 *data = g_malloc (READ_SIZE_BYTES);
-  int fd = open (path, O_RDONLY | O_CLOEXEC);
-  gssize n = 0;
-
-  if (fd >= 0)
-    {
-      n = offset <= G_MAXINT64 ? pread (fd, data, READ_SIZE_BYTES, (off_t)offset) : 0;
-      close (fd);
-    }
-  else if (errno != ENOENT)
-    n = -1;
-  if (n < 0)
-    {
-      inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
-      return NULL;
-    }
-  return g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, data, (gsize)n, 1);
-}
-
-GVariant *
-inf_ops_read_job_log (InfNode *node, const char *text, guint64 offset, GError **error)
-{
-  g_autofree char *path = inf_ops_find_job_log (node, text, error);
-
-  return path ? read_log (path, offset, error) : NULL;
 }
 
 static InfJobRunner *

@@ -167,30 +167,6 @@ inf_jobs_scenario_many (InfDesktopNode *node, guint n_jobs)
   inf_desktop_node_set_hook (node, on_called, jobs);
 }
 
-static void
-on_log_read (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer user_data)
-{
-  const char *log = user_data;
-  gsize length = strlen (log);
-  guint64 offset;
-
-  if (!g_str_equal (method, "Jobs1.ReadLog"))
-    return;
-  g_variant_get (arguments, "(st)", NULL, &offset);
-  offset = MIN (offset, length);
-  inf_desktop_node_answer (
-      node, "Jobs1.ReadLog",
-      g_variant_new ("(@ay)", g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, log + offset,
-                                                         MIN (length - offset, 65536), 1)));
-}
-
-/* Serves @log as the log of every job. The string is not copied. */
-void
-inf_jobs_scenario_print (InfDesktopNode *node, const char *log)
-{
-  inf_desktop_node_set_hook (node, on_log_read, (gpointer)log);
-}
-
 /* Emits a job update. @changed is in GVariant text format. */
 void
 inf_jobs_scenario_tell (InfDesktopNode *node, const char *id, const char *changed)

@@ -6,5 +6,4 @@
 
 void inf_jobs_scenario_some (InfDesktopNode *node);
 void inf_jobs_scenario_many (InfDesktopNode *node, guint n_jobs);
-void inf_jobs_scenario_print (InfDesktopNode *node, const char *log);
 void inf_jobs_scenario_tell (InfDesktopNode *node, const char *id, const char *changed);

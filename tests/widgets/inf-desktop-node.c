@@ -4,6 +4,10 @@
 #include "common/inf-paths.h"
 #include "inf-dbus.h"
 
+#include <fcntl.h>
+#include <gio/gunixfdlist.h>
+#include <sys/mman.h>
+
 #define OBJECT_PATH "/org/infinitygrid"
 #define PREFIX "org.infinitygrid."
 #define N_INTERFACES 10
@@ -21,6 +25,8 @@ struct _InfDesktopNode
   GHashTable *refusals;   /* failures reported as Refused; others are Denied */
   GHashTable *held;       /* method to its last hanging call, or NULL */
   GPtrArray *calls;
+  char *log;  /* the log of every job, or NULL */
+  int log_fd; /* a file that contains @log */
   InfDesktopNodeHook hook;
   gpointer hook_data;
 };
@@ -116,6 +122,18 @@ take_page (InfDesktopNode *node, const char *method, GVariant *arguments)
 }
 
 static void
+return_log (InfDesktopNode *node, GDBusMethodInvocation *invocation)
+{
+  /* Unlike dup(), this gives each client its own file offset. */
+  g_autofree char *path = g_strdup_printf ("/proc/self/fd/%d", node->log_fd);
+  int fds[] = { open (path, O_RDONLY | O_CLOEXEC), open ("/dev/null", O_RDONLY | O_CLOEXEC) };
+  g_autoptr (GUnixFDList) files = g_unix_fd_list_new_from_array (fds, 2);
+
+  g_dbus_method_invocation_return_value_with_unix_fd_list (
+      invocation, g_variant_new_parsed ("(@ah [0, 1],)"), files);
+}
+
+static void
 on_call (GDBusConnection *connection, const char *sender, const char *path, const char *interface,
          const char *method, GVariant *arguments, GDBusMethodInvocation *invocation,
          gpointer user_data)
@@ -140,6 +158,8 @@ on_call (GDBusConnection *connection, const char *sender, const char *path, cons
         invocation, INF_ERROR,
         g_hash_table_contains (node->refusals, name) ? INF_ERROR_REFUSED : INF_ERROR_DENIED,
         failure);
+  else if (node->log && g_str_equal (name, "Jobs1.OpenLog"))
+    return_log (node, invocation);
   else
     g_dbus_method_invocation_return_value (
         invocation,
@@ -233,6 +253,9 @@ inf_desktop_node_free (InfDesktopNode *node)
   g_hash_table_unref (node->failures);
   g_hash_table_unref (node->refusals);
   g_hash_table_unref (node->held);
+  if (node->log)
+    close (node->log_fd);
+  g_free (node->log);
   g_free (node);
 }
 
@@ -312,6 +335,21 @@ void
 inf_desktop_node_answer_pages (InfDesktopNode *node, const char *method, GVariant *items)
 {
   g_hash_table_insert (node->pages, g_strdup (method), g_variant_take_ref (items));
+}
+
+/* Serves @text as the log of every job. Logs that are open grow if @text extends their content. */
+void
+inf_desktop_node_set_log (InfDesktopNode *node, const char *text)
+{
+  g_autofree char *old = g_steal_pointer (&node->log);
+  gboolean is_extended = old && g_str_has_prefix (text, old);
+
+  if (old && !is_extended)
+    close (node->log_fd);
+  if (!is_extended)
+    node->log_fd = memfd_create ("log", MFD_CLOEXEC);
+  g_assert_cmpint (pwrite (node->log_fd, text, strlen (text), 0), ==, strlen (text));
+  node->log = g_strdup (text);
 }
 
 /* Makes @method fail with @message, or succeed again if @message is %NULL. */

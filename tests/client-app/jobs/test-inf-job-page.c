@@ -45,7 +45,7 @@ test_running_job (InfClientFixture *fixture, gconstpointer data)
 
   for (guint i = 0; i < 4200; i += 10)
     g_string_append_printf (log, "step %u of 10,000, residual %.5f\n", i, 1.3 / (i + 1));
-  inf_jobs_scenario_print (fixture->node, log->str);
+  inf_desktop_node_set_log (fixture->node, log->str);
   open_job (fixture, RUNNING);
   INF_GUI_WAIT (prints (fixture, "step 4190 of 10,000"));
   g_assert_true (inf_gui_test_shows (fixture->root, "about 8 min"));
@@ -61,18 +61,29 @@ test_running_job (InfClientFixture *fixture, gconstpointer data)
 static void
 test_log_is_appended (InfClientFixture *fixture, gconstpointer data)
 {
-  inf_jobs_scenario_print (fixture->node, "first\n");
+  inf_desktop_node_set_log (fixture->node, "first\n");
   open_job (fixture, RUNNING);
   INF_GUI_WAIT (prints (fixture, "first"));
-  inf_jobs_scenario_print (fixture->node, "first\nsecond\n");
+  inf_desktop_node_set_log (fixture->node, "first\nsecond\n");
   inf_desktop_node_emit (fixture->node, "Jobs1.LogAppended",
                          g_variant_new ("(st)", RUNNING, (guint64)13));
   INF_GUI_WAIT (prints (fixture, "second"));
   /* Each job shows only its own output. */
-  inf_jobs_scenario_print (fixture->node, "other\n");
+  inf_desktop_node_set_log (fixture->node, "other\n");
   inf_client_window_show_job (fixture->window, "job6staging23456723456723456");
   INF_GUI_WAIT (prints (fixture, "other"));
   g_assert_false (prints (fixture, "first"));
+}
+
+static void
+test_log_is_opened_when_it_appears (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.OpenLog"));
+  inf_desktop_node_set_log (fixture->node, "late\n");
+  inf_desktop_node_emit (fixture->node, "Jobs1.LogAppended",
+                         g_variant_new ("(st)", RUNNING, (guint64)5));
+  INF_GUI_WAIT (prints (fixture, "late"));
 }
 
 static void
@@ -82,7 +93,7 @@ test_long_log_loads_completely (InfClientFixture *fixture, gconstpointer data)
 
   for (guint i = 0; i < 20000; i++)
     g_string_append_printf (log, "line %u\n", i);
-  inf_jobs_scenario_print (fixture->node, log->str);
+  inf_desktop_node_set_log (fixture->node, log->str);
   open_job (fixture, RUNNING);
   INF_GUI_WAIT (prints (fixture, "line 19999"));
 }
@@ -99,8 +110,8 @@ test_queued_job_shows_reason (InfClientFixture *fixture, gconstpointer data)
 static void
 test_failed_job_shows_reason_and_advice (InfClientFixture *fixture, gconstpointer data)
 {
-  inf_jobs_scenario_print (fixture->node,
-                           "taskadd: numbers.txt, line 4,711: “12,5” is no number\n");
+  inf_desktop_node_set_log (fixture->node,
+                            "taskadd: numbers.txt, line 4,711: “12,5” is no number\n");
   open_job (fixture, "job3failed23456723456723456a");
   g_assert_true (inf_gui_test_shows (fixture->root, "numbers.txt, line 4,711"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Correct the input file"));
@@ -202,7 +213,7 @@ test_cancel_confirmation_and_back (InfClientFixture *fixture, gconstpointer data
 static void
 test_log_survives_restart (InfClientFixture *fixture, gconstpointer data)
 {
-  inf_jobs_scenario_print (fixture->node, "before\n");
+  inf_desktop_node_set_log (fixture->node, "before\n");
   open_job (fixture, RUNNING);
   INF_GUI_WAIT (prints (fixture, "before"));
   inf_desktop_node_free (fixture->node);
@@ -210,7 +221,7 @@ test_log_survives_restart (InfClientFixture *fixture, gconstpointer data)
   fixture->node = inf_desktop_node_new (fixture->dir);
   inf_client_scenario_ready (fixture->node);
   inf_jobs_scenario_some (fixture->node);
-  inf_jobs_scenario_print (fixture->node, "before\nafter\n");
+  inf_desktop_node_set_log (fixture->node, "before\nafter\n");
   INF_GUI_WAIT (prints (fixture, "after"));
   g_assert_true (prints (fixture, "before"));
 }
@@ -323,6 +334,7 @@ main (int argc, char **argv)
   inf_client_fixture_init (&argc, &argv);
   INF_CLIENT_TEST ("/job-page/running-job", test_running_job);
   INF_CLIENT_TEST ("/job-page/log-is-appended", test_log_is_appended);
+  INF_CLIENT_TEST ("/job-page/log-is-opened-when-it-appears", test_log_is_opened_when_it_appears);
   INF_CLIENT_TEST ("/job-page/long-log-loads-completely", test_long_log_loads_completely);
   INF_CLIENT_TEST ("/job-page/queued-job-shows-reason", test_queued_job_shows_reason);
   INF_CLIENT_TEST ("/job-page/failed-job-shows-reason-and-advice",
