@@ -1,5 +1,6 @@
 #include "common/inf-error.h"
 #include "common/inf-job-spec.h"
+#include "daemon/ops/inf-ops.h"
 #include "tests/daemon/node-fixture.h"
 
 #include <fcntl.h>
@@ -78,6 +79,40 @@ test_lists_ranges (NodeFixture *fixture, gconstpointer data)
   assert_listed (fixture, "active", 1, 10, "a-1 of 2");
   node_fixture_must_fail (fixture, "Jobs1.ListRange", g_variant_new ("(suu)", "asleep", 0, 1),
                           INF_ERROR_INVALID);
+}
+
+static void
+on_unexpected_list (InfOp *op, GVariant *list)
+{
+  g_error ("the listing succeeded with %zu jobs", g_variant_n_children (list));
+}
+
+static void
+on_list_error (InfOp *op, GError *error)
+{
+  *(GError **)op->call = error;
+}
+
+static void
+test_listing_fails_after_disconnect (NodeFixture *fixture, gconstpointer data)
+{
+  g_autofree char *id = submit (fixture, "sum");
+  g_autoptr (GError) error = NULL;
+  InfOp *op = inf_op_new (fixture->node, &error, on_unexpected_list, on_list_error);
+
+  inf_ops_list_jobs (op, "", &error);
+  g_assert_no_error (error);
+  /* Delay the next batch of jobs until the node has disconnected. */
+  GSource *batch = g_main_context_find_source_by_user_data (NULL, op);
+  g_source_set_ready_time (batch, -1);
+  node_fixture_must (fixture, "Node1.Disconnect", g_variant_new ("(s)", "stop"));
+  while (inf_node_get_jobs (fixture->node))
+    g_main_context_iteration (NULL, TRUE);
+  g_source_set_ready_time (batch, 0);
+  while (!error)
+    g_main_context_iteration (NULL, TRUE);
+  g_assert_error (error, INF_ERROR, INF_ERROR_REFUSED);
+  inf_op_free (op);
 }
 
 static GVariant *
@@ -238,6 +273,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("lists-ranges", test_lists_ranges);
+  ADD ("listing-fails-after-disconnect", test_listing_fails_after_disconnect);
   ADD ("a-spec-can-be-submitted-again", test_a_spec_can_be_submitted_again);
   ADD ("a-spec-with-stdin-is-not-submitted-again", test_a_spec_with_stdin_is_not_submitted_again);
   ADD ("shutdown-does-not-cancel-jobs", test_shutdown_does_not_cancel_jobs);
