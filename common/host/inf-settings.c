@@ -13,6 +13,9 @@
  * it needs come first. */
 
 #define MIN_RATE_BYTES_S 1024
+/* The least memory that a job can request. */
+#define MIN_MEMORY_BYTES (16 << 20)
+#define MIN_DISK_BYTES (1 << 20)
 
 static gboolean
 unpack_names (const InfField *field, gpointer member, GVariant *value, GError **error)
@@ -240,7 +243,8 @@ static const InfField fields[] = {
   { "slots", INF_UINT32 (InfSettings, slots), .max = 1024, .key = "host/slots", .option = "slots",
     .label = "Slots", .zero_help = "one per core", .help = "Run up to N ranks at once" },
   { "memory-bytes", INF_UINT64 (InfSettings, memory_bytes), .unit = INF_UNIT_BYTES,
-    .max = G_MAXINT64, .key = "host/memory-bytes", .option = "memory", .label = "Memory",
+    .flags = INF_FIELD_NULLABLE, .min = MIN_MEMORY_BYTES, .max = G_MAXINT64,
+    .key = "host/memory-bytes", .option = "memory", .label = "Memory",
     .zero_help = "75% of physical memory", .help = "Limit the memory of all jobs to SIZE" },
   /* At the default price, a new member's 1,000,000 starting credits last 11 node-days. */
   { "price", INF_UINT64 (InfSettings, price_ucredits), .unit = INF_UNIT_MICROCREDITS,
@@ -264,8 +268,9 @@ static const InfField fields[] = {
   { "offers", INF_CHARS (InfSettings, offers), .key = "host/offers", .option = "offers",
     .placeholder = "PROGRAMS", .label = "Offered programs", .zero_help = "none",
     .help = "Let jobs run these installed programs, comma-separated" },
-  { "disk-bytes", INF_UINT64 (InfSettings, disk_bytes), .unit = INF_UNIT_BYTES, .max = G_MAXINT64,
-    .key = "host/disk-bytes", .option = "disk", .label = "Disk", .zero_help = "unlimited",
+  { "disk-bytes", INF_UINT64 (InfSettings, disk_bytes), .unit = INF_UNIT_BYTES,
+    .flags = INF_FIELD_NULLABLE, .min = MIN_DISK_BYTES, .max = G_MAXINT64, .key = "host/disk-bytes",
+    .option = "disk", .label = "Disk", .zero_help = "unlimited",
     .help = "Limit the disk space of all jobs to SIZE" },
   { "upload-rate", INF_UINT64 (InfSettings, upload_bytes_s), .unit = INF_UNIT_BYTES_PER_SECOND,
     .max = G_MAXINT64, .key = "host/upload-rate", .option = "upload-rate",

@@ -98,7 +98,7 @@ test_calls (Fixture *fixture, gconstpointer data)
     { { "host", "stop" }, "SetPolicy ({'hosting': <false>},)" },
     { { "host", "set", "--price", "0.25" }, "SetPolicy ({'price': <uint64 250000>},)" },
     { { "host", "set", "--slots=0" }, "SetPolicy ({'slots': <uint32 0>},)" },
-    { { "host", "set", "--memory=1K" }, "SetPolicy ({'memory-bytes': <uint64 1024>},)" },
+    { { "host", "set", "--memory=16M" }, "SetPolicy ({'memory-bytes': <uint64 16777216>},)" },
     { { "host", "set", "--max-time=2h" }, "SetPolicy ({'max-seconds': <uint32 7200>},)" },
     { { "host", "set", "--offers=gmx,octave" }, "SetPolicy ({'offers': <'gmx,octave'>},)" },
     { { "host", "set", "--offers=" }, "SetPolicy ({'offers': <''>},)" },
@@ -231,6 +231,19 @@ test_amounts (Fixture *fixture, gconstpointer data)
       g_assert_cmpint (run->status, ==, 2);
       inf_cli_assert_contains (run->err->str, "is not a");
     }
+  g_assert_cmpuint (fixture->fake->calls->len, ==, 0);
+}
+
+static void
+test_limits_too_small_for_a_job (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) memory = inf_cli_run (fixture->dir, "host", "set", "--memory=1K", NULL);
+  g_autoptr (InfCliRun) disk = inf_cli_run (fixture->dir, "host", "set", "--disk=1K", NULL);
+
+  g_assert_cmpint (memory->status, ==, 1);
+  g_assert_cmpstr (memory->err->str, ==, "infinity: --memory must be at least 16M\n");
+  g_assert_cmpint (disk->status, ==, 1);
+  g_assert_cmpstr (disk->err->str, ==, "infinity: --disk must be at least 1M\n");
   g_assert_cmpuint (fixture->fake->calls->len, ==, 0);
 }
 
@@ -466,6 +479,7 @@ main (int argc, char **argv)
   ADD ("away", test_away);
   ADD ("usage", test_usage);
   ADD ("amounts", test_amounts);
+  ADD ("limits-too-small-for-a-job", test_limits_too_small_for_a_job);
   ADD ("errors", test_errors);
   ADD ("invite-prints-the-token-alone", test_invite_prints_the_token_alone);
   ADD ("host-show", test_host_show);

@@ -56,7 +56,7 @@ test_policy_is_applied_and_saved (NodeFixture *fixture, gconstpointer data)
     const char *key, *value, *printed;
   } keys[] = {
     { "slots", "<uint32 3>", "3" },
-    { "disk-bytes", "<uint64 1000>", "1000" },
+    { "disk-bytes", "<uint64 1048576>", "1048576" },
     { "hours", "<[(uint32 1, uint32 540, uint32 1080), (7, 0, 1440)]>",
       "[(1, 540, 1080), (7, 0, 1440)]" },
     { "idle-minutes", "<uint32 10>", "10" },
@@ -105,6 +105,8 @@ test_invalid_policy_changes_nothing (NodeFixture *fixture, gconstpointer data)
     { "{'slots': <uint32 4>, 'internet-ports': <'https'>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'internet-inside': <'*'>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'internet-inside': <'nas,*.example.org'>}", INF_ERROR_INVALID },
+    { "{'slots': <uint32 4>, 'memory-bytes': <uint64 16777215>}", INF_ERROR_INVALID },
+    { "{'slots': <uint32 4>, 'disk-bytes': <uint64 1024>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'disk-bytes': <uint64 18446744073709551615>}", INF_ERROR_INVALID },
   };
 
