@@ -92,7 +92,8 @@ def watch_a_running_job(lab, client, host, steps):
         for node in ("ash", "fir", "yew"):
             lab.on(node, "host", "set", "--price", "500000")
         client.select("Pages", "New Job")
-        client.wait_shows("enough credits")
+        client.wait_shows("Not enough credits: ")
+        client.wait("a disabled Run button", lambda: client.is_disabled("Run"))
 
 
 def open_and_close_the_demo(build):

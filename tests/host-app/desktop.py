@@ -217,6 +217,11 @@ class App:
     def wait_shows(self, text):
         self.wait(f"“{text}”", lambda: self.shows(text))
 
+    def is_disabled(self, name):
+        """Returns whether the named control is visible but insensitive."""
+        node = self.find(name, CONTROLS)
+        return bool(node) and not node.get_state_set().contains(Atspi.StateType.SENSITIVE)
+
     def press(self, name):
         """Presses the named button, tab or switch once it is sensitive."""
         def pressed():
