@@ -5,6 +5,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "libinfinity/inf-reply.h"
 
 #include <fcntl.h>
 #include <gio/gio.h>
@@ -91,6 +92,16 @@ report_error (const GError *error, const char *topic)
   return status;
 }
 
+static gboolean has_invalid_reply;
+
+/* The command continues, so that it can restore the terminal, but it fails in the end. */
+static void
+on_invalid_reply (const char *message)
+{
+  inf_terminal_message ("infinity: %s", message);
+  has_invalid_reply = TRUE;
+}
+
 /* Flushes standard output. A full disk or a closed pipe may only be detected at this point. */
 static int
 close_output (int status)
@@ -135,6 +146,7 @@ inf_cli_run_command (const InfCommand *command, int argc, char **argv)
   if (command->main)
     return command->main (argc, argv);
 
+  inf_reply_set_error_func (on_invalid_reply);
   words = parse_options (command, argv, &wants_help, &error);
   if (words && wants_help)
     {
@@ -159,7 +171,10 @@ inf_cli_run_command (const InfCommand *command, int argc, char **argv)
   inf_connection_close ();
   if (error)
     status = report_error (error, command->name);
-  if (error && command->gives_program_status)
+  gboolean is_incomplete = has_invalid_reply && status == INF_EXIT_SUCCESS;
+  if (is_incomplete)
+    status = INF_EXIT_FAILURE;
+  if ((error || is_incomplete) && command->gives_program_status)
     status = (int)inf_exit_avoid_program_range ((InfExit)status);
   return close_output (status);
 }

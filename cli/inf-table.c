@@ -3,6 +3,7 @@
 #include "common/inf-quantity.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
+#include "libinfinity/inf-reply.h"
 
 #define GAP 2
 #define SHORT_ID_LENGTH 10
@@ -29,7 +30,7 @@ decode_row (const InfColumn *columns, GVariant *value)
 {
   const InfRecordType *type = inf_table_get_row_type (columns);
 
-  return (Row){ value, type, type ? inf_record_from_variant (type, value, NULL) : NULL };
+  return (Row){ value, type, type ? inf_reply_decode (type, value) : NULL };
 }
 
 static void

@@ -16,6 +16,7 @@ typedef struct
   GMainLoop *loop;
   InfProgress *progress;
   InfTransferView *last;
+  GError *error; /* from an update that cannot be decoded */
   gboolean is_lost;
   int signal;
 } Watch;
@@ -50,9 +51,11 @@ show_progress (InfProgress *progress, const InfTransferView *transfer)
 static void
 take_transfer (Watch *watch, GVariant *value)
 {
-  g_autoptr (InfTransferView) transfer
-      = inf_record_from_variant (&inf_transfer_view_type, value, NULL);
+  g_autoptr (InfTransferView) transfer = inf_record_from_variant (
+      &inf_transfer_view_type, value, watch->error ? NULL : &watch->error);
 
+  if (!transfer)
+    g_main_loop_quit (watch->loop);
   if (!transfer || !g_str_equal (transfer->id, watch->id))
     return;
   inf_record_unref (watch->last);
@@ -139,13 +142,18 @@ inf_transfer_watch (InfDBusFiles1 *files, const char *transfer, gboolean shows_p
   handler = g_signal_connect_swapped (watch.files, "transfer-changed", G_CALLBACK (take_transfer),
                                       &watch);
   is_seen = find_transfer (&watch, error);
-  if (is_seen && !(watch.last && watch.last->ended_unix > 0))
+  if (is_seen && !watch.error && !(watch.last && watch.last->ended_unix > 0))
     wait_for_end (&watch, inf_client_get_connection (inf_connection_open (NULL)));
   g_signal_handler_disconnect (watch.files, handler);
   g_main_loop_unref (watch.loop);
   g_clear_pointer (&watch.progress, inf_progress_free);
   *ret_signal = watch.signal;
-  if (is_seen && (watch.is_lost || !watch.last))
+  if (watch.error)
+    {
+      g_propagate_error (error, watch.error);
+      g_clear_pointer (&watch.last, inf_record_unref);
+    }
+  else if (is_seen && (watch.is_lost || !watch.last))
     {
       g_set_error_literal (
           error, INF_ERROR, INF_ERROR_UNREACHABLE,

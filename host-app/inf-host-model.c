@@ -5,6 +5,7 @@
 #include "host-app/inf-request-item.h"
 #include "host-app/jobs/inf-lease-item.h"
 #include "libinfinity/inf-client.h"
+#include "libinfinity/inf-reply.h"
 
 #define PAST_PAGE_SIZE 1000 /* the limit of ListPastLeases */
 
@@ -50,7 +51,7 @@ read_policy (InfHostModel *self, InfDBusHost1 *host)
   self->cores = inf_dbus_resources1_get_cores (resources);
   self->memory_total_bytes = inf_dbus_resources1_get_memory_total (resources);
   self->disk_total_bytes = inf_dbus_resources1_get_disk_total (resources);
-  inf_settings_init_from_policy (policy, inf_dbus_host1_get_policy (host));
+  inf_reply_decode_policy (policy, inf_dbus_host1_get_policy (host));
   policy->slots = inf_settings_get_slots (policy, self->cores);
   policy->memory_bytes = inf_settings_get_memory_bytes (policy, self->memory_total_bytes);
   if (!policy->disk_bytes)
@@ -191,7 +192,7 @@ on_requests (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 update_lease (InfHostModel *self, GVariant *lease)
 {
-  g_autoptr (InfLeaseView) view = inf_record_from_variant (&inf_lease_view_type, lease, NULL);
+  g_autoptr (InfLeaseView) view = inf_reply_decode (&inf_lease_view_type, lease);
   InfLeaseItem *item;
 
   if (!view)

@@ -1,6 +1,7 @@
 #include "host-app/inf-usage.h"
 
 #include "common/host/inf-host-views.h"
+#include "libinfinity/inf-reply.h"
 
 #define LIVE_WINDOW_US (2 * G_TIME_SPAN_MINUTE)
 #define MAX_SAMPLE_INTERVAL_US (3 * G_TIME_SPAN_SECOND)
@@ -97,7 +98,9 @@ on_earnings (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!inf_dbus_resources1_call_get_earnings_finish (INF_DBUS_RESOURCES1 (source), &reply, result,
                                                      NULL))
     return;
-  g_autoptr (GPtrArray) days = inf_record_list_from_variant (&inf_earning_day_type, reply, NULL);
+  g_autoptr (GPtrArray) days = inf_reply_decode_list (&inf_earning_day_type, reply);
+  if (!days)
+    return;
   self->rest_of_week_ucredits = self->rest_of_month_ucredits = 0;
   for (guint age = 0; age < days->len; age++)
     {

@@ -4,6 +4,7 @@
 #include "common/inf-autostart.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
+#include "libinfinity/inf-reply.h"
 
 #include <sys/un.h>
 
@@ -345,9 +346,10 @@ inf_client_read_connection (InfDBusNode1 *node)
 {
   InfConnectionView *view = inf_record_new (&inf_connection_view_type);
   GVariant *detail = inf_dbus_node1_get_state_detail (node);
+  g_autoptr (GError) error = NULL;
 
-  if (detail)
-    inf_record_update (&inf_connection_view_type, view, detail, NULL);
+  if (detail && !inf_record_update (&inf_connection_view_type, view, detail, &error))
+    inf_reply_report (error);
   return view;
 }
 
@@ -357,7 +359,7 @@ inf_client_read_capabilities (InfDBusNode1 *node)
 {
   GVariant *list = inf_dbus_node1_get_capabilities (node);
 
-  return list ? inf_record_list_from_variant (&inf_capability_view_type, list, NULL) : NULL;
+  return list ? inf_reply_decode_list (&inf_capability_view_type, list) : NULL;
 }
 
 /**

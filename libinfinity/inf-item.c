@@ -1,5 +1,7 @@
 #include "libinfinity/inf-item.h"
 
+#include "libinfinity/inf-reply.h"
+
 #include <gio/gio.h>
 
 /* Lower property ids are left for the subclass. */
@@ -195,7 +197,8 @@ update_field (InfItem *self, const char *key, GVariant *value)
   g_autoptr (GVariant) old = field ? inf_field_get (field, get_record (self)) : NULL;
 
   if (!field || (g_variant_equal (old, value) && !field->presence)
-      || !inf_field_set (field, get_record (self), value, NULL) || g_variant_equal (old, value))
+      || !inf_reply_decode_field (type, field, get_record (self), value)
+      || g_variant_equal (old, value))
     return FALSE;
   g_object_notify (G_OBJECT (self), key);
   return TRUE;
@@ -227,8 +230,8 @@ update_derived (InfItem *self)
 
 /**
  * inf_item_update:
- * @changes: (nullable) (transfer floating): an `a{sv}` with some or all fields; unknown keys and
- *   invalid values are ignored. %NULL only recomputes the derived fields.
+ * @changes: (nullable) (transfer floating): an `a{sv}` with some or all fields; unknown keys are
+ *   ignored, and invalid values are reported and skipped. %NULL only recomputes the derived fields.
  *
  * Notifies the properties that changed, once all of them have their new values.
  */

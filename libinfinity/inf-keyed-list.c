@@ -1,5 +1,7 @@
 #include "libinfinity/inf-keyed-list.h"
 
+#include "libinfinity/inf-reply.h"
+
 typedef struct
 {
   GType item_type;
@@ -127,7 +129,13 @@ update_item (InfKeyedListPrivate *priv, GVariant *info, GPtrArray *added)
   const char *key;
 
   if (!g_variant_lookup (info, priv->key_name, "&s", &key))
-    return NULL;
+    {
+      g_autoptr (GError) error = NULL;
+
+      inf_field_reject (&error, "a list item has no '%s'", priv->key_name);
+      inf_reply_report (error);
+      return NULL;
+    }
   gpointer item = g_hash_table_lookup (priv->by_key, key);
   if (!item)
     {

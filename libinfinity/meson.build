@@ -5,6 +5,7 @@ node_client_lib = static_library('inf-node-client',
   'inf-copy-op.c',
   'inf-keyed-list.c',
   'inf-item.c',
+  'inf-reply.c',
   'inf-service.c',
   'inf-warning.c',
   dependencies: node_client_deps)

@@ -8,6 +8,7 @@
 #include "common/inf-error.h"
 #include "common/inf-signal.h"
 #include "common/record/inf-record-json.h"
+#include "libinfinity/inf-reply.h"
 
 #include <errno.h>
 #include <glib-unix.h>
@@ -194,8 +195,7 @@ static void
 on_event (InfDBusChat1 *chat, guint session, GVariant *value, gpointer user_data)
 {
   Console *console = user_data;
-  g_autoptr (InfChatEventView) event
-      = inf_record_from_variant (&inf_chat_event_view_type, value, NULL);
+  g_autoptr (InfChatEventView) event = inf_reply_decode (&inf_chat_event_view_type, value);
   gboolean was_in = console->is_in;
 
   if (!event || session != console->session || console->is_over)

@@ -1,6 +1,7 @@
 #include "cli/chat/inf-chat-text.h"
 
 #include "cli/inf-text.h"
+#include "libinfinity/inf-reply.h"
 
 #include <string.h>
 
@@ -97,8 +98,7 @@ status_text (const InfChatEventView *event)
 char *
 inf_chat_text_of_event (GVariant *value, gint64 now_unix_us)
 {
-  g_autoptr (InfChatEventView) event
-      = inf_record_from_variant (&inf_chat_event_view_type, value, NULL);
+  g_autoptr (InfChatEventView) event = inf_reply_decode (&inf_chat_event_view_type, value);
   g_autofree char *head = NULL;
 
   if (!event)

@@ -4,6 +4,7 @@
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
+#include "libinfinity/inf-reply.h"
 
 /* How long to wait for infinityd to exit. It first completes the payments for its leases, which
  * needs replies from peers. */
@@ -35,7 +36,7 @@ print_active_jobs (InfClient *client)
   for (gsize i = 0; i < g_variant_n_children (list); i++)
     {
       g_autoptr (GVariant) value = g_variant_get_child_value (list, i);
-      g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, value, NULL);
+      g_autoptr (InfJobView) job = inf_reply_decode (&inf_job_view_type, value);
 
       if (job && (job->state == INF_JOB_LAUNCHING || job->state == INF_JOB_RUNNING))
         g_string_append_printf (stopped, "%s%s", stopped->len ? ", " : "", job->name);

@@ -9,6 +9,7 @@
 #include "cli/inf-terminal.h"
 #include "common/host/inf-host-views.h"
 #include "common/host/inf-settings.h"
+#include "libinfinity/inf-reply.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -141,7 +142,7 @@ add_lines (GArray *columns, GVariantDict *row, InfDBusHost1 *host, const char *b
   g_autofree char *state = format_state (host);
   InfSettings settings;
 
-  inf_settings_init_from_policy (&settings, inf_dbus_host1_get_policy (host));
+  inf_reply_decode_policy (&settings, inf_dbus_host1_get_policy (host));
   add_line (columns, row, "State", state);
   add_line (columns, row, "Accepts jobs", settings.hosting && !*blocked_reason ? "yes" : "no");
   add_line (columns, row, "Blocked by", blocked_reason);

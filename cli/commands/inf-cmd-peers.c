@@ -6,6 +6,7 @@
 #include "cli/inf-peer-columns.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
+#include "libinfinity/inf-reply.h"
 
 #include <string.h>
 
@@ -118,7 +119,7 @@ run_show (char **arguments, GError **error)
   /* The peer list provides the neighbors' names and the data to estimate the round-trip time. If
    * the call fails, print the peer without them. */
   if (!inf_list_options.is_json && inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, NULL)
-      && (peers = inf_record_list_from_variant (&inf_peer_view_type, rows, NULL)))
+      && (peers = inf_reply_decode_list (&inf_peer_view_type, rows)))
     inf_peer_columns_set_peers (peers);
   status = inf_list_print_record (inf_peer_record_columns, peer);
   inf_peer_columns_clear ();

@@ -235,16 +235,11 @@ confirm_low_balance (const InfPlanView *plan, GError **error)
 }
 
 static gboolean
-has_peer (GVariant *peers, const char *name)
+has_peer (const GPtrArray *peers, const char *name)
 {
-  for (gsize i = 0; i < g_variant_n_children (peers); i++)
-    {
-      g_autoptr (GVariant) value = g_variant_get_child_value (peers, i);
-      g_autoptr (InfPeerView) peer = inf_record_from_variant (&inf_peer_view_type, value, NULL);
-
-      if (peer && g_str_equal (peer->name, name))
-        return TRUE;
-    }
+  for (guint i = 0; i < peers->len; i++)
+    if (g_str_equal (((const InfPeerView *)peers->pdata[i])->name, name))
+      return TRUE;
   return FALSE;
 }
 
@@ -255,12 +250,14 @@ static gboolean
 warn_of_unknown_excluded (const InfJobSpec *spec, GError **error)
 {
   char **names = spec->excluded;
-  g_autoptr (GVariant) peers = NULL;
+  g_autoptr (GVariant) rows = NULL;
+  g_autoptr (GPtrArray) peers = NULL;
 
   if (!names[0])
     return TRUE;
   InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
-  if (!node || !inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, error))
+  if (!node || !inf_dbus_node1_call_list_peers_sync (node, &rows, NULL, error)
+      || !(peers = inf_record_list_from_variant (&inf_peer_view_type, rows, error)))
     return FALSE;
   for (guint i = 0; names[i]; i++)
     if (!has_peer (peers, names[i]))

@@ -159,13 +159,13 @@ static const InfColumn earning_columns[] = {
 
 /* Converts the tuples in @days to dictionaries. */
 static GVariant *
-make_earning_rows (GVariant *days)
+make_earning_rows (GVariant *days, GError **error)
 {
-  g_autoptr (GPtrArray) list = inf_record_list_from_variant (&inf_earning_day_type, days, NULL);
+  g_autoptr (GPtrArray) list = inf_record_list_from_variant (&inf_earning_day_type, days, error);
   InfRecordType row_type = inf_earning_day_type;
 
   row_type.form = INF_RECORD_DICTIONARY;
-  return g_variant_ref_sink (inf_record_list_to_variant (&row_type, list));
+  return list ? g_variant_ref_sink (inf_record_list_to_variant (&row_type, list)) : NULL;
 }
 
 static int
@@ -176,9 +176,9 @@ run_earnings (char **arguments, GError **error)
 
   if (!resources
       || !inf_dbus_resources1_call_get_earnings_sync (resources, (guint)MAX (opt_days, 0), &days,
-                                                      NULL, error))
+                                                      NULL, error)
+      || !(rows = make_earning_rows (days, error)))
     return INF_EXIT_FAILURE;
-  rows = make_earning_rows (days);
   return inf_list_print (earning_columns, "day-unix", rows, "No earnings in this period.", error);
 }
 

@@ -5,6 +5,7 @@
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-damaged-file.h"
+#include "libinfinity/inf-reply.h"
 #include "libinfinity/inf-warning.h"
 #include "common/views/inf-file-view.h"
 
@@ -107,7 +108,7 @@ collect_status (InfClient *client, GError **error)
   g_autoptr (InfSharingView) sharing = inf_sharing_view_new (inf_dbus_host1_get_state (host));
   InfSettings policy;
 
-  inf_settings_init_from_policy (&policy, inf_dbus_host1_get_policy (host));
+  inf_reply_decode_policy (&policy, inf_dbus_host1_get_policy (host));
   const InfNodeView view = {
     .name = inf_dbus_node1_get_name (node),
     .id = inf_dbus_node1_get_peer_id (node),
@@ -187,8 +188,7 @@ print_offers (InfClient *client)
   for (gsize i = 0; i < g_variant_n_children (transfers); i++)
     {
       g_autoptr (GVariant) value = g_variant_get_child_value (transfers, i);
-      g_autoptr (InfTransferView) offer
-          = inf_record_from_variant (&inf_transfer_view_type, value, NULL);
+      g_autoptr (InfTransferView) offer = inf_reply_decode (&inf_transfer_view_type, value);
 
       if (offer && offer->state == INF_TRANSFER_OFFERED)
         inf_terminal_message ("%s wants to send you '%s'. Run 'infinity files accept %s' to "

@@ -3,6 +3,7 @@
 #include "client-app/credits/inf-transaction-item.h"
 #include "client-app/credits/inf-transaction-row.h"
 #include "libinfinity/inf-keyed-list.h"
+#include "libinfinity/inf-reply.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-credits-account.h"
 
@@ -56,8 +57,7 @@ static void
 add_transaction (InfClientCredits *self, GVariant *info)
 {
   g_autoptr (InfTransactionItem) top = g_list_model_get_item (G_LIST_MODEL (self->transactions), 0);
-  g_autoptr (InfTransactionView) view
-      = inf_record_from_variant (&inf_transaction_view_type, info, NULL);
+  g_autoptr (InfTransactionView) view = inf_reply_decode (&inf_transaction_view_type, info);
 
   if (view && !g_str_equal (view->id, top->view.id) && view->number > top->view.number)
     inf_keyed_list_remove (self->transactions, view->id);

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/views/inf-result-view.h"
 #include "libinfinity/inf-copy-op.h"
+#include "libinfinity/inf-reply.h"
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"
@@ -140,8 +141,7 @@ on_saved (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
   g_autoptr (InfDownload) self = user_data;
   g_autoptr (GVariant) value
       = reply && g_variant_n_children (reply) > 0 ? g_variant_get_child_value (reply, 0) : NULL;
-  g_autoptr (InfExportView) report
-      = value ? inf_record_from_variant (&inf_export_view_type, value, NULL) : NULL;
+  g_autoptr (InfExportView) report = value ? inf_reply_decode (&inf_export_view_type, value) : NULL;
   g_autofree char *text = report ? format_report (report) : NULL;
   g_autofree char *path = g_build_filename (self->destination, self->file, NULL);
   g_autofree char *shown = g_filename_display_name (path);

@@ -1,6 +1,7 @@
 #include "client-app/jobs/inf-job-actions.h"
 
 #include "client-app/submit/inf-submit-call.h"
+#include "libinfinity/inf-reply.h"
 #include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>
@@ -155,7 +156,7 @@ use_spec (InfJobActions *self, GObject *proxy, GAsyncResult *result, gboolean su
 {
   g_autoptr (GVariant) reply = finish_call (self, proxy, result);
   g_autoptr (GVariant) dictionary = reply ? g_variant_get_child_value (reply, 0) : NULL;
-  g_autoptr (InfJobSpec) spec = reply ? inf_job_spec_from_dictionary (dictionary, NULL) : NULL;
+  g_autoptr (InfJobSpec) spec = reply ? inf_reply_decode (&inf_job_spec_type, dictionary) : NULL;
   g_autoptr (InfCopyOp) copy = NULL;
 
   if (!spec || !self->widget)

@@ -3,6 +3,7 @@
 #include "common/inf-task.h"
 #include "common/inf-error.h"
 #include "common/views/inf-result-view.h"
+#include "libinfinity/inf-reply.h"
 
 /* Jobs per call; more would stall the main loop. */
 #define PAGE 200
@@ -237,7 +238,7 @@ on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 
   /* After an error, jobs are shown by their names. */
   if (!inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &reply, result, NULL)
-      || !(tasks = inf_record_list_from_variant (&inf_task_type, reply, NULL)))
+      || !(tasks = inf_reply_decode_list (&inf_task_type, reply)))
     return;
   for (guint i = 0; i < tasks->len; i++)
     {

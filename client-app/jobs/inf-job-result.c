@@ -2,6 +2,7 @@
 
 #include "client-app/jobs/inf-output-file.h"
 #include "client-app/reports/inf-output-view.h"
+#include "libinfinity/inf-reply.h"
 
 #include <glib/gi18n.h>
 
@@ -124,7 +125,7 @@ on_verified (GObject *proxy, GAsyncResult *result, gpointer self)
   if (!finish_call (self, proxy, result, &reply))
     return;
   g_autoptr (GPtrArray) list
-      = reply ? inf_record_list_from_variant (&inf_output_check_view_type, reply, NULL) : NULL;
+      = reply ? inf_reply_decode_list (&inf_output_check_view_type, reply) : NULL;
   for (guint i = 0; list && i < list->len; i++)
     g_hash_table_replace (checks, (char *)((InfOutputCheckView *)list->pdata[i])->name,
                           list->pdata[i]);

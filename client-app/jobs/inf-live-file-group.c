@@ -1,6 +1,7 @@
 #include "client-app/jobs/inf-live-file-group.h"
 
 #include "common/views/inf-job-view.h"
+#include "libinfinity/inf-reply.h"
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-ui-format.h"
 
@@ -235,7 +236,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   InfLiveFileGroup *self = user_data;
   if (error)
     inf_client_model_show_error (self->model, error);
-  self->files = files ? inf_record_list_from_variant (&inf_job_file_view_type, files, NULL) : NULL;
+  self->files = files ? inf_reply_decode_list (&inf_job_file_view_type, files) : NULL;
   show_files (self);
 }
 

@@ -1,5 +1,6 @@
 #include "client-app/submit/inf-planner.h"
 #include "common/views/inf-peer-view.h"
+#include "libinfinity/inf-reply.h"
 
 #include <glib/gi18n.h>
 
@@ -160,7 +161,7 @@ plan_request (InfPlanner *self)
 static void
 set_peers (InfPlanner *self, GVariant *peers)
 {
-  g_autoptr (GPtrArray) all = inf_record_list_from_variant (&inf_peer_view_type, peers, NULL);
+  g_autoptr (GPtrArray) all = inf_reply_decode_list (&inf_peer_view_type, peers);
   gboolean is_connected = inf_client_model_can_submit (self->model);
   guint n_hosts = 0, n_slots = 0;
 

@@ -2,6 +2,7 @@
 
 #include "common/views/inf-plan-view.h"
 #include "libinfinity/inf-copy-op.h"
+#include "libinfinity/inf-reply.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
 
@@ -151,7 +152,7 @@ on_previewed (InfCopyOp *preview, GVariant *reply, GError *error, gpointer user_
       return;
     }
   g_autoptr (GVariant) dict = g_variant_get_child_value (reply, 0);
-  g_autoptr (InfPreviewView) view = inf_record_from_variant (&inf_preview_view_type, dict, NULL);
+  g_autoptr (InfPreviewView) view = inf_reply_decode (&inf_preview_view_type, dict);
   if (view)
     show_preview (self, view);
 }

@@ -375,26 +375,6 @@ const InfRecordType inf_settings_type
     = { "settings", INF_FIELDS (InfSettings, fields), .form = INF_RECORD_STRICT_DICTIONARY,
         .check = check_rates };
 
-/**
- * inf_settings_init_from_policy:
- * @policy: (nullable): the value of Host1.Policy
- *
- * Reads the settings in a client. Unknown keys and invalid values are ignored, because infinityd
- * may be newer than the client.
- */
-void
-inf_settings_init_from_policy (InfSettings *settings, GVariant *policy)
-{
-  inf_record_init (&inf_settings_type, settings);
-  for (guint i = 0; policy && i < G_N_ELEMENTS (fields); i++)
-    {
-      g_autoptr (GVariant) value = g_variant_lookup_value (policy, fields[i].name, NULL);
-
-      if (value)
-        inf_field_set (&fields[i], settings, value, NULL);
-    }
-}
-
 /* Returns: the number of slots on a machine with @cores */
 guint
 inf_settings_get_slots (const InfSettings *settings, guint cores)

@@ -111,7 +111,6 @@ typedef struct
 
 extern const InfRecordType inf_settings_type;
 
-void inf_settings_init_from_policy (InfSettings *settings, GVariant *policy);
 guint inf_settings_get_slots (const InfSettings *settings, guint cores);
 guint64 inf_settings_get_memory_bytes (const InfSettings *settings, guint64 physical_bytes);
 

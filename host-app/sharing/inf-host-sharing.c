@@ -3,6 +3,7 @@
 #include "host-app/inf-host-status.h"
 #include "host-app/sharing/inf-hours.h"
 #include "host-app/sharing/inf-policy-editor.h"
+#include "libinfinity/inf-reply.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
@@ -283,7 +284,7 @@ on_peers (GObject *source, GAsyncResult *result, gpointer user_data)
   for (gsize i = 0; i < g_variant_n_children (peers); i++)
     {
       g_autoptr (GVariant) value = g_variant_get_child_value (peers, i);
-      g_autoptr (InfPeerView) peer = inf_record_from_variant (&inf_peer_view_type, value, NULL);
+      g_autoptr (InfPeerView) peer = inf_reply_decode (&inf_peer_view_type, value);
 
       if (peer)
         g_hash_table_insert (self->names, g_strdup (peer->id), g_strdup (peer->name));

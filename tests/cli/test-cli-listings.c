@@ -469,6 +469,19 @@ test_tables_fit_the_terminal (Fixture *fixture, gconstpointer data)
   g_assert_null (strchr (run->out->str, '\x1b'));
 }
 
+static void
+test_invalid_record_fails (Fixture *fixture, gconstpointer data)
+{
+  inf_fake_node_take (&fixture->fake->leases,
+                      g_variant_new_parsed ("[{'state': <'melted'>}, {'state': <'melted'>}]"));
+  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "host", "leases", NULL);
+
+  g_assert_cmpint (run->status, ==, 1);
+  inf_cli_assert_contains (run->err->str, "cannot read data from infinityd: invalid ");
+  inf_cli_assert_contains (run->err->str, "'state' must be one of");
+  g_assert_true (strchr (run->err->str, '\n') == strrchr (run->err->str, '\n'));
+}
+
 #define ADD(name, function)                                                                        \
   g_test_add ("/cli/listings/" name, Fixture, NULL, set_up, function, tear_down)
 
@@ -490,6 +503,7 @@ main (int argc, char **argv)
   ADD ("jobs", test_jobs);
   ADD ("job-show", test_job_show);
   ADD ("leases", test_leases);
+  ADD ("invalid-record-fails", test_invalid_record_fails);
   ADD ("results", test_results);
   ADD ("verify", test_verify);
   ADD ("export-and-archive", test_export_and_archive);

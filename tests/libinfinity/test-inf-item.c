@@ -100,11 +100,13 @@ test_notifies_only_changes (void)
 }
 
 static void
-test_ignores_invalid_entries (void)
+test_reports_invalid_entries (void)
 {
   g_autoptr (TestJob) job = g_object_new (TEST_TYPE_JOB, NULL);
 
+  g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*invalid job: 'state' must have type s*");
   inf_item_update (job, g_variant_new_parsed ("{'state': <3>, 'x': <1>, 'running': <true>}"));
+  g_test_assert_expected_messages ();
   g_assert_cmpstr (job->view.state, ==, "");
   g_assert_false (job->is_running);
 }
@@ -115,6 +117,6 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/item/fields-are-properties", test_fields_are_properties);
   g_test_add_func ("/item/notifies-only-changes", test_notifies_only_changes);
-  g_test_add_func ("/item/ignores-invalid-entries", test_ignores_invalid_entries);
+  g_test_add_func ("/item/reports-invalid-entries", test_reports_invalid_entries);
   return g_test_run ();
 }

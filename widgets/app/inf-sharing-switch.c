@@ -1,6 +1,7 @@
 #include "widgets/app/inf-sharing-switch.h"
 
 #include "common/host/inf-settings.h"
+#include "libinfinity/inf-reply.h"
 #include "widgets/inf-toast.h"
 
 #include <adwaita.h>
@@ -20,7 +21,7 @@ show_policy (GtkSwitch *toggle)
   GVariant *policy = host ? inf_dbus_host1_get_policy (host) : NULL;
   InfSettings settings;
 
-  inf_settings_init_from_policy (&settings, policy);
+  inf_reply_decode_policy (&settings, policy);
   gboolean is_hosting = policy && settings.hosting;
   g_signal_handlers_block_by_func (toggle, on_state_set, NULL);
   gtk_switch_set_active (toggle, is_hosting);

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 
+#include "libinfinity/inf-reply.h"
 #include "widgets/chat/inf-chat-format.h"
 
 #include <glib/gi18n.h>
@@ -367,8 +368,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
   for (gsize i = 0; i < g_variant_n_children (events); i++)
     {
       g_autoptr (GVariant) event = g_variant_get_child_value (events, i);
-      g_autoptr (InfChatEventView) view
-          = inf_record_from_variant (&inf_chat_event_view_type, event, NULL);
+      g_autoptr (InfChatEventView) view = inf_reply_decode (&inf_chat_event_view_type, event);
       if (!view)
         continue;
       g_autoptr (InfChatLine) line = inf_chat_line_new (view);
@@ -455,8 +455,7 @@ gather (const GPtrArray *rows)
 static void
 update_rooms (InfConversationList *self, GVariant *rows)
 {
-  g_autoptr (GPtrArray) members
-      = inf_record_list_from_variant (&inf_chat_member_view_type, rows, NULL);
+  g_autoptr (GPtrArray) members = inf_reply_decode_list (&inf_chat_member_view_type, rows);
   g_autoptr (GHashTable) open = gather (members);
   GHashTableIter iter;
   gpointer name, known;

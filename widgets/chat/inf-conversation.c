@@ -1,5 +1,6 @@
 #include "widgets/chat/inf-conversation.h"
 
+#include "libinfinity/inf-reply.h"
 #include "widgets/chat/inf-chat-person.h"
 #include "widgets/chat/inf-chat-format.h"
 
@@ -444,8 +445,7 @@ handle_moderation (InfConversation *self, const InfChatEventView *event)
 void
 inf_conversation_handle_event (InfConversation *self, GVariant *value)
 {
-  g_autoptr (InfChatEventView) event
-      = inf_record_from_variant (&inf_chat_event_view_type, value, NULL);
+  g_autoptr (InfChatEventView) event = inf_reply_decode (&inf_chat_event_view_type, value);
 
   if (!event)
     return;

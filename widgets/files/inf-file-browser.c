@@ -2,6 +2,7 @@
 
 #include "common/views/inf-file-view.h"
 #include "libinfinity/inf-keyed-list.h"
+#include "libinfinity/inf-reply.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -253,8 +254,7 @@ on_searched (GObject *proxy, GAsyncResult *result, gpointer user_data)
   self->is_truncated = FALSE;
   if (reply)
     g_variant_get (reply, "(@aa{sv}b)", &rows, &self->is_truncated);
-  g_autoptr (GPtrArray) found
-      = rows ? inf_record_list_from_variant (&inf_finding_view_type, rows, NULL) : NULL;
+  g_autoptr (GPtrArray) found = rows ? inf_reply_decode_list (&inf_finding_view_type, rows) : NULL;
   set_results (self, found);
   self->is_searching = FALSE;
   inf_set_string (&self->search_error, g_steal_pointer (&message));
@@ -298,7 +298,7 @@ search (InfFileBrowser *self)
 static gboolean
 is_listed (GVariant *value)
 {
-  g_autoptr (InfFileView) file = inf_record_from_variant (&inf_file_view_type, value, NULL);
+  g_autoptr (InfFileView) file = inf_reply_decode (&inf_file_view_type, value);
 
   return file && file->is_shared && !file->is_in_folder;
 }
@@ -393,8 +393,7 @@ on_folders_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
   if (!finish_call (proxy, result, &reply, &message) || !reply)
     return;
   g_autoptr (GVariant) value = g_variant_get_child_value (reply, 0);
-  g_autoptr (InfFoldersView) sharing
-      = inf_record_from_variant (&inf_folders_view_type, value, NULL);
+  g_autoptr (InfFoldersView) sharing = inf_reply_decode (&inf_folders_view_type, value);
   if (!sharing)
     return;
 

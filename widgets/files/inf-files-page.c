@@ -1,6 +1,7 @@
 #include "widgets/files/inf-files-page.h"
 
 #include "common/views/inf-peer-view.h"
+#include "libinfinity/inf-reply.h"
 #include "widgets/files/inf-file-browser.h"
 #include "widgets/files/inf-send-file.h"
 #include "widgets/files/inf-transfer-list.h"
@@ -151,8 +152,7 @@ on_peers_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
   g_autoptr (GPtrArray) peers = NULL;
 
   if (!inf_dbus_node1_call_list_peers_finish (INF_DBUS_NODE1 (proxy), &reply, result, NULL)
-      || !self->service
-      || !(peers = inf_record_list_from_variant (&inf_peer_view_type, reply, NULL)))
+      || !self->service || !(peers = inf_reply_decode_list (&inf_peer_view_type, reply)))
     return;
   for (guint i = 0; i < peers->len; i++)
     {

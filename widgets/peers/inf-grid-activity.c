@@ -3,6 +3,7 @@
 #include "common/views/inf-file-view.h"
 #include "common/views/inf-job-view.h"
 #include "common/views/inf-lease-view.h"
+#include "libinfinity/inf-reply.h"
 
 #define POLL_INTERVAL_MS 1000
 
@@ -40,7 +41,7 @@ set_links (InfGridActivity *self, const char *type, const char *id, GVariantBuil
 static void
 update_job (InfGridActivity *self, GVariant *value)
 {
-  g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, value, NULL);
+  g_autoptr (InfJobView) job = inf_reply_decode (&inf_job_view_type, value);
   GVariantBuilder links = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(uss)"));
 
   if (!job)
@@ -60,7 +61,7 @@ update_job (InfGridActivity *self, GVariant *value)
 static void
 update_lease (InfGridActivity *self, GVariant *value)
 {
-  g_autoptr (InfLeaseView) lease = inf_record_from_variant (&inf_lease_view_type, value, NULL);
+  g_autoptr (InfLeaseView) lease = inf_reply_decode (&inf_lease_view_type, value);
   GVariantBuilder links = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(uss)"));
 
   if (!lease)
@@ -80,8 +81,7 @@ update_lease (InfGridActivity *self, GVariant *value)
 static void
 update_transfer (InfGridActivity *self, GVariant *value)
 {
-  g_autoptr (InfTransferView) transfer
-      = inf_record_from_variant (&inf_transfer_view_type, value, NULL);
+  g_autoptr (InfTransferView) transfer = inf_reply_decode (&inf_transfer_view_type, value);
   GVariantBuilder links = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(uss)"));
 
   if (!transfer)
