@@ -1,12 +1,15 @@
 #include "common/record/inf-record.h"
 
-#include "common/inf-error.h"
 #include "common/inf-sanitize.h"
 
 #include <string.h>
 
 /* Converts a struct to a GVariant and back by walking its field table. Every other form of a record
- * is derived from that GVariant. */
+ * is derived from that GVariant.
+ *
+ *   encode: inf_record_to_variant() → inf_field_get() → the type's pack()
+ *   decode: inf_record_update() → read_tuple() or read_dictionary() → inf_field_set()
+ *             → inf_field_check(), then the type's unpack() */
 
 /* An allocated record follows this header, so that inf_record_unref() needs no type argument. */
 typedef struct
@@ -28,10 +31,11 @@ get_member (const InfField *field, gconstpointer record)
   return (char *)record + field->offset;
 }
 
+/* @field must have INF_PRESENCE(), which stores the offset plus 1, so that 0 means none. */
 static gboolean *
 get_presence (const InfField *field, gconstpointer record)
 {
-  return field->presence ? (gboolean *)((char *)record + field->presence - 1) : NULL;
+  return (gboolean *)((char *)record + field->presence - 1);
 }
 
 static void
@@ -97,13 +101,6 @@ gboolean
 inf_record_is_unshared (gpointer record)
 {
   return g_atomic_ref_count_compare (&get_header (record)->ref_count, 1);
-}
-
-/* Returns: (transfer full): an empty array that owns the records that are added to it */
-GPtrArray *
-inf_record_list_new (void)
-{
-  return g_ptr_array_new_with_free_func (inf_record_unref);
 }
 
 const InfField *
@@ -210,10 +207,8 @@ check_type (GVariant *value, const char *signature, GError **error)
 gboolean
 inf_field_set (const InfField *field, gpointer record, GVariant *value, GError **error)
 {
-  /* A nested record checks its own type, because it may have more fields than its table. */
-  const char *signature = field->type->signature             ? field->type->signature
-                          : field->type == &inf_field_record ? "*"
-                                                             : "a*";
+  /* Nested records check their own type, because they may have more fields than their table. */
+  const char *signature = field->type->signature ? field->type->signature : "*";
   gpointer member = g_alloca0 (field->size);
 
   if (!check_type (value, signature, error) || !inf_field_check (field, value, error))
@@ -272,33 +267,22 @@ read_dictionary (const InfRecordType *type, gpointer record, GVariant *dictionar
       g_autoptr (GVariant) value = g_variant_get_variant (box);
       const InfField *field = inf_record_find_field (type, g_variant_get_string (key, NULL));
 
-      if (field && field->flags & INF_FIELD_KEY_FILE_ONLY)
-        field = NULL;
-      if (!field && type->form == INF_RECORD_STRICT_DICTIONARY)
+      if (field && !(field->flags & INF_FIELD_KEY_FILE_ONLY))
+        {
+          if (!read_field (field, record, value, error))
+            return FALSE;
+          is_read[field - type->fields] = TRUE;
+        }
+      else if (type->form == INF_RECORD_STRICT_DICTIONARY)
         {
           g_autofree char *name = inf_sanitize_line (g_variant_get_string (key, NULL), -1, 80);
           return inf_field_reject (error, "unknown key '%s'", name);
         }
-      if (field && !read_field (field, record, value, error))
-        return FALSE;
-      if (field)
-        is_read[field - type->fields] = TRUE;
     }
   for (guint i = 0; i < type->n_fields; i++)
     if (!is_read[i] && type->fields[i].flags & INF_FIELD_REQUIRED)
       return inf_field_reject (error, "'%s' is missing", type->fields[i].name);
   return TRUE;
-}
-
-static gboolean
-read_record (const InfRecordType *type, gpointer record, GVariant *value, GError **error)
-{
-  gboolean is_read
-      = type->form == INF_RECORD_TUPLE
-            ? check_type (value, "r", error) && read_tuple (type, record, value, error)
-            : check_type (value, "a{sv}", error) && read_dictionary (type, record, value, error);
-
-  return is_read && (!type->check || type->check (record, error));
 }
 
 /**
@@ -314,8 +298,12 @@ gboolean
 inf_record_update (const InfRecordType *type, gpointer record, GVariant *value, GError **error)
 {
   g_autoptr (GVariant) owned = g_variant_ref_sink (value);
+  gboolean is_read
+      = type->form == INF_RECORD_TUPLE
+            ? check_type (owned, "r", error) && read_tuple (type, record, owned, error)
+            : check_type (owned, "a{sv}", error) && read_dictionary (type, record, owned, error);
 
-  if (read_record (type, record, owned, error))
+  if (is_read && (!type->check || type->check (record, error)))
     return TRUE;
   g_prefix_error (error, "invalid %s: ", type->name);
   return FALSE;
@@ -354,118 +342,3 @@ inf_record_copy (const InfRecordType *type, gconstpointer record)
 {
   return inf_record_from_variant (type, inf_record_to_variant (type, record), NULL);
 }
-
-/* Appends a copy of @record, which must be valid, to a list from inf_record_list_new(). */
-void
-inf_record_list_add (GPtrArray *list, const InfRecordType *type, gconstpointer record)
-{
-  gpointer copy = inf_record_copy (type, record);
-
-  g_return_if_fail (copy);
-  g_ptr_array_add (list, copy);
-}
-
-/* Returns: (transfer floating): an array of the records in @list, which may be %NULL */
-GVariant *
-inf_record_list_to_variant (const InfRecordType *type, const GPtrArray *list)
-{
-  g_autofree char *signature = inf_record_dup_signature (type);
-  guint n_items = list ? list->len : 0;
-  g_autofree GVariant **items = g_new (GVariant *, n_items);
-
-  for (guint i = 0; i < n_items; i++)
-    items[i] = inf_record_to_variant (type, list->pdata[i]);
-  return g_variant_new_array (G_VARIANT_TYPE (signature), items, n_items);
-}
-
-/**
- * inf_record_list_from_variant:
- * @value: as for inf_record_update()
- * @error: as for inf_record_update()
- *
- * Returns: (transfer full) (nullable): the records in the array @value
- */
-GPtrArray *
-inf_record_list_from_variant (const InfRecordType *type, GVariant *value, GError **error)
-{
-  g_autoptr (GVariant) array = g_variant_ref_sink (value);
-  g_autoptr (GPtrArray) list = inf_record_list_new ();
-
-  if (!check_type (array, "a*", error))
-    {
-      g_prefix_error (error, "a %s list ", type->name);
-      return NULL;
-    }
-  for (gsize i = 0, n_items = g_variant_n_children (array); i < n_items; i++)
-    {
-      g_autoptr (GVariant) item = g_variant_get_child_value (array, i);
-      gpointer record = inf_record_from_variant (type, item, error);
-
-      if (!record)
-        return NULL;
-      g_ptr_array_add (list, record);
-    }
-  return g_steal_pointer (&list);
-}
-
-static GVariant *
-pack_record (const InfField *field, gconstpointer member)
-{
-  return inf_record_to_variant (field->record, member);
-}
-
-static void
-init_record (const InfField *field, gpointer member)
-{
-  g_assert (field->size == field->record->size);
-  inf_record_init (field->record, member);
-}
-
-static gboolean
-unpack_record (const InfField *field, gpointer member, GVariant *value, GError **error)
-{
-  init_record (field, member);
-  if (inf_record_update (field->record, member, value, error))
-    return TRUE;
-  g_prefix_error (error, "is an ");
-  return FALSE;
-}
-
-static void
-clear_record (const InfField *field, gpointer member)
-{
-  inf_record_clear (field->record, member);
-}
-
-const InfFieldType inf_field_record
-    = { NULL, pack_record, unpack_record, clear_record, init_record };
-
-static GVariant *
-pack_list (const InfField *field, gconstpointer member)
-{
-  return inf_record_list_to_variant (field->record, *(GPtrArray *const *)member);
-}
-
-static gboolean
-unpack_list (const InfField *field, gpointer member, GVariant *value, GError **error)
-{
-  *(GPtrArray **)member = inf_record_list_from_variant (field->record, value, error);
-  if (*(GPtrArray **)member)
-    return TRUE;
-  g_prefix_error (error, "has an ");
-  return FALSE;
-}
-
-static void
-clear_list (const InfField *field, gpointer member)
-{
-  g_clear_pointer ((GPtrArray **)member, g_ptr_array_unref);
-}
-
-static void
-init_list (const InfField *field, gpointer member)
-{
-  *(GPtrArray **)member = inf_record_list_new ();
-}
-
-const InfFieldType inf_field_list = { NULL, pack_list, unpack_list, clear_list, init_list };
