@@ -13,6 +13,7 @@ executable('stream-probe', 'stream-probe.c', 'stream-measure.c', include_directo
 executable('gossip-flood', 'gossip-flood.c', dependencies: gossip_dep)
 executable('gossip-node', 'gossip-node.c', dependencies: gossip_dep)
 executable('link-tunnel', 'link-tunnel.c', dependencies: link_dep)
+executable('rpc-probe', 'rpc-probe.c', dependencies: rpc_dep)
 executable('files-probe', 'files-probe.c', dependencies: files_dep)
 shared_module('stall-probe', 'stall-probe.c', name_prefix: '', dependencies: glib_dep)
 shared_module('timer-probe', 'timer-probe.c', name_prefix: '', dependencies: glib_dep)
