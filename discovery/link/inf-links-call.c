@@ -13,8 +13,8 @@ struct _InfLinkCall
   InfPublicKey public_key;
   gboolean is_enrollment;
   GBytes *request;
-  GCancellable *cancellable;
-  InfLinkSession *session; /* set for a call over a link */
+  GCancellable *cancellable; /* created on first use */
+  InfLinkSession *session;   /* set for a call over a link */
   InfLinkExchange *exchange;
   InfLinksOp *local_op; /* set for a call from this node to itself */
 };
@@ -30,19 +30,18 @@ call_free (InfLinkCall *call)
   g_clear_pointer (&call->session, inf_link_session_unref);
   g_clear_pointer (&call->local_op, inf_links_op_unref);
   g_bytes_unref (call->request);
-  g_object_unref (call->cancellable);
+  g_clear_object (&call->cancellable);
   g_free (call);
 }
 
 static InfLinkCall *
-call_new (GBytes *request, const InfPublicKey *key)
+call_new (GBytes *request, const InfPublicKey *key, const InfPeerId *peer_id)
 {
   InfLinkCall *call = g_new0 (InfLinkCall, 1);
 
   call->request = g_bytes_ref (request);
-  call->cancellable = g_cancellable_new ();
   call->public_key = *key;
-  inf_peer_id_of_key (key, &call->peer_id);
+  call->peer_id = *peer_id;
   return call;
 }
 
@@ -81,7 +80,8 @@ dispatch (InfLinks *links, const char *name, InfLinkCall *call)
 void
 inf_links_handle_call (InfLinkSession *session, InfLinkExchange *exchange, GBytes *request)
 {
-  InfLinkCall *call = call_new (request, inf_link_session_get_public_key (session));
+  InfLinkCall *call = call_new (request, inf_link_session_get_public_key (session),
+                                inf_link_session_get_peer_id (session));
 
   call->is_enrollment = inf_link_session_get_mode (session) == INF_LINK_SESSION_ENROLLMENT;
   if (call->is_enrollment)
@@ -101,7 +101,7 @@ inf_links_abandon_call (InfLinkSession *session, InfLinkExchange *exchange)
   InfLinkCall *call = exchange->handler_data;
 
   if (call)
-    g_cancellable_cancel (call->cancellable);
+    g_cancellable_cancel (inf_link_call_get_cancellable (call));
 }
 
 /**
@@ -136,6 +136,8 @@ inf_link_call_get_request (InfLinkCall *call)
 GCancellable *
 inf_link_call_get_cancellable (InfLinkCall *call)
 {
+  if (!call->cancellable)
+    call->cancellable = g_cancellable_new ();
   return call->cancellable;
 }
 
@@ -198,7 +200,8 @@ call_finished (InfLinkExchange *exchange, GBytes *reply, const GError *error, gp
 static void
 call_start_local (InfLinksOp *op)
 {
-  InfLinkCall *call = call_new (op->request, inf_keypair_get_public_key (op->links->keypair));
+  InfLinkCall *call = call_new (op->request, inf_keypair_get_public_key (op->links->keypair),
+                                inf_keypair_get_peer_id (op->links->keypair));
 
   call->local_op = inf_links_op_ref (op);
   op->local_call = call;
@@ -217,7 +220,7 @@ static void
 call_abandon (InfLinksOp *op)
 {
   if (op->local_call)
-    g_cancellable_cancel (op->local_call->cancellable);
+    g_cancellable_cancel (inf_link_call_get_cancellable (op->local_call));
   if (op->exchange)
     inf_link_session_abandon (op->session, op->exchange);
 }

@@ -93,24 +93,21 @@ inf_links_op_unref (InfLinksOp *op)
   g_free (op);
 }
 
-static gboolean
-on_idle (gpointer data)
+static void
+on_local_start (InfLinkSession *session, gpointer data)
 {
   InfLinksOp *op = data;
 
   if (op->task)
     op->funcs->start_local (op);
-  return G_SOURCE_REMOVE;
+  inf_links_op_unref (op);
 }
 
 /* Starts an operation on this node itself. As over a link, its handler runs from the main loop. */
 void
 inf_links_op_start_local (InfLinksOp *op)
 {
-  g_autoptr (GSource) source = g_idle_source_new ();
-
-  g_source_set_priority (source, G_PRIORITY_DEFAULT);
-  attach (op, source, on_idle);
+  inf_link_source_post (op->links->source, NULL, on_local_start, inf_links_op_ref (op));
 }
 
 static void

@@ -268,9 +268,9 @@ dial (InfLinks *links, InfEndpoint *endpoint, InfLinkSessionMode mode, GBytes *c
 {
   g_autofree char *name = inf_links_dup_peer_name (links, inf_endpoint_get_peer_id (endpoint));
 
-  return start_session (links,
-                        inf_link_session_new_dialed (links->keypair, endpoint, name, mode,
-                                                     credential, &links->session_funcs, links));
+  return start_session (links, inf_link_session_new_dialed (links->source, links->keypair, endpoint,
+                                                            name, mode, credential,
+                                                            &links->session_funcs, links));
 }
 
 static void
@@ -401,8 +401,8 @@ inf_links_accept_fd (InfLinks *links, int fd)
       close (fd);
       return;
     }
-  InfLinkSession *session
-      = inf_link_session_new_accepted (links->keypair, fd, &links->session_funcs, links);
+  InfLinkSession *session = inf_link_session_new_accepted (links->source, links->keypair, fd,
+                                                           &links->session_funcs, links);
   inf_link_session_set_remote_host (session, &host);
   start_session (links, session);
 }

@@ -71,6 +71,7 @@ struct _InfLinks
 
   InfKeypair *keypair;
   GMainContext *context;
+  InfLinkSource *source;
   GBytes *certificate;
   guint64 rekey_bytes;
 

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* Handles calls in the session thread.
+/* Handles calls in a session's event loop.
  *
  *   calling end: OPEN, request, END ── reply, END: finished ── CLOSE both ways
  *                                   └─ REFUSE: finished with its error
@@ -17,7 +17,7 @@
 
 #define MAX_HELD_BYTES (64 * 1024 * 1024)
 
-/* An event about a call, posted from the session thread to the main context. */
+/* An event about a call, posted to the main context. */
 typedef struct
 {
   InfLinkExchange *exchange;
@@ -155,8 +155,7 @@ try_start (InfLinkSession *session, InfLinkExchange *exchange)
 /**
  * inf_link_exchange_start_waiting:
  *
- * Starts the calls that were queued because the limit of concurrent calls was reached. Runs in the
- * session thread.
+ * Starts the calls that were queued because the limit of concurrent calls was reached.
  */
 void
 inf_link_exchange_start_waiting (InfLinkSession *session)
@@ -196,7 +195,7 @@ send_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 void
 inf_link_session_send (InfLinkSession *session, InfLinkExchange *exchange)
 {
-  inf_link_session_run (session, send_command, inf_link_exchange_ref (exchange));
+  inf_link_session_run_anywhere (session, send_command, inf_link_exchange_ref (exchange));
 }
 
 static void
@@ -221,7 +220,7 @@ abandon_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 void
 inf_link_session_abandon (InfLinkSession *session, InfLinkExchange *exchange)
 {
-  inf_link_session_run (session, abandon_command, inf_link_exchange_ref (exchange));
+  inf_link_session_run_anywhere (session, abandon_command, inf_link_exchange_ref (exchange));
 }
 
 /* Starts receiving a call from the peer. */
@@ -303,7 +302,7 @@ inf_link_session_reply (InfLinkSession *session, InfLinkExchange *exchange, GByt
   pending->exchange = inf_link_exchange_ref (exchange);
   pending->reply = reply ? g_bytes_ref (reply) : g_bytes_new (NULL, 0);
   pending->error = error ? g_error_copy (error) : NULL;
-  inf_link_session_run (session, reply_command, pending);
+  inf_link_session_run_anywhere (session, reply_command, pending);
 }
 
 static void

@@ -12,7 +12,7 @@
  * @stream: the multiplexer's stream; %NULL before it opens and after it closes
  * @is_scheduled: whether this end is in the session's send queue
  *
- * The local end of a stream. Only the session thread uses it.
+ * The local end of a stream. Only the session's event loop uses it.
  */
 typedef struct
 {

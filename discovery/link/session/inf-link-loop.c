@@ -13,6 +13,12 @@
  * eventfd and the descriptors of all channels. Data therefore moves between descriptors and SSH
  * packets without passing through another thread or queue.
  *
+ * Waking a thread costs more than handling a short call. While a link between members has no
+ * channels, its socket is therefore in the main context's epoll set, and the main context reads and
+ * writes it in inf_link_loop_step(). The session thread then only does the work that is left over,
+ * and keeps the link alive if the main loop stalls. The main context never waits for the loop lock,
+ * and never uses a channel's descriptors, which may be files on a slow disk.
+ *
  * Output is assembled one chunk (two SSH packets) at a time: control frames first, then data
  * from the ready streams in round-robin order. No descriptor is read while libssh still buffers
  * part of the last chunk. This bounds memory use and keeps the scheduling fair.
@@ -24,6 +30,7 @@
 #define READ_SIZE_BYTES 4096 /* the size of one read in libssh */
 #define MAX_READS 64
 #define MAX_CHUNKS 4
+#define SOCKET_EVENTS (EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET)
 #define TICK_MS 2500
 #define MAX_SILENT_TICKS 3
 #define MAX_OUTPUT_BYTES (8 * 1024 * 1024)
@@ -196,7 +203,7 @@ step_connection (InfLinkSession *session)
     return FALSE;
   in_bytes = session->counter.in_bytes - in_bytes;
   out_bytes = session->counter.out_bytes - out_bytes;
-  return in_bytes >= READ_SIZE_BYTES || (session->is_hung_up && in_bytes > 0)
+  return in_bytes >= READ_SIZE_BYTES || (g_atomic_int_get (&session->is_hung_up) && in_bytes > 0)
          || (is_write_pending (session) && (in_bytes > 0 || out_bytes > 0));
 }
 
@@ -371,23 +378,31 @@ check_keepalive (InfLinkSession *session)
 }
 
 static void
+check_hung_up (InfLinkSession *session, guint32 socket_events)
+{
+  if (socket_events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR))
+    g_atomic_int_set (&session->is_hung_up, TRUE);
+}
+
+static void
 handle_event (InfLinkSession *session, const struct epoll_event *event)
 {
   if (event->data.ptr == &connection_tag)
     {
-      session->is_hung_up |= (event->events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
+      check_hung_up (session, event->events);
       read_connection (session);
     }
   else if (event->data.ptr == &tick_tag)
     check_keepalive (session);
-  else if (event->data.ptr == &wake_tag)
-    {
-      if (!inf_link_session_run_commands (session))
-        inf_link_session_fail (session, g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED,
-                                                             "this node closed the link"));
-    }
-  else
+  else if (event->data.ptr != &wake_tag)
     inf_link_port_ready (session, event->data.ptr, event->events);
+  else if (!inf_link_session_run_commands (session))
+    {
+      /* Do not drop the replies that were queued before the request to close. */
+      send_chunks (session);
+      inf_link_session_fail (session, g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED,
+                                                           "this node closed the link"));
+    }
 }
 
 static void
@@ -398,25 +413,94 @@ fail_errno (InfLinkSession *session, const char *message)
 }
 
 static void
-run_round (InfLinkSession *session)
+finish_round (InfLinkSession *session)
 {
-  struct epoll_event events[MAX_EVENTS];
-  gboolean is_busy = session->is_readable || can_make_progress (session);
-
-  if (session->resume_us && g_get_monotonic_time () >= session->resume_us)
-    inf_link_port_resume_all (session);
-  int idle_timeout_ms = session->resume_us ? INF_LINK_PAUSE_MS : -1;
-  int n = epoll_wait (session->epoll_fd, events, MAX_EVENTS, is_busy ? 0 : idle_timeout_ms);
-  if (n < 0 && errno != EINTR)
-    fail_errno (session, "cannot poll the connection");
-  for (int i = 0; i < n && !session->error; i++)
-    handle_event (session, &events[i]);
-  if (session->is_readable && !session->error)
-    read_connection (session);
   g_ptr_array_set_size (session->released, 0);
   inf_link_exchange_start_waiting (session);
   send_chunks (session);
   check_bounds (session);
+}
+
+static gboolean
+is_busy (InfLinkSession *session)
+{
+  return session->is_readable || can_make_progress (session);
+}
+
+/**
+ * inf_link_loop_step:
+ * @socket_events: the epoll events of the socket, or 0 to only run the queued commands
+ *
+ * Runs one round of the loop in the main context, without blocking. Wakes the session thread if
+ * that is not possible, or if work remains.
+ */
+void
+inf_link_loop_step (InfLinkSession *session, guint32 socket_events)
+{
+  gboolean is_done = FALSE;
+
+  check_hung_up (session, socket_events);
+  if (g_mutex_trylock (&session->loop_lock))
+    {
+      if (session->is_in_main && !session->error && inf_link_session_run_commands_in_main (session))
+        {
+          if (socket_events)
+            read_connection (session);
+          finish_round (session);
+          is_done = !session->error && !is_busy (session);
+        }
+      g_mutex_unlock (&session->loop_lock);
+    }
+  if (!is_done)
+    inf_link_session_wake (session);
+}
+
+/* Moves the socket between the two epoll sets. The new set reports data that has already arrived.
+ * If the socket cannot be added there, it stays in the thread's set, or the session fails. */
+static void
+move_socket (InfLinkSession *session, gboolean is_to_main)
+{
+  const int main_fd = inf_link_source_get_epoll_fd (session->source);
+  struct epoll_event event
+      = { SOCKET_EVENTS, { is_to_main ? (gpointer)session : &connection_tag } };
+
+  if (session->is_in_main == is_to_main)
+    return;
+  if (epoll_ctl (is_to_main ? main_fd : session->epoll_fd, EPOLL_CTL_ADD, session->guard_fd, &event)
+      < 0)
+    {
+      if (is_to_main)
+        return;
+      fail_errno (session, "cannot poll the connection");
+    }
+  epoll_ctl (is_to_main ? session->epoll_fd : main_fd, EPOLL_CTL_DEL, session->guard_fd, NULL);
+  session->is_in_main = is_to_main;
+}
+
+static void
+run_round (InfLinkSession *session)
+{
+  struct epoll_event events[MAX_EVENTS];
+
+  if (session->resume_us && g_get_monotonic_time () >= session->resume_us)
+    inf_link_port_resume_all (session);
+  int timeout_ms = is_busy (session) ? 0 : session->resume_us ? INF_LINK_PAUSE_MS : -1;
+  g_mutex_unlock (&session->loop_lock);
+  int n = epoll_wait (session->epoll_fd, events, MAX_EVENTS, timeout_ms);
+  int wait_errno = errno;
+  g_mutex_lock (&session->loop_lock);
+  errno = wait_errno;
+  if (n < 0 && errno != EINTR)
+    fail_errno (session, "cannot poll the connection");
+  /* The main context may be stalled, or may have passed the socket's event on to this thread. */
+  if (session->is_in_main && !session->error)
+    read_connection (session);
+  for (int i = 0; i < n && !session->error; i++)
+    handle_event (session, &events[i]);
+  if (session->is_readable && !session->error)
+    read_connection (session);
+  finish_round (session);
+  move_socket (session, session->mode == INF_LINK_SESSION_MEMBER && session->ports.length == 0);
 }
 
 /* Adds @fd to the epoll set. The socket is edge-triggered, like the descriptors of channels (see
@@ -452,13 +536,14 @@ set_up_loop (InfLinkSession *session)
 
   session->epoll_fd = epoll_create1 (EPOLL_CLOEXEC);
   session->tick_fd = timerfd_create (CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
-  if (session->epoll_fd < 0 || session->tick_fd < 0 || session->wake_fd < 0)
+  if (session->epoll_fd < 0 || session->tick_fd < 0 || session->wake_fd < 0
+      || session->guard_fd < 0)
     {
       fail_errno (session, "cannot set up polling for the connection");
       return;
     }
   timerfd_settime (session->tick_fd, 0, &ticks, NULL);
-  add_to_set (session, fd, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, &connection_tag);
+  add_to_set (session, session->guard_fd, SOCKET_EVENTS, &connection_tag);
   add_to_set (session, session->wake_fd, EPOLLIN, &wake_tag);
   add_to_set (session, session->tick_fd, EPOLLIN, &tick_tag);
 }
@@ -514,8 +599,11 @@ inf_link_loop_free (InfLinkSession *session)
 void
 inf_link_loop (InfLinkSession *session)
 {
+  g_mutex_lock (&session->loop_lock);
   set_up_loop (session);
   read_early_data (session);
   while (!session->error)
     run_round (session);
+  move_socket (session, FALSE);
+  g_mutex_unlock (&session->loop_lock);
 }

@@ -16,16 +16,9 @@
  * InfLinkCommandFunc:
  * @is_alive: %FALSE if the session has ended, in which case the command must only clean up @data
  *
- * Runs in the session thread, or in the calling thread if the session has already ended.
+ * Runs with the loop lock held, or in the calling thread if the session has already ended.
  */
 typedef void (*InfLinkCommandFunc) (InfLinkSession *session, gpointer data, gboolean is_alive);
-
-/**
- * InfLinkEventFunc:
- *
- * Runs in the main context and frees @data.
- */
-typedef void (*InfLinkEventFunc) (InfLinkSession *session, gpointer data);
 
 struct _InfLinkSession
 {
@@ -41,19 +34,22 @@ struct _InfLinkSession
   guint64 rekey_bytes;
   struct in6_addr remote_host; /* the peer's network; incoming sessions only */
   GMainContext *context;
+  InfLinkSource *source;
   InfLinkSessionFuncs funcs;
 
   /* Shared between threads */
   GMutex lock;
   GCond cond;
   GQueue commands;
-  gboolean is_ending; /* set before the open calls and channels fail */
+  gboolean needs_thread; /* @commands has one that only the session thread may run */
+  gboolean is_ending;    /* set before the open calls and channels fail */
   gboolean is_ended;
   gboolean is_closing;
   char *close_reason;
   int hold_timeout_ms; /* extended keepalive timeout; accessed atomically */
+  gboolean is_hung_up; /* the peer has closed its end; accessed atomically */
   int wake_fd;
-  int guard_fd; /* a duplicate of the socket, for shutdown() from the main context */
+  int guard_fd; /* a duplicate of the socket, for epoll and shutdown() */
 
   /* Used only in the main context */
   gpointer owner;
@@ -63,7 +59,10 @@ struct _InfLinkSession
   InfPeerId peer_id;
   InfPublicKey public_key;
 
-  /* Used only in the session thread */
+  /* Used by the session thread, and by the main context while @is_in_main is set. In
+   * inf_link_loop(), they are guarded by @loop_lock, which is taken before @lock. */
+  GMutex loop_lock;
+  gboolean is_in_main; /* the socket is in the epoll set of @source instead of @epoll_fd */
   int socket_fd;
   ssh_session ssh;
   ssh_event event;
@@ -79,7 +78,6 @@ struct _InfLinkSession
   InfLinkMux *mux;
   int epoll_fd;
   gboolean is_readable;
-  gboolean is_hung_up; /* the peer has closed its end */
   gboolean is_stuck;
   GByteArray *arrived; /* decrypted bytes not yet passed to @mux */
   guint8 *chunk;
@@ -101,6 +99,10 @@ struct _InfLinkSession
 };
 
 void inf_link_session_run (InfLinkSession *session, InfLinkCommandFunc func, gpointer data);
+void inf_link_session_run_anywhere (InfLinkSession *session, InfLinkCommandFunc func,
+                                    gpointer data);
+void inf_link_session_wake (InfLinkSession *session);
+gboolean inf_link_session_run_commands_in_main (InfLinkSession *session);
 void inf_link_session_post (InfLinkSession *session, InfLinkEventFunc func, gpointer data);
 gboolean inf_link_session_run_commands (InfLinkSession *session);
 gboolean inf_link_session_is_closing (InfLinkSession *session);
@@ -120,6 +122,7 @@ int inf_link_dial (InfEndpoint *endpoint, int wake_fd, guint address_timeout_ms,
 
 /* Defined in inf-link-loop.c. */
 void inf_link_loop (InfLinkSession *session);
+void inf_link_loop_step (InfLinkSession *session, guint32 socket_events);
 void inf_link_loop_free (InfLinkSession *session);
 
 /* Handling of calls, defined in inf-link-exchange-stream.c. */

@@ -10,9 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* A session is one SSH connection and the only thread that may use it. The main context sends
- * commands to the thread through a queue and an eventfd. The thread sends events back, in order,
- * as idle sources.
+/* A session is one SSH connection and its thread. The main context sends commands to the session
+ * through a queue. The session sends events back, in order, through the node's InfLinkSource.
  *
  *   new ── start ── dial, handshake ── up ── loop ── down
  *                        └── failed or refused ────────┘ */
@@ -23,24 +22,20 @@ typedef struct
   gpointer data;
 } Command;
 
-typedef struct
-{
-  InfLinkSession *session;
-  InfLinkEventFunc func;
-  gpointer data;
-} Event;
-
 static InfLinkSession *
-session_new (InfKeypair *keypair, const InfLinkSessionFuncs *funcs, gpointer owner)
+session_new (InfLinkSource *source, InfKeypair *keypair, const InfLinkSessionFuncs *funcs,
+             gpointer owner)
 {
   InfLinkSession *session = g_new0 (InfLinkSession, 1);
 
   g_atomic_ref_count_init (&session->ref_count);
   session->keypair = inf_keypair_ref (keypair);
   session->context = g_main_context_ref_thread_default ();
+  session->source = inf_link_source_ref (source);
   session->funcs = *funcs;
   session->owner = owner;
   g_mutex_init (&session->lock);
+  g_mutex_init (&session->loop_lock);
   g_cond_init (&session->cond);
   g_queue_init (&session->commands);
   session->wake_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -61,11 +56,11 @@ session_new (InfKeypair *keypair, const InfLinkSessionFuncs *funcs, gpointer own
  * Returns: (transfer full): a session that has not been started
  */
 InfLinkSession *
-inf_link_session_new_dialed (InfKeypair *keypair, InfEndpoint *endpoint, const char *peer_name,
-                             InfLinkSessionMode mode, GBytes *credential,
+inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair, InfEndpoint *endpoint,
+                             const char *peer_name, InfLinkSessionMode mode, GBytes *credential,
                              const InfLinkSessionFuncs *funcs, gpointer owner)
 {
-  InfLinkSession *session = session_new (keypair, funcs, owner);
+  InfLinkSession *session = session_new (source, keypair, funcs, owner);
 
   session->is_dialed = TRUE;
   session->endpoint = inf_endpoint_ref (endpoint);
@@ -86,10 +81,10 @@ inf_link_session_new_dialed (InfKeypair *keypair, InfEndpoint *endpoint, const c
  * Returns: (transfer full): a session that has not been started
  */
 InfLinkSession *
-inf_link_session_new_accepted (InfKeypair *keypair, int fd, const InfLinkSessionFuncs *funcs,
-                               gpointer owner)
+inf_link_session_new_accepted (InfLinkSource *source, InfKeypair *keypair, int fd,
+                               const InfLinkSessionFuncs *funcs, gpointer owner)
 {
-  InfLinkSession *session = session_new (keypair, funcs, owner);
+  InfLinkSession *session = session_new (source, keypair, funcs, owner);
 
   session->socket_fd = fd;
   return session;
@@ -119,7 +114,9 @@ inf_link_session_unref (InfLinkSession *session)
   g_free (session->close_reason);
   inf_keypair_unref (session->keypair);
   g_main_context_unref (session->context);
+  inf_link_source_unref (session->source);
   g_mutex_clear (&session->lock);
+  g_mutex_clear (&session->loop_lock);
   g_cond_clear (&session->cond);
   g_free (session);
 }
@@ -207,8 +204,8 @@ inf_link_session_set_rekey_bytes (InfLinkSession *session, guint64 size_bytes)
 }
 
 /* Wakes the session thread, so that it runs the commands that the main context has queued. */
-static void
-wake (InfLinkSession *session)
+void
+inf_link_session_wake (InfLinkSession *session)
 {
   guint64 one = 1;
   gssize n;
@@ -216,6 +213,26 @@ wake (InfLinkSession *session)
   do
     n = write (session->wake_fd, &one, sizeof one);
   while (n < 0 && errno == EINTR);
+}
+
+static void
+queue_command (InfLinkSession *session, Command command, gboolean needs_thread)
+{
+  g_mutex_lock (&session->lock);
+  gboolean is_ended = session->is_ended;
+  gboolean was_empty = g_queue_is_empty (&session->commands);
+  gboolean must_wake = needs_thread && !session->needs_thread;
+  if (!is_ended)
+    g_queue_push_tail (&session->commands, g_memdup2 (&command, sizeof command));
+  session->needs_thread |= needs_thread;
+  g_mutex_unlock (&session->lock);
+
+  if (is_ended)
+    command.func (session, command.data, FALSE);
+  else if (must_wake)
+    inf_link_session_wake (session);
+  else if (was_empty)
+    inf_link_source_flush_later (session->source, session);
 }
 
 /**
@@ -227,21 +244,20 @@ wake (InfLinkSession *session)
 void
 inf_link_session_run (InfLinkSession *session, InfLinkCommandFunc func, gpointer data)
 {
-  g_mutex_lock (&session->lock);
-  gboolean is_ended = session->is_ended;
-  gboolean was_empty = g_queue_is_empty (&session->commands);
-  if (!is_ended)
-    {
-      Command *command = g_new (Command, 1);
-      *command = (Command){ func, data };
-      g_queue_push_tail (&session->commands, command);
-    }
-  g_mutex_unlock (&session->lock);
+  queue_command (session, (Command){ func, data }, TRUE);
+}
 
-  if (is_ended)
-    func (session, data, FALSE);
-  else if (was_empty)
-    wake (session);
+/**
+ * inf_link_session_run_anywhere:
+ * @func: must not use the descriptors of channels
+ *
+ * Like inf_link_session_run(), but @func runs after this iteration of the main loop, and in the
+ * main context if possible. Call this in the main context.
+ */
+void
+inf_link_session_run_anywhere (InfLinkSession *session, InfLinkCommandFunc func, gpointer data)
+{
+  queue_command (session, (Command){ func, data }, FALSE);
 }
 
 static void
@@ -261,6 +277,24 @@ take_commands (InfLinkSession *session, GQueue *ret_commands)
 {
   *ret_commands = session->commands;
   g_queue_init (&session->commands);
+  session->needs_thread = FALSE;
+}
+
+/* Runs the queued commands, unless one of them needs the session thread.
+ *
+ * Returns: whether it ran them */
+gboolean
+inf_link_session_run_commands_in_main (InfLinkSession *session)
+{
+  GQueue commands = G_QUEUE_INIT;
+
+  g_mutex_lock (&session->lock);
+  gboolean can_run = !session->needs_thread;
+  if (can_run)
+    take_commands (session, &commands);
+  g_mutex_unlock (&session->lock);
+  run_queue (session, &commands, TRUE);
+  return can_run;
 }
 
 /**
@@ -295,25 +329,6 @@ inf_link_session_is_closing (InfLinkSession *session)
   return is_closing;
 }
 
-/* Runs in the main context, and delivers an event that the session thread has posted. */
-static gboolean
-dispatch_event (gpointer data)
-{
-  Event *event = data;
-
-  event->func (event->session, event->data);
-  return G_SOURCE_REMOVE;
-}
-
-static void
-free_event (gpointer data)
-{
-  Event *event = data;
-
-  inf_link_session_unref (event->session);
-  g_free (event);
-}
-
 /**
  * inf_link_session_post:
  * @data: passed to @func, which must free it
@@ -323,20 +338,14 @@ free_event (gpointer data)
 void
 inf_link_session_post (InfLinkSession *session, InfLinkEventFunc func, gpointer data)
 {
-  Event *event = g_new (Event, 1);
-  g_autoptr (GSource) source = g_idle_source_new ();
-
-  *event = (Event){ inf_link_session_ref (session), func, data };
-  g_source_set_priority (source, G_PRIORITY_DEFAULT);
-  g_source_set_callback (source, dispatch_event, event, free_event);
-  g_source_attach (source, session->context);
+  inf_link_source_post (session->source, session, func, data);
 }
 
 /**
  * inf_link_session_fail:
  * @error: (transfer full): the reason; only the first error is recorded
  *
- * Ends the session. Runs in the session thread.
+ * Ends the session.
  */
 void
 inf_link_session_fail (InfLinkSession *session, GError *error)
@@ -481,7 +490,7 @@ shut_down (InfLinkSession *session, const char *reason)
   if (session->guard_fd >= 0 && !session->is_up)
     shutdown (session->guard_fd, SHUT_RDWR);
   g_mutex_unlock (&session->lock);
-  wake (session);
+  inf_link_session_wake (session);
 }
 
 static gboolean

@@ -4,11 +4,10 @@
 #include "discovery/link/inf-endpoint.h"
 #include "discovery/link/session/inf-link-exchange.h"
 #include "discovery/link/session/inf-link-port.h"
+#include "discovery/link/session/inf-link-source.h"
 
 #include <gio/gio.h>
 #include <netinet/in.h>
-
-typedef struct _InfLinkSession InfLinkSession;
 
 /**
  * InfLinkSessionMode:
@@ -47,11 +46,11 @@ typedef struct
   void (*channel) (InfLinkSession *session, InfLinkPort *port);
 } InfLinkSessionFuncs;
 
-InfLinkSession *inf_link_session_new_dialed (InfKeypair *keypair, InfEndpoint *endpoint,
-                                             const char *peer_name, InfLinkSessionMode mode,
-                                             GBytes *credential, const InfLinkSessionFuncs *funcs,
-                                             gpointer owner);
-InfLinkSession *inf_link_session_new_accepted (InfKeypair *keypair, int fd,
+InfLinkSession *inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair,
+                                             InfEndpoint *endpoint, const char *peer_name,
+                                             InfLinkSessionMode mode, GBytes *credential,
+                                             const InfLinkSessionFuncs *funcs, gpointer owner);
+InfLinkSession *inf_link_session_new_accepted (InfLinkSource *source, InfKeypair *keypair, int fd,
                                                const InfLinkSessionFuncs *funcs, gpointer owner);
 InfLinkSession *inf_link_session_ref (InfLinkSession *session);
 void inf_link_session_unref (InfLinkSession *session);

@@ -4,8 +4,12 @@ link_fixture = static_library('link-fixture', 'link-fixture.c',
 foreach path : ['inf-links-call', 'inf-links-channel', 'inf-links-handshake', 'inf-links-hostile',
     'mux/inf-link-mux']
   name = fs.name(path)
-  test(name,
-    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c',
-      link_with: link_fixture, dependencies: [link_dep, ssh_dep]),
-    suite: 'unit', protocol: 'tap', env: test_env, timeout: 60)
+  program = executable('test-' + name, fs.parent(path) / 'test-' + name + '.c',
+    link_with: link_fixture, dependencies: [link_dep, ssh_dep])
+  test(name, program, suite: 'unit', protocol: 'tap', env: test_env, timeout: 60)
+  if name == 'inf-links-call'
+    test('inf-links-stall', program,
+      args: ['-m', 'slow', '-p', '/links/call/survives-stalled-main-loop'],
+      suite: 'long', protocol: 'tap', env: test_env, timeout: 60)
+  endif
 endforeach

@@ -2,6 +2,7 @@
 #include "tests/discovery/link/link-fixture.h"
 
 #include <string.h>
+#include <sys/resource.h>
 
 #define TIMEOUT_MS 20000
 
@@ -271,6 +272,81 @@ test_to_itself (void)
   g_assert_cmpuint (node->n_up, ==, 0);
 }
 
+static glong
+count_sleeps_of_other_threads (void)
+{
+  struct rusage process, thread;
+
+  getrusage (RUSAGE_THREAD, &thread);
+  getrusage (RUSAGE_SELF, &process);
+  return process.ru_nvcsw - thread.ru_nvcsw;
+}
+
+static void
+test_wakes_no_thread (void)
+{
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = node_new ();
+  const glong n_calls = 1000, n_before = count_sleeps_of_other_threads ();
+
+  inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
+  for (glong i = 0; i < n_calls; i++)
+    {
+      g_autoptr (GBytes) reply = call (client, server, "echo", "hello", TIMEOUT_MS, NULL);
+      assert_bytes (reply, "hello");
+    }
+  g_assert_cmpint (count_sleeps_of_other_threads () - n_before, <, n_calls);
+}
+
+static void
+test_reply_is_sent_before_stop (void)
+{
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = node_new ();
+  g_autoptr (GAsyncResult) result = NULL;
+  InfLinkCall *pending = NULL;
+
+  inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &pending,
+                        NULL);
+  inf_links_call_async (client->links, server->endpoint, "later", NULL, 0, NULL, on_result,
+                        &result);
+  wait_until (pending);
+  inf_link_call_return (pending, server->certificate);
+  inf_links_stop (server->links);
+  wait_until (result);
+  g_autoptr (GBytes) reply = inf_links_call_finish (client->links, result, NULL);
+  g_assert_nonnull (reply);
+  assert_bytes (reply, "member");
+}
+
+/* The server's main loop stalls for longer than the keepalive timeout. */
+static void
+test_survives_stalled_main_loop (void)
+{
+  g_autoptr (GMainContext) stalled = g_main_context_new ();
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (GError) error = NULL;
+
+  g_main_context_push_thread_default (stalled);
+  g_autoptr (Node) server = node_new ();
+  g_main_context_pop_thread_default (stalled);
+  inf_links_connect_async (client->links, server->endpoint, NULL, NULL, NULL);
+  while (!client->n_up || !server->n_up)
+    {
+      settle_main_context ();
+      g_main_context_push_thread_default (stalled);
+      g_main_context_iteration (stalled, FALSE);
+      g_main_context_pop_thread_default (stalled);
+      g_thread_yield ();
+    }
+  g_assert_null (call (client, server, "echo", "", 13000, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_TIMED_OUT);
+  g_assert_cmpuint (client->n_down, ==, 0);
+  inf_links_stop (server->links);
+  while (g_main_context_iteration (stalled, FALSE))
+    ;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -285,5 +361,9 @@ main (int argc, char **argv)
   g_test_add_func ("/links/call/cancellation-reaches-handler", test_cancellation_reaches_handler);
   g_test_add_func ("/links/call/thousand-at-once", test_thousand_at_once);
   g_test_add_func ("/links/call/to-itself", test_to_itself);
+  g_test_add_func ("/links/call/wakes-no-thread", test_wakes_no_thread);
+  g_test_add_func ("/links/call/reply-is-sent-before-stop", test_reply_is_sent_before_stop);
+  if (g_test_slow ())
+    g_test_add_func ("/links/call/survives-stalled-main-loop", test_survives_stalled_main_loop);
   return g_test_run ();
 }
