@@ -696,7 +696,7 @@
   </interface>
 
   <!--
-    org.infinitygrid.Table1: the grid's distributed hash table.
+    org.infinitygrid.Dht1: the grid's distributed hash table.
 
     A key has at most 1024 bytes, and its prefix determines who may write it:
       user/     every member
@@ -718,12 +718,9 @@
     few replicas responded and nothing changed. After TimedOut, the write may or may not have taken
     effect.
   -->
-  <interface name="org.infinitygrid.Table1">
-    <!-- OPTIONS:
-           local b  read this node's replica if it has one, even if that may be stale -->
+  <interface name="org.infinitygrid.Dht1">
     <method name="Get">
       <arg name="key" type="s" direction="in"/>
-      <arg name="options" type="a{sv}" direction="in"/>
       <arg name="value" type="ay" direction="out">
         <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
       </arg>
@@ -764,30 +761,13 @@
       <arg name="keys" type="aa{sv}" direction="out"/>
       <arg name="next" type="s" direction="out"/>
     </method>
-    <!-- Makes the table continue without the members that do not respond. Only the founder may
-         call it. If CONFIRM is false, it only reports the consequences. MISSING has the names
-         of those members. Of the 256 shards, BEHIND may lose their latest changes, and LOST
-         lose all data. Fails with Refused if no recovery is needed. -->
-    <method name="Recover">
-      <arg name="confirm" type="b" direction="in"/>
-      <arg name="missing" type="as" direction="out"/>
-      <arg name="behind" type="u" direction="out"/>
-      <arg name="lost" type="u" direction="out"/>
-    </method>
     <!-- Returns the nodes that store KEY, each with id s, name s and alive b. The first live
          one handles requests for the key. -->
     <method name="ListReplicas">
       <arg name="key" type="s" direction="in"/>
       <arg name="replicas" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Returns this node's view of the table:
-           epoch t    increases when the set of storing nodes changes
-           members u  the number of nodes that store the table
-           member b   whether this node is one of them
-           shards u   how many of the 256 shards this node stores
-           ready u    how many of those are complete
-           keys u     the number of keys that this node stores
-           used t     the bytes used of this node's quota -->
+    <!-- Returns the DHT statistics of this node. -->
     <method name="Stats">
       <arg name="stats" type="a{sv}" direction="out"/>
     </method>

@@ -37,7 +37,7 @@ static const struct
   { "get" },
   { "del" },
   { "watch" },
-  { "dht", "Inspect or recover the DHT" },
+  { "dht", "Inspect, export and import the DHT" },
   { "chat", "Join, open or close a chat room" },
   { "identity", "Lock, unlock or move this node's identity", .heading = "Manage this node" },
   { "connect" },

@@ -384,9 +384,9 @@ inf_node_get_port (InfNode *node)
 }
 
 InfDht *
-inf_node_get_table (InfNode *node)
+inf_node_get_dht (InfNode *node)
 {
-  return get_session (node) ? get_session (node)->table : NULL;
+  return get_session (node) ? get_session (node)->dht : NULL;
 }
 
 InfGossip *

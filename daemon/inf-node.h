@@ -46,7 +46,7 @@ const char *inf_node_get_name (InfNode *node);
 
 /* These return NULL or 0 while the node is disconnected or not in a grid. */
 guint16 inf_node_get_port (InfNode *node);
-InfDht *inf_node_get_table (InfNode *node);
+InfDht *inf_node_get_dht (InfNode *node);
 InfGossip *inf_node_get_gossip (InfNode *node);
 InfRegistry *inf_node_get_registry (InfNode *node);
 InfHostService *inf_node_get_host_service (InfNode *node);

@@ -140,7 +140,7 @@ add_views (InfBus *bus, InfNode *node, InfWeb *web, GMainLoop *loop)
   inf_bus_add (bus, inf_bus_copies_new (node));
   inf_bus_add (bus, inf_bus_chat_new (node));
   inf_bus_add (bus, inf_bus_credits_new (node));
-  inf_bus_add (bus, inf_bus_table_new (node));
+  inf_bus_add (bus, inf_bus_dht_new (node));
   inf_bus_add (bus, inf_bus_web_new (node, web));
 }
 

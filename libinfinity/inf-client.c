@@ -276,11 +276,10 @@ inf_client_get_credits (InfClient *client, GError **error)
   return ensure_proxy (client, INF_CONTRACT_CREDITS, G_DBUS_PROXY_FLAGS_NONE, error);
 }
 
-InfDBusTable1 *
-inf_client_get_table (InfClient *client, GError **error)
+InfDBusDht1 *
+inf_client_get_dht (InfClient *client, GError **error)
 {
-  return ensure_proxy (client, INF_CONTRACT_TABLE, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES,
-                       error);
+  return ensure_proxy (client, INF_CONTRACT_DHT, G_DBUS_PROXY_FLAGS_DO_NOT_LOAD_PROPERTIES, error);
 }
 
 InfDBusWeb1 *

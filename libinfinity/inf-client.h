@@ -22,7 +22,7 @@ InfDBusResults1 *inf_client_get_results (InfClient *client, GError **error);
 InfDBusFiles1 *inf_client_get_files (InfClient *client, GError **error);
 InfDBusCopies1 *inf_client_get_copies (InfClient *client, GError **error);
 InfDBusCredits1 *inf_client_get_credits (InfClient *client, GError **error);
-InfDBusTable1 *inf_client_get_table (InfClient *client, GError **error);
+InfDBusDht1 *inf_client_get_dht (InfClient *client, GError **error);
 InfDBusWeb1 *inf_client_get_web (InfClient *client, GError **error);
 InfDBusChat1 *inf_client_get_chat (InfClient *client, GError **error);
 

@@ -20,7 +20,7 @@ static const struct
   [INF_CONTRACT_FILES] = { inf_dbus_files1_proxy_get_type, "org.infinitygrid.Files1" },
   [INF_CONTRACT_COPIES] = { inf_dbus_copies1_proxy_get_type, "org.infinitygrid.Copies1" },
   [INF_CONTRACT_CREDITS] = { inf_dbus_credits1_proxy_get_type, "org.infinitygrid.Credits1" },
-  [INF_CONTRACT_TABLE] = { inf_dbus_table1_proxy_get_type, "org.infinitygrid.Table1" },
+  [INF_CONTRACT_DHT] = { inf_dbus_dht1_proxy_get_type, "org.infinitygrid.Dht1" },
   [INF_CONTRACT_WEB] = { inf_dbus_web1_proxy_get_type, "org.infinitygrid.Web1" },
   [INF_CONTRACT_CHAT] = { inf_dbus_chat1_proxy_get_type, "org.infinitygrid.Chat1" },
 };

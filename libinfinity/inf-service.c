@@ -192,7 +192,7 @@ make_proxies (InfService *self)
   for (InfContractPart part = 0; part < INF_CONTRACT_N_PARTS; part++)
     {
       /* No graphical app uses these D-Bus interfaces, so don't create proxies for them. */
-      if (part == INF_CONTRACT_TABLE || part == INF_CONTRACT_WEB)
+      if (part == INF_CONTRACT_DHT || part == INF_CONTRACT_WEB)
         continue;
       self->n_pending++;
       self->proxies[part]

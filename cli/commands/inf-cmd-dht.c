@@ -8,14 +8,13 @@
 #include "common/inf-error.h"
 #include "common/inf-json.h"
 #include "common/inf-wire.h"
+#include "common/views/inf-dht-view.h"
 
 #include <stdio.h>
 
 static char *opt_file;
 static char *opt_if_version;
 static char *opt_ttl;
-static gboolean opt_local;
-static gboolean opt_force;
 
 static const InfColumn key_columns[] = {
   { "key", "KEY", INF_CELL_TEXT },
@@ -31,10 +30,16 @@ static const InfColumn owner_columns[] = {
 };
 
 static const InfColumn stats_columns[] = {
-  { "epoch", "EPOCH", INF_CELL_NUMBER },   { "members", "MEMBERS", INF_CELL_NUMBER },
-  { "member", "MEMBER", INF_CELL_YES_NO }, { "shards", "SHARDS", INF_CELL_NUMBER },
-  { "ready", "READY", INF_CELL_NUMBER },   { "keys", "KEYS", INF_CELL_NUMBER },
-  { "used", "USED", INF_CELL_SIZE },       { NULL },
+  { "nodes", "NODES", INF_CELL_NUMBER },
+  { "copies", "COPIES", INF_CELL_NUMBER },
+  { "shards", "SHARDS", INF_CELL_NUMBER },
+  { "current-shards", "CURRENT SHARDS", INF_CELL_NUMBER },
+  { "keys", "KEYS", INF_CELL_NUMBER },
+  { "under-replicated-keys", "UNDER-REPLICATED", INF_CELL_NUMBER },
+  { "used", "USED", INF_CELL_SIZE },
+  { "job-used", "USED BY JOBS", INF_CELL_SIZE },
+  { "quota", "QUOTA", INF_CELL_SIZE },
+  { .row_type = &inf_dht_stats_view_type },
 };
 
 /* Returns the options dictionary for Put or Delete as a floating reference, or NULL on error. */
@@ -88,11 +93,11 @@ run_put (char **arguments, GError **error)
   if (!options)
     return INF_EXIT_USAGE;
   g_variant_ref_sink (options);
-  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
+  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
   gboolean ok
-      = table
-        && inf_dbus_table1_call_put_sync (table, arguments[0], inf_wire_variant_from_bytes (value),
-                                          options, &version, NULL, error);
+      = dht
+        && inf_dbus_dht1_call_put_sync (dht, arguments[0], inf_wire_variant_from_bytes (value),
+                                        options, &version, NULL, error);
   g_variant_unref (options);
   if (ok && inf_list_options.is_json)
     {
@@ -145,14 +150,10 @@ static int
 run_get (char **arguments, GError **error)
 {
   g_autoptr (GVariant) value = NULL, info = NULL;
-  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
-  g_auto (GVariantDict) options = G_VARIANT_DICT_INIT (NULL);
+  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
   guint64 version;
 
-  g_variant_dict_insert (&options, "local", "b", opt_local);
-  if (!table
-      || !inf_dbus_table1_call_get_sync (table, arguments[0], g_variant_dict_end (&options), &value,
-                                         &info, NULL, error))
+  if (!dht || !inf_dbus_dht1_call_get_sync (dht, arguments[0], &value, &info, NULL, error))
     return INF_EXIT_FAILURE;
   if (!has_value (info, &version))
     {
@@ -172,14 +173,13 @@ static int
 run_del (char **arguments, GError **error)
 {
   GVariant *options = parse_options (error);
-  InfDBusTable1 *table;
+  InfDBusDht1 *dht;
 
   if (!options)
     return INF_EXIT_USAGE;
   g_variant_ref_sink (options);
-  table = inf_client_get_table (inf_connection_open (error), error);
-  gboolean ok
-      = table && inf_dbus_table1_call_delete_sync (table, arguments[0], options, NULL, error);
+  dht = inf_client_get_dht (inf_connection_open (error), error);
+  gboolean ok = dht && inf_dbus_dht1_call_delete_sync (dht, arguments[0], options, NULL, error);
   g_variant_unref (options);
   if (ok && inf_list_options.is_json)
     inf_terminal_print ("{\"version\": 0}\n");
@@ -190,17 +190,16 @@ run_del (char **arguments, GError **error)
 static int
 run_watch (char **arguments, GError **error)
 {
-  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
+  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
   guint64 version = 0;
 
-  if (!table)
+  if (!dht)
     return INF_EXIT_FAILURE;
-  g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (table), G_MAXINT);
+  g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (dht), G_MAXINT);
   while (TRUE)
     {
       g_autoptr (GVariant) value = NULL, info = NULL;
-      if (!inf_dbus_table1_call_watch_sync (table, arguments[0], version, &value, &info, NULL,
-                                            error))
+      if (!inf_dbus_dht1_call_watch_sync (dht, arguments[0], version, &value, &info, NULL, error))
         return INF_EXIT_FAILURE;
       if (has_value (info, &version) || inf_list_options.is_json)
         print_value (value, info, TRUE);
@@ -214,17 +213,17 @@ run_list (char **arguments, GError **error)
 {
   g_auto (GVariantBuilder) all = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
   g_autofree char *next = g_strdup ("");
-  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
+  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
 
-  if (!table)
+  if (!dht)
     return INF_EXIT_FAILURE;
   do
     {
       g_autofree char *after = g_steal_pointer (&next);
       g_autoptr (GVariant) page = NULL;
 
-      if (!inf_dbus_table1_call_list_sync (table, arguments[0] ? arguments[0] : "", after, &page,
-                                           &next, NULL, error))
+      if (!inf_dbus_dht1_call_list_sync (dht, arguments[0] ? arguments[0] : "", after, &page, &next,
+                                         NULL, error))
         return INF_EXIT_FAILURE;
       for (gsize i = 0; i < g_variant_n_children (page); i++)
         {
@@ -238,44 +237,12 @@ run_list (char **arguments, GError **error)
 }
 
 static int
-run_recover (char **arguments, GError **error)
-{
-  g_auto (GStrv) missing = NULL;
-  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
-  guint n_behind, n_lost;
-
-  if (!table)
-    return INF_EXIT_FAILURE;
-  inf_terminal_message ("Checking the DHT replicas…");
-  if (!inf_dbus_table1_call_recover_sync (table, opt_force, &missing, &n_behind, &n_lost, NULL,
-                                          error))
-    return INF_EXIT_FAILURE;
-  g_autofree char *names = g_strjoinv (", ", missing);
-  if (*names)
-    inf_terminal_message (
-        "No response from %s. Their data is discarded if they return after a recovery.", names);
-  inf_terminal_message (
-      "Of the DHT's 256 shards, %u may lose recent changes and %u may lose all keys.", n_behind,
-      n_lost);
-  if (!opt_force)
-    {
-      g_set_error_literal (
-          error, INF_ERROR, INF_ERROR_FAILED,
-          "nothing was changed; run 'infinity dht recover --force' to accept this loss");
-      return INF_EXIT_FAILURE;
-    }
-  inf_terminal_message ("Recovered the DHT with the remaining nodes.");
-  return INF_EXIT_SUCCESS;
-}
-
-static int
 run_where (char **arguments, GError **error)
 {
   g_autoptr (GVariant) owners = NULL;
-  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
+  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
 
-  if (!table
-      || !inf_dbus_table1_call_list_replicas_sync (table, arguments[0], &owners, NULL, error))
+  if (!dht || !inf_dbus_dht1_call_list_replicas_sync (dht, arguments[0], &owners, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (owner_columns, "id", owners, "The DHT has no replicas yet.", error);
 }
@@ -284,9 +251,9 @@ static int
 run_stats (char **arguments, GError **error)
 {
   g_autoptr (GVariant) stats = NULL;
-  InfDBusTable1 *table = inf_client_get_table (inf_connection_open (error), error);
+  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
 
-  if (!table || !inf_dbus_table1_call_stats_sync (table, &stats, NULL, error))
+  if (!dht || !inf_dbus_dht1_call_stats_sync (dht, &stats, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print_record (stats_columns, stats);
 }
@@ -311,14 +278,7 @@ static const GOptionEntry put_options[] = {
 static const GOptionEntry get_options[] = {
   { "file", 'f', 0, G_OPTION_ARG_FILENAME, &opt_file,
     "Write the value to FILE (default: standard output)", "FILE" },
-  { "local", 0, 0, G_OPTION_ARG_NONE, &opt_local,
-    "Read this node's replica if it has one; the value may be out of date", NULL },
   INF_JSON_ENTRY,
-  G_OPTION_ENTRY_NULL,
-};
-static const GOptionEntry recover_options[] = {
-  { "force", 0, 0, G_OPTION_ARG_NONE, &opt_force,
-    "Perform the recovery (default: only report what may be lost)", NULL },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry del_options[] = { IF_VERSION_ENTRY, INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
@@ -369,10 +329,10 @@ const InfCommand inf_commands_dht[] = {
     .max_arguments = 1,
     .columns = key_columns,
     .run = run_list },
-  { .name = "dht replicas",
+  { .name = "dht where",
     .arguments = "KEY",
     .summary = "List the nodes that store a key",
-    .examples = "infinity dht replicas user/color",
+    .examples = "infinity dht where user/color",
     .options = list_options,
     .min_arguments = 1,
     .max_arguments = 1,
@@ -383,11 +343,5 @@ const InfCommand inf_commands_dht[] = {
     .examples = "infinity dht stats",
     .options = json_options,
     .run = run_stats },
-  { .name = "dht recover",
-    .summary = "Recover the DHT after nodes are permanently lost (founder only)",
-    .examples = "infinity dht recover\n"
-                "infinity dht recover --force",
-    .options = recover_options,
-    .run = run_recover },
   { NULL },
 };

@@ -18,7 +18,7 @@ GDBusInterfaceSkeleton *inf_bus_files_new (InfNode *node);
 GDBusInterfaceSkeleton *inf_bus_copies_new (InfNode *node);
 GDBusInterfaceSkeleton *inf_bus_chat_new (InfNode *node);
 GDBusInterfaceSkeleton *inf_bus_credits_new (InfNode *node);
-GDBusInterfaceSkeleton *inf_bus_table_new (InfNode *node);
+GDBusInterfaceSkeleton *inf_bus_dht_new (InfNode *node);
 GDBusInterfaceSkeleton *inf_bus_web_new (InfNode *node, InfWeb *web);
 
 void inf_bus_peers_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton);

@@ -46,8 +46,8 @@ void inf_web_handle_search (InfHttpCall *call, InfWeb *web, GError **error);
 void inf_web_handle_list_alive (InfHttpCall *call, InfWeb *web, GError **error);
 void inf_web_handle_check_alive (InfHttpCall *call, InfWeb *web, GError **error);
 
-/* Implemented in inf-web-table.c. */
-void inf_web_handle_table (InfHttpCall *call, InfWeb *web, GError **error);
+/* Implemented in inf-web-dht.c. */
+void inf_web_handle_dht_stats (InfHttpCall *call, InfWeb *web, GError **error);
 void inf_web_handle_keys (InfHttpCall *call, InfWeb *web, GError **error);
 void inf_web_handle_entry (InfHttpCall *call, InfWeb *web, GError **error);
 void inf_web_handle_put (InfHttpCall *call, InfWeb *web, GError **error);

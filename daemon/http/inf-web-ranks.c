@@ -11,11 +11,11 @@
  * owner or of other jobs. The server starts on the first request and ends with the attempt. */
 
 static const InfHttpRoute routes[] = {
-  { "GET", "/api/table/keys", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_keys },
-  { "GET", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_entry },
-  { "PUT", "/api/table/{+key}", INF_WEB_CALLER_OWNER, INF_WEB_BYTES_TYPE, inf_web_handle_put,
+  { "GET", "/api/dht", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_keys },
+  { "GET", "/api/dht/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_entry },
+  { "PUT", "/api/dht/{+key}", INF_WEB_CALLER_OWNER, INF_WEB_BYTES_TYPE, inf_web_handle_put,
     .max_body_bytes = INF_DHT_VALUE_MAX_BYTES },
-  { "DELETE", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_delete },
+  { "DELETE", "/api/dht/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_delete },
   { NULL },
 };
 
@@ -80,7 +80,7 @@ on_grid_changed (InfNode *node, InfWeb *web)
   InfJobContext *context = inf_node_get_context (node);
 
   if (context)
-    inf_job_net_set_table_func (context->net, connect_rank, web);
+    inf_job_net_set_dht_func (context->net, connect_rank, web);
 }
 
 void
@@ -97,7 +97,7 @@ inf_web_stop_serving_ranks (InfWeb *web)
   InfJobContext *context = inf_node_get_context (web->node);
 
   if (context)
-    inf_job_net_set_table_func (context->net, NULL, NULL);
+    inf_job_net_set_dht_func (context->net, NULL, NULL);
   g_signal_handlers_disconnect_by_func (web->node, on_grid_changed, web);
   g_hash_table_unref (web->job_servers);
 }

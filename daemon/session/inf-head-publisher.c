@@ -12,7 +12,7 @@
 
 struct _InfHeadPublisher
 {
-  InfDht *table; /* the DHT; NULL after inf_head_publisher_stop() */
+  InfDht *dht; /* the DHT; NULL after inf_head_publisher_stop() */
   InfLedger *ledger;
   InfPeerId account;
   char *key;
@@ -71,7 +71,7 @@ count_settled (InfHeadPublisher *self)
 static void
 end_attempt (InfHeadPublisher *self, const char *problem)
 {
-  if (!self->table)
+  if (!self->dht)
     {
       publisher_free (self);
       return;
@@ -106,8 +106,8 @@ on_head_read (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_dht_finish (result, &stored, NULL);
   g_autoptr (GBytes) head
       = inf_account_head_advance (stored.value, self->entry, &self->account, &error);
-  if (head && self->table)
-    inf_dht_write_async (self->table, &(InfDhtWrite){ self->key, head }, on_head_put, self);
+  if (head && self->dht)
+    inf_dht_write_async (self->dht, &(InfDhtWrite){ self->key, head }, on_head_put, self);
   else
     end_attempt (self, error ? error->message : NULL);
 }
@@ -119,8 +119,8 @@ on_entry_saved (gboolean is_saved, gpointer user_data)
 {
   InfHeadPublisher *self = user_data;
 
-  if (is_saved && self->table)
-    inf_dht_get_async (self->table, self->key, on_head_read, self);
+  if (is_saved && self->dht)
+    inf_dht_get_async (self->dht, self->key, on_head_read, self);
   else
     end_attempt (self, "cannot save the ledger to disk");
 }
@@ -157,7 +157,7 @@ inf_head_publisher_update (InfHeadPublisher *publisher)
 
 /**
  * inf_head_publisher_new:
- * @table: the DHT; must stay alive until inf_head_publisher_stop()
+ * @dht: the DHT; must stay alive until inf_head_publisher_stop()
  * @ledger: this node's credit ledger; must stay alive until inf_head_publisher_stop()
  * @account: this node's peer id
  *
@@ -165,11 +165,11 @@ inf_head_publisher_update (InfHeadPublisher *publisher)
  *   has ever paid or earned credits
  */
 InfHeadPublisher *
-inf_head_publisher_new (InfDht *table, InfLedger *ledger, const InfPeerId *account)
+inf_head_publisher_new (InfDht *dht, InfLedger *ledger, const InfPeerId *account)
 {
   InfHeadPublisher *self = g_new0 (InfHeadPublisher, 1);
 
-  self->table = table;
+  self->dht = dht;
   self->ledger = ledger;
   self->account = *account;
   self->key = make_key (account);
@@ -186,7 +186,7 @@ inf_head_publisher_new (InfDht *table, InfLedger *ledger, const InfPeerId *accou
 void
 inf_head_publisher_stop (InfHeadPublisher *publisher)
 {
-  publisher->table = NULL;
+  publisher->dht = NULL;
   g_clear_handle_id (&publisher->timer, g_source_remove);
   if (!publisher->entry)
     publisher_free (publisher);

@@ -12,8 +12,7 @@
  */
 typedef struct _InfHeadPublisher InfHeadPublisher;
 
-InfHeadPublisher *inf_head_publisher_new (InfDht *table, InfLedger *ledger,
-                                          const InfPeerId *account);
+InfHeadPublisher *inf_head_publisher_new (InfDht *dht, InfLedger *ledger, const InfPeerId *account);
 void inf_head_publisher_stop (InfHeadPublisher *publisher);
 
 void inf_head_publisher_update (InfHeadPublisher *publisher);

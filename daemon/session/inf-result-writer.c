@@ -20,7 +20,7 @@ struct _InfResultWriter
   InfResults *results;
   InfStore *store;
   InfJobStore *job_store;
-  InfDht *table; /* the DHT; NULL while the node is not connected */
+  InfDht *dht; /* the DHT; NULL while the node is not connected */
   /* Job id → InfStorePins. Keeps a job's output files in the store until its result is written. */
   GHashTable *pins;
   /* Job id → InfStorePins. Keeps a job's input files in the store until the job has finished. */
@@ -488,7 +488,7 @@ read_value (Writing *writing, const char *put, GError **error)
       g_hash_table_replace (writing->values, g_strdup (words[0]), g_bytes_new (data, n));
       return TRUE;
     }
-  g_prefix_error (error, "cannot store '%s' in the hash table: ", words[0]);
+  g_prefix_error (error, "cannot store '%s' in the DHT: ", words[0]);
   return FALSE;
 }
 
@@ -571,7 +571,7 @@ on_value_put (GObject *source, GAsyncResult *result, gpointer user_data)
   g_auto (InfDhtEntry) entry = { 0 };
 
   if (!saving->error && !inf_dht_finish (result, &entry, &saving->error))
-    g_prefix_error (&saving->error, "cannot store an output file in the hash table: ");
+    g_prefix_error (&saving->error, "cannot store an output file in the DHT: ");
   finish_saving (saving);
 }
 
@@ -581,7 +581,7 @@ put_value (gpointer key, gpointer value, gpointer user_data)
   Saving *saving = user_data;
 
   saving->n_awaited++;
-  inf_dht_write_async (saving->writer->table, &(InfDhtWrite){ key, value }, on_value_put, saving);
+  inf_dht_write_async (saving->writer->dht, &(InfDhtWrite){ key, value }, on_value_put, saving);
 }
 
 static void
@@ -601,12 +601,12 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_job_set_result (saving->job, writing->is_copied ? writing->to : NULL,
                           writing->has_lost_data || is_log_truncated,
                           writing->notice->len > 0 ? writing->notice->str : NULL);
-      if (saving->writer->table)
+      if (saving->writer->dht)
         g_hash_table_foreach (writing->values, put_value, saving);
       else if (g_hash_table_size (writing->values) > 0)
         g_set_error_literal (
             &saving->error, INF_ERROR, INF_ERROR_UNREACHABLE,
-            "cannot store the output files in the hash table: this node was disconnected");
+            "cannot store the output files in the DHT: this node was disconnected");
     }
   finish_saving (saving);
 }
@@ -713,11 +713,11 @@ inf_result_writer_get_store (InfResultWriter *writer)
 }
 
 /**
- * inf_result_writer_set_table:
- * @table: (nullable) (transfer none): the DHT in which jobs can store their outputs
+ * inf_result_writer_set_dht:
+ * @dht: (nullable) (transfer none): the DHT in which jobs can store their outputs
  */
 void
-inf_result_writer_set_table (InfResultWriter *writer, InfDht *table)
+inf_result_writer_set_dht (InfResultWriter *writer, InfDht *dht)
 {
-  writer->table = table;
+  writer->dht = dht;
 }

@@ -270,7 +270,7 @@ start_jobs (InfSession *self)
   InfResultWriter *writer = self->parts.storage->result_writer;
   const InfJobResultStore result_store = inf_result_writer_get_store (writer);
 
-  inf_result_writer_set_table (writer, self->table);
+  inf_result_writer_set_dht (writer, self->dht);
   self->jobs = inf_job_queue_new (self->context, &result_store);
   inf_job_queue_watch_peers (self->jobs);
   self->settlements = inf_settlement_sender_new (self->context, self->jobs);
@@ -324,10 +324,10 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   if (!take_grant (self, error) || !start_links (self, error))
     return NULL;
   create_gossip (self);
-  self->table = inf_dht_new (self->links, self->gossip, parts->membership, dht_namespaces,
-                             storage->state_dir);
-  self->heads = inf_head_publisher_new (self->table, parts->ledger,
-                                        inf_keypair_get_peer_id (parts->keypair));
+  self->dht = inf_dht_new (self->links, self->gossip, parts->membership, dht_namespaces,
+                           storage->state_dir);
+  self->heads
+      = inf_head_publisher_new (self->dht, parts->ledger, inf_keypair_get_peer_id (parts->keypair));
   self->context = create_context (self);
   if (inf_membership_is_founder (parts->membership))
     {
@@ -341,7 +341,7 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   inf_transfer_queue_open (storage->transfers, self->links, self->context->files, list_peers,
                            self->gossip);
   self->registry = inf_registry_new (self->gossip, self->links, storage->owner_files);
-  self->chat = inf_chat_new (self->context, parts->membership, self->table, &chat_error);
+  self->chat = inf_chat_new (self->context, parts->membership, self->dht, &chat_error);
   if (!self->chat)
     g_warning ("chat is unavailable: %s", chat_error->message);
   inf_session_apply_settings (self);
@@ -384,7 +384,7 @@ inf_session_close (InfSession *self)
                                 "this node was disconnected from its grid");
       g_clear_object (&self->settlements);
       g_clear_object (&self->jobs);
-      inf_result_writer_set_table (self->parts.storage->result_writer, NULL);
+      inf_result_writer_set_dht (self->parts.storage->result_writer, NULL);
       inf_usage_monitor_set_host (self->parts.resources, NULL);
       inf_approval_set_host (self->parts.requests, NULL);
       g_clear_pointer (&self->disk_watch, inf_disk_watch_free);
@@ -394,7 +394,7 @@ inf_session_close (InfSession *self)
   g_clear_pointer (&self->enrollment, inf_enrollment_service_free);
   g_clear_pointer (&self->context, inf_job_context_unref);
   g_clear_pointer (&self->heads, inf_head_publisher_stop);
-  g_clear_pointer (&self->table, inf_dht_stop);
+  g_clear_pointer (&self->dht, inf_dht_stop);
   g_clear_pointer (&self->carrier, inf_gossip_carrier_free);
   g_clear_object (&self->gossip);
   if (self->links)
@@ -438,8 +438,8 @@ on_host_stopped (GObject *source, GAsyncResult *result, gpointer task)
 {
   InfSession *self = g_task_get_source_object (task);
 
-  if (self->table)
-    inf_dht_hand_over_async (self->table, FALSE, on_handed_over, task);
+  if (self->dht)
+    inf_dht_hand_over_async (self->dht, FALSE, on_handed_over, task);
   else
     on_handed_over (NULL, NULL, task);
 }

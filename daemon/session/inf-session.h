@@ -59,7 +59,7 @@ struct _InfSession
   InfLinks *links;
   InfGossip *gossip;
   InfGossipCarrier *carrier;
-  InfDht *table;
+  InfDht *dht;
   InfHeadPublisher *heads;
   InfJobContext *context;
   InfEnrollmentService *enrollment;

@@ -5,6 +5,7 @@
 #include "common/views/inf-node-view.h"
 #include "common/views/inf-peer-view.h"
 #include "common/views/inf-plan-view.h"
+#include "common/views/inf-dht-view.h"
 #include "common/views/inf-web-view.h"
 #include "daemon/inf-node.h"
 
@@ -42,7 +43,7 @@ GVariant *inf_view_list_findings (GPtrArray *findings);
 
 GVariant *inf_view_describe_entry (InfNode *node, const InfDhtEntry *entry);
 GVariant *inf_view_list_keys (const InfDhtPage *page);
-GVariant *inf_view_describe_table (InfDht *table);
+GVariant *inf_view_describe_dht (InfDht *dht);
 
 GVariant *inf_view_list_transactions (InfNode *node, guint offset, guint limit, GError **error);
 

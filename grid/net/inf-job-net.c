@@ -39,8 +39,8 @@ struct _InfJobNet
   InfLinks *links;
   GHashTable *members; /* set of InfJobNetMember, keyed by job id and index */
   InfStreamLimit *limit;
-  InfJobTableFunc table_func; /* connects ranks to the DHT; NULL if it is not offered */
-  gpointer table_data;
+  InfJobDhtFunc dht_func; /* connects ranks to the DHT; NULL if it is not offered */
+  gpointer dht_data;
 };
 
 /* One participant of a job's virtual network on this node: either the submitter or a host. A node
@@ -369,9 +369,9 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
   gboolean is_submitter = member->own_index == INF_SANDBOX_SUBMITTER_INDEX;
   if (is_submitter && header->destination_port == INF_JOB_STDIN_PORT)
     deliver_stdin (delivery, member, header->source_index);
-  else if (is_submitter && header->destination_port == INF_JOB_TABLE_PORT && net->table_func)
+  else if (is_submitter && header->destination_port == INF_JOB_DHT_PORT && net->dht_func)
     {
-      int fd = net->table_func (member->job_id, member->cancellable, net->table_data, &error);
+      int fd = net->dht_func (member->job_id, member->cancellable, net->dht_data, &error);
       deliver (delivery, fd, fd, error);
     }
   else if (member->sandbox)
@@ -429,15 +429,15 @@ inf_job_net_set_max_streams (InfJobNet *net, guint max_streams)
 }
 
 /**
- * inf_job_net_set_table_func:
+ * inf_job_net_set_dht_func:
  * @func: (nullable): connects the ranks of jobs submitted from this node to the distributed hash
- *   table (DHT), when they connect to %INF_JOB_TABLE_PORT
+ *   table (DHT), when they connect to %INF_JOB_DHT_PORT
  */
 void
-inf_job_net_set_table_func (InfJobNet *net, InfJobTableFunc func, gpointer user_data)
+inf_job_net_set_dht_func (InfJobNet *net, InfJobDhtFunc func, gpointer user_data)
 {
-  net->table_func = func;
-  net->table_data = user_data;
+  net->dht_func = func;
+  net->dht_data = user_data;
 }
 
 InfJobNet *

@@ -12,11 +12,11 @@ typedef struct _InfJobNetMember InfJobNetMember;
 /* TCP ports on the submitter's end of a job's virtual network. Ranks reach the
  * grid's distributed hash table (DHT) on the first port, and rank 0 reads standard input from
  * the second. */
-#define INF_JOB_TABLE_PORT 7849
+#define INF_JOB_DHT_PORT 7849
 #define INF_JOB_STDIN_PORT 7850
 
 /**
- * InfJobTableFunc:
+ * InfJobDhtFunc:
  * @job_id: a job that was submitted from this node
  * @attempt: cancelled when the processes of the job's current attempt have ended; all connections
  *   of that attempt share this object
@@ -25,14 +25,14 @@ typedef struct _InfJobNetMember InfJobNetMember;
  *
  * Returns: (transfer full): a connected socket, or -1 with @error set
  */
-typedef int (*InfJobTableFunc) (const guint8 *job_id, GCancellable *attempt, gpointer user_data,
-                                GError **error);
+typedef int (*InfJobDhtFunc) (const guint8 *job_id, GCancellable *attempt, gpointer user_data,
+                              GError **error);
 
 InfJobNet *inf_job_net_new (InfLinks *links);
 InfJobNet *inf_job_net_ref (InfJobNet *net);
 void inf_job_net_unref (InfJobNet *net);
 void inf_job_net_set_max_streams (InfJobNet *net, guint max_streams);
-void inf_job_net_set_table_func (InfJobNet *net, InfJobTableFunc func, gpointer user_data);
+void inf_job_net_set_dht_func (InfJobNet *net, InfJobDhtFunc func, gpointer user_data);
 
 InfJobNetMember *inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES],
                                    guint own_index, GPtrArray *participants, InfSandbox *sandbox,

@@ -28,14 +28,13 @@ make_rank_env (InfJob *job, gboolean has_stdin)
 {
   const InfJobSpec *spec = job->spec;
   g_autofree char *submitter = inf_sandbox_address_text (INF_SANDBOX_SUBMITTER_INDEX);
-  g_autofree char *table
-      = g_strdup_printf ("http://%s:%d/api/table", submitter, INF_JOB_TABLE_PORT);
+  g_autofree char *dht_url = g_strdup_printf ("http://%s:%d/api/dht", submitter, INF_JOB_DHT_PORT);
   g_autofree char *input = g_strdup_printf ("%s:%d", submitter, INF_JOB_STDIN_PORT);
   g_autofree char *n_threads = g_strdup_printf ("%u", choose_thread_count (spec));
   char **env = g_strdupv (spec->env);
 
   env = g_environ_setenv (env, "INFINITY_JOB", job->id_text, FALSE);
-  env = g_environ_setenv (env, "INFINITY_TABLE", table, FALSE);
+  env = g_environ_setenv (env, "INFINITY_DHT", dht_url, FALSE);
   env = g_environ_setenv (env, "OMP_NUM_THREADS", n_threads, FALSE);
   /* glibc gives threads only 2 MiB of stack instead of the usual 8 MiB when the stack size limit
    * is unlimited. */

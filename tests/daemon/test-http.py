@@ -31,7 +31,7 @@ SAME = ((["peers"], "/api/peers"), (["jobs", "--all"], "/api/jobs"), (["results"
 
 
 def test_description(node):
-    node.put("/api/table/user/greeting", b"hello")
+    node.put("/api/dht/user/greeting", b"hello")
     description = node.get("/api/openapi.json")
     names = {"{hash}": node.hash, "{peer}": "oak", "{part}": "page.js", "{key}": "user/greeting"}
     for template, operations in description["paths"].items():
@@ -78,7 +78,7 @@ def test_bad_requests(node):
             (404, "GET", "/api/results/none/output?name=../../identity"), (404, "GET", "/page/openapi.json"),
             (400, "GET", "/api/node/resources/xyz"), (400, "GET", "/api/supernode/search"),
             (400, "GET", "/api/supernode/search?hash_ids=xyz"), (400, "GET", "/api/supernode/search/xyz"),
-            (404, "GET", "/api/table/user/none"), (400, "GET", "/api/table/none"), (404, "GET", "/api/table/user/none?after=1"),
+            (404, "GET", "/api/dht/user/none"), (400, "GET", "/api/dht/none"), (404, "GET", "/api/dht/user/none?after=1"),
             (404, "GET", f"/api/node/resources/{absent}"),
             (400, "GET", "/api/node/resources/find"), (400, "GET", f"/api/node/resources/find?hash_ids={node.hash},x"),
             (404, "GET", "/api/peers/%ff"), (400, "GET", "/api/jobs?state=%ff")):
@@ -391,16 +391,16 @@ def test_closed_in_mid_handshake(node):
 
 def test_long_polls_are_evicted(node):
     """When long polls exceed the connection limit, some are evicted and a new request is served."""
-    version = node.put("/api/table/user/awaited", b"")[2]["version"]
+    version = node.put("/api/dht/user/awaited", b"")[2]["version"]
     with contextlib.ExitStack() as stack:
         clients = []
         for _ in range(140):
             clients.append(stack.enter_context(node.connect()))
-            clients[-1].sendall(f"GET /api/table/user/awaited?after={version} HTTP/1.1\r\nHost: localhost\r\n"
+            clients[-1].sendall(f"GET /api/dht/user/awaited?after={version} HTTP/1.1\r\nHost: localhost\r\n"
                                 f"Authorization: Bearer {node.token}\r\n\r\n".encode())
         test_health_is_open(node)
         assert select.select(clients, [], [], TIMEOUT_S)[0]
-    assert node.put("/api/table/user/awaited", b"now")[0] == 200
+    assert node.put("/api/dht/user/awaited", b"now")[0] == 200
 
 
 def test_anonymous_clients_do_not_evict_downloads(node):
@@ -439,7 +439,7 @@ def test_tls(node):
 
 
 def test_table(node):
-    path = "/api/table/user/a/b"
+    path = "/api/dht/user/a/b"
     status, headers, told = node.put(path, "ä".encode())
     assert status == 200
     found = node.get(path)
@@ -449,7 +449,7 @@ def test_table(node):
     assert node.put(f"{path}?if-version={told['version']}", b"\xff\0")[0] == 200
     assert node.get(path)["value-base64"] == "/wA="
     node.must_fail(415, "PUT", path, b"x", Content_Type="text/plain")
-    assert node.put("/api/table/epoch/1", b"x")[0] == 403 and node.put(path, b"x" * 70000)[0] == 413
+    assert node.put("/api/dht/epoch/1", b"x")[0] == 403 and node.put(path, b"x" * 70000)[0] == 413
     with concurrent.futures.ThreadPoolExecutor() as pool:
         version = node.get(path)["version"]
         waiting = pool.submit(node.get, f"{path}?after={version}")
@@ -467,14 +467,14 @@ def test_connection_is_reused(node):
         first = connection.sock
         for method, body, status in (("PUT", b"1", 200), ("HEAD", None, 200), ("DELETE", None, 204),
                                      ("GET", None, 404), ("POST", b"1", 405)) * 2:
-            connection.request(method, "/api/table/user/reused", body, headers)
+            connection.request(method, "/api/dht/user/reused", body, headers)
             response = connection.getresponse()
             response.read()
             assert response.status == status and connection.sock is first, (method, response.status)
 
 
 def test_table_by_etags(node):
-    path, typed = "/api/table/user/tagged", {"Content_Type": "application/octet-stream"}
+    path, typed = "/api/dht/user/tagged", {"Content_Type": "application/octet-stream"}
     first = node.call("PUT", path, b"1", If_None_Match="*", **typed)[1]["ETag"]
     node.must_fail(412, "PUT", path, b"2", If_None_Match="*", **typed)
     assert node.call("GET", path, If_None_Match=first)[0] == 304
@@ -490,13 +490,13 @@ def test_table_by_prefix(node):
     """Lists more keys than fit in one response."""
     keys = [f"user/many/{i:04}" for i in range(1010)]
     with concurrent.futures.ThreadPoolExecutor(32) as pool:
-        list(pool.map(lambda key: node.put(f"/api/table/{key}", b""), ["user/many", "user/manz", *keys]))
-    node.call("DELETE", f"/api/table/{keys.pop(5)}")
-    first = node.get("/api/table/keys?prefix=user/many/")
-    second = node.get(f"/api/table/keys?prefix=user/many/&after={first['next']}")
+        list(pool.map(lambda key: node.put(f"/api/dht/{key}", b""), ["user/many", "user/manz", *keys]))
+    node.call("DELETE", f"/api/dht/{keys.pop(5)}")
+    first = node.get("/api/dht?prefix=user/many/")
+    second = node.get(f"/api/dht?prefix=user/many/&after={first['next']}")
     assert [each["key"] for each in first["keys"] + second["keys"]] == keys and not second["next"]
     assert node.run("dht", "list", "--quiet", "user/many/").split() == keys
-    node.must_fail(413, "GET", f"/api/table/keys?prefix={'a' * 2000}")
+    node.must_fail(413, "GET", f"/api/dht?prefix={'a' * 2000}")
 
 
 class Guest(http.server.BaseHTTPRequestHandler):

@@ -4,7 +4,7 @@
 #include "common/inf-error.h"
 #include "common/inf-json.h"
 
-/* This file implements the routes under /api/table, which access the distributed hash table. A
+/* This file implements the routes under /api/dht, which access the distributed hash table. A
  * long poll ends after WATCH_MS and the client must repeat it, so that requests of departed
  * clients do not pile up. */
 #define WATCH_MS 30000
@@ -59,7 +59,7 @@ end_poll (InfOp *op, GError *error)
     inf_http_call_respond_error (op->call, g_steal_pointer (&owned));
 }
 
-/* GET /api/table/{+key}. With ?after=VERSION, waits until the entry's version differs from
+/* GET /api/dht/{+key}. With ?after=VERSION, waits until the entry's version differs from
  * VERSION. */
 void
 inf_web_handle_entry (InfHttpCall *call, InfWeb *web, GError **error)
@@ -69,7 +69,7 @@ inf_web_handle_entry (InfHttpCall *call, InfWeb *web, GError **error)
   guint64 version = 0;
 
   if (!inf_http_call_get_query (call, "after"))
-    inf_ops_get_key (op, key, FALSE, error);
+    inf_ops_get_key (op, key, error);
   else if (inf_http_call_get_number64 (call, "after", &version, error))
     {
       op->on_error = end_poll;
@@ -143,7 +143,7 @@ send_version (InfOp *op, GVariant *version)
   inf_http_call_respond (op->call, 200, g_variant_new_parsed ("{'version': %v}", version));
 }
 
-/* PUT /api/table/{+key}: the body is the value */
+/* PUT /api/dht/{+key}: the body is the value */
 void
 inf_web_handle_put (InfHttpCall *call, InfWeb *web, GError **error)
 {
@@ -157,7 +157,7 @@ inf_web_handle_put (InfHttpCall *call, InfWeb *web, GError **error)
                      if_version, error);
 }
 
-/* DELETE /api/table/{+key} */
+/* DELETE /api/dht/{+key} */
 void
 inf_web_handle_delete (InfHttpCall *call, InfWeb *web, GError **error)
 {
@@ -179,8 +179,7 @@ send_keys (InfOp *op, GVariant *page)
                          g_variant_new_parsed ("{'keys': %v, 'next': %v}", keys, next));
 }
 
-/* GET /api/table/keys?prefix=…&after=…. This path cannot conflict with a hash table key named
- * "keys", because every key contains a slash. */
+/* GET /api/dht?prefix=…&after=… */
 void
 inf_web_handle_keys (InfHttpCall *call, InfWeb *web, GError **error)
 {
@@ -191,11 +190,11 @@ inf_web_handle_keys (InfHttpCall *call, InfWeb *web, GError **error)
                      after ? after : "", error);
 }
 
-/* GET /api/table */
+/* GET /api/node/dht */
 void
-inf_web_handle_table (InfHttpCall *call, InfWeb *web, GError **error)
+inf_web_handle_dht_stats (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  GVariant *stats = inf_ops_get_table_stats (web->node, error);
+  GVariant *stats = inf_ops_get_dht_stats (web->node, error);
 
   if (stats)
     inf_http_call_respond (call, 200, stats);

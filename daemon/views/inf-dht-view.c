@@ -31,16 +31,21 @@ inf_view_list_keys (const InfDhtPage *page)
 }
 
 GVariant *
-inf_view_describe_table (InfDht *table)
+inf_view_describe_dht (InfDht *dht)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   InfDhtStats stats;
 
-  inf_dht_get_stats (table, &stats);
-  g_variant_dict_insert (&dict, "members", "u", stats.n_nodes);
-  g_variant_dict_insert (&dict, "shards", "u", stats.n_shards);
-  g_variant_dict_insert (&dict, "ready", "u", stats.n_current_shards);
-  g_variant_dict_insert (&dict, "keys", "u", stats.n_keys);
-  g_variant_dict_insert (&dict, "used", "t", stats.used_bytes);
-  return g_variant_dict_end (&dict);
+  inf_dht_get_stats (dht, &stats);
+  const InfDhtStatsView view = {
+    .n_nodes = stats.n_nodes,
+    .n_copies = stats.n_copies,
+    .n_shards = stats.n_shards,
+    .n_current_shards = stats.n_current_shards,
+    .n_keys = stats.n_keys,
+    .n_under_replicated_keys = stats.n_under_replicated_keys,
+    .used_bytes = stats.used_bytes,
+    .job_used_bytes = stats.job_used_bytes,
+    .quota_bytes = stats.quota_bytes,
+  };
+  return inf_record_to_variant (&inf_dht_stats_view_type, &view);
 }

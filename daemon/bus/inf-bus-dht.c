@@ -3,15 +3,6 @@
 #include "common/inf-wire.h"
 
 static void
-handle_get (InfOp *op, const char *key, GVariant *options, GError **error)
-{
-  gboolean is_local = FALSE;
-
-  g_variant_lookup (options, "local", "b", &is_local);
-  inf_ops_get_key (op, key, is_local, error);
-}
-
-static void
 handle_put (InfOp *op, const char *key, GVariant *value, GVariant *options, GError **error)
 {
   g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (value);
@@ -33,20 +24,20 @@ handle_delete (InfOp *op, const char *key, GVariant *options, GError **error)
 }
 
 static const InfBusMethod methods[] = {
-  { "Get", G_CALLBACK (handle_get), INF_BUS_OP },
+  { "Get", G_CALLBACK (inf_ops_get_key), INF_BUS_OP },
   { "Put", G_CALLBACK (handle_put), INF_BUS_OP },
   { "Delete", G_CALLBACK (handle_delete), INF_BUS_OP },
   { "Watch", G_CALLBACK (inf_ops_watch_key), INF_BUS_OP },
   { "List", G_CALLBACK (inf_ops_list_keys), INF_BUS_OP },
   { "ListReplicas", G_CALLBACK (inf_ops_list_replicas) },
-  { "Stats", G_CALLBACK (inf_ops_get_table_stats) },
+  { "Stats", G_CALLBACK (inf_ops_get_dht_stats) },
   { NULL },
 };
 
 GDBusInterfaceSkeleton *
-inf_bus_table_new (InfNode *node)
+inf_bus_dht_new (InfNode *node)
 {
-  InfDBusTable1 *skeleton = inf_dbus_table1_skeleton_new ();
+  InfDBusDht1 *skeleton = inf_dbus_dht1_skeleton_new ();
 
   inf_bus_add_methods (skeleton, methods, node, NULL);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

@@ -4,9 +4,9 @@
 #include "common/inf-wire.h"
 
 static InfDht *
-require_table (InfNode *node, GError **error)
+require_dht (InfNode *node, GError **error)
 {
-  return inf_view_require_grid (node, error) ? inf_node_get_table (node) : NULL;
+  return inf_view_require_grid (node, error) ? inf_node_get_dht (node) : NULL;
 }
 
 /* Checks a write to a hash table key under "job/ID/". Only the job's submitter may write these
@@ -57,22 +57,22 @@ on_entry (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /* While the transport's callback runs, `op->data` is the #InfDhtEntry. */
 void
-inf_ops_get_key (InfOp *op, const char *key, gboolean is_local, GError **error)
+inf_ops_get_key (InfOp *op, const char *key, GError **error)
 {
-  InfDht *table = require_table (op->node, error);
+  InfDht *dht = require_dht (op->node, error);
 
-  if (table)
-    inf_dht_get_async (table, key, on_entry, op);
+  if (dht)
+    inf_dht_get_async (dht, key, on_entry, op);
 }
 
 /* Like inf_ops_get_key(), once the entry's version differs from @version. */
 void
 inf_ops_watch_key (InfOp *op, const char *key, guint64 version, GError **error)
 {
-  InfDht *table = require_table (op->node, error);
+  InfDht *dht = require_dht (op->node, error);
 
-  if (table)
-    inf_dht_watch_async (table, key, version, op->cancellable, on_entry, op);
+  if (dht)
+    inf_dht_watch_async (dht, key, version, op->cancellable, on_entry, op);
 }
 
 static void
@@ -90,11 +90,11 @@ void
 inf_ops_put_key (InfOp *op, const char *key, GBytes *value, guint ttl_s, const guint64 *if_version,
                  GError **error)
 {
-  InfDht *table = require_table (op->node, error);
+  InfDht *dht = require_dht (op->node, error);
 
-  if (table && may_write (op->node, key, FALSE, error))
+  if (dht && may_write (op->node, key, FALSE, error))
     inf_dht_write_async (
-        table, &(InfDhtWrite){ key, value, ttl_s, !!if_version, if_version ? *if_version : 0 },
+        dht, &(InfDhtWrite){ key, value, ttl_s, !!if_version, if_version ? *if_version : 0 },
         on_put, op);
 }
 
@@ -111,10 +111,10 @@ on_deleted (GObject *source, GAsyncResult *result, gpointer op)
 void
 inf_ops_delete_key (InfOp *op, const char *key, const guint64 *if_version, GError **error)
 {
-  InfDht *table = require_table (op->node, error);
+  InfDht *dht = require_dht (op->node, error);
 
-  if (table && may_write (op->node, key, TRUE, error))
-    inf_dht_write_async (table,
+  if (dht && may_write (op->node, key, TRUE, error))
+    inf_dht_write_async (dht,
                          &(InfDhtWrite){ key, NULL, 0, !!if_version, if_version ? *if_version : 0 },
                          on_deleted, op);
 }
@@ -134,10 +134,10 @@ on_listed (GObject *source, GAsyncResult *result, gpointer op)
 void
 inf_ops_list_keys (InfOp *op, const char *prefix, const char *after, GError **error)
 {
-  InfDht *table = require_table (op->node, error);
+  InfDht *dht = require_dht (op->node, error);
 
-  if (table)
-    inf_dht_list_async (table, prefix, after, on_listed, op);
+  if (dht)
+    inf_dht_list_async (dht, prefix, after, on_listed, op);
 }
 
 static GVariant *
@@ -157,12 +157,12 @@ describe_replica (InfNode *node, const InfPeerId *id)
 GVariant *
 inf_ops_list_replicas (InfNode *node, const char *key, GError **error)
 {
-  InfDht *table = require_table (node, error);
+  InfDht *dht = require_dht (node, error);
   GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
 
-  if (!table || !inf_dht_key_check (key, error))
+  if (!dht || !inf_dht_key_check (key, error))
     return NULL;
-  g_autoptr (GArray) replicas = inf_dht_list_replicas (table, key);
+  g_autoptr (GArray) replicas = inf_dht_list_replicas (dht, key);
   for (guint i = 0; i < replicas->len; i++)
     g_variant_builder_add_value (&builder,
                                  describe_replica (node, &g_array_index (replicas, InfPeerId, i)));
@@ -170,9 +170,9 @@ inf_ops_list_replicas (InfNode *node, const char *key, GError **error)
 }
 
 GVariant *
-inf_ops_get_table_stats (InfNode *node, GError **error)
+inf_ops_get_dht_stats (InfNode *node, GError **error)
 {
-  InfDht *table = require_table (node, error);
+  InfDht *dht = require_dht (node, error);
 
-  return table ? inf_view_describe_table (table) : NULL;
+  return dht ? inf_view_describe_dht (dht) : NULL;
 }
