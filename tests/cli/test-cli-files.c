@@ -143,6 +143,23 @@ test_get_reports_failure (Fixture *fixture, gconstpointer data)
   g_assert_null (strchr (run->err->str, '\x1b'));
 }
 
+static void
+end_in_unknown_state (InfFakeNode *fake)
+{
+  inf_fake_node_transfer (fake, "melted", "'ended-unix': <@x 5>");
+}
+
+static void
+test_get_fails_on_an_invalid_update (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) run = NULL;
+
+  fixture->fake->on_fetching = end_in_unknown_state;
+  run = inf_cli_run (fixture->dir, "files", "get", "abcdef", NULL);
+  g_assert_cmpint (run->status, ==, 1);
+  inf_cli_assert_contains (run->err->str, "'state' must be one of");
+}
+
 static gboolean
 is_looking (gpointer user_data)
 {
@@ -210,6 +227,7 @@ main (int argc, char **argv)
   ADD ("destination-must-be-utf8", test_destination_must_be_utf8);
   ADD ("get-waits-for-the-end", test_get_waits_for_the_end);
   ADD ("get-reports-failure", test_get_reports_failure);
+  ADD ("get-fails-on-an-invalid-update", test_get_fails_on_an_invalid_update);
   ADD ("a-signal-cancels", test_a_signal_cancels);
   ADD ("a-signal-cancels-a-copy", test_a_signal_cancels_a_copy);
   return g_test_run ();
