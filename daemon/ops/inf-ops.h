@@ -91,6 +91,7 @@ void inf_ops_delete_key (InfOp *op, const char *key, const guint64 *if_version, 
 void inf_ops_list_keys (InfOp *op, const char *prefix, const char *after, GError **error);
 GVariant *inf_ops_list_replicas (InfNode *node, const char *key, GError **error);
 GVariant *inf_ops_get_dht_stats (InfNode *node, GError **error);
+void inf_ops_bench_dht (InfOp *op, const char *name, GVariant *options, GError **error);
 
 void inf_ops_invite (InfOp *op, guint lifetime_s, guint uses, gboolean gives_grant, GError **error);
 void inf_ops_withdraw_invites (InfOp *op, GError **error);

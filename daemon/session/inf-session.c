@@ -326,6 +326,8 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   create_gossip (self);
   self->dht = inf_dht_new (self->links, self->gossip, parts->membership, dht_namespaces,
                            storage->state_dir);
+  self->dht_bench
+      = inf_dht_bench_new (self->dht, self->links, inf_keypair_get_peer_id (parts->keypair));
   self->heads
       = inf_head_publisher_new (self->dht, parts->ledger, inf_keypair_get_peer_id (parts->keypair));
   self->context = create_context (self);
@@ -393,6 +395,7 @@ inf_session_close (InfSession *self)
     }
   g_clear_pointer (&self->enrollment, inf_enrollment_service_free);
   g_clear_pointer (&self->context, inf_job_context_unref);
+  g_clear_pointer (&self->dht_bench, inf_dht_bench_stop);
   g_clear_pointer (&self->heads, inf_head_publisher_stop);
   g_clear_pointer (&self->dht, inf_dht_stop);
   g_clear_pointer (&self->carrier, inf_gossip_carrier_free);

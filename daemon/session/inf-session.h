@@ -6,6 +6,7 @@
 #include "daemon/session/inf-disk-watch.h"
 #include "daemon/session/inf-enrollment-service.h"
 #include "daemon/session/inf-gossip-carrier.h"
+#include "daemon/session/inf-dht-bench.h"
 #include "daemon/session/inf-head-publisher.h"
 #include "daemon/usage/inf-usage-monitor.h"
 #include "discovery/registry/inf-registry.h"
@@ -60,6 +61,7 @@ struct _InfSession
   InfGossip *gossip;
   InfGossipCarrier *carrier;
   InfDht *dht;
+  InfDhtBench *dht_bench;
   InfHeadPublisher *heads;
   InfJobContext *context;
   InfEnrollmentService *enrollment;

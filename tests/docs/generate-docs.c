@@ -5,6 +5,7 @@
 #include "common/inf-task.h"
 #include "common/record/inf-field-text.h"
 #include "common/views/inf-credits-view.h"
+#include "common/views/inf-dht-bench-view.h"
 #include "common/views/inf-job-view.h"
 #include "common/views/inf-lease-view.h"
 #include "common/views/inf-node-view.h"
@@ -73,6 +74,8 @@ static const InfRecordType *const records[] = {
   &inf_grid_options_type,
   &inf_unlock_options_type,
   &inf_export_options_type,
+  &inf_dht_bench_request_type,
+  &inf_dht_bench_view_type,
   &inf_credits_view_type,
   &inf_share_view_type,
   &inf_transaction_view_type,

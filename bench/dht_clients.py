@@ -1,7 +1,6 @@
-"""Clients that bench-table.py runs in lab hosts. `table_clients.py FUNCTION ARGUMENT…` prints
+"""Clients that bench-dht.py runs in lab hosts. `dht_clients.py FUNCTION ARGUMENT…` prints
 the function's result as JSON."""
 
-import itertools
 import json
 import signal
 import socket
@@ -27,21 +26,18 @@ def median_s(send, requests, check):
     return statistics.median(times)
 
 
-def keys_owned_elsewhere(host, n_keys):
-    bus = bare_bus.Connection()
-
-    def is_elsewhere(key):
-        owners, = bare_bus.decode(bus.call(bare_bus.encode("Table1", "ListReplicas", GLib.Variant("(s)", (key,)))))
-        return all(owner["name"] != host for owner in owners)
-
-    return list(itertools.islice(filter(is_elsewhere, (f"user/{host}/{i}" for i in itertools.count())), int(n_keys)))
+def fill(n_keys):
+    """Runs only the puts of `infinity dht bench`."""
+    options = {"count": GLib.Variant("u", int(n_keys)), "concurrency": GLib.Variant("u", 256)}
+    request = bare_bus.encode("Dht1", "Bench", GLib.Variant("(sa{sv})", ("", options)))
+    return bare_bus.decode(bare_bus.Connection().call(request))
 
 
 def through_socket(*keys):
     bus = bare_bus.Connection()
 
     def time_method(method, signature, *value):
-        requests = [bare_bus.encode("Table1", method, GLib.Variant(signature, (key, *value, {}))) for key in keys]
+        requests = [bare_bus.encode("Dht1", method, GLib.Variant(signature, (key, *value, {}))) for key in keys]
         return median_s(bus.call, requests, lambda reply: bare_bus.decode(reply) is not None)
 
     return {"put": time_method("Put", "(saya{sv})", VALUE), "get": time_method("Get", "(sa{sv})"),
