@@ -579,13 +579,21 @@
       <arg name="sha256" type="s" direction="out"/>
     </method>
     <!-- Searches the grid for shared files. Each of the 1 to 16 TERMS is a hash, a hash prefix
-         of at least four digits, a name prefix, "/member/" and a full peer id (that node's files),
-         or "/all". Returns within 3 seconds, nearest first. MORE says whether the list was
-         truncated; matches of earlier terms take precedence. -->
+         of at least four digits, part of a file or folder name, "/member/" and a full peer id (that
+         node's files), or "/all". Returns within 3 seconds, nearest first. MORE says whether the
+         list was truncated; matches of earlier terms take precedence. -->
     <method name="Search">
       <arg name="terms" type="as" direction="in"/>
       <arg name="found" type="aa{sv}" direction="out"/>
       <arg name="more" type="b" direction="out"/>
+    </method>
+    <!-- Lists up to 1000 files that a member or guest shares, as search results. AFTER is "" or
+         the previous call's NEXT, which is "" on the last page. -->
+    <method name="ListShared">
+      <arg name="node" type="s" direction="in"/>
+      <arg name="after" type="s" direction="in"/>
+      <arg name="found" type="aa{sv}" direction="out"/>
+      <arg name="next" type="s" direction="out"/>
     </method>
     <!-- Starts a download, and returns within 3 seconds once the file is found. FILE is a hash,
          a unique hash prefix or a unique name. NAME is the local name; "" uses the peer's name

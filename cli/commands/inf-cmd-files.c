@@ -11,9 +11,12 @@
 #include "common/inf-error.h"
 
 #include <errno.h>
+#include <string.h>
 #include <unistd.h>
 
 #define SHARING_POLL_US (200 * 1000)
+/* No honest node shares more. */
+#define MAX_SHARED_FILES 100000
 
 static char *opt_name;
 static char *opt_to;
@@ -67,10 +70,17 @@ format_rtt (gconstpointer record)
 static const InfColumn found_columns[] = {
   { "sha256", "SHA-256", INF_CELL_ID },
   { "name", "NAME", INF_CELL_TEXT },
+  { "folder", "FOLDER", INF_CELL_TEXT },
   { "size", "SIZE", INF_CELL_SIZE },
   { "peer-name", "NODE", INF_CELL_TEXT, .format_record = format_node },
   { "rtt-us", "RTT", INF_CELL_RTT, .format_record = format_rtt },
   { "peer", "PEER", INF_CELL_ID, .is_extra = TRUE },
+  { .row_type = &inf_finding_view_type },
+};
+
+static const InfColumn shared_columns[] = {
+  { "sha256", "SHA-256", INF_CELL_ID },   { "name", "NAME", INF_CELL_TEXT },
+  { "folder", "FOLDER", INF_CELL_TEXT },  { "size", "SIZE", INF_CELL_SIZE },
   { .row_type = &inf_finding_view_type },
 };
 
@@ -120,6 +130,66 @@ run_list (char **arguments, GError **error)
 }
 
 static int
+compare_paths (gconstpointer a, gconstpointer b)
+{
+  const InfFindingView *one = *(InfFindingView *const *)a, *other = *(InfFindingView *const *)b;
+  int order = strcmp (one->folder, other->folder);
+
+  return order != 0 ? order : strcmp (one->name, other->name);
+}
+
+/* Returns an #InfFindingView for each file that @node shares, sorted by folder and name. */
+static GPtrArray *
+list_shared (InfDBusFiles1 *files, const char *node, GError **error)
+{
+  g_autoptr (GPtrArray) all = g_ptr_array_new_with_free_func (inf_record_unref);
+  g_autofree char *next = NULL;
+
+  do
+    {
+      g_autofree char *after = g_steal_pointer (&next);
+      g_autoptr (GVariant) rows = NULL;
+      GPtrArray *page;
+
+      if (!inf_dbus_files1_call_list_shared_sync (files, node, after ? after : "", &rows, &next,
+                                                  NULL, error)
+          || !(page = inf_record_list_from_variant (&inf_finding_view_type, rows, error)))
+        return NULL;
+      g_ptr_array_extend_and_steal (all, page);
+      if (all->len > MAX_SHARED_FILES)
+        {
+          inf_error_set (error, INF_ERROR_TOO_LARGE, "%s lists more than the limit of %u files",
+                         node, MAX_SHARED_FILES);
+          return NULL;
+        }
+    }
+  while (*next);
+  g_ptr_array_sort (all, compare_paths);
+  return g_steal_pointer (&all);
+}
+
+static int
+run_list_shared (char **arguments, GError **error)
+{
+  g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  int status;
+
+  if (!arguments[0])
+    return run_list (arguments, error);
+  if (!inf_list_begin (shared_columns, &status, error))
+    return status;
+  InfDBusFiles1 *files = inf_client_get_files (inf_connection_open (error), error);
+  g_autoptr (GPtrArray) shared = files ? list_shared (files, arguments[0], error) : NULL;
+  if (!shared)
+    return INF_EXIT_FAILURE;
+  for (guint i = 0; i < shared->len; i++)
+    g_variant_builder_add_value (&builder,
+                                 inf_record_to_variant (&inf_finding_view_type, shared->pdata[i]));
+  g_autoptr (GVariant) rows = g_variant_ref_sink (g_variant_builder_end (&builder));
+  return inf_list_print (shared_columns, "sha256", rows, "That node shares no files.", error);
+}
+
+static int
 run_transfers (char **arguments, GError **error)
 {
   g_autoptr (GVariant) list = NULL;
@@ -147,7 +217,7 @@ run_search (char **arguments, GError **error)
                                             &has_more, NULL, error))
     return INF_EXIT_FAILURE;
   status = inf_list_print (found_columns, "sha256", found,
-                           "No online node shares a matching file. The search matches the start of "
+                           "No online node shares a matching file. The search matches any part of "
                            "a name, without wildcards.",
                            error);
   if (has_more && !inf_list_options.is_quiet)
@@ -474,17 +544,27 @@ const InfCommand inf_commands_files[] = {
   { .name = "files search",
     .arguments = "HASH|NAME…",
     .summary = "Search the grid for shared files",
-    .details = "Give the start of a file name, or at least the first four digits of a hash.",
+    .details = "Give any part of a file or folder name, or at least the first four digits of a "
+               "hash.",
     .examples = "infinity files search mesh",
     .options = list_options,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .run = run_search },
+  { .name = "files list",
+    .arguments = "[NODE]",
+    .summary = "List the files that a node or HTTP guest shares",
+    .details = "Without NODE, this is the same as 'infinity files'.",
+    .examples = "infinity files list elm",
+    .options = list_options,
+    .max_arguments = 1,
+    .words = INF_WORDS_PEERS,
+    .run = run_list_shared },
   { .name = "files get",
     .arguments = "HASH|NAME",
     .summary = "Download a shared file",
-    .details = "This node then shares the file too. Ctrl+C stops the download; run the same "
-               "command to resume it.",
+    .details = "NAME may include folders. This node then shares the file too. Ctrl+C stops the "
+               "download; run the same command to resume it.",
     .examples = "infinity files get mesh.dat --to data/",
     .options = get_options,
     .min_arguments = 1,

@@ -33,7 +33,7 @@ static const InfField transfer_fields[] = {
   { "sources", INF_UINT32 (InfTransferView, n_sources),
     .help = "The number of peers that are sending" },
   { "from", INF_STRING (InfTransferView, from),
-    .help = "The sending peer's name; empty until one is known" },
+    .help = "The sending peer's or guest's name; empty until one is known" },
   { "from-id", INF_STRING (InfTransferView, from_id), .help = "That peer's full id, or empty" },
   { "state", INF_ENUM (InfTransferView, state, inf_transfer_state_names),
     .initial = INF_TRANSFER_SEARCHING },
@@ -52,6 +52,8 @@ const InfRecordType inf_transfer_view_type
 static const InfField finding_fields[] = {
   { "sha256", INF_STRING (InfFindingView, sha256), .help = "The file's hash" },
   { "name", INF_STRING (InfFindingView, name), .help = "Its name on that peer, or empty" },
+  { "folder", INF_STRING (InfFindingView, folder),
+    .help = "Its folder, starting with the name of the shared folder; empty if it has none" },
   { "size", INF_UINT64 (InfFindingView, size_bytes), .unit = INF_UNIT_BYTES, .help = "The size" },
   { "peer", INF_STRING (InfFindingView, peer),
     .help = "The full id of the peer that has the file, or with which the guest is registered" },

@@ -59,6 +59,7 @@ typedef struct
 {
   const char *sha256;
   const char *name;
+  const char *folder;
   guint64 size_bytes;
   const char *peer;
   const char *peer_name;

@@ -52,6 +52,7 @@ static const InfBusMethod methods[] = {
   { "List", G_CALLBACK (inf_view_list_files) },
   { "Add", G_CALLBACK (inf_ops_add_file), INF_BUS_OP },
   { "Search", G_CALLBACK (inf_ops_search), INF_BUS_OP },
+  { "ListShared", G_CALLBACK (inf_ops_list_shared), INF_BUS_OP },
   { "Fetch", G_CALLBACK (inf_ops_fetch), INF_BUS_OP },
   { "SetShared", G_CALLBACK (inf_ops_set_shared), INF_BUS_OP },
   { "GetSharing", G_CALLBACK (inf_view_describe_shared_folders) },

@@ -71,9 +71,10 @@ static const InfField guest_file_fields[] = {
   { "hash_id", INF_STRING (InfGuestFile, sha256), .is_valid = is_sha256,
     .expected = "a SHA-256 hash of 64 hexadecimal digits", .flags = INF_FIELD_REQUIRED,
     .help = "The SHA-256 hash, as 64 hexadecimal digits" },
-  { "file_name", INF_STRING (InfGuestFile, name), .is_valid = inf_file_name_is_safe,
-    .flags = INF_FIELD_NULLABLE, .help = "A plain file name" },
-  { "size", INF_UINT64 (InfGuestFile, size_bytes), .unit = INF_UNIT_BYTES },
+  { "file_name", INF_STRING (InfGuestFile, name), .is_valid = inf_file_path_is_safe,
+    .flags = INF_FIELD_NULLABLE,
+    .help = "The file name, optionally after its folder: data/mesh.dat" },
+  { "size", INF_UINT64 (InfGuestFile, size_bytes), .max = G_MAXINT64, .unit = INF_UNIT_BYTES },
 };
 static const InfRecordType guest_file_type
     = { "resource", INF_FIELDS (InfGuestFile, guest_file_fields), INF_RECORD_DICTIONARY };

@@ -3,7 +3,8 @@
 #include "common/inf-error.h"
 #include "common/inf-thread-pool.h"
 
-/* The routes under /api/node/resources, which serve the files that this node shares. */
+/* The routes under /api/node/resources, which serve the files that this node shares, and download
+ * those of other nodes for the client. */
 
 #define MAX_LISTED 1000
 
@@ -141,16 +142,26 @@ on_opened (GObject *source, GAsyncResult *result, gpointer call)
 }
 
 static void
-send_content (InfHttpCall *call, InfNode *node, const InfOwnerFile *file)
+send_content (InfHttpCall *call, InfNode *node, const InfObjectId *id, const char *name)
 {
   GTask *task = g_task_new (NULL, NULL, on_opened, call);
   Opening *opening = g_new0 (Opening, 1);
 
   opening->store = inf_store_ref (inf_node_get_storage (node)->store);
-  opening->id = file->id;
-  opening->name = g_strdup (file->name);
+  opening->id = *id;
+  opening->name = *name ? g_strdup (name) : inf_sha256_to_hex (id->bytes);
   g_task_set_task_data (task, opening, opening_free);
   inf_thread_pool_push (&openers, open_in_thread, task);
+}
+
+/* The call's operation keeps the file in the store until it has been opened. */
+static void
+send_fetched (InfOp *op, GVariant *name)
+{
+  InfObjectId id;
+
+  inf_sha256_from_hex (inf_http_call_get_name (op->call), id.bytes);
+  send_content (op->call, op->node, &id, g_variant_get_string (name, NULL));
 }
 
 /* This node does not have the requested file, so respond with the peers that have it. */
@@ -186,11 +197,13 @@ inf_web_handle_resource (InfHttpCall *call, InfWeb *web, GError **error)
     return;
   const InfOwnerFile *file = inf_owner_files_lookup (inf_node_get_storage (node)->owner_files, &id);
   if (file && wants_bytes)
-    send_content (call, node, file);
+    send_content (call, node, &id, file->name);
   else if (file)
     inf_http_call_respond (call, 200, describe_file (file));
-  else if (inf_node_get_registry (node) && !wants_bytes)
-    inf_ops_search (inf_http_call_begin_op (call, node, send_sources), terms, error);
-  else
+  else if (!inf_node_get_registry (node))
     inf_error_set (error, INF_ERROR_NOT_FOUND, "this node does not share this file");
+  else if (wants_bytes)
+    inf_ops_fetch_for_client (inf_http_call_begin_op (call, node, send_fetched), &id, error);
+  else
+    inf_ops_search (inf_http_call_begin_op (call, node, send_sources), terms, error);
 }

@@ -273,7 +273,7 @@ const InfHttpRoute inf_web_routes[] = {
   { "GET", "/api/node/resources", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_resources },
   { "GET", "/api/node/resources/find", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_find_resources,
     .repeatable = hash_filter },
-  { "GET", "/api/node/resources/{hash}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_resource },
+  { "GET", "/api/node/resources/{hash}", INF_WEB_CALLER_NODE, NULL, inf_web_handle_resource },
   { "GET", "/api/peers", INF_WEB_CALLER_OWNER, NULL, handle_peers },
   { "GET", "/api/peers/{peer}", INF_WEB_CALLER_OWNER, NULL, handle_peer },
   { "GET", "/api/leases", INF_WEB_CALLER_OWNER, NULL, handle_leases },

@@ -26,15 +26,15 @@ make_reachable (const char *address)
 
   if (!is_everywhere (address) || inf_interfaces_list_addresses (0, &first, 1) == 0)
     return g_strdup (address);
-  char *text = inf_address_to_text (&first);
+  g_autofree char *text = inf_address_to_text (&first);
   *strrchr (text, ':') = '\0';
-  return text;
+  return *text == '[' ? g_strndup (text + 1, strlen (text) - 2) : g_steal_pointer (&text);
 }
 
 static char *
 make_address (const char *host, guint16 port, gboolean is_plain)
 {
-  gboolean is_ipv6 = strchr (host, ':') && *host != '[';
+  gboolean is_ipv6 = strchr (host, ':') != NULL;
 
   return g_strdup_printf ("%s://%s%s%s:%u", is_plain ? "http" : "https", is_ipv6 ? "[" : "", host,
                           is_ipv6 ? "]" : "", port);
@@ -47,6 +47,8 @@ start_server (InfWeb *web, GError **error)
   gboolean is_local = !*settings->web_address;
   gboolean is_plain = is_local || settings->web_is_plain;
   g_autoptr (GTlsCertificate) certificate = NULL;
+  g_autofree char *host
+      = is_local ? g_strdup ("127.0.0.1") : make_reachable (settings->web_address);
 
   g_clear_pointer (&web->server, inf_http_server_free);
   g_free (web->address);
@@ -55,7 +57,7 @@ start_server (InfWeb *web, GError **error)
   web->fingerprint = g_strdup ("");
   if (!is_plain
       && !(certificate
-           = inf_web_certificate_load (inf_node_get_storage (web->node)->state_dir, error)))
+           = inf_web_certificate_load (inf_node_get_storage (web->node)->state_dir, host, error)))
     return FALSE;
   const InfHttpListenOptions listen_options = { .address = is_local ? NULL : settings->web_address,
                                                 .port = settings->web_port,
@@ -63,8 +65,6 @@ start_server (InfWeb *web, GError **error)
   web->server = inf_http_server_new (&listen_options, inf_web_routes, web->key, web, error);
   if (!web->server)
     return FALSE;
-  g_autofree char *host
-      = is_local ? g_strdup ("127.0.0.1") : make_reachable (settings->web_address);
   g_free (web->address);
   web->address = make_address (host, inf_http_server_get_port (web->server), is_plain);
   if (certificate)

@@ -2,8 +2,13 @@
 
 #include "common/inf-error.h"
 #include "discovery/files/inf-file-messages.h"
+#include "discovery/files/inf-store-pins.h"
 #include "discovery/identity/inf-name.h"
 #include "discovery/registry/inf-registry-messages.h"
+
+/* The owner does not see a download for an HTTP client, so a slow source must not keep it running.
+ */
+#define CLIENT_TIMEOUT_MS (3600 * 1000)
 
 /* Returns whether a member may still serve its files. */
 gboolean
@@ -128,8 +133,8 @@ typedef struct
   const char *to;
 } Fetch;
 
-/* Resolves @file to a hash. A full hash is used as it is; a name or a hash prefix must match
- * exactly one file in @findings. */
+/* Resolves @file to a hash. A full hash is used as it is. A hash prefix, or a name with any number
+ * of its folders, must match exactly one file in @findings. */
 static gboolean
 choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GError **error)
 {
@@ -139,16 +144,18 @@ choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GErro
   if (inf_sha256_from_hex (file, ret_id->bytes))
     return TRUE;
   for (guint i = 0; i < findings->len; i++)
-    is_name |= g_str_equal (((InfSearchMatch *)findings->pdata[i])->resource->name, file);
+    is_name
+        |= inf_file_path_ends_with (((InfSearchMatch *)findings->pdata[i])->resource->name, file);
   for (guint i = 0; i < findings->len; i++)
     {
       const InfSearchMatch *finding = findings->pdata[i];
-      if (is_name ? !g_str_equal (finding->resource->name, file)
+      if (is_name ? !inf_file_path_ends_with (finding->resource->name, file)
                   : !inf_resource_has_hash (finding->resource, file))
         continue;
       if (found && !inf_object_id_equal (&found->id, &finding->resource->id))
         return inf_error_set (error, INF_ERROR_INVALID,
-                              "'%s' matches several files; list them with 'infinity files search'",
+                              "'%s' matches several files; list them with 'infinity files search', "
+                              "and give a folder or a hash",
                               file);
       found = finding->resource;
     }
@@ -160,29 +167,6 @@ choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GErro
     return inf_error_set (error, INF_ERROR_NOT_FOUND, "no connected node shares '%s'", file);
   *ret_id = found->id;
   return TRUE;
-}
-
-/* Checks that a grid member has the file. Fails if only guests (outside programs that registered
- * over HTTP) have it, because the node can download only from members. */
-static gboolean
-has_member (GPtrArray *findings, const InfObjectId *id, GError **error)
-{
-  const InfResource *on_guest = NULL;
-
-  for (guint i = 0; i < findings->len; i++)
-    {
-      const InfSearchMatch *finding = findings->pdata[i];
-      if (!inf_object_id_equal (&finding->resource->id, id))
-        continue;
-      if (!*finding->resource->address)
-        return TRUE;
-      on_guest = finding->resource;
-    }
-  if (!on_guest)
-    return TRUE;
-  return inf_error_set (error, INF_ERROR_NOT_FOUND,
-                        "cannot download this file: only the HTTP guest '%s' at %s has it",
-                        on_guest->guest, on_guest->address);
 }
 
 /* Returns the destination path. Inside a folder, the file gets the requested name, else its name
@@ -199,8 +183,8 @@ choose_path (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
     {
       const InfResource *resource = ((InfSearchMatch *)findings->pdata[i])->resource;
       if (inf_object_id_equal (&resource->id, id)
-          && (!*name || g_str_equal (resource->name, fetch->file)))
-        name = resource->name;
+          && (!*name || inf_file_path_ends_with (resource->name, fetch->file)))
+        name = inf_file_path_get_name (resource->name);
     }
   return g_build_filename (fetch->to, inf_file_name_is_safe (name) ? name : hex, NULL);
 }
@@ -214,9 +198,38 @@ choose_name (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
   if (*fetch->name || inf_owner_files_lookup (inf_node_get_storage (fetch->node)->owner_files, id))
     return fetch->name;
   for (guint i = 0; i < findings->len; i++)
-    if (g_str_equal (((InfSearchMatch *)findings->pdata[i])->resource->name, fetch->file))
-      return fetch->file;
+    if (inf_file_path_ends_with (((InfSearchMatch *)findings->pdata[i])->resource->name,
+                                 fetch->file))
+      return inf_file_path_get_name (fetch->file);
   return "";
+}
+
+/* Suggests each member and guest in @findings that has the file @id as a source for @transfer. */
+static void
+suggest_sources (InfTransferQueue *transfers, guint transfer, GPtrArray *findings,
+                 const InfObjectId *id)
+{
+  g_autoptr (GHashTable) seen = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
+  for (guint i = 0; i < findings->len; i++)
+    {
+      const InfResource *resource = ((InfSearchMatch *)findings->pdata[i])->resource;
+      const InfPeerInfo *peer = ((InfSearchMatch *)findings->pdata[i])->peer;
+      g_autofree char *peer_id = inf_peer_id_to_text (&peer->id);
+      if (!inf_object_id_equal (&resource->id, id)
+          || !g_hash_table_add (seen, g_strconcat (peer_id, resource->address, NULL)))
+        continue;
+      g_autoptr (InfEndpoint) endpoint
+          = inf_endpoint_new (&peer->id, (const char *const *)peer->addresses);
+      const InfGuestSource guest
+          = { endpoint, (char *)resource->guest, (char *)resource->address,
+              (char *)inf_file_path_get_name (resource->name), resource->size_bytes };
+      if (*resource->address)
+        inf_transfer_queue_suggest_guest (transfers, transfer, &guest);
+      else if (!peer->is_self)
+        inf_transfer_queue_suggest (transfers, transfer,
+                                    inf_transfer_peer_new (endpoint, peer->name));
+    }
 }
 
 static void
@@ -226,15 +239,13 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
   const Fetch *fetch = op->data;
   InfTransferQueue *transfers = inf_node_get_storage (fetch->node)->transfers;
   const InfTransfer *transfer = NULL;
-  g_autoptr (GHashTable) sources = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   GError *error = NULL;
   gboolean has_more;
   InfObjectId id;
   g_autoptr (GPtrArray) findings
       = inf_registry_search_finish (INF_REGISTRY (source), result, &has_more, &error);
 
-  if (findings && choose_object (findings, fetch->file, &id, &error)
-      && has_member (findings, &id, &error))
+  if (findings && choose_object (findings, fetch->file, &id, &error))
     {
       g_autofree char *to = choose_path (fetch, findings, &id);
       transfer = inf_transfer_queue_begin (transfers, &id, choose_name (fetch, findings, &id), to,
@@ -245,19 +256,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_op_return (op, NULL, error);
       return;
     }
-  for (guint i = 0; i < findings->len; i++)
-    {
-      const InfSearchMatch *finding = findings->pdata[i];
-      const InfPeerInfo *peer = finding->peer;
-      if (peer->is_self || *finding->resource->address
-          || !inf_object_id_equal (&finding->resource->id, &id)
-          || !g_hash_table_add (sources, (gpointer)&peer->id))
-        continue;
-      g_autoptr (InfEndpoint) endpoint
-          = inf_endpoint_new (&peer->id, (const char *const *)peer->addresses);
-      inf_transfer_queue_suggest (transfers, transfer->id,
-                                  inf_transfer_peer_new (endpoint, peer->name));
-    }
+  suggest_sources (transfers, transfer->id, findings, &id);
   inf_op_return (op, g_variant_new_printf ("%u", transfer->id), NULL);
 }
 
@@ -269,4 +268,64 @@ inf_ops_fetch (InfOp *op, const char *file, const char *name, const char *to, GE
   inf_op_set_data (op, &(Fetch){ op->node, file, name, to }, sizeof (Fetch));
   if (inf_view_require_grid (op->node, error))
     inf_registry_search_async (inf_node_get_registry (op->node), terms, NULL, on_found, op);
+}
+
+typedef struct
+{
+  InfObjectId id;
+  guint transfer;
+} ClientFetch;
+
+static gboolean
+on_client_timeout (gpointer user_data)
+{
+  InfOp *op = user_data;
+
+  inf_transfer_queue_cancel (inf_node_get_storage (op->node)->transfers,
+                             ((ClientFetch *)op->data)->transfer, NULL);
+  return G_SOURCE_REMOVE;
+}
+
+static void
+on_found_for_client (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfOp *op = user_data;
+  ClientFetch *fetch = op->data;
+  InfTransferQueue *transfers = inf_node_get_storage (op->node)->transfers;
+  GError *error = NULL;
+  gboolean has_more;
+  g_autoptr (GPtrArray) findings
+      = inf_registry_search_finish (INF_REGISTRY (source), result, &has_more, &error);
+
+  if (findings && findings->len == 0)
+    inf_error_set (&error, INF_ERROR_NOT_FOUND, "no connected node shares this file");
+  else if (findings)
+    fetch->transfer
+        = inf_transfer_queue_begin_for_client (transfers, &fetch->id, inf_op_on_done, op, &error);
+  if (fetch->transfer == 0)
+    {
+      inf_op_return (op, NULL, error);
+      return;
+    }
+  const InfResource *nearest = ((InfSearchMatch *)findings->pdata[0])->resource;
+  inf_op_set_value (op, g_variant_new_string (inf_file_path_get_name (nearest->name)));
+  suggest_sources (transfers, fetch->transfer, findings, &fetch->id);
+  inf_op_add_timeout (op, CLIENT_TIMEOUT_MS, on_client_timeout);
+}
+
+/* Downloads a file that another node or a guest shares, and returns its name. The file is not
+ * added to the owner's files, and stays in the store only until @op is freed. */
+void
+inf_ops_fetch_for_client (InfOp *op, const InfObjectId *id, GError **error)
+{
+  g_autofree char *hex = inf_sha256_to_hex (id->bytes);
+  const char *terms[] = { hex, NULL };
+
+  if (!inf_view_require_grid (op->node, error))
+    return;
+  InfStorePins *pins = inf_store_pins_new (inf_node_get_storage (op->node)->store);
+  inf_store_pins_add (inf_op_own (op, pins, (GDestroyNotify)inf_store_pins_free), id);
+  inf_op_set_data (op, &(ClientFetch){ *id }, sizeof (ClientFetch));
+  inf_registry_search_async (inf_node_get_registry (op->node), terms, NULL, on_found_for_client,
+                             op);
 }

@@ -31,7 +31,7 @@ void inf_ops_send_file (InfOp *op, const char *path, const char *peer_text, cons
 /**
  * InfFileFilter:
  * @hashes: SHA-256 hashes or their prefixes
- * @names: file names or their prefixes
+ * @names: parts of file or folder names
  * @nodes: names of members or guests
  *
  * Selects the shared files that match at least one item of each non-empty list.
@@ -46,6 +46,8 @@ typedef struct
 gboolean inf_ops_is_live (const InfPeerInfo *info);
 void inf_ops_search (InfOp *op, const char *const *terms, GError **error);
 void inf_ops_search_matching (InfOp *op, const InfFileFilter *filter, GError **error);
+void inf_ops_list_shared (InfOp *op, const char *node, const char *after, GError **error);
+void inf_ops_fetch_for_client (InfOp *op, const InfObjectId *id, GError **error);
 void inf_ops_fetch (InfOp *op, const char *file, const char *name, const char *to, GError **error);
 
 gboolean inf_ops_set_policy (InfNode *node, GVariant *policy, GError **error);

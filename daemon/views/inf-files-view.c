@@ -1,5 +1,7 @@
 #include "daemon/views/inf-views.h"
 
+#include "discovery/files/inf-file-messages.h"
+
 #define RECENT_UPLOAD_US (2 * G_USEC_PER_SEC)
 
 static gint64
@@ -59,9 +61,12 @@ describe_finding (const InfSearchMatch *finding)
   const InfResource *resource = finding->resource;
   g_autofree char *hex = inf_sha256_to_hex (resource->id.bytes);
   g_autofree char *peer = inf_peer_id_to_text (&finding->peer->id);
+  const char *name = inf_file_path_get_name (resource->name);
+  g_autofree char *folder = g_strndup (resource->name, (gsize)MAX (name - resource->name - 1, 0));
   const InfFindingView view = {
     .sha256 = hex,
-    .name = resource->name,
+    .name = name,
+    .folder = folder,
     .size_bytes = resource->size_bytes,
     .peer = peer,
     .peer_name = finding->peer->name,

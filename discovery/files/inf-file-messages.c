@@ -22,6 +22,43 @@ inf_file_name_is_safe (const char *name)
   return TRUE;
 }
 
+/**
+ * inf_file_path_is_safe:
+ * @path: untrusted
+ *
+ * Returns: whether @path is a relative path, such as "data/run1/mesh.dat", whose components all
+ *   pass inf_file_name_is_safe()
+ */
+gboolean
+inf_file_path_is_safe (const char *path)
+{
+  char copy[INF_FILE_PATH_MAX_BYTES + 1];
+
+  if (g_strlcpy (copy, path, sizeof copy) >= sizeof copy)
+    return FALSE;
+  for (char *rest = copy; rest;)
+    if (!inf_file_name_is_safe (strsep (&rest, "/")))
+      return FALSE;
+  return TRUE;
+}
+
+/* Returns the last component of @path. */
+const char *
+inf_file_path_get_name (const char *path)
+{
+  const char *slash = strrchr (path, '/');
+
+  return slash ? slash + 1 : path;
+}
+
+/* Returns whether @tail is the last component of @path, or its last few. */
+gboolean
+inf_file_path_ends_with (const char *path, const char *tail)
+{
+  return g_str_has_suffix (path, tail)
+         && (strlen (path) == strlen (tail) || path[strlen (path) - strlen (tail) - 1] == '/');
+}
+
 static gboolean
 check_found (gpointer record, GError **error)
 {

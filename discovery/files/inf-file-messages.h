@@ -4,8 +4,12 @@
 #include "discovery/rpc/inf-rpc.h"
 
 #define INF_FILE_NAME_MAX_BYTES 255
+#define INF_FILE_PATH_MAX_BYTES 511
 
 gboolean inf_file_name_is_safe (const char *name);
+gboolean inf_file_path_is_safe (const char *path);
+const char *inf_file_path_get_name (const char *path);
+gboolean inf_file_path_ends_with (const char *path, const char *tail);
 
 /**
  * InfFileFound:

@@ -54,12 +54,13 @@ compare_with_name (const void *name, const void *element)
   return strcmp (name, *(char *const *)element);
 }
 
+/* Returns whether @file is shared under @path, which is a plain name for an added file. */
 gboolean
-inf_owner_file_has_name (const InfOwnerFile *file, const char *name)
+inf_owner_file_has_path (const InfOwnerFile *file, const char *path)
 {
-  return g_str_equal (file->name, name)
+  return (!file->is_in_folder && g_str_equal (file->name, path))
          || (file->folder_names
-             && bsearch (name, file->folder_names, file->n_folder_names, sizeof (char *),
+             && bsearch (path, file->folder_names, file->n_folder_names, sizeof (char *),
                          compare_with_name));
 }
 
@@ -310,26 +311,27 @@ inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GErro
 
 /**
  * inf_owner_files_show:
- * @names: (array zero-terminated=1): the names of the files with content @id, sorted with strcmp();
- *   at least one, and each must pass inf_file_name_is_safe()
+ * @names: (array zero-terminated=1): the paths of the files with content @id, sorted with strcmp();
+ *   at least one, and each must pass inf_file_path_is_safe()
  *
  * Lists a file that was found in the shared folders. The names are not saved to disk. The first
- * becomes the file's main name, unless the owner has also added the file explicitly.
+ * provides the file's main name, unless the owner has also added the file explicitly.
  */
 void
 inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const char *const *names,
                       gint64 added_unix_us)
 {
   InfOwnerFile *file = g_hash_table_lookup (owner_files->files, id);
+  const char *name = inf_file_path_get_name (names[0]);
 
   if (file && file->folder_names && g_strv_equal ((const char *const *)file->folder_names, names)
-      && (!file->is_in_folder || g_str_equal (file->name, names[0])))
+      && (!file->is_in_folder || g_str_equal (file->name, name)))
     return;
   if (!file)
     inf_store_pin (owner_files->store, id);
   if (!file || file->is_in_folder)
     {
-      file = insert (owner_files, id, names[0], added_unix_us);
+      file = insert (owner_files, id, name, added_unix_us);
       file->is_in_folder = TRUE;
       inf_store_notify (owner_files->store, id, TRUE);
     }
@@ -375,7 +377,10 @@ matches (InfOwnerFiles *owner_files, const InfStoreObject *object, const char *t
   const InfOwnerFile *file = inf_owner_files_lookup (owner_files, &object->id);
   g_autofree char *hex = inf_sha256_to_hex (object->id.bytes);
 
-  return (file && inf_owner_file_has_name (file, text)) || g_str_has_prefix (hex, text);
+  for (guint i = 0; file && i < file->n_folder_names; i++)
+    if (inf_file_path_ends_with (file->folder_names[i], text))
+      return TRUE;
+  return (file && g_str_equal (file->name, text)) || g_str_has_prefix (hex, text);
 }
 
 /**

@@ -16,7 +16,8 @@ typedef struct _InfOwnerFiles InfOwnerFiles;
 /**
  * InfOwnerFile:
  * @id: the hash of the file
- * @folder_names: (nullable): the names of all files in shared folders with this content, sorted
+ * @folder_names: (nullable): the paths of all files in shared folders with this content, sorted.
+ *   Each starts with the name of its shared folder.
  * @is_in_folder: whether the file is listed only because a shared folder contains it
  */
 typedef struct
@@ -38,7 +39,7 @@ typedef struct
 typedef void (*InfOwnerFilesChanged) (const InfOwnerFile *file, gboolean is_present,
                                       gpointer user_data);
 
-gboolean inf_owner_file_has_name (const InfOwnerFile *file, const char *name);
+gboolean inf_owner_file_has_path (const InfOwnerFile *file, const char *path);
 
 InfOwnerFiles *inf_owner_files_new (const char *path, InfStore *store);
 void inf_owner_files_free (InfOwnerFiles *owner_files);

@@ -2,6 +2,7 @@
 
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-folder-index.h"
 
 #include <errno.h>
@@ -113,6 +114,21 @@ compare_names (gconstpointer a, gconstpointer b)
   return strcmp (*(char *const *)a, *(char *const *)b);
 }
 
+/* Returns the part of @path that other nodes see, which starts with the name of the shared folder.
+ * Leading folders are left out if they make it too long or unsafe. */
+static const char *
+get_public_path (const InfFolderIndex *index, const char *path)
+{
+  const char *start = inf_file_path_get_name (path);
+
+  for (char **root = index->roots; *root; root++)
+    if (g_str_has_prefix (path, *root) && path[strlen (*root)] == '/')
+      start = MIN (start, path + (inf_file_path_get_name (*root) - *root));
+  while (!inf_file_path_is_safe (start) && strchr (start, '/'))
+    start = strchr (start, '/') + 1;
+  return start;
+}
+
 /* Updates the owner's file list after a scan. Files with identical content get one entry with
  * all their names, and files that have disappeared are removed. */
 static void
@@ -134,7 +150,7 @@ update_owner_files (InfSharedFolders *self, const InfFolderIndex *before)
           names = g_ptr_array_new_null_terminated (1, NULL, TRUE);
           g_hash_table_insert (contents, file, names);
         }
-      g_ptr_array_add (names, strrchr (path, '/') + 1);
+      g_ptr_array_add (names, (char *)get_public_path (self->index, path));
     }
   g_hash_table_iter_init (&iter, contents);
   while (g_hash_table_iter_next (&iter, (gpointer *)&file, (gpointer *)&names))

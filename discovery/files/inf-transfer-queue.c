@@ -19,7 +19,7 @@
  * The owner can cancel a transfer in either state. Suggested peers are queried first. All other
  * peers are queried if those fail or are too slow. Every peer that has the file becomes a
  * source. Each claimed size gets its own fetch, so a peer that lies about the size cannot block
- * the others.
+ * the others. Suggested guests are tried one at a time, after the suggested peers.
  *
  * A file that a peer sends is OFFERED until the owner accepts it, and is then fetched only from
  * that peer. */
@@ -27,6 +27,8 @@
 #define MAX_ENDED 50
 #define MAX_LENGTHS 4
 #define MAX_OFFERS_PER_PEER 8
+#define MAX_GUESTS 8
+#define MAX_FOR_CLIENTS 16
 
 /* A peer that claims to have the file, and its name for the file. */
 typedef struct
@@ -52,12 +54,15 @@ typedef struct
   InfRpcCall *offer;        /* call of a peer that offers the file, else NULL */
   InfTransferPeer *sender;  /* the offering peer; NULL once the offer is accepted */
   GSource *offer_watch;
+  GQueue guests;          /* of InfGuestSource: those not tried yet */
+  gboolean is_for_client; /* see inf_transfer_queue_begin_for_client() */
+  GTask *client_task;
 } Work;
 
 typedef struct
 {
   Work *work;
-  guint fetch;
+  guint fetch; /* 0 for a download from a guest */
   guint64 size_bytes;
   guint64 got_bytes;
 } Attempt;
@@ -70,6 +75,7 @@ struct _InfTransferQueue
   InfOwnerFiles *owner_files;
   InfLinks *links; /* peer connections; NULL while offline */
   InfFiles *files;
+  InfFiles *client_files; /* never reuses the private files of jobs */
   InfTransferQueuePeers peers;
   gpointer peers_data;
   GPtrArray *works; /* of Work, newest last */
@@ -111,6 +117,7 @@ work_clear (gpointer data)
   g_clear_pointer (&work->attempts, g_ptr_array_unref);
   g_clear_pointer (&work->saving, inf_copy_unref);
   inf_transfer_peer_free (work->sender);
+  g_queue_clear_full (&work->guests, (GDestroyNotify)inf_guest_source_free);
   g_free (work->info.name);
   g_free (work->info.from);
   g_free (work->info.message);
@@ -147,6 +154,7 @@ inf_transfer_queue_finalize (GObject *object)
   InfTransferQueue *self = INF_TRANSFER_QUEUE (object);
 
   g_ptr_array_unref (self->works);
+  g_clear_object (&self->client_files);
   inf_store_unref (self->store);
   G_OBJECT_CLASS (inf_transfer_queue_parent_class)->finalize (object);
 }
@@ -188,7 +196,8 @@ inf_transfer_queue_new (InfStore *store, InfOwnerFiles *owner_files)
 static void
 emit_changed (Work *work)
 {
-  g_signal_emit (work->transfers, signals[SIGNAL_CHANGED], 0, &work->info);
+  if (!work->is_for_client)
+    g_signal_emit (work->transfers, signals[SIGNAL_CHANGED], 0, &work->info);
 }
 
 static gboolean
@@ -203,8 +212,11 @@ forget_old (InfTransferQueue *self)
   guint n_ended = 0;
 
   for (guint i = self->works->len; i > 0; i--)
-    if (has_ended (self->works->pdata[i - 1]) && ++n_ended > MAX_ENDED)
-      g_ptr_array_remove_index (self->works, i - 1);
+    {
+      const Work *work = self->works->pdata[i - 1];
+      if (has_ended (work) && (work->is_for_client || ++n_ended > MAX_ENDED))
+        g_ptr_array_remove_index (self->works, i - 1);
+    }
 }
 
 static void
@@ -229,6 +241,7 @@ static void
 end_transfer (Work *work, InfTransferState state, const char *message)
 {
   g_autoptr (InfTransferQueue) self = g_object_ref (work->transfers);
+  g_autoptr (GTask) task = g_steal_pointer (&work->client_task);
 
   if (work->offer)
     reply_to_offer (work, state);
@@ -241,6 +254,11 @@ end_transfer (Work *work, InfTransferState state, const char *message)
   if (!work->sender)
     inf_store_unpin (self->store, &work->info.object);
   emit_changed (work);
+  if (task && state == INF_TRANSFER_DONE)
+    g_task_return_boolean (task, TRUE);
+  else if (task)
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_UNREACHABLE, "%s",
+                             message ? message : "the transfer was cancelled");
   forget_old (self);
 }
 
@@ -332,6 +350,11 @@ arrive (Work *work)
 {
   InfStoreObject object;
 
+  if (work->is_for_client)
+    {
+      end_transfer (work, INF_TRANSFER_DONE, NULL);
+      return;
+    }
   g_clear_pointer (&work->finder, inf_file_finder_free);
   /* Cancel the downloads from peers that claimed a different, wrong size for the file. */
   g_cancellable_cancel (work->cancellable);
@@ -365,6 +388,8 @@ on_progress (const InfFetchProgress *progress, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   attempt->got_bytes = progress->got_bytes;
+  if (attempt->fetch == 0)
+    attempt->size_bytes = progress->size_bytes;
   for (guint i = 0; i < work->attempts->len; i++)
     if (((Attempt *)work->attempts->pdata[i])->got_bytes > attempt->got_bytes)
       return;
@@ -398,7 +423,8 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
   Attempt *attempt = user_data;
   Work *work = attempt->work;
   g_autoptr (GError) error = NULL;
-  gboolean is_present = inf_files_fetch_finish (INF_FILES (source), result, &error);
+  gboolean is_present = attempt->fetch ? inf_files_fetch_finish (INF_FILES (source), result, &error)
+                                       : inf_guest_download_finish (result, &error);
 
   g_ptr_array_remove (work->attempts, attempt);
   g_free (attempt);
@@ -418,13 +444,45 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
   work_release (work);
 }
 
+static Attempt *
+add_attempt (Work *work, const Source *source, guint64 size_bytes)
+{
+  Attempt *attempt = g_new0 (Attempt, 1);
+
+  if (work->attempts->len == 0)
+    {
+      work->info.state = INF_TRANSFER_FETCHING;
+      work->fetching_since_us = g_get_monotonic_time ();
+      work->info.size_bytes = size_bytes;
+      work->info.got_bytes = 0;
+      set_source (work, source);
+    }
+  attempt->work = work_hold (work);
+  attempt->size_bytes = size_bytes;
+  g_ptr_array_add (work->attempts, attempt);
+  emit_changed (work);
+  return attempt;
+}
+
+static void
+try_next_guest (Work *work)
+{
+  InfTransferQueue *self = work->transfers;
+  g_autoptr (InfGuestSource) guest = g_queue_pop_head (&work->guests);
+  const Source source = { &(InfTransferPeer){ guest->relay, guest->name }, guest->file_name };
+
+  inf_guest_download_async (self->links, self->store, inf_files_get_traffic (self->files), guest,
+                            &work->info.object, work->cancellable, on_progress, on_fetched,
+                            add_attempt (work, &source, guest->size_bytes));
+}
+
 /* @peer: (transfer full): a peer that claims to have the file
  *
  * Adds @peer to the download for the size that it claims, or starts such a download. */
 static void
 add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
 {
-  InfFiles *files = work->transfers->files;
+  InfFiles *files = work->is_for_client ? work->transfers->client_files : work->transfers->files;
   const InfObject object = { work->info.object, found->size_bytes };
   Source *source = g_new0 (Source, 1);
 
@@ -434,29 +492,18 @@ add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
   for (guint i = 0; i < work->attempts->len; i++)
     {
       const Attempt *attempt = work->attempts->pdata[i];
-      if (attempt->size_bytes != found->size_bytes)
+      if (attempt->fetch == 0 || attempt->size_bytes != found->size_bytes)
         continue;
       inf_files_add_source (files, attempt->fetch, peer->endpoint);
       return;
     }
   if (work->attempts->len >= MAX_LENGTHS)
     return;
-  if (work->attempts->len == 0)
-    {
-      work->info.state = INF_TRANSFER_FETCHING;
-      work->fetching_since_us = g_get_monotonic_time ();
-      work->info.size_bytes = found->size_bytes;
-      work->info.got_bytes = 0;
-      set_source (work, source);
-    }
-  Attempt *attempt = g_new0 (Attempt, 1);
-  attempt->work = work_hold (work);
-  attempt->size_bytes = found->size_bytes;
-  g_ptr_array_add (work->attempts, attempt);
-  emit_changed (work);
+  Attempt *attempt = add_attempt (work, source, found->size_bytes);
   attempt->fetch = inf_files_fetch_async (files, peer->endpoint, &object, 1, work->cancellable,
                                           on_progress, attempt, on_fetched, attempt);
-  inf_files_make_resumable (files, attempt->fetch);
+  if (!work->is_for_client)
+    inf_files_make_resumable (files, attempt->fetch);
 }
 
 static void
@@ -489,6 +536,11 @@ continue_search (Work *work)
 {
   if (work->attempts->len > 0)
     return;
+  if (!inf_file_finder_is_busy (work->finder) && work->guests.length > 0)
+    {
+      try_next_guest (work);
+      return;
+    }
   if (!inf_file_finder_is_busy (work->finder))
     query_all (work);
   if (!inf_file_finder_is_busy (work->finder))
@@ -511,7 +563,7 @@ begin_later (gpointer user_data)
 
   if (!work->finder)
     return G_SOURCE_REMOVE;
-  if (inf_store_has (work->transfers->store, &work->info.object))
+  if (!work->is_for_client && inf_store_has (work->transfers->store, &work->info.object))
     arrive (work);
   else
     continue_search (work);
@@ -552,6 +604,7 @@ add_work (InfTransferQueue *transfers, const InfObjectId *object, const char *na
   work->attempts = g_ptr_array_new ();
   work->has_own_name = *name != '\0';
   work->info.id = ++transfers->last_id;
+  work->info.state = INF_TRANSFER_SEARCHING;
   work->info.object = *object;
   work->info.name = g_strdup (name);
   work->info.from = g_strdup ("");
@@ -578,13 +631,56 @@ inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object
   if (!check_request (transfers, name, to, error))
     return NULL;
   work = add_work (transfers, object, name);
-  work->info.state = INF_TRANSFER_SEARCHING;
   work->info.to = g_strdup (to);
   /* Keep the object in the store for this transfer, even if its other users release it. */
   inf_store_pin (transfers->store, object);
   emit_changed (work);
   g_idle_add_full (G_PRIORITY_DEFAULT, begin_later, work_hold (work), work_release);
   return &work->info;
+}
+
+/**
+ * inf_transfer_queue_begin_for_client:
+ * @object: the caller must pin it in the store for as long as it needs the file
+ * @callback: called when the transfer ends, with a #GTask that returns a boolean
+ *
+ * Downloads a file on behalf of an HTTP client. The owner does not see the transfer, and the file
+ * is not shared afterward. Knowing a hash must not give access to a job's files, so a source has to
+ * send the file even if the store has it.
+ *
+ * Returns: the id of the transfer, or 0 on error
+ */
+guint
+inf_transfer_queue_begin_for_client (InfTransferQueue *transfers, const InfObjectId *object,
+                                     GAsyncReadyCallback callback, gpointer user_data,
+                                     GError **error)
+{
+  guint n_running = 0;
+
+  for (guint i = 0; i < transfers->works->len; i++)
+    n_running += ((Work *)transfers->works->pdata[i])->is_for_client;
+  if (n_running >= MAX_FOR_CLIENTS)
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "too many downloads are running; try again later");
+  if (!check_request (transfers, "", NULL, error))
+    return 0;
+  Work *work = add_work (transfers, object, "");
+  work->is_for_client = TRUE;
+  work->client_task = g_task_new (NULL, NULL, callback, user_data);
+  inf_store_pin (transfers->store, object);
+  g_idle_add_full (G_PRIORITY_DEFAULT, begin_later, work_hold (work), work_release);
+  return work->info.id;
+}
+
+/* Returns the owner's or a client's transfer with this id, or NULL if it is unknown or has ended.
+ */
+static Work *
+find_work (InfTransferQueue *self, guint id)
+{
+  for (guint i = 0; i < self->works->len; i++)
+    if (((Work *)self->works->pdata[i])->info.id == id && !has_ended (self->works->pdata[i]))
+      return self->works->pdata[i];
+  return NULL;
 }
 
 /**
@@ -598,13 +694,22 @@ inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object
 void
 inf_transfer_queue_suggest (InfTransferQueue *transfers, guint id, InfTransferPeer *peer)
 {
-  for (guint i = 0; i < transfers->works->len; i++)
-    {
-      Work *work = transfers->works->pdata[i];
-      if (work->info.id == id && work->finder)
-        inf_file_finder_query (work->finder, g_steal_pointer (&peer));
-    }
+  Work *work = find_work (transfers, id);
+
+  if (work && work->finder)
+    inf_file_finder_query (work->finder, g_steal_pointer (&peer));
   inf_transfer_peer_free (peer);
+}
+
+/* Like inf_transfer_queue_suggest(), for a guest. */
+void
+inf_transfer_queue_suggest_guest (InfTransferQueue *transfers, guint id,
+                                  const InfGuestSource *guest)
+{
+  Work *work = find_work (transfers, id);
+
+  if (work && work->guests.length < MAX_GUESTS)
+    g_queue_push_tail (&work->guests, inf_guest_source_copy (guest));
 }
 
 /**
@@ -617,21 +722,15 @@ inf_transfer_queue_suggest (InfTransferQueue *transfers, guint id, InfTransferPe
 gboolean
 inf_transfer_queue_cancel (InfTransferQueue *transfers, guint id, GError **error)
 {
-  for (guint i = 0; i < transfers->works->len; i++)
-    {
-      Work *work = transfers->works->pdata[i];
-      if (work->info.id != id || has_ended (work))
-        continue;
-      if (work->saving)
-        {
-          inf_copy_cancel (work->saving);
-          return TRUE;
-        }
-      g_clear_pointer (&work->info.message, g_free);
-      end_transfer (work, INF_TRANSFER_CANCELLED, NULL);
-      return TRUE;
-    }
-  return inf_error_set (error, INF_ERROR_NOT_FOUND, "no active transfer has id %u", id);
+  Work *work = find_work (transfers, id);
+
+  if (!work)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "no active transfer has id %u", id);
+  if (work->saving)
+    inf_copy_cancel (work->saving);
+  else
+    end_transfer (work, INF_TRANSFER_CANCELLED, NULL);
+  return TRUE;
 }
 
 /**
@@ -646,7 +745,8 @@ inf_transfer_queue_list (InfTransferQueue *transfers)
   GPtrArray *list = g_ptr_array_new ();
 
   for (guint i = transfers->works->len; i > 0; i--)
-    g_ptr_array_add (list, transfers->works->pdata[i - 1]);
+    if (!((Work *)transfers->works->pdata[i - 1])->is_for_client)
+      g_ptr_array_add (list, transfers->works->pdata[i - 1]);
   return list;
 }
 
@@ -731,24 +831,21 @@ on_offered (InfRpcCall *call, gpointer request, gpointer user_data)
 gboolean
 inf_transfer_queue_accept (InfTransferQueue *transfers, guint id, const char *to, GError **error)
 {
-  for (guint i = 0; i < transfers->works->len; i++)
-    {
-      Work *work = transfers->works->pdata[i];
-      if (work->info.id != id || work->info.state != INF_TRANSFER_OFFERED)
-        continue;
-      g_autofree char *path = g_file_test (to, G_FILE_TEST_IS_DIR)
-                                  ? g_build_filename (to, work->info.name, NULL)
-                                  : g_strdup (to);
-      if (!check_request (transfers, "", path, error))
-        return FALSE;
-      work->info.to = g_steal_pointer (&path);
-      inf_store_pin (transfers->store, &work->info.object);
-      add_source (work, g_steal_pointer (&work->sender),
-                  &(InfFileFound){ .size_bytes = work->info.size_bytes });
-      return TRUE;
-    }
-  return inf_error_set (error, INF_ERROR_NOT_FOUND,
-                        "no offer has that id; 'infinity files transfers' lists the offers");
+  Work *work = find_work (transfers, id);
+
+  if (!work || work->info.state != INF_TRANSFER_OFFERED)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "no offer has that id; 'infinity files transfers' lists the offers");
+  g_autofree char *path = g_file_test (to, G_FILE_TEST_IS_DIR)
+                              ? g_build_filename (to, work->info.name, NULL)
+                              : g_strdup (to);
+  if (!check_request (transfers, "", path, error))
+    return FALSE;
+  work->info.to = g_steal_pointer (&path);
+  inf_store_pin (transfers->store, &work->info.object);
+  add_source (work, g_steal_pointer (&work->sender),
+              &(InfFileFound){ .size_bytes = work->info.size_bytes });
+  return TRUE;
 }
 
 /**
@@ -765,6 +862,7 @@ inf_transfer_queue_open (InfTransferQueue *transfers, InfLinks *links, InfFiles 
 {
   transfers->links = links;
   transfers->files = files;
+  transfers->client_files = inf_files_ref_for_peer (files, &(InfPeerId){ 0 });
   transfers->peers = peers;
   transfers->peers_data = user_data;
   inf_rpc_add_handler (links, &inf_files_offer_method, on_offered, transfers, NULL);
@@ -794,4 +892,5 @@ inf_transfer_queue_close (InfTransferQueue *transfers, const char *reason)
     }
   transfers->links = NULL;
   transfers->files = NULL;
+  g_clear_object (&transfers->client_files);
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "discovery/files/guest/inf-guest-download.h"
 #include "discovery/files/inf-files.h"
 #include "discovery/files/inf-owner-files.h"
 #include "discovery/files/inf-transfer.h"
@@ -36,7 +37,12 @@ void inf_transfer_queue_close (InfTransferQueue *transfers, const char *reason);
 
 const InfTransfer *inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object,
                                              const char *name, const char *to, GError **error);
+guint inf_transfer_queue_begin_for_client (InfTransferQueue *transfers, const InfObjectId *object,
+                                           GAsyncReadyCallback callback, gpointer user_data,
+                                           GError **error);
 void inf_transfer_queue_suggest (InfTransferQueue *transfers, guint id, InfTransferPeer *peer);
+void inf_transfer_queue_suggest_guest (InfTransferQueue *transfers, guint id,
+                                       const InfGuestSource *guest);
 gboolean inf_transfer_queue_accept (InfTransferQueue *transfers, guint id, const char *to,
                                     GError **error);
 gboolean inf_transfer_queue_cancel (InfTransferQueue *transfers, guint id, GError **error);

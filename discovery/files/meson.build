@@ -1,4 +1,6 @@
 files_lib = static_library('inf-files',
+  'guest/inf-guest-download.c',
+  'guest/inf-guest-relay.c',
   'inf-chunk-list.c',
   'inf-download.c',
   'inf-fetch-plan.c',
@@ -27,7 +29,7 @@ files_lib = static_library('inf-files',
   'swarm/inf-swarm-plan.c',
   'swarm/inf-swarm.c',
   c_pch: gio_pch,
-  dependencies: rpc_dep)
+  dependencies: [rpc_dep, soup_dep])
 
 files_dep = declare_dependency(
   link_with: files_lib,

@@ -8,6 +8,8 @@
  * sender retries them shortly. */
 static const InfRate node_rate = { .per_s = 500, .burst = 500 };
 static const InfRate total_rate = { .per_s = 4000, .burst = 4000 };
+/* Searching this many bytes of names counts as one more term. */
+#define TERM_COST_BYTES (256 * 1024)
 
 struct _InfRegistrar
 {
@@ -156,7 +158,9 @@ GPtrArray *
 inf_registrar_find (InfRegistrar *registrar, const InfPeerId *from, const char *const *terms,
                     gint64 now_us, gboolean *ret_has_more)
 {
-  if (!check_rate_limit (registrar, from, g_strv_length ((char **)terms), now_us))
+  gsize cost = inf_resource_table_estimate_cost (registrar->table, terms) / TERM_COST_BYTES;
+
+  if (!check_rate_limit (registrar, from, g_strv_length ((char **)terms) + (guint)cost, now_us))
     return NULL;
   return inf_resource_table_find (registrar->table, terms, INF_SEARCH_MAX_FOUND, ret_has_more);
 }

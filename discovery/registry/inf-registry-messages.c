@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
 #include <string.h>
@@ -14,7 +15,7 @@
 
 /* The size limits for all terms of a search together, and for a single term. */
 #define MAX_TERMS_SIZE_BYTES (INF_SEARCH_MAX_TERMS * 2 * INF_SHA256_SIZE_BYTES)
-#define MAX_TERM_BYTES 255
+#define MAX_TERM_BYTES INF_FILE_PATH_MAX_BYTES
 
 /* A query must fit in a datagram. Each term adds a terminator and an offset, and the header and the
  * search number take less than 20 bytes. */
@@ -50,6 +51,23 @@ static const InfRecordType reply_type
 /* After two timeouts there is still time to register with a third supernode within 10 seconds. */
 const InfRpcMethod inf_registry_update_method
     = { "registry.update", &update_type, &reply_type, .timeout_ms = 4000 };
+
+static const InfField list_fields[] = {
+  { "address", INF_STRING (InfRegistryListRequest, address) },
+  { "after-id", INF_FIXED_BYTES (InfRegistryListRequest, after_id) },
+  { "after-name", INF_STRING (InfRegistryListRequest, after_name), .max = INF_FILE_PATH_MAX_BYTES },
+};
+static const InfRecordType list_type
+    = { "registry list request", INF_FIELDS (InfRegistryListRequest, list_fields) };
+
+static const InfField page_fields[] = {
+  { "files", INF_LIST (InfRegistryPage, files, resource_type), .max = INF_REGISTRY_PAGE_MAX },
+};
+static const InfRecordType page_type
+    = { "registry page", INF_FIELDS (InfRegistryPage, page_fields), .max_size_bytes = 2 << 20 };
+
+const InfRpcMethod inf_registry_list_method
+    = { "registry.list", &list_type, &page_type, .timeout_ms = 15000 };
 
 static GVariant *
 resources_to_variant (GPtrArray *resources, const InfPeerId *sender)

@@ -33,6 +33,34 @@ typedef struct
 
 extern const InfRpcMethod inf_registry_update_method;
 
+#define INF_REGISTRY_PAGE_MAX 1000
+
+/**
+ * InfRegistryListRequest:
+ * @address: the "host:port" of one of the callee's guests, or "" for the callee's own files
+ * @after_id: the id of the last file on the previous page; zero for the first page
+ * @after_name: that file's name, or ""
+ */
+typedef struct
+{
+  const char *address;
+  InfObjectId after_id;
+  const char *after_name;
+} InfRegistryListRequest;
+
+/**
+ * InfRegistryPage:
+ * @files: (element-type InfResource): sorted by id and name. Only the last page has fewer than
+ *   %INF_REGISTRY_PAGE_MAX.
+ */
+typedef struct
+{
+  GPtrArray *files;
+} InfRegistryPage;
+
+/* Lists the files of one source, which can be more than a search returns. */
+extern const InfRpcMethod inf_registry_list_method;
+
 /* The maximum numbers of terms in a search query and of files in a response. */
 #define INF_SEARCH_MAX_TERMS 16
 #define INF_SEARCH_MAX_FOUND 256
@@ -50,3 +78,4 @@ GPtrArray *inf_search_response_decode (GBytes *bytes, const InfPeerId *sender, g
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRegistryUpdate, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRegistryUpdateReply, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRegistryPage, inf_record_unref)

@@ -144,9 +144,9 @@ on_owner_files_changed (const InfOwnerFile *file, gboolean is_shared, gpointer u
       = inf_resource_table_list_copies (self->table, &self->self, &file->id);
 
   for (guint i = 0; i < former->len; i++)
-    if (!is_shared || !inf_owner_file_has_name (file, ((InfResource *)former->pdata[i])->name))
+    if (!is_shared || !inf_owner_file_has_path (file, ((InfResource *)former->pdata[i])->name))
       withdraw (self, former->pdata[i]);
-  if (is_shared)
+  if (is_shared && !file->is_in_folder)
     share_name (self, file, file->name);
   for (guint i = 0; is_shared && i < file->n_folder_names; i++)
     share_name (self, file, file->folder_names[i]);
@@ -389,10 +389,34 @@ on_update (InfRpcCall *call, gpointer update, gpointer user_data)
     inf_rpc_return_error (call, error);
 }
 
+static void
+on_list (InfRpcCall *call, gpointer data, gpointer user_data)
+{
+  InfRegistry *self = user_data;
+  const InfRegistryListRequest *request = data;
+  const InfResource after = { .peer = self->self,
+                              .id = request->after_id,
+                              .name = request->after_name,
+                              .address = request->address };
+  g_autoptr (GPtrArray) files
+      = inf_resource_table_list_after (self->table, &after, INF_REGISTRY_PAGE_MAX);
+
+  inf_rpc_return (call, &(InfRegistryPage){ files });
+}
+
+/* An #InfGuestFileIsRegistered. Other nodes cannot add entries under this node's id. */
+gboolean
+inf_registry_has_guest_file (const char *address, const InfObjectId *id, gpointer registry)
+{
+  InfRegistry *self = registry;
+
+  return inf_resource_table_has_guest_file (self->table, &self->self, address, id);
+}
+
 /**
  * inf_registry_search_async:
  * @terms: (array zero-terminated=1): up to %INF_SEARCH_MAX_TERMS terms, each a hexadecimal hash, a
- *   hash prefix of at least four digits, or a name prefix
+ *   hash prefix of at least four digits, or part of a name
  * @cancellable: (nullable): if cancelled, the search reports an error, but only when it finishes,
  *   which is at most three seconds after it started
  *
@@ -478,6 +502,8 @@ inf_registry_new (InfGossip *gossip, InfLinks *links, InfOwnerFiles *owner_files
   g_signal_connect_object (gossip, "peer-dead", G_CALLBACK (on_peer_gone), self, 0);
   g_signal_connect_object (gossip, "peer-left", G_CALLBACK (on_peer_gone), self, 0);
   inf_rpc_add_handler (links, &inf_registry_update_method, on_update, g_object_ref (self),
+                       g_object_unref);
+  inf_rpc_add_handler (links, &inf_registry_list_method, on_list, g_object_ref (self),
                        g_object_unref);
   review_within (self, 0);
   return self;

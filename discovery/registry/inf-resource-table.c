@@ -1,10 +1,15 @@
 #include "discovery/registry/inf-resource-table.h"
 
+#include "discovery/registry/inf-name-index.h"
+
 #include <string.h>
 
 /* The most entries that inf_resource_table_purge() frees in one call. Freeing this many takes a
  * few milliseconds. */
 #define MAX_REMOVED 1000
+/* The most bytes of names that one query searches, so that it cannot block the main loop. A full
+ * index has about 25 MB. */
+#define MAX_SEARCHED_BYTES ((gsize)120 << 20)
 
 /* The index of shared files uses balanced trees because they support prefix searches and are
  * immune to crafted hash collisions. All trees index the same InfResource entries, and by_peer
@@ -14,7 +19,7 @@ struct _InfResourceTable
 {
   GTree *by_peer;
   GTree *by_id;
-  GTree *by_name;
+  InfNameIndex *by_name;
   GTree *by_guest;    /* only files from sources that don't run Infinity */
   GHashTable *counts; /* InfPeerId → number of its files, never 0 */
   GQueue gone;        /* InfPeerId: removed peers with entries still to free */
@@ -45,15 +50,6 @@ compare_peers (gconstpointer a, gconstpointer b, gpointer data)
 }
 
 static int
-compare_names (gconstpointer a, gconstpointer b, gpointer data)
-{
-  const InfResource *one = a, *other = b;
-  int order = g_ascii_strcasecmp (one->name, other->name);
-
-  return order != 0 ? order : compare_ids (a, b, data);
-}
-
-static int
 compare_guests (gconstpointer a, gconstpointer b, gpointer data)
 {
   const InfResource *one = a, *other = b;
@@ -69,7 +65,7 @@ inf_resource_table_new (void)
 
   table->by_peer = g_tree_new_full (compare_peers, NULL, NULL, (GDestroyNotify)inf_resource_unref);
   table->by_id = g_tree_new_full (compare_ids, NULL, NULL, NULL);
-  table->by_name = g_tree_new_full (compare_names, NULL, NULL, NULL);
+  table->by_name = inf_name_index_new ();
   table->by_guest = g_tree_new_full (compare_guests, NULL, NULL, NULL);
   table->counts = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   return table;
@@ -81,7 +77,7 @@ inf_resource_table_free (InfResourceTable *table)
   if (!table)
     return;
   g_tree_unref (table->by_id);
-  g_tree_unref (table->by_name);
+  inf_name_index_free (table->by_name);
   g_tree_unref (table->by_guest);
   g_tree_unref (table->by_peer);
   g_hash_table_unref (table->counts);
@@ -142,7 +138,7 @@ inf_resource_table_put (InfResourceTable *table, InfResource *resource)
     }
   g_tree_insert (table->by_peer, held, held);
   g_tree_insert (table->by_id, held, held);
-  g_tree_insert (table->by_name, held, held);
+  inf_name_index_add (table->by_name, held);
   if (*held->address)
     g_tree_insert (table->by_guest, held, held);
   set_count (table, &held->peer, count + 1);
@@ -153,7 +149,7 @@ static void
 remove_everywhere (InfResourceTable *table, const InfResource *resource)
 {
   g_tree_remove (table->by_id, resource);
-  g_tree_remove (table->by_name, resource);
+  inf_name_index_remove (table->by_name, resource);
   g_tree_remove (table->by_guest, resource);
   g_tree_remove (table->by_peer, resource);
 }
@@ -200,6 +196,43 @@ inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer)
       g_ptr_array_add (list, inf_resource_ref (resource));
     }
   return list;
+}
+
+/**
+ * inf_resource_table_list_after:
+ * @after: selects a source by its peer and address, and a position by its id and name
+ *
+ * Returns: (transfer full) (element-type InfResource): up to @max_found files of one source that
+ *   follow @after, sorted by id and then by name
+ */
+GPtrArray *
+inf_resource_table_list_after (InfResourceTable *table, const InfResource *after, guint max_found)
+{
+  GPtrArray *list = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
+
+  for (GTreeNode *node = g_tree_upper_bound (table->by_peer, after); node && list->len < max_found;
+       node = g_tree_node_next (node))
+    {
+      InfResource *resource = g_tree_node_value (node);
+      if (!inf_peer_id_equal (&resource->peer, &after->peer)
+          || !g_str_equal (resource->address, after->address))
+        break;
+      g_ptr_array_add (list, inf_resource_ref (resource));
+    }
+  return list;
+}
+
+/* Returns whether @peer has registered the file @id for the guest at @address. */
+gboolean
+inf_resource_table_has_guest_file (InfResourceTable *table, const InfPeerId *peer,
+                                   const char *address, const InfObjectId *id)
+{
+  const InfResource first = { .peer = *peer, .id = *id, .name = "", .address = address };
+  GTreeNode *node = g_tree_lower_bound (table->by_peer, &first);
+  const InfResource *found = node ? g_tree_node_value (node) : NULL;
+
+  return *address && found && inf_peer_id_equal (&found->peer, peer)
+         && g_str_equal (found->address, address) && inf_object_id_equal (&found->id, id);
 }
 
 /* A source can share the same contents under several names, and those entries are adjacent in
@@ -333,7 +366,27 @@ collect_all (InfResourceTable *table, guint max_found, GPtrArray *found)
 }
 
 static gboolean
-collect_term (InfResourceTable *table, const char *term, guint max_found, GPtrArray *found)
+is_present (const InfResource *resource, gpointer table)
+{
+  return inf_resource_table_count (table, &resource->peer) > 0;
+}
+
+static gboolean
+collect_named (InfResourceTable *table, const char *term, guint max_found, gsize *budget_bytes,
+               GPtrArray *found)
+{
+  const InfNameQuery query = { term, max_found - found->len, is_present, table, budget_bytes };
+  gboolean has_more;
+  g_autoptr (GPtrArray) named = inf_name_index_find (table->by_name, &query, &has_more);
+
+  for (guint i = 0; i < named->len; i++)
+    g_ptr_array_add (found, inf_resource_ref (named->pdata[i]));
+  return !has_more;
+}
+
+static gboolean
+collect_term (InfResourceTable *table, const char *term, guint max_found, gsize *budget_bytes,
+              GPtrArray *found)
 {
   InfResource first = { .name = "", .address = "" };
   InfObjectId last;
@@ -349,17 +402,27 @@ collect_term (InfResourceTable *table, const char *term, guint max_found, GPtrAr
   if (g_str_has_prefix (term, INF_TERM_MEMBER)
       && inf_peer_id_from_text (term + strlen (INF_TERM_MEMBER), &first.peer))
     return collect (table, table->by_peer, &first, inf_resource_is_of_node, term, max_found, found);
-  const InfResource first_named = { .name = term, .address = "" };
-  return collect (table, table->by_name, &first_named, inf_resource_has_name, term, max_found,
-                  found)
-         && (!inf_hash_range (term, &first.id, &last)
-             || collect (table, table->by_id, &first, inf_resource_has_hash, term, max_found,
-                         found));
+  return (!inf_hash_range (term, &first.id, &last)
+          || collect (table, table->by_id, &first, inf_resource_has_hash, term, max_found, found))
+         && (!inf_search_term_is_name (term)
+             || collect_named (table, term, max_found, budget_bytes, found));
+}
+
+/* Returns the most bytes of names that inf_resource_table_find() searches for @terms. */
+gsize
+inf_resource_table_estimate_cost (InfResourceTable *table, const char *const *terms)
+{
+  gsize size_bytes = 0;
+
+  for (guint i = 0; terms[i] && size_bytes < MAX_SEARCHED_BYTES; i++)
+    if (inf_search_term_is_name (terms[i]))
+      size_bytes += inf_name_index_get_size_bytes (table->by_name);
+  return MIN (size_bytes, MAX_SEARCHED_BYTES);
 }
 
 /**
  * inf_resource_table_find:
- * @terms: (array zero-terminated=1): non-empty hash prefixes, name prefixes, %INF_TERM_ALL, or
+ * @terms: (array zero-terminated=1): non-empty hash prefixes, parts of names, %INF_TERM_ALL, or
  *   terms that start with %INF_TERM_MEMBER or %INF_TERM_GUEST
  * @ret_has_more: (out): whether there are more than @max_found matches
  *
@@ -371,10 +434,11 @@ inf_resource_table_find (InfResourceTable *table, const char *const *terms, guin
                          gboolean *ret_has_more)
 {
   GPtrArray *found = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
+  gsize budget_bytes = MAX_SEARCHED_BYTES;
 
   *ret_has_more = FALSE;
   for (guint i = 0; terms[i]; i++)
-    if (!collect_term (table, terms[i], max_found, found))
+    if (!collect_term (table, terms[i], max_found, &budget_bytes, found))
       *ret_has_more = TRUE;
   return found;
 }

@@ -10,8 +10,9 @@
 /**
  * InfResourceTable:
  *
- * An index of shared files, searchable by hash or name prefix. Lookups and updates take logarithmic
- * time in the worst case, so a malicious node cannot slow them down.
+ * An index of shared files, searchable by hash prefix or part of a name. Updates and lookups by
+ * hash take logarithmic time in the worst case, so a malicious node cannot slow them down. A search
+ * by name reads all names.
  */
 typedef struct _InfResourceTable InfResourceTable;
 
@@ -28,6 +29,11 @@ guint inf_resource_table_count (InfResourceTable *table, const InfPeerId *peer);
 GPtrArray *inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer);
 GPtrArray *inf_resource_table_list_copies (InfResourceTable *table, const InfPeerId *peer,
                                            const InfObjectId *id);
+GPtrArray *inf_resource_table_list_after (InfResourceTable *table, const InfResource *after,
+                                          guint max_found);
+gboolean inf_resource_table_has_guest_file (InfResourceTable *table, const InfPeerId *peer,
+                                            const char *address, const InfObjectId *id);
+gsize inf_resource_table_estimate_cost (InfResourceTable *table, const char *const *terms);
 GPtrArray *inf_resource_table_find (InfResourceTable *table, const char *const *terms,
                                     guint max_found, gboolean *ret_has_more);
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 /* The fewest hexadecimal digits for a search term to count as a hash prefix. A shorter term is
- * more likely the start of a name, and would match too many hashes. */
+ * more likely part of a name, and would match too many hashes. */
 #define MIN_DIGITS 4
 #define N_DIGITS (2 * INF_SHA256_SIZE_BYTES)
 
@@ -31,7 +31,7 @@ append (char **end, const char *text)
 InfResource *
 inf_resource_new (const InfResource *draft)
 {
-  const char *name = draft->name && inf_file_name_is_safe (draft->name) ? draft->name : "";
+  const char *name = draft->name && inf_file_path_is_safe (draft->name) ? draft->name : "";
   const char *guest = draft->guest && inf_file_name_is_safe (draft->guest) ? draft->guest : "";
   const char *address = draft->address ? draft->address : "";
   InfResource *resource = g_rc_box_alloc (sizeof (InfResource) + strlen (name) + strlen (guest)
@@ -109,15 +109,36 @@ inf_resource_has_hash (const InfResource *resource, const char *digits)
          && memcmp (&resource->id, &last, sizeof last) <= 0;
 }
 
-/**
- * inf_resource_has_name:
- *
- * Returns: whether the resource's name starts with @prefix, ignoring ASCII case
+/* Returns a copy of the UTF-8 @name for comparisons that ignore case and the encoding of accents.
  */
-gboolean
-inf_resource_has_name (const InfResource *resource, const char *prefix)
+char *
+inf_resource_fold_name (const char *name)
 {
-  return g_ascii_strncasecmp (resource->name, prefix, strlen (prefix)) == 0;
+  if (g_str_is_ascii (name))
+    return g_ascii_strdown (name, -1);
+  g_autofree char *folded = g_utf8_casefold (name, -1);
+  return g_utf8_normalize (folded, -1, G_NORMALIZE_NFC);
+}
+
+/* Returns whether the resource's name or folder contains @part, ignoring case. */
+gboolean
+inf_resource_has_name (const InfResource *resource, const char *part)
+{
+  g_autofree char *name = inf_resource_fold_name (resource->name);
+  g_autofree char *folded = inf_resource_fold_name (part);
+
+  /* In the index, every name follows a slash. */
+  return strstr (name, folded) || (*folded == '/' && g_str_has_prefix (name, folded + 1));
+}
+
+/* Returns whether @term is compared with names. Full hashes and terms for a source are not. */
+gboolean
+inf_search_term_is_name (const char *term)
+{
+  InfObjectId id;
+
+  return !inf_sha256_from_hex (term, id.bytes) && !g_str_equal (term, INF_TERM_ALL)
+         && !g_str_has_prefix (term, INF_TERM_MEMBER) && !g_str_has_prefix (term, INF_TERM_GUEST);
 }
 
 /* Returns whether @term is %INF_TERM_ALL, or an %INF_TERM_MEMBER or %INF_TERM_GUEST term that
@@ -140,11 +161,11 @@ inf_resource_is_of_node (const InfResource *resource, const char *term)
  * inf_resource_matches:
  * @term: a non-empty search term
  *
- * Returns: whether @term is a prefix of the file's name or hash, or names the file's source
+ * Returns: whether @term is part of the file's name, is a prefix of its hash, or names its source
  */
 gboolean
 inf_resource_matches (const InfResource *resource, const char *term)
 {
-  return inf_resource_has_name (resource, term) || inf_resource_has_hash (resource, term)
-         || inf_resource_is_of_node (resource, term);
+  return (inf_search_term_is_name (term) && inf_resource_has_name (resource, term))
+         || inf_resource_has_hash (resource, term) || inf_resource_is_of_node (resource, term);
 }

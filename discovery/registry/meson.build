@@ -1,4 +1,5 @@
 registry_lib = static_library('inf-registry',
+  'inf-name-index.c',
   'inf-registrar.c',
   'inf-registration.c',
   'inf-registry-messages.c',

@@ -186,7 +186,7 @@ test_suggestions (void)
     { "taskadd", "did you mean 'infinity run taskadd'?" },
     { "jobs rm a", "did you mean 'infinity job rm'?" },
     { "job list", "did you mean 'infinity jobs'?" },
-    { "files list", "did you mean 'infinity files'?" },
+    { "peers list", "did you mean 'infinity peers'?" },
     { "files rm a", "did you mean 'infinity files remove'?" },
     { "peer show a", "did you mean 'infinity peers show'?" },
     { "run --nodse 4 ./a", "unknown option '--nodse'; did you mean '--nodes'?" },

@@ -212,12 +212,13 @@ def test_search_takes_the_stated_number_of_hashes(node):
 
 
 def test_node_token(node):
-    """A guest token allows only the description and the routes under /api/supernode/."""
+    """A guest token allows only the description, downloads, and the routes under /api/supernode/."""
     token = node.run("web", "token", "--node", "ash")
     assert node.get("/api/openapi.json", token=token) == node.get("/api/openapi.json")
     for method, path in (("GET", "/api/jobs"), ("POST", "/api/jobs"), ("GET", "/api/node"), ("GET", "/metrics"),
-                         ("GET", f"/api/node/resources/{node.hash}")):
+                         ("GET", "/api/results/none/output?name=x")):
         node.must_fail(403, method, path, token=token)
+    assert node.get(f"/api/node/resources/{node.hash}", token=token, Accept="application/octet-stream") == node.bytes
     node.must_fail(401, "GET", "/api/jobs", token=token[:-1])
     nameless = subprocess.run([node.infinity, "web", "token", "--node", ""], env=node.environment, capture_output=True, check=False)
     assert (nameless.returncode, nameless.stdout) == (2, b""), nameless
@@ -438,6 +439,18 @@ def test_tls(node):
     test_health_is_open(node)
 
 
+def test_certificate_covers_the_address(node):
+    """The certificate is replaced only for an address that it does not cover yet."""
+    certificates = []
+    for place in ("127.0.0.1", "127.0.0.2", "127.0.0.1"):
+        node.listen(place)
+        context = ssl.create_default_context(cafile=os.path.join(node.home, "web-certificate"))
+        with context.wrap_socket(node.connect(), server_hostname=node.address.hostname) as connection:
+            certificates.append(connection.getpeercert(binary_form=True))
+    assert certificates[0] != certificates[1] == certificates[2]
+    node.listen("local")
+
+
 def test_table(node):
     path = "/api/dht/user/a/b"
     status, headers, told = node.put(path, "ä".encode())
@@ -551,7 +564,7 @@ def test_guests(node):
             node.must_fail(400, "GET", f"/api/supernode/search?{query}")
         assert node.get("/api/supernode/search?file_name=wea&node_name=elm") == []
         assert node.get(f"/api/node/resources/{hash_id}")["found"] == [found]
-        node.must_fail(404, "GET", f"/api/node/resources/{hash_id}", Accept="application/octet-stream")
+        node.must_fail(502, "GET", f"/api/node/resources/{hash_id}", Accept="application/octet-stream")
         assert names_of(node.get("/api/supernode/alive", token=token)) == ["ash", "oak"]
         # Registering again replaces the list of files.
         assert node.post("/api/supernode/register", {"location": location, "resources": resources[1:]}, token=token)[0] == 200
@@ -632,7 +645,7 @@ TESTS = (test_connections_do_not_leak, test_unauthenticated_bodies_are_discarded
          test_guest_redirects_are_not_followed, test_endless_guest_response, test_metrics, test_prometheus_accepts_the_metrics,
          test_only_files_support_ranges, test_anonymous_clients_do_not_evict_downloads, test_long_polls_are_evicted,
          test_disconnecting_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,
-         test_repeated_parameters, test_search_takes_the_stated_number_of_hashes,
+         test_repeated_parameters, test_search_takes_the_stated_number_of_hashes, test_certificate_covers_the_address,
          test_ambiguous_length, test_a_file_shrinks)
 
 

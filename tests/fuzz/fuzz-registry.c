@@ -1,5 +1,6 @@
 #include "discovery/registry/inf-registry-messages.h"
 
+#include "discovery/files/guest/inf-guest-relay.h"
 #include "discovery/files/inf-file-messages.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
@@ -16,7 +17,7 @@ assert_valid (GPtrArray *resources, guint max)
   for (guint i = 0; i < resources->len; i++)
     {
       const InfResource *resource = resources->pdata[i];
-      g_assert_true (!*resource->name || inf_file_name_is_safe (resource->name));
+      g_assert_true (!*resource->name || inf_file_path_is_safe (resource->name));
       g_assert_true (!*resource->guest || inf_file_name_is_safe (resource->guest));
       g_assert_true (!*resource->address || inf_resource_address_is_valid (resource->address));
       g_assert_cmpuint (resource->size_bytes, <=, G_MAXINT64);
@@ -56,6 +57,23 @@ try_updated (GBytes *bytes)
 }
 
 static void
+try_list (GBytes *bytes)
+{
+  g_autoptr (InfRegistryPage) page
+      = inf_message_decode (inf_registry_list_method.reply, bytes, NULL);
+  g_autoptr (GPtrArray) files = page ? copy_resources (page->files) : g_ptr_array_new ();
+
+  assert_valid (files, INF_REGISTRY_PAGE_MAX);
+  inf_record_unref (inf_message_decode (inf_registry_list_method.request, bytes, NULL));
+}
+
+static void
+try_guest_request (GBytes *bytes)
+{
+  inf_record_unref (inf_message_decode (&inf_guest_request_type, bytes, NULL));
+}
+
+static void
 try_query (GBytes *bytes)
 {
   guint64 number;
@@ -81,7 +99,8 @@ try_response (GBytes *bytes)
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
-  static void (*const tries[]) (GBytes *) = { try_update, try_updated, try_query, try_response };
+  static void (*const tries[]) (GBytes *)
+      = { try_update, try_updated, try_query, try_response, try_list, try_guest_request };
 
   if (size == 0)
     return 0;

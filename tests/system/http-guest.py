@@ -31,7 +31,8 @@ def register():
     again = threading.Timer(60, register)
     again.daemon = True
     again.start()
-    resources = [{"hash_id": hash_id, "file_name": path.name} for hash_id, path in FILES.items()]
+    resources = [{"hash_id": hash_id, "file_name": path.name, "size": path.stat().st_size}
+                 for hash_id, path in FILES.items()]
     body = json.dumps({"location": f"http://localhost:{PORT}", "resources": resources}).encode()
     headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"}
     urllib.request.urlopen(urllib.request.Request(f"{SUPERNODE}/api/supernode/register", body, headers), timeout=10)

@@ -143,6 +143,10 @@ test('grid-software-transfer', find_program('test-software-transfer.py'), args: 
 test('grid-programs', find_program('test-programs.py'), args: meson.project_build_root(), suite: 'slow',
   protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
+# Files between members and HTTP guests, and searching and listing them.
+test('grid-guest-files', find_program('test-guest-files.py'), args: meson.project_build_root(),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs)
+
 # The shared folder: the core cases by default, and all cases in the slow suite.
 shared_folder_test = find_program('folder/test-shared-folder.py')
 mpi_io = executable('mpi-io', 'folder/mpi-io.c', dependencies: mpi_dep)

@@ -9,7 +9,7 @@
 #include <gtk/gtk.h>
 
 #define HASH_LENGTH 64
-#define MAX_TERM_BYTES 255
+#define MAX_TERM_BYTES 511
 
 /**
  * InfFileBrowser:
@@ -68,7 +68,7 @@ format_status_markup (InfFileBrowser *self)
   if (get_error (self))
     return g_markup_escape_text (get_error (self), -1);
   if (*self->text)
-    return g_strdup (_ ("Try the start of a file name, or a SHA-256 hash"));
+    return g_strdup (_ ("Try part of a file or folder name, or a SHA-256 hash"));
   if (shows_node (self, INF_FILE_BROWSER_ALL_NODES)
       || shows_node (self, INF_FILE_BROWSER_THIS_NODE))
     return g_strdup (_ ("Drop a file or folder here to share it with the grid"));
@@ -93,8 +93,7 @@ derive (gpointer item)
   self->has_notice = has_items && (error || self->is_truncated);
   if (self->has_notice)
     self->notice = g_strdup (
-        error ? error
-              : _ ("Not all files are listed. To find others, search for the start of a name."));
+        error ? error : _ ("Not all files are listed. To find others, search for part of a name."));
 }
 
 static const InfField fields[] = {
@@ -150,7 +149,7 @@ finish_call (GObject *proxy, GAsyncResult *result, GVariant **ret_reply, char **
 typedef struct
 {
   const InfFindingView *nearest;
-  GHashTable *peers; /* set of the ids of other nodes */
+  GHashTable *peers; /* set of the ids of other nodes and the addresses of guests */
   GString *names;
   gboolean is_local;
 } Match;
@@ -177,10 +176,10 @@ group_results (InfFileBrowser *self, const GPtrArray *found, GPtrArray *order)
   for (guint i = 0; found && i < found->len; i++)
     {
       const InfFindingView *result = found->pdata[i];
+      gboolean is_guest = *result->guest_address != '\0';
 
-      /* infinityd cannot download from HTTP guests. */
-      if (*result->guest_address
-          || !(is_any_node || (is_this_node ? result->is_local : shows_node (self, result->peer))))
+      if (!is_any_node
+          && (is_guest || !(is_this_node ? result->is_local : shows_node (self, result->peer))))
         continue;
       Match *match = g_hash_table_lookup (matches, result->sha256);
       if (!match)
@@ -192,10 +191,12 @@ group_results (InfFileBrowser *self, const GPtrArray *found, GPtrArray *order)
           g_hash_table_insert (matches, (gpointer)result->sha256, match);
           g_ptr_array_add (order, (gpointer)result->sha256);
         }
-      g_string_append_printf (match->names, "%s\n", result->name);
+      g_string_append_printf (match->names, "/%s%s%s\n", result->folder, *result->folder ? "/" : "",
+                              result->name);
       match->is_local |= result->is_local;
       if (!result->is_local)
-        g_hash_table_add (match->peers, (gpointer)result->peer);
+        g_hash_table_add (match->peers,
+                          (gpointer)(is_guest ? result->guest_address : result->peer));
     }
   return matches;
 }
@@ -229,11 +230,12 @@ set_results (InfFileBrowser *self, const GPtrArray *found)
       if (!row.is_shared)
         {
           row.name = match->nearest->name;
+          row.folder = match->nearest->folder;
           row.size_bytes = match->nearest->size_bytes;
         }
       row.is_local = match->is_local;
       row.n_sources = g_hash_table_size (match->peers);
-      row.peer_name = match->nearest->peer_name;
+      row.peer_name = *match->nearest->guest ? match->nearest->guest : match->nearest->peer_name;
       row.all_names = match->names->str;
       g_variant_builder_add_value (&builder, inf_record_to_variant (&inf_file_row_type, &row));
     }
@@ -284,8 +286,7 @@ search (InfFileBrowser *self)
   if (shows_node (self, INF_FILE_BROWSER_THIS_NODE))
     node = inf_dbus_identity1_get_peer_id (inf_service_get_identity (self->service));
 
-  /* infinityd matches only the start of a name. Listing the node's files too lets the filter find
-   * other parts of their names. */
+  /* List the node's files too, because matches on other nodes can fill the response. */
   g_autofree char *listing = *node ? g_strconcat ("/member/", node, NULL) : g_strdup ("/all");
   const char *terms[] = { text, listing, NULL };
   gboolean has_text = *text && strlen (text) <= MAX_TERM_BYTES;
@@ -566,7 +567,7 @@ inf_file_browser_set_text (InfFileBrowser *self, const char *text)
 
   if (strspn (term, "0123456789abcdefABCDEF") == HASH_LENGTH && term[HASH_LENGTH] == ' ')
     term[HASH_LENGTH] = '\0';
-  inf_set_string (&self->folded_text, g_utf8_casefold (term, -1));
+  inf_set_string (&self->folded_text, inf_file_item_fold (term));
   inf_set_string (&self->text, g_steal_pointer (&term));
   search (self);
   refilter (self);

@@ -9,6 +9,7 @@ G_DEFINE_FINAL_TYPE (InfFileItem, inf_file_item, INF_TYPE_ITEM)
 static const InfField file_row_fields[] = {
   { "sha256", INF_STRING (InfFileRow, sha256) },
   { "name", INF_STRING (InfFileRow, name) },
+  { "folder", INF_STRING (InfFileRow, folder), .help = "Its folder on the nearest node" },
   { "size", INF_UINT64 (InfFileRow, size_bytes) },
   { "added-unix", INF_INT64 (InfFileRow, added_unix) },
   { "shared", INF_BOOLEAN (InfFileRow, is_shared) },
@@ -17,7 +18,7 @@ static const InfField file_row_fields[] = {
     .help = "The number of other nodes that have it" },
   { "peer-name", INF_STRING (InfFileRow, peer_name), .help = "The nearest of them" },
   { "all-names", INF_STRING (InfFileRow, all_names),
-    .help = "Its names on all nodes, one per line" },
+    .help = "Its paths on all nodes, one per line" },
   { "path", INF_STRING (InfFileRow, path), .help = "Set for a folder" },
   { "folder-state", INF_STRING (InfFileRow, folder_state) },
 };
@@ -57,7 +58,11 @@ derive (gpointer item)
   self->can_download = self->is_file && !self->can_save;
   self->title = self->is_folder ? g_filename_display_basename (row->path)
                                 : g_strdup (*row->name ? row->name : _ ("Unnamed File"));
-  self->subtitle = format_subtitle (self);
+  g_autofree char *subtitle = format_subtitle (self);
+  /* A downloaded copy is not in the folder that it came from. */
+  self->subtitle = *row->folder && !row->is_shared
+                       ? g_strconcat (subtitle, " · ", row->folder, NULL)
+                       : g_steal_pointer (&subtitle);
   self->icon_name = g_strdup (self->is_folder ? "folder-symbolic" : "text-x-generic-symbolic");
   self->target = self->is_folder ? row->path : row->sha256;
 }
@@ -94,12 +99,21 @@ inf_file_item_new (GVariant *info)
   return self;
 }
 
-/* Returns whether the casefolded text is part of a name or the start of the hash. */
+/* Returns a copy of @text for comparisons that ignore case and the encoding of accents. */
+char *
+inf_file_item_fold (const char *text)
+{
+  g_autofree char *folded = g_utf8_casefold (text, -1);
+
+  return g_utf8_normalize (folded, -1, G_NORMALIZE_NFC);
+}
+
+/* Returns whether the folded text is part of a path or the start of the hash. */
 gboolean
 inf_file_item_matches (InfFileItem *self, const char *folded)
 {
   g_autofree char *names = g_strconcat (self->title, "\n", self->row.all_names, NULL);
-  g_autofree char *folded_names = g_utf8_casefold (names, -1);
+  g_autofree char *folded_names = inf_file_item_fold (names);
 
   return strstr (folded_names, folded)
          || (strlen (folded) >= 4 && g_str_has_prefix (self->row.sha256, folded));

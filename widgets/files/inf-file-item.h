@@ -7,6 +7,7 @@ typedef struct
 {
   const char *sha256;
   const char *name;
+  const char *folder;
   guint64 size_bytes;
   gint64 added_unix;
   gboolean is_shared;
@@ -47,4 +48,5 @@ struct _InfFileItem
 };
 
 gpointer inf_file_item_new (GVariant *info);
+char *inf_file_item_fold (const char *text);
 gboolean inf_file_item_matches (InfFileItem *self, const char *folded);

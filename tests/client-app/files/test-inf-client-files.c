@@ -125,6 +125,22 @@ test_browse_and_search (InfClientFixture *f, gconstpointer data)
   INF_GUI_WAIT (SHOWS ("No Files Found"));
 }
 
+static void
+test_folders_and_guests (InfClientFixture *f, gconstpointer data)
+{
+  inf_desktop_node_answer (
+      f->node, "Files1.Search",
+      g_variant_new_parsed (
+          "([{'sha256': <'ff00'>, 'name': <'rain.csv'>, 'folder': <'weather/may'>,"
+          " 'peer': <'elm'>, 'peer-name': <'elm'>, 'guest': <'station'>,"
+          " 'guest-address': <'192.0.2.7:8001'>}], false)"));
+  open_files (f);
+  search (f, "ther/MAY");
+  INF_GUI_WAIT (SHOWS ("on station · weather/may") && !SHOWS ("numbers.txt"));
+  inf_gui_test_click (find_row (f, "rain.csv"), "Download");
+  WAIT_CALL ("Files1.Fetch ('ff00', 'rain.csv', '/");
+}
+
 /* infinityd reports a downloaded file twice: first without a name, like the file of a job. */
 static void
 test_downloaded_file_stays_listed (InfClientFixture *f, gconstpointer data)
@@ -342,6 +358,7 @@ main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
   INF_CLIENT_TEST ("/files/browse-and-search", test_browse_and_search);
+  INF_CLIENT_TEST ("/files/folders-and-guests", test_folders_and_guests);
   INF_CLIENT_TEST ("/files/downloaded-file-stays-listed", test_downloaded_file_stays_listed);
   INF_CLIENT_TEST ("/files/job-files-are-not-listed", test_job_files_are_not_listed);
   INF_CLIENT_TEST ("/files/new-rows-are-visible", test_new_rows_are_visible);

@@ -90,10 +90,82 @@ test_finds_prefixes (void)
   g_assert_cmpuint (count (table, "ABCD0"), ==, 2);
   g_assert_cmpuint (count (table, "abcd1"), ==, 0);
   g_assert_cmpuint (count (table, "abc"), ==, 0); /* too short for a hash */
-  g_assert_cmpuint (count (table, "thesis"), ==, 2);
-  g_assert_cmpuint (count (table, "thesis.pdf"), ==, 1);
-  g_assert_cmpuint (count (table, "Thesis"), ==, 2);
+  g_assert_cmpuint (count (table, "thesis"), ==, 3);
+  g_assert_cmpuint (count (table, "thesis.pdf"), ==, 2);
+  g_assert_cmpuint (count (table, "Thesis"), ==, 3);
   g_assert_cmpuint (count (table, "1234"), ==, 1);
+}
+
+static void
+test_finds_parts_of_names (void)
+{
+  g_autoptr (InfResourceTable) table = inf_resource_table_new ();
+
+  put (table, &oak, 1, 1, "study/run1/Final-Mesh.dat");
+  put (table, &oak, 1, 2, "mesh-mesh.txt");
+  put (table, &elm, 1, 3, "U\u0308berblick");
+  g_assert_cmpuint (count (table, "MESH"), ==, 2);
+  g_assert_cmpuint (count (table, "/mesh"), ==, 1);
+  g_assert_cmpuint (count (table, "run1/final"), ==, 1);
+  g_assert_cmpuint (count (table, "über"), ==, 1);
+  g_assert_cmpuint (count (table, ".dat/mesh"), ==, 0); /* not across two names */
+}
+
+/* `infinity files get NAME` relies on this. */
+static void
+test_exact_names_are_not_crowded_out (void)
+{
+  g_autoptr (InfResourceTable) table = inf_resource_table_new ();
+  const char *terms[] = { "a.txt", NULL };
+  gboolean has_more;
+
+  for (guint i = 0; i < 1000; i++)
+    put (table, &oak, (guint8)(i >> 8), (guint8)i, "data.txt");
+  put (table, &elm, 9, 9, "notes/a.txt");
+
+  g_autoptr (GPtrArray) found = inf_resource_table_find (table, terms, 10, &has_more);
+  g_assert_true (has_more);
+  g_assert_cmpuint (found->len, ==, 10);
+  g_assert_cmpstr (((InfResource *)found->pdata[0])->name, ==, "notes/a.txt");
+}
+
+/* Compares the index with a plain array while files come and go. */
+static void
+test_names_follow_changes (void)
+{
+  g_autoptr (InfResourceTable) table = inf_resource_table_new ();
+  g_autoptr (GRand) rand = g_rand_new_with_seed (1);
+  gboolean is_present[1000] = { 0 };
+  guint n_sevens = 0;
+
+  for (guint step = 0; step < 3000; step++)
+    {
+      int i = g_rand_int_range (rand, 0, G_N_ELEMENTS (is_present));
+      g_autofree char *name = g_strdup_printf ("file-%d", i);
+      g_autoptr (InfResource) resource = make (&oak, 1, 1, name);
+
+      is_present[i] = !is_present[i];
+      g_assert_true (is_present[i] ? inf_resource_table_put (table, resource)
+                                   : inf_resource_table_remove (table, resource));
+      if (strchr (name, '7'))
+        n_sevens = is_present[i] ? n_sevens + 1 : n_sevens - 1;
+      g_assert_cmpuint (count (table, "7"), ==, n_sevens);
+    }
+}
+
+/* A node connects only to the guests that it registered itself, and only for their files. */
+static void
+test_guest_files_of_one_node (void)
+{
+  g_autoptr (InfResourceTable) table = inf_resource_table_new ();
+  const InfResource draft = { .peer = elm, .id = { { 5 } }, .name = "a", .address = "host:80" };
+  g_autoptr (InfResource) resource = inf_resource_new (&draft);
+
+  g_assert_true (inf_resource_table_put (table, resource));
+  g_assert_true (inf_resource_table_has_guest_file (table, &elm, "host:80", &draft.id));
+  g_assert_false (inf_resource_table_has_guest_file (table, &oak, "host:80", &draft.id));
+  g_assert_false (inf_resource_table_has_guest_file (table, &elm, "host:8", &draft.id));
+  g_assert_false (inf_resource_table_has_guest_file (table, &elm, "host:80", &(InfObjectId){ 0 }));
 }
 
 static void
@@ -177,8 +249,8 @@ test_per_node_limit (void)
 static void
 test_unsafe_names_are_cleared (void)
 {
-  const char *names[]
-      = { "../../etc/passwd", "a/b", ".hidden", "a\nb", "\033[31mred", "\xff\xfe.txt", NULL };
+  const char *names[] = { "../../etc/passwd", "/a",   "a//b",        "a/",           "a/../b",
+                          ".hidden",          "a\nb", "\033[31mred", "\xff\xfe.txt", NULL };
   g_autofree char *long_name = g_strnfill (256, 'x');
   g_autoptr (InfResource) good = make (&oak, 1, 1, "Öl and water.txt");
   g_autoptr (InfResource) too_long = make (&oak, 1, 1, long_name);
@@ -204,5 +276,9 @@ main (int argc, char **argv)
   g_test_add_func ("/resource-table/as-many", test_results_are_limited);
   g_test_add_func ("/resource-table/bounds", test_per_node_limit);
   g_test_add_func ("/resource-table/names", test_unsafe_names_are_cleared);
+  g_test_add_func ("/resource-table/parts-of-names", test_finds_parts_of_names);
+  g_test_add_func ("/resource-table/exact-names", test_exact_names_are_not_crowded_out);
+  g_test_add_func ("/resource-table/changing-names", test_names_follow_changes);
+  g_test_add_func ("/resource-table/guest-files", test_guest_files_of_one_node);
   return g_test_run ();
 }

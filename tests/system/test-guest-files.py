@@ -1,0 +1,294 @@
+#!/usr/bin/env python3
+"""Passes files between the members of a grid and HTTP guests, and searches and lists them.
+
+usage: test-guest-files.py BUILD-DIR [NAME…]
+
+oak, elm and ash are members. The guests run on fir and register with elm. They use only curl and
+Python's http.server."""
+
+import contextlib
+import hashlib
+import json
+import os
+import subprocess
+import sys
+import time
+import traceback
+import urllib.parse
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "bench"))
+from lab_grid import HOME, Lab
+
+TIMEOUT_S = 60
+MEMBERS = ("oak", "elm", "ash")
+RESOURCES = "api/node/resources"
+# The last one is large enough for a transfer in chunks.
+SIZES = (0, 1000, 5 << 20)
+
+# A guest whose response for a file depends on the first digit of the hash.
+HOSTILE_GUEST = """
+import http.server, sys, time
+class Guest(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        digit = self.path.removeprefix("/api/node/resources/")[0]
+        self.send_response({"1": 302, "2": 404}.get(digit, 200))
+        self.send_header("Location", sys.argv[2])
+        if digit == "3":
+            self.send_header("Content-Length", "1000")
+        self.end_headers()
+        self.wfile.write(b"short")
+        while digit in "45":
+            self.wfile.write(bytes(1000))
+            time.sleep(0.01)
+http.server.ThreadingHTTPServer(("", int(sys.argv[1])), Guest).serve_forever()
+"""
+
+
+def eventually(condition):
+    deadline = time.monotonic() + TIMEOUT_S
+    while not (value := condition()):
+        assert time.monotonic() < deadline, "timed out"
+        time.sleep(0.1)
+    return value
+
+
+def sha256(content):
+    return hashlib.sha256(content).hexdigest()
+
+
+def write(path, content):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_bytes(content)
+    return path
+
+
+class Grid(Lab):
+    def _prepare(self):
+        self.folder = Path(self.directory)
+        self.last_port = 8000
+        self.run("oak", "grid", "create", "wood", "--node-name", "oak")
+        for host in MEMBERS[1:]:
+            self.run(host, "grid", "join", self.run("oak", "grid", "invite").split()[0], "--node-name", host)
+        for host in MEMBERS:
+            eventually(lambda: [peer["state"] for peer in self.list(host, "peers")].count("alive") == len(MEMBERS) - 1)
+        self.run("elm", "web", "listen", "all")
+        self.url = self.run("elm", "web", "address").strip()
+        self.certificate = write(self.folder / "elm.pem",
+                                 self.on("elm", "openssl", "x509", "-in", f"{HOME}/infinity/web-certificate").encode())
+        self.token = self.make_token("reader")
+
+    def call(self, host, *command):
+        return subprocess.run(self.command(host, *map(str, command)), stdin=subprocess.DEVNULL, capture_output=True,
+                              text=True, check=False, timeout=TIMEOUT_S)
+
+    def run(self, host, *words):
+        done = self.call(host, self.infinity, *words)
+        assert done.returncode == 0, done
+        return done.stdout
+
+    def fail(self, host, *words):
+        done = self.call(host, self.infinity, *words)
+        assert done.returncode != 0, done
+        return done.stderr
+
+    def list(self, host, *words):
+        return json.loads(self.run(host, *words, "--json"))
+
+    def search(self, host, *terms):
+        return sorted((file["folder"], file["name"]) for file in self.list(host, "files", "search", *terms))
+
+    def await_file(self, host, term):
+        eventually(lambda: self.list(host, "files", "search", term))
+
+    def make_token(self, guest):
+        return self.run("elm", "web", "token", "--node", guest).strip()
+
+    def curl(self, path, *options, token=None):
+        """Sends a request to the URL that `infinity web address` printed, and verifies the certificate."""
+        return self.call("fir", "curl", "-sSf", "--cacert", self.certificate, "-H",
+                         f"Authorization: Bearer {token or self.token}", f"{self.url}/{path}", *options)
+
+    def download(self, hash_id, path):
+        return self.curl(f"{RESOURCES}/{hash_id}", "-H", "Accept: application/octet-stream", "-o", path)
+
+    def start_server(self, make_arguments):
+        """Starts Python on fir until the lab stops, and returns the port and the log."""
+        self.last_port += 1
+        log = self.folder / f"{self.last_port}.log"
+        with log.open("w") as file:
+            SERVERS.append(subprocess.Popen(self.command("fir", "/usr/bin/python3", *make_arguments(str(self.last_port))),
+                                            stdin=subprocess.DEVNULL, stdout=file, stderr=file))
+        eventually(lambda: self.call("fir", "curl", "-sf", f"localhost:{self.last_port}/api/node/health").returncode == 0)
+        return self.last_port, log
+
+    def serve(self, name, contents):
+        """Serves `contents`, a dictionary by hash, with an unmodified http.server."""
+        write(self.folder / name / "api/node/health", b"")
+        for hash_id, content in contents.items():
+            write(self.folder / name / RESOURCES / hash_id, content)
+        return self.start_server(lambda port: ["-m", "http.server", "--directory", str(self.folder / name), port])
+
+    def register(self, name, port, resources):
+        body = json.dumps({"location": f"http://{self.addresses['fir']}:{port}", "resources": resources})
+        done = self.curl("api/supernode/register", "--json", f"@{write(self.folder / 'body', body.encode())}",
+                         token=self.make_token(name))
+        assert done.returncode == 0, done
+
+    def add_guest(self, name, files):
+        """`files` has the content of each name. Returns the server's log."""
+        port, log = self.serve(name, {sha256(content): content for content in files.values()})
+        self.register(name, port, [{"hash_id": sha256(content), "file_name": path} for path, content in files.items()])
+        return log
+
+    def list_objects(self, host):
+        """Lists the files in the store, including temporary and partial ones."""
+        return sorted(self.on(host, "find", f"{HOME}/infinity/objects", "-type", "f").split())
+
+
+SERVERS = []
+
+
+def test_members_download_from_a_guest(grid):
+    """Only the node that the guest registered with connects to it, and that node stores nothing."""
+    files = {f"{host}/from-guest-{size}": os.urandom(size) for host in ("oak", "elm") for size in SIZES if size or host == "oak"}
+    log = grid.add_guest("station", files)
+    for path, content in files.items():
+        host, name = path.split("/")
+        before = grid.list_objects("elm")
+        grid.await_file(host, path)
+        (grid.folder / host).mkdir(exist_ok=True)
+        transfer = grid.list(host, "files", "get", path, "--to", grid.folder / host)
+        assert (grid.folder / path).read_bytes() == content
+        assert (transfer["from"], transfer["name"], transfer["size"]) == ("station", name, len(content)), transfer
+        assert host == "elm" or grid.list_objects("elm") == before
+    assert {line.split()[0] for line in log.read_text().splitlines() if RESOURCES in line} == {grid.addresses["elm"]}
+
+
+def test_a_guest_downloads_from_members_and_guests(grid):
+    """ash has the files, and the guest's token is valid only on elm."""
+    contents = [os.urandom(size + 1) for size in SIZES[1:]]
+    before, transfers = grid.list_objects("elm"), grid.list("elm", "files", "transfers")
+    for number, content in enumerate(contents):
+        grid.run("ash", "files", "add", write(grid.folder / f"from-member-{number}", content))
+    contents.append(b"from one guest to another")
+    grid.add_guest("sensor", {"note": contents[-1]})
+    for content in contents:
+        grid.await_file("elm", sha256(content))
+        done = grid.download(sha256(content), grid.folder / "got")
+        assert done.returncode == 0 and (grid.folder / "got").read_bytes() == content, done
+    eventually(lambda: grid.list_objects("elm") == before)
+    assert grid.list("elm", "files", "transfers") == transfers
+    assert "404" in grid.download("0" * 64, grid.folder / "none").stderr
+
+
+def test_a_wrong_hash_leaves_no_file(grid):
+    content = os.urandom(SIZES[-1])
+    port, _ = grid.serve("liar", {sha256(content): content[:-1] + bytes([content[-1] ^ 1])})
+    grid.register("liar", port, [{"hash_id": sha256(content), "file_name": "forged", "size": len(content)}])
+    for host in ("oak", "elm"):
+        before = grid.list_objects(host)
+        grid.await_file(host, "forged")
+        assert "liar: checksum mismatch" in grid.fail(host, "files", "get", "forged", "--to", grid.folder / "forged")
+        assert host == "oak" or "502" in grid.download(sha256(content), grid.folder / "forged").stderr
+        assert not (grid.folder / "forged").exists() and grid.list_objects(host) == before
+    # The liar is tried first, because its name for the file sorts first.
+    grid.add_guest("honest", {"genuine": content})
+    grid.await_file("oak", "genuine")
+    grid.run("oak", "files", "get", sha256(content), "--to", grid.folder / "genuine")
+    assert (grid.folder / "genuine").read_bytes() == content
+
+
+def test_a_guest_cannot_claim_a_private_file(grid):
+    """A file that elm is sending to one node is in its store, but knowing the hash is not enough."""
+    content = b"for oak only"
+    SERVERS.append(subprocess.Popen(grid.command("elm", grid.infinity, "send", str(write(grid.folder / "private", content)), "oak"),
+                                    stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+    offer, = eventually(lambda: [each for each in grid.list("oak", "files", "transfers") if each["state"] == "offered"])
+    assert "404" in grid.download(sha256(content), grid.folder / "stolen").stderr
+    grid.register("thief", grid.serve("thief", {})[0], [{"hash_id": sha256(content), "size": len(content)}])
+    assert "502" in grid.download(sha256(content), grid.folder / "stolen").stderr
+    grid.run("oak", "files", "cancel", offer["id"])
+
+
+def test_a_hostile_guest(grid):
+    victim_port, victim_log = grid.serve("victim", {})
+    victim = f"http://{grid.addresses['fir']}:{victim_port}/secret"
+    port, _ = grid.start_server(lambda port: ["-c", HOSTILE_GUEST, port, victim])
+    grid.register("hostile", port, [{"hash_id": digit * 64, "size": 3000 * (digit == "4")} for digit in "12345"])
+    grid.await_file("oak", "5555")
+    before = grid.list_objects("oak")
+    for digit, reason in (("1", "status 302"), ("2", "status 404"), ("3", "after 5 of 1000 bytes"), ("4", "more than the expected")):
+        assert reason in grid.fail("oak", "files", "get", digit * 64, "--to", grid.folder / "bad")
+    assert "secret" not in victim_log.read_text()
+    # An endless file of unknown size shows progress and can be cancelled.
+    SERVERS.append(subprocess.Popen(grid.command("oak", grid.infinity, "files", "get", "5555", "--to", str(grid.folder / "bad")),
+                                    stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+    running, = eventually(lambda: [each for each in grid.list("oak", "files", "transfers")
+                                   if each["state"] == "fetching" and each["received"] > 0])
+    grid.run("oak", "files", "cancel", running["id"])
+    eventually(lambda: grid.list_objects("oak") == before)
+    assert not (grid.folder / "bad").exists()
+
+
+def test_search_matches_any_part_and_shows_folders(grid):
+    for path in ("run1/final-Mesh.dat", "run2/final-Mesh.dat", "Überblick.txt"):
+        write(grid.folder / "study" / path, path.encode())
+    grid.run("ash", "files", "share", grid.folder / "study")
+    meshes = [("study/run1", "final-Mesh.dat"), ("study/run2", "final-Mesh.dat")]
+    eventually(lambda: len(grid.search("oak", "study")) == 3)
+    assert grid.search("oak", "mesh") == meshes and grid.search("oak", "run2") == meshes[1:]
+    assert grid.search("oak", "überBLICK") == [("study", "Überblick.txt")]
+    assert grid.search("oak", grid.folder.name) == [], "the folders above the shared one are private"
+    assert "study/run2" in grid.run("oak", "files", "search", "mesh")
+    found = json.loads(grid.curl("api/supernode/search?" + urllib.parse.urlencode({"file_name": "l-mesh.d"})).stdout)
+    assert sorted((file["folder"], file["name"]) for file in found) == meshes
+    assert "matches several files" in grid.fail("oak", "files", "get", "final-Mesh.dat")
+    (grid.folder / "meshes").mkdir()
+    grid.run("oak", "files", "get", "run2/final-Mesh.dat", "--to", grid.folder / "meshes")
+    assert (grid.folder / "meshes/final-Mesh.dat").read_bytes() == b"run2/final-Mesh.dat"
+
+
+def test_sixteen_hashes_reach_other_nodes(grid):
+    hashes = grid.run("ash", "files", "add", *(write(grid.folder / f"part-{i}", b"part %d" % i) for i in range(16))).split()[::2]
+    eventually(lambda: len(grid.list("oak", "files", "search", *hashes)) == 16)
+    assert "1 to 16 hashes" in grid.fail("oak", "files", "search", *hashes, "0" * 64)
+
+
+def test_list_is_complete(grid):
+    """The lists are longer than a search result, and end inside and at the end of a page."""
+    paths = [f"many/{i % 7}/{i}" for i in range(1100)]
+    for path in paths:
+        write(grid.folder / path, b"the same content")
+    grid.run("oak", "files", "share", grid.folder / "many")
+    for host in ("oak", "ash"):
+        listed = [f"{file['folder']}/{file['name']}" for file in grid.list(host, "files", "list", "oak") if file["folder"]]
+        assert listed == sorted(paths), len(listed)
+    resources = [{"hash_id": sha256(b"%d" % i), "file_name": f"{i:04}.csv"} for i in range(2000)]
+    grid.register("archive", grid.serve("archive", {})[0], resources)
+    grid.await_file("ash", "0000.csv")
+    assert [file["name"] for file in grid.list("ash", "files", "list", "archive")] == [each["file_name"] for each in resources]
+    assert "0000.csv" not in grid.run("ash", "files", "list", "elm")
+    assert "nobody" in grid.fail("ash", "files", "list", "nobody")
+    grid.run("oak", "daemon", "stop")
+    eventually(lambda: "offline" in grid.fail("ash", "files", "list", "oak"))
+
+
+def main():
+    tests = [test for name, test in globals().items() if name.startswith("test_") and name in (sys.argv[2:] or [name])]
+    with contextlib.ExitStack() as stack:
+        stack.callback(lambda: [server.wait(TIMEOUT_S) for server in SERVERS])
+        grid = stack.enter_context(Grid(sys.argv[1], n_hosts=4))
+        print(f"1..{len(tests)}")
+        for number, test in enumerate(tests, 1):
+            try:
+                test(grid)
+                print(f"ok {number} {test.__name__}", flush=True)
+            except AssertionError:
+                traceback.print_exc()
+                print(f"not ok {number} {test.__name__}", flush=True)
+
+
+if __name__ == "__main__":
+    main()
