@@ -3,6 +3,8 @@
 #include <string.h>
 
 #define PREFIX_BYTES (sizeof INF_REPORT_PREFIX - 1)
+#define RAW_LINE INF_REPORT_RAW "\n"
+#define RAW_BYTES (sizeof RAW_LINE - 1)
 
 /* Returns: the size of @data up to and including the first occurrence of @end, or all of it */
 static gsize
@@ -36,6 +38,11 @@ inf_report_filter_feed (InfReportFilter *self, const guint8 *data, gsize size_by
     {
       gsize n_rest;
 
+      if (self->is_raw)
+        {
+          g_byte_array_append (out, data + at, (guint)(size_bytes - at));
+          return;
+        }
       if (!self->is_text && !self->is_report)
         {
           if (data[at] == INF_REPORT_PREFIX[self->n_matched])
@@ -52,9 +59,14 @@ inf_report_filter_feed (InfReportFilter *self, const guint8 *data, gsize size_by
                              : count_through (data + at, size_bytes - at, '\n');
       if (self->is_text)
         g_byte_array_append (out, data + at, (guint)n_rest);
+      else if (self->n_matched + n_rest <= RAW_BYTES
+               && memcmp (&RAW_LINE[self->n_matched], data + at, n_rest) == 0)
+        self->n_matched += n_rest;
+      else
+        self->n_matched = RAW_BYTES + 1;
       at += n_rest;
       if (data[at - 1] == '\n')
-        *self = (InfReportFilter){ 0 };
+        *self = (InfReportFilter){ .is_raw = self->n_matched == RAW_BYTES };
     }
 }
 

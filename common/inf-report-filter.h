@@ -5,6 +5,8 @@
 /* A job's program reports to infinityd by printing lines that start with this prefix. See
  * docs/concepts/jobs.md. */
 #define INF_REPORT_PREFIX "@infinity "
+/* After this line, the rest of the stream is data and has no reports. */
+#define INF_REPORT_RAW INF_REPORT_PREFIX "raw"
 
 /**
  * InfReportFilter:
@@ -15,9 +17,10 @@
 typedef struct
 {
   /*< private >*/
-  gsize n_matched; /* prefix bytes matched on the current line */
+  gsize n_matched; /* bytes of the current line that match INF_REPORT_RAW */
   gboolean is_text;
   gboolean is_report;
+  gboolean is_raw;
 } InfReportFilter;
 
 void inf_report_filter_feed (InfReportFilter *self, const guint8 *data, gsize size_bytes,

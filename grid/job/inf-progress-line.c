@@ -20,6 +20,7 @@ struct _InfProgressParser
   gpointer user_data;
   GByteArray *line;
   gboolean is_continued;
+  gboolean is_raw;
 };
 
 /**
@@ -91,6 +92,10 @@ try_special (InfProgressParser *parser, const char *text)
   double fraction;
   const char *rest;
 
+  if (parser->is_raw)
+    return FALSE;
+  if (g_str_equal (text, INF_REPORT_RAW))
+    return parser->is_raw = TRUE;
   if (!skip_word (&text, INF_REPORT_PREFIX))
     return FALSE;
   if (skip_word (&text, SUMMARY_WORD))

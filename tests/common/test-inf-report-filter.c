@@ -35,11 +35,19 @@ test_similar_lines_are_kept (void)
   check ("one\n@infinity", "one\n@infinity");
 }
 
+static void
+test_raw_output_is_kept (void)
+{
+  check ("@infinity summary a\n@infinity raw\n@infinity summary b\n", "@infinity summary b\n");
+  check ("@infinity ra\n@infinity rawer\n@infinity not raw\n@infinity summary b\n", "");
+}
+
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/report-filter/reports-are-left-out", test_reports_are_left_out);
   g_test_add_func ("/report-filter/similar-lines-are-kept", test_similar_lines_are_kept);
+  g_test_add_func ("/report-filter/raw-output-is-kept", test_raw_output_is_kept);
   return g_test_run ();
 }

@@ -52,6 +52,8 @@ test_distinguishes_line_kinds (void)
 {
   assert_parsed ("hello\n@infinity progress 0.5 half way\n@infinity summary sum has 7 digits\nbye",
                  "(hello)[0.5 half way]{sum has 7 digits}(bye)");
+  assert_parsed ("@infinity summary a\n@infinity raw\n@infinity summary b",
+                 "{a}(@infinity summary b)");
   assert_parsed ("\nafter an empty line", "()(after an empty line)");
   assert_parsed ("@infinity progress 1\n@infinity progress 0 \n\n", "[1 ][0 ]()");
 }
