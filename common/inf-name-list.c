@@ -49,7 +49,11 @@ inf_name_list_parse (const char *text, GError **error)
 
   for (char **word = words; *word; word++)
     {
-      g_autofree char *name = g_ascii_strdown (*word, -1);
+      /* Requests have international names in their ASCII form, such as xn--bcher-kva.example. */
+      g_autofree char *ascii = !g_str_is_ascii (*word) && g_utf8_validate (*word, -1, NULL)
+                                   ? g_hostname_to_ascii (*word)
+                                   : NULL;
+      g_autofree char *name = g_ascii_strdown (ascii ?: *word, -1);
 
       if (!*name)
         continue;

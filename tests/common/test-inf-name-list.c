@@ -5,12 +5,13 @@ static void
 test_normalizes_user_input (void)
 {
   g_autoptr (GError) error = NULL;
-  g_autofree char *list = inf_name_list_parse (" Example.org, *.example.net\tb-1.test,,", &error);
+  g_autofree char *list
+      = inf_name_list_parse (" Example.org, *.example.net\tb-1.test,,*.Bücher.test", &error);
   g_autofree char *none = inf_name_list_parse (" ", &error);
   g_autofree char *all = inf_name_list_parse ("*", &error);
 
   g_assert_no_error (error);
-  g_assert_cmpstr (list, ==, "example.org,*.example.net,b-1.test");
+  g_assert_cmpstr (list, ==, "example.org,*.example.net,b-1.test,*.xn--bcher-kva.test");
   g_assert_cmpstr (none, ==, "");
   g_assert_cmpstr (all, ==, "*");
   g_assert_true (inf_name_list_is_valid (list) && inf_name_list_is_valid (none));
@@ -20,8 +21,9 @@ test_normalizes_user_input (void)
 static void
 test_rejects_invalid_names (void)
 {
-  static const char *const bad[] = { "http://a.org", "a..b", ".a",    "a.", "*a.org", "a.*",  "**",
-                                     "a/b",          "a@b",  "*.*.a", "ä",  "*.",     "a\x01" };
+  static const char *const bad[]
+      = { "http://a.org", "a..b", ".a",    "a.",   "*a.org", "a.*",  "**",
+          "a/b",          "a@b",  "*.*.a", "\xe4", "*.",     "a\x01" };
 
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     {
