@@ -35,6 +35,12 @@ static const InfField parameter_fields[] = {
   { "option", INF_STRING (InfTaskParameter, option), .key = "Option",
     .help
     = "the argument that precedes the value, or \"\". A true boolean passes only the option" },
+  { "short-option", INF_STRING (InfTaskParameter, short_option), .key = "ShortOption",
+    .help = "such as `-H`, or \"\"" },
+  { "file-prefix", INF_STRING (InfTaskParameter, file_prefix), .key = "FilePrefix",
+    .help = "marks a value as a file name, or \"\"" },
+  { "side-effects", INF_BOOLEAN (InfTaskParameter, has_side_effects), .key = "SideEffects",
+    .help = "whether it turns default retries off" },
   { "excludes", INF_STRING (InfTaskParameter, excludes), .key = "Excludes",
     .help = "a parameter that cannot be combined with this one, or \"\"" },
 };
@@ -59,6 +65,8 @@ static const InfField task_fields[] = {
     .help = "the name of a symbolic icon, or \"\"" },
   { "internet", INF_BOOLEAN (InfTask, uses_internet), .key = "Internet",
     .help = "whether its jobs request internet access by default" },
+  { "all-nodes", INF_BOOLEAN (InfTask, uses_all_nodes), .key = "AllNodes",
+    .help = "whether its jobs default to all available nodes" },
   { "parameters", INF_LIST (InfTask, parameters, inf_task_parameter_type),
     .max = INF_TASK_MAX_PARAMETERS, .help = "the fields of its form, in order" },
 };
@@ -116,8 +124,35 @@ inf_task_find_parameter (const InfTask *task, const char *name)
   return NULL;
 }
 
+/* Returns: whether @option is the long or the short option of @parameter */
+gboolean
+inf_task_parameter_has_option (const InfTaskParameter *parameter, const char *option)
+{
+  return *option
+         && (g_str_equal (parameter->option, option)
+             || g_str_equal (parameter->short_option, option));
+}
+
+/* Returns: (transfer none) (nullable): the file that the argument @value of @parameter names */
+const char *
+inf_task_parameter_get_file (const InfTaskParameter *parameter, const char *value)
+{
+  if (!value || (parameter->type != INF_TASK_FILE && !*parameter->file_prefix)
+      || !g_str_has_prefix (value, parameter->file_prefix))
+    return NULL;
+  return value + strlen (parameter->file_prefix);
+}
+
+static gboolean
+has_letter (const InfTaskParameter *parameter, char letter)
+{
+  if (*parameter->short_option)
+    return parameter->short_option[1] == letter;
+  return g_str_has_prefix (parameter->option, "--") && parameter->option[2] == letter;
+}
+
 /* Returns the parameter that getopt would match @word to: by its long option, an abbreviation, or
- * its first letter. */
+ * its short option, which defaults to the first letter. */
 static const InfTaskParameter *
 match_option (const InfTask *task, const char *word)
 {
@@ -126,7 +161,7 @@ match_option (const InfTask *task, const char *word)
       const InfTaskParameter *parameter = task->parameters->pdata[i];
       const char *option = parameter->option;
 
-      if (word[1] != '-' ? g_str_has_prefix (option, "--") && option[2] == word[1]
+      if (word[1] != '-' ? has_letter (parameter, word[1])
                          : word[2] && strncmp (option, word, strcspn (word, "=")) == 0)
         return parameter;
     }
@@ -142,6 +177,54 @@ get_attached_value (const char *word)
   if (word[1] == '-')
     return equals ? equals + 1 : NULL;
   return word[2] ? word + 2 : NULL;
+}
+
+/* Returns the next parameter that an option in @args sets, and advances @args past it. */
+static const InfTaskParameter *
+next_option (const InfTask *task, char ***args, const char **ret_value)
+{
+  while (**args)
+    {
+      const char *word = *(*args)++;
+      const InfTaskParameter *parameter
+          = *word == '-' && word[1] ? match_option (task, word) : NULL;
+
+      /* Short options can be combined, as in "-Od DATA". */
+      while (parameter && parameter->type == INF_TASK_BOOLEAN && word[1] != '-' && word[2])
+        parameter = match_option (task, (char[]){ '-', (++word)[1], '\0' });
+      if (!parameter || parameter->type == INF_TASK_BOOLEAN)
+        *ret_value = NULL;
+      else if (!(*ret_value = get_attached_value (word)) && **args)
+        *ret_value = *(*args)++;
+      if (parameter)
+        return parameter;
+    }
+  return NULL;
+}
+
+/* Returns: whether @args make the task do something that must not be repeated by a retry */
+gboolean
+inf_task_has_side_effects (const InfTask *task, char **args)
+{
+  const char *value;
+
+  for (const InfTaskParameter *parameter; (parameter = next_option (task, &args, &value));)
+    if (parameter->has_side_effects)
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns: whether an option in @args other than the main input reads the file @name */
+gboolean
+inf_task_names_file (const InfTask *task, char **args, const char *name)
+{
+  const char *value;
+
+  for (const InfTaskParameter *parameter; (parameter = next_option (task, &args, &value));)
+    if (parameter != task->input
+        && g_strcmp0 (inf_task_parameter_get_file (parameter, value), name) == 0)
+      return TRUE;
+  return FALSE;
 }
 
 static InfTaskSource
@@ -161,13 +244,15 @@ inf_task_find_source (const InfTask *task, char **args)
   InfTaskSource source = input ? INF_TASK_SOURCE_MISSING : INF_TASK_SOURCE_OTHER;
   const char *operand = NULL;
 
+  if (inf_task_names_file (task, args, "-"))
+    return INF_TASK_SOURCE_STDIN;
   for (; input && *args; args++)
     {
       /* Keep scanning after a non-option argument, because a later option can still select
        * standard input, as in "URL --input -". */
       if (**args != '-' || !(*args)[1])
         {
-          operand = operand ? operand : *args;
+          operand = operand && !g_str_equal (*args, "-") ? operand : *args;
           continue;
         }
 

@@ -33,7 +33,10 @@ typedef struct
   gint64 maximum;
   GPtrArray *choices; /* InfTaskChoice */
   char *option;
+  char *short_option;
+  char *file_prefix;
   char *excludes;
+  gboolean has_side_effects;
 
   /* Set when the task is decoded. */
   char *id; /* "parameter:NAME" */
@@ -47,6 +50,7 @@ typedef struct
   char *description;
   char *icon;
   gboolean uses_internet;
+  gboolean uses_all_nodes;
   GPtrArray *parameters; /* InfTaskParameter */
 
   char *checkpoint_files; /* a pattern or NULL; only infinityd knows it */
@@ -60,7 +64,7 @@ typedef struct
 /**
  * InfTaskSource:
  * @INF_TASK_SOURCE_MISSING: the task takes an input file, but the arguments name none
- * @INF_TASK_SOURCE_STDIN: the arguments name "-" as the input file
+ * @INF_TASK_SOURCE_STDIN: the arguments name "-" as the input file, or as a file with a prefix
  * @INF_TASK_SOURCE_FILE: the arguments name a file, or have a word that belongs to no option
  * @INF_TASK_SOURCE_OTHER: an option rules out an input file, or the task takes no input
  * @INF_TASK_SOURCE_UNKNOWN: the arguments have an option that the task's description does not list
@@ -81,6 +85,10 @@ extern const char *const inf_task_parameter_type_names[];
 
 InfTask *inf_task_find (const GPtrArray *tasks, const char *name);
 const InfTaskParameter *inf_task_find_parameter (const InfTask *task, const char *name);
+gboolean inf_task_parameter_has_option (const InfTaskParameter *parameter, const char *option);
+const char *inf_task_parameter_get_file (const InfTaskParameter *parameter, const char *value);
+gboolean inf_task_has_side_effects (const InfTask *task, char **args);
+gboolean inf_task_names_file (const InfTask *task, char **args, const char *name);
 InfTaskSource inf_task_find_source (const InfTask *task, char **args);
 char **inf_task_add_input (const InfTask *task, char **args, const char *name);
 

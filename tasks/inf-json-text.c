@@ -2,8 +2,8 @@
 
 /* Returns the length of the UTF-8 character at @text (RFC 3629, section 4), or 0 if it is
  * invalid. */
-static size_t
-character_bytes (const unsigned char *text, size_t size_bytes)
+size_t
+inf_utf8_get_character_bytes (const unsigned char *text, size_t size_bytes)
 {
   unsigned char first = text[0], low = 0x80, high = 0xbf;
   size_t length = first < 0x80 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
@@ -39,7 +39,7 @@ inf_json_write_string (FILE *file, const char *text, size_t size_bytes)
   putc_unlocked ('"', file);
   while (size_bytes > 0)
     {
-      size_t length = character_bytes (bytes, size_bytes);
+      size_t length = inf_utf8_get_character_bytes (bytes, size_bytes);
 
       if (*bytes < 0x20 || *bytes == 0x7f)
         fprintf (file, "\\u%04x", *bytes);

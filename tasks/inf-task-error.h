@@ -3,13 +3,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The exit status of a task, which mpiexec passes on. 65 and 74 are EX_DATAERR and EX_IOERR from
- * sysexits.h. */
+/* The exit status of a task, which mpiexec passes on. 65, 69 and 74 are EX_DATAERR,
+ * EX_UNAVAILABLE and EX_IOERR from sysexits.h. */
 typedef enum
 {
   INF_TASK_OK = 0,
   INF_TASK_USAGE = 2,
   INF_TASK_BAD_DATA = 65,
+  INF_TASK_UNAVAILABLE = 69,
   INF_TASK_IO = 74,
 } InfTaskStatus;
 

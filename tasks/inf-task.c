@@ -42,7 +42,9 @@ inf_task_start (InfTask *task, const char *name, int *argc, char ***argv)
 {
   MPI_Init (argc, argv);
   inf_output_file_discard_all_on_signals ();
-  *task = (InfTask){ .name = name, .comm = MPI_COMM_WORLD };
+  *task = (InfTask){ .name = name,
+                     .comm = MPI_COMM_WORLD,
+                     .is_on_grid = getenv ("INFINITY_HOST") != NULL };
   find_host (task->host);
   MPI_Comm_rank (task->comm, &task->rank);
   MPI_Comm_size (task->comm, &task->n_ranks);
@@ -96,6 +98,13 @@ inf_task_elapsed_s (const InfTask *task)
   return MPI_Wtime () - task->started_s;
 }
 
+/* Without Infinity, nothing would remove the "@infinity" lines from the data. */
+static bool
+prints_reports (const InfTask *task)
+{
+  return task->rank == 0 && (task->is_on_grid || !task->prints_data);
+}
+
 /**
  * inf_task_progress:
  * @fraction: the completed part of the work, from 0 to 1
@@ -114,7 +123,7 @@ inf_task_progress (const InfTask *task, double fraction, const char *text)
 InfTaskPhase
 inf_task_begin_phase (const InfTask *task, double from, double to, const char *text)
 {
-  InfTaskPhase phase = { .is_shown = task->rank == 0, .text = text, .from = from, .to = to };
+  InfTaskPhase phase = { .is_shown = prints_reports (task), .text = text, .from = from, .to = to };
 
   inf_task_phase_print (&phase, from);
   return phase;
@@ -130,7 +139,7 @@ inf_task_begin_phase (const InfTask *task, double from, double to, const char *t
 void
 inf_task_answer (const InfTask *task, const char *value, const char *label)
 {
-  if (task->rank == 0)
+  if (prints_reports (task))
     printf ("@infinity answer %s %s\n", value, label);
 }
 
@@ -138,13 +147,23 @@ inf_task_answer (const InfTask *task, const char *value, const char *label)
  * inf_task_summarize:
  *
  * Prints the one-line summary @text on rank 0: once as an "@infinity summary" line for Infinity to
- * display, and once as plain text.
+ * display, and once as plain text. That goes to standard error if the task prints data.
  */
 void
 inf_task_summarize (const InfTask *task, const char *text)
 {
-  if (task->rank != 0)
-    return;
-  printf ("@infinity summary %s\n%s: %s\n", text, task->name, text);
+  if (prints_reports (task))
+    printf ("@infinity summary %s\n", text);
+  if (task->rank == 0)
+    fprintf (task->prints_data ? stderr : stdout, "%s: %s\n", task->name, text);
+  fflush (stdout);
+}
+
+/* Tells Infinity that the rest of standard output is data, even lines that look like reports. */
+void
+inf_task_begin_data (const InfTask *task)
+{
+  if (prints_reports (task))
+    puts ("@infinity raw");
   fflush (stdout);
 }

@@ -17,6 +17,8 @@ typedef struct
   int rank;
   int n_ranks;
   double started_s; /* MPI_Wtime() after MPI started */
+  bool is_on_grid;  /* whether Infinity runs the task, rather than plain mpiexec */
+  bool prints_data; /* whether standard output is reserved for data; set by the task */
 } InfTask;
 
 bool inf_task_is_first_process (void);
@@ -29,3 +31,4 @@ void inf_task_progress (const InfTask *task, double fraction, const char *text);
 InfTaskPhase inf_task_begin_phase (const InfTask *task, double from, double to, const char *text);
 void inf_task_answer (const InfTask *task, const char *value, const char *label);
 void inf_task_summarize (const InfTask *task, const char *text);
+void inf_task_begin_data (const InfTask *task);

@@ -1,22 +1,23 @@
 #include "config.h"
+#include "tasks/fetch/inf-body-printer.h"
 #include "tasks/fetch/inf-fetch-dispatcher.h"
 #include "tasks/fetch/inf-fetch-messages.h"
 #include "tasks/fetch/inf-fetch-output.h"
 #include "tasks/fetch/inf-fetcher.h"
+#include "tasks/fetch/inf-file-names.h"
+#include "tasks/inf-input-file.h"
 #include "tasks/inf-task-memory.h"
 
-#include <ctype.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <locale.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 /* The longest that a rank waits for its HTTP transfers before it polls for MPI messages. The
  * wait grows to this limit while the rank is idle. */
 #define MAX_WAIT_MS 10
+/* The most failed URLs that are listed on standard error. */
+#define MAX_LISTED 10
 
 /* The state of this rank's worker. */
 typedef struct
@@ -31,36 +32,6 @@ typedef struct
   MPI_Request request;
 } Worker;
 
-/* Returns the NUL-terminated contents of a file or pipe (transfer full). On failure, sets @error
- * and returns an empty string. */
-static char *
-read_all (const char *path, size_t *ret_size_bytes, InfTaskError *error)
-{
-  int fd = strcmp (path, "-") == 0 ? dup (STDIN_FILENO) : open (path, O_RDONLY | O_CLOEXEC);
-  size_t size_bytes = 0, capacity = 1 << 16;
-  char *text = inf_task_alloc (capacity, 1);
-  ssize_t n = fd < 0 ? -1 : 1;
-
-  while (n > 0 || (n < 0 && fd >= 0 && errno == EINTR))
-    {
-      if (size_bytes + 1 == capacity)
-        text = inf_task_realloc (text, capacity *= 2, 1);
-      n = read (fd, text + size_bytes, capacity - 1 - size_bytes);
-      size_bytes += n > 0 ? (size_t)n : 0;
-    }
-  if (n < 0)
-    {
-      inf_task_error_set (error, INF_TASK_IO, "cannot read input '%.380s': %s", path,
-                          strerror (errno));
-      size_bytes = 0;
-    }
-  if (fd >= 0)
-    close (fd);
-  text[size_bytes] = '\0';
-  *ret_size_bytes = size_bytes;
-  return text;
-}
-
 /* Fills @list from the arguments and the input file, on rank 0. Returns the buffer that @list
  * points into (transfer full), or NULL. */
 static char *
@@ -74,21 +45,47 @@ read_list (const InfFetchOptions *options, InfFetchList *list, InfTaskError *err
       {
         size_t length = strcspn (c, " \t\r\n");
 
-        if (length > 0 && !inf_fetch_list_add (list, c, length, error))
-          return NULL;
+        if (length > 0)
+          inf_fetch_list_add (list, c, length);
         c += length + (c[length] != '\0');
       }
-  if (options->input)
-    {
-      text = read_all (options->input, &size_bytes, error);
-      if (error->status == INF_TASK_OK)
-        inf_fetch_list_add_lines (list, options->input, text, size_bytes, error);
-    }
+  if (options->input && (text = inf_input_file_read (options->input, SIZE_MAX, &size_bytes, error)))
+    inf_fetch_list_add_lines (list, text, size_bytes);
+  if (list->n_urls == 0 && options->input && strcmp (options->input, "-") != 0)
+    inf_task_error_set (error, INF_TASK_BAD_DATA, "'%.256s' contains no URLs", options->input);
   if (list->n_urls == 0)
-    inf_task_error_set (error, INF_TASK_BAD_DATA,
-                        "%.256s, line 1: expected at least one URL, found none",
-                        options->input ? options->input : "the arguments");
+    inf_task_error_set (error, INF_TASK_USAGE,
+                        "no URLs given; pass them as arguments, on standard input, or in a file "
+                        "with '--input'");
+  if (options->to_files)
+    inf_file_names_assign (list);
   return text;
+}
+
+/* Gives all ranks the @bytes of rank 0. Collective. */
+static void
+broadcast (const InfTask *task, InfFetchBytes *bytes)
+{
+  uint64_t size_bytes = bytes->size_bytes;
+
+  MPI_Bcast (&size_bytes, 1, MPI_UINT64_T, 0, task->comm);
+  if (task->rank > 0)
+    *bytes = (InfFetchBytes){ inf_task_alloc ((size_t)size_bytes + 1, 1), (size_t)size_bytes };
+  MPI_Bcast (bytes->data, (int)size_bytes + 1, MPI_BYTE, 0, task->comm);
+}
+
+/* Reads the headers and the data on rank 0, which has the files and standard input. Collective. */
+static bool
+prepare_request (const InfTask *task, InfFetchRequest *request, InfTaskError *error)
+{
+  if (task->rank == 0)
+    inf_fetch_request_read (request, error);
+  if (!inf_task_agree (task, error))
+    return false;
+  broadcast (task, &request->header_lines);
+  broadcast (task, &request->body);
+  inf_fetch_request_build (request);
+  return true;
 }
 
 /* Receives one batch of URLs from rank 0. Returns whether a message had arrived. */
@@ -107,10 +104,10 @@ receive_work (Worker *self)
   message = inf_task_alloc ((size_t)n + 1, 1);
   MPI_Recv (message, n, MPI_BYTE, 0, INF_FETCH_TAG_WORK, self->task->comm, MPI_STATUS_IGNORE);
   self->is_over = n == 0;
-  for (size_t at = 0; at < (size_t)n; at += sizeof work + work.length)
+  for (size_t at = 0; at < (size_t)n; at += sizeof work + work.length + work.name_length)
     {
       memcpy (&work, message + at, sizeof work);
-      inf_fetcher_add (self->fetcher, message + at + sizeof work, work.length, work.site);
+      inf_fetcher_add (self->fetcher, &work, message + at + sizeof work);
     }
   free (message);
   return true;
@@ -174,23 +171,84 @@ fetch_all (Worker *self, InfFetchDispatcher *dispatcher, InfFetchOutput *output,
   MPI_Wait (&self->request, MPI_STATUS_IGNORE);
 }
 
-/* Prints the totals of all ranks. Collective. */
-static void
-summarize (const InfTask *task, const InfFetcher *fetcher, const char *path)
+/* Adds up the totals of all ranks on rank 0, and lists the first failures there. Collective. */
+static InfFetchTotals
+gather_totals (const InfTask *task, const InfFetchTotals *own)
 {
-  const InfFetchTotals *own = inf_fetcher_get_totals (fetcher);
-  uint64_t totals[3] = { own->n_responses, own->n_failed, own->n_body_bytes }, all[3] = { 0 };
+  size_t n_ranks = task->rank == 0 ? (size_t)task->n_ranks : 0, n_listed = 0;
+  InfFetchTotals *all = inf_task_alloc (n_ranks + 1, sizeof *all), sum = { 0 };
+
+  MPI_Gather (own, sizeof *own, MPI_BYTE, all, sizeof *own, MPI_BYTE, 0, task->comm);
+  for (size_t i = 0; i < n_ranks; i++)
+    {
+      sum.n_fetched += all[i].n_fetched;
+      sum.n_failed += all[i].n_failed;
+      sum.n_body_bytes += all[i].n_body_bytes;
+      for (size_t j = 0; j < all[i].n_failed && j < INF_FETCH_TOTALS_MAX_FAILURES; j++)
+        if (n_listed++ < MAX_LISTED)
+          fprintf (stderr, "%s: %.*s\n", task->name, (int)sizeof all[i].failures[j] - 1,
+                   all[i].failures[j]);
+    }
+  free (all);
+  return sum;
+}
+
+/* Prints the summary, or sets @error on all ranks if no URL was fetched. Collective. */
+static bool
+summarize (const InfTask *task, const InfFetcher *fetcher, const InfFetchOutput *output,
+           InfTaskError *error)
+{
+  InfFetchTotals sum = gather_totals (task, inf_fetcher_get_totals (fetcher));
   char text[256];
 
-  MPI_Reduce (totals, all, 3, MPI_UINT64_T, MPI_SUM, 0, task->comm);
-  snprintf (text, sizeof text, "%" PRIu64, all[0]);
+  if (task->rank == 0 && sum.n_fetched + output->n_reused == 0)
+    inf_task_error_set (error, INF_TASK_UNAVAILABLE, "no URL was fetched; see %s", output->path);
+  if (!inf_task_agree (task, error))
+    return false;
+  snprintf (text, sizeof text, "%" PRIu64, sum.n_fetched);
   inf_task_answer (task, text, "Responses received");
   snprintf (text, sizeof text,
             "fetched %" PRIu64 " URL%s on %d rank%s in %.4f s: %" PRIu64 " bytes, %" PRIu64
             " failed, see %s",
-            all[0] + all[1], all[0] + all[1] == 1 ? "" : "s", task->n_ranks,
-            task->n_ranks == 1 ? "" : "s", inf_task_elapsed_s (task), all[2], all[1], path);
+            sum.n_fetched, sum.n_fetched == 1 ? "" : "s", task->n_ranks,
+            task->n_ranks == 1 ? "" : "s", inf_task_elapsed_s (task), sum.n_body_bytes,
+            sum.n_failed, output->path);
   inf_task_summarize (task, text);
+  return true;
+}
+
+/* Fetches @list, which only rank 0 has, and reports the results. Collective. */
+static void
+fetch_list (const InfTask *task, const InfFetchRequest *request, InfFetchList *list,
+            InfFetchOutput *output, InfTaskError *error)
+{
+  const InfFetchOptions *options = request->options;
+  Worker worker = { .task = task, .request = MPI_REQUEST_NULL };
+  InfFetchDispatcher *dispatcher = NULL;
+  InfBodyStore store;
+
+  inf_body_store_init (&store, options);
+  worker.fetcher = inf_fetcher_new (options, request, &store, task->rank, task->host, output->stem,
+                                    output->lines, error);
+  for (size_t i = 0; i < list->n_urls; i++)
+    if (list->urls[i].is_malformed && !list->urls[i].is_done)
+      inf_fetcher_reject (worker.fetcher, list->urls[i].text, list->urls[i].length);
+  if (error->status == INF_TASK_OK)
+    inf_fetch_output_flush (output, error);
+  if (inf_task_agree (task, error))
+    {
+      if (task->rank == 0)
+        dispatcher = inf_fetch_dispatcher_new (task, options, list);
+      fetch_all (&worker, dispatcher, output, error);
+      if (inf_task_agree (task, error) && inf_fetch_output_join (output, task, error)
+          && summarize (task, worker.fetcher, output, error) && options->to_stdout)
+        inf_body_printer_print (task, &store, list->n_urls, error);
+    }
+  if (dispatcher)
+    inf_fetch_dispatcher_free (dispatcher);
+  inf_fetcher_free (worker.fetcher);
+  inf_body_store_clear (&store);
+  free (worker.message);
 }
 
 static void
@@ -198,30 +256,16 @@ fetch_and_report (const InfTask *task, const InfFetchOptions *options, InfTaskEr
 {
   InfFetchList list = { .urls = NULL };
   InfFetchOutput output = { .fd = -1 };
-  Worker worker = { .task = task, .request = MPI_REQUEST_NULL };
-  InfFetchDispatcher *dispatcher = NULL;
-  char *text = task->rank == 0 ? read_list (options, &list, error) : NULL;
+  InfFetchRequest request = { .options = options, .is_on_grid = task->is_on_grid };
+  char *text = NULL;
 
-  if (inf_task_agree (task, error)
-      && inf_fetch_output_open (&output, task, &list, options->resume, options->n_resume, error))
-    {
-      worker.fetcher
-          = inf_fetcher_new (options, task->rank, task->host, output.stem, output.lines, error);
-      if (inf_task_agree (task, error))
-        {
-          if (task->rank == 0)
-            dispatcher = inf_fetch_dispatcher_new (task, options, &list);
-          fetch_all (&worker, dispatcher, &output, error);
-          if (inf_task_agree (task, error) && inf_fetch_output_join (&output, task, error))
-            summarize (task, worker.fetcher, output.path);
-        }
-      inf_fetcher_free (worker.fetcher);
-    }
-  if (dispatcher)
-    inf_fetch_dispatcher_free (dispatcher);
+  if (prepare_request (task, &request, error) && task->rank == 0)
+    text = read_list (options, &list, error);
+  if (inf_task_agree (task, error) && inf_fetch_output_open (&output, task, &list, options, error))
+    fetch_list (task, &request, &list, &output, error);
   inf_fetch_output_close (&output);
+  inf_fetch_request_clear (&request);
   inf_fetch_list_clear (&list);
-  free (worker.message);
   free (text);
 }
 
@@ -245,6 +289,7 @@ main (int argc, char **argv)
   else
     {
       inf_task_start (&task, "taskfetch", &argc, &argv);
+      task.prints_data = options.to_stdout;
       if (error.status == INF_TASK_OK)
         fetch_and_report (&task, &options, &error);
       status = inf_task_finish (&task, &error);

@@ -171,7 +171,10 @@ find_task_source (const InfTask *task, const InfJobSpec *spec)
   InfTaskSource source = inf_task_find_source (task, spec->args);
 
   /* If the task's arguments name no input, infinityd uses the --input file. */
-  return source == INF_TASK_SOURCE_MISSING && spec->inputs->len > 0 ? INF_TASK_SOURCE_FILE : source;
+  for (guint i = 0; source == INF_TASK_SOURCE_MISSING && i < spec->inputs->len; i++)
+    if (!inf_task_names_file (task, spec->args, ((InfJobInput *)spec->inputs->pdata[i])->name))
+      return INF_TASK_SOURCE_FILE;
+  return source;
 }
 
 /* Passes redirected standard input to a task that has no other input. A terminal is passed only

@@ -93,29 +93,14 @@ inf_job_inputs_add (InfJobSpec *spec, char **given, const char *top, GError **er
   return TRUE;
 }
 
-/* The kind of a built-in task's option, according to the task's entry in Jobs1.ListTasks. */
-typedef enum
-{
-  OPTION_UNKNOWN,
-  OPTION_ALONE, /* takes no value */
-  OPTION_VALUE,
-  OPTION_FILE,
-} OptionKind;
-
-static OptionKind
+/* Returns: (nullable): the parameter of @task that has the long or short @option */
+static const InfTaskParameter *
 find_option (const InfTask *task, const char *option)
 {
   for (guint i = 0; i < task->parameters->len; i++)
-    {
-      const InfTaskParameter *parameter = task->parameters->pdata[i];
-
-      if (!g_str_equal (parameter->option, option))
-        continue;
-      if (parameter->type == INF_TASK_FILE)
-        return OPTION_FILE;
-      return parameter->type == INF_TASK_BOOLEAN ? OPTION_ALONE : OPTION_VALUE;
-    }
-  return OPTION_UNKNOWN;
+    if (inf_task_parameter_has_option (task->parameters->pdata[i], option))
+      return task->parameters->pdata[i];
+  return NULL;
 }
 
 /* Checks whether @task treats positional arguments as files: it has a file parameter and no
@@ -150,37 +135,56 @@ send_file (InfJobSpec *spec, char **argument, int offset, GError **error)
   return TRUE;
 }
 
-/* The task's description does not list short options, so an argument after a short option counts
+/* Sends the file, if any, that the value of @parameter names. The value starts at @offset. */
+static gboolean
+send_value (InfJobSpec *spec, const InfTaskParameter *parameter, char **argument, gsize offset,
+            GError **error)
+{
+  const char *file = inf_task_parameter_get_file (parameter, *argument + offset);
+
+  return !file || send_file (spec, argument, (int)(file - *argument), error);
+}
+
+/* The task's description need not list short options, so an argument after an unknown option counts
  * as a file if such a file exists. */
 static gboolean
 send_files (InfJobSpec *spec, const InfTask *task, char **arguments, GError **error)
 {
-  gboolean takes_bare = takes_bare_file (task);
-  OptionKind before = OPTION_ALONE; /* the kind of the previous argument */
+  gboolean takes_bare = takes_bare_file (task), follows_unknown = FALSE;
 
   for (; *arguments; arguments++)
     {
       const char *word = *arguments;
-      gboolean has_value = *word == '-' && strchr (word, '=');
-      g_autofree char *option = has_value ? g_strndup (word, strcspn (word, "=")) : g_strdup (word);
-      gboolean is_option
-          = *word == '-' && word[1] && before != OPTION_VALUE && before != OPTION_FILE;
-      OptionKind kind = is_option ? find_option (task, option) : OPTION_ALONE;
-      gboolean is_file = is_option ? has_value && kind == OPTION_FILE
-                                   : before == OPTION_FILE || (before == OPTION_ALONE && takes_bare)
-                                         || (before == OPTION_UNKNOWN
-                                             && g_file_test (word, G_FILE_TEST_IS_REGULAR));
 
-      if (is_option && kind == OPTION_UNKNOWN && inf_job_options_has (option))
+      if (*word != '-' || !word[1])
+        {
+          if ((follows_unknown ? g_file_test (word, G_FILE_TEST_IS_REGULAR) : takes_bare)
+              && !send_file (spec, arguments, 0, error))
+            return FALSE;
+          follows_unknown = FALSE;
+          continue;
+        }
+
+      gsize length = strcspn (word, "=");
+      g_autofree char *option = g_strndup (word, length);
+      const InfTaskParameter *parameter = find_option (task, option);
+      gsize offset = word[length] ? length + 1 : 0;
+
+      if (!parameter && inf_job_options_has (option))
         {
           g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
                        "arguments after '%s' are passed to the task; write %s before %s",
                        spec->program, option, spec->program);
           return FALSE;
         }
-      if (is_file && !send_file (spec, arguments, is_option ? (int)strlen (option) + 1 : 0, error))
+      if (!parameter && word[1] != '-'
+          && (parameter = find_option (task, (char[]){ '-', word[1], '\0' })))
+        offset = 2;
+      follows_unknown = !parameter && offset == 0;
+      if (!parameter || parameter->type == INF_TASK_BOOLEAN || (offset == 0 && !arguments[1]))
+        continue;
+      if (!send_value (spec, parameter, offset > 0 ? arguments : ++arguments, offset, error))
         return FALSE;
-      before = has_value ? OPTION_ALONE : kind;
     }
   return TRUE;
 }
@@ -207,7 +211,7 @@ inf_job_inputs_add_task_files (InfJobSpec *spec, const InfTask *task, GError **e
 gboolean
 inf_job_inputs_is_task_help (const InfTask *task, char **arguments)
 {
-  return find_option (task, "--help") == OPTION_UNKNOWN
+  return !find_option (task, "--help")
          && (g_strv_contains ((const char *const *)arguments, "--help")
              || g_strv_contains ((const char *const *)arguments, "-h"));
 }

@@ -112,7 +112,8 @@ on_draft_edited (InfClientSubmit *self)
   if (!self->planner)
     return;
   self->runs_when_planned = FALSE;
-  inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft));
+  inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft),
+                           inf_job_draft_get_task (self->draft));
   update_software (self);
   if (!problem)
     return;

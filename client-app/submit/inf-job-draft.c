@@ -154,9 +154,11 @@ write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GStrvBuil
     }
   if (parameter->type == INF_TASK_FILE && parameter != inf_job_draft_get_task (self)->input)
     {
+      g_autofree char *name = g_path_get_basename (text);
+
+      inf_job_spec_add_input (spec, name, text);
       g_free (argument);
-      argument = g_path_get_basename (text);
-      inf_job_spec_add_input (spec, argument, text);
+      argument = g_strconcat (parameter->file_prefix, name, NULL);
     }
   if (*parameter->option)
     g_strv_builder_add (args, parameter->option);
@@ -566,38 +568,50 @@ read_id (InfJobDraft *self, const InfJobSpec *spec)
   return g_strdup ("own");
 }
 
-/* Returns how many of @args set @parameter. */
+/* Returns how many of @args are the option of @parameter and its value, or 0. */
 static guint
-read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, char **args)
+match_parameter (const InfTaskParameter *parameter, char **args, const char **ret_value)
 {
-  gsize length = strlen (parameter->option);
-  const char *rest = args[0] + length, *value;
-  guint n_used = 1;
+  gboolean is_short
+      = *parameter->short_option && g_str_has_prefix (args[0], parameter->short_option);
+  const char *option = is_short ? parameter->short_option : parameter->option;
 
-  if (!g_str_has_prefix (args[0], parameter->option))
+  if (!g_str_has_prefix (args[0], option))
     return 0;
-  if (length == 0)
-    value = *rest == '-' || g_hash_table_contains (self->values, parameter->id) ? NULL : rest;
+  const char *rest = args[0] + strlen (option);
+  if (!*option)
+    *ret_value = *rest == '-' ? NULL : rest;
   else if (parameter->type == INF_TASK_BOOLEAN)
-    value = *rest ? NULL : "true";
+    *ret_value = *rest ? NULL : "true";
   else if (*rest)
-    value = *rest == '=' ? rest + 1 : NULL;
+    *ret_value = is_short ? rest : *rest == '=' ? rest + 1 : NULL;
   else
-    value = args[n_used++];
-  if (!value)
-    return 0;
-  if (parameter->type != INF_TASK_FILE || parameter == inf_job_draft_get_task (self)->input)
+    return (*ret_value = args[1]) ? 2 : 0;
+  return *ret_value ? 1 : 0;
+}
+
+/* Returns whether the field of @parameter took the argument @value. A field takes only the first
+ * value of a repeated option. */
+static gboolean
+read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, const char *value)
+{
+  const char *file = inf_task_parameter_get_file (parameter, value);
+
+  if (g_hash_table_contains (self->values, parameter->id)
+      || (parameter->type == INF_TASK_FILE) != (file != NULL))
+    return FALSE;
+  if (!file || parameter == inf_job_draft_get_task (self)->input)
     {
       set_value (self, parameter->id, value);
-      return n_used;
+      return TRUE;
     }
   /* An argument alone must never cause a file to be sent; only inputs are reviewed. */
-  InfInputFile *input = find_input (self, NULL, value);
+  InfInputFile *input = find_input (self, NULL, file);
   if (!input)
-    return 0;
+    return FALSE;
   set_value (self, parameter->id, input->path);
   remove_input (self, input);
-  return n_used;
+  return TRUE;
 }
 
 /* Moves the arguments that belong to a parameter of @task to its field. */
@@ -609,13 +623,20 @@ read_task_arguments (InfJobDraft *self, const InfTask *task, const InfJobSpec *s
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("as"));
   for (char **next = spec->args; *next;)
     {
-      guint n_used = 0;
+      gboolean is_taken = FALSE;
+      guint n_words = 1;
 
-      for (guint i = 0; n_used == 0 && i < task->parameters->len; i++)
-        n_used = read_parameter (self, task->parameters->pdata[i], next);
-      if (n_used == 0)
-        g_variant_builder_add (&builder, "s", *next);
-      next += MAX (n_used, 1);
+      for (guint i = 0; !is_taken && i < task->parameters->len; i++)
+        {
+          const char *value;
+          guint n_matched = match_parameter (task->parameters->pdata[i], next, &value);
+
+          n_words = MAX (n_words, n_matched);
+          is_taken = n_matched > 0 && read_parameter (self, task->parameters->pdata[i], value);
+        }
+      for (; n_words > 0; n_words--, next++)
+        if (!is_taken)
+          g_variant_builder_add (&builder, "s", *next);
     }
   g_autoptr (GVariant) others = g_variant_ref_sink (g_variant_builder_end (&builder));
   g_autofree char *text
@@ -661,18 +682,18 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
       append_input (self, input->name ?: "", input->path ?: "");
     }
 
+  const InfTask *task = inf_job_draft_get_task (self);
   /* Without a number of processes, omitted counts mean 1, as on the command line. */
   if (spec->ranks == 0 && inf_host_slots_count ((const char *const *)spec->hosts) == 0)
     {
       if (!spec->all_slots && spec->slots == 0)
         set_value (self, "slots", "1");
-      if (!spec->has_nodes && !spec->hosts[0])
+      if (!spec->has_nodes && !spec->hosts[0] && !(task && task->uses_all_nodes))
         set_value (self, "nodes", "1");
     }
   /* The form shows this only for the user's own program, which must not inherit it. */
   if (!g_str_equal (self->id, "own"))
     g_hash_table_remove (self->values, "no-software");
-  const InfTask *task = inf_job_draft_get_task (self);
   if (task)
     {
       read_task_arguments (self, task, spec);

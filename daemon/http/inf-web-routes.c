@@ -128,9 +128,10 @@ send_new_job (InfOp *op, GVariant *job)
  * token's holder can send any of the user's files as an input, so software paths are not
  * restricted either. */
 static gboolean
-complete_spec (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error)
+complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
 {
   static const char *const empty[] = { NULL };
+  const InfTaskCatalog *tasks = inf_node_get_tasks (node);
   g_autoptr (GError) missing = NULL;
 
   if (inf_activation_is_used (spec) && !inf_task_catalog_find (tasks, spec->program))
@@ -142,14 +143,13 @@ complete_spec (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error)
                               "%s; set 'no-software' for a program that is installed on the hosts",
                               missing->message);
     }
-  return inf_job_spec_complete (spec, tasks, error);
+  return inf_ops_complete_spec (node, spec, error);
 }
 
 static void
 submit (InfOp *op, InfJobSpec *spec, GError **error)
 {
-  if (inf_node_ensure_grid (op->node, error)
-      && complete_spec (spec, inf_node_get_tasks (op->node), error))
+  if (inf_node_ensure_grid (op->node, error) && complete_spec (op->node, spec, error))
     inf_ops_submit (op, spec, NULL, "", inf_view_describe_job, error);
 }
 

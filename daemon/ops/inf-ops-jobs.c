@@ -10,6 +10,24 @@
 #define MAX_LISTED 1000
 #define JOBS_PER_BATCH 20
 
+/* Like inf_job_spec_complete(), with the defaults that depend on the grid, which @node must have.
+ */
+gboolean
+inf_ops_complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
+{
+  gboolean wants_all = inf_job_spec_wants_all_nodes (spec, inf_node_get_tasks (node));
+
+  if (!inf_job_spec_complete (spec, inf_node_get_tasks (node), error))
+    return FALSE;
+  if (wants_all)
+    {
+      guint n_hosts = inf_job_queue_count_hosts (inf_node_get_jobs (node), spec);
+
+      spec->nodes = CLAMP (n_hosts, 1, INF_JOB_SPEC_MAX_NODES);
+    }
+  return TRUE;
+}
+
 /* Decodes a job spec and fills in its defaults. A node without a grid creates its own.
  *
  * Returns: (transfer full) (nullable): the spec */
@@ -20,7 +38,7 @@ inf_ops_read_spec (InfNode *node, GVariant *dictionary, GError **error)
 
   if (inf_node_ensure_grid (node, error)
       && (spec = inf_job_spec_from_dictionary (dictionary, error))
-      && inf_job_spec_complete (spec, inf_node_get_tasks (node), error))
+      && inf_ops_complete_spec (node, spec, error))
     return g_steal_pointer (&spec);
   return NULL;
 }

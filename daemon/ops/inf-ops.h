@@ -61,6 +61,7 @@ GVariant *inf_ops_read_lease_log (InfNode *node, const char *prefix, guint64 off
 
 typedef GVariant *(*InfDescribeJobFunc) (InfNode *node, InfJob *job, GPtrArray *skipped);
 
+gboolean inf_ops_complete_spec (InfNode *node, InfJobSpec *spec, GError **error);
 InfJobSpec *inf_ops_read_spec (InfNode *node, GVariant *dictionary, GError **error);
 GVariant *inf_ops_plan (InfNode *node, GVariant *dictionary, GError **error);
 void inf_ops_preview (InfOp *op, GVariant *dictionary, const char *copy_id, GError **error);

@@ -145,29 +145,81 @@ log_request (InfProxy *self, const InfProxyRequest *request, const GError *error
 }
 
 static gboolean
-check_port (InfProxy *self, const InfProxyRequest *request, GError **error)
+is_port_allowed (InfProxy *self, const InfProxyRequest *request)
 {
   g_autofree char *port = g_strdup_printf ("%u", request->port);
 
-  if (request->is_tunnel ? inf_name_list_has (self->policy.ports, port)
-                         : request->port == HTTP_PORT || request->port >= FIRST_FREE_PORT)
+  return request->is_tunnel ? inf_name_list_has (self->policy.ports, port)
+                            : request->port == HTTP_PORT || request->port >= FIRST_FREE_PORT;
+}
+
+/* Returns whether the host of @request is local, as far as that is known without a lookup. */
+static gboolean
+is_plainly_local (const InfProxyRequest *request)
+{
+  const struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST };
+  struct addrinfo *found = NULL;
+  InfAddress address;
+
+  if (getaddrinfo (request->host, "80", &hints, &found) != 0)
+    return g_str_equal (request->host, "localhost");
+  gboolean is_local = inf_address_from_sockaddr (found->ai_addr, &address)
+                      && !inf_outside_address_is_global (&address);
+  freeaddrinfo (found);
+  return is_local;
+}
+
+/* Each option replaces a list, but jobs must not learn the names that are on it. */
+static void
+append_option (GString *text, const char *option, const char *list, const char *name)
+{
+  g_string_append_printf (text, " %s %s%s", option, *list ? "...," : "", name);
+}
+
+/* Refuses @request, and names all the options that the owner must set to allow it. */
+static gboolean
+deny (InfProxy *self, const InfProxyRequest *request, const char *reason, gboolean is_local,
+      GError **error)
+{
+  g_autoptr (GString) options = g_string_new (NULL);
+
+  if (!inf_name_list_has (self->policy.names, request->host))
+    append_option (options, "--internet", self->policy.names, request->host);
+  if ((is_local || is_plainly_local (request))
+      && !inf_name_list_has (self->policy.inside, request->host))
+    append_option (options, "--internet-inside", self->policy.inside, request->host);
+  if (!is_port_allowed (self, request))
+    g_string_append_printf (options, " --internet-ports %s%s%u", self->policy.ports,
+                            *self->policy.ports ? "," : "", request->port);
+  return inf_error_set (error, INF_ERROR_DENIED,
+                        "%s; the host's owner can allow it with 'infinity host set%s'", reason,
+                        options->str);
+}
+
+static gboolean
+check_port (InfProxy *self, const InfProxyRequest *request, GError **error)
+{
+  if (is_port_allowed (self, request))
     return TRUE;
-  return inf_error_set (error, INF_ERROR_DENIED, "jobs may not connect to port %s%s", port,
-                        request->is_tunnel ? " with CONNECT" : "");
+  if (!request->is_tunnel)
+    return inf_error_set (error, INF_ERROR_DENIED,
+                          "jobs may not connect to port %u; plain HTTP may use only port %d and "
+                          "ports from %d",
+                          request->port, HTTP_PORT, FIRST_FREE_PORT);
+  g_autofree char *reason
+      = g_strdup_printf ("jobs may not connect to port %u with CONNECT", request->port);
+  return deny (self, request, reason, FALSE, error);
 }
 
 static gboolean
 check_name (InfProxy *self, const InfProxyRequest *request, GError **error)
 {
   if (!inf_name_list_has (self->job_names, request->host))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "the job did not request access to this name; add it to --allow-domains");
-  else if (!inf_name_list_has (self->policy.names, request->host))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "the owner of this machine does not allow access to this name");
-  else
-    return TRUE;
-  return FALSE;
+    return inf_error_set (error, INF_ERROR_DENIED,
+                          "the job did not request access to %s; add it to --allow-domains",
+                          request->host);
+  return inf_name_list_has (self->policy.names, request->host)
+         || deny (self, request, "the host does not allow access to this name", FALSE, error);
 }
 
 static gboolean
@@ -183,8 +235,8 @@ charge_attempt (const InfRelay *relay, GError **error)
 /* Checks that jobs may connect to @address. The error message omits the address, so that a job
  * cannot use the proxy to resolve internal names. */
 static gboolean
-check_route (InfProxy *self, const InfAddress *address, const InfOutsideRoute *route,
-             GError **error)
+check_route (InfProxy *self, const InfProxyRequest *request, const InfAddress *address,
+             const InfOutsideRoute *route, GError **error)
 {
   const char *reason;
 
@@ -192,9 +244,10 @@ check_route (InfProxy *self, const InfAddress *address, const InfOutsideRoute *r
   reason = inf_outside_address_get_denial_reason (address, route, (InfAddress *)self->members->data,
                                                   self->members->len);
   g_mutex_unlock (&self->mutex);
-  if (reason)
-    g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "the address %s", reason);
-  return !reason;
+  if (!reason)
+    return TRUE;
+  g_autofree char *text = g_strconcat ("the address ", reason, NULL);
+  return deny (self, request, text, TRUE, error);
 }
 
 static gboolean
@@ -207,7 +260,8 @@ check_address (InfProxy *self, const InfProxyRequest *request, const InfAddress 
 
   if (inf_name_list_has (self->policy.inside, request->host))
     return TRUE;
-  if (!inf_route_query (address, &route, error) || !check_route (self, address, &route, error))
+  if (!inf_route_query (address, &route, error)
+      || !check_route (self, request, address, &route, error))
     return FALSE;
   if (!inf_outside_address_find_translated (address, &translated))
     return TRUE;
@@ -215,7 +269,7 @@ check_address (InfProxy *self, const InfProxyRequest *request, const InfAddress 
    * and has no route to it, because that address may belong to a node of the grid. */
   if (inf_route_query (&translated, &direct, &local)
       || g_error_matches (local, G_IO_ERROR, G_IO_ERROR_NETWORK_UNREACHABLE))
-    return check_route (self, &translated, &direct, error);
+    return check_route (self, request, &translated, &direct, error);
   g_propagate_error (error, g_steal_pointer (&local));
   return FALSE;
 }

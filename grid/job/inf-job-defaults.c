@@ -127,7 +127,9 @@ connect_task_inputs (InfJobSpec *spec, const InfTask *task, GError **error)
 
       /* If a folder's contents are placed in the working directory, the argument may name any
        * file in it. */
-      if (is_top ? source == INF_TASK_SOURCE_FILE : is_input_used (spec, input))
+      if (is_top
+              ? source == INF_TASK_SOURCE_FILE
+              : is_input_used (spec, input) || inf_task_names_file (task, spec->args, input->name))
         continue;
       if (is_top || source != INF_TASK_SOURCE_MISSING)
         return inf_error_set (
@@ -152,6 +154,22 @@ convert_paths (const InfJobSpec *spec, char **entries, gboolean has_key)
 
       *entries = g_strdup_printf ("%.*s%s", key_length, old, job_path);
     }
+}
+
+/**
+ * inf_job_spec_wants_all_nodes:
+ * @spec: not completed yet
+ * @tasks: (nullable): the built-in tasks
+ *
+ * Returns: whether @spec leaves its size open, and its task defaults to all available nodes
+ */
+gboolean
+inf_job_spec_wants_all_nodes (const InfJobSpec *spec, const InfTaskCatalog *tasks)
+{
+  const InfTask *task = tasks ? inf_task_catalog_find (tasks, spec->program) : NULL;
+
+  return task && task->uses_all_nodes && (!spec->has_kind || spec->kind == INF_PROGRAM_BUILTIN)
+         && !spec->has_nodes && spec->ranks == 0 && !spec->hosts[0];
 }
 
 /**
@@ -187,7 +205,8 @@ inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **e
   complete_nodes_and_slots (spec);
   if (!spec->checkpoint_files[0] && task && task->checkpoint_files)
     inf_set_strv (&spec->checkpoint_files, g_strsplit (task->checkpoint_files, ";", 1));
-  if (!spec->has_retries && spec->checkpoint_files[0])
+  if (!spec->has_retries && spec->checkpoint_files[0]
+      && !(task && inf_task_has_side_effects (task, spec->args)))
     spec->retries = RETRIES_WITH_CHECKPOINT_FILES;
   spec->has_kind = spec->has_nodes = spec->has_slots = spec->has_retries = TRUE;
   spec->has_separate_folders = spec->separate_folders;

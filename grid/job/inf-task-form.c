@@ -104,6 +104,9 @@ read_parameter (const Form *form, const char *group, GError **error)
                              group);
   if (!g_regex_match_simple ("^(-[^\\s=]+)?\\z", parameter->option, 0, 0))
     return inf_field_reject (error, "[%s] has an invalid Option '%s'", group, parameter->option);
+  if (!g_regex_match_simple ("^(-[a-zA-Z])?\\z", parameter->short_option, 0, 0))
+    return inf_field_reject (error, "[%s] has an invalid ShortOption '%s'", group,
+                             parameter->short_option);
   return parameter->type != INF_TASK_BOOLEAN || require (form, group, "Option", error);
 }
 

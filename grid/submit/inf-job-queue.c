@@ -10,6 +10,7 @@
 #include "grid/submit/inf-job-log.h"
 #include "grid/submit/inf-job-snapshot.h"
 #include "grid/submit/inf-job-software.h"
+#include "grid/submit/plan/inf-job-planner.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -461,6 +462,13 @@ InfPlan *
 inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec)
 {
   return inf_dispatcher_plan (jobs->dispatcher, spec);
+}
+
+/* Returns: the number of nodes that could host @spec now */
+guint
+inf_job_queue_count_hosts (InfJobQueue *jobs, const InfJobSpec *spec)
+{
+  return inf_job_planner_count_hosts (jobs->context, spec);
 }
 
 /**

@@ -16,11 +16,14 @@
 /* The dispatcher's record of one rank. */
 typedef struct
 {
-  uint32_t n_assigned;
+  uint32_t n_assigned; /* unfinished URLs */
+  uint32_t n_total;    /* URLs assigned so far */
   InfFetchReport report;
   bool is_end_sent;
   MPI_Request request; /* tracks the last message sent to this rank */
+  bool is_idle;        /* that message has been sent, so @message can be filled again */
   char *message;
+  size_t size_bytes;
   size_t capacity;
 } Worker;
 
@@ -30,7 +33,8 @@ struct InfFetchDispatcher
   uint32_t concurrency;
   InfFetchList *list;
   Worker *workers;
-  int n_left; /* ranks that have not sent their final report */
+  Worker **takers; /* scratch space for assign_urls() */
+  int n_left;      /* ranks that have not sent their final report */
   bool must_stop;
   size_t n_urls;
   size_t n_finished;
@@ -70,67 +74,130 @@ receive_report (InfFetchDispatcher *self)
   return true;
 }
 
-/* Returns how many more URLs to send to @worker. A rank gets extra URLs so that it never waits
- * for messages, except near the end of the list, when extra URLs would leave other ranks idle. */
 static uint32_t
-count_wanted (const InfFetchDispatcher *self, const Worker *worker)
+count_busy (const Worker *worker)
 {
-  bool is_near_end = self->list->n_waiting < (size_t)self->task->n_ranks * 2 * self->concurrency;
-  uint32_t wanted = self->concurrency * (is_near_end ? 1 : 2);
-  uint32_t n_busy = worker->n_assigned - worker->report.n_delayed;
-
-  if (worker->n_assigned >= MAX_ASSIGNED_FACTOR * self->concurrency || n_busy >= wanted)
-    return 0;
-  return wanted - n_busy;
+  return worker->n_assigned - worker->report.n_delayed;
 }
 
-static size_t
-append (Worker *worker, size_t size_bytes, const InfFetchUrl *url)
+/* Returns whether @worker can take another URL. A rank gets extra URLs so that it never waits for
+ * messages, except near the end of the list, when extra URLs would leave other ranks idle. */
+static bool
+wants_url (const InfFetchDispatcher *self, const Worker *worker)
 {
-  InfFetchWork work = { url->site, url->length };
-  size_t needed = size_bytes + sizeof work + url->length;
+  bool is_near_end = self->list->n_waiting < (size_t)self->task->n_ranks * 2 * self->concurrency;
+
+  return worker->is_idle && worker->size_bytes < MAX_MESSAGE_BYTES
+         && worker->n_assigned < MAX_ASSIGNED_FACTOR * self->concurrency
+         && count_busy (worker) < self->concurrency * (is_near_end ? 1 : 2);
+}
+
+static void
+append (Worker *worker, const void *data, size_t size_bytes)
+{
+  size_t needed = worker->size_bytes + size_bytes;
 
   if (needed > worker->capacity)
     {
       worker->capacity = 2 * needed;
       worker->message = inf_task_realloc (worker->message, worker->capacity, 1);
     }
-  memcpy (worker->message + size_bytes, &work, sizeof work);
-  memcpy (worker->message + size_bytes + sizeof work, url->text, url->length);
-  return needed;
+  memcpy (worker->message + worker->size_bytes, data, size_bytes);
+  worker->size_bytes = needed;
 }
 
-/* Sends @rank more URLs, or the empty message that ends the run. Returns whether a message was
+/* Adds one URL to the next message for @worker. Returns false if there is none for it. */
+static bool
+assign_url (InfFetchDispatcher *self, Worker *worker)
+{
+  const InfFetchUrl *url = inf_fetch_list_take (self->list, (int)(worker - self->workers));
+
+  if (!url)
+    return false;
+  const char *name = url->file_name ? url->file_name : "";
+  InfFetchWork work = { .site = url->site,
+                        .index = (uint32_t)(url - self->list->urls),
+                        .length = url->length,
+                        .name_length = (uint32_t)strlen (name) };
+  append (worker, &work, sizeof work);
+  append (worker, url->text, work.length);
+  append (worker, name, work.name_length);
+  worker->n_assigned++;
+  worker->n_total++;
+  return true;
+}
+
+/* Orders by the current load, then by the work done so far, then by rank. */
+static int
+compare_load (const void *a, const void *b)
+{
+  const Worker *left = *(Worker *const *)a, *right = *(Worker *const *)b;
+
+  if (count_busy (left) != count_busy (right))
+    return count_busy (left) < count_busy (right) ? -1 : 1;
+  if (left->n_total != right->n_total)
+    return left->n_total < right->n_total ? -1 : 1;
+  return (left > right) - (left < right);
+}
+
+/* Assigns URLs one at a time, each to a rank with the lowest load. All ranks therefore get work
+ * even if the list is short, or if --per-host allows only a few requests at a time. */
+static void
+assign_urls (InfFetchDispatcher *self)
+{
+  size_t n_takers = 0;
+
+  for (int i = 0; i < self->task->n_ranks; i++)
+    if (wants_url (self, &self->workers[i]))
+      self->takers[n_takers++] = &self->workers[i];
+  qsort (self->takers, n_takers, sizeof *self->takers, compare_load);
+  while (n_takers > 0)
+    {
+      uint32_t lowest = count_busy (self->takers[0]);
+      size_t n_kept = 0;
+
+      for (size_t i = 0; i < n_takers; i++)
+        {
+          Worker *worker = self->takers[i];
+
+          if (count_busy (worker) > lowest
+              || (wants_url (self, worker) && assign_url (self, worker)))
+            self->takers[n_kept++] = worker;
+        }
+      n_takers = n_kept;
+    }
+}
+
+/* Sends the ranks more URLs, or the empty message that ends the run. Returns whether a message was
  * sent. */
 static bool
-send_work (InfFetchDispatcher *self, int rank)
+send_work (InfFetchDispatcher *self)
 {
-  Worker *worker = &self->workers[rank];
-  bool is_over = self->must_stop || self->n_finished == self->n_urls;
-  size_t size_bytes = 0;
-  int is_sent;
+  bool is_over = self->must_stop || self->n_finished == self->n_urls, has_sent = false;
 
-  if (worker->is_end_sent)
-    return false;
-  MPI_Test (&worker->request, &is_sent, MPI_STATUS_IGNORE);
-  if (!is_sent)
-    return false;
-  for (uint32_t n = is_over ? 0 : count_wanted (self, worker);
-       n > 0 && size_bytes < MAX_MESSAGE_BYTES; n--)
+  for (int i = 0; i < self->task->n_ranks; i++)
     {
-      const InfFetchUrl *url = inf_fetch_list_take (self->list, rank);
+      Worker *worker = &self->workers[i];
+      int is_sent;
 
-      if (!url)
-        break;
-      size_bytes = append (worker, size_bytes, url);
-      worker->n_assigned++;
+      MPI_Test (&worker->request, &is_sent, MPI_STATUS_IGNORE);
+      worker->is_idle = is_sent && !worker->is_end_sent;
+      worker->size_bytes = 0;
     }
-  if (size_bytes == 0 && !is_over)
-    return false;
-  worker->is_end_sent = is_over;
-  MPI_Isend (worker->message, (int)size_bytes, MPI_BYTE, rank, INF_FETCH_TAG_WORK, self->task->comm,
-             &worker->request);
-  return true;
+  if (!is_over && self->list->n_waiting > 0)
+    assign_urls (self);
+  for (int i = 0; i < self->task->n_ranks; i++)
+    {
+      Worker *worker = &self->workers[i];
+
+      if (!worker->is_idle || (worker->size_bytes == 0 && !is_over))
+        continue;
+      worker->is_end_sent = is_over;
+      MPI_Isend (worker->message, (int)worker->size_bytes, MPI_BYTE, i, INF_FETCH_TAG_WORK,
+                 self->task->comm, &worker->request);
+      has_sent = true;
+    }
+  return has_sent;
 }
 
 static void
@@ -158,8 +225,7 @@ inf_fetch_dispatcher_step (InfFetchDispatcher *self)
 
   while (receive_report (self))
     is_busy = true;
-  for (int i = 0; i < self->task->n_ranks; i++)
-    is_busy |= send_work (self, i);
+  is_busy |= send_work (self);
   report_progress (self);
   return is_busy;
 }
@@ -186,6 +252,7 @@ inf_fetch_dispatcher_new (const InfTask *task, const InfFetchOptions *options, I
                                 .concurrency = (uint32_t)options->concurrency,
                                 .list = list,
                                 .workers = inf_task_alloc ((size_t)task->n_ranks, sizeof (Worker)),
+                                .takers = inf_task_alloc ((size_t)task->n_ranks, sizeof (Worker *)),
                                 .n_left = task->n_ranks,
                                 .n_urls = list->n_waiting };
   for (int i = 0; i < task->n_ranks; i++)
@@ -203,6 +270,7 @@ inf_fetch_dispatcher_free (InfFetchDispatcher *self)
       free (self->workers[i].message);
     }
   free (self->workers);
+  free (self->takers);
   free (self->report);
   free (self);
 }

@@ -1,21 +1,70 @@
 #include "tasks/fetch/inf-fetch-line.h"
 
+#include "tasks/inf-json-text.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
+
+#define START "{\"url\": \""
+
+static void
+write_field (FILE *file, const char *key, const char *text)
+{
+  if (!text)
+    return;
+  fprintf (file, ", \"%s\": ", key);
+  inf_json_write_string (file, text, strlen (text));
+}
+
+/* Writes one line of fetch.jsonl. */
+void
+inf_fetch_line_write (const InfFetchLine *line, FILE *file)
+{
+  struct tm utc;
+  char time_text[32];
+
+  gmtime_r (&line->started.tv_sec, &utc);
+  strftime (time_text, sizeof time_text, "%Y-%m-%dT%H:%M:%S", &utc);
+  fputs_unlocked ("{\"url\": ", file);
+  inf_json_write_string (file, line->url, line->url_length);
+  write_field (file, "error", line->error);
+  if (!line->error)
+    {
+      fprintf (file, ", \"status\": %ld, \"bytes\": %" PRIu64, line->status, line->body_bytes);
+      write_field (file, "sha256", line->sha256);
+      write_field (file, "file", line->path);
+      fprintf (file, ", \"seconds\": {\"connect\": %.6f, \"first_byte\": %.6f, \"total\": %.6f}",
+               line->connect_s, line->first_byte_s, line->total_s);
+    }
+  write_field (file, "final_url", line->final_url);
+  fprintf (file, ", \"redirects\": %u, \"retries\": %u, \"time\": \"%s.%03ldZ\", \"rank\": %d",
+           line->n_redirects, line->n_retries, time_text, line->started.tv_nsec / 1000000,
+           line->rank);
+  write_field (file, "host", line->host);
+  if (!line->error)
+    {
+      fputs_unlocked (", \"headers\": ", file);
+      inf_http_head_write_json (line->head, file);
+    }
+  fputs_unlocked ("}\n", file);
+}
 
 /**
  * inf_fetch_line_get_url:
  * @line: (array length=size_bytes): an untrusted line of an earlier output, without its newline
  * @ret_url: (out): a buffer of @size_bytes
  *
- * Extracts the URL from a result line. URLs have no control characters, so only " and \ are
- * escaped.
+ * Extracts the URL from a result line. It decodes only the escapes that
+ * inf_json_write_string() writes.
  *
  * Returns: false if @line is not a taskfetch result
  */
 bool
 inf_fetch_line_get_url (const char *line, size_t size_bytes, char *ret_url, size_t *ret_length)
 {
-  static const char start[] = "{\"url\": \"";
+  static const char start[] = START;
   size_t length = 0;
 
   if (size_bytes < sizeof start + 1 || memcmp (line, start, sizeof start - 1) != 0
@@ -28,6 +77,13 @@ inf_fetch_line_get_url (const char *line, size_t size_bytes, char *ret_url, size
           *ret_length = length;
           return true;
         }
+      if (size_bytes - i > 6 && memcmp (line + i, "\\u00", 4) == 0
+          && isxdigit ((unsigned char)line[i + 4]) && isxdigit ((unsigned char)line[i + 5]))
+        {
+          ret_url[length++] = (char)strtol ((char[]){ line[i + 4], line[i + 5], '\0' }, NULL, 16);
+          i += 5;
+          continue;
+        }
       if (line[i] == '\\' && (++i == size_bytes || (line[i] != '"' && line[i] != '\\')))
         return false;
       ret_url[length++] = line[i];
@@ -35,14 +91,14 @@ inf_fetch_line_get_url (const char *line, size_t size_bytes, char *ret_url, size
   return false;
 }
 
-/* Returns whether a valid result line reports an error. URLs contain no spaces, so the first ",
- * " ends the URL, and "error" is always the next key. */
+/* Returns whether a valid result line reports an error. "error" is always the key after the URL. */
 bool
 inf_fetch_line_has_error (const char *line, size_t size_bytes)
 {
-  static const char error[] = ", \"error\": ";
-  const char *next = memmem (line, size_bytes, ", ", 2);
+  static const char error[] = "\", \"error\": ";
+  size_t i = strlen (START);
 
-  return next && (size_t)(line + size_bytes - next) > strlen (error)
-         && memcmp (next, error, strlen (error)) == 0;
+  while (i < size_bytes && line[i] != '"')
+    i += line[i] == '\\' ? 2 : 1;
+  return i + strlen (error) < size_bytes && memcmp (line + i, error, strlen (error)) == 0;
 }

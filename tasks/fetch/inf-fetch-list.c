@@ -3,7 +3,6 @@
 #include "tasks/inf-task-memory.h"
 
 #include <ctype.h>
-#include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,54 +28,28 @@ grow_array (void *array, size_t n, size_t size_bytes)
   return is_full ? inf_task_realloc (array, n < 16 ? 16 : 2 * n, size_bytes) : array;
 }
 
-/* Returns whether @text is a valid http or https URL with a host. */
-bool
-inf_fetch_is_url (const char *text, size_t length)
-{
-  char copy[INF_FETCH_MAX_URL_BYTES + 1];
-  size_t host = length > 7 && strncasecmp (text, "http://", 7) == 0    ? 7
-                : length > 8 && strncasecmp (text, "https://", 8) == 0 ? 8
-                                                                       : 0;
-  CURLU *url;
-  bool is_good;
-
-  /* libcurl would accept http:///a as http://a. */
-  if (host == 0 || length > INF_FETCH_MAX_URL_BYTES || strchr ("/?#", text[host]))
-    return false;
-  for (size_t i = 0; i < length; i++)
-    if ((unsigned char)text[i] <= ' ' || text[i] == 0x7f)
-      return false;
-  memcpy (copy, text, length);
-  copy[length] = '\0';
-  url = curl_url ();
-  is_good = url && curl_url_set (url, CURLUPART_URL, copy, 0) == CURLUE_OK;
-  curl_url_cleanup (url);
-  return is_good;
-}
-
 /**
  * inf_fetch_list_add:
- * @url: (array length=length): must outlive @list
- * @error: set to %INF_TASK_BAD_DATA for an invalid URL
+ * @url: (array length=length): untrusted text that must outlive @list
  *
- * Adds a URL. Duplicates are ignored.
+ * Adds a URL. Duplicates are ignored. A malformed URL is marked, and is never assigned to a rank.
  */
-bool
-inf_fetch_list_add (InfFetchList *list, const char *url, size_t length, InfTaskError *error)
+void
+inf_fetch_list_add (InfFetchList *list, const char *url, size_t length)
 {
   uint32_t *index;
 
-  if (!inf_fetch_is_url (url, length))
-    return inf_task_error_set (error, INF_TASK_BAD_DATA,
-                               "expected an http or https URL, found '%.*s'",
-                               length < 80 ? (int)length : 80, url);
+  /* A line that is too long stays malformed, and its result line stays bounded. */
+  if (length > INF_FETCH_MAX_URL_BYTES)
+    length = INF_FETCH_MAX_URL_BYTES + 1;
   index = inf_text_table_insert (&list->by_text, url, length);
   if (*index != INF_TEXT_TABLE_NEW)
-    return true;
+    return;
   *index = (uint32_t)list->n_urls;
   list->urls = grow_array (list->urls, list->n_urls, sizeof *list->urls);
-  list->urls[list->n_urls++] = (InfFetchUrl){ .text = url, .length = (uint32_t)length };
-  return true;
+  list->urls[list->n_urls++] = (InfFetchUrl){ .text = url,
+                                              .length = (uint32_t)length,
+                                              .is_malformed = !inf_fetch_is_url (url, length) };
 }
 
 /* Returns the start of the line's comment, or @end. A # inside a URL starts a fragment, not a
@@ -92,36 +65,30 @@ find_comment (const char *line, const char *end)
 
 /**
  * inf_fetch_list_add_lines:
- * @name: the file name, for error messages
  * @text: (array length=size_bytes): one URL per line, with # comments; must outlive @list
- * @error: set to %INF_TASK_BAD_DATA, with the line number, for an invalid URL
  */
-bool
-inf_fetch_list_add_lines (InfFetchList *list, const char *name, const char *text, size_t size_bytes,
-                          InfTaskError *error)
+void
+inf_fetch_list_add_lines (InfFetchList *list, const char *text, size_t size_bytes)
 {
   const char *end = text + size_bytes;
 
   if (size_bytes >= strlen (BYTE_ORDER_MARK)
       && memcmp (text, BYTE_ORDER_MARK, strlen (BYTE_ORDER_MARK)) == 0)
     text += strlen (BYTE_ORDER_MARK);
-  for (size_t line = 1; text < end; line++)
+  while (text < end)
     {
       const char *line_end = memchr (text, '\n', (size_t)(end - text));
       const char *next = line_end ? line_end + 1 : end;
-      InfTaskError problem = { .status = INF_TASK_OK };
 
       line_end = find_comment (text, line_end ? line_end : end);
       while (text < line_end && isspace ((unsigned char)*text))
         text++;
       while (text < line_end && isspace ((unsigned char)line_end[-1]))
         line_end--;
-      if (text < line_end && !inf_fetch_list_add (list, text, (size_t)(line_end - text), &problem))
-        return inf_task_error_set (error, problem.status, "%.256s, line %zu: %.200s", name, line,
-                                   problem.message);
+      if (text < line_end)
+        inf_fetch_list_add (list, text, (size_t)(line_end - text));
       text = next;
     }
-  return true;
 }
 
 bool
@@ -148,6 +115,8 @@ inf_fetch_list_clear (InfFetchList *list)
 {
   for (size_t i = 0; i < list->n_sites; i++)
     free (list->sites[i].name);
+  for (size_t i = 0; i < list->n_urls; i++)
+    free (list->urls[i].file_name);
   free (list->urls);
   free (list->sites);
   free (list->queues);
@@ -238,8 +207,10 @@ queue_site (InfFetchList *list, uint32_t index)
 void
 inf_fetch_list_partition (InfFetchList *list, int n_ranks, bool is_static, uint32_t per_host)
 {
-  size_t n_left = list->n_urls - list->n_done, n_dealt = 0;
+  size_t n_left = 0, n_dealt = 0;
 
+  for (size_t i = 0; i < list->n_urls; i++)
+    n_left += !list->urls[i].is_done && !list->urls[i].is_malformed;
   list->n_ranks = n_ranks;
   list->is_static = is_static;
   list->n_waiting = n_left;
@@ -253,7 +224,7 @@ inf_fetch_list_partition (InfFetchList *list, int n_ranks, bool is_static, uint3
       int part = n_ranks;
       uint32_t max_out = per_host;
 
-      if (url->is_done)
+      if (url->is_done || url->is_malformed)
         continue;
       if (is_static)
         {

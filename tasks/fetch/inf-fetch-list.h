@@ -1,21 +1,21 @@
 #pragma once
 
-#include "tasks/inf-task-error.h"
+#include "tasks/fetch/inf-fetch-url.h"
 #include "tasks/fetch/inf-text-table.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define INF_FETCH_MAX_URL_BYTES 16384
-
 typedef struct
 {
   const char *text;
+  char *file_name; /* from inf_file_names_assign(), or NULL */
   uint32_t length;
   uint32_t next; /* index of the next URL on the same web server */
   uint32_t site;
   bool is_done; /* fetched by an earlier run */
+  bool is_malformed;
 } InfFetchUrl;
 
 /* The URLs of one web server (a site). With --static, each rank has its own InfFetchSite for
@@ -57,11 +57,8 @@ typedef struct
   size_t n_waiting; /* the number of URLs not yet assigned to a rank */
 } InfFetchList;
 
-bool inf_fetch_is_url (const char *text, size_t length);
-
-bool inf_fetch_list_add (InfFetchList *list, const char *url, size_t length, InfTaskError *error);
-bool inf_fetch_list_add_lines (InfFetchList *list, const char *name, const char *text,
-                               size_t size_bytes, InfTaskError *error);
+void inf_fetch_list_add (InfFetchList *list, const char *url, size_t length);
+void inf_fetch_list_add_lines (InfFetchList *list, const char *text, size_t size_bytes);
 bool inf_fetch_list_has (InfFetchList *list, const char *url, size_t length);
 bool inf_fetch_list_set_done (InfFetchList *list, const char *url, size_t length);
 void inf_fetch_list_clear (InfFetchList *list);

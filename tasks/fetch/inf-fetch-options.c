@@ -7,6 +7,7 @@
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum
 {
@@ -14,12 +15,20 @@ enum
   OPTION_PER_HOST,
   OPTION_MAX_SIZE,
   OPTION_IGNORE_ROBOTS,
+  OPTION_STDOUT,
+  OPTION_DATA_BINARY,
 };
 
 static const struct option long_options[] = {
   { "input", required_argument, NULL, 'i' },
   { "head", no_argument, NULL, 'I' },
   { "bodies", no_argument, NULL, 'b' },
+  { "remote-name", no_argument, NULL, 'O' },
+  { "stdout", no_argument, NULL, OPTION_STDOUT },
+  { "header", required_argument, NULL, 'H' },
+  { "data", required_argument, NULL, 'd' },
+  { "data-binary", required_argument, NULL, OPTION_DATA_BINARY },
+  { "request", required_argument, NULL, 'X' },
   { "resume", required_argument, NULL, 'r' },
   { "concurrency", required_argument, NULL, 'c' },
   { "per-host", required_argument, NULL, OPTION_PER_HOST },
@@ -49,6 +58,22 @@ take_option (int option, InfFetchOptions *options, InfTaskError *error)
       return true;
     case 'b':
       options->bodies = true;
+      return true;
+    case 'O':
+      options->to_files = true;
+      return true;
+    case OPTION_STDOUT:
+      options->to_stdout = true;
+      return true;
+    case 'H':
+      options->headers[options->n_headers++] = optarg;
+      return true;
+    case 'd':
+    case OPTION_DATA_BINARY:
+      options->data[options->n_data++] = (InfFetchData){ optarg, option == OPTION_DATA_BINARY };
+      return true;
+    case 'X':
+      options->method = optarg;
       return true;
     case 'r':
       options->resume[options->n_resume++] = optarg;
@@ -80,6 +105,75 @@ take_option (int option, InfFetchOptions *options, InfTaskError *error)
     }
 }
 
+static bool
+choose_method (InfFetchOptions *options, InfTaskError *error)
+{
+  const char *method = options->method;
+
+  if (!method)
+    method = options->head ? "HEAD" : options->n_data > 0 ? "POST" : "GET";
+  if (!*method || method[strspn (method, "ABCDEFGHIJKLMNOPQRSTUVWXYZ-")]
+      || strcmp (method, "CONNECT") == 0)
+    return inf_task_error_set (error, INF_TASK_USAGE,
+                               "--request: expected a method such as POST or PUT, found '%.80s'",
+                               method);
+  if (options->head && strcmp (method, "HEAD") != 0)
+    return inf_task_error_set (error, INF_TASK_USAGE, "cannot use '--head' with '--request'");
+  options->method = method;
+  options->head = strcmp (method, "HEAD") == 0;
+  return true;
+}
+
+static bool
+check_combination (const InfFetchOptions *options, InfTaskError *error)
+{
+  const char *with_body = options->bodies      ? "--bodies"
+                          : options->to_files  ? "--remote-name"
+                          : options->to_stdout ? "--stdout"
+                                               : NULL;
+
+  if (options->head && with_body)
+    return inf_task_error_set (error, INF_TASK_USAGE,
+                               "cannot use '--head' with '%s': a response to HEAD has no body",
+                               with_body);
+  if (options->head && options->n_data > 0)
+    return inf_task_error_set (error, INF_TASK_USAGE,
+                               "cannot use '--head' with '--data': a HEAD request has no body");
+  if (options->to_stdout && options->n_resume > 0)
+    return inf_task_error_set (error, INF_TASK_USAGE,
+                               "cannot use '--stdout' with '--resume': the earlier bodies would "
+                               "be missing");
+  return true;
+}
+
+/* Takes the arguments that are not options. "-" stands for a list on standard input, which is also
+ * the default. */
+static bool
+take_urls (InfFetchOptions *options, char **words, int n_words, InfTaskError *error)
+{
+  int n_readers = 0;
+
+  for (int i = 0; i < n_words; i++)
+    if (strcmp (words[i], "-") != 0)
+      options->urls[options->n_urls++] = words[i];
+    else if (options->input && strcmp (options->input, "-") != 0)
+      return inf_task_error_set (error, INF_TASK_USAGE,
+                                 "unexpected second input file '-'; try '--help'");
+    else
+      options->input = "-";
+  if (!options->input && options->n_urls == 0)
+    options->input = "-";
+  n_readers += options->input && strcmp (options->input, "-") == 0;
+  for (int i = 0; i < options->n_headers; i++)
+    n_readers += strcmp (options->headers[i], "@-") == 0;
+  for (int i = 0; i < options->n_data; i++)
+    n_readers += strcmp (options->data[i].text, "@-") == 0;
+  return n_readers <= 1
+         || inf_task_error_set (error, INF_TASK_USAGE,
+                                "standard input can provide only one of the URL list, the headers "
+                                "and the data");
+}
+
 /**
  * inf_fetch_options_parse:
  * @argv: must outlive the options
@@ -92,7 +186,10 @@ inf_fetch_options_parse (int argc, char **argv, InfFetchOptions *ret_options, In
   InfFetchOptions *options = ret_options;
   int option;
 
-  *options = (InfFetchOptions){ .resume = inf_task_alloc ((size_t)argc + 1, sizeof (char *)),
+  *options = (InfFetchOptions){ .urls = inf_task_alloc ((size_t)argc + 1, sizeof (char *)),
+                                .resume = inf_task_alloc ((size_t)argc + 1, sizeof (char *)),
+                                .headers = inf_task_alloc ((size_t)argc + 1, sizeof (char *)),
+                                .data = inf_task_alloc ((size_t)argc + 1, sizeof (InfFetchData)),
                                 .concurrency = 32,
                                 .per_host = 4,
                                 .timeout_s = 30,
@@ -100,28 +197,23 @@ inf_fetch_options_parse (int argc, char **argv, InfFetchOptions *ret_options, In
                                 .max_size_bytes = 1 << 30 };
   optind = 0;
   opterr = 0;
-  while ((option
-          = getopt_long (argc, argv, ":i:Ibr:c:t:R:" INF_OPTION_HELP_LETTERS, long_options, NULL))
+  while ((option = getopt_long (argc, argv, ":i:IbOH:d:X:r:c:t:R:" INF_OPTION_HELP_LETTERS,
+                                long_options, NULL))
          != -1)
     if (!inf_option_check (option, argv, error) || !take_option (option, options, error))
       return false;
-  options->urls = argv + optind;
-  options->n_urls = argc - optind;
-  if (options->head && options->bodies)
-    return inf_task_error_set (
-        error, INF_TASK_USAGE,
-        "cannot use '--head' with '--bodies': a response to HEAD has no body");
-  if (!options->help && !options->version && !options->input && options->n_urls == 0)
-    return inf_task_error_set (error, INF_TASK_USAGE,
-                               "no URLs given; pass them as arguments or in a file with '--input'");
-  return true;
+  return choose_method (options, error) && check_combination (options, error)
+         && take_urls (options, argv + optind, argc - optind, error);
 }
 
 void
 inf_fetch_options_clear (InfFetchOptions *options)
 {
+  free (options->urls);
   free (options->resume);
-  options->resume = NULL;
+  free (options->headers);
+  free (options->data);
+  *options = (InfFetchOptions){ .urls = NULL };
 }
 
 void
@@ -131,11 +223,18 @@ inf_fetch_options_print_help (void)
         "   or: mpiexec -np RANKS taskfetch [OPTION...] [URL...]\n"
         "\n"
         "Fetch URLs over HTTP on all ranks, and write one line of JSON per URL.\n"
+        "Without URLs or --input, or with '-', read the list from standard input.\n"
         "\n"
         "  -i, --input FILE       Read URLs from FILE, one per line\n"
-        "                         ('-' for standard input)\n"
-        "  -I, --head             Request only the headers\n"
+        "  -O, --remote-name      Save each body in files/, named after its URL\n"
+        "      --stdout           Print the bodies at the end, in the order of the list\n"
         "  -b, --bodies           Save the responses in fetch-RANK.warc.gz\n"
+        "  -I, --head             Request only the headers\n"
+        "  -H, --header HEADER    Send 'Name: value', or each line of @FILE, to the\n"
+        "                         listed servers (may be repeated)\n"
+        "  -d, --data DATA        POST DATA, or @FILE without its line breaks\n"
+        "      --data-binary DATA POST DATA, or @FILE as it is\n"
+        "  -X, --request METHOD   Use METHOD (default: GET, or POST with data)\n"
         "  -r, --resume FILE      Reuse the results in FILE, the output of an earlier\n"
         "                         run, and fetch only missing and failed URLs\n"
         "                         (may be repeated)\n"
@@ -145,7 +244,7 @@ inf_fetch_options_print_help (void)
         "  -t, --timeout SECONDS  Give up after SECONDS without a connection or below\n"
         "                         1 KiB/s (default: 30)\n"
         "  -R, --retries N        Retry up to N times after a temporary error\n"
-        "                         (default: 2)\n"
+        "                         (default: 2); a POST only if it had no effect\n"
         "      --max-size BYTES   Give up on bodies over BYTES after decompression\n"
         "                         (default: 1073741824)\n"
         "      --ignore-robots    Also fetch URLs that robots.txt disallows\n"
@@ -155,12 +254,14 @@ inf_fetch_options_print_help (void)
         "  -V, --version          Show the version\n"
         "\n"
         "Results go to fetch.jsonl. They stay in one fetch-RANK.jsonl per rank if they\n"
-        "are very large or the job ends early. A URL that cannot be fetched gets a line\n"
-        "with an error and does not fail the job. Proxies are read from http_proxy,\n"
+        "are very large or the job ends early. A URL that is malformed or cannot be\n"
+        "fetched gets a line with an error. Proxies are read from http_proxy,\n"
         "https_proxy, all_proxy and no_proxy.\n"
         "\n"
-        "Example:\n"
-        "  infinity run taskfetch --bodies https://example.org/ https://example.com/\n"
+        "Examples:\n"
+        "  infinity run -N 4 --to pages taskfetch -O <urls.txt\n"
+        "  infinity run taskfetch --stdout -d 'q=mpi' https://example.org/search\n"
         "\n"
-        "Exit status: 0 success, 2 usage error, 65 invalid URL list, 74 I/O error.");
+        "Exit status: 0 if at least one URL was fetched, 69 if none was, 2 usage error,\n"
+        "65 invalid input, 74 I/O error.");
 }

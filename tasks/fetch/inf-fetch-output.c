@@ -31,8 +31,8 @@ fail_to_write (const InfFetchOutput *output, InfTaskError *error)
  * line is dropped. Lines for URLs that are not in @list are copied unchanged. With
  * @retry_failed, failed URLs stay in the list and their lines are dropped. */
 static bool
-import_results (InfOutputFile *file, InfFetchList *list, const char *path, bool retry_failed,
-                InfTaskError *error)
+import_results (InfFetchOutput *output, InfOutputFile *file, InfFetchList *list, const char *path,
+                bool retry_failed, InfTaskError *error)
 {
   FILE *earlier = fopen (path, "re");
   char *line = NULL, *url = NULL;
@@ -59,9 +59,12 @@ import_results (InfOutputFile *file, InfFetchList *list, const char *path, bool 
         }
       /* Skip duplicate result lines, which occur if the earlier run was interrupted while
        * merging its files. */
-      bool is_kept = !inf_fetch_list_has (list, url, length)
-                     || (!(retry_failed && inf_fetch_line_has_error (line, (size_t)n))
-                         && inf_fetch_list_set_done (list, url, length));
+      bool has_failed = inf_fetch_line_has_error (line, (size_t)n);
+      bool is_listed = inf_fetch_list_has (list, url, length);
+      bool is_kept
+          = !is_listed
+            || (!(retry_failed && has_failed) && inf_fetch_list_set_done (list, url, length));
+      output->n_reused += is_listed && is_kept && !has_failed;
       if (is_kept && !inf_output_file_write (file, line, (size_t)n, error))
         break;
     }
@@ -87,18 +90,19 @@ is_part (const char *path)
 /* Collects the result lines of earlier runs that need no new fetch, and writes them to the file
  * TAKEN_PATH. */
 static void
-gather_earlier (InfFetchOutput *output, InfFetchList *list, const char *const *resume, int n_resume,
+gather_earlier (InfFetchOutput *output, InfFetchList *list, const InfFetchOptions *options,
                 InfTaskError *error)
 {
   InfOutputFile file;
   bool is_good = inf_output_file_open (&file, TAKEN_PATH, error);
 
-  for (int i = 0; i < n_resume && is_good; i++)
-    is_good = import_results (&file, list, resume[i], true, error);
+  for (int i = 0; i < options->n_resume && is_good; i++)
+    is_good = import_results (output, &file, list, options->resume[i], true, error);
   glob (PARTS_PATTERN, 0, NULL, &output->left);
-  for (size_t i = 0; i < output->left.gl_pathc && is_good; i++)
+  /* Bodies for standard output are not saved, so an interrupted run must fetch them again. */
+  for (size_t i = 0; i < output->left.gl_pathc && is_good && !options->to_stdout; i++)
     if (is_part (output->left.gl_pathv[i]))
-      is_good = import_results (&file, list, output->left.gl_pathv[i], false, error);
+      is_good = import_results (output, &file, list, output->left.gl_pathv[i], false, error);
   if (is_good && inf_output_file_commit (&file, error) && list->n_done > 0)
     fprintf (stderr, "taskfetch: resuming; %zu of %zu URLs were fetched by an earlier run\n",
              list->n_done, list->n_urls);
@@ -107,9 +111,8 @@ gather_earlier (InfFetchOutput *output, InfFetchList *list, const char *const *r
 
 /**
  * inf_fetch_output_open:
- * @list: on rank 0, the URLs; those with results in @resume or in leftover per-rank files are
- *   marked as done
- * @resume: output files of earlier runs
+ * @list: on rank 0, the URLs; those with results in the --resume files or in leftover per-rank
+ *   files are marked as done
  * @error: the same on all ranks
  *
  * Opens fetch-RANK.jsonl. Collective. If N results are reused, the name is
@@ -118,14 +121,14 @@ gather_earlier (InfFetchOutput *output, InfFetchList *list, const char *const *r
  */
 bool
 inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList *list,
-                       const char *const *resume, int n_resume, InfTaskError *error)
+                       const InfFetchOptions *options, InfTaskError *error)
 {
   *output = (InfFetchOutput){ .fd = -1 };
   output->lines = open_memstream (&output->text, &output->text_bytes);
   if (!output->lines)
     abort ();
   if (task->rank == 0)
-    gather_earlier (output, list, resume, n_resume, error);
+    gather_earlier (output, list, options, error);
   if (!inf_task_agree (task, error))
     return false;
 

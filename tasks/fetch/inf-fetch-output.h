@@ -1,6 +1,7 @@
 #pragma once
 
 #include "tasks/fetch/inf-fetch-list.h"
+#include "tasks/fetch/inf-fetch-options.h"
 #include "tasks/inf-task.h"
 
 #include <glob.h>
@@ -11,7 +12,8 @@ typedef struct
 {
   char stem[44]; /* the prefix of this rank's file names */
   char path[64];
-  glob_t left; /* rank 0: per-rank files left by an earlier run */
+  glob_t left;       /* rank 0: per-rank files left by an earlier run */
+  uint64_t n_reused; /* rank 0: the URLs for which an earlier run has a response */
   int fd;
   uint64_t size_bytes;
   FILE *lines; /* memory stream for lines not flushed yet */
@@ -20,7 +22,7 @@ typedef struct
 } InfFetchOutput;
 
 bool inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList *list,
-                            const char *const *resume, int n_resume, InfTaskError *error);
+                            const InfFetchOptions *options, InfTaskError *error);
 bool inf_fetch_output_flush (InfFetchOutput *output, InfTaskError *error);
 bool inf_fetch_output_join (InfFetchOutput *output, const InfTask *task, InfTaskError *error);
 void inf_fetch_output_close (InfFetchOutput *output);

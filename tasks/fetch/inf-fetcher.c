@@ -3,9 +3,9 @@
 #include "config.h"
 #include "tasks/fetch/inf-body-spool.h"
 #include "tasks/fetch/inf-curl-events.h"
-#include "tasks/fetch/inf-fetch-list.h"
+#include "tasks/fetch/inf-fetch-line.h"
+#include "tasks/fetch/inf-fetch-url.h"
 #include "tasks/fetch/inf-http-head.h"
-#include "tasks/inf-json-text.h"
 #include "tasks/fetch/inf-robots-cache.h"
 #include "tasks/inf-task-memory.h"
 #include "tasks/fetch/inf-warc.h"
@@ -13,29 +13,27 @@
 #include <curl/curl.h>
 #include <inttypes.h>
 #include <openssl/evp.h>
-#include <openssl/rand.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 /* The states of a URL:
  *
- *   added → ready → (robots.txt) → transfer → (WARC record written) → result line written
+ *   added → ready → (robots.txt) → transfer → (body saved) → result line written
  *             ↑                       │                │
  *             ├── delayed ←── temporary error          │
  *             └─────────────────── redirect ←──────────┘
  *
- * Redirects are followed here and not by libcurl, so that each response gets a record and each
- * host's robots.txt is checked. */
+ * Redirects are followed here and not by libcurl, so that each response gets a record, each
+ * host's robots.txt is checked, and secret headers stay with their server. */
 
 #define SOFTWARE "taskfetch/" INF_VERSION
 #define MAX_REDIRECTS 10
 #define MIN_SPEED_BYTES_S 1024L
 /* A URL is not retried if the server's Retry-After is longer than this. */
 #define MAX_RETRY_AFTER_S 60
-/* The most body data to write to the WARC archive before the HTTP transfers get to run again. */
+/* The most body data to write to files before the HTTP transfers get to run again. */
 #define MAX_WRITE_BYTES ((size_t)1 << 20)
-#define NONCE_BYTES 16
 #define SHA256_TEXT_SIZE (2 * 32 + 1)
 
 typedef struct Fetch Fetch;
@@ -46,8 +44,11 @@ struct Fetch
 {
   Fetch *next;
   char *url;
-  char *location; /* @url, or the target of the last redirect */
+  char *location; /* @url or the target of the last redirect, percent-encoded */
+  InfFetchHop hop;
   uint32_t site;
+  uint32_t index;
+  char *file_name;        /* NULL without --remote-name */
   InfRobotsEntry *robots; /* set only when fetching a robots.txt */
   unsigned n_retries;
   unsigned n_redirects;
@@ -62,19 +63,20 @@ struct Transfer
   Fetch *fetch;
   CURL *easy;
   char curl_error[CURL_ERROR_SIZE];
-  char problem[160]; /* why a callback aborted the transfer, or empty */
+  char problem[448]; /* why a callback aborted the transfer, or empty */
   struct timespec started;
   InfHttpHead head;
   EVP_MD_CTX *payload;
   uint64_t body_bytes;
 
-  /* The remaining fields are used with --bodies. A robots.txt also uses @body. */
+  /* The remaining fields are used to save the response. A robots.txt also uses @body. */
   InfBodySpool body;
   EVP_MD_CTX *block;
   char *archived_head; /* headers for the WARC record; NULL until the body begins */
   size_t archived_head_bytes;
-  uint64_t n_archived_bytes;
-  bool is_record_begun;
+  uint64_t n_saved_bytes;
+  bool is_saving;
+  bool is_stored; /* the body goes to the InfBodyStore */
   char payload_sha256[SHA256_TEXT_SIZE];
 };
 
@@ -93,8 +95,8 @@ struct InfFetcher
   CURLM *multi;
   InfCurlEvents *events;
   EVP_MD *sha256;
-  char nonce[2 * NONCE_BYTES + 1]; /* sent only to the proxy, which echoes it in its errors */
-  struct curl_slist *proxy_headers;
+  const InfFetchRequest *request;
+  InfBodyStore *store;
   InfWarc warc;
   InfTaskError error; /* a file error, which ends the run */
 
@@ -106,8 +108,8 @@ struct InfFetcher
 
   Transfer *transfers; /* array with one element per concurrent transfer */
   Transfer *free_transfers;
-  Transfer *to_archive;
-  Transfer **to_archive_end;
+  Transfer *to_save;
+  Transfer **to_save_end;
 
   uint32_t *finished;
   size_t n_finished;
@@ -145,23 +147,33 @@ queue_pop (Queue *queue)
   return fetch;
 }
 
+static char *
+dup_text (const char *text, size_t length)
+{
+  char *copy = inf_task_alloc (length + 1, 1);
+
+  memcpy (copy, text, length);
+  copy[length] = '\0';
+  return copy;
+}
+
 static Fetch *
-fetch_new (const char *url, size_t length, uint32_t site, InfRobotsEntry *robots)
+fetch_new (const char *url, size_t length, InfRobotsEntry *robots)
 {
   Fetch *fetch = inf_task_alloc (1, sizeof *fetch);
 
-  *fetch = (Fetch){ .url = inf_task_alloc (length + 1, 1), .site = site, .robots = robots };
-  memcpy (fetch->url, url, length);
-  fetch->url[length] = '\0';
-  fetch->location = fetch->url;
+  *fetch = (Fetch){ .url = dup_text (url, length), .robots = robots };
+  fetch->location = inf_fetch_url_encode (fetch->url);
+  /* libcurl follows the redirects of a robots.txt, so this request must have no secrets. */
+  fetch->hop = (InfFetchHop){ .is_get = robots != NULL, .is_foreign = robots != NULL };
   return fetch;
 }
 
 static void
 fetch_free (Fetch *fetch)
 {
-  if (fetch->location != fetch->url)
-    free (fetch->location);
+  free (fetch->file_name);
+  free (fetch->location);
   free (fetch->url);
   free (fetch);
 }
@@ -181,11 +193,33 @@ finish_sha256 (EVP_MD_CTX *digest, char *ret_text)
   ret_text[64] = '\0';
 }
 
-static void
-write_field (InfFetcher *self, const char *key, const char *text)
+static long
+get_status (const Transfer *transfer)
 {
-  fprintf (self->lines, ", \"%s\": ", key);
-  inf_json_write_string (self->lines, text, strlen (text));
+  long status = 0;
+
+  curl_easy_getinfo (transfer->easy, CURLINFO_RESPONSE_CODE, &status);
+  return status;
+}
+
+static double
+get_seconds (const Transfer *transfer, CURLINFO info)
+{
+  curl_off_t time_us = 0;
+
+  curl_easy_getinfo (transfer->easy, info, &time_us);
+  return (double)time_us / 1e6;
+}
+
+static void
+write_line (InfFetcher *self, InfFetchLine *line)
+{
+  line->rank = self->rank;
+  line->host = self->host;
+  if (line->started.tv_sec == 0)
+    clock_gettime (CLOCK_REALTIME, &line->started);
+  inf_fetch_line_write (line, self->lines);
+  inf_fetch_totals_add (&self->totals, line, inf_body_store_is_used (self->store));
 }
 
 /* Writes the result line of @fetch, and frees @fetch. @transfer is NULL if no request was made,
@@ -193,50 +227,27 @@ write_field (InfFetcher *self, const char *key, const char *text)
 static void
 finish_fetch (InfFetcher *self, Fetch *fetch, const Transfer *transfer, const char *problem)
 {
-  FILE *lines = self->lines;
-  struct timespec started;
-  struct tm utc;
-  char time_text[32];
+  InfFetchLine line = { .url = fetch->url,
+                        .url_length = strlen (fetch->url),
+                        .error = problem,
+                        .final_url = fetch->n_redirects > 0 ? fetch->location : NULL,
+                        .n_redirects = fetch->n_redirects,
+                        .n_retries = fetch->n_retries };
 
   if (transfer)
-    started = transfer->started;
-  else
-    clock_gettime (CLOCK_REALTIME, &started);
-  gmtime_r (&started.tv_sec, &utc);
-  strftime (time_text, sizeof time_text, "%Y-%m-%dT%H:%M:%S", &utc);
-  fputs_unlocked ("{\"url\": ", lines);
-  inf_json_write_string (lines, fetch->url, strlen (fetch->url));
-  if (problem)
-    write_field (self, "error", problem);
-  else
-    {
-      long status = 0;
-      curl_off_t connect_us = 0, first_byte_us = 0, total_us = 0;
-
-      curl_easy_getinfo (transfer->easy, CURLINFO_RESPONSE_CODE, &status);
-      curl_easy_getinfo (transfer->easy, CURLINFO_CONNECT_TIME_T, &connect_us);
-      curl_easy_getinfo (transfer->easy, CURLINFO_STARTTRANSFER_TIME_T, &first_byte_us);
-      curl_easy_getinfo (transfer->easy, CURLINFO_TOTAL_TIME_T, &total_us);
-      fprintf (lines, ", \"status\": %ld, \"bytes\": %" PRIu64, status, transfer->body_bytes);
-      if (!self->options->head)
-        fprintf (lines, ", \"sha256\": \"%s\"", transfer->payload_sha256);
-      fprintf (lines, ", \"seconds\": {\"connect\": %.6f, \"first_byte\": %.6f, \"total\": %.6f}",
-               (double)connect_us / 1e6, (double)first_byte_us / 1e6, (double)total_us / 1e6);
-    }
-  if (fetch->n_redirects > 0)
-    write_field (self, "final_url", fetch->location);
-  fprintf (lines, ", \"redirects\": %u, \"retries\": %u, \"time\": \"%s.%03ldZ\", \"rank\": %d",
-           fetch->n_redirects, fetch->n_retries, time_text, started.tv_nsec / 1000000, self->rank);
-  write_field (self, "host", self->host);
+    line.started = transfer->started;
   if (!problem)
     {
-      fputs_unlocked (", \"headers\": ", lines);
-      inf_http_head_write_json (&transfer->head, lines);
+      line.status = get_status (transfer);
+      line.body_bytes = transfer->body_bytes;
+      line.sha256 = self->options->head ? NULL : transfer->payload_sha256;
+      line.path = transfer->is_stored && fetch->file_name ? self->store->file.path : NULL;
+      line.connect_s = get_seconds (transfer, CURLINFO_CONNECT_TIME_T);
+      line.first_byte_s = get_seconds (transfer, CURLINFO_STARTTRANSFER_TIME_T);
+      line.total_s = get_seconds (transfer, CURLINFO_TOTAL_TIME_T);
+      line.head = &transfer->head;
     }
-  fputs_unlocked ("}\n", lines);
-
-  self->totals.n_responses += !problem;
-  self->totals.n_failed += problem != NULL;
+  write_line (self, &line);
   if (self->n_finished == self->finished_capacity)
     {
       self->finished_capacity = 2 * self->finished_capacity + 64;
@@ -267,14 +278,13 @@ finish_robots (InfFetcher *self, Fetch *fetch, Transfer *transfer, const char *p
   InfRobotsEntry *entry = fetch->robots;
   size_t size_bytes = (size_t)transfer->body.size_bytes;
   char *text = NULL;
-  long status = 0;
+  long status = get_status (transfer);
 
-  curl_easy_getinfo (transfer->easy, CURLINFO_RESPONSE_CODE, &status);
   if (problem || status >= 500)
     {
       entry->state = INF_ROBOTS_UNREACHABLE;
       if (problem)
-        snprintf (entry->problem, sizeof entry->problem, "cannot fetch robots.txt: %.120s",
+        snprintf (entry->problem, sizeof entry->problem, "cannot fetch robots.txt: %.448s",
                   problem);
       else
         snprintf (entry->problem, sizeof entry->problem, "cannot fetch robots.txt: HTTP status %ld",
@@ -293,34 +303,13 @@ finish_robots (InfFetcher *self, Fetch *fetch, Transfer *transfer, const char *p
   fetch_free (fetch);
 }
 
-/* Returns the length of the scheme, host and port in @url. */
-static size_t
-origin_length (const char *url)
-{
-  const char *host = strstr (url, "://") + 3;
-
-  return (size_t)(host - url) + strcspn (host, "/?#");
-}
-
-/* Applies @rules to the normalized path that libcurl will request, such as "/b" for "/a/../b". */
 static bool
 is_allowed (const InfRobots *rules, const char *location)
 {
-  CURLU *url = curl_url ();
-  char *path = NULL, *query = NULL, *target;
-
-  if (curl_url_set (url, CURLUPART_URL, location, 0) == CURLUE_OK)
-    {
-      curl_url_get (url, CURLUPART_PATH, &path, 0);
-      curl_url_get (url, CURLUPART_QUERY, &query, 0);
-    }
-  if (asprintf (&target, "%s%s%s", path ? path : "/", query ? "?" : "", query ? query : "") < 0)
-    abort ();
+  char *target = inf_fetch_url_dup_target (location);
   bool may_fetch = inf_robots_allow (rules, target);
+
   free (target);
-  curl_free (query);
-  curl_free (path);
-  curl_url_cleanup (url);
   return may_fetch;
 }
 
@@ -329,7 +318,7 @@ is_allowed (const InfRobots *rules, const char *location)
 static bool
 consult_robots (InfFetcher *self, Fetch *fetch)
 {
-  size_t length = origin_length (fetch->location);
+  size_t length = inf_fetch_url_get_origin_length (fetch->location);
   InfRobotsEntry *entry;
 
   if (self->options->ignore_robots || fetch->robots)
@@ -349,7 +338,7 @@ consult_robots (InfFetcher *self, Fetch *fetch)
 
       if (asprintf (&url, "%s/robots.txt", entry->origin) < 0)
         abort ();
-      queue_push (&self->ready, fetch_new (url, strlen (url), 0, entry));
+      queue_push (&self->ready, fetch_new (url, strlen (url), entry));
       free (url);
       entry->state = INF_ROBOTS_REQUESTED;
     }
@@ -363,21 +352,18 @@ begin_transfer (InfFetcher *self, Fetch *fetch)
 {
   Transfer *transfer = self->free_transfers;
   CURL *easy = transfer->easy;
-  bool is_head = self->options->head && !fetch->robots;
 
   self->free_transfers = transfer->next;
   transfer->fetch = fetch;
   transfer->problem[0] = transfer->curl_error[0] = '\0';
   transfer->body_bytes = 0;
-  transfer->is_record_begun = false;
+  transfer->is_saving = transfer->is_stored = false;
   inf_http_head_reset (&transfer->head);
   inf_body_spool_reset (&transfer->body);
   EVP_DigestInit_ex (transfer->payload, self->sha256, NULL);
   clock_gettime (CLOCK_REALTIME, &transfer->started);
   curl_easy_setopt (easy, CURLOPT_URL, fetch->location);
-  curl_easy_setopt (easy, CURLOPT_NOBODY, is_head ? 1L : 0L);
-  if (!is_head)
-    curl_easy_setopt (easy, CURLOPT_HTTPGET, 1L);
+  inf_fetch_request_prepare (self->request, fetch->hop, easy);
   /* For a robots.txt, only the final response matters, so libcurl can follow redirects. */
   curl_easy_setopt (easy, CURLOPT_FOLLOWLOCATION, fetch->robots ? 1L : 0L);
   curl_multi_add_handle (self->multi, easy);
@@ -451,16 +437,18 @@ on_body (char *data, size_t size, size_t n, void *user_data)
       return 0;
     }
   EVP_DigestUpdate (transfer->payload, data, size);
-  if (!self->options->bodies)
+  if (self->options->bodies)
+    {
+      if (!transfer->archived_head && !begin_block (transfer))
+        return 0;
+      EVP_DigestUpdate (transfer->block, data, size);
+    }
+  else if (!inf_body_store_is_used (self->store))
     return size;
-  if (!transfer->archived_head && !begin_block (transfer))
-    return 0;
-  EVP_DigestUpdate (transfer->block, data, size);
   return inf_body_spool_append (&transfer->body, data, size, &self->error) ? size : 0;
 }
 
-/* Follows a redirect or finishes the URL. With --bodies, the response must already be in the
- * WARC archive. */
+/* Follows a redirect or finishes the URL. The response must already be saved. */
 static void
 handle_response (InfFetcher *self, Transfer *transfer)
 {
@@ -477,12 +465,11 @@ handle_response (InfFetcher *self, Transfer *transfer)
     finish_fetch (self, fetch, transfer, "the redirect target is not an http or https URL");
   else
     {
-      char *location = strdup (target);
+      char *location = inf_fetch_url_encode (target);
 
-      if (!location)
-        abort ();
-      if (fetch->location != fetch->url)
-        free (fetch->location);
+      fetch->hop = inf_fetch_request_redirect (self->request, fetch->hop, get_status (transfer),
+                                               fetch->location, location);
+      free (fetch->location);
       fetch->location = location;
       fetch->n_redirects++;
       queue_push (&self->ready, fetch);
@@ -490,44 +477,18 @@ handle_response (InfFetcher *self, Transfer *transfer)
   release_transfer (transfer);
 }
 
-/* Returns whether the failure is temporary. These are the failures that curl's --retry covers,
- * plus broken connections. */
-static bool
-is_temporary (CURLcode code, long status)
-{
-  switch (code)
-    {
-    case CURLE_OK:
-      return status == 408 || status == 429 || status == 500 || (status >= 502 && status <= 504);
-    case CURLE_COULDNT_RESOLVE_PROXY:
-    case CURLE_COULDNT_RESOLVE_HOST:
-    case CURLE_COULDNT_CONNECT:
-    case CURLE_OPERATION_TIMEDOUT:
-    case CURLE_PARTIAL_FILE:
-    case CURLE_GOT_NOTHING:
-    case CURLE_SEND_ERROR:
-    case CURLE_RECV_ERROR:
-    case CURLE_SSL_CONNECT_ERROR:
-    case CURLE_HTTP2:
-    case CURLE_HTTP2_STREAM:
-      return true;
-    default:
-      return false;
-    }
-}
-
 /* Schedules a retry of @transfer's URL. Returns false if it should not be retried. */
 static bool
-schedule_retry (InfFetcher *self, Transfer *transfer, CURLcode code)
+schedule_retry (InfFetcher *self, Transfer *transfer, CURLcode code, bool is_refused)
 {
   Fetch *fetch = transfer->fetch;
   curl_off_t wait_s = 0;
-  long status = 0, tunnel_status = 0;
+  long status = get_status (transfer);
 
-  curl_easy_getinfo (transfer->easy, CURLINFO_RESPONSE_CODE, &status);
-  curl_easy_getinfo (transfer->easy, CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
-  if (transfer->problem[0] || tunnel_status == 403 || fetch->n_retries >= self->options->retries
-      || !is_temporary (code, status))
+  if (is_refused && code != CURLE_OK)
+    curl_easy_getinfo (transfer->easy, CURLINFO_HTTP_CONNECTCODE, &status);
+  if (fetch->n_retries >= self->options->retries
+      || !inf_fetch_request_may_retry (self->request, fetch->hop, code, status, is_refused))
     return false;
   if (code == CURLE_OK)
     curl_easy_getinfo (transfer->easy, CURLINFO_RETRY_AFTER, &wait_s);
@@ -551,13 +512,16 @@ end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
 {
   Fetch *fetch = transfer->fetch;
   const char *problem = NULL;
+  bool is_aborted = transfer->problem[0] != '\0';
+  bool is_refused = !is_aborted
+                    && inf_http_head_find_refusal (&transfer->head, self->request->nonce,
+                                                   transfer->problem, sizeof transfer->problem);
 
   curl_multi_remove_handle (self->multi, transfer->easy);
-  if (self->error.status != INF_TASK_OK || schedule_retry (self, transfer, code))
+  if (self->error.status != INF_TASK_OK
+      || (!is_aborted && schedule_retry (self, transfer, code, is_refused)))
     return;
-  if (transfer->problem[0]
-      || inf_http_head_find_refusal (&transfer->head, self->nonce, transfer->problem,
-                                     sizeof transfer->problem))
+  if (transfer->problem[0])
     problem = transfer->problem;
   else if (code != CURLE_OK && !(fetch->robots && code == CURLE_WRITE_ERROR))
     problem = transfer->curl_error[0] ? transfer->curl_error : curl_easy_strerror (code);
@@ -571,16 +535,17 @@ end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
       return;
     }
   finish_sha256 (transfer->payload, transfer->payload_sha256);
-  if (!self->options->bodies)
+  transfer->is_stored = inf_body_store_is_used (self->store) && get_status (transfer) / 100 == 2;
+  if (!self->options->bodies && !transfer->is_stored)
     {
       handle_response (self, transfer);
       return;
     }
-  if (!transfer->archived_head && !begin_block (transfer))
+  if (self->options->bodies && !transfer->archived_head && !begin_block (transfer))
     return;
   transfer->next = NULL;
-  *self->to_archive_end = transfer;
-  self->to_archive_end = &transfer->next;
+  *self->to_save_end = transfer;
+  self->to_save_end = &transfer->next;
 }
 
 static bool
@@ -596,41 +561,53 @@ begin_record (InfFetcher *self, Transfer *transfer)
                                .payload_sha256 = transfer->payload_sha256 };
 
   finish_sha256 (transfer->block, block_sha256);
-  transfer->n_archived_bytes = 0;
-  transfer->is_record_begun = true;
   return inf_warc_begin_response (&self->warc, &response, &self->error);
 }
 
-/* Archives up to MAX_WRITE_BYTES of completed responses. The limit stops a large body from
+static bool
+begin_saving (InfFetcher *self, Transfer *transfer)
+{
+  const Fetch *fetch = transfer->fetch;
+
+  transfer->n_saved_bytes = 0;
+  transfer->is_saving = true;
+  return (!self->options->bodies || begin_record (self, transfer))
+         && (!transfer->is_stored
+             || inf_body_store_begin (self->store, fetch->index, fetch->file_name, &self->error));
+}
+
+/* Saves up to MAX_WRITE_BYTES of completed responses. The limit stops a large body from
  * making other connections time out. */
 static void
-archive_some (InfFetcher *self)
+save_some (InfFetcher *self)
 {
   char piece[1 << 16];
   size_t n_written = 0;
 
-  while (self->to_archive && n_written < MAX_WRITE_BYTES)
+  while (self->to_save && n_written < MAX_WRITE_BYTES)
     {
-      Transfer *transfer = self->to_archive;
+      Transfer *transfer = self->to_save;
       uint64_t n_left;
       size_t n;
 
-      if (!transfer->is_record_begun && !begin_record (self, transfer))
+      if (!transfer->is_saving && !begin_saving (self, transfer))
         return;
-      n_left = transfer->body.size_bytes - transfer->n_archived_bytes;
+      n_left = transfer->body.size_bytes - transfer->n_saved_bytes;
       n = n_left < sizeof piece ? (size_t)n_left : sizeof piece;
-      if (!inf_body_spool_read (&transfer->body, transfer->n_archived_bytes, piece, n, &self->error)
-          || !inf_warc_add (&self->warc, piece, n, &self->error))
+      if (!inf_body_spool_read (&transfer->body, transfer->n_saved_bytes, piece, n, &self->error)
+          || (self->options->bodies && !inf_warc_add (&self->warc, piece, n, &self->error))
+          || (transfer->is_stored && !inf_body_store_add (self->store, piece, n, &self->error)))
         return;
-      transfer->n_archived_bytes += n;
+      transfer->n_saved_bytes += n;
       n_written += n + 1024;
       if (n < n_left)
         continue;
-      if (!inf_warc_end_record (&self->warc, &self->error))
+      if ((self->options->bodies && !inf_warc_end_record (&self->warc, &self->error))
+          || (transfer->is_stored && !inf_body_store_end (self->store, &self->error)))
         return;
-      self->to_archive = transfer->next;
-      if (!self->to_archive)
-        self->to_archive_end = &self->to_archive;
+      self->to_save = transfer->next;
+      if (!self->to_save)
+        self->to_save_end = &self->to_save;
       handle_response (self, transfer);
     }
 }
@@ -690,7 +667,7 @@ inf_fetcher_step (InfFetcher *self, InfTaskError *error)
         curl_easy_getinfo (message->easy_handle, CURLINFO_PRIVATE, &transfer);
         end_transfer (self, transfer, code);
       }
-  archive_some (self);
+  save_some (self);
   if (self->error.status == INF_TASK_OK)
     return true;
   *error = self->error;
@@ -701,7 +678,7 @@ inf_fetcher_step (InfFetcher *self, InfTaskError *error)
 void
 inf_fetcher_wait (InfFetcher *self, int max_ms)
 {
-  if (self->to_archive || (self->free_transfers && self->ready.first))
+  if (self->to_save || (self->free_transfers && self->ready.first))
     return;
   if (self->delayed.first)
     {
@@ -712,11 +689,26 @@ inf_fetcher_wait (InfFetcher *self, int max_ms)
   inf_curl_events_wait (self->events, max_ms);
 }
 
-/* Queues @url until a transfer slot is free. */
+/* Queues a valid URL until a transfer slot is free. @text has the URL and then its file name. */
 void
-inf_fetcher_add (InfFetcher *self, const char *url, size_t length, uint32_t site)
+inf_fetcher_add (InfFetcher *self, const InfFetchWork *work, const char *text)
 {
-  queue_push (&self->ready, fetch_new (url, length, site, NULL));
+  Fetch *fetch = fetch_new (text, work->length, NULL);
+
+  fetch->site = work->site;
+  fetch->index = work->index;
+  if (work->name_length > 0)
+    fetch->file_name = dup_text (text + work->length, work->name_length);
+  queue_push (&self->ready, fetch);
+}
+
+/* Writes the result line of a list entry that is not a valid URL. */
+void
+inf_fetcher_reject (InfFetcher *self, const char *text, size_t length)
+{
+  write_line (self, &(InfFetchLine){ .url = text,
+                                     .url_length = length,
+                                     .error = "not a valid http or https URL" });
 }
 
 /**
@@ -749,27 +741,6 @@ inf_fetcher_get_totals (const InfFetcher *self)
   return &self->totals;
 }
 
-/* Generates a random nonce, and the headers that send it to the proxy but not to the web server.
- * The proxy repeats the nonce in its own error responses, which tells them apart from the
- * server's. */
-static void
-init_nonce (InfFetcher *self)
-{
-  unsigned char bytes[NONCE_BYTES];
-  char header[64];
-
-  if (RAND_bytes (bytes, sizeof bytes) != 1)
-    abort ();
-  for (size_t i = 0; i < sizeof bytes; i++)
-    snprintf (self->nonce + 2 * i, 3, "%02x", bytes[i]);
-  snprintf (header, sizeof header, "Proxy-Nonce: %s", self->nonce);
-  self->proxy_headers = curl_slist_append (NULL, header);
-  /* Listing Proxy-Nonce in the Connection header makes other proxies drop it too (RFC 9110,
-   * 7.6.1). */
-  if (!self->proxy_headers || !curl_slist_append (self->proxy_headers, "Connection: Proxy-Nonce"))
-    abort ();
-}
-
 static void
 init_transfer (InfFetcher *self, Transfer *transfer)
 {
@@ -788,7 +759,6 @@ init_transfer (InfFetcher *self, Transfer *transfer)
   curl_easy_setopt (easy, CURLOPT_HEADERDATA, transfer);
   curl_easy_setopt (easy, CURLOPT_WRITEFUNCTION, on_body);
   curl_easy_setopt (easy, CURLOPT_WRITEDATA, transfer);
-  curl_easy_setopt (easy, CURLOPT_PROXYHEADER, self->proxy_headers);
   curl_easy_setopt (easy, CURLOPT_USERAGENT, SOFTWARE);
   curl_easy_setopt (easy, CURLOPT_ACCEPT_ENCODING, ""); /* all encodings that libcurl supports */
   curl_easy_setopt (easy, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -810,6 +780,8 @@ init_transfer (InfFetcher *self, Transfer *transfer)
 /**
  * inf_fetcher_new:
  * @options: must outlive the fetcher
+ * @request: must outlive the fetcher
+ * @store: receives the bodies of successful responses; must outlive the fetcher
  * @rank: recorded in each result line
  * @host: recorded in each result line
  * @stem: the prefix of the archive's file name
@@ -819,13 +791,16 @@ init_transfer (InfFetcher *self, Transfer *transfer)
  * Returns: (transfer full): a fetcher, even on failure
  */
 InfFetcher *
-inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host, const char *stem,
-                 FILE *lines, InfTaskError *error)
+inf_fetcher_new (const InfFetchOptions *options, const InfFetchRequest *request,
+                 InfBodyStore *store, int rank, const char *host, const char *stem, FILE *lines,
+                 InfTaskError *error)
 {
   InfFetcher *self = inf_task_alloc (1, sizeof *self);
 
   curl_global_init (CURL_GLOBAL_DEFAULT);
   *self = (InfFetcher){ .options = options,
+                        .request = request,
+                        .store = store,
                         .rank = rank,
                         .host = host,
                         .lines = lines,
@@ -840,9 +815,8 @@ inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host, con
   /* Before 8.0, libcurl multiplexes HTTP/2 requests into proxy tunnels that are not open yet. */
   if (curl_version_info (CURLVERSION_NOW)->version_num < CURL_VERSION_BITS (8, 0, 0))
     curl_multi_setopt (self->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
-  init_nonce (self);
   self->events = inf_curl_events_new (self->multi);
-  self->to_archive_end = &self->to_archive;
+  self->to_save_end = &self->to_save;
   self->transfers = inf_task_alloc ((size_t)options->concurrency, sizeof *self->transfers);
   for (uint64_t i = 0; i < options->concurrency; i++)
     init_transfer (self, &self->transfers[i]);
@@ -883,7 +857,6 @@ inf_fetcher_free (InfFetcher *self)
   inf_robots_cache_clear (&self->robots);
   inf_warc_close (&self->warc);
   EVP_MD_free (self->sha256);
-  curl_slist_free_all (self->proxy_headers);
   curl_multi_cleanup (self->multi);
   inf_curl_events_free (self->events);
   curl_global_cleanup ();

@@ -1,7 +1,9 @@
 #pragma once
 
-#include "tasks/fetch/inf-fetch-options.h"
-#include "tasks/inf-task-error.h"
+#include "tasks/fetch/inf-body-store.h"
+#include "tasks/fetch/inf-fetch-messages.h"
+#include "tasks/fetch/inf-fetch-request.h"
+#include "tasks/fetch/inf-fetch-totals.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -10,19 +12,13 @@
 /* Fetches many URLs concurrently in one thread. Only inf_fetcher_wait() waits for the network. */
 typedef struct InfFetcher InfFetcher;
 
-/* The totals of one fetcher. */
-typedef struct
-{
-  uint64_t n_responses;
-  uint64_t n_failed; /* URLs without a response */
-  uint64_t n_body_bytes;
-} InfFetchTotals;
-
-InfFetcher *inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host,
-                             const char *stem, FILE *lines, InfTaskError *error);
+InfFetcher *inf_fetcher_new (const InfFetchOptions *options, const InfFetchRequest *request,
+                             InfBodyStore *store, int rank, const char *host, const char *stem,
+                             FILE *lines, InfTaskError *error);
 void inf_fetcher_free (InfFetcher *fetcher);
 
-void inf_fetcher_add (InfFetcher *fetcher, const char *url, size_t length, uint32_t site);
+void inf_fetcher_add (InfFetcher *fetcher, const InfFetchWork *work, const char *text);
+void inf_fetcher_reject (InfFetcher *fetcher, const char *text, size_t length);
 bool inf_fetcher_step (InfFetcher *fetcher, InfTaskError *error);
 void inf_fetcher_wait (InfFetcher *fetcher, int max_ms);
 

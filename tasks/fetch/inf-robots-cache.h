@@ -20,7 +20,7 @@ typedef struct
   uint64_t last_used;
   InfRobotsState state;
   InfRobots rules;
-  char problem[160];
+  char problem[512];
   void *waiting; /* URLs waiting for this file; if set, the entry stays cached */
 } InfRobotsEntry;
 

@@ -50,6 +50,8 @@ system_tests = {
   'inf-faulty-host': [],
   'inf-files': [],
   'inf-folders': [],
+  'inf-fetch': [declare_dependency(
+    compile_args: '-DWEB_SERVER="' + meson.project_source_root() / 'tests/tasks/stock_web_server.py' + '"')],
   'inf-hostile': [],
   'inf-http': [],
   'inf-impostor': [],
@@ -89,7 +91,7 @@ as_root_too = ['inf-cancel', 'inf-containment', 'inf-dbus-api', 'inf-run']
 timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
 # Tests that a plain ./dev test skips.
 long = ['inf-chat-faults', 'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
-  'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
+  'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
   'inf-table-faults', 'inf-udp-blocked']
 # Lab tests that .ci/run repeats under the sanitizers.
 sanitized = ['inf-chat', 'inf-crash', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',

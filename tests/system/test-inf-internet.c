@@ -6,8 +6,9 @@
  * machine runs a web server, but jobs may only reach the one on fir. */
 
 #define JOB_REFUSED 125
+#define NOTHING_FETCHED 69
 #define SUCCEEDED "\"status\": 200,"
-#define REFUSED "\"error\": \"proxy error: the address is not public\""
+#define REFUSED "\"error\": \"proxy error: the address is not public; "
 
 /* Must match web-server.py. */
 #define N_BEFORE_GATE 20
@@ -28,8 +29,13 @@ expect_in_output (const char *text)
 static void
 fetch (const char *urls)
 {
-  grid_must (grid, "oak", "run", "--wait", "--force", "--to", "/tmp/out", "taskfetch",
-             "--ignore-robots", "--retries", "0", urls, NULL);
+  g_autoptr (GridResult) result
+      = grid_call (grid, "oak", "run", "--wait", "--force", "--to", "/tmp/out", "taskfetch",
+                   "--ignore-robots", "--retries", "0", urls, NULL);
+  g_autofree char *lines = grid_read (grid, "oak", "out/fetch.jsonl");
+
+  if (!lines || result->status != (strstr (lines, SUCCEEDED) ? 0 : NOTHING_FETCHED))
+    g_error ("exit status %d: %s", result->status, result->err);
 }
 
 static void
@@ -155,9 +161,9 @@ test_misbehaving_servers (void)
 static void
 test_a_server_stalls (void)
 {
-  grid_must (grid, "oak", "run", "--wait", "--force", "--to", "/tmp/out", "taskfetch",
-             "--ignore-robots", "--retries", "0", "--timeout", "1", "http://example.org/stall",
-             NULL);
+  grid_refused (grid, NOTHING_FETCHED, "no URL was fetched", "oak", "run", "--wait", "--force",
+                "--to", "/tmp/out", "taskfetch", "--ignore-robots", "--retries", "0", "--timeout",
+                "1", "http://example.org/stall", NULL);
   expect_in_output ("/stall\", \"error\": ");
 }
 

@@ -22,7 +22,7 @@ foreach path, dep : unit_tests
 endforeach
 
 python = find_program('python3')
-foreach name : ['task-results', 'task-failures', 'task-fetch', 'task-ping']
+foreach name : ['task-results', 'task-failures', 'task-fetch', 'task-requests', 'task-ping']
   test(name, python, args: files('test-' + name + '.py'), suite: 'mpi', env: test_env,
     depends: task_programs, timeout: 120)
 endforeach

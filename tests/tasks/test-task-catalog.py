@@ -17,7 +17,7 @@ from mpi_task import BUILD_DIR, QUICK_ENVIRONMENT
 # Forms omit these options: the output has a default name, and printed reports are also saved as
 # files.
 NOT_IN_FORMS = {"--help", "--version", "--output", "--json"}
-VALUES = {"file": "numbers.txt", "text": "a-name", "integer": "7", "size": "4096"}
+VALUES = {"file": "numbers.txt", "text": "A-NAME", "integer": "7", "size": "4096"}
 
 
 def call(program, *options):
@@ -30,6 +30,8 @@ def call(program, *options):
 
 def words(parameter, value=None):
     value = value or parameter.get("Default") or VALUES.get(parameter["Type"])
+    if value and parameter["Type"] == "file":
+        value = parameter.get("FilePrefix", "") + value
     option = [parameter["Option"]] if "Option" in parameter else []
     return option + ([] if parameter["Type"] == "boolean" else [value])
 
@@ -40,6 +42,8 @@ def check_values(name, help_text, parameter, problems):
     for value in values or [None]:
         if call(name, *words(parameter, value), "--help").returncode != 0:
             problems.append(f"{name} refuses {words(parameter, value)}")
+    if "ShortOption" in parameter and f"  {parameter['ShortOption']}, {option} " not in help_text:
+        problems.append(f"{name} --help does not say that {parameter['ShortOption']} is {option}")
     default = parameter.get("Default")
     if default and not re.search(rf"{option} .*(\n {{10,}}.*)*\(default: {re.escape(default)}\)", help_text):
         problems.append(f"{name} --help does not say that {option} is {default}")

@@ -19,6 +19,7 @@ from odd_web_server import OddWebServer, body_of
 
 BAD_DATA = 65
 IO_ERROR = 74
+UNAVAILABLE = 69
 USAGE = 2
 WARCIO = os.path.join(os.environ.get("INFINITY_TEST_ROOT", "build"), "checkers", "warcio")
 
@@ -47,9 +48,10 @@ class FetchCase(TaskCase):
         with open(self.path(name), encoding="utf-8") as file:
             return [json.loads(line) for line in file]
 
-    def fetch(self, n_ranks, *arguments):
+    def fetch(self, n_ranks, *arguments, status=0):
         """Runs taskfetch and returns its result lines by URL. Checks that no URL has two."""
-        self.succeed(n_ranks, "taskfetch", *arguments)
+        done = self.run_task(n_ranks, "taskfetch", *arguments)
+        self.assertEqual(done.returncode, status, done.stderr)
         lines = self.lines()
         by_url = {line["url"]: line for line in lines}
         self.assertEqual(len(by_url), len(lines))
@@ -107,7 +109,7 @@ class Lines(FetchCase):
         be trusted."""
         urls = [f"https://{http2_proxy.HOST}/{i}" for i in range(300)]
         with http2_proxy.serve(self.path("server.pem")) as proxy, unittest.mock.patch.dict(QUICK_ENVIRONMENT, https_proxy=proxy):
-            self.assertIn("certificate", self.fetch(1, urls[0])[urls[0]]["error"])
+            self.assertIn("certificate", self.fetch(1, urls[0], status=UNAVAILABLE)[urls[0]]["error"])
             QUICK_ENVIRONMENT["CURL_CA_BUNDLE"] = self.path("server.pem")
             lines = self.fetch(1, *urls)
         for url in urls:
@@ -137,12 +139,12 @@ class OddServers(FetchCase):
 
     def test_unreachable_server(self):
         for url in ("http://127.0.0.1:1/", "http://nowhere.invalid/"):
-            self.assertIn("error", self.fetch(1, "--retries", "0", url)[url])
+            self.assertIn("error", self.fetch(1, "--retries", "0", url, status=UNAVAILABLE)[url])
 
     def test_bombs_are_defused(self):
         before_kib = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss
         urls = [f"{self.server.url}/bomb/{i}" for i in range(2)]
-        lines = self.fetch(1, "--bodies", "--max-size", "100000000", *urls)
+        lines = self.fetch(1, "--bodies", "--max-size", "100000000", *urls, status=UNAVAILABLE)
         for line in lines.values():
             self.assertEqual(line["error"], "the response body is larger than 100000000 bytes")
         after_kib = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss
@@ -308,21 +310,13 @@ class InvalidInput(FetchCase):
         self.assertIn(f"taskfetch: {message}\n", done.stderr)
         self.assertEqual(self.files(), before)
 
-    def test_lists(self):
-        for text, line, found in (("http://a/\n\nwww.example.org\n", 3, "www.example.org"),
-                                  ("ftp://a/\n", 1, "ftp://a/"), ("http://a b/\n", 1, "http://a b/"),
-                                  ("http://\n", 1, "http://"), ("http://a:99999/\n", 1, "http://a:99999/")):
-            self.write("urls.txt", text)
-            self.check(["--input", "urls.txt"], BAD_DATA,
-                       f"urls.txt, line {line}: expected an http or https URL, found '{found}'")
-        for text in ("", "# nothing\n\n"):
-            self.write("urls.txt", text)
-            self.check(["--input", "urls.txt"], BAD_DATA, "urls.txt, line 1: expected at least one URL, found none")
+    def test_an_empty_list(self):
+        self.write("urls.txt", "# nothing\n\n")
+        self.check(["--input", "urls.txt"], BAD_DATA, "'urls.txt' contains no URLs")
 
     def test_options(self):
-        self.check([], USAGE, "no URLs given; pass them as arguments or in a file with '--input'")
+        self.check([], USAGE, "no URLs given; pass them as arguments, on standard input, or in a file with '--input'")
         self.check(["--head", "--bodies", "http://a/"], USAGE, "cannot use '--head' with '--bodies': a response to HEAD has no body")
-        self.check(["file:///etc/passwd"], BAD_DATA, "expected an http or https URL, found 'file:///etc/passwd'")
         self.check(["--input", "nowhere.txt"], IO_ERROR,
                    "cannot read input 'nowhere.txt': No such file or directory")
 

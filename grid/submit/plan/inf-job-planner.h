@@ -28,6 +28,7 @@ void inf_job_planner_clear (InfJobPlanner *planner);
 InfPlanRequest inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec);
 
 InfPlan *inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec);
+guint inf_job_planner_count_hosts (const InfJobContext *context, const InfJobSpec *spec);
 void inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
                                    const InfJobHost *host, InfLeaseRequest *request);
 InfEndpoint *inf_job_planner_endpoint (const InfJobContext *context, const InfPeerId *peer_id,

@@ -13,6 +13,12 @@ static const char tasks_text[]
       " {'name': <'block'>, 'type': <'size'>, 'minimum': <@x 1024>, 'option': <'--block'>},"
       " {'name': <'fast'>, 'type': <'boolean'>, 'default': <'false'>, 'option': <'--fast'>},"
       " {'name': <'resume'>, 'type': <'file'>, 'option': <'--resume'>}]>},"
+      " {'name': <'get'>, 'parameters': <[{'name': <'urls'>, 'type': <'text'>},"
+      " {'name': <'input'>, 'type': <'file'>, 'option': <'--input'>},"
+      " {'name': <'header'>, 'type': <'text'>, 'option': <'--header'>, 'short-option': <'-H'>,"
+      "  'file-prefix': <'@'>},"
+      " {'name': <'header-file'>, 'type': <'file'>, 'option': <'--header'>,"
+      "  'short-option': <'-H'>, 'file-prefix': <'@'>}]>},"
       " {'name': <'greet'>, 'internet': <true>, 'parameters': <["
       " {'name': <'word'>, 'title': <'Word'>, 'type': <'text'>, 'required': <true>}]>}]";
 
@@ -321,6 +327,18 @@ test_program_must_be_executable (Fixture *fixture, gconstpointer data)
   g_assert_nonnull (inf_job_draft_get_spec (fixture->draft));
 }
 
+static void
+test_repeated_and_short_options_are_kept (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = make_file (fixture, "h", "C: 3\n", -1);
+  g_autoptr (GVariant) loaded
+      = load (fixture, "{'program': <'get'>, 'inputs': <[('h', 'DIR/h')]>,"
+                       " 'args': <['-H', 'A: 1', '-H', 'B: 2', '-H@h', 'http://a']>}");
+
+  g_assert_cmpstr (inf_job_draft_get (fixture->draft, "parameter:header-file"), ==, path);
+  assert_key (fixture, "args", "['http://a', '--header', 'A: 1', '--header', '@h', '-H', 'B: 2']");
+}
+
 #define ADD(path, function)                                                                        \
   g_test_add ("/job-draft/" path, Fixture, NULL, set_up, function, tear_down)
 
@@ -336,6 +354,7 @@ main (int argc, char **argv)
   ADD ("missing-value-is-not-marked", test_missing_value_is_not_marked);
   ADD ("price-is-per-second", test_price_is_per_second);
   ADD ("unnamed-input-goes-to-task", test_unnamed_input_goes_to_task);
+  ADD ("repeated-and-short-options-are-kept", test_repeated_and_short_options_are_kept);
   ADD ("arguments-send-no-files", test_arguments_send_no_files);
   ADD ("specification-round-trip", test_specification_round_trip);
   ADD ("program-must-be-executable", test_program_must_be_executable);

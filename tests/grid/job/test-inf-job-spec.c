@@ -276,6 +276,30 @@ test_task_inputs_are_used_or_refused (void)
   assert_refused ("{'program': <'taskping'>, 'inputs': <[('a', '/a')]>}", INF_ERROR_INVALID, "'a'");
 }
 
+/* A retry would repeat the requests that a lost host has made. */
+static void
+test_post_is_not_retried_by_default (void)
+{
+  static const struct
+  {
+    const char *args;
+    guint retries;
+  } cases[] = { { "'-H', '-d: 1'", 3 },
+                { "'-d', 'a'", 0 },
+                { "'-Od', 'a'", 0 },
+                { "'-XPOST'", 0 },
+                { "'--data-bin=a'", 0 } };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *text = g_strdup_printf (
+          "{'program': <'taskfetch'>, 'args': <['http://a', %s]>}", cases[i].args);
+      g_autoptr (InfJobSpec) spec = parse (text, NULL);
+
+      g_assert_cmpuint (spec->retries, ==, cases[i].retries);
+    }
+}
+
 static void
 test_host_slots_and_memory (void)
 {
@@ -332,5 +356,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job/spec/patterns-become-job-paths", test_patterns_become_job_paths);
   g_test_add_func ("/job/spec/system-directories", test_system_directories_are_refused);
   g_test_add_func ("/job-spec/software-options", test_software_options_are_validated);
+  g_test_add_func ("/job-spec/post-is-not-retried-by-default", test_post_is_not_retried_by_default);
   return g_test_run ();
 }

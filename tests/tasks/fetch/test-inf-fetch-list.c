@@ -24,14 +24,12 @@ tear_down (Fixture *fixture, gconstpointer data)
 static void
 add (Fixture *fixture, const char *host, int n)
 {
-  InfTaskError error = { .status = INF_TASK_OK };
-
   for (int i = 0; i < n; i++)
     {
       char *url = g_strdup_printf ("http://%s/%d", host, i);
 
       g_ptr_array_add (fixture->texts, url);
-      g_assert_true (inf_fetch_list_add (&fixture->list, url, strlen (url), &error));
+      inf_fetch_list_add (&fixture->list, url, strlen (url));
     }
 }
 
@@ -47,15 +45,27 @@ is_next (Fixture *fixture, int rank, const char *expected)
 static void
 test_lines (Fixture *fixture, gconstpointer data)
 {
-  const char *text = "\xef\xbb\xbfnothing";
-  const char *good = "# a list\n\n http://a/ \r\nHTTPS://b:81/?c#d\nhttp://a/\nhttp://[::1]/";
-  InfTaskError error = { .status = INF_TASK_OK };
+  const char *text
+      = "\xef\xbb\xbf# a list\n\n http://a/ \r\nnothing\nHTTPS://b:81/?c#d\nhttp://a/\n"
+        "http://[::1]/";
 
-  g_assert_true (inf_fetch_list_add_lines (&fixture->list, "list", good, strlen (good), &error));
-  g_assert_cmpuint (fixture->list.n_urls, ==, 3);
-  g_assert_false (inf_fetch_list_add_lines (&fixture->list, "list", text, strlen (text), &error));
-  g_assert_cmpint (error.status, ==, INF_TASK_BAD_DATA);
-  g_assert_true (g_str_has_prefix (error.message, "list, line 1: expected an http or https URL"));
+  inf_fetch_list_add_lines (&fixture->list, text, strlen (text));
+  g_assert_cmpuint (fixture->list.n_urls, ==, 4);
+  g_assert_true (fixture->list.urls[1].is_malformed);
+  inf_fetch_list_partition (&fixture->list, 1, FALSE, 1);
+  g_assert_cmpuint (fixture->list.n_waiting, ==, 3);
+}
+
+static void
+test_same_server (Fixture *fixture, gconstpointer data)
+{
+  g_assert_true (inf_fetch_url_is_same_server ("http://a/x", "HTTP://A:80/y"));
+  g_assert_true (inf_fetch_url_is_same_server ("http://a/", "https://a/"));
+  g_assert_false (inf_fetch_url_is_same_server ("https://a/", "http://a/"));
+  g_assert_false (inf_fetch_url_is_same_server ("https://a:8443/", "http://a:8443/"));
+  g_assert_false (inf_fetch_url_is_same_server ("http://a/", "http://a:81/"));
+  g_assert_false (inf_fetch_url_is_same_server ("http://a/", "http://a@b/"));
+  g_assert_false (inf_fetch_url_is_same_server ("http://a/", "http://b.a/"));
 }
 
 static void
@@ -177,6 +187,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
 #define ADD(name, test) g_test_add ("/fetch-list/" name, Fixture, NULL, set_up, test, tear_down)
   ADD ("lines", test_lines);
+  ADD ("same-server", test_same_server);
   ADD ("urls", test_urls);
   ADD ("per-host-limit", test_per_host_limit);
   ADD ("a-host-stays-with-its-rank", test_a_host_stays_with_its_rank);

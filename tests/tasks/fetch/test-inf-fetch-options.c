@@ -39,7 +39,10 @@ static void
 test_refuses (void)
 {
   const char *lines[][2] = {
-    { "", "no URLs given; pass them as arguments or in a file with '--input'" },
+    { "-d @-", "standard input can provide only one of the URL list, the headers and the data" },
+    { "-X post", "--request: expected a method such as POST or PUT, found 'post'" },
+    { "--stdout -r a",
+      "cannot use '--stdout' with '--resume': the earlier bodies would be missing" },
     { "-host a", "unknown option '-host'; try '--help'" },
     { "-i a -i b", "unexpected second input file 'b'; try '--help'" },
     { "--fast http://a", "unknown option '--fast'; try '--help'" },
