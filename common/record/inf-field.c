@@ -46,8 +46,8 @@ get_number (GVariant *value)
     }
 }
 
-static gboolean
-check_number (const InfField *field, long double number, GError **error)
+gboolean
+inf_field_check_number (const InfField *field, long double number, GError **error)
 {
   gboolean has_range = field->min || field->max;
   gboolean is_unset = number == 0 && field->flags & INF_FIELD_NULLABLE;
@@ -65,8 +65,8 @@ check_number (const InfField *field, long double number, GError **error)
                            field->min, max);
 }
 
-static gboolean
-check_length (const InfField *field, gsize length, const char *unit, GError **error)
+gboolean
+inf_field_check_length (const InfField *field, gsize length, const char *unit, GError **error)
 {
   if (field->max && length > (guint64)field->max)
     return inf_error_set (error, INF_ERROR_TOO_LARGE, "must have at most %" G_GINT64_FORMAT " %s",
@@ -89,14 +89,15 @@ check_text (const InfField *field, const char *text, GError **error)
   return inf_field_reject (error, "cannot be '%s'", shown);
 }
 
-static gboolean
-check_string (const InfField *field, const char *text, GError **error)
+gboolean
+inf_field_check_string (const InfField *field, const char *text, GError **error)
 {
   if (!*text && field->flags & INF_FIELD_NOT_EMPTY)
     return inf_field_reject (error, "cannot be empty");
   if (field->flags & INF_FIELD_SANITIZED || (!*text && field->flags & INF_FIELD_NULLABLE))
     return TRUE;
-  return check_length (field, strlen (text), "bytes", error) && check_text (field, text, error);
+  return inf_field_check_length (field, strlen (text), "bytes", error)
+         && check_text (field, text, error);
 }
 
 static gboolean
@@ -104,7 +105,7 @@ check_array (const InfField *field, GVariant *array, GError **error)
 {
   const char *unit = g_variant_is_of_type (array, G_VARIANT_TYPE_BYTESTRING) ? "bytes" : "items";
 
-  if (!check_length (field, g_variant_n_children (array), unit, error))
+  if (!inf_field_check_length (field, g_variant_n_children (array), unit, error))
     return FALSE;
   if (!field->is_valid || !g_variant_is_of_type (array, G_VARIANT_TYPE_STRING_ARRAY))
     return TRUE;
@@ -129,8 +130,8 @@ inf_field_check (const InfField *field, GVariant *value, GError **error)
   char kind = *g_variant_get_type_string (value);
 
   if (strchr ("qiuxtd", kind))
-    return check_number (field, get_number (value), error);
+    return inf_field_check_number (field, get_number (value), error);
   if (kind == 's')
-    return check_string (field, g_variant_get_string (value, NULL), error);
+    return inf_field_check_string (field, g_variant_get_string (value, NULL), error);
   return kind != 'a' || check_array (field, value, error);
 }

@@ -160,6 +160,10 @@ extern const InfFieldType inf_field_boolean, inf_field_uint16, inf_field_int32, 
     inf_field_chars, inf_field_strv, inf_field_bytes, inf_field_fixed_bytes, inf_field_dictionary;
 
 gboolean inf_field_check (const InfField *field, GVariant *value, GError **error);
+gboolean inf_field_check_number (const InfField *field, long double number, GError **error);
+gboolean inf_field_check_length (const InfField *field, gsize length, const char *unit,
+                                 GError **error);
+gboolean inf_field_check_string (const InfField *field, const char *text, GError **error);
 gboolean inf_field_reject (GError **error, const char *format, ...) G_GNUC_PRINTF (2, 3);
 
 void inf_set_string (char **member, char *text);

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
+#include "common/record/inf-message-body.h"
 
 #include <string.h>
 
@@ -28,15 +29,13 @@
 GBytes *
 inf_message_encode (const InfRecordType *type, gconstpointer record)
 {
-  g_autoptr (GVariant) native = g_variant_ref_sink (inf_record_to_variant (type, record));
-  g_autoptr (GVariant) body = inf_wire_to_little_endian (native);
-  const char *signature = g_variant_get_type_string (body);
-  GByteArray *message = g_byte_array_new ();
+  GString *message = g_string_new (type->name);
 
-  g_byte_array_append (message, (const guint8 *)type->name, strlen (type->name) + 1);
-  g_byte_array_append (message, (const guint8 *)signature, strlen (signature) + 1);
-  g_byte_array_append (message, g_variant_get_data (body), g_variant_get_size (body));
-  return g_byte_array_free_to_bytes (message);
+  g_string_append_c (message, '\0');
+  inf_record_append_signature (type, message);
+  g_string_append_c (message, '\0');
+  inf_message_body_write (type, record, message);
+  return g_string_free_to_bytes (message);
 }
 
 /* Returns: whether the untrusted @bytes claim to be a message of @type */
@@ -64,7 +63,7 @@ is_shallow (const GVariantType *type, guint depth)
 }
 
 static gboolean
-is_acceptable_signature (const InfRecordType *type, const char *signature, gsize size_bytes)
+is_acceptable_signature (const char *own, const char *signature, gsize size_bytes)
 {
   if (!g_variant_type_string_is_valid (signature)
       || !g_variant_type_is_definite (G_VARIANT_TYPE (signature))
@@ -72,7 +71,6 @@ is_acceptable_signature (const InfRecordType *type, const char *signature, gsize
     return FALSE;
   gboolean is_large = size_bytes > DEFAULT_MAX_SIZE_BYTES;
   gboolean has_variant = strchr (signature, 'v') != NULL;
-  g_autofree char *own = is_large || has_variant ? inf_record_dup_signature (type) : NULL;
   if (is_large && strlen (signature) > strlen (own) + MAX_APPENDED_SIGNATURE_BYTES)
     return FALSE;
   /* A variant can hide any nesting, so only records that contain dictionaries may have one. */
@@ -105,8 +103,16 @@ inf_message_decode (const InfRecordType *type, GBytes *bytes, GError **error)
     {
       const char *signature = data + strlen (type->name) + 1, *end = data + size_bytes;
       const char *nul = memchr (signature, '\0', MIN (end - signature, MAX_SIGNATURE_BYTES + 1));
+      g_autofree char *own = inf_record_dup_signature (type);
+      gpointer record = nul && g_str_equal (signature, own)
+                            ? inf_message_body_read (type, nul + 1, end - (nul + 1))
+                            : NULL;
 
-      if (nul && is_acceptable_signature (type, signature, size_bytes))
+      if (record)
+        return record;
+      /* The general path handles messages from other releases, and finds the reason for an error.
+       */
+      if (nul && is_acceptable_signature (own, signature, size_bytes))
         body = inf_wire_read_variant (G_VARIANT_TYPE (signature), nul + 1, end - (nul + 1));
     }
   if (body)

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-/* Converts a struct to a GVariant and back by walking its field table. Every other form of a record
- * is derived from that GVariant.
+/* Converts a struct to a GVariant and back by walking its field table. Other forms of a record are
+ * derived from that GVariant; inf-message-body.c has a faster path for messages.
  *
  *   encode: inf_record_to_variant() → inf_field_get() → the type's pack()
  *   decode: inf_record_update() → read_tuple() or read_dictionary() → inf_field_set()
@@ -122,19 +122,36 @@ inf_field_dup_signature (const InfField *field)
   return g_strconcat (field->type == &inf_field_record ? "" : "a", item, NULL);
 }
 
+/* Appends the GVariant type string of @type to @out. */
+void
+inf_record_append_signature (const InfRecordType *type, GString *out)
+{
+  if (type->form != INF_RECORD_TUPLE)
+    {
+      g_string_append (out, "a{sv}");
+      return;
+    }
+  g_string_append_c (out, '(');
+  for (const InfField *field = type->fields; field < type->fields + type->n_fields; field++)
+    {
+      for (const char *c = field->type->signature; c && *c; c++)
+        g_string_append_c (out, *c);
+      if (field->type == &inf_field_list)
+        g_string_append_c (out, 'a');
+      if (!field->type->signature)
+        inf_record_append_signature (field->record, out);
+    }
+  g_string_append_c (out, ')');
+}
+
 /* Returns: (transfer full): the GVariant type string of @type */
 char *
 inf_record_dup_signature (const InfRecordType *type)
 {
-  if (type->form != INF_RECORD_TUPLE)
-    return g_strdup ("a{sv}");
-  GString *signature = g_string_new ("(");
-  for (guint i = 0; i < type->n_fields; i++)
-    {
-      g_autofree char *member = inf_field_dup_signature (&type->fields[i]);
-      g_string_append (signature, member);
-    }
-  return g_string_free (g_string_append_c (signature, ')'), FALSE);
+  GString *signature = g_string_new (NULL);
+
+  inf_record_append_signature (type, signature);
+  return g_string_free (signature, FALSE);
 }
 
 /* Returns: (transfer full): the value of @field in @record; not floating */

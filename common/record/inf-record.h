@@ -74,6 +74,7 @@ GPtrArray *inf_record_list_from_variant (const InfRecordType *type, GVariant *va
                                          GError **error);
 
 const InfField *inf_record_find_field (const InfRecordType *type, const char *name);
+void inf_record_append_signature (const InfRecordType *type, GString *out);
 char *inf_record_dup_signature (const InfRecordType *type);
 char *inf_field_dup_signature (const InfField *field);
 GVariant *inf_field_get (const InfField *field, gconstpointer record);
