@@ -6,7 +6,6 @@ grid_fixture = static_library('grid-fixture',
   'fixture/grid-logs.c',
   'fixture/grid-members.c',
   'fixture/grid-reference.c',
-  'fixture/grid-table.c',
   'fixture/grid-chatter.c',
   'fixture/grid-views.c',
   c_pch: gio_pch,
@@ -45,6 +44,7 @@ system_tests = {
   'inf-crash': [],
   'inf-credits': [],
   'inf-dbus-api': [],
+  'inf-dht': [grid_ledger_dep],
   'inf-discovery': [],
   'inf-every-state': [],
   'inf-faulty-host': [],
@@ -75,8 +75,6 @@ system_tests = {
   'inf-sockets': [],
   'inf-state': [],
   'inf-suspend': [],
-  'inf-table': [grid_ledger_dep],
-  'inf-table-faults': [],
   'inf-udp-blocked': [],
   'inf-usage': [],
   'inf-verify': [],
@@ -92,10 +90,10 @@ timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspen
 # Tests that a plain ./dev test skips.
 long = ['inf-chat-faults', 'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
-  'inf-table-faults', 'inf-udp-blocked']
+  'inf-udp-blocked']
 # Lab tests that .ci/run repeats under the sanitizers.
 sanitized = ['inf-chat', 'inf-crash', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',
-  'inf-internet', 'inf-killed', 'inf-outputs', 'inf-run', 'inf-table']
+  'inf-internet', 'inf-killed', 'inf-outputs', 'inf-run', 'inf-dht']
 
 system_programs = {}
 foreach name, deps : system_tests
@@ -106,8 +104,23 @@ foreach name, deps : system_tests
   test(test_name, program,
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
       name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : []],
-    protocol: 'tap', env: test_env, timeout: name in ['inf-usage', 'inf-internet', 'inf-large-files', 'inf-table-faults'] ? 240 : 120,
+    protocol: 'tap', env: test_env, timeout: name in ['inf-usage', 'inf-internet', 'inf-large-files'] ? 240 : 120,
     depends: system_depends, priority: 1)
+endforeach
+
+# The DHT under faults. Each group of cases is one test, so that the groups can run in parallel.
+dht_faults_test = find_program('test-dht-faults.py')
+dht_fault_groups = {
+  'small': [['lab'], ['one_node', 'under_replicated', 'clocks_of_two']],
+  'shutdown': [['lab', 'long'], ['shutdown_in_turn', 'shutdown_at_once', 'leave', 'two_nodes', 'clocks']],
+  'outage': [['lab', 'long'], ['off_and_back', 'power_failure', 'full_disk', 'damaged_file']],
+  'network': [['lab', 'long'], ['partition', 'firewall_drop_inbound_3', 'firewall_reject_both_1']],
+  'slow': [['slow'], ['seven_at_once', 'quota', 'firewall_drop_inbound_1', 'firewall_drop_both_1',
+    'firewall_drop_both_3', 'firewall_reject_inbound_1', 'firewall_reject_inbound_3', 'firewall_reject_both_3']],
+}
+foreach name, group : dht_fault_groups
+  test('grid-dht-' + name, dht_faults_test, args: [meson.project_build_root(), group[1]], suite: group[0],
+    protocol: 'tap', env: test_env, timeout: 600, depends: [grid_programs, grid_clock], priority: 1)
 endforeach
 
 # A grid that mixes two Debian releases.

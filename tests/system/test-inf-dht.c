@@ -1,4 +1,4 @@
-#include "tests/system/fixture/grid-table.h"
+#include "tests/system/fixture/grid-checks.h"
 
 #include "grid/ledger/inf-account-head.h"
 #include "grid/ledger/inf-entry.h"
@@ -6,19 +6,28 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The distributed hash table from a user's point of view, with three replicas. */
+/* The distributed hash table from a user's point of view. See test-dht-faults.py for failures. */
 
 #define N_RACES 8
 
 static void
+assert_value (Grid *grid, const char *host, const char *key, const char *value)
+{
+  g_autoptr (GridResult) result = grid_call (grid, host, "get", key, NULL);
+
+  g_assert_cmpstr (result->err, ==, "");
+  g_assert_cmpstr (result->out, ==, value);
+}
+
+static void
 test_consistency (void)
 {
-  g_autoptr (Grid) grid = grid_table_start ();
+  g_autoptr (Grid) grid = grid_start (3);
 
   grid_must (grid, "oak", "put", "user/a", "1", NULL);
-  grid_assert_value (grid, "elm", "user/a", "1");
+  assert_value (grid, "elm", "user/a", "1");
   grid_must (grid, "elm", "put", "user/a", "2", NULL);
-  grid_assert_value (grid, "ash", "user/a", "2");
+  assert_value (grid, "ash", "user/a", "2");
   grid_must (grid, "ash", "del", "user/a", NULL);
   grid_refused (grid, 1, "key 'user/a' not found", "oak", "get", "user/a", NULL);
   grid_refused (grid, 1, "'user/a' not found", "oak", "del", "user/a", NULL);
@@ -27,7 +36,7 @@ test_consistency (void)
 static void
 test_limits (void)
 {
-  g_autoptr (Grid) grid = grid_table_start ();
+  g_autoptr (Grid) grid = grid_start (3);
   g_autofree char *large = g_strnfill (64 * 1024 + 1, 'x');
 
   grid_write (grid, "oak", "large", large);
@@ -36,12 +45,14 @@ test_limits (void)
   large[64 * 1024] = '\0';
   grid_write (grid, "oak", "large", large);
   grid_must (grid, "oak", "put", "user/a", "--file", "/tmp/large", NULL);
-  grid_assert_value (grid, "elm", "user/a", large);
+  assert_value (grid, "elm", "user/a", large);
 
-  grid_refused (grid, 1, "is reserved", "oak", "put", "service/a", "1", NULL);
+  grid_refused (grid, 1, "reserved for Infinity", "oak", "put", "account/a", "1", NULL);
   grid_refused (grid, 1, "belongs to another node", "oak", "put", "peer/elm/a", "1", NULL);
   grid_refused (grid, 1, "only the job's submitter", "oak", "put", "job/a/b", "1", NULL);
-  grid_refused (grid, 1, "invalid key", "oak", "put", "a", "1", NULL);
+  grid_refused (grid, 1, "invalid key", "oak", "put", "a\tb", "1", NULL);
+  grid_must (grid, "oak", "put", "abc", "def", NULL);
+  assert_value (grid, "elm", "abc", "def");
 }
 
 static gboolean
@@ -55,10 +66,10 @@ has_expired (gpointer data)
 static void
 test_a_key_expires (void)
 {
-  g_autoptr (Grid) grid = grid_table_start ();
+  g_autoptr (Grid) grid = grid_start (3);
 
   grid_must (grid, "oak", "put", "--ttl", "2s", "user/a", "1", NULL);
-  grid_assert_value (grid, "elm", "user/a", "1");
+  assert_value (grid, "elm", "user/a", "1");
   grid_poll (has_expired, grid, GRID_TIMEOUT_MS, "the key is gone");
 }
 
@@ -75,7 +86,7 @@ has_watched (gpointer grid)
 static void
 test_a_watcher_gets_a_line_for_each_change (void)
 {
-  g_autoptr (Grid) grid = grid_table_start ();
+  g_autoptr (Grid) grid = grid_start (3);
   g_autoptr (InfLabProcess) watcher = grid_spawn (grid, "elm", "watch", "watch", "user/a", NULL);
 
   grid_must (grid, "oak", "put", "user/a", "1", NULL);
@@ -85,15 +96,15 @@ test_a_watcher_gets_a_line_for_each_change (void)
   awaited = "1\n2\n";
   grid_poll (has_watched, grid, GRID_TIMEOUT_MS, "the second value");
 
-  g_autoptr (JsonNode) owners = grid_json (grid, "elm", "dht", "replicas", "user/a", NULL);
-  g_assert_cmpuint (json_array_get_length (json_node_get_array (owners)), ==, 3);
+  g_autoptr (JsonNode) replicas = grid_json (grid, "elm", "dht", "replicas", "user/a", NULL);
+  g_assert_cmpuint (json_array_get_length (json_node_get_array (replicas)), ==, 3);
 }
 
 /* Both writers require that the key does not exist yet. */
 static void
 test_one_of_two_writers_wins (void)
 {
-  g_autoptr (Grid) grid = grid_table_start ();
+  g_autoptr (Grid) grid = grid_start (3);
 
   for (guint i = 0; i < N_RACES; i++)
     {
@@ -104,7 +115,7 @@ test_one_of_two_writers_wins (void)
           = grid_spawn (grid, "ash", "put", "put", "--if-version", "0", key, "ash", NULL);
       int elm_status = grid_await_exit (elm), ash_status = grid_await_exit (ash);
       g_assert_cmpint (elm_status + ash_status, ==, 1);
-      grid_assert_value (grid, "oak", key, elm_status == 0 ? "elm" : "ash");
+      assert_value (grid, "oak", key, elm_status == 0 ? "elm" : "ash");
     }
 }
 
@@ -139,12 +150,12 @@ are_heads_current (gpointer grid)
 static void
 test_job_outputs_and_account_heads (void)
 {
-  g_autoptr (Grid) grid = grid_table_start ();
+  g_autoptr (Grid) grid = grid_start (3);
 
   grid_must (grid, "oak", "run", "--host", "elm", "--to", "/tmp/out", "--put", "user/sum=sum.txt",
              "taskadd", "--generate", "10", NULL);
   g_autofree char *sum = grid_read (grid, "oak", "out/sum.txt");
-  grid_assert_value (grid, "ash", "user/sum", sum);
+  assert_value (grid, "ash", "user/sum", sum);
   grid_poll (are_heads_current, grid, GRID_TIMEOUT_MS, "both accounts have a head");
 
   grid_refused (grid, 125, "such as user/sum=sum.txt", "oak", "run", "--put", "account/a=sum.txt",
@@ -160,17 +171,17 @@ test_job_outputs_and_account_heads (void)
 
 /* Two ranks race to create one key, using curl as a third-party program would. */
 static void
-test_ranks_use_the_table (void)
+test_ranks_use_the_dht (void)
 {
   static const char script[]
       = "ask () { curl -s -H 'Accept: application/octet-stream' \"$@\"; }\n"
         "put () { ask -o /dev/null -w '%{http_code}\\n' -X PUT -d $INFINITY_HOST "
         "-H 'Content-Type: application/octet-stream' \"$@\"; }\n"
-        "own=$INFINITY_TABLE/job/$INFINITY_JOB\n"
-        "echo $(ask $INFINITY_TABLE/user/step) $(put $INFINITY_TABLE/user/step) "
-        "$(ask -o /dev/null -w '%{http_code}' ${INFINITY_TABLE%table}jobs) "
+        "own=$INFINITY_DHT/job/$INFINITY_JOB\n"
+        "echo $(ask $INFINITY_DHT/user/step) $(put $INFINITY_DHT/user/step) "
+        "$(ask -o /dev/null -w '%{http_code}' ${INFINITY_DHT%dht}jobs) "
         "$(put -H 'If-None-Match: *' $own/first) $INFINITY_HOST $INFINITY_JOB\n";
-  g_autoptr (Grid) grid = grid_table_start ();
+  g_autoptr (Grid) grid = grid_start (3);
 
   grid_must (grid, "oak", "put", "user/step", "0.05", NULL);
   g_autoptr (GridResult) result = grid_call (grid, "oak", "run", "--quiet", "--host", "elm,ash",
@@ -183,7 +194,7 @@ test_ranks_use_the_table (void)
   g_assert_cmpint (sscanf (won, "%*s %*s %*s %*s %3s %31s", winner, id), ==, 2);
 
   g_autofree char *key = g_strdup_printf ("job/%s/first", id);
-  grid_assert_value (grid, "ash", key, winner);
+  assert_value (grid, "ash", key, winner);
   grid_refused (grid, 1, "only the job's submitter", "oak", "put", key, "late", NULL);
   grid_must (grid, "oak", "del", key, NULL);
 }
@@ -195,15 +206,14 @@ test_hostile_ranks (void)
   static const char script[]
       = "ask () { exec 3<>/dev/tcp/10.77.0.1/7849; printf \"$1\\r\\n\\r\\n\" >&3; }\n"
         "version='HTTP/1.1\\r\\nHost: 10.77.0.1'\n"
-        "ask 'GET /api/table/user/a HTTP/1.0'; head -c 12 <&3\n"
-        "ask \"PUT /api/table/job/$INFINITY_JOB/a $version\\r\\nContent-Type: application/json"
+        "ask 'GET /api/dht/user/a HTTP/1.0'; head -c 12 <&3\n"
+        "ask \"PUT /api/dht/job/$INFINITY_JOB/a $version\\r\\nContent-Type: application/json"
         "\\r\\nExpect: 100-continue\\r\\nContent-Length: 65537\"; head -c 12 <&3\n"
-        "for i in $(seq 300); do ask \"GET /api/table/user/a?after=0 $version\"; done\n"
+        "for i in $(seq 300); do ask \"GET /api/dht/user/a?after=0 $version\"; done\n"
         "head -c 12 <&3\n";
   g_autoptr (Grid) grid = grid_start (2);
 
-  /* The founder holds the only replica, so each long poll is a call on the link that the job
-   * also needs. */
+  /* The host is a replica, so each long poll uses the link that the job also needs. */
   g_autoptr (GridResult) result
       = grid_call (grid, "elm", "run", "--quiet", "--host", "oak", "/bin/bash", "-c", script, NULL);
   g_assert_cmpstr (result->out, ==, "HTTP/1.1 403HTTP/1.1 413HTTP/1.1 503");
@@ -214,15 +224,14 @@ test_hostile_ranks (void)
 static void
 add_tests (void)
 {
-  g_test_add_func ("/system/table/consistency", test_consistency);
-  g_test_add_func ("/system/table/limits", test_limits);
-  g_test_add_func ("/system/table/job-outputs-and-account-heads",
-                   test_job_outputs_and_account_heads);
-  g_test_add_func ("/system/table/ranks", test_ranks_use_the_table);
-  g_test_add_func ("/system/table/hostile-ranks", test_hostile_ranks);
-  g_test_add_func ("/system/table/expires", test_a_key_expires);
-  g_test_add_func ("/system/table/watch", test_a_watcher_gets_a_line_for_each_change);
-  g_test_add_func ("/system/table/two-writers", test_one_of_two_writers_wins);
+  g_test_add_func ("/system/dht/consistency", test_consistency);
+  g_test_add_func ("/system/dht/limits", test_limits);
+  g_test_add_func ("/system/dht/job-outputs-and-account-heads", test_job_outputs_and_account_heads);
+  g_test_add_func ("/system/dht/ranks", test_ranks_use_the_dht);
+  g_test_add_func ("/system/dht/hostile-ranks", test_hostile_ranks);
+  g_test_add_func ("/system/dht/expires", test_a_key_expires);
+  g_test_add_func ("/system/dht/watch", test_a_watcher_gets_a_line_for_each_change);
+  g_test_add_func ("/system/dht/two-writers", test_one_of_two_writers_wins);
 }
 
 int
