@@ -101,11 +101,14 @@ update_peer (Queue *queue, const InfDhtBatchReply *reply)
   peer->n_failures = 0;
   if (reply->is_leaving && peer->departure == INF_DHT_STAYING)
     inf_dht_peers_set_departure (peers, peer, INF_DHT_STOPPING);
-  if (queue->kind != QUEUE_READS)
-    {
-      peer->usage = reply->usage;
-      peer->has_usage = TRUE;
-    }
+  if (queue->kind == QUEUE_READS)
+    return;
+  peer->usage = reply->usage;
+  peer->has_usage = TRUE;
+  /* A synchronization finds out which shards the peer lacks, and retries them. */
+  for (guint i = 0; i < reply->responses->len && !peer->is_sync_due; i++)
+    if (((InfDhtResponse *)reply->responses->pdata[i])->status == INF_DHT_STATUS_DISK_ERROR)
+      inf_dht_peers_request_sync (peers, peer);
 }
 
 static void

@@ -150,8 +150,11 @@ complete_session (Partner *partner)
       fail_session (partner);
       return;
     }
-  if (partner->is_refused)
-    partner->pushing = (InfDhtShardSet){ 0 };
+  for (guint i = 0; partner->is_refused && i < sizeof (InfDhtShardSet); i++)
+    {
+      partner->peer->pushed.bits[i] &= ~partner->exchange.shards.bits[i];
+      partner->pushing.bits[i] = 0;
+    }
   for (guint shard = 0; shard < INF_DHT_N_SHARDS; shard++)
     mark_shard_done (partner, shard);
   if (!inf_dht_shard_set_is_empty (&partner->pulling))
