@@ -25,7 +25,7 @@ static const struct
                         "'infinity host start'") },
   { "invites", N_ ("Unused invites no longer work") },
   { "gossip", N_ ("The saved addresses of peers are lost") },
-  { "table-",
+  { "dht-",
     N_ ("This node's hash table replicas will be restored from other nodes that have copies") },
   { "chat.db", N_ ("The chat history is lost") },
   { "history.db", N_ ("The usage history is lost") },
