@@ -22,6 +22,11 @@
 #define MAX_DECISIONS 8
 /* Renews the subscriptions, and makes up for lost notifications. */
 #define WATCH_POLL_US (20 * G_TIME_SPAN_SECOND)
+/* A broken link takes up to 10 s and three failed calls to be replaced. A read that finds no
+ * replica waits for that. */
+#define RECONNECT_TIMEOUT_US (15 * G_TIME_SPAN_SECOND)
+#define RECONNECT_POLL_US (250 * G_TIME_SPAN_MILLISECOND)
+#define MAX_RECONNECT_FAILURES 3
 
 struct _InfDhtCoordinator
 {
@@ -58,6 +63,7 @@ typedef struct
   guint n_decisions;
 
   InfDhtTimer timer;
+  gint64 reconnect_deadline_us;
   gboolean is_waiting;
   gboolean has_changed;
 } Operation;
@@ -439,13 +445,48 @@ evaluate_read (Operation *op)
   return n_valid;
 }
 
+/* @ret_may_reconnect: (out): whether one of the replicas has failed only recently
+ *
+ * Returns: whether the read has missed all replicas, although gossip reports them as alive */
+static gboolean
+has_missed_all_replicas (Operation *op, gboolean *ret_may_reconnect)
+{
+  const GPtrArray *order
+      = inf_dht_peers_get_order (op->coordinator->context->peers, op->quorum.shard);
+
+  *ret_may_reconnect = FALSE;
+  for (guint i = 0; i < MIN (order->len, INF_DHT_N_REPLICAS); i++)
+    {
+      const InfDhtPeer *peer = order->pdata[i];
+      const InfDhtVote *vote = inf_dht_quorum_find_vote (&op->quorum, peer);
+
+      if ((vote && vote->response) || peer->departure != INF_DHT_STAYING)
+        return FALSE;
+      *ret_may_reconnect |= !peer->is_unreachable || peer->n_failures <= MAX_RECONNECT_FAILURES;
+    }
+  return TRUE;
+}
+
 static void
 on_read (gpointer data)
 {
   Operation *op = data;
   g_autoptr (GPtrArray) outdated = g_ptr_array_new ();
+  guint n_valid = evaluate_read (op);
+  gboolean may_reconnect;
 
-  if (evaluate_read (op) == 0)
+  if (!op->newest && has_missed_all_replicas (op, &may_reconnect))
+    {
+      if (may_reconnect
+          && inf_dht_port_get_monotonic_time (&op->coordinator->context->port)
+                 < op->reconnect_deadline_us)
+        {
+          inf_dht_timer_start (&op->timer, RECONNECT_POLL_US);
+          return;
+        }
+      op->are_replicas_offline = TRUE;
+    }
+  if (n_valid == 0)
     {
       if (op->seen->len == 0 && inf_dht_vote_is_accepted (get_vote (op, 0)))
         fail (op, INF_ERROR_CORRUPT, "cannot read '%s': no replica has a valid copy",
@@ -506,6 +547,8 @@ add_operation (InfDhtCoordinator *self, OperationKind kind, const InfDhtWrite *w
   op->write.value = write->value ? g_bytes_ref (write->value) : NULL;
   op->seen = g_ptr_array_new_with_free_func (inf_record_unref);
   op->timer = (InfDhtTimer){ &self->context->port, begin_read, op };
+  op->reconnect_deadline_us
+      = inf_dht_port_get_monotonic_time (&self->context->port) + RECONNECT_TIMEOUT_US;
   /* A submitter stores all keys of its jobs, and decides the conditional writes to them. */
   gboolean is_own_job
       = inf_dht_key_is_of_job (write->key) && inf_dht_key_check_writer (write->key, own_id, NULL);

@@ -174,6 +174,20 @@ def firewall(target, direction, n_blocked):
         assert {peer["state"] for peer in peers} <= {"self", "alive", "suspect"}, peers
 
 
+def links_break():
+    """A router forgets the node's connections, but new ones work."""
+    with DhtGrid(7) as grid:
+        grid.put("oak", KEYS[:40])
+        grid.await_replicated(grid.hosts)
+        key = next(key for key in KEYS[:40] if "oak" not in grid.must("oak", "dht", "replicas", "--columns", "name", key))
+        ends = [line.split()[-2:] for line in grid.on("oak", "ss", "-Htn", "state", "established").splitlines()]
+        assert len(ends) >= 6, ends
+        rules = [f"INPUT -p tcp --dport {own.split(':')[-1]} --sport {other.split(':')[-1]} -j DROP" for own, other in ends]
+        grid.shell("oak", "; ".join(f"/usr/sbin/iptables -A {rule}" for rule in rules))
+        with grid.measure("all links of one node break"):
+            grid.check(["oak"], [key] + KEYS[:40])
+
+
 def partition():
     with DhtGrid(7) as grid:
         left, right = grid.hosts[:3], grid.hosts[3:]
@@ -334,7 +348,7 @@ def quota():
 def main():
     cases = {case.__name__: case for case in [
         one_node, two_nodes, under_replicated, clocks_of_two, clocks, shutdown_in_turn, shutdown_at_once,
-        seven_at_once, off_and_back, leave, power_failure, partition, full_disk, damaged_file, quota]}
+        seven_at_once, off_and_back, leave, power_failure, links_break, partition, full_disk, damaged_file, quota]}
     for options in itertools.product(["DROP", "REJECT"], ["inbound", "both"], [1, 3]):
         cases["firewall_{}_{}_{}".format(*options).lower()] = functools.partial(firewall, *options)
     names = sys.argv[2:] or list(cases)
