@@ -155,9 +155,12 @@
       <arg name="token" type="s" direction="in"/>
       <arg name="node_name" type="s" direction="in"/>
     </method>
-    <!-- Notifies peers and deletes the membership. Fails with Refused while jobs or leases are
-         active. -->
-    <method name="LeaveGrid"/>
+    <!-- Hands over the DHT keys, which takes up to a minute, and deletes the membership. Fails with
+         Refused while jobs or leases are active. Unless FORCE is set, fails with NeedsApproval if
+         keys would have no copy on an online node, or if this node is disconnected. -->
+    <method name="LeaveGrid">
+      <arg name="force" type="b" direction="in"/>
+    </method>
     <!-- Revokes the certificate of MEMBER, a name or a unique id prefix. Only the founder and
          inviters may call it. -->
     <method name="RemoveMember">
@@ -214,7 +217,7 @@
     <method name="SetAway">
       <arg name="until_unix" type="x" direction="in"/>
     </method>
-    <!-- Stops and settles all jobs and leases, and then exits infinityd. -->
+    <!-- Stops and settles all jobs and leases, hands over the DHT keys, and then exits infinityd. -->
     <method name="Quit"/>
 
     <!-- Enables PeerJoined, PeerChanged and PeerGone for this connection. These signals carry
@@ -706,25 +709,17 @@
   <!--
     org.infinitygrid.Dht1: the grid's distributed hash table.
 
-    A key has at most 1024 bytes, and its prefix determines who may write it:
-      user/     every member
-      peer/ID/  only that peer
-      job/ID/   only the job's submitter, while the job runs
+    A key has at most 1024 bytes. Every member may write it, unless it has one of these prefixes:
+      peer/ID/            only that node
+      job/ID/             only the job's submitter, while the job runs
+      account/, service/  only infinityd itself
 
     A value has at most 64 KiB. Use Files1 for larger data.
 
-    A value's INFO is an a{sv}:
-      version t       increases with each change; 0 if the key does not exist, and the value is then
-                      empty
-      writer s        the full id of the peer that signed it, or ""
-      writer-name s   that peer's name, or its short id if the name is unknown
-      written-unix x  when it was written, by the writer's clock
-      ttl-s u         its lifetime from then; 0: forever
-      stale b         whether it was read locally and may be out of date
+    INFO is the view "DHT entry". If the key has no value, its version is 0 and VALUE is empty.
+    Unreachable means that the key's replicas are offline.
 
-    A write returns once a majority of the key's replicas has it on disk. Unreachable means that too
-    few replicas responded and nothing changed. After TimedOut, the write may or may not have taken
-    effect.
+    A write returns once two replicas have it on disk, or one if no other can be reached.
   -->
   <interface name="org.infinitygrid.Dht1">
     <method name="Get">
@@ -734,10 +729,7 @@
       </arg>
       <arg name="info" type="a{sv}" direction="out"/>
     </method>
-    <!-- OPTIONS:
-           if-version t  write only if the key has this version (0: does not exist); else fail
-                         with Exists
-           ttl-s u       delete the key after this many seconds -->
+    <!-- OPTIONS is the view "put options". -->
     <method name="Put">
       <arg name="key" type="s" direction="in"/>
       <arg name="value" type="ay" direction="in">
@@ -746,7 +738,7 @@
       <arg name="options" type="a{sv}" direction="in"/>
       <arg name="version" type="t" direction="out"/>
     </method>
-    <!-- Fails with NotFound if the key does not exist. OPTIONS: if-version t, as for Put. -->
+    <!-- Fails with NotFound if the key does not exist. OPTIONS is the view "delete options". -->
     <method name="Delete">
       <arg name="key" type="s" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
@@ -760,22 +752,20 @@
       </arg>
       <arg name="info" type="a{sv}" direction="out"/>
     </method>
-    <!-- Returns up to 1000 keys that start with PREFIX and sort after AFTER, in byte order.
-         Each entry has key s and version t. Pass NEXT as AFTER for the next page; it is "" at
-         the end. -->
+    <!-- Lists the keys that start with PREFIX and sort after AFTER. PAGE is the view "page of DHT
+         keys". -->
     <method name="List">
       <arg name="prefix" type="s" direction="in"/>
       <arg name="after" type="s" direction="in"/>
-      <arg name="keys" type="aa{sv}" direction="out"/>
-      <arg name="next" type="s" direction="out"/>
+      <arg name="page" type="a{sv}" direction="out"/>
     </method>
-    <!-- Returns the nodes that store KEY, each with id s, name s and alive b. The first live
-         one handles requests for the key. -->
+    <!-- Returns the nodes that store KEY, in the order in which they are queried. Each is the view
+         "DHT replica". -->
     <method name="ListReplicas">
       <arg name="key" type="s" direction="in"/>
       <arg name="replicas" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Returns the DHT statistics of this node. -->
+    <!-- STATS is the view "DHT statistics". -->
     <method name="Stats">
       <arg name="stats" type="a{sv}" direction="out"/>
     </method>

@@ -180,6 +180,47 @@ inf_argv_skip_option (char **words, const GOptionEntry *entries, const InfForeig
 }
 
 /**
+ * inf_argv_protect_value:
+ * @argv: (array zero-terminated=1): a command's name, then its options and arguments
+ *
+ * Lets the second argument start with one dash, as in "put KEY -5", unless it names an option. Two
+ * dashes still need a "--" before them, so that a mistyped option is never taken as the value.
+ *
+ * Returns: (transfer full): @argv, with such an argument moved to the end, after a "--"
+ */
+char **
+inf_argv_protect_value (char **argv, const GOptionEntry *entries)
+{
+  g_autoptr (GStrvBuilder) words = g_strv_builder_new ();
+  const GOptionEntry *incomplete = NULL;
+  char **value = NULL;
+  guint n_arguments = 0;
+
+  for (char **word = argv + 1; *word && !g_str_equal (*word, "--");)
+    if ((*word)[0] != '-' || !(*word)[1])
+      {
+        n_arguments++;
+        word++;
+      }
+    else if (n_arguments == 1 && (*word)[1] != '-' && !find_entry (entries, *word + 1)
+             && !inf_argv_is_help (*word))
+      {
+        n_arguments++;
+        value = word++;
+      }
+    else
+      word = inf_argv_skip_option (word, entries, NULL, &incomplete);
+  if (n_arguments != 2 || incomplete)
+    value = NULL;
+  for (char **word = argv; *word; word++)
+    if (word != value)
+      g_strv_builder_add (words, *word);
+  if (value)
+    g_strv_builder_add_many (words, "--", *value, NULL);
+  return g_strv_builder_end (words);
+}
+
+/**
  * inf_argv_normalize:
  * @argv: (array zero-terminated=1): a command's name, then its options and arguments
  * @entries: (nullable): the command's options

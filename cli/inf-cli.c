@@ -38,8 +38,9 @@ static char **
 parse_options (const InfCommand *command, char **argv, gboolean *ret_wants_help, GError **error)
 {
   g_autofree GOptionEntry *entries = inf_command_dup_options (command);
-  g_auto (GStrv) words
-      = inf_argv_normalize (argv, entries, command->foreign_options, command->is_strict, error);
+  g_auto (GStrv) protected = command->takes_value ? inf_argv_protect_value (argv, entries) : NULL;
+  g_auto (GStrv) words = inf_argv_normalize (protected ?: argv, entries, command->foreign_options,
+                                             command->is_strict, error);
   g_autoptr (GOptionContext) context = g_option_context_new (NULL);
   const GOptionEntry help[] = { { "help", .arg_data = ret_wants_help }, G_OPTION_ENTRY_NULL };
 

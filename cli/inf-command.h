@@ -44,6 +44,7 @@ typedef enum
  * @max_arguments: the maximum number of positional arguments
  * @is_strict: whether the first positional argument ends the options. A "--" that ends the options
  *   is passed to @run before the arguments
+ * @takes_value: whether the second argument is a value, which may start with one dash
  * @gives_program_status: whether the command exits with the status of the user's program
  * @is_hidden: whether the overview and shell completion omit the command
  * @words: the kind of arguments, for shell completion
@@ -67,6 +68,7 @@ typedef struct
   guint min_arguments;
   guint max_arguments;
   gboolean is_strict;
+  gboolean takes_value;
   gboolean gives_program_status;
   gboolean is_hidden;
   InfWords words;

@@ -2,6 +2,7 @@
 
 #include "common/inf-environment.h"
 #include "common/inf-error.h"
+#include "common/views/inf-dht-view.h"
 #include "common/inf-host-slots.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-name-list.h"
@@ -53,11 +54,16 @@ static gboolean
 validate_puts (char **puts, GError **error)
 {
   for (; *puts; puts++)
-    if (strlen (*puts) > MAX_PUT_BYTES
-        || !g_regex_match_simple ("^(user|peer)/[^=]+=.", *puts, 0, 0))
+    if (strlen (*puts) > MAX_PUT_BYTES || !g_regex_match_simple ("^[^=]+=.", *puts, 0, 0))
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid --put value '%s': expected KEY=OUTPUT, such as sum=sum.txt",
+                            *puts);
+    else if (inf_dht_key_is_reserved (*puts) || g_str_has_prefix (*puts, "job/"))
       return inf_error_set (
           error, INF_ERROR_INVALID,
-          "invalid --put value '%s': expected KEY=OUTPUT, such as user/sum=sum.txt", *puts);
+          "invalid --put value '%s': the key is reserved for Infinity; use another, such as "
+          "user/sum=sum.txt",
+          *puts);
   return TRUE;
 }
 

@@ -30,25 +30,6 @@ inf_json_format (JsonNode *node, gboolean is_indented)
   return g_string_free (g_string_append_c (out, '\n'), FALSE);
 }
 
-/**
- * inf_json_add_value:
- * @info: an `a{sv}`
- *
- * Returns: (transfer floating): a copy of @info with @data added as "value" if it is UTF-8, and
- *   otherwise as "value-base64"
- */
-GVariant *
-inf_json_add_value (GVariant *info, const char *data, gsize size_bytes)
-{
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (info);
-  gboolean is_text = g_utf8_validate_len (data, size_bytes, NULL);
-  g_autofree char *text
-      = is_text ? g_strndup (data, size_bytes) : g_base64_encode ((const guchar *)data, size_bytes);
-
-  g_variant_dict_insert (&dict, is_text ? "value" : "value-base64", "s", text);
-  return g_variant_dict_end (&dict);
-}
-
 #define MAX_DEPTH 16
 
 /* Returns: the UTF-16 code unit of the "\uXXXX" at @text, or -1 */

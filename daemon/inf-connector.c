@@ -15,7 +15,8 @@ typedef struct
   InfDisconnecting stage;
   gboolean is_stopping; /* the disconnect can no longer be cancelled */
   gboolean locks;       /* lock the identity once disconnected */
-  GSList *waiters;      /* of GTask */
+  gboolean is_leaving_grid;
+  GSList *waiters; /* of GTask */
   guint timer;
 } Departure;
 
@@ -30,6 +31,7 @@ struct _InfConnector
   Departure departure;
   InfConnection connection;
   guint state_timer;
+  guint n_unsaved_keys; /* from the last disconnect */
 };
 
 G_DEFINE_FINAL_TYPE (InfConnector, inf_connector, G_TYPE_OBJECT)
@@ -304,7 +306,8 @@ inf_connector_connect (InfConnector *self, GError **error)
   if (self->departure.is_stopping)
     return inf_error_set (
         error, INF_ERROR_REFUSED,
-        "this node is stopping its jobs; wait until it has disconnected, then connect again");
+        "this node is stopping its jobs and handing over its DHT keys; wait until it has "
+        "disconnected, then connect again");
   end_departure (steal_departure (self), "the disconnect was cancelled");
   inf_capacity_set_draining (self->session->capacity, FALSE);
   update_state (self);
@@ -362,6 +365,7 @@ on_session_stopped (GObject *session, GAsyncResult *result, gpointer user_data)
   if (INF_SESSION (session) != self->session)
     return;
   Departure departure = steal_departure (self);
+  self->n_unsaved_keys = inf_session_stop_finish (result);
   disconnect_now (self, departure.locks);
   end_departure (departure, NULL);
 }
@@ -373,7 +377,8 @@ stop_session (InfConnector *self)
     return;
   self->departure.is_stopping = TRUE;
   inf_session_stop_async (self->session, "was disconnected by its owner",
-                          INF_SESSION_STOP_TIMEOUT_MS, on_session_stopped, g_object_ref (self));
+                          INF_SESSION_STOP_TIMEOUT_MS, self->departure.is_leaving_grid,
+                          on_session_stopped, g_object_ref (self));
 }
 
 /* Reports the number of remaining jobs, and stops the session as soon as none are left. */
@@ -488,6 +493,26 @@ inf_connector_lock_async (InfConnector *self, const char *mode, GAsyncReadyCallb
       return;
     }
   depart (self, mode, TRUE, callback, user_data);
+}
+
+/**
+ * inf_connector_leave_async:
+ * @connector: a connector that is connected, not disconnecting, and has no jobs or leases
+ *
+ * Disconnects, and tells peers that this node will not return. The membership stays.
+ */
+void
+inf_connector_leave_async (InfConnector *self, GAsyncReadyCallback callback, gpointer user_data)
+{
+  self->departure.is_leaving_grid = TRUE;
+  depart (self, "stop", FALSE, callback, user_data);
+}
+
+/* Returns: the number of DHT keys that no other online node had at the last disconnect */
+guint
+inf_connector_get_n_unsaved_keys (InfConnector *self)
+{
+  return self->n_unsaved_keys;
 }
 
 gboolean

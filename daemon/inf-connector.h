@@ -27,7 +27,10 @@ void inf_connector_disconnect_async (InfConnector *connector, const char *mode,
                                      GAsyncReadyCallback callback, gpointer user_data);
 void inf_connector_lock_async (InfConnector *connector, const char *mode,
                                GAsyncReadyCallback callback, gpointer user_data);
+void inf_connector_leave_async (InfConnector *connector, GAsyncReadyCallback callback,
+                                gpointer user_data);
 gboolean inf_connector_finish (GAsyncResult *result, GError **error);
+guint inf_connector_get_n_unsaved_keys (InfConnector *connector);
 void inf_connector_drop_membership (InfConnector *connector);
 void inf_connector_close (InfConnector *connector);
 gboolean inf_connector_set_away (InfConnector *connector, gint64 until_unix_us, GError **error);

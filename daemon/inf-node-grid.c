@@ -1,6 +1,7 @@
 #include "daemon/inf-node-grid.h"
 
 #include "common/inf-error.h"
+#include "common/views/inf-dht-view.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
 
@@ -76,12 +77,8 @@ inf_node_ensure_grid (InfNode *node, GError **error)
   return inf_node_create_grid (node, "solo", "", INF_NODE_DEFAULT_GRANT_UCREDITS, error);
 }
 
-/**
- * inf_node_leave_grid:
- * @error: #INF_ERROR_NOT_FOUND if not in a grid; #INF_ERROR_REFUSED while jobs or leases are active
- */
-gboolean
-inf_node_leave_grid (InfNode *node, GError **error)
+static gboolean
+check_can_leave (InfNode *node, GError **error)
 {
   InfSession *session = inf_connector_get_session (inf_node_get_connector (node));
 
@@ -93,10 +90,132 @@ inf_node_leave_grid (InfNode *node, GError **error)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "cannot leave the grid while jobs or leases are active; cancel them or "
                           "wait for them to finish");
-  if (!inf_membership_delete (inf_node_get_storage (node)->state_dir, error))
+  return TRUE;
+}
+
+/**
+ * inf_node_leave_grid:
+ * @error: #INF_ERROR_NOT_FOUND if not in a grid; #INF_ERROR_REFUSED while jobs or leases are active
+ *
+ * Leaves immediately, without handing over the DHT keys.
+ */
+gboolean
+inf_node_leave_grid (InfNode *node, GError **error)
+{
+  if (!check_can_leave (node, error)
+      || !inf_membership_delete (inf_node_get_storage (node)->state_dir, error))
     return FALSE;
   inf_connector_drop_membership (inf_node_get_connector (node));
   return TRUE;
+}
+
+typedef struct
+{
+  gboolean is_forced;
+  guint n_user_keys;
+} Leave;
+
+/* Infinity's own keys do not count, because their writers publish them again. */
+static guint
+count_user_keys (InfDht *dht)
+{
+  guint n_keys = inf_dht_count_local_keys (dht, "");
+
+  for (const char *const *prefix = inf_dht_reserved_prefixes; *prefix; prefix++)
+    n_keys -= inf_dht_count_local_keys (dht, *prefix);
+  return n_keys;
+}
+
+static void
+refuse_to_lose_keys (GTask *task, guint n_keys)
+{
+  g_task_return_new_error (task, INF_ERROR, INF_ERROR_NEEDS_APPROVAL,
+                           "leaving may lose %u DHT key%s that no other online node has; wait for "
+                           "other nodes, or run 'infinity dht export' first",
+                           n_keys, n_keys == 1 ? "" : "s");
+}
+
+static void
+complete_leave (GTask *task)
+{
+  GError *error = NULL;
+
+  if (inf_node_leave_grid (g_task_get_source_object (task), &error))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
+}
+
+static void
+on_handed_over (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfNode *self = g_task_get_source_object (task);
+  InfConnector *connector = INF_CONNECTOR (source);
+  const Leave *leave = g_task_get_task_data (task);
+  guint n_keys = MIN (leave->n_user_keys, inf_connector_get_n_unsaved_keys (connector));
+  GError *error = NULL;
+
+  if (!inf_connector_finish (result, &error))
+    g_task_return_error (task, error);
+  else if (n_keys == 0 || leave->is_forced)
+    complete_leave (task);
+  else
+    {
+      /* The connection state reports a failure to reconnect. */
+      if (inf_node_get_account (self)->membership && inf_node_get_settings (self)->connected)
+        inf_connector_connect (connector, NULL);
+      refuse_to_lose_keys (task, n_keys);
+    }
+}
+
+static void
+on_dht_ready (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfNode *self = g_task_get_source_object (task);
+  InfConnector *connector = inf_node_get_connector (self);
+  Leave *leave = g_task_get_task_data (task);
+  GError *error = NULL;
+  InfDhtStats stats;
+
+  if (!inf_connector_require_session (connector, &error) || !check_can_leave (self, &error))
+    {
+      g_task_return_error (task, error);
+      return;
+    }
+  inf_dht_get_stats (inf_node_get_dht (self), &stats);
+  leave->n_user_keys = count_user_keys (inf_node_get_dht (self));
+  if (stats.n_nodes <= 1 && leave->n_user_keys > 0 && !leave->is_forced)
+    refuse_to_lose_keys (task, leave->n_user_keys);
+  else
+    inf_connector_leave_async (connector, on_handed_over, g_steal_pointer (&task));
+}
+
+/**
+ * inf_node_leave_grid_async:
+ * @is_forced: whether to leave even if DHT keys may be lost
+ * @callback: the task returns a boolean. It fails as inf_node_leave_grid() does, or with
+ *   #INF_ERROR_NEEDS_APPROVAL if keys may be lost. The node then stays in its grid.
+ *
+ * Hands over the DHT keys, and leaves the grid.
+ */
+void
+inf_node_leave_grid_async (InfNode *node, gboolean is_forced, GAsyncReadyCallback callback,
+                           gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (node, NULL, callback, user_data);
+  InfDht *dht = inf_node_get_dht (node);
+
+  g_task_set_task_data (task, g_memdup2 (&(Leave){ is_forced }, sizeof (Leave)), g_free);
+  if (dht)
+    inf_dht_wait_ready_async (dht, on_dht_ready, g_steal_pointer (&task));
+  else if (is_forced || !inf_node_get_account (node)->membership)
+    complete_leave (task);
+  else
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_NEEDS_APPROVAL,
+                             "leaving may lose DHT keys, because a disconnected node cannot hand "
+                             "them over; run 'infinity connect' first");
 }
 
 /* Seeds gossip with the invite's addresses, because multicast does not reach every network. */

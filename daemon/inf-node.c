@@ -294,13 +294,14 @@ on_copies_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
    * time to download them. */
   gboolean has_leases = !inf_host_service_is_idle (session->host);
   inf_session_stop_async (session, "is shutting down", has_leases ? INF_SESSION_STOP_TIMEOUT_MS : 0,
-                          on_session_stopped, g_steal_pointer (&task));
+                          FALSE, on_session_stopped, g_steal_pointer (&task));
 }
 
 /**
  * inf_node_shut_down_async:
  *
- * Stops all copies, jobs and leases, notifies peers, and then calls @callback.
+ * Stops all copies, jobs and leases, hands over the DHT keys, notifies peers,
+ * and then calls @callback.
  */
 void
 inf_node_shut_down_async (InfNode *node, GAsyncReadyCallback callback, gpointer user_data)

@@ -1,14 +1,11 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-handover.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 #include "libinfinity/inf-reply.h"
-
-/* How long to wait for infinityd to exit. It first completes the payments for its leases, which
- * needs replies from peers. */
-#define QUIT_TIMEOUT_MS 60000
 
 static int
 run_start (char **arguments, GError **error)
@@ -69,14 +66,7 @@ run_stop (char **arguments, GError **error)
       g_propagate_error (error, g_steal_pointer (&reason));
       return INF_EXIT_FAILURE;
     }
-  if (!inf_client_wait_closed (client, QUIT_TIMEOUT_MS))
-    {
-      g_set_error (error, INF_ERROR, INF_ERROR_TIMED_OUT,
-                   "infinityd did not exit within %d s; see daemon.log in the state directory",
-                   QUIT_TIMEOUT_MS / 1000);
-      return INF_EXIT_FAILURE;
-    }
-  return INF_EXIT_SUCCESS;
+  return inf_handover_wait_for_exit (client, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
 const InfCommand inf_commands_daemon[] = {

@@ -2,15 +2,17 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
+#include "cli/inf-dht-transfer.h"
 #include "cli/inf-list.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
-#include "common/inf-json.h"
-#include "common/inf-wire.h"
 #include "common/views/inf-dht-view.h"
+#include "libinfinity/inf-reply.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <unistd.h>
 
 static char *opt_file;
 static char *opt_if_version;
@@ -19,113 +21,179 @@ static char *opt_ttl;
 static const InfColumn key_columns[] = {
   { "key", "KEY", INF_CELL_TEXT },
   { "version", "VERSION", INF_CELL_NUMBER },
-  { NULL },
+  { .row_type = &inf_dht_key_view_type },
 };
 
-static const InfColumn owner_columns[] = {
+static const InfColumn replica_columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
   { "id", "ID", INF_CELL_ID },
   { "alive", "ALIVE", INF_CELL_YES_NO },
-  { NULL },
+  { .row_type = &inf_dht_replica_view_type },
 };
 
 static const InfColumn stats_columns[] = {
-  { "nodes", "NODES", INF_CELL_NUMBER },
-  { "copies", "COPIES", INF_CELL_NUMBER },
-  { "shards", "SHARDS", INF_CELL_NUMBER },
-  { "current-shards", "CURRENT SHARDS", INF_CELL_NUMBER },
-  { "keys", "KEYS", INF_CELL_NUMBER },
-  { "under-replicated-keys", "UNDER-REPLICATED", INF_CELL_NUMBER },
-  { "used", "USED", INF_CELL_SIZE },
-  { "job-used", "USED BY JOBS", INF_CELL_SIZE },
-  { "quota", "QUOTA", INF_CELL_SIZE },
+  { "nodes", "Nodes online", INF_CELL_NUMBER },
+  { "copies", "Copies per key", INF_CELL_NUMBER },
+  { "shards", "Shards here", INF_CELL_NUMBER },
+  { "current-shards", "Shards up to date", INF_CELL_NUMBER },
+  { "keys", "Keys here", INF_CELL_NUMBER },
+  { "under-replicated-keys", "Under-replicated keys", INF_CELL_NUMBER },
+  { "used", "Quota used", INF_CELL_SIZE },
+  { "job-used", "Job quota used", INF_CELL_SIZE },
+  { "quota", "Quota", INF_CELL_SIZE },
   { .row_type = &inf_dht_stats_view_type },
 };
 
-/* Returns the options dictionary for Put or Delete as a floating reference, or NULL on error. */
-static GVariant *
-parse_options (GError **error)
+static InfDBusDht1 *
+open_dht (GError **error)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  guint64 number;
-
-  if (opt_if_version)
-    {
-      if (!g_ascii_string_to_unsigned (opt_if_version, 10, 0, G_MAXUINT64, &number, error))
-        return NULL;
-      g_variant_dict_insert (&dict, "if-version", "t", number);
-    }
-  if (opt_ttl)
-    {
-      if (!inf_quantity_parse_duration (opt_ttl, &number, error))
-        return NULL;
-      g_variant_dict_insert (&dict, "ttl-s", "u", (guint32)CLAMP (number, 1, G_MAXUINT32));
-    }
-  return g_variant_dict_end (&dict);
+  return inf_client_get_dht (inf_connection_open (error), error);
 }
 
-static GBytes *
-read_value (char **arguments, GError **error)
+static gboolean
+parse_options (InfDhtWriteOptions *options, GError **error)
 {
-  char *content;
-  gsize size;
+  guint64 ttl_s = 0;
 
-  if ((arguments[1] != NULL) == (opt_file != NULL))
+  options->is_conditional = opt_if_version != NULL;
+  if (opt_if_version
+      && !g_ascii_string_to_unsigned (opt_if_version, 10, 0, G_MAXUINT64, &options->if_version,
+                                      NULL))
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "invalid version '%s': expected a number", opt_if_version);
+      return FALSE;
+    }
+  if (opt_ttl && !inf_quantity_parse_duration (opt_ttl, &ttl_s, error))
+    return FALSE;
+  if (opt_ttl && (ttl_s == 0 || ttl_s > G_MAXUINT32))
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "give either a VALUE after the key, or --file");
+                           "--ttl must be between 1 second and 136 years");
+      return FALSE;
+    }
+  options->ttl_s = ttl_s;
+  return TRUE;
+}
+
+static void
+close_input (FILE *file)
+{
+  if (file != stdin)
+    fclose (file);
+}
+
+typedef FILE Input;
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Input, close_input)
+
+static void
+set_read_error (const char *path, GError **error)
+{
+  g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (errno), "cannot read '%s': %s", path,
+               g_strerror (errno));
+}
+
+/* @path: "-" for standard input */
+static Input *
+open_input (const char *path, GError **error)
+{
+  Input *input = g_str_equal (path, "-") ? stdin : fopen (path, "re");
+
+  if (!input)
+    set_read_error (path, error);
+  return input;
+}
+
+/* Returns: (transfer floating) (nullable): the value from @text, --file or standard input */
+static GVariant *
+read_value (const char *text, GError **error)
+{
+  const char *path = opt_file ?: "-";
+
+  if (text ? opt_file != NULL : !opt_file && isatty (STDIN_FILENO))
+    {
+      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                           "give the value either after the key, with --file, or through a pipe");
       return NULL;
     }
-  if (arguments[1])
-    return g_bytes_new (arguments[1], strlen (arguments[1]));
-  if (!g_file_get_contents (opt_file, &content, &size, error))
+  if (text && !g_str_equal (text, "-"))
+    return g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, text, strlen (text), 1);
+  g_autoptr (Input) input = open_input (path, error);
+  if (!input)
     return NULL;
-  return g_bytes_new_take (content, size);
+  g_autofree char *data = g_malloc (INF_DHT_VIEW_MAX_VALUE_BYTES + 1);
+  gsize size_bytes = fread (data, 1, INF_DHT_VIEW_MAX_VALUE_BYTES + 1, input);
+  if (ferror (input))
+    set_read_error (path, error);
+  else if (size_bytes > INF_DHT_VIEW_MAX_VALUE_BYTES)
+    inf_error_set (error, INF_ERROR_TOO_LARGE,
+                   "the value is too large (the limit is %d bytes); share it with 'infinity files "
+                   "add' and store its hash instead",
+                   INF_DHT_VIEW_MAX_VALUE_BYTES);
+  else
+    return g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, data, size_bytes, 1);
+  return NULL;
+}
+
+static int
+print_version (guint64 version)
+{
+  const InfRecordType *type = &inf_dht_version_view_type;
+
+  if (inf_list_options.is_json)
+    {
+      g_autofree char *json = inf_record_json_write (
+          type, inf_record_to_variant (type, &(InfDhtVersionView){ version }));
+      inf_terminal_print (json);
+    }
+  return INF_EXIT_SUCCESS;
 }
 
 static int
 run_put (char **arguments, GError **error)
 {
-  g_autoptr (GBytes) value = read_value (arguments, error);
-  GVariant *options = value ? parse_options (error) : NULL;
+  InfDhtWriteOptions options = { 0 };
+  g_autoptr (GVariant) value
+      = parse_options (&options, error) ? read_value (arguments[1], error) : NULL;
   guint64 version;
 
-  if (!options)
+  if (!value)
     return INF_EXIT_USAGE;
-  g_variant_ref_sink (options);
-  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
-  gboolean ok
-      = dht
-        && inf_dbus_dht1_call_put_sync (dht, arguments[0], inf_wire_variant_from_bytes (value),
-                                        options, &version, NULL, error);
-  g_variant_unref (options);
-  if (ok && inf_list_options.is_json)
-    {
-      g_autofree char *json = g_strdup_printf ("{\"version\": %" G_GUINT64_FORMAT "}\n", version);
-      inf_terminal_print (json);
-    }
-  return ok ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
+  g_variant_ref_sink (value);
+  InfDBusDht1 *dht = open_dht (error);
+  if (!dht
+      || !inf_dbus_dht1_call_put_sync (dht, arguments[0], value,
+                                       inf_record_to_variant (&inf_dht_put_options_type, &options),
+                                       &version, NULL, error))
+    return INF_EXIT_FAILURE;
+  return print_version (version);
 }
 
-static gboolean
-has_value (GVariant *info, guint64 *ret_version)
+/* Returns: (transfer full) (nullable): the entry. If it is stale, a warning was printed. */
+static InfDhtEntryView *
+decode_entry (GVariant *info)
 {
-  *ret_version = 0;
-  g_variant_lookup (info, "version", "t", ret_version);
-  return *ret_version != 0;
+  InfDhtEntryView *entry = inf_reply_decode (&inf_dht_entry_view_type, info);
+
+  if (entry && entry->is_stale)
+    inf_terminal_message ("Warning: this result may be out of date. No node that responded has "
+                          "caught up with the grid since it started.");
+  return entry;
 }
 
 /* Prints the raw value. With @ends_line, adds a final newline if it is missing. */
 static void
-print_value (GVariant *value, GVariant *info, gboolean ends_line)
+print_value (GVariant *value, InfDhtEntryView *entry, gboolean ends_line)
 {
+  const InfRecordType *type = &inf_dht_entry_view_type;
   gsize size;
   const char *data = g_variant_get_fixed_array (value, &size, 1);
 
   if (inf_list_options.is_json)
     {
-      g_autoptr (GVariant) all = g_variant_ref_sink (inf_json_add_value (info, data, size));
-      g_autofree char *json = inf_record_json_write (NULL, all);
+      if (entry->version != 0)
+        inf_dht_json_value_set (&entry->value, value);
+      g_autofree char *json = inf_record_json_write (type, inf_record_to_variant (type, entry));
       inf_terminal_print (json);
       return;
     }
@@ -150,112 +218,127 @@ static int
 run_get (char **arguments, GError **error)
 {
   g_autoptr (GVariant) value = NULL, info = NULL;
-  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
-  guint64 version;
+  InfDBusDht1 *dht = open_dht (error);
 
   if (!dht || !inf_dbus_dht1_call_get_sync (dht, arguments[0], &value, &info, NULL, error))
     return INF_EXIT_FAILURE;
-  if (!has_value (info, &version))
+  g_autoptr (InfDhtEntryView) entry = decode_entry (info);
+  if (!entry)
+    return INF_EXIT_FAILURE;
+  if (entry->version == 0)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "key '%s' not found", arguments[0]);
       return INF_EXIT_FAILURE;
     }
-  gboolean is_stale = FALSE;
-  if (g_variant_lookup (info, "stale", "b", &is_stale) && is_stale && !inf_list_options.is_json)
-    inf_terminal_message ("This value is from the local replica and may be out of date.");
   if (opt_file)
     return save_value (value, error);
-  print_value (value, info, inf_terminal_is_stdout ());
+  print_value (value, entry, inf_terminal_is_stdout ());
   return INF_EXIT_SUCCESS;
 }
 
 static int
 run_del (char **arguments, GError **error)
 {
-  GVariant *options = parse_options (error);
-  InfDBusDht1 *dht;
+  InfDhtWriteOptions options = { 0 };
+  InfDBusDht1 *dht = parse_options (&options, error) ? open_dht (error) : NULL;
 
-  if (!options)
-    return INF_EXIT_USAGE;
-  g_variant_ref_sink (options);
-  dht = inf_client_get_dht (inf_connection_open (error), error);
-  gboolean ok = dht && inf_dbus_dht1_call_delete_sync (dht, arguments[0], options, NULL, error);
-  g_variant_unref (options);
-  if (ok && inf_list_options.is_json)
-    inf_terminal_print ("{\"version\": 0}\n");
-  return ok ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
+  if (!dht
+      || !inf_dbus_dht1_call_delete_sync (
+          dht, arguments[0], inf_record_to_variant (&inf_dht_delete_options_type, &options), NULL,
+          error))
+    return INF_EXIT_FAILURE;
+  return print_version (0);
 }
 
 /* Prints the current value and then every change, including deletion. */
 static int
 run_watch (char **arguments, GError **error)
 {
-  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
+  InfDBusDht1 *dht = open_dht (error);
   guint64 version = 0;
 
   if (!dht)
     return INF_EXIT_FAILURE;
   g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (dht), G_MAXINT);
-  while (TRUE)
+  while (!ferror (stdout))
     {
       g_autoptr (GVariant) value = NULL, info = NULL;
+
       if (!inf_dbus_dht1_call_watch_sync (dht, arguments[0], version, &value, &info, NULL, error))
-        return INF_EXIT_FAILURE;
-      if (has_value (info, &version) || inf_list_options.is_json)
-        print_value (value, info, TRUE);
+        break;
+      g_autoptr (InfDhtEntryView) entry = decode_entry (info);
+      if (!entry)
+        break;
+      version = entry->version;
+      if (version != 0 || inf_list_options.is_json)
+        print_value (value, entry, TRUE);
       else
         inf_terminal_message ("Key '%s' was deleted or has expired.", arguments[0]);
     }
+  return INF_EXIT_FAILURE;
 }
 
 static int
 run_list (char **arguments, GError **error)
 {
-  g_auto (GVariantBuilder) all = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
-  g_autofree char *next = g_strdup ("");
-  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
+  InfDBusDht1 *dht = open_dht (error);
+  gboolean is_incomplete;
+  g_autoptr (GPtrArray) keys
+      = dht ? inf_dht_transfer_list_keys (dht, arguments[0] ?: "", &is_incomplete, error) : NULL;
 
-  if (!dht)
+  if (!keys)
     return INF_EXIT_FAILURE;
-  do
-    {
-      g_autofree char *after = g_steal_pointer (&next);
-      g_autoptr (GVariant) page = NULL;
-
-      if (!inf_dbus_dht1_call_list_sync (dht, arguments[0] ? arguments[0] : "", after, &page, &next,
-                                         NULL, error))
-        return INF_EXIT_FAILURE;
-      for (gsize i = 0; i < g_variant_n_children (page); i++)
-        {
-          g_autoptr (GVariant) key = g_variant_get_child_value (page, i);
-          g_variant_builder_add_value (&all, key);
-        }
-    }
-  while (*next);
-  g_autoptr (GVariant) keys = g_variant_ref_sink (g_variant_builder_end (&all));
-  return inf_list_print (key_columns, "key", keys, "No matching keys.", error);
+  if (is_incomplete)
+    inf_terminal_message (
+        "Warning: keys may be missing from this list, because replicas are offline.");
+  g_autoptr (GVariant) rows
+      = g_variant_ref_sink (inf_record_list_to_variant (&inf_dht_key_view_type, keys));
+  return inf_list_print (key_columns, "key", rows, "No matching keys.", error);
 }
 
 static int
 run_where (char **arguments, GError **error)
 {
-  g_autoptr (GVariant) owners = NULL;
-  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
+  g_autoptr (GVariant) replicas = NULL;
+  InfDBusDht1 *dht = open_dht (error);
 
-  if (!dht || !inf_dbus_dht1_call_list_replicas_sync (dht, arguments[0], &owners, NULL, error))
+  if (!dht || !inf_dbus_dht1_call_list_replicas_sync (dht, arguments[0], &replicas, NULL, error))
     return INF_EXIT_FAILURE;
-  return inf_list_print (owner_columns, "id", owners, "The DHT has no replicas yet.", error);
+  return inf_list_print (replica_columns, "id", replicas, "The DHT has no replicas yet.", error);
 }
 
 static int
 run_stats (char **arguments, GError **error)
 {
   g_autoptr (GVariant) stats = NULL;
-  InfDBusDht1 *dht = inf_client_get_dht (inf_connection_open (error), error);
+  InfDBusDht1 *dht = open_dht (error);
 
   if (!dht || !inf_dbus_dht1_call_stats_sync (dht, &stats, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print_record (stats_columns, stats);
+}
+
+static int
+run_export (char **arguments, GError **error)
+{
+  InfDBusDht1 *dht = open_dht (error);
+
+  return dht && inf_dht_transfer_export (dht, arguments[0] ?: "", error) ? INF_EXIT_SUCCESS
+                                                                         : INF_EXIT_FAILURE;
+}
+
+static int
+run_import (char **arguments, GError **error)
+{
+  if (!arguments[0] && isatty (STDIN_FILENO))
+    {
+      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                           "give a FILE, or send the keys through a pipe");
+      return INF_EXIT_USAGE;
+    }
+  g_autoptr (Input) input = open_input (arguments[0] ?: "-", error);
+  InfDBusDht1 *dht = input ? open_dht (error) : NULL;
+  return dht && inf_dht_transfer_import (dht, input, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
 #define IF_VERSION_ENTRY                                                                           \
@@ -268,7 +351,7 @@ run_stats (char **arguments, GError **error)
 
 static const GOptionEntry put_options[] = {
   { "file", 'f', 0, G_OPTION_ARG_FILENAME, &opt_file,
-    "Read the value from FILE (default: use VALUE)", "FILE" },
+    "Read the value from FILE (default: use VALUE or standard input)", "FILE" },
   { "ttl", 0, 0, G_OPTION_ARG_STRING, &opt_ttl, "Delete the key after DURATION (default: never)",
     "DURATION" },
   IF_VERSION_ENTRY,
@@ -289,10 +372,17 @@ const InfCommand inf_commands_dht[] = {
   { .name = "put",
     .arguments = "KEY [VALUE]",
     .summary = "Store a value in the grid's distributed hash table (DHT)",
-    .details = "A key starts with a namespace. Every member can write keys of the form user/NAME. "
-               "Values are limited to 64 KiB; use 'infinity files add' for larger data.",
-    .examples = "infinity put user/color blue\n"
-                "infinity put user/config --file config.json --ttl 1d",
+    .details
+    = "Every member can write a key, unless it starts with peer/, job/, account/ or "
+      "service/. If VALUE is missing or '-', it is read from standard input. Put -- before "
+      "a VALUE that looks like an option. Values are limited to 64 KiB; use 'infinity "
+      "files add' for larger data.\n"
+      "--if-version is exact for job/ keys and in a healthy grid. It is no lock across a "
+      "network partition.",
+    .examples = "infinity put color blue\n"
+                "infinity put offset -5\n"
+                "infinity put config --ttl 1d < config.json",
+    .takes_value = TRUE,
     .options = put_options,
     .min_arguments = 1,
     .max_arguments = 2,
@@ -300,7 +390,7 @@ const InfCommand inf_commands_dht[] = {
   { .name = "get",
     .arguments = "KEY",
     .summary = "Print the value of a key in the DHT",
-    .examples = "infinity get user/color",
+    .examples = "infinity get color",
     .options = get_options,
     .min_arguments = 1,
     .max_arguments = 1,
@@ -308,7 +398,7 @@ const InfCommand inf_commands_dht[] = {
   { .name = "del",
     .arguments = "KEY",
     .summary = "Delete a key from the DHT",
-    .examples = "infinity del user/color",
+    .examples = "infinity del color",
     .options = del_options,
     .min_arguments = 1,
     .max_arguments = 1,
@@ -316,7 +406,7 @@ const InfCommand inf_commands_dht[] = {
   { .name = "watch",
     .arguments = "KEY",
     .summary = "Print the value of a key in the DHT whenever it changes",
-    .examples = "infinity watch user/color",
+    .examples = "infinity watch color",
     .options = json_options,
     .min_arguments = 1,
     .max_arguments = 1,
@@ -324,7 +414,7 @@ const InfCommand inf_commands_dht[] = {
   { .name = "dht list",
     .arguments = "[PREFIX]",
     .summary = "List the keys in the DHT, optionally only those with PREFIX",
-    .examples = "infinity dht list user/",
+    .examples = "infinity dht list results/",
     .options = list_options,
     .max_arguments = 1,
     .columns = key_columns,
@@ -332,16 +422,34 @@ const InfCommand inf_commands_dht[] = {
   { .name = "dht where",
     .arguments = "KEY",
     .summary = "List the nodes that store a key",
-    .examples = "infinity dht where user/color",
+    .examples = "infinity dht where color",
     .options = list_options,
     .min_arguments = 1,
     .max_arguments = 1,
-    .columns = owner_columns,
+    .columns = replica_columns,
     .run = run_where },
   { .name = "dht stats",
     .summary = "Show statistics for the DHT and this node's part of it",
     .examples = "infinity dht stats",
     .options = json_options,
     .run = run_stats },
+  { .name = "dht export",
+    .arguments = "[PREFIX]",
+    .summary = "Print keys and values as JSON lines, optionally only those with PREFIX",
+    .details
+    = "Infinity's own keys under account/ and service/ are left out, unless PREFIX selects "
+      "them. The command fails if keys may be missing because replicas are offline.",
+    .examples = "infinity dht export > backup.jsonl",
+    .max_arguments = 1,
+    .run = run_export },
+  { .name = "dht import",
+    .arguments = "[FILE]",
+    .summary = "Store the keys from 'dht export', read from FILE or standard input",
+    .details
+    = "Existing keys are overwritten, and expired keys are skipped. The command reports "
+      "malformed lines and keys that this node may not write, stores the others, and fails.",
+    .examples = "infinity dht import backup.jsonl",
+    .max_arguments = 1,
+    .run = run_import },
   { NULL },
 };

@@ -1,5 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-handover.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "common/inf-quantity.h"
@@ -14,6 +15,7 @@ static char *opt_grant;
 static char *opt_lifetime;
 static int opt_uses = 1;
 static gboolean opt_gives_grant;
+static gboolean opt_force;
 
 static int
 run_create (char **arguments, GError **error)
@@ -108,12 +110,32 @@ run_join (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
+static gboolean
+leave_grid (InfDBusNode1 *node, GError **error)
+{
+  g_autoptr (GError) reason = NULL;
+
+  if (inf_handover_call (node, "LeaveGrid", g_variant_new ("(b)", opt_force), &reason))
+    return TRUE;
+  if (!g_error_matches (reason, INF_ERROR, INF_ERROR_NEEDS_APPROVAL))
+    {
+      g_propagate_error (error, g_steal_pointer (&reason));
+      return FALSE;
+    }
+  g_dbus_error_strip_remote_error (reason);
+  inf_terminal_message ("Warning: %s.", reason->message);
+  if (!inf_terminal_confirm ("Leave the grid anyway?"))
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "this node is still in its grid; add --force to leave anyway");
+  return inf_handover_call (node, "LeaveGrid", g_variant_new ("(b)", TRUE), error);
+}
+
 static int
 run_leave (char **arguments, GError **error)
 {
   InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
 
-  if (!node || !inf_dbus_node1_call_leave_grid_sync (node, NULL, error))
+  if (!node || !leave_grid (node, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Left the grid.");
   return INF_EXIT_SUCCESS;
@@ -224,6 +246,10 @@ static const GOptionEntry invite_options[] = {
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry join_options[] = { NODE_NAME_ENTRY, G_OPTION_ENTRY_NULL };
+static const GOptionEntry leave_options[] = {
+  { "force", 0, 0, G_OPTION_ARG_NONE, &opt_force, "Leave even if DHT keys may be lost", NULL },
+  G_OPTION_ENTRY_NULL,
+};
 static const GOptionEntry members_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_grid[] = {
@@ -256,7 +282,10 @@ const InfCommand inf_commands_grid[] = {
     .run = run_join },
   { .name = "grid leave",
     .summary = "Leave the grid (fails while jobs or leases are active)",
+    .details = "The node first hands over its DHT keys to other nodes. If that fails, the command "
+               "asks for confirmation.",
     .examples = "infinity grid leave",
+    .options = leave_options,
     .run = run_leave },
   { .name = "grid members",
     .summary = "List the members of the grid",

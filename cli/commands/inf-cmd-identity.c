@@ -1,5 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-handover.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
 #include "cli/inf-passphrase.h"
@@ -76,7 +77,7 @@ run_lock (char **arguments, GError **error)
   InfDBusIdentity1 *identity
       = stop_mode ? inf_client_get_identity (inf_connection_open (error), error) : NULL;
 
-  if (!identity || !inf_dbus_identity1_call_lock_sync (identity, stop_mode, NULL, error))
+  if (!identity || !inf_handover_call (identity, "Lock", g_variant_new ("(s)", stop_mode), error))
     return INF_EXIT_FAILURE;
   inf_terminal_message (opt_finish ? "The identity will be locked when the running jobs finish."
                                    : "The identity is locked.");
@@ -237,7 +238,7 @@ run_disconnect (char **arguments, GError **error)
   InfClient *client = stop_mode ? inf_connection_open (error) : NULL;
   InfDBusNode1 *node = inf_client_get_node (client, error);
 
-  if (!node || !inf_dbus_node1_call_disconnect_sync (node, stop_mode, NULL, error))
+  if (!node || !inf_handover_call (node, "Disconnect", g_variant_new ("(s)", stop_mode), error))
     return INF_EXIT_FAILURE;
   inf_terminal_message (opt_finish
                             ? "This node will disconnect when the running jobs finish."

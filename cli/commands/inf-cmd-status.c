@@ -7,6 +7,7 @@
 #include "common/inf-damaged-file.h"
 #include "libinfinity/inf-reply.h"
 #include "libinfinity/inf-warning.h"
+#include "common/views/inf-dht-view.h"
 #include "common/views/inf-file-view.h"
 
 #include <string.h>
@@ -68,6 +69,17 @@ format_connection (gconstpointer record)
   return g_strdup (state);
 }
 
+static char *
+format_dht (gconstpointer record)
+{
+  guint n_keys = ((const InfNodeView *)record)->n_under_replicated_keys;
+
+  if (n_keys == 0)
+    return g_strdup ("-");
+  return g_strdup_printf ("%u under-replicated key%s; see 'infinity dht stats'", n_keys,
+                          n_keys == 1 ? "" : "s");
+}
+
 static const InfColumn columns[] = {
   { "name", "Node", INF_CELL_TEXT },
   { "id", "Node ID", INF_CELL_TEXT },
@@ -77,6 +89,7 @@ static const InfColumn columns[] = {
   { "hosting", "Accepts jobs", INF_CELL_YES_NO, .format_record = format_hosting },
   { "leases", "Active leases", INF_CELL_NUMBER },
   { "jobs-active", "Active jobs", INF_CELL_NUMBER },
+  { "dht-under-replicated-keys", "DHT", INF_CELL_NUMBER, .format_record = format_dht },
   { "balance", "Credits", INF_CELL_CREDITS },
   { "rate", "Credits per second", INF_CELL_PRICE },
   { "port", "Port", INF_CELL_NUMBER },
@@ -84,6 +97,19 @@ static const InfColumn columns[] = {
   { "version", "Version", INF_CELL_TEXT },
   { .row_type = &inf_node_view_type },
 };
+
+/* Returns 0 while the node is not connected, because it then has no DHT. */
+static guint
+count_under_replicated_keys (InfClient *client)
+{
+  InfDBusDht1 *dht = inf_client_get_dht (client, NULL);
+  g_autoptr (GVariant) reply = NULL;
+
+  if (!dht || !inf_dbus_dht1_call_stats_sync (dht, &reply, NULL, NULL))
+    return 0;
+  g_autoptr (InfDhtStatsView) stats = inf_reply_decode (&inf_dht_stats_view_type, reply);
+  return stats ? stats->n_under_replicated_keys : 0;
+}
 
 /* Returns: (transfer full) (nullable): an #InfNodeView, from the properties of several interfaces
  */
@@ -128,6 +154,7 @@ collect_status (InfClient *client, GError **error)
     .sharing = *sharing,
     .n_leases = g_variant_n_children (leases),
     .n_jobs_active = n_active,
+    .n_under_replicated_keys = count_under_replicated_keys (client),
     .balance = inf_dbus_credits1_get_balance (credits),
     .rate = inf_dbus_credits1_get_rate (credits),
   };

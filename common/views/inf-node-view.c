@@ -60,6 +60,8 @@ static const InfField node_fields[] = {
     .help = "As in Host1.State" },
   { "leases", INF_UINT32 (InfNodeView, n_leases), .help = "The number of active leases" },
   { "jobs-active", INF_UINT32 (InfNodeView, n_jobs_active), .help = "The number of active jobs" },
+  { "dht-under-replicated-keys", INF_UINT32 (InfNodeView, n_under_replicated_keys),
+    .help = "The DHT keys on this node that have too few copies online" },
   { "balance", INF_INT64 (InfNodeView, balance), .unit = INF_UNIT_MICROCREDITS },
   { "rate", INF_INT64 (InfNodeView, rate), .unit = INF_UNIT_MICROCREDITS,
     .help = "The change of the balance per second" },

@@ -45,6 +45,7 @@ typedef struct
   InfSharingView sharing;
   guint n_leases;
   guint n_jobs_active;
+  guint n_under_replicated_keys;
   gint64 balance;
   gint64 rate;
 } InfNodeView;

@@ -3,24 +3,24 @@
 #include "common/inf-wire.h"
 
 static void
-handle_put (InfOp *op, const char *key, GVariant *value, GVariant *options, GError **error)
+handle_put (InfOp *op, const char *key, GVariant *value, GVariant *dictionary, GError **error)
 {
   g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (value);
-  guint64 version;
-  gboolean is_conditional = g_variant_lookup (options, "if-version", "t", &version);
-  guint32 ttl_s = 0;
+  g_autoptr (InfDhtWriteOptions) options
+      = inf_record_from_variant (&inf_dht_put_options_type, dictionary, error);
 
-  g_variant_lookup (options, "ttl-s", "u", &ttl_s);
-  inf_ops_put_key (op, key, bytes, ttl_s, is_conditional ? &version : NULL, error);
+  if (options)
+    inf_ops_put_key (op, key, bytes, options, error);
 }
 
 static void
-handle_delete (InfOp *op, const char *key, GVariant *options, GError **error)
+handle_delete (InfOp *op, const char *key, GVariant *dictionary, GError **error)
 {
-  guint64 version;
-  gboolean is_conditional = g_variant_lookup (options, "if-version", "t", &version);
+  g_autoptr (InfDhtWriteOptions) options
+      = inf_record_from_variant (&inf_dht_delete_options_type, dictionary, error);
 
-  inf_ops_delete_key (op, key, is_conditional ? &version : NULL, error);
+  if (options)
+    inf_ops_delete_key (op, key, options, error);
 }
 
 static const InfBusMethod methods[] = {

@@ -66,6 +66,12 @@ handle_join_grid (InfOp *op, const char *token, const char *node_name, GError **
 }
 
 static void
+handle_leave_grid (InfOp *op, gboolean is_forced, GError **error)
+{
+  inf_node_leave_grid_async (op->node, is_forced, inf_op_on_done, op);
+}
+
+static void
 handle_disconnect (InfOp *op, const char *mode, GError **error)
 {
   inf_node_disconnect_async (op->node, mode, inf_op_on_done, op);
@@ -129,7 +135,7 @@ static const InfBusMethod methods[] = {
   { "Invite", G_CALLBACK (inf_ops_invite), INF_BUS_OP },
   { "WithdrawInvites", G_CALLBACK (inf_ops_withdraw_invites), INF_BUS_OP },
   { "JoinGrid", G_CALLBACK (handle_join_grid), INF_BUS_OP },
-  { "LeaveGrid", G_CALLBACK (inf_node_leave_grid) },
+  { "LeaveGrid", G_CALLBACK (handle_leave_grid), INF_BUS_OP },
   { "RemoveMember", G_CALLBACK (inf_ops_remove_member), INF_BUS_OP },
   { "SetInviter", G_CALLBACK (inf_ops_set_inviter), INF_BUS_OP },
   { "ListInviters", G_CALLBACK (inf_ops_list_inviters), INF_BUS_OP },

@@ -1,4 +1,7 @@
 #include "daemon/http/inf-http-private.h"
+
+#include "common/inf-error.h"
+#include "common/record/inf-field-text.h"
 #include "daemon/http/inf-http-problem.h"
 
 #include <microhttpd.h>
@@ -116,6 +119,37 @@ gboolean
 inf_http_call_get_number64 (InfHttpCall *call, const char *key, guint64 *value, GError **error)
 {
   return read_number (call, key, G_MAXUINT64, value, error);
+}
+
+/**
+ * inf_http_call_read_query:
+ * @type: a record whose fields are integers
+ * @error: #INF_ERROR_INVALID, also for a parameter that is no field
+ *
+ * Returns: (transfer full) (nullable): the query parameters as a record
+ */
+gpointer
+inf_http_call_read_query (InfHttpCall *call, const InfRecordType *type, GError **error)
+{
+  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+  g_autoptr (GList) names = g_hash_table_get_keys (call->query);
+
+  for (const GList *link = names; link; link = link->next)
+    {
+      const InfField *field = inf_record_find_field (type, link->data);
+      const char *text = inf_http_call_get_query (call, link->data);
+      GVariant *value = field ? inf_field_parse_integer (field, text, error) : NULL;
+
+      if (!field)
+        inf_error_set (error, INF_ERROR_INVALID, "unknown query parameter '%s'",
+                       (const char *)link->data);
+      else if (!value)
+        g_prefix_error (error, "invalid query parameter '%s': ", field->name);
+      if (!value)
+        return NULL;
+      g_variant_dict_insert_value (&dict, field->name, value);
+    }
+  return inf_record_from_variant (type, g_variant_dict_end (&dict), error);
 }
 
 GBytes *

@@ -78,6 +78,7 @@ int inf_http_server_connect (InfHttpServer *server, GError **error);
 const char *inf_http_call_get_name (InfHttpCall *call);
 const char *inf_http_call_get_header (InfHttpCall *call, const char *name);
 const char *inf_http_call_get_query (InfHttpCall *call, const char *key);
+gpointer inf_http_call_read_query (InfHttpCall *call, const InfRecordType *type, GError **error);
 const char *const *inf_http_call_get_query_list (InfHttpCall *call, const char *key);
 gboolean inf_http_call_get_number (InfHttpCall *call, const char *key, guint *value,
                                    GError **error);

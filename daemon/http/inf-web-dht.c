@@ -2,7 +2,7 @@
 #include "daemon/http/inf-web-private.h"
 
 #include "common/inf-error.h"
-#include "common/inf-json.h"
+#include "common/inf-wire.h"
 
 /* This file implements the routes under /api/dht, which access the distributed hash table. A
  * long poll ends after WATCH_MS and the client must repeat it, so that requests of departed
@@ -15,29 +15,33 @@ make_tag (guint64 version)
   return g_strdup_printf ("\"%" G_GUINT64_FORMAT "\"", version);
 }
 
+/* @result: the value and an #InfDhtEntryView */
 static void
 send_entry (InfOp *op, GVariant *result)
 {
   InfHttpCall *call = op->call;
-  const InfDhtEntry *entry = op->data;
-  GBytes *value = entry->value;
+  g_autoptr (GVariant) value = g_variant_get_child_value (result, 0);
+  g_autoptr (GVariant) info = g_variant_get_child_value (result, 1);
+  g_autoptr (InfDhtEntryView) entry
+      = inf_record_from_variant (&inf_dht_entry_view_type, info, NULL);
   g_autofree char *tag = make_tag (entry->version);
 
   inf_http_call_set_header (call, "ETag", tag);
-  if (!value)
-    inf_http_call_respond_error (call,
-                                 g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "key '%s' not found",
-                                              inf_http_call_get_name (call)));
+  if (entry->is_stale)
+    inf_http_call_set_header (call, "Infinity-Stale", "true");
+  if (entry->version == 0)
+    inf_http_call_respond_error (
+        call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "key '%s' not found%s",
+                           inf_http_call_get_name (call),
+                           entry->is_stale ? "; this node may have missed writes" : ""));
   else if (g_strcmp0 (inf_http_call_get_header (call, "if-none-match"), tag) == 0)
     inf_http_call_respond_text (call, 304, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
   else if (inf_http_call_accepts (call, INF_WEB_BYTES_TYPE))
-    inf_http_call_respond_text (call, 200, INF_WEB_BYTES_TYPE, g_bytes_ref (value));
+    inf_http_call_respond_text (call, 200, INF_WEB_BYTES_TYPE, inf_wire_bytes_from_variant (value));
   else
     {
-      g_autoptr (GVariant) info = g_variant_get_child_value (result, 1);
-      gsize size_bytes;
-      const char *data = g_bytes_get_data (value, &size_bytes);
-      inf_http_call_respond (call, 200, inf_json_add_value (info, data ? data : "", size_bytes));
+      inf_dht_json_value_set (&entry->value, value);
+      inf_http_call_respond (call, 200, inf_record_to_variant (&inf_dht_entry_view_type, entry));
     }
 }
 
@@ -97,86 +101,84 @@ send_write_error (InfOp *op, GError *error)
   g_error_free (error);
 }
 
-/* Parses the version that a conditional write expects. Rejects unsupported conditions, because
- * ignoring a condition would make the write unconditional. */
+/* Adds If-Match or If-None-Match to @options. Rejects unsupported conditions, because ignoring a
+ * condition would make the write unconditional. */
 static gboolean
-read_condition (InfHttpCall *call, guint64 *version, const guint64 **ret_version, GError **error)
+read_condition (InfHttpCall *call, InfDhtWriteOptions *options, GError **error)
 {
   const char *match = inf_http_call_get_header (call, "if-match"),
              *none_match = inf_http_call_get_header (call, "if-none-match");
-  guint n_conditions = !!match + !!none_match + !!inf_http_call_get_query (call, "if-version");
+  guint64 version = match && *match ? g_ascii_strtoull (match + 1, NULL, 10) : 0;
+  g_autofree char *tag = make_tag (version);
 
-  *ret_version = n_conditions > 0 ? version : NULL;
-  *version = match && *match ? g_ascii_strtoull (match + 1, NULL, 10) : 0;
-  g_autofree char *tag = make_tag (*version);
-  if (n_conditions <= 1 && (!match || g_str_equal (match, tag))
-      && (!none_match || g_str_equal (none_match, "*")))
-    return inf_http_call_get_number64 (call, "if-version", version, error);
-  return inf_error_set (
-      error, INF_ERROR_INVALID,
-      "use at most one condition: If-Match with one ETag, If-None-Match with *, or ?if-version=");
+  if (!match && !none_match)
+    return TRUE;
+  if (options->is_conditional || (match && none_match)
+      || !g_str_equal (match ?: none_match, match ? tag : "*"))
+    return inf_error_set (
+        error, INF_ERROR_INVALID,
+        "use at most one condition: If-Match with one ETag, If-None-Match with *, or ?if-version=");
+  options->is_conditional = TRUE;
+  options->if_version = version;
+  return TRUE;
 }
 
-/* Prepares a write, and sets @ret_version as read_condition() does.
- *
- * Returns: (transfer none) (nullable): the operation */
-static InfOp *
-begin_write (InfHttpCall *call, InfWeb *web, InfOpValueFunc send, guint64 *version,
-             const guint64 **ret_version, GError **error)
+/* Returns: (transfer full) (nullable): the options, as a record of @type, if the caller may write
+ *   the key */
+static InfDhtWriteOptions *
+read_write_options (InfHttpCall *call, InfWeb *web, const InfRecordType *type, GError **error)
 {
-  InfOp *op = inf_http_call_begin_op (call, web->node, send);
-
-  op->on_error = send_write_error;
-  if (!web->key_prefix || g_str_has_prefix (inf_http_call_get_name (call), web->key_prefix))
-    return read_condition (call, version, ret_version, error) ? op : NULL;
-  inf_error_set (error, INF_ERROR_DENIED, "this job can only write keys that start with %s",
-                 web->key_prefix);
-  return NULL;
+  if (web->key_prefix && !g_str_has_prefix (inf_http_call_get_name (call), web->key_prefix))
+    {
+      inf_error_set (error, INF_ERROR_DENIED, "this job can only write keys that start with %s",
+                     web->key_prefix);
+      return NULL;
+    }
+  g_autoptr (InfDhtWriteOptions) options = inf_http_call_read_query (call, type, error);
+  return options && read_condition (call, options, error) ? g_steal_pointer (&options) : NULL;
 }
 
 static void
 send_version (InfOp *op, GVariant *version)
 {
-  g_autofree char *tag = make_tag (g_variant_get_uint64 (version));
+  const InfDhtVersionView view = { g_variant_get_uint64 (version) };
+  g_autofree char *tag = make_tag (view.version);
 
   inf_http_call_set_header (op->call, "ETag", tag);
-  inf_http_call_respond (op->call, 200, g_variant_new_parsed ("{'version': %v}", version));
+  inf_http_call_respond (op->call, 200, inf_record_to_variant (&inf_dht_version_view_type, &view));
 }
 
 /* PUT /api/dht/{+key}: the body is the value */
 void
 inf_web_handle_put (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  const guint64 *if_version = NULL;
-  guint64 version;
-  guint ttl_s = 0;
-  InfOp *op = begin_write (call, web, send_version, &version, &if_version, error);
+  InfOp *op = inf_http_call_begin_op (call, web->node, send_version);
+  g_autoptr (InfDhtWriteOptions) options
+      = read_write_options (call, web, &inf_dht_put_options_type, error);
 
-  if (op && inf_http_call_get_number (call, "ttl-s", &ttl_s, error))
-    inf_ops_put_key (op, inf_http_call_get_name (call), inf_http_call_get_body (call), ttl_s,
-                     if_version, error);
+  op->on_error = send_write_error;
+  if (options)
+    inf_ops_put_key (op, inf_http_call_get_name (call), inf_http_call_get_body (call), options,
+                     error);
 }
 
 /* DELETE /api/dht/{+key} */
 void
 inf_web_handle_delete (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  const guint64 *if_version = NULL;
-  guint64 version;
-  InfOp *op = begin_write (call, web, NULL, &version, &if_version, error);
+  InfOp *op = inf_http_call_begin_op (call, web->node, NULL);
+  g_autoptr (InfDhtWriteOptions) options
+      = read_write_options (call, web, &inf_dht_delete_options_type, error);
 
-  if (op)
-    inf_ops_delete_key (op, inf_http_call_get_name (call), if_version, error);
+  op->on_error = send_write_error;
+  if (options)
+    inf_ops_delete_key (op, inf_http_call_get_name (call), options, error);
 }
 
 static void
 send_keys (InfOp *op, GVariant *page)
 {
-  g_autoptr (GVariant) keys = g_variant_get_child_value (page, 0);
-  g_autoptr (GVariant) next = g_variant_get_child_value (page, 1);
-
-  inf_http_call_respond (op->call, 200,
-                         g_variant_new_parsed ("{'keys': %v, 'next': %v}", keys, next));
+  inf_http_call_respond (op->call, 200, page);
 }
 
 /* GET /api/dht?prefix=…&after=… */

@@ -125,6 +125,17 @@ add_files (GString *out, InfNode *node)
               size_bytes);
 }
 
+static void
+add_dht (GString *out, InfNode *node)
+{
+  const InfDhtStats stats = inf_view_get_dht_stats (node);
+
+  add_metric (out, "infinity_dht_keys", "gauge", "DHT keys stored on this node.", stats.n_keys);
+  add_metric (out, "infinity_dht_under_replicated_keys", "gauge",
+              "DHT keys on this node that have too few copies online.",
+              stats.n_under_replicated_keys);
+}
+
 static double
 read_resident_bytes (void)
 {
@@ -164,6 +175,7 @@ inf_web_metrics_to_text (InfNode *node)
   add_jobs (out, node);
   add_credits (out, node);
   add_files (out, node);
+  add_dht (out, node);
   add_process (out);
   return g_string_free (out, FALSE);
 }

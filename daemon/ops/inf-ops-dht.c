@@ -9,7 +9,7 @@ require_dht (InfNode *node, GError **error)
   return inf_view_require_grid (node, error) ? inf_node_get_dht (node) : NULL;
 }
 
-/* Checks a write to a hash table key under "job/ID/". Only the job's submitter may write these
+/* Checks a write to a key under "job/ID/". Only the job's submitter may write these
  * keys, and only until the job finishes. */
 static gboolean
 may_write_job (InfNode *node, const char *key, GError **error)
@@ -30,15 +30,14 @@ may_write_job (InfNode *node, const char *key, GError **error)
 static gboolean
 may_write (InfNode *node, const char *key, gboolean deletes, GError **error)
 {
-  if (g_str_has_prefix (key, "user/") || g_str_has_prefix (key, "peer/")
-      || !inf_dht_key_check (key, NULL))
-    return TRUE; /* the DHT does the remaining checks */
-  if (g_str_has_prefix (key, "job/"))
-    return deletes || may_write_job (node, key, error);
-  return inf_error_set (error, INF_ERROR_DENIED,
-                        "the key '%s' is reserved for Infinity; use a key that starts with user/ "
-                        "or with peer/ and this node's id",
-                        key);
+  if (!inf_dht_key_check (key, error))
+    return FALSE;
+  if (inf_dht_key_is_reserved (key))
+    return inf_error_set (
+        error, INF_ERROR_DENIED,
+        "cannot write '%s': keys that start with '%.*s/' are reserved for Infinity", key,
+        (int)strcspn (key, "/"), key);
+  return !inf_dht_key_is_of_job (key) || deletes || may_write_job (node, key, error);
 }
 
 static void
@@ -48,14 +47,12 @@ on_entry (GObject *source, GAsyncResult *result, gpointer user_data)
   g_auto (InfDhtEntry) entry = { 0 };
   GError *error = NULL;
 
-  op->data = &entry;
   if (inf_dht_finish (result, &entry, &error))
     inf_op_set_value (op, g_variant_new ("(@ay@a{sv})", inf_wire_variant_from_bytes (entry.value),
                                          inf_view_describe_entry (op->node, &entry)));
   inf_op_return (op, NULL, error);
 }
 
-/* While the transport's callback runs, `op->data` is the #InfDhtEntry. */
 void
 inf_ops_get_key (InfOp *op, const char *key, GError **error)
 {
@@ -85,17 +82,30 @@ on_put (GObject *source, GAsyncResult *result, gpointer op)
   inf_op_return (op, g_variant_new_uint64 (entry.version), error);
 }
 
-/* @if_version: (nullable): the version that the entry must have */
-void
-inf_ops_put_key (InfOp *op, const char *key, GBytes *value, guint ttl_s, const guint64 *if_version,
-                 GError **error)
+/* @value: (nullable): %NULL deletes the key */
+static void
+write_key (InfOp *op, const char *key, GBytes *value, const InfDhtWriteOptions *options,
+           GAsyncReadyCallback callback, GError **error)
 {
   InfDht *dht = require_dht (op->node, error);
+  const InfDhtWrite write = {
+    .key = key,
+    .value = value,
+    .ttl_s = options->ttl_s,
+    .is_conditional = options->is_conditional,
+    .if_version = options->if_version,
+    .expires_unix_us = options->expires_unix,
+  };
 
-  if (dht && may_write (op->node, key, FALSE, error))
-    inf_dht_write_async (
-        dht, &(InfDhtWrite){ key, value, ttl_s, !!if_version, if_version ? *if_version : 0 },
-        on_put, op);
+  if (dht && may_write (op->node, key, value == NULL, error))
+    inf_dht_write_async (dht, &write, callback, op);
+}
+
+void
+inf_ops_put_key (InfOp *op, const char *key, GBytes *value, const InfDhtWriteOptions *options,
+                 GError **error)
+{
+  write_key (op, key, value, options, on_put, error);
 }
 
 static void
@@ -109,14 +119,9 @@ on_deleted (GObject *source, GAsyncResult *result, gpointer op)
 }
 
 void
-inf_ops_delete_key (InfOp *op, const char *key, const guint64 *if_version, GError **error)
+inf_ops_delete_key (InfOp *op, const char *key, const InfDhtWriteOptions *options, GError **error)
 {
-  InfDht *dht = require_dht (op->node, error);
-
-  if (dht && may_write (op->node, key, TRUE, error))
-    inf_dht_write_async (dht,
-                         &(InfDhtWrite){ key, NULL, 0, !!if_version, if_version ? *if_version : 0 },
-                         on_deleted, op);
+  write_key (op, key, NULL, options, on_deleted, error);
 }
 
 static void
@@ -126,8 +131,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer op)
   g_autoptr (InfDhtPage) page = inf_dht_list_finish (result, &error);
 
   if (page)
-    inf_op_set_value (
-        op, g_variant_new ("(@aa{sv}s)", inf_view_list_keys (page), page->next ? page->next : ""));
+    inf_op_set_value (op, inf_view_list_keys (page));
   inf_op_return (op, NULL, error);
 }
 
@@ -140,39 +144,16 @@ inf_ops_list_keys (InfOp *op, const char *prefix, const char *after, GError **er
     inf_dht_list_async (dht, prefix, after, on_listed, op);
 }
 
-static GVariant *
-describe_replica (InfNode *node, const InfPeerId *id)
-{
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (inf_node_get_gossip (node), id);
-  g_autofree char *text = inf_peer_id_to_text (id);
-
-  g_variant_dict_insert (&dict, "id", "s", text);
-  g_variant_dict_insert (&dict, "name", "s", info ? info->name : "");
-  g_variant_dict_insert (&dict, "alive", "b",
-                         info && (info->is_self || info->state == INF_PEER_ALIVE));
-  return g_variant_dict_end (&dict);
-}
-
 GVariant *
 inf_ops_list_replicas (InfNode *node, const char *key, GError **error)
 {
-  InfDht *dht = require_dht (node, error);
-  GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
-
-  if (!dht || !inf_dht_key_check (key, error))
-    return NULL;
-  g_autoptr (GArray) replicas = inf_dht_list_replicas (dht, key);
-  for (guint i = 0; i < replicas->len; i++)
-    g_variant_builder_add_value (&builder,
-                                 describe_replica (node, &g_array_index (replicas, InfPeerId, i)));
-  return g_variant_builder_end (&builder);
+  return require_dht (node, error) && inf_dht_key_check (key, error)
+             ? inf_view_list_replicas (node, key)
+             : NULL;
 }
 
 GVariant *
 inf_ops_get_dht_stats (InfNode *node, GError **error)
 {
-  InfDht *dht = require_dht (node, error);
-
-  return dht ? inf_view_describe_dht (dht) : NULL;
+  return require_dht (node, error) ? inf_view_describe_dht (node) : NULL;
 }

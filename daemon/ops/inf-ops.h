@@ -88,9 +88,10 @@ void inf_ops_remove_result (InfOp *op, const char *name, GError **error);
 
 void inf_ops_get_key (InfOp *op, const char *key, GError **error);
 void inf_ops_watch_key (InfOp *op, const char *key, guint64 version, GError **error);
-void inf_ops_put_key (InfOp *op, const char *key, GBytes *value, guint ttl_s,
-                      const guint64 *if_version, GError **error);
-void inf_ops_delete_key (InfOp *op, const char *key, const guint64 *if_version, GError **error);
+void inf_ops_put_key (InfOp *op, const char *key, GBytes *value, const InfDhtWriteOptions *options,
+                      GError **error);
+void inf_ops_delete_key (InfOp *op, const char *key, const InfDhtWriteOptions *options,
+                         GError **error);
 void inf_ops_list_keys (InfOp *op, const char *prefix, const char *after, GError **error);
 GVariant *inf_ops_list_replicas (InfNode *node, const char *key, GError **error);
 GVariant *inf_ops_get_dht_stats (InfNode *node, GError **error);

@@ -430,6 +430,7 @@ typedef struct
 {
   const char *cause;
   guint timeout_ms;
+  gboolean is_leaving_grid;
 } Stop;
 
 static void
@@ -437,16 +438,17 @@ on_handed_over (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
 
-  g_task_return_boolean (task, TRUE);
+  g_task_return_int (task, result ? inf_dht_hand_over_finish (result) : 0);
 }
 
 static void
 on_host_stopped (GObject *source, GAsyncResult *result, gpointer task)
 {
   InfSession *self = g_task_get_source_object (task);
+  const Stop *stop = g_task_get_task_data (task);
 
   if (self->dht)
-    inf_dht_hand_over_async (self->dht, FALSE, on_handed_over, task);
+    inf_dht_hand_over_async (self->dht, stop->is_leaving_grid, on_handed_over, task);
   else
     on_handed_over (NULL, NULL, task);
 }
@@ -469,20 +471,29 @@ on_jobs_stopped (GObject *source, GAsyncResult *result, gpointer task)
  * inf_session_stop_async:
  * @cause: a static phrase for peers that follows this node's name, such as "is shutting down"
  * @timeout_ms: how long submitters have to download their output files
+ * @is_leaving_grid: whether this node will not return
  *
- * Stops every job and lease, and completes the payments with the peers that respond.
+ * Stops every job and lease, and completes the payments with the peers that respond. Then hands
+ * over the DHT keys, which takes up to a minute. This cannot be undone: close the session next.
  */
 void
 inf_session_stop_async (InfSession *session, const char *cause, guint timeout_ms,
-                        GAsyncReadyCallback callback, gpointer user_data)
+                        gboolean is_leaving_grid, GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (session, NULL, callback, user_data);
   g_autofree char *reason = g_strconcat ("the submitter's node ", cause, NULL);
-  const Stop stop = { cause, timeout_ms };
+  const Stop stop = { cause, timeout_ms, is_leaving_grid };
 
   g_task_set_task_data (task, g_memdup2 (&stop, sizeof stop), g_free);
   inf_capacity_set_draining (session->capacity, TRUE);
   inf_job_queue_stop_async (session->jobs, reason, on_jobs_stopped, task);
+}
+
+/* Returns: the number of DHT keys that no other online node is known to have */
+guint
+inf_session_stop_finish (GAsyncResult *result)
+{
+  return g_task_propagate_int (G_TASK (result), NULL);
 }
 
 /**

@@ -78,7 +78,9 @@ struct _InfSession
 
 InfSession *inf_session_open (const InfSessionParts *parts, GError **error);
 void inf_session_stop_async (InfSession *session, const char *cause, guint timeout_ms,
-                             GAsyncReadyCallback callback, gpointer user_data);
+                             gboolean is_leaving_grid, GAsyncReadyCallback callback,
+                             gpointer user_data);
+guint inf_session_stop_finish (GAsyncResult *result);
 void inf_session_close (InfSession *session);
 
 void inf_session_apply_settings (InfSession *session);

@@ -85,6 +85,7 @@ inf_view_describe_node (InfNode *node)
     .sharing = *sharing,
     .n_leases = leases->len,
     .n_jobs_active = count_active_jobs (node),
+    .n_under_replicated_keys = inf_view_get_dht_stats (node).n_under_replicated_keys,
     .balance = credits.balance,
     .rate = credits.rate,
   };

@@ -43,7 +43,9 @@ GVariant *inf_view_list_findings (GPtrArray *findings);
 
 GVariant *inf_view_describe_entry (InfNode *node, const InfDhtEntry *entry);
 GVariant *inf_view_list_keys (const InfDhtPage *page);
-GVariant *inf_view_describe_dht (InfDht *dht);
+GVariant *inf_view_list_replicas (InfNode *node, const char *key);
+InfDhtStats inf_view_get_dht_stats (InfNode *node);
+GVariant *inf_view_describe_dht (InfNode *node);
 
 GVariant *inf_view_list_transactions (InfNode *node, guint offset, guint limit, GError **error);
 

@@ -214,7 +214,9 @@ sign_item (Operation *op, gint64 floor)
   gint64 now_unix_us = get_time (op), expires_unix_us = op->write.value ? 0 : INF_DHT_DELETED;
   g_autoptr (GError) error = NULL;
 
-  if (op->write.value && op->write.ttl_s > 0)
+  if (op->write.value && op->write.expires_unix_us > 0)
+    expires_unix_us = op->write.expires_unix_us;
+  else if (op->write.value && op->write.ttl_s > 0)
     expires_unix_us = now_unix_us + op->write.ttl_s * G_TIME_SPAN_SECOND;
   /* The clock ignores the versions of other writers, so that none can push it ahead. */
   if (self->last_version < now_unix_us || self->last_version > now_unix_us + G_TIME_SPAN_SECOND)
@@ -608,6 +610,8 @@ inf_dht_coordinator_write (InfDhtCoordinator *self, const InfDhtWrite *write, In
           "the value is too large (%zu bytes; the limit is %d); share it with 'infinity files add' "
           "and store its hash instead",
           g_bytes_get_size (write->value), INF_DHT_VALUE_MAX_BYTES);
+  else if (write->expires_unix_us > 0 && write->expires_unix_us <= get_time (op))
+    fail (op, INF_ERROR_EXPIRED, "cannot write '%s': its expiry time has passed", write->key);
   else if (write->value
            && inf_dht_coordinator_get_used_bytes (self, is_of_job) >= INF_DHT_QUOTA_BYTES)
     {

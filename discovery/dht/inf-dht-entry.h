@@ -25,6 +25,7 @@ typedef struct
  * @value: (nullable): at most %INF_DHT_VALUE_MAX_BYTES; %NULL deletes the key
  * @ttl_s: 0 if the value never expires
  * @is_conditional: whether the key must have @if_version, where 0 means that it has no value
+ * @expires_unix_us: 0, or the time of expiry, which replaces @ttl_s
  */
 typedef struct
 {
@@ -33,6 +34,7 @@ typedef struct
   guint32 ttl_s;
   gboolean is_conditional;
   guint64 if_version;
+  gint64 expires_unix_us;
 } InfDhtWrite;
 
 static inline void

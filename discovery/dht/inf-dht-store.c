@@ -199,6 +199,20 @@ inf_dht_store_get_used_bytes (InfDb *db, const InfPeerId *writer, gboolean is_of
   return used_bytes;
 }
 
+/* Returns: the number of keys that start with @prefix and have a value */
+guint
+inf_dht_store_count_keys (InfDb *db, const char *prefix)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      db, NULL,
+      "SELECT count (*) FROM items WHERE key >= ?1 AND key < ?1 || x'ff' AND value NOTNULL",
+      INF_DB_TEXT (prefix));
+  guint n_keys = 0;
+
+  inf_db_next (&query, INF_DB_INTO (n_keys));
+  return n_keys;
+}
+
 /**
  * inf_dht_store_drop_shard:
  *

@@ -30,6 +30,7 @@ GPtrArray *inf_dht_store_list_headers (InfDb *db, const InfDhtShardSet *shards, 
 GArray *inf_dht_store_list_positions (InfDb *db, const InfDhtShardSet *shards, guint64 first,
                                       guint64 last, guint max_items, GError **error);
 gboolean inf_dht_store_summarize (InfDb *db, InfDhtSummary *ret_summary, GError **error);
+guint inf_dht_store_count_keys (InfDb *db, const char *prefix);
 guint64 inf_dht_store_get_used_bytes (InfDb *db, const InfPeerId *writer, gboolean is_of_job);
 
 gboolean inf_dht_store_drop_shard (InfDb *db, guint shard, const InfPeerId *self, GError **error);

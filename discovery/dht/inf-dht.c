@@ -34,6 +34,7 @@ typedef enum
   REQUEST_WRITE,
   REQUEST_WATCH,
   REQUEST_LIST,
+  REQUEST_WAIT,
 } RequestKind;
 
 /* The data of a task. */
@@ -282,6 +283,8 @@ start_task (InfDht *self, GTask *task)
     inf_dht_coordinator_write (self->core->coordinator, write, on_entry, task);
   else if (request->kind == REQUEST_LIST)
     inf_dht_lister_list (self->core->lister, write->key, request->after, on_page, task);
+  else if (request->kind == REQUEST_WAIT)
+    complete_later (task, NULL, NULL, NULL);
   else
     {
       request->cancellation = g_cancellable_source_new (g_task_get_cancellable (task));
@@ -370,6 +373,13 @@ InfDhtPage *
 inf_dht_list_finish (GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
+}
+
+/* Calls @callback once the database is open and the peers are known, or the DHT has stopped. */
+void
+inf_dht_wait_ready_async (InfDht *dht, GAsyncReadyCallback callback, gpointer user_data)
+{
+  submit (dht, &(Request){ .kind = REQUEST_WAIT }, NULL, callback, user_data);
 }
 
 static void
@@ -642,4 +652,11 @@ inf_dht_get_stats (InfDht *dht, InfDhtStats *ret_stats)
   *ret_stats = (InfDhtStats){ 0 };
   if (dht->core)
     inf_dht_core_get_stats (dht->core, ret_stats);
+}
+
+/* Returns: the number of keys on this node that start with @prefix; 0 until the DHT is ready */
+guint
+inf_dht_count_local_keys (InfDht *dht, const char *prefix)
+{
+  return dht->db ? inf_dht_store_count_keys (dht->db, prefix) : 0;
 }

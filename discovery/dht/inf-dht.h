@@ -18,6 +18,7 @@ typedef struct _InfDht InfDht;
 InfDht *inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership,
                      const InfDhtNamespace *namespaces, const char *state_dir);
 void inf_dht_stop (InfDht *dht);
+void inf_dht_wait_ready_async (InfDht *dht, GAsyncReadyCallback callback, gpointer user_data);
 
 void inf_dht_get_async (InfDht *dht, const char *key, GAsyncReadyCallback callback,
                         gpointer user_data);
@@ -37,3 +38,4 @@ guint inf_dht_hand_over_finish (GAsyncResult *result);
 
 GArray *inf_dht_list_replicas (InfDht *dht, const char *key);
 void inf_dht_get_stats (InfDht *dht, InfDhtStats *ret_stats);
+guint inf_dht_count_local_keys (InfDht *dht, const char *prefix);

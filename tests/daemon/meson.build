@@ -25,7 +25,7 @@ test('inf-result-writer',
 test('bus-methods', find_program('bus/test-methods.py'), suite: 'unit')
 
 # Tests of the HTTP interface, from a script and from a browser.
-http_suites = { 'http': 'dbus', 'web-page': 'gui' }
+http_suites = { 'dht': 'dbus', 'http': 'dbus', 'web-page': 'gui' }
 foreach name, suite : http_suites
   test(name, find_program('python3'), args: [files('test-' + name + '.py'), infinity_exe],
     suite: suite, protocol: 'tap', env: test_env, timeout: 240, depends: infinityd)

@@ -62,7 +62,8 @@ start (NodeFixture *fixture)
                                       inf_bus_results_new (fixture->node),
                                       inf_bus_files_new (fixture->node),
                                       inf_bus_copies_new (fixture->node),
-                                      inf_bus_credits_new (fixture->node) };
+                                      inf_bus_credits_new (fixture->node),
+                                      inf_bus_dht_new (fixture->node) };
   for (guint i = 0; i < G_N_ELEMENTS (views); i++)
     inf_bus_add (fixture->bus, views[i]);
   inf_bus_start (fixture->bus);

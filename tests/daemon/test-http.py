@@ -78,7 +78,7 @@ def test_bad_requests(node):
             (404, "GET", "/api/results/none/output?name=../../identity"), (404, "GET", "/page/openapi.json"),
             (400, "GET", "/api/node/resources/xyz"), (400, "GET", "/api/supernode/search"),
             (400, "GET", "/api/supernode/search?hash_ids=xyz"), (400, "GET", "/api/supernode/search/xyz"),
-            (404, "GET", "/api/dht/user/none"), (400, "GET", "/api/dht/none"), (404, "GET", "/api/dht/user/none?after=1"),
+            (404, "GET", "/api/dht/user/none"), (400, "GET", "/api/dht/a%09b"), (404, "GET", "/api/dht/user/none?after=1"),
             (404, "GET", f"/api/node/resources/{absent}"),
             (400, "GET", "/api/node/resources/find"), (400, "GET", f"/api/node/resources/find?hash_ids={node.hash},x"),
             (404, "GET", "/api/peers/%ff"), (400, "GET", "/api/jobs?state=%ff")):
@@ -451,7 +451,7 @@ def test_certificate_covers_the_address(node):
     node.listen("local")
 
 
-def test_table(node):
+def test_dht(node):
     path = "/api/dht/user/a/b"
     status, headers, told = node.put(path, "ä".encode())
     assert status == 200
@@ -462,7 +462,7 @@ def test_table(node):
     assert node.put(f"{path}?if-version={told['version']}", b"\xff\0")[0] == 200
     assert node.get(path)["value-base64"] == "/wA="
     node.must_fail(415, "PUT", path, b"x", Content_Type="text/plain")
-    assert node.put("/api/dht/epoch/1", b"x")[0] == 403 and node.put(path, b"x" * 70000)[0] == 413
+    assert node.put("/api/dht/account/1", b"x")[0] == 403 and node.put(path, b"x" * 70000)[0] == 413
     with concurrent.futures.ThreadPoolExecutor() as pool:
         version = node.get(path)["version"]
         waiting = pool.submit(node.get, f"{path}?after={version}")
@@ -486,7 +486,7 @@ def test_connection_is_reused(node):
             assert response.status == status and connection.sock is first, (method, response.status)
 
 
-def test_table_by_etags(node):
+def test_dht_by_etags(node):
     path, typed = "/api/dht/user/tagged", {"Content_Type": "application/octet-stream"}
     first = node.call("PUT", path, b"1", If_None_Match="*", **typed)[1]["ETag"]
     node.must_fail(412, "PUT", path, b"2", If_None_Match="*", **typed)
@@ -499,15 +499,17 @@ def test_table_by_etags(node):
     assert node.call("DELETE", path, If_Match=second)[0] == 204
 
 
-def test_table_by_prefix(node):
+def test_dht_by_prefix(node):
     """Lists more keys than fit in one response."""
     keys = [f"user/many/{i:04}" for i in range(1010)]
     with concurrent.futures.ThreadPoolExecutor(32) as pool:
         list(pool.map(lambda key: node.put(f"/api/dht/{key}", b""), ["user/many", "user/manz", *keys]))
     node.call("DELETE", f"/api/dht/{keys.pop(5)}")
-    first = node.get("/api/dht?prefix=user/many/")
-    second = node.get(f"/api/dht?prefix=user/many/&after={first['next']}")
-    assert [each["key"] for each in first["keys"] + second["keys"]] == keys and not second["next"]
+    pages = [node.get("/api/dht?prefix=user/many/")]
+    while pages[-1]["next"]:
+        pages.append(node.get(f"/api/dht?prefix=user/many/&after={pages[-1]['next']}"))
+    assert [each["key"] for page in pages for each in page["keys"]] == keys and len(pages) > 1
+    assert not any(page["incomplete"] for page in pages)
     assert node.run("dht", "list", "--quiet", "user/many/").split() == keys
     node.must_fail(413, "GET", f"/api/dht?prefix={'a' * 2000}")
 
@@ -640,8 +642,8 @@ def test_endless_guest_response(node):
 # The memory tests run first, before the node has freed memory that would hide a leak.
 TESTS = (test_connections_do_not_leak, test_unauthenticated_bodies_are_discarded,
          test_description, test_same_as_the_command_line, test_health_is_open, test_bad_requests, test_jobs,
-         test_foreign_pages, test_cookie, test_invalid_uploads, test_node_token, test_resources, test_table,
-         test_connection_is_reused, test_table_by_etags, test_table_by_prefix, test_guests, test_a_guest_may_miss_once,
+         test_foreign_pages, test_cookie, test_invalid_uploads, test_node_token, test_resources, test_dht,
+         test_connection_is_reused, test_dht_by_etags, test_dht_by_prefix, test_guests, test_a_guest_may_miss_once,
          test_guest_redirects_are_not_followed, test_endless_guest_response, test_metrics, test_prometheus_accepts_the_metrics,
          test_only_files_support_ranges, test_anonymous_clients_do_not_evict_downloads, test_long_polls_are_evicted,
          test_disconnecting_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,

@@ -6,6 +6,7 @@
 #include "common/record/inf-field-text.h"
 #include "common/views/inf-credits-view.h"
 #include "common/views/inf-dht-bench-view.h"
+#include "common/views/inf-dht-view.h"
 #include "common/views/inf-job-view.h"
 #include "common/views/inf-lease-view.h"
 #include "common/views/inf-node-view.h"
@@ -83,6 +84,14 @@ static const InfRecordType *const records[] = {
   &inf_node_view_type,
   &inf_connection_view_type,
   &inf_capability_view_type,
+  &inf_dht_entry_view_type,
+  &inf_dht_page_view_type,
+  &inf_dht_key_view_type,
+  &inf_dht_replica_view_type,
+  &inf_dht_put_options_type,
+  &inf_dht_delete_options_type,
+  &inf_dht_exported_key_type,
+  &inf_dht_stats_view_type,
   /* Add new records above. */
   NULL,
 };

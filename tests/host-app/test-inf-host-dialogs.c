@@ -1,3 +1,4 @@
+#include "common/inf-error.h"
 #include "host-app/inf-host-application.h"
 #include "host-app/inf-host-settings.h"
 #include "host-app/jobs/inf-lease-row.h"
@@ -226,8 +227,15 @@ test_leaving_grid_needs_confirmation (InfHostFixture *fixture, gconstpointer dat
   dialog = await_dialog_of (settings);
   shoot_dialog (dialog, "settings-leave");
   g_assert_false (inf_host_fixture_was_called (fixture, "Node1.LeaveGrid"));
+  inf_desktop_node_fail_with (fixture->node, "Node1.LeaveGrid", INF_ERROR_NEEDS_APPROVAL, "keys");
   inf_gui_test_click (dialog, "_Leave");
-  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Node1.LeaveGrid"));
+  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Node1.LeaveGrid (false,)"));
+
+  /* Losing DHT keys needs a second confirmation. */
+  dialog = await_dialog_of (settings);
+  g_assert_false (inf_host_fixture_was_called (fixture, "Node1.LeaveGrid (true,)"));
+  inf_gui_test_click (dialog, "_Leave");
+  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Node1.LeaveGrid (true,)"));
   gtk_window_destroy (GTK_WINDOW (settings));
 }
 

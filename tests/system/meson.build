@@ -45,6 +45,7 @@ system_tests = {
   'inf-credits': [],
   'inf-dbus-api': [],
   'inf-dht': [grid_ledger_dep],
+  'inf-dht-clients': [],
   'inf-discovery': [],
   'inf-every-state': [],
   'inf-faulty-host': [],
@@ -89,7 +90,7 @@ as_root_too = ['inf-cancel', 'inf-containment', 'inf-dbus-api', 'inf-run']
 timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
 # Tests that a plain ./dev test skips.
 long = ['inf-chat-faults', 'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
-  'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
+  'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
   'inf-udp-blocked']
 # Lab tests that .ci/run repeats under the sanitizers.
 sanitized = ['inf-chat', 'inf-crash', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',

@@ -22,7 +22,7 @@ struct _InfDesktopNode
   GHashTable *answers;    /* "Host1.ListLeases" to GVariant, a tuple */
   GHashTable *pages;      /* "Host1.ListPastLeases" to GVariant, an array */
   GHashTable *failures;   /* method to message */
-  GHashTable *refusals;   /* failures reported as Refused; others are Denied */
+  GHashTable *codes;      /* method to the code of its failure, if that is not Denied */
   GHashTable *held;       /* method to its last hanging call, or NULL */
   GPtrArray *calls;
   char *log;  /* the log of every job, or NULL */
@@ -156,8 +156,7 @@ on_call (GDBusConnection *connection, const char *sender, const char *path, cons
   else if (failure)
     g_dbus_method_invocation_return_error_literal (
         invocation, INF_ERROR,
-        g_hash_table_contains (node->refusals, name) ? INF_ERROR_REFUSED : INF_ERROR_DENIED,
-        failure);
+        GPOINTER_TO_INT (g_hash_table_lookup (node->codes, name)) ?: INF_ERROR_DENIED, failure);
   else if (node->log && g_str_equal (name, "Jobs1.OpenLog"))
     return_log (node, invocation);
   else
@@ -227,7 +226,7 @@ inf_desktop_node_new (const char *state_dir)
   node->pages
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_variant_unref);
   node->failures = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-  node->refusals = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  node->codes = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   node->held = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, drop_call);
   unlink (path);
   node->server
@@ -251,7 +250,7 @@ inf_desktop_node_free (InfDesktopNode *node)
   g_hash_table_unref (node->answers);
   g_hash_table_unref (node->pages);
   g_hash_table_unref (node->failures);
-  g_hash_table_unref (node->refusals);
+  g_hash_table_unref (node->codes);
   g_hash_table_unref (node->held);
   if (node->log)
     close (node->log_fd);
@@ -362,12 +361,19 @@ inf_desktop_node_fail (InfDesktopNode *node, const char *method, const char *mes
     g_hash_table_remove (node->failures, method);
 }
 
+/* @code: an #InfError other than %INF_ERROR_FAILED */
+void
+inf_desktop_node_fail_with (InfDesktopNode *node, const char *method, int code, const char *message)
+{
+  g_hash_table_insert (node->codes, g_strdup (method), GINT_TO_POINTER (code));
+  inf_desktop_node_fail (node, method, message);
+}
+
 /* Makes @method fail with the Refused error. */
 void
 inf_desktop_node_refuse (InfDesktopNode *node, const char *method, const char *message)
 {
-  g_hash_table_add (node->refusals, g_strdup (method));
-  inf_desktop_node_fail (node, method, message);
+  inf_desktop_node_fail_with (node, method, INF_ERROR_REFUSED, message);
 }
 
 /* Makes calls to @method hang without a reply. */

@@ -24,6 +24,8 @@ void inf_desktop_node_answer (InfDesktopNode *node, const char *method, GVariant
 void inf_desktop_node_answer_pages (InfDesktopNode *node, const char *method, GVariant *items);
 void inf_desktop_node_set_log (InfDesktopNode *node, const char *text);
 void inf_desktop_node_fail (InfDesktopNode *node, const char *method, const char *message);
+void inf_desktop_node_fail_with (InfDesktopNode *node, const char *method, int code,
+                                 const char *message);
 void inf_desktop_node_refuse (InfDesktopNode *node, const char *method, const char *message);
 void inf_desktop_node_hold (InfDesktopNode *node, const char *method);
 void inf_desktop_node_cancel_held (InfDesktopNode *node, const char *method);

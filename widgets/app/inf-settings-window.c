@@ -1,5 +1,6 @@
 #include "widgets/app/inf-settings-window.h"
 
+#include "common/inf-error.h"
 #include "widgets/app/inf-identity-dialog.h"
 #include "widgets/app/inf-invite-window.h"
 #include "widgets/app/inf-keyring.h"
@@ -257,11 +258,46 @@ on_invite_activated (InfSettingsWindow *self)
 }
 
 static void
-on_leave_response (AdwMessageDialog *dialog, const char *response, gpointer user_data)
+on_force_leave_response (AdwMessageDialog *dialog, const char *response, gpointer user_data)
 {
   InfSettingsWindow *self = user_data;
 
-  call (self, inf_service_get_node (self->service), "LeaveGrid", NULL);
+  call (self, inf_service_get_node (self->service), "LeaveGrid", g_variant_new ("(b)", TRUE));
+}
+
+static void
+on_left (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfSettingsWindow) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (inf_dbus_node1_call_leave_grid_finish (INF_DBUS_NODE1 (source), result, &error)
+      || !self->service)
+    return;
+  g_dbus_error_strip_remote_error (error);
+  if (!g_error_matches (error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL))
+    {
+      show_toast (self, error->message);
+      return;
+    }
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
+      GTK_WINDOW (self), _ ("Leave Without Handing Over Data?"),
+      _ ("No other node could receive this node’s part of the distributed hash table. "
+         "Its keys may be lost."),
+      _ ("_Leave"), ADW_RESPONSE_DESTRUCTIVE);
+  g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (on_force_leave_response), self,
+                           0);
+  gtk_window_present (GTK_WINDOW (dialog));
+}
+
+static void
+on_leave_response (AdwMessageDialog *dialog, const char *response, gpointer user_data)
+{
+  InfSettingsWindow *self = user_data;
+  InfDBusNode1 *node = inf_service_get_node (self->service);
+
+  if (node)
+    inf_dbus_node1_call_leave_grid (node, FALSE, NULL, on_left, g_object_ref (self));
 }
 
 static void

@@ -129,6 +129,8 @@ function showNode(node) {
   setText($("more"), more);
   setText($("peers-alive"), number.format(node["peers-alive"]));
   setText($("jobs-active"), number.format(node["jobs-active"]));
+  setText($("under-replicated"), number.format(node["dht-under-replicated-keys"]));
+  $("dht").hidden = node["dht-under-replicated-keys"] === 0;
   setText($("leases-here"), number.format(node.leases));
   setText($("balance"), credits(node.balance));
   setText($("rate"), node.rate ? `${node.rate < 0 ? "−" : "+"}${exactCredits(Math.abs(node.rate))}/s` : "",

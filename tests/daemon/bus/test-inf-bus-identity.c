@@ -396,6 +396,22 @@ test_dht_survives_quick_reconnects (NodeFixture *fixture, gconstpointer data)
     }
 }
 
+static void
+test_dht_rejects_mistyped_options (NodeFixture *fixture, gconstpointer data)
+{
+  node_fixture_must (fixture, "Node1.CreateGrid",
+                     g_variant_new ("(ss@a{sv})", "wood", "oak", NO_OPTIONS));
+  node_fixture_must (fixture, "Dht1.Put",
+                     g_variant_new_parsed ("('a', b'', {'if-version': <@t 0>})"));
+  node_fixture_must_fail (fixture, "Dht1.Put",
+                          g_variant_new_parsed ("('a', b'', {'if-version': <0>})"),
+                          INF_ERROR_INVALID);
+  node_fixture_must_fail (fixture, "Dht1.Put", g_variant_new_parsed ("('a', b'', {'ttl': <@u 1>})"),
+                          INF_ERROR_INVALID);
+  node_fixture_must_fail (fixture, "Dht1.Delete", g_variant_new_parsed ("('a', {'ttl-s': <@u 1>})"),
+                          INF_ERROR_INVALID);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -412,6 +428,7 @@ main (int argc, char **argv)
   ADD ("a-sealed-node-starts-locked", test_a_sealed_node_starts_locked);
   ADD ("signing-out-locks", test_signing_out_locks);
   ADD ("dht-survives-quick-reconnects", test_dht_survives_quick_reconnects);
+  ADD ("dht-rejects-mistyped-options", test_dht_rejects_mistyped_options);
   ADD ("lock-needs-a-passphrase", test_lock_needs_a_passphrase);
   ADD ("wrong-passphrases-cause-a-lockout", test_wrong_passphrases_cause_a_lockout);
   ADD ("correct-passphrase-resets-failures", test_correct_passphrase_resets_failures);
