@@ -82,10 +82,10 @@ static void
 test_taskping_uses_all_available_nodes (void)
 {
   grid_assert_prints (
-      grid,
-      "await 'infinity run --dry-run taskping 2>&1 | grep oak | grep ash | grep -q elm'\n"
-      "infinity run taskping 2>err | grep ranks\\; || cat err",
-      "taskping: 3 ranks;*");
+      grid, "await 'infinity run --dry-run taskping 2>&1 | grep oak | grep ash | grep -q elm'", "");
+  g_autoptr (GridResult) result = grid_call (grid, "oak", "run", "taskping", NULL);
+  g_assert_cmpint (result->status, ==, 0);
+  g_assert_true (g_str_has_prefix (result->out, "taskping: 3 ranks;"));
   grid_assert_prints (
       grid, "infinity run --dry-run -N 1 taskping 2>&1 | grep -ow 'oak\\|ash\\|elm'", "???\n");
   grid_must (grid, "elm", "daemon", "stop", NULL);
