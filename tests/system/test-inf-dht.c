@@ -96,7 +96,7 @@ test_a_watcher_gets_a_line_for_each_change (void)
   awaited = "1\n2\n";
   grid_poll (has_watched, grid, GRID_TIMEOUT_MS, "the second value");
 
-  g_autoptr (JsonNode) replicas = grid_json (grid, "elm", "dht", "replicas", "user/a", NULL);
+  g_autoptr (JsonNode) replicas = grid_json (grid, "elm", "dht", "where", "user/a", NULL);
   g_assert_cmpuint (json_array_get_length (json_node_get_array (replicas)), ==, 3);
 }
 
@@ -158,7 +158,7 @@ test_job_outputs_and_account_heads (void)
   assert_value (grid, "ash", "user/sum", sum);
   grid_poll (are_heads_current, grid, GRID_TIMEOUT_MS, "both accounts have a head");
 
-  grid_refused (grid, 125, "such as user/sum=sum.txt", "oak", "run", "--put", "account/a=sum.txt",
+  grid_refused (grid, 125, "reserved for Infinity", "oak", "run", "--put", "account/a=sum.txt",
                 "taskadd", "--generate", "10", NULL);
   grid_refused (grid, 125, "cannot store 'user/a'", "oak", "run", "--put", "user/a=../../identity",
                 "taskadd", "--generate", "10", NULL);
