@@ -21,41 +21,46 @@ inf_dht_history_load (InfDhtHistory *self, InfDb *db, gint64 now_unix_us)
     save (self);
 }
 
-static gboolean
-was_away (const InfDhtHistory *self, gint64 now_unix_us)
+/* Returns: microseconds; 0 after a long absence */
+gint64
+inf_dht_history_get_length (const InfDhtHistory *self, gint64 now_unix_us)
 {
-  return self->last_contact_unix_us != 0
-         && self->last_contact_unix_us < now_unix_us - INF_DHT_MAX_ABSENCE_US;
+  if (self->last_contact_unix_us != 0
+      && self->last_contact_unix_us < now_unix_us - INF_DHT_MAX_ABSENCE_US)
+    return 0;
+  /* The extra day keeps the node established if its clock is set back. */
+  return CLAMP (now_unix_us - self->start_unix_us, 0,
+                INF_DHT_TOMBSTONE_LIFETIME_US + G_TIME_SPAN_DAY);
 }
 
 gboolean
 inf_dht_history_is_established (const InfDhtHistory *self, gint64 now_unix_us)
 {
-  return self->start_unix_us <= now_unix_us - INF_DHT_TOMBSTONE_LIFETIME_US
-         && !was_away (self, now_unix_us);
+  return inf_dht_history_get_length (self, now_unix_us) >= INF_DHT_TOMBSTONE_LIFETIME_US;
 }
 
 /**
  * inf_dht_history_add_contact:
+ * @peer_length_us: the length of the peer's history; untrusted, but not negative
  *
  * Call this before exchanging items with a peer.
  *
  * Returns: whether old items were discarded
  */
 gboolean
-inf_dht_history_add_contact (InfDhtHistory *self, gboolean is_peer_established, gint64 now_unix_us)
+inf_dht_history_add_contact (InfDhtHistory *self, gint64 peer_length_us, gint64 now_unix_us)
 {
+  gint64 length_us = inf_dht_history_get_length (self, now_unix_us);
+  /* Items that were written during this node's history cannot have a purged tombstone. */
   gboolean discards
-      = is_peer_established && !inf_dht_history_is_established (self, now_unix_us)
-        && inf_dht_store_drop_older (self->db, now_unix_us - INF_DHT_MAX_ABSENCE_US, NULL);
+      = peer_length_us >= INF_DHT_TOMBSTONE_LIFETIME_US && length_us < INF_DHT_MAX_ABSENCE_US;
 
-  /* The extra day keeps the node established if its clock is set back. */
-  if (discards)
-    self->start_unix_us = now_unix_us - INF_DHT_TOMBSTONE_LIFETIME_US - G_TIME_SPAN_DAY;
-  else if (was_away (self, now_unix_us))
-    self->start_unix_us = now_unix_us;
-  else if (self->last_contact_unix_us > now_unix_us - SAVE_INTERVAL_US)
+  if (discards && !inf_dht_store_drop_older (self->db, now_unix_us - INF_DHT_MAX_ABSENCE_US, NULL))
     return FALSE;
+  if (peer_length_us < length_us + SAVE_INTERVAL_US
+      && ABS (now_unix_us - self->last_contact_unix_us) < SAVE_INTERVAL_US)
+    return FALSE;
+  self->start_unix_us = now_unix_us - MAX (length_us, peer_length_us);
   self->last_contact_unix_us = now_unix_us;
   save (self);
   return discards;

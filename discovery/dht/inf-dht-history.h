@@ -7,15 +7,16 @@
 
 /**
  * InfDhtHistory:
- * @start_unix_us: since this time, the node has never been out of contact for too long
+ * @start_unix_us: since this time, the node or its peers have followed the grid without a long gap
  * @last_contact_unix_us: 0 if the node has never met a peer
  *
  * Keeps deleted keys from returning after their tombstones are purged.
  *
- * A node is *established* if it has followed the grid for the whole lifetime of a tombstone. Only
- * established nodes purge tombstones. When another node meets one, it discards its old items and
- * becomes established itself. So a node that was away for months discards its copies, but a grid
- * that was switched off for months loses nothing.
+ * A node is *established* if its history is as long as the lifetime of a tombstone. Only
+ * established nodes purge tombstones. Nodes that meet adopt the longer history, so a grid becomes
+ * established all at once. A node with a shorter history that meets an established one has been
+ * apart from it, and first discards its old items. So a node that was away for months discards its
+ * copies, but a grid that was switched off for months loses nothing.
  */
 typedef struct
 {
@@ -25,6 +26,7 @@ typedef struct
 } InfDhtHistory;
 
 void inf_dht_history_load (InfDhtHistory *history, InfDb *db, gint64 now_unix_us);
+gint64 inf_dht_history_get_length (const InfDhtHistory *history, gint64 now_unix_us);
 gboolean inf_dht_history_is_established (const InfDhtHistory *history, gint64 now_unix_us);
-gboolean inf_dht_history_add_contact (InfDhtHistory *history, gboolean is_peer_established,
+gboolean inf_dht_history_add_contact (InfDhtHistory *history, gint64 peer_length_us,
                                       gint64 now_unix_us);

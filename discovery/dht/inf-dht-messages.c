@@ -100,7 +100,7 @@ const InfRpcMethod inf_dht_batch_method
 static const char *const departure_names[] = { "staying", "stopping", "leaving-grid", NULL };
 static const InfField hello_fields[] = {
   { "clock", INF_INT64 (InfDhtHello, clock_unix_us), .max = INF_DHT_MAX_VERSION },
-  { "established", INF_BOOLEAN (InfDhtHello, is_established) },
+  { "history", INF_INT64 (InfDhtHello, history_us), .max = INF_DHT_MAX_VERSION },
   { "departure", INF_ENUM (InfDhtHello, departure, departure_names) },
 };
 static const InfRecordType hello_type = { "DHT hello", INF_FIELDS (InfDhtHello, hello_fields) };

@@ -102,7 +102,7 @@ typedef enum
 typedef struct
 {
   gint64 clock_unix_us;
-  gboolean is_established;
+  gint64 history_us; /* see #InfDhtHistory */
   InfDhtDeparture departure;
 } InfDhtHello;
 

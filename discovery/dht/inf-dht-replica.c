@@ -335,7 +335,10 @@ inf_dht_replica_store_copies (InfDhtReplica *self, const GPtrArray *copies)
 InfDhtHello
 inf_dht_replica_make_hello (InfDhtReplica *self)
 {
-  return (InfDhtHello){ inf_dht_port_get_real_time (&self->context->port), is_established (self),
+  gint64 now_unix_us = inf_dht_port_get_real_time (&self->context->port);
+
+  return (InfDhtHello){ now_unix_us,
+                        inf_dht_history_get_length (&self->context->history, now_unix_us),
                         inf_dht_peers_get_self (self->context->peers)->departure };
 }
 
@@ -346,7 +349,7 @@ inf_dht_replica_receive_hello (InfDhtReplica *self, InfDhtPeer *peer, const InfD
 
   inf_dht_peers_set_clock (context->peers, peer, hello->clock_unix_us);
   inf_dht_peers_set_departure (context->peers, peer, hello->departure);
-  if (inf_dht_history_add_contact (&context->history, hello->is_established,
+  if (inf_dht_history_add_contact (&context->history, hello->history_us,
                                    inf_dht_port_get_real_time (&context->port)))
     inf_dht_peers_reset_sync (context->peers);
 }

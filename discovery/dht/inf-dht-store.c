@@ -233,10 +233,12 @@ inf_dht_store_drop_shard (InfDb *db, guint shard, const InfPeerId *self, GError 
                             last);
 }
 
+/* Ranked items stay, because they are never deleted. */
 gboolean
 inf_dht_store_drop_older (InfDb *db, gint64 version, GError **error)
 {
-  return inf_db_execute (db, error, "DELETE FROM items WHERE version < ?1", INF_DB_INT (version));
+  return inf_db_execute (db, error, "DELETE FROM items WHERE version < ?1 AND rank = 0",
+                         INF_DB_INT (version));
 }
 
 /* Returns: whether the statement changed a full batch of rows */
