@@ -7,19 +7,21 @@
  *
  *   get                read ─▶ repair
  *   watch              read ─▶ repair ─▶ wait, and start again
- *   put                write ─▶ write with a higher version, if a replica had one
+ *   put                write ─▶ write again with a higher version, if a replica had one
  *   delete             read ─▶ repair ─▶ write
  *   conditional write  read ─▶ repair ─▶ decide on the first replica ─▶ write
  *
- * A repair round runs only if the replicas differ. Waiting for it, and writing at most twice,
- * follows the register of Attiya, Bar-Noy and Dolev (1995): an item that supersedes the second
- * write is concurrent with it, so the write counts as overwritten. */
+ * A repair round runs only if the replicas differ. In a healthy grid, an item takes effect when the
+ * first replica stores it. So a read returns no item that the first replica has refused, and a
+ * write is not repeated once the first replica has had it. */
 
-/* A replica's clock may be ahead of this node's, and it accepts versions ahead of its own. */
-#define MAX_READ_AHEAD_US (2 * INF_DHT_MAX_CLOCK_SKEW_US)
 /* Writers that raise the same version choose among this many steps, to avoid equal versions. */
 #define N_VERSION_STEPS 64
 #define MAX_DECISIONS 8
+/* A write that loses to this many concurrent ones counts as overwritten. */
+#define MAX_RETRIES 8
+/* The nodes' estimates of the grid's time can differ by this much. */
+#define EXPIRY_TOLERANCE_US (10 * G_TIME_SPAN_SECOND)
 /* Renews the subscriptions, and makes up for lost notifications. */
 #define WATCH_POLL_US (20 * G_TIME_SPAN_SECOND)
 /* A broken link takes up to 10 s and three failed calls to be replaced. A read that finds no
@@ -56,10 +58,11 @@ typedef struct
   InfDhtItem *newest; /* of those that count */
   gboolean is_stale;
   gboolean are_replicas_offline;
+  guint n_rereads;
 
   InfDhtItem *item;        /* what is being written */
   InfDhtItem *stored_item; /* what some replica has stored for this operation */
-  gboolean is_last_write;
+  guint n_retries;
   guint n_decisions;
 
   InfDhtTimer timer;
@@ -163,7 +166,7 @@ open_item (Operation *op, const InfDhtVote *vote)
   g_autoptr (InfDhtItem) item
       = inf_dht_item_decode (signer, response->header, !vote->peer->is_self, NULL);
   if (!item || !g_str_equal (item->key, op->write.key)
-      || item->version > get_time (op) + MAX_READ_AHEAD_US
+      || item->version > get_time (op) + INF_DHT_MAX_CLOCK_SKEW_US
       || (is_read
           && !inf_dht_item_attach_value (item, signer, response->value, get_time (op), NULL)))
     return NULL;
@@ -251,6 +254,15 @@ send_remaining_copies (Operation *op)
 
 static void begin_write (Operation *op);
 
+/* Returns: whether the first replica has stored the item, and nothing suggests that it lacks others
+ */
+static gboolean
+has_taken_effect (Operation *op)
+{
+  return !op->quorum.needs_all && !op->quorum.includes_self
+         && get_vote (op, 0)->response->status == INF_DHT_STATUS_OK;
+}
+
 static void
 on_written (gpointer data)
 {
@@ -264,14 +276,16 @@ on_written (gpointer data)
       if (!inf_dht_vote_is_accepted (vote) || !check_vote (vote, op))
         continue;
       const InfDhtItem *other = open_item (op, vote);
-      if (!other || op->is_last_write)
+      /* An item with a lower version has won by its rank. */
+      if (!other || other->version < op->item->version || op->write.is_conditional
+          || op->n_retries >= MAX_RETRIES || has_taken_effect (op))
         set_item (&op->stored_item, op->item);
       else
         floor = MAX (floor, other->version);
     }
   if (floor > 0)
     {
-      op->is_last_write = TRUE;
+      op->n_retries++;
       if (sign_item (op, floor))
         begin_write (op);
     }
@@ -320,7 +334,8 @@ on_decided (gpointer data)
       = other
         && (!op->newest || other->version > op->newest->version
             || (other->version == op->newest->version
-                && (other->position != op->newest->position || other->expires_unix_us)));
+                && (other->position != op->newest->position
+                    || ABS (other->expires_unix_us - get_time (op)) < EXPIRY_TOLERANCE_US)));
 
   if (status == INF_DHT_STATUS_OK)
     {
@@ -362,7 +377,6 @@ continue_write (Operation *op)
   /* A key that could not be read must stay deleted when its replicas return. */
   gboolean is_unknown = op->is_stale || op->are_replicas_offline;
 
-  op->is_last_write = TRUE;
   if (op->write.is_conditional && version != op->write.if_version && op->are_replicas_offline)
     fail (op, INF_ERROR_UNREACHABLE, "cannot check the version of '%s': its replicas are offline",
           op->write.key);
@@ -395,12 +409,19 @@ continue_watch (Operation *op)
   inf_dht_timer_start (&op->timer, delay_us);
 }
 
+static void begin_read (gpointer data);
+
 static void
 on_repaired (gpointer data)
 {
   Operation *op = data;
+  const InfDhtVote *first
+      = inf_dht_quorum_find_vote (&op->quorum, inf_dht_quorum_find_first (&op->quorum));
 
-  if (op->kind == OPERATION_WRITE)
+  if (op->quorum.request->type == INF_DHT_REQUEST_COPY && first && first->response
+      && first->response->status == INF_DHT_STATUS_SUPERSEDED && op->n_rereads++ < MAX_RETRIES)
+    begin_read (op);
+  else if (op->kind == OPERATION_WRITE)
     continue_write (op);
   else if (op->kind == OPERATION_WATCH)
     continue_watch (op);
@@ -523,6 +544,8 @@ begin_read (gpointer data)
   g_autoptr (InfDhtRequest) request = inf_dht_request_new_for_key (
       op->kind == OPERATION_WATCH ? INF_DHT_REQUEST_WATCH : INF_DHT_REQUEST_READ, op->write.key);
 
+  if (op->is_waiting)
+    op->n_rereads = 0;
   op->is_waiting = op->has_changed = FALSE;
   g_ptr_array_set_size (op->seen, 0);
   inf_dht_quorum_clear (&op->quorum);

@@ -169,7 +169,7 @@ merge_part (gpointer peer, gpointer data, gpointer user_data)
     {
       InfDhtItem *item = g_hash_table_lookup (merge->decoded, get_header (part, i));
 
-      if (item->version <= now_unix_us + 2 * INF_DHT_MAX_CLOCK_SKEW_US
+      if (item->version <= now_unix_us + INF_DHT_MAX_CLOCK_SKEW_US
           && inf_dht_item_supersedes (item, g_tree_lookup (merge->newest, item->key)))
         g_tree_replace (merge->newest, item->key, item);
       if (i + 1 == INF_DHT_LIST_MAX_ITEMS

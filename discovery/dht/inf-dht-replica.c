@@ -6,6 +6,7 @@
 #define SUBSCRIPTION_US G_TIME_SPAN_MINUTE
 /* Further watches of a peer notice changes only when they poll. */
 #define MAX_SUBSCRIPTIONS 4096
+#define N_RECENT_COPIES 1024
 
 struct _InfDhtReplica
 {
@@ -14,6 +15,11 @@ struct _InfDhtReplica
   gpointer user_data;
   GHashTable *subscriptions; /* InfDhtPeer → (key → monotonic expiry time) */
   gboolean is_disk_failing;
+
+  /* A repair can deliver an item before its writer does. If the item is then replaced, the writer
+   * must not write it again. This ring has the positions of the latest copies. */
+  guint64 recent_copies[N_RECENT_COPIES];
+  guint n_copies;
 };
 
 /* @on_stray: called when an item is stored in a shard of which this node is no replica */
@@ -168,6 +174,15 @@ decide_write (InfDhtReplica *self, const InfDhtRequest *request, const InfDhtIte
   return fits_limit (self, item, stored) ? INF_DHT_STATUS_OK : INF_DHT_STATUS_OVER_QUOTA;
 }
 
+static gboolean
+was_copied_recently (InfDhtReplica *self, const InfDhtItem *item)
+{
+  for (guint i = 0; i < N_RECENT_COPIES; i++)
+    if (self->recent_copies[i] == item->position)
+      return TRUE;
+  return FALSE;
+}
+
 /* Storing an item again repairs a damaged value, and returns the item to its shard. */
 static gboolean
 is_already_stored (const InfDhtItem *item, const InfDhtItem *stored)
@@ -213,6 +228,12 @@ serve_write (InfDhtReplica *self, InfDhtPeer *caller, const InfDhtRequest *reque
   guint shard = inf_dht_position_get_shard (item->position);
   describe_shard (self, shard, response);
   response->status = decide_write (self, request, item, stored, now_unix_us);
+  if (response->status == INF_DHT_STATUS_SUPERSEDED && request->type == INF_DHT_REQUEST_WRITE
+      && was_copied_recently (self, item))
+    {
+      response->status = INF_DHT_STATUS_OK;
+      return TRUE;
+    }
   if (response->status != INF_DHT_STATUS_OK && stored && request->type != INF_DHT_REQUEST_COPY)
     response->header = g_bytes_ref (stored->header);
   if (response->status != INF_DHT_STATUS_OK || is_already_stored (item, stored))
@@ -220,6 +241,8 @@ serve_write (InfDhtReplica *self, InfDhtPeer *caller, const InfDhtRequest *reque
   if (!inf_dht_store_put (context->db, item, error))
     return FALSE;
 
+  if (request->type == INF_DHT_REQUEST_COPY)
+    self->recent_copies[self->n_copies++ % N_RECENT_COPIES] = item->position;
   notify_subscribers (self, item->key);
   guint rank = inf_dht_peers_get_own_rank (context->peers, shard);
   if (rank >= INF_DHT_QUORUM && request->type != INF_DHT_REQUEST_COPY && !is_local)
