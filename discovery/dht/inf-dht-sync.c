@@ -20,6 +20,8 @@
 #define HANDOVER_POLL_US (20 * G_TIME_SPAN_MILLISECOND)
 /* Bounds the work that a peer can cause by advancing slowly. */
 #define MAX_PAGES 16384
+/* Two nodes that fail each other's hellos must not prompt each other without end. */
+#define PROMPT_INTERVAL_US (30 * G_TIME_SPAN_SECOND)
 
 static const InfBackoff retry_backoff = { G_TIME_SPAN_SECOND / 2, 2, G_TIME_SPAN_MINUTE };
 
@@ -34,6 +36,7 @@ typedef struct
   guint64 peer_session;
   guint n_setbacks;
   gboolean has_hello_failed;
+  gint64 next_prompt_us;
 
   /* The running session */
   gboolean is_running;
@@ -44,6 +47,7 @@ typedef struct
   InfDhtExchange exchange;
   guint n_pages;
   GArray *wanted; /* the positions to push before the next page */
+  guint64 max_wanted;
   guint n_copies_in_flight;
   gboolean is_refused;
 } Partner;
@@ -170,11 +174,24 @@ on_pushed (InfDhtPeer *peer, const InfDhtResponse *response, gpointer data)
 {
   Partner *partner = data;
 
+  /* Only a writer that floods the grid exceeds a replica's limit. Its items need no saving. */
   if (!response
-      || (response->status != INF_DHT_STATUS_OK && response->status != INF_DHT_STATUS_SUPERSEDED))
+      || (response->status != INF_DHT_STATUS_OK && response->status != INF_DHT_STATUS_SUPERSEDED
+          && response->status != INF_DHT_STATUS_OVER_QUOTA))
     partner->is_refused = TRUE;
   if (--partner->n_copies_in_flight == 0 && !end_if_outdated (partner))
     push_wanted (partner);
+}
+
+/* Every peer would refuse a damaged item, and its shard would never be confirmed. */
+static gboolean
+is_intact (InfDhtContext *context, const InfDhtItem *stored)
+{
+  g_autoptr (InfDhtItem) item = inf_dht_item_decode (context->signer, stored->header, FALSE, NULL);
+
+  return item
+         && inf_dht_item_attach_value (item, context->signer, stored->value,
+                                       inf_dht_peers_get_grid_time (context->peers), NULL);
 }
 
 static void
@@ -190,10 +207,14 @@ push_wanted (Partner *partner)
       guint64 position = g_array_index (wanted, guint64, wanted->len - 1);
 
       g_array_set_size (wanted, wanted->len - 1);
+      /* Without the order and the range, a peer could ask for one item over and over. */
+      if (position < partner->exchange.first || position > partner->max_wanted)
+        continue;
+      partner->max_wanted = position - 1;
       if (!inf_dht_shard_set_contains (&partner->pushing, inf_dht_position_get_shard (position)))
         continue;
       g_autoptr (InfDhtItem) item = inf_dht_store_find (context->db, position);
-      if (!item)
+      if (!item || !is_intact (context, item))
         continue;
       g_autoptr (InfDhtRequest) copy = inf_dht_request_new_for_item (INF_DHT_REQUEST_COPY, item);
       size_bytes += item->value ? g_bytes_get_size (item->value) : 0;
@@ -224,7 +245,7 @@ receive_page (Partner *partner, const InfDhtExchangeReply *reply)
     end_session (partner, FALSE);
   else
     {
-      exchange->last = reply->last;
+      exchange->last = partner->max_wanted = reply->last;
       g_clear_pointer (&partner->wanted, g_array_unref);
       partner->wanted = inf_dht_numbers_decode (reply->wanted);
       push_wanted (partner);
@@ -560,8 +581,9 @@ inf_dht_sync_retry_peer (InfDhtSync *self, InfDhtPeer *peer)
 {
   Partner *partner = g_hash_table_lookup (self->partners, peer);
 
-  if (!partner || !partner->has_hello_failed)
+  if (!partner || !partner->has_hello_failed || get_now (self) < partner->next_prompt_us)
     return;
+  partner->next_prompt_us = get_now (self) + PROMPT_INTERVAL_US;
   partner->has_hello_failed = FALSE;
   partner->retry_us = 0;
   inf_dht_sync_schedule (self, 0);
