@@ -101,6 +101,7 @@ static const char *const departure_names[] = { "staying", "stopping", "leaving-g
 static const InfField hello_fields[] = {
   { "clock", INF_INT64 (InfDhtHello, clock_unix_us), .max = INF_DHT_MAX_VERSION },
   { "history", INF_INT64 (InfDhtHello, history_us), .max = INF_DHT_MAX_VERSION },
+  { "witness", INF_BOOLEAN (InfDhtHello, is_witness) },
   { "departure", INF_ENUM (InfDhtHello, departure, departure_names) },
 };
 static const InfRecordType hello_type = { "DHT hello", INF_FIELDS (InfDhtHello, hello_fields) };

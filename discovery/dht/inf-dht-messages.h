@@ -103,6 +103,7 @@ typedef struct
 {
   gint64 clock_unix_us;
   gint64 history_us; /* see #InfDhtHistory */
+  gboolean is_witness;
   InfDhtDeparture departure;
 } InfDhtHello;
 

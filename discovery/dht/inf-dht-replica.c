@@ -125,7 +125,10 @@ static void
 describe_shard (InfDhtReplica *self, guint shard, InfDhtResponse *response)
 {
   response->is_current = inf_dht_peers_is_current (self->context->peers, shard);
-  response->is_stale = inf_dht_peers_is_stale (self->context->peers);
+  response->is_stale
+      = inf_dht_peers_is_stale (self->context->peers)
+        || inf_dht_history_is_in_doubt (&self->context->history,
+                                        inf_dht_port_get_real_time (&self->context->port));
   response->is_established = is_established (self);
 }
 
@@ -362,19 +365,23 @@ inf_dht_replica_make_hello (InfDhtReplica *self)
 
   return (InfDhtHello){ now_unix_us,
                         inf_dht_history_get_length (&self->context->history, now_unix_us),
+                        inf_dht_history_is_witness (&self->context->history, now_unix_us),
                         inf_dht_peers_get_self (self->context->peers)->departure };
 }
 
-void
+/* Returns: whether items may be exchanged with @peer */
+gboolean
 inf_dht_replica_receive_hello (InfDhtReplica *self, InfDhtPeer *peer, const InfDhtHello *hello)
 {
   InfDhtContext *context = self->context;
 
   inf_dht_peers_set_clock (context->peers, peer, hello->clock_unix_us);
   inf_dht_peers_set_departure (context->peers, peer, hello->departure);
-  if (inf_dht_history_add_contact (&context->history, hello->history_us,
-                                   inf_dht_port_get_real_time (&context->port)))
+  InfDhtContact contact = inf_dht_history_add_contact (&context->history, &peer->id, hello,
+                                                       inf_dht_port_get_real_time (&context->port));
+  if (contact == INF_DHT_CONTACT_DISCARDED)
     inf_dht_peers_reset_sync (context->peers);
+  return contact != INF_DHT_CONTACT_DEFERRED;
 }
 
 static void
@@ -390,7 +397,11 @@ inf_dht_replica_serve_hello (InfDhtReplica *self, InfDhtPeer *caller, const InfD
 {
   InfDhtSummary summary;
 
-  inf_dht_replica_receive_hello (self, caller, hello);
+  if (!inf_dht_replica_receive_hello (self, caller, hello))
+    {
+      inf_error_set (error, INF_ERROR_REFUSED, "the node is still checking its old keys");
+      return NULL;
+    }
   if (!inf_dht_store_summarize (self->context->db, &summary, error))
     return NULL;
   InfDhtHashes *reply = inf_record_new (inf_dht_hello_method.reply);

@@ -25,8 +25,8 @@ InfDhtListReply *inf_dht_replica_serve_list (InfDhtReplica *replica,
                                              const InfDhtListRequest *request, GError **error);
 
 InfDhtHello inf_dht_replica_make_hello (InfDhtReplica *replica);
-void inf_dht_replica_receive_hello (InfDhtReplica *replica, InfDhtPeer *peer,
-                                    const InfDhtHello *hello);
+gboolean inf_dht_replica_receive_hello (InfDhtReplica *replica, InfDhtPeer *peer,
+                                        const InfDhtHello *hello);
 gboolean inf_dht_replica_store_copies (InfDhtReplica *replica, const GPtrArray *copies);
 void inf_dht_replica_expire_subscriptions (InfDhtReplica *replica);
 

@@ -37,7 +37,8 @@ static const char tables[]
       /* for inf-dht-peers.c and inf-dht-history.c */
       "CREATE TABLE peers (id BLOB PRIMARY KEY, certificate BLOB NOT NULL, state INTEGER NOT NULL,"
       " first_seen INTEGER NOT NULL, offline_since INTEGER NOT NULL) STRICT, WITHOUT ROWID;"
-      "CREATE TABLE history (start INTEGER NOT NULL, last_contact INTEGER NOT NULL) STRICT;";
+      "CREATE TABLE history (start INTEGER NOT NULL, own_start INTEGER NOT NULL,"
+      " last_contact INTEGER NOT NULL) STRICT;";
 
 const InfDbSchema inf_dht_store_schema
     = { .label = "DHT database", .application_id = 0x496e6654 /* "InfT" */, .sql = tables };
@@ -233,12 +234,25 @@ inf_dht_store_drop_shard (InfDb *db, guint shard, const InfPeerId *self, GError 
                             last);
 }
 
-/* Ranked items stay, because they are never deleted. */
+/* Ranked items are never deleted, so they have no tombstones to miss. */
+#define IS_OLDER "version < ?1 AND rank = 0"
+#define IS_PROTECTED "(is_of_job OR key GLOB 'peer/*')"
+
 gboolean
-inf_dht_store_drop_older (InfDb *db, gint64 version, GError **error)
+inf_dht_store_has_older_protected (InfDb *db, gint64 version)
 {
-  return inf_db_execute (db, error, "DELETE FROM items WHERE version < ?1 AND rank = 0",
-                         INF_DB_INT (version));
+  g_auto (InfDbQuery) query = inf_db_query (
+      db, NULL, "SELECT 1 FROM items WHERE " IS_OLDER " AND " IS_PROTECTED, INF_DB_INT (version));
+
+  return inf_db_next (&query);
+}
+
+gboolean
+inf_dht_store_drop_older (InfDb *db, gint64 version, gboolean drops_protected, GError **error)
+{
+  return inf_db_execute (db, error,
+                         "DELETE FROM items WHERE " IS_OLDER " AND (?2 OR NOT " IS_PROTECTED ")",
+                         INF_DB_INT (version), INF_DB_INT (drops_protected));
 }
 
 /* Returns: whether the statement changed a full batch of rows */

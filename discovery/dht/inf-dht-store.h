@@ -34,5 +34,7 @@ guint inf_dht_store_count_keys (InfDb *db, const char *prefix);
 guint64 inf_dht_store_get_used_bytes (InfDb *db, const InfPeerId *writer, gboolean is_of_job);
 
 gboolean inf_dht_store_drop_shard (InfDb *db, guint shard, const InfPeerId *self, GError **error);
-gboolean inf_dht_store_drop_older (InfDb *db, gint64 version, GError **error);
+gboolean inf_dht_store_has_older_protected (InfDb *db, gint64 version);
+gboolean inf_dht_store_drop_older (InfDb *db, gint64 version, gboolean drops_protected,
+                                   GError **error);
 gboolean inf_dht_store_collect_garbage (InfDb *db, gint64 now_unix_us, gboolean purges_tombstones);

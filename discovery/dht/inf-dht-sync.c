@@ -364,12 +364,13 @@ on_hello (gpointer record, gpointer data)
       return;
     }
   inf_dht_peers_set_reachable (context->peers, peer, TRUE);
-  inf_dht_replica_receive_hello (partner->sync->replica, peer, &reply->hello);
+  gboolean is_accepted
+      = inf_dht_replica_receive_hello (partner->sync->replica, peer, &reply->hello);
   peer->usage = reply->usage;
   peer->has_usage = TRUE;
   if (end_if_outdated (partner))
     return;
-  if (!inf_dht_store_summarize (context->db, &summary, NULL))
+  if (!is_accepted || !inf_dht_store_summarize (context->db, &summary, NULL))
     {
       end_session (partner, FALSE);
       return;
