@@ -13,6 +13,7 @@ struct _InfDhtSigner
   InfMembership *membership;
   const InfDhtNamespace *namespaces;
   GHashTable *certificates; /* GBytes → the verified InfCertificate */
+  guint32 n_signed;
 };
 
 static void
@@ -28,6 +29,7 @@ static const InfField item_fields[] = {
   { "key", INF_STRING (InfDhtItem, key) },
   { "version", INF_INT64 (InfDhtItem, version), .min = 1, .max = INF_DHT_MAX_VERSION },
   { "expires", INF_INT64 (InfDhtItem, expires_unix_us), .max = INF_DHT_MAX_VERSION },
+  { "serial", INF_UINT32 (InfDhtItem, serial) },
   { "value-hash", INF_FIXED_BYTES (InfDhtItem, value_hash) },
   { "certificate", INF_BYTES (InfDhtItem, certificate), .max = INF_CERTIFICATE_MAX_SIZE_BYTES },
 };
@@ -151,6 +153,7 @@ inf_dht_item_sign (InfDhtSigner *signer, const char *key, GBytes *value, gint64 
 
   inf_set_string (&item->key, g_strdup (key));
   item->version = version;
+  item->serial = signer->n_signed++;
   item->expires_unix_us = expires_unix_us;
   item->writer = certificate->peer_id;
   g_bytes_unref (item->certificate);

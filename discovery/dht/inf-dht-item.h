@@ -14,6 +14,7 @@
  * InfDhtItem:
  * @version: a hybrid logical clock: the time of the write in microseconds, or more
  * @expires_unix_us: 0 if the item never expires
+ * @serial: distinguishes two writes by one node that are otherwise equal
  * @value_hash: BLAKE2b-256
  * @certificate: the writer's. It shows that a member wrote the item, even long after it left.
  * @header: the fields above, as the writer signed them
@@ -29,6 +30,7 @@ typedef struct
   char *key;
   gint64 version;
   gint64 expires_unix_us;
+  guint32 serial;
   guint8 value_hash[32];
   GBytes *certificate;
 
