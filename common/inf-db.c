@@ -458,6 +458,13 @@ inf_db_open (const char *path, const InfDbSchema *schema, GError **error)
   return g_steal_pointer (&db);
 }
 
+/* Returns: (transfer full) (nullable): an empty database without a file, for simulations */
+InfDb *
+inf_db_open_in_memory (const InfDbSchema *schema, GError **error)
+{
+  return make_template (":memory:", schema, error);
+}
+
 /* Blocks until all commits are on disk. */
 void
 inf_db_close (InfDb *db)

@@ -1,5 +1,6 @@
 /* Writes the seed inputs for the targets that need signed data: one valid input of each kind. */
 #include "common/record/inf-message.h"
+#include "discovery/dht/inf-dht-core.h"
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-folder-index.h"
 #include "discovery/files/swarm/inf-chunk-message.h"
@@ -357,6 +358,46 @@ write_chosen_seed (const char *target, guint8 decoder, const char *name, GBytes 
 }
 
 static void
+write_dht_call (guint8 index, gconstpointer request, gconstpointer reply)
+{
+  const InfRpcMethod *method = inf_dht_methods[index];
+  g_autoptr (GBytes) request_bytes = inf_message_encode (method->request, request);
+  g_autoptr (GBytes) reply_bytes = inf_message_encode (method->reply, reply);
+  g_autofree char *reply_name = g_strconcat (method->name, "-reply", NULL);
+
+  write_chosen_seed ("dht", index, method->name, request_bytes);
+  write_chosen_seed ("dht", 4 + index, reply_name, reply_bytes);
+}
+
+static void
+write_dht (void)
+{
+  g_autoptr (InfMembership) membership = fuzz_membership (2);
+  g_autoptr (InfDhtSigner) signer = inf_dht_signer_new (membership, NULL);
+  g_autoptr (GBytes) value = g_bytes_new_static ("2", 1);
+  g_autoptr (InfDhtItem) item = inf_dht_item_sign (signer, "a", value, FUZZ_NOW_UNIX_US, 0, NULL);
+  g_autoptr (GBytes) positions = inf_dht_numbers_encode (&item->position, 1);
+  g_autoptr (GBytes) hashes
+      = inf_dht_numbers_encode ((guint64[INF_DHT_N_SHARDS]){ 1 }, INF_DHT_N_SHARDS);
+  InfDhtRequest watch = { INF_DHT_REQUEST_WATCH, item->key };
+  InfDhtRequest write = { INF_DHT_REQUEST_WRITE_IF, NULL, item->header, value, 1 };
+  InfDhtResponse response = { INF_DHT_STATUS_SUPERSEDED, item->header, value, TRUE };
+  InfDhtCopy copy = { item->header, value };
+  GPtrArray requests = { (gpointer[]){ &watch, &write }, 2 };
+  GPtrArray responses = { (gpointer[]){ &response }, 1 }, copies = { (gpointer[]){ &copy }, 1 };
+  const InfDhtHello hello = { FUZZ_NOW_UNIX_US, INF_DHT_TOMBSTONE_LIFETIME_US };
+  InfDhtShardSet all;
+
+  memset (&all, 0xff, sizeof all);
+  write_dht_call (0, &(InfDhtBatch){ &requests }, &(InfDhtBatchReply){ &responses });
+  write_dht_call (1, &hello, &(InfDhtHashes){ hello, .hashes = hashes });
+  write_dht_call (2, &(InfDhtExchange){ all, all, 0, INF_DHT_MAX_POSITION, positions },
+                  &(InfDhtExchangeReply){ INF_DHT_MAX_POSITION, &copies, positions });
+  write_dht_call (3, &(InfDhtListRequest){ all, item->key, (char *)"" },
+                  &(InfDhtListReply){ &copies, TRUE });
+}
+
+static void
 write_link (void)
 {
   g_autoptr (GBytes) header = g_bytes_new_static ("header", 6);
@@ -618,6 +659,7 @@ main (int argc, char **argv)
   write_coordinates ();
   write_gossip_state ();
   write_link ();
+  write_dht ();
   write_files ();
   write_registry ();
   write_account_head ();

@@ -17,6 +17,7 @@ fuzz_targets = {
   'coordinate': gossip_dep,
   'daemon-command': grid_chat_dep,
   'datagram': fuzz_grid_dep,
+  'dht': [fuzz_grid_dep, dht_dep],
   'enrollment': fuzz_grid_dep,
   'executable': grid_job_dep,
   'fetch-line': tasks_fetch_dep,
