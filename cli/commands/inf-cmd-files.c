@@ -55,6 +55,17 @@ format_node (gconstpointer record)
                                : g_strdup (found->peer_name);
 }
 
+/* A guest need not register the size of a file. */
+static char *
+format_size (gconstpointer record)
+{
+  const InfFindingView *found = record;
+
+  return *found->guest_address && found->size_bytes == 0
+             ? NULL
+             : inf_quantity_format_size (found->size_bytes);
+}
+
 static char *
 format_rtt (gconstpointer record)
 {
@@ -71,7 +82,7 @@ static const InfColumn found_columns[] = {
   { "sha256", "SHA-256", INF_CELL_ID },
   { "name", "NAME", INF_CELL_TEXT },
   { "folder", "FOLDER", INF_CELL_TEXT },
-  { "size", "SIZE", INF_CELL_SIZE },
+  { "size", "SIZE", INF_CELL_SIZE, .format_record = format_size },
   { "peer-name", "NODE", INF_CELL_TEXT, .format_record = format_node },
   { "rtt-us", "RTT", INF_CELL_RTT, .format_record = format_rtt },
   { "peer", "PEER", INF_CELL_ID, .is_extra = TRUE },
@@ -79,8 +90,10 @@ static const InfColumn found_columns[] = {
 };
 
 static const InfColumn shared_columns[] = {
-  { "sha256", "SHA-256", INF_CELL_ID },   { "name", "NAME", INF_CELL_TEXT },
-  { "folder", "FOLDER", INF_CELL_TEXT },  { "size", "SIZE", INF_CELL_SIZE },
+  { "sha256", "SHA-256", INF_CELL_ID },
+  { "name", "NAME", INF_CELL_TEXT },
+  { "folder", "FOLDER", INF_CELL_TEXT },
+  { "size", "SIZE", INF_CELL_SIZE, .format_record = format_size },
   { .row_type = &inf_finding_view_type },
 };
 

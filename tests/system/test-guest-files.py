@@ -269,6 +269,7 @@ def test_list_is_complete(grid):
     grid.register("archive", grid.serve("archive", {})[0], resources)
     grid.await_file("ash", "0000.csv")
     assert [file["name"] for file in grid.list("ash", "files", "list", "archive")] == [each["file_name"] for each in resources]
+    assert grid.run("ash", "files", "list", "archive").split()[-1] == "-", "the size is unknown, not 0"
     assert "0000.csv" not in grid.run("ash", "files", "list", "elm")
     assert "nobody" in grid.fail("ash", "files", "list", "nobody")
     grid.run("oak", "daemon", "stop")

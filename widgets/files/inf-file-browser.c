@@ -232,6 +232,7 @@ set_results (InfFileBrowser *self, const GPtrArray *found)
           row.name = match->nearest->name;
           row.folder = match->nearest->folder;
           row.size_bytes = match->nearest->size_bytes;
+          row.is_size_unknown = *match->nearest->guest_address && row.size_bytes == 0;
         }
       row.is_local = match->is_local;
       row.n_sources = g_hash_table_size (match->peers);

@@ -11,6 +11,7 @@ static const InfField file_row_fields[] = {
   { "name", INF_STRING (InfFileRow, name) },
   { "folder", INF_STRING (InfFileRow, folder), .help = "Its folder on the nearest node" },
   { "size", INF_UINT64 (InfFileRow, size_bytes) },
+  { "size-unknown", INF_BOOLEAN (InfFileRow, is_size_unknown) },
   { "added-unix", INF_INT64 (InfFileRow, added_unix) },
   { "shared", INF_BOOLEAN (InfFileRow, is_shared) },
   { "local", INF_BOOLEAN (InfFileRow, is_local), .help = "Whether a search found it on this node" },
@@ -29,7 +30,9 @@ static char *
 format_subtitle (const InfFileItem *self)
 {
   const InfFileRow *row = &self->row;
-  g_autofree char *size = inf_ui_format_size (row->size_bytes);
+  g_autofree char *size = row->is_size_unknown && self->can_download
+                              ? g_strdup (_ ("Unknown size"))
+                              : inf_ui_format_size (row->size_bytes);
   guint n_others = MAX (row->n_sources, 1) - 1;
 
   if (self->is_folder)

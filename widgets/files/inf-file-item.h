@@ -9,6 +9,7 @@ typedef struct
   const char *name;
   const char *folder;
   guint64 size_bytes;
+  gboolean is_size_unknown;
   gint64 added_unix;
   gboolean is_shared;
   gboolean is_local;

@@ -136,7 +136,7 @@ test_folders_and_guests (InfClientFixture *f, gconstpointer data)
           " 'guest-address': <'192.0.2.7:8001'>}], false)"));
   open_files (f);
   search (f, "ther/MAY");
-  INF_GUI_WAIT (SHOWS ("on station · weather/may") && !SHOWS ("numbers.txt"));
+  INF_GUI_WAIT (SHOWS ("Unknown size · on station · weather/may") && !SHOWS ("numbers.txt"));
   inf_gui_test_click (find_row (f, "rain.csv"), "Download");
   WAIT_CALL ("Files1.Fetch ('ff00', 'rain.csv', '/");
 }
