@@ -786,7 +786,7 @@
 
     An event is the view "chat event". These kinds are messages:
       message               sent to the whole room
-      direct-message        sent to one member
+      direct-message        sent to one node, as soon as it is online
       muted, unmuted, removed, readmitted
                             actions of the room's moderator
 
@@ -795,7 +795,7 @@
       transport             the session switched to another transport
       present, left, typing
                             the status of a member
-      delivered             all members have received the messages up to "number"
+      delivered             another node has this node's message "number"
       refused               the message "text" was rejected
       lost                  the room's server is unreachable, and messages are queued until another
                             is found
@@ -846,6 +846,13 @@
       <arg name="before_unix" type="x" direction="in"/>
       <arg name="limit" type="u" direction="in"/>
       <arg name="events" type="aa{sv}" direction="out"/>
+    </method>
+    <!-- The owner's name in chat, or "" for none. -->
+    <method name="GetDisplayName">
+      <arg name="name" type="s" direction="out"/>
+    </method>
+    <method name="SetDisplayName">
+      <arg name="name" type="s" direction="in"/>
     </method>
     <!-- Sent only to the connection that owns the session. -->
     <signal name="Event">

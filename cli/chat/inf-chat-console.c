@@ -39,18 +39,18 @@ typedef struct
   int status;
 
   char *room;
-  GHashTable *people; /* member id → name, for everyone in the room */
+  GHashTable *people; /* member id → label, for everyone in the room */
   char *typing;       /* name of the member that is typing, or NULL */
   guint typing_timer;
   gint64 typing_sent_us;
-  guint64 last_sent; /* the room's sequence number for our last message */
-  gboolean is_delivered;
+  gboolean has_sent;
+  GHashTable *undelivered; /* set of guint64: our messages that no other node has yet */
 
   GString *input; /* unsent input from the pipe */
   gboolean input_ended;
   GQueue waiting; /* sent messages that the room has not confirmed yet */
   gboolean has_lost_lines;
-  gboolean is_searching;
+  gboolean is_busy; /* a search or a change of name is in progress */
   guint source;
   guint leaving_timer;
 } Console;
@@ -89,9 +89,11 @@ show_status (Console *console)
 {
   if (!console->screen || !console->room)
     return;
-  g_autofree char *status = g_strdup_printf (
-      "%s%s%s%s", console->room, console->last_sent && console->is_delivered ? " ✓" : "",
-      console->typing ? " · typing: " : "", console->typing ? console->typing : "");
+  gboolean is_delivered = console->has_sent && console->waiting.length == 0
+                          && g_hash_table_size (console->undelivered) == 0;
+  g_autofree char *status = g_strdup_printf ("%s%s%s%s", console->room, is_delivered ? " ✓" : "",
+                                             console->typing ? " · typing: " : "",
+                                             console->typing ? console->typing : "");
   inf_chat_screen_set_status (console->screen, status);
 }
 
@@ -161,6 +163,7 @@ line_is_done (Console *console, const char *text)
     return;
   g_free (link->data);
   g_queue_delete_link (&console->waiting, link);
+  show_status (console);
   if (console->leaving_timer)
     quit_when_accepted (console);
   read_next (console);
@@ -169,14 +172,16 @@ line_is_done (Console *console, const char *text)
 static void
 update_state (Console *console, const InfChatEventView *event)
 {
+  g_autofree char *label = inf_chat_label_new (event->display_name, event->name);
+
   if (event->kind == INF_CHAT_EVENT_PRESENT)
-    g_hash_table_replace (console->people, g_strdup (event->id), g_strdup (event->name));
+    g_hash_table_replace (console->people, g_strdup (event->id), g_strdup (label));
   else if (event->kind == INF_CHAT_EVENT_LEFT)
     g_hash_table_remove (console->people, event->id);
   else if (event->kind == INF_CHAT_EVENT_TYPING)
-    show_typing (console, event->name);
+    show_typing (console, label);
   else if (event->kind == INF_CHAT_EVENT_DELIVERED)
-    console->is_delivered = event->number >= console->last_sent;
+    g_hash_table_remove (console->undelivered, &event->number);
   else if (event->kind == INF_CHAT_EVENT_ENTERED)
     {
       console->is_in = TRUE;
@@ -184,10 +189,10 @@ update_state (Console *console, const InfChatEventView *event)
     }
   else if (event->is_own && event->number && !event->is_history)
     {
-      console->last_sent = event->number;
-      console->is_delivered = FALSE;
+      console->has_sent = TRUE;
+      g_hash_table_add (console->undelivered, g_memdup2 (&event->number, sizeof event->number));
     }
-  else if (event->number && console->typing && g_str_equal (console->typing, event->name))
+  else if (event->number && console->typing && g_str_equal (console->typing, label))
     g_clear_pointer (&console->typing, g_free);
 }
 
@@ -226,7 +231,7 @@ on_event (InfDBusChat1 *chat, guint session, GVariant *value, gpointer user_data
     }
   else if (event->kind == INF_CHAT_EVENT_ENTERED && !was_in)
     read_next (console);
-  else if (event->is_own && !event->is_history)
+  else if (event->is_own && event->has_text && !event->is_history)
     line_is_done (console, event->text);
 }
 
@@ -246,6 +251,7 @@ on_infinityd_gone (GDBusConnection *connection, gboolean vanished, GError *error
 static const char help[]
     = "· /who                   List the members of this room\n"
       "· /msg NAME TEXT         Send a direct message\n"
+      "· /name NAME             Set your display name\n"
       "· /search TEXT           Search this room's history\n"
       "· /mute NAME [REASON]    Mute a member (moderator only; undo: /unmute)\n"
       "· /remove NAME [REASON]  Ban a member (moderator only; undo: /readmit)\n"
@@ -280,6 +286,8 @@ send_message (Console *console, const char *verb, const char *target, const char
   const PendingSend pending = { console, g_strdup (text) };
 
   g_queue_push_tail (&console->waiting, g_strdup (text));
+  console->has_sent = FALSE; /* until the room accepts the message */
+  show_status (console);
   inf_dbus_chat1_call_send (console->chat, console->session, verb, target, text, NULL, on_sent,
                             g_memdup2 (&pending, sizeof pending));
 }
@@ -329,16 +337,43 @@ on_search_done (GObject *source, GAsyncResult *result, gpointer user_data)
       g_dbus_error_strip_remote_error (error);
       print_error (console, error->message);
     }
-  console->is_searching = FALSE;
+  console->is_busy = FALSE;
   read_next (console);
 }
 
 static void
 search (Console *console, const char *text)
 {
-  console->is_searching = TRUE;
+  console->is_busy = TRUE;
   inf_dbus_chat1_call_search (console->chat, console->room, text, 0, FOUND_LIMIT, NULL,
                               on_search_done, console);
+}
+
+static void
+on_name_set (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Console *console = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (console->is_over)
+    return;
+  if (inf_dbus_chat1_call_set_display_name_finish (INF_DBUS_CHAT1 (source), result, &error))
+    print (console, "· display name changed");
+  else
+    {
+      g_dbus_error_strip_remote_error (error);
+      print_error (console, error->message);
+      console->status = INF_EXIT_FAILURE;
+    }
+  console->is_busy = FALSE;
+  read_next (console);
+}
+
+static void
+set_name (Console *console, const char *name)
+{
+  console->is_busy = TRUE;
+  inf_dbus_chat1_call_set_display_name (console->chat, name, NULL, on_name_set, console);
 }
 
 /* Runs a slash command. Returns FALSE if the command is unknown. */
@@ -365,6 +400,10 @@ run_command (Console *console, const char *line)
     print_people (console);
   else if (g_str_equal (words[0], "/search"))
     search (console, n_words > 1 ? line + strlen ("/search ") : "");
+  else if (g_str_equal (words[0], "/name") && n_words < 2)
+    print_error (console, "missing argument; type '/help' for usage");
+  else if (g_str_equal (words[0], "/name"))
+    set_name (console, line + strlen ("/name "));
   else if (g_str_equal (words[0], "/quit"))
     leave (console);
   else if (g_str_equal (words[0], "/help"))
@@ -450,7 +489,7 @@ read_next (Console *console)
 {
   if (console->screen || console->is_over || !console->is_in)
     return;
-  while (console->waiting.length == 0 && !console->is_searching)
+  while (console->waiting.length == 0 && !console->is_busy)
     {
       g_autofree char *line = next_line (console);
       if (!line && console->input_ended)
@@ -482,6 +521,7 @@ console_clear (Console *console)
   g_signal_handlers_disconnect_by_data (console->chat, console);
   g_main_loop_unref (console->loop);
   g_hash_table_unref (console->people);
+  g_hash_table_unref (console->undelivered);
   g_string_free (console->input, TRUE);
   g_free (console->room);
   g_free (console->typing);
@@ -516,6 +556,7 @@ inf_chat_console (const char *room, gboolean is_json, GError **error)
   gulong closed = g_signal_connect (connection, "closed", G_CALLBACK (on_infinityd_gone), &console);
   console.loop = g_main_loop_new (NULL, FALSE);
   console.people = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  console.undelivered = g_hash_table_new_full (g_int64_hash, g_int64_equal, g_free, NULL);
   console.input = g_string_new (NULL);
   if (!is_json && isatty (STDIN_FILENO) && inf_terminal_is_stdout ())
     console.screen = inf_chat_screen_new (on_screen, &console);

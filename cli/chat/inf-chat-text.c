@@ -60,7 +60,7 @@ text_below (const char *head, const char *text)
 
 /* Returns the line for an event other than a message (transfer full), or NULL to show nothing. */
 static char *
-status_text (const InfChatEventView *event)
+status_text (const InfChatEventView *event, const char *label)
 {
   switch (event->kind)
     {
@@ -69,9 +69,9 @@ status_text (const InfChatEventView *event)
                               event->server, event->transport,
                               event->is_muted ? "; the moderator has muted you" : "");
     case INF_CHAT_EVENT_PRESENT:
-      return event->is_own ? NULL : g_strdup_printf ("· %s is here", event->name);
+      return event->is_own ? NULL : g_strdup_printf ("· %s is here", label);
     case INF_CHAT_EVENT_LEFT:
-      return g_strdup_printf ("· %s left", event->name);
+      return g_strdup_printf ("· %s left", label);
     case INF_CHAT_EVENT_REFUSED:
       return g_strdup_printf ("· not sent: %s", event->reason);
     case INF_CHAT_EVENT_LOST:
@@ -82,7 +82,7 @@ status_text (const InfChatEventView *event)
     case INF_CHAT_EVENT_TRANSPORT:
       return NULL;
     default:
-      return g_strdup_printf ("· %s %s %s%s%s", event->name, inf_chat_event_names[event->kind],
+      return g_strdup_printf ("· %s %s %s%s%s", label, inf_chat_event_names[event->kind],
                               *event->target_name ? event->target_name : event->target,
                               *event->text ? ": " : "", event->text);
     }
@@ -103,16 +103,18 @@ inf_chat_text_of_event (GVariant *value, gint64 now_unix_us)
 
   if (!event)
     return NULL;
+  g_autofree char *label = inf_chat_label_new (event->display_name, event->name);
   g_autofree char *time
       = time_text (event->time_unix ? event->time_unix : now_unix_us, now_unix_us);
   if (event->kind == INF_CHAT_EVENT_MESSAGE)
-    head = g_strdup_printf ("%s %s:", time, event->name);
+    head = g_strdup_printf ("%s %s:", time, label);
   else if (event->kind == INF_CHAT_EVENT_DIRECT_MESSAGE && event->is_own)
-    head = g_strdup_printf ("%s you → %s:", time, event->target);
+    head = g_strdup_printf ("%s you → %s%s:", time, event->target,
+                            event->is_away ? " (away; will see it later)" : "");
   else if (event->kind == INF_CHAT_EVENT_DIRECT_MESSAGE)
-    head = g_strdup_printf ("%s %s → you:", time, event->name);
+    head = g_strdup_printf ("%s %s → you:", time, label);
   if (head)
     return text_below (head, event->text);
-  g_autofree char *status = status_text (event);
+  g_autofree char *status = status_text (event, label);
   return status ? inf_text_make_safe (status) : NULL;
 }

@@ -88,7 +88,8 @@ run_serve (char **arguments, GError **error)
 
   if (!chat || !inf_dbus_chat1_call_open_sync (chat, room, NULL, error))
     return INF_EXIT_FAILURE;
-  gboolean is_command = g_str_equal (room, "serve") || g_str_equal (room, "close");
+  gboolean is_command
+      = g_str_equal (room, "serve") || g_str_equal (room, "close") || g_str_equal (room, "name");
   g_autofree char *word = strpbrk (room, " '\"") ? g_shell_quote (room) : g_strdup (room);
   inf_terminal_message ("Opened room '%s'. Join it from any node with 'infinity chat %s%s'.", room,
                         is_command ? "-- " : "", word);
@@ -104,6 +105,31 @@ run_close (char **arguments, GError **error)
   if (!chat || !inf_dbus_chat1_call_close_sync (chat, room, NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Closed room '%s'.", room);
+  return INF_EXIT_SUCCESS;
+}
+
+static int
+run_name (char **arguments, GError **error)
+{
+  InfDBusChat1 *chat = inf_client_get_chat (inf_connection_open (error), error);
+  g_autofree char *name = NULL;
+
+  if (!chat)
+    return INF_EXIT_FAILURE;
+  if (arguments[0])
+    {
+      g_autofree char *text = g_utf8_make_valid (arguments[0], -1);
+
+      return inf_dbus_chat1_call_set_display_name_sync (chat, text, NULL, error) ? INF_EXIT_SUCCESS
+                                                                                 : INF_EXIT_FAILURE;
+    }
+  if (!inf_dbus_chat1_call_get_display_name_sync (chat, &name, NULL, error))
+    return INF_EXIT_FAILURE;
+  g_autofree char *line = g_strconcat (name, "\n", NULL);
+  if (*name)
+    inf_terminal_print (line);
+  else
+    inf_terminal_message ("No display name is set. Set one with 'infinity chat name NAME'.");
   return INF_EXIT_SUCCESS;
 }
 
@@ -145,5 +171,12 @@ const InfCommand inf_commands_chat[] = {
     .max_arguments = 1,
     .words = INF_WORDS_ROOMS,
     .run = run_close },
+  { .name = "chat name",
+    .arguments = "[NAME]",
+    .summary = "Show or set your display name in chat",
+    .details = "Others see it together with this node's name. An empty NAME removes it.",
+    .examples = "infinity chat name 'Ada Lovelace'",
+    .max_arguments = 1,
+    .run = run_name },
   { NULL },
 };

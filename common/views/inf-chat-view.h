@@ -30,12 +30,14 @@ typedef struct
   const char *id;
   gboolean is_own;
   const char *name;
+  const char *display_name;
   const char *text;
   gint64 time_unix;
   guint64 number;
   gboolean is_history;
   const char *target;
   const char *target_name;
+  gboolean is_away;
   const char *transport;
   const char *reason;
   const char *room;
@@ -56,5 +58,7 @@ typedef struct
 } InfChatMemberView;
 
 extern const InfRecordType inf_chat_event_view_type, inf_chat_member_view_type;
+
+char *inf_chat_label_new (const char *display_name, const char *node_name);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatEventView, inf_record_unref)

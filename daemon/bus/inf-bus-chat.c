@@ -118,6 +118,8 @@ static const InfBusMethod methods[] = {
   { "Send", G_CALLBACK (handle_send), INF_BUS_OP },
   { "NotifyTyping", G_CALLBACK (handle_notify_typing), INF_BUS_OP },
   { "Search", G_CALLBACK (inf_ops_search_chat), INF_BUS_OP },
+  { "GetDisplayName", G_CALLBACK (inf_ops_get_display_name), INF_BUS_OP },
+  { "SetDisplayName", G_CALLBACK (inf_ops_set_display_name) },
   { NULL },
 };
 

@@ -10,7 +10,7 @@ inf_ops_require_chat (InfNode *node, GError **error)
   if (inf_view_require_grid (node, error) && !inf_node_get_chat (node))
     inf_error_set (
         error, INF_ERROR_FAILED,
-        "chat is unavailable: cannot open chat.db; see daemon.log in the state directory");
+        "chat is unavailable: cannot open its databases; see daemon.log in the state directory");
   return inf_node_get_chat (node);
 }
 
@@ -40,13 +40,34 @@ inf_ops_close_room (InfNode *node, const char *room, GError **error)
   return chat && inf_chat_close (chat, room, error);
 }
 
+void
+inf_ops_get_display_name (InfOp *op, GError **error)
+{
+  InfChat *chat = inf_ops_require_chat (op->node, error);
+
+  if (chat)
+    inf_op_return (
+        op, g_variant_new_string (inf_chat_author_get_display_name (inf_chat_get_author (chat))),
+        NULL);
+}
+
+gboolean
+inf_ops_set_display_name (InfNode *node, const char *name, GError **error)
+{
+  InfChat *chat = inf_ops_require_chat (node, error);
+
+  return chat
+         && inf_chat_author_set_display_name (inf_chat_get_author (chat), name,
+                                              inf_chat_get_context (chat)->gossip, error);
+}
+
 static void
 add_row (GVariantBuilder *rows, const InfChatListing *listing, const InfChatAttendee *attendee)
 {
   g_autofree char *moderator = inf_peer_id_to_short (&listing->descriptor->moderator_id);
   const InfChatMemberView row = {
     .room = listing->descriptor->name,
-    .server = listing->server_name,
+    .server = listing->state == INF_CHAT_ROOM_SERVED ? listing->server_name : NULL,
     .moderator = moderator,
     .member = attendee ? attendee->name : NULL,
     .transport = attendee ? inf_chat_transport_names[attendee->transport] : NULL,

@@ -13,6 +13,8 @@ InfChat *inf_ops_require_chat (InfNode *node, GError **error);
 void inf_ops_open_room (InfOp *op, const char *room, GError **error);
 gboolean inf_ops_close_room (InfNode *node, const char *room, GError **error);
 void inf_ops_list_rooms (InfOp *op, GError **error);
+void inf_ops_get_display_name (InfOp *op, GError **error);
+gboolean inf_ops_set_display_name (InfNode *node, const char *name, GError **error);
 void inf_ops_search_chat (InfOp *op, const char *room, const char *text, gint64 before_unix_us,
                           guint limit, GError **error);
 

@@ -1,5 +1,7 @@
 #include "grid/chat/inf-chat-direct.h"
 
+#include "common/inf-backoff.h"
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "discovery/rpc/inf-rpc.h"
 #include "grid/chat/inf-chat-frame.h"
@@ -16,19 +18,18 @@
  *    ▲───────────────────────────────────────────────────────────────────────────────────────┘
  *
  * Only one message is in flight at a time, so switching transports preserves the order. That
- * message is resent after a switch, and the receiver drops duplicates by message number. */
+ * message is resent until the receiver confirms that it is on disk, and the receiver drops
+ * duplicates by message number. */
 
 #define WIRE_TIMEOUT_MS 3000
 #define IDLE_S 300
-#define MAX_WAITING 64
-/* A message is resent if the peer rejects it for exceeding the rate limit. The total time of all
- * retries is longer than the rate limit can delay even the largest message. */
-#define RETRY_MS 200
-#define MAX_TRIES 50
+/* The longest delay must be below IDLE_S. */
+static const InfBackoff retry_backoff
+    = { .first_us = 200 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = G_TIME_SPAN_MINUTE };
 
 static const InfRpcMethod direct_method
     = { "chat.direct", &inf_chat_frame_types[INF_CHAT_SEND],
-        &inf_chat_frame_types[INF_CHAT_DIRECT_REPLY], .timeout_ms = 10000 };
+        &inf_chat_frame_types[INF_CHAT_DIRECT_REPLY], 10000, INF_RPC_DURABLE };
 
 /* The all-zero room id. An MPI connection uses it to carry direct messages instead of a room's
  * messages. */
@@ -37,6 +38,7 @@ static const guint8 no_room[INF_CHAT_ROOM_ID_SIZE_BYTES];
 struct _InfChatDirect
 {
   InfJobContext *context;
+  InfChatMailbox *mailbox;
   GArray *listeners;         /* of Listener */
   GHashTable *conversations; /* InfPeerId → Conversation */
 };
@@ -51,17 +53,17 @@ typedef struct
 {
   InfChatDirect *direct; /* the service; NULL once the conversation has ended */
   InfPeerId peer;
-  InfChatRateLimit rate_limit;   /* limits the peer's messages */
-  guint64 received[MAX_WAITING]; /* ring of recent message numbers, to drop duplicates */
-  guint n_received;
-  GQueue waiting;        /* of GTask, one per message to send; the head is in flight */
-  gboolean has_sent;     /* the peer accepted a message since MPI was last used */
-  gboolean has_received; /* this node accepted a message since MPI was last used */
-  InfChatPair *pair;     /* the MPI program; set only on the node that started it */
-  InfChatWire *wire;     /* the MPI connection; NULL while messages use the link */
-  guint reply_timer;     /* timeout for the reply to a message sent over MPI */
-  guint retry_timer;     /* resends a message that hit the peer's rate limit */
-  guint n_tries;         /* times that the first queued message was rate limited */
+  InfChatRateLimit rate_limit; /* limits the peer's messages */
+  InfChatMail *sending;        /* the message in flight, or NULL */
+  gboolean has_sent;           /* the peer accepted a message since MPI was last used */
+  gboolean has_received;       /* this node accepted a message since MPI was last used */
+  InfChatPair *pair;           /* the MPI program; set only on the node that started it */
+  InfChatWire *wire;           /* the MPI connection; NULL while messages use the link */
+  guint n_wires;               /* counts the MPI connections, to tell them apart */
+  gboolean is_replying;        /* a reply over MPI waits for the disk */
+  guint reply_timer;           /* timeout for the reply to a message sent over MPI */
+  guint retry_timer;
+  guint n_retries;
   guint idle_timer;
 } Conversation;
 
@@ -73,38 +75,38 @@ own_id (InfChatDirect *direct)
   return inf_keypair_get_peer_id (direct->context->keypair);
 }
 
-static void
+static gboolean
 retry_send (gpointer conversation)
 {
   Conversation *self = conversation;
 
   self->retry_timer = 0;
   send_first (self);
-}
-
-/* Completes the task at the head of the queue, with @error if set, and sends the next message. */
-static void
-return_first (Conversation *self, InfChatTransport transport, const GError *error)
-{
-  g_clear_handle_id (&self->reply_timer, g_source_remove);
-  g_autoptr (GTask) task = g_queue_pop_head (&self->waiting);
-  self->n_tries = 0;
-  send_first (self);
-  if (error)
-    g_task_return_error (task, g_error_copy (error));
-  else
-    g_task_return_int (task, transport);
+  return G_SOURCE_REMOVE;
 }
 
 static void
-fail_waiting (Conversation *self, const GError *error)
+retry_later (Conversation *self)
 {
-  GQueue waiting = self->waiting;
+  g_clear_pointer (&self->sending, inf_record_unref);
+  self->retry_timer = inf_backoff_add_timeout (&retry_backoff, &self->n_retries, retry_send, self);
+}
 
-  g_queue_init (&self->waiting);
-  for (GList *link = waiting.head; link; link = link->next)
-    g_task_return_error (link->data, g_error_copy (error));
-  g_queue_clear_full (&waiting, g_object_unref);
+/* Returns whether a listener has shown @mail. */
+static gboolean
+notify_listeners (InfChatDirect *direct, InfChatDirectEvent event, const InfChatMail *mail,
+                  const char *detail)
+{
+  gboolean is_shown = FALSE;
+
+  for (guint i = 0; i < direct->listeners->len && !(is_shown && event == INF_CHAT_DIRECT_UNCLAIMED);
+       i++)
+    {
+      const Listener listener = g_array_index (direct->listeners, Listener, i);
+
+      is_shown |= listener.func (event, mail, detail, listener.user_data);
+    }
+  return is_shown;
 }
 
 static void
@@ -121,6 +123,7 @@ fall_back_to_link (gpointer conversation)
   if (!self->reply_timer)
     return;
   g_clear_handle_id (&self->reply_timer, g_source_remove);
+  g_clear_pointer (&self->sending, inf_record_unref);
   send_first (self);
 }
 
@@ -128,13 +131,11 @@ static void
 conversation_end (gpointer conversation)
 {
   Conversation *self = conversation;
-  g_autoptr (GError) error
-      = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "the conversation has ended");
 
   self->direct = NULL;
   g_clear_handle_id (&self->retry_timer, g_source_remove);
   g_clear_handle_id (&self->idle_timer, g_source_remove);
-  fail_waiting (self, error);
+  g_clear_pointer (&self->sending, inf_record_unref);
   fall_back_to_link (self);
   g_rc_box_release (self);
 }
@@ -172,27 +173,54 @@ static InfChatFrame *receive_message (InfChatDirect *direct, const InfPeerId *pe
 static void
 handle_reply (Conversation *self, InfChatTransport transport, const InfChatFrame *reply)
 {
-  g_autoptr (GError) error = NULL;
+  InfChatDirect *direct = self->direct;
+  g_autoptr (InfChatMail) mail = g_steal_pointer (&self->sending);
 
-  if (reply->is_rate_limited && ++self->n_tries < MAX_TRIES)
+  g_clear_handle_id (&self->reply_timer, g_source_remove);
+  if (reply->should_retry
+      || !(*reply->reason ? inf_chat_mailbox_remove (direct->mailbox, mail)
+                          : inf_chat_mailbox_complete (direct->mailbox, mail)))
     {
-      g_clear_handle_id (&self->reply_timer, g_source_remove);
-      self->retry_timer = g_timeout_add_once (RETRY_MS, retry_send, self);
+      retry_later (self);
       return;
     }
-  if (*reply->reason || reply->is_rate_limited)
-    error = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, reply->reason);
-  return_first (self, transport, error);
+  if (!*reply->reason)
+    notify_listeners (direct, INF_CHAT_DIRECT_DELIVERED, mail, inf_chat_transport_names[transport]);
+  else if (!notify_listeners (direct, INF_CHAT_DIRECT_REFUSED, mail, reply->reason))
+    g_warning ("%s has refused a direct message", mail->peer_name);
+  self->n_retries = 0;
+  send_first (self);
+}
+
+typedef struct
+{
+  Conversation *conversation;
+  guint n_wires;
+  GBytes *frame;
+} WireReply;
+
+static void
+on_reply_saved (gboolean is_saved, gpointer user_data)
+{
+  g_autofree WireReply *reply = user_data;
+  g_autoptr (GBytes) frame = reply->frame;
+  Conversation *self = reply->conversation;
+
+  self->is_replying = FALSE;
+  if (is_saved && self->wire && self->n_wires == reply->n_wires)
+    inf_chat_wire_send (self->wire, frame);
+  g_rc_box_release (self);
 }
 
 static void
 reply_on_wire (Conversation *self, GBytes *message)
 {
-  g_autoptr (InfChatFrame) reply = receive_message (self->direct, &self->peer, message);
-  g_autoptr (GBytes) bytes = inf_message_encode (direct_method.reply, reply);
+  g_autoptr (InfChatFrame) frame = receive_message (self->direct, &self->peer, message);
+  const WireReply reply
+      = { g_rc_box_acquire (self), self->n_wires, inf_message_encode (direct_method.reply, frame) };
 
-  if (self->wire) /* a listener may have closed the MPI connection */
-    inf_chat_wire_send (self->wire, bytes);
+  self->is_replying = TRUE;
+  inf_db_when_saved (on_reply_saved, g_memdup2 (&reply, sizeof reply));
 }
 
 static void
@@ -201,7 +229,7 @@ on_frame (InfChatWire *wire, GBytes *bytes, gpointer user_data)
   Conversation *self = user_data;
   g_autoptr (InfChatFrame) frame = bytes ? inf_chat_frame_decode (bytes, NULL) : NULL;
 
-  if (frame && frame->kind == INF_CHAT_SEND)
+  if (frame && frame->kind == INF_CHAT_SEND && !self->is_replying)
     reply_on_wire (self, frame->message);
   else if (frame && frame->kind == INF_CHAT_DIRECT_REPLY && self->reply_timer)
     handle_reply (self, INF_CHAT_BY_MPI, frame);
@@ -214,6 +242,7 @@ on_pair (int fd, gpointer user_data)
 {
   Conversation *self = user_data;
 
+  self->n_wires++;
   if (fd >= 0)
     self->wire = inf_chat_wire_new (fd, on_frame, self);
   else
@@ -262,9 +291,9 @@ inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerI
   Conversation *self = g_hash_table_lookup (direct->conversations, peer);
 
   /* The peer's request for an MPI connection can arrive before the peer's reply to this node's
-   * first message, so a message that is still queued counts as sent. */
+   * first message, so a message in flight counts as sent. */
   if (memcmp (room, no_room, sizeof no_room) != 0 || !self || starts_pair (self)
-      || !self->has_received || !(self->has_sent || self->waiting.length > 0))
+      || !self->has_received || !(self->has_sent || self->sending))
     return FALSE;
   if (fd >= 0)
     {
@@ -275,12 +304,13 @@ inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerI
 }
 
 static InfChatFrame *
-reply_new (const char *reason)
+reply_new (const char *reason, gboolean should_retry)
 {
-  return inf_record_copy (direct_method.reply, &(InfChatFrame){ .reason = reason });
+  return inf_record_copy (direct_method.reply,
+                          &(InfChatFrame){ .reason = reason, .should_retry = should_retry });
 }
 
-/* Checks a direct message from @peer and passes it to the listeners.
+/* Checks a direct message from @peer, stores it and passes it to the listeners.
  *
  * Returns: (transfer full): the reply */
 static InfChatFrame *
@@ -288,37 +318,32 @@ receive_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (InfChatMessage) message = inf_chat_message_parse (bytes, &error);
-  gboolean is_accepted = FALSE;
+  g_autoptr (InfPeerInfo) sender = inf_gossip_lookup (direct->context->gossip, peer);
 
   if (!message)
-    return reply_new (error->message);
+    return reply_new (error->message, FALSE);
   if (message->verb != INF_CHAT_DIRECT_MESSAGE || !inf_peer_id_equal (&message->author_id, peer)
       || !inf_peer_id_equal (&message->subject, own_id (direct)))
-    return reply_new ("the direct message has the wrong type, sender or recipient");
+    return reply_new ("the direct message has the wrong type, sender or recipient", FALSE);
+  if (inf_chat_mailbox_has_received (direct->mailbox, message))
+    return reply_new (NULL, FALSE);
+  if (!sender)
+    return reply_new ("the sender is not known yet", TRUE);
   Conversation *self = use_conversation (direct, peer);
-  for (guint i = 0; i < MIN (self->n_received, MAX_WAITING); i++)
-    if (self->received[i] == message->number)
-      return reply_new (NULL);
   if (!inf_chat_rate_limit_take (&self->rate_limit, strlen (message->text),
                                  g_get_monotonic_time ()))
-    {
-      InfChatFrame *reply = reply_new ("too many messages; wait a moment");
-
-      reply->is_rate_limited = TRUE;
-      return reply;
-    }
+    return reply_new ("too many messages; wait a moment", TRUE);
   if (!inf_chat_message_verify (message, &error))
-    return reply_new (error->message);
-  for (guint i = 0; i < direct->listeners->len; i++)
-    {
-      const Listener listener = g_array_index (direct->listeners, Listener, i);
-      is_accepted |= listener.func (message, listener.user_data);
-    }
-  if (!is_accepted)
-    return reply_new ("the recipient is not in a room with you");
-  self->received[self->n_received++ % MAX_WAITING] = message->number;
+    return reply_new (error->message, FALSE);
+  g_autoptr (InfChatMail) mail
+      = inf_chat_mailbox_add (direct->mailbox, message, FALSE, sender->name, NULL);
+  if (!mail)
+    return reply_new ("the recipient cannot store more messages", TRUE);
+  if (notify_listeners (direct, INF_CHAT_DIRECT_RECEIVED, mail, NULL)
+      || notify_listeners (direct, INF_CHAT_DIRECT_UNCLAIMED, mail, NULL))
+    inf_chat_mailbox_complete (direct->mailbox, mail);
   mark_direction (self, &self->has_received);
-  return reply_new (NULL);
+  return reply_new (NULL, FALSE);
 }
 
 static void
@@ -334,28 +359,32 @@ static void
 on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Conversation *self = user_data;
-  g_autoptr (GError) error = NULL;
   g_autoptr (InfChatFrame) reply = NULL;
 
-  if (!inf_rpc_call_finish (result, &reply, &error))
-    fail_waiting (self, error); /* fail all queued messages, to avoid a timeout for each */
-  else if (self->direct)
+  if (inf_rpc_call_finish (result, &reply, NULL) && self->direct)
     {
       if (!*reply->reason)
         mark_direction (self, &self->has_sent);
       handle_reply (self, INF_CHAT_BY_LINK, reply);
     }
+  else if (self->direct)
+    retry_later (self);
   g_rc_box_release (self);
 }
 
+/* Sends the oldest message that waits for the peer, unless one is in flight. */
 static void
 send_first (Conversation *self)
 {
-  if (self->waiting.length == 0)
+  if (!self->direct || self->sending)
     return;
+  g_clear_handle_id (&self->retry_timer, g_source_remove);
+  self->sending = inf_chat_mailbox_find_next (self->direct->mailbox, &self->peer);
+  if (!self->sending)
+    return;
+  use_conversation (self->direct, &self->peer);
   InfJobContext *context = self->direct->context;
-  const InfChatFrame request
-      = { INF_CHAT_SEND, .message = g_task_get_task_data (g_queue_peek_head (&self->waiting)) };
+  const InfChatFrame request = { INF_CHAT_SEND, .message = self->sending->bytes };
   if (self->wire)
     {
       g_autoptr (GBytes) frame = inf_chat_frame_encode (&request);
@@ -365,75 +394,84 @@ send_first (Conversation *self)
       return;
     }
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &self->peer);
+  if (!info || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT))
+    {
+      retry_later (self);
+      return;
+    }
   g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&self->peer, info ? (const char *const *)info->addresses : NULL);
+      = inf_endpoint_new (&self->peer, (const char *const *)info->addresses);
   inf_rpc_call_async (context->links, endpoint, &direct_method, &request, NULL, on_reply,
                       g_rc_box_acquire (self));
 }
 
 /**
- * inf_chat_direct_send_async:
+ * inf_chat_direct_send:
  * @message: an %INF_CHAT_DIRECT_MESSAGE
+ * @error: as for inf_chat_mailbox_add()
  *
- * Sends @message straight to its recipient, the node in its `subject` field.
+ * Queues @message for its recipient, the node in its `subject` field. The listeners learn the
+ * outcome later.
+ *
+ * Returns: (transfer full) (nullable): the queued message
  */
-void
-inf_chat_direct_send_async (InfChatDirect *direct, const InfChatMessage *message,
-                            GAsyncReadyCallback callback, gpointer user_data)
+InfChatMail *
+inf_chat_direct_send (InfChatDirect *direct, const InfChatMessage *message,
+                      const char *recipient_name, GError **error)
 {
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
-  Conversation *self = use_conversation (direct, &message->subject);
+  InfChatMail *mail = inf_chat_mailbox_add (direct->mailbox, message, TRUE, recipient_name, error);
 
-  if (self->waiting.length >= MAX_WAITING)
-    {
-      g_task_return_new_error (task, INF_ERROR, INF_ERROR_REFUSED,
-                               "too many messages are waiting for delivery; wait a moment");
-      return;
-    }
-  g_task_set_task_data (task, g_bytes_ref (message->bytes), (GDestroyNotify)g_bytes_unref);
-  g_queue_push_tail (&self->waiting, g_steal_pointer (&task));
-  if (self->waiting.length == 1)
-    send_first (self);
+  if (mail)
+    send_first (use_conversation (direct, &mail->peer));
+  return mail;
 }
 
-/**
- * inf_chat_direct_send_finish:
- * @ret_transport: (out): the transport that delivered the message
- * @error: #INF_ERROR_REFUSED, or any error of inf_rpc_call_finish()
- */
-gboolean
-inf_chat_direct_send_finish (GAsyncResult *result, InfChatTransport *ret_transport, GError **error)
+InfChatMailbox *
+inf_chat_direct_get_mailbox (InfChatDirect *direct)
 {
-  gssize transport = g_task_propagate_int (G_TASK (result), error);
+  return direct->mailbox;
+}
 
-  if (transport < 0)
-    return FALSE;
-  *ret_transport = transport;
-  return TRUE;
+static void
+on_peer_joined (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
+{
+  InfChatDirect *direct = user_data;
+  Conversation *self = g_hash_table_lookup (direct->conversations, id);
+
+  if (!self)
+    return;
+  self->n_retries = 0;
+  send_first (self);
 }
 
 /**
  * inf_chat_direct_new:
+ * @mailbox: (transfer full)
  *
- * Starts accepting direct messages from grid members and passes them to the listeners.
+ * Starts accepting direct messages from grid members, and sending those that wait in @mailbox.
  */
 InfChatDirect *
-inf_chat_direct_new (InfJobContext *context)
+inf_chat_direct_new (InfJobContext *context, InfChatMailbox *mailbox)
 {
   InfChatDirect *direct = g_new (InfChatDirect, 1);
+  g_autoptr (GArray) recipients = inf_chat_mailbox_list_recipients (mailbox);
 
   direct->context = inf_job_context_ref (context);
+  direct->mailbox = mailbox;
   direct->listeners = g_array_new (FALSE, FALSE, sizeof (Listener));
   direct->conversations
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, conversation_end);
   inf_rpc_add_handler (context->links, &direct_method, on_direct_message, direct, NULL);
+  g_signal_connect (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), direct);
+  for (guint i = 0; i < recipients->len; i++)
+    retry_later (use_conversation (direct, &g_array_index (recipients, InfPeerId, i)));
   return direct;
 }
 
 /**
  * inf_chat_direct_free:
  *
- * Calls each listener with %NULL and frees @direct. The node's links must already be stopped.
+ * Notifies each listener and frees @direct. The node's links must already be stopped.
  */
 void
 inf_chat_direct_free (InfChatDirect *direct)
@@ -443,9 +481,11 @@ inf_chat_direct_free (InfChatDirect *direct)
       const Listener listener = g_array_index (direct->listeners, Listener, 0);
 
       g_array_remove_index (direct->listeners, 0);
-      listener.func (NULL, listener.user_data);
+      listener.func (INF_CHAT_DIRECT_STOPPED, NULL, NULL, listener.user_data);
     }
+  g_signal_handlers_disconnect_by_data (direct->context->gossip, direct);
   g_hash_table_unref (direct->conversations);
+  inf_chat_mailbox_close (direct->mailbox);
   g_array_unref (direct->listeners);
   inf_job_context_unref (direct->context);
   g_free (direct);

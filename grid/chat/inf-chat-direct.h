@@ -1,25 +1,40 @@
 #pragma once
 
+#include "grid/chat/inf-chat-mailbox.h"
 #include "grid/chat/inf-chat-room.h"
 #include "grid/inf-job-context.h"
 
 /**
  * InfChatDirect:
  *
- * Sends and receives direct messages. They go from node to node, between members of the same room.
+ * Sends and receives direct messages. A message waits in the sender's mailbox until the recipient's
+ * node is online, and then in the recipient's until a client shows it. No third node sees it.
  */
 typedef struct _InfChatDirect InfChatDirect;
 
 /**
- * InfChatDirectFunc:
- * @message: (nullable): a verified direct message, or %NULL in a last call when this node leaves
- *   its grid
- *
- * Returns: whether this listener accepted @message
+ * InfChatDirectEvent:
+ * @INF_CHAT_DIRECT_RECEIVED: a verified message has arrived
+ * @INF_CHAT_DIRECT_UNCLAIMED: no listener accepted it; the listeners are called until one does
+ * @INF_CHAT_DIRECT_DELIVERED: the recipient's node has stored the message; the detail is the
+ * transport
+ * @INF_CHAT_DIRECT_REFUSED: the recipient's node has rejected it; the detail is the reason
+ * @INF_CHAT_DIRECT_STOPPED: this node leaves its grid; the last call, without a message
  */
-typedef gboolean (*InfChatDirectFunc) (const InfChatMessage *message, gpointer user_data);
+typedef enum
+{
+  INF_CHAT_DIRECT_RECEIVED,
+  INF_CHAT_DIRECT_UNCLAIMED,
+  INF_CHAT_DIRECT_DELIVERED,
+  INF_CHAT_DIRECT_REFUSED,
+  INF_CHAT_DIRECT_STOPPED,
+} InfChatDirectEvent;
 
-InfChatDirect *inf_chat_direct_new (InfJobContext *context);
+/* Returns whether this listener has shown @mail to its client. */
+typedef gboolean (*InfChatDirectFunc) (InfChatDirectEvent event, const InfChatMail *mail,
+                                       const char *detail, gpointer user_data);
+
+InfChatDirect *inf_chat_direct_new (InfJobContext *context, InfChatMailbox *mailbox);
 void inf_chat_direct_free (InfChatDirect *direct);
 
 void inf_chat_direct_add_listener (InfChatDirect *direct, InfChatDirectFunc func,
@@ -29,7 +44,6 @@ void inf_chat_direct_remove_listener (InfChatDirect *direct, gpointer user_data)
 gboolean inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerId *peer,
                                 int fd);
 
-void inf_chat_direct_send_async (InfChatDirect *direct, const InfChatMessage *message,
-                                 GAsyncReadyCallback callback, gpointer user_data);
-gboolean inf_chat_direct_send_finish (GAsyncResult *result, InfChatTransport *ret_transport,
-                                      GError **error);
+InfChatMailbox *inf_chat_direct_get_mailbox (InfChatDirect *direct);
+InfChatMail *inf_chat_direct_send (InfChatDirect *direct, const InfChatMessage *message,
+                                   const char *recipient_name, GError **error);

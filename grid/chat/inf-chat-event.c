@@ -1,5 +1,7 @@
 #include "grid/chat/inf-chat-event.h"
 
+#include "grid/chat/inf-chat-author.h"
+
 GVariant *
 inf_chat_event_new (InfChatEventView event)
 {
@@ -13,6 +15,9 @@ new_with_person (const InfPeerId *person, InfChatEventView event, const InfPeerI
 {
   g_autofree char *id = inf_peer_id_to_text (person);
 
+  /* An invalid name is only hidden, because nodes may support different Unicode versions. */
+  if (event.display_name && !inf_chat_display_name_is_valid (event.display_name))
+    event.display_name = NULL;
   event.has_person = TRUE;
   event.id = id;
   event.is_own = inf_peer_id_equal (person, own);
@@ -22,7 +27,9 @@ new_with_person (const InfPeerId *person, InfChatEventView event, const InfPeerI
 GVariant *
 inf_chat_event_new_member (const InfChatMember *member, InfChatEventKind kind, const InfPeerId *own)
 {
-  return new_with_person (&member->id, (InfChatEventView){ kind, .name = member->name }, own);
+  return new_with_person (
+      &member->id,
+      (InfChatEventView){ kind, .name = member->name, .display_name = member->display_name }, own);
 }
 
 GVariant *
@@ -30,6 +37,8 @@ inf_chat_event_new_message (const InfChatMessage *message, InfChatEventView even
                             const InfPeerId *own)
 {
   inf_enum_from_name (inf_chat_event_names, inf_chat_verb_names[message->verb], &event.kind);
+  event.display_name = message->display_name;
+  event.number = message->number;
   event.text = message->text;
   return new_with_person (&message->author_id, event, own);
 }
@@ -42,7 +51,6 @@ inf_chat_event_new_entry (const InfChatEntry *entry, InfChatEventView event, con
 
   event.name = entry->author->terms.name;
   event.time_unix = entry->time_unix_us;
-  event.number = entry->number;
   event.target = entry->message->verb != INF_CHAT_MESSAGE ? subject : NULL;
   return inf_chat_event_new_message (entry->message, event, own);
 }

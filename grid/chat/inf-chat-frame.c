@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define LENGTH_SIZE_BYTES 4
+#define MAX_PROFILE_BYTES 512
 
 struct _InfChatParser
 {
@@ -18,6 +19,7 @@ static const InfField challenge_fields[] = {
 };
 static const InfField enter_fields[] = {
   { "certificate", INF_BYTES (InfChatFrame, certificate) },
+  { "profile", INF_BYTES (InfChatFrame, profile), .max = MAX_PROFILE_BYTES },
   { "response", INF_BYTES (InfChatFrame, response) },
 };
 static const InfField welcome_fields[] = { { "may-write", INF_BOOLEAN (InfChatFrame, may_write) } };
@@ -30,11 +32,13 @@ static const InfField entry_fields[] = {
 static const InfField presence_fields[] = {
   { "certificate", INF_BYTES (InfChatFrame, certificate) },
   { "time", INF_INT64 (InfChatFrame, time_unix_us) },
+  { "profile", INF_BYTES (InfChatFrame, profile), .max = MAX_PROFILE_BYTES },
   { "present", INF_BOOLEAN (InfChatFrame, is_present) },
 };
 static const InfField send_fields[] = { { "message", INF_BYTES (InfChatFrame, message) } };
 static const InfField typing_fields[] = { { "member", INF_FIXED_BYTES (InfChatFrame, member) } };
-static const InfField delivered_fields[] = { { "number", INF_UINT64 (InfChatFrame, number) } };
+static const InfField profile_fields[]
+    = { { "profile", INF_BYTES (InfChatFrame, profile), .max = MAX_PROFILE_BYTES } };
 static const InfField refused_fields[] = {
   { "number", INF_UINT64 (InfChatFrame, number) },
   { "reason", INF_STRING (InfChatFrame, reason) },
@@ -44,7 +48,7 @@ static const InfField goodbye_fields[] = {
   { "reason", INF_STRING (InfChatFrame, reason) },
 };
 static const InfField direct_reply_fields[] = {
-  { "rate-limited", INF_BOOLEAN (InfChatFrame, is_rate_limited) },
+  { "retry", INF_BOOLEAN (InfChatFrame, should_retry) },
   { "reason", INF_STRING (InfChatFrame, reason) },
 };
 
@@ -59,7 +63,7 @@ const InfRecordType inf_chat_frame_types[] = {
   [INF_CHAT_PRESENCE] = { "chat presence", FRAME_FIELDS (presence_fields) },
   [INF_CHAT_SEND] = { "chat send", FRAME_FIELDS (send_fields) },
   [INF_CHAT_TYPING] = { "chat typing", FRAME_FIELDS (typing_fields) },
-  [INF_CHAT_DELIVERED] = { "chat delivered", FRAME_FIELDS (delivered_fields) },
+  [INF_CHAT_PROFILE] = { "chat profile update", FRAME_FIELDS (profile_fields) },
   [INF_CHAT_REFUSED] = { "chat refused", FRAME_FIELDS (refused_fields) },
   [INF_CHAT_GOODBYE] = { "chat goodbye", FRAME_FIELDS (goodbye_fields) },
   [INF_CHAT_DIRECT_REPLY] = { "chat direct reply", FRAME_FIELDS (direct_reply_fields) },

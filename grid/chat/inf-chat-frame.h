@@ -11,14 +11,13 @@
 /**
  * InfChatFrameKind:
  * @INF_CHAT_CHALLENGE: the room's first frame
- * @INF_CHAT_ENTER: the guest's certificate and signed #InfChatResponse
+ * @INF_CHAT_ENTER: the guest's certificate, profile and signed #InfChatResponse
  * @INF_CHAT_WELCOME: ends the initial history and roster
  * @INF_CHAT_ENTRY: a message, its position and time, and its author's certificate
- * @INF_CHAT_PRESENCE: a member has entered or left
+ * @INF_CHAT_PRESENCE: a member has entered, left or changed its profile
  * @INF_CHAT_SEND: a signed message
  * @INF_CHAT_TYPING: a member is typing; the room ignores the id that a guest sends
- * @INF_CHAT_DELIVERED: from a guest: it has all entries up to this number. From the room: all
- *   guests do.
+ * @INF_CHAT_PROFILE: the guest has a new display name
  * @INF_CHAT_REFUSED: the message with this number was refused
  * @INF_CHAT_GOODBYE: the last frame of an orderly disconnect by either side
  * @INF_CHAT_DIRECT_REPLY: the outcome of a direct message, which was delivered if there is no
@@ -33,7 +32,7 @@ typedef enum
   INF_CHAT_PRESENCE,
   INF_CHAT_SEND,
   INF_CHAT_TYPING,
-  INF_CHAT_DELIVERED,
+  INF_CHAT_PROFILE,
   INF_CHAT_REFUSED,
   INF_CHAT_GOODBYE,
   INF_CHAT_DIRECT_REPLY,
@@ -44,7 +43,7 @@ typedef enum
  * InfChatFrame:
  * @time_unix_us: when the room accepted the message, or when the member entered
  * @code: the name of an #InfError
- * @is_rate_limited: the direct message should be sent again
+ * @should_retry: the direct message should be sent again
  *
  * A frame between a room and a guest. Each kind has its own field table, which selects the members
  * that it uses. The others are zero.
@@ -54,6 +53,7 @@ typedef struct
   InfChatFrameKind kind;
   GBytes *descriptor;
   GBytes *certificate;
+  GBytes *profile;
   GBytes *response;
   GBytes *message;
   guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES];
@@ -64,7 +64,7 @@ typedef struct
   const char *reason;
   gboolean may_write;
   gboolean is_present;
-  gboolean is_rate_limited;
+  gboolean should_retry;
 } InfChatFrame;
 
 extern const InfRecordType inf_chat_frame_types[INF_CHAT_N_FRAME_KINDS];

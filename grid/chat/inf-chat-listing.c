@@ -23,17 +23,21 @@ listing_clear (gpointer record)
   g_free (listing->server_name);
 }
 
+static const char *const state_names[] = { "served", "stored", "closed", NULL };
+
 static const InfField listing_fields[] = {
   { "descriptor", INF_BYTES (InfChatListing, descriptor_bytes) },
   { "people", INF_LIST (InfChatListing, people, inf_chat_attendee_type),
     .max = INF_CHAT_MAX_GUESTS },
+  { "state", INF_ENUM (InfChatListing, state, state_names) },
+  { "changed", INF_INT64 (InfChatListing, changed_unix_us) },
 };
 static const InfRecordType listing_type
     = { "chat listing", INF_FIELDS (InfChatListing, listing_fields), .clear = listing_clear };
 
 static const InfField list_fields[]
     = { { "rooms", INF_LIST (InfChatRoomList, listings, listing_type),
-          .max = INF_CHAT_MAX_ROOMS } };
+          .max = INF_CHAT_MAX_LISTINGS } };
 static const InfRecordType list_type
     = { "chat room list", INF_FIELDS (InfChatRoomList, list_fields), .max_size_bytes = 1 << 20 };
 
@@ -54,6 +58,13 @@ inf_chat_listing_new (InfChatDescriptor *descriptor)
   return listing;
 }
 
+static gboolean
+is_from_creator (const InfChatListing *listing)
+{
+  return inf_peer_id_equal (inf_endpoint_get_peer_id (listing->server),
+                            &listing->descriptor->moderator_id);
+}
+
 /* Returns whether @listing is preferred to @other. Two rooms can have the same name, and one
  * room can have two servers after a partition. */
 gboolean
@@ -62,10 +73,14 @@ inf_chat_listing_is_better (const InfChatListing *listing, const InfChatListing 
   int order
       = memcmp (listing->descriptor->id, other->descriptor->id, sizeof listing->descriptor->id);
 
+  if (listing->state != other->state)
+    return listing->state < other->state;
   if (order != 0)
     return listing->descriptor->created_unix_us != other->descriptor->created_unix_us
                ? listing->descriptor->created_unix_us < other->descriptor->created_unix_us
                : order < 0;
+  if (is_from_creator (listing) != is_from_creator (other))
+    return is_from_creator (listing);
   if (listing->people->len != other->people->len)
     return listing->people->len > other->people->len;
   return inf_peer_id_compare (inf_endpoint_get_peer_id (listing->server),
@@ -78,8 +93,8 @@ inf_chat_listing_is_better (const InfChatListing *listing, const InfChatListing 
  * @listings: (element-type InfChatListing): the candidates
  * @name: (nullable): a room name, or %NULL for any
  *
- * Chooses the oldest room, and among its servers the one with the most members. All nodes make the
- * same choice.
+ * Chooses the oldest room that has a server, or else the oldest room. Among its servers, it prefers
+ * the creator and then the one with the most members. All nodes make the same choice.
  *
  * Returns: (transfer none) (nullable): the chosen listing
  */
@@ -157,6 +172,43 @@ search_free (gpointer data)
   g_free (search);
 }
 
+static gboolean
+has_found_server (const Search *search)
+{
+  const InfChatListing *best = inf_chat_listings_choose (search->listings, search->name);
+
+  return best && best->state == INF_CHAT_ROOM_SERVED;
+}
+
+/* Returns whether @listing of a room without a server is outdated, or repeats @other. */
+static gboolean
+is_superseded (const InfChatListing *listing, const InfChatListing *other)
+{
+  if (other == listing || !g_bytes_equal (listing->descriptor_bytes, other->descriptor_bytes))
+    return FALSE;
+  return other->state == INF_CHAT_ROOM_SERVED || other->changed_unix_us >= listing->changed_unix_us;
+}
+
+/* Leaves the servers, and one listing for each open room that has none. */
+static void
+drop_superseded (GPtrArray *listings)
+{
+  for (guint i = listings->len; i-- > 0;)
+    {
+      const InfChatListing *listing = listings->pdata[i];
+
+      for (guint k = 0; listing->state != INF_CHAT_ROOM_SERVED && k < listings->len; k++)
+        if (is_superseded (listing, listings->pdata[k]))
+          {
+            g_ptr_array_remove_index_fast (listings, i);
+            break;
+          }
+    }
+  for (guint i = listings->len; i-- > 0;)
+    if (((InfChatListing *)listings->pdata[i])->state == INF_CHAT_ROOM_CLOSED)
+      g_ptr_array_remove_index_fast (listings, i);
+}
+
 static void
 finish_search (GTask *task)
 {
@@ -165,6 +217,7 @@ finish_search (GTask *task)
   if (search->is_done)
     return;
   search->is_done = TRUE;
+  drop_superseded (search->listings);
   g_clear_handle_id (&search->timer, g_source_remove);
   g_clear_handle_id (&search->head_start, g_source_remove);
   g_task_return_pointer (task, g_steal_pointer (&search->listings),
@@ -239,7 +292,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
   g_free (query->name);
   if (search->is_done)
     return;
-  if (search->name && !search->timer && inf_chat_listings_choose (search->listings, search->name))
+  if (search->name && !search->timer && has_found_server (search))
     search->timer = g_timeout_add_full (G_PRIORITY_DEFAULT, GRACE_MS, on_grace_period_end,
                                         g_object_ref (task), g_object_unref);
   query_next (task);
@@ -263,7 +316,7 @@ query_next (GTask *task)
     }
   if (search->n_in_flight > 0)
     return;
-  if (search->head_start && !inf_chat_listings_choose (search->listings, search->name))
+  if (search->head_start && !has_found_server (search))
     query_all (task);
   else
     finish_search (task);
@@ -338,7 +391,8 @@ inf_chat_find_async (InfJobContext *context, InfDht *table, const InfGridId *gri
  * inf_chat_find_finish:
  * @ret_is_complete: (out) (optional): whether every queried node replied
  *
- * Returns: (transfer full) (element-type InfChatListing): the rooms that were found
+ * Returns: (transfer full) (element-type InfChatListing): the open rooms, of which some
+ *   may have no server
  */
 GPtrArray *
 inf_chat_find_finish (GAsyncResult *result, gboolean *ret_is_complete)

@@ -10,17 +10,36 @@
 
 /* The number of rooms that one node can serve. */
 #define INF_CHAT_MAX_ROOMS 16
+/* The number of rooms that one node lists, including those that it does not serve. */
+#define INF_CHAT_MAX_LISTINGS 64
+
+/**
+ * InfChatRoomState:
+ * @INF_CHAT_ROOM_SERVED: the node serves the room
+ * @INF_CHAT_ROOM_STORED: the node has the history of an open room, which any node may serve
+ * @INF_CHAT_ROOM_CLOSED: a user has closed the room
+ */
+typedef enum
+{
+  INF_CHAT_ROOM_SERVED,
+  INF_CHAT_ROOM_STORED,
+  INF_CHAT_ROOM_CLOSED,
+} InfChatRoomState;
 
 /**
  * InfChatListing:
  * @people: (element-type InfChatAttendee): in the order in which they entered
+ * @changed_unix_us: see #InfChatKnownRoom
+ * @server: the node that sent the listing
  *
- * An open room, with its server and its members. Only @descriptor_bytes and @people are sent.
+ * A room as one node knows it. The last three fields are not sent.
  */
 typedef struct
 {
   GBytes *descriptor_bytes;
   GPtrArray *people;
+  InfChatRoomState state;
+  gint64 changed_unix_us;
   InfChatDescriptor *descriptor;
   InfEndpoint *server;
   char *server_name;

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-signed.h"
+#include "grid/chat/inf-chat-author.h"
 #include "grid/chat/inf-chat-frame.h"
 
 #include <string.h>
@@ -36,6 +37,8 @@ static const InfField message_fields[] = {
   { "author", INF_FIXED_BYTES (InfChatMessage, author) },
   { "subject", INF_FIXED_BYTES (InfChatMessage, subject) },
   { "number", INF_UINT64 (InfChatMessage, number), .max = G_MAXINT64 },
+  { "display-name", INF_STRING (InfChatMessage, display_name),
+    .max = INF_CHAT_MAX_DISPLAY_NAME_BYTES },
   { "text", INF_STRING (InfChatMessage, text), .max = INF_CHAT_MAX_TEXT_BYTES },
 };
 static const InfRecordType message_type
@@ -48,6 +51,7 @@ static const InfRecordType message_type
  * @room: the room id
  * @subject: (nullable): the recipient or the moderated member; %NULL only for %INF_CHAT_MESSAGE
  * @number: must be higher than that of the author's previous message
+ * @display_name: (nullable): the author's display name
  * @text: valid UTF-8
  * @error: #INF_ERROR_TOO_LARGE
  *
@@ -55,11 +59,14 @@ static const InfRecordType message_type
  */
 InfChatMessage *
 inf_chat_message_new (const InfKeypair *author, const guint8 *room, InfChatVerb verb,
-                      const InfPeerId *subject, guint64 number, const char *text, GError **error)
+                      const InfPeerId *subject, guint64 number, const char *display_name,
+                      const char *text, GError **error)
 {
-  InfChatMessage draft = {
-    .verb = verb, .author = *inf_keypair_get_public_key (author), .number = number, .text = text
-  };
+  InfChatMessage draft = { .verb = verb,
+                           .author = *inf_keypair_get_public_key (author),
+                           .number = number,
+                           .display_name = display_name,
+                           .text = text };
 
   if (strlen (text) > INF_CHAT_MAX_TEXT_BYTES)
     {
@@ -217,6 +224,20 @@ inf_chat_entry_verify (const InfChatEntry *entry, const InfChatDescriptor *descr
     return inf_error_set (error, INF_ERROR_DENIED,
                           "only the room's moderator can mute or remove, and only other members");
   return check_author (entry, grid, known, error) && inf_chat_message_verify (message, error);
+}
+
+/* Rejects implausible times and entry numbers. An entry far in the future would stay at the end of
+ * the history, and a huge entry number would leave no numbers for the next server. A real room has
+ * fewer entries than there are microseconds since 1970. */
+gboolean
+inf_chat_entry_check_time (const InfChatEntry *entry, gint64 now_unix_us, GError **error)
+{
+  if (entry->time_unix_us > 0 && entry->time_unix_us <= now_unix_us + INF_CHAT_MAX_CLOCK_LEAD_US
+      && entry->number <= (guint64)entry->time_unix_us)
+    return TRUE;
+  return inf_error_set (
+      error, INF_ERROR_INVALID,
+      "the room's server sent an invalid time or entry number; check the clocks of both nodes");
 }
 
 InfChatEntry *

@@ -5,6 +5,9 @@
 
 #include <glib.h>
 
+/* How far another node's clock may be ahead. */
+#define INF_CHAT_MAX_CLOCK_LEAD_US (30 * G_TIME_SPAN_DAY)
+
 /**
  * InfChatVerb:
  * @INF_CHAT_MESSAGE: a message to the whole room
@@ -34,6 +37,7 @@ extern const char *const inf_chat_verb_names[];
  * @room: the room id
  * @subject: the recipient or the moderated member; all zeros for %INF_CHAT_MESSAGE
  * @number: the author's clock in microseconds since 1970; increases with each message
+ * @display_name: as the author sent it; check it with inf_chat_display_name_is_valid()
  * @text: UTF-8, up to %INF_CHAT_MAX_TEXT_BYTES; for moderation verbs, the reason
  */
 typedef struct
@@ -45,12 +49,13 @@ typedef struct
   InfPeerId author_id;
   InfPeerId subject;
   guint64 number;
+  const char *display_name;
   const char *text;
 } InfChatMessage;
 
 InfChatMessage *inf_chat_message_new (const InfKeypair *author, const guint8 *room,
                                       InfChatVerb verb, const InfPeerId *subject, guint64 number,
-                                      const char *text, GError **error);
+                                      const char *display_name, const char *text, GError **error);
 InfChatMessage *inf_chat_message_parse (GBytes *bytes, GError **error);
 gboolean inf_chat_message_verify (const InfChatMessage *message, GError **error);
 
@@ -58,7 +63,7 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatMessage, inf_record_unref)
 
 /**
  * InfChatEntry:
- * @number: the position in the room's history, starting at 1
+ * @number: the order in which one server accepted the entries, starting at 1
  * @time_unix_us: when the room accepted the message, by the server's clock
  * @frame: the encoding that is sent and stored
  *
@@ -81,6 +86,7 @@ InfChatEntry *inf_chat_entry_new (guint64 number, gint64 time_unix_us, InfChatMe
 InfChatEntry *inf_chat_entry_parse (GBytes *frame, GError **error);
 gboolean inf_chat_entry_verify (const InfChatEntry *entry, const InfChatDescriptor *descriptor,
                                 const InfGrid *grid, GHashTable *known, GError **error);
+gboolean inf_chat_entry_check_time (const InfChatEntry *entry, gint64 now_unix_us, GError **error);
 InfChatEntry *inf_chat_entry_ref (InfChatEntry *entry);
 void inf_chat_entry_unref (InfChatEntry *entry);
 

@@ -48,11 +48,9 @@ typedef struct
 
   /* The remaining fields are set when the guest has entered. */
   InfCertificate *certificate;
+  GBytes *profile; /* forwarded as it is; the other guests verify it */
   guint64 session;
   gint64 since_unix_us;
-  guint64 last_received; /* the guest has received all entries up to this number */
-  guint64 last_sent;
-  guint64 last_receipt;
   gint64 typed_us;
   guint n_refusals;
   GQueue held; /* of InfChatMessage: delayed by the rate limit */
@@ -65,12 +63,8 @@ struct _InfChatRoom
   InfChatDescriptor *descriptor;
   InfMembership *membership;
   GPtrArray *guests; /* of Guest, in order of arrival */
-  GQueue recent;     /* of InfChatEntry */
-  gsize recent_bytes;
-  guint64 last_number;
-  gint64 last_unix_us;
-  gint64 unix_offset_us; /* wall-clock time minus monotonic time */
-  InfChatModeration *moderation;
+  InfChatBacklog *backlog;
+  gint64 unix_offset_us;   /* wall-clock time minus monotonic time */
   GHashTable *rate_limits; /* InfPeerId → InfChatRateLimit; survives reconnects */
   GHashTable *banned;      /* InfPeerId → gint64: end of the ban */
   GQueue actions;          /* of InfChatAction */
@@ -106,6 +100,7 @@ guest_free (gpointer data)
   Guest *guest = data;
 
   g_clear_pointer (&guest->certificate, inf_record_unref);
+  g_bytes_unref (guest->profile);
   g_queue_clear_full (&guest->held, inf_record_unref);
   g_free (guest);
 }
@@ -141,20 +136,6 @@ send_to_all (InfChatRoom *room, const Guest *except, GBytes *frame)
     }
 }
 
-static void
-add_recent (InfChatRoom *room, InfChatEntry *entry)
-{
-  g_queue_push_tail (&room->recent, inf_chat_entry_ref (entry));
-  room->recent_bytes += g_bytes_get_size (entry->frame);
-  while (room->recent.length > INF_CHAT_RECENT_ENTRIES
-         || room->recent_bytes > INF_CHAT_RECENT_BYTES)
-    {
-      InfChatEntry *oldest = g_queue_pop_head (&room->recent);
-      room->recent_bytes -= g_bytes_get_size (oldest->frame);
-      inf_chat_entry_unref (oldest);
-    }
-}
-
 /**
  * inf_chat_room_new:
  * @history: (nullable) (element-type InfChatEntry): verified entries, oldest first: all moderation
@@ -170,17 +151,11 @@ inf_chat_room_new (InfChatDescriptor *descriptor, InfMembership *membership, GPt
   room->descriptor = inf_record_ref (descriptor);
   room->membership = inf_membership_ref (membership);
   room->guests = g_ptr_array_new_with_free_func (guest_free);
-  room->moderation = inf_chat_moderation_new ();
+  room->backlog = inf_chat_backlog_new ();
   room->rate_limits = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   room->banned = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   for (guint i = 0; history && i < history->len; i++)
-    {
-      InfChatEntry *entry = history->pdata[i];
-      inf_chat_moderation_apply (room->moderation, entry);
-      add_recent (room, entry);
-      room->last_number = MAX (room->last_number, entry->number);
-      room->last_unix_us = MAX (room->last_unix_us, entry->time_unix_us);
-    }
+    inf_chat_backlog_add (room->backlog, history->pdata[i]);
   return room;
 }
 
@@ -190,9 +165,8 @@ inf_chat_room_free (InfChatRoom *room)
   if (!room)
     return;
   g_ptr_array_unref (room->guests);
-  g_queue_clear_full (&room->recent, (GDestroyNotify)inf_chat_entry_unref);
   g_queue_clear_full (&room->actions, action_free);
-  inf_chat_moderation_free (room->moderation);
+  inf_chat_backlog_free (room->backlog);
   g_hash_table_unref (room->rate_limits);
   g_hash_table_unref (room->banned);
   inf_membership_unref (room->membership);
@@ -250,14 +224,15 @@ inf_chat_room_has_guest (const InfChatRoom *room, const InfPeerId *peer)
 const InfChatModeration *
 inf_chat_room_get_moderation (const InfChatRoom *room)
 {
-  return room->moderation;
+  return inf_chat_backlog_get_moderation (room->backlog);
 }
 
 static GBytes *
 encode_presence (const Guest *guest, gboolean is_here)
 {
-  const InfChatFrame frame = { INF_CHAT_PRESENCE, .certificate = guest->certificate->bytes,
-                               .time_unix_us = guest->since_unix_us, .is_present = is_here };
+  const InfChatFrame frame
+      = { INF_CHAT_PRESENCE, .certificate = guest->certificate->bytes, .profile = guest->profile,
+          .time_unix_us = guest->since_unix_us, .is_present = is_here };
 
   return inf_chat_frame_encode (&frame);
 }
@@ -269,38 +244,6 @@ send_goodbye (InfChatRoom *room, const Guest *guest, InfError code, const char *
       = { INF_CHAT_GOODBYE, .code = inf_error_code_name (code), .reason = reason };
 
   send_frame (room, guest, &frame);
-}
-
-/* Returns the highest entry number that all guests other than @author have received. */
-static guint64
-get_delivered (const InfChatRoom *room, const Guest *author)
-{
-  guint64 delivered = room->last_number;
-
-  for (guint i = 0; i < room->guests->len; i++)
-    {
-      const Guest *guest = room->guests->pdata[i];
-      if (guest != author && guest->state == ENTERED)
-        delivered = MIN (delivered, guest->last_received);
-    }
-  return delivered;
-}
-
-/* Sends delivery receipts, but only to guests that are waiting for one. */
-static void
-send_receipts (InfChatRoom *room)
-{
-  for (guint i = 0; i < room->guests->len; i++)
-    {
-      Guest *guest = room->guests->pdata[i];
-      if (guest->state != ENTERED || guest->last_receipt >= guest->last_sent)
-        continue;
-      guint64 delivered = get_delivered (room, guest);
-      if (delivered <= guest->last_receipt)
-        continue;
-      guest->last_receipt = delivered;
-      send_frame (room, guest, &(InfChatFrame){ INF_CHAT_DELIVERED, .number = delivered });
-    }
 }
 
 /* Stops reading from @guest and closes its connection. A guest in the LOST state has no
@@ -329,8 +272,6 @@ remove_guest (InfChatRoom *room, Guest *guest)
   drop (room, guest);
   if (was_present && count_sessions (room, &peer) == 0)
     send_to_all (room, NULL, presence);
-  if (was_present)
-    send_receipts (room);
 }
 
 static void
@@ -414,7 +355,7 @@ identify (const InfChatRoom *room, const Guest *guest, const InfChatFrame *frame
   else if (!inf_peer_id_equal (&certificate->peer_id, &guest->peer))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                          "the certificate belongs to another node");
-  else if (inf_chat_moderation_is_removed (room->moderation, &guest->peer))
+  else if (inf_chat_moderation_is_removed (inf_chat_room_get_moderation (room), &guest->peer))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                          "the moderator has removed you from this room");
   else
@@ -442,8 +383,6 @@ static void
 replace (InfChatRoom *room, Guest *former, Guest *guest)
 {
   guest->since_unix_us = former->since_unix_us;
-  guest->last_sent = former->last_sent;
-  guest->last_receipt = former->last_receipt;
   drop (room, former);
 }
 
@@ -463,25 +402,13 @@ send_roster (InfChatRoom *room, const Guest *newcomer)
     }
 }
 
-/* Sends @newcomer the recent history, plus the current mute and removal entries, however old.
- * The newcomer needs those entries if it later becomes the room's server. */
 static void
 send_history (InfChatRoom *room, const Guest *newcomer, guint64 after)
 {
-  g_autoptr (GList) moderation = inf_chat_moderation_list (room->moderation);
+  g_autoptr (GPtrArray) entries = inf_chat_backlog_list (room->backlog, after);
 
-  for (GList *link = moderation; link; link = link->next)
-    {
-      InfChatEntry *mod_entry = link->data;
-      if (mod_entry->number > after && !g_queue_find (&room->recent, mod_entry))
-        add_action (room, newcomer->number, mod_entry->frame, NULL);
-    }
-  for (GList *link = room->recent.head; link; link = link->next)
-    {
-      InfChatEntry *entry = link->data;
-      if (entry->number > after)
-        add_action (room, newcomer->number, entry->frame, NULL);
-    }
+  for (guint i = 0; i < entries->len; i++)
+    add_action (room, newcomer->number, ((InfChatEntry *)entries->pdata[i])->frame, NULL);
 }
 
 static void
@@ -503,7 +430,7 @@ enter (InfChatRoom *room, Guest *guest, const InfChatFrame *frame, gint64 now_us
   guest->certificate = certificate;
   guest->session = response->session;
   guest->since_unix_us = now_us + room->unix_offset_us;
-  guest->last_received = MIN (response->after, room->last_number);
+  guest->profile = g_bytes_ref (frame->profile);
   Guest *former = find_former (room, guest);
   if (former)
     replace (room, former, guest);
@@ -516,7 +443,8 @@ enter (InfChatRoom *room, Guest *guest, const InfChatFrame *frame, gint64 now_us
   guest->state = ENTERED;
   send_history (room, guest, response->after);
   send_roster (room, guest);
-  gboolean is_muted = inf_chat_moderation_is_muted (room->moderation, &guest->peer);
+  gboolean is_muted
+      = inf_chat_moderation_is_muted (inf_chat_room_get_moderation (room), &guest->peer);
   send_frame (room, guest, &(InfChatFrame){ INF_CHAT_WELCOME, .may_write = !is_muted });
   if (was_here && !former)
     return;
@@ -536,21 +464,6 @@ ensure_rate_limit (InfChatRoom *room, const InfPeerId *peer)
   return rate_limit;
 }
 
-/* Returns whether @message was published already. Authors resend when they miss the
- * acknowledgment. */
-static gboolean
-is_known (const InfChatRoom *room, const InfChatMessage *message)
-{
-  for (GList *link = room->recent.tail; link; link = link->prev)
-    {
-      const InfChatMessage *other = ((InfChatEntry *)link->data)->message;
-      if (other->number == message->number
-          && inf_peer_id_equal (&other->author_id, &message->author_id))
-        return TRUE;
-    }
-  return FALSE;
-}
-
 static gboolean
 may_publish (const InfChatRoom *room, const Guest *guest, const InfChatMessage *message,
              GError **error)
@@ -563,7 +476,7 @@ may_publish (const InfChatRoom *room, const Guest *guest, const InfChatMessage *
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                          "the message has the wrong room, author or type");
   else if (message->verb == INF_CHAT_MESSAGE
-           && inf_chat_moderation_is_muted (room->moderation, &guest->peer))
+           && inf_chat_moderation_is_muted (inf_chat_room_get_moderation (room), &guest->peer))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the moderator has muted you");
   else if (message->verb != INF_CHAT_MESSAGE && !inf_peer_id_equal (&guest->peer, moderator))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
@@ -605,56 +518,31 @@ disconnect_removed (InfChatRoom *room, const InfPeerId *peer)
 }
 
 static void
-add_entry (InfChatRoom *room, InfChatEntry *entry)
+broadcast_entry (InfChatRoom *room, const InfChatEntry *entry)
 {
-  room->last_number = entry->number;
-  room->last_unix_us = entry->time_unix_us;
-  add_recent (room, entry);
   send_to_all (room, NULL, entry->frame);
-  add_action (room, 0, NULL, entry);
-  inf_chat_moderation_apply (room->moderation, entry);
   if (entry->message->verb == INF_CHAT_REMOVED
-      && inf_chat_moderation_is_removed (room->moderation, &entry->message->subject))
+      && inf_chat_moderation_is_removed (inf_chat_room_get_moderation (room),
+                                         &entry->message->subject))
     disconnect_removed (room, &entry->message->subject);
-  send_receipts (room);
-}
-
-/* Creates the room's next history entry. Takes ownership of @message. */
-static InfChatEntry *
-make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *author, gint64 now_us)
-{
-  return inf_chat_entry_new (room->last_number + 1,
-                             MAX (room->last_unix_us, now_us + room->unix_offset_us), message,
-                             author);
 }
 
 /**
- * inf_chat_room_import_moderation:
- * @mod_entry: an untrusted entry from any server of this room
- * @now_us: the monotonic time
+ * inf_chat_room_merge:
+ * @entry: a verified entry that another server of this room accepted
  *
- * Adds a moderation entry that this server missed. The moderator's rate limit applies. An entry
- * over the limit is dropped, and the next guest that enters sends it again.
- *
- * Returns: whether the entry was valid and new, and is now in the history
+ * Adds an entry to the history for new guests, and enforces it if it mutes or removes a member.
+ * Messages are not forwarded: there can be thousands, and #InfChatSync copies them to the guests.
  */
-gboolean
-inf_chat_room_import_moderation (InfChatRoom *room, const InfChatEntry *mod_entry, gint64 now_us)
+void
+inf_chat_room_merge (InfChatRoom *room, const InfChatEntry *entry)
 {
-  if (!inf_chat_moderation_is_newer (room->moderation, mod_entry->message))
-    return FALSE;
-  g_autoptr (InfChatEntry) entry = make_entry (
-      room, inf_chat_message_parse (mod_entry->message->bytes, NULL), mod_entry->author, now_us);
-  if (!inf_chat_entry_verify (entry, room->descriptor, inf_membership_get_grid (room->membership),
-                              NULL, NULL))
-    return FALSE;
-  if (!inf_membership_check_certificate (room->membership, entry->author,
-                                         now_us + room->unix_offset_us, NULL)
-      || !inf_chat_rate_limit_take (ensure_rate_limit (room, &entry->message->author_id),
-                                    strlen (entry->message->text), now_us))
-    return FALSE;
-  add_entry (room, entry);
-  return TRUE;
+  gboolean moderates
+      = inf_chat_moderation_is_newer (inf_chat_room_get_moderation (room), entry->message);
+  g_autoptr (InfChatEntry) merged = inf_chat_backlog_merge (room->backlog, entry);
+
+  if (merged && moderates)
+    broadcast_entry (room, merged);
 }
 
 /* Publishes or refuses a message that has passed the rate limit. Takes ownership of @queued. */
@@ -678,11 +566,11 @@ publish (InfChatRoom *room, Guest *guest, InfChatMessage *queued, gint64 now_us)
       return;
     }
   guest->n_refusals = 0;
-  g_autoptr (InfChatEntry) entry
-      = make_entry (room, g_steal_pointer (&message), guest->certificate, now_us);
-  guest->last_sent = guest->last_received = entry->number;
+  g_autoptr (InfChatEntry) entry = inf_chat_backlog_append (
+      room->backlog, g_steal_pointer (&message), guest->certificate, now_us + room->unix_offset_us);
   guest->typed_us = 0;
-  add_entry (room, entry);
+  add_action (room, 0, NULL, entry);
+  broadcast_entry (room, entry);
 }
 
 /* Publishes queued messages. The rate limit is checked first, because verifying a signature is
@@ -695,16 +583,20 @@ publish_held (InfChatRoom *room, Guest *guest, gint64 now_us)
 
   while (guest->state == ENTERED && (message = g_queue_peek_head (&guest->held)))
     {
-      gboolean is_new = !is_known (room, message);
+      /* Authors resend a message when they miss its acknowledgment. */
+      const InfChatEntry *known = inf_chat_backlog_find (room->backlog, message);
 
-      if (is_new && !inf_chat_rate_limit_take (rate_limit, strlen (message->text), now_us))
+      if (!known && !inf_chat_rate_limit_take (rate_limit, strlen (message->text), now_us))
         break;
       g_queue_pop_head (&guest->held);
       guest->held_bytes -= g_bytes_get_size (message->bytes);
-      if (is_new)
-        publish (room, guest, message, now_us);
-      else
-        inf_record_unref (message);
+      if (!known)
+        {
+          publish (room, guest, message, now_us);
+          continue;
+        }
+      add_action (room, guest->number, known->frame, NULL);
+      inf_record_unref (message);
     }
   guest->held_until_us = now_us + HELD_RETRY_US;
 }
@@ -732,7 +624,7 @@ static void
 handle_typing (InfChatRoom *room, Guest *guest, gint64 now_us)
 {
   if (ABS (now_us - guest->typed_us) < TYPING_INTERVAL_US
-      || inf_chat_moderation_is_muted (room->moderation, &guest->peer))
+      || inf_chat_moderation_is_muted (inf_chat_room_get_moderation (room), &guest->peer))
     return;
   guest->typed_us = now_us;
   g_autoptr (GBytes) frame
@@ -741,12 +633,14 @@ handle_typing (InfChatRoom *room, Guest *guest, gint64 now_us)
 }
 
 static void
-handle_receipt (InfChatRoom *room, Guest *guest, guint64 number)
+handle_profile (InfChatRoom *room, Guest *guest, GBytes *profile, gint64 now_us)
 {
-  if (number <= guest->last_received)
+  g_bytes_unref (guest->profile);
+  guest->profile = g_bytes_ref (profile);
+  if (!inf_chat_rate_limit_take (ensure_rate_limit (room, &guest->peer), 0, now_us))
     return;
-  guest->last_received = MIN (number, room->last_number);
-  send_receipts (room);
+  g_autoptr (GBytes) presence = encode_presence (guest, TRUE);
+  send_to_all (room, NULL, presence);
 }
 
 /**
@@ -768,8 +662,8 @@ inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now
     handle_send (room, sender, body->message, now_us);
   else if (body && sender->state == ENTERED && body->kind == INF_CHAT_TYPING)
     handle_typing (room, sender, now_us);
-  else if (body && sender->state == ENTERED && body->kind == INF_CHAT_DELIVERED)
-    handle_receipt (room, sender, body->number);
+  else if (body && sender->state == ENTERED && body->kind == INF_CHAT_PROFILE)
+    handle_profile (room, sender, body->profile, now_us);
   else if (body && sender->state == ENTERED && body->kind == INF_CHAT_GOODBYE)
     remove_guest (room, sender);
   else
@@ -795,7 +689,6 @@ inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_us)
     }
   gone->state = LOST;
   gone->since_state_us = now_us;
-  send_receipts (room);
 }
 
 /**

@@ -1,18 +1,14 @@
 #pragma once
 
 #include "discovery/identity/inf-membership.h"
+#include "grid/chat/inf-chat-backlog.h"
 #include "grid/chat/inf-chat-frame.h"
-#include "grid/chat/inf-chat-moderation.h"
 
 #include <glib.h>
 
 /* The limits on simultaneous connections, per room and per member. */
 #define INF_CHAT_MAX_GUESTS 256
 #define INF_CHAT_MAX_SESSIONS 8
-/* The limits on the recent history that a room holds in memory and sends to new guests. Older
- * entries are only in the nodes' databases. */
-#define INF_CHAT_RECENT_ENTRIES 200
-#define INF_CHAT_RECENT_BYTES (1024 * 1024)
 
 /**
  * InfChatTransport:
@@ -78,8 +74,7 @@ void inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *pee
                             const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES], gint64 now_us);
 void inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now_us);
 void inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_us);
-gboolean inf_chat_room_import_moderation (InfChatRoom *room, const InfChatEntry *mod_entry,
-                                          gint64 now_us);
+void inf_chat_room_merge (InfChatRoom *room, const InfChatEntry *entry);
 void inf_chat_room_close (InfChatRoom *room, const GError *reason);
 
 void inf_chat_room_set_calendar (InfChatRoom *room, gint64 now_unix_us, gint64 now_us);

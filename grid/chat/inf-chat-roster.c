@@ -11,6 +11,7 @@ static void
 member_free (gpointer data)
 {
   g_free (((InfChatMember *)data)->name);
+  g_free (((InfChatMember *)data)->display_name);
   g_free (data);
 }
 
@@ -95,7 +96,9 @@ inf_chat_roster_find (const InfChatRoster *roster, const char *text, InfPeerId *
     *ret_id = found->id;
   if (found || inf_peer_id_from_text (text, ret_id))
     return TRUE;
-  return inf_error_set (error, INF_ERROR_NOT_FOUND, "no member named '%s' is in this room", text);
+  return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                        "no node named '%s' is known; run 'infinity peers' to list the nodes",
+                        text);
 }
 
 /**
@@ -127,11 +130,11 @@ inf_chat_roster_count_before (const InfChatRoster *roster, const InfPeerId *own,
 /* Adds a member, or replaces the entry with the same id. */
 void
 inf_chat_roster_put (InfChatRoster *roster, const InfPeerId *id, const char *name,
-                     gint64 since_unix_us)
+                     const char *display_name, gint64 since_unix_us)
 {
   InfChatMember *member = g_new (InfChatMember, 1);
 
-  *member = (InfChatMember){ *id, g_strdup (name), since_unix_us };
+  *member = (InfChatMember){ *id, g_strdup (name), since_unix_us, g_strdup (display_name) };
   g_hash_table_replace (roster->members, &member->id, member);
 }
 

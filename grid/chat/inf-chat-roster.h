@@ -7,6 +7,7 @@
 /**
  * InfChatMember:
  * @name: from the member's certificate
+ * @display_name: (nullable): from the member's profile
  * @since_unix_us: when the member entered, by the server's clock
  */
 typedef struct
@@ -14,6 +15,7 @@ typedef struct
   InfPeerId id;
   char *name;
   gint64 since_unix_us;
+  char *display_name;
 } InfChatMember;
 
 /**
@@ -34,7 +36,7 @@ guint inf_chat_roster_count_before (const InfChatRoster *roster, const InfPeerId
                                     const InfPeerId *except);
 
 void inf_chat_roster_put (InfChatRoster *roster, const InfPeerId *id, const char *name,
-                          gint64 since_unix_us);
+                          const char *display_name, gint64 since_unix_us);
 void inf_chat_roster_remove (InfChatRoster *roster, const InfPeerId *id);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatRoster, inf_chat_roster_free)

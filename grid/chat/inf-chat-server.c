@@ -8,7 +8,7 @@ struct _InfChatServer
 {
   InfChatDescriptor *descriptor;
   InfChatRoom *room;
-  InfChatStore *store;
+  InfChatSync *sync;
   GPtrArray *guests; /* of Guest */
   guint last_guest;
   guint timer;
@@ -73,7 +73,7 @@ act (InfChatServer *server)
     {
       Guest *guest = find_guest (server, action.guest);
       if (action.entry)
-        inf_chat_store_add (server->store, action.entry);
+        inf_chat_sync_publish (server->sync, action.entry);
       else if (guest && action.frame)
         inf_chat_wire_send (guest->wire, action.frame);
       else if (guest)
@@ -115,20 +115,20 @@ on_frame (InfChatWire *wire, GBytes *frame, gpointer user_data)
 
 /**
  * inf_chat_server_new:
- * @store: (transfer none): receives new entries; must outlive the server
+ * @sync: (transfer none): receives new entries; must outlive the server
  * @history: (element-type InfChatEntry): from inf_chat_store_load_async()
  *
  * Returns: (transfer full): a server; free it with inf_chat_server_close()
  */
 InfChatServer *
-inf_chat_server_new (InfChatDescriptor *descriptor, InfMembership *membership, InfChatStore *store,
+inf_chat_server_new (InfChatDescriptor *descriptor, InfMembership *membership, InfChatSync *sync,
                      GPtrArray *history)
 {
   InfChatServer *server = g_new0 (InfChatServer, 1);
 
   server->descriptor = inf_record_ref (descriptor);
   server->room = inf_chat_room_new (descriptor, membership, history);
-  server->store = store;
+  server->sync = sync;
   server->guests = g_ptr_array_new_with_free_func (guest_free);
   return server;
 }
@@ -202,12 +202,11 @@ inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer,
   act (server);
 }
 
-/* See inf_chat_room_import_moderation(). */
-gboolean
-inf_chat_server_import_moderation (InfChatServer *server, const InfChatEntry *mod_entry)
+/* Passes each of @entries to inf_chat_room_merge(). */
+void
+inf_chat_server_merge (InfChatServer *server, GPtrArray *entries)
 {
-  gboolean is_new = inf_chat_room_import_moderation (server->room, mod_entry, read_clocks (server));
-
+  for (guint i = 0; i < entries->len; i++)
+    inf_chat_room_merge (server->room, entries->pdata[i]);
   act (server);
-  return is_new;
 }

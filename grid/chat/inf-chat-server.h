@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/chat/inf-chat-listing.h"
-#include "grid/chat/inf-chat-store.h"
+#include "grid/chat/inf-chat-sync.h"
 
 /**
  * InfChatServer:
@@ -13,7 +13,7 @@
 typedef struct _InfChatServer InfChatServer;
 
 InfChatServer *inf_chat_server_new (InfChatDescriptor *descriptor, InfMembership *membership,
-                                    InfChatStore *store, GPtrArray *history);
+                                    InfChatSync *sync, GPtrArray *history);
 void inf_chat_server_close (InfChatServer *server, InfError code, const char *reason);
 
 InfChatDescriptor *inf_chat_server_get_descriptor (InfChatServer *server);
@@ -21,4 +21,4 @@ const InfChatRoom *inf_chat_server_get_room (InfChatServer *server);
 InfChatListing *inf_chat_server_describe (InfChatServer *server);
 void inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer,
                             InfChatTransport transport);
-gboolean inf_chat_server_import_moderation (InfChatServer *server, const InfChatEntry *mod_entry);
+void inf_chat_server_merge (InfChatServer *server, GPtrArray *entries);

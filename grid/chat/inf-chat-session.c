@@ -2,8 +2,8 @@
 
 #include "common/inf-backoff.h"
 #include "discovery/identity/inf-signed.h"
-#include "grid/chat/inf-chat-event.h"
-#include "grid/chat/inf-chat-outbox.h"
+#include "grid/chat/inf-chat-feed.h"
+#include "grid/chat/inf-chat-locator.h"
 #include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-roster.h"
 #include "grid/chat/inf-chat-wire.h"
@@ -16,27 +16,19 @@
  *
  *   SEARCHING ──room found──▶ CHALLENGE, ENTER, WELCOME ──▶ ENTERED ──lost──▶ SEARCHING
  *      │                                                       │
- *      │ no room found, and the session never entered          │ room closed, or member removed
+ *      │ no node knows the room                                │ room closed, or member removed
  *      ▼                                                       ▼
  *    ENDED                                                   ENDED
- *
- * If a lost room has no server, the guest that entered first reopens it. The next guest does so
- * 3 s later if the first has not, and so on.
  *
  * The first connection uses the link between the two nodes and is ready in one round trip. The
  * session switches to an MPI pair once that is running, and back to the link if the pair ends. */
 
-#define SEARCH_RETRY_MS 300
 /* The timeout for the next frame when the room is expected to send one. */
 #define FRAME_TIMEOUT_MS 15000
 /* The timeout for entering the room, which includes receiving the history. */
 #define ENTER_TIMEOUT_US (300 * G_USEC_PER_SEC)
-/* How long to wait for a server that is alive but slow to reply before this node starts serving
- * the room itself. A muted guest waits this much longer, so that other guests go first. */
-#define SLOW_SERVER_TIMEOUT_US (120 * G_USEC_PER_SEC)
 /* The limit on consecutive failed attempts to enter the room. */
 #define MAX_FAILURES 5
-#define TAKEOVER_TURN_US (3 * G_USEC_PER_SEC)
 /* The delay before starting the MPI connection to the server, which a very short session does
  * not need. Each retry with the same server waits four times as long, up to about an hour. */
 static const InfBackoff pair_backoff
@@ -44,13 +36,7 @@ static const InfBackoff pair_backoff
 /* After the room gets a new server, a member that has not reconnected within this time is
  * reported as having left. */
 #define RECONNECT_TIMEOUT_MS 5000
-/* Delivery receipts are batched, because otherwise every member sends one for every message. */
-#define RECEIPT_DELAY_MS 30
 #define MAX_WAITING 64
-#define MAX_CLOCK_LEAD_US (30 * G_TIME_SPAN_DAY)
-/* The number of messages remembered in order to skip duplicates. It must exceed the number of
- * entries that a room sends to a new guest. */
-#define MAX_SEEN (2 * INF_CHAT_RECENT_ENTRIES)
 
 /* A connection to the room's server. */
 typedef struct
@@ -59,55 +45,40 @@ typedef struct
   InfChatWire *wire;
   InfChatTransport transport;
   InfEndpoint *server;
-  InfChatRoster *roster;  /* the room's members, as received on this connection */
-  gint64 history_unix_us; /* time of the first history message received, or 0 */
+  InfChatRoster *roster; /* the room's members, as received on this connection */
   gint64 began_us;
-  gboolean resumes; /* whether this replaces a connection to the same server */
+  gboolean has_responded; /* ENTER was sent */
   gboolean is_entered;
 } Connection;
-
-/* Identifies a message that was already reported to the client. History entry numbers cannot be
- * used for this, because a new server can reuse them. */
-typedef struct
-{
-  InfPeerId author;
-  guint64 number;
-} Seen;
 
 struct _InfChatSession
 {
   GObject parent;
 
   InfChat *chat;                 /* the chat service; NULL once the session has ended */
-  char *name;                    /* the room's name, or NULL for the default room */
+  InfChatLocator *locator;       /* NULL once the session has ended */
   InfChatDescriptor *descriptor; /* NULL until the room is found */
   guint64 number;                /* random session id */
-  InfChatRoster *roster;         /* the room's members, as reported to the client */
+  InfChatFeed *feed;             /* NULL until the room is found */
   GHashTable *known;             /* InfPeerId → InfCertificate: already verified */
-  GArray *seen;                  /* ring of Seen: messages already reported to the client */
-  guint next_seen;               /* the next element of @seen to overwrite */
   guint absence_timer;
 
   Connection *connection; /* to the room's server; NULL while searching for the room */
   gboolean has_entered;
-  gboolean has_retried;
   gboolean is_lost; /* the "lost" event was emitted */
-  gint64 lost_us;
-  gint64 turns_begin_us; /* start of the turns in which guests replace a lost server */
   gboolean is_muted;
+  guint64 last_muting; /* the number of the latest message that muted or unmuted this node */
   InfPeerId last_server;
   guint n_failures; /* consecutive failed attempts to enter */
-  guint timer;      /* retries the search, or times out the connection */
+  guint timer;      /* times out the connection */
 
   InfChatPair *pair;   /* the MPI program that connects to the server, or NULL */
   Connection *upgrade; /* MPI connection that will replace @connection, or NULL */
   guint n_pairs;       /* MPI connections tried with the current server */
   guint pair_timer;
 
-  InfChatOutbox *outbox;
-  guint64 last_sent;  /* number of this node's last message */
-  guint64 last_entry; /* number of the room's last entry */
-  guint receipt_timer;
+  GPtrArray *outbox;  /* of InfChatMessage: sent, but not accepted by the room yet */
+  guint64 last_entry; /* the highest entry number from the current server */
 };
 
 G_DEFINE_FINAL_TYPE (InfChatSession, inf_chat_session, G_TYPE_OBJECT)
@@ -121,7 +92,6 @@ enum
 static guint signals[N_SIGNALS];
 
 static void connect_to (InfChatSession *self, InfEndpoint *server, gboolean resumes);
-static void search_for_room (InfChatSession *self);
 static void handle_disconnect (InfChatSession *self);
 static void start_pair_later (InfChatSession *self);
 
@@ -156,7 +126,7 @@ get_grid (InfChatSession *self)
 
 /* Emits the "event" signal. Consumes a floating @event. */
 static void
-emit (InfChatSession *self, GVariant *event)
+emit (gpointer self, GVariant *event)
 {
   g_autoptr (GVariant) value = g_variant_ref_sink (event);
 
@@ -180,7 +150,7 @@ drop_pair (InfChatSession *self)
 static void
 end_session (InfChatSession *self)
 {
-  guint *timers[] = { &self->timer, &self->pair_timer, &self->absence_timer, &self->receipt_timer };
+  guint *timers[] = { &self->timer, &self->pair_timer, &self->absence_timer };
 
   if (!self->chat)
     return;
@@ -193,7 +163,10 @@ end_session (InfChatSession *self)
                                  .reason = "left" });
   g_clear_pointer (&self->connection, connection_free);
   drop_pair (self);
+  g_clear_pointer (&self->locator, inf_chat_locator_free);
   inf_chat_direct_remove_listener (inf_chat_get_direct (self->chat), self);
+  g_signal_handlers_disconnect_by_data (inf_chat_get_sync (self->chat), self);
+  g_signal_handlers_disconnect_by_data (inf_chat_get_author (self->chat), self);
   g_clear_pointer (&self->chat, inf_chat_unref);
 }
 
@@ -217,12 +190,10 @@ inf_chat_session_finalize (GObject *object)
 {
   InfChatSession *self = INF_CHAT_SESSION (object);
 
-  g_free (self->name);
   g_clear_pointer (&self->descriptor, inf_record_unref);
-  inf_chat_roster_free (self->roster);
+  g_clear_pointer (&self->feed, inf_chat_feed_free);
   g_hash_table_unref (self->known);
-  g_array_unref (self->seen);
-  inf_chat_outbox_free (self->outbox);
+  g_ptr_array_unref (self->outbox);
   G_OBJECT_CLASS (inf_chat_session_parent_class)->finalize (object);
 }
 
@@ -241,11 +212,9 @@ static void
 inf_chat_session_init (InfChatSession *self)
 {
   randombytes_buf (&self->number, sizeof self->number);
-  self->roster = inf_chat_roster_new ();
-  self->outbox = inf_chat_outbox_new ();
+  self->outbox = inf_record_list_new ();
   self->known
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, inf_record_unref);
-  self->seen = g_array_new (FALSE, TRUE, sizeof (Seen));
 }
 
 static void
@@ -262,7 +231,7 @@ handle_challenge (Connection *connection, const InfChatFrame *frame, GError **er
   InfChatResponse response = {
     .server = *inf_endpoint_get_peer_id (connection->server),
     .session = self->number,
-    .after = connection->resumes ? self->last_entry : 0,
+    .after = self->last_entry,
   };
 
   if (!g_bytes_equal (frame->descriptor, self->descriptor->bytes))
@@ -272,30 +241,11 @@ handle_challenge (Connection *connection, const InfChatFrame *frame, GError **er
   memcpy (response.nonce, frame->nonce, sizeof response.nonce);
   g_autoptr (GBytes) signed_response = inf_signed_encode (
       &inf_chat_response_type, &response, inf_chat_get_context (self->chat)->keypair);
+  connection->has_responded = TRUE;
+  g_autoptr (GBytes) profile = inf_chat_author_sign_profile (inf_chat_get_author (self->chat));
   send_frame (connection, &(InfChatFrame){ INF_CHAT_ENTER, .certificate = own->bytes,
-                                           .response = signed_response });
+                                           .profile = profile, .response = signed_response });
   return TRUE;
-}
-
-static void
-show_member (InfChatSession *self, const InfChatMember *member)
-{
-  gboolean is_new = !inf_chat_roster_get (self->roster, &member->id);
-
-  inf_chat_roster_put (self->roster, &member->id, member->name, member->since_unix_us);
-  if (is_new)
-    emit (self, inf_chat_event_new_member (member, INF_CHAT_EVENT_PRESENT, own_id (self)));
-}
-
-static void
-show_left (InfChatSession *self, const InfPeerId *id)
-{
-  const InfChatMember *member = inf_chat_roster_get (self->roster, id);
-
-  if (!member)
-    return;
-  emit (self, inf_chat_event_new_member (member, INF_CHAT_EVENT_LEFT, own_id (self)));
-  inf_chat_roster_remove (self->roster, id);
 }
 
 /* Reports that members have left if they have not reconnected since the room got a new server.
@@ -304,14 +254,14 @@ static gboolean
 on_absence_over (gpointer user_data)
 {
   InfChatSession *self = user_data;
-  g_autoptr (GPtrArray) shown = inf_chat_roster_list (self->roster);
+  g_autoptr (GPtrArray) shown = inf_chat_roster_list (inf_chat_feed_get_members (self->feed));
 
   self->absence_timer = 0;
   for (guint i = 0; self->connection && self->connection->is_entered && i < shown->len; i++)
     {
       const InfPeerId id = ((InfChatMember *)shown->pdata[i])->id;
       if (!inf_chat_roster_get (self->connection->roster, &id))
-        show_left (self, &id);
+        inf_chat_feed_remove_member (self->feed, &id);
     }
   return G_SOURCE_REMOVE;
 }
@@ -334,14 +284,14 @@ handle_welcome (Connection *connection, gboolean may_write)
     }
   else
     start_pair_later (self);
+  if (!self->has_entered)
+    inf_chat_feed_start (self->feed);
   connection->is_entered = self->has_entered = TRUE;
   self->is_lost = FALSE;
   self->is_muted = !may_write;
   self->n_failures = 0;
   self->last_server = *inf_endpoint_get_peer_id (connection->server);
   g_clear_handle_id (&self->timer, g_source_remove);
-  inf_chat_store_put_room (inf_chat_get_store (self->chat), self->descriptor,
-                           inf_peer_id_equal (&self->last_server, own_id (self)));
   if (is_back)
     emit (self, inf_chat_event_new ((InfChatEventView){
                     INF_CHAT_EVENT_TRANSPORT,
@@ -350,7 +300,8 @@ handle_welcome (Connection *connection, gboolean may_write)
     {
       g_autoptr (InfPeerInfo) server = look_up (self, &self->last_server);
 
-      inf_chat_send_moderation (self->chat, self->descriptor, &self->last_server);
+      inf_chat_remember_room (self->chat, self->descriptor, &self->last_server);
+      inf_chat_sync_report_delivered (inf_chat_get_sync (self->chat), self->descriptor);
       emit (self,
             inf_chat_event_new ((InfChatEventView){
                 INF_CHAT_EVENT_ENTERED,
@@ -362,56 +313,38 @@ handle_welcome (Connection *connection, gboolean may_write)
             }));
     }
   for (guint i = 0; i < members->len; i++)
-    show_member (self, members->pdata[i]);
+    inf_chat_feed_add_member (self->feed, members->pdata[i]);
   if (!self->absence_timer)
     self->absence_timer = g_timeout_add (RECONNECT_TIMEOUT_MS, on_absence_over, self);
-  g_autoptr (GPtrArray) resend = inf_chat_outbox_list (
-      self->outbox, is_other_server ? connection->history_unix_us : G_MAXINT64);
-  for (guint i = 0; i < resend->len; i++)
-    send_message (connection, resend->pdata[i]);
+  for (guint i = 0; i < self->outbox->len; i++)
+    send_message (connection, self->outbox->pdata[i]);
 }
 
-static gboolean
-was_seen (InfChatSession *self, const InfChatMessage *message)
+/* Removes message @number from the outbox and returns it (transfer full), or NULL. */
+static InfChatMessage *
+steal_waiting (InfChatSession *self, guint64 number)
 {
-  const Seen seen = { message->author_id, message->number };
-
-  for (guint i = 0; i < self->seen->len; i++)
-    if (memcmp (&g_array_index (self->seen, Seen, i), &seen, sizeof seen) == 0)
-      return TRUE;
-  if (self->seen->len < MAX_SEEN)
-    g_array_append_val (self->seen, seen);
-  else
-    g_array_index (self->seen, Seen, self->next_seen++ % MAX_SEEN) = seen;
-  return FALSE;
+  for (guint i = 0; i < self->outbox->len; i++)
+    if (((InfChatMessage *)self->outbox->pdata[i])->number == number)
+      return g_ptr_array_steal_index (self->outbox, i);
+  return NULL;
 }
 
-static gboolean
-send_receipt (gpointer user_data)
-{
-  InfChatSession *self = user_data;
-
-  self->receipt_timer = 0;
-  if (self->connection && self->connection->is_entered)
-    send_frame (self->connection,
-                &(InfChatFrame){ INF_CHAT_DELIVERED, .number = self->last_entry });
-  return G_SOURCE_REMOVE;
-}
-
+/* Applies the effects on this node of a verified @message that the room has accepted. */
 static void
-show_entry (InfChatSession *self, const InfChatEntry *entry)
+apply_message (InfChatSession *self, const InfChatMessage *message)
 {
-  const InfChatMessage *message = entry->message;
-  g_autoptr (InfPeerInfo) subject
-      = message->verb != INF_CHAT_MESSAGE ? look_up (self, &message->subject) : NULL;
-
   if ((message->verb == INF_CHAT_MUTED || message->verb == INF_CHAT_UNMUTED)
-      && inf_peer_id_equal (&message->subject, own_id (self)))
-    self->is_muted = message->verb == INF_CHAT_MUTED;
-  const InfChatEventView event = { .target_name = subject ? subject->name : NULL,
-                                   .is_history = !self->has_entered,
-                                   .has_history = TRUE };
-  emit (self, inf_chat_event_new_entry (entry, event, own_id (self)));
+      && inf_peer_id_equal (&message->subject, own_id (self))
+      && message->number > self->last_muting)
+    {
+      self->is_muted = message->verb == INF_CHAT_MUTED;
+      self->last_muting = message->number;
+    }
+  if (!inf_peer_id_equal (&message->author_id, own_id (self)))
+    return;
+  inf_record_unref (steal_waiting (self, message->number));
+  inf_chat_author_skip_past (inf_chat_get_author (self->chat), message->number);
 }
 
 static gboolean
@@ -420,36 +353,25 @@ handle_entry (Connection *connection, GBytes *frame, GError **error)
   InfChatSession *self = connection->session;
   g_autoptr (InfChatEntry) entry = inf_chat_entry_parse (frame, error);
 
-  if (!entry)
+  if (!entry || !inf_chat_entry_check_time (entry, g_get_real_time (), error))
     return FALSE;
-  /* Reject implausible times and entry numbers. A time far in the future would expire the whole
-   * stored history, and a huge entry number would leave no numbers for the next server. A real
-   * room has fewer entries than there are microseconds since 1970. */
-  gint64 latest_unix_us = g_get_real_time () + MAX_CLOCK_LEAD_US;
-  if (entry->time_unix_us <= 0 || entry->time_unix_us > latest_unix_us
-      || entry->number > (guint64)entry->time_unix_us)
-    return inf_error_set (
-        error, INF_ERROR_INVALID,
-        "the room's server sent an invalid time or entry number; check the clocks of both nodes");
-  self->last_entry = entry->number;
-  if (!connection->is_entered && !connection->history_unix_us
-      && entry->message->verb == INF_CHAT_MESSAGE)
-    connection->history_unix_us = entry->time_unix_us;
-  if (self->receipt_timer == 0)
-    self->receipt_timer = g_timeout_add (RECEIPT_DELAY_MS, send_receipt, self);
-  if (was_seen (self, entry->message))
+  gboolean is_own = inf_peer_id_equal (&entry->message->author_id, own_id (self));
+  gboolean is_remote
+      = !inf_peer_id_equal (inf_endpoint_get_peer_id (connection->server), own_id (self));
+  self->last_entry = MAX (self->last_entry, entry->number);
+  if (!is_own && inf_chat_feed_has_message (self->feed, entry->message))
     return TRUE;
   if (!inf_chat_entry_verify (entry, self->descriptor, get_grid (self), self->known, error))
     return FALSE;
-  if (inf_peer_id_equal (&entry->message->author_id, own_id (self)))
-    {
-      inf_chat_outbox_mark_accepted (self->outbox, entry->message->number, entry->time_unix_us);
-      /* Keep message numbers increasing even if the clock was set back. The numbers decide which
-       * of two mute or removal entries is newer. */
-      self->last_sent = MAX (self->last_sent, entry->message->number);
-    }
-  inf_chat_store_add (inf_chat_get_store (self->chat), entry);
-  show_entry (self, entry);
+  apply_message (self, entry->message);
+  inf_chat_feed_add_entry (self->feed, entry);
+  if (is_remote)
+    inf_chat_store_add (inf_chat_get_store (self->chat), entry, TRUE);
+  /* A message that only this node's own server has accepted is not delivered yet. */
+  if (is_own && is_remote)
+    inf_chat_feed_mark_delivered (self->feed, entry->message->number, NULL);
+  else if (is_own && connection->is_entered)
+    inf_chat_sync_report_delivered (inf_chat_get_sync (self->chat), self->descriptor);
   return TRUE;
 }
 
@@ -467,7 +389,7 @@ handle_presence (Connection *connection, const InfChatFrame *frame, GError **err
     {
       inf_chat_roster_remove (connection->roster, id);
       if (connection->is_entered)
-        show_left (self, id);
+        inf_chat_feed_remove_member (self->feed, id);
       return TRUE;
     }
   /* Ignore a member whose certificate is invalid instead of disconnecting. This node may learn
@@ -478,9 +400,12 @@ handle_presence (Connection *connection, const InfChatFrame *frame, GError **err
       g_debug ("chat: ignoring a member with an invalid certificate: %s", reason->message);
       return TRUE;
     }
-  inf_chat_roster_put (connection->roster, id, certificate->terms.name, frame->time_unix_us);
+  g_autofree char *display_name
+      = inf_chat_profile_read_display_name (frame->profile, &certificate->terms.subject);
+  inf_chat_roster_put (connection->roster, id, certificate->terms.name, display_name,
+                       frame->time_unix_us);
   if (connection->is_entered)
-    show_member (self, inf_chat_roster_get (connection->roster, id));
+    inf_chat_feed_add_member (self->feed, inf_chat_roster_get (connection->roster, id));
   return TRUE;
 }
 
@@ -497,21 +422,11 @@ handle_typing (Connection *connection, const InfPeerId *id)
 static void
 handle_refusal (InfChatSession *self, const InfChatFrame *frame)
 {
-  g_autoptr (InfChatMessage) message = inf_chat_outbox_steal (self->outbox, frame->number);
+  g_autoptr (InfChatMessage) message = steal_waiting (self, frame->number);
 
   if (message)
     emit (self, inf_chat_event_new ((InfChatEventView){
                     INF_CHAT_EVENT_REFUSED, .text = message->text, .reason = frame->reason }));
-}
-
-static gboolean
-retry_search (gpointer user_data)
-{
-  InfChatSession *self = user_data;
-
-  self->timer = 0;
-  search_for_room (self);
-  return G_SOURCE_REMOVE;
 }
 
 static gboolean
@@ -536,8 +451,7 @@ watch_connection (InfChatSession *self)
     return;
   g_clear_handle_id (&self->timer, g_source_remove);
   if (!self->connection->is_entered
-      || (self->connection->transport == INF_CHAT_BY_MPI
-          && inf_chat_outbox_count_waiting (self->outbox) > 0))
+      || (self->connection->transport == INF_CHAT_BY_MPI && self->outbox->len > 0))
     self->timer = g_timeout_add (FRAME_TIMEOUT_MS, on_frame_timeout, self);
 }
 
@@ -583,12 +497,16 @@ handle_disconnect (InfChatSession *self)
   if (self->has_entered && !self->is_lost)
     {
       self->is_lost = TRUE;
-      self->lost_us = self->turns_begin_us = g_get_monotonic_time ();
+      inf_chat_locator_set_lost (
+          self->locator, &self->last_server,
+          inf_chat_roster_count_before (inf_chat_feed_get_members (self->feed), own_id (self),
+                                        &self->last_server),
+          self->is_muted);
       emit (self, inf_chat_event_new ((InfChatEventView){
                       INF_CHAT_EVENT_LOST,
                       .text = "lost the connection to the room's server; reconnecting" }));
     }
-  self->timer = g_timeout_add (has_entered ? 0 : SEARCH_RETRY_MS, retry_search, self);
+  inf_chat_locator_start (self->locator, !has_entered);
 }
 
 static void
@@ -626,10 +544,6 @@ handle_frame (Connection *connection, GBytes *frame, GError **error)
       return TRUE;
     case INF_CHAT_TYPING:
       handle_typing (connection, &body->member);
-      return TRUE;
-    case INF_CHAT_DELIVERED:
-      emit (self, inf_chat_event_new (
-                      (InfChatEventView){ INF_CHAT_EVENT_DELIVERED, .number = body->number }));
       return TRUE;
     case INF_CHAT_REFUSED:
       handle_refusal (self, body);
@@ -696,7 +610,8 @@ connect_to (InfChatSession *self, InfEndpoint *server, gboolean resumes)
     }
   const InfSplice splice = { fds[1], fds[1], -1 };
   self->connection = connection_new (self, fds[0], INF_CHAT_BY_LINK, server);
-  self->connection->resumes = resumes;
+  if (!resumes)
+    self->last_entry = 0;
   watch_connection (self);
   /* No callback is needed: if the channel cannot be opened, the socket is closed and the
    * connection ends. */
@@ -712,7 +627,6 @@ on_pair (int fd, gpointer user_data)
   if (fd >= 0)
     {
       self->upgrade = connection_new (self, fd, INF_CHAT_BY_MPI, self->connection->server);
-      self->upgrade->resumes = TRUE;
       return;
     }
   /* If the session was using this MPI program, the session's connection has ended too. */
@@ -750,131 +664,106 @@ start_pair_later (InfChatSession *self)
     self->pair_timer = g_timeout_add (wait_ms, start_pair, self);
 }
 
-static void
-on_taken_over (GObject *source, GAsyncResult *result, gpointer user_data)
+typedef struct
 {
-  g_autoptr (InfChatSession) self = user_data;
-  g_autoptr (GError) error = NULL;
+  InfChatSession *session;
+  InfEndpoint *server;
+} FirstConnection;
+
+static void
+on_history_loaded (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree FirstConnection *first = user_data;
+  g_autoptr (InfChatSession) self = first->session;
+  g_autoptr (InfEndpoint) server = first->server;
+  g_autoptr (GPtrArray) history = inf_chat_store_read_finish (result, NULL);
 
   if (!self->chat)
     return;
-  if (inf_chat_open_finish (self->chat, result, &error))
-    search_for_room (self);
-  else
-    end_with_reason (self, error->message);
-}
-
-/* Returns whether this node should now replace the room's lost server. A server that the gossip
- * protocol still reports as alive may just be slow, so it gets more time. */
-static gboolean
-is_own_turn (InfChatSession *self, gboolean is_complete)
-{
-  g_autoptr (InfPeerInfo) server = look_up (self, &self->last_server);
-  guint n_before = inf_chat_roster_count_before (self->roster, own_id (self), &self->last_server);
-  gint64 now_us = g_get_monotonic_time ();
-
-  if (!is_complete && server
-      && (server->state == INF_PEER_ALIVE || server->state == INF_PEER_SUSPECT)
-      && now_us - self->lost_us < SLOW_SERVER_TIMEOUT_US)
+  for (guint i = 0; history && i < history->len; i++)
     {
-      self->turns_begin_us = now_us;
-      return FALSE;
+      apply_message (self, ((InfChatEntry *)history->pdata[i])->message);
+      inf_chat_feed_add_entry (self->feed, history->pdata[i]);
     }
-  return now_us - self->turns_begin_us
-         >= n_before * TAKEOVER_TURN_US + (self->is_muted ? SLOW_SERVER_TIMEOUT_US : 0);
-}
-
-/* Handles a search that found no room. @is_complete is whether all nodes replied. */
-static void
-handle_not_found (InfChatSession *self, gboolean is_complete)
-{
-  if (!self->has_entered && !is_complete && !self->has_retried)
-    {
-      self->has_retried = TRUE;
-      self->timer = g_timeout_add (SEARCH_RETRY_MS, retry_search, self);
-      return;
-    }
-  if (!self->has_entered && !is_complete)
-    {
-      end_with_reason (self, "no room was found, but some nodes did not reply; try again");
-      return;
-    }
-  if (!self->has_entered)
-    {
-      g_autofree char *reason
-          = self->name ? g_strdup_printf (
-                "no room named '%s' is open; open it with 'infinity chat serve %s'", self->name,
-                self->name)
-                       : g_strdup ("no room is open; open one with 'infinity chat serve'");
-      end_with_reason (self, reason);
-      return;
-    }
-  if (is_own_turn (self, is_complete))
-    inf_chat_reopen_async (self->chat, self->descriptor, on_taken_over, g_object_ref (self));
-  else
-    self->timer = g_timeout_add (SEARCH_RETRY_MS, retry_search, self);
+  connect_to (self, server, FALSE);
 }
 
 static void
-on_found (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfChatSession) self = user_data;
-  gboolean is_complete;
-  g_autoptr (GPtrArray) listings = inf_chat_find_finish (result, &is_complete);
-
-  if (!self->chat || self->connection)
-    return;
-  for (guint i = listings->len; self->descriptor && i-- > 0;)
-    if (!g_bytes_equal (((InfChatListing *)listings->pdata[i])->descriptor->bytes,
-                        self->descriptor->bytes))
-      g_ptr_array_remove_index (listings, i);
-  InfChatListing *listing
-      = inf_chat_listings_choose (listings, self->name ? self->name : INF_CHAT_DEFAULT_ROOM);
-  if (!listing && !self->name)
-    listing = inf_chat_listings_choose (listings, NULL);
-  if (!listing)
-    {
-      handle_not_found (self, is_complete);
-      return;
-    }
-  if (!self->descriptor)
-    self->descriptor = inf_record_ref (listing->descriptor);
-  connect_to (self, listing->server, FALSE);
-}
-
-static void
-search_for_room (InfChatSession *self)
-{
-  const char *name = self->descriptor ? self->descriptor->name
-                     : self->name     ? self->name
-                                      : INF_CHAT_DEFAULT_ROOM;
-  /* Skip the DHT when searching for a room whose server was lost, because the DHT still names
-   * the old server. */
-  InfDht *table = self->descriptor ? NULL : inf_chat_get_table (self->chat);
-
-  inf_chat_find_async (inf_chat_get_context (self->chat), table, &get_grid (self)->id, name,
-                       on_found, g_object_ref (self));
-}
-
-static gboolean
-on_direct_message (const InfChatMessage *message, gpointer user_data)
+on_located (const InfChatListing *listing, const char *failure, gpointer user_data)
 {
   InfChatSession *self = user_data;
 
-  if (!message)
+  if (!listing)
+    end_with_reason (self, failure);
+  else if (self->descriptor)
+    connect_to (self, listing->server, FALSE);
+  else
     {
-      g_autoptr (InfChatSession) keep = g_object_ref (self);
-      end_with_reason (self, "this node is no longer connected to its grid");
-      return FALSE;
+      const FirstConnection first = { g_object_ref (self), inf_endpoint_ref (listing->server) };
+
+      /* The local history can have messages that the server lacks. */
+      self->descriptor = inf_record_ref (listing->descriptor);
+      self->feed = inf_chat_feed_new (self->chat, self->descriptor, emit, self);
+      inf_chat_store_load_async (inf_chat_get_store (self->chat), self->descriptor,
+                                 INF_CHAT_RECENT_ENTRIES, on_history_loaded,
+                                 g_memdup2 (&first, sizeof first));
     }
-  /* Accept direct messages only from members of this room. */
-  const InfChatMember *member = inf_chat_roster_get (self->roster, &message->author_id);
-  if (!member || memcmp (message->room, self->descriptor->id, sizeof message->room) != 0)
+}
+
+static gboolean
+is_in_room (InfChatSession *self, const guint8 *room_id)
+{
+  return self->descriptor
+         && memcmp (self->descriptor->id, room_id, sizeof self->descriptor->id) == 0;
+}
+
+static gboolean
+on_direct_event (InfChatDirectEvent event, const InfChatMail *mail, const char *detail,
+                 gpointer user_data)
+{
+  g_autoptr (InfChatSession) self = g_object_ref (user_data);
+
+  if (event == INF_CHAT_DIRECT_STOPPED)
+    end_with_reason (self, "this node is no longer connected to its grid");
+  if (!mail || !self->has_entered
+      || (event != INF_CHAT_DIRECT_UNCLAIMED && !is_in_room (self, mail->message->room)))
     return FALSE;
-  /* No room gives a direct message its time. */
-  const InfChatEventView event = { .name = member->name, .time_unix = g_get_real_time () };
-  emit (self, inf_chat_event_new_message (message, event, own_id (self)));
+  if (event == INF_CHAT_DIRECT_DELIVERED)
+    inf_chat_feed_mark_delivered (self->feed, mail->message->number, detail);
+  else if (event == INF_CHAT_DIRECT_REFUSED)
+    emit (self, inf_chat_event_new ((InfChatEventView){
+                    INF_CHAT_EVENT_REFUSED, .text = mail->message->text, .reason = detail }));
+  else
+    inf_chat_feed_add_mail (self->feed, mail);
   return TRUE;
+}
+
+static void
+on_merged (InfChatSession *self, InfChatDescriptor *room, GPtrArray *entries)
+{
+  if (!is_in_room (self, room->id))
+    return;
+  for (guint i = 0; i < entries->len; i++)
+    apply_message (self, ((InfChatEntry *)entries->pdata[i])->message);
+  inf_chat_feed_add_merged (self->feed, entries);
+}
+
+static void
+on_delivered (InfChatSession *self, InfChatDescriptor *room, GArray *numbers)
+{
+  for (guint i = 0; is_in_room (self, room->id) && i < numbers->len; i++)
+    inf_chat_feed_mark_delivered (self->feed, g_array_index (numbers, guint64, i), NULL);
+}
+
+static void
+on_renamed (InfChatSession *self, InfChatAuthor *author)
+{
+  g_autoptr (GBytes) profile = inf_chat_author_sign_profile (author);
+  Connection *connections[] = { self->connection, self->upgrade };
+
+  for (guint i = 0; i < G_N_ELEMENTS (connections); i++)
+    if (connections[i] && connections[i]->has_responded)
+      send_frame (connections[i], &(InfChatFrame){ INF_CHAT_PROFILE, .profile = profile });
 }
 
 /**
@@ -890,9 +779,12 @@ inf_chat_session_new (InfChat *chat, const char *room)
   InfChatSession *self = g_object_new (INF_TYPE_CHAT_SESSION, NULL);
 
   self->chat = inf_chat_ref (chat);
-  self->name = g_strdup (room);
-  inf_chat_direct_add_listener (inf_chat_get_direct (chat), on_direct_message, self);
-  search_for_room (self);
+  self->locator = inf_chat_locator_new (chat, room, on_located, self);
+  inf_chat_direct_add_listener (inf_chat_get_direct (chat), on_direct_event, self);
+  g_signal_connect_swapped (inf_chat_get_sync (chat), "merged", G_CALLBACK (on_merged), self);
+  g_signal_connect_swapped (inf_chat_get_sync (chat), "delivered", G_CALLBACK (on_delivered), self);
+  g_signal_connect_swapped (inf_chat_get_author (chat), "renamed", G_CALLBACK (on_renamed), self);
+  inf_chat_locator_start (self->locator, FALSE);
   return self;
 }
 
@@ -905,66 +797,6 @@ void
 inf_chat_session_end (InfChatSession *session)
 {
   end_session (session);
-}
-
-typedef struct
-{
-  InfChatSession *session;
-  InfChatMessage *message;
-  char *name;
-} DirectSend;
-
-static void
-on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autofree DirectSend *direct_send = user_data;
-  g_autoptr (InfChatSession) self = direct_send->session;
-  g_autoptr (InfChatMessage) message = direct_send->message;
-  g_autofree char *name = direct_send->name;
-  g_autoptr (GError) error = NULL;
-  InfChatTransport transport;
-
-  if (!self->chat)
-    return;
-  if (inf_chat_direct_send_finish (result, &transport, &error))
-    emit (self, inf_chat_event_new_message (
-                    message,
-                    (InfChatEventView){ .time_unix = g_get_real_time (),
-                                        .target = name,
-                                        .transport = inf_chat_transport_names[transport] },
-                    &message->author_id));
-  else
-    emit (self, inf_chat_event_new ((InfChatEventView){
-                    INF_CHAT_EVENT_REFUSED, .text = message->text, .reason = error->message }));
-}
-
-static void
-send_direct (InfChatSession *self, InfChatMessage *message, const char *name)
-{
-  DirectSend *direct_send = g_new (DirectSend, 1);
-
-  *direct_send = (DirectSend){ g_object_ref (self), message, g_strdup (name) };
-  inf_chat_direct_send_async (inf_chat_get_direct (self->chat), message, on_delivered, direct_send);
-}
-
-/* Finds the node that @target names, by name or id. For muting and removing, @target can also be
- * a node of the grid that is not in the room. */
-static gboolean
-find_subject (InfChatSession *self, InfChatVerb verb, const char *target, InfPeerId *ret_id,
-              GError **error)
-{
-  if (verb == INF_CHAT_DIRECT_MESSAGE)
-    return inf_chat_roster_find (self->roster, target, ret_id, error);
-  if (inf_chat_roster_find (self->roster, target, ret_id, NULL))
-    return TRUE;
-  g_autoptr (GPtrArray) peers = inf_gossip_list (inf_chat_get_context (self->chat)->gossip);
-  g_autoptr (InfChatRoster) members = inf_chat_roster_new ();
-  for (guint i = 0; i < peers->len; i++)
-    {
-      const InfPeerInfo *info = peers->pdata[i];
-      inf_chat_roster_put (members, &info->id, info->name, 0);
-    }
-  return inf_chat_roster_find (members, target, ret_id, error);
 }
 
 /**
@@ -980,28 +812,34 @@ gboolean
 inf_chat_session_send (InfChatSession *session, InfChatVerb verb, const char *target,
                        const char *text, GError **error)
 {
+  g_autofree char *name = NULL;
   InfPeerId subject;
 
   if (!session->chat || !session->has_entered)
     return inf_error_set (error, INF_ERROR_CANCELLED, "you are not in a room");
-  if (inf_chat_outbox_count_waiting (session->outbox) >= MAX_WAITING)
+  if (session->outbox->len >= MAX_WAITING)
     return inf_error_set (error, INF_ERROR_REFUSED,
                           "too many messages are waiting for the room's server; wait a moment");
-  if (verb != INF_CHAT_MESSAGE && !find_subject (session, verb, target, &subject, error))
+  if (verb != INF_CHAT_MESSAGE
+      && !(name = inf_chat_feed_find_node (session->feed, target, &subject, error)))
     return FALSE;
-  guint64 number = MAX ((guint64)g_get_real_time (), session->last_sent + 1);
-  InfChatMessage *message = inf_chat_message_new (
-      inf_chat_get_context (session->chat)->keypair, session->descriptor->id, verb,
-      verb != INF_CHAT_MESSAGE ? &subject : NULL, number, text, error);
+  g_autoptr (InfChatMessage) message
+      = inf_chat_author_sign (inf_chat_get_author (session->chat), session->descriptor->id, verb,
+                              name ? &subject : NULL, text, error);
   if (!message)
     return FALSE;
-  session->last_sent = number;
   if (verb == INF_CHAT_DIRECT_MESSAGE)
     {
-      send_direct (session, message, target);
-      return TRUE;
+      if (inf_peer_id_equal (&subject, own_id (session)))
+        return inf_error_set (error, INF_ERROR_INVALID,
+                              "cannot send a direct message to this node itself");
+      g_autoptr (InfChatMail) mail
+          = inf_chat_direct_send (inf_chat_get_direct (session->chat), message, name, error);
+      if (mail)
+        inf_chat_feed_add_mail (session->feed, mail);
+      return mail != NULL;
     }
-  inf_chat_outbox_add (session->outbox, message);
+  g_ptr_array_add (session->outbox, inf_record_ref (message));
   if (session->connection && session->connection->is_entered)
     send_message (session->connection, message);
   if (!session->timer)

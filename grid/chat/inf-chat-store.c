@@ -1,14 +1,6 @@
 #include "grid/chat/inf-chat-store.h"
 
-#include "common/inf-db.h"
-
 #include <string.h>
-
-/* How long and how much history is stored per room. The limits are enforced every SWEEP_INTERVAL
- * new entries. Entries that mute or remove a member are never deleted. */
-#define RETENTION_US (G_GINT64_CONSTANT (365) * 24 * 3600 * G_USEC_PER_SEC)
-#define RETENTION_BYTES (64 * 1024 * 1024)
-#define SWEEP_INTERVAL 256
 
 struct _InfChatStore
 {
@@ -16,22 +8,16 @@ struct _InfChatStore
   GThreadPool *thread; /* one thread, which runs Work items in order */
   InfDb *db;           /* only the worker thread uses @db and @is_failing */
   gboolean is_failing;
-  GPtrArray *rooms; /* of Room: a copy of the rooms table, most recent last */
-  guint n_added;
+  GPtrArray *rooms; /* of InfChatKnownRoom: a copy of the rooms table, most recent last */
 };
 
 typedef struct
 {
-  gboolean (*func) (InfDb *db, gpointer data, GError **error);
+  InfChatStoreFunc func;
   gpointer data;
   GDestroyNotify destroy;
+  GTask *task; /* receives the outcome; NULL if only failures are logged */
 } Work;
-
-typedef struct
-{
-  InfChatDescriptor *descriptor;
-  gboolean is_served;
-} Room;
 
 typedef struct
 {
@@ -45,32 +31,33 @@ typedef struct
 
 static const char tables[]
     = "CREATE TABLE rooms ("
-      "  id BLOB PRIMARY KEY, descriptor BLOB NOT NULL, served INTEGER NOT NULL) STRICT;"
+      "  id BLOB PRIMARY KEY, descriptor BLOB NOT NULL, served INTEGER NOT NULL,"
+      "  closed INTEGER NOT NULL, changed INTEGER NOT NULL) STRICT;"
       "CREATE TABLE entries ("
+      "  sequence INTEGER PRIMARY KEY AUTOINCREMENT,"
       "  room BLOB NOT NULL, author BLOB NOT NULL, written INTEGER NOT NULL,"
-      "  number INTEGER NOT NULL, time INTEGER NOT NULL, verb INTEGER NOT NULL,"
-      "  size INTEGER NOT NULL, text TEXT NOT NULL, frame BLOB NOT NULL,"
-      "  PRIMARY KEY (room, author, written)) STRICT;"
-      /* Two servers of one room can assign the same entry numbers, so entries are ordered by
-       * time. */
-      "CREATE INDEX entries_by_time ON entries (room, time, number, size, verb);";
+      "  time INTEGER NOT NULL, verb INTEGER NOT NULL, subject BLOB NOT NULL,"
+      "  delivered INTEGER NOT NULL, size INTEGER NOT NULL, text TEXT NOT NULL,"
+      "  frame BLOB NOT NULL, UNIQUE (room, author, written)) STRICT;"
+      "CREATE INDEX entries_by_time ON entries (room, time, written, verb);"
+      "CREATE INDEX entries_by_sequence ON entries (room, sequence);"
+      "CREATE INDEX moderation ON entries (room, subject, written) WHERE verb > 0;"
+      "CREATE INDEX undelivered ON entries (room, sequence) WHERE NOT delivered;";
 
 static const InfDbSchema schema
     = { .label = "chat history", .application_id = 0x496e6643 /* "InfC" */, .sql = tables };
 
-static Room *
-room_new (InfChatDescriptor *descriptor, gboolean is_served)
+static InfChatKnownRoom *
+room_copy (const InfChatKnownRoom *room)
 {
-  Room *room = g_new (Room, 1);
-
-  *room = (Room){ inf_record_ref (descriptor), is_served };
-  return room;
+  inf_record_ref (room->descriptor);
+  return g_memdup2 (room, sizeof *room);
 }
 
 static void
 room_free (gpointer data)
 {
-  Room *room = data;
+  InfChatKnownRoom *room = data;
 
   inf_record_unref (room->descriptor);
   g_free (room);
@@ -90,41 +77,24 @@ query_free (gpointer data)
 static gboolean
 write_room (InfDb *db, gpointer data, GError **error)
 {
-  const Room *room = data;
+  const InfChatKnownRoom *room = data;
 
-  return inf_db_execute (db, error, "INSERT OR REPLACE INTO rooms VALUES (?, ?, ?)",
+  return inf_db_execute (db, error, "INSERT OR REPLACE INTO rooms VALUES (?, ?, ?, ?, ?)",
                          INF_DB_ID (room->descriptor->id), INF_DB_BYTES (room->descriptor->bytes),
-                         INF_DB_INT (room->is_served));
+                         INF_DB_INT (room->is_served), INF_DB_INT (room->is_closed),
+                         INF_DB_INT (room->changed_unix_us));
 }
 
 static gboolean
-write_entry (InfDb *db, gpointer data, GError **error)
+write_entry (InfDb *db, gpointer entry, GError **error)
 {
-  const InfChatEntry *entry = data;
-  const InfChatMessage *message = entry->message;
-
-  return inf_db_execute (db, error,
-                         "INSERT OR IGNORE INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                         INF_DB_ID (message->room), INF_DB_ID (message->author_id),
-                         INF_DB_INT ((gint64)message->number), INF_DB_INT ((gint64)entry->number),
-                         INF_DB_INT (entry->time_unix_us), INF_DB_INT (message->verb),
-                         INF_DB_INT ((gint64)g_bytes_get_size (entry->frame)),
-                         INF_DB_TEXT (message->text), INF_DB_BYTES (entry->frame));
+  return inf_chat_history_add (db, entry, FALSE, error);
 }
 
-/* Deletes a room's messages that exceed the age or size limit. @data is the room's latest entry. */
 static gboolean
-sweep (InfDb *db, gpointer data, GError **error)
+write_delivered_entry (InfDb *db, gpointer entry, GError **error)
 {
-  const InfChatEntry *latest = data;
-
-  return inf_db_execute (
-      db, error,
-      "DELETE FROM entries WHERE room = ?1 AND verb = 0 AND (time < ?2 OR rowid IN"
-      " (SELECT id FROM (SELECT rowid AS id, sum(size) OVER (ORDER BY time DESC, number DESC)"
-      " AS total FROM entries WHERE room = ?1) WHERE total > ?3))",
-      INF_DB_ID (latest->message->room), INF_DB_INT (latest->time_unix_us - RETENTION_US),
-      INF_DB_INT (RETENTION_BYTES));
+  return inf_chat_history_add (db, entry, TRUE, error);
 }
 
 static InfDbQuery
@@ -133,13 +103,13 @@ select_entries (InfDb *db, const Query *query, GError **error)
   if (query->text)
     return inf_db_query (db, error,
                          "SELECT frame, text FROM entries WHERE room = ?1 AND time < ?2"
-                         " ORDER BY time DESC, number DESC",
+                         " ORDER BY time DESC, written DESC",
                          INF_DB_ID (query->descriptor->id), INF_DB_INT (query->before_unix_us));
   return inf_db_query (db, error,
                        "SELECT frame, NULL FROM entries WHERE room = ?1 AND (verb > 0 OR rowid IN"
                        " (SELECT rowid FROM entries WHERE room = ?1"
-                       " ORDER BY time DESC, number DESC LIMIT ?2))"
-                       " ORDER BY time DESC, number DESC",
+                       " ORDER BY time DESC, written DESC LIMIT ?2))"
+                       " ORDER BY time DESC, written DESC",
                        INF_DB_ID (query->descriptor->id), INF_DB_INT (query->limit));
 }
 
@@ -212,13 +182,18 @@ do_work (gpointer data, gpointer user_data)
   if (!ok && !store->is_failing)
     g_warning ("cannot save the chat history: %s", error->message);
   store->is_failing = !ok;
-  work->destroy (work->data);
+  if (!work->task)
+    work->destroy (work->data);
+  else if (ok)
+    g_task_return_boolean (work->task, TRUE);
+  else
+    g_task_return_error (work->task, g_steal_pointer (&error));
+  g_clear_object (&work->task);
 }
 
 /* Queues @func for the worker thread. Takes ownership of @data. */
 static void
-push (InfChatStore *store, gboolean (*func) (InfDb *, gpointer, GError **), gpointer data,
-      GDestroyNotify destroy)
+push (InfChatStore *store, InfChatStoreFunc func, gpointer data, GDestroyNotify destroy)
 {
   Work *work = g_new (Work, 1);
 
@@ -229,17 +204,19 @@ push (InfChatStore *store, gboolean (*func) (InfDb *, gpointer, GError **), gpoi
 static gboolean
 load_rooms (InfChatStore *store, GError **error)
 {
-  g_auto (InfDbQuery) rows
-      = inf_db_query (store->db, error, "SELECT descriptor, served FROM rooms ORDER BY rowid");
-  gboolean is_served;
+  g_auto (InfDbQuery) rows = inf_db_query (
+      store->db, error, "SELECT descriptor, served, closed, changed FROM rooms ORDER BY rowid");
+  InfChatKnownRoom room;
   GBytes *bytes;
 
-  while (inf_db_next (&rows, INF_DB_INTO (bytes), INF_DB_INTO (is_served)))
+  while (inf_db_next (&rows, INF_DB_INTO (bytes), INF_DB_INTO (room.is_served),
+                      INF_DB_INTO (room.is_closed), INF_DB_INTO (room.changed_unix_us)))
     {
       g_autoptr (InfChatDescriptor) descriptor
           = inf_chat_descriptor_from_bytes (bytes, &store->grid->id, NULL);
+      room.descriptor = descriptor;
       if (descriptor) /* skip rooms of a grid that this node has left */
-        g_ptr_array_add (store->rooms, room_new (descriptor, is_served));
+        g_ptr_array_add (store->rooms, room_copy (&room));
       g_bytes_unref (bytes);
     }
   return !rows.has_failed;
@@ -284,13 +261,14 @@ inf_chat_store_close (InfChatStore *store)
   g_free (store);
 }
 
-static Room *
-look_up (InfChatStore *store, const InfChatDescriptor *descriptor)
+/* Returns: (transfer none) (nullable): the room, which is valid until it is put again */
+const InfChatKnownRoom *
+inf_chat_store_get_room (InfChatStore *store, const guint8 *id)
 {
   for (guint i = 0; i < store->rooms->len; i++)
     {
-      Room *room = store->rooms->pdata[i];
-      if (memcmp (room->descriptor->id, descriptor->id, sizeof descriptor->id) == 0)
+      const InfChatKnownRoom *room = store->rooms->pdata[i];
+      if (memcmp (room->descriptor->id, id, sizeof room->descriptor->id) == 0)
         return room;
     }
   return NULL;
@@ -307,62 +285,63 @@ inf_chat_store_find_room (InfChatStore *store, const char *name)
 {
   for (guint i = store->rooms->len; i-- > 0;)
     {
-      InfChatDescriptor *descriptor = ((Room *)store->rooms->pdata[i])->descriptor;
+      InfChatDescriptor *descriptor = ((InfChatKnownRoom *)store->rooms->pdata[i])->descriptor;
       if (!name || g_str_equal (descriptor->name, name))
         return descriptor;
     }
   return NULL;
 }
 
-/**
- * inf_chat_store_list_served:
- *
- * Returns: (transfer full) (element-type InfChatDescriptor): the rooms that this node was serving
- *   when it last stopped
- */
-GPtrArray *
-inf_chat_store_list_served (InfChatStore *store)
+/* Returns: (transfer none) (element-type InfChatKnownRoom): the most recently used last */
+const GPtrArray *
+inf_chat_store_get_rooms (InfChatStore *store)
 {
-  GPtrArray *served = inf_record_list_new ();
-
-  for (guint i = 0; i < store->rooms->len; i++)
-    {
-      Room *room = store->rooms->pdata[i];
-      if (room->is_served)
-        g_ptr_array_add (served, inf_record_ref (room->descriptor));
-    }
-  return served;
+  return store->rooms;
 }
 
-/**
- * inf_chat_store_put_room:
- *
- * Records a room as the most recently used. If @is_served, the node reopens it after a restart.
- */
-void
-inf_chat_store_put_room (InfChatStore *store, InfChatDescriptor *descriptor, gboolean is_served)
+/* Returns the stored state of a room, or that of a new one. It does not hold a reference. */
+InfChatKnownRoom
+inf_chat_store_copy_room (InfChatStore *store, InfChatDescriptor *descriptor)
 {
-  Room *former = look_up (store, descriptor);
+  const InfChatKnownRoom *room = inf_chat_store_get_room (store, descriptor->id);
 
-  g_ptr_array_add (store->rooms, room_new (descriptor, is_served));
+  return room ? *room : (InfChatKnownRoom){ descriptor };
+}
+
+/* Stores the state of a room, and makes it the most recently used. */
+void
+inf_chat_store_put_room (InfChatStore *store, const InfChatKnownRoom *room)
+{
+  const InfChatKnownRoom *former = inf_chat_store_get_room (store, room->descriptor->id);
+
+  push (store, write_room, room_copy (room), room_free);
+  g_ptr_array_add (store->rooms, room_copy (room));
   if (former)
-    g_ptr_array_remove (store->rooms, former);
-  push (store, write_room, room_new (descriptor, is_served), room_free);
+    g_ptr_array_remove (store->rooms, (gpointer)former);
 }
 
-/**
- * inf_chat_store_add:
- *
- * Stores a verified @entry. Duplicates are ignored.
- */
+/* See inf_chat_history_add(). */
 void
-inf_chat_store_add (InfChatStore *store, InfChatEntry *entry)
+inf_chat_store_add (InfChatStore *store, InfChatEntry *entry, gboolean is_delivered)
 {
-  GDestroyNotify destroy = (GDestroyNotify)inf_chat_entry_unref;
+  push (store, is_delivered ? write_delivered_entry : write_entry, inf_chat_entry_ref (entry),
+        (GDestroyNotify)inf_chat_entry_unref);
+}
 
-  push (store, write_entry, inf_chat_entry_ref (entry), destroy);
-  if (++store->n_added % SWEEP_INTERVAL == 0)
-    push (store, sweep, inf_chat_entry_ref (entry), destroy);
+/* Calls @func in the store's thread and then @callback in this one, both with @data. */
+void
+inf_chat_store_run_async (InfChatStore *store, InfChatStoreFunc func, GAsyncReadyCallback callback,
+                          gpointer data)
+{
+  const Work work = { func, data, .task = g_task_new (NULL, NULL, callback, data) };
+
+  g_thread_pool_push (store->thread, g_memdup2 (&work, sizeof work), NULL);
+}
+
+gboolean
+inf_chat_store_run_finish (GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error);
 }
 
 static void

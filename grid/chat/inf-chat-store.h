@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/chat/inf-chat-message.h"
+#include "grid/chat/inf-chat-history.h"
 
 #include <gio/gio.h>
 
@@ -15,15 +15,35 @@
  */
 typedef struct _InfChatStore InfChatStore;
 
+/**
+ * InfChatKnownRoom:
+ * @is_served: whether this node reopens the room after a restart
+ * @changed_unix_us: when the room was last closed or opened by a user; the latest change wins
+ */
+typedef struct
+{
+  InfChatDescriptor *descriptor;
+  gboolean is_served;
+  gboolean is_closed;
+  gint64 changed_unix_us;
+} InfChatKnownRoom;
+
+/* Runs in the store's thread. */
+typedef gboolean (*InfChatStoreFunc) (InfDb *db, gpointer data, GError **error);
+
 InfChatStore *inf_chat_store_open (const char *path, InfGrid *grid, GError **error);
 void inf_chat_store_close (InfChatStore *store);
 
 InfChatDescriptor *inf_chat_store_find_room (InfChatStore *store, const char *name);
-GPtrArray *inf_chat_store_list_served (InfChatStore *store);
-void inf_chat_store_put_room (InfChatStore *store, InfChatDescriptor *descriptor,
-                              gboolean is_served);
+const InfChatKnownRoom *inf_chat_store_get_room (InfChatStore *store, const guint8 *id);
+const GPtrArray *inf_chat_store_get_rooms (InfChatStore *store);
+InfChatKnownRoom inf_chat_store_copy_room (InfChatStore *store, InfChatDescriptor *descriptor);
+void inf_chat_store_put_room (InfChatStore *store, const InfChatKnownRoom *room);
 
-void inf_chat_store_add (InfChatStore *store, InfChatEntry *entry);
+void inf_chat_store_add (InfChatStore *store, InfChatEntry *entry, gboolean is_delivered);
+void inf_chat_store_run_async (InfChatStore *store, InfChatStoreFunc func,
+                               GAsyncReadyCallback callback, gpointer data);
+gboolean inf_chat_store_run_finish (GAsyncResult *result, GError **error);
 void inf_chat_store_load_async (InfChatStore *store, InfChatDescriptor *descriptor, guint n_latest,
                                 GAsyncReadyCallback callback, gpointer user_data);
 void inf_chat_store_search_async (InfChatStore *store, InfChatDescriptor *descriptor,

@@ -11,19 +11,6 @@
 #define COMPARE_RETRY_MS 2000
 #define MAX_COMPARISONS 10
 
-/* Passes a mute or removal to a server that may have missed it. */
-typedef struct
-{
-  GBytes *entry;
-} Moderation;
-
-static const InfField moderation_fields[] = { { "entry", INF_BYTES (Moderation, entry) } };
-static const InfRecordType moderation_type
-    = { "chat moderation", INF_FIELDS (Moderation, moderation_fields),
-        .max_size_bytes = INF_CHAT_MAX_FRAME_BYTES };
-static const InfRpcMethod moderate_method
-    = { "chat.moderate", &moderation_type, .timeout_ms = COMPARE_TIMEOUT_MS };
-
 struct _InfChat
 {
   gatomicrefcount ref_count;
@@ -31,6 +18,8 @@ struct _InfChat
   InfMembership *membership;
   InfChatStore *store; /* the chat database; NULL after inf_chat_stop() */
   GPtrArray *servers;  /* of InfChatServer, one per room served here */
+  InfChatSync *sync;
+  InfChatAuthor *author;
   InfChatGuestPairs *pairs;
   InfChatDirect *direct;
   InfDht *table; /* the grid's DHT; not owned; NULL after inf_chat_stop() */
@@ -56,70 +45,63 @@ find_by_name (InfChat *chat, const char *name)
   return NULL;
 }
 
-static void
-send_moderation (InfChat *chat, const InfChatRoom *room, const InfPeerId *to)
+static const InfPeerId *
+own_id (InfChat *chat)
 {
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (chat->context->gossip, to);
-  g_autoptr (InfEndpoint) server
-      = info ? inf_endpoint_new (to, (const char *const *)info->addresses) : NULL;
-  g_autoptr (GList) moderation = inf_chat_moderation_list (inf_chat_room_get_moderation (room));
-
-  for (GList *link = moderation; server && link; link = link->next)
-    inf_rpc_call_async (chat->context->links, server, &moderate_method,
-                        &(Moderation){ ((InfChatEntry *)link->data)->frame }, NULL, NULL, NULL);
+  return inf_keypair_get_peer_id (chat->context->keypair);
 }
-
-typedef struct
-{
-  InfChat *chat;
-  InfChatDescriptor *descriptor;
-  InfPeerId server;
-} Handover;
 
 static void
-on_moderation_read (GObject *source, GAsyncResult *result, gpointer user_data)
+stop_serving (InfChat *chat, InfChatServer *server, InfError code, const char *reason)
 {
-  g_autofree Handover *handover = user_data;
-  g_autoptr (InfChat) chat = handover->chat;
-  g_autoptr (InfChatDescriptor) descriptor = handover->descriptor;
-  g_autoptr (GPtrArray) history = inf_chat_store_read_finish (result, NULL);
-  g_autoptr (InfChatRoom) known = inf_chat_room_new (descriptor, chat->membership, history);
+  InfChatKnownRoom room
+      = inf_chat_store_copy_room (chat->store, inf_chat_server_get_descriptor (server));
 
-  if (chat->store)
-    send_moderation (chat, known, &handover->server);
+  room.is_served = FALSE;
+  inf_chat_store_put_room (chat->store, &room);
+  g_ptr_array_remove_fast (chat->servers, server);
+  inf_chat_server_close (server, code, reason);
 }
 
-/**
- * inf_chat_send_moderation:
- * @chat: must not be stopped
- *
- * Sends the stored moderation entries of a room to @server, which may have been offline when the
- * moderator muted or removed a member.
- */
-void
-inf_chat_send_moderation (InfChat *chat, InfChatDescriptor *descriptor, const InfPeerId *server)
+static const InfChatModeration *
+get_moderation (InfChatServer *server)
 {
-  const Handover handover = { inf_chat_ref (chat), inf_record_ref (descriptor), *server };
-
-  inf_chat_store_load_async (chat->store, descriptor, 0, on_moderation_read,
-                             g_memdup2 (&handover, sizeof handover));
+  return inf_chat_room_get_moderation (inf_chat_server_get_room (server));
 }
 
-/* Two nodes can end up serving the same room: after a network partition, when a former server
- * returns, or when two guests take over at once. Servers therefore exchange their room lists
- * when a peer joins and when a room is opened, and the less preferred server closes its copy. */
+/* Nodes exchange their room lists when a peer joins, and when a room is opened or closed. For each
+ * room that both know, they merge the histories and agree on whether it is closed. Both may serve
+ * it: after a network partition, when a former server returns, or when two guests take over at
+ * once. The less preferred server then closes its copy. */
 
+static InfChatListing *
+describe_room (InfChat *chat, const InfChatKnownRoom *room)
+{
+  InfChatServer *server = find_by_id (chat, room->descriptor->id);
+  InfChatListing *listing
+      = server ? inf_chat_server_describe (server) : inf_chat_listing_new (room->descriptor);
+
+  if (!server)
+    listing->state = room->is_closed ? INF_CHAT_ROOM_CLOSED : INF_CHAT_ROOM_STORED;
+  listing->changed_unix_us = room->changed_unix_us;
+  listing->server = inf_endpoint_new (own_id (chat), NULL);
+  return listing;
+}
+
+/* Lists the rooms that this node serves, and as many recently used ones as fit. */
 static GPtrArray *
 describe_rooms (InfChat *chat)
 {
+  const GPtrArray *rooms = inf_chat_store_get_rooms (chat->store);
   GPtrArray *listings = inf_record_list_new ();
+  guint n_stored = 0;
 
-  /* Rooms that are opened at the same time can exceed the limit. */
-  for (guint i = 0; i < MIN (chat->servers->len, INF_CHAT_MAX_ROOMS); i++)
+  for (guint i = rooms->len; i-- > 0 && listings->len < INF_CHAT_MAX_LISTINGS;)
     {
-      InfChatListing *listing = inf_chat_server_describe (chat->servers->pdata[i]);
-      listing->server = inf_endpoint_new (inf_keypair_get_peer_id (chat->context->keypair), NULL);
-      g_ptr_array_add (listings, listing);
+      const InfChatKnownRoom *room = rooms->pdata[i];
+
+      if (room->is_served || n_stored++ < INF_CHAT_MAX_LISTINGS - INF_CHAT_MAX_ROOMS)
+        g_ptr_array_add (listings, describe_room (chat, room));
     }
   return listings;
 }
@@ -127,9 +109,9 @@ describe_rooms (InfChat *chat)
 /* Returns whether this node must stop serving a room that a peer also serves. A muted or removed
  * node may serve the room only while no other node does. */
 static gboolean
-must_yield (const InfChatRoom *room, const InfChatListing *own, const InfChatListing *their)
+must_yield (const InfChatModeration *moderation, const InfChatListing *own,
+            const InfChatListing *their)
 {
-  const InfChatModeration *moderation = inf_chat_room_get_moderation (room);
   gboolean is_eligible = inf_chat_moderation_is_in_good_standing (
       moderation, inf_endpoint_get_peer_id (own->server));
   gboolean is_peer_eligible = inf_chat_moderation_is_in_good_standing (
@@ -139,11 +121,34 @@ must_yield (const InfChatRoom *room, const InfChatListing *own, const InfChatLis
                                          : is_peer_eligible;
 }
 
-static gboolean
-is_same_room (gconstpointer a, gconstpointer b)
+/* Adopts the later of two states. A creator that serves the room overrules a closure by others. */
+static void
+merge_state (InfChat *chat, const InfPeerId *peer, const InfChatListing *their)
 {
-  return g_bytes_equal (((const InfChatListing *)a)->descriptor->bytes,
-                        ((const InfChatListing *)b)->descriptor->bytes);
+  InfChatKnownRoom room = inf_chat_store_copy_room (chat->store, their->descriptor);
+  const InfPeerId *creator = &room.descriptor->moderator_id;
+  InfChatServer *server = find_by_id (chat, room.descriptor->id);
+  gboolean is_closed = their->state == INF_CHAT_ROOM_CLOSED;
+  gint64 changed_unix_us = their->changed_unix_us;
+
+  if (changed_unix_us > g_get_real_time () + INF_CHAT_MAX_CLOCK_LEAD_US
+      || (server && !inf_chat_moderation_is_in_good_standing (get_moderation (server), peer)))
+    return;
+  if (room.is_closed && their->state == INF_CHAT_ROOM_SERVED && inf_peer_id_equal (peer, creator))
+    changed_unix_us = MAX (changed_unix_us, room.changed_unix_us + 1);
+  if (changed_unix_us <= room.changed_unix_us)
+    return;
+  if (is_closed && room.is_served && inf_peer_id_equal (own_id (chat), creator))
+    {
+      is_closed = FALSE;
+      changed_unix_us++;
+    }
+  room.is_closed = is_closed;
+  room.is_served &= !is_closed;
+  room.changed_unix_us = changed_unix_us;
+  inf_chat_store_put_room (chat->store, &room);
+  if (is_closed && server)
+    stop_serving (chat, server, INF_ERROR_NOT_FOUND, "the room was closed");
 }
 
 static void
@@ -153,24 +158,25 @@ compare (InfChat *chat, const InfPeerId *peer, GPtrArray *theirs)
 
   if (theirs->len == 0 || !inf_chat_listings_verify (theirs, grid, NULL))
     return;
-  g_autoptr (GPtrArray) own = describe_rooms (chat);
-  for (guint i = 0; i < own->len; i++)
+  for (guint i = 0; i < theirs->len; i++)
     {
-      const InfChatListing *listing = own->pdata[i];
-      InfChatServer *server = find_by_id (chat, listing->descriptor->id);
-      guint index;
+      InfChatListing *their = theirs->pdata[i];
+      const guint8 *id = their->descriptor->id;
 
-      if (!g_ptr_array_find_with_equal_func (theirs, listing, is_same_room, &index))
+      if (!inf_chat_store_get_room (chat->store, id))
         continue;
-      InfChatListing *their = theirs->pdata[index];
+      merge_state (chat, peer, their);
+      inf_chat_sync_pull (chat->sync, their->descriptor, peer);
+      InfChatServer *server = find_by_id (chat, id);
+      if (!server || their->state != INF_CHAT_ROOM_SERVED)
+        continue;
+      g_autoptr (InfChatListing) own
+          = describe_room (chat, inf_chat_store_get_room (chat->store, id));
       their->server = inf_endpoint_new (peer, NULL);
-      send_moderation (chat, inf_chat_server_get_room (server), peer);
-      if (!must_yield (inf_chat_server_get_room (server), listing, their))
+      if (!must_yield (get_moderation (server), own, their))
         continue;
-      g_message ("chat room '%s' has moved to another node", listing->descriptor->name);
-      inf_chat_store_put_room (chat->store, listing->descriptor, FALSE);
-      g_ptr_array_remove_fast (chat->servers, server);
-      inf_chat_server_close (server, INF_ERROR_UNREACHABLE, "the room has moved to another node");
+      g_message ("chat room '%s' has moved to another node", own->descriptor->name);
+      stop_serving (chat, server, INF_ERROR_UNREACHABLE, "the room has moved to another node");
     }
 }
 
@@ -216,7 +222,7 @@ send_rooms (gpointer user_data)
   InfChat *chat = comparison->chat;
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (chat->context->gossip, &comparison->peer);
 
-  if (!info || chat->servers->len == 0)
+  if (!info || info->is_self || !chat->store || inf_chat_store_get_rooms (chat->store)->len == 0)
     {
       comparison_free (comparison);
       return;
@@ -259,17 +265,42 @@ on_rooms (InfRpcCall *call, gpointer request, gpointer user_data)
   inf_rpc_return (call, &(InfChatRoomList){ listings });
 }
 
-/* Muting or removing a member can change which node should serve the room. */
+/**
+ * inf_chat_remember_room:
+ * @chat: must not be stopped
+ *
+ * Records that a session has entered a room, and merges its history with that of @server.
+ */
+void
+inf_chat_remember_room (InfChat *chat, InfChatDescriptor *descriptor, const InfPeerId *server)
+{
+  const InfChatKnownRoom room = inf_chat_store_copy_room (chat->store, descriptor);
+
+  inf_chat_store_put_room (chat->store, &room);
+  on_peer_joined (chat->context->gossip, server, chat);
+}
+
+static gboolean
+is_moderation (gconstpointer entry, gconstpointer unused)
+{
+  return ((const InfChatEntry *)entry)->message->verb != INF_CHAT_MESSAGE;
+}
+
 static void
-on_moderate (InfRpcCall *call, gpointer request, gpointer user_data)
+on_merged (InfChatSync *sync, InfChatDescriptor *descriptor, GPtrArray *entries, gpointer user_data)
 {
   InfChat *chat = user_data;
-  g_autoptr (InfChatEntry) mod_entry = inf_chat_entry_parse (((Moderation *)request)->entry, NULL);
-  InfChatServer *server = mod_entry ? find_by_id (chat, mod_entry->message->room) : NULL;
+  InfChatServer *server = find_by_id (chat, descriptor->id);
 
-  if (server && inf_chat_server_import_moderation (server, mod_entry))
+  if (!server)
+    return;
+  inf_chat_server_merge (server, entries);
+  inf_chat_sync_notify (sync, descriptor->id);
+  /* Muting or removing a member can change which node should serve the room. */
+  if (inf_chat_moderation_is_removed (get_moderation (server), own_id (chat)))
+    stop_serving (chat, server, INF_ERROR_UNREACHABLE, "the room has moved to another node");
+  else if (g_ptr_array_find_with_equal_func (entries, NULL, is_moderation, NULL))
     compare_with_all_peers (chat);
-  inf_rpc_return (call, NULL);
 }
 
 static void
@@ -318,6 +349,26 @@ on_mpi_guest (const guint8 *room, const InfPeerId *guest, int fd, gpointer user_
   return server != NULL;
 }
 
+static gboolean
+start_serving (InfChat *chat, InfChatDescriptor *descriptor, GPtrArray *history, GError **error)
+{
+  InfChatKnownRoom room = inf_chat_store_copy_room (chat->store, descriptor);
+
+  if (room.is_closed)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND, "the room was closed");
+  InfChatServer *server = inf_chat_server_new (descriptor, chat->membership, chat->sync, history);
+  g_ptr_array_add (chat->servers, server);
+  if (inf_chat_moderation_is_removed (get_moderation (server), own_id (chat)))
+    {
+      stop_serving (chat, server, INF_ERROR_UNREACHABLE, "");
+      return inf_error_set (error, INF_ERROR_DENIED,
+                            "the moderator has removed you from this room");
+    }
+  room.is_served = TRUE;
+  inf_chat_store_put_room (chat->store, &room);
+  return TRUE;
+}
+
 static void
 on_history (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -330,15 +381,13 @@ on_history (GObject *source, GAsyncResult *result, gpointer user_data)
   if (history && !chat->store)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_CANCELLED,
                          "cannot open the room: this node has left its grid");
+  else if (history && !find_by_id (chat, descriptor->id))
+    start_serving (chat, descriptor, history, &error);
   if (error)
     {
       g_task_return_error (task, error);
       return;
     }
-  if (!find_by_id (chat, descriptor->id))
-    g_ptr_array_add (chat->servers,
-                     inf_chat_server_new (descriptor, chat->membership, chat->store, history));
-  inf_chat_store_put_room (chat->store, descriptor, TRUE);
   inf_chat_announce (chat->table, descriptor->name);
   compare_with_all_peers (chat);
   g_task_return_boolean (task, TRUE);
@@ -386,6 +435,17 @@ inf_chat_reopen_async (InfChat *chat, InfChatDescriptor *descriptor, GAsyncReady
   open_descriptor (task_new (chat, callback, user_data), descriptor);
 }
 
+/* Records that the user has closed or opened a room. */
+static void
+set_closed (InfChat *chat, InfChatDescriptor *descriptor, gboolean is_closed)
+{
+  InfChatKnownRoom room = inf_chat_store_copy_room (chat->store, descriptor);
+
+  room.is_closed = is_closed;
+  room.changed_unix_us = MAX (g_get_real_time (), room.changed_unix_us + 1);
+  inf_chat_store_put_room (chat->store, &room);
+}
+
 static void
 on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -399,11 +459,13 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!chat->store)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_CANCELLED,
                          "cannot open the room: this node has left its grid");
-  else if (listing)
+  else if (listing && listing->state == INF_CHAT_ROOM_SERVED)
     g_set_error (&error, INF_ERROR, INF_ERROR_EXISTS,
                  "%s already serves room '%s'; enter it with 'infinity chat %s'",
                  listing->server_name, name, name);
-  InfChatDescriptor *former = error ? NULL : inf_chat_store_find_room (chat->store, name);
+  InfChatDescriptor *former = error     ? NULL
+                              : listing ? listing->descriptor
+                                        : inf_chat_store_find_room (chat->store, name);
   g_autoptr (InfChatDescriptor) descriptor = former ? inf_record_ref (former) : NULL;
   if (!error && !descriptor)
     descriptor = inf_chat_descriptor_new (chat->context->keypair,
@@ -411,6 +473,8 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
                                           g_get_real_time (), &error);
   if (descriptor)
     {
+      if (!listing && former)
+        set_closed (chat, descriptor, FALSE);
       open_descriptor (task, descriptor);
       return;
     }
@@ -422,8 +486,8 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
  * inf_chat_open_async:
  * @chat: must not be stopped
  *
- * Opens a room on this node. If the node has been in a room called @name before, that room is
- * reopened with its history.
+ * Opens a room on this node. If a room called @name has no server, or this node has been in one
+ * before, that room is reopened with its history.
  */
 void
 inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callback,
@@ -462,9 +526,9 @@ inf_chat_close (InfChat *chat, const char *name, GError **error)
     return inf_error_set (
         error, INF_ERROR_NOT_FOUND,
         "this node does not serve room '%s'; run 'infinity chat --list' to find its server", name);
-  inf_chat_store_put_room (chat->store, inf_chat_server_get_descriptor (server), FALSE);
-  g_ptr_array_remove_fast (chat->servers, server);
-  inf_chat_server_close (server, INF_ERROR_NOT_FOUND, "the room was closed");
+  set_closed (chat, inf_chat_server_get_descriptor (server), TRUE);
+  stop_serving (chat, server, INF_ERROR_NOT_FOUND, "the room was closed");
+  compare_with_all_peers (chat);
   return TRUE;
 }
 
@@ -473,7 +537,7 @@ on_reopened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GError) error = NULL;
 
-  if (!g_task_propagate_boolean (G_TASK (result), &error))
+  if (!g_task_propagate_boolean (G_TASK (result), &error) && error->code != INF_ERROR_NOT_FOUND)
     g_warning ("cannot reopen a chat room: %s", error->message);
 }
 
@@ -483,33 +547,43 @@ on_reopened (GObject *source, GAsyncResult *result, gpointer user_data)
  *
  * Starts the chat service and reopens the rooms that this node served when it last stopped.
  *
- * Returns: (transfer full) (nullable): the service, or %NULL if chat.db cannot be opened
+ * Returns: (transfer full) (nullable): the service, or %NULL if its databases cannot be opened
  */
 InfChat *
 inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *table, GError **error)
 {
   g_autofree char *path = g_build_filename (context->state_dir, "chat.db", NULL);
-  InfChatStore *store = inf_chat_store_open (path, inf_membership_get_grid (membership), error);
+  g_autofree char *mailbox_path = g_build_filename (context->state_dir, "mailbox.db", NULL);
+  InfGrid *grid = inf_membership_get_grid (membership);
+  g_autoptr (InfChatStore) store = inf_chat_store_open (path, grid, error);
+  InfChatMailbox *mailbox = store ? inf_chat_mailbox_open (mailbox_path, error) : NULL;
 
-  if (!store)
+  if (!mailbox)
     return NULL;
   InfChat *chat = g_new0 (InfChat, 1);
   g_atomic_ref_count_init (&chat->ref_count);
   chat->context = inf_job_context_ref (context);
   chat->membership = inf_membership_ref (membership);
-  chat->store = store;
+  chat->store = g_steal_pointer (&store);
+  chat->sync = inf_chat_sync_new (context, grid, chat->store);
+  chat->author = inf_chat_author_new (context->keypair, context->state_dir);
   chat->servers = g_ptr_array_new ();
   chat->table = table;
-  chat->direct = inf_chat_direct_new (context);
+  chat->direct = inf_chat_direct_new (context, mailbox);
   chat->pairs = inf_chat_guest_pairs_new (context, on_mpi_guest, chat);
   inf_rpc_add_handler (context->links, &inf_chat_rooms_method, on_rooms, chat, NULL);
-  inf_rpc_add_handler (context->links, &moderate_method, on_moderate, chat, NULL);
+  g_signal_connect (chat->sync, "merged", G_CALLBACK (on_merged), chat);
   inf_links_add_service (context->links, INF_SERVICE_CHAT, on_guest, chat, NULL);
   g_signal_connect (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), chat);
 
-  g_autoptr (GPtrArray) served = inf_chat_store_list_served (store);
-  for (guint i = 0; i < served->len; i++)
-    inf_chat_reopen_async (chat, served->pdata[i], on_reopened, NULL);
+  const GPtrArray *rooms = inf_chat_store_get_rooms (chat->store);
+  for (guint i = 0; i < rooms->len; i++)
+    {
+      const InfChatKnownRoom *room = rooms->pdata[i];
+
+      if (room->is_served)
+        inf_chat_reopen_async (chat, room->descriptor, on_reopened, NULL);
+    }
   return chat;
 }
 
@@ -526,6 +600,8 @@ inf_chat_unref (InfChat *chat)
   if (!chat || !g_atomic_ref_count_dec (&chat->ref_count))
     return;
   g_ptr_array_unref (chat->servers);
+  g_object_unref (chat->sync);
+  g_object_unref (chat->author);
   inf_membership_unref (chat->membership);
   inf_job_context_unref (chat->context);
   g_free (chat);
@@ -549,6 +625,7 @@ inf_chat_stop (InfChat *chat)
     inf_chat_server_close (g_ptr_array_steal_index_fast (chat->servers, 0), INF_ERROR_UNREACHABLE,
                            "the room's server has left the grid");
   g_clear_pointer (&chat->pairs, inf_chat_guest_pairs_free);
+  inf_chat_sync_stop (chat->sync);
   g_clear_pointer (&chat->store, inf_chat_store_close);
 }
 
@@ -569,6 +646,18 @@ InfChatStore *
 inf_chat_get_store (InfChat *chat)
 {
   return chat->store;
+}
+
+InfChatSync *
+inf_chat_get_sync (InfChat *chat)
+{
+  return chat->sync;
+}
+
+InfChatAuthor *
+inf_chat_get_author (InfChat *chat)
+{
+  return chat->author;
 }
 
 /* Returns NULL after inf_chat_stop(). */

@@ -1,9 +1,10 @@
 #pragma once
 
 #include "common/inf-error.h"
+#include "grid/chat/inf-chat-author.h"
 #include "grid/chat/inf-chat-direct.h"
 #include "grid/chat/inf-chat-listing.h"
-#include "grid/chat/inf-chat-store.h"
+#include "grid/chat/inf-chat-sync.h"
 
 #define INF_CHAT_DEFAULT_ROOM "lobby"
 
@@ -27,6 +28,8 @@ void inf_chat_stop (InfChat *chat);
 InfJobContext *inf_chat_get_context (InfChat *chat);
 InfMembership *inf_chat_get_membership (InfChat *chat);
 InfChatStore *inf_chat_get_store (InfChat *chat);
+InfChatSync *inf_chat_get_sync (InfChat *chat);
+InfChatAuthor *inf_chat_get_author (InfChat *chat);
 InfChatDirect *inf_chat_get_direct (InfChat *chat);
 InfDht *inf_chat_get_table (InfChat *chat);
 
@@ -36,7 +39,6 @@ void inf_chat_reopen_async (InfChat *chat, InfChatDescriptor *descriptor,
                             GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_chat_open_finish (InfChat *chat, GAsyncResult *result, GError **error);
 gboolean inf_chat_close (InfChat *chat, const char *name, GError **error);
-void inf_chat_send_moderation (InfChat *chat, InfChatDescriptor *descriptor,
-                               const InfPeerId *server);
+void inf_chat_remember_room (InfChat *chat, InfChatDescriptor *descriptor, const InfPeerId *server);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChat, inf_chat_unref)

@@ -5,6 +5,8 @@
 
 #define SESSION 7
 
+static guint64 last_number = 1;
+
 static void
 emit_event (InfFakeNode *fake, const char *event)
 {
@@ -37,7 +39,6 @@ static gboolean
 on_send (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, guint session, const char *verb,
          const char *target, const char *text, InfFakeNode *fake)
 {
-  static guint64 number = 1;
   g_auto (GVariantDict) event = G_VARIANT_DICT_INIT (NULL);
 
   inf_fake_node_record (fake, "Send %u %s “%s” “%s”", session, verb, target, text);
@@ -50,7 +51,7 @@ on_send (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, guint session, c
   g_variant_dict_insert (&event, "target", "s", target);
   g_variant_dict_insert (&event, "own", "b", TRUE);
   g_variant_dict_insert (&event, "text", "s", text);
-  g_variant_dict_insert (&event, "number", "t", ++number);
+  g_variant_dict_insert (&event, "number", "t", ++last_number);
   g_variant_dict_insert (&event, "time-unix", "x", G_GINT64_CONSTANT (1700000000000000));
   inf_dbus_chat1_emit_event (chat, session, g_variant_dict_end (&event));
   return TRUE;
@@ -67,7 +68,7 @@ on_list (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, InfFakeNode *fak
   return TRUE;
 }
 
-/* Reports that all earlier messages were delivered, then emits a message from "ash". */
+/* Reports that the last message was delivered, then emits a message from "ash". */
 void
 inf_fake_node_say_in_chat (InfFakeNode *fake, const char *text)
 {
@@ -75,8 +76,10 @@ inf_fake_node_say_in_chat (InfFakeNode *fake, const char *text)
       = g_strdup_printf ("{'event': <'message'>, 'id': <'ashid234567'>, 'name': <'ash'>,"
                          " 'own': <false>, 'text': <'%s'>, 'number': <@t 99>}",
                          text);
+  g_autofree char *delivered = g_strdup_printf (
+      "{'event': <'delivered'>, 'number': <@t %" G_GUINT64_FORMAT ">}", last_number);
 
-  emit_event (fake, "{'event': <'delivered'>, 'number': <@t 98>}");
+  emit_event (fake, delivered);
   emit_event (fake, event_text);
 }
 

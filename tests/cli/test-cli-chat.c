@@ -109,6 +109,7 @@ test_messages_appear_above_input (Fixture *fixture, gconstpointer data)
   press (run, "draft", "draft");
   inf_fake_node_say_in_chat (fixture->fake, "hello");
   press (run, "", "ash: hello\r\nlobby ✓> draft");
+  press (run, "\r", "oak: draft\r\nlobby> ");
   press (run, "\003", "\033[?2004l");
   inf_cli_run_wait (run);
   g_assert_cmpint (run->status, ==, 0);

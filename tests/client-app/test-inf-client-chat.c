@@ -106,6 +106,47 @@ test_direct_message (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_away_member (InfClientFixture *fixture, gconstpointer data)
+{
+  enter_lobby (fixture);
+  tell (fixture, "{'event': <'message'>, 'id': <'yewidyewid'>, 'name': <'yew'>, 'own': <false>,"
+                 " 'display-name': <'Ada Lovelace'>, 'text': <'Back on Monday'>}");
+  tell (fixture, "{'event': <'direct-message'>, 'id': <'birchid'>, 'own': <true>, 'away': <true>,"
+                 " 'target': <'yew'>, 'text': <'Your job is done'>, 'number': <@t 5>}");
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_IMAGE, "Waiting for Another Node"));
+  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_IMAGE, "Delivered"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "(yew)"));
+  inf_client_fixture_shoot (fixture, "chat-away");
+
+  GtkWidget *people = inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Members");
+  gtk_menu_button_popup (GTK_MENU_BUTTON (people));
+  INF_GUI_WAIT (inf_gui_test_shows (people, "Away"));
+  inf_gui_test_screenshot ((GtkWindow *)gtk_menu_button_get_popover (GTK_MENU_BUTTON (people)),
+                           "client-chat-people-away");
+  inf_gui_test_click (people, "Send Direct Message to Ada Lovelace (yew)");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Sending only to Ada Lovelace (yew)"));
+  tell (fixture, "{'event': <'delivered'>, 'number': <@t 5>}");
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_IMAGE, "Delivered"));
+}
+
+static void
+test_display_name (InfClientFixture *fixture, gconstpointer data)
+{
+  enter_lobby (fixture);
+  inf_desktop_node_answer (fixture->node, "Chat1.GetDisplayName",
+                           g_variant_new_parsed ("('Ada',)"));
+  gtk_widget_activate_action (find_entry (fixture), "chat.set-name", NULL);
+  INF_GUI_WAIT (inf_client_fixture_find_dialog ());
+  GtkWidget *dialog = inf_client_fixture_find_dialog ();
+  GtkEditable *entry = GTK_EDITABLE (inf_gui_test_find (dialog, GTK_TYPE_ENTRY, NULL));
+  g_assert_cmpstr (gtk_editable_get_text (entry), ==, "Ada");
+  gtk_editable_set_text (entry, "Ada Lovelace");
+  inf_gui_test_screenshot (GTK_WINDOW (dialog), "client-chat-name");
+  inf_gui_test_click (dialog, "_Save");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Chat1.SetDisplayName ('Ada Lovelace'"));
+}
+
+static void
 test_moderation (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *people;
@@ -238,6 +279,8 @@ main (int argc, char **argv)
   ADD ("room-error-shows-reason", test_room_error_shows_reason);
   ADD ("send-and-receive", test_send_and_receive);
   ADD ("direct-message", test_direct_message);
+  ADD ("away-member", test_away_member);
+  ADD ("display-name", test_display_name);
   ADD ("moderation", test_moderation);
   ADD ("search-messages", test_search_messages);
   ADD ("unread-messages-are-counted", test_unread_messages_are_counted);

@@ -3,6 +3,8 @@
 #include "grid/chat/inf-chat-pair-message.h"
 #include "grid/chat/inf-chat-listing.h"
 #include "grid/chat/inf-chat-room.h"
+#include "grid/chat/inf-chat-author.h"
+#include "grid/chat/inf-chat-sync.h"
 
 #include <string.h>
 
@@ -28,6 +30,7 @@ try_entry (GBytes *bytes)
   if (!entry)
     return;
   g_assert_true (g_utf8_validate (entry->message->text, -1, NULL));
+  inf_chat_display_name_is_valid (entry->message->display_name);
   inf_chat_message_verify (entry->message, NULL);
 }
 
@@ -47,6 +50,7 @@ try_listings (GBytes *bytes)
 
   if (list && inf_chat_listings_verify (list->listings, grid_id (), NULL))
     g_bytes_unref (inf_message_encode (inf_chat_rooms_method.reply, list));
+  inf_record_unref (inf_message_decode (inf_chat_entries_method.reply, bytes, NULL));
 }
 
 static void
@@ -65,6 +69,7 @@ try_response (GBytes *bytes)
 
   inf_record_unref (inf_signed_decode (&inf_chat_response_type, bytes, NULL));
   inf_signed_is_from (&inf_chat_response_type, bytes, inf_keypair_get_public_key (keypair));
+  g_free (inf_chat_profile_read_display_name (bytes, inf_keypair_get_public_key (keypair)));
 }
 
 static InfChatRoom *

@@ -489,8 +489,8 @@ write_chat (void)
   g_autoptr (InfGrid) grid = fuzz_grid ();
   g_autoptr (InfChatDescriptor) descriptor
       = inf_chat_descriptor_new (founder, &grid->id, "lobby", FUZZ_NOW_UNIX_US, NULL);
-  InfChatMessage *message
-      = inf_chat_message_new (guest, descriptor->id, INF_CHAT_MESSAGE, NULL, 1, "hello", NULL);
+  InfChatMessage *message = inf_chat_message_new (guest, descriptor->id, INF_CHAT_MESSAGE, NULL, 1,
+                                                  NULL, "hello", NULL);
   g_autoptr (InfChatEntry) entry = inf_chat_entry_new (1, FUZZ_NOW_UNIX_US, message, certificate);
   g_autoptr (GBytes) frame
       = inf_chat_frame_encode (&(InfChatFrame){ INF_CHAT_SEND, .message = message->bytes });

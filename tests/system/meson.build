@@ -38,6 +38,7 @@ system_tests = {
   'inf-cancel': [],
   'inf-chat': [],
   'inf-chat-faults': [],
+  'inf-chat-offline': [],
   'inf-checkpoint': [],
   'inf-cluster': [],
   'inf-containment': [],
@@ -89,7 +90,8 @@ as_root_too = ['inf-cancel', 'inf-containment', 'inf-dbus-api', 'inf-run']
 # Tests that check a deadline. ./dev test runs no CPU-heavy test at the same time.
 timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
 # Tests that a plain ./dev test skips.
-long = ['inf-chat-faults', 'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
+long = ['inf-chat-faults', 'inf-chat-offline',
+  'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
   'inf-udp-blocked']
 # Lab tests that .ci/run repeats under the sanitizers.

@@ -126,27 +126,25 @@ test_missed_moderation_commands (void)
 
   grid_must (grid, "oak", "chat", "serve", NULL);
   grid_chatter_free (grid_chatter_enter (grid, "elm"));
+  grid_must (grid, "elm", "daemon", "stop", NULL);
   g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
-  for (guint i = 0; i < 5; i++)
-    grid_chatter_send (oak, "what elm misses");
   grid_chatter_send (oak, "/remove ash");
   grid_chatter_await (oak, "removed", NULL, NULL);
-  grid_must (grid, "oak", "chat", "close", NULL);
+  grid_must (grid, "oak", "daemon", "stop", NULL);
 
+  grid_must (grid, "elm", "daemon", "start", NULL);
   grid_must (grid, "elm", "chat", "serve", NULL);
+  grid_await_peer_state (grid, "ash", "elm", "alive");
   g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
-  g_autoptr (GridChatter) founder = grid_chatter_enter (grid, "oak");
+  grid_must (grid, "oak", "daemon", "start", NULL);
   grid_chatter_await (ash, "closed", "text", "the moderator has removed you from this room");
+  g_autoptr (GridChatter) founder = grid_chatter_enter (grid, "oak");
   grid_chatter_send (founder, "/readmit ash");
   grid_chatter_await (founder, "readmitted", NULL, NULL);
-
-  /* The later command wins, although the other server gave it a lower sequence number. */
-  grid_must (grid, "elm", "chat", "close", NULL);
-  grid_must (grid, "oak", "chat", "serve", NULL);
   grid_chatter_free (grid_chatter_enter (grid, "ash"));
 }
 
-/* The muted server has more guests, so it would normally win when the partition heals. */
+/* The muted member learns of its mute when the partition heals. */
 static void
 test_muted_during_partition (void)
 {

@@ -70,12 +70,11 @@ is_announced (gpointer grid)
 static gboolean
 sends_over_mpi (gpointer chatter)
 {
-  g_autofree char *text = g_uuid_string_random ();
-  g_autofree char *line = g_strconcat ("/msg ash ", text, NULL);
-
-  grid_chatter_send (chatter, line);
-  grid_chatter_await (chatter, "direct-message", "text", text);
-  return grid_chatter_find (chatter, "direct-message", "transport", "mpi") > 0;
+  /* Send the next message only when all earlier ones are delivered. */
+  if (grid_chatter_count (chatter, "delivered", NULL, NULL)
+      == grid_chatter_count (chatter, "direct-message", "target", "ash"))
+    grid_chatter_send (chatter, "/msg ash ping");
+  return grid_chatter_find (chatter, "delivered", "transport", "mpi") > 0;
 }
 
 static void
@@ -91,7 +90,7 @@ test_direct_messages_over_mpi (void)
   grid_chatter_send (ash, "/msg elm hello");
   grid_poll (sends_over_mpi, elm, GRID_TIMEOUT_MS, "a direct message is sent over MPI");
   grid_chatter_send (ash, "/msg elm yes");
-  grid_chatter_await (ash, "direct-message", "transport", "mpi");
+  grid_chatter_await (ash, "delivered", "transport", "mpi");
 
   /* A hung MPI helper is abandoned without losing the message that it was carrying. */
   g_assert_cmpint (lab_fixture_sh (grid->lab, "elm", "pkill -STOP infinity-chat-r", NULL), ==, 0);
@@ -105,6 +104,8 @@ test_direct_messages_over_mpi (void)
     grid_chatter_send (ash, "/msg elm more");
   grid_chatter_send (ash, "/msg elm last");
   grid_chatter_await (elm, "direct-message", "text", "last");
+  g_assert_cmpuint (grid_chatter_count (elm, "direct-message", "text", "first"), ==, 1);
+  g_assert_cmpuint (grid_chatter_count (elm, "direct-message", "text", "more"), ==, 30);
   g_assert_cmpuint (grid_chatter_find (ash, "refused", NULL, NULL), ==, 0);
 
   g_clear_pointer (&elm, grid_chatter_free);

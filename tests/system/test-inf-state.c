@@ -134,8 +134,8 @@ static void
 test_damaged_files (void)
 {
   const char *const names[]
-      = { "settings.ini", "gossip",     "files", "folders", "traffic",          "web-token",
-          "chat.db",      "history.db", "dht-",  "ledger-", "identity.failures" };
+      = { "settings.ini", "gossip",     "files", "folders", "traffic",           "web-token",
+          "chat.db",      "history.db", "dht-",  "ledger-", "identity.failures", "mailbox.db" };
 
   grid_must (grid, "elm", "daemon", "stop", NULL);
   damage ("elm", "settings.ini gossip files folders traffic web-token identity.failures *.db");

@@ -32,6 +32,7 @@ inf_chat_line_finalize (GObject *object)
   g_free (info->kind);
   g_free (info->author_id);
   g_free (info->author);
+  g_free (info->display_name);
   g_free (info->target);
   g_free (info->text);
   G_OBJECT_CLASS (inf_chat_line_parent_class)->finalize (object);
@@ -57,16 +58,18 @@ inf_chat_line_new (const InfChatEventView *event)
 {
   InfChatLine *self = g_object_new (INF_TYPE_CHAT_LINE, NULL);
   InfChatLineInfo *info = &self->info;
+  g_autofree char *label = inf_chat_label_new (event->display_name, event->name);
 
   info->kind = g_strdup (inf_chat_event_names[event->kind]);
   info->author_id = inf_chat_format_clean (event->id);
-  info->author = inf_chat_format_clean (event->name);
+  info->author = inf_chat_format_clean (label);
+  info->display_name = inf_chat_format_clean (event->display_name);
   info->target = inf_chat_format_clean (event->target);
   info->text = inf_chat_format_clean (event->text);
   info->time_unix_us = event->time_unix ? event->time_unix : g_get_real_time ();
   info->is_own = event->is_own;
   info->number = event->number;
-  info->mark = INF_CHAT_ACCEPTED;
+  info->mark = INF_CHAT_UNMARKED;
   return self;
 }
 
@@ -79,6 +82,7 @@ inf_chat_line_new_status (const char *text)
   self->info.kind = g_strdup ("status");
   self->info.author_id = g_strdup ("");
   self->info.author = g_strdup ("");
+  self->info.display_name = g_strdup ("");
   self->info.target = g_strdup ("");
   self->info.text = inf_chat_format_clean (text);
   self->info.time_unix_us = g_get_real_time ();

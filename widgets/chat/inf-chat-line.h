@@ -7,24 +7,27 @@
 /**
  * InfChatMark:
  * @INF_CHAT_WAITING: sent, but not yet accepted by the room
- * @INF_CHAT_ACCEPTED: accepted by the room
- * @INF_CHAT_DELIVERED: received by all members
+ * @INF_CHAT_ACCEPTED: stored, but only on this node
+ * @INF_CHAT_DELIVERED: another node has the message
+ * @INF_CHAT_UNMARKED: the state is not known, as in search results
  */
 typedef enum
 {
   INF_CHAT_WAITING,
   INF_CHAT_ACCEPTED,
   INF_CHAT_DELIVERED,
+  INF_CHAT_UNMARKED,
 } InfChatMark;
 
 /**
  * InfChatLineInfo:
  * @kind: the Chat1 event kind "message" or "direct-message", or "status" for a status line
  * @author_id: the author's peer id; "" for a status line
- * @author: the author's name, or "" if unknown
+ * @author: the author's label, see inf_chat_label_new(); "" if unknown
+ * @display_name: the part of @author that the author chose, or ""
  * @target: the recipient of a direct message from this node
  * @text: the message, sanitized for display
- * @number: the message's sequence number in the room, or 0 if it has none
+ * @number: identifies the message among those of its author; 0 if it has none
  * @mark: the delivery state of this node's own message
  */
 typedef struct
@@ -32,6 +35,7 @@ typedef struct
   char *kind;
   char *author_id;
   char *author;
+  char *display_name;
   char *target;
   char *text;
   gboolean is_own;

@@ -202,6 +202,49 @@ on_open_another (InfChatPage *self)
 }
 
 static void
+on_display_name_response (AdwMessageDialog *dialog, const char *response, gpointer user_data)
+{
+  GtkEditable *entry = GTK_EDITABLE (adw_message_dialog_get_extra_child (dialog));
+
+  if (g_str_equal (response, "confirm"))
+    inf_conversation_list_set_display_name (INF_CHAT_PAGE (user_data)->list,
+                                            gtk_editable_get_text (entry));
+}
+
+static void
+on_display_name_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfChatPage) self = user_data;
+  g_autofree char *name = inf_conversation_list_get_display_name_finish (result);
+  GtkRoot *window = gtk_widget_get_root (GTK_WIDGET (self));
+
+  if (!name || !window)
+    return;
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
+      GTK_WINDOW (window), _ ("Display Name"),
+      _ ("Other members see this name next to the name of your node."), _ ("_Save"),
+      ADW_RESPONSE_SUGGESTED);
+  GtkWidget *entry = gtk_entry_new ();
+  gtk_editable_set_text (GTK_EDITABLE (entry), name);
+  gtk_entry_set_activates_default (GTK_ENTRY (entry), TRUE);
+  gtk_accessible_update_property (GTK_ACCESSIBLE (entry), GTK_ACCESSIBLE_PROPERTY_LABEL,
+                                  _ ("Display Name"), -1);
+  adw_message_dialog_set_extra_child (dialog, entry);
+  g_signal_connect_object (dialog, "response", G_CALLBACK (on_display_name_response), self, 0);
+  gtk_window_present (GTK_WINDOW (dialog));
+  gtk_widget_grab_focus (entry);
+}
+
+static void
+do_set_name (GtkWidget *widget, const char *action, GVariant *parameter)
+{
+  InfChatPage *self = INF_CHAT_PAGE (widget);
+
+  inf_conversation_list_get_display_name_async (self->list, on_display_name_read,
+                                                g_object_ref (self));
+}
+
+static void
 on_failed (InfConversationList *list, const char *message, gpointer user_data)
 {
   g_autofree char *escaped = g_markup_escape_text (message, -1);
@@ -273,6 +316,7 @@ inf_chat_page_class_init (InfChatPageClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_room_closed);
   gtk_widget_class_bind_template_callback (widget_class, on_open_first);
   gtk_widget_class_bind_template_callback (widget_class, on_open_another);
+  gtk_widget_class_install_action (widget_class, "chat.set-name", NULL, do_set_name);
 }
 
 static void

@@ -64,8 +64,10 @@ static void
 show_mark (InfChatLine *line, gpointer image)
 {
   const InfChatLineInfo *info = inf_chat_line_get_info (line);
-  static const char *const icons[] = { "content-loading-symbolic", NULL, "object-select-symbolic" };
-  static const char *const names[] = { N_ ("Sending"), NULL, N_ ("Delivered") };
+  static const char *const icons[]
+      = { "content-loading-symbolic", "content-loading-symbolic", "object-select-symbolic", NULL };
+  static const char *const names[]
+      = { N_ ("Sending"), N_ ("Waiting for Another Node"), N_ ("Delivered"), NULL };
   const char *name = names[info->mark] ? _ (names[info->mark]) : "";
 
   gtk_image_set_from_icon_name (image, icons[info->mark]);
@@ -192,12 +194,22 @@ update_header (GtkListBoxRow *row, GtkListBoxRow *before, gpointer user_data)
   g_autofree char *author = name_author (info);
   g_autofree char *time = inf_chat_format_time (info->time_unix_us, g_get_real_time ());
   GtkWidget *box = gtk_box_new (GTK_ORIENTATION_HORIZONTAL, 6);
-  GtkWidget *name = gtk_label_new (author);
+  /* The node's name has its own label, so that a long display name cannot hide it. */
+  gboolean has_node
+      = !info->is_own && *info->display_name && g_str_has_prefix (author, info->display_name);
+  const char *shown = has_node ? info->display_name : author;
+  GtkWidget *name = gtk_label_new (shown);
   gtk_widget_add_css_class (name, "heading");
   gtk_label_set_ellipsize (GTK_LABEL (name), PANGO_ELLIPSIZE_END);
   gtk_widget_add_css_class (box, "chat-author");
-  gtk_box_append (GTK_BOX (box), adw_avatar_new (AVATAR_PX, author, TRUE));
+  gtk_box_append (GTK_BOX (box), adw_avatar_new (AVATAR_PX, shown, TRUE));
   gtk_box_append (GTK_BOX (box), name);
+  if (has_node)
+    {
+      GtkWidget *node = gtk_label_new (g_strchug (author + strlen (shown)));
+      gtk_label_set_ellipsize (GTK_LABEL (node), PANGO_ELLIPSIZE_MIDDLE);
+      gtk_box_append (GTK_BOX (box), node);
+    }
   gtk_box_append (GTK_BOX (box), make_caption (time));
   gtk_list_box_row_set_header (row, box);
 }

@@ -161,12 +161,24 @@ make_person (gpointer item, gpointer user_data)
   GtkWidget *box = gtk_box_new (GTK_ORIENTATION_HORIZONTAL, 6);
   GtkWidget *label = gtk_label_new (name);
   GtkWidget *row = gtk_list_box_row_new ();
+  g_autofree char *short_name = g_strndup (name, strcspn (name, "("));
 
   gtk_label_set_xalign (GTK_LABEL (label), 0);
-  gtk_label_set_ellipsize (GTK_LABEL (label), PANGO_ELLIPSIZE_END);
+  /* An ellipsis could hide the node's name. */
+  gtk_label_set_wrap (GTK_LABEL (label), TRUE);
+  gtk_label_set_wrap_mode (GTK_LABEL (label), PANGO_WRAP_WORD_CHAR);
+  gtk_label_set_width_chars (GTK_LABEL (label), 12);
   gtk_widget_set_hexpand (label, TRUE);
-  gtk_box_append (GTK_BOX (box), adw_avatar_new (24, name, TRUE));
+  gtk_box_append (GTK_BOX (box), adw_avatar_new (24, g_strchomp (short_name), TRUE));
   gtk_box_append (GTK_BOX (box), label);
+  if (inf_conversation_is_away (self->conversation, id))
+    {
+      /* Translators: the state of a member that is not in the chat room now */
+      GtkWidget *away = gtk_label_new (C_ ("member", "Away"));
+      gtk_widget_add_css_class (away, "caption");
+      gtk_widget_add_css_class (away, "dim-label");
+      gtk_box_append (GTK_BOX (box), away);
+    }
   /* Translators: %s is the name of a member of a chat room */
   add_button (box, "mail-unread-symbolic", g_strdup_printf (_ ("Send Direct Message to %s"), name),
               "chat.send-to-member", g_variant_new ("(ss)", id, name));
@@ -194,7 +206,7 @@ static void
 on_people_shown (InfChatView *self)
 {
   if (self->conversation)
-    gtk_list_box_bind_model (self->people, inf_conversation_get_people (self->conversation),
+    gtk_list_box_bind_model (self->people, inf_conversation_get_contacts (self->conversation),
                              make_person, self, NULL);
 }
 

@@ -410,6 +410,59 @@ inf_conversation_list_search_finish (GAsyncResult *result, GError **error)
 }
 
 static void
+on_name_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  g_autoptr (GError) error = NULL;
+  char *name = NULL;
+
+  if (!inf_dbus_chat1_call_get_display_name_finish (INF_DBUS_CHAT1 (source), &name, result, &error))
+    report_error (g_task_get_source_object (task), error);
+  g_task_return_pointer (task, name, g_free);
+}
+
+void
+inf_conversation_list_get_display_name_async (InfConversationList *self,
+                                              GAsyncReadyCallback callback, gpointer user_data)
+{
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
+  g_autoptr (GTask) task = g_task_new (self, NULL, callback, user_data);
+
+  if (chat)
+    inf_dbus_chat1_call_get_display_name (chat, self->cancellable, on_name_read,
+                                          g_steal_pointer (&task));
+  else
+    g_task_return_pointer (task, NULL, NULL);
+}
+
+/* Returns the user's display name (transfer full), or NULL after an error that "failed" reports. */
+char *
+inf_conversation_list_get_display_name_finish (GAsyncResult *result)
+{
+  return g_task_propagate_pointer (G_TASK (result), NULL);
+}
+
+static void
+on_name_set (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfConversationList) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_dbus_chat1_call_set_display_name_finish (INF_DBUS_CHAT1 (source), result, &error))
+    report_error (self, error);
+}
+
+void
+inf_conversation_list_set_display_name (InfConversationList *self, const char *name)
+{
+  InfDBusChat1 *chat = inf_service_get_chat (self->service);
+
+  if (chat)
+    inf_dbus_chat1_call_set_display_name (chat, name, self->cancellable, on_name_set,
+                                          g_object_ref (self));
+}
+
+static void
 on_event (InfDBusChat1 *chat, guint session, GVariant *event, gpointer user_data)
 {
   InfConversationList *self = user_data;
@@ -444,7 +497,7 @@ gather (const GPtrArray *rows)
       if (!known)
         {
           known = g_new0 (Known, 1);
-          known->server = row->server;
+          known->server = *row->server ? row->server : NULL;
           g_hash_table_insert (rooms, (gpointer)row->room, known);
         }
       known->n_people += *row->member != '\0';

@@ -26,3 +26,9 @@ void inf_conversation_list_search_async (InfConversationList *self, InfConversat
                                          const char *text, GCancellable *cancellable,
                                          GAsyncReadyCallback callback, gpointer user_data);
 GListModel *inf_conversation_list_search_finish (GAsyncResult *result, GError **error);
+
+void inf_conversation_list_get_display_name_async (InfConversationList *self,
+                                                   GAsyncReadyCallback callback,
+                                                   gpointer user_data);
+char *inf_conversation_list_get_display_name_finish (GAsyncResult *result);
+void inf_conversation_list_set_display_name (InfConversationList *self, const char *name);

@@ -11,6 +11,13 @@
 #define MAX_LINES 500
 #define TYPING_SHOWN_MS 4000
 
+/* The latest mute or unmute of a member. Older ones can arrive later, when histories merge. */
+typedef struct
+{
+  guint64 number;
+  gboolean is_muted;
+} Muting;
+
 /**
  * InfConversation:
  *
@@ -29,12 +36,13 @@ struct _InfConversation
   InfConversationState state;
   char *problem;
   char *server;
-  guint n_known;     /* member count from the room list, until we enter */
-  GListStore *lines; /* of InfChatLine; unconfirmed messages come last */
-  GListStore *people;
-  GHashTable *names; /* abbreviated peer id → member name */
-  GHashTable *muted; /* set of the abbreviated ids of muted members */
-  char *typing;      /* name of the member that is typing */
+  guint n_known;        /* member count from the room list, until we enter */
+  GListStore *lines;    /* of InfChatLine; unconfirmed messages come last */
+  GListStore *people;   /* of InfChatPerson: the other members that are in the room */
+  GListStore *contacts; /* of InfChatPerson: those, followed by the members that are away */
+  GHashTable *names;    /* abbreviated peer id → member name */
+  GHashTable *mutings;  /* abbreviated peer id → Muting */
+  char *typing;         /* name of the member that is typing */
   guint typing_id;
   guint n_unread;
   gboolean is_read; /* the user is viewing the room */
@@ -67,8 +75,9 @@ inf_conversation_finalize (GObject *object)
   g_clear_handle_id (&self->typing_id, g_source_remove);
   g_object_unref (self->lines);
   g_object_unref (self->people);
+  g_object_unref (self->contacts);
   g_hash_table_unref (self->names);
-  g_hash_table_unref (self->muted);
+  g_hash_table_unref (self->mutings);
   g_free (self->room);
   g_free (self->problem);
   g_free (self->server);
@@ -95,8 +104,9 @@ inf_conversation_init (InfConversation *self)
 {
   self->lines = g_list_store_new (INF_TYPE_CHAT_LINE);
   self->people = g_list_store_new (INF_TYPE_CHAT_PERSON);
+  self->contacts = g_list_store_new (INF_TYPE_CHAT_PERSON);
   self->names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-  self->muted = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  self->mutings = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
 }
 
 InfConversation *
@@ -162,6 +172,36 @@ inf_conversation_get_people (InfConversation *self)
   return G_LIST_MODEL (self->people);
 }
 
+/* Returns the other members, including those that are away, as a model of InfChatPerson (transfer
+ * none). */
+GListModel *
+inf_conversation_get_contacts (InfConversation *self)
+{
+  return G_LIST_MODEL (self->contacts);
+}
+
+static gboolean
+find_person (GListStore *people, const char *id, guint *ret_index)
+{
+  for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (people)); i++)
+    {
+      g_autoptr (InfChatPerson) person = g_list_model_get_item (G_LIST_MODEL (people), i);
+      if (!g_str_equal (inf_chat_person_get_id (person), id))
+        continue;
+      *ret_index = i;
+      return TRUE;
+    }
+  return FALSE;
+}
+
+gboolean
+inf_conversation_is_away (InfConversation *self, const char *id)
+{
+  guint i;
+
+  return !find_person (self->people, id, &i);
+}
+
 /* Returns the number of members in the room, including this node. */
 guint
 inf_conversation_count_people (InfConversation *self)
@@ -196,11 +236,12 @@ gboolean
 inf_conversation_is_muted (InfConversation *self, const char *id)
 {
   g_autofree char *beginning = shorten (id);
+  const Muting *muting = g_hash_table_lookup (self->mutings, beginning);
 
-  return g_hash_table_contains (self->muted, beginning);
+  return muting && muting->is_muted;
 }
 
-/* Updates the server and member count from the room list. */
+/* Updates the server, which may be NULL, and the member count from the room list. */
 void
 inf_conversation_set_known (InfConversation *self, const char *server, guint n_people)
 {
@@ -239,6 +280,7 @@ inf_conversation_begin (InfConversation *self)
 {
   g_list_store_remove_all (self->lines);
   g_list_store_remove_all (self->people);
+  g_list_store_remove_all (self->contacts);
   set_state (self, INF_CONVERSATION_ENTERING, NULL);
 }
 
@@ -247,6 +289,7 @@ void
 inf_conversation_end (InfConversation *self, const char *reason)
 {
   g_list_store_remove_all (self->people);
+  g_list_store_remove_all (self->contacts);
   set_state (self, reason ? INF_CONVERSATION_ENDED : INF_CONVERSATION_AWAY, reason);
 }
 
@@ -275,13 +318,19 @@ find_waiting (InfConversation *self)
   return i;
 }
 
-/* Inserts @line (transfer full) before the sent messages that the room has not confirmed yet. */
+/* Inserts @line (transfer full) before the sent messages that the room has not confirmed yet. If
+ * @is_late, it goes before all later lines. */
 static void
-add_line (InfConversation *self, InfChatLine *line)
+add_line (InfConversation *self, InfChatLine *line, gboolean is_late)
 {
   guint n_lines = g_list_model_get_n_items (G_LIST_MODEL (self->lines));
+  gint64 time_unix_us = inf_chat_line_get_info (line)->time_unix_us;
+  guint i = find_waiting (self);
 
-  g_list_store_insert (self->lines, find_waiting (self), line);
+  while (is_late && i > 0
+         && inf_chat_line_get_info (peek_line (self, i - 1))->time_unix_us > time_unix_us)
+    i--;
+  g_list_store_insert (self->lines, i, line);
   g_object_unref (line);
   if (n_lines >= MAX_LINES)
     g_list_store_remove (self->lines, 0);
@@ -291,9 +340,9 @@ add_line (InfConversation *self, InfChatLine *line)
 void
 inf_conversation_add_pending (InfConversation *self, const char *text)
 {
-  const InfChatEventView pending = { INF_CHAT_EVENT_MESSAGE, .id = "",
-                                     .is_own = TRUE,         .name = "",
-                                     .text = text,           .target = "" };
+  const InfChatEventView pending
+      = { INF_CHAT_EVENT_MESSAGE, .id = "",     .is_own = TRUE, .name = "",
+          .display_name = "",     .text = text, .target = "" };
   g_autoptr (InfChatLine) line = inf_chat_line_new (&pending);
 
   inf_chat_line_set_mark (line, INF_CHAT_WAITING);
@@ -320,7 +369,7 @@ stop_waiting_for (InfConversation *self, const char *text)
 static void
 add_status (InfConversation *self, const char *text)
 {
-  add_line (self, inf_chat_line_new_status (text));
+  add_line (self, inf_chat_line_new_status (text), FALSE);
 }
 
 /* Reports that the message @text was refused, and emits "refused" so that the view can restore
@@ -338,16 +387,38 @@ inf_conversation_fail (InfConversation *self, const char *text, const char *reas
 }
 
 static void
+handle_presence (InfConversation *self, const char *id, const char *name, gboolean is_here)
+{
+  g_autoptr (InfChatPerson) person = inf_chat_person_new (id, name);
+  guint i;
+
+  if (find_person (self->people, id, &i))
+    g_list_store_remove (self->people, i);
+  if (find_person (self->contacts, id, &i))
+    g_list_store_remove (self->contacts, i);
+  guint n_here = g_list_model_get_n_items (G_LIST_MODEL (self->people));
+  if (is_here)
+    g_list_store_append (self->people, person);
+  g_list_store_insert (self->contacts, n_here, person);
+  emit_changed (self);
+}
+
+static void
 handle_message (InfConversation *self, const InfChatEventView *event)
 {
   g_autoptr (InfChatLine) line = inf_chat_line_new (event);
   const InfChatLineInfo *info = inf_chat_line_get_info (line);
+  guint i;
 
-  if (info->is_own)
+  inf_chat_line_set_mark (line, INF_CHAT_ACCEPTED);
+  if (info->is_own && !event->is_history)
     stop_waiting_for (self, info->text);
+  if (!info->is_own && !find_person (self->contacts, event->id, &i))
+    handle_presence (self, event->id, info->author, FALSE);
   if (g_strcmp0 (self->typing, info->author) == 0)
     g_clear_pointer (&self->typing, g_free);
-  add_line (self, g_object_ref (line));
+  add_line (self, g_object_ref (line),
+            event->is_history && self->state != INF_CONVERSATION_ENTERING);
   if (!info->is_own && !event->is_history && !self->is_read)
     {
       self->n_unread++;
@@ -356,7 +427,6 @@ handle_message (InfConversation *self, const InfChatEventView *event)
   emit_changed (self);
 }
 
-/* Marks this node's messages as delivered, up to the sequence number @number. */
 static void
 mark_delivered (InfConversation *self, guint64 number)
 {
@@ -364,42 +434,9 @@ mark_delivered (InfConversation *self, guint64 number)
     {
       InfChatLine *line = peek_line (self, i - 1);
       const InfChatLineInfo *info = inf_chat_line_get_info (line);
-      if (!info->is_own || !info->number || info->number > number)
-        continue;
-      if (info->mark == INF_CHAT_DELIVERED)
-        return;
-      inf_chat_line_set_mark (line, INF_CHAT_DELIVERED);
+      if (info->is_own && info->number == number)
+        inf_chat_line_set_mark (line, INF_CHAT_DELIVERED);
     }
-}
-
-static gboolean
-find_person (InfConversation *self, const char *id, guint *ret_index)
-{
-  for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self->people)); i++)
-    {
-      g_autoptr (InfChatPerson) person = g_list_model_get_item (G_LIST_MODEL (self->people), i);
-      if (!g_str_equal (inf_chat_person_get_id (person), id))
-        continue;
-      *ret_index = i;
-      return TRUE;
-    }
-  return FALSE;
-}
-
-static void
-handle_presence (InfConversation *self, const char *id, const char *name, gboolean is_here)
-{
-  guint i;
-  gboolean was_here = find_person (self, id, &i);
-
-  if (is_here && !was_here)
-    {
-      g_autoptr (InfChatPerson) person = inf_chat_person_new (id, name);
-      g_list_store_append (self->people, person);
-    }
-  else if (!is_here && was_here)
-    g_list_store_remove (self->people, i);
-  emit_changed (self);
 }
 
 static gboolean
@@ -431,11 +468,13 @@ handle_moderation (InfConversation *self, const InfChatEventView *event)
   g_autofree char *shown = inf_chat_format_clean (known ? known : event->target);
   g_autofree char *status = inf_chat_format_moderation (inf_chat_event_names[event->kind],
                                                         event->name, shown, event->text);
+  const Muting *former = g_hash_table_lookup (self->mutings, event->target);
+  const Muting muting = { event->number, event->kind == INF_CHAT_EVENT_MUTED };
 
-  if (event->kind == INF_CHAT_EVENT_MUTED)
-    g_hash_table_add (self->muted, g_strdup (event->target));
-  else if (event->kind == INF_CHAT_EVENT_UNMUTED)
-    g_hash_table_remove (self->muted, event->target);
+  if ((muting.is_muted || event->kind == INF_CHAT_EVENT_UNMUTED)
+      && (!former || former->number <= muting.number))
+    g_hash_table_replace (self->mutings, g_strdup (event->target),
+                          g_memdup2 (&muting, sizeof muting));
   if (*status)
     add_status (self, status);
   emit_changed (self);
@@ -449,8 +488,9 @@ inf_conversation_handle_event (InfConversation *self, GVariant *value)
 
   if (!event)
     return;
+  g_autofree char *label = inf_chat_label_new (event->display_name, event->name);
   if (*event->id && *event->name)
-    g_hash_table_replace (self->names, shorten (event->id), g_strdup (event->name));
+    g_hash_table_replace (self->names, shorten (event->id), g_strdup (label));
 
   if (event->kind == INF_CHAT_EVENT_MESSAGE || event->kind == INF_CHAT_EVENT_DIRECT_MESSAGE)
     handle_message (self, event);
@@ -463,12 +503,12 @@ inf_conversation_handle_event (InfConversation *self, GVariant *value)
   else if (event->kind == INF_CHAT_EVENT_PRESENT || event->kind == INF_CHAT_EVENT_LEFT)
     {
       if (!event->is_own)
-        handle_presence (self, event->id, event->name, event->kind == INF_CHAT_EVENT_PRESENT);
+        handle_presence (self, event->id, label, event->kind == INF_CHAT_EVENT_PRESENT);
     }
   else if (event->kind == INF_CHAT_EVENT_TYPING)
     {
       if (!event->is_own)
-        show_typing (self, event->name);
+        show_typing (self, label);
     }
   else if (event->kind == INF_CHAT_EVENT_DELIVERED)
     mark_delivered (self, event->number);

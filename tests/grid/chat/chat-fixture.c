@@ -57,7 +57,7 @@ chat_message (ChatGrid *grid, guint author, InfChatVerb verb, int subject, guint
   g_autoptr (GError) error = NULL;
   InfChatMessage *message = inf_chat_message_new (
       chat_keypair (grid, author), grid->descriptor->id, verb,
-      subject >= 0 ? chat_id (grid, (guint)subject) : NULL, number, text, &error);
+      subject >= 0 ? chat_id (grid, (guint)subject) : NULL, number, NULL, text, &error);
 
   g_assert_no_error (error);
   return message;

@@ -61,8 +61,9 @@ test_non_member_is_rejected (void)
   g_autoptr (ChatGrid) grid = chat_grid_new ();
   g_autoptr (ChatGrid) other = chat_grid_new ();
   g_autoptr (GError) error = NULL;
-  InfChatMessage *message = inf_chat_message_new (chat_keypair (other, 1), grid->descriptor->id,
-                                                  INF_CHAT_MESSAGE, NULL, 1, "let me in", &error);
+  InfChatMessage *message
+      = inf_chat_message_new (chat_keypair (other, 1), grid->descriptor->id, INF_CHAT_MESSAGE, NULL,
+                              1, NULL, "let me in", &error);
   g_autoptr (InfChatEntry) entry = inf_chat_entry_new (
       1, CHAT_NOW_UNIX_US, message, inf_membership_get_certificate (other->members[1]));
 
@@ -102,7 +103,7 @@ test_text_size_is_limited (void)
   g_autoptr (GError) error = NULL;
 
   g_assert_null (inf_chat_message_new (chat_keypair (grid, 1), grid->descriptor->id,
-                                       INF_CHAT_MESSAGE, NULL, 1, text, &error));
+                                       INF_CHAT_MESSAGE, NULL, 1, NULL, text, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   text[INF_CHAT_MAX_TEXT_BYTES] = '\0';
   g_autoptr (InfChatEntry) entry = chat_entry (grid, 1, 1, text);
@@ -162,7 +163,7 @@ test_room_list_is_limited (void)
   g_autoptr (ChatGrid) grid = chat_grid_new ();
   g_autoptr (InfChatRoomList) list = inf_record_new (type);
 
-  for (guint i = 0; i < INF_CHAT_MAX_ROOMS; i++)
+  for (guint i = 0; i < INF_CHAT_MAX_LISTINGS; i++)
     g_ptr_array_add (list->listings, inf_chat_listing_new (grid->descriptor));
   g_assert_true (inf_record_validate (type, list, NULL));
   g_ptr_array_add (list->listings, inf_chat_listing_new (grid->descriptor));

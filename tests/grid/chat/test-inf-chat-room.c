@@ -430,24 +430,6 @@ test_burst_is_queued (void)
 }
 
 static void
-test_receipt_waits_for_all_guests (void)
-{
-  g_autoptr (Room) room = room_new ();
-
-  for (guint guest = 1; guest <= 3; guest++)
-    enter (room, guest, guest);
-  send_text (room, 1, 1, 1, "hello");
-  receive (room, 2, &(InfChatFrame){ INF_CHAT_DELIVERED, .number = 1 });
-  g_assert_null (next_frame (room, 1, INF_CHAT_DELIVERED));
-  receive (room, 3, &(InfChatFrame){ INF_CHAT_DELIVERED, .number = 99 });
-  g_autoptr (InfChatFrame) receipt = next_frame (room, 1, INF_CHAT_DELIVERED);
-  g_assert_nonnull (receipt);
-  g_assert_cmpuint (receipt->number, ==, 1);
-  /* Guests that have sent nothing get no receipt. */
-  g_assert_null (next_frame (room, 2, INF_CHAT_DELIVERED));
-}
-
-static void
 test_challenge_times_out (void)
 {
   g_autoptr (Room) room = room_new ();
@@ -533,32 +515,53 @@ test_typing_is_forwarded (void)
   g_assert_null (next_frame (room, 2, INF_CHAT_TYPING));
 }
 
-static gboolean
-import_moderation (Room *room, guint author, InfChatVerb verb, guint64 number)
+static void
+merge_moderation (Room *room, InfChatVerb verb, guint64 number)
 {
   g_autoptr (InfChatEntry) entry = inf_chat_entry_new (
-      1, CHAT_NOW_UNIX_US,
-      chat_message (room->grid, author, verb, verb == INF_CHAT_MESSAGE ? -1 : 2, number, "so"),
-      inf_membership_get_certificate (room->grid->members[author]));
+      1, CHAT_NOW_UNIX_US, chat_message (room->grid, 0, verb, 2, number, "so"),
+      inf_membership_get_certificate (room->grid->members[0]));
 
-  return inf_chat_room_import_moderation (room->room, entry, room->now_unix_us);
+  inf_chat_room_merge (room->room, entry);
+  run_actions (room);
 }
 
 static void
-test_only_newer_moderation_is_imported (void)
+test_only_newer_moderation_is_merged (void)
 {
   g_autoptr (Room) room = room_new ();
+  const InfChatModeration *moderation = inf_chat_room_get_moderation (room->room);
 
-  g_assert_false (import_moderation (room, 1, INF_CHAT_MUTED, 5));
-  g_assert_false (import_moderation (room, 0, INF_CHAT_MESSAGE, 5));
-  g_assert_true (import_moderation (room, 0, INF_CHAT_MUTED, 5));
-  g_assert_false (import_moderation (room, 0, INF_CHAT_MUTED, 5));
-  g_assert_false (import_moderation (room, 0, INF_CHAT_UNMUTED, 4));
-  g_assert_false (inf_chat_moderation_is_in_good_standing (
-      inf_chat_room_get_moderation (room->room), chat_id (room->grid, 2)));
-  g_assert_true (import_moderation (room, 0, INF_CHAT_UNMUTED, 6));
-  g_assert_true (inf_chat_moderation_is_in_good_standing (inf_chat_room_get_moderation (room->room),
-                                                          chat_id (room->grid, 2)));
+  enter (room, 1, 2);
+  merge_moderation (room, INF_CHAT_MUTED, 5);
+  merge_moderation (room, INF_CHAT_UNMUTED, 4);
+  g_assert_true (inf_chat_moderation_is_muted (moderation, chat_id (room->grid, 2)));
+  merge_moderation (room, INF_CHAT_UNMUTED, 6);
+  g_assert_false (inf_chat_moderation_is_muted (moderation, chat_id (room->grid, 2)));
+  merge_moderation (room, INF_CHAT_REMOVED, 7);
+  assert_disconnected (room, 1, INF_ERROR_DENIED);
+}
+
+static void
+test_merged_history_is_ordered_by_time (void)
+{
+  g_autoptr (Room) room = room_new ();
+  g_autoptr (InfChatEntry) earlier = chat_entry (room->grid, 2, 1, "earlier");
+
+  room->now_unix_us += G_USEC_PER_SEC;
+  enter (room, 1, 1);
+  send_text (room, 1, 1, 1, "later");
+  inf_chat_room_merge (room->room, earlier);
+  inf_chat_room_merge (room->room, earlier);
+  connect_guest (room, 2, 2);
+  respond (room, 2, 2, 2, 2);
+  assert_received (room, 2, "earlier");
+  assert_received (room, 2, "later");
+
+  /* An author that resends a merged message gets its acknowledgment. */
+  send_message (room, 2, inf_record_ref (earlier->message));
+  assert_received (room, 2, "earlier");
+  g_assert_cmpuint (room->stored->len, ==, 1);
 }
 
 int
@@ -579,7 +582,6 @@ main (int argc, char **argv)
   g_test_add_func ("/chat-room/moderator", test_moderator_mutes_and_removes);
   g_test_add_func ("/chat-room/not-moderator", test_only_moderator_can_remove);
   g_test_add_func ("/chat-room/flood", test_flooding_guest_is_banned);
-  g_test_add_func ("/chat-room/receipts", test_receipt_waits_for_all_guests);
   g_test_add_func ("/chat-room/challenge-timeout", test_challenge_times_out);
   g_test_add_func ("/chat-room/invalid-frame", test_invalid_frame_disconnects);
   g_test_add_func ("/chat-room/old-moderation", test_old_moderation_reaches_newcomers);
@@ -587,6 +589,7 @@ main (int argc, char **argv)
   g_test_add_func ("/chat-room/silent-connections", test_silent_connections_do_not_fill_the_room);
   g_test_add_func ("/chat-room/typing", test_typing_is_forwarded);
   g_test_add_func ("/chat/room/pasted", test_burst_is_queued);
-  g_test_add_func ("/chat/room/import-moderation", test_only_newer_moderation_is_imported);
+  g_test_add_func ("/chat/room/merge-moderation", test_only_newer_moderation_is_merged);
+  g_test_add_func ("/chat/room/merge-order", test_merged_history_is_ordered_by_time);
   return g_test_run ();
 }

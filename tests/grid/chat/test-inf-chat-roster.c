@@ -11,7 +11,7 @@ test_takeover_order_is_unique (void)
 
   /* The first member is the server. The last two entered at the same time. */
   for (guint i = 0; i < CHAT_N_MEMBERS; i++)
-    inf_chat_roster_put (roster, chat_id (grid, i), "somebody", MIN (i, CHAT_N_MEMBERS - 2));
+    inf_chat_roster_put (roster, chat_id (grid, i), "somebody", NULL, MIN (i, CHAT_N_MEMBERS - 2));
   g_assert_cmpuint (inf_chat_roster_count_before (roster, chat_id (grid, 1), chat_id (grid, 0)), ==,
                     0);
   for (guint i = 1; i < CHAT_N_MEMBERS; i++)
@@ -33,10 +33,10 @@ test_ambiguous_name_is_refused (void)
   g_autoptr (GError) error = NULL;
   InfPeerId id;
 
-  inf_chat_roster_put (roster, chat_id (grid, 1), "elm", 1);
+  inf_chat_roster_put (roster, chat_id (grid, 1), "elm", NULL, 1);
   g_assert_true (inf_chat_roster_find (roster, "elm", &id, NULL));
   g_assert_true (inf_peer_id_equal (&id, chat_id (grid, 1)));
-  inf_chat_roster_put (roster, chat_id (grid, 2), "elm", 2);
+  inf_chat_roster_put (roster, chat_id (grid, 2), "elm", NULL, 2);
   g_assert_false (inf_chat_roster_find (roster, "elm", &id, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   g_assert_true (inf_chat_roster_find (roster, short_id, &id, NULL));

@@ -82,6 +82,31 @@ test_pending_message (void)
   g_assert_cmpint (get_line (room, 2)->mark, ==, INF_CHAT_DELIVERED);
 }
 
+/* A direct message to a node that is offline stays behind later messages. */
+static void
+test_delivery_is_per_message (void)
+{
+  g_autoptr (InfConversation) room = enter ();
+
+  take (room, "{'event': <'direct-message'>, 'own': <true>, 'text': <'a'>, 'number': <@t 2>}");
+  take (room, "{'event': <'message'>, 'own': <true>, 'text': <'b'>, 'number': <@t 3>}");
+  take (room, "{'event': <'delivered'>, 'number': <@t 3>}");
+  g_assert_cmpint (get_line (room, 1)->mark, ==, INF_CHAT_ACCEPTED);
+  g_assert_cmpint (get_line (room, 2)->mark, ==, INF_CHAT_DELIVERED);
+}
+
+static void
+test_merged_message_is_sorted_in (void)
+{
+  g_autoptr (InfConversation) room = enter ();
+
+  take (room, "{'event': <'message'>, 'id': <'yewidyewid'>, 'name': <'yew'>, 'text': <'old'>,"
+              " 'display-name': <'Ada'>, 'time-unix': <@x 1000>, 'history': <true>}");
+  g_assert_cmpstr (get_line (room, 0)->author, ==, "Ada (yew)");
+  g_assert_true (inf_conversation_is_away (room, "yewidyewid"));
+  g_assert_cmpuint (g_list_model_get_n_items (inf_conversation_get_contacts (room)), ==, 2);
+}
+
 static void
 append_text (InfConversation *room, const char *text, gpointer user_data)
 {
@@ -150,5 +175,7 @@ main (int argc, char **argv)
   g_test_add_func ("/conversation/long-conversation-is-truncated",
                    test_long_conversation_is_truncated);
   g_test_add_func ("/conversation/end-has-reason", test_end_has_reason);
+  g_test_add_func ("/conversation/delivery-is-per-message", test_delivery_is_per_message);
+  g_test_add_func ("/conversation/merged-message", test_merged_message_is_sorted_in);
   return g_test_run ();
 }

@@ -1,0 +1,304 @@
+#include "tests/system/fixture/grid-chatter.h"
+
+#include <string.h>
+
+/* Chat between nodes that are switched off and on again. */
+
+typedef struct
+{
+  Grid *grid;
+  const char *host;
+  const char *expected;
+} Expectation;
+
+static void
+stop (Grid *grid, const char *host)
+{
+  grid_must (grid, host, "daemon", "stop", NULL);
+}
+
+static void
+start (Grid *grid, const char *host)
+{
+  grid_must (grid, host, "daemon", "start", NULL);
+}
+
+/* Enters the lobby, sends @text and leaves. */
+static void
+post (Grid *grid, const char *host, const char *text)
+{
+  g_autoptr (GridChatter) chatter = grid_chatter_enter (grid, host);
+
+  grid_chatter_send (chatter, text);
+  grid_chatter_await (chatter, "message", "text", text);
+}
+
+static gboolean
+has_history (gpointer data)
+{
+  const Expectation *expectation = data;
+  g_autoptr (JsonNode) found
+      = grid_json (expectation->grid, expectation->host, "chat", "--search", "", NULL);
+  JsonArray *events = json_node_get_array (found);
+  g_autoptr (GString) texts = g_string_new (NULL);
+
+  for (guint i = 0; i < json_array_get_length (events); i++)
+    g_string_append_printf (texts, "%s%s", i ? " " : "",
+                            grid_text (json_array_get_element (events, i), "text"));
+  return g_str_equal (texts->str, expectation->expected);
+}
+
+/* Waits until @host stores exactly the messages in @expected, which are separated by spaces. */
+static void
+await_history (Grid *grid, const char *host, const char *expected)
+{
+  g_autofree char *description = g_strdup_printf ("%s has the history '%s'", host, expected);
+
+  grid_poll (has_history, &(Expectation){ grid, host, expected }, GRID_TIMEOUT_MS, description);
+}
+
+static gboolean
+has_server (gpointer data)
+{
+  const Expectation *expectation = data;
+  g_autoptr (JsonNode) list
+      = grid_json (expectation->grid, expectation->host, "chat", "--list", NULL);
+  JsonArray *rows = json_node_get_array (list);
+
+  for (guint i = 0; i < json_array_get_length (rows); i++)
+    if (!g_str_equal (grid_text (json_array_get_element (rows, i), "server"),
+                      expectation->expected))
+      return FALSE;
+  return json_array_get_length (rows) > 0;
+}
+
+static void
+await_server (Grid *grid, const char *host, const char *server)
+{
+  g_autofree char *description = g_strdup_printf ("only '%s' serves the room", server);
+
+  grid_poll (has_server, &(Expectation){ grid, host, server }, GRID_TIMEOUT_MS, description);
+}
+
+/* Each node writes while it is the only one online, and oak never meets ash again. */
+static void
+test_histories_merge (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  post (grid, "elm", "one");
+  post (grid, "ash", "two");
+  stop (grid, "ash");
+  stop (grid, "oak");
+  grid_must (grid, "elm", "chat", "serve", NULL);
+  post (grid, "elm", "three");
+  stop (grid, "elm");
+  start (grid, "ash");
+  grid_must (grid, "ash", "chat", "serve", NULL);
+  post (grid, "ash", "four");
+
+  start (grid, "elm");
+  await_history (grid, "elm", "one two three four");
+  await_history (grid, "ash", "one two three four");
+  stop (grid, "ash");
+  stop (grid, "elm");
+  start (grid, "oak");
+  await_server (grid, "oak", "oak");
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  grid_chatter_send (oak, "five");
+  grid_chatter_await (oak, "message", "text", "five");
+  start (grid, "elm");
+  grid_chatter_await (oak, "message", "text", "four");
+  await_history (grid, "oak", "one two three four five");
+  await_history (grid, "elm", "one two three four five");
+
+  /* A new session shows the merged history in order. */
+  await_server (grid, "elm", "oak");
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  g_assert_cmpuint (grid_chatter_find (elm, "message", "text", "three"), ==, 3);
+  g_assert_cmpuint (grid_chatter_find (elm, "message", "text", "five"), ==, 5);
+}
+
+/* The history needs several batches, and reaches a node that has no session. */
+static void
+test_large_history_merges (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+  g_autofree char *large = g_strnfill (65536, 'x');
+  g_autofree char *expected = g_strjoin (" ", large, large, large, large, "last", NULL);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  grid_chatter_free (grid_chatter_enter (grid, "elm"));
+  stop (grid, "elm");
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  for (guint i = 0; i < 4; i++)
+    grid_chatter_send (oak, large);
+  grid_chatter_send (oak, "last");
+  grid_chatter_await (oak, "message", "text", "last");
+  start (grid, "elm");
+  grid_poll (has_history, &(Expectation){ grid, "elm", expected }, GRID_TIMEOUT_MS, "elm has all");
+}
+
+static void
+test_creator_takes_room_back (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  stop (grid, "oak");
+  grid_chatter_await (elm, "entered", "server", "elm");
+  grid_chatter_send (elm, "meanwhile");
+  grid_chatter_await (elm, "message", "text", "meanwhile");
+  start (grid, "oak");
+  await_server (grid, "ash", "oak");
+  grid_chatter_send (elm, "back");
+  await_history (grid, "oak", "meanwhile back");
+
+  stop (grid, "elm");
+  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
+  grid_chatter_await (ash, "message", "text", "meanwhile");
+}
+
+static gboolean
+has_no_rooms (gpointer grid)
+{
+  g_autoptr (JsonNode) list = grid_json (grid, "ash", "chat", "--list", NULL);
+
+  return json_array_get_length (json_node_get_array (list)) == 0;
+}
+
+/* Nobody is in the room when its server goes offline, and ash has never been in it. */
+static void
+test_room_outlives_its_server (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  post (grid, "elm", "one");
+  stop (grid, "oak");
+  await_server (grid, "ash", "");
+  post (grid, "ash", "two");
+  await_history (grid, "ash", "one two");
+  await_history (grid, "elm", "one two");
+
+  /* A closed room stays closed when a former server returns. */
+  stop (grid, "ash");
+  start (grid, "oak");
+  await_history (grid, "oak", "one two");
+  grid_must (grid, "oak", "chat", "close", NULL);
+  start (grid, "ash");
+  grid_await_peers (grid);
+  grid_poll (has_no_rooms, grid, GRID_TIMEOUT_MS, "the room is closed everywhere");
+  grid_refused (grid, 1, "no room", "elm", "chat", NULL);
+}
+
+static void
+test_delivered_needs_another_node (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  grid_chatter_free (grid_chatter_enter (grid, "elm"));
+  stop (grid, "elm");
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  g_autoptr (GridChatter) same_node = grid_chatter_enter (grid, "oak");
+  grid_chatter_send (oak, "one");
+  grid_chatter_await (same_node, "message", "text", "one");
+  grid_chatter_send (same_node, "two");
+  grid_chatter_await (oak, "message", "text", "two");
+  g_autoptr (GridChatter) later = grid_chatter_enter (grid, "oak");
+  g_assert_cmpuint (grid_chatter_count (oak, "delivered", NULL, NULL), ==, 0);
+  g_assert_cmpuint (grid_chatter_count (later, "delivered", NULL, NULL), ==, 0);
+
+  start (grid, "elm");
+  grid_chatter_await (oak, "delivered", NULL, NULL);
+  grid_chatter_await (later, "delivered", NULL, NULL);
+  stop (grid, "oak");
+  g_assert_true (has_history (&(Expectation){ grid, "elm", "one two" }));
+}
+
+static void
+test_direct_message_is_delivered_later (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  stop (grid, "ash");
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  grid_chatter_send (elm, "/msg ash first secret");
+  grid_chatter_send (elm, "/msg ash second secret");
+  grid_chatter_await (elm, "direct-message", "text", "second secret");
+  g_assert_cmpuint (grid_chatter_count (elm, "delivered", NULL, NULL), ==, 0);
+  grid_signal_node (grid, "elm", SIGKILL);
+  grid_await_node_gone (grid, "elm");
+
+  /* The messages reach ash's node while nobody reads there, and survive its crash. */
+  start (grid, "ash");
+  start (grid, "elm");
+  grid_await_peers (grid);
+  g_autoptr (GridChatter) sender = grid_chatter_enter (grid, "elm");
+  grid_chatter_await (sender, "delivered", NULL, NULL);
+  grid_signal_node (grid, "ash", SIGKILL);
+  grid_await_node_gone (grid, "ash");
+  grid_chatter_send (sender, "/msg ash third secret");
+  start (grid, "ash");
+  grid_await_peers (grid);
+  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
+  grid_chatter_await (ash, "direct-message", "text", "third secret");
+  g_assert_cmpuint (grid_chatter_count (ash, "direct-message", "name", "elm"), ==, 3);
+  g_assert_cmpuint (grid_chatter_await (ash, "direct-message", "text", "first secret"), <,
+                    grid_chatter_await (ash, "direct-message", "text", "second secret"));
+
+  const char *search = "grep -rqs -D skip 'first secret' /home/owner/infinity";
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "ash", search, NULL), ==, 0);
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", search, NULL), !=, 0);
+}
+
+static void
+test_display_name (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  grid_refused (grid, 1, "another node", "elm", "chat", "name", "OAK", NULL);
+  grid_refused (grid, 1, "invalid display name", "elm", "chat", "name", "Ada (oak)", NULL);
+  grid_must (grid, "elm", "chat", "name", " Ada  Lovelace", NULL);
+  stop (grid, "elm");
+  start (grid, "elm");
+  grid_await_peers (grid);
+  g_autoptr (GridResult) name = grid_call (grid, "elm", "chat", "name", NULL);
+  g_assert_cmpstr (name->out, ==, "Ada Lovelace\n");
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  grid_chatter_await (oak, "present", "display-name", "Ada Lovelace");
+  grid_chatter_send (elm, "hello");
+  grid_chatter_send (elm, "/name Grace Hopper");
+  grid_chatter_send (elm, "/msg oak psst");
+  grid_chatter_await (oak, "present", "display-name", "Grace Hopper");
+  grid_chatter_await (oak, "direct-message", "display-name", "Grace Hopper");
+  g_autoptr (GridResult) found = grid_call (grid, "oak", "chat", "--search", "hello", NULL);
+  g_assert_nonnull (strstr (found->out, " Ada Lovelace (elm): hello\n"));
+}
+
+static void
+add_tests (void)
+{
+  g_test_add_func ("/grid/chat-offline/histories-merge", test_histories_merge);
+  g_test_add_func ("/grid/chat-offline/large-history-merges", test_large_history_merges);
+  g_test_add_func ("/grid/chat-offline/creator-takes-room-back", test_creator_takes_room_back);
+  g_test_add_func ("/grid/chat-offline/room-outlives-its-server", test_room_outlives_its_server);
+  g_test_add_func ("/grid/chat-offline/delivered-needs-another-node",
+                   test_delivered_needs_another_node);
+  g_test_add_func ("/grid/chat-offline/direct-message-is-delivered-later",
+                   test_direct_message_is_delivered_later);
+  g_test_add_func ("/grid/chat-offline/display-name", test_display_name);
+}
+
+int
+main (int argc, char **argv)
+{
+  return grid_fixture_main (argc, argv, add_tests);
+}
