@@ -94,7 +94,7 @@ start_server (InfKeypair *keypair)
 static void start_call (InfLinks *links);
 
 static void
-on_reply (GObject *links, GAsyncResult *result, gpointer loop)
+on_reply (GObject *links, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GError) error = NULL;
 
@@ -133,7 +133,7 @@ print_usage_per_call (gint64 elapsed_us)
 int
 main (int argc, char **argv)
 {
-  if (argc != 4)
+  if (argc != 4 || atoi (argv[2]) < 1 || atoi (argv[3]) < 1)
     {
       fprintf (stderr, "usage: rpc-probe peer|self N_CALLS N_IN_FLIGHT\n");
       return 2;

@@ -32,7 +32,7 @@ align_up (gsize offset, gsize alignment)
   return (offset + alignment - 1) & ~(alignment - 1);
 }
 
-/* A field type's signature must be a basic type or have a variable size. */
+/* @signature must not be a tuple of fixed size. Declare such a field as a nested record. */
 static Layout
 get_signature_layout (const char *signature)
 {
@@ -87,6 +87,7 @@ get_offset_width (gsize content_bytes, gsize n_offsets)
                                                         : 4;
 }
 
+/* @container: inf_field_record or inf_field_list */
 static gboolean
 has_tuples (const InfField *field, const InfFieldType *container)
 {
@@ -94,7 +95,7 @@ has_tuples (const InfField *field, const InfFieldType *container)
 }
 
 static gboolean
-is_integer (const InfField *field)
+is_little_endian_integer (const InfField *field)
 {
   const InfFieldType *type = field->type;
 
@@ -131,12 +132,8 @@ static void
 write_variant (GVariant *value, GString *out)
 {
   g_autoptr (GVariant) little = inf_wire_to_little_endian (value);
-  gsize start = out->len;
 
-  g_string_set_size (out, start + g_variant_get_size (little));
-  /* g_variant_store() needs aligned memory. */
-  if (out->len > start)
-    memcpy (out->str + start, g_variant_get_data (little), out->len - start);
+  g_string_append_len (out, g_variant_get_data (little), g_variant_get_size (little));
 }
 
 static void write_tuple (const InfRecordType *type, gconstpointer record, Layout layout,
@@ -182,7 +179,7 @@ write_field (const InfField *field, gconstpointer record, Layout layout, GString
 
   if (text)
     g_string_append_len (out, text, strlen (text) + 1);
-  else if (is_integer (field) || field->type == &inf_field_fixed_bytes)
+  else if (is_little_endian_integer (field) || field->type == &inf_field_fixed_bytes)
     g_string_append_len (out, member, field->size);
   else if (field->type == &inf_field_boolean)
     g_string_append_c (out, *(const gboolean *)member != FALSE);
@@ -364,7 +361,7 @@ read_field (const InfField *field, gpointer record, Layout layout, Span span)
 
   if (field->presence)
     return read_variant (field, record, span);
-  if (is_integer (field))
+  if (is_little_endian_integer (field))
     return read_integer (field, member, span);
   if (field->type == &inf_field_boolean)
     return (*(gboolean *)member = span.data[0]) <= 1;

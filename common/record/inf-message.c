@@ -110,8 +110,7 @@ inf_message_decode (const InfRecordType *type, GBytes *bytes, GError **error)
 
       if (record)
         return record;
-      /* The general path handles messages from other releases, and finds the reason for an error.
-       */
+      /* GVariant decodes messages from other releases, and finds the reason for an error. */
       if (nul && is_acceptable_signature (own, signature, size_bytes))
         body = inf_wire_read_variant (G_VARIANT_TYPE (signature), nul + 1, end - (nul + 1));
     }
