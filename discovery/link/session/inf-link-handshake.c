@@ -78,6 +78,8 @@ set_session_options (InfLinkSession *session)
   ssh_options_set (session->ssh, SSH_OPTIONS_SSH_DIR, "/nonexistent");
   ssh_options_set (session->ssh, SSH_OPTIONS_KNOWNHOSTS, "/dev/null");
   ssh_options_set (session->ssh, SSH_OPTIONS_GLOBAL_KNOWNHOSTS, "/dev/null");
+  /* The event loop limits its work by the number of bytes that it reads from the socket. */
+  ssh_options_set (session->ssh, SSH_OPTIONS_COMPRESSION, "none");
   if (session->rekey_bytes > 0)
     ssh_options_set (session->ssh, SSH_OPTIONS_REKEY_DATA, &session->rekey_bytes);
 }
@@ -308,7 +310,6 @@ run_client_handshake (InfLinkSession *session, GError **error)
   ssh_options_set (session->ssh, SSH_OPTIONS_CIPHERS_S_C, CIPHERS);
   ssh_options_set (session->ssh, SSH_OPTIONS_HMAC_C_S, MACS);
   ssh_options_set (session->ssh, SSH_OPTIONS_HMAC_S_C, MACS);
-  ssh_options_set (session->ssh, SSH_OPTIONS_COMPRESSION, "none");
   ssh_set_message_callback (session->ssh, on_message, session);
   session->socket_fd = -1; /* now owned by libssh */
   if (ssh_connect (session->ssh) != SSH_OK)

@@ -60,6 +60,7 @@ connect_ssh (Stranger *stranger)
   ssh_options_set (ssh, SSH_OPTIONS_USER, "anyone");
   ssh_options_set (ssh, SSH_OPTIONS_PORT, &port);
   ssh_options_set (ssh, SSH_OPTIONS_TIMEOUT, &timeout_s);
+  ssh_options_set (ssh, SSH_OPTIONS_COMPRESSION, "zlib@openssh.com,none");
   ssh_set_message_callback (ssh, accept_channel, stranger);
   g_assert_cmpint (ssh_connect (ssh), ==, SSH_OK);
   return ssh;
@@ -185,6 +186,30 @@ test_ssh_offers_nothing_else (void)
   run_against (server, &stranger);
   g_assert_true (stranger.is_authenticated);
   assert_still_serves (server);
+}
+
+static void
+send_compressible_packet (ssh_session ssh, ssh_channel channel)
+{
+  static struct ssh_counter_struct counter;
+  g_autofree char *text = g_strnfill (10000, 'a');
+
+  ssh_set_counters (ssh, &counter, NULL);
+  g_assert_cmpint (ssh_send_ignore (ssh, text), ==, SSH_OK);
+  g_assert_cmpint (ssh_blocking_flush (ssh, TIMEOUT_MS), ==, SSH_OK);
+  g_assert_cmpuint (counter.out_bytes, >, strlen (text));
+}
+
+/* With compression, a peer could put a thousand times more work into each read. */
+static void
+test_compression_is_refused (void)
+{
+  g_autoptr (Node) server = new_server ();
+  Stranger stranger = { .act = send_compressible_packet };
+
+  run_against (server, &stranger);
+  g_assert_true (stranger.is_authenticated);
+  g_assert_no_error (stranger.error);
 }
 
 static void
@@ -365,5 +390,6 @@ main (int argc, char **argv)
   g_test_add_func ("/links/hostile/passwords-are-rejected", test_passwords_are_rejected);
   g_test_add_func ("/links/hostile/survives-descriptor-exhaustion",
                    test_survives_descriptor_exhaustion);
+  g_test_add_func ("/links/hostile/compression-is-refused", test_compression_is_refused);
   return g_test_run ();
 }
