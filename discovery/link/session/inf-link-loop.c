@@ -33,6 +33,7 @@
 #define SOCKET_EVENTS (EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET)
 #define TICK_MS 2500
 #define MAX_SILENT_TICKS 3
+#define MAX_QUEUED_EVENTS 8192
 #define MAX_OUTPUT_BYTES (8 * 1024 * 1024)
 #define MAX_BACKLOG_INPUT_BYTES (64 * 1024 * 1024)
 #define WINDOW_BUDGET_BYTES (64 * 1024 * 1024)
@@ -68,16 +69,17 @@ on_opened (InfLinkStream *stream, const InfLinkOpen *open, gpointer user_data)
   InfLinkSession *session = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (open->kind == INF_LINK_STREAM_CALL)
+  /* The limit on open streams does not stop a peer that closes each stream at once. */
+  if (g_atomic_int_get (&session->n_queued_events) >= MAX_QUEUED_EVENTS)
+    inf_error_set (&error, INF_ERROR_TOO_LARGE, "too many requests are waiting to be handled");
+  else if (open->kind == INF_LINK_STREAM_CALL)
     inf_link_exchange_opened (session, stream, open);
   else if (session->mode == INF_LINK_SESSION_MEMBER)
     inf_link_port_opened (session, stream, open);
   else
-    {
-      error = g_error_new_literal (INF_ERROR, INF_ERROR_DENIED,
-                                   "only members of the grid can open channels");
-      inf_link_mux_refuse (session->mux, stream, error);
-    }
+    inf_error_set (&error, INF_ERROR_DENIED, "only members of the grid can open channels");
+  if (error)
+    inf_link_mux_refuse (session->mux, stream, error);
 }
 
 static void
@@ -378,7 +380,7 @@ check_keepalive (InfLinkSession *session)
 }
 
 static void
-check_hung_up (InfLinkSession *session, guint32 socket_events)
+record_hangup (InfLinkSession *session, guint32 socket_events)
 {
   if (socket_events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR))
     g_atomic_int_set (&session->is_hung_up, TRUE);
@@ -389,7 +391,7 @@ handle_event (InfLinkSession *session, const struct epoll_event *event)
 {
   if (event->data.ptr == &connection_tag)
     {
-      check_hung_up (session, event->events);
+      record_hangup (session, event->events);
       read_connection (session);
     }
   else if (event->data.ptr == &tick_tag)
@@ -439,7 +441,7 @@ inf_link_loop_step (InfLinkSession *session, guint32 socket_events)
 {
   gboolean is_done = FALSE;
 
-  check_hung_up (session, socket_events);
+  record_hangup (session, socket_events);
   if (g_mutex_trylock (&session->loop_lock))
     {
       if (session->is_in_main && !session->error && inf_link_session_run_commands_in_main (session))
@@ -500,7 +502,9 @@ run_round (InfLinkSession *session)
   if (session->is_readable && !session->error)
     read_connection (session);
   finish_round (session);
-  move_socket (session, session->mode == INF_LINK_SESSION_MEMBER && session->ports.length == 0);
+  /* A peer that sends faster than this node reads must not take up the main loop's time. */
+  move_socket (session, session->mode == INF_LINK_SESSION_MEMBER && session->ports.length == 0
+                            && !session->is_readable);
 }
 
 /* Adds @fd to the epoll set. The socket is edge-triggered, like the descriptors of channels (see

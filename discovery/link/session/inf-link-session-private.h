@@ -48,6 +48,7 @@ struct _InfLinkSession
   char *close_reason;
   int hold_timeout_ms; /* extended keepalive timeout; accessed atomically */
   gboolean is_hung_up; /* the peer has closed its end; accessed atomically */
+  int n_queued_events; /* posted, but not yet delivered; accessed atomically */
   int wake_fd;
   int guard_fd; /* a duplicate of the socket, for epoll and shutdown() */
 

@@ -203,7 +203,7 @@ inf_link_session_set_rekey_bytes (InfLinkSession *session, guint64 size_bytes)
   session->rekey_bytes = size_bytes;
 }
 
-/* Wakes the session thread, so that it runs the commands that the main context has queued. */
+/* Wakes the session thread, which then runs the queued commands and one round of its loop. */
 void
 inf_link_session_wake (InfLinkSession *session)
 {
@@ -251,8 +251,8 @@ inf_link_session_run (InfLinkSession *session, InfLinkCommandFunc func, gpointer
  * inf_link_session_run_anywhere:
  * @func: must not use the descriptors of channels
  *
- * Like inf_link_session_run(), but @func runs after this iteration of the main loop, and in the
- * main context if possible. Call this in the main context.
+ * Like inf_link_session_run(), but @func may also run in the main context, before the main loop
+ * polls again. Call this in the main context.
  */
 void
 inf_link_session_run_anywhere (InfLinkSession *session, InfLinkCommandFunc func, gpointer data)

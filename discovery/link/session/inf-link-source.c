@@ -91,6 +91,8 @@ dispatch (GSource *source, GSourceFunc callback, gpointer user_data)
   /* Later events wait for the next iteration, so that they cannot starve other sources. */
   for (guint n = count_events (self); n > 0 && (event = pop_event (self)); n--)
     {
+      if (event->session)
+        g_atomic_int_add (&event->session->n_queued_events, -1);
       event->func (event->session, event->data);
       inf_link_session_unref (event->session);
       g_free (event);
@@ -171,6 +173,8 @@ inf_link_source_post (InfLinkSource *source, InfLinkSession *session, InfLinkEve
   Event *event = g_new (Event, 1);
 
   *event = (Event){ { event }, session ? inf_link_session_ref (session) : NULL, func, data };
+  if (session)
+    g_atomic_int_inc (&session->n_queued_events);
   g_mutex_lock (&source->lock);
   gboolean was_empty = g_queue_is_empty (&source->events);
   g_queue_push_tail_link (&source->events, &event->link);

@@ -272,6 +272,28 @@ test_to_itself (void)
   g_assert_cmpuint (node->n_up, ==, 0);
 }
 
+/* The main loop, not the session thread, performs most of these key exchanges. */
+static void
+test_rekeying (void)
+{
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = node_new ();
+  g_autofree char *request = g_strnfill (10000, 'a');
+
+  inf_links_set_rekey_bytes (client->links, 64 * 1024);
+  inf_links_set_rekey_bytes (server->links, 96 * 1024);
+  inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
+  for (guint i = 0; i < 300; i++)
+    {
+      g_autoptr (GError) error = NULL;
+      g_autoptr (GBytes) reply = call (client, server, "echo", request, TIMEOUT_MS, &error);
+
+      g_assert_no_error (error);
+      assert_bytes (reply, request);
+    }
+  g_assert_cmpuint (client->n_up, ==, 1);
+}
+
 static glong
 count_sleeps_of_other_threads (void)
 {
@@ -319,16 +341,12 @@ test_reply_is_sent_before_stop (void)
   assert_bytes (reply, "member");
 }
 
-/* The server's main loop stalls for longer than the keepalive timeout. */
-static void
-test_survives_stalled_main_loop (void)
+/* Returns: a node that has a link to @client, and whose main context is @stalled */
+static Node *
+connect_stalled_server (Node *client, GMainContext *stalled)
 {
-  g_autoptr (GMainContext) stalled = g_main_context_new ();
-  g_autoptr (Node) client = node_new ();
-  g_autoptr (GError) error = NULL;
-
   g_main_context_push_thread_default (stalled);
-  g_autoptr (Node) server = node_new ();
+  Node *server = node_new ();
   g_main_context_pop_thread_default (stalled);
   inf_links_connect_async (client->links, server->endpoint, NULL, NULL, NULL);
   while (!client->n_up || !server->n_up)
@@ -339,12 +357,78 @@ test_survives_stalled_main_loop (void)
       g_main_context_pop_thread_default (stalled);
       g_thread_yield ();
     }
-  g_assert_null (call (client, server, "echo", "", 13000, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_TIMED_OUT);
-  g_assert_cmpuint (client->n_down, ==, 0);
+  return server;
+}
+
+static void
+stop_stalled_server (Node *server, GMainContext *stalled)
+{
   inf_links_stop (server->links);
   while (g_main_context_iteration (stalled, FALSE))
     ;
+}
+
+/* The server's main loop stalls for longer than the keepalive timeout. */
+static void
+test_survives_stalled_main_loop (void)
+{
+  g_autoptr (GMainContext) stalled = g_main_context_new ();
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = connect_stalled_server (client, stalled);
+  g_autoptr (GError) error = NULL;
+
+  g_assert_null (call (client, server, "echo", "", 13000, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_TIMED_OUT);
+  g_assert_cmpuint (client->n_down, ==, 0);
+  stop_stalled_server (server, stalled);
+}
+
+/* Returns: whether the server refused any of the calls before they timed out */
+static gboolean
+make_and_abandon_calls (Node *client, Node *server)
+{
+  GAsyncResult *results[200] = { NULL };
+  gboolean is_refused = FALSE;
+
+  for (guint i = 0; i < G_N_ELEMENTS (results); i++)
+    inf_links_call_async (client->links, server->endpoint, "echo", NULL, 20, NULL, on_result,
+                          &results[i]);
+  for (guint i = 0; i < G_N_ELEMENTS (results); i++)
+    {
+      g_autoptr (GError) error = NULL;
+
+      wait_until (results[i]);
+      g_assert_null (inf_links_call_finish (client->links, results[i], &error));
+      is_refused |= g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE);
+      g_object_unref (results[i]);
+    }
+  return is_refused;
+}
+
+/* An abandoned call no longer counts as open, but is still queued for the server's main loop. */
+static void
+test_backlog_is_bounded (void)
+{
+  g_autoptr (GMainContext) stalled = g_main_context_new ();
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = connect_stalled_server (client, stalled);
+  g_autoptr (GAsyncResult) channel_result = NULL;
+  g_autoptr (GError) error = NULL;
+
+  /* With a channel, the server's session thread reads the link. */
+  inf_links_open_channel_async (client->links, server->endpoint, "none", NULL, NULL, NULL,
+                                on_result, &channel_result);
+  for (guint i = 0; !make_and_abandon_calls (client, server); i++)
+    g_assert_cmpuint (i, <, 1000);
+
+  /* The server accepts calls again when it has caught up. */
+  while (g_main_context_iteration (stalled, FALSE))
+    ;
+  g_assert_null (call (client, server, "echo", "", 200, &error));
+  g_assert_error (error, INF_ERROR, INF_ERROR_TIMED_OUT);
+  g_assert_cmpuint (client->n_down, ==, 0);
+  stop_stalled_server (server, stalled);
+  wait_until (channel_result);
 }
 
 int
@@ -361,8 +445,10 @@ main (int argc, char **argv)
   g_test_add_func ("/links/call/cancellation-reaches-handler", test_cancellation_reaches_handler);
   g_test_add_func ("/links/call/thousand-at-once", test_thousand_at_once);
   g_test_add_func ("/links/call/to-itself", test_to_itself);
+  g_test_add_func ("/links/call/rekeying", test_rekeying);
   g_test_add_func ("/links/call/wakes-no-thread", test_wakes_no_thread);
   g_test_add_func ("/links/call/reply-is-sent-before-stop", test_reply_is_sent_before_stop);
+  g_test_add_func ("/links/call/backlog-is-bounded", test_backlog_is_bounded);
   if (g_test_slow ())
     g_test_add_func ("/links/call/survives-stalled-main-loop", test_survives_stalled_main_loop);
   return g_test_run ();
