@@ -395,7 +395,11 @@ handle_event (InfLinkSession *session, const struct epoll_event *event)
       read_connection (session);
     }
   else if (event->data.ptr == &tick_tag)
-    check_keepalive (session);
+    {
+      if (session->is_in_main) /* the main loop may be stalled */
+        read_connection (session);
+      check_keepalive (session);
+    }
   else if (event->data.ptr != &wake_tag)
     inf_link_port_ready (session, event->data.ptr, event->events);
   else if (!inf_link_session_run_commands (session))
@@ -494,12 +498,11 @@ run_round (InfLinkSession *session)
   errno = wait_errno;
   if (n < 0 && errno != EINTR)
     fail_errno (session, "cannot poll the connection");
-  /* The main context may be stalled, or may have passed the socket's event on to this thread. */
-  if (session->is_in_main && !session->error)
-    read_connection (session);
   for (int i = 0; i < n && !session->error; i++)
     handle_event (session, &events[i]);
-  if (session->is_readable && !session->error)
+  /* The main context passes the socket's events on by waking this thread. Read only after the
+   * eventfd has been reset, because the reset would lose a wakeup that came after the read. */
+  if ((session->is_readable || session->is_in_main) && !session->error)
     read_connection (session);
   finish_round (session);
   /* A peer that sends faster than this node reads must not take up the main loop's time. */
