@@ -29,6 +29,9 @@
 #define RECONNECT_TIMEOUT_US (15 * G_TIME_SPAN_SECOND)
 #define RECONNECT_POLL_US (250 * G_TIME_SPAN_MILLISECOND)
 #define MAX_RECONNECT_FAILURES 3
+/* Writes that follow each other this closely share batches of copies. Others send their copies at
+ * once, because a power failure easily hides a key that has only two. */
+#define BURST_GAP_US (2 * G_TIME_SPAN_MILLISECOND)
 
 struct _InfDhtCoordinator
 {
@@ -36,6 +39,7 @@ struct _InfDhtCoordinator
   GHashTable *operations; /* a set */
   GQueue watches;
   gint64 last_version;
+  gint64 burst_end_us;
 };
 
 typedef enum
@@ -63,6 +67,7 @@ typedef struct
   InfDhtItem *item;        /* what is being written */
   InfDhtItem *stored_item; /* what some replica has stored for this operation */
   guint n_retries;
+  gboolean is_in_burst;
   guint n_decisions;
 
   InfDhtTimer timer;
@@ -248,8 +253,15 @@ send_remaining_copies (Operation *op)
   guint n_replicas = inf_dht_peers_find_replicas (context->peers, op->quorum.shard, replicas);
 
   for (guint i = 0; i < n_replicas; i++)
-    if (op->stored_item != op->item || !inf_dht_quorum_find_vote (&op->quorum, replicas[i]))
-      inf_dht_batcher_send_in_background (context->batcher, replicas[i], copy, NULL, NULL);
+    {
+      if (op->stored_item == op->item && inf_dht_quorum_find_vote (&op->quorum, replicas[i]))
+        continue;
+      if (op->is_in_burst)
+        inf_dht_batcher_send_in_background (context->batcher, replicas[i], copy, NULL, NULL);
+      else
+        inf_dht_batcher_send (context->batcher, replicas[i], copy, NULL, NULL);
+    }
+  op->coordinator->burst_end_us = inf_dht_port_get_monotonic_time (&context->port) + BURST_GAP_US;
 }
 
 static void begin_write (Operation *op);
@@ -628,6 +640,9 @@ inf_dht_coordinator_write (InfDhtCoordinator *self, const InfDhtWrite *write, In
 
   if (!op)
     return;
+  gint64 now_us = inf_dht_port_get_monotonic_time (&self->context->port);
+  op->is_in_burst = now_us < self->burst_end_us;
+  self->burst_end_us = now_us + BURST_GAP_US;
   if (write->value && g_bytes_get_size (write->value) > INF_DHT_VALUE_MAX_BYTES)
     fail (op, INF_ERROR_TOO_LARGE,
           "the value is too large (%zu bytes; the limit is %d); share it with 'infinity files add' "

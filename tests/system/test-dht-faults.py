@@ -8,6 +8,8 @@ usage: test-dht-faults.py BUILD-DIR [NAME…]"""
 import functools
 import itertools
 import json
+import os
+import signal
 import sys
 
 sys.dont_write_bytecode = True
@@ -122,18 +124,19 @@ def power_failure():
     """With five copies, any five of eight nodes hold all copies of 1/56 of the keys on average."""
     with DhtGrid(8) as grid:
         results = grid.call_each("oak", [["dht", "where", "--json", key] for key in KEYS])
-        replicas = {key: {node["name"] for node in json.loads(result.out)} for key, result in zip(KEYS, results)}
+        replicas = {key: [node["name"] for node in json.loads(result.out)] for key, result in zip(KEYS, results)}
         assert all(len(names) == N_COPIES for names in replicas.values())
         # The number varies with the nodes' ids. Take the median of the sets that lose some key.
-        losses = [(list(replicas.values()).count(set(hosts)), hosts) for hosts in itertools.combinations(grid.hosts, 5)]
+        placements = [set(names) for names in replicas.values()]
+        losses = [(placements.count(set(hosts)), hosts) for hosts in itertools.combinations(grid.hosts, 5)]
         losses = sorted(loss for loss in losses if loss[0] > 0)
         victims = losses[len(losses) // 2][1]
         survivors = [host for host in grid.hosts if host not in victims]
 
-        grid.put(victims[0], KEYS[:100])
-        grid.put(survivors[0], KEYS[100:])
-        # These keys may have only their first two copies when the writer loses power.
-        grid.put(victims[0], [f"user/late/{i}" for i in range(5)])
+        # The last puts are acknowledged by two nodes that lose power, and so does their writer.
+        grid.put(victims[0], sorted(KEYS, key=lambda key: set(replicas[key][:2]) <= set(victims)))
+        for host in victims:
+            os.kill(grid.pids[host], signal.SIGKILL)  # `lab kill` does this too, but takes longer to start
         at_once(functools.partial(grid.lab, "kill"), victims)
         with grid.measure("5 of 8 lose power"):
             unreadable = grid.find_mismatches(survivors[1], KEYS)
@@ -141,7 +144,7 @@ def power_failure():
         print(f"# {len(KEYS) - len(unreadable)} of {len(KEYS)} keys are readable")
         assert len(unreadable) <= 0.05 * len(KEYS), unreadable
         for key, result in unreadable.items():
-            assert replicas[key] == set(victims) and "replicas are offline" in result.err, (key, result)
+            assert set(replicas[key]) == set(victims) and "replicas are offline" in result.err, (key, result)
 
         for host in victims:
             grid.lab("boot", host)
