@@ -332,6 +332,56 @@ test_job_keys_are_exact (void)
   run_seeds (run_job_counter, 1, 8);
 }
 
+/* Nodes stop and start at random. One of them stays, and any that has been up for a second serves
+ * clients. */
+static void
+run_orderly_churn (guint32 seed)
+{
+  g_autoptr (DhtSim) sim = dht_sim_new (seed, 4 + seed % 9);
+  gint64 start_us[DHT_SIM_MAX_NODES] = { 0 };
+  const char *texts[N_CHAOS_KEYS] = { NULL };
+
+  for (guint round = 0; round < 40; round++)
+    {
+      for (guint i = dht_sim_pick (sim, sim->n_nodes); i > 0; i--)
+        {
+          DhtNode *node = &sim->nodes[1 + dht_sim_pick (sim, sim->n_nodes - 1)];
+
+          if (!node->core)
+            {
+              dht_node_start (node);
+              start_us[node->index] = sim->now_us;
+            }
+          else if (!node->is_stopping && sim->now_us > start_us[node->index] + SECOND)
+            dht_node_stop (node, INF_DHT_STOPPING);
+        }
+      for (guint i = 0; i < 12; i++)
+        {
+          DhtNode *node = &sim->nodes[dht_sim_pick (sim, sim->n_nodes)];
+          guint number = dht_sim_pick (sim, N_CHAOS_KEYS);
+          g_autofree char *text = g_strdup_printf ("%u", sim->operations->len);
+
+          if (!node->core || node->is_stopping || sim->now_us < start_us[node->index] + SECOND)
+            node = sim->nodes;
+          const DhtOperation *op = i % 3 == 0 ? dht_put (node, dht_key (number), text)
+                                              : dht_get (node, dht_key (number));
+          if (op->action == DHT_PUT)
+            texts[number] = op->text;
+          if (op->error || g_strcmp0 (op->text, texts[number]) != 0)
+            report (sim, g_strdup_printf ("node %u got %s instead of %s for '%s' at %" G_GINT64_FORMAT " us", node->index,
+                                          op->error ? op->error->message : op->text ?: "nothing",
+                                          texts[number] ?: "nothing", op->write.key, sim->now_us));
+          dht_sim_run (sim, dht_sim_pick (sim, round % 2 ? 5 * MS : 200 * MS));
+        }
+    }
+}
+
+static void
+test_orderly_churn (void)
+{
+  run_seeds (run_orderly_churn, 1, 18);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -343,5 +393,6 @@ main (int argc, char **argv)
   g_test_add_func ("/dht/faults/checker-finds-planted-loss", test_checker_finds_planted_loss);
   g_test_add_func ("/dht/faults/runs-are-reproducible", test_runs_are_reproducible);
   g_test_add_func ("/dht/faults/job-keys-are-exact", test_job_keys_are_exact);
+  g_test_add_func ("/dht/restarts/reads-return-the-last-put", test_orderly_churn);
   return g_test_run ();
 }

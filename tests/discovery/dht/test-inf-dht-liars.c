@@ -237,6 +237,20 @@ test_version_at_the_limit (Fixture *f, gconstpointer unused)
   g_assert_cmpint (dht_put (f->owner, "other", "1")->version, <=, dht_node_get_time (f->owner));
 }
 
+/* The liar acknowledges writes although the other replicas have its higher version. */
+static void
+test_version_concealed (Fixture *f, gconstpointer unused)
+{
+  use_shared_key (f);
+  forge (f, f->liar, "true", dht_node_get_time (f->liar) + G_TIME_SPAN_HOUR);
+  for (guint i = 1; i < INF_DHT_N_REPLICAS; i++)
+    send_item (f, dht_sim_find_replica (f->sim, f->key, i));
+  g_clear_pointer (&f->item, inf_record_unref);
+  f->liar->tamper = present_item;
+  dht_assert_ok (dht_put (f->owner, f->key, "1"));
+  dht_assert_everywhere (f->sim, f->key, "1");
+}
+
 static void
 test_version_beyond_the_limit (Fixture *f, gconstpointer unused)
 {
@@ -441,6 +455,7 @@ main (int argc, char **argv)
     { "/dht/liar/withheld-item", test_withheld_item },
     { "/dht/liar/stripped-item", test_stripped_item },
     { "/dht/liar/version-at-the-limit", test_version_at_the_limit },
+    { "/dht/liar/version-concealed", test_version_concealed },
     { "/dht/liar/version-beyond-the-limit", test_version_beyond_the_limit },
     { "/dht/liar/false-conflict", test_false_conflict },
     { "/dht/liar/false-quota", test_false_quota },
