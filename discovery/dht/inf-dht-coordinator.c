@@ -21,7 +21,7 @@
 /* A write that loses to this many concurrent ones counts as overwritten. */
 #define MAX_RETRIES 8
 /* The nodes' estimates of the grid's time can differ by this much. */
-#define EXPIRY_TOLERANCE_US (10 * G_TIME_SPAN_SECOND)
+#define TIME_TOLERANCE_US (10 * G_TIME_SPAN_SECOND)
 /* Renews the subscriptions, and makes up for lost notifications. */
 #define WATCH_POLL_US (20 * G_TIME_SPAN_SECOND)
 /* A broken link takes up to 10 s and three failed calls to be replaced. A read that finds no
@@ -266,13 +266,14 @@ send_remaining_copies (Operation *op)
 
 static void begin_write (Operation *op);
 
-/* Returns: whether the first replica has stored the item, and nothing suggests that it lacks others
- */
+/* Returns: whether the first replica has stored the item before @other, which is concurrent with
+ * it. A much higher version means instead that the first replica has missed it, or lies. */
 static gboolean
-has_taken_effect (Operation *op)
+has_taken_effect (Operation *op, const InfDhtItem *other)
 {
   return !op->quorum.needs_all && !op->quorum.includes_self
-         && get_vote (op, 0)->response->status == INF_DHT_STATUS_OK;
+         && get_vote (op, 0)->response->status == INF_DHT_STATUS_OK
+         && other->version < op->item->version + TIME_TOLERANCE_US;
 }
 
 static void
@@ -290,7 +291,7 @@ on_written (gpointer data)
       const InfDhtItem *other = open_item (op, vote);
       /* An item with a lower version has won by its rank. */
       if (!other || other->version < op->item->version || op->write.is_conditional
-          || op->n_retries >= MAX_RETRIES || has_taken_effect (op))
+          || op->n_retries >= MAX_RETRIES || has_taken_effect (op, other))
         set_item (&op->stored_item, op->item);
       else
         floor = MAX (floor, other->version);
@@ -347,7 +348,7 @@ on_decided (gpointer data)
         && (!op->newest || other->version > op->newest->version
             || (other->version == op->newest->version
                 && (other->position != op->newest->position
-                    || ABS (other->expires_unix_us - get_time (op)) < EXPIRY_TOLERANCE_US)));
+                    || ABS (other->expires_unix_us - get_time (op)) < TIME_TOLERANCE_US)));
 
   if (status == INF_DHT_STATUS_OK)
     {
