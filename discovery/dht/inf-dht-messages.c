@@ -109,6 +109,7 @@ static const InfRecordType hello_type = { "DHT hello", INF_FIELDS (InfDhtHello, 
 static const InfField hashes_fields[] = {
   { "hello", INF_RECORD (InfDhtHashes, hello, hello_type) },
   { "usage", INF_RECORD (InfDhtHashes, usage, usage_type) },
+  { "caller-usable", INF_BOOLEAN (InfDhtHashes, is_caller_usable) },
   { "hashes", INF_BYTES (InfDhtHashes, hashes), .min = HASHES_BYTES, .max = HASHES_BYTES },
 };
 static const InfRecordType hashes_type = { "DHT hashes", INF_FIELDS (InfDhtHashes, hashes_fields) };

@@ -111,7 +111,8 @@ typedef struct
 {
   InfDhtHello hello;
   InfDhtUsage usage;
-  GBytes *hashes; /* of all shards; see inf_dht_numbers_encode() */
+  gboolean is_caller_usable; /* whether the peer sends its writes to the caller */
+  GBytes *hashes;            /* of all shards; see inf_dht_numbers_encode() */
 } InfDhtHashes;
 
 /**

@@ -407,6 +407,7 @@ inf_dht_replica_serve_hello (InfDhtReplica *self, InfDhtPeer *caller, const InfD
   InfDhtHashes *reply = inf_record_new (inf_dht_hello_method.reply);
   reply->hello = inf_dht_replica_make_hello (self);
   reply->usage = inf_dht_estimate_usage (self->context, caller);
+  reply->is_caller_usable = inf_dht_peer_is_usable (caller);
   set_numbers (&reply->hashes, summary.hashes, INF_DHT_N_SHARDS);
   return reply;
 }

@@ -50,6 +50,7 @@ typedef struct
   guint64 max_wanted;
   guint n_copies_in_flight;
   gboolean is_refused;
+  gboolean is_bypassed; /* the peer writes to other nodes instead, so this one cannot catch up */
 } Partner;
 
 struct _InfDhtSync
@@ -134,7 +135,7 @@ mark_shard_done (Partner *partner, guint shard)
 {
   InfDhtPeer *peer = partner->peer;
 
-  if (inf_dht_shard_set_contains (&partner->pulling, shard))
+  if (inf_dht_shard_set_contains (&partner->pulling, shard) && !partner->is_bypassed)
     inf_dht_shard_set_add (&peer->pulled, shard);
   if (inf_dht_shard_set_contains (&partner->pushing, shard))
     {
@@ -163,7 +164,7 @@ complete_session (Partner *partner)
     mark_shard_done (partner, shard);
   if (!inf_dht_shard_set_is_empty (&partner->pulling))
     inf_dht_peers_set_synchronized (self->context->peers);
-  end_session (partner, !partner->is_refused);
+  end_session (partner, !partner->is_refused && !partner->is_bypassed);
 }
 
 static void request_page (Partner *partner);
@@ -368,6 +369,10 @@ on_hello (gpointer record, gpointer data)
       = inf_dht_replica_receive_hello (partner->sync->replica, peer, &reply->hello);
   peer->usage = reply->usage;
   peer->has_usage = TRUE;
+  partner->is_bypassed
+      = !reply->is_caller_usable && !inf_dht_shard_set_is_empty (&partner->pulling);
+  if (partner->is_bypassed)
+    peer->pulled = (InfDhtShardSet){ 0 };
   if (end_if_outdated (partner))
     return;
   if (!is_accepted || !inf_dht_store_summarize (context->db, &summary, NULL))
@@ -582,7 +587,8 @@ inf_dht_sync_retry_peer (InfDhtSync *self, InfDhtPeer *peer)
 {
   Partner *partner = g_hash_table_lookup (self->partners, peer);
 
-  if (!partner || !partner->has_hello_failed || get_now (self) < partner->next_prompt_us)
+  if (!partner || !(partner->has_hello_failed || partner->is_bypassed)
+      || get_now (self) < partner->next_prompt_us)
     return;
   partner->next_prompt_us = get_now (self) + PROMPT_INTERVAL_US;
   partner->has_hello_failed = FALSE;
