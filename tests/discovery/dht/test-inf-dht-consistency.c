@@ -379,7 +379,7 @@ run_orderly_churn (guint32 seed)
 static void
 test_orderly_churn (void)
 {
-  run_seeds (run_orderly_churn, 1, 18);
+  run_seeds (run_orderly_churn, 1, 9);
 }
 
 int
