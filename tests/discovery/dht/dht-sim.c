@@ -85,7 +85,7 @@ draw_delay (DhtNode *from, DhtNode *to, gint64 max_us)
 
   for (guint i = 0; i < 3; i++)
     x = (x ^ x >> 31) * G_GUINT64_CONSTANT (0xbf58476d1ce4e5b9);
-  return 20 + (x >> 8) % (x >> 60 == 0 ? 8 * max_us : max_us);
+  return 20 + (x >> 8) % max_us * (x >> 60 == 0 ? 8 : 1);
 }
 
 static void
