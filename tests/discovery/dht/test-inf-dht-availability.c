@@ -359,6 +359,26 @@ test_tombstones_are_purged (void)
   g_assert_cmpuint (dht_sim_count_copies (sim, dht_key (2)), ==, 3);
 }
 
+/* The first two replicas have just started, and gossip has not told the others yet. */
+static void
+test_replicas_unknown_to_writer (void)
+{
+  g_autoptr (DhtSim) sim = new_filled_grid (4, 1);
+  DhtNode *order[4];
+
+  for (guint i = 0; i < 4; i++)
+    order[i] = dht_sim_find_replica (sim, dht_key (0), i);
+  for (guint i = 0; i < 2; i++)
+    {
+      inf_dht_peers_set_offline (order[2]->core->context.peers, &order[i]->id, FALSE);
+      inf_dht_peers_set_offline (order[3]->core->context.peers, &order[i]->id, FALSE);
+      inf_dht_peers_reset_sync (order[i]->core->context.peers);
+    }
+  dht_sim_run (sim, SECOND);
+  dht_assert_ok (dht_put (order[3], dht_key (0), "second"));
+  dht_assert_everywhere (sim, dht_key (0), "second");
+}
+
 static void
 test_growth_leaves_five_copies (void)
 {
@@ -458,6 +478,7 @@ main (int argc, char **argv)
                         test_return_after_days);
   g_test_add_func ("/dht/return/absent-nodes-meet-first", test_absent_nodes_meet_first);
   g_test_add_func ("/dht/return/whole-grid-after-100-days", test_whole_grid_off_for_100_days);
+  g_test_add_func ("/dht/return/before-the-writer-knows", test_replicas_unknown_to_writer);
   g_test_add_func ("/dht/aging/old-keys-survive", test_old_keys_survive_on_younger_nodes);
   g_test_add_func ("/dht/aging/tombstones-are-purged", test_tombstones_are_purged);
   g_test_add_func ("/dht/growth-leaves-five-copies", test_growth_leaves_five_copies);
