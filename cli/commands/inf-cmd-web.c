@@ -136,8 +136,7 @@ run_listen (char **arguments, GError **error)
 static const GOptionEntry token_options[] = {
   { "node", 0, 0, G_OPTION_ARG_STRING, &opt_node,
     "Create a limited token that can only search, download and register files as NAME (default: "
-    "full "
-    "access)",
+    "full access)",
     "NAME" },
   G_OPTION_ENTRY_NULL,
 };

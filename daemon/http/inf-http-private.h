@@ -9,6 +9,7 @@
 struct _InfHttpCall
 {
   InfHttpServer *server;
+  int connection_fd; /* open until the call has its response, or the server stops */
   void (*on_response) (InfHttpCall *call); /* passes the call back to the server thread */
 
   const InfHttpRoute *route;

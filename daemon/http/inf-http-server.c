@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <glib-unix.h>
 #include <microhttpd.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -219,6 +220,14 @@ on_response (InfHttpCall *call)
   server_unref (server);
 }
 
+/* Returns whether the client has closed the connection, or the server has stopped. */
+gboolean
+inf_http_call_is_abandoned (InfHttpCall *call)
+{
+  return call->server->is_stopped
+         || poll (&(struct pollfd){ call->connection_fd, POLLRDHUP, 0 }, 1, 0) > 0;
+}
+
 static gboolean
 dispatch_call (gpointer user_data)
 {
@@ -256,6 +265,7 @@ handle_request (Request *request)
     {
       renew_timeout (request, 0);
       call->server = server_ref (server);
+      call->connection_fd = request->fd;
       call->on_response = on_response;
       g_hash_table_insert (server->pending, call, request);
       MHD_suspend_connection (request->connection);

@@ -90,6 +90,7 @@ gboolean inf_http_call_accepts (InfHttpCall *call, const char *type);
 InfWebCaller inf_http_call_get_caller (InfHttpCall *call);
 const char *inf_http_call_get_node (InfHttpCall *call);
 const char *inf_http_call_get_remote_address (InfHttpCall *call);
+gboolean inf_http_call_is_abandoned (InfHttpCall *call);
 
 void inf_http_call_set_header (InfHttpCall *call, const char *name, const char *value);
 void inf_http_call_respond (InfHttpCall *call, guint status, GVariant *value);

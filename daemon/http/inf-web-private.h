@@ -2,6 +2,7 @@
 
 #include "daemon/http/inf-guests.h"
 #include "daemon/http/inf-http-server.h"
+#include "daemon/http/inf-web-downloads.h"
 #include "daemon/http/inf-web.h"
 #include "daemon/ops/inf-ops.h"
 
@@ -10,6 +11,7 @@ struct _InfWeb
   InfNode *node;
   InfWebKey *key;
   InfGuests *guests;
+  InfWebDownloads *downloads;
   InfHttpServer *server; /* NULL if listening failed */
   char *address;         /* the base URL, such as "http://127.0.0.1:7849" */
   char *fingerprint;     /* the TLS certificate's SHA-256; "" without TLS */

@@ -203,7 +203,7 @@ inf_web_handle_resource (InfHttpCall *call, InfWeb *web, GError **error)
   else if (!inf_node_get_registry (node))
     inf_error_set (error, INF_ERROR_NOT_FOUND, "this node does not share this file");
   else if (wants_bytes)
-    inf_ops_fetch_for_client (inf_http_call_begin_op (call, node, send_fetched), &id, error);
+    inf_web_downloads_begin (web->downloads, call, node, &id, send_fetched, error);
   else
     inf_ops_search (inf_http_call_begin_op (call, node, send_sources), terms, error);
 }

@@ -96,6 +96,7 @@ inf_web_new (InfNode *node, GError **error)
   web->node = node;
   web->key = g_steal_pointer (&key);
   web->guests = inf_guests_new (node);
+  web->downloads = inf_web_downloads_new ();
   inf_web_start_serving_ranks (web);
   if (!start_server (web, &local_error))
     g_warning ("cannot start the HTTP server: %s", local_error->message);
@@ -110,6 +111,7 @@ inf_web_free (InfWeb *web)
   inf_web_stop_serving_ranks (web);
   inf_guests_free (web->guests);
   inf_http_server_free (web->server);
+  inf_web_downloads_unref (web->downloads);
   inf_web_key_free (web->key);
   g_free (web->address);
   g_free (web->fingerprint);

@@ -145,12 +145,17 @@ destroy_source (gpointer source)
   g_source_unref (source);
 }
 
+/* Attaches @source (transfer full), which calls @func with @op, until @op is freed. */
+void
+inf_op_add_source (InfOp *op, GSource *source, GSourceFunc func)
+{
+  g_source_set_callback (inf_op_own (op, source, destroy_source), func, op, NULL);
+  g_source_attach (source, NULL);
+}
+
 /* Calls @func with @op every @interval_ms, until it returns %FALSE or @op is freed. */
 void
 inf_op_add_timeout (InfOp *op, guint interval_ms, GSourceFunc func)
 {
-  GSource *source = inf_op_own (op, g_timeout_source_new (interval_ms), destroy_source);
-
-  g_source_set_callback (source, func, op, NULL);
-  g_source_attach (source, NULL);
+  inf_op_add_source (op, g_timeout_source_new (interval_ms), func);
 }

@@ -13,7 +13,7 @@ typedef gboolean (*InfOpStepFunc) (InfOp *op, GError **error);
  * @client: (nullable): identifies the client to the #InfCopyTracker
  * @cancellable: cancelled when the client no longer waits for the result
  * @call: the transport's request
- * @context: the transport's state, valid until the operation's function returns
+ * @context: the transport's state, which the operation may use only until its function returns
  * @on_value: the transport's callback for success; it borrows the value, which may be %NULL
  * @on_error: the transport's callback for failure; it takes the error
  * @data: the operation's state
@@ -53,4 +53,5 @@ gboolean inf_op_begin_copy (InfOp *op, const char *copy_id, GError **error);
 void inf_op_run_in_thread (InfOp *op, InfOpStepFunc in_thread, InfOpStepFunc then);
 void inf_op_return (InfOp *op, GVariant *value, GError *error);
 void inf_op_on_done (GObject *source, GAsyncResult *result, gpointer op);
+void inf_op_add_source (InfOp *op, GSource *source, GSourceFunc func);
 void inf_op_add_timeout (InfOp *op, guint interval_ms, GSourceFunc func);

@@ -6,10 +6,6 @@
 #include "discovery/identity/inf-name.h"
 #include "discovery/registry/inf-registry-messages.h"
 
-/* The owner does not see a download for an HTTP client, so a slow source must not keep it running.
- */
-#define CLIENT_TIMEOUT_MS (3600 * 1000)
-
 /* Returns whether a member may still serve its files. */
 gboolean
 inf_ops_is_live (const InfPeerInfo *info)
@@ -273,11 +269,12 @@ inf_ops_fetch (InfOp *op, const char *file, const char *name, const char *to, GE
 typedef struct
 {
   InfObjectId id;
+  gboolean is_cached;
   guint transfer;
 } ClientFetch;
 
 static gboolean
-on_client_timeout (gpointer user_data)
+on_client_left (GCancellable *cancellable, gpointer user_data)
 {
   InfOp *op = user_data;
 
@@ -300,6 +297,11 @@ on_found_for_client (GObject *source, GAsyncResult *result, gpointer user_data)
   if (findings && findings->len == 0)
     inf_error_set (&error, INF_ERROR_NOT_FOUND, "no connected node shares this file");
   else if (findings)
+    {
+      const InfResource *nearest = ((InfSearchMatch *)findings->pdata[0])->resource;
+      inf_op_set_value (op, g_variant_new_string (inf_file_path_get_name (nearest->name)));
+    }
+  if (!error && !fetch->is_cached)
     fetch->transfer
         = inf_transfer_queue_begin_for_client (transfers, &fetch->id, inf_op_on_done, op, &error);
   if (fetch->transfer == 0)
@@ -307,16 +309,16 @@ on_found_for_client (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_op_return (op, NULL, error);
       return;
     }
-  const InfResource *nearest = ((InfSearchMatch *)findings->pdata[0])->resource;
-  inf_op_set_value (op, g_variant_new_string (inf_file_path_get_name (nearest->name)));
   suggest_sources (transfers, fetch->transfer, findings, &fetch->id);
-  inf_op_add_timeout (op, CLIENT_TIMEOUT_MS, on_client_timeout);
+  inf_op_add_source (op, g_cancellable_source_new (op->cancellable),
+                     G_SOURCE_FUNC (on_client_left));
 }
 
 /* Downloads a file that another node or a guest shares, and returns its name. The file is not
- * added to the owner's files, and stays in the store only until @op is freed. */
+ * added to the owner's files, and stays in the store only until @op is freed. If @is_cached,
+ * the store has the file from an earlier call, and this only checks that it is still shared. */
 void
-inf_ops_fetch_for_client (InfOp *op, const InfObjectId *id, GError **error)
+inf_ops_fetch_for_client (InfOp *op, const InfObjectId *id, gboolean is_cached, GError **error)
 {
   g_autofree char *hex = inf_sha256_to_hex (id->bytes);
   const char *terms[] = { hex, NULL };
@@ -325,7 +327,7 @@ inf_ops_fetch_for_client (InfOp *op, const InfObjectId *id, GError **error)
     return;
   InfStorePins *pins = inf_store_pins_new (inf_node_get_storage (op->node)->store);
   inf_store_pins_add (inf_op_own (op, pins, (GDestroyNotify)inf_store_pins_free), id);
-  inf_op_set_data (op, &(ClientFetch){ *id }, sizeof (ClientFetch));
+  inf_op_set_data (op, &(ClientFetch){ *id, is_cached }, sizeof (ClientFetch));
   inf_registry_search_async (inf_node_get_registry (op->node), terms, NULL, on_found_for_client,
                              op);
 }

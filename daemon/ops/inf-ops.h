@@ -49,7 +49,8 @@ gboolean inf_ops_is_live (const InfPeerInfo *info);
 void inf_ops_search (InfOp *op, const char *const *terms, GError **error);
 void inf_ops_search_matching (InfOp *op, const InfFileFilter *filter, GError **error);
 void inf_ops_list_shared (InfOp *op, const char *node, const char *after, GError **error);
-void inf_ops_fetch_for_client (InfOp *op, const InfObjectId *id, GError **error);
+void inf_ops_fetch_for_client (InfOp *op, const InfObjectId *id, gboolean is_cached,
+                               GError **error);
 void inf_ops_fetch (InfOp *op, const char *file, const char *name, const char *to, GError **error);
 
 gboolean inf_ops_set_policy (InfNode *node, GVariant *policy, GError **error);

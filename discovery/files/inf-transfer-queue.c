@@ -19,7 +19,7 @@
  * The owner can cancel a transfer in either state. Suggested peers are queried first. All other
  * peers are queried if those fail or are too slow. Every peer that has the file becomes a
  * source. Each claimed size gets its own fetch, so a peer that lies about the size cannot block
- * the others. Suggested guests are tried one at a time, after the suggested peers.
+ * the others. Suggested guests are added one by one, while the other sources fail or stall.
  *
  * A file that a peer sends is OFFERED until the owner accepts it, and is then fetched only from
  * that peer. */
@@ -28,7 +28,6 @@
 #define MAX_LENGTHS 4
 #define MAX_OFFERS_PER_PEER 8
 #define MAX_GUESTS 8
-#define MAX_FOR_CLIENTS 16
 
 /* A peer that claims to have the file, and its name for the file. */
 typedef struct
@@ -44,17 +43,17 @@ typedef struct
   gint64 boot_unix_us; /* boot time, to detect wall clock jumps */
   InfTransferQueue *transfers;
   GCancellable *cancellable;
-  InfFileFinder *finder;    /* searches for peers; NULL once the search is over */
-  GPtrArray *sources;       /* of Source */
-  GPtrArray *attempts;      /* of Attempt: one download per size that peers claim */
-  gboolean queries_all;     /* query every peer, not just the suggested ones */
-  gint64 fetching_since_us; /* when the first source was found */
-  InfCopy *saving;          /* progress of saving to info.to; NULL before and after */
-  gboolean has_own_name;    /* the owner chose the name */
-  InfRpcCall *offer;        /* call of a peer that offers the file, else NULL */
-  InfTransferPeer *sender;  /* the offering peer; NULL once the offer is accepted */
+  InfFileFinder *finder;   /* searches for peers; NULL once the search is over */
+  GPtrArray *sources;      /* of Source */
+  GPtrArray *attempts;     /* of Attempt: one download per size that peers claim */
+  gboolean queries_all;    /* query every peer, not just the suggested ones */
+  InfCopy *saving;         /* progress of saving to info.to; NULL before and after */
+  gboolean has_own_name;   /* the owner chose the name */
+  InfRpcCall *offer;       /* call of a peer that offers the file, else NULL */
+  InfTransferPeer *sender; /* the offering peer; NULL once the offer is accepted */
   GSource *offer_watch;
   GQueue guests;          /* of InfGuestSource: those not tried yet */
+  gint64 last_attempt_us; /* when the newest attempt began */
   gboolean is_for_client; /* see inf_transfer_queue_begin_for_client() */
   GTask *client_task;
 } Work;
@@ -62,7 +61,8 @@ typedef struct
 typedef struct
 {
   Work *work;
-  guint fetch; /* 0 for a download from a guest */
+  guint fetch;
+  InfGuestSource *guest; /* set instead of @fetch for a download from a guest */
   guint64 size_bytes;
   guint64 got_bytes;
 } Attempt;
@@ -95,6 +95,7 @@ static guint signals[N_SIGNALS];
 
 static void continue_search (Work *work);
 static void query_all (Work *work);
+static void try_next_guest (Work *work);
 
 static void
 source_free (gpointer data)
@@ -373,10 +374,12 @@ set_source (Work *work, const Source *source)
 {
   inf_set_string (&work->info.from, g_strdup (source->peer->name));
   work->info.from_id = *inf_endpoint_get_peer_id (source->peer->endpoint);
-  if (work->has_own_name)
-    return;
-  inf_set_string (&work->info.name, g_strdup (source->name));
+  if (!work->has_own_name)
+    inf_set_string (&work->info.name, g_strdup (source->name));
 }
+
+#define GUEST_SOURCE(guest)                                                                        \
+  (&(Source){ &(InfTransferPeer){ (guest)->relay, (guest)->name }, (guest)->file_name })
 
 /* Peers may claim different sizes for the file, and each size has its own download. Only the
  * download that has received the most reports progress. */
@@ -388,7 +391,7 @@ on_progress (const InfFetchProgress *progress, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   attempt->got_bytes = progress->got_bytes;
-  if (attempt->fetch == 0)
+  if (attempt->guest)
     attempt->size_bytes = progress->size_bytes;
   for (guint i = 0; i < work->attempts->len; i++)
     if (((Attempt *)work->attempts->pdata[i])->got_bytes > attempt->got_bytes)
@@ -405,9 +408,14 @@ on_progress (const InfFetchProgress *progress, gpointer user_data)
   work->info.size_bytes = attempt->size_bytes;
   work->info.got_bytes = progress->got_bytes;
   work->info.rate = progress->rate;
-  if (progress->rate < INF_FETCH_MIN_RATE
-      && g_get_monotonic_time () - work->fetching_since_us > INF_FETCH_TRIAL_US)
+  gboolean is_trial_over = g_get_monotonic_time () - work->last_attempt_us > INF_FETCH_TRIAL_US;
+  if (is_trial_over && progress->rate < INF_FETCH_MIN_RATE)
     query_all (work);
+  if (is_trial_over && work->guests.head
+      && inf_guest_source_is_worth_adding (work->guests.head->data, progress))
+    try_next_guest (work);
+  if (attempt->guest)
+    set_source (work, GUEST_SOURCE (attempt->guest));
   for (guint i = 0; i < work->sources->len; i++)
     {
       const Source *source = work->sources->pdata[i];
@@ -423,9 +431,13 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
   Attempt *attempt = user_data;
   Work *work = attempt->work;
   g_autoptr (GError) error = NULL;
-  gboolean is_present = attempt->fetch ? inf_files_fetch_finish (INF_FILES (source), result, &error)
-                                       : inf_guest_download_finish (result, &error);
+  gboolean is_present = attempt->guest
+                            ? inf_guest_download_finish (result, &error)
+                            : inf_files_fetch_finish (INF_FILES (source), result, &error);
+  g_autoptr (InfGuestSource) guest = attempt->guest;
 
+  if (guest && !has_ended (work) && !work->saving)
+    set_source (work, GUEST_SOURCE (guest));
   g_ptr_array_remove (work->attempts, attempt);
   g_free (attempt);
   /* The download may have completed just before it was cancelled. */
@@ -452,11 +464,11 @@ add_attempt (Work *work, const Source *source, guint64 size_bytes)
   if (work->attempts->len == 0)
     {
       work->info.state = INF_TRANSFER_FETCHING;
-      work->fetching_since_us = g_get_monotonic_time ();
       work->info.size_bytes = size_bytes;
       work->info.got_bytes = 0;
       set_source (work, source);
     }
+  work->last_attempt_us = g_get_monotonic_time ();
   attempt->work = work_hold (work);
   attempt->size_bytes = size_bytes;
   g_ptr_array_add (work->attempts, attempt);
@@ -468,12 +480,13 @@ static void
 try_next_guest (Work *work)
 {
   InfTransferQueue *self = work->transfers;
-  g_autoptr (InfGuestSource) guest = g_queue_pop_head (&work->guests);
-  const Source source = { &(InfTransferPeer){ guest->relay, guest->name }, guest->file_name };
+  InfGuestSource *guest = g_queue_pop_head (&work->guests);
+  Attempt *attempt = add_attempt (work, GUEST_SOURCE (guest), guest->size_bytes);
 
+  attempt->guest = guest;
   inf_guest_download_async (self->links, self->store, inf_files_get_traffic (self->files), guest,
                             &work->info.object, work->cancellable, on_progress, on_fetched,
-                            add_attempt (work, &source, guest->size_bytes));
+                            attempt);
 }
 
 /* @peer: (transfer full): a peer that claims to have the file
@@ -492,7 +505,7 @@ add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
   for (guint i = 0; i < work->attempts->len; i++)
     {
       const Attempt *attempt = work->attempts->pdata[i];
-      if (attempt->fetch == 0 || attempt->size_bytes != found->size_bytes)
+      if (attempt->guest || attempt->size_bytes != found->size_bytes)
         continue;
       inf_files_add_source (files, attempt->fetch, peer->endpoint);
       return;
@@ -626,11 +639,9 @@ const InfTransfer *
 inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object, const char *name,
                           const char *to, GError **error)
 {
-  Work *work;
-
   if (!check_request (transfers, name, to, error))
     return NULL;
-  work = add_work (transfers, object, name);
+  Work *work = add_work (transfers, object, name);
   work->info.to = g_strdup (to);
   /* Keep the object in the store for this transfer, even if its other users release it. */
   inf_store_pin (transfers->store, object);
@@ -655,13 +666,6 @@ inf_transfer_queue_begin_for_client (InfTransferQueue *transfers, const InfObjec
                                      GAsyncReadyCallback callback, gpointer user_data,
                                      GError **error)
 {
-  guint n_running = 0;
-
-  for (guint i = 0; i < transfers->works->len; i++)
-    n_running += ((Work *)transfers->works->pdata[i])->is_for_client;
-  if (n_running >= MAX_FOR_CLIENTS)
-    return inf_error_set (error, INF_ERROR_REFUSED,
-                          "too many downloads are running; try again later");
   if (!check_request (transfers, "", NULL, error))
     return 0;
   Work *work = add_work (transfers, object, "");
@@ -672,8 +676,7 @@ inf_transfer_queue_begin_for_client (InfTransferQueue *transfers, const InfObjec
   return work->info.id;
 }
 
-/* Returns the owner's or a client's transfer with this id, or NULL if it is unknown or has ended.
- */
+/* Returns the transfer with this id, or NULL if it is unknown or has ended. */
 static Work *
 find_work (InfTransferQueue *self, guint id)
 {

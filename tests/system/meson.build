@@ -163,7 +163,8 @@ test('grid-programs', find_program('test-programs.py'), args: meson.project_buil
 
 # Files between members and HTTP guests, and searching and listing them.
 test('grid-guest-files', find_program('test-guest-files.py'), args: meson.project_build_root(),
-  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs)
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240,
+  depends: [grid_programs, grid_corrupt])
 
 # The shared folder: the core cases by default, and all cases in the slow suite.
 shared_folder_test = find_program('folder/test-shared-folder.py')

@@ -39,8 +39,8 @@ class Guest(http.server.BaseHTTPRequestHandler):
             self.send_header("Content-Length", "1000")
         self.end_headers()
         self.wfile.write(b"short")
-        while digit in "45":
-            self.wfile.write(bytes(1000))
+        while digit in "0456":
+            self.wfile.write(bytes(1000 if digit in "45" else 1))
             time.sleep(0.01)
 http.server.ThreadingHTTPServer(("", int(sys.argv[1])), Guest).serve_forever()
 """
@@ -230,6 +230,81 @@ def test_a_hostile_guest(grid):
     grid.run("oak", "files", "cancel", running["id"])
     eventually(lambda: grid.list_objects("oak") == before)
     assert not (grid.folder / "bad").exists()
+
+
+def start_stalling_guest(grid, name, resources):
+    grid.register(name, grid.start_server(lambda port: ["-c", HOSTILE_GUEST, port, "/"])[0], resources)
+
+
+def test_a_stalling_guest_does_not_block_an_honest_one(grid):
+    content = b"worth the wait"
+    assert sha256(content)[0] == "0"
+    start_stalling_guest(grid, "sloth", [{"hash_id": sha256(content), "file_name": "stalled"}])
+    grid.add_guest("prompt", {"timely": content})
+    eventually(lambda: len(grid.search("oak", sha256(content))) == 2)
+    transfer = grid.list("oak", "files", "get", sha256(content), "--to", grid.folder / "timely")
+    assert (grid.folder / "timely").read_bytes() == content
+    assert (transfer["from"], transfer["name"]) == ("prompt", "timely"), transfer
+
+
+def test_stalled_downloads_block_only_their_client_and_end_with_it(grid):
+    start_stalling_guest(grid, "snail", [{"hash_id": "6" * 64}])
+    grid.add_guest("bystander", {"small": b"small"})
+    before, stop = grid.list_objects("elm"), grid.folder / "stop"
+    request = ["curl", "-s", "--cacert", str(grid.certificate), "-H", f"Authorization: Bearer {grid.token}",
+               "-H", "Accept: application/octet-stream", f"{grid.url}/{RESOURCES}/{'6' * 64}"]
+    script = f'for i in 1 2 3 4; do "$@" & pids="$pids $!"; done; until [ -e {stop} ]; do sleep 0.1; done; kill $pids'
+    SERVERS.append(subprocess.Popen(grid.command("fir", "sh", "-c", script, "sh", *request), stdin=subprocess.DEVNULL))
+    try:
+        eventually(lambda: len(grid.list_objects("elm")) == len(before) + 4)
+        assert "409" in grid.download(sha256(b"small"), grid.folder / "small").stderr
+        assert grid.curl(f"{RESOURCES}/{sha256(b'small')}", "-H", "Accept: application/octet-stream",
+                         token=grid.make_token("other")).stdout == "small"
+    finally:
+        stop.touch()
+    eventually(lambda: grid.list_objects("elm") == before)
+    assert grid.download(sha256(b"small"), grid.folder / "small").returncode == 0
+
+
+def test_a_lying_member_cannot_serve_a_guest(grid):
+    """ash sends zeros instead of the file. The same bytes in elm's store are private."""
+    content = os.urandom(SIZES[-1])
+    module = Path(grid.infinity).parents[1] / "tests/system/grid-corrupt.so"
+    grid.run("ash", "daemon", "stop")
+    grid.on("ash", "sh", "-c", f'touch /tmp/send-zeros; ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD="{module}" '
+            f'"{grid.infinity}" daemon start')
+    grid.run("ash", "files", "add", write(grid.folder / "disputed", content))
+    grid.await_file("elm", "disputed")
+    before = grid.list_objects("elm")
+
+    def check_refusal():
+        done = grid.curl(f"{RESOURCES}/{sha256(content)}", "-H", "Accept: application/octet-stream", "--no-fail")
+        assert json.loads(done.stdout)["status"] == 502 and "ash: checksum mismatch" in done.stdout, done.stdout[:500]
+
+    check_refusal()
+    eventually(lambda: grid.list_objects("elm") == before)
+    SERVERS.append(subprocess.Popen(grid.command("elm", grid.infinity, "send", str(grid.folder / "disputed"), "oak"),
+                                    stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+    offer, = eventually(lambda: [each for each in grid.list("oak", "files", "transfers") if each["state"] == "offered"])
+    check_refusal()
+    grid.run("oak", "files", "cancel", offer["id"])
+    grid.add_guest("witness", {"undisputed": content})
+    assert grid.download(sha256(content), grid.folder / "got").returncode == 0
+    assert (grid.folder / "got").read_bytes() == content
+    grid.on("ash", "rm", "/tmp/send-zeros")
+
+
+def test_ranges_download_the_file_once(grid):
+    content = b"0123456789"
+    log = grid.add_guest("library", {"digits": content})
+
+    def get(first):
+        return grid.curl(f"{RESOURCES}/{sha256(content)}", "-H", "Accept: application/octet-stream", "-r", f"{first}-{first + 3}")
+
+    assert [get(first).stdout for first in (0, 4, 8)] == ["0123", "4567", "89"]
+    assert log.read_text().count(sha256(content)) == 1
+    grid.register("library", grid.last_port, [])
+    eventually(lambda: "404" in get(0).stderr)
 
 
 def test_search_matches_any_part_and_shows_folders(grid):

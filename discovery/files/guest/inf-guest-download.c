@@ -5,6 +5,7 @@
 #include "common/inf-thread-pool.h"
 #include "common/record/inf-message.h"
 #include "discovery/files/guest/inf-guest-relay.h"
+#include "discovery/files/inf-fetch-plan.h"
 
 #include <errno.h>
 #include <sys/socket.h>
@@ -58,6 +59,15 @@ inf_guest_source_free (InfGuestSource *source)
   g_free (source->address);
   g_free (source->file_name);
   g_free (source);
+}
+
+/* Returns whether to download from @source too, because the download that has made the most
+ * @progress is slow, or its size is in doubt. */
+gboolean
+inf_guest_source_is_worth_adding (const InfGuestSource *source, const InfFetchProgress *progress)
+{
+  return progress->rate < INF_FETCH_MIN_RATE || progress->size_bytes == 0
+         || (source->size_bytes > 0 && source->size_bytes != progress->size_bytes);
 }
 
 /* Returns the number of bytes received, 0 at the end of the stream, or -1 on error. */

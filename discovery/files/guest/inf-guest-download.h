@@ -23,6 +23,8 @@ typedef struct
 
 InfGuestSource *inf_guest_source_copy (const InfGuestSource *source);
 void inf_guest_source_free (InfGuestSource *source);
+gboolean inf_guest_source_is_worth_adding (const InfGuestSource *source,
+                                           const InfFetchProgress *progress);
 
 void inf_guest_download_async (InfLinks *links, InfStore *store, InfTraffic *traffic,
                                const InfGuestSource *source, const InfObjectId *id,
