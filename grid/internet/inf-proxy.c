@@ -182,17 +182,25 @@ deny (InfProxy *self, const InfProxyRequest *request, const char *reason, gboole
       GError **error)
 {
   g_autoptr (GString) options = g_string_new (NULL);
+  gboolean is_inside_allowed = inf_name_list_has (self->policy.inside, request->host);
 
+  is_local |= is_plainly_local (request);
   if (!inf_name_list_has (self->policy.names, request->host))
     append_option (options, "--internet", self->policy.names, request->host);
-  if ((is_local || is_plainly_local (request))
-      && !inf_name_list_has (self->policy.inside, request->host))
+  if (is_local && !is_inside_allowed)
     append_option (options, "--internet-inside", self->policy.inside, request->host);
   if (!is_port_allowed (self, request))
     g_string_append_printf (options, " --internet-ports %s%s%u", self->policy.ports,
                             *self->policy.ports ? "," : "", request->port);
+  g_string_append_c (options, '\'');
+  /* A refused name is not looked up, because the lookup would reveal it to a DNS server. */
+  if (!is_local && !is_inside_allowed && !g_hostname_is_ip_address (request->host))
+    {
+      g_string_append (options, "; a server on a local network also needs");
+      append_option (options, "--internet-inside", self->policy.inside, request->host);
+    }
   return inf_error_set (error, INF_ERROR_DENIED,
-                        "%s; the host's owner can allow it with 'infinity host set%s'", reason,
+                        "%s; the host's owner can allow it with 'infinity host set%s", reason,
                         options->str);
 }
 

@@ -76,6 +76,9 @@ test_refusal_names_the_options (void)
       "; grep -c error out/fetch.jsonl",
       "*'infinity host set --internet-inside 10.99.0.2 --internet-ports 443,8443'\n*"
       "\n1\n");
+  grid_assert_prints (grid, "infinity run -q --wait --host elm taskfetch https://wiki.lan:8443/",
+                      "*'infinity host set --internet-ports 443,8443'; a server on a local network "
+                      "also needs --internet-inside wiki.lan\n*");
 }
 
 static void
