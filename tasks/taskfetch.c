@@ -57,8 +57,6 @@ read_list (const InfFetchOptions *options, InfFetchList *list, InfTaskError *err
     inf_task_error_set (error, INF_TASK_USAGE,
                         "no URLs given; pass them as arguments, on standard input, or in a file "
                         "with '--input'");
-  if (options->to_files)
-    inf_file_names_assign (list);
   return text;
 }
 
@@ -227,6 +225,8 @@ fetch_list (const InfTask *task, const InfFetchRequest *request, InfFetchList *l
   InfFetchDispatcher *dispatcher = NULL;
   InfBodyStore store;
 
+  if (options->to_files)
+    inf_file_names_assign (list);
   inf_body_store_init (&store, options);
   worker.fetcher = inf_fetcher_new (options, request, &store, task->rank, task->host, output->stem,
                                     output->lines, error);

@@ -1,5 +1,6 @@
 #include "tasks/fetch/inf-body-store.h"
 
+#include "tasks/fetch/inf-file-names.h"
 #include "tasks/inf-task-memory.h"
 
 #include <errno.h>
@@ -7,9 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-
-/* A folder of their own keeps downloads from replacing the inputs or the other outputs. */
-#define FOLDER "files"
 
 void
 inf_body_store_init (InfBodyStore *store, const InfFetchOptions *options)
@@ -57,10 +55,10 @@ inf_body_store_begin (InfBodyStore *store, uint32_t index, const char *file_name
     }
   if (!store->options->to_files)
     return true;
-  if (mkdir (FOLDER, 0777) < 0 && errno != EEXIST)
-    return inf_task_error_set (error, INF_TASK_IO, "cannot create '" FOLDER "': %s",
+  if (mkdir (INF_FETCH_FOLDER, 0777) < 0 && errno != EEXIST)
+    return inf_task_error_set (error, INF_TASK_IO, "cannot create '" INF_FETCH_FOLDER "': %s",
                                strerror (errno));
-  snprintf (path, sizeof path, FOLDER "/%s", file_name);
+  snprintf (path, sizeof path, INF_FETCH_FOLDER "/%s", file_name);
   return inf_output_file_open (&store->file, path, error);
 }
 

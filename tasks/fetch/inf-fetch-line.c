@@ -1,5 +1,6 @@
 #include "tasks/fetch/inf-fetch-line.h"
 
+#include "tasks/fetch/inf-file-names.h"
 #include "tasks/inf-json-text.h"
 
 #include <ctype.h>
@@ -89,6 +90,24 @@ inf_fetch_line_get_url (const char *line, size_t size_bytes, char *ret_url, size
       ret_url[length++] = line[i];
     }
   return false;
+}
+
+/* Returns the name of the file that has the body of a valid result line, or NULL if there is none.
+ * The name points into @line, and has no characters that JSON escapes. */
+const char *
+inf_fetch_line_get_file_name (const char *line, size_t size_bytes, size_t *ret_length)
+{
+  static const char key[] = "\", \"file\": \"" INF_FETCH_FOLDER "/";
+  /* A response header may be called "file" too, but the headers follow this key. */
+  static const char later_key[] = ", \"seconds\": {";
+  const char *end = memmem (line, size_bytes, later_key, strlen (later_key));
+  const char *name = end ? memmem (line, (size_t)(end - line), key, strlen (key)) : NULL;
+
+  if (!name)
+    return NULL;
+  name += strlen (key);
+  *ret_length = name < end ? (size_t)(end - name) - 1 : 0;
+  return name;
 }
 
 /* Returns whether a valid result line reports an error. "error" is always the key after the URL. */

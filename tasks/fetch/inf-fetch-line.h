@@ -30,4 +30,5 @@ typedef struct
 void inf_fetch_line_write (const InfFetchLine *line, FILE *file);
 bool inf_fetch_line_get_url (const char *line, size_t size_bytes, char *ret_url,
                              size_t *ret_length);
+const char *inf_fetch_line_get_file_name (const char *line, size_t size_bytes, size_t *ret_length);
 bool inf_fetch_line_has_error (const char *line, size_t size_bytes);

@@ -117,6 +117,9 @@ inf_fetch_list_clear (InfFetchList *list)
     free (list->sites[i].name);
   for (size_t i = 0; i < list->n_urls; i++)
     free (list->urls[i].file_name);
+  for (size_t i = 0; i < list->n_earlier_names; i++)
+    free (list->earlier_names[i]);
+  free (list->earlier_names);
   free (list->urls);
   free (list->sites);
   free (list->queues);

@@ -47,6 +47,8 @@ typedef struct
   size_t n_urls;
   size_t n_done;
   InfTextTable by_text;
+  char **earlier_names; /* the files that the reused results refer to */
+  size_t n_earlier_names;
 
   InfFetchSite *sites;
   size_t n_sites;

@@ -2,6 +2,7 @@
 
 #include "tasks/fetch/inf-fetch-line.h"
 #include "tasks/fetch/inf-fetch-messages.h"
+#include "tasks/fetch/inf-file-names.h"
 #include "tasks/inf-output-file.h"
 #include "tasks/inf-task-memory.h"
 
@@ -29,10 +30,12 @@ fail_to_write (const InfFetchOutput *output, InfTaskError *error)
 
 /* Copies the lines of an earlier output to @file and marks their URLs as done. A truncated last
  * line is dropped. Lines for URLs that are not in @list are copied unchanged. With
- * @retry_failed, failed URLs stay in the list and their lines are dropped. */
+ * @retry_failed, failed URLs stay in the list and their lines are dropped. With
+ * --remote-name, a URL without a file counts as failed. */
 static bool
-import_results (InfFetchOutput *output, InfOutputFile *file, InfFetchList *list, const char *path,
-                bool retry_failed, InfTaskError *error)
+import_results (InfFetchOutput *output, InfOutputFile *file, InfFetchList *list,
+                const InfFetchOptions *options, const char *path, bool retry_failed,
+                InfTaskError *error)
 {
   FILE *earlier = fopen (path, "re");
   char *line = NULL, *url = NULL;
@@ -59,11 +62,15 @@ import_results (InfFetchOutput *output, InfOutputFile *file, InfFetchList *list,
         }
       /* Skip duplicate result lines, which occur if the earlier run was interrupted while
        * merging its files. */
-      bool has_failed = inf_fetch_line_has_error (line, (size_t)n);
+      size_t name_length;
+      const char *name = inf_fetch_line_get_file_name (line, (size_t)n, &name_length);
+      bool has_failed = options->to_files ? !name : inf_fetch_line_has_error (line, (size_t)n);
       bool is_listed = inf_fetch_list_has (list, url, length);
       bool is_kept
           = !is_listed
             || (!(retry_failed && has_failed) && inf_fetch_list_set_done (list, url, length));
+      if (is_kept && name)
+        inf_file_names_reserve (list, name, name_length);
       output->n_reused += is_listed && is_kept && !has_failed;
       if (is_kept && !inf_output_file_write (file, line, (size_t)n, error))
         break;
@@ -97,12 +104,13 @@ gather_earlier (InfFetchOutput *output, InfFetchList *list, const InfFetchOption
   bool is_good = inf_output_file_open (&file, TAKEN_PATH, error);
 
   for (int i = 0; i < options->n_resume && is_good; i++)
-    is_good = import_results (output, &file, list, options->resume[i], true, error);
+    is_good = import_results (output, &file, list, options, options->resume[i], true, error);
   glob (PARTS_PATTERN, 0, NULL, &output->left);
   /* Bodies for standard output are not saved, so an interrupted run must fetch them again. */
   for (size_t i = 0; i < output->left.gl_pathc && is_good && !options->to_stdout; i++)
     if (is_part (output->left.gl_pathv[i]))
-      is_good = import_results (output, &file, list, output->left.gl_pathv[i], false, error);
+      is_good
+          = import_results (output, &file, list, options, output->left.gl_pathv[i], false, error);
   if (is_good && inf_output_file_commit (&file, error) && list->n_done > 0)
     fprintf (stderr, "taskfetch: resuming; %zu of %zu URLs were fetched by an earlier run\n",
              list->n_done, list->n_urls);

@@ -7,8 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A file is named after the last path segment of its URL. The name depends only on the list, so
- * servers cannot choose it, and a resumed run chooses the same one. */
+/* A file is named after the last path segment of its URL, so servers cannot choose the name. */
 
 #define DEFAULT_NAME "index.html"
 #define MAX_STEM_BYTES 180
@@ -96,16 +95,30 @@ format_name (const char *name, uint32_t number)
   return result;
 }
 
-/* Sets the `file_name` of each valid URL in @list to a safe name that no other URL has. */
+/* Keeps inf_file_names_assign() from choosing @name, which is a file of an earlier run. */
+void
+inf_file_names_reserve (InfFetchList *list, const char *name, size_t length)
+{
+  size_t n = list->n_earlier_names++;
+
+  if ((n & (n - 1)) == 0) /* the capacity is a power of two */
+    list->earlier_names = inf_task_realloc (list->earlier_names, n ? 2 * n : 1, sizeof (char *));
+  if (!(list->earlier_names[n] = strndup (name, length)))
+    abort ();
+}
+
+/* Gives each URL in @list that will be fetched a safe `file_name` that no other URL has. */
 void
 inf_file_names_assign (InfFetchList *list)
 {
   InfTextTable taken = { .entries = NULL }; /* from a name to the last number added to it */
   char name[INF_FETCH_MAX_URL_BYTES + 1];
 
+  for (size_t i = 0; i < list->n_earlier_names; i++)
+    *inf_text_table_insert (&taken, list->earlier_names[i], strlen (list->earlier_names[i])) = 1;
   for (InfFetchUrl *url = list->urls; url < list->urls + list->n_urls; url++)
     {
-      if (url->is_malformed)
+      if (url->is_malformed || url->is_done)
         continue;
       sanitize (name, decode_last_segment (url, name));
       url->file_name = format_name (name, 1);

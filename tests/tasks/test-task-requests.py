@@ -3,6 +3,7 @@
 import collections
 import json
 import os
+import pathlib
 import random
 import subprocess
 import unittest
@@ -104,6 +105,16 @@ class Bodies(RequestCase):
             self.assertEqual(files[f"{self.url}/{path}"], "files/" + name)
             with open(self.path("files/" + name), encoding="utf-8") as file:
                 self.assertEqual(file.read(), name)
+
+    def test_resuming_saves_missing_files_and_keeps_earlier_ones(self):
+        a, b, c = [f"{self.url}/{folder}/x" for folder in "abc"]
+        self.publish("a/x", "a")
+        self.fetch(1, "-O", a, b)
+        self.publish("b/x", "b")
+        self.publish("c/x", "c")
+        self.fetch(1, "-O", "--resume", "fetch.jsonl", c, b)
+        self.assertEqual({line["url"]: pathlib.Path(self.path(line["file"])).read_text() for line in self.lines()},
+                         {a: "a", b: "b", c: "c"})
 
 
 class Requests(RequestCase):

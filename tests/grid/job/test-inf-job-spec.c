@@ -276,7 +276,7 @@ test_task_inputs_are_used_or_refused (void)
   assert_refused ("{'program': <'taskping'>, 'inputs': <[('a', '/a')]>}", INF_ERROR_INVALID, "'a'");
 }
 
-/* A retry would repeat the requests that a lost host has made. */
+/* A retry would repeat the requests that a lost host has made, or the bodies already printed. */
 static void
 test_post_is_not_retried_by_default (void)
 {
@@ -288,6 +288,7 @@ test_post_is_not_retried_by_default (void)
                 { "'-d', 'a'", 0 },
                 { "'-Od', 'a'", 0 },
                 { "'-XPOST'", 0 },
+                { "'--stdout'", 0 },
                 { "'--data-bin=a'", 0 } };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
