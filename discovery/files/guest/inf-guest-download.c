@@ -15,7 +15,8 @@
  * temporary file. The file enters the store only if its hash matches. */
 
 #define BUFFER_SIZE_BYTES (256 * 1024)
-#define SPACE_CHECK_BYTES (16 * 1024 * 1024)
+/* Each download can use this much of the reserved disk space before it fails. */
+#define SPACE_CHECK_BYTES (256 * 1024)
 #define TIMEOUT_S 60
 #define TICK_MS 500
 
