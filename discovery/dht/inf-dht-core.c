@@ -40,7 +40,7 @@ maintain (gpointer data)
       context->db, inf_dht_peers_get_grid_time (context->peers), is_established);
 
   inf_dht_replica_expire_subscriptions (self->replica);
-  inf_dht_peers_forget_former_members (context->peers, FALSE);
+  inf_dht_peers_forget_absent (context->peers);
   inf_dht_timer_start (&self->maintenance,
                        has_more ? 10 * G_TIME_SPAN_MILLISECOND : MAINTENANCE_INTERVAL_US);
 }
@@ -66,7 +66,10 @@ inf_dht_core_new (InfMembership *membership, const InfDhtNamespace *namespaces, 
   self->coordinator = inf_dht_coordinator_new (context);
   self->lister = inf_dht_lister_new (context);
   self->sync = inf_dht_sync_new (context, self->replica);
-  context->peers = inf_dht_peers_new (membership, db, &context->port, on_peers_changed, self);
+  gboolean is_newcomer
+      = !inf_membership_is_founder (membership) && context->history.last_contact_unix_us == 0;
+  context->peers
+      = inf_dht_peers_new (membership, is_newcomer, db, &context->port, on_peers_changed, self);
   context->batcher = inf_dht_batcher_new (context->peers, &context->port);
   self->maintenance = (InfDhtTimer){ &context->port, maintain, self };
   inf_dht_timer_start (&self->maintenance, MAINTENANCE_INTERVAL_US);

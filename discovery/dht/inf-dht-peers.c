@@ -104,10 +104,14 @@ peer_free (gpointer data)
   g_free (data);
 }
 
-/* @on_changed: called when the placement has changed or a synchronization is due */
+/**
+ * inf_dht_peers_new:
+ * @is_newcomer: whether this node has joined a grid, but has never met one of its members
+ * @on_changed: called when the placement has changed or a synchronization is due
+ */
 InfDhtPeers *
-inf_dht_peers_new (InfMembership *membership, InfDb *db, const InfDhtPort *port,
-                   GSourceOnceFunc on_changed, gpointer user_data)
+inf_dht_peers_new (InfMembership *membership, gboolean is_newcomer, InfDb *db,
+                   const InfDhtPort *port, GSourceOnceFunc on_changed, gpointer user_data)
 {
   InfDhtPeers *self = g_new0 (InfDhtPeers, 1);
   const InfCertificate *certificate = inf_membership_get_certificate (membership);
@@ -126,9 +130,8 @@ inf_dht_peers_new (InfMembership *membership, InfDb *db, const InfDhtPort *port,
   self->self->has_clock_offset = TRUE;
   self->self->first_seen_unix_us = certificate->terms.issued_unix_us;
   add_to_orders (self, self->self);
-  inf_dht_peers_forget_former_members (self, TRUE);
-  self->is_stale
-      = inf_dht_peers_count_members (self) > 1 || !inf_membership_is_founder (membership);
+  inf_dht_peers_forget_removed (self);
+  self->is_stale = is_newcomer || inf_dht_peers_count_members (self) > 1;
   return self;
 }
 
@@ -242,9 +245,34 @@ is_removed (InfDhtPeers *self, const InfDhtPeer *peer)
   return certificate == NULL;
 }
 
-/* Forgets the peers that have been offline for 30 days and, optionally, those that were removed. */
+static void
+forget (InfDhtPeers *self, InfDhtPeer *peer)
+{
+  inf_dht_peers_set_offline (self, &peer->id, TRUE);
+  peer->state = INF_DHT_PEER_UNKNOWN;
+  peer->has_clock_offset = FALSE;
+  save_peer (self, peer);
+  if (inf_dht_peers_count_members (self) == 1)
+    self->is_stale = FALSE;
+}
+
+/* Forgets the peers that were removed from the grid. */
 void
-inf_dht_peers_forget_former_members (InfDhtPeers *self, gboolean checks_revocations)
+inf_dht_peers_forget_removed (InfDhtPeers *self)
+{
+  for (guint i = 0; i < self->all->len; i++)
+    {
+      InfDhtPeer *peer = self->all->pdata[i];
+
+      if (!peer->is_self && peer->state != INF_DHT_PEER_UNKNOWN && is_removed (self, peer))
+        forget (self, peer);
+    }
+}
+
+/* Forgets the peers that have been offline for 30 days. Don't call this before gossip has had time
+ * to find the peers, because they may have returned while this node was off. */
+void
+inf_dht_peers_forget_absent (InfDhtPeers *self)
 {
   gint64 oldest_unix_us = inf_dht_port_get_real_time (self->port) - REMEMBER_US;
 
@@ -252,17 +280,9 @@ inf_dht_peers_forget_former_members (InfDhtPeers *self, gboolean checks_revocati
     {
       InfDhtPeer *peer = self->all->pdata[i];
 
-      if (peer->is_self || peer->state == INF_DHT_PEER_UNKNOWN)
-        continue;
-      if (checks_revocations && is_removed (self, peer))
-        inf_dht_peers_set_offline (self, &peer->id, TRUE);
-      else if (peer->state == INF_DHT_PEER_ONLINE || peer->offline_since_unix_us > oldest_unix_us)
-        continue;
-      peer->state = INF_DHT_PEER_UNKNOWN;
-      peer->has_clock_offset = FALSE;
-      save_peer (self, peer);
-      if (inf_dht_peers_count_members (self) == 1)
-        self->is_stale = FALSE;
+      if ((peer->state == INF_DHT_PEER_VANISHED || peer->state == INF_DHT_PEER_STOPPED)
+          && peer->offline_since_unix_us <= oldest_unix_us)
+        forget (self, peer);
     }
 }
 

@@ -68,8 +68,9 @@ typedef struct
  */
 typedef struct _InfDhtPeers InfDhtPeers;
 
-InfDhtPeers *inf_dht_peers_new (InfMembership *membership, InfDb *db, const InfDhtPort *port,
-                                GSourceOnceFunc on_changed, gpointer user_data);
+InfDhtPeers *inf_dht_peers_new (InfMembership *membership, gboolean is_newcomer, InfDb *db,
+                                const InfDhtPort *port, GSourceOnceFunc on_changed,
+                                gpointer user_data);
 void inf_dht_peers_free (InfDhtPeers *peers);
 
 InfDhtPeer *inf_dht_peers_get_self (InfDhtPeers *peers);
@@ -80,7 +81,8 @@ guint inf_dht_peers_count_members (InfDhtPeers *peers);
 void inf_dht_peers_set_online (InfDhtPeers *peers, const InfPeerId *id, guint64 session,
                                GBytes *certificate);
 void inf_dht_peers_set_offline (InfDhtPeers *peers, const InfPeerId *id, gboolean has_vanished);
-void inf_dht_peers_forget_former_members (InfDhtPeers *peers, gboolean checks_revocations);
+void inf_dht_peers_forget_removed (InfDhtPeers *peers);
+void inf_dht_peers_forget_absent (InfDhtPeers *peers);
 void inf_dht_peers_set_departure (InfDhtPeers *peers, InfDhtPeer *peer, InfDhtDeparture departure);
 void inf_dht_peers_set_reachable (InfDhtPeers *peers, InfDhtPeer *peer, gboolean is_reachable);
 void inf_dht_peers_request_sync (InfDhtPeers *peers, InfDhtPeer *peer);

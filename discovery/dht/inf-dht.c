@@ -497,7 +497,7 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *id, InfDht *self)
 static void
 on_membership_changed (InfGossip *gossip, InfDht *self)
 {
-  inf_dht_peers_forget_former_members (self->core->context.peers, TRUE);
+  inf_dht_peers_forget_removed (self->core->context.peers);
 }
 
 static void

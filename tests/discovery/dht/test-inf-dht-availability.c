@@ -242,6 +242,43 @@ test_grid_of_two (void)
 }
 
 static void
+test_last_member_is_not_stale (void)
+{
+  g_autoptr (DhtSim) sim = new_filled_grid (2, 1);
+  DhtNode *last = &sim->nodes[1];
+
+  dht_node_stop (sim->nodes, INF_DHT_LEAVING_GRID);
+  dht_sim_settle (sim);
+  dht_assert_ok (dht_put (last, "syncs the disk", "x"));
+  dht_node_kill (last);
+  dht_node_start (last);
+  dht_assert_keys (last, 1, "first");
+  g_assert_false (dht_get (last, dht_key (0))->is_stale);
+}
+
+/* The founder last saw its peer offline, more than 30 days ago. The peer has returned since. */
+static void
+test_last_node_to_stop_is_stale (void)
+{
+  g_autoptr (DhtSim) sim = new_filled_grid (2, 1);
+  DhtNode *founder = &sim->nodes[0], *other = &sim->nodes[1];
+
+  dht_node_stop (other, INF_DHT_STOPPING);
+  dht_sim_settle (sim);
+  dht_assert_ok (dht_put (founder, "syncs the disk", "x"));
+  dht_node_kill (founder);
+  dht_node_start (other);
+  dht_assert_ok (dht_put (other, dht_key (0), "second"));
+  dht_sim_pass_days (sim, 31);
+  dht_sim_partition (sim, 0x01);
+  dht_node_start (founder);
+  g_assert_true (dht_get (founder, dht_key (0))->is_stale);
+  dht_sim_partition (sim, 0);
+  dht_sim_settle (sim);
+  dht_assert_everywhere (sim, dht_key (0), "second");
+}
+
+static void
 assert_changes_hold (DhtSim *sim)
 {
   for (guint i = 0; i < N_KEYS; i++)
@@ -467,6 +504,7 @@ main (int argc, char **argv)
   g_test_add_data_func ("/dht/leave/in-turn", leave, test_departures_in_turn);
   g_test_add_data_func ("/dht/leave/at-once", leave, test_departures_at_once);
   g_test_add_func ("/dht/leave/reports-unsaved-keys", test_last_node_reports_unsaved_keys);
+  g_test_add_func ("/dht/leave/last-member-is-not-stale", test_last_member_is_not_stale);
   g_test_add_func ("/dht/five-of-eight-lose-power", test_five_of_eight_lose_power);
   g_test_add_func ("/dht/firewall", test_firewall);
   g_test_add_func ("/dht/partition", test_partition);
@@ -479,6 +517,7 @@ main (int argc, char **argv)
   g_test_add_func ("/dht/return/absent-nodes-meet-first", test_absent_nodes_meet_first);
   g_test_add_func ("/dht/return/whole-grid-after-100-days", test_whole_grid_off_for_100_days);
   g_test_add_func ("/dht/return/before-the-writer-knows", test_replicas_unknown_to_writer);
+  g_test_add_func ("/dht/return/last-node-to-stop-is-stale", test_last_node_to_stop_is_stale);
   g_test_add_func ("/dht/aging/old-keys-survive", test_old_keys_survive_on_younger_nodes);
   g_test_add_func ("/dht/aging/tombstones-are-purged", test_tombstones_are_purged);
   g_test_add_func ("/dht/growth-leaves-five-copies", test_growth_leaves_five_copies);
