@@ -4,12 +4,15 @@
 #define COPY_DELAY_US (100 * G_TIME_SPAN_MILLISECOND)
 /* If a peer is this far behind, further copies are left to anti-entropy. */
 #define MAX_BACKLOG_BYTES (8 * 1024 * 1024)
+/* If a peer has this many notifications waiting, its other watches must poll. */
+#define MAX_NOTIFICATIONS 1024
 
 typedef enum
 {
   QUEUE_READS,
   QUEUE_WRITES,
   QUEUE_COPIES,
+  QUEUE_NOTIFICATIONS,
   N_QUEUES
 } QueueKind;
 
@@ -68,6 +71,19 @@ get_size (const InfDhtRequest *request)
          + (request->value ? g_bytes_get_size (request->value) : 0);
 }
 
+static gboolean
+has_writes (const Queue *queue)
+{
+  return queue->kind == QUEUE_WRITES || queue->kind == QUEUE_COPIES;
+}
+
+static gboolean
+has_full_batch (const Queue *queue)
+{
+  return queue->entries.length >= INF_DHT_BATCH_MAX_REQUESTS
+         || queue->size_bytes >= INF_DHT_BATCH_BYTES;
+}
+
 static void
 entry_free (gpointer entry)
 {
@@ -101,7 +117,7 @@ update_peer (Queue *queue, const InfDhtBatchReply *reply)
   peer->n_failures = 0;
   if (reply->is_leaving && peer->departure == INF_DHT_STAYING)
     inf_dht_peers_set_departure (peers, peer, INF_DHT_STOPPING);
-  if (queue->kind == QUEUE_READS)
+  if (!has_writes (queue))
     return;
   peer->usage = reply->usage;
   peer->has_usage = TRUE;
@@ -134,8 +150,7 @@ on_reply (gpointer record, gpointer data)
       entry_free (entry);
     }
   queue->n_in_flight = 0;
-  if (queue->kind != QUEUE_COPIES || queue->entries.length >= INF_DHT_BATCH_MAX_REQUESTS
-      || queue->size_bytes >= INF_DHT_BATCH_BYTES)
+  if (queue->kind != QUEUE_COPIES || has_full_batch (queue))
     flush (queue);
   else if (queue->entries.length > 0)
     inf_dht_timer_start (&queue->timer, COPY_DELAY_US);
@@ -146,8 +161,7 @@ flush (gpointer data)
 {
   Queue *queue = data;
   const InfDhtPort *port = queue->batcher->port;
-  guint max_requests
-      = queue->kind == QUEUE_READS ? INF_DHT_BATCH_MAX_READS : INF_DHT_BATCH_MAX_REQUESTS;
+  guint max_requests = has_writes (queue) ? INF_DHT_BATCH_MAX_REQUESTS : INF_DHT_BATCH_MAX_READS;
   gsize size_bytes = 0;
 
   if (queue->n_in_flight > 0 || queue->entries.length == 0)
@@ -192,7 +206,7 @@ enqueue (Queue *queue, InfDhtRequest *request, InfDhtResponseFunc func, gpointer
 
 /**
  * inf_dht_batcher_send:
- * @func: (nullable): called once, never before this returns, and not after the batcher is freed
+ * @func: called once, never before this returns, and not after the batcher is freed
  */
 void
 inf_dht_batcher_send (InfDhtBatcher *self, InfDhtPeer *peer, InfDhtRequest *request,
@@ -224,6 +238,35 @@ inf_dht_batcher_send_in_background (InfDhtBatcher *self, InfDhtPeer *peer, InfDh
   enqueue (queue, request, func, data);
   self->n_copies++;
   inf_dht_timer_start (&queue->timer, func ? 0 : COPY_DELAY_US);
+}
+
+/* Sends a copy at once, unless it would delay other writes to @peer. It may be dropped. */
+void
+inf_dht_batcher_send_copy (InfDhtBatcher *self, InfDhtPeer *peer, InfDhtRequest *request)
+{
+  Queue *queue = ensure_queue (self, peer, QUEUE_WRITES);
+
+  if (has_full_batch (queue))
+    {
+      inf_dht_batcher_send_in_background (self, peer, request, NULL, NULL);
+      return;
+    }
+  enqueue (queue, request, NULL, NULL);
+  flush (queue);
+}
+
+/* Reports a change of @key to @peer. A peer can cause any number of these, so they have their own
+ * queue, and may be dropped. */
+void
+inf_dht_batcher_notify (InfDhtBatcher *self, InfDhtPeer *peer, const char *key)
+{
+  Queue *queue = ensure_queue (self, peer, QUEUE_NOTIFICATIONS);
+
+  if (queue->entries.length >= MAX_NOTIFICATIONS)
+    return;
+  g_autoptr (InfDhtRequest) request = inf_dht_request_new_for_key (INF_DHT_REQUEST_NOTIFY, key);
+  enqueue (queue, request, NULL, NULL);
+  flush (queue);
 }
 
 /* Returns: whether background copies are waiting or in flight */

@@ -259,7 +259,7 @@ send_remaining_copies (Operation *op)
       if (op->is_in_burst)
         inf_dht_batcher_send_in_background (context->batcher, replicas[i], copy, NULL, NULL);
       else
-        inf_dht_batcher_send (context->batcher, replicas[i], copy, NULL, NULL);
+        inf_dht_batcher_send_copy (context->batcher, replicas[i], copy);
     }
   op->coordinator->burst_end_us = inf_dht_port_get_monotonic_time (&context->port) + BURST_GAP_US;
 }

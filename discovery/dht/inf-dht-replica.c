@@ -65,12 +65,7 @@ notify_subscribers (InfDhtReplica *self, const char *key)
   g_hash_table_iter_init (&iter, self->subscriptions);
   while (g_hash_table_iter_next (&iter, &peer, &keys))
     if (g_hash_table_remove (keys, key))
-      {
-        g_autoptr (InfDhtRequest) request
-            = inf_dht_request_new_for_key (INF_DHT_REQUEST_NOTIFY, key);
-
-        inf_dht_batcher_send (self->context->batcher, peer, request, NULL, NULL);
-      }
+      inf_dht_batcher_notify (self->context->batcher, peer, key);
 }
 
 static gboolean

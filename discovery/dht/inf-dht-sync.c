@@ -46,8 +46,8 @@ typedef struct
   guint64 hashes[INF_DHT_N_SHARDS]; /* this node's, at the start */
   InfDhtExchange exchange;
   guint n_pages;
-  GArray *wanted; /* the positions to push before the next page */
-  guint64 max_wanted;
+  GArray *wanted;     /* the positions to push before the next page */
+  guint64 wanted_end; /* the next position to push must be below this */
   guint n_copies_in_flight;
   gboolean is_refused;
   gboolean is_bypassed; /* the peer writes to other nodes instead, so this one cannot catch up */
@@ -209,9 +209,9 @@ push_wanted (Partner *partner)
 
       g_array_set_size (wanted, wanted->len - 1);
       /* Without the order and the range, a peer could ask for one item over and over. */
-      if (position < partner->exchange.first || position > partner->max_wanted)
+      if (position < partner->exchange.first || position >= partner->wanted_end)
         continue;
-      partner->max_wanted = position - 1;
+      partner->wanted_end = position;
       if (!inf_dht_shard_set_contains (&partner->pushing, inf_dht_position_get_shard (position)))
         continue;
       g_autoptr (InfDhtItem) item = inf_dht_store_find (context->db, position);
@@ -246,7 +246,8 @@ receive_page (Partner *partner, const InfDhtExchangeReply *reply)
     end_session (partner, FALSE);
   else
     {
-      exchange->last = partner->max_wanted = reply->last;
+      exchange->last = reply->last;
+      partner->wanted_end = reply->last + 1;
       g_clear_pointer (&partner->wanted, g_array_unref);
       partner->wanted = inf_dht_numbers_decode (reply->wanted);
       push_wanted (partner);

@@ -12,7 +12,7 @@ typedef struct
   char *peer_key;
   InfDhtItem *item; /* what the liar presents */
   InfDhtStatus status;
-  guint n_copies; /* that the liar has received */
+  guint n_requests; /* that the liar has received */
 } Fixture;
 
 static void
@@ -67,11 +67,10 @@ forge (Fixture *f, DhtNode *claimed_writer, const char *text, gint64 version)
   f->item = item;
 }
 
-/* Returns: the status with which @node answers a write from the liar */
+/* Returns: the status with which @node responds to @request from the liar */
 static InfDhtStatus
-send_item (Fixture *f, DhtNode *node)
+send_request (Fixture *f, DhtNode *node, InfDhtRequest *request)
 {
-  g_autoptr (InfDhtRequest) request = inf_dht_request_new_for_item (INF_DHT_REQUEST_WRITE, f->item);
   g_autoptr (GPtrArray) requests = g_ptr_array_new ();
   gboolean is_durable;
 
@@ -81,6 +80,14 @@ send_item (Fixture *f, DhtNode *node)
   InfDhtStatus status = ((InfDhtResponse *)reply->responses->pdata[0])->status;
   inf_record_unref (reply);
   return status;
+}
+
+static InfDhtStatus
+send_item (Fixture *f, DhtNode *node)
+{
+  g_autoptr (InfDhtRequest) request = inf_dht_request_new_for_item (INF_DHT_REQUEST_WRITE, f->item);
+
+  return send_request (f, node, request);
 }
 
 static void
@@ -362,7 +369,7 @@ send_endless_pages (DhtNode *node, const InfRpcMethod *method, gconstpointer req
   if (method == &inf_dht_hello_method)
     claim_different_hashes (reply);
   if (method == &inf_dht_batch_method)
-    f->n_copies += ((InfDhtBatch *)request)->requests->len;
+    f->n_requests += ((InfDhtBatch *)request)->requests->len;
   if (method != &inf_dht_exchange_method)
     return TRUE;
   page->last = ((InfDhtExchange *)request)->first;
@@ -383,7 +390,7 @@ test_endless_pages (Fixture *f, gconstpointer unused)
   f->sim->max_delay_us = 100 * MS;
   dht_node_start (newcomer);
   dht_sim_run (f->sim, 10 * SECOND);
-  g_assert_cmpuint (f->n_copies, <, 20);
+  g_assert_cmpuint (f->n_requests, <, 20);
   for (guint i = 0; i < 20; i++)
     {
       g_autoptr (InfDhtItem) item = dht_node_dup_item (newcomer, dht_key (i));
@@ -409,6 +416,54 @@ test_silence (Fixture *f, gconstpointer unused)
   assert_key_works (f);
   const DhtOperation *get = dht_get (f->owner, f->key);
   g_assert_cmpint (get->end_us - get->begin_us, <, SECOND);
+}
+
+static gboolean
+count_requests (DhtNode *node, const InfRpcMethod *method, gconstpointer request, gpointer reply)
+{
+  if (method == &inf_dht_batch_method)
+    ((Fixture *)node->tamper_data)->n_requests += ((InfDhtBatch *)request)->requests->len;
+  return TRUE;
+}
+
+/* The liar watches and changes a key much faster than it receives the notifications. */
+static void
+test_notification_flood (Fixture *f, gconstpointer unused)
+{
+  const guint n_changes = 1200;
+
+  use_shared_key (f);
+  DhtNode *victim = dht_sim_find_replica (f->sim, f->key, 1);
+  g_autoptr (InfDhtRequest) watch = inf_dht_request_new_for_key (INF_DHT_REQUEST_WATCH, f->key);
+  dht_sim_run (f->sim, SECOND);
+  f->liar->tamper = count_requests;
+  for (guint i = 0; i < n_changes; i++)
+    {
+      send_request (f, victim, watch);
+      forge (f, f->liar, "x", dht_node_get_time (f->liar) + i);
+      g_assert_cmpint (send_item (f, victim), ==, INF_DHT_STATUS_OK);
+    }
+  dht_assert_value (victim, f->key, "x");
+  g_assert_cmpuint (f->n_requests, <, n_changes / 2);
+  dht_sim_run (f->sim, 10 * SECOND);
+  g_assert_cmpuint (f->n_requests, <, n_changes);
+}
+
+/* Puts don't wait for the last replica, so its copies must go to the queue that has a limit. */
+static void
+test_slow_replica (Fixture *f, gconstpointer unused)
+{
+  g_autofree char *text = g_strnfill (INF_DHT_VALUE_MAX_BYTES, 'x');
+
+  use_shared_key (f);
+  dht_sim_run (f->sim, SECOND);
+  dht_sim_find_replica (f->sim, f->key, INF_DHT_N_REPLICAS - 1)->tamper = stay_silent;
+  for (guint i = 0; i < 10; i++)
+    {
+      dht_assert_ok (dht_put (f->owner, f->key, text));
+      dht_sim_run (f->sim, 150 * MS);
+    }
+  g_assert_true (inf_dht_batcher_has_copies (f->owner->core->context.batcher));
 }
 
 /* The liar ignores its quota. Its earlier items are represented only by their total size. */
@@ -464,6 +519,8 @@ main (int argc, char **argv)
     { "/dht/liar/false-established-after-outage", test_false_established_after_outage },
     { "/dht/liar/endless-pages", test_endless_pages },
     { "/dht/liar/silence", test_silence },
+    { "/dht/liar/notification-flood", test_notification_flood },
+    { "/dht/liar/slow-replica", test_slow_replica },
     { "/dht/liar/flood", test_flood },
   };
 
