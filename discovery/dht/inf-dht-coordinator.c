@@ -342,8 +342,9 @@ on_decided (gpointer data)
   gboolean is_accepted = inf_dht_vote_is_accepted (vote);
   const InfDhtItem *other = is_accepted ? open_item (op, vote) : NULL;
   InfDhtStatus status = is_accepted ? vote->response->status : INF_DHT_STATUS_INVALID;
-  /* The replica's clock may say that the expected item has just expired. */
-  gboolean is_news
+  /* A refusal must come with an item that the read did not return. The exception is an item that
+   * has just expired by the replica's clock. */
+  gboolean is_proven
       = other
         && (!op->newest || other->version > op->newest->version
             || (other->version == op->newest->version
@@ -355,9 +356,9 @@ on_decided (gpointer data)
       set_item (&op->stored_item, op->item);
       begin_write (op);
     }
-  else if (status == INF_DHT_STATUS_CONFLICT && is_news)
+  else if (status == INF_DHT_STATUS_CONFLICT && is_proven)
     fail_for_conflict (op, other);
-  else if (status == INF_DHT_STATUS_SUPERSEDED && is_news && op->n_decisions < MAX_DECISIONS / 2)
+  else if (status == INF_DHT_STATUS_SUPERSEDED && is_proven && op->n_decisions < MAX_DECISIONS / 2)
     {
       if (sign_item (op, other->version))
         begin_decision (op);

@@ -7,7 +7,7 @@
  * @version: increases with each write; 0 if the key has no value
  * @value: (nullable): %NULL if the key has no value
  * @expires_unix_us: 0 if the value never expires
- * @is_stale: whether only nodes that may have missed writes have answered
+ * @is_stale: whether only nodes that may have missed writes have responded
  *
  * The state of a key after an operation.
  */

@@ -20,8 +20,8 @@
  * apart from it, and first discards its old items. So a node that was away for months discards its
  * copies, but a grid that was switched off for months loses nothing.
  *
- * A liar could erase keys by claiming to be established. So protected keys are discarded only on
- * the word of two *witnesses*, which are established without having adopted another node's history.
+ * A liar could erase keys by claiming to be established. So protected keys are discarded only after
+ * meeting two *witnesses*, which are established without having adopted another node's history.
  */
 typedef struct
 {

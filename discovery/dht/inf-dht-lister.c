@@ -176,8 +176,7 @@ merge_part (gpointer peer, gpointer data, gpointer user_data)
           && (!merge->limit || strcmp (item->key, merge->limit) < 0))
         merge->limit = item->key;
     }
-  for (guint i = 0; i < sizeof (InfDhtShardSet); i++)
-    merge->covered.bits[i] |= part->shards.bits[i];
+  inf_dht_shard_set_add_all (&merge->covered, &part->shards);
   merge->is_current &= part->reply->is_current;
   merge->is_stale &= part->reply->is_stale;
 }

@@ -46,13 +46,34 @@ inf_dht_shard_set_add (InfDhtShardSet *set, guint shard)
 }
 
 static inline void
-inf_dht_shard_set_remove (InfDhtShardSet *set, guint shard)
+inf_dht_shard_set_add_all (InfDhtShardSet *set, const InfDhtShardSet *other)
 {
-  set->bits[shard / 8] &= ~(1 << shard % 8);
+  for (guint i = 0; i < sizeof set->bits; i++)
+    set->bits[i] |= other->bits[i];
+}
+
+static inline void
+inf_dht_shard_set_remove_all (InfDhtShardSet *set, const InfDhtShardSet *other)
+{
+  for (guint i = 0; i < sizeof set->bits; i++)
+    set->bits[i] &= ~other->bits[i];
+}
+
+static inline void
+inf_dht_shard_set_intersect (InfDhtShardSet *set, const InfDhtShardSet *other)
+{
+  for (guint i = 0; i < sizeof set->bits; i++)
+    set->bits[i] &= other->bits[i];
+}
+
+static inline gboolean
+inf_dht_shard_set_equal (const InfDhtShardSet *set, const InfDhtShardSet *other)
+{
+  return memcmp (set, other, sizeof *set) == 0;
 }
 
 static inline gboolean
 inf_dht_shard_set_is_empty (const InfDhtShardSet *set)
 {
-  return memcmp (set, &(InfDhtShardSet){ 0 }, sizeof *set) == 0;
+  return inf_dht_shard_set_equal (set, &(InfDhtShardSet){ 0 });
 }

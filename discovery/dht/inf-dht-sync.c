@@ -34,7 +34,7 @@ typedef struct
   gint64 next_us;                          /* when the next periodic session is due */
   gint64 retry_us;                         /* no session starts before this time */
   guint64 peer_session;
-  guint n_setbacks;
+  guint n_failed_sessions;
   gboolean has_hello_failed;
   gint64 next_prompt_us;
 
@@ -104,9 +104,9 @@ end_session (Partner *partner, gboolean has_succeeded)
 
   partner->is_running = FALSE;
   partner->next_us = get_now (self) + (partner->is_follow_up_needed ? FOLLOW_UP_US : INTERVAL_US);
-  partner->n_setbacks = has_succeeded ? 0 : partner->n_setbacks + 1;
-  /* A peer that answers hellos but not requests must be retried ever less often. */
-  guint n_failures = MAX (partner->n_setbacks, peer->n_failures);
+  partner->n_failed_sessions = has_succeeded ? 0 : partner->n_failed_sessions + 1;
+  /* Also back off from a peer that responds to hellos but not to requests. */
+  guint n_failures = MAX (partner->n_failed_sessions, peer->n_failures);
   if (n_failures > 0)
     partner->retry_us = get_now (self) + inf_backoff_get_delay_us (&retry_backoff, n_failures - 1);
   inf_dht_sync_schedule (self, 0);
@@ -155,10 +155,10 @@ complete_session (Partner *partner)
       fail_session (partner);
       return;
     }
-  for (guint i = 0; partner->is_refused && i < sizeof (InfDhtShardSet); i++)
+  if (partner->is_refused)
     {
-      partner->peer->pushed.bits[i] &= ~partner->exchange.shards.bits[i];
-      partner->pushing.bits[i] = 0;
+      inf_dht_shard_set_remove_all (&partner->peer->pushed, &partner->exchange.shards);
+      partner->pushing = (InfDhtShardSet){ 0 };
     }
   for (guint shard = 0; shard < INF_DHT_N_SHARDS; shard++)
     mark_shard_done (partner, shard);
@@ -425,7 +425,7 @@ assign_shards (InfDhtSync *self, const InfDhtSummary *summary)
       InfDhtPeer **order = (InfDhtPeer **)inf_dht_peers_get_order (peers, shard)->pdata;
       guint n_sources = is_replica ? inf_dht_peers_count_sources (peers, shard) : 0;
       InfDhtPeer *replicas[INF_DHT_N_REPLICAS];
-      /* A node that leaves for good says so to some peers, even if it has no items for them. */
+      /* A node that leaves the grid notifies some peers, even if it has no items for them. */
       gboolean pushes
           = is_replica || summary->hashes[shard] != 0 || (is_leaving_grid && shard == 0);
       guint n_replicas = pushes ? inf_dht_peers_find_replicas (peers, shard, replicas) : 0;
@@ -453,16 +453,12 @@ static gboolean
 update_progress (Partner *partner, const InfDhtSummary *summary)
 {
   InfDhtPeer *peer = partner->peer;
-  gboolean is_behind = FALSE;
 
-  for (guint i = 0; i < sizeof (InfDhtShardSet); i++)
-    {
-      peer->pulled.bits[i] &= partner->pull.bits[i];
-      partner->pulling.bits[i] &= partner->pull.bits[i];
-      peer->pushed.bits[i] &= partner->push.bits[i];
-      is_behind |= peer->pulled.bits[i] != partner->pull.bits[i]
-                   || peer->pushed.bits[i] != partner->push.bits[i];
-    }
+  inf_dht_shard_set_intersect (&peer->pulled, &partner->pull);
+  inf_dht_shard_set_intersect (&partner->pulling, &partner->pull);
+  inf_dht_shard_set_intersect (&peer->pushed, &partner->push);
+  gboolean is_behind = !inf_dht_shard_set_equal (&peer->pulled, &partner->pull)
+                       || !inf_dht_shard_set_equal (&peer->pushed, &partner->push);
   /* Writers keep replicas up to date. Items that are about to leave this node need a confirmation
    * for the shard's latest state. */
   for (guint shard = 0; shard < INF_DHT_N_SHARDS && !is_behind; shard++)
@@ -485,7 +481,7 @@ plan_session (InfDhtSync *self, Partner *partner, const InfDhtSummary *summary)
   gint64 now_us = get_now (self);
 
   if (partner->peer_session != peer->session || peer->state != INF_DHT_PEER_ONLINE)
-    partner->retry_us = partner->n_setbacks = 0;
+    partner->retry_us = partner->n_failed_sessions = 0;
   partner->peer_session = peer->session;
   if (partner->is_running || peer->state != INF_DHT_PEER_ONLINE)
     return is_behind;

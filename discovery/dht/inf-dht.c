@@ -4,7 +4,7 @@
 
 /* Connects an InfDhtCore to the links, gossip, the disk and the main loop. */
 
-/* A node that has just started waits this long for its first peer, before it answers alone. */
+/* A node that has just started waits this long for its first peer, before it responds alone. */
 #define DISCOVERY_TIMEOUT_MS 3000
 #define REOPEN_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
 #define REOPEN_INTERVAL_US (20 * G_TIME_SPAN_MILLISECOND)
@@ -449,21 +449,26 @@ on_discovery_timeout (gpointer user_data)
 }
 
 static void
+remove_peer (InfDht *self, const InfPeerId *id, gboolean has_vanished)
+{
+  g_hash_table_remove (self->endpoints, id);
+  inf_dht_peers_set_offline (self->core->context.peers, id, has_vanished);
+}
+
+static void
 update_peer (InfDht *self, const InfPeerInfo *info)
 {
-  InfDhtPeers *peers = self->core->context.peers;
-
   if (info->is_self)
     return;
   if (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT)
     {
-      g_hash_table_remove (self->endpoints, &info->id);
-      inf_dht_peers_set_offline (peers, &info->id, info->state != INF_PEER_LEFT);
+      remove_peer (self, &info->id, info->state != INF_PEER_LEFT);
       return;
     }
   g_hash_table_insert (self->endpoints, inf_peer_id_copy (&info->id),
                        inf_endpoint_new (&info->id, (const char *const *)info->addresses));
-  inf_dht_peers_set_online (peers, &info->id, info->session, info->certificate->bytes);
+  inf_dht_peers_set_online (self->core->context.peers, &info->id, info->session,
+                            info->certificate->bytes);
 }
 
 /* Gossip reports the peers one by one, so this waits for the rest of them. */
@@ -490,7 +495,7 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *id, InfDht *self)
   if (info)
     update_peer (self, info);
   else
-    inf_dht_peers_set_offline (self->core->context.peers, id, TRUE);
+    remove_peer (self, id, TRUE);
   wait_for_peers (self);
 }
 
@@ -538,8 +543,7 @@ on_database_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   dht_unref (self);
 }
 
-/* Opening checks the whole file. After a quick reconnect, the previous DHT may still be doing so.
- */
+/* Opening checks the whole file, so after a quick reconnect the previous DHT may still lock it. */
 static void
 open_database (GTask *task, gpointer source, gpointer path, GCancellable *cancellable)
 {
@@ -654,7 +658,7 @@ inf_dht_get_stats (InfDht *dht, InfDhtStats *ret_stats)
     inf_dht_core_get_stats (dht->core, ret_stats);
 }
 
-/* Returns: the number of keys on this node that start with @prefix; 0 until the DHT is ready */
+/* Returns: the number of keys on this node that start with @prefix; 0 until the database is open */
 guint
 inf_dht_count_local_keys (InfDht *dht, const char *prefix)
 {
