@@ -2,7 +2,6 @@
 
 #include "common/inf-base32.h"
 #include "common/inf-sha256.h"
-#include "common/inf-wire.h"
 #include "discovery/identity/inf-name.h"
 
 #include <sodium.h>
@@ -71,29 +70,4 @@ char *
 inf_grid_id_to_text (const InfGridId *id)
 {
   return inf_base32_encode (id->bytes, sizeof id->bytes);
-}
-
-GVariant *
-inf_grid_id_to_variant (const InfGridId *id)
-{
-  return inf_wire_variant_from_data (id->bytes, sizeof id->bytes);
-}
-
-/**
- * inf_grid_id_from_variant:
- * @value: an untrusted value of type "ay"
- * @ret_id: (out): the id; unchanged on failure
- *
- * Returns: whether @value has the size of a grid id
- */
-gboolean
-inf_grid_id_from_variant (GVariant *value, InfGridId *ret_id)
-{
-  gsize size;
-  const void *data = g_variant_get_fixed_array (value, &size, 1);
-
-  if (size != sizeof ret_id->bytes)
-    return FALSE;
-  memcpy (ret_id->bytes, data, size);
-  return TRUE;
 }

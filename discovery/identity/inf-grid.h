@@ -41,7 +41,5 @@ InfGrid *inf_grid_create (const InfPublicKey *founder, const char *name, GError 
 
 gboolean inf_grid_id_equal (const InfGridId *a, const InfGridId *b);
 char *inf_grid_id_to_text (const InfGridId *id);
-GVariant *inf_grid_id_to_variant (const InfGridId *id);
-gboolean inf_grid_id_from_variant (GVariant *value, InfGridId *ret_id);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfGrid, inf_record_unref)

@@ -123,12 +123,6 @@ inf_peer_id_from_variant (GVariant *value, InfPeerId *ret_id)
   return bytes_from_variant (value, ret_id->bytes, sizeof ret_id->bytes);
 }
 
-GVariant *
-inf_peer_id_to_variant (const InfPeerId *id)
-{
-  return inf_wire_variant_from_data (id->bytes, sizeof id->bytes);
-}
-
 gboolean
 inf_public_key_from_variant (GVariant *value, InfPublicKey *ret_key)
 {

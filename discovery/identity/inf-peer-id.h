@@ -37,7 +37,6 @@ char *inf_peer_id_to_text (const InfPeerId *id);
 char *inf_peer_id_to_short (const InfPeerId *id);
 gboolean inf_peer_id_from_text (const char *text, InfPeerId *ret_id);
 gboolean inf_peer_id_from_variant (GVariant *value, InfPeerId *ret_id);
-GVariant *inf_peer_id_to_variant (const InfPeerId *id);
 
 gboolean inf_public_key_from_variant (GVariant *value, InfPublicKey *ret_key);
 GVariant *inf_public_key_to_variant (const InfPublicKey *key);

@@ -8,7 +8,7 @@ GBytes *inf_signed_encode (const InfRecordType *type, gconstpointer record,
 gpointer inf_signed_decode (const InfRecordType *type, GBytes *bytes, GError **error);
 gboolean inf_signed_is_from (const InfRecordType *type, GBytes *bytes, const InfPublicKey *key);
 
-/* The compact form, only for gossip datagrams and the DHT. */
+/* The compact form, only for what travels in gossip datagrams. */
 GBytes *inf_signed_new (guint8 kind, const char *context, const InfKeypair *keypair,
                         GVariant *body);
 GVariant *inf_signed_parse (GBytes *bytes, guint8 kind, const GVariantType *type,
