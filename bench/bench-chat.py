@@ -24,7 +24,6 @@ IDLE_S = 10
 KILL_EVERY_S = 1
 # A room accepts five messages per second from each user.
 SEND_EVERY_S = 0.26
-MAX_TABLE_MEMBERS = 31
 
 
 class User:
@@ -139,11 +138,10 @@ def ping_pong_ms(lab):
     return 1000 * ping["pairs"][0]["round_trip_s"][0]
 
 
-def has_table_settled(lab):
-    """The DHT rebalances once, a minute after startup. That work must not be counted as chat
-    load."""
+def has_dht_settled(lab):
+    """The DHT synchronizes after nodes join. That work must not be counted as chat load."""
     stats = (json.loads(lab.on(host, lab.infinity, "dht", "stats", "--json")) for host in lab.hosts)
-    return all(each["members"] == min(len(lab.hosts), MAX_TABLE_MEMBERS) and each["ready"] == each["shards"] for each in stats)
+    return all(each["nodes"] == len(lab.hosts) and each["current-shards"] == each["shards"] for each in stats)
 
 
 def delays_ms(room, n_messages):
@@ -247,9 +245,9 @@ def main():
     options = parser.parse_args()
     with LabGrid(options.build_dir, n_hosts=options.people) as lab:
         deadline = time.monotonic() + MPI_TIMEOUT_S
-        while not has_table_settled(lab):
+        while not has_dht_settled(lab):
             if time.monotonic() > deadline:
-                sys.exit("timed out waiting for the DHT to rebalance")
+                sys.exit("timed out waiting for the DHT to synchronize")
             time.sleep(1)
         ping_ms = ping_pong_ms(lab)
         with Room(lab) as room:
