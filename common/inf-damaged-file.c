@@ -26,7 +26,7 @@ static const struct
   { "invites", N_ ("Unused invites no longer work") },
   { "gossip", N_ ("The saved addresses of peers are lost") },
   { "dht-",
-    N_ ("This node's hash table replicas will be restored from other nodes that have copies") },
+    N_ ("This node's DHT replicas will be restored from other nodes that have copies") },
   { "chat.db", N_ ("The chat history is lost") },
   { "history.db", N_ ("The usage history is lost") },
   { "files", N_ ("The list of added files is lost: add them again") },

@@ -2,12 +2,12 @@
 
 #include "common/inf-base32.h"
 
-/* Serves the hash table to the ranks of jobs that were submitted from this node. A rank connects
+/* Serves the DHT to the ranks of jobs that were submitted from this node. A rank connects
  * to a port of its submitter, and the job network forwards the connection here:
  *
  *   rank ── its host ══ link ══ InfJobNet ── a separate server for that job
  *
- * An untrusted host can thus reach only the hash table, and cannot use up the connections of the
+ * An untrusted host can thus reach only the DHT, and cannot use up the connections of the
  * owner or of other jobs. The server starts on the first request and ends with the attempt. */
 
 static const InfHttpRoute routes[] = {
@@ -72,7 +72,7 @@ connect_rank (const guint8 *job_id, GCancellable *attempt, gpointer web, GError 
   return server ? inf_http_server_connect (server->web.server, error) : -1;
 }
 
-/* Registers the function that connects ranks to their hash table server. This is needed each
+/* Registers the function that connects ranks to their DHT server. This is needed each
  * time the node connects to its grid, because it then creates a new #InfJobNet. */
 static void
 on_grid_changed (InfNode *node, InfWeb *web)

@@ -83,7 +83,7 @@ test_direct_messages_over_mpi (void)
   g_autoptr (Grid) grid = grid_start (3);
 
   grid_must (grid, "oak", "chat", "serve", NULL);
-  grid_poll (is_announced, grid, GRID_TIMEOUT_MS, "the hash table lists the room's server");
+  grid_poll (is_announced, grid, GRID_TIMEOUT_MS, "the DHT lists the room's server");
   g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
   g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
   grid_chatter_await (elm, "present", "name", "ash");
