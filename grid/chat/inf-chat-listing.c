@@ -346,24 +346,24 @@ on_dht_reply (GObject *source, GAsyncResult *result, gpointer user_data)
  * also find the room by querying all nodes.
  */
 void
-inf_chat_announce (InfDht *table, const char *name)
+inf_chat_announce (InfDht *dht, const char *name)
 {
   g_autofree char *key = g_strconcat (KEY_PREFIX, name, NULL);
   g_autoptr (GBytes) nothing = g_bytes_new (NULL, 0);
 
-  inf_dht_write_async (table, &(InfDhtWrite){ key, nothing, KEY_TTL_S }, NULL, NULL);
+  inf_dht_write_async (dht, &(InfDhtWrite){ key, nothing, KEY_TTL_S }, NULL, NULL);
 }
 
 /**
  * inf_chat_find_async:
- * @table: (nullable): the DHT to consult first; requires @name
+ * @dht: (nullable): the DHT to consult first; requires @name
  * @name: (nullable): stop soon after finding this room; %NULL finds all rooms
  *
  * Finds open rooms. Unless the DHT leads to the room, this queries every live node, including this
  * one.
  */
 void
-inf_chat_find_async (InfJobContext *context, InfDht *table, const InfGridId *grid, const char *name,
+inf_chat_find_async (InfJobContext *context, InfDht *dht, const InfGridId *grid, const char *name,
                      GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
@@ -376,7 +376,7 @@ inf_chat_find_async (InfJobContext *context, InfDht *table, const InfGridId *gri
   search->listings = inf_record_list_new ();
   search->cancellable = g_cancellable_new ();
   g_task_set_task_data (task, search, search_free);
-  if (!table)
+  if (!dht)
     {
       query_all (task);
       return;
@@ -384,7 +384,7 @@ inf_chat_find_async (InfJobContext *context, InfDht *table, const InfGridId *gri
   g_autofree char *key = g_strconcat (KEY_PREFIX, name, NULL);
   search->head_start = g_timeout_add_full (G_PRIORITY_DEFAULT, HEAD_START_MS, query_all,
                                            g_object_ref (task), g_object_unref);
-  inf_dht_get_async (table, key, on_dht_reply, g_object_ref (task));
+  inf_dht_get_async (dht, key, on_dht_reply, g_object_ref (task));
 }
 
 /**

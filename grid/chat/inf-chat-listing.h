@@ -59,8 +59,8 @@ InfChatListing *inf_chat_listings_choose (GPtrArray *listings, const char *name)
 
 gboolean inf_chat_listings_verify (GPtrArray *listings, const InfGridId *grid, GError **error);
 
-void inf_chat_announce (InfDht *table, const char *name);
-void inf_chat_find_async (InfJobContext *context, InfDht *table, const InfGridId *grid,
+void inf_chat_announce (InfDht *dht, const char *name);
+void inf_chat_find_async (InfJobContext *context, InfDht *dht, const InfGridId *grid,
                           const char *name, GAsyncReadyCallback callback, gpointer user_data);
 GPtrArray *inf_chat_find_finish (GAsyncResult *result, gboolean *ret_is_complete);
 

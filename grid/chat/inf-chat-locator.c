@@ -176,10 +176,10 @@ search (gpointer user_data)
                                          : INF_CHAT_DEFAULT_ROOM;
   /* Skip the DHT when searching for a room whose server was lost, because the DHT still names
    * the old server. */
-  InfDht *table = locator->descriptor ? NULL : inf_chat_get_table (chat);
+  InfDht *dht = locator->descriptor ? NULL : inf_chat_get_dht (chat);
 
   locator->timer = 0;
-  inf_chat_find_async (inf_chat_get_context (chat), table,
+  inf_chat_find_async (inf_chat_get_context (chat), dht,
                        &inf_membership_get_grid (inf_chat_get_membership (chat))->id, name,
                        on_found, g_rc_box_acquire (locator));
 }

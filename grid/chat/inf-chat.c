@@ -22,7 +22,7 @@ struct _InfChat
   InfChatAuthor *author;
   InfChatGuestPairs *pairs;
   InfChatDirect *direct;
-  InfDht *table; /* the grid's DHT; not owned; NULL after inf_chat_stop() */
+  InfDht *dht; /* the grid's DHT; not owned; NULL after inf_chat_stop() */
 };
 
 static InfChatServer *
@@ -388,7 +388,7 @@ on_history (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_error (task, error);
       return;
     }
-  inf_chat_announce (chat->table, descriptor->name);
+  inf_chat_announce (chat->dht, descriptor->name);
   compare_with_all_peers (chat);
   g_task_return_boolean (task, TRUE);
 }
@@ -543,14 +543,14 @@ on_reopened (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_chat_new:
- * @table: (transfer none): the grid's DHT; must stay alive until inf_chat_stop() returns
+ * @dht: (transfer none): the grid's DHT; must stay alive until inf_chat_stop() returns
  *
  * Starts the chat service and reopens the rooms that this node served when it last stopped.
  *
  * Returns: (transfer full) (nullable): the service, or %NULL if its databases cannot be opened
  */
 InfChat *
-inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *table, GError **error)
+inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *dht, GError **error)
 {
   g_autofree char *path = g_build_filename (context->state_dir, "chat.db", NULL);
   g_autofree char *mailbox_path = g_build_filename (context->state_dir, "mailbox.db", NULL);
@@ -568,7 +568,7 @@ inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *table, 
   chat->sync = inf_chat_sync_new (context, grid, chat->store);
   chat->author = inf_chat_author_new (context->keypair, context->state_dir);
   chat->servers = g_ptr_array_new ();
-  chat->table = table;
+  chat->dht = dht;
   chat->direct = inf_chat_direct_new (context, mailbox);
   chat->pairs = inf_chat_guest_pairs_new (context, on_mpi_guest, chat);
   inf_rpc_add_handler (context->links, &inf_chat_rooms_method, on_rooms, chat, NULL);
@@ -620,7 +620,7 @@ inf_chat_stop (InfChat *chat)
    * while they end. So the pointer is cleared only afterwards. */
   inf_chat_direct_free (chat->direct);
   chat->direct = NULL;
-  chat->table = NULL;
+  chat->dht = NULL;
   while (chat->servers->len > 0)
     inf_chat_server_close (g_ptr_array_steal_index_fast (chat->servers, 0), INF_ERROR_UNREACHABLE,
                            "the room's server has left the grid");
@@ -669,7 +669,7 @@ inf_chat_get_direct (InfChat *chat)
 
 /* Returns NULL after inf_chat_stop(). */
 InfDht *
-inf_chat_get_table (InfChat *chat)
+inf_chat_get_dht (InfChat *chat)
 {
-  return chat->table;
+  return chat->dht;
 }

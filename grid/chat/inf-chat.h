@@ -19,7 +19,7 @@
  */
 typedef struct _InfChat InfChat;
 
-InfChat *inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *table,
+InfChat *inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *dht,
                        GError **error);
 InfChat *inf_chat_ref (InfChat *chat);
 void inf_chat_unref (InfChat *chat);
@@ -31,7 +31,7 @@ InfChatStore *inf_chat_get_store (InfChat *chat);
 InfChatSync *inf_chat_get_sync (InfChat *chat);
 InfChatAuthor *inf_chat_get_author (InfChat *chat);
 InfChatDirect *inf_chat_get_direct (InfChat *chat);
-InfDht *inf_chat_get_table (InfChat *chat);
+InfDht *inf_chat_get_dht (InfChat *chat);
 
 void inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callback,
                           gpointer user_data);
