@@ -811,7 +811,7 @@
     <method name="Open">
       <arg name="room" type="s" direction="in"/>
     </method>
-    <!-- Closes a room that this node serves, for all members. Its history is not deleted. -->
+    <!-- Stops serving a room, and closes it if this node created it. Its history is kept. -->
     <method name="Close">
       <arg name="room" type="s" direction="in"/>
     </method>

@@ -104,7 +104,7 @@ run_close (char **arguments, GError **error)
 
   if (!chat || !inf_dbus_chat1_call_close_sync (chat, room, NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("Closed room '%s'.", room);
+  inf_terminal_message ("Stopped serving room '%s'.", room);
   return INF_EXIT_SUCCESS;
 }
 
@@ -167,6 +167,8 @@ const InfCommand inf_commands_chat[] = {
   { .name = "chat close",
     .arguments = "[ROOM]",
     .summary = "Close a chat room that this node serves",
+    .details = "Only the room's creator closes it for everyone. Any other node just stops serving "
+               "it, and a node in the room takes over.",
     .examples = "infinity chat close physics",
     .max_arguments = 1,
     .words = INF_WORDS_ROOMS,

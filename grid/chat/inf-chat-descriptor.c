@@ -5,6 +5,8 @@
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-signed.h"
 
+#include <string.h>
+
 static void
 descriptor_clear (gpointer record)
 {
@@ -20,6 +22,21 @@ static const InfField descriptor_fields[] = {
 static const InfRecordType descriptor_type
     = { "chat room", INF_FIELDS (InfChatDescriptor, descriptor_fields), .max_size_bytes = 512,
         .clear = descriptor_clear };
+
+typedef struct
+{
+  guint8 room[INF_CHAT_ROOM_ID_SIZE_BYTES];
+  gint64 closed_unix_us;
+} Closure;
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Closure, inf_record_unref)
+
+static const InfField closure_fields[] = {
+  { "room", INF_FIXED_BYTES (Closure, room) },
+  { "closed", INF_INT64 (Closure, closed_unix_us) },
+};
+static const InfRecordType closure_type
+    = { "chat room closure", INF_FIELDS (Closure, closure_fields), .max_size_bytes = 256 };
 
 /**
  * inf_chat_descriptor_new:
@@ -75,6 +92,41 @@ inf_chat_descriptor_from_bytes (GBytes *bytes, const InfGridId *grid, GError **e
     }
   descriptor->bytes = g_bytes_ref (bytes);
   inf_peer_id_of_key (&descriptor->moderator, &descriptor->moderator_id);
-  inf_sha256_of_data (g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes), descriptor->id);
+  g_autoptr (GString) key = g_string_new_len ((const char *)grid, sizeof *grid);
+  g_string_append (key, descriptor->name);
+  inf_sha256_of_data (key->str, key->len, descriptor->id);
   return g_steal_pointer (&descriptor);
+}
+
+/* Orders descriptors by age, oldest first. Returns 0 only if they are identical. */
+int
+inf_chat_descriptor_compare (const InfChatDescriptor *descriptor, const InfChatDescriptor *other)
+{
+  if (descriptor->created_unix_us != other->created_unix_us)
+    return descriptor->created_unix_us < other->created_unix_us ? -1 : 1;
+  return g_bytes_compare (descriptor->bytes, other->bytes);
+}
+
+/* Returns: (transfer full): proof that @moderator has closed the room, which any node can forward
+ */
+GBytes *
+inf_chat_descriptor_sign_closure (const InfChatDescriptor *descriptor, const InfKeypair *moderator,
+                                  gint64 closed_unix_us)
+{
+  Closure closure = { .closed_unix_us = closed_unix_us };
+
+  memcpy (closure.room, descriptor->id, sizeof closure.room);
+  return inf_signed_encode (&closure_type, &closure, moderator);
+}
+
+/* Returns whether the untrusted @closure proves that the moderator closed the room at that time. */
+gboolean
+inf_chat_descriptor_verify_closure (const InfChatDescriptor *descriptor, GBytes *closure,
+                                    gint64 closed_unix_us)
+{
+  g_autoptr (Closure) record = inf_signed_decode (&closure_type, closure, NULL);
+
+  return record && record->closed_unix_us == closed_unix_us
+         && memcmp (record->room, descriptor->id, sizeof record->room) == 0
+         && inf_signed_is_from (&closure_type, closure, &descriptor->moderator);
 }

@@ -10,13 +10,14 @@
 /**
  * InfChatDescriptor:
  * @bytes: the signed encoding
- * @id: SHA-256 of @bytes
+ * @id: SHA-256 of the grid's id and @name
  * @name: satisfies inf_name_is_valid()
  * @moderator: the key of the node that created the room, which alone may mute and remove members
- * @created_unix_us: by the moderator's clock; it distinguishes a node's rooms with the same name
+ * @created_unix_us: by the moderator's clock
  *
- * The signed identity of a room. Any node that has the descriptor may serve the room, but none can
- * change its moderator. Immutable and reference counted.
+ * The signed identity of a room. Any node that has the descriptor may serve the room. Nodes that
+ * create a room independently get different descriptors with the same id, so that their histories
+ * can merge. Immutable and reference counted.
  */
 typedef struct
 {
@@ -33,5 +34,13 @@ InfChatDescriptor *inf_chat_descriptor_new (const InfKeypair *moderator, const I
                                             const char *name, gint64 now_unix_us, GError **error);
 InfChatDescriptor *inf_chat_descriptor_from_bytes (GBytes *bytes, const InfGridId *grid,
                                                    GError **error);
+
+int inf_chat_descriptor_compare (const InfChatDescriptor *descriptor,
+                                 const InfChatDescriptor *other);
+
+GBytes *inf_chat_descriptor_sign_closure (const InfChatDescriptor *descriptor,
+                                          const InfKeypair *moderator, gint64 closed_unix_us);
+gboolean inf_chat_descriptor_verify_closure (const InfChatDescriptor *descriptor, GBytes *closure,
+                                             gint64 closed_unix_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatDescriptor, inf_record_unref)

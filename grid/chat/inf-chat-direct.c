@@ -39,6 +39,7 @@ struct _InfChatDirect
 {
   InfJobContext *context;
   InfChatMailbox *mailbox;
+  InfChatStore *store;       /* not owned */
   GArray *listeners;         /* of Listener */
   GHashTable *conversations; /* InfPeerId → Conversation */
 };
@@ -327,6 +328,8 @@ receive_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes)
     return reply_new ("the direct message has the wrong type, sender or recipient", FALSE);
   if (inf_chat_mailbox_has_received (direct->mailbox, message))
     return reply_new (NULL, FALSE);
+  if (inf_chat_store_is_removed (direct->store, message->room, peer))
+    return reply_new ("a moderator has removed you from the recipient's room", FALSE);
   if (!sender)
     return reply_new ("the sender is not known yet", TRUE);
   Conversation *self = use_conversation (direct, peer);
@@ -447,17 +450,19 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 /**
  * inf_chat_direct_new:
  * @mailbox: (transfer full)
+ * @store: (transfer none): lists the removed members; must outlive the service
  *
  * Starts accepting direct messages from grid members, and sending those that wait in @mailbox.
  */
 InfChatDirect *
-inf_chat_direct_new (InfJobContext *context, InfChatMailbox *mailbox)
+inf_chat_direct_new (InfJobContext *context, InfChatMailbox *mailbox, InfChatStore *store)
 {
   InfChatDirect *direct = g_new (InfChatDirect, 1);
   g_autoptr (GArray) recipients = inf_chat_mailbox_list_recipients (mailbox);
 
   direct->context = inf_job_context_ref (context);
   direct->mailbox = mailbox;
+  direct->store = store;
   direct->listeners = g_array_new (FALSE, FALSE, sizeof (Listener));
   direct->conversations
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, conversation_end);

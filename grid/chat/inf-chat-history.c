@@ -45,13 +45,33 @@ sweep (InfDb *db, GError **error)
 }
 
 static gboolean
-has_message (InfDb *db, const guint8 *room, const InfPeerId *author, guint64 number)
+find_message (InfDb *db, const guint8 *room, const InfPeerId *author, guint64 number,
+              gboolean *ret_is_delivered)
 {
   g_auto (InfDbQuery) rows = inf_db_query (
-      db, NULL, "SELECT 1 FROM entries WHERE room = ? AND author = ? AND written = ?",
+      db, NULL, "SELECT delivered FROM entries WHERE room = ? AND author = ? AND written = ?",
       INF_DB_DATA (room, INF_CHAT_ROOM_ID_SIZE_BYTES), INF_DB_ID (*author), INF_DB_UINT (number));
 
-  return inf_db_next (&rows);
+  return inf_db_next (&rows, INF_DB_INTO (*ret_is_delivered));
+}
+
+static gboolean
+has_message (InfDb *db, const guint8 *room, const InfPeerId *author, guint64 number)
+{
+  gboolean is_delivered;
+
+  return find_message (db, room, author, number, &is_delivered);
+}
+
+static gboolean
+mark_delivered (InfDb *db, const guint8 *room, const InfPeerId *author, guint64 number,
+                GError **error)
+{
+  return inf_db_execute (db, error,
+                         "UPDATE entries SET delivered = 1"
+                         " WHERE room = ? AND author = ? AND written = ? AND NOT delivered",
+                         INF_DB_DATA (room, INF_CHAT_ROOM_ID_SIZE_BYTES), INF_DB_ID (*author),
+                         INF_DB_UINT (number));
 }
 
 static gboolean
@@ -82,11 +102,7 @@ inf_chat_history_add (InfDb *db, const InfChatEntry *entry, gboolean is_delivere
   if (!has_message (db, message->room, &message->author_id, message->number))
     return insert (db, entry, is_delivered, error);
   return !is_delivered
-         || inf_db_execute (db, error,
-                            "UPDATE entries SET delivered = 1"
-                            " WHERE room = ? AND author = ? AND written = ? AND NOT delivered",
-                            INF_DB_ID (message->room), INF_DB_ID (message->author_id),
-                            INF_DB_UINT (message->number));
+         || mark_delivered (db, message->room, &message->author_id, message->number, error);
 }
 
 /* Returns whether the latest of the verbs @verb and @undo for @peer is @verb. */
@@ -147,17 +163,26 @@ inf_chat_history_list_changes (InfDb *db, const InfChatDescriptor *room, const I
   return !rows.has_failed;
 }
 
-/* Removes the elements of @changes whose message is stored already. */
-void
-inf_chat_history_drop_known (InfDb *db, const InfChatDescriptor *room, GPtrArray *changes)
+/* Removes the elements of another node's @changes whose message is stored already, and marks those
+ * messages as delivered. @ret_has_confirmed is whether that is new for any of them. */
+gboolean
+inf_chat_history_drop_known (InfDb *db, const InfChatDescriptor *room, GPtrArray *changes,
+                             gboolean *ret_has_confirmed, GError **error)
 {
+  *ret_has_confirmed = FALSE;
   for (guint i = changes->len; i-- > 0;)
     {
       const InfChatChange *change = changes->pdata[i];
+      gboolean is_delivered;
 
-      if (has_message (db, room->id, &change->author, change->number))
-        g_ptr_array_remove_index (changes, i);
+      if (!find_message (db, room->id, &change->author, change->number, &is_delivered))
+        continue;
+      if (!is_delivered && !mark_delivered (db, room->id, &change->author, change->number, error))
+        return FALSE;
+      *ret_has_confirmed |= !is_delivered;
+      g_ptr_array_remove_index (changes, i);
     }
+  return TRUE;
 }
 
 /* Sets the frames of @changes that are stored and that @reader may see, up to the size of a batch.

@@ -34,7 +34,8 @@ gboolean inf_chat_history_is_removed (InfDb *db, const InfChatDescriptor *room,
 gboolean inf_chat_history_list_changes (InfDb *db, const InfChatDescriptor *room,
                                         const InfPeerId *reader, guint64 after, GPtrArray *changes,
                                         GError **error);
-void inf_chat_history_drop_known (InfDb *db, const InfChatDescriptor *room, GPtrArray *changes);
+gboolean inf_chat_history_drop_known (InfDb *db, const InfChatDescriptor *room, GPtrArray *changes,
+                                      gboolean *ret_has_confirmed, GError **error);
 gboolean inf_chat_history_read_frames (InfDb *db, const InfChatDescriptor *room,
                                        const InfPeerId *reader, GPtrArray *changes, GError **error);
 gboolean inf_chat_history_merge (InfDb *db, const InfChatDescriptor *room, const InfGrid *grid,

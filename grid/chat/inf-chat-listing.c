@@ -1,6 +1,6 @@
 #include "grid/chat/inf-chat-listing.h"
 
-#include <string.h>
+#include "common/inf-error.h"
 
 #define MAX_PARALLEL_QUERIES 32
 /* After the room is found, wait this long for other nodes that also serve it. */
@@ -31,6 +31,7 @@ static const InfField listing_fields[] = {
     .max = INF_CHAT_MAX_GUESTS },
   { "state", INF_ENUM (InfChatListing, state, state_names) },
   { "changed", INF_INT64 (InfChatListing, changed_unix_us) },
+  { "closure", INF_BYTES (InfChatListing, closure), .flags = INF_FIELD_NULLABLE },
 };
 static const InfRecordType listing_type
     = { "chat listing", INF_FIELDS (InfChatListing, listing_fields), .clear = listing_clear };
@@ -70,15 +71,12 @@ is_from_creator (const InfChatListing *listing)
 gboolean
 inf_chat_listing_is_better (const InfChatListing *listing, const InfChatListing *other)
 {
-  int order
-      = memcmp (listing->descriptor->id, other->descriptor->id, sizeof listing->descriptor->id);
+  int order = inf_chat_descriptor_compare (listing->descriptor, other->descriptor);
 
   if (listing->state != other->state)
     return listing->state < other->state;
   if (order != 0)
-    return listing->descriptor->created_unix_us != other->descriptor->created_unix_us
-               ? listing->descriptor->created_unix_us < other->descriptor->created_unix_us
-               : order < 0;
+    return order < 0;
   if (is_from_creator (listing) != is_from_creator (other))
     return is_from_creator (listing);
   if (listing->people->len != other->people->len)
@@ -119,7 +117,7 @@ inf_chat_listings_choose (GPtrArray *listings, const char *name)
  * @grid: the grid that the rooms must belong to
  * @error: as for inf_chat_descriptor_from_bytes()
  *
- * Sets the descriptor of each listing.
+ * Sets the descriptor of each listing, and checks that the creators closed the closed rooms.
  */
 gboolean
 inf_chat_listings_verify (GPtrArray *listings, const InfGridId *grid, GError **error)
@@ -131,6 +129,12 @@ inf_chat_listings_verify (GPtrArray *listings, const InfGridId *grid, GError **e
       listing->descriptor = inf_chat_descriptor_from_bytes (listing->descriptor_bytes, grid, error);
       if (!listing->descriptor)
         return FALSE;
+      if (listing->closure
+              ? listing->state != INF_CHAT_ROOM_CLOSED
+                    || !inf_chat_descriptor_verify_closure (listing->descriptor, listing->closure,
+                                                            listing->changed_unix_us)
+              : listing->state == INF_CHAT_ROOM_CLOSED)
+        return inf_error_set (error, INF_ERROR_CORRUPT, "invalid closure of a chat room");
     }
   return TRUE;
 }

@@ -17,7 +17,7 @@
  * InfChatRoomState:
  * @INF_CHAT_ROOM_SERVED: the node serves the room
  * @INF_CHAT_ROOM_STORED: the node has the history of an open room, which any node may serve
- * @INF_CHAT_ROOM_CLOSED: a user has closed the room
+ * @INF_CHAT_ROOM_CLOSED: the room's creator has closed it
  */
 typedef enum
 {
@@ -30,6 +30,7 @@ typedef enum
  * InfChatListing:
  * @people: (element-type InfChatAttendee): in the order in which they entered
  * @changed_unix_us: see #InfChatKnownRoom
+ * @closure: (nullable): see #InfChatKnownRoom
  * @server: the node that sent the listing
  *
  * A room as one node knows it. The last three fields are not sent.
@@ -40,6 +41,7 @@ typedef struct
   GPtrArray *people;
   InfChatRoomState state;
   gint64 changed_unix_us;
+  GBytes *closure;
   InfChatDescriptor *descriptor;
   InfEndpoint *server;
   char *server_name;

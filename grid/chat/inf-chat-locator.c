@@ -141,6 +141,14 @@ handle_no_server (InfChatLocator *locator, gboolean is_complete, gboolean is_ope
     report_not_found (locator, is_complete);
 }
 
+static const char *
+get_room_name (const InfChatLocator *locator)
+{
+  return locator->descriptor ? locator->descriptor->name
+         : locator->name     ? locator->name
+                             : INF_CHAT_DEFAULT_ROOM;
+}
+
 static void
 on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -150,13 +158,21 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!locator->chat)
     return;
-  for (guint i = listings->len; locator->descriptor && i-- > 0;)
-    if (!g_bytes_equal (((InfChatListing *)listings->pdata[i])->descriptor->bytes,
-                        locator->descriptor->bytes))
+  InfChatStore *store = inf_chat_get_store (locator->chat);
+  const char *name = get_room_name (locator);
+  InfChatListing *best = inf_chat_listings_choose (listings, name);
+  /* The DHT can lead to a different room of this name. Search all nodes for the stored one. */
+  if (best && !locator->descriptor && !inf_chat_store_accepts (store, best->descriptor))
+    {
+      locator->descriptor = inf_record_ref (inf_chat_store_find_room (store, name));
+      search (locator);
+      return;
+    }
+  for (guint i = listings->len; i-- > 0;)
+    if (!inf_chat_store_accepts (store, ((InfChatListing *)listings->pdata[i])->descriptor))
       g_ptr_array_remove_index (listings, i);
-  InfChatListing *listing
-      = inf_chat_listings_choose (listings, locator->name ? locator->name : INF_CHAT_DEFAULT_ROOM);
-  if (!listing && !locator->name)
+  InfChatListing *listing = inf_chat_listings_choose (listings, name);
+  if (!listing && !locator->name && !locator->descriptor)
     listing = inf_chat_listings_choose (listings, NULL);
   if (listing && !locator->descriptor)
     locator->descriptor = inf_record_ref (listing->descriptor);
@@ -171,17 +187,14 @@ search (gpointer user_data)
 {
   InfChatLocator *locator = user_data;
   InfChat *chat = locator->chat;
-  const char *name = locator->descriptor ? locator->descriptor->name
-                     : locator->name     ? locator->name
-                                         : INF_CHAT_DEFAULT_ROOM;
   /* Skip the DHT when searching for a room whose server was lost, because the DHT still names
    * the old server. */
   InfDht *dht = locator->descriptor ? NULL : inf_chat_get_dht (chat);
 
   locator->timer = 0;
   inf_chat_find_async (inf_chat_get_context (chat), dht,
-                       &inf_membership_get_grid (inf_chat_get_membership (chat))->id, name,
-                       on_found, g_rc_box_acquire (locator));
+                       &inf_membership_get_grid (inf_chat_get_membership (chat))->id,
+                       get_room_name (locator), on_found, g_rc_box_acquire (locator));
 }
 
 /**

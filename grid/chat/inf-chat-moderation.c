@@ -73,6 +73,22 @@ inf_chat_moderation_list (const InfChatModeration *moderation)
                         g_hash_table_get_values (moderation->removals));
 }
 
+/* Returns whether any member is muted or removed. */
+gboolean
+inf_chat_moderation_has_restrictions (const InfChatModeration *moderation)
+{
+  g_autoptr (GList) entries = inf_chat_moderation_list (moderation);
+
+  for (GList *link = entries; link; link = link->next)
+    {
+      InfChatVerb verb = ((InfChatEntry *)link->data)->message->verb;
+
+      if (verb == INF_CHAT_MUTED || verb == INF_CHAT_REMOVED)
+        return TRUE;
+    }
+  return FALSE;
+}
+
 static gboolean
 holds (const InfChatModeration *moderation, InfChatVerb verb, const InfPeerId *peer)
 {

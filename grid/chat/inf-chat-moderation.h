@@ -19,6 +19,7 @@ gboolean inf_chat_moderation_is_newer (const InfChatModeration *moderation,
 void inf_chat_moderation_apply (InfChatModeration *moderation, InfChatEntry *entry);
 
 GList *inf_chat_moderation_list (const InfChatModeration *moderation);
+gboolean inf_chat_moderation_has_restrictions (const InfChatModeration *moderation);
 gboolean inf_chat_moderation_is_muted (const InfChatModeration *moderation, const InfPeerId *peer);
 gboolean inf_chat_moderation_is_removed (const InfChatModeration *moderation,
                                          const InfPeerId *peer);

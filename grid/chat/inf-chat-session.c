@@ -224,7 +224,7 @@ send_message (Connection *connection, const InfChatMessage *message)
 }
 
 static gboolean
-handle_challenge (Connection *connection, const InfChatFrame *frame, GError **error)
+handle_challenge (Connection *connection, const InfChatFrame *frame)
 {
   InfChatSession *self = connection->session;
   InfCertificate *own = inf_membership_get_certificate (inf_chat_get_membership (self->chat));
@@ -234,9 +234,9 @@ handle_challenge (Connection *connection, const InfChatFrame *frame, GError **er
     .after = self->last_entry,
   };
 
+  /* The room may just have merged with another one, so search for it again. */
   if (!g_bytes_equal (frame->descriptor, self->descriptor->bytes))
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "the server sent an invalid challenge for this room");
+    return FALSE;
   memcpy (response.room, self->descriptor->id, sizeof response.room);
   memcpy (response.nonce, frame->nonce, sizeof response.nonce);
   g_autoptr (GBytes) signed_response = inf_signed_encode (
@@ -300,7 +300,7 @@ handle_welcome (Connection *connection, gboolean may_write)
     {
       g_autoptr (InfPeerInfo) server = look_up (self, &self->last_server);
 
-      inf_chat_remember_room (self->chat, self->descriptor, &self->last_server);
+      inf_chat_merge_with (self->chat, &self->last_server);
       inf_chat_sync_report_delivered (inf_chat_get_sync (self->chat), self->descriptor);
       emit (self,
             inf_chat_event_new ((InfChatEventView){
@@ -366,12 +366,16 @@ handle_entry (Connection *connection, GBytes *frame, GError **error)
   apply_message (self, entry->message);
   inf_chat_feed_add_entry (self->feed, entry);
   if (is_remote)
-    inf_chat_store_add (inf_chat_get_store (self->chat), entry, TRUE);
-  /* A message that only this node's own server has accepted is not delivered yet. */
-  if (is_own && is_remote)
-    inf_chat_feed_mark_delivered (self->feed, entry->message->number, NULL);
-  else if (is_own && connection->is_entered)
-    inf_chat_sync_report_delivered (inf_chat_get_sync (self->chat), self->descriptor);
+    inf_chat_store_add (inf_chat_get_store (self->chat), entry, !is_own);
+  if (!is_own || !connection->is_entered)
+    return TRUE;
+  /* The server forwards a message before it is on disk, so that does not prove delivery. If saving
+   * it fails, the server retries by pulling it from this node. */
+  InfChatSync *sync = inf_chat_get_sync (self->chat);
+  if (is_remote)
+    inf_chat_sync_notify_peer (sync, self->descriptor,
+                               inf_endpoint_get_peer_id (connection->server));
+  inf_chat_sync_report_delivered (sync, self->descriptor);
   return TRUE;
 }
 
@@ -535,7 +539,7 @@ handle_frame (Connection *connection, GBytes *frame, GError **error)
   switch (body->kind)
     {
     case INF_CHAT_CHALLENGE:
-      return handle_challenge (connection, body, error);
+      return handle_challenge (connection, body);
     case INF_CHAT_PRESENCE:
       return handle_presence (connection, body, error);
     case INF_CHAT_WELCOME:
@@ -694,15 +698,21 @@ on_located (const InfChatListing *listing, const char *failure, gpointer user_da
   InfChatSession *self = user_data;
 
   if (!listing)
-    end_with_reason (self, failure);
-  else if (self->descriptor)
+    {
+      end_with_reason (self, failure);
+      return;
+    }
+  /* The descriptor changes when the room merges with an older one of the same name. */
+  inf_record_unref (self->descriptor);
+  self->descriptor = inf_record_ref (listing->descriptor);
+  inf_chat_remember_room (self->chat, self->descriptor);
+  if (self->feed)
     connect_to (self, listing->server, FALSE);
   else
     {
       const FirstConnection first = { g_object_ref (self), inf_endpoint_ref (listing->server) };
 
       /* The local history can have messages that the server lacks. */
-      self->descriptor = inf_record_ref (listing->descriptor);
       self->feed = inf_chat_feed_new (self->chat, self->descriptor, emit, self);
       inf_chat_store_load_async (inf_chat_get_store (self->chat), self->descriptor,
                                  INF_CHAT_RECENT_ENTRIES, on_history_loaded,

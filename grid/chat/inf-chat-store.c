@@ -32,7 +32,7 @@ typedef struct
 static const char tables[]
     = "CREATE TABLE rooms ("
       "  id BLOB PRIMARY KEY, descriptor BLOB NOT NULL, served INTEGER NOT NULL,"
-      "  closed INTEGER NOT NULL, changed INTEGER NOT NULL) STRICT;"
+      "  closure BLOB, changed INTEGER NOT NULL) STRICT;"
       "CREATE TABLE entries ("
       "  sequence INTEGER PRIMARY KEY AUTOINCREMENT,"
       "  room BLOB NOT NULL, author BLOB NOT NULL, written INTEGER NOT NULL,"
@@ -47,11 +47,17 @@ static const char tables[]
 static const InfDbSchema schema
     = { .label = "chat history", .application_id = 0x496e6643 /* "InfC" */, .sql = tables };
 
+/* Takes ownership of @moderation, which may be NULL. */
 static InfChatKnownRoom *
-room_copy (const InfChatKnownRoom *room)
+room_copy (const InfChatKnownRoom *room, InfChatModeration *moderation)
 {
-  inf_record_ref (room->descriptor);
-  return g_memdup2 (room, sizeof *room);
+  InfChatKnownRoom *copy = g_memdup2 (room, sizeof *room);
+
+  inf_record_ref (copy->descriptor);
+  if (copy->closure)
+    g_bytes_ref (copy->closure);
+  copy->moderation = moderation;
+  return copy;
 }
 
 static void
@@ -60,6 +66,8 @@ room_free (gpointer data)
   InfChatKnownRoom *room = data;
 
   inf_record_unref (room->descriptor);
+  g_bytes_unref (room->closure);
+  g_clear_pointer (&room->moderation, inf_chat_moderation_free);
   g_free (room);
 }
 
@@ -79,10 +87,14 @@ write_room (InfDb *db, gpointer data, GError **error)
 {
   const InfChatKnownRoom *room = data;
 
-  return inf_db_execute (db, error, "INSERT OR REPLACE INTO rooms VALUES (?, ?, ?, ?, ?)",
-                         INF_DB_ID (room->descriptor->id), INF_DB_BYTES (room->descriptor->bytes),
-                         INF_DB_INT (room->is_served), INF_DB_INT (room->is_closed),
-                         INF_DB_INT (room->changed_unix_us));
+  /* The mutes and removals of a former descriptor are no longer valid. */
+  return inf_db_execute (
+             db, error, "DELETE FROM entries WHERE room = ? AND verb > 0 AND author != ?",
+             INF_DB_ID (room->descriptor->id), INF_DB_ID (room->descriptor->moderator_id))
+         && inf_db_execute (db, error, "INSERT OR REPLACE INTO rooms VALUES (?, ?, ?, ?, ?)",
+                            INF_DB_ID (room->descriptor->id),
+                            INF_DB_BYTES (room->descriptor->bytes), INF_DB_INT (room->is_served),
+                            INF_DB_BYTES (room->closure), INF_DB_INT (room->changed_unix_us));
 }
 
 static gboolean
@@ -205,21 +217,39 @@ static gboolean
 load_rooms (InfChatStore *store, GError **error)
 {
   g_auto (InfDbQuery) rows = inf_db_query (
-      store->db, error, "SELECT descriptor, served, closed, changed FROM rooms ORDER BY rowid");
-  InfChatKnownRoom room;
+      store->db, error, "SELECT descriptor, served, closure, changed FROM rooms ORDER BY rowid");
+  InfChatKnownRoom room = { 0 };
   GBytes *bytes;
 
   while (inf_db_next (&rows, INF_DB_INTO (bytes), INF_DB_INTO (room.is_served),
-                      INF_DB_INTO (room.is_closed), INF_DB_INTO (room.changed_unix_us)))
+                      INF_DB_INTO (room.closure), INF_DB_INTO (room.changed_unix_us)))
     {
       g_autoptr (InfChatDescriptor) descriptor
           = inf_chat_descriptor_from_bytes (bytes, &store->grid->id, NULL);
       room.descriptor = descriptor;
       if (descriptor) /* skip rooms of a grid that this node has left */
-        g_ptr_array_add (store->rooms, room_copy (&room));
+        g_ptr_array_add (store->rooms, room_copy (&room, inf_chat_moderation_new ()));
       g_bytes_unref (bytes);
+      g_clear_pointer (&room.closure, g_bytes_unref);
     }
   return !rows.has_failed;
+}
+
+static gboolean
+load_moderation (InfChatStore *store, GError **error)
+{
+  for (guint i = 0; i < store->rooms->len; i++)
+    {
+      const InfChatKnownRoom *room = store->rooms->pdata[i];
+      g_autoptr (GPtrArray) entries
+          = read_entries (store->db, &(Query){ store->grid, room->descriptor, .limit = 0 }, error);
+
+      if (!entries)
+        return FALSE;
+      for (guint k = 0; k < entries->len; k++)
+        inf_chat_moderation_apply (room->moderation, entries->pdata[k]);
+    }
+  return TRUE;
 }
 
 /**
@@ -239,7 +269,7 @@ inf_chat_store_open (const char *path, InfGrid *grid, GError **error)
   store->rooms = g_ptr_array_new_with_free_func (room_free);
   store->thread = g_thread_pool_new (do_work, store, 1, FALSE, NULL);
   store->db = inf_db_open (path, &schema, error);
-  if (!store->db || !load_rooms (store, error))
+  if (!store->db || !load_rooms (store, error) || !load_moderation (store, error))
     return NULL;
   return g_steal_pointer (&store);
 }
@@ -308,22 +338,86 @@ inf_chat_store_copy_room (InfChatStore *store, InfChatDescriptor *descriptor)
   return room ? *room : (InfChatKnownRoom){ descriptor };
 }
 
+/* Returns whether the room is stored with exactly this descriptor. */
+gboolean
+inf_chat_store_is_current (InfChatStore *store, const InfChatDescriptor *descriptor)
+{
+  const InfChatKnownRoom *room = inf_chat_store_get_room (store, descriptor->id);
+
+  return room && inf_chat_descriptor_compare (descriptor, room->descriptor) == 0;
+}
+
+/* Returns whether this node may use @descriptor for its room. An older descriptor replaces the
+ * stored one, unless that would cancel a mute or removal: a member could backdate a descriptor. */
+gboolean
+inf_chat_store_accepts (InfChatStore *store, const InfChatDescriptor *descriptor)
+{
+  const InfChatKnownRoom *room = inf_chat_store_get_room (store, descriptor->id);
+  int order = room ? inf_chat_descriptor_compare (descriptor, room->descriptor) : 0;
+
+  return order == 0 || (order < 0 && !inf_chat_moderation_has_restrictions (room->moderation));
+}
+
+/* Returns whether @peer is removed from a room. A peer can invent @room_id, so for an unknown room
+ * this returns whether it is removed from any. */
+gboolean
+inf_chat_store_is_removed (InfChatStore *store, const guint8 *room_id, const InfPeerId *peer)
+{
+  const InfChatKnownRoom *named = inf_chat_store_get_room (store, room_id);
+
+  for (guint i = 0; i < store->rooms->len; i++)
+    {
+      const InfChatKnownRoom *room = store->rooms->pdata[i];
+
+      if ((!named || room == named) && inf_chat_moderation_is_removed (room->moderation, peer))
+        return TRUE;
+    }
+  return FALSE;
+}
+
 /* Stores the state of a room, and makes it the most recently used. */
 void
 inf_chat_store_put_room (InfChatStore *store, const InfChatKnownRoom *room)
 {
-  const InfChatKnownRoom *former = inf_chat_store_get_room (store, room->descriptor->id);
+  InfChatKnownRoom *former
+      = (InfChatKnownRoom *)inf_chat_store_get_room (store, room->descriptor->id);
+  InfChatModeration *moderation = former
+                                          && inf_peer_id_equal (&former->descriptor->moderator_id,
+                                                                &room->descriptor->moderator_id)
+                                      ? g_steal_pointer (&former->moderation)
+                                      : inf_chat_moderation_new ();
 
-  push (store, write_room, room_copy (room), room_free);
-  g_ptr_array_add (store->rooms, room_copy (room));
+  push (store, write_room, room_copy (room, NULL), room_free);
+  g_ptr_array_add (store->rooms, room_copy (room, moderation));
   if (former)
-    g_ptr_array_remove (store->rooms, (gpointer)former);
+    g_ptr_array_remove (store->rooms, former);
+}
+
+/* Returns whether @message is a mute or removal by the moderator of a replaced descriptor. */
+static gboolean
+is_obsolete (const InfChatKnownRoom *room, const InfChatMessage *message)
+{
+  return room && message->verb != INF_CHAT_MESSAGE
+         && !inf_peer_id_equal (&message->author_id, &room->descriptor->moderator_id);
+}
+
+/* Updates the room's #InfChatKnownRoom for an @entry that inf_chat_history_merge() has stored. */
+void
+inf_chat_store_track_moderation (InfChatStore *store, InfChatEntry *entry)
+{
+  const InfChatKnownRoom *room = inf_chat_store_get_room (store, entry->message->room);
+
+  if (room && !is_obsolete (room, entry->message))
+    inf_chat_moderation_apply (room->moderation, entry);
 }
 
 /* See inf_chat_history_add(). */
 void
 inf_chat_store_add (InfChatStore *store, InfChatEntry *entry, gboolean is_delivered)
 {
+  if (is_obsolete (inf_chat_store_get_room (store, entry->message->room), entry->message))
+    return;
+  inf_chat_store_track_moderation (store, entry);
   push (store, is_delivered ? write_delivered_entry : write_entry, inf_chat_entry_ref (entry),
         (GDestroyNotify)inf_chat_entry_unref);
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/chat/inf-chat-history.h"
+#include "grid/chat/inf-chat-moderation.h"
 
 #include <gio/gio.h>
 
@@ -18,14 +19,17 @@ typedef struct _InfChatStore InfChatStore;
 /**
  * InfChatKnownRoom:
  * @is_served: whether this node reopens the room after a restart
+ * @closure: (nullable): from inf_chat_descriptor_sign_closure(); %NULL while the room is open
  * @changed_unix_us: when the room was last closed or opened by a user; the latest change wins
+ * @moderation: the stored mutes and removals; inf_chat_store_put_room() ignores this field
  */
 typedef struct
 {
   InfChatDescriptor *descriptor;
   gboolean is_served;
-  gboolean is_closed;
+  GBytes *closure;
   gint64 changed_unix_us;
+  InfChatModeration *moderation;
 } InfChatKnownRoom;
 
 /* Runs in the store's thread. */
@@ -38,9 +42,14 @@ InfChatDescriptor *inf_chat_store_find_room (InfChatStore *store, const char *na
 const InfChatKnownRoom *inf_chat_store_get_room (InfChatStore *store, const guint8 *id);
 const GPtrArray *inf_chat_store_get_rooms (InfChatStore *store);
 InfChatKnownRoom inf_chat_store_copy_room (InfChatStore *store, InfChatDescriptor *descriptor);
+gboolean inf_chat_store_is_current (InfChatStore *store, const InfChatDescriptor *descriptor);
+gboolean inf_chat_store_accepts (InfChatStore *store, const InfChatDescriptor *descriptor);
+gboolean inf_chat_store_is_removed (InfChatStore *store, const guint8 *room_id,
+                                    const InfPeerId *peer);
 void inf_chat_store_put_room (InfChatStore *store, const InfChatKnownRoom *room);
 
 void inf_chat_store_add (InfChatStore *store, InfChatEntry *entry, gboolean is_delivered);
+void inf_chat_store_track_moderation (InfChatStore *store, InfChatEntry *entry);
 void inf_chat_store_run_async (InfChatStore *store, InfChatStoreFunc func,
                                GAsyncReadyCallback callback, gpointer data);
 gboolean inf_chat_store_run_finish (GAsyncResult *result, GError **error);

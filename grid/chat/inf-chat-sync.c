@@ -83,6 +83,7 @@ typedef struct
   guint64 batch_end; /* the sequence number of the batch's last change */
   GPtrArray *merged; /* of InfChatEntry */
   guint n_rejected;
+  gboolean has_confirmed; /* the batch lists a message that was not yet delivered */
 
   guint notify_timer;
   guint n_notify_retries;
@@ -168,7 +169,14 @@ ensure_replica (InfChatSync *self, InfChatDescriptor *room, const InfPeerId *pee
   return replica;
 }
 
-/* Returns FALSE, without calling @callback, if the peer is offline. */
+/* Returns FALSE after inf_chat_sync_stop(), and after the room's descriptor was replaced. */
+static gboolean
+is_active (const Replica *replica)
+{
+  return replica->sync->store && inf_chat_store_is_current (replica->sync->store, replica->room);
+}
+
+/* Returns FALSE, without calling @callback, if the peer is offline or the replica is inactive. */
 static gboolean
 call_replica (Replica *replica, const InfRpcMethod *method, const Batch *request,
               GAsyncReadyCallback callback)
@@ -176,7 +184,8 @@ call_replica (Replica *replica, const InfRpcMethod *method, const Batch *request
   InfJobContext *context = replica->sync->context;
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &replica->peer);
 
-  if (!info || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT))
+  if (!is_active (replica) || !info
+      || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT))
     return FALSE;
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&info->id, (const char *const *)info->addresses);
@@ -194,7 +203,7 @@ end_batch (Replica *replica, gboolean ok)
   g_clear_pointer (&replica->batch, inf_record_unref);
   g_ptr_array_set_size (replica->merged, 0);
   replica->is_pulling = FALSE;
-  if (!self->store)
+  if (!is_active (replica))
     return;
   if (ok)
     replica->n_pull_retries = 0;
@@ -234,7 +243,9 @@ on_merged (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   replica->cursor.has_gap |= replica->n_rejected > 0;
-  if (replica->merged->len > 0)
+  for (guint i = 0; i < replica->merged->len; i++)
+    inf_chat_store_track_moderation (replica->sync->store, replica->merged->pdata[i]);
+  if (replica->merged->len > 0 && is_active (replica))
     g_signal_emit (replica->sync, signals[SIGNAL_MERGED], 0, replica->room, replica->merged);
   advance_cursor (replica);
 }
@@ -245,7 +256,7 @@ on_entries (GObject *source, GAsyncResult *result, gpointer user_data)
   Replica *replica = user_data;
 
   g_clear_pointer (&replica->batch, inf_record_unref);
-  if (inf_rpc_call_finish (result, &replica->batch, NULL) && replica->sync->store)
+  if (inf_rpc_call_finish (result, &replica->batch, NULL) && is_active (replica))
     inf_chat_store_run_async (replica->sync->store, merge_batch, on_merged, replica);
   else
     end_batch (replica, FALSE);
@@ -256,8 +267,8 @@ drop_known (InfDb *db, gpointer data, GError **error)
 {
   Replica *replica = data;
 
-  inf_chat_history_drop_known (db, replica->room, replica->batch->changes);
-  return TRUE;
+  return inf_chat_history_drop_known (db, replica->room, replica->batch->changes,
+                                      &replica->has_confirmed, error);
 }
 
 static void
@@ -267,10 +278,12 @@ on_known_dropped (GObject *source, GAsyncResult *result, gpointer user_data)
   Batch request = replica->cursor;
 
   request.changes = replica->batch->changes;
-  if (request.changes->len == 0)
+  gboolean ok = inf_chat_store_run_finish (result, NULL) && is_active (replica);
+  if (ok && replica->has_confirmed)
+    inf_chat_sync_report_delivered (replica->sync, replica->room);
+  if (ok && request.changes->len == 0)
     advance_cursor (replica);
-  else if (!replica->sync->store
-           || !call_replica (replica, &inf_chat_entries_method, &request, on_entries))
+  else if (!ok || !call_replica (replica, &inf_chat_entries_method, &request, on_entries))
     end_batch (replica, FALSE);
 }
 
@@ -369,6 +382,16 @@ inf_chat_sync_notify (InfChatSync *self, const guint8 *room_id)
           && memcmp (replica->room->id, room_id, INF_CHAT_ROOM_ID_SIZE_BYTES) == 0)
         replica->notify_timer = g_timeout_add (NOTIFY_DELAY_MS, notify, replica);
     }
+}
+
+/* Asks only @peer to pull from this node. */
+void
+inf_chat_sync_notify_peer (InfChatSync *self, InfChatDescriptor *room, const InfPeerId *peer)
+{
+  Replica *replica = ensure_replica (self, room, peer);
+
+  if (!replica->notify_timer)
+    replica->notify_timer = g_timeout_add (NOTIFY_DELAY_MS, notify, replica);
 }
 
 /* Stores an @entry that this node has accepted as the room's server, and offers it to the others.

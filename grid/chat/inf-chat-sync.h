@@ -28,4 +28,5 @@ void inf_chat_sync_stop (InfChatSync *self);
 void inf_chat_sync_pull (InfChatSync *self, InfChatDescriptor *room, const InfPeerId *peer);
 void inf_chat_sync_publish (InfChatSync *self, InfChatEntry *entry);
 void inf_chat_sync_notify (InfChatSync *self, const guint8 *room_id);
+void inf_chat_sync_notify_peer (InfChatSync *self, InfChatDescriptor *room, const InfPeerId *peer);
 void inf_chat_sync_report_delivered (InfChatSync *self, InfChatDescriptor *room);

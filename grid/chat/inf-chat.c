@@ -82,7 +82,10 @@ describe_room (InfChat *chat, const InfChatKnownRoom *room)
       = server ? inf_chat_server_describe (server) : inf_chat_listing_new (room->descriptor);
 
   if (!server)
-    listing->state = room->is_closed ? INF_CHAT_ROOM_CLOSED : INF_CHAT_ROOM_STORED;
+    {
+      listing->state = room->closure ? INF_CHAT_ROOM_CLOSED : INF_CHAT_ROOM_STORED;
+      listing->closure = room->closure ? g_bytes_ref (room->closure) : NULL;
+    }
   listing->changed_unix_us = room->changed_unix_us;
   listing->server = inf_endpoint_new (own_id (chat), NULL);
   return listing;
@@ -121,34 +124,58 @@ must_yield (const InfChatModeration *moderation, const InfChatListing *own,
                                          : is_peer_eligible;
 }
 
-/* Adopts the later of two states. A creator that serves the room overrules a closure by others. */
+/* Adopts the later of two states. A muted or removed node cannot reopen the room. */
 static void
 merge_state (InfChat *chat, const InfPeerId *peer, const InfChatListing *their)
 {
   InfChatKnownRoom room = inf_chat_store_copy_room (chat->store, their->descriptor);
-  const InfPeerId *creator = &room.descriptor->moderator_id;
   InfChatServer *server = find_by_id (chat, room.descriptor->id);
-  gboolean is_closed = their->state == INF_CHAT_ROOM_CLOSED;
-  gint64 changed_unix_us = their->changed_unix_us;
 
-  if (changed_unix_us > g_get_real_time () + INF_CHAT_MAX_CLOCK_LEAD_US
-      || (server && !inf_chat_moderation_is_in_good_standing (get_moderation (server), peer)))
+  if (their->changed_unix_us <= room.changed_unix_us
+      || their->changed_unix_us > g_get_real_time () + INF_CHAT_MAX_CLOCK_LEAD_US
+      || !(their->closure || inf_chat_moderation_is_in_good_standing (room.moderation, peer)))
     return;
-  if (room.is_closed && their->state == INF_CHAT_ROOM_SERVED && inf_peer_id_equal (peer, creator))
-    changed_unix_us = MAX (changed_unix_us, room.changed_unix_us + 1);
-  if (changed_unix_us <= room.changed_unix_us)
-    return;
-  if (is_closed && room.is_served && inf_peer_id_equal (own_id (chat), creator))
-    {
-      is_closed = FALSE;
-      changed_unix_us++;
-    }
-  room.is_closed = is_closed;
-  room.is_served &= !is_closed;
-  room.changed_unix_us = changed_unix_us;
+  room.closure = their->closure;
+  room.is_served &= !room.closure;
+  room.changed_unix_us = their->changed_unix_us;
   inf_chat_store_put_room (chat->store, &room);
-  if (is_closed && server)
+  if (their->closure && server)
     stop_serving (chat, server, INF_ERROR_NOT_FOUND, "the room was closed");
+}
+
+static void compare_with_all_peers (InfChat *chat);
+
+static void
+on_reopened (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (!g_task_propagate_boolean (G_TASK (result), &error) && error->code != INF_ERROR_NOT_FOUND)
+    g_warning ("cannot reopen a chat room: %s", error->message);
+}
+
+/* Switches a known room to @descriptor, which another node created under the same name, if
+ * inf_chat_store_accepts() allows it. The messages remain. */
+static void
+adopt_descriptor (InfChat *chat, InfChatDescriptor *descriptor)
+{
+  InfChatServer *server = find_by_id (chat, descriptor->id);
+
+  if (!inf_chat_store_get_room (chat->store, descriptor->id)
+      || inf_chat_store_is_current (chat->store, descriptor)
+      || !inf_chat_store_accepts (chat->store, descriptor))
+    return;
+  InfChatKnownRoom room = inf_chat_store_copy_room (chat->store, descriptor);
+  g_message ("chat room '%s' has merged with an older room of that name", descriptor->name);
+  if (server)
+    stop_serving (chat, server, INF_ERROR_UNREACHABLE, "the room has merged with an older room");
+  inf_chat_store_put_room (
+      chat->store,
+      &(InfChatKnownRoom){ descriptor, room.is_served,
+                           .changed_unix_us = room.closure ? 0 : room.changed_unix_us });
+  if (server)
+    inf_chat_reopen_async (chat, descriptor, on_reopened, NULL);
+  compare_with_all_peers (chat);
 }
 
 static void
@@ -163,7 +190,8 @@ compare (InfChat *chat, const InfPeerId *peer, GPtrArray *theirs)
       InfChatListing *their = theirs->pdata[i];
       const guint8 *id = their->descriptor->id;
 
-      if (!inf_chat_store_get_room (chat->store, id))
+      adopt_descriptor (chat, their->descriptor);
+      if (!inf_chat_store_is_current (chat->store, their->descriptor))
         continue;
       merge_state (chat, peer, their);
       inf_chat_sync_pull (chat->sync, their->descriptor, peer);
@@ -269,15 +297,21 @@ on_rooms (InfRpcCall *call, gpointer request, gpointer user_data)
  * inf_chat_remember_room:
  * @chat: must not be stopped
  *
- * Records that a session has entered a room, and merges its history with that of @server.
+ * Stores a room that this node is about to enter or serve, as the most recently used.
  */
 void
-inf_chat_remember_room (InfChat *chat, InfChatDescriptor *descriptor, const InfPeerId *server)
+inf_chat_remember_room (InfChat *chat, InfChatDescriptor *descriptor)
 {
+  adopt_descriptor (chat, descriptor);
   const InfChatKnownRoom room = inf_chat_store_copy_room (chat->store, descriptor);
-
   inf_chat_store_put_room (chat->store, &room);
-  on_peer_joined (chat->context->gossip, server, chat);
+}
+
+/* Merges the histories of the rooms that both this node and @peer store. */
+void
+inf_chat_merge_with (InfChat *chat, const InfPeerId *peer)
+{
+  on_peer_joined (chat->context->gossip, peer, chat);
 }
 
 static gboolean
@@ -354,7 +388,7 @@ start_serving (InfChat *chat, InfChatDescriptor *descriptor, GPtrArray *history,
 {
   InfChatKnownRoom room = inf_chat_store_copy_room (chat->store, descriptor);
 
-  if (room.is_closed)
+  if (room.closure)
     return inf_error_set (error, INF_ERROR_NOT_FOUND, "the room was closed");
   InfChatServer *server = inf_chat_server_new (descriptor, chat->membership, chat->sync, history);
   g_ptr_array_add (chat->servers, server);
@@ -369,6 +403,8 @@ start_serving (InfChat *chat, InfChatDescriptor *descriptor, GPtrArray *history,
   return TRUE;
 }
 
+static void open_descriptor (GTask *task, InfChatDescriptor *descriptor);
+
 static void
 on_history (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -381,6 +417,11 @@ on_history (GObject *source, GAsyncResult *result, gpointer user_data)
   if (history && !chat->store)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_CANCELLED,
                          "cannot open the room: this node has left its grid");
+  else if (history && !inf_chat_store_is_current (chat->store, descriptor))
+    {
+      open_descriptor (g_steal_pointer (&task), descriptor);
+      return;
+    }
   else if (history && !find_by_id (chat, descriptor->id))
     start_serving (chat, descriptor, history, &error);
   if (error)
@@ -402,12 +443,18 @@ task_new (InfChat *chat, GAsyncReadyCallback callback, gpointer user_data)
   return task;
 }
 
+static gboolean
+has_capacity (InfChat *chat, const InfChatDescriptor *descriptor)
+{
+  return chat->servers->len < INF_CHAT_MAX_ROOMS || find_by_id (chat, descriptor->id);
+}
+
 static void
 open_descriptor (GTask *task, InfChatDescriptor *descriptor)
 {
   InfChat *chat = g_task_get_task_data (task);
 
-  if (chat->servers->len >= INF_CHAT_MAX_ROOMS && !find_by_id (chat, descriptor->id))
+  if (!has_capacity (chat, descriptor))
     {
       g_task_return_new_error (
           task, INF_ERROR, INF_ERROR_REFUSED,
@@ -416,6 +463,9 @@ open_descriptor (GTask *task, InfChatDescriptor *descriptor)
       g_object_unref (task);
       return;
     }
+  if (!inf_chat_store_is_current (chat->store, descriptor))
+    inf_chat_remember_room (chat, descriptor);
+  descriptor = inf_chat_store_get_room (chat->store, descriptor->id)->descriptor;
   g_object_set_data_full (G_OBJECT (task), "descriptor", inf_record_ref (descriptor),
                           inf_record_unref);
   inf_chat_store_load_async (chat->store, descriptor, INF_CHAT_RECENT_ENTRIES, on_history, task);
@@ -435,14 +485,18 @@ inf_chat_reopen_async (InfChat *chat, InfChatDescriptor *descriptor, GAsyncReady
   open_descriptor (task_new (chat, callback, user_data), descriptor);
 }
 
-/* Records that the user has closed or opened a room. */
+/* Records that the user has opened a room, or closed one that this node created. */
 static void
 set_closed (InfChat *chat, InfChatDescriptor *descriptor, gboolean is_closed)
 {
   InfChatKnownRoom room = inf_chat_store_copy_room (chat->store, descriptor);
+  g_autoptr (GBytes) closure = NULL;
 
-  room.is_closed = is_closed;
   room.changed_unix_us = MAX (g_get_real_time (), room.changed_unix_us + 1);
+  if (is_closed)
+    closure = inf_chat_descriptor_sign_closure (descriptor, chat->context->keypair,
+                                                room.changed_unix_us);
+  room.closure = closure;
   inf_chat_store_put_room (chat->store, &room);
 }
 
@@ -473,7 +527,7 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
                                           g_get_real_time (), &error);
   if (descriptor)
     {
-      if (!listing && former)
+      if (has_capacity (chat, descriptor))
         set_closed (chat, descriptor, FALSE);
       open_descriptor (task, descriptor);
       return;
@@ -515,7 +569,8 @@ inf_chat_open_finish (InfChat *chat, GAsyncResult *result, GError **error)
  * inf_chat_close:
  * @error: #INF_ERROR_NOT_FOUND
  *
- * Closes a room that this node serves and disconnects all guests. The history is not deleted.
+ * Stops serving a room and disconnects all guests. If this node created the room, it is closed on
+ * all nodes. Otherwise another node may take it over. The history is not deleted.
  */
 gboolean
 inf_chat_close (InfChat *chat, const char *name, GError **error)
@@ -526,19 +581,16 @@ inf_chat_close (InfChat *chat, const char *name, GError **error)
     return inf_error_set (
         error, INF_ERROR_NOT_FOUND,
         "this node does not serve room '%s'; run 'infinity chat --list' to find its server", name);
-  set_closed (chat, inf_chat_server_get_descriptor (server), TRUE);
+  InfChatDescriptor *descriptor = inf_chat_server_get_descriptor (server);
+  if (!inf_peer_id_equal (&descriptor->moderator_id, own_id (chat)))
+    {
+      stop_serving (chat, server, INF_ERROR_UNREACHABLE, "the node has stopped serving the room");
+      return TRUE;
+    }
+  set_closed (chat, descriptor, TRUE);
   stop_serving (chat, server, INF_ERROR_NOT_FOUND, "the room was closed");
   compare_with_all_peers (chat);
   return TRUE;
-}
-
-static void
-on_reopened (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GError) error = NULL;
-
-  if (!g_task_propagate_boolean (G_TASK (result), &error) && error->code != INF_ERROR_NOT_FOUND)
-    g_warning ("cannot reopen a chat room: %s", error->message);
 }
 
 /**
@@ -569,7 +621,7 @@ inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *dht, GE
   chat->author = inf_chat_author_new (context->keypair, context->state_dir);
   chat->servers = g_ptr_array_new ();
   chat->dht = dht;
-  chat->direct = inf_chat_direct_new (context, mailbox);
+  chat->direct = inf_chat_direct_new (context, mailbox, chat->store);
   chat->pairs = inf_chat_guest_pairs_new (context, on_mpi_guest, chat);
   inf_rpc_add_handler (context->links, &inf_chat_rooms_method, on_rooms, chat, NULL);
   g_signal_connect (chat->sync, "merged", G_CALLBACK (on_merged), chat);

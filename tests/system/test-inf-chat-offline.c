@@ -194,6 +194,110 @@ test_room_outlives_its_server (void)
   grid_refused (grid, 1, "no room", "elm", "chat", NULL);
 }
 
+/* Oak and elm each create the lobby while the other is offline. */
+static void
+test_rooms_of_one_name_merge (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  stop (grid, "elm");
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  post (grid, "oak", "one");
+  stop (grid, "oak");
+  start (grid, "elm");
+  grid_must (grid, "elm", "chat", "serve", NULL);
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  await_server (grid, "ash", "elm");
+  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
+  grid_chatter_send (elm, "two");
+  grid_chatter_send (elm, "/mute ash");
+  grid_chatter_send (elm, "/unmute ash");
+  grid_chatter_await (ash, "unmuted", NULL, NULL);
+
+  start (grid, "oak");
+  grid_chatter_await (elm, "entered", "server", "oak");
+  grid_chatter_await (ash, "entered", "server", "oak");
+  grid_chatter_await (ash, "message", "text", "one");
+  grid_chatter_send (ash, "three");
+  await_history (grid, "oak", "one two three");
+  await_history (grid, "elm", "one two three");
+  await_history (grid, "ash", "one two three");
+  g_assert_cmpuint (grid_chatter_count (ash, "message", "text", "two"), ==, 1);
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  grid_chatter_send (oak, "/mute elm");
+  grid_chatter_await (ash, "muted", "name", "oak");
+}
+
+/* Elm's lobby is the newer one, and merging it would readmit oak. */
+static void
+test_moderated_room_keeps_its_moderator (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+  g_autoptr (JsonNode) status = grid_json (grid, "oak", "status", NULL);
+
+  stop (grid, "elm");
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  stop (grid, "oak");
+  start (grid, "elm");
+  grid_must (grid, "elm", "chat", "serve", NULL);
+  g_autoptr (GridChatter) moderator = grid_chatter_enter (grid, "elm");
+  g_autofree char *command = g_strconcat ("/remove ", grid_text (status, "id"), NULL);
+  grid_chatter_send (moderator, command);
+  grid_chatter_send (moderator, "secret");
+  grid_chatter_await (moderator, "message", "text", "secret");
+  start (grid, "oak");
+  grid_await_peers (grid);
+  post (grid, "oak", "one");
+  g_autoptr (GridChatter) later = grid_chatter_enter (grid, "elm");
+  grid_chatter_await (later, "entered", "server", "elm");
+  await_history (grid, "oak", "one");
+}
+
+static void
+test_only_creator_closes_room (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  post (grid, "elm", "one");
+  post (grid, "ash", "two");
+  stop (grid, "oak");
+  grid_must (grid, "elm", "chat", "serve", NULL);
+  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
+  grid_must (grid, "elm", "chat", "close", NULL);
+  grid_chatter_await (ash, "entered", "server", "ash");
+  post (grid, "elm", "three");
+  await_history (grid, "ash", "one two three");
+}
+
+/* Elm writes from a room of its own, and ash has restarted since the removal. */
+static void
+test_removed_member_cannot_send_direct (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  g_autoptr (GridChatter) witness = grid_chatter_enter (grid, "ash");
+  grid_chatter_send (oak, "/remove elm");
+  grid_chatter_await (witness, "removed", NULL, NULL);
+  stop (grid, "ash");
+  start (grid, "ash");
+  grid_must (grid, "elm", "chat", "serve", "attic", NULL);
+  g_autoptr (GridChatter) elm = grid_chatter_enter_room (grid, "elm", "attic");
+  grid_chatter_send (elm, "/msg oak first");
+  grid_chatter_send (elm, "/msg ash second");
+  grid_chatter_await (elm, "refused", "text", "first");
+  grid_chatter_await (elm, "refused", "text", "second");
+  g_assert_cmpuint (grid_chatter_count (elm, "delivered", NULL, NULL), ==, 0);
+
+  grid_chatter_send (oak, "/readmit elm");
+  grid_chatter_await (oak, "readmitted", NULL, NULL);
+  grid_chatter_send (elm, "/msg oak third");
+  grid_chatter_await (oak, "direct-message", "text", "third");
+  g_assert_cmpuint (grid_chatter_count (oak, "direct-message", NULL, NULL), ==, 1);
+}
+
 static void
 test_delivered_needs_another_node (void)
 {
@@ -217,6 +321,30 @@ test_delivered_needs_another_node (void)
   grid_chatter_await (later, "delivered", NULL, NULL);
   stop (grid, "oak");
   g_assert_true (has_history (&(Expectation){ grid, "elm", "one two" }));
+}
+
+static void
+test_full_disk_is_not_delivered (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  grid_shrink_disk (grid, "oak");
+  start (grid, "oak");
+  grid_await_peers (grid);
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  g_autofree char *large = g_strnfill (65536, 'x');
+  grid_set_disk_full (grid, "oak", TRUE);
+  grid_chatter_send (elm, large);
+  grid_chatter_send (elm, "/name Ada");
+  grid_chatter_await (elm, "present", "display-name", "Ada");
+  g_assert_true (has_history (&(Expectation){ grid, "oak", "" }));
+  g_assert_cmpuint (grid_chatter_count (elm, "message", NULL, NULL), ==, 1);
+  g_assert_cmpuint (grid_chatter_count (elm, "delivered", NULL, NULL), ==, 0);
+
+  grid_set_disk_full (grid, "oak", FALSE);
+  grid_chatter_await (elm, "delivered", NULL, NULL);
+  g_assert_true (has_history (&(Expectation){ grid, "oak", large }));
 }
 
 static void
@@ -290,6 +418,14 @@ add_tests (void)
   g_test_add_func ("/grid/chat-offline/large-history-merges", test_large_history_merges);
   g_test_add_func ("/grid/chat-offline/creator-takes-room-back", test_creator_takes_room_back);
   g_test_add_func ("/grid/chat-offline/room-outlives-its-server", test_room_outlives_its_server);
+  g_test_add_func ("/grid/chat-offline/rooms-of-one-name-merge", test_rooms_of_one_name_merge);
+  g_test_add_func ("/grid/chat-offline/only-creator-closes-room", test_only_creator_closes_room);
+  g_test_add_func ("/grid/chat-offline/removed-member-cannot-send-direct",
+                   test_removed_member_cannot_send_direct);
+  g_test_add_func ("/grid/chat-offline/moderated-room-keeps-its-moderator",
+                   test_moderated_room_keeps_its_moderator);
+  g_test_add_func ("/grid/chat-offline/full-disk-is-not-delivered",
+                   test_full_disk_is_not_delivered);
   g_test_add_func ("/grid/chat-offline/delivered-needs-another-node",
                    test_delivered_needs_another_node);
   g_test_add_func ("/grid/chat-offline/direct-message-is-delivered-later",

@@ -110,7 +110,8 @@ show_conversation (InfChatView *self)
   gtk_widget_set_sensitive (GTK_WIDGET (self->people_button), state == INF_CONVERSATION_IN);
   gtk_stack_set_visible_child_name (self->stack, choose_page (self));
   gtk_widget_action_set_enabled (GTK_WIDGET (self), "chat.leave", !is_over);
-  gtk_widget_action_set_enabled (GTK_WIDGET (self), "chat.close", !is_over);
+  gtk_widget_action_set_enabled (GTK_WIDGET (self), "chat.close",
+                                 !is_over && inf_conversation_is_moderator (self->conversation));
   gtk_widget_action_set_enabled (GTK_WIDGET (self), "chat.send",
                                  state == INF_CONVERSATION_IN || state == INF_CONVERSATION_LOST);
 }

@@ -290,7 +290,7 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
     report_error (self, error);
 }
 
-/* Closes a room that this node serves, for all members. */
+/* Closes a room that this node created and serves, for all members. */
 void
 inf_conversation_list_close (InfConversationList *self, InfConversation *conversation)
 {

@@ -78,8 +78,8 @@ test_wrong_room_is_rejected (void)
   g_autoptr (GError) error = NULL;
 
   inf_record_unref (grid->descriptor);
-  grid->descriptor = inf_chat_descriptor_new (chat_keypair (grid, 0), &get_grid (grid)->id, "lobby",
-                                              CHAT_NOW_UNIX_US + 1, &error);
+  grid->descriptor = inf_chat_descriptor_new (chat_keypair (grid, 0), &get_grid (grid)->id, "attic",
+                                              CHAT_NOW_UNIX_US, &error);
   g_assert_no_error (error);
   assert_verify_fails (grid, entry, INF_ERROR_INVALID);
 }

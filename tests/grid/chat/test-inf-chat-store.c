@@ -92,6 +92,41 @@ test_search_after_restart (Fixture *f, gconstpointer data)
 }
 
 static void
+moderate (Fixture *f, InfChatVerb verb, guint64 number)
+{
+  g_autoptr (InfChatEntry) entry = inf_chat_entry_new (
+      number, CHAT_NOW_UNIX_US, chat_message (f->grid, 0, verb, 1, number, ""),
+      inf_membership_get_certificate (f->grid->members[0]));
+
+  inf_chat_store_add (f->store, entry, TRUE);
+}
+
+static void
+test_backdated_descriptor_cannot_cancel_removal (Fixture *f, gconstpointer data)
+{
+  InfChatDescriptor *room = f->grid->descriptor;
+  g_autoptr (InfChatDescriptor) older = inf_chat_descriptor_new (
+      chat_keypair (f->grid, 1), &room->grid, room->name, room->created_unix_us - 1, NULL);
+
+  inf_chat_store_put_room (f->store, &(InfChatKnownRoom){ room });
+  add (f, 2, 1, "hello");
+  moderate (f, INF_CHAT_REMOVED, 2);
+  g_assert_false (inf_chat_store_accepts (f->store, older));
+  inf_chat_store_close (f->store);
+  open_store (f);
+  g_assert_false (inf_chat_store_accepts (f->store, older));
+
+  moderate (f, INF_CHAT_READMITTED, 3);
+  g_assert_true (inf_chat_store_accepts (f->store, older));
+  inf_chat_store_put_room (f->store, &(InfChatKnownRoom){ older });
+  g_assert_false (inf_chat_store_accepts (f->store, room));
+  moderate (f, INF_CHAT_REMOVED, 4);
+  g_assert_false (inf_chat_store_is_removed (f->store, room->id, chat_id (f->grid, 1)));
+  g_autoptr (GPtrArray) remaining = search (f, "", 10);
+  g_assert_cmpuint (remaining->len, ==, 1);
+}
+
+static void
 test_moderation_is_always_loaded (Fixture *f, gconstpointer data)
 {
   InfChatMessage *message = chat_message (f->grid, 0, INF_CHAT_MUTED, 1, 1, "");
@@ -284,6 +319,8 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
+  g_test_add ("/chat-store/backdated-descriptor-cannot-cancel-removal", Fixture, NULL, set_up,
+              test_backdated_descriptor_cannot_cancel_removal, tear_down);
   g_test_add ("/chat-store/restart", Fixture, NULL, set_up, test_search_after_restart, tear_down);
   g_test_add ("/chat-store/moderation", Fixture, NULL, set_up, test_moderation_is_always_loaded,
               tear_down);
