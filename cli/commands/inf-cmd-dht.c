@@ -204,14 +204,20 @@ print_value (GVariant *value, InfDhtEntryView *entry, gboolean ends_line)
   fflush (stdout);
 }
 
+/* Writes in place, because the file can be a device, a pipe or a link. */
 static int
 save_value (GVariant *value, GError **error)
 {
   gsize size;
   const char *data = g_variant_get_fixed_array (value, &size, 1);
+  FILE *file = fopen (opt_file, "we");
+  gboolean is_written = file && (size == 0 || fwrite (data, 1, size, file) == size);
 
-  return g_file_set_contents (opt_file, data ? data : "", (gssize)size, error) ? INF_EXIT_SUCCESS
-                                                                               : INF_EXIT_FAILURE;
+  if (file && fclose (file) == 0 && is_written)
+    return INF_EXIT_SUCCESS;
+  g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (errno), "cannot write '%s': %s",
+               opt_file, g_strerror (errno));
+  return INF_EXIT_FAILURE;
 }
 
 static int
@@ -230,7 +236,7 @@ run_get (char **arguments, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "key '%s' not found", arguments[0]);
       return INF_EXIT_FAILURE;
     }
-  if (opt_file)
+  if (opt_file && !g_str_equal (opt_file, "-"))
     return save_value (value, error);
   print_value (value, entry, inf_terminal_is_stdout ());
   return INF_EXIT_SUCCESS;

@@ -6,6 +6,7 @@ import json
 import os
 import subprocess
 import sys
+import tempfile
 import time
 
 from http_node import TIMEOUT_S, Node
@@ -59,6 +60,14 @@ def test_values_from_standard_input(node):
     run(node, "put", "piped", "", stdin=b"ignored")
     assert json.loads(run(node, "get", "--json", "piped").stdout)["value"] == ""
     assert b"too large" in run(node, "put", "piped", "--file", "/dev/zero", status=1).stderr
+
+
+def test_get_writes_files_in_place(node):
+    run(node, "put", "saved", "value")
+    with tempfile.TemporaryDirectory() as directory:
+        os.symlink("/proc/self/fd/1", f"{directory}/stdout")
+        for path in (f"{directory}/stdout", "-"):
+            assert run(node, "get", "saved", "--file", path).stdout == b"value", path
 
 
 def test_mistyped_options_are_errors(node):
