@@ -30,8 +30,13 @@ may_write_job (InfNode *node, const char *key, GError **error)
 static gboolean
 may_write (InfNode *node, const char *key, gboolean deletes, GError **error)
 {
+  const InfSession *session = inf_connector_get_session (inf_node_get_connector (node));
+
   if (!inf_dht_key_check (key, error))
     return FALSE;
+  if (session && session->is_removed)
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "cannot write '%s': this node was removed from the grid", key);
   if (inf_dht_key_is_reserved (key))
     return inf_error_set (
         error, INF_ERROR_DENIED,

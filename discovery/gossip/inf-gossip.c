@@ -612,4 +612,5 @@ inf_gossip_publish_revocations (InfGossip *self)
     return;
   inf_swim_revocations_changed (inf_gossip_core_get_swim (self->core), g_get_monotonic_time ());
   run_actions (self);
+  g_signal_emit (self, signals[SIGNAL_MEMBERSHIP_CHANGED], 0);
 }

@@ -22,7 +22,7 @@ G_DECLARE_FINAL_TYPE (InfGossip, inf_gossip, INF, GOSSIP, GObject)
  * - `peer-dead`: the peer was declared dead
  * - `peer-left`: the peer left or was removed from the grid
  *
- * `membership-changed` has no argument and means that a newer list of revoked nodes has arrived.
+ * `membership-changed` has no argument and means that the list of revoked nodes has changed.
  * Handlers should save the membership and close the TCP links to revoked peers.
  */
 
