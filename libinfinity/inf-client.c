@@ -9,8 +9,9 @@
 #include <sys/un.h>
 
 #define BACKLOG_RETRY_US 10000
-/* Verifying a result reads all of its output files, which can take a long time. */
-#define RESULTS_TIMEOUT_MS (30 * 60 * 1000)
+/* Verifying a result reads all of its output files, which can take a long time. So can a queue
+ * of large DHT values on a slow link. */
+#define LONG_TIMEOUT_MS (30 * 60 * 1000)
 
 struct _InfClient
 {
@@ -212,8 +213,8 @@ ensure_proxy (InfClient *client, InfContractPart part, GDBusProxyFlags flags, GE
   g_autoptr (GDBusProxy) proxy = inf_contract_new_proxy (client->connection, part, flags);
   if (!g_initable_init (G_INITABLE (proxy), NULL, error))
     return NULL;
-  if (part == INF_CONTRACT_RESULTS)
-    g_dbus_proxy_set_default_timeout (proxy, RESULTS_TIMEOUT_MS);
+  if (part == INF_CONTRACT_RESULTS || part == INF_CONTRACT_DHT)
+    g_dbus_proxy_set_default_timeout (proxy, LONG_TIMEOUT_MS);
   client->proxies[part] = g_steal_pointer (&proxy);
   return client->proxies[part];
 }

@@ -132,13 +132,15 @@ on_reply (gpointer record, gpointer data)
 {
   Queue *queue = data;
   const InfDhtBatchReply *reply = record;
+  guint min_responses = queue->kind == QUEUE_READS ? 1 : queue->n_in_flight;
 
-  if (reply && reply->responses->len != queue->n_in_flight)
+  if (reply
+      && (reply->responses->len < min_responses || reply->responses->len > queue->n_in_flight))
     reply = NULL;
   if (queue->generation == queue->peer->generation)
     update_peer (queue, reply);
   /* After a failure, the waiting requests fail too, so that none waits for a second timeout. */
-  guint n_done = reply ? queue->n_in_flight : queue->entries.length;
+  guint n_done = reply ? reply->responses->len : queue->entries.length;
   for (guint i = 0; i < n_done; i++)
     {
       Entry *entry = g_queue_pop_head (&queue->entries);

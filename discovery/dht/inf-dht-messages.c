@@ -6,7 +6,6 @@
 #define REQUEST_TIMEOUT_MS 4000
 #define PAGE_TIMEOUT_MS 8000
 
-#define MAX_ITEM_BYTES (INF_DHT_HEADER_MAX_BYTES + INF_DHT_VALUE_MAX_BYTES + 64)
 #define MAX_PAGE_BYTES (2 * INF_DHT_BATCH_BYTES)
 #define MAX_POSITIONS_BYTES (INF_DHT_EXCHANGE_MAX_POSITIONS * sizeof (guint64))
 #define HASHES_BYTES (INF_DHT_N_SHARDS * sizeof (guint64))
@@ -92,10 +91,10 @@ static const InfField batch_reply_fields[] = {
 };
 static const InfRecordType batch_reply_type
     = { "DHT batch reply", INF_FIELDS (InfDhtBatchReply, batch_reply_fields),
-        .max_size_bytes = (INF_DHT_BATCH_MAX_READS + 1) * MAX_ITEM_BYTES };
+        .max_size_bytes = MAX_PAGE_BYTES };
 
 const InfRpcMethod inf_dht_batch_method
-    = { "dht.batch", &batch_type, &batch_reply_type, REQUEST_TIMEOUT_MS };
+    = { "dht.batch", &batch_type, &batch_reply_type, REQUEST_TIMEOUT_MS, INF_RPC_BULK };
 
 static const char *const departure_names[] = { "staying", "stopping", "leaving-grid", NULL };
 static const InfField hello_fields[] = {
@@ -115,7 +114,7 @@ static const InfField hashes_fields[] = {
 static const InfRecordType hashes_type = { "DHT hashes", INF_FIELDS (InfDhtHashes, hashes_fields) };
 
 const InfRpcMethod inf_dht_hello_method
-    = { "dht.hello", &hello_type, &hashes_type, REQUEST_TIMEOUT_MS };
+    = { "dht.hello", &hello_type, &hashes_type, REQUEST_TIMEOUT_MS, INF_RPC_BULK };
 
 static const InfField copy_fields[] = {
   { "header", INF_BYTES (InfDhtCopy, header), .max = INF_DHT_HEADER_MAX_BYTES },
@@ -145,7 +144,7 @@ static const InfRecordType exchange_reply_type
         .max_size_bytes = MAX_PAGE_BYTES };
 
 const InfRpcMethod inf_dht_exchange_method
-    = { "dht.exchange", &exchange_type, &exchange_reply_type, PAGE_TIMEOUT_MS };
+    = { "dht.exchange", &exchange_type, &exchange_reply_type, PAGE_TIMEOUT_MS, INF_RPC_BULK };
 
 static const InfField list_request_fields[] = {
   { "shards", INF_FIXED_BYTES (InfDhtListRequest, shards) },
@@ -165,7 +164,7 @@ static const InfRecordType list_reply_type
         .max_size_bytes = INF_DHT_LIST_MAX_ITEMS * (INF_DHT_HEADER_MAX_BYTES + 64) };
 
 const InfRpcMethod inf_dht_list_method
-    = { "dht.list", &list_request_type, &list_reply_type, PAGE_TIMEOUT_MS };
+    = { "dht.list", &list_request_type, &list_reply_type, PAGE_TIMEOUT_MS, INF_RPC_BULK };
 
 /* Returns: (transfer full): the numbers in little-endian order */
 GBytes *

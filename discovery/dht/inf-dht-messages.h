@@ -4,7 +4,7 @@
 #include "discovery/rpc/inf-rpc.h"
 
 #define INF_DHT_BATCH_MAX_REQUESTS 128
-/* The responses to this many reads fit into one reply, whatever the size of the values. */
+/* Bounds the work for one batch. Large values can fill its reply sooner. */
 #define INF_DHT_BATCH_MAX_READS 32
 /* A batch or page ends with the item that exceeds this size. */
 #define INF_DHT_BATCH_BYTES (256 * 1024)

@@ -1,6 +1,6 @@
 #include "discovery/dht/inf-dht-quorum.h"
 
-/* After this time, a round asks no further peers. */
+/* After this time, a round that has asked as many peers as there are replicas asks no more. */
 #define ROUND_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
 
 static void
@@ -117,7 +117,8 @@ on_response (InfDhtPeer *peer, const InfDhtResponse *response, gpointer data)
   if (--self->n_pending > 0)
     return;
   if (self->can_widen && self->needs_all
-      && inf_dht_port_get_monotonic_time (&self->context->port) < self->deadline_us)
+      && (self->votes->len < INF_DHT_N_REPLICAS
+          || inf_dht_port_get_monotonic_time (&self->context->port) < self->deadline_us))
     send_to_replicas (self, INF_DHT_N_REPLICAS);
   if (self->can_widen && self->n_pending == 0 && !has_accepted_vote (self))
     send_once (self, inf_dht_peers_get_self (self->context->peers), TRUE);

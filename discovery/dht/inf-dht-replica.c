@@ -288,27 +288,29 @@ serve_writes (InfDhtReplica *self, InfDhtPeer *caller, const GPtrArray *requests
   if (!is_leaving (self) || caller->is_self)
     {
       begin_writes (self, &error);
-      for (guint i = 0; i < requests->len && !error; i++)
+      for (guint i = 0; i < responses->len && !error; i++)
         if (inf_dht_request_is_write (requests->pdata[i]))
           serve_write (self, caller, requests->pdata[i], responses->pdata[i], &error);
       if (end_writes (self, error))
         return;
       failure = INF_DHT_STATUS_DISK_ERROR;
     }
-  for (guint i = 0; i < requests->len; i++)
+  for (guint i = 0; i < responses->len; i++)
     if (inf_dht_request_is_write (requests->pdata[i]))
       ((InfDhtResponse *)responses->pdata[i])->status = failure;
 }
 
-/* Notifications get an empty response. They are meant for the coordinator. */
+/* Notifications get an empty response. They are meant for the coordinator. If the values fill the
+ * reply, the remaining requests get no response, and the caller sends them again. */
 InfDhtBatchReply *
 inf_dht_replica_serve_batch (InfDhtReplica *self, InfDhtPeer *caller, const InfDhtBatch *batch)
 {
   InfDhtBatchReply *reply = inf_record_new (inf_dht_batch_method.reply);
   gboolean has_writes = FALSE;
+  gsize size_bytes = 0;
 
   reply->is_leaving = is_leaving (self);
-  for (guint i = 0; i < batch->requests->len; i++)
+  for (guint i = 0; i < batch->requests->len && size_bytes < INF_DHT_BATCH_BYTES; i++)
     {
       const InfDhtRequest *request = batch->requests->pdata[i];
       InfDhtResponse *response = inf_record_new (&inf_dht_response_type);
@@ -318,6 +320,7 @@ inf_dht_replica_serve_batch (InfDhtReplica *self, InfDhtPeer *caller, const InfD
         subscribe (self, caller, request->key);
       if (request->type == INF_DHT_REQUEST_WATCH || request->type == INF_DHT_REQUEST_READ)
         serve_read (self, request->key, response);
+      size_bytes += response->value ? g_bytes_get_size (response->value) : 0;
       has_writes |= inf_dht_request_is_write (request);
     }
   if (has_writes)

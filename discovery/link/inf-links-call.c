@@ -270,6 +270,27 @@ inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method
 }
 
 /**
+ * inf_links_call_bulk_async:
+ *
+ * Like inf_links_call_async(), but the timeout restarts while the link transfers data. The call
+ * takes at most eight times @timeout_ms, which must not be 0.
+ */
+void
+inf_links_call_bulk_async (InfLinks *links, InfEndpoint *endpoint, const char *method,
+                           GBytes *request, guint timeout_ms, GCancellable *cancellable,
+                           GAsyncReadyCallback callback, gpointer user_data)
+{
+  GTask *task = g_task_new (links, cancellable, callback, user_data);
+  InfLinksOp *op = call_op_new (links, endpoint, method, request, 0, task);
+
+  if (!op)
+    return;
+  inf_links_op_set_stall_timeout (op, timeout_ms);
+  inf_links_submit (links, op);
+  inf_links_op_unref (op);
+}
+
+/**
  * inf_links_call_finish:
  * @error: #INF_ERROR_TIMED_OUT, #INF_ERROR_CANCELLED, #INF_ERROR_UNREACHABLE, #INF_ERROR_TOO_LARGE,
  *   #INF_ERROR_DENIED, #INF_ERROR_NOT_FOUND if the peer lacks the method, or the handler's error

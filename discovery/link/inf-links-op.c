@@ -2,6 +2,12 @@
 
 #include "common/inf-error.h"
 
+#define TICKS_PER_TIMEOUT 4
+/* Bounds the delay that a peer can cause by sending slowly. */
+#define MAX_TICKS (8 * TICKS_PER_TIMEOUT)
+/* More than keepalives, and less than one TCP segment. */
+#define MIN_PROGRESS_BYTES 1024
+
 static gboolean
 on_timer (gpointer data)
 {
@@ -14,6 +20,26 @@ on_timer (gpointer data)
 
   inf_links_op_fail (op, error);
   return G_SOURCE_REMOVE;
+}
+
+static gboolean
+on_tick (gpointer data)
+{
+  InfLinksOp *op = data;
+  guint64 bytes = op->session ? inf_link_session_get_transferred_bytes (op->session) : 0;
+
+  /* The first tick only takes a baseline, so that quick calls need no system call. */
+  if (op->n_ticks++ == 0)
+    op->transferred_bytes = bytes;
+  if (bytes >= op->transferred_bytes + MIN_PROGRESS_BYTES)
+    {
+      op->transferred_bytes = bytes;
+      op->n_stalled_ticks = 0;
+    }
+  else
+    op->n_stalled_ticks++;
+  return op->n_stalled_ticks < TICKS_PER_TIMEOUT && op->n_ticks < MAX_TICKS ? G_SOURCE_CONTINUE
+                                                                            : on_timer (op);
 }
 
 static gboolean
@@ -66,6 +92,14 @@ inf_links_op_new (InfLinks *links, const InfLinksOpFuncs *funcs, InfEndpoint *en
     op->cancel_watch
         = attach (op, g_cancellable_source_new (cancellable), G_SOURCE_FUNC (on_cancelled));
   return op;
+}
+
+/* Fails @op, which has no other timeout, once its link has made no progress for @timeout_ms. */
+void
+inf_links_op_set_stall_timeout (InfLinksOp *op, guint timeout_ms)
+{
+  op->timeout_ms = timeout_ms;
+  op->timer = attach (op, g_timeout_source_new (timeout_ms / TICKS_PER_TIMEOUT), on_tick);
 }
 
 InfLinksOp *

@@ -37,6 +37,8 @@ struct _InfLinksOp
   char *name;
   guint timeout_ms;
   GSource *timer;
+  guint n_ticks, n_stalled_ticks; /* of the timer of a bulk call */
+  guint64 transferred_bytes;      /* of the session, when it last made progress */
   GSource *cancel_watch;
   GQueue *queue;
   InfLinkSession *session;
@@ -102,6 +104,7 @@ struct _InfLinks
 /* Defined in inf-links-op.c. */
 InfLinksOp *inf_links_op_new (InfLinks *links, const InfLinksOpFuncs *funcs, InfEndpoint *endpoint,
                               guint timeout_ms, GTask *task, const char *name);
+void inf_links_op_set_stall_timeout (InfLinksOp *op, guint timeout_ms);
 InfLinksOp *inf_links_op_ref (InfLinksOp *op);
 void inf_links_op_unref (InfLinksOp *op);
 void inf_links_op_start_local (InfLinksOp *op);

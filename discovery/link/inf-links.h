@@ -110,6 +110,9 @@ void inf_links_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *sec
 void inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method,
                            GBytes *request, guint timeout_ms, GCancellable *cancellable,
                            GAsyncReadyCallback callback, gpointer user_data);
+void inf_links_call_bulk_async (InfLinks *links, InfEndpoint *endpoint, const char *method,
+                                GBytes *request, guint timeout_ms, GCancellable *cancellable,
+                                GAsyncReadyCallback callback, gpointer user_data);
 GBytes *inf_links_call_finish (InfLinks *links, GAsyncResult *result, GError **error);
 
 void inf_links_add_method (InfLinks *links, const char *method, InfLinkMethodFlags flags,

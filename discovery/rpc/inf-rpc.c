@@ -59,10 +59,12 @@ send_request (GTask *task)
 {
   Outgoing *outgoing = g_task_get_task_data (task);
   gint64 left_ms = (outgoing->deadline_us - g_get_monotonic_time () + 999) / 1000;
+  typeof (inf_links_call_async) *call_async
+      = outgoing->method->flags & INF_RPC_BULK ? inf_links_call_bulk_async : inf_links_call_async;
 
-  inf_links_call_async (g_task_get_source_object (task), outgoing->endpoint, outgoing->method->name,
-                        outgoing->request, outgoing->deadline_us ? (guint)MAX (left_ms, 1) : 0,
-                        g_task_get_cancellable (task), on_reply, g_object_ref (task));
+  call_async (g_task_get_source_object (task), outgoing->endpoint, outgoing->method->name,
+              outgoing->request, outgoing->deadline_us ? (guint)MAX (left_ms, 1) : 0,
+              g_task_get_cancellable (task), on_reply, g_object_ref (task));
 }
 
 static gboolean

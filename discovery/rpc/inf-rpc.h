@@ -9,11 +9,14 @@
  * @INF_RPC_DURABLE: the request and the reply are each sent only when all earlier database commits
  *   of their sender are on disk. Their order is preserved.
  * @INF_RPC_ENROLLMENT: the caller authenticates with an invite, and is not a member yet
+ * @INF_RPC_BULK: the timeout restarts while a slow link is transferring data; see
+ *   inf_links_call_bulk_async()
  */
 typedef enum
 {
   INF_RPC_DURABLE = 1 << 0,
   INF_RPC_ENROLLMENT = 1 << 1,
+  INF_RPC_BULK = 1 << 2,
 } InfRpcFlags;
 
 /**

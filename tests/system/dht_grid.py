@@ -77,8 +77,8 @@ class DhtGrid(Lab):
     def shell(self, host, script):
         return self.on(host, "sh", "-ec", script)
 
-    def lab(self, action, host):
-        run([self.infinity, "lab", action, "--name", self.name, host])
+    def lab(self, action, *arguments):
+        run([self.infinity, "lab", action, "--name", self.name, *arguments])
 
     def call_each(self, host, commands):
         """Runs `infinity` with each list of arguments in turn, and returns the results."""

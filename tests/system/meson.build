@@ -117,7 +117,8 @@ dht_fault_groups = {
   'small': [['lab'], ['one_node', 'under_replicated', 'clocks_of_two']],
   'shutdown': [['lab', 'long'], ['shutdown_in_turn', 'shutdown_at_once', 'leave', 'two_nodes', 'clocks']],
   'outage': [['lab', 'long'], ['off_and_back', 'power_failure', 'full_disk', 'damaged_file']],
-  'network': [['lab', 'long'], ['partition', 'firewall_drop_inbound_3', 'firewall_reject_both_1']],
+  'network': [['lab', 'long'], ['partition', 'firewall_drop_inbound_3', 'firewall_reject_both_1', 'removal']],
+  'slow-link': [['slow'], ['slow_link']],
   'slow': [['slow'], ['links_break', 'seven_at_once', 'quota', 'firewall_drop_inbound_1', 'firewall_drop_both_1',
     'firewall_drop_both_3', 'firewall_reject_inbound_1', 'firewall_reject_inbound_3', 'firewall_reject_both_3']],
 }

@@ -120,6 +120,41 @@ def leave():
         grid.await_replicated(["oak", "elm"])
 
 
+def removal():
+    with DhtGrid(3) as grid:
+        grid.put("ash", KEYS[:10])
+        grid.must("oak", "grid", "remove", "ash")
+        grid.await_replicated(["oak", "elm"])
+        poll(lambda: "removed" in grid.call("ash", "status").out, lambda: "ash has not noticed its removal")
+        result = grid.call("ash", "put", KEYS[0], "lost")
+        assert result.status != 0 and "removed from the grid" in result.err, result
+        grid.check(["oak", "elm"])
+
+
+def slow_link():
+    """The large values take longer than a request's timeout to cross the link."""
+    with DhtGrid(7) as grid:
+        slow, others = grid.hosts[-1], grid.hosts[:-1]
+        path = f"{grid.directory}/keys.jsonl"
+
+        def import_keys(host):
+            grid.values = {key: os.urandom(32768).hex() for key in KEYS[:24]}
+            with open(path, "w", encoding="utf-8") as file:
+                file.writelines(json.dumps({"key": key, "value": value}) + "\n" for key, value in grid.values.items())
+            grid.must(host, "dht", "import", path)
+
+        import_keys("oak")
+        grid.await_replicated(grid.hosts)
+        grid.lab("rate", slow, "1")
+        grid.lab("delay", slow, "150")
+        records = map(json.loads, grid.must(slow, "dht", "export").splitlines())
+        assert {record["key"]: record["value"] for record in records} == grid.values
+        import_keys(slow)
+        grid.lab("kill", slow)
+        wrong = grid.find_mismatches(others[0], grid.values)
+        assert not wrong, list(wrong)
+
+
 def power_failure():
     """With five copies, any five of eight nodes hold all copies of 1/56 of the keys on average."""
     with DhtGrid(8) as grid:
@@ -356,7 +391,8 @@ def quota():
 def main():
     cases = {case.__name__: case for case in [
         one_node, two_nodes, under_replicated, clocks_of_two, clocks, shutdown_in_turn, shutdown_at_once,
-        seven_at_once, off_and_back, leave, power_failure, links_break, partition, full_disk, damaged_file, quota]}
+        seven_at_once, off_and_back, leave, power_failure, links_break, partition, full_disk, damaged_file, quota,
+        removal, slow_link]}
     for options in itertools.product(["DROP", "REJECT"], ["inbound", "both"], [1, 3]):
         cases["firewall_{}_{}_{}".format(*options).lower()] = functools.partial(firewall, *options)
     names = sys.argv[2:] or list(cases)

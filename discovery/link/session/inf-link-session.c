@@ -4,7 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <netinet/tcp.h>
+#include <linux/tcp.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -318,6 +318,18 @@ inf_link_session_run_commands (InfLinkSession *session)
   g_mutex_unlock (&session->lock);
   run_queue (session, &commands, TRUE);
   return !is_closing;
+}
+
+/* Returns: the number of bytes that have arrived at either end of the connection */
+guint64
+inf_link_session_get_transferred_bytes (InfLinkSession *session)
+{
+  struct tcp_info info = { 0 };
+
+  g_mutex_lock (&session->lock);
+  getsockopt (session->guard_fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){ sizeof info });
+  g_mutex_unlock (&session->lock);
+  return info.tcpi_bytes_acked + info.tcpi_bytes_received;
 }
 
 gboolean

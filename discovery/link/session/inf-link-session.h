@@ -68,6 +68,7 @@ const struct in6_addr *inf_link_session_get_remote_host (InfLinkSession *session
 void inf_link_session_set_remote_host (InfLinkSession *session, const struct in6_addr *host);
 void inf_link_session_set_rekey_bytes (InfLinkSession *session, guint64 size_bytes);
 void inf_link_session_set_hold_timeout (InfLinkSession *session, int hold_timeout_ms);
+guint64 inf_link_session_get_transferred_bytes (InfLinkSession *session);
 void inf_link_session_start (InfLinkSession *session);
 void inf_link_session_close (InfLinkSession *session, const char *reason);
 void inf_link_session_finish (InfLinkSession *session);
