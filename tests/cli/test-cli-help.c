@@ -224,7 +224,7 @@ test_help_for_every_task (void)
 
       g_assert_cmpint (run->status, ==, 0);
       inf_cli_assert_contains (run->out->str, task);
-      inf_cli_assert_contains (run->out->str, "Example:\n  infinity run ");
+      g_assert_true (g_regex_match_simple ("Examples?:\n  infinity run ", run->out->str, 0, 0));
       assert_fits_80_columns (run->out->str);
       n_tasks++;
     }

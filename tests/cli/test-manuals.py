@@ -10,7 +10,7 @@ import sys
 
 OPTION = re.compile(r"(?<![\w-])--[a-z][a-z-]*")
 # Options of other programs that the man pages and help texts mention.
-OTHERS = {"--user", "--enable", "--now", "--nodes"}
+OTHERS = {"--user", "--enable", "--now", "--nodes", "--host"}
 
 
 def options_of_help(program):
