@@ -506,7 +506,8 @@ describe_remedy (const InfCause *cause)
       return g_strdup ("run 'infinity peers' to list the hosts");
     case INF_REMEDY_INTERNET:
       return g_strdup (
-          "host owners can allow internet access with 'infinity host set --internet=yes'");
+          "hosts must allow the domains in --allow-domains, or all domains without it; their "
+          "owners can run 'infinity host set --internet DOMAINS' or '--internet=yes'");
     case INF_REMEDY_NONE:
       break;
     }

@@ -250,11 +250,11 @@ on_infinityd_gone (GDBusConnection *connection, gboolean vanished, GError *error
 
 static const char help[]
     = "· /who                   List the members of this room\n"
-      "· /msg NAME TEXT         Send a direct message\n"
+      "· /msg NODE TEXT         Send a direct message\n"
       "· /name NAME             Set your display name\n"
       "· /search TEXT           Search this room's history\n"
-      "· /mute NAME [REASON]    Mute a member (moderator only; undo: /unmute)\n"
-      "· /remove NAME [REASON]  Ban a member (moderator only; undo: /readmit)\n"
+      "· /mute NODE [REASON]    Mute a member (moderator only; undo: /unmute)\n"
+      "· /remove NODE [REASON]  Ban a member (moderator only; undo: /readmit)\n"
       "· /quit                  Leave the room (or press Ctrl+D)\n"
       "· //TEXT                 Send a message that starts with '/'";
 

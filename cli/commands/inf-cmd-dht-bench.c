@@ -83,7 +83,8 @@ const InfCommand inf_commands_dht_bench[] = {
     .summary = "Measure the latency and throughput of the DHT",
     .details
     = "Each NODE (default: this one) puts, gets and deletes keys of its own, with values of "
-      "100 bytes. The nodes run at the same time. Times are measured inside infinityd.",
+      "100 bytes. The nodes run at the same time. Times are measured inside infinityd. "
+      "An interrupted run leaves keys under peer/ID/bench/, which expire after an hour.",
     .examples = "infinity dht bench\n"
                 "infinity dht bench -n 5000 --concurrency 64 oak elm",
     .record_options = &bench_options,

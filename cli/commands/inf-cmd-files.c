@@ -199,7 +199,8 @@ run_list_shared (char **arguments, GError **error)
     g_variant_builder_add_value (&builder,
                                  inf_record_to_variant (&inf_finding_view_type, shared->pdata[i]));
   g_autoptr (GVariant) rows = g_variant_ref_sink (g_variant_builder_end (&builder));
-  return inf_list_print (shared_columns, "sha256", rows, "That node shares no files.", error);
+  g_autofree char *if_empty = g_strdup_printf ("%s shares no files.", arguments[0]);
+  return inf_list_print (shared_columns, "sha256", rows, if_empty, error);
 }
 
 static int
