@@ -150,10 +150,13 @@
     <method name="WithdrawInvites">
       <arg name="uses" type="u" direction="out"/>
     </method>
-    <!-- Joins a grid with an invite. Returns once the certificate is saved. -->
+    <!-- Joins a grid with an invite. Returns once the certificate is saved. Like CreateGrid, it
+         replaces a grid that has no other members. Unless FORCE is set, both fail with
+         NeedsApproval if that would delete DHT keys. -->
     <method name="JoinGrid">
       <arg name="token" type="s" direction="in"/>
       <arg name="node_name" type="s" direction="in"/>
+      <arg name="force" type="b" direction="in"/>
     </method>
     <!-- Hands over the DHT keys, which takes up to a minute, and deletes the membership. Fails with
          Refused while jobs or leases are active. Unless FORCE is set, fails with NeedsApproval if

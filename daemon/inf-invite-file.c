@@ -87,7 +87,7 @@ try_join (gpointer user_data)
       g_clear_pointer (&name, g_free);
     }
   g_atomic_ref_count_inc (&file->ref_count);
-  inf_node_join_async (file->node, token, name ? name : "", on_joined, file);
+  inf_node_join_async (file->node, token, name ? name : "", FALSE, on_joined, file);
   return G_SOURCE_REMOVE;
 }
 

@@ -21,8 +21,7 @@ default_name (InfIdentity *identity)
   return inf_name_is_valid (name) ? g_steal_pointer (&name) : g_strdup ("node");
 }
 
-/* Leaves the current grid without confirmation if no other node has joined it, because such a
- * grid only served to run jobs locally. Fails for any other grid. */
+/* Leaves the current grid if no other node has joined it. Fails for any other grid. */
 static gboolean
 leave_if_alone (InfNode *self, GError **error)
 {
@@ -218,6 +217,27 @@ inf_node_leave_grid_async (InfNode *node, gboolean is_forced, GAsyncReadyCallbac
                              "them over; run 'infinity connect' first");
 }
 
+/* A request to create or join a grid, which replaces a grid that has no other members. */
+typedef struct
+{
+  char *grid_name; /* NULL when joining */
+  char *token;     /* NULL when creating */
+  char *node_name;
+  guint64 grant_ucredits;
+  gboolean is_forced;
+} Entry;
+
+static void
+entry_free (gpointer data)
+{
+  Entry *entry = data;
+
+  g_free (entry->grid_name);
+  g_free (entry->token);
+  g_free (entry->node_name);
+  g_free (entry);
+}
+
 /* Seeds gossip with the invite's addresses, because multicast does not reach every network. */
 static void
 seed_gossip (InfNode *self, const char *const *addresses)
@@ -247,17 +267,10 @@ on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
   g_task_return_boolean (task, TRUE);
 }
 
-/**
- * inf_node_join_async:
- * @node: a node that is not in a grid, or is its only member
- * @token: an untrusted invite token
- * @node_name: this node's name in the grid; "" for the default
- */
-void
-inf_node_join_async (InfNode *node, const char *token, const char *node_name,
-                     GAsyncReadyCallback callback, gpointer user_data)
+static void
+start_join (GTask *task, const char *token, const char *node_name)
 {
-  g_autoptr (GTask) task = g_task_new (node, NULL, callback, user_data);
+  InfNode *node = g_task_get_source_object (task);
   const InfAccount *account = inf_node_get_account (node);
   g_autofree char *name = *node_name ? g_strdup (node_name) : default_name (account->identity);
 
@@ -282,7 +295,94 @@ inf_node_join_async (InfNode *node, const char *token, const char *node_name,
       return;
     }
   inf_enrollment_join_async (inf_identity_get_keypair (account->identity), token, name, on_joined,
-                             g_steal_pointer (&task));
+                             g_object_ref (task));
+}
+
+static gboolean
+check_no_keys_are_lost (InfNode *self, GError **error)
+{
+  const InfAccount *account = inf_node_get_account (self);
+  InfDht *dht = inf_node_get_dht (self);
+
+  if (!dht || !account->membership || !inf_account_is_only_member (account))
+    return TRUE;
+  guint n_keys = count_user_keys (dht);
+  return n_keys == 0
+         || inf_error_set (error, INF_ERROR_NEEDS_APPROVAL,
+                           "leaving the grid '%s' deletes its %u DHT key%s; run 'infinity dht "
+                           "export' first to save a copy",
+                           inf_membership_get_grid (account->membership)->name, n_keys,
+                           n_keys == 1 ? "" : "s");
+}
+
+static void
+continue_entry (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfNode *self = g_task_get_source_object (task);
+  const Entry *entry = g_task_get_task_data (task);
+  GError *error = NULL;
+
+  if (!entry->is_forced && !check_no_keys_are_lost (self, &error))
+    g_task_return_error (task, error);
+  else if (entry->token)
+    start_join (task, entry->token, entry->node_name);
+  else if (inf_node_create_grid (self, entry->grid_name, entry->node_name, entry->grant_ucredits,
+                                 &error))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
+}
+
+/* Takes the strings in @entry. The keys can only be counted once the DHT has loaded them. */
+static void
+start_entry (InfNode *self, const Entry *entry, GAsyncReadyCallback callback, gpointer user_data)
+{
+  GTask *task = g_task_new (self, NULL, callback, user_data);
+  InfDht *dht = inf_node_get_dht (self);
+
+  g_task_set_task_data (task, g_memdup2 (entry, sizeof *entry), entry_free);
+  if (dht && !entry->is_forced)
+    inf_dht_wait_ready_async (dht, continue_entry, task);
+  else
+    continue_entry (NULL, NULL, task);
+}
+
+/**
+ * inf_node_create_grid_async:
+ * @is_forced: whether to delete the DHT keys of the current grid
+ * @callback: the task returns a boolean. It fails as inf_node_create_grid() does, or with
+ *   #INF_ERROR_NEEDS_APPROVAL if keys would be deleted.
+ */
+void
+inf_node_create_grid_async (InfNode *node, const char *grid_name, const char *node_name,
+                            guint64 grant_ucredits, gboolean is_forced,
+                            GAsyncReadyCallback callback, gpointer user_data)
+{
+  const Entry entry = { .grid_name = g_strdup (grid_name),
+                        .node_name = g_strdup (node_name),
+                        .grant_ucredits = grant_ucredits,
+                        .is_forced = is_forced };
+
+  start_entry (node, &entry, callback, user_data);
+}
+
+/**
+ * inf_node_join_async:
+ * @node: a node that is not in a grid, or is its only member
+ * @token: an untrusted invite token
+ * @node_name: this node's name in the grid; "" for the default
+ * @is_forced: whether to delete the DHT keys of the current grid, instead of failing with
+ *   #INF_ERROR_NEEDS_APPROVAL
+ */
+void
+inf_node_join_async (InfNode *node, const char *token, const char *node_name, gboolean is_forced,
+                     GAsyncReadyCallback callback, gpointer user_data)
+{
+  const Entry entry
+      = { .token = g_strdup (token), .node_name = g_strdup (node_name), .is_forced = is_forced };
+
+  start_entry (node, &entry, callback, user_data);
 }
 
 gboolean

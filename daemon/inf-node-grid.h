@@ -8,11 +8,14 @@
 
 gboolean inf_node_create_grid (InfNode *node, const char *grid_name, const char *node_name,
                                guint64 grant_ucredits, GError **error);
+void inf_node_create_grid_async (InfNode *node, const char *grid_name, const char *node_name,
+                                 guint64 grant_ucredits, gboolean is_forced,
+                                 GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_node_ensure_grid (InfNode *node, GError **error);
 gboolean inf_node_leave_grid (InfNode *node, GError **error);
 void inf_node_leave_grid_async (InfNode *node, gboolean is_forced, GAsyncReadyCallback callback,
                                 gpointer user_data);
 void inf_node_join_async (InfNode *node, const char *token, const char *node_name,
-                          GAsyncReadyCallback callback, gpointer user_data);
+                          gboolean is_forced, GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_node_join_finish (InfNode *node, GAsyncResult *result, GError **error);
 InfPeerInfo *inf_node_find_peer (InfNode *node, const char *text, GError **error);

@@ -16,20 +16,51 @@ static char *opt_lifetime;
 static int opt_uses = 1;
 static gboolean opt_gives_grant;
 static gboolean opt_force;
+static InfGridOptions grid_options;
+
+typedef gboolean (*GridChange) (InfDBusNode1 *node, char **arguments, GError **error);
+
+/* Calls @change. If that would lose DHT keys, asks for confirmation and retries with --force. */
+static gboolean
+change_grid (GridChange change, char **arguments, GError **error)
+{
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
+  g_autoptr (GError) reason = NULL;
+
+  if (!node)
+    return FALSE;
+  if (change (node, arguments, &reason))
+    return TRUE;
+  if (!g_error_matches (reason, INF_ERROR, INF_ERROR_NEEDS_APPROVAL))
+    {
+      g_propagate_error (error, g_steal_pointer (&reason));
+      return FALSE;
+    }
+  g_dbus_error_strip_remote_error (reason);
+  inf_terminal_message ("Warning: %s.", reason->message);
+  if (!inf_terminal_confirm ("Leave the grid anyway?"))
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "this node is still in its grid; add --force to leave anyway");
+  opt_force = TRUE;
+  return change (node, arguments, error);
+}
+
+static gboolean
+create_grid (InfDBusNode1 *node, char **arguments, GError **error)
+{
+  grid_options.is_forced = opt_force;
+  return inf_dbus_node1_call_create_grid_sync (
+      node, arguments[0], opt_node_name ? opt_node_name : "",
+      inf_record_to_variant (&inf_grid_options_type, &grid_options), NULL, error);
+}
 
 static int
 run_create (char **arguments, GError **error)
 {
-  InfGridOptions options = { .has_grant = opt_grant != NULL };
-  InfDBusNode1 *node;
-
-  if (opt_grant && !inf_quantity_parse_credits (opt_grant, &options.grant_ucredits, error))
+  grid_options.has_grant = opt_grant != NULL;
+  if (opt_grant && !inf_quantity_parse_credits (opt_grant, &grid_options.grant_ucredits, error))
     return INF_EXIT_USAGE;
-  node = inf_client_get_node (inf_connection_open (error), error);
-  if (!node
-      || !inf_dbus_node1_call_create_grid_sync (
-          node, arguments[0], opt_node_name ? opt_node_name : "",
-          inf_record_to_variant (&inf_grid_options_type, &options), NULL, error))
+  if (!change_grid (create_grid, arguments, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Created grid '%s'. Run 'infinity grid invite' to add nodes.",
                         arguments[0]);
@@ -97,45 +128,32 @@ run_revoke_invites (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
+static gboolean
+join_grid (InfDBusNode1 *node, char **arguments, GError **error)
+{
+  return inf_dbus_node1_call_join_grid_sync (node, arguments[0], opt_node_name ? opt_node_name : "",
+                                             opt_force, NULL, error);
+}
+
 static int
 run_join (char **arguments, GError **error)
 {
-  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
-
-  if (!node
-      || !inf_dbus_node1_call_join_grid_sync (node, arguments[0],
-                                              opt_node_name ? opt_node_name : "", NULL, error))
+  if (!change_grid (join_grid, arguments, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Joined the grid. Run 'infinity peers' to list its nodes.");
   return INF_EXIT_SUCCESS;
 }
 
 static gboolean
-leave_grid (InfDBusNode1 *node, GError **error)
+leave_grid (InfDBusNode1 *node, char **arguments, GError **error)
 {
-  g_autoptr (GError) reason = NULL;
-
-  if (inf_handover_call (node, "LeaveGrid", g_variant_new ("(b)", opt_force), &reason))
-    return TRUE;
-  if (!g_error_matches (reason, INF_ERROR, INF_ERROR_NEEDS_APPROVAL))
-    {
-      g_propagate_error (error, g_steal_pointer (&reason));
-      return FALSE;
-    }
-  g_dbus_error_strip_remote_error (reason);
-  inf_terminal_message ("Warning: %s.", reason->message);
-  if (!inf_terminal_confirm ("Leave the grid anyway?"))
-    return inf_error_set (error, INF_ERROR_REFUSED,
-                          "this node is still in its grid; add --force to leave anyway");
-  return inf_handover_call (node, "LeaveGrid", g_variant_new ("(b)", TRUE), error);
+  return inf_handover_call (node, "LeaveGrid", g_variant_new ("(b)", opt_force), error);
 }
 
 static int
 run_leave (char **arguments, GError **error)
 {
-  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
-
-  if (!node || !leave_grid (node, error))
+  if (!change_grid (leave_grid, arguments, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Left the grid.");
   return INF_EXIT_SUCCESS;
@@ -230,8 +248,15 @@ run_members (char **arguments, GError **error)
         "Name of this node in the grid (default: the hostname)", "NAME"                            \
   }
 
+#define FORCE_ENTRY                                                                                \
+  {                                                                                                \
+    "force", 0, 0, G_OPTION_ARG_NONE, &opt_force,                                                  \
+        "Leave the current grid even if DHT keys may be lost", NULL                                \
+  }
+
 static const GOptionEntry create_options[] = {
   NODE_NAME_ENTRY,
+  FORCE_ENTRY,
   { "grant", 0, 0, G_OPTION_ARG_STRING, &opt_grant,
     "Starting credits for each member (default: 1000000)", "CREDITS" },
   G_OPTION_ENTRY_NULL,
@@ -245,11 +270,8 @@ static const GOptionEntry invite_options[] = {
     "Give starting credits even if --uses is more than 1", NULL },
   G_OPTION_ENTRY_NULL,
 };
-static const GOptionEntry join_options[] = { NODE_NAME_ENTRY, G_OPTION_ENTRY_NULL };
-static const GOptionEntry leave_options[] = {
-  { "force", 0, 0, G_OPTION_ARG_NONE, &opt_force, "Leave even if DHT keys may be lost", NULL },
-  G_OPTION_ENTRY_NULL,
-};
+static const GOptionEntry join_options[] = { NODE_NAME_ENTRY, FORCE_ENTRY, G_OPTION_ENTRY_NULL };
+static const GOptionEntry leave_options[] = { FORCE_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry members_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_grid[] = {

@@ -4,6 +4,8 @@ static const InfField grid_options_fields[] = {
   { "grant", INF_UINT64 (InfGridOptions, grant_ucredits), .unit = INF_UNIT_MICROCREDITS,
     INF_PRESENCE (InfGridOptions, has_grant),
     .help = "The welcome grant for every member (default: 1,000,000 credits)" },
+  { "force", INF_BOOLEAN (InfGridOptions, is_forced), .flags = INF_FIELD_OPTIONAL,
+    .help = "Replace a one-member grid even if its DHT has keys" },
 };
 const InfRecordType inf_grid_options_type
     = { "grid options", INF_FIELDS (InfGridOptions, grid_options_fields), INF_RECORD_DICTIONARY };

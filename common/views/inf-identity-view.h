@@ -6,6 +6,7 @@ typedef struct
 {
   guint64 grant_ucredits;
   gboolean has_grant;
+  gboolean is_forced;
 } InfGridOptions;
 
 typedef struct

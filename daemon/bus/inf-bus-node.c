@@ -49,20 +49,22 @@ on_peer (InfNode *node, const InfPeerId *id, gpointer user_data)
   inf_dbus_node1_set_peers_alive (user_data, inf_view_count_peers (node));
 }
 
-static gboolean
-handle_create_grid (InfNode *node, const char *name, const char *node_name, GVariant *options,
+static void
+handle_create_grid (InfOp *op, const char *name, const char *node_name, GVariant *options,
                     GError **error)
 {
   InfGridOptions read = { INF_NODE_DEFAULT_GRANT_UCREDITS };
 
-  return inf_record_update (&inf_grid_options_type, &read, options, error)
-         && inf_node_create_grid (node, name, node_name, read.grant_ucredits, error);
+  if (inf_record_update (&inf_grid_options_type, &read, options, error))
+    inf_node_create_grid_async (op->node, name, node_name, read.grant_ucredits, read.is_forced,
+                                inf_op_on_done, op);
 }
 
 static void
-handle_join_grid (InfOp *op, const char *token, const char *node_name, GError **error)
+handle_join_grid (InfOp *op, const char *token, const char *node_name, gboolean is_forced,
+                  GError **error)
 {
-  inf_node_join_async (op->node, token, node_name, inf_op_on_done, op);
+  inf_node_join_async (op->node, token, node_name, is_forced, inf_op_on_done, op);
 }
 
 static void
@@ -131,7 +133,7 @@ handle_quit (InfOp *op, GError **error)
 }
 
 static const InfBusMethod methods[] = {
-  { "CreateGrid", G_CALLBACK (handle_create_grid) },
+  { "CreateGrid", G_CALLBACK (handle_create_grid), INF_BUS_OP },
   { "Invite", G_CALLBACK (inf_ops_invite), INF_BUS_OP },
   { "WithdrawInvites", G_CALLBACK (inf_ops_withdraw_invites), INF_BUS_OP },
   { "JoinGrid", G_CALLBACK (handle_join_grid), INF_BUS_OP },

@@ -204,7 +204,7 @@ connect_methods (InfFakeNode *fake)
 {
   const InfFakeMethod methods[] = {
     { fake->node, "handle-create-grid", G_CALLBACK (on_plain_call_3) },
-    { fake->node, "handle-join-grid", G_CALLBACK (on_plain_call_2) },
+    { fake->node, "handle-join-grid", G_CALLBACK (on_plain_call_3) },
     { fake->node, "handle-leave-grid", G_CALLBACK (inf_fake_node_on_plain_call_1) },
     { fake->node, "handle-remove-member", G_CALLBACK (inf_fake_node_on_plain_call_1) },
     { fake->node, "handle-add-peer-address", G_CALLBACK (inf_fake_node_on_plain_call_1) },

@@ -95,6 +95,16 @@ test_leaving_needs_another_copy (void)
   grid_assert_prints (grid, "infinity get color", "blue");
   grid_must (grid, "oak", "grid", "leave", "--force", NULL);
   grid_refused (grid, 1, "not in a grid", "oak", "get", "color", NULL);
+
+  /* Creating or joining a grid also leaves a one-member grid. */
+  grid_must (grid, "oak", "grid", "create", "other", NULL);
+  g_autofree char *token = grid_invite (grid);
+  grid_must (grid, "elm", "grid", "create", "alone", NULL);
+  grid_must (grid, "elm", "put", "color", "red", NULL);
+  grid_refused (grid, 1, "deletes its 1 DHT key", "elm", "grid", "create", "new", NULL);
+  grid_refused (grid, 1, "deletes its 1 DHT key", "elm", "grid", "join", token, NULL);
+  grid_assert_prints_on (grid, "elm", "infinity get color", "red");
+  grid_must (grid, "elm", "grid", "join", "--force", token, NULL);
 }
 
 static void

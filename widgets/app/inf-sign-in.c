@@ -482,7 +482,7 @@ on_join_clicked (InfSignIn *self)
 
   if (invite)
     join_grid (self, inf_service_get_node (self->service), "JoinGrid",
-               g_variant_new ("(ss)", invite, ""), "grid", _ ("Joining the grid…"));
+               g_variant_new ("(ssb)", invite, "", FALSE), "grid", _ ("Joining the grid…"));
 }
 
 static void

@@ -205,7 +205,7 @@ test_joins_with_dropped_invite (Fixture *fixture, gconstpointer data)
   g_assert_true (is_taken);
   inf_gui_test_click (fixture->page, "_Join");
   INF_GUI_WAIT (
-      inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid ('infinity:abc234', '')"));
+      inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid ('infinity:abc234', '', false)"));
 }
 
 static void
