@@ -335,15 +335,21 @@ static void
 test_survives_descriptor_exhaustion (void)
 {
   g_autoptr (Node) server = new_server ();
-  struct rlimit before, none;
-  int fd = connect_raw (server);
+  struct rlimit before, low;
+  int fd = connect_raw (server), fillers[256];
+  guint n_fillers = 0;
 
   g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*cannot accept*");
   g_assert_cmpint (getrlimit (RLIMIT_NOFILE, &before), ==, 0);
-  none = before;
-  none.rlim_cur = 3;
-  g_assert_cmpint (setrlimit (RLIMIT_NOFILE, &none), ==, 0);
+  /* poll() fails if it gets more descriptors than the limit, so use up a moderate limit. */
+  low = before;
+  low.rlim_cur = G_N_ELEMENTS (fillers);
+  g_assert_cmpint (setrlimit (RLIMIT_NOFILE, &low), ==, 0);
+  while ((fillers[n_fillers] = dup (fd)) >= 0)
+    n_fillers++;
   settle_main_context ();
+  while (n_fillers > 0)
+    close (fillers[--n_fillers]);
   g_assert_cmpint (setrlimit (RLIMIT_NOFILE, &before), ==, 0);
   g_test_assert_expected_messages ();
   close (fd);
