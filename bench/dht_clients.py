@@ -36,12 +36,12 @@ def fill(n_keys):
 def through_socket(*keys):
     bus = bare_bus.Connection()
 
-    def time_method(method, signature, *value):
-        requests = [bare_bus.encode("Dht1", method, GLib.Variant(signature, (key, *value, {}))) for key in keys]
+    def time_method(method, signature, *arguments):
+        requests = [bare_bus.encode("Dht1", method, GLib.Variant(signature, (key, *arguments))) for key in keys]
         return median_s(bus.call, requests, lambda reply: bare_bus.decode(reply) is not None)
 
-    return {"put": time_method("Put", "(saya{sv})", VALUE), "get": time_method("Get", "(sa{sv})"),
-            "del": time_method("Delete", "(sa{sv})")}
+    return {"put": time_method("Put", "(saya{sv})", VALUE, {}), "get": time_method("Get", "(s)"),
+            "del": time_method("Delete", "(sa{sv})", {})}
 
 
 def etcd(address, *keys):
