@@ -98,7 +98,7 @@ operation_free (gpointer data)
 
   if (op->func)
     {
-      g_autoptr (GError) error = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED,
+      g_autoptr (GError) error = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE,
                                                       "this node is disconnecting from the grid");
 
       op->func (NULL, error, op->user_data);
@@ -149,6 +149,16 @@ return_item (Operation *op, const InfDhtItem *item, gboolean is_live)
   complete (op, &entry, NULL);
 }
 
+/* Checking a signature takes half the time of a read, and stored items have been checked. */
+static gboolean
+is_stored_locally (Operation *op, GBytes *header)
+{
+  g_autoptr (InfDhtItem) stored = NULL;
+
+  inf_dht_store_get (op->coordinator->context->db, op->write.key, &stored, NULL);
+  return stored && g_bytes_equal (stored->header, header);
+}
+
 /* Returns: (transfer none) (nullable): the item in @vote, if it is valid */
 static InfDhtItem *
 open_item (Operation *op, const InfDhtVote *vote)
@@ -168,8 +178,8 @@ open_item (Operation *op, const InfDhtVote *vote)
           && (!is_read || g_bytes_equal (seen->value ?: empty, response->value ?: empty)))
         return seen;
     }
-  g_autoptr (InfDhtItem) item
-      = inf_dht_item_decode (signer, response->header, !vote->peer->is_self, NULL);
+  gboolean is_verified = vote->peer->is_self || is_stored_locally (op, response->header);
+  g_autoptr (InfDhtItem) item = inf_dht_item_decode (signer, response->header, !is_verified, NULL);
   if (!item || !g_str_equal (item->key, op->write.key)
       || item->version > get_time (op) + INF_DHT_MAX_CLOCK_SKEW_US
       || (is_read
@@ -658,8 +668,9 @@ inf_dht_coordinator_write (InfDhtCoordinator *self, const InfDhtWrite *write, In
       /* Refresh the estimates, because keys may have expired or been deleted by others. */
       inf_dht_peers_request_sync (self->context->peers, NULL);
       fail (op, INF_ERROR_TOO_LARGE,
-            "cannot write '%s': quota exceeded (%s can store %d MiB); delete some keys", write->key,
-            is_of_job ? "a node's jobs" : "a node", INF_DHT_QUOTA_BYTES / 1024 / 1024);
+            "cannot write '%s': quota exceeded (%s can store %d MiB); delete some keys, which then "
+            "count 128 bytes each for 90 days",
+            write->key, is_of_job ? "a node's jobs" : "a node", INF_DHT_QUOTA_BYTES / 1024 / 1024);
     }
   else if (!write->value || write->is_conditional)
     begin_read (op);
@@ -724,7 +735,8 @@ inf_dht_coordinator_new (InfDhtContext *context)
   return self;
 }
 
-/* Fails the running operations with #INF_ERROR_CANCELLED. Their functions must not start others. */
+/* Fails the running operations with #INF_ERROR_UNREACHABLE. Their functions must not start others.
+ */
 void
 inf_dht_coordinator_free (InfDhtCoordinator *self)
 {

@@ -84,7 +84,7 @@ listing_free (gpointer data)
 
   if (listing->func)
     {
-      g_autoptr (GError) error = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED,
+      g_autoptr (GError) error = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE,
                                                       "this node is disconnecting from the grid");
 
       listing->func (NULL, error, listing->user_data);
@@ -323,7 +323,7 @@ inf_dht_lister_new (InfDhtContext *context)
   return self;
 }
 
-/* Fails the running listings with #INF_ERROR_CANCELLED. */
+/* Fails the running listings with #INF_ERROR_UNREACHABLE. */
 void
 inf_dht_lister_free (InfDhtLister *self)
 {

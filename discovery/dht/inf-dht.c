@@ -607,12 +607,12 @@ inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership,
  * inf_dht_stop:
  * @dht: (transfer full)
  *
- * Fails the running operations with #INF_ERROR_CANCELLED, and closes the database.
+ * Fails the running operations with #INF_ERROR_UNREACHABLE, and closes the database.
  */
 void
 inf_dht_stop (InfDht *dht)
 {
-  g_autoptr (GError) error = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED,
+  g_autoptr (GError) error = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE,
                                                   "this node is disconnecting from the grid");
 
   g_cancellable_cancel (dht->cancellable);

@@ -317,7 +317,7 @@ run_job_counter (guint32 seed)
       for (guint i = 0; i < G_N_ELEMENTS (ranks); i++)
         {
           n_winners += !dht_wait (ranks[i])->error;
-          n_interrupted += g_error_matches (ranks[i]->error, INF_ERROR, INF_ERROR_CANCELLED);
+          n_interrupted += g_error_matches (ranks[i]->error, INF_ERROR, INF_ERROR_UNREACHABLE);
         }
       g_assert_cmpuint (n_winners, <=, 1);
       n_acknowledged += n_winners;

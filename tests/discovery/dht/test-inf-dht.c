@@ -131,14 +131,14 @@ assert_entry (Waiter *waiter, const char *text)
 }
 
 static void
-assert_cancelled (Waiter *waiter)
+assert_fails (Waiter *waiter, int code)
 {
   g_autoptr (GAsyncResult) result = take_result (waiter);
   g_auto (InfDhtEntry) entry = { 0 };
   g_autoptr (GError) error = NULL;
 
   g_assert_false (inf_dht_finish (result, &entry, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
+  g_assert_error (error, INF_ERROR, code);
 }
 
 static void
@@ -192,12 +192,12 @@ stop_with_pending_work (Member *member, guint64 version)
   inf_dht_list_async (member->dht, "", "", on_result, &list);
   inf_dht_hand_over_async (member->dht, FALSE, on_result, &handover);
   stop_dht (member);
-  assert_cancelled (&watch);
-  assert_cancelled (&get);
-  assert_cancelled (&write);
+  assert_fails (&watch, INF_ERROR_UNREACHABLE);
+  assert_fails (&get, INF_ERROR_UNREACHABLE);
+  assert_fails (&write, INF_ERROR_UNREACHABLE);
   g_autoptr (GAsyncResult) result = take_result (&list);
   g_assert_null (inf_dht_list_finish (result, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
+  g_assert_error (error, INF_ERROR, INF_ERROR_UNREACHABLE);
   g_object_unref (take_result (&handover));
 }
 
@@ -229,9 +229,9 @@ test_watch (Fixture *f, gconstpointer unused)
   inf_dht_watch_async (f->other.dht, "a", version, NULL, on_result, &watch);
   assert_value (&f->other, "1");
   g_cancellable_cancel (cancellable);
-  assert_cancelled (&cancelled);
+  assert_fails (&cancelled, INF_ERROR_CANCELLED);
   inf_dht_watch_async (f->other.dht, "a", version, cancellable, on_result, &cancelled);
-  assert_cancelled (&cancelled);
+  assert_fails (&cancelled, INF_ERROR_CANCELLED);
   g_assert_null (watch.result);
   put (&f->founder, "2");
   assert_entry (&watch, "2");
