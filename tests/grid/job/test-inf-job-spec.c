@@ -284,12 +284,8 @@ test_post_is_not_retried_by_default (void)
   {
     const char *args;
     guint retries;
-  } cases[] = { { "'-H', '-d: 1'", 3 },
-                { "'-d', 'a'", 0 },
-                { "'-Od', 'a'", 0 },
-                { "'-XPOST'", 0 },
-                { "'--stdout'", 0 },
-                { "'--data-bin=a'", 0 } };
+  } cases[] = { { "'-H', '-d: 1'", 3 }, { "'-d', 'a'", 0 },  { "'-Od', 'a'", 0 },
+                { "'-XPOST'", 0 },      { "'--stdout'", 0 }, { "'--data-bin=a'", 0 } };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
