@@ -34,7 +34,7 @@ test_options (void)
 {
   assert_offers ("jobs --", "--all --state --json --columns --quiet --help");
   assert_offers ("run --na", "--name");
-  assert_offers ("grid join --", "--node-name --help");
+  assert_offers ("grid join --", "--node-name --force --help");
 }
 
 static void

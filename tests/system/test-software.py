@@ -149,14 +149,14 @@ def https(case):
     lab = case.lab
     case.type("openssl req -x509 -newkey ed25519 -nodes -subj /CN=example.org -keyout key.pem -out server.pem")
     lab.on(lab.hosts[1], lab.infinity, "host", "set", "--internet=yes")
-    fetch = f"{lab.infinity} run --wait --force --to . taskfetch --ignore-robots --retries 0 https://example.org/; cat fetch.jsonl"
+    fetch = f"{lab.infinity} run --wait --force --to . taskfetch --ignore-robots --retries 0 https://example.org/"
     bundle = "/etc/ssl/certs/ca-certificates.crt"
     with subprocess.Popen([*lab.enter(lab.hosts[-1], "--net"), "python3", "-c", HTTPS_SERVER], cwd=case.folder,
                           stdout=subprocess.PIPE) as server:
         try:
             assert server.stdout.readline()
-            assert "certificate" in case.type(fetch)
-            assert '"status": 200' in case.type(f"mount --bind server.pem {bundle}; {fetch}; umount {bundle}")
+            assert "certificate" in case.type(f"! {fetch}; cat fetch.jsonl")
+            assert '"status": 200' in case.type(f"mount --bind server.pem {bundle}; {fetch}; umount {bundle}; cat fetch.jsonl")
         finally:
             server.kill()
 
