@@ -59,8 +59,8 @@ inf_links_hold (InfLinks *links, const InfPeerId *peer_id, gint64 timeout_us)
  * inf_link_hold_release:
  * @hold: (nullable) (transfer full): the result of inf_links_hold()
  *
- * Ends the extension of the keepalive timeout. A link that has already been silent for longer than
- * the timeout that now applies closes within seconds.
+ * Ends the extension of the keepalive timeout. A link that is silent now gets as much time again to
+ * recover, but no more than the hold allowed.
  */
 void
 inf_link_hold_release (InfLinkHold *hold)

@@ -184,8 +184,9 @@ collect (gpointer user_data)
     collector_free (self);
   else if (self->outputs)
     record_outputs (self);
-  else
-    inf_lease_client_stop_async (self->client, "the program has ended", on_stopped, self);
+  else /* After an outage, TCP can take as long again to resume. */
+    inf_lease_client_stop_async (self->client, "the program has ended",
+                                 inf_lease_client_get_outage_us (self->client), on_stopped, self);
 }
 
 /* Performs %INF_JOB_ACTION_COLLECT for @host. */

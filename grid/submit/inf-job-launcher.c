@@ -240,7 +240,7 @@ on_step_closed (InfLinkChannel *channel, int exit_status, gpointer user_data)
     {
       /* The host has either ended the job or become unreachable, so ask it what happened. */
       self->has_lost_host = TRUE;
-      inf_lease_client_stop_async (step->client, "the connection to the program was closed",
+      inf_lease_client_stop_async (step->client, "the connection to the program was closed", 0,
                                    on_end_explained, step);
       step = NULL;
     }

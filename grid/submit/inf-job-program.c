@@ -494,7 +494,7 @@ inf_job_program_stop (InfJobProgram *self)
         continue;
       InfLeaseClient *client = inf_job_hosts_need_client (self->hosts, host);
       if (client && inf_lease_client_get_lease (client))
-        inf_lease_client_stop_async (client, "the job was stopped", on_host_stopped,
+        inf_lease_client_stop_async (client, "the job was stopped", 0, on_host_stopped,
                                      stop_add_pending (stop));
     }
 }

@@ -163,7 +163,7 @@ inf_lease_client_close_async (InfLeaseClient *client, GAsyncReadyCallback callba
   if (client->bill || !(client->payer || client->is_restored))
     settle (task);
   else
-    inf_lease_client_stop_async (client, "the job has finished", on_stopped_to_close,
+    inf_lease_client_stop_async (client, "the job has finished", 0, on_stopped_to_close,
                                  g_steal_pointer (&task));
 }
 

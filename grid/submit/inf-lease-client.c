@@ -549,19 +549,22 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
  * inf_lease_client_stop_async:
  * @client: a client that holds a lease
  * @reason: a one-line message for the host's owner
+ * @extra_timeout_us: how much longer than usual to wait for the host
  *
  * Stops the job on the host. Completes when no process is left there and the bill has arrived.
  */
 void
-inf_lease_client_stop_async (InfLeaseClient *client, const char *reason,
+inf_lease_client_stop_async (InfLeaseClient *client, const char *reason, gint64 extra_timeout_us,
                              GAsyncReadyCallback callback, gpointer user_data)
 {
   InfLeaseStop stop = { .reason = (char *)reason };
 
   inf_lease_client_stop_paying (client);
   memcpy (stop.lease_id, inf_lease_client_get_lease_id (client), sizeof stop.lease_id);
-  inf_lease_client_call (g_task_new (client, NULL, callback, user_data), &inf_method_lease_stop,
-                         &stop, on_stopped);
+  inf_rpc_call_with_timeout_async (client->context->links, client->endpoint, &inf_method_lease_stop,
+                                   &stop,
+                                   inf_method_lease_stop.timeout_ms + extra_timeout_us / 1000, NULL,
+                                   on_stopped, g_task_new (client, NULL, callback, user_data));
 }
 
 gboolean

@@ -70,7 +70,8 @@ guint64 inf_lease_client_get_spent_ucredits (InfLeaseClient *client);
 void inf_lease_client_send_status (InfLeaseClient *client, double progress, const char *text);
 
 void inf_lease_client_stop_async (InfLeaseClient *client, const char *reason,
-                                  GAsyncReadyCallback callback, gpointer user_data);
+                                  gint64 extra_timeout_us, GAsyncReadyCallback callback,
+                                  gpointer user_data);
 void inf_lease_client_send_keepalive (InfLeaseClient *client);
 gint64 inf_lease_client_get_outage_us (InfLeaseClient *client);
 guint64 inf_lease_client_get_session (InfLeaseClient *client);

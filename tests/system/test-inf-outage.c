@@ -12,7 +12,7 @@ static char *payload;
 static char *
 start_and_cut (const char *program, const char *verb)
 {
-  char *job = grid_submit (grid, "oak", "--nodes", "2", program, verb, NULL);
+  char *job = grid_submit (grid, "oak", "--host", "elm,ash", program, verb, NULL);
 
   grid_await_waiting (grid, job, 2);
   g_assert_true (inf_lab_cut (grid->lab, "ash", NULL));
@@ -47,6 +47,23 @@ test_job_survives (void)
   grid_await_clean (grid);
   gint64 unpaid = grid_credits (grid, "elm", "balance") - grid_credits (grid, "ash", "balance");
   g_assert_cmpint (unpaid, >=, (cut_s - 4) * PRICE_UCREDITS);
+}
+
+/* The hosts reach each other again, and finish the job, before the submitter reaches ash. */
+static void
+test_download_waits_for_the_link (void)
+{
+  g_autofree char *program = grid_built ("tests/system/system-mpi");
+  g_autofree char *job = start_and_cut (program, "outlast");
+
+  cut_s = 7;
+  grid_poll (has_been_silent, job, GRID_TIMEOUT_MS, "the job names the unresponsive host");
+  g_assert_true (inf_lab_block (grid->lab, "ash", "oak", NULL));
+  g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
+  grid_await_state (grid, "oak", job, "collecting");
+  g_assert_true (inf_lab_unblock (grid->lab, "ash", "oak", NULL));
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  grid_await_clean (grid);
 }
 
 /* In this test and the next, all waits time out sooner than the lease would. */
@@ -96,6 +113,7 @@ add_tests (void)
   g_test_add_func ("/outage/job-survives", test_job_survives);
   if (!g_test_slow ())
     return;
+  g_test_add_func ("/outage/download-waits-for-the-link", test_download_waits_for_the_link);
   g_test_add_func ("/outage/cancelled", test_a_cancel_does_not_wait);
   g_test_add_func ("/outage/restarted", test_a_restarted_host_is_not_waited_for);
   g_test_add_func ("/outage/host-waits-for-slow-staging", test_host_waits_for_slow_staging);

@@ -357,6 +357,22 @@ inf_link_session_set_hold_timeout (InfLinkSession *session, int hold_timeout_ms)
  * It also pings while it receives bulk data, to show the sending peer that this node is alive.
  * On a slow connection, that peer's own pings are queued behind its data, so it would get no
  * replies and time out. */
+/* TCP doubles its retransmission interval, so a link can stay silent after an outage for as long as
+ * the outage took. The end of a hold must not cut that time short. */
+static int
+get_silence_limit_ms (InfLinkSession *session)
+{
+  int hold_timeout_ms = g_atomic_int_get (&session->hold_timeout_ms);
+
+  if (hold_timeout_ms < session->previous_hold_timeout_ms)
+    session->recovery_timeout_ms
+        = MIN (session->previous_hold_timeout_ms, (2 * (int)session->n_silent_ticks + 1) * TICK_MS);
+  session->previous_hold_timeout_ms = hold_timeout_ms;
+  if (session->n_silent_ticks == 0)
+    session->recovery_timeout_ms = 0;
+  return MAX (MAX_SILENT_TICKS * TICK_MS, MAX (hold_timeout_ms, session->recovery_timeout_ms));
+}
+
 static void
 check_keepalive (InfLinkSession *session)
 {
@@ -369,8 +385,7 @@ check_keepalive (InfLinkSession *session)
   session->in_bytes_at_tick = session->counter.in_bytes;
   while (read (session->tick_fd, &count, sizeof count) < 0 && errno == EINTR)
     ;
-  if (session->n_silent_ticks >= MAX_SILENT_TICKS
-      && (int)session->n_silent_ticks * TICK_MS >= g_atomic_int_get (&session->hold_timeout_ms))
+  if ((int)session->n_silent_ticks * TICK_MS >= get_silence_limit_ms (session))
     inf_link_session_fail (session, g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
                                                  "no response from the peer for %u s",
                                                  session->n_silent_ticks * TICK_MS / 1000));

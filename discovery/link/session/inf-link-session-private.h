@@ -94,6 +94,8 @@ struct _InfLinkSession
   gint64 resume_us; /* when paused channels are read again; 0 if there are none */
   int tick_fd;
   guint n_silent_ticks;
+  int previous_hold_timeout_ms; /* at the last tick */
+  int recovery_timeout_ms;      /* replaces a hold that ended while the link was silent */
   guint64 in_bytes_at_tick;
   guint64 in_bytes_when_drained;
   GError *error;

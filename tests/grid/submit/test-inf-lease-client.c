@@ -91,7 +91,7 @@ assert_every_request_fails (Fixture *f)
   g_assert_null (inf_lease_client_check_finish (f->client, checked, &error));
   assert_invalid (&error);
 
-  inf_lease_client_stop_async (f->client, "done", on_result, &waiter);
+  inf_lease_client_stop_async (f->client, "done", 0, on_result, &waiter);
   g_autoptr (GAsyncResult) stopped = await (&waiter);
   g_assert_false (inf_lease_client_stop_finish (f->client, stopped, &error));
   assert_invalid (&error);
