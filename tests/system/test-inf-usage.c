@@ -33,6 +33,8 @@ test_ranks_and_hosts (void)
   grid_assert_prints (grid, "infinity run -q -n 2 --slots 2 --host fir,ash ./where | sort",
                       "0 fir\n1 ash\n");
   grid_write_script (grid, "size", "echo $OMPI_COMM_WORLD_SIZE");
+  /* The submitter learns through gossip that the previous jobs have released their slots. */
+  grid_await_clean (grid);
   grid_assert_prints (grid, "infinity run -q -N 1 --slots all ./size", "2\n2\n");
   grid_assert_prints (grid, "infinity run -n 2 --slots all ./size",
                       "*cannot set a number of ranks*");
