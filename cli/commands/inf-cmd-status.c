@@ -107,7 +107,7 @@ count_under_replicated_keys (InfClient *client)
 
   if (!dht || !inf_dbus_dht1_call_stats_sync (dht, &reply, NULL, NULL))
     return 0;
-  g_autoptr (InfDhtStatsView) stats = inf_reply_decode (&inf_dht_stats_view_type, reply);
+  g_autoptr (InfDhtStats) stats = inf_reply_decode (&inf_dht_stats_view_type, reply);
   return stats ? stats->n_under_replicated_keys : 0;
 }
 

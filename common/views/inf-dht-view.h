@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/record/inf-record.h"
+#include "common/views/inf-dht-stats.h"
 
 #define INF_DHT_VIEW_MAX_KEY_BYTES 1024
 #define INF_DHT_VIEW_MAX_VALUE_BYTES (64 * 1024)
@@ -68,20 +69,6 @@ typedef struct
   gint64 expires_unix;
 } InfDhtExportedKey;
 
-/* The output of `infinity dht stats --json`. */
-typedef struct
-{
-  guint n_nodes;
-  guint n_copies;
-  guint n_shards;
-  guint n_current_shards;
-  guint n_keys;
-  guint n_under_replicated_keys;
-  guint64 used_bytes;
-  guint64 job_used_bytes;
-  guint64 quota_bytes;
-} InfDhtStatsView;
-
 extern const InfRecordType inf_dht_entry_view_type, inf_dht_key_view_type, inf_dht_page_view_type,
     inf_dht_replica_view_type, inf_dht_put_options_type, inf_dht_delete_options_type,
     inf_dht_version_view_type, inf_dht_exported_key_type, inf_dht_stats_view_type;
@@ -98,4 +85,4 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtEntryView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtPageView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtWriteOptions, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtExportedKey, inf_record_unref)
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtStatsView, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDhtStats, inf_record_unref)

@@ -71,21 +71,11 @@ inf_view_get_dht_stats (InfNode *node)
   return stats;
 }
 
-/* Returns: (transfer floating): an #InfDhtStatsView */
+/* Returns: (transfer floating): an #InfDhtStats */
 GVariant *
 inf_view_describe_dht (InfNode *node)
 {
   const InfDhtStats stats = inf_view_get_dht_stats (node);
-  const InfDhtStatsView view = {
-    .n_nodes = stats.n_nodes,
-    .n_copies = stats.n_copies,
-    .n_shards = stats.n_shards,
-    .n_current_shards = stats.n_current_shards,
-    .n_keys = stats.n_keys,
-    .n_under_replicated_keys = stats.n_under_replicated_keys,
-    .used_bytes = stats.used_bytes,
-    .job_used_bytes = stats.job_used_bytes,
-    .quota_bytes = stats.quota_bytes,
-  };
-  return inf_record_to_variant (&inf_dht_stats_view_type, &view);
+
+  return inf_record_to_variant (&inf_dht_stats_view_type, &stats);
 }
