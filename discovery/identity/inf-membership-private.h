@@ -21,5 +21,7 @@ struct _InfMembership
   guint64 grant_ucredits;
   GPtrArray *issued;   /* InfIssued, oldest first; founder only */
   GPtrArray *inviters; /* InfPeerId: members that may invite; founder only */
+  GHashTable *members; /* InfPeerId → InfMember */
+  GHookList watches;
   gatomicrefcount ref_count;
 };

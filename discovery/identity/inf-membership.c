@@ -46,6 +46,75 @@ static const InfField file_fields[] = {
 static const InfRecordType file_type
     = { "membership file", INF_FIELDS (MembershipFile, file_fields), .max_size_bytes = 16 << 20 };
 
+static void
+member_free (gpointer member)
+{
+  g_free (((InfMember *)member)->name);
+  g_free (member);
+}
+
+static void
+add_member (const InfMembership *membership, const InfCertificate *certificate)
+{
+  if (inf_membership_lookup (membership, &certificate->peer_id))
+    return;
+
+  InfMember *member = g_new (InfMember, 1);
+  *member = (InfMember){ certificate->peer_id, certificate->terms.subject,
+                         g_strdup (certificate->terms.name), certificate->terms.grant_ucredits };
+  g_hash_table_insert (membership->members, &member->id, member);
+}
+
+const InfMember *
+inf_membership_lookup (const InfMembership *membership, const InfPeerId *id)
+{
+  return g_hash_table_lookup (membership->members, id);
+}
+
+GPtrArray *
+inf_membership_list (const InfMembership *membership)
+{
+  g_autoptr (GList) values = g_hash_table_get_values (membership->members);
+  GPtrArray *members = g_ptr_array_new ();
+
+  for (GList *link = values; link; link = link->next)
+    g_ptr_array_add (members, link->data);
+  return members;
+}
+
+guint64
+inf_membership_get_granted (const InfMembership *membership, const InfPeerId *id)
+{
+  const InfMember *member = inf_membership_lookup (membership, id);
+
+  return member ? member->granted_ucredits : 0;
+}
+
+const char *
+inf_membership_get_name (const InfMembership *membership, const InfPeerId *id)
+{
+  const InfMember *member = inf_membership_lookup (membership, id);
+
+  return member ? member->name : NULL;
+}
+
+gulong
+inf_membership_watch (InfMembership *membership, GHookFunc changed, gpointer user_data)
+{
+  GHook *hook = g_hook_alloc (&membership->watches);
+
+  hook->func = changed;
+  hook->data = user_data;
+  g_hook_append (&membership->watches, hook);
+  return hook->hook_id;
+}
+
+void
+inf_membership_unwatch (InfMembership *membership, gulong watch_id)
+{
+  g_hook_destroy (&membership->watches, watch_id);
+}
+
 static InfMembership *
 membership_new (InfKeypair *keypair, const InfGrid *grid)
 {
@@ -55,6 +124,9 @@ membership_new (InfKeypair *keypair, const InfGrid *grid)
   membership->keypair = inf_keypair_ref (keypair);
   membership->grid = inf_record_copy (&inf_grid_type, grid);
   membership->next_serial = 1;
+  membership->members
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, member_free);
+  g_hook_list_init (&membership->watches, sizeof (GHook));
   membership->issued = inf_record_list_new ();
   membership->inviters = inf_record_list_new ();
   return membership;
@@ -147,6 +219,8 @@ inf_membership_unref (InfMembership *membership)
   inf_record_unref (membership->revocations);
   g_ptr_array_unref (membership->issued);
   g_ptr_array_unref (membership->inviters);
+  g_hash_table_unref (membership->members);
+  g_hook_list_clear (&membership->watches);
   g_free (membership);
 }
 
@@ -246,6 +320,7 @@ inf_membership_check_certificate (const InfMembership *membership,
 {
   if (!inf_certificate_verify (certificate, membership->grid, now_unix_us, error))
     return FALSE;
+  add_member (membership, certificate);
   if (membership->revocations
       && inf_revocations_contains (membership->revocations, certificate->terms.serial))
     return inf_error_set (error, INF_ERROR_DENIED, "'%s' was removed from grid '%s'",
@@ -297,6 +372,7 @@ inf_membership_issue (InfMembership *membership, const InfPublicKey *subject, co
   if (!certificate)
     return NULL;
 
+  add_member (membership, certificate);
   const InfIssued issued
       = { membership->next_serial++, certificate->peer_id, node_name, now_unix_us };
   g_ptr_array_add (membership->issued, inf_record_copy (&issued_type, &issued));
@@ -403,6 +479,7 @@ membership_from_file (MembershipFile *file, InfKeypair *keypair, GError **error)
                            "the membership file does not belong to this node's identity");
       return NULL;
     }
+  add_member (membership, membership->certificate);
   return g_steal_pointer (&membership);
 }
 

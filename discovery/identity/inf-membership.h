@@ -15,6 +15,22 @@
  */
 typedef struct _InfMembership InfMembership;
 
+/**
+ * InfMember:
+ * @name: unique in the grid
+ * @granted_ucredits: the welcome grant plus all further grants
+ *
+ * A node that is or was a member.
+ */
+typedef struct
+{
+  InfPeerId id;
+  InfPublicKey key;
+  char *name;
+  guint64 granted_ucredits;
+  gboolean is_removed;
+} InfMember;
+
 InfMembership *inf_membership_create_grid (InfKeypair *keypair, const char *grid_name,
                                            const char *node_name, guint64 grant_ucredits,
                                            gint64 now_unix_us, GError **error);
@@ -32,6 +48,13 @@ guint64 inf_membership_get_revocations_version (const InfMembership *membership)
 gboolean inf_membership_is_founder (const InfMembership *membership);
 guint64 inf_membership_get_grant_ucredits (const InfMembership *membership);
 guint inf_membership_count_issued (const InfMembership *membership);
+
+const InfMember *inf_membership_lookup (const InfMembership *membership, const InfPeerId *id);
+GPtrArray *inf_membership_list (const InfMembership *membership);
+guint64 inf_membership_get_granted (const InfMembership *membership, const InfPeerId *id);
+const char *inf_membership_get_name (const InfMembership *membership, const InfPeerId *id);
+gulong inf_membership_watch (InfMembership *membership, GHookFunc changed, gpointer user_data);
+void inf_membership_unwatch (InfMembership *membership, gulong watch_id);
 
 gboolean inf_membership_save (const InfMembership *membership, const char *state_dir,
                               GError **error);
