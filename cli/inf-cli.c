@@ -108,7 +108,7 @@ on_invalid_reply (const char *message)
 static int
 close_output (int status)
 {
-  if (fflush (stdout) == 0 && !ferror (stdout))
+  if (inf_terminal_flush ())
     return status;
   inf_terminal_message ("infinity: cannot write to standard output");
   return status == INF_EXIT_SUCCESS ? INF_EXIT_FAILURE : status;

@@ -9,10 +9,10 @@
 #include <termios.h>
 #include <unistd.h>
 
-/* A passphrase is read from the terminal without echo, or from a file descriptor for scripts. It
- * is never a command-line argument, because other users could read it there. */
+/* Passphrases and other secrets are read from the terminal without echo, or from a file descriptor
+ * for scripts. Other users could read them in a command line. */
 
-#define MAX_BYTES 1024
+#define MAX_BYTES 4096
 
 /**
  * inf_passphrase_wipe:
@@ -29,9 +29,10 @@ inf_passphrase_wipe (char *passphrase)
   g_free (passphrase);
 }
 
-/* Reads one byte at a time, so that the next line remains available to the next reader. */
+/* Reads one byte at a time, so that the next line remains available to the next reader. The
+ * character @interrupt aborts the input. */
 static char *
-read_line (int fd, GError **error)
+read_line (int fd, int interrupt, const char *noun, GError **error)
 {
   char *line = g_malloc0 (MAX_BYTES + 1);
   gssize n_read;
@@ -41,7 +42,7 @@ read_line (int fd, GError **error)
     {
       if (n_read < 0 && errno == EINTR)
         continue;
-      if (n_read < 0 || length == MAX_BYTES)
+      if (n_read < 0 || length == MAX_BYTES || (guchar)line[length] == interrupt)
         break;
       if (line[length] == '\n')
         {
@@ -52,63 +53,96 @@ read_line (int fd, GError **error)
     }
   if (n_read == 0 && length > 0)
     return line;
-  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "cannot read the passphrase: %s",
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "cannot read the %s: %s", noun,
                n_read < 0            ? g_strerror (errno)
                : length == MAX_BYTES ? "the line is too long"
+               : n_read > 0          ? "interrupted"
                                      : "unexpected end of input");
   inf_passphrase_wipe (line);
   return NULL;
+}
+
+/* Ctrl+C ends the line instead of sending a signal, so that the echo is always restored. */
+static char *
+read_hidden (int terminal, int prompt_fd, const char *prompt, const char *noun, GError **error)
+{
+  struct termios shown, hidden;
+
+  if (tcgetattr (terminal, &shown) != 0)
+    {
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot prompt for the %s", noun);
+      return NULL;
+    }
+  hidden = shown;
+  hidden.c_lflag &= ~(tcflag_t)(ECHO | ECHONL | ISIG);
+  hidden.c_cc[VEOL] = shown.c_cc[VINTR];
+  tcsetattr (terminal, TCSAFLUSH, &hidden);
+  dprintf (prompt_fd, "%s: ", prompt);
+  char *line = read_line (terminal, shown.c_cc[VINTR], noun, error);
+  tcsetattr (terminal, TCSAFLUSH, &shown);
+  dprintf (prompt_fd, "\n");
+  return line;
 }
 
 static char *
 read_from_terminal (const char *prompt, GError **error)
 {
   int terminal = open ("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
-  struct termios shown, hidden;
-  char *line;
 
-  if (terminal < 0 || tcgetattr (terminal, &shown) != 0)
+  if (terminal < 0)
     {
       g_set_error_literal (
           error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
           "cannot prompt for the passphrase without a terminal; use --passphrase-fd");
-      if (terminal >= 0)
-        close (terminal);
       return NULL;
     }
-  hidden = shown;
-  hidden.c_lflag &= ~(tcflag_t)(ECHO | ISIG);
-  hidden.c_lflag |= ECHONL;
-  dprintf (terminal, "%s: ", prompt);
-  tcsetattr (terminal, TCSAFLUSH, &hidden);
-  line = read_line (terminal, error);
-  tcsetattr (terminal, TCSAFLUSH, &shown);
+  char *line = read_hidden (terminal, terminal, prompt, "passphrase", error);
   close (terminal);
   return line;
+}
+
+static char *
+require_utf8 (char *line, const char *noun, GError **error)
+{
+  if (!line || g_utf8_validate (line, -1, NULL))
+    return line;
+  inf_passphrase_wipe (line);
+  inf_error_set (error, INF_ERROR_INVALID, "the %s is not valid UTF-8", noun);
+  return NULL;
+}
+
+/**
+ * inf_passphrase_read_stdin:
+ * @prompt: the name of the secret, such as "Invite token"
+ *
+ * Reads a secret from standard input, with a prompt and without echo if that is a terminal.
+ *
+ * Returns: (transfer full) (nullable): one line; free it with inf_passphrase_wipe()
+ */
+char *
+inf_passphrase_read_stdin (const char *prompt, GError **error)
+{
+  g_autofree char *noun = g_ascii_strdown (prompt, -1);
+  char *line = isatty (STDIN_FILENO)
+                   ? read_hidden (STDIN_FILENO, STDERR_FILENO, prompt, noun, error)
+                   : read_line (STDIN_FILENO, EOF, noun, error);
+
+  return require_utf8 (line, noun, error);
 }
 
 /**
  * inf_passphrase_read:
  * @fd: the descriptor to read a line from, or -1 to prompt on the terminal
  *
- * Reads a passphrase. Keyboard signals are disabled during the prompt so that the terminal is never
- * left without echo. Ctrl+C therefore becomes part of the passphrase; Ctrl+D aborts.
- *
  * Returns: (transfer full) (nullable): the passphrase; free it with inf_passphrase_wipe()
  */
 char *
 inf_passphrase_read (int fd, const char *prompt, GError **error)
 {
-  char *passphrase = fd >= 0 ? read_line (fd, error) : read_from_terminal (prompt, error);
+  char *passphrase
+      = fd >= 0 ? read_line (fd, EOF, "passphrase", error) : read_from_terminal (prompt, error);
 
-  if (passphrase && !g_utf8_validate (passphrase, -1, NULL))
-    {
-      inf_passphrase_wipe (passphrase);
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the passphrase is not valid UTF-8");
-      return NULL;
-    }
-  return passphrase;
+  return require_utf8 (passphrase, "passphrase", error);
 }
 
 /**

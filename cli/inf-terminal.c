@@ -4,10 +4,15 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* Data goes to standard output, and messages go to standard error. */
+/* Data goes to standard output, and messages go to standard error. Both may contain bytes from
+ * peers and jobs, so both are escaped here before they reach a terminal. */
+
+/* Exists from the first write to a terminal until the next flush. */
+static InfTextFilter *stdout_filter;
 
 gboolean
 inf_terminal_is_stdout (void)
@@ -54,14 +59,43 @@ inf_terminal_wants_color (void)
 }
 
 /**
- * inf_terminal_print:
+ * inf_terminal_write:
  *
- * Writes @text to standard output unchanged. The caller must escape untrusted text.
+ * Writes untrusted bytes to standard output: escaped to a terminal, and unchanged to a file or
+ * pipe. A character may be split across calls.
+ *
+ * Returns: %FALSE with errno set if the write failed
  */
+gboolean
+inf_terminal_write (const void *data, gsize size_bytes)
+{
+  if (!inf_terminal_is_stdout ())
+    return size_bytes == 0 || fwrite (data, 1, size_bytes, stdout) == size_bytes;
+  g_autoptr (GString) safe = g_string_new (NULL);
+  if (!stdout_filter)
+    stdout_filter = inf_text_filter_new ();
+  inf_text_filter_push (stdout_filter, data, size_bytes, safe);
+  return fputs (safe->str, stdout) >= 0;
+}
+
+/* Writes @text as inf_terminal_write() does. inf_terminal_flush() reports errors. */
 void
 inf_terminal_print (const char *text)
 {
-  fputs (text, stdout);
+  inf_terminal_write (text, strlen (text));
+}
+
+/* Returns whether all of standard output has been written. */
+gboolean
+inf_terminal_flush (void)
+{
+  g_autoptr (InfTextFilter) filter = g_steal_pointer (&stdout_filter);
+  g_autoptr (GString) rest = g_string_new (NULL);
+
+  if (filter)
+    inf_text_filter_finish (filter, rest);
+  fputs (rest->str, stdout);
+  return fflush (stdout) == 0 && !ferror (stdout);
 }
 
 /**

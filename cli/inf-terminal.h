@@ -9,4 +9,6 @@ gboolean inf_terminal_wants_color (void);
 
 gboolean inf_terminal_confirm (const char *question);
 void inf_terminal_print (const char *text);
+gboolean inf_terminal_write (const void *data, gsize size_bytes);
+gboolean inf_terminal_flush (void);
 void inf_terminal_message (const char *format, ...) G_GNUC_PRINTF (1, 2);

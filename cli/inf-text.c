@@ -5,6 +5,10 @@
 /* Names and program output come from other nodes and are untrusted. Characters that could move
  * the cursor, set the terminal's title or reorder text are shown as escapes. */
 
+/* Persian, Indic scripts and emoji need these, and they are harmless in a terminal. */
+#define ZERO_WIDTH_NON_JOINER 0x200c
+#define ZERO_WIDTH_JOINER 0x200d
+
 struct _InfTextFilter
 {
   char pending[8]; /* an incomplete character from the last chunk */
@@ -103,8 +107,9 @@ inf_text_fit (const char *text, gsize width)
 /**
  * inf_text_filter_new:
  *
- * Creates a filter that escapes a byte stream like inf_text_make_safe(). Newlines and tabs are
- * preserved, and carriage returns become newlines. A character may be split across chunks.
+ * Creates a filter that escapes a byte stream like inf_text_make_safe(). Newlines, tabs and
+ * joiners are preserved, and carriage returns become newlines. A character may be split across
+ * chunks.
  */
 InfTextFilter *
 inf_text_filter_new (void)
@@ -126,8 +131,8 @@ filter_character (InfTextFilter *filter, gunichar c, GString *out)
   filter->after_return = c == '\r';
   if (c == '\r' || (c == '\n' && !after_return))
     g_string_append_c (out, '\n');
-  else if (c == '\t')
-    g_string_append_c (out, '\t');
+  else if (c == '\t' || c == ZERO_WIDTH_NON_JOINER || c == ZERO_WIDTH_JOINER)
+    g_string_append_unichar (out, c);
   else if (c != '\n')
     append_character (out, c);
 }

@@ -184,7 +184,7 @@ inf_connector_require_session (InfConnector *self, GError **error)
   else
     g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
                          "this node is not in a grid; run 'infinity grid create NAME' or 'infinity "
-                         "grid join TOKEN'");
+                         "grid join'");
   return FALSE;
 }
 

@@ -5,6 +5,7 @@
 #include "cli/inf-connection.h"
 #include "cli/inf-exit.h"
 #include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
 #include "common/inf-error.h"
 #include "common/inf-signal.h"
 #include "common/record/inf-record-json.h"
@@ -60,15 +61,18 @@ static void read_next (Console *console);
 static void
 print (Console *console, const char *text)
 {
-  g_autofree char *line = g_strconcat (text, "\n", NULL);
+  g_autoptr (InfTextFilter) filter = inf_text_filter_new ();
+  g_autoptr (GString) safe = g_string_new (NULL);
 
+  inf_text_filter_push (filter, text, strlen (text), safe);
+  inf_text_filter_finish (filter, safe);
   if (console->screen)
-    inf_chat_screen_print (console->screen, text);
+    inf_chat_screen_print (console->screen, safe->str);
   else if (console->is_json) /* standard output is reserved for events */
-    fputs (line, stderr);
+    inf_terminal_message ("%s", safe->str);
   else
     {
-      inf_terminal_print (line);
+      puts (safe->str);
       fflush (stdout);
     }
 }

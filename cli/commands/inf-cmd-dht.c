@@ -181,7 +181,7 @@ decode_entry (GVariant *info)
   return entry;
 }
 
-/* Prints the raw value. With @ends_line, adds a final newline if it is missing. */
+/* Prints the value. With @ends_line, adds a final newline if it is missing. */
 static void
 print_value (GVariant *value, InfDhtEntryView *entry, gboolean ends_line)
 {
@@ -197,11 +197,10 @@ print_value (GVariant *value, InfDhtEntryView *entry, gboolean ends_line)
       inf_terminal_print (json);
       return;
     }
-  if (size > 0)
-    fwrite (data, 1, size, stdout);
+  inf_terminal_write (data, size);
   if (ends_line && (size == 0 || data[size - 1] != '\n'))
-    fputc ('\n', stdout);
-  fflush (stdout);
+    inf_terminal_print ("\n");
+  inf_terminal_flush ();
 }
 
 /* Writes in place, because the file can be a device, a pipe or a link. */

@@ -3,6 +3,7 @@
 #include "cli/inf-handover.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
+#include "cli/inf-passphrase.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
@@ -101,14 +102,15 @@ run_invite (char **arguments, GError **error)
   inf_terminal_print (line);
   expires = inf_quantity_format_time (expires_unix_us);
   if (opt_uses == 1)
-    inf_terminal_message ("Pass this token to 'infinity grid join' on one node. It expires at %s.",
-                          expires);
+    inf_terminal_message (
+        "Paste this token into 'infinity grid join' on one node. It expires at %s.", expires);
   else
-    inf_terminal_message ("Pass this token to 'infinity grid join' on up to %d nodes. It expires "
-                          "at %s. Each node gets %s.",
-                          opt_uses, expires,
-                          opt_gives_grant ? "the starting credits"
-                                          : "no starting credits; add --grant to include them");
+    inf_terminal_message (
+        "Paste this token into 'infinity grid join' on up to %d nodes. It expires "
+        "at %s. Each node gets %s.",
+        opt_uses, expires,
+        opt_gives_grant ? "the starting credits"
+                        : "no starting credits; add --grant to include them");
   return INF_EXIT_SUCCESS;
 }
 
@@ -138,7 +140,12 @@ join_grid (InfDBusNode1 *node, char **arguments, GError **error)
 static int
 run_join (char **arguments, GError **error)
 {
-  if (!change_grid (join_grid, arguments, error))
+  g_autoptr (InfPassphrase) typed = NULL;
+  char *token[] = { arguments[0], NULL };
+
+  if (!token[0] || g_str_equal (token[0], "-"))
+    token[0] = typed = inf_passphrase_read_stdin ("Invite token", error);
+  if (!token[0] || !change_grid (join_grid, token, error))
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Joined the grid. Run 'infinity peers' to list its nodes.");
   return INF_EXIT_SUCCESS;
@@ -295,11 +302,13 @@ const InfCommand inf_commands_grid[] = {
     .examples = "infinity grid revoke-invites",
     .run = run_revoke_invites },
   { .name = "grid join",
-    .arguments = "TOKEN",
+    .arguments = "[TOKEN]",
     .summary = "Join a grid with an invite token",
-    .examples = "infinity grid join \"$(cat token.txt)\"",
+    .details = "Without TOKEN, the command prompts for it or reads it from standard input. Prefer "
+               "that, because other users of this machine can see command lines.",
+    .examples = "infinity grid join\n"
+                "infinity grid join < token.txt",
     .options = join_options,
-    .min_arguments = 1,
     .max_arguments = 1,
     .run = run_join },
   { .name = "grid leave",

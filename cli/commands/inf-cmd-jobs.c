@@ -10,7 +10,6 @@
 #include "common/inf-error.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #define JOBS_PER_PAGE 1000
@@ -244,7 +243,7 @@ run_ls (char **arguments, GError **error)
 static gboolean
 write_all (const char *data, gsize size, GError **error)
 {
-  if (fwrite (data, 1, size, stdout) == size)
+  if (inf_terminal_write (data, size))
     return TRUE;
   int saved = errno;
   g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved),

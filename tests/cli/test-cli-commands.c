@@ -276,6 +276,46 @@ test_errors (Fixture *fixture, gconstpointer data)
     }
 }
 
+static const char *const join[] = { "grid", "join", NULL };
+
+static void
+test_join_reads_standard_input (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) run = inf_cli_run_start_with_input (fixture->dir, "infinity:abc\n", join);
+
+  inf_cli_run_wait (run);
+  g_assert_cmpint (run->status, ==, 0);
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "JoinGrid ('infinity:abc', '', false)"));
+}
+
+static gboolean
+has_prompted (gpointer run)
+{
+  return strstr (((InfCliRun *)run)->out->str, "Invite token: ") != NULL;
+}
+
+static InfCliRun *
+type_token (Fixture *fixture, const char *keys)
+{
+  InfCliRun *run = inf_cli_run_start_on_terminal (fixture->dir, 80, NULL, join);
+
+  inf_cli_run_wait_for (run, has_prompted, run);
+  g_assert_cmpint (write (run->terminal, keys, strlen (keys)), >, 0);
+  inf_cli_run_wait (run);
+  return run;
+}
+
+static void
+test_join_prompts (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) interrupted = type_token (fixture, "infi\003");
+  g_autoptr (InfCliRun) run = type_token (fixture, "infinity:abc\n");
+
+  inf_cli_assert_contains (interrupted->out->str, "cannot read the invite token: interrupted");
+  g_assert_null (strstr (run->out->str, "infinity:abc"));
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "JoinGrid ('infinity:abc', '', false)"));
+}
+
 static void
 test_invite_prints_the_token_alone (Fixture *fixture, gconstpointer data)
 {
@@ -365,7 +405,7 @@ test_help (Fixture *fixture, gconstpointer data)
   inf_cli_assert_contains (group->out->str, "remove MEMBER");
   g_assert_null (strstr (group->out->str, "credits"));
   g_assert_cmpstr (one->out->str, ==, same->out->str);
-  inf_cli_assert_contains (one->out->str, "infinity grid join [OPTION…] TOKEN");
+  inf_cli_assert_contains (one->out->str, "infinity grid join [OPTION…] [TOKEN]");
   g_assert_true (g_str_has_prefix (version->out->str, "infinity "));
   g_assert_cmpint (overview->status + group->status + one->status + same->status + version->status,
                    ==, 0);
@@ -485,6 +525,8 @@ main (int argc, char **argv)
   ADD ("limits-too-small-for-a-job", test_limits_too_small_for_a_job);
   ADD ("errors", test_errors);
   ADD ("invite-prints-the-token-alone", test_invite_prints_the_token_alone);
+  ADD ("join-reads-standard-input", test_join_reads_standard_input);
+  ADD ("join-prompts", test_join_prompts);
   ADD ("host-show", test_host_show);
   ADD ("host-set-errors", test_host_set_errors);
   ADD ("job-cancel", test_job_cancel);

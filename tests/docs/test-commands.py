@@ -72,7 +72,9 @@ class Reader:
             if NOT_RUN.match(command):
                 continue
             print(f"# {host}$ {command.splitlines()[0]}", flush=True)
-            output = self.run(host, command.replace("infinity:…", self.token or ""))
+            if expected[:1] == ["Invite token:"]:
+                command, expected = f"{command} <<< {self.token}", expected[1:]
+            output = self.run(host, command)
             if command.startswith("cd "):
                 self.working_dirs[host] = command[3:]
             if token := re.search(r"(?m)^infinity:\w+$", output):

@@ -182,6 +182,23 @@ has_residuals (gpointer data)
   return got->status == 0 && g_str_equal (got->out, wanted->text);
 }
 
+#define HOSTILE "\033]0;x\a\302\2332J\342"
+
+/* Checks that `infinity ARGUMENTS` prints HOSTILE unchanged to a pipe and escaped to a terminal. */
+static void
+check_escaped (Grid *grid, const char *arguments)
+{
+  g_autofree char *infinity = grid_built ("cli/infinity");
+  g_autofree char *script = g_strdup_printf ("script -qec '%s %s' /dev/null", infinity, arguments);
+  g_auto (GStrv) argv = g_strsplit (arguments, " ", -1);
+  g_autoptr (GridResult) piped = grid_call_strv (grid, "oak", (const char *const *)argv);
+  g_autofree char *shown = NULL;
+
+  g_assert_cmpstr (piped->out, ==, HOSTILE);
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", script, &shown), ==, 0);
+  g_assert_cmpstr (g_strchomp (shown), ==, "\\x1b]0;x\\x07\\u009b2J\\xe2");
+}
+
 /* Users can check the progress of a running job by reading its files, as on a cluster. */
 static void
 test_files_of_running_job (void)
@@ -192,7 +209,8 @@ test_files_of_running_job (void)
 
   grid_set_hosting (grid, "oak", FALSE);
   write_program (grid, "solve.sh",
-                 "#!/bin/sh\nmkdir logs; echo residual 1 > logs/1; ln -s 1 logs/latest\n"
+                 "#!/bin/sh\nprintf '" HOSTILE "' > title\n"
+                 "mkdir logs; echo residual 1 > logs/1; ln -s 1 logs/latest\n"
                  "ln -s /etc/passwd users; exec sleep 1000\n");
   job = grid_submit (grid, "oak", "--name", "live", "/tmp/solve.sh", NULL);
   grid_poll (has_residuals, &wanted, GRID_TIMEOUT_MS, "a file of the running job is readable");
@@ -204,6 +222,10 @@ test_files_of_running_job (void)
   g_autoptr (GridResult) got = grid_call (grid, "oak", "job", "get", "live-1", "./logs/1", NULL);
   g_assert_cmpstr (got->out, ==, wanted.text);
   grid_refused (grid, 1, "no file", "oak", "job", "get", "live-1", "users", NULL);
+  check_escaped (grid, "job get live-1 title");
+  grid_write (grid, "oak", "title", HOSTILE);
+  grid_must (grid, "oak", "put", "title", "--file", "/tmp/title", NULL);
+  check_escaped (grid, "get title");
   grid_must (grid, "oak", "job", "cancel", "live-1", NULL);
   grid_await_state (grid, "oak", "live-1", "cancelled");
   grid_refused (grid, 1, "has finished", "oak", "job", "ls", "live-1", NULL);
