@@ -71,7 +71,8 @@ receive_first_contact (InfGossipCore *core, const InfOpened *opened, const InfAd
 {
   /* An eavesdropper can capture and resend the message with which a node introduces itself
    * (hello), so check for a replay before the two expensive signature checks. */
-  if (!inf_sealer_is_new (core->sealer, opened))
+  if (!inf_sealer_is_new (core->sealer, opened)
+      || !inf_swim_is_hello_fresh (core->swim, opened->payload, from, now_us))
     return;
   const InfPublicKey *sender = inf_swim_check_hello (core->swim, opened->payload, now_us);
   if (!sender || !inf_sealer_accept_first (core->sealer, opened, sender))

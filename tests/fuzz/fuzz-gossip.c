@@ -50,6 +50,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   g_autoptr (InfSwim) swim
       = inf_swim_new (membership, &inf_swim_default_timing, 1, 1, 7848, 0, FUZZ_NOW_UNIX_US);
   inf_swim_receive_hello (swim, known_hello, &from, 0);
+  inf_swim_is_hello_fresh (swim, payload, &from, 1);
   if (inf_swim_check_hello (swim, payload, 1))
     inf_swim_receive_hello (swim, payload, &from, 1);
   inf_swim_receive (swim, inf_peer_hint (inf_keypair_get_peer_id (known)), payload, &from, 2);

@@ -152,6 +152,16 @@ test_replayed_by_an_outsider (void)
   after = address_of_elm (grid);
   g_assert_cmpstr (after, ==, before);
   end_replay (&replay);
+
+  /* After a crash, oak no longer knows which datagrams it has seen. */
+  g_assert_true (inf_lab_kill (grid->lab, "elm", NULL));
+  g_assert_true (inf_lab_kill (grid->lab, "oak", NULL));
+  g_assert_true (inf_lab_boot (grid->lab, "oak", NULL));
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", "rm $INFINITY_HOME/gossip", NULL), ==, 0);
+  grid_must (grid, "oak", "daemon", "start", NULL);
+  replay = start_replay (grid, "ash");
+  await_rounds (&replay, N_ROUNDS / 3);
+  end_replay (&replay);
 }
 
 /* A replay from the address of the dead elm does not make it appear alive, even after oak

@@ -3,7 +3,7 @@
 #include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
-#define HELLO_TYPE G_VARIANT_TYPE ("(ttyayay)")
+#define HELLO_TYPE G_VARIANT_TYPE ("(ttxuuyayay)")
 
 static GBytes *
 child_bytes (GVariant *parent, gsize index)
@@ -17,8 +17,9 @@ GBytes *
 inf_hello_encode (const InfHello *hello)
 {
   return inf_wire_encode (INF_KIND_HELLO,
-                          g_variant_new ("(tty@ay@ay)", hello->summary, hello->recipient_session,
-                                         (guint8)hello->type,
+                          g_variant_new ("(ttxuuy@ay@ay)", hello->summary, hello->recipient_session,
+                                         hello->sent_unix_us, hello->recipient_tag,
+                                         hello->address_tag, (guint8)hello->type,
                                          inf_wire_variant_from_bytes (hello->certificate),
                                          inf_wire_variant_from_bytes (hello->record)));
 }
@@ -38,14 +39,17 @@ inf_hello_decode (GBytes *bytes, InfHello *ret_hello)
     return FALSE;
 
   guint8 type;
-  g_variant_get_child (body, 2, "y", &type);
+  g_variant_get_child (body, 5, "y", &type);
   if (type > INF_HELLO_REQUEST)
     return FALSE;
   g_variant_get_child (body, 0, "t", &ret_hello->summary);
   g_variant_get_child (body, 1, "t", &ret_hello->recipient_session);
+  g_variant_get_child (body, 2, "x", &ret_hello->sent_unix_us);
+  g_variant_get_child (body, 3, "u", &ret_hello->recipient_tag);
+  g_variant_get_child (body, 4, "u", &ret_hello->address_tag);
   ret_hello->type = type;
-  ret_hello->certificate = child_bytes (body, 3);
-  ret_hello->record = child_bytes (body, 4);
+  ret_hello->certificate = child_bytes (body, 6);
+  ret_hello->record = child_bytes (body, 7);
   return TRUE;
 }
 

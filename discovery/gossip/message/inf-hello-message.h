@@ -20,6 +20,9 @@ typedef enum
  * @summary: a hash of the sender's peer list
  * @recipient_session: the number of the recipient's current run, or 0 if unknown; a match proves
  *   that the message is not a replay from an earlier run
+ * @sent_unix_us: the time by the sender's clock
+ * @recipient_tag: the low half of the recipient's short ID, or 0 if unknown
+ * @address_tag: a hash of the destination address, or 0 for a multicast
  * @certificate: the sender's certificate
  * @record: the sender's signed description of itself
  *
@@ -30,6 +33,9 @@ typedef struct
   InfHelloType type;
   guint64 summary;
   guint64 recipient_session;
+  gint64 sent_unix_us;
+  guint32 recipient_tag;
+  guint32 address_tag;
   GBytes *certificate;
   GBytes *record;
 } InfHello;

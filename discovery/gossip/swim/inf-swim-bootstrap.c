@@ -1,6 +1,8 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
 #include "common/inf-backoff.h"
+#include "common/inf-little-endian.h"
+#include "common/inf-sha256.h"
 
 /* Makes the first contact between nodes. A hello message carries the sender's certificate and
  * signed description (record), encrypted so that only members can read it. After exchanging
@@ -9,10 +11,12 @@
  * occasionally to dead or away peers, in case the network was partitioned.
  *
  * A hello is signed, but it proves that the sender is alive only if it contains the number of
- * this node's current run (session). Any other hello could be a replay after a crash, so it gets
- * at most one reply of similar size. */
+ * this node's current run (session). inf_swim_is_hello_fresh() screens all other hellos. */
 #define FIRST_GAP_US (INF_SWIM_SECOND_US / 5)
 #define MAX_GAP_US (30 * INF_SWIM_SECOND_US)
+
+/* A hello is recent if its timestamp is this close to the time on this node. */
+#define RECENT_US (30 * INF_SWIM_SECOND_US)
 
 /* About this many nodes reply to a multicast hello. The others learn of the sender through
  * gossip. */
@@ -37,6 +41,7 @@
 
 struct _InfSwimBootstrap
 {
+  gint64 started_us;
   gint64 next_multicast_us;
   guint n_multicasts;
   gint64 next_revival_us;
@@ -53,6 +58,7 @@ inf_swim_init_bootstrap (InfSwim *swim, gint64 now_us)
 {
   swim->bootstrap = g_new0 (InfSwimBootstrap, 1);
   swim->bootstrap->link_peers = g_array_new (FALSE, FALSE, sizeof (guint64));
+  swim->bootstrap->started_us = now_us;
   swim->bootstrap->next_multicast_us = now_us;
   swim->bootstrap->next_revival_us = now_us + inf_swim_jitter (swim, 10 * INF_SWIM_SECOND_US);
   swim->bootstrap->next_udp_us = now_us + inf_swim_jitter (swim, 20 * INF_SWIM_SECOND_US);
@@ -81,29 +87,38 @@ inf_swim_delay_first_multicast (InfSwim *swim, gint64 until_us)
     swim->bootstrap->next_multicast_us = MAX (swim->bootstrap->next_multicast_us, until_us);
 }
 
-static GBytes *
-make_hello (InfSwim *swim, InfHelloType type, guint64 recipient_session)
+static guint32
+hash_address (const InfAddress *address)
+{
+  guint8 bytes[18], digest[INF_SHA256_SIZE_BYTES];
+
+  inf_sha256_of_data (bytes, inf_address_to_bytes (address, bytes), digest);
+  return (guint32)inf_le_read (digest, 4);
+}
+
+/* @recipient is NULL if it is unknown, and @address is NULL for a multicast. */
+static InfSwimAction *
+push_hello (InfSwim *swim, InfHelloType type, const InfPeerRecord *recipient,
+            const InfAddress *address)
 {
   const InfPeer *self = inf_roster_find (swim->roster, swim->self.hint);
   const InfHello hello = {
     .type = type,
     .summary = inf_swim_get_summary (swim),
-    .recipient_session = recipient_session,
+    .recipient_session = recipient ? inf_peer_record_get_session (recipient) : 0,
+    .sent_unix_us = swim->now_us + swim->unix_offset_us,
+    .recipient_tag
+    = recipient ? (guint32)inf_peer_hint (inf_peer_record_get_peer_id (recipient)) : 0,
+    .address_tag = address ? hash_address (address) : 0,
     .certificate = self->certificate->bytes,
     .record = inf_peer_record_get_bytes (self->record),
   };
-
-  return inf_hello_encode (&hello);
-}
-
-static InfSwimAction *
-push_hello (InfSwim *swim, InfSwimActionType action_type, InfHelloType type,
-            guint64 recipient_session)
-{
   InfSwimAction *action = g_new0 (InfSwimAction, 1);
 
-  action->type = action_type;
-  action->payload = make_hello (swim, type, recipient_session);
+  action->type = address ? INF_SWIM_SEND_FIRST : INF_SWIM_MULTICAST;
+  if (address)
+    action->address = *address;
+  action->payload = inf_hello_encode (&hello);
   g_queue_push_tail (&swim->actions, action);
   return action;
 }
@@ -111,11 +126,8 @@ push_hello (InfSwim *swim, InfSwimActionType action_type, InfHelloType type,
 static void
 send_to_peer (InfSwim *swim, InfHelloType type, const InfPeer *peer, const InfAddress *address)
 {
-  InfSwimAction *action
-      = push_hello (swim, INF_SWIM_SEND_FIRST, type, inf_peer_record_get_session (peer->record));
-
-  action->peer = *inf_peer_record_get_peer_id (peer->record);
-  action->address = *address;
+  push_hello (swim, type, peer->record, address)->peer
+      = *inf_peer_record_get_peer_id (peer->record);
 }
 
 /* Sends a hello message, which carries this node's certificate, to all addresses of @peer. The
@@ -157,11 +169,9 @@ inf_swim_send_hello_to (InfSwim *swim, guint64 hint, const InfAddress *address, 
   const InfPeer *peer = inf_roster_find (swim->roster, hint);
   const InfPeerRecord *record = peer ? peer->record : saved ? saved->record : NULL;
   InfGrid *grid = inf_membership_get_grid (swim->membership);
-  InfSwimAction *action = push_hello (swim, INF_SWIM_SEND_FIRST, INF_HELLO_REQUEST,
-                                      record ? inf_peer_record_get_session (record) : 0);
+  InfSwimAction *action = push_hello (swim, INF_HELLO_REQUEST, record, address);
   const InfPeerId *id = find_id (swim, hint);
 
-  action->address = *address;
   action->over_link = over_link;
   if (id)
     action->peer = *id;
@@ -190,6 +200,61 @@ inf_swim_check_hello (InfSwim *swim, GBytes *payload, gint64 now_us)
     return NULL;
   swim->bootstrap->checked_key = certificate->terms.subject;
   return &swim->bootstrap->checked_key;
+}
+
+static gboolean
+lists_address (const InfPeerRecord *record, guint32 address_tag)
+{
+  InfAddress addresses[INF_PEER_RECORD_MAX_TARGETS];
+  guint n_addresses = inf_peer_record_get_targets (record, addresses);
+
+  for (guint i = 0; i < n_addresses; i++)
+    if (hash_address (&addresses[i]) == address_tag)
+      return TRUE;
+  return FALSE;
+}
+
+/**
+ * inf_swim_is_hello_fresh:
+ *
+ * Detects replays that the sender's replay window misses, because the original went to another
+ * node or to an earlier run. A hello without this run's session number must have been sent since
+ * the run began. It must also meet two of these conditions:
+ *
+ * - It comes from an address that the sender signed. This fails if the sender is behind NAT.
+ * - It is addressed to this node. This can fail if this node is behind NAT.
+ * - It is recent. This fails if a clock is wrong.
+ *
+ * An honest sender that fails this check retries over a TCP link, or receives this node's hello.
+ *
+ * Returns: whether the untrusted hello in @payload may be processed
+ */
+gboolean
+inf_swim_is_hello_fresh (InfSwim *swim, GBytes *payload, const InfAddress *from, gint64 now_us)
+{
+  const InfPeer *self = inf_roster_find (swim->roster, swim->self.hint);
+  gint64 now_unix_us = now_us + swim->unix_offset_us;
+  g_auto (InfHello) hello = { 0 };
+
+  if (!inf_hello_decode (payload, &hello))
+    return FALSE;
+  if (hello.recipient_session == swim->self.session || inf_address_is_link (from))
+    return TRUE;
+  g_autoptr (InfPeerRecord) record
+      = inf_verify_cache_read_record (swim->verify_cache, hello.record);
+  if (!record || hello.sent_unix_us < swim->bootstrap->started_us + swim->unix_offset_us)
+    return FALSE;
+
+  gboolean is_from_sender
+      = inf_address_is_loopback (from) || lists_address (record, hash_address (from));
+  gboolean is_recent = hello.sent_unix_us > now_unix_us - RECENT_US
+                       && hello.sent_unix_us < now_unix_us + RECENT_US;
+  /* A multicast passes no NAT, but records omit link-local addresses. */
+  if (hello.type == INF_HELLO_IF_NEEDED)
+    return is_from_sender || (is_recent && inf_address_is_link_local (from));
+  gboolean is_for_self = hello.recipient_tag == (guint32)swim->self.hint
+                         || lists_address (self->record, hello.address_tag);
+  return is_from_sender + is_for_self + is_recent >= 2;
 }
 
 /* Updates the address of @peer after a datagram arrived from @from. Traffic to the peer switches
@@ -307,7 +372,7 @@ multicast_hello (InfSwim *swim, gint64 now_us)
           .max_us = MAX_GAP_US * MAX (n_live, N_MULTICASTERS) / N_MULTICASTERS };
   gint64 gap_us = inf_backoff_get_delay_us (&backoff, swim->bootstrap->n_multicasts++);
 
-  push_hello (swim, INF_SWIM_MULTICAST, INF_HELLO_IF_NEEDED, 0);
+  push_hello (swim, INF_HELLO_IF_NEEDED, NULL, NULL);
   swim->bootstrap->next_multicast_us = now_us + inf_swim_jitter (swim, gap_us);
 }
 

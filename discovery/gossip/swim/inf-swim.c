@@ -425,8 +425,9 @@ inf_swim_tick (InfSwim *swim, gint64 now_us)
     compensate_for_stall (swim, late_us);
   inf_swim_tick_suspects (swim, now_us);
   inf_swim_tick_probes (swim, now_us);
-  inf_swim_tick_bootstrap (swim, now_us);
+  /* Publish first, because a hello must list the address that it is sent from. */
   inf_swim_publish_due (swim, now_us);
+  inf_swim_tick_bootstrap (swim, now_us);
   if (now_us >= swim->next_housekeeping_us)
     run_housekeeping (swim, now_us);
   inf_swim_tick_sync (swim, now_us);

@@ -138,6 +138,8 @@ gboolean inf_swim_is_message (GBytes *payload);
 void inf_swim_receive_multicast (InfSwim *swim, guint64 sender_hint, GBytes *payload);
 
 const InfPublicKey *inf_swim_check_hello (InfSwim *swim, GBytes *payload, gint64 now_us);
+gboolean inf_swim_is_hello_fresh (InfSwim *swim, GBytes *payload, const InfAddress *from,
+                                  gint64 now_us);
 void inf_swim_receive_hello (InfSwim *swim, GBytes *payload, const InfAddress *from, gint64 now_us);
 void inf_swim_receive (InfSwim *swim, guint64 sender_hint, GBytes *payload, const InfAddress *from,
                        gint64 now_us);

@@ -5,6 +5,7 @@
 
 /* Tests which datagrams are accepted and which get a reply. */
 #define SECOND_US G_USEC_PER_SEC
+#define SENDER "10.9.9.9:1234"
 #define NOW_UNIX_US G_GINT64_CONSTANT (1700000000000000)
 
 typedef struct
@@ -34,7 +35,7 @@ gets_reply (FakeNet *net, GBytes *datagram)
 {
   InfAddress from;
 
-  g_assert_true (inf_address_from_text ("10.9.9.9:1234", 0, &from));
+  g_assert_true (inf_address_from_text (SENDER, 0, &from));
   fake_net_collect (net, 0);
   guint before = net->nodes[0].n_sent;
   inf_gossip_core_receive (net->nodes[0].core, g_bytes_get_data (datagram, NULL),
@@ -47,12 +48,20 @@ static GBytes *
 hello_from (InfKeypair *keypair, InfGrid *grid, GBytes *certificate)
 {
   g_autoptr (InfPeerInfo) capacity = inf_peer_info_new ();
-  const InfPeerRecordDraft draft = {
-    .incarnation = 1, .sequence = 1, .signed_unix_us = FAKE_NET_NOW_UNIX_US, .capacity = capacity
-  };
+  InfAddress address;
+
+  g_assert_true (inf_address_from_text (SENDER, 0, &address));
+  const InfPeerRecordDraft draft = { .addresses = &address,
+                                     .n_addresses = 1,
+                                     .port = address.port,
+                                     .incarnation = 1,
+                                     .sequence = 1,
+                                     .signed_unix_us = FAKE_NET_NOW_UNIX_US,
+                                     .capacity = capacity };
   g_autoptr (InfPeerRecord) record = inf_peer_record_new (keypair, grid, &draft);
   const InfHello hello = {
     .type = INF_HELLO_REQUEST,
+    .sent_unix_us = FAKE_NET_NOW_UNIX_US,
     .certificate = certificate,
     .record = inf_peer_record_get_bytes (record),
   };

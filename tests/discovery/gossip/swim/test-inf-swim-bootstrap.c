@@ -177,27 +177,71 @@ has_sent_to_first (FakeNet *net, gpointer data)
   return net->last_datagram && net->last_recipient == 0;
 }
 
-/* After a crash, a replayed hello cannot be detected. It still must not count as a sign of life
- * or change the peer's address. */
-static void
-test_hello_of_an_earlier_run_is_no_sign_of_life (void)
+static gboolean
+gets_reply (FakeNet *net, guint node, GBytes *hello, const InfAddress *from)
 {
-  FakeNet *net = lonely_net (50, 2);
+  guint n_sent = net->nodes[node].n_sent;
+
+  inf_gossip_core_receive (net->nodes[node].core, g_bytes_get_data (hello, NULL),
+                           g_bytes_get_size (hello), from, net->now_us);
+  fake_net_collect (net, node);
+  return net->nodes[node].n_sent > n_sent;
+}
+
+static void
+test_replayed_hello_gets_no_reply (void)
+{
+  FakeNet *net = lonely_net (50, 3);
+  const InfAddress *sender = &net->nodes[1].address;
   InfAddress elsewhere;
+
   g_assert_true (inf_address_from_text ("10.9.9.9:1", 0, &elsewhere));
+  fake_net_run (net, SECOND_US);
   point_at (net, 1, 0);
   g_assert_cmpint (fake_net_run_until (net, has_sent_to_first, NULL, SECOND_US), >=, 0);
   g_autoptr (GBytes) hello = g_bytes_ref (net->last_datagram);
-  settle (net);
+  g_assert_false (gets_reply (net, 2, hello, &elsewhere));
 
   fake_net_kill (net, 0);
   fake_net_kill (net, 1);
   fake_net_run (net, SECOND_US);
   fake_net_start (net, 0);
-  inf_gossip_core_receive (net->nodes[0].core, g_bytes_get_data (hello, NULL),
-                           g_bytes_get_size (hello), &elsewhere, net->now_us);
-  g_assert_false (inf_peer_get_contact (fake_net_peer (net, 0, 1))->is_confirmed);
-  g_assert_cmpint (inf_peer_get_contact (fake_net_peer (net, 0, 1))->last_seen_us, ==, 0);
+  fake_net_run (net, SECOND_US);
+  g_assert_false (gets_reply (net, 0, hello, &elsewhere));
+  g_assert_false (gets_reply (net, 0, hello, sender));
+  g_assert_null (fake_net_peer (net, 0, 1));
+
+  fake_net_run (net, 60 * SECOND_US);
+  g_assert_false (gets_reply (net, 2, hello, sender));
+  fake_net_free (net);
+}
+
+static void
+test_hello_passes_nat (void)
+{
+  for (guint hidden = 0; hidden < 2; hidden++)
+    {
+      FakeNet *net = lonely_net (52, 2);
+      InfAddress inner;
+
+      g_assert_true (inf_address_from_text ("192.168.0.2:1", 0, &inner));
+      inf_swim_set_addresses (fake_net_swim (net, hidden), &inner, 1, net->now_us);
+      fake_net_run (net, SECOND_US);
+      point_at (net, 1, 0);
+      settle (net);
+      fake_net_free (net);
+    }
+}
+
+static void
+test_wrong_clocks_meet_by_multicast (void)
+{
+  FakeNet *net = lonely_net (53, 2);
+
+  inf_swim_set_wall_clock (fake_net_swim (net, 1), fake_net_get_unix_us (net) - G_TIME_SPAN_HOUR,
+                           net->now_us);
+  net->has_multicast = TRUE;
+  settle (net);
   fake_net_free (net);
 }
 
@@ -253,8 +297,11 @@ main (int argc, char **argv)
   g_test_add_func ("/swim-bootstrap/network-change-triggers-retry",
                    test_network_change_triggers_retry);
   g_test_add_func ("/swim-bootstrap/split-grid-merges", test_split_grid_merges);
-  g_test_add_func ("/swim-bootstrap/hello-of-an-earlier-run-is-no-sign-of-life",
-                   test_hello_of_an_earlier_run_is_no_sign_of_life);
+  g_test_add_func ("/swim-bootstrap/replayed-hello-gets-no-reply",
+                   test_replayed_hello_gets_no_reply);
+  g_test_add_func ("/swim-bootstrap/hello-passes-nat", test_hello_passes_nat);
+  g_test_add_func ("/swim-bootstrap/wrong-clocks-meet-by-multicast",
+                   test_wrong_clocks_meet_by_multicast);
   g_test_add_func ("/swim-bootstrap/link-serves-until-udp-works-both-ways",
                    test_link_serves_until_udp_works_both_ways);
   return g_test_run ();
