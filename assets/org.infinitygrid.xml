@@ -118,6 +118,8 @@
                                  as in Identity1.State
            no-grid               unlocked, but not in a grid
            offline               in a grid, but disconnected
+           cloned                disconnected, because it is a copy of another node; JoinGrid
+                                 enrolls it with a new identity, and Connect checks again
            connecting            searching for peers
            connected             a peer was found, or no other node has joined yet
            disconnecting         accepting no new work and waiting for running jobs -->

@@ -4,7 +4,9 @@
  *
  *  unregistered ─▶ no-grid ──joined──▶ connecting ──▶ connected
  *  locked ─unlock─▶ offline ──Connect──▶─┘                │ Disconnect
- *                      ◀──────────── disconnecting ◀──────┘ */
+ *                      ◀──────────── disconnecting ◀──────┘
+ *
+ * A copy of another node is "cloned" instead of "offline". */
 
 static void
 compute_running_state (const InfConnectionInputs *inputs, const char **ret_state,
@@ -47,6 +49,8 @@ inf_connection_compute_state (const InfConnectionInputs *inputs, const char **re
     *ret_state = inf_identity_state_to_text (inputs->identity);
   else if (!inputs->is_member)
     *ret_state = "no-grid";
+  else if (inputs->is_cloned)
+    *ret_state = "cloned";
   else
     {
       *ret_state = "offline";

@@ -18,6 +18,7 @@ typedef enum
 /**
  * InfConnectionInputs:
  * @is_member: whether the node is a member of a grid
+ * @is_cloned: whether the node has found that it is a copy of another node
  * @is_up: whether the node's session (the services that talk to the grid) is running
  * @is_alone: whether no other node has ever joined the grid, as far as this node knows
  * @has_network: whether the node has an address that peers can reach
@@ -40,6 +41,7 @@ typedef struct
   guint n_found;
   gint64 up_for_us;
   gboolean was_found;
+  gboolean is_cloned;
 } InfConnectionInputs;
 
 /**

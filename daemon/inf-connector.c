@@ -37,6 +37,7 @@ struct _InfConnector
 G_DEFINE_FINAL_TYPE (InfConnector, inf_connector, G_TYPE_OBJECT)
 
 static void update_state (InfConnector *self);
+static void on_cloned (InfConnector *self, const char *address);
 
 static guint
 count_found (InfConnector *self, guint *ret_known)
@@ -102,6 +103,7 @@ update_state (InfConnector *self)
   InfConnectionInputs inputs = {
     .identity = inf_identity_get_state (self->account->identity),
     .is_member = self->account->membership != NULL,
+    .is_cloned = inf_identity_is_cloned (self->account->identity),
     .is_up = self->session != NULL,
     .is_alone = inf_account_is_only_member (self->account),
     .disconnecting = self->departure.stage,
@@ -171,7 +173,11 @@ inf_connector_require_session (InfConnector *self, GError **error)
 {
   if (self->session && !self->departure.stage)
     return TRUE;
-  if (self->session)
+  if (self->account->membership && inf_identity_is_cloned (self->account->identity))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
+                         "this node is a copy of another node; run 'infinity grid join' with a new "
+                         "invite to enroll it as a new node");
+  else if (self->session)
     g_set_error_literal (
         error, INF_ERROR, INF_ERROR_REFUSED,
         "this node is disconnecting from its grid; to stay connected, run 'infinity connect'");
@@ -249,6 +255,8 @@ open_session (InfConnector *self, GError **error)
                                 self);
       g_signal_connect_swapped (self->session, "peer-gone", G_CALLBACK (update_state_soon), self);
       g_signal_connect_swapped (self->session, "removed-changed", G_CALLBACK (update_state), self);
+      g_signal_connect_object (self->session->gossip, "cloned", G_CALLBACK (on_cloned), self,
+                               G_CONNECT_SWAPPED);
       g_signal_emit_by_name (self, "session-opened", self->session);
       inf_connection_started (&self->connection, g_get_monotonic_time ());
       announce_absence (inf_absence_get_until_unix_us (self->absence), self);
@@ -276,7 +284,7 @@ inf_connector_resume (InfConnector *self, gboolean connects, GError **error)
   GError *local_error = NULL;
   gboolean is_loaded = inf_account_load_membership (self->account, &local_error);
 
-  if (self->account->membership && connects)
+  if (self->account->membership && connects && !inf_identity_is_cloned (self->account->identity))
     return open_session (self, error);
   if (!is_loaded)
     {
@@ -300,7 +308,8 @@ gboolean
 inf_connector_connect (InfConnector *self, GError **error)
 {
   if (!self->session)
-    return open_session (self, error);
+    return inf_identity_set_cloned (self->account->identity, FALSE, error)
+           && open_session (self, error);
   if (!self->departure.stage)
     return TRUE;
   if (self->departure.is_stopping)
@@ -379,6 +388,22 @@ stop_session (InfConnector *self)
   inf_session_stop_async (self->session, "was disconnected by its owner",
                           INF_SESSION_STOP_TIMEOUT_MS, self->departure.is_leaving_grid,
                           on_session_stopped, g_object_ref (self));
+}
+
+static void
+on_cloned (InfConnector *self, const char *address)
+{
+  g_autoptr (GError) error = NULL;
+
+  g_message ("this node is a copy of the node at %s; disconnecting", address);
+  if (!inf_identity_set_cloned (self->account->identity, TRUE, &error))
+    g_warning ("%s", error->message);
+  if (self->departure.is_stopping)
+    return;
+  self->departure.stage = INF_DISCONNECTING_STOPPING;
+  self->departure.is_stopping = TRUE;
+  inf_session_stop_clone_async (self->session, on_session_stopped, g_object_ref (self));
+  update_state (self);
 }
 
 /* Reports the number of remaining jobs, and stops the session as soon as none are left. */

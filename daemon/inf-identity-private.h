@@ -11,8 +11,10 @@ struct _InfIdentity
   char *state_dir;
   InfIdentityFile *file; /* the saved identity; NULL if none was created yet */
   InfKeypair *keypair;   /* NULL unless the identity is unlocked */
+  InfKeypair *successor; /* the key that will replace a cloned one, or NULL */
   InfLockout lockout;
   gboolean is_moved;
+  gboolean is_cloned;
   gboolean is_busy; /* a passphrase operation is running */
 };
 

@@ -3,6 +3,7 @@
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "daemon/inf-identity-export.h"
+#include "discovery/identity/inf-secret-file.h"
 
 #include <errno.h>
 #include <glib/gstdio.h>
@@ -19,6 +20,8 @@
 #define FILE_NAME "identity"
 /* This file exists while the identity is moved to another machine. */
 #define MOVED_NAME "identity.moved"
+/* This file exists once the node has found that it is a copy of another node. */
+#define CLONED_NAME "identity.cloned"
 
 G_DEFINE_FINAL_TYPE (InfIdentity, inf_identity, G_TYPE_OBJECT)
 
@@ -38,6 +41,7 @@ inf_identity_finalize (GObject *object)
 
   g_clear_pointer (&self->keypair, inf_keypair_unref);
   g_clear_pointer (&self->file, inf_identity_file_free);
+  g_clear_pointer (&self->successor, inf_keypair_unref);
   g_free (self->state_dir);
   G_OBJECT_CLASS (inf_identity_parent_class)->finalize (object);
 }
@@ -94,6 +98,7 @@ inf_identity_load (const char *state_dir, GError **error)
   self->state_dir = g_strdup (state_dir);
   g_autofree char *path = path_of (self, FILE_NAME);
   g_autofree char *moved = path_of (self, MOVED_NAME);
+  g_autofree char *cloned = path_of (self, CLONED_NAME);
   if (!inf_lockout_load (&self->lockout, state_dir, error))
     return NULL;
   self->file = inf_identity_file_load (path, &local_error);
@@ -107,6 +112,7 @@ inf_identity_load (const char *state_dir, GError **error)
       g_propagate_error (error, g_steal_pointer (&local_error));
       return NULL;
     }
+  self->is_cloned = g_file_test (cloned, G_FILE_TEST_EXISTS);
   self->is_moved = g_file_test (moved, G_FILE_TEST_EXISTS);
   if (self->file && self->file->keypair && !self->is_moved)
     self->keypair = inf_keypair_ref (self->file->keypair);
@@ -307,4 +313,75 @@ inf_identity_reclaim (InfIdentity *self, GError **error)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", moved);
   self->is_moved = FALSE;
   return TRUE;
+}
+
+/* Returns whether this node has found that it is a copy of another node. */
+gboolean
+inf_identity_is_cloned (InfIdentity *identity)
+{
+  return identity->is_cloned;
+}
+
+/**
+ * inf_identity_set_cloned:
+ * @error: #INF_ERROR_FAILED; the change then lasts only until infinityd exits
+ */
+gboolean
+inf_identity_set_cloned (InfIdentity *identity, gboolean is_cloned, GError **error)
+{
+  g_autofree char *path = path_of (identity, CLONED_NAME);
+  g_autoptr (GBytes) empty = g_bytes_new_static ("", 0);
+
+  if (identity->is_cloned == is_cloned)
+    return TRUE;
+  identity->is_cloned = is_cloned;
+  g_clear_pointer (&identity->successor, inf_keypair_unref);
+  if (is_cloned)
+    return inf_secret_file_save (identity->state_dir, CLONED_NAME, empty, error);
+  return g_unlink (path) == 0 || errno == ENOENT
+         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot remove '%s'", path);
+}
+
+/* Returns: (transfer none): the new key with which a clone enrolls. Every attempt uses the same
+ * key, so that a lost reply does not use up the invite. */
+InfKeypair *
+inf_identity_get_successor (InfIdentity *identity)
+{
+  if (!identity->successor)
+    identity->successor = inf_keypair_generate ();
+  return identity->successor;
+}
+
+/**
+ * inf_identity_replace_cloned:
+ * @identity: a cloned identity whose membership and ledger are closed
+ * @error: #INF_ERROR_FAILED
+ *
+ * Adopts @keypair, without a passphrase. The files that belong to the copied key are moved to a new
+ * folder, `cloned-XXXXXX`, in case the original no longer exists.
+ */
+gboolean
+inf_identity_replace_cloned (InfIdentity *identity, InfKeypair *keypair, GError **error)
+{
+  /* The key is last, so that an interrupted replacement can be repeated. */
+  static const char *const patterns[] = { "membership*", "invites",  "gossip",      "ledger-*",
+                                          "dht-*",       "chat.db*", "mailbox.db*", FILE_NAME };
+  g_autofree char *backup = path_of (identity, "cloned-XXXXXX");
+  g_autoptr (GDir) dir = g_dir_open (identity->state_dir, 0, NULL);
+  const char *name;
+
+  if (!dir || !g_mkdtemp (backup))
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", backup);
+  for (guint i = 0; i < G_N_ELEMENTS (patterns); i++)
+    for (g_dir_rewind (dir); (name = g_dir_read_name (dir));)
+      {
+        g_autofree char *from = path_of (identity, name);
+        g_autofree char *to = g_build_filename (backup, name, NULL);
+
+        if (g_pattern_match_simple (patterns[i], name) && g_rename (from, to) != 0
+            && errno != ENOENT)
+          return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot back up '%s'", from);
+      }
+  return inf_identity_adopt (identity, inf_identity_file_new_plain (keypair, ""), keypair, error)
+         && inf_identity_set_cloned (identity, FALSE, error);
 }

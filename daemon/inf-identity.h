@@ -45,6 +45,10 @@ gboolean inf_identity_ensure (InfIdentity *identity, GError **error);
 gboolean inf_identity_require_unlocked (InfIdentity *identity, GError **error);
 void inf_identity_lock (InfIdentity *identity);
 gboolean inf_identity_mark_moved (InfIdentity *identity, GError **error);
+gboolean inf_identity_is_cloned (InfIdentity *identity);
+gboolean inf_identity_set_cloned (InfIdentity *identity, gboolean is_cloned, GError **error);
+InfKeypair *inf_identity_get_successor (InfIdentity *identity);
+gboolean inf_identity_replace_cloned (InfIdentity *identity, InfKeypair *keypair, GError **error);
 
 /* These operations take a passphrase. They are implemented in inf-identity-passphrase.c. */
 void inf_identity_register_async (InfIdentity *identity, const char *name, const char *passphrase,

@@ -11,7 +11,7 @@
 static char *
 default_name (InfIdentity *identity)
 {
-  if (*inf_identity_get_name (identity))
+  if (*inf_identity_get_name (identity) && !inf_identity_is_cloned (identity))
     return g_strdup (inf_identity_get_name (identity));
   g_autofree char *name = g_ascii_strdown (g_get_host_name (), -1);
   char *dot = strchr (name, '.');
@@ -248,6 +248,25 @@ seed_gossip (InfNode *self, const char *const *addresses)
     inf_gossip_add_invited_address (gossip, addresses[i], NULL);
 }
 
+/* Ends the current membership. A clone also replaces its identity with that of @next. */
+static gboolean
+prepare_to_enter (InfNode *self, InfMembership *next, GError **error)
+{
+  InfIdentity *identity = inf_node_get_account (self)->identity;
+  InfKeypair *keypair = inf_membership_get_keypair (next);
+
+  if (!inf_identity_require_unlocked (identity, error))
+    return FALSE;
+  if (inf_peer_id_equal (inf_keypair_get_peer_id (keypair),
+                         inf_keypair_get_peer_id (inf_identity_get_keypair (identity))))
+    return leave_if_alone (self, error);
+  if (!inf_identity_is_cloned (identity))
+    return inf_error_set (error, INF_ERROR_EXISTS,
+                          "this node has connected to a grid in the meantime");
+  inf_connector_drop_membership (inf_node_get_connector (self));
+  return inf_identity_replace_cloned (identity, keypair, error);
+}
+
 static void
 on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -257,7 +276,7 @@ on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
   g_autoptr (InfMembership) membership = inf_enrollment_join_finish (result, &addresses, &error);
 
-  if (!membership || !leave_if_alone (self, &error)
+  if (!membership || !prepare_to_enter (self, membership, &error)
       || !inf_node_enter_grid (self, membership, &error))
     {
       g_task_return_error (task, error);
@@ -278,6 +297,12 @@ start_join (GTask *task, const char *token, const char *node_name)
   if (!inf_identity_ensure (account->identity, &error))
     {
       g_task_return_error (task, error);
+      return;
+    }
+  if (inf_identity_is_cloned (account->identity))
+    {
+      inf_enrollment_join_async (inf_identity_get_successor (account->identity), token, name,
+                                 on_joined, g_object_ref (task));
       return;
     }
   g_autoptr (InfInvite) invite = inf_invite_from_text (token, NULL);
@@ -369,7 +394,7 @@ inf_node_create_grid_async (InfNode *node, const char *grid_name, const char *no
 
 /**
  * inf_node_join_async:
- * @node: a node that is not in a grid, or is its only member
+ * @node: a node that is not in a grid, is its only member, or is a clone, which gets a new key
  * @token: an untrusted invite token
  * @node_name: this node's name in the grid; "" for the default
  * @is_forced: whether to delete the DHT keys of the current grid, instead of failing with

@@ -37,6 +37,7 @@ static const StatusText blocked_reasons[] = {
   { "unregistered", N_ ("Not Sharing: Not Registered"), "" },
   { "locked", N_ ("Not Sharing: Signed Out"), "" },
   { "moved", N_ ("Not Sharing: Identity Moved to Another Machine"), "" },
+  { "cloned", N_ ("Not Sharing: Copy of Another Node"), "" },
   { "no-grid", N_ ("Not Sharing: Not in a Grid"), "" },
   { NULL, N_ ("Not Sharing"), "" },
 };

@@ -305,7 +305,8 @@ const InfCommand inf_commands_grid[] = {
     .arguments = "[TOKEN]",
     .summary = "Join a grid with an invite token",
     .details = "Without TOKEN, the command prompts for it or reads it from standard input. Prefer "
-               "that, because other users of this machine can see command lines.",
+               "that, because other users of this machine can see command lines. A node that is a "
+               "copy of another node joins with a new identity, which has no passphrase.",
     .examples = "infinity grid join\n"
                 "infinity grid join < token.txt",
     .options = join_options,

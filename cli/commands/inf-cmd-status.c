@@ -22,6 +22,8 @@ format_hosting (gconstpointer record)
 
   if (node->detail.is_removed)
     return g_strdup ("no: removed from the grid");
+  if (g_str_equal (node->connection, "cloned"))
+    return g_strdup ("no: a copy of another node");
   if (*node->blocked_reason)
     return g_strdup_printf ("no: %s", node->blocked_reason);
   if (!node->is_hosting)
@@ -54,6 +56,7 @@ format_connection (gconstpointer record)
     { "locked", "; run 'infinity identity unlock' to sign in" },
     { "moved",
       " to another machine; run 'infinity identity unlock --reclaim' to use the identity here" },
+    { "cloned", " from another node; run 'infinity grid join' to enroll as a new node" },
     { "offline", "; run 'infinity connect' to reconnect" },
   };
   const InfNodeView *node = record;

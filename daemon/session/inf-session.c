@@ -447,7 +447,7 @@ on_host_stopped (GObject *source, GAsyncResult *result, gpointer task)
   InfSession *self = g_task_get_source_object (task);
   const Stop *stop = g_task_get_task_data (task);
 
-  if (self->dht)
+  if (self->dht && !self->is_cloned)
     inf_dht_hand_over_async (self->dht, stop->is_leaving_grid, on_handed_over, task);
   else
     on_handed_over (NULL, NULL, task);
@@ -487,6 +487,30 @@ inf_session_stop_async (InfSession *session, const char *cause, guint timeout_ms
   g_task_set_task_data (task, g_memdup2 (&stop, sizeof stop), g_free);
   inf_capacity_set_draining (session->capacity, TRUE);
   inf_job_queue_stop_async (session->jobs, reason, on_jobs_stopped, task);
+}
+
+/**
+ * inf_session_stop_clone_async:
+ *
+ * Like inf_session_stop_async(), but contacts no peer, because peers would take this node for the
+ * original. Queued jobs are cancelled too, because the original has the same ones.
+ */
+void
+inf_session_stop_clone_async (InfSession *session, GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (InfJobRows) rows
+      = inf_job_queue_select (session->jobs, INF_JOB_FILTER_ACTIVE, 0, G_MAXINT, NULL, NULL);
+
+  session->is_cloned = TRUE;
+  inf_links_stop (session->links);
+  for (guint i = 0; rows && i < inf_job_rows_get_n (rows); i++)
+    {
+      g_autoptr (InfJob) job = inf_job_queue_read (session->jobs, rows, i);
+      if (job)
+        inf_job_queue_cancel_async (session->jobs, job, "this node is a copy of another node", NULL,
+                                    NULL);
+    }
+  inf_session_stop_async (session, "is a copy of another node", 0, FALSE, callback, user_data);
 }
 
 /* Returns: the number of DHT keys that no other online node is known to have */

@@ -74,12 +74,15 @@ struct _InfSession
   InfChat *chat;
   gboolean is_announced; /* gossip has started */
   gboolean is_removed;
+  gboolean is_cloned;
 };
 
 InfSession *inf_session_open (const InfSessionParts *parts, GError **error);
 void inf_session_stop_async (InfSession *session, const char *cause, guint timeout_ms,
                              gboolean is_leaving_grid, GAsyncReadyCallback callback,
                              gpointer user_data);
+void inf_session_stop_clone_async (InfSession *session, GAsyncReadyCallback callback,
+                                   gpointer user_data);
 guint inf_session_stop_finish (GAsyncResult *result);
 void inf_session_close (InfSession *session);
 

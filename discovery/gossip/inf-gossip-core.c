@@ -57,6 +57,28 @@ inf_gossip_core_get_sealer (InfGossipCore *core)
   return core->sealer;
 }
 
+/**
+ * inf_gossip_core_supersede:
+ *
+ * Raises this node's session and incarnation numbers above those that a clone has used. Peers that
+ * have seen the clone's numbers ignore lower ones.
+ */
+void
+inf_gossip_core_supersede (InfGossipCore *core, guint64 session, guint32 incarnation, gint64 now_us)
+{
+  guint32 own_incarnation = inf_swim_get_incarnation (core->swim);
+
+  if (session >= inf_swim_get_session (core->swim) && session < G_MAXINT64)
+    {
+      inf_sealer_raise_session (core->sealer, session + 1);
+      inf_swim_set_session (core->swim, session + 1, now_us);
+    }
+  else if (incarnation < own_incarnation)
+    return;
+  inf_swim_supersede_incarnation (core->swim, MAX (incarnation, own_incarnation), now_us);
+  inf_swim_network_changed (core->swim, now_us);
+}
+
 static const InfPublicKey *
 find_key (guint64 hint, gpointer data)
 {

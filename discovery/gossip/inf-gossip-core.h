@@ -21,6 +21,8 @@ void inf_gossip_core_free (InfGossipCore *core);
 InfSwim *inf_gossip_core_get_swim (InfGossipCore *core);
 InfSealer *inf_gossip_core_get_sealer (InfGossipCore *core);
 
+void inf_gossip_core_supersede (InfGossipCore *core, guint64 session, guint32 incarnation,
+                                gint64 now_us);
 void inf_gossip_core_receive (InfGossipCore *core, const guint8 *data, gsize size_bytes,
                               const InfAddress *from, gint64 now_us);
 void inf_gossip_core_receive_carried (InfGossipCore *core, const guint8 *data, gsize size_bytes,

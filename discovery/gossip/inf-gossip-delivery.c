@@ -37,7 +37,12 @@ inf_gossip_deliver (InfGossip *self, const InfSwimAction *action)
 {
   gboolean is_link = inf_address_is_link (&action->address);
 
-  if (!is_link)
+  if (inf_clone_watch_is_muted (self->clone_watch))
+    return;
+  inf_clone_watch_note_sent (self->clone_watch);
+  if (action->type == INF_SWIM_MULTICAST)
+    inf_gossip_socket_multicast (self->socket, action->payload);
+  else if (!is_link)
     inf_gossip_socket_send (self->socket, &action->address, action->payload);
   if (is_link || action->over_link)
     carry (self, action);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "discovery/gossip/inf-clone-watch.h"
 #include "discovery/gossip/inf-gossip-core.h"
 #include "discovery/gossip/inf-gossip-storage.h"
 #include "discovery/gossip/inf-gossip.h"
@@ -22,6 +23,8 @@ struct _InfGossip
   InfGossipSocket *socket;
   InfInterfaceWatch *interface_watch; /* NULL if rtnetlink is unavailable */
   GBytes *own_addresses;              /* the InfAddress array from the last interface scan */
+  InfCloneWatch *clone_watch;
+  gboolean has_reported_clone;
   InfTcpProber *prober;
   InfGossipCarryFunc carry; /* sends datagrams over TCP links; may be NULL */
   gpointer carry_data;

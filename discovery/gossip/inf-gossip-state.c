@@ -33,6 +33,9 @@ static const InfField state_fields[] = {
     .max = INF_GOSSIP_STATE_MAX_PEERS },
   { "seeds", INF_LIST (InfGossipState, seeds, inf_gossip_state_seed_type),
     .max = INF_GOSSIP_STATE_MAX_SEEDS },
+  { "mac", INF_UINT64 (InfGossipState, place.mac) },
+  { "installed", INF_INT64 (InfGossipState, place.installed_unix_us) },
+  { "address", INF_RECORD (InfGossipState, place.address, address_type) },
 };
 const InfRecordType inf_gossip_state_type
     = { "gossip state", INF_FIELDS (InfGossipState, state_fields), .max_size_bytes = 4 << 20 };

@@ -37,6 +37,21 @@ typedef struct
 } InfGossipStateSeed;
 
 /**
+ * InfGossipPlace:
+ * @mac: a hardware address of the machine, or 0
+ * @installed_unix_us: when the node first ran on that machine
+ * @address: the node's address; its port is 0 if it is unknown
+ *
+ * Where the node last ran.
+ */
+typedef struct
+{
+  guint64 mac;
+  gint64 installed_unix_us;
+  InfAddress address;
+} InfGossipPlace;
+
+/**
  * InfGossipState:
  * @incarnation: an upper bound on the SWIM incarnation numbers that this node used in earlier runs
  * @session: the number that identified this node's latest run
@@ -53,6 +68,7 @@ typedef struct
   GPtrArray *windows;
   GPtrArray *peers;
   GPtrArray *seeds;
+  InfGossipPlace place;
 } InfGossipState;
 
 extern const InfRecordType inf_gossip_state_type, inf_gossip_state_peer_type,

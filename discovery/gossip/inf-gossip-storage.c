@@ -18,6 +18,7 @@ struct _InfGossipStorage
 {
   char *state_dir;
   guint64 session;
+  InfGossipPlace place;
   guint32 incarnation;         /* the incarnation number at the start of this run */
   guint32 incarnation_on_disk; /* the saved upper bound on the incarnation */
   InfGossipState *loaded;      /* NULL once restored */
@@ -82,6 +83,7 @@ inf_gossip_storage_load (InfGossipStorage *storage, gint64 now_unix_us, GError *
    * set back; see inf-datagram-seal.c. */
   storage->session = MAX ((guint64)now_unix_us, state->session + 1);
   storage->incarnation = state->incarnation == G_MAXUINT32 ? G_MAXUINT32 : state->incarnation + 1;
+  storage->place = state->place;
   set_peers (storage, state->peers);
   inf_record_unref (storage->loaded);
   storage->loaded = state;
@@ -109,6 +111,13 @@ guint64
 inf_gossip_storage_get_session (const InfGossipStorage *storage)
 {
   return storage->session;
+}
+
+/* Returns: (transfer none): the loaded place, which the caller updates for the next save */
+InfGossipPlace *
+inf_gossip_storage_get_place (InfGossipStorage *storage)
+{
+  return &storage->place;
 }
 
 /**
@@ -176,14 +185,16 @@ inf_gossip_storage_restore (InfGossipStorage *storage, InfGossipCore *core, gint
  * inf_gossip_storage_needs_save:
  *
  * Returns whether the state must be saved because this node's incarnation number is catching up
- * with the higher number saved on disk. See INCARNATION_RESERVE.
+ * with the higher number saved on disk (see INCARNATION_RESERVE), or its session number has grown.
  */
 gboolean
 inf_gossip_storage_needs_save (const InfGossipStorage *storage, InfGossipCore *core)
 {
-  guint32 incarnation = inf_swim_get_incarnation (inf_gossip_core_get_swim (core));
+  const InfSwim *swim = inf_gossip_core_get_swim (core);
 
-  return (guint64)incarnation + INCARNATION_RESERVE / 2 > storage->incarnation_on_disk;
+  return inf_swim_get_session (swim) > storage->session
+         || (guint64)inf_swim_get_incarnation (swim) + INCARNATION_RESERVE / 2
+                > storage->incarnation_on_disk;
 }
 
 static void
@@ -228,7 +239,8 @@ gather_state (InfGossipStorage *storage, InfGossipCore *core)
   InfGossipState *state = inf_record_new (&inf_gossip_state_type);
 
   state->incarnation = incarnation + MIN (INCARNATION_RESERVE, G_MAXUINT32 - incarnation);
-  state->session = storage->session;
+  state->session = storage->session = MAX (storage->session, inf_swim_get_session (swim));
+  state->place = storage->place;
   inf_sealer_save_windows (inf_gossip_core_get_sealer (core), state->windows);
   choose_peers (storage, inf_swim_get_roster (swim));
   for (guint i = 0; i < storage->peers->len; i++)

@@ -19,6 +19,7 @@ void inf_gossip_storage_free (InfGossipStorage *storage);
 
 gboolean inf_gossip_storage_load (InfGossipStorage *storage, gint64 now_unix_us, GError **error);
 guint32 inf_gossip_storage_get_incarnation (const InfGossipStorage *storage);
+InfGossipPlace *inf_gossip_storage_get_place (InfGossipStorage *storage);
 guint64 inf_gossip_storage_get_session (const InfGossipStorage *storage);
 
 void inf_gossip_storage_restore (InfGossipStorage *storage, InfGossipCore *core, gint64 now_us);

@@ -31,6 +31,7 @@ enum
   SIGNAL_PEER_DEAD,
   SIGNAL_PEER_LEFT,
   SIGNAL_MEMBERSHIP_CHANGED,
+  SIGNAL_CLONED,
   N_SIGNALS,
 };
 
@@ -59,6 +60,9 @@ static void
 inf_gossip_class_init (InfGossipClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_gossip_finalize;
+  /* This node is a copy of the node at the given address, and has stopped talking to peers. */
+  signals[SIGNAL_CLONED] = g_signal_new ("cloned", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL,
+                                         NULL, NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
   signals[SIGNAL_PEER_JOINED] = new_peer_signal ("peer-joined");
   signals[SIGNAL_PEER_CHANGED] = new_peer_signal ("peer-changed");
   signals[SIGNAL_PEER_DEAD] = new_peer_signal ("peer-dead");
@@ -151,7 +155,11 @@ act (InfGossip *self, const InfSwimAction *action)
       inf_gossip_deliver (self, action);
       break;
     case INF_SWIM_MULTICAST:
-      inf_gossip_socket_multicast (self->socket, action->payload);
+      inf_gossip_deliver (self, action);
+      inf_clone_watch_query (self->clone_watch);
+      break;
+    case INF_SWIM_OTHER_RUN:
+      inf_clone_watch_add_candidate (self->clone_watch, &action->address);
       break;
     case INF_SWIM_JOINED:
       emit_peer (self, SIGNAL_PEER_JOINED, action);
@@ -187,8 +195,21 @@ schedule (InfGossip *self)
   gint64 deadline_us = inf_swim_get_deadline_us (inf_gossip_core_get_swim (self->core));
 
   deadline_us = MIN (deadline_us, MIN (self->refresh_us, self->save_us));
+  deadline_us = MIN (deadline_us, inf_clone_watch_get_deadline_us (self->clone_watch));
   self->deadline_us = deadline_us;
   g_source_set_ready_time (self->timer, deadline_us);
+}
+
+static void
+report_clone (InfGossip *self)
+{
+  const InfAddress *original = inf_clone_watch_get_original (self->clone_watch);
+
+  if (!original || self->has_reported_clone)
+    return;
+  g_autofree char *address = inf_address_to_text (original);
+  self->has_reported_clone = TRUE;
+  g_signal_emit (self, signals[SIGNAL_CLONED], 0, address);
 }
 
 /* Carries out the actions that the protocol has queued, such as sending datagrams and emitting
@@ -198,6 +219,8 @@ run_actions (InfGossip *self)
 {
   g_autoptr (InfGossip) alive = g_object_ref (self);
 
+  if (alive->core)
+    report_clone (alive);
   while (alive->core)
     {
       g_autoptr (InfSwimAction) action = inf_gossip_core_next_action (alive->core);
@@ -222,7 +245,9 @@ on_datagram (const guint8 *data, gsize size_bytes, const InfAddress *from, gpoin
 {
   InfGossip *self = user_data;
 
-  inf_gossip_core_receive (self->core, data, size_bytes, from, g_get_monotonic_time ());
+  inf_clone_watch_receive (self->clone_watch, data, size_bytes, from);
+  if (!inf_clone_watch_is_muted (self->clone_watch))
+    inf_gossip_core_receive (self->core, data, size_bytes, from, g_get_monotonic_time ());
 }
 
 /* Detects a system suspend or a stopped process. This runs before reading the sockets, because
@@ -278,6 +303,8 @@ refresh (InfGossip *self, gint64 now_us)
 
   self->refresh_us = now_us + REFRESH_US;
   inf_gossip_socket_refresh (self->socket);
+  if (n_addresses > 0)
+    inf_clone_watch_set_address (self->clone_watch, &addresses[0], now_us);
   if (!update_own_addresses (self, addresses, n_addresses))
     inf_swim_network_changed (inf_gossip_core_get_swim (self->core), now_us);
   inf_swim_set_wall_clock (inf_gossip_core_get_swim (self->core), g_get_real_time (), now_us);
@@ -305,6 +332,7 @@ on_timer (gpointer data)
   gint64 now_us = g_get_monotonic_time ();
   if (now_us >= self->refresh_us)
     refresh (self, now_us);
+  inf_clone_watch_tick (self->clone_watch, now_us);
   inf_swim_tick (inf_gossip_core_get_swim (self->core), now_us);
   if (now_us >= self->save_us)
     {
@@ -366,6 +394,10 @@ inf_gossip_start (InfGossip *self, GError **error)
     inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), self->capacity, now_us);
   inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), self->supernode, now_us);
   inf_gossip_storage_restore (self->storage, self->core, now_us);
+  self->clone_watch
+      = inf_clone_watch_new (self->membership, self->core, self->socket, self->storage);
+  if (n_addresses > 0)
+    inf_clone_watch_set_address (self->clone_watch, &addresses[0], now_us);
   /* The session number, which identifies this run, is part of every encryption nonce and must
    * never repeat. Normally it is the current time, so a failed save (on a full disk, for
    * example) only causes a warning. If the clock was set back, it is the previous number plus
@@ -374,6 +406,7 @@ inf_gossip_start (InfGossip *self, GError **error)
     save_or_warn (self);
   else if (!inf_gossip_storage_save (self->storage, self->core, error))
     {
+      g_clear_pointer (&self->clone_watch, inf_clone_watch_free);
       g_clear_pointer (&self->core, inf_gossip_core_free);
       g_clear_pointer (&self->socket, inf_gossip_socket_free);
       return FALSE;
@@ -418,7 +451,7 @@ inf_gossip_receive_carried (InfGossip *self, const InfPeerId *peer, GBytes *data
   gsize size;
   const guint8 *data = g_bytes_get_data (datagram, &size);
 
-  if (!self->core)
+  if (!self->core || inf_clone_watch_is_muted (self->clone_watch))
     return;
   detect_resume (self);
   inf_gossip_core_receive_carried (self->core, data, size, peer, g_get_monotonic_time ());
@@ -466,7 +499,7 @@ inf_gossip_send (InfGossip *self, const InfPeerId *to, GBytes *message)
 void
 inf_gossip_multicast (InfGossip *self, const GArray *to, GBytes *message)
 {
-  if (!self->core)
+  if (!self->core || inf_clone_watch_is_muted (self->clone_watch))
     return;
   g_autoptr (GBytes) datagram = inf_gossip_core_seal_multicast (self->core, to, message);
   if (datagram)
@@ -531,6 +564,7 @@ inf_gossip_stop (InfGossip *self)
   g_source_destroy (self->timer);
   g_clear_pointer (&self->timer, g_source_unref);
   g_clear_pointer (&self->interface_watch, inf_interface_watch_free);
+  g_clear_pointer (&self->clone_watch, inf_clone_watch_free);
   g_clear_pointer (&self->prober, inf_tcp_prober_free);
   g_clear_pointer (&self->own_addresses, g_bytes_unref);
   g_clear_pointer (&self->socket, inf_gossip_socket_free);

@@ -1,4 +1,6 @@
 gossip_lib = static_library('inf-gossip',
+  'inf-clone-check.c',
+  'inf-clone-watch.c',
   'inf-gossip.c',
   'inf-gossip-core.c',
   'inf-gossip-delivery.c',

@@ -40,6 +40,7 @@ system_tests = {
   'inf-chat-faults': [],
   'inf-chat-offline': [],
   'inf-checkpoint': [],
+  'inf-clone': [],
   'inf-cluster': [],
   'inf-containment': [],
   'inf-crash': [],
@@ -93,7 +94,7 @@ timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspen
 long = ['inf-chat-faults', 'inf-chat-offline',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
-  'inf-udp-blocked']
+  'inf-udp-blocked', 'inf-clone']
 # Lab tests that .ci/run repeats under the sanitizers.
 sanitized = ['inf-chat', 'inf-crash', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',
   'inf-internet', 'inf-killed', 'inf-outputs', 'inf-run', 'inf-dht']

@@ -67,6 +67,9 @@ struct _InfSignIn
   GtkLabel *unlock_problem;
   GtkButton *unlock;
   GtkWidget *grid_box;
+  GtkLabel *grid_title;
+  GtkLabel *grid_text;
+  GtkWidget *keep_identity;
   GtkEditable *invite;
   GtkWidget *join;
   GtkEditable *grid_name;
@@ -105,10 +108,19 @@ is_without_grid (InfService *service)
   return name && !*name;
 }
 
+static gboolean
+is_cloned (InfService *service)
+{
+  InfDBusNode1 *node = inf_service_get_node (service);
+
+  return node && g_strcmp0 (inf_dbus_node1_get_state (node), "cloned") == 0;
+}
+
 /**
  * inf_sign_in_is_needed:
  *
- * Returns whether the node lacks an unlocked identity or a grid. @service must be connected.
+ * Returns whether the node lacks an unlocked identity of its own or a grid. @service must be
+ * connected.
  */
 gboolean
 inf_sign_in_is_needed (InfService *service)
@@ -118,7 +130,7 @@ inf_sign_in_is_needed (InfService *service)
   if (g_str_equal (state, "unregistered") || g_str_equal (state, "locked")
       || g_str_equal (state, "moved"))
     return TRUE;
-  return is_without_grid (service);
+  return is_without_grid (service) || is_cloned (service);
 }
 
 static const char *
@@ -255,6 +267,23 @@ show_unlock (InfSignIn *self)
     }
 }
 
+static void
+show_grid (InfSignIn *self)
+{
+  gboolean is_copy = is_cloned (self->service);
+
+  gtk_label_set_text (self->grid_title, is_copy ? _ ("This Node Is a Copy") : _ ("Join a Grid"));
+  gtk_label_set_text (
+      self->grid_text,
+      is_copy ? _ (
+          "Another node has the same identity, so this one has disconnected. Join with a new "
+          "identity, which has no passphrase. Keep this identity only if the other node is gone.")
+              : _ ("A grid is a group of nodes that run each other’s jobs."));
+  gtk_button_set_label (GTK_BUTTON (self->join), is_copy ? _ ("_Join as New Node") : _ ("_Join"));
+  gtk_widget_set_visible (self->keep_identity, is_copy);
+  gtk_widget_set_visible (self->create, !is_copy);
+}
+
 static gboolean
 focus_entry (GtkEditable *row)
 {
@@ -295,6 +324,7 @@ update_sign_in (InfSignIn *self)
     return;
   page = choose_page (self);
   show_unlock (self);
+  show_grid (self);
   update_buttons (self);
   if (g_str_equal (page, gtk_stack_get_visible_child_name (self->stack)))
     return;
@@ -476,6 +506,13 @@ on_unlock_clicked (InfSignIn *self)
 }
 
 static void
+on_keep_identity_clicked (InfSignIn *self)
+{
+  call_node (self, inf_service_get_node (self->service), "Connect", g_variant_new ("()"), "grid",
+             _ ("Connecting…"));
+}
+
+static void
 on_join_clicked (InfSignIn *self)
 {
   g_autofree char *invite = inf_sign_in_find_invite (gtk_editable_get_text (self->invite));
@@ -621,6 +658,9 @@ bind_children (GtkWidgetClass *widget_class)
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, unlock_problem);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, unlock);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_box);
+  gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_title);
+  gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_text);
+  gtk_widget_class_bind_template_child (widget_class, InfSignIn, keep_identity);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, invite);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, join);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_name);
@@ -649,6 +689,7 @@ inf_sign_in_class_init (InfSignInClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_import_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_paste_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_join_clicked);
+  gtk_widget_class_bind_template_callback (widget_class, on_keep_identity_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_create_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_cancel_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_sharing_chosen);

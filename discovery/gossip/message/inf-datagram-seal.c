@@ -189,6 +189,13 @@ make_associated_data (const guint8 header[HEADER_SIZE_BYTES], guint64 recipient_
   inf_le_write (ret_statement + HEADER_SIZE_BYTES, 8, recipient_session);
 }
 
+/* Continues with the number @session, if it is higher than this node's current one. */
+void
+inf_sealer_raise_session (InfSealer *sealer, guint64 session)
+{
+  sealer->session = MAX (sealer->session, session);
+}
+
 /**
  * inf_sealer_learn_session:
  *

@@ -1,8 +1,15 @@
 #include "discovery/gossip/socket/inf-interfaces.h"
 
+#include "common/inf-little-endian.h"
+
 #include <ifaddrs.h>
+#include <linux/ethtool.h>
+#include <linux/sockios.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <netpacket/packet.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
 
 static gboolean
 is_usable (const struct ifaddrs *entry)
@@ -79,4 +86,54 @@ inf_interfaces_list_multicast (int family)
     }
   freeifaddrs (list);
   return indexes;
+}
+
+/* Returns the factory address of @interface, or 0 if it is virtual. The address in use can be
+ * random, especially on Wi-Fi. */
+static guint64
+read_permanent_mac (const char *interface)
+{
+  g_autofree struct ethtool_perm_addr *permanent = g_malloc0 (sizeof *permanent + ETH_ALEN);
+  struct ifreq request = { .ifr_data = (void *)permanent };
+  int fd = socket (AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+  if (fd < 0)
+    return 0;
+  permanent->cmd = ETHTOOL_GPERMADDR;
+  permanent->size = ETH_ALEN;
+  g_strlcpy (request.ifr_name, interface, sizeof request.ifr_name);
+  gboolean is_read = ioctl (fd, SIOCETHTOOL, &request) == 0;
+  close (fd);
+  return is_read ? inf_le_read (permanent->data, ETH_ALEN) : 0;
+}
+
+/**
+ * inf_interfaces_choose_mac:
+ *
+ * Chooses a MAC address that identifies this machine. Unlike /etc/machine-id, it is not on the
+ * disk.
+ *
+ * Returns: @preferred if the machine has that address, or else another one, or 0 if it has none
+ */
+guint64
+inf_interfaces_choose_mac (guint64 preferred)
+{
+  guint64 chosen = 0, fallback = 0;
+  struct ifaddrs *list;
+
+  if (getifaddrs (&list) != 0)
+    return 0;
+  for (const struct ifaddrs *entry = list; entry; entry = entry->ifa_next)
+    {
+      const struct sockaddr_ll *link = (const void *)entry->ifa_addr;
+      if (!link || link->sll_family != AF_PACKET || link->sll_halen != ETH_ALEN)
+        continue;
+      guint64 permanent = read_permanent_mac (entry->ifa_name);
+      guint64 mac = permanent ?: inf_le_read (link->sll_addr, ETH_ALEN);
+      if (mac != 0 && (mac == preferred || (permanent && !chosen)))
+        chosen = mac;
+      fallback = fallback ?: mac;
+    }
+  freeifaddrs (list);
+  return chosen ?: fallback;
 }

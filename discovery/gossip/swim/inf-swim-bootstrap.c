@@ -305,6 +305,37 @@ note_address (InfPeer *peer, const InfAddress *from)
   contact->has_address = TRUE;
 }
 
+/* Returns: (transfer full) (nullable): the known record of the sender of @hello, if it is from
+ * another run that has not announced its end */
+static GBytes *
+find_other_run (InfSwim *swim, const InfHello *hello)
+{
+  g_autoptr (InfPeerRecord) record
+      = inf_verify_cache_read_record (swim->verify_cache, hello->record);
+  const InfPeer *peer
+      = record
+            ? inf_roster_find (swim->roster, inf_peer_hint (inf_peer_record_get_peer_id (record)))
+            : NULL;
+
+  if (!peer || peer->state == INF_PEER_LEFT
+      || inf_peer_record_get_session (peer->record) == inf_peer_record_get_session (record))
+    return NULL;
+  return g_bytes_ref (inf_peer_record_get_bytes (peer->record));
+}
+
+/* Sends @peer the @record of its other run, so that it can check whether it has a clone. */
+static void
+send_other_run (InfSwim *swim, const InfPeer *peer, const InfAddress *address, GBytes *record)
+{
+  g_auto (InfProbe) probe = { .type = INF_PROBE_GOSSIP,
+                              .summary = inf_swim_get_summary (swim),
+                              .records = g_ptr_array_new () };
+
+  g_ptr_array_add (probe.records, record);
+  g_autoptr (GBytes) payload = inf_probe_encode (&probe);
+  inf_swim_send_to (swim, peer, address, payload);
+}
+
 /**
  * inf_swim_receive_hello:
  *
@@ -319,6 +350,7 @@ inf_swim_receive_hello (InfSwim *swim, GBytes *payload, const InfAddress *from, 
   if (swim->self.has_left || !inf_hello_decode (payload, &hello))
     return;
   swim->now_us = now_us;
+  g_autoptr (GBytes) other_run = find_other_run (swim, &hello);
   InfPeer *peer = inf_swim_admit (swim, hello.certificate, hello.record, now_us, &is_new);
   if (!peer || peer->state == INF_PEER_LEFT)
     return;
@@ -326,6 +358,8 @@ inf_swim_receive_hello (InfSwim *swim, GBytes *payload, const InfAddress *from, 
    * this node. */
   if (wants_reply (swim, &hello))
     send_to_peer (swim, INF_HELLO_REPLY, peer, from);
+  if (other_run)
+    send_other_run (swim, peer, from, other_run);
   if (hello.recipient_session == swim->self.session)
     {
       inf_swim_seed_replied (swim, peer->hint, from);

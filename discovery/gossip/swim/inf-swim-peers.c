@@ -57,15 +57,33 @@ read_record (InfSwim *swim, GBytes *bytes, gint64 now_us)
   return g_steal_pointer (&record);
 }
 
-/* Handles a record that describes this node but has a higher version than its current record,
- * which happens after the state directory was lost. This node then publishes a record with an
- * even higher version. */
 static void
-supersede_old_record (InfSwim *swim, InfPeerRecord *record, gint64 now_us)
+report_other_run (InfSwim *swim, const InfPeerRecord *record)
+{
+  InfAddress addresses[INF_PEER_RECORD_MAX_TARGETS];
+  guint n_addresses = inf_peer_record_get_targets (record, addresses);
+
+  for (guint i = 0; i < n_addresses; i++)
+    {
+      const InfSwimAction action = { .type = INF_SWIM_OTHER_RUN, .address = addresses[i] };
+      g_queue_push_tail (&swim->actions, g_memdup2 (&action, sizeof action));
+    }
+}
+
+/* Handles a record that describes this node. Its version can be higher than the current one after
+ * the state directory was lost. This node then publishes a record with an even higher version. */
+static void
+receive_own_record (InfSwim *swim, InfPeerRecord *record, gint64 now_us)
 {
   const InfPeer *self = inf_roster_find (swim->roster, swim->self.hint);
+  gboolean is_newer = inf_peer_record_is_newer (record, self->record);
+  gboolean is_other_run = inf_peer_record_get_session (record) != swim->self.session;
 
-  if (inf_peer_record_is_newer (record, self->record) && inf_peer_record_verify (record))
+  if (!(is_newer || is_other_run) || !inf_peer_record_verify (record))
+    return;
+  if (is_other_run)
+    report_other_run (swim, record);
+  if (is_newer)
     inf_swim_supersede_incarnation (swim, inf_peer_record_get_incarnation (record), now_us);
 }
 
@@ -194,7 +212,7 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
   *ret_is_new = FALSE;
   if (peer && peer->is_self)
     {
-      supersede_old_record (swim, record, now_us);
+      receive_own_record (swim, record, now_us);
       return NULL;
     }
   gboolean knows_certificate
@@ -241,7 +259,7 @@ inf_swim_admit_record (InfSwim *swim, const InfPeer *sender, GBytes *record_byte
   if (!peer)
     inf_swim_add_want (swim, hint, sender->hint, now_us);
   else if (peer->is_self)
-    supersede_old_record (swim, record, now_us);
+    receive_own_record (swim, record, now_us);
   else if (inf_peer_id_equal (inf_peer_record_get_peer_id (record),
                               inf_peer_record_get_peer_id (peer->record))
            && inf_peer_record_is_newer (record, peer->record))

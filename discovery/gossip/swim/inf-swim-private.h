@@ -138,7 +138,6 @@ void inf_swim_review_some_peers (InfSwim *swim, gint64 now_us);
 void inf_swim_publish (InfSwim *swim, gint64 now_us);
 void inf_swim_publish_due (InfSwim *swim, gint64 now_us);
 void inf_swim_publish_to_many (InfSwim *swim, gint64 now_us);
-void inf_swim_supersede_incarnation (InfSwim *swim, guint32 incarnation, gint64 now_us);
 void inf_swim_publish_later (InfSwim *swim, gint64 now_us);
 void inf_swim_publish_measured (InfSwim *swim, gint64 now_us);
 

@@ -153,8 +153,7 @@ inf_swim_set_wall_clock (InfSwim *swim, gint64 now_unix_us, gint64 now_us)
  * inf_swim_set_session:
  *
  * Sets the session number, which identifies this run. Peers include it when they encrypt datagrams
- * for this node. It must be greater than in every earlier run. Call this right after
- * inf_swim_new().
+ * for this node. It must be greater than in every earlier run.
  */
 void
 inf_swim_set_session (InfSwim *swim, guint64 session, gint64 now_us)

@@ -174,6 +174,12 @@ inf_swim_get_roster (const InfSwim *swim)
   return swim->roster;
 }
 
+guint64
+inf_swim_get_session (const InfSwim *swim)
+{
+  return swim->self.session;
+}
+
 guint32
 inf_swim_get_incarnation (const InfSwim *swim)
 {

@@ -23,6 +23,7 @@
  *   inf_swim_tcp_probed()
  * @INF_SWIM_REVOCATIONS: the membership has a newer revocation list, which must be saved
  * @INF_SWIM_MESSAGE: @peer sent @payload, a message for a higher layer
+ * @INF_SWIM_OTHER_RUN: another run of this identity, which may have ended, has used @address
  *
  * The actions that #InfSwim asks its caller to perform, and the events that it reports.
  */
@@ -39,6 +40,7 @@ typedef enum
   INF_SWIM_REVOCATIONS,
   INF_SWIM_TCP_PROBE,
   INF_SWIM_MESSAGE,
+  INF_SWIM_OTHER_RUN,
 } InfSwimActionType;
 
 /**
@@ -105,6 +107,7 @@ void inf_swim_free (InfSwim *swim);
 void inf_swim_share_verify_cache (InfSwim *swim, InfVerifyCache *verify_cache);
 
 const InfRoster *inf_swim_get_roster (const InfSwim *swim);
+guint64 inf_swim_get_session (const InfSwim *swim);
 guint32 inf_swim_get_incarnation (const InfSwim *swim);
 guint64 inf_swim_get_summary (const InfSwim *swim);
 gint64 inf_swim_get_deadline_us (const InfSwim *swim);
@@ -126,6 +129,7 @@ void inf_swim_use_links (InfSwim *swim);
 void inf_swim_set_wall_clock (InfSwim *swim, gint64 now_unix_us, gint64 now_us);
 void inf_swim_set_session (InfSwim *swim, guint64 session, gint64 now_us);
 void inf_swim_revocations_changed (InfSwim *swim, gint64 now_us);
+void inf_swim_supersede_incarnation (InfSwim *swim, guint32 incarnation, gint64 now_us);
 void inf_swim_leave (InfSwim *swim, gint64 now_us);
 void inf_swim_tcp_probed (InfSwim *swim, const InfPeerId *peer, InfSwimTcpProbe tcp_probe,
                           gint64 now_us);

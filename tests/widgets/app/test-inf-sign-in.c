@@ -136,6 +136,20 @@ test_reclaims_moved_identity (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_clone_joins_as_new_node (Fixture *fixture, gconstpointer data)
+{
+  open_page (fixture, "unlocked");
+  inf_desktop_node_set (fixture->node, "Node1.State", "'cloned'");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "This Node Is a Copy"));
+  shoot (fixture, "cloned");
+  g_assert_false (inf_gui_test_shows (fixture->page, "Create a New Grid"));
+  g_assert_true (is_possible (fixture, "_Keep This Identity"));
+  inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "infinity:abc234");
+  inf_gui_test_click (fixture->page, "_Join as New Node");
+  INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid ('infinity:abc234'"));
+}
+
+static void
 test_creates_grid (Fixture *fixture, gconstpointer data)
 {
   open_page (fixture, "unlocked");
@@ -291,6 +305,7 @@ main (int argc, char **argv)
   ADD ("wrong-passphrase", test_wrong_passphrase);
   ADD ("lockout-after-repeated-failures", test_lockout_after_repeated_failures);
   ADD ("reclaims-moved-identity", test_reclaims_moved_identity);
+  ADD ("clone-joins-as-new-node", test_clone_joins_as_new_node);
   ADD ("creates-grid", test_creates_grid);
   ADD ("asks-about-sharing-before-joining", test_asks_about_sharing_before_joining);
   ADD ("joins-with-dropped-invite", test_joins_with_dropped_invite);
