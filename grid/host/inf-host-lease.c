@@ -12,15 +12,11 @@
  *    │                    │                      │                      ▼ unpaid or expired
  *    └────────────────────┴──────────────────────┴───────────────▶ STOPPED ──close──▶ CLOSED
  *
- * A stopped lease retains its outputs and its bill for a day, in case the submitter reconnects. */
+ * A stopped lease retains its outputs and its bill for a while, in case the submitter reconnects.
+ */
 
-/* A disconnected submitter has one day to retrieve its output files. */
-#define OUTPUT_RETENTION_US (24 * 3600 * (gint64)G_USEC_PER_SEC)
 /* A submitter counts as active for this long after it last downloaded a file. */
 #define FETCHING_US (60 * (gint64)G_USEC_PER_SEC)
-/* How long a stopped lease that has no files or payments is retained. It is needed only to
- * answer late requests. */
-#define EMPTY_RETENTION_US (15 * (gint64)G_USEC_PER_SEC)
 
 struct _InfHostLease
 {
@@ -37,6 +33,8 @@ struct _InfHostLease
   char *end_reason;        /* why this host ended the lease, or NULL */
   GPtrArray *stop_waiters; /* GTasks that finish when all processes have ended */
   gboolean is_stopping;
+  gboolean is_sandbox_stopping;
+  gboolean is_preemptible;
   guint timer;        /* fires at the next payment deadline or at expiry */
   guint notice_timer; /* ends the lease after another host's stop notice */
   guint grace_timer;  /* runs from SIGTERM until the forced stop */
@@ -394,17 +392,27 @@ inf_host_lease_is_in_use (InfHostLease *lease)
          || (get_sandbox (lease) && g_get_monotonic_time () - offered_us < FETCHING_US);
 }
 
+/* Returns when a stopped lease is closed. A download delays that, but only for as long as a slow
+ * link needs for the files. */
+static gint64
+get_retention_end_us (InfHostLease *self)
+{
+  gint64 end_us = self->stopped_us + inf_meter_host_get_retention_us (self->parts.meter);
+  guint64 download_s = MIN (inf_host_lease_get_disk_bytes (self) / INF_UNPAID_MIN_BYTES_PER_S,
+                            INF_RETENTION_MAX_US / G_USEC_PER_SEC);
+  gint64 fetching_until_us
+      = inf_lease_collector_get_served_us (self->parts.collector) + FETCHING_US;
+
+  if (!is_being_fetched (self))
+    return end_us;
+  return CLAMP (fetching_until_us, end_us, end_us + (gint64)download_s * G_USEC_PER_SEC);
+}
+
 static gint64
 expiry_us (InfHostLease *self)
 {
-  gint64 left_us = count_left_us (self);
-
-  if (self->state == INF_HOST_LEASE_STOPPED && !inf_lease_files_get_dir (self->parts.files)
-      && !inf_meter_host_is_started (self->parts.meter))
-    left_us = EMPTY_RETENTION_US;
-  else if (self->state == INF_HOST_LEASE_STOPPED)
-    left_us = MAX (left_us, 0) + OUTPUT_RETENTION_US;
-  return g_get_monotonic_time () + MAX (left_us, 0);
+  return self->state == INF_HOST_LEASE_STOPPED ? get_retention_end_us (self)
+                                               : g_get_monotonic_time () + count_left_us (self);
 }
 
 static gboolean
@@ -420,7 +428,7 @@ on_timer (gpointer user_data)
    * the submitter no longer pays meanwhile. */
   if (self->is_stopping)
     return G_SOURCE_REMOVE;
-  if (self->state == INF_HOST_LEASE_STOPPED && is_being_fetched (self))
+  if (self->state == INF_HOST_LEASE_STOPPED && now_us < get_retention_end_us (self))
     inf_host_lease_update_deadline (self);
   else if (self->state == INF_HOST_LEASE_STOPPED)
     inf_host_lease_set_state (self, INF_HOST_LEASE_CLOSED);
@@ -508,7 +516,75 @@ on_sandbox_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!inf_sandbox_stop_finish (INF_SANDBOX (source), result, &error))
     g_warning ("cannot stop the sandbox of a lease: %s", error->message);
-  finish_stop (self);
+  self->is_sandbox_stopping = FALSE;
+  if (self->is_stopping)
+    finish_stop (self);
+}
+
+static void
+stop_sandbox (InfHostLease *self)
+{
+  if (self->is_sandbox_stopping)
+    return;
+  self->is_sandbox_stopping = TRUE;
+  inf_sandbox_stop_async (get_sandbox (self), NULL, on_sandbox_stopped, g_object_ref (self));
+}
+
+/* Stops the meter after the program's exit, and with it everything in the sandbox. The lease stays
+ * open, because the last output and vouchers may still be in transit. */
+void
+inf_host_lease_note_exit (InfHostLease *lease)
+{
+  if (lease->is_stopping || lease->state != INF_HOST_LEASE_RUNNING)
+    return;
+  inf_host_payments_stop_clock (lease->parts.payments);
+  stop_sandbox (lease);
+  inf_host_lease_update_deadline (lease);
+}
+
+/**
+ * inf_host_lease_charge:
+ * @now_us: monotonic time, the same for all leases
+ *
+ * Charges the lease's time since the last call to its submitter.
+ *
+ * Returns: whether inf_host_lease_is_preemptible() has changed
+ */
+gboolean
+inf_host_lease_charge (InfHostLease *lease, InfAllowances *allowances, gint64 now_us)
+{
+  gboolean was_preemptible = lease->is_preemptible;
+
+  if (lease->state == INF_HOST_LEASE_STAGING)
+    inf_lease_files_note_progress (lease->parts.files);
+  const InfUsedTime used = inf_meter_host_take_used_time (lease->parts.meter, now_us);
+  inf_allowances_charge (allowances, &lease->submitter, &used, now_us);
+  if (lease->state >= INF_HOST_LEASE_STOPPED)
+    lease->is_preemptible = !inf_meter_host_is_started (lease->parts.meter)
+                            || inf_allowances_get_blocked_us (allowances, &lease->submitter,
+                                                              INF_UNPAID_STORING, now_us)
+                                   > 0;
+  else
+    lease->is_preemptible = !inf_lease_sandbox_is_running_program (lease->parts.sandbox)
+                            && inf_allowances_must_yield (allowances, &lease->submitter, now_us);
+  return lease->is_preemptible != was_preemptible;
+}
+
+/* Returns whether other jobs may take the lease's slots and disk space, because it runs no program
+ * and its submitter has used up its allowance. */
+gboolean
+inf_host_lease_is_preemptible (InfHostLease *lease)
+{
+  return lease->is_preemptible;
+}
+
+/* Ensures that a preemptible lease never starts a program. */
+void
+inf_host_lease_preempt (InfHostLease *lease)
+{
+  if (lease->state < INF_HOST_LEASE_RUNNING)
+    inf_host_lease_end_async (
+        lease, "the job took too long to start, and another job needs the host", NULL, NULL);
 }
 
 /**
@@ -532,7 +608,7 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
   inf_lease_files_cancel (lease->parts.files);
   inf_lease_sandbox_disconnect (lease->parts.sandbox, reason != NULL);
   if (get_sandbox (lease))
-    inf_sandbox_stop_async (get_sandbox (lease), NULL, on_sandbox_stopped, g_object_ref (lease));
+    stop_sandbox (lease);
   else
     finish_stop (lease);
 }

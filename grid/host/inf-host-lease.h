@@ -53,6 +53,10 @@ void inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes);
 gint64 inf_host_lease_get_pid (InfHostLease *lease);
 gboolean inf_host_lease_holds_slots (InfHostLease *lease);
 void inf_host_lease_submitter_gone (InfHostLease *lease);
+gboolean inf_host_lease_is_preemptible (InfHostLease *lease);
+gboolean inf_host_lease_charge (InfHostLease *lease, InfAllowances *allowances, gint64 now_us);
+void inf_host_lease_preempt (InfHostLease *lease);
+void inf_host_lease_note_exit (InfHostLease *lease);
 gboolean inf_host_lease_is_stopping (InfHostLease *lease);
 gboolean inf_host_lease_is_in_use (InfHostLease *lease);
 gboolean inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id,

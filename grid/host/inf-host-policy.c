@@ -117,7 +117,7 @@ check_price (const InfHostPolicy *policy, const InfHostState *state, const InfLe
 {
   guint64 price_ucredits = inf_host_policy_price_for (policy, state, submitter);
 
-  if (request->max_price_ucredits == 0 || price_ucredits <= request->max_price_ucredits)
+  if (price_ucredits <= request->max_price_ucredits)
     return NULL;
   g_autofree char *price = inf_ucredits_to_text ((gint64)price_ucredits);
   g_autofree char *most = inf_ucredits_to_text ((gint64)request->max_price_ucredits);
@@ -250,7 +250,7 @@ inf_host_policy_make_terms (const InfHostPolicy *policy, const InfHostState *sta
     .host = *host,
     .slots = request->slots,
     .memory_bytes = request->memory_bytes,
-    .step_us = policy->step_us > 0 ? policy->step_us : INF_PAY_STEP_US,
+    .step_us = request->step_us,
     .grace_us = policy->grace_us > 0 ? policy->grace_us : INF_PAY_GRACE_US,
     .signed_unix_us = now_unix_us,
     .expires_unix_us = now_unix_us + request->duration_us + INF_LEASE_MARGIN_US,

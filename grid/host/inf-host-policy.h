@@ -16,7 +16,6 @@
  * @price_ucredits: the price per second of one lease
  * @max_duration_us: the longest allowed running time; 0 is unlimited
  * @notice_s: how long a program has to exit when the owner reclaims the machine
- * @step_us: how far in advance a submitter must pay; 0 means %INF_PAY_STEP_US
  * @grace_us: how long an unpaid job keeps running; 0 means %INF_PAY_GRACE_US
  * @allowed_submitters: (nullable) (element-type InfPeerId InfPeerId): a set that uses
  *   inf_peer_id_hash(); %NULL allows every member
@@ -34,7 +33,6 @@ typedef struct
   guint64 price_ucredits;
   gint64 max_duration_us;
   guint notice_s;
-  gint64 step_us;
   gint64 grace_us;
   GHashTable *allowed_submitters;
   const InfInternetPolicy *internet;

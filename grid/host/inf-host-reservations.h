@@ -1,6 +1,7 @@
 #pragma once
 
 #include "discovery/rpc/inf-rpc.h"
+#include "grid/host/pay/inf-allowances.h"
 
 typedef struct _InfHostReservations InfHostReservations;
 
@@ -12,7 +13,8 @@ typedef struct _InfHostReservations InfHostReservations;
  */
 typedef guint (*InfCountSlotsFunc) (const InfPeerId *submitter, gpointer user_data);
 
-InfHostReservations *inf_host_reservations_new (InfCountSlotsFunc count, gpointer user_data);
+InfHostReservations *inf_host_reservations_new (InfAllowances *allowances, InfCountSlotsFunc count,
+                                                gpointer user_data);
 void inf_host_reservations_free (InfHostReservations *reservations);
 
 guint inf_host_reservations_count_ahead (InfHostReservations *reservations,

@@ -12,6 +12,7 @@
 /* Limits the number of leases, so that a dead or malicious submitter cannot exhaust the host. */
 #define MAX_LEASES 256
 #define MAX_LEASES_PER_SUBMITTER 64
+#define CHARGE_INTERVAL_S 1
 
 struct _InfHostService
 {
@@ -35,6 +36,8 @@ struct _InfHostService
   GPtrArray *waiters; /* GTasks that finish when no lease is left */
   guint close_timer;
   gboolean has_extended_timeout;
+  InfAllowances *allowances;
+  guint charge_timer; /* runs while there are leases */
   InfHostReservations *reservations;
   InfHostDisk *disk;
 };
@@ -59,6 +62,8 @@ inf_host_service_finalize (GObject *object)
   g_object_unref (self->disk);
   g_ptr_array_unref (self->waiters);
   inf_host_reservations_free (self->reservations);
+  g_clear_handle_id (&self->charge_timer, g_source_remove);
+  inf_allowances_free (self->allowances);
   g_ptr_array_unref (self->leases);
   g_free (self->paused_reason);
   g_free (self->arch);
@@ -87,6 +92,18 @@ get_terms (InfHostLease *lease)
   return inf_lease_get_terms (inf_host_lease_get_lease (lease));
 }
 
+/* Returns whether the slots of @lease are unavailable to @submitter, or to everyone if it is NULL.
+ * A submitter that must yield its own slots cannot preempt a lease. */
+static gboolean
+withholds_slots (InfHostService *self, InfHostLease *lease, const InfPeerId *submitter)
+{
+  return inf_host_lease_holds_slots (lease)
+         && (!inf_host_lease_is_preemptible (lease)
+             || (submitter
+                 && inf_allowances_must_yield (self->allowances, submitter,
+                                               g_get_monotonic_time ())));
+}
+
 static guint
 count_slots_for (const InfPeerId *submitter, gpointer user_data)
 {
@@ -94,7 +111,7 @@ count_slots_for (const InfPeerId *submitter, gpointer user_data)
   guint slots = self->policy.slots;
 
   for (guint i = 0; i < self->leases->len; i++)
-    if (inf_host_lease_holds_slots (self->leases->pdata[i])
+    if (withholds_slots (self, self->leases->pdata[i], submitter)
         && !(submitter && inf_host_lease_is_submitter (self->leases->pdata[i], submitter)))
       slots -= MIN (slots, get_terms (self->leases->pdata[i])->slots);
   return slots;
@@ -103,9 +120,6 @@ count_slots_for (const InfPeerId *submitter, gpointer user_data)
 static void
 inf_host_service_init (InfHostService *self)
 {
-  self->reservations = inf_host_reservations_new (count_slots_for, self);
-  g_signal_connect_swapped (self, "capacity-changed", G_CALLBACK (inf_host_reservations_offer),
-                            self->reservations);
   self->leases = g_ptr_array_new_with_free_func (g_object_unref);
   self->waiters = g_ptr_array_new_with_free_func (g_object_unref);
 }
@@ -150,11 +164,36 @@ remove_closed (gpointer user_data)
     complete_waiters (self);
 }
 
+static gboolean on_charge_timer (gpointer user_data);
+
+static void
+charge_leases (InfHostService *self)
+{
+  gint64 now_us = g_get_monotonic_time ();
+  gboolean has_changed = FALSE;
+
+  for (guint i = 0; i < self->leases->len; i++)
+    has_changed |= inf_host_lease_charge (self->leases->pdata[i], self->allowances, now_us);
+  if (self->leases->len > 0 && self->charge_timer == 0)
+    self->charge_timer = g_timeout_add_seconds (CHARGE_INTERVAL_S, on_charge_timer, self);
+  if (has_changed)
+    g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
+}
+
+static gboolean
+on_charge_timer (gpointer user_data)
+{
+  INF_HOST_SERVICE (user_data)->charge_timer = 0;
+  charge_leases (user_data);
+  return G_SOURCE_REMOVE;
+}
+
 static void
 on_lease_changed (InfHostLease *lease, gpointer user_data)
 {
   InfHostService *self = user_data;
 
+  charge_leases (self);
   g_signal_emit (self, signals[SIGNAL_LEASE_CHANGED], 0, lease);
   if (!inf_host_lease_holds_slots (lease))
     g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
@@ -170,8 +209,9 @@ inf_host_service_trim_software (InfHostService *service, guint64 space_bytes)
   inf_host_disk_trim_software (service->disk, space_bytes);
 }
 
+/* @submitter: (nullable): see withholds_slots() */
 static InfHostState
-current_state (InfHostService *self)
+current_state (InfHostService *self, const InfPeerId *submitter)
 {
   InfHostState state = {
     .peer_id = *inf_keypair_get_peer_id (self->context->keypair),
@@ -183,7 +223,7 @@ current_state (InfHostService *self)
   };
 
   for (guint i = 0; i < self->leases->len; i++)
-    if (inf_host_lease_holds_slots (self->leases->pdata[i]))
+    if (withholds_slots (self, self->leases->pdata[i], submitter))
       {
         const InfLeaseTerms *terms = get_terms (self->leases->pdata[i]);
         state.slots_used += terms->slots;
@@ -206,6 +246,45 @@ sign_lease (InfHostService *self, const InfLeaseRequest *request, const InfHostS
   return inf_lease_sign (&terms, self->context->keypair);
 }
 
+/* Ends the preemptible leases that do not fit beside @request. Older leases have priority. */
+static void
+preempt_for (InfHostService *self, const InfLeaseRequest *request)
+{
+  g_autoptr (GPtrArray) excess = g_ptr_array_new ();
+  InfHostState state = current_state (self, NULL);
+
+  state.slots_used += request->slots;
+  state.memory_used_bytes += request->memory_bytes;
+  for (guint i = 0; i < self->leases->len; i++)
+    {
+      InfHostLease *lease = self->leases->pdata[i];
+
+      if (!inf_host_lease_holds_slots (lease) || !inf_host_lease_is_preemptible (lease))
+        continue;
+      state.slots_used += get_terms (lease)->slots;
+      state.memory_used_bytes += get_terms (lease)->memory_bytes;
+      if (state.slots_used > self->policy.slots
+          || state.memory_used_bytes > self->policy.memory_bytes)
+        g_ptr_array_add (excess, lease);
+    }
+  for (guint i = 0; i < excess->len; i++)
+    inf_host_lease_preempt (excess->pdata[i]);
+}
+
+/* Fails if the programs of @submitter have run unpaid for too long. */
+static gboolean
+check_pays (InfHostService *self, const InfPeerId *submitter, GError **error)
+{
+  gint64 blocked_us = inf_allowances_get_blocked_us (self->allowances, submitter,
+                                                     INF_UNPAID_RUNNING, g_get_monotonic_time ());
+
+  return blocked_us == 0
+         || inf_error_set (error, INF_ERROR_REFUSED,
+                           "lease refused: your jobs ran unpaid on this host for too long; "
+                           "try other hosts, or again in %d min",
+                           (int)(blocked_us / G_TIME_SPAN_MINUTE + 1));
+}
+
 static void
 add_lease (InfHostService *self, InfLease *lease, const InfLeaseRequest *request,
            const InfPeerId *submitter)
@@ -226,6 +305,7 @@ add_lease (InfHostService *self, InfLease *lease, const InfLeaseRequest *request
   g_signal_connect_object (parts->files, "inputs-fetched", G_CALLBACK (inf_host_disk_cache_inputs),
                            self->disk, G_CONNECT_SWAPPED);
   g_ptr_array_add (self->leases, held);
+  charge_leases (self);
   g_signal_emit (self, signals[SIGNAL_LEASE_CHANGED], 0, held);
   g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
 }
@@ -284,7 +364,7 @@ release_unused (InfHostService *self, const InfPeerId *submitter, const guint8 *
 static void
 serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
 {
-  InfHostState state = current_state (self);
+  InfHostState state = current_state (self, inf_rpc_get_peer_id (call));
   /* Fill in the defaults on a copy, because the policy may change while the request waits for
    * approval. */
   InfLeaseRequest request = *(InfLeaseRequest *)inf_rpc_get_request (call);
@@ -301,7 +381,9 @@ serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
   state.slots_reserved
       = inf_host_reservations_count_ahead (self->reservations, inf_rpc_get_peer_id (call));
   inf_host_policy_complete_request (&self->policy, &request);
-  if (!inf_host_policy_decide (&self->policy, &state, &request, inf_rpc_get_peer_id (call), &error))
+  if (!check_pays (self, inf_rpc_get_peer_id (call), &error)
+      || !inf_host_policy_decide (&self->policy, &state, &request, inf_rpc_get_peer_id (call),
+                                  &error))
     {
       inf_rpc_return_error (call, error);
       return;
@@ -318,6 +400,7 @@ serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
   if (!is_approved (self, call, &request, can_wait))
     return;
   g_autoptr (InfLease) lease = sign_lease (self, &request, &state, inf_rpc_get_public_key (call));
+  preempt_for (self, &request);
   /* Allow only one lease per job, so end any earlier unused lease. The submitter's lease.release
    * for it may have been lost in a disconnect. */
   release_unused (self, inf_rpc_get_peer_id (call), request.job_id);
@@ -341,7 +424,7 @@ static void
 on_wait (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostService *self = user_data;
-  InfHostState state = current_state (self);
+  InfHostState state = current_state (self, NULL);
   gboolean is_admitted = inf_host_policy_admits (&self->policy, &state, inf_rpc_get_peer_id (call));
 
   inf_host_reservations_serve (self->reservations, call, is_admitted ? self->policy.slots : 0);
@@ -504,7 +587,8 @@ on_exec (InfLinkIncoming *incoming, gpointer user_data)
   InfHostLease *lease = header ? inf_host_service_lookup (self, header->lease_id) : NULL;
 
   inf_record_unref (header);
-  if (lease && inf_host_lease_is_submitter (lease, inf_link_incoming_get_peer_id (incoming)))
+  if (lease && inf_host_lease_is_submitter (lease, inf_link_incoming_get_peer_id (incoming))
+      && check_pays (self, inf_host_lease_get_submitter (lease), &error))
     {
       inf_lease_serve_exec (lease, incoming);
       return;
@@ -562,6 +646,10 @@ inf_host_service_new (InfJobContext *context)
   };
 
   self->context = inf_job_context_ref (context);
+  self->allowances = inf_allowances_new (inf_keypair_get_peer_id (context->keypair));
+  self->reservations = inf_host_reservations_new (self->allowances, count_slots_for, self);
+  g_signal_connect_swapped (self, "capacity-changed", G_CALLBACK (inf_host_reservations_offer),
+                            self->reservations);
   self->disk = inf_host_disk_new (context, self->leases);
   for (guint i = 0; i < G_N_ELEMENTS (methods); i++)
     inf_rpc_add_handler (context->links, methods[i].method, methods[i].func, self, NULL);
@@ -648,10 +736,11 @@ inf_host_service_set_draining (InfHostService *service, gboolean is_draining)
   service->is_draining = is_draining;
 }
 
+/* Returns the number of leased slots, without those that another job could preempt. */
 guint
 inf_host_service_get_slots_used (InfHostService *service)
 {
-  return current_state (service).slots_used;
+  return current_state (service, NULL).slots_used;
 }
 
 /**

@@ -244,7 +244,7 @@ on_program_exited (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfHostLease) lease = user_data;
 
-  inf_host_payments_stop_clock (inf_host_lease_get_parts (lease)->payments);
+  inf_host_lease_note_exit (lease);
 }
 
 void

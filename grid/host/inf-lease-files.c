@@ -109,8 +109,16 @@ inf_lease_files_open (InfLeaseFiles *self, InfLeasePrepare *prepare, GError **er
   inf_record_unref (self->prepare);
   self->prepare = inf_record_ref (prepare);
   self->disk_bytes = inf_lease_prepare_count_bytes (prepare);
-  inf_meter_host_expect (self->meter, g_get_monotonic_time (), self->disk_bytes);
   return TRUE;
+}
+
+/* Extends the time to start the program. Cached files count too, because the job's other hosts may
+ * lack them. */
+static void
+note_present (InfLeaseFiles *self, guint64 input_bytes)
+{
+  inf_meter_host_expect (self->meter, g_get_monotonic_time (),
+                         input_bytes + (self->manifest ? self->manifest->content_bytes : 0));
 }
 
 /* @error: (transfer full) (nullable) */
@@ -195,6 +203,7 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
     .took_us = g_get_monotonic_time () - self->inputs_began_us,
   };
   g_signal_emit_by_name (self, "inputs-fetched", &inputs);
+  note_present (self, inf_lease_prepare_count_bytes (self->prepare));
   self->copy = inf_copy_new ();
   inf_copy_expect (self->copy, inf_lease_prepare_count_bytes (self->prepare));
   run_in_thread (self, fill_in_thread, on_filled);
@@ -298,9 +307,7 @@ on_software_ready (GObject *source, GAsyncResult *result, gpointer user_data)
   self->software = g_steal_pointer (&software);
   self->manifest = g_steal_pointer (&manifest);
   self->inputs_began_us = g_get_monotonic_time ();
-  /* Other hosts may lack all of the software, and this one has to wait for them. */
-  inf_meter_host_expect (self->meter, self->inputs_began_us,
-                         self->disk_bytes + (self->manifest ? self->manifest->content_bytes : 0));
+  note_present (self, 0);
   if (!inf_job_object_is_known (&self->prepare->list))
     {
       fetch_inputs (self);
@@ -350,11 +357,12 @@ inf_lease_files_note_progress (InfLeaseFiles *self)
   /* The submitter may need a long time to pack software, so only the total wait limits this step.
    */
   if (self->download && inf_software_download_is_running (self->download))
-    inf_meter_host_expect (self->meter, g_get_monotonic_time (),
-                           self->disk_bytes
-                               + inf_software_download_get_progress (self->download, &software));
+    {
+      inf_software_download_get_progress (self->download, &software);
+      inf_meter_host_expect (self->meter, g_get_monotonic_time (), software.got_bytes);
+    }
   if (self->copy || self->progress.got_bytes != self->noted_bytes)
-    inf_meter_host_note_progress (self->meter, g_get_monotonic_time ());
+    note_present (self, self->progress.got_bytes);
   self->noted_bytes = self->progress.got_bytes;
 }
 

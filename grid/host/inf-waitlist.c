@@ -8,7 +8,9 @@
  *
  *   WAITING ──a slot is free──▶ RESERVED ──1 minute──▶ PASSED OVER ──1 minute──▶ WAITING
  *
- * Reservations expire because they are unpaid, and a job may wait days for its other hosts. */
+ * Reservations expire because they are unpaid, and a job may wait days for its other hosts. A new
+ * ticket starts a new reservation, so a submitter is also passed over while its allowance is used
+ * up. */
 
 typedef struct
 {
@@ -17,20 +19,24 @@ typedef struct
   guint slots;
   gint64 renewed_us;
   gint64 reserved_until_us; /* when the reservation expires; 0 if none yet */
+  gboolean holds_free_slots;
 } Entry;
 
 struct _InfWaitlist
 {
   GArray *entries; /* one Entry per submitter, in queue order */
+  InfAllowances *allowances;
   gint64 now_us;
 };
 
+/* @allowances must outlive the result. */
 InfWaitlist *
-inf_waitlist_new (void)
+inf_waitlist_new (InfAllowances *allowances)
 {
   InfWaitlist *list = g_new0 (InfWaitlist, 1);
 
   list->entries = g_array_new (FALSE, FALSE, sizeof (Entry));
+  list->allowances = allowances;
   return list;
 }
 
@@ -60,7 +66,25 @@ inf_waitlist_get_last_ticket (const InfWaitlist *list)
 static gboolean
 is_passed_over (const InfWaitlist *list, const Entry *entry)
 {
-  return entry->reserved_until_us > 0 && list->now_us >= entry->reserved_until_us;
+  return (entry->reserved_until_us > 0 && list->now_us >= entry->reserved_until_us)
+         || inf_allowances_get_blocked_us (list->allowances, &entry->submitter,
+                                           INF_UNPAID_RESERVING, list->now_us)
+                > 0;
+}
+
+static void
+charge_until (InfWaitlist *list, gint64 now_us)
+{
+  const InfUsedTime used = { .unpaid_us[INF_UNPAID_RESERVING] = now_us - list->now_us };
+
+  for (guint i = 0; i < list->entries->len; i++)
+    {
+      const Entry *entry = &g_array_index (list->entries, Entry, i);
+
+      if (entry->holds_free_slots)
+        inf_allowances_charge (list->allowances, &entry->submitter, &used, now_us);
+    }
+  list->now_us = now_us;
 }
 
 /**
@@ -109,6 +133,7 @@ inf_waitlist_put (InfWaitlist *list, const InfPeerId *submitter, guint64 ticket,
 {
   Entry entry = { .submitter = *submitter, .ticket = ticket, .slots = slots, .renewed_us = now_us };
 
+  charge_until (list, now_us);
   for (guint i = 0; i < list->entries->len; i++)
     {
       const Entry *old = &g_array_index (list->entries, Entry, i);
@@ -135,7 +160,7 @@ inf_waitlist_put (InfWaitlist *list, const InfPeerId *submitter, guint64 ticket,
 void
 inf_waitlist_advance (InfWaitlist *list, guint slots_free, gint64 now_us)
 {
-  list->now_us = now_us;
+  charge_until (list, now_us);
   for (guint i = list->entries->len; i-- > 0;)
     if (now_us >= g_array_index (list->entries, Entry, i).renewed_us + INF_WAITLIST_TIMEOUT_US)
       g_array_remove_index (list->entries, i);
@@ -147,7 +172,8 @@ inf_waitlist_advance (InfWaitlist *list, guint slots_free, gint64 now_us)
         entry->reserved_until_us = 0;
       if (entry->reserved_until_us == 0 && slots_free > 0)
         entry->reserved_until_us = now_us + INF_WAITLIST_TIMEOUT_US;
-      if (!is_passed_over (list, entry))
+      entry->holds_free_slots = slots_free > 0 && !is_passed_over (list, entry);
+      if (entry->holds_free_slots)
         slots_free -= MIN (slots_free, entry->slots);
     }
 }

@@ -8,13 +8,19 @@
 /* A lease lasts this much longer than the program, to allow time for sending the inputs,
  * retrieving the outputs and making the final payment. */
 #define INF_LEASE_MARGIN_US ((gint64)30 * 60 * G_USEC_PER_SEC)
+/* How far in advance this node pays, and the range that hosts accept. A host records every payment,
+ * so a shorter step would keep its disk busy. */
+#define INF_LEASE_STEP_US (2 * G_TIME_SPAN_SECOND)
+#define INF_LEASE_MIN_STEP_US (100 * G_TIME_SPAN_MILLISECOND)
+#define INF_LEASE_MAX_STEP_US (10 * G_TIME_SPAN_SECOND)
 
 /**
  * InfLeaseRequest:
  * @slots: the number of ranks, at least 1
  * @memory_bytes: memory for all ranks; 0 requests the slots' share of the host's memory
- * @max_price_ucredits: the highest acceptable price per second; 0 accepts any price
+ * @max_price_ucredits: the highest acceptable price per second
  * @duration_us: how long the program may run, above 0; the lease lasts %INF_LEASE_MARGIN_US longer
+ * @step_us: how far in advance the submitter pays, which is the most that it can lose
  * @program: (nullable): an installed program that the host must offer; %NULL if the program is
  *   staged
  * @arch: (nullable): the required architecture, such as "x86_64"
@@ -31,6 +37,7 @@ typedef struct
   guint64 memory_bytes;
   guint64 max_price_ucredits;
   gint64 duration_us;
+  gint64 step_us;
   char *program;
   char *arch;
   char *open_mpi_series;

@@ -5,10 +5,9 @@
 
 #include <string.h>
 
-/* The shortest allowed interval between payments. Paying more often would cost more in messages
- * than it saves in financial risk. */
-#define MIN_STEP_US ((gint64)100 * 1000)
-#define MAX_STEP_US ((gint64)3600 * G_USEC_PER_SEC)
+/* The longest submitter timeout that an owner can set. A submitter waits this long for a silent
+ * host, and pays the job's other hosts meanwhile. */
+#define MAX_GRACE_US (10 * G_TIME_SPAN_MINUTE)
 
 /* 2200-01-01. Later times are errors or attempts to cause an overflow. */
 #define MAX_UNIX_US ((gint64)7258118400 * G_USEC_PER_SEC)
@@ -30,8 +29,9 @@ static const InfField terms_fields[] = {
   { "slots", INF_UINT32 (InfLeaseTerms, slots), .min = 1, .max = INF_LEASE_MAX_SLOTS },
   { "memory-bytes", INF_UINT64 (InfLeaseTerms, memory_bytes) },
   { "price-ucredits", INF_UINT64 (InfLeaseTerms, price_ucredits), .max = G_MAXINT64 },
-  { "step-us", INF_INT64 (InfLeaseTerms, step_us), .min = MIN_STEP_US, .max = MAX_STEP_US },
-  { "grace-us", INF_INT64 (InfLeaseTerms, grace_us), .min = 0, .max = MAX_STEP_US },
+  { "step-us", INF_INT64 (InfLeaseTerms, step_us), .min = INF_LEASE_MIN_STEP_US,
+    .max = INF_LEASE_MAX_STEP_US },
+  { "grace-us", INF_INT64 (InfLeaseTerms, grace_us), .min = 0, .max = MAX_GRACE_US },
   { "signed-unix-us", INF_INT64 (InfLeaseTerms, signed_unix_us), .min = 0, .max = MAX_UNIX_US },
   { "expires-unix-us", INF_INT64 (InfLeaseTerms, expires_unix_us), .min = 0, .max = MAX_UNIX_US },
 };
@@ -130,7 +130,7 @@ inf_lease_get_bytes (const InfLease *lease)
   return lease->bytes;
 }
 
-/* Returns a description of how @terms fall short of @request, or NULL if they don't. It compares
+/* Returns a description of how @terms deviate from @request, or NULL if they don't. It compares
  * durations rather than timestamps, because the clocks of the two nodes may differ by any
  * amount. */
 static const char *
@@ -142,10 +142,14 @@ find_deviation (const InfLeaseTerms *terms, const InfLeaseRequest *request)
     return "a different number of slots";
   if (terms->memory_bytes < request->memory_bytes)
     return "less memory";
-  if (request->max_price_ucredits > 0 && terms->price_ucredits > request->max_price_ucredits)
+  if (terms->price_ucredits > request->max_price_ucredits)
     return "a higher price";
   if (terms->expires_unix_us - terms->signed_unix_us < request->duration_us)
     return "a shorter duration";
+  if (terms->expires_unix_us - terms->signed_unix_us > request->duration_us + INF_LEASE_MARGIN_US)
+    return "a longer duration";
+  if (terms->step_us != request->step_us)
+    return "a different payment step";
   return NULL;
 }
 

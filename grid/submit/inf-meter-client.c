@@ -22,8 +22,8 @@
  * and their vouchers are written to disk together. Only one voucher is in flight at a time, so a
  * lost host is overpaid by at most one step beyond its last reply.
  *
- * The submitter's clock starts before the first voucher reaches the host, and stops after the
- * host's. An honest host therefore never bills more time than the submitter measures. */
+ * A host's clock starts when it launches the program, and the submitter's when all hosts have. An
+ * honest bill can therefore exceed the time that the submitter measures, but never its vouchers. */
 
 typedef enum
 {

@@ -614,9 +614,17 @@ write_job_messages (void)
   inf_file_list_add (prepare->files, "mesh", INF_LISTED_FILE);
   write_job_message (&inf_lease_prepare_type, prepare);
   write_job_message (&inf_lease_prepared_type, NULL);
-  write_job_message (
-      &inf_lease_request_type,
-      &(InfLeaseRequest){ { 1 }, 2, 3, 4, 5, text, text, text, (char *)"example.org", libraries });
+  write_job_message (&inf_lease_request_type, &(InfLeaseRequest){ { 1 },
+                                                                  2,
+                                                                  3,
+                                                                  4,
+                                                                  5,
+                                                                  INF_LEASE_STEP_US,
+                                                                  text,
+                                                                  text,
+                                                                  text,
+                                                                  (char *)"example.org",
+                                                                  libraries });
   write_job_message (&inf_lease_outputs_type, &(InfLeaseOutputs){ .files = prepare->files });
   write_job_message (&inf_lease_browse_type, &(InfLeaseBrowse){ { 1 }, text, 2 });
   write_job_message (&inf_lease_checked_type, &(InfLeaseChecked){ TRUE, { { 1 } }, text });

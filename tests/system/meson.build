@@ -128,6 +128,15 @@ foreach name, group : dht_fault_groups
     protocol: 'tap', env: test_env, timeout: 600, depends: [grid_programs, grid_clock], priority: 1)
 endforeach
 
+# Hosts that inflate their terms, and submitters that avoid paying.
+grid_lease_cheat = executable('grid-lease-cheat', '../../daemon/infinityd.c', 'fixture/grid-lease-cheat.c',
+  link_args: ['-Wl,--wrap=inf_lease_sign,--wrap=inf_voucher_sign,--wrap=inf_allowances_charge',
+    '-Wl,--wrap=inf_rpc_call_async,--wrap=inf_rpc_call_with_timeout_async'],
+  dependencies: daemon_dep)
+test('grid-lease-cheats',
+  executable('test-inf-lease-cheats', 'test-inf-lease-cheats.c', dependencies: grid_fixture_dep),
+  suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, grid_lease_cheat])
+
 # A grid that mixes two Debian releases.
 test('grid-mixed-releases',
   executable('test-inf-mixed-releases', 'test-inf-mixed-releases.c', dependencies: grid_fixture_dep),

@@ -212,7 +212,7 @@ test_staging_is_free (void)
              "none", program, "exit", "0", NULL);
   job = grid_job (grid, "oak", "big-1");
   paid = check_job (grid, "big-1");
-  running_us = get_step_us (job, "running");
+  running_us = get_step_us (job, "launching") + get_step_us (job, "running");
   g_test_message ("staging %" G_GINT64_FORMAT " us, running %" G_GINT64_FORMAT
                   " us, paid %" G_GINT64_FORMAT,
                   get_step_us (job, "staging"), running_us, paid);

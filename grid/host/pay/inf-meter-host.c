@@ -15,7 +15,7 @@
  *      │ STOP_UNPAID         │ STOP_UNPAID               │ STOP_UNPAID
  *      └──── finish ─────────┴────────── finish ─────────┴──▶ FINISHED: bill, then settlement
  *
- * The clock starts with the first voucher, in any state. It stops when the program exits or is
+ * The clock starts with the launch or an earlier voucher. It stops when the program exits or is
  * told to stop. Later vouchers are accepted but do not change the bill. Time that vouchers do
  * not cover is never billed, so the grace period is the host's risk. If a late voucher arrives,
  * the clock resumes where the previous voucher ended. */
@@ -25,6 +25,8 @@
  * plus 1/UNPAID_PART of the paid time. */
 #define MAX_GRACES 2
 #define UNPAID_PART 10
+/* Each byte of a job's files explains this much waiting, which is a rate of 1 MB/s. */
+#define TRANSFER_US_PER_BYTE 1
 
 struct _InfMeterHost
 {
@@ -34,13 +36,15 @@ struct _InfMeterHost
   gboolean is_finished;
   gboolean is_clock_stopped;
   gint64 signed_us; /* when the wait for the program began, or 0 */
-  gint64 wait_us;
+  guint64 files_bytes;
   gint64 progress_us;
   gint64 outage_us; /* total duration of outages */
   gint64 launched_us;
   gint64 start_us;
   gint64 stopped_us;
+  gint64 finished_us;
   guint64 final_ms;
+  InfUsedTime taken;
 
   guint64 sequence;
   guint64 covers_ms;
@@ -104,21 +108,19 @@ inf_meter_host_free (InfMeterHost *meter)
 /**
  * inf_meter_host_expect:
  * @now_us: monotonic time; the deadline counts from the first call
- * @files_bytes: the declared size of the inputs and software, or 0 if unknown
+ * @files_bytes: the size of the inputs and software that this host has; never a declared size
  *
  * Sets or extends the deadline for starting the program. The slots are held unpaid until then.
  */
 void
 inf_meter_host_expect (InfMeterHost *meter, gint64 now_us, guint64 files_bytes)
 {
-  guint64 files_s = files_bytes / INF_UNPAID_MIN_BYTES_PER_S;
-  guint64 most_s = INF_UNPAID_MAX_WAIT_US / G_USEC_PER_SEC;
-  gint64 wait_us = INF_UNPAID_WAIT_US + (gint64)MIN (files_s, most_s) * G_USEC_PER_SEC;
+  const guint64 max_bytes = INF_UNPAID_MAX_WAIT_US / TRANSFER_US_PER_BYTE;
 
   if (meter->signed_us == 0)
     meter->signed_us = now_us;
   meter->progress_us = now_us;
-  meter->wait_us = CLAMP (wait_us, meter->wait_us, INF_UNPAID_MAX_WAIT_US);
+  meter->files_bytes = CLAMP (files_bytes, meter->files_bytes, max_bytes);
 }
 
 /**
@@ -174,7 +176,8 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
   if (!meter->is_started)
     {
       meter->is_started = TRUE;
-      meter->start_us = now_us;
+      meter->start_us = meter->is_launched ? meter->launched_us : now_us;
+      meter->covers_ms = voucher->covers_ms;
     }
   gint64 ran_until_us = meter->is_clock_stopped ? meter->stopped_us : now_us;
   gint64 unpaid_us = ran_until_us - meter->start_us - (gint64)meter->covers_ms * 1000;
@@ -204,13 +207,19 @@ inf_meter_host_get_deadline_us (const InfMeterHost *meter)
       gint64 paid_us = (gint64)meter->covers_ms * 1000, grace_us = terms_of (meter)->grace_us;
       gint64 left_us = MAX_GRACES * grace_us + paid_us / UNPAID_PART - meter->outage_us;
 
+      /* Vouchers cost nothing once the clock has stopped, so they must not extend the lease. */
+      if (meter->is_clock_stopped)
+        paid_us = MIN (paid_us, meter->stopped_us - meter->start_us + terms_of (meter)->step_us);
       return meter->start_us + paid_us + CLAMP (left_us, 0, grace_us);
     }
   if (meter->is_launched)
     return meter->launched_us + INF_PAY_FIRST_US;
   if (meter->signed_us == 0)
     return G_MAXINT64;
-  return MIN (meter->signed_us + meter->wait_us, meter->progress_us + INF_UNPAID_IDLE_US);
+  gint64 wait_us = INF_UNPAID_WAIT_US
+                   + (gint64)meter->files_bytes / INF_UNPAID_MIN_BYTES_PER_S * G_USEC_PER_SEC;
+  return MIN (meter->signed_us + MIN (wait_us, INF_UNPAID_MAX_WAIT_US),
+              meter->progress_us + INF_UNPAID_IDLE_US);
 }
 
 InfMeterHostAction
@@ -249,6 +258,56 @@ inf_meter_host_finish (InfMeterHost *meter, gint64 now_us)
     return;
   meter->final_ms = inf_meter_host_get_served_ms (meter, now_us);
   meter->is_finished = TRUE;
+  meter->finished_us = now_us;
+}
+
+/* Returns: how long to retain the lease and its files after inf_meter_host_finish() */
+gint64
+inf_meter_host_get_retention_us (const InfMeterHost *meter)
+{
+  if (!meter->is_started)
+    return INF_RETENTION_UNPAID_US;
+  return MIN (INF_RETENTION_US + INF_RETENTION_PER_PAID_TIME * (gint64)meter->final_ms * 1000,
+              INF_RETENTION_MAX_US);
+}
+
+/* Raises @taken_us to @total_us, and returns the increase. */
+static gint64
+take (gint64 *taken_us, gint64 total_us)
+{
+  gint64 new_us = MAX (total_us - *taken_us, 0);
+
+  *taken_us += new_us;
+  return new_us;
+}
+
+/* Returns: how the lease has spent the time since the last call, or since it was signed */
+InfUsedTime
+inf_meter_host_take_used_time (InfMeterHost *meter, gint64 now_us)
+{
+  gint64 *taken_us = meter->taken.unpaid_us, total_us[INF_UNPAID_N_KINDS] = { 0 };
+  gint64 end_us = meter->is_finished ? meter->finished_us : now_us;
+  gint64 ran_until_us = meter->is_clock_stopped ? meter->stopped_us : end_us;
+  gint64 ran_us = meter->is_started    ? ran_until_us - meter->start_us + meter->outage_us
+                  : meter->is_launched ? ran_until_us - meter->launched_us
+                                       : 0;
+  gint64 paid_us = (gint64)inf_meter_host_get_served_ms (meter, now_us) * 1000;
+  gint64 waited_us = end_us - meter->signed_us - ran_us;
+  gint64 grace_s = MAX (terms_of (meter)->grace_us, INF_PAY_GRACE_US) / G_USEC_PER_SEC;
+  InfUsedTime used = { take (&meter->taken.paid_us, paid_us) };
+
+  total_us[INF_UNPAID_TRANSFERRING] = MIN (waited_us - taken_us[INF_UNPAID_WAITING],
+                                           (gint64)meter->files_bytes * TRANSFER_US_PER_BYTE);
+  total_us[INF_UNPAID_WAITING] = waited_us - total_us[INF_UNPAID_TRANSFERRING];
+  /* The first voucher pays for the time before it. If the owner has chosen a long grace period,
+   * outages count proportionally less. */
+  if (meter->is_started || meter->is_finished)
+    total_us[INF_UNPAID_RUNNING]
+        = (ran_us - paid_us) * (INF_PAY_GRACE_US / G_USEC_PER_SEC) / grace_s;
+  total_us[INF_UNPAID_STORING] = now_us - end_us;
+  for (guint kind = 0; kind < INF_UNPAID_N_KINDS; kind++)
+    used.unpaid_us[kind] = take (&taken_us[kind], total_us[kind]);
+  return used;
 }
 
 /**

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/host/pay/inf-allowances.h"
 #include "grid/host/pay/inf-pay-deadlines.h"
 #include "grid/lease/inf-voucher.h"
 
@@ -39,6 +40,8 @@ gboolean inf_meter_host_accept (const InfMeterHost *meter, const InfSettlement *
 gboolean inf_meter_host_is_running (const InfMeterHost *meter);
 gboolean inf_meter_host_is_started (const InfMeterHost *meter);
 gint64 inf_meter_host_get_deadline_us (const InfMeterHost *meter);
+gint64 inf_meter_host_get_retention_us (const InfMeterHost *meter);
+InfUsedTime inf_meter_host_take_used_time (InfMeterHost *meter, gint64 now_us);
 gint64 inf_meter_host_get_paid_for_us (const InfMeterHost *meter, gint64 now_us);
 guint64 inf_meter_host_get_served_ms (const InfMeterHost *meter, gint64 now_us);
 guint64 inf_meter_host_get_earned_ucredits (const InfMeterHost *meter, gint64 now_us);

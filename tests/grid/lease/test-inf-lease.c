@@ -12,6 +12,7 @@ request_for (const InfLeaseTerms *terms)
     .memory_bytes = terms->memory_bytes,
     .max_price_ucredits = terms->price_ucredits,
     .duration_us = terms->expires_unix_us - terms->signed_unix_us,
+    .step_us = terms->step_us,
   };
 
   memcpy (request.job_id, terms->job_id, sizeof request.job_id);
@@ -25,6 +26,7 @@ test_request_round_trips (void)
                               .memory_bytes = 5,
                               .max_price_ucredits = 7,
                               .duration_us = 11,
+                              .step_us = INF_LEASE_STEP_US,
                               .program = (char *)"povray",
                               .arch = (char *)"x86_64",
                               .internet = (char *)"example.org,*.example.net" };
@@ -48,7 +50,8 @@ test_request_round_trips (void)
 static void
 test_request_out_of_range_is_invalid (void)
 {
-  const InfLeaseRequest bad[] = {
+  InfLeaseRequest bad[] = {
+    { .slots = 1, .duration_us = 1, .step_us = 1 },
     { .slots = 0, .duration_us = 1 },
     { .slots = INF_LEASE_MAX_SLOTS + 1, .duration_us = 1 },
     { .slots = 1, .duration_us = 0 },
@@ -61,6 +64,8 @@ test_request_out_of_range_is_invalid (void)
 
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     {
+      if (bad[i].step_us == 0)
+        bad[i].step_us = INF_LEASE_STEP_US;
       g_autoptr (GBytes) bytes = inf_message_encode (&inf_lease_request_type, &bad[i]);
       g_autoptr (GError) error = NULL;
       g_assert_null (inf_message_decode (&inf_lease_request_type, bytes, &error));
@@ -168,7 +173,7 @@ test_lease_must_match_request (void)
   g_autoptr (InfLease) lease = fixture_lease (500);
   const InfLeaseTerms *terms = inf_lease_get_terms (lease);
   InfLeaseRequest good = request_for (terms);
-  InfLeaseRequest bad[5];
+  InfLeaseRequest bad[7];
   g_autoptr (GError) none = NULL;
 
   g_assert_true (inf_lease_verify (lease, &terms->host, &terms->submitter, &good, &none));
@@ -180,6 +185,8 @@ test_lease_must_match_request (void)
   bad[2].memory_bytes++;
   bad[3].max_price_ucredits--;
   bad[4].duration_us++;
+  bad[5].step_us--;
+  bad[6].max_price_ucredits = 0;
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     {
       g_autoptr (GError) error = NULL;

@@ -295,22 +295,56 @@ static void
 test_waiting_for_a_program_is_bounded (void)
 {
   g_autoptr (InfMeterHost) host = new_host ();
-  const gint64 half_an_hour = 1800 * SECOND;
+  const gint64 base_us = 600 * SECOND;
 
   inf_meter_host_expect (host, T0, 0);
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 60 * SECOND);
-  inf_meter_host_note_progress (host, T0 + half_an_hour - SECOND);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + half_an_hour - 1), ==, INF_METER_HOST_WAIT);
-  g_assert_cmpint (inf_meter_host_poll (host, T0 + half_an_hour), ==, INF_METER_HOST_STOP_UNPAID);
-  inf_meter_host_expect (host, T0 + half_an_hour + HOUR - SECOND, 16384 * 3600);
-  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + half_an_hour + HOUR);
+  inf_meter_host_note_progress (host, T0 + base_us - SECOND);
+  g_assert_cmpint (inf_meter_host_poll (host, T0 + base_us - 1), ==, INF_METER_HOST_WAIT);
+  g_assert_cmpint (inf_meter_host_poll (host, T0 + base_us), ==, INF_METER_HOST_STOP_UNPAID);
+  inf_meter_host_expect (host, T0 + base_us + HOUR - SECOND, 16384 * 3600);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + base_us + HOUR);
   /* A lease that has waited for the download of another one lacks nothing itself. */
-  inf_meter_host_expect (host, T0 + half_an_hour + HOUR - SECOND, 0);
-  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + half_an_hour + HOUR);
+  inf_meter_host_expect (host, T0 + base_us + HOUR - SECOND, 0);
+  g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + base_us + HOUR);
   inf_meter_host_expect (host, T0 + 24 * HOUR - SECOND, G_MAXUINT64);
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 24 * HOUR);
   inf_meter_host_launched (host, T0 + 24 * HOUR);
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 24 * HOUR + 10 * SECOND);
+}
+
+static void
+test_clock_starts_at_the_launch (void)
+{
+  g_autoptr (InfMeterHost) host = new_host ();
+
+  inf_meter_host_launched (host, T0);
+  inf_meter_host_stop_clock (host, T0 + SECOND);
+  inf_meter_host_pay (host, &(InfVoucher){ .sequence = 1, .covers_ms = 2000 }, T0 + 9 * SECOND,
+                      NULL);
+  g_assert_cmpuint (inf_meter_host_get_served_ms (host, T0 + 9 * SECOND), ==, 1000);
+}
+
+static void
+test_all_time_is_accounted_for (void)
+{
+  g_autoptr (InfMeterHost) host = new_host ();
+
+  inf_meter_host_expect (host, T0, 3000000);
+  inf_meter_host_launched (host, T0 + 10 * SECOND);
+  inf_meter_host_pay (host, &(InfVoucher){ .sequence = 1, .covers_ms = 2000 }, T0 + 15 * SECOND,
+                      NULL);
+  inf_meter_host_stop_clock (host, T0 + 16 * SECOND);
+  inf_meter_host_finish (host, T0 + 17 * SECOND);
+  InfUsedTime used = inf_meter_host_take_used_time (host, T0 + 30 * SECOND);
+  g_assert_cmpint (used.paid_us, ==, 2 * SECOND);
+  g_assert_cmpint (used.unpaid_us[INF_UNPAID_TRANSFERRING], ==, 3 * SECOND);
+  g_assert_cmpint (used.unpaid_us[INF_UNPAID_WAITING], ==, 8 * SECOND);
+  g_assert_cmpint (used.unpaid_us[INF_UNPAID_RUNNING], ==, 4 * SECOND);
+  g_assert_cmpint (used.unpaid_us[INF_UNPAID_STORING], ==, 13 * SECOND);
+  used = inf_meter_host_take_used_time (host, T0 + 30 * SECOND);
+  g_assert_cmpmem (&used, sizeof used, &(InfUsedTime){ 0 }, sizeof used);
+  g_assert_cmpint (inf_meter_host_get_retention_us (host), ==, HOUR + 48 * SECOND);
 }
 
 static InfLease *
@@ -487,6 +521,8 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("bounded-wait", test_waiting_for_a_program_is_bounded);
+  ADD ("clock-starts-at-the-launch", test_clock_starts_at_the_launch);
+  ADD ("all-time-is-accounted-for", test_all_time_is_accounted_for);
   ADD ("outage", test_both_meters_pause_in_an_outage);
   ADD ("feigned-outages", test_feigned_outages_are_bounded);
   ADD ("late-voucher", test_late_voucher_does_not_add_to_the_bill);
