@@ -102,8 +102,10 @@
     <!-- "" while this node is not in a grid. -->
     <property name="GridName" type="s" access="read"/>
     <property name="GridId" type="s" access="read"/>
-    <!-- Whether this node created its grid. -->
+    <!-- Whether this node created its grid and was not dismissed. -->
     <property name="IsFounder" type="b" access="read"/>
+    <!-- False in a grid that was created automatically to run a job. -->
+    <property name="HasRecoveryKey" type="b" access="read"/>
     <property name="Port" type="q" access="read"/>
     <!-- The port in the settings; 0 for any. Port differs if this one was in use. -->
     <property name="ConfiguredPort" type="q" access="read"/>
@@ -128,18 +130,17 @@
     <property name="StateDetail" type="a{sv}" access="read"/>
 
     <!-- Creates a grid named NAME. NODE_NAME is this node's name in it; "" selects the
-         identity's name, or else the host name. OPTIONS is the view "grid options". -->
+         identity's name, or else the host name. OPTIONS is the view "grid options".
+         Show RECOVERY_KEY to the user: it is not stored. -->
     <method name="CreateGrid">
       <arg name="name" type="s" direction="in"/>
       <arg name="node_name" type="s" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
+      <arg name="recovery_key" type="s" direction="out"/>
     </method>
     <!-- Creates an invite that is valid for LIFETIME_S seconds (0: one day) and USES nodes (0:
-         one). GIVES_GRANT says whether those nodes get the welcome grant. Only the founder and
-         inviters may call it.
-
-         The founder's node executes Invite, WithdrawInvites, RemoveMember, SetInviter and
-         ListInviters. They fail with Unreachable while it is offline. -->
+         one). GIVES_GRANT says whether those nodes get the welcome grant. Only administrators
+         may call it. This node must be online when the invite is used. -->
     <method name="Invite">
       <arg name="lifetime_s" type="u" direction="in"/>
       <arg name="uses" type="u" direction="in"/>
@@ -147,8 +148,8 @@
       <arg name="token" type="s" direction="out"/>
       <arg name="expires_unix" type="x" direction="out"/>
     </method>
-    <!-- Revokes open invites: an inviter's own, or all of them for the founder. USES is the
-         number of nodes that could still have joined. -->
+    <!-- Revokes this node's open invites. USES is the number of nodes that could still have
+         joined. -->
     <method name="WithdrawInvites">
       <arg name="uses" type="u" direction="out"/>
     </method>
@@ -166,20 +167,34 @@
     <method name="LeaveGrid">
       <arg name="force" type="b" direction="in"/>
     </method>
-    <!-- Revokes the certificate of MEMBER, a name or a unique id prefix. Only the founder and
-         inviters may call it. -->
+    <!-- Removes MEMBER, a name or an id, which must not be an administrator. Only administrators
+         may call it. -->
     <method name="RemoveMember">
       <arg name="member" type="s" direction="in"/>
     </method>
-    <!-- Sets whether MEMBER may invite and remove nodes. A former inviter's open invites are
-         revoked. Only the founder may call it. -->
-    <method name="SetInviter">
+    <!-- Allows MEMBER to invite and remove nodes. RECOVERY_KEY may be "" on the founder. -->
+    <method name="AppointAdministrator">
       <arg name="member" type="s" direction="in"/>
-      <arg name="is_inviter" type="b" direction="in"/>
+      <arg name="recovery_key" type="s" direction="in"/>
     </method>
-    <!-- Returns the peer id and name of each inviter. -->
-    <method name="ListInviters">
-      <arg name="inviters" type="a(ss)" direction="out"/>
+    <!-- Ends the authority of MEMBER permanently. OPTIONS is the view "dismiss options". Each
+         item of DISCARDED is the view "membership change". -->
+    <method name="DismissAdministrator">
+      <arg name="member" type="s" direction="in"/>
+      <arg name="recovery_key" type="s" direction="in"/>
+      <arg name="options" type="a{sv}" direction="in"/>
+      <arg name="discarded" type="aa{sv}" direction="out"/>
+    </method>
+    <!-- Gives AMOUNT new micro-credits to MEMBER. RECOVERY_KEY may be "" on the founder, and on
+         administrators that the recovery key has appointed. -->
+    <method name="GrantCredits">
+      <arg name="member" type="s" direction="in"/>
+      <arg name="amount" type="t" direction="in"/>
+      <arg name="recovery_key" type="s" direction="in"/>
+    </method>
+    <!-- Returns the view "grid member" for each member, including those that are offline. -->
+    <method name="ListMembers">
+      <arg name="members" type="aa{sv}" direction="out"/>
     </method>
     <!-- Connects to the grid, or cancels a disconnect in progress. The choice persists across
          restarts. Returns once the node is listening; State reports the further progress. -->

@@ -134,7 +134,7 @@ main (int argc, char **argv)
   Node nodes[2] = { 0 };
   g_autoptr (InfKeypair) founder = inf_keypair_generate ();
   InfMembership *founders
-      = inf_membership_create_grid (founder, "flood", "founder", 0, g_get_real_time (), NULL);
+      = inf_membership_create_grid (founder, NULL, "flood", "founder", 0, g_get_real_time (), NULL);
   FILE *counter = tmpfile ();
   guint64 n_sent = 0;
 

@@ -9,6 +9,7 @@ cli_src = files(
   'commands/inf-cmd-daemon.c',
   'commands/inf-cmd-files.c',
   'commands/inf-cmd-grid.c',
+  'commands/inf-cmd-members.c',
   'commands/inf-cmd-help.c',
   'commands/inf-cmd-host.c',
   'commands/inf-cmd-identity.c',

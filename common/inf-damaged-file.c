@@ -24,6 +24,7 @@ static const struct
   { "settings.ini", N_ ("The settings were reset and hosting was turned off: check them, then run "
                         "'infinity host start'") },
   { "invites", N_ ("Unused invites no longer work") },
+  { "contacts", N_ ("The saved addresses of peers are lost") },
   { "gossip", N_ ("The saved addresses of peers are lost") },
   { "dht-", N_ ("This node's DHT replicas will be restored from other nodes that have copies") },
   { "chat.db", N_ ("The chat history is lost") },

@@ -99,5 +99,6 @@ inf_account_is_only_member (const InfAccount *self)
 {
   if (!self->membership || !inf_membership_is_founder (self->membership))
     return FALSE;
-  return inf_membership_count_issued (self->membership) <= 1;
+  g_autoptr (GPtrArray) members = inf_membership_list (self->membership);
+  return members->len <= 1;
 }

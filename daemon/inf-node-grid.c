@@ -43,20 +43,21 @@ leave_if_alone (InfNode *self, GError **error)
  * inf_node_create_grid:
  * @node: a node that is not in a grid, or is its only member
  * @node_name: this node's name in the grid; "" for the default
+ * @recovery: (nullable): the public half of the recovery key
  * @grant_ucredits: the starting balance of every new member, in micro-credits
  * @error: #INF_ERROR_EXISTS, #INF_ERROR_INVALID; #INF_ERROR_DENIED while the identity is locked
  */
 gboolean
-inf_node_create_grid (InfNode *node, const char *grid_name, const char *node_name,
-                      guint64 grant_ucredits, GError **error)
+inf_node_create_grid (InfNode *node, const InfPublicKey *recovery, const char *grid_name,
+                      const char *node_name, guint64 grant_ucredits, GError **error)
 {
   const InfAccount *account = inf_node_get_account (node);
   g_autofree char *name = *node_name ? g_strdup (node_name) : default_name (account->identity);
   if (!inf_identity_ensure (account->identity, error))
     return FALSE;
   g_autoptr (InfMembership) membership
-      = inf_membership_create_grid (inf_identity_get_keypair (account->identity), grid_name, name,
-                                    grant_ucredits, g_get_real_time (), error);
+      = inf_membership_create_grid (inf_identity_get_keypair (account->identity), recovery,
+                                    grid_name, name, grant_ucredits, g_get_real_time (), error);
 
   return membership && leave_if_alone (node, error)
          && inf_node_enter_grid (node, membership, error);
@@ -73,7 +74,7 @@ inf_node_ensure_grid (InfNode *node, GError **error)
 {
   if (inf_node_get_account (node)->membership)
     return inf_connector_require_session (inf_node_get_connector (node), error);
-  return inf_node_create_grid (node, "solo", "", INF_NODE_DEFAULT_GRANT_UCREDITS, error);
+  return inf_node_create_grid (node, NULL, "solo", "", INF_NODE_DEFAULT_GRANT_UCREDITS, error);
 }
 
 static gboolean
@@ -101,11 +102,11 @@ check_can_leave (InfNode *node, GError **error)
 gboolean
 inf_node_leave_grid (InfNode *node, GError **error)
 {
-  if (!check_can_leave (node, error)
-      || !inf_membership_delete (inf_node_get_storage (node)->state_dir, error))
+  if (!check_can_leave (node, error))
     return FALSE;
+  /* The session saves the membership when it closes. */
   inf_connector_drop_membership (inf_node_get_connector (node));
-  return TRUE;
+  return inf_membership_delete (inf_node_get_storage (node)->state_dir, error);
 }
 
 typedef struct
@@ -223,6 +224,7 @@ typedef struct
   char *grid_name; /* NULL when joining */
   char *token;     /* NULL when creating */
   char *node_name;
+  InfPublicKey recovery;
   guint64 grant_ucredits;
   gboolean is_forced;
 } Entry;
@@ -352,8 +354,8 @@ continue_entry (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_error (task, error);
   else if (entry->token)
     start_join (task, entry->token, entry->node_name);
-  else if (inf_node_create_grid (self, entry->grid_name, entry->node_name, entry->grant_ucredits,
-                                 &error))
+  else if (inf_node_create_grid (self, &entry->recovery, entry->grid_name, entry->node_name,
+                                 entry->grant_ucredits, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
@@ -380,12 +382,13 @@ start_entry (InfNode *self, const Entry *entry, GAsyncReadyCallback callback, gp
  *   #INF_ERROR_NEEDS_APPROVAL if keys would be deleted.
  */
 void
-inf_node_create_grid_async (InfNode *node, const char *grid_name, const char *node_name,
-                            guint64 grant_ucredits, gboolean is_forced,
+inf_node_create_grid_async (InfNode *node, const InfPublicKey *recovery, const char *grid_name,
+                            const char *node_name, guint64 grant_ucredits, gboolean is_forced,
                             GAsyncReadyCallback callback, gpointer user_data)
 {
   const Entry entry = { .grid_name = g_strdup (grid_name),
                         .node_name = g_strdup (node_name),
+                        .recovery = *recovery,
                         .grant_ucredits = grant_ucredits,
                         .is_forced = is_forced };
 

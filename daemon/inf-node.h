@@ -14,6 +14,7 @@ G_DECLARE_FINAL_TYPE (InfNode, inf_node, INF, NODE, GObject)
  *
  * Signals:
  * `state-changed`: the connection state may have changed
+ * `membership-changed`: the members, their names or their roles have changed
  * `grid-changed`: the node joined or left a grid, connected or disconnected
  * `peer-changed` (InfPeerId *peer), `peer-gone` (InfPeerId *peer)
  * `file-added` (InfObjectId *id): a client added a file to the store

@@ -2,13 +2,11 @@
 #include "cli/inf-command.h"
 #include "cli/inf-handover.h"
 #include "cli/inf-connection.h"
-#include "cli/inf-list.h"
 #include "cli/inf-passphrase.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
-#include "common/views/inf-peer-view.h"
 #include "common/views/inf-identity-view.h"
 
 static char *opt_node_name;
@@ -18,6 +16,7 @@ static int opt_uses = 1;
 static gboolean opt_gives_grant;
 static gboolean opt_force;
 static InfGridOptions grid_options;
+static char *recovery_key;
 
 typedef gboolean (*GridChange) (InfDBusNode1 *node, char **arguments, GError **error);
 
@@ -52,7 +51,7 @@ create_grid (InfDBusNode1 *node, char **arguments, GError **error)
   grid_options.is_forced = opt_force;
   return inf_dbus_node1_call_create_grid_sync (
       node, arguments[0], opt_node_name ? opt_node_name : "",
-      inf_record_to_variant (&inf_grid_options_type, &grid_options), NULL, error);
+      inf_record_to_variant (&inf_grid_options_type, &grid_options), &recovery_key, NULL, error);
 }
 
 static int
@@ -65,6 +64,12 @@ run_create (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Created grid '%s'. Run 'infinity grid invite' to add nodes.",
                         arguments[0]);
+  inf_terminal_message (
+      "Save this recovery key away from this machine. It will not be shown again.");
+  inf_terminal_message ("You need it if an administrator's node is lost or stolen.");
+  inf_terminal_print (recovery_key);
+  inf_terminal_print ("\n");
+  g_clear_pointer (&recovery_key, g_free);
   return INF_EXIT_SUCCESS;
 }
 
@@ -100,6 +105,9 @@ run_invite (char **arguments, GError **error)
   safe = inf_text_make_safe (token);
   line = g_strconcat (safe, "\n", NULL);
   inf_terminal_print (line);
+  if (!inf_dbus_node1_get_has_recovery_key (node))
+    inf_terminal_message ("Warning: this grid has no recovery key. To get one, run 'infinity grid "
+                          "create' before other nodes join.");
   expires = inf_quantity_format_time (expires_unix_us);
   if (opt_uses == 1)
     inf_terminal_message (
@@ -133,8 +141,24 @@ run_revoke_invites (char **arguments, GError **error)
 static gboolean
 join_grid (InfDBusNode1 *node, char **arguments, GError **error)
 {
-  return inf_dbus_node1_call_join_grid_sync (node, arguments[0], opt_node_name ? opt_node_name : "",
-                                             opt_force, NULL, error);
+  g_autoptr (GVariant) value = NULL;
+
+  if (!inf_dbus_node1_call_join_grid_sync (node, arguments[0], opt_node_name ? opt_node_name : "",
+                                           opt_force, NULL, error))
+    return FALSE;
+  /* The proxy still has the name from before the call. */
+  g_autoptr (GVariant) reply
+      = g_dbus_proxy_call_sync (G_DBUS_PROXY (node), "org.freedesktop.DBus.Properties.Get",
+                                g_variant_new ("(ss)", "org.infinitygrid.Node1", "Name"),
+                                G_DBUS_CALL_FLAGS_NONE, -1, NULL, error);
+  if (!reply)
+    return FALSE;
+  g_variant_get (reply, "(v)", &value);
+  const char *name = g_variant_get_string (value, NULL);
+  if (opt_node_name && *opt_node_name && !g_str_equal (name, opt_node_name))
+    inf_terminal_message ("The name '%s' belongs to another node.", opt_node_name);
+  inf_terminal_message ("Joined the grid as '%s'. Run 'infinity peers' to list its nodes.", name);
+  return TRUE;
 }
 
 static int
@@ -147,7 +171,6 @@ run_join (char **arguments, GError **error)
     token[0] = typed = inf_passphrase_read_stdin ("Invite token", error);
   if (!token[0] || !change_grid (join_grid, token, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("Joined the grid. Run 'infinity peers' to list its nodes.");
   return INF_EXIT_SUCCESS;
 }
 
@@ -164,89 +187,6 @@ run_leave (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   inf_terminal_message ("Left the grid.");
   return INF_EXIT_SUCCESS;
-}
-
-static int
-run_remove (char **arguments, GError **error)
-{
-  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
-
-  if (!node || !inf_dbus_node1_call_remove_member_sync (node, arguments[0], NULL, error))
-    return INF_EXIT_FAILURE;
-  inf_terminal_message ("Removed %s from the grid.", arguments[0]);
-  return INF_EXIT_SUCCESS;
-}
-
-static int
-set_inviter (const char *member, gboolean is_inviter, GError **error)
-{
-  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
-
-  if (!node || !inf_dbus_node1_call_set_inviter_sync (node, member, is_inviter, NULL, error))
-    return INF_EXIT_FAILURE;
-  if (is_inviter)
-    inf_terminal_message ("%s can now invite and remove members while this node is connected.",
-                          member);
-  else
-    inf_terminal_message ("%s is no longer an inviter, and its open invites have expired.", member);
-  return INF_EXIT_SUCCESS;
-}
-
-static int
-run_appoint (char **arguments, GError **error)
-{
-  return set_inviter (arguments[0], TRUE, error);
-}
-
-static int
-run_dismiss (char **arguments, GError **error)
-{
-  return set_inviter (arguments[0], FALSE, error);
-}
-
-static int
-run_inviters (char **arguments, GError **error)
-{
-  static const InfColumn columns[]
-      = { { "name", "NAME", INF_CELL_TEXT }, { "id", "ID", INF_CELL_TEXT }, { NULL } };
-  g_auto (GVariantBuilder) builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
-  g_autoptr (GVariant) inviters = NULL, rows = NULL;
-  InfDBusNode1 *node;
-  const char *id, *name;
-  GVariantIter iter;
-  int status;
-
-  if (!inf_list_begin (columns, &status, error))
-    return status;
-  node = inf_client_get_node (inf_connection_open (error), error);
-  if (!node || !inf_dbus_node1_call_list_inviters_sync (node, &inviters, NULL, error))
-    return INF_EXIT_FAILURE;
-  g_variant_iter_init (&iter, inviters);
-  while (g_variant_iter_next (&iter, "(&s&s)", &id, &name))
-    g_variant_builder_add_parsed (&builder, "{'id': <%s>, 'name': <%s>}", id, name);
-  rows = g_variant_ref_sink (g_variant_builder_end (&builder));
-  return inf_list_print (
-      columns, "id", rows,
-      "No inviters besides the founder. Run 'infinity grid appoint MEMBER' to add one.", error);
-}
-
-static const InfColumn member_columns[] = {
-  { "name", "NAME", INF_CELL_TEXT },   { "id", "ID", INF_CELL_ID },
-  { "state", "STATE", INF_CELL_TEXT }, { "address", "ADDRESS", INF_CELL_TEXT },
-  { .row_type = &inf_peer_view_type },
-};
-
-static int
-run_members (char **arguments, GError **error)
-{
-  g_autoptr (GVariant) peers = NULL;
-  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
-
-  if (!node || !inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, error))
-    return INF_EXIT_FAILURE;
-  return inf_list_print (
-      member_columns, "id", peers,
-      "This node is not in a grid. Run 'infinity grid create' or 'infinity grid join'.", error);
 }
 
 #define NODE_NAME_ENTRY                                                                            \
@@ -279,12 +219,13 @@ static const GOptionEntry invite_options[] = {
 };
 static const GOptionEntry join_options[] = { NODE_NAME_ENTRY, FORCE_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry leave_options[] = { FORCE_ENTRY, G_OPTION_ENTRY_NULL };
-static const GOptionEntry members_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_grid[] = {
   { .name = "grid create",
     .arguments = "NAME",
     .summary = "Create a grid with this node as its founder",
+    .details = "The command prints the recovery key to standard output, and does not store it. "
+               "Only that key can remove administrators, including the founder.",
     .examples = "infinity grid create physics\n"
                 "infinity grid create physics --node-name oak --grant 500",
     .options = create_options,
@@ -298,7 +239,7 @@ const InfCommand inf_commands_grid[] = {
     .options = invite_options,
     .run = run_invite },
   { .name = "grid revoke-invites",
-    .summary = "Revoke your open invites (all open invites, if you are the founder)",
+    .summary = "Revoke this node's open invites",
     .examples = "infinity grid revoke-invites",
     .run = run_revoke_invites },
   { .name = "grid join",
@@ -319,40 +260,5 @@ const InfCommand inf_commands_grid[] = {
     .examples = "infinity grid leave",
     .options = leave_options,
     .run = run_leave },
-  { .name = "grid members",
-    .summary = "List the members of the grid",
-    .examples = "infinity grid members",
-    .options = members_options,
-    .columns = member_columns,
-    .run = run_members },
-  { .name = "grid remove",
-    .arguments = "MEMBER",
-    .summary = "Remove a member from the grid (founder and inviters only)",
-    .examples = "infinity grid remove elm",
-    .min_arguments = 1,
-    .max_arguments = 1,
-    .words = INF_WORDS_PEERS,
-    .run = run_remove },
-  { .name = "grid appoint",
-    .arguments = "MEMBER",
-    .summary = "Allow a member to invite and remove members (founder only)",
-    .examples = "infinity grid appoint elm",
-    .min_arguments = 1,
-    .max_arguments = 1,
-    .words = INF_WORDS_PEERS,
-    .run = run_appoint },
-  { .name = "grid dismiss",
-    .arguments = "MEMBER",
-    .summary = "Make an inviter an ordinary member (founder only)",
-    .examples = "infinity grid dismiss elm",
-    .min_arguments = 1,
-    .max_arguments = 1,
-    .words = INF_WORDS_PEERS,
-    .run = run_dismiss },
-  { .name = "grid inviters",
-    .summary = "List the members that the founder has appointed as inviters",
-    .examples = "infinity grid inviters",
-    .options = members_options,
-    .run = run_inviters },
   { NULL },
 };

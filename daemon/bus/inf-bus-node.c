@@ -4,6 +4,7 @@
 #include "daemon/inf-node-grid.h"
 #include "daemon/session/inf-port-check.h"
 #include "common/views/inf-identity-view.h"
+#include "discovery/identity/inf-recovery-key.h"
 
 static void
 export_properties (InfNode *node, gpointer user_data)
@@ -17,6 +18,7 @@ export_properties (InfNode *node, gpointer user_data)
   inf_dbus_node1_set_grid_name (skeleton, grid ? grid->name : "");
   inf_dbus_node1_set_grid_id (skeleton, grid_id);
   inf_dbus_node1_set_is_founder (skeleton, membership && inf_membership_is_founder (membership));
+  inf_dbus_node1_set_has_recovery_key (skeleton, grid && inf_grid_has_recovery_key (grid));
   inf_dbus_node1_set_port (skeleton, inf_node_get_port (node));
   inf_dbus_node1_set_configured_port (skeleton, inf_node_get_settings (node)->port);
   g_autoptr (GPtrArray) capabilities = inf_view_list_capabilities (node);
@@ -50,14 +52,28 @@ on_peer (InfNode *node, const InfPeerId *id, gpointer user_data)
 }
 
 static void
+on_grid_created (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfOp *op = user_data;
+  GError *error = NULL;
+
+  if (g_task_propagate_boolean (G_TASK (result), &error))
+    inf_op_return (op, g_variant_new_take_string (inf_recovery_key_to_text (op->data)), NULL);
+  else
+    inf_op_return (op, NULL, error);
+}
+
+static void
 handle_create_grid (InfOp *op, const char *name, const char *node_name, GVariant *options,
                     GError **error)
 {
   InfGridOptions read = { INF_NODE_DEFAULT_GRANT_UCREDITS };
 
-  if (inf_record_update (&inf_grid_options_type, &read, options, error))
-    inf_node_create_grid_async (op->node, name, node_name, read.grant_ucredits, read.is_forced,
-                                inf_op_on_done, op);
+  if (!inf_record_update (&inf_grid_options_type, &read, options, error))
+    return;
+  op->data = inf_op_own (op, inf_keypair_generate (), (GDestroyNotify)inf_keypair_unref);
+  inf_node_create_grid_async (op->node, inf_keypair_get_public_key (op->data), name, node_name,
+                              read.grant_ucredits, read.is_forced, on_grid_created, op);
 }
 
 static void
@@ -134,13 +150,15 @@ handle_quit (InfOp *op, GError **error)
 
 static const InfBusMethod methods[] = {
   { "CreateGrid", G_CALLBACK (handle_create_grid), INF_BUS_OP },
-  { "Invite", G_CALLBACK (inf_ops_invite), INF_BUS_OP },
-  { "WithdrawInvites", G_CALLBACK (inf_ops_withdraw_invites), INF_BUS_OP },
+  { "Invite", G_CALLBACK (inf_ops_invite) },
+  { "WithdrawInvites", G_CALLBACK (inf_ops_withdraw_invites) },
   { "JoinGrid", G_CALLBACK (handle_join_grid), INF_BUS_OP },
   { "LeaveGrid", G_CALLBACK (handle_leave_grid), INF_BUS_OP },
-  { "RemoveMember", G_CALLBACK (inf_ops_remove_member), INF_BUS_OP },
-  { "SetInviter", G_CALLBACK (inf_ops_set_inviter), INF_BUS_OP },
-  { "ListInviters", G_CALLBACK (inf_ops_list_inviters), INF_BUS_OP },
+  { "RemoveMember", G_CALLBACK (inf_ops_remove_member) },
+  { "AppointAdministrator", G_CALLBACK (inf_ops_appoint) },
+  { "DismissAdministrator", G_CALLBACK (inf_ops_dismiss) },
+  { "GrantCredits", G_CALLBACK (inf_ops_grant_credits) },
+  { "ListMembers", G_CALLBACK (inf_ops_list_members) },
   { "Connect", G_CALLBACK (inf_node_connect) },
   { "Disconnect", G_CALLBACK (handle_disconnect), INF_BUS_OP },
   { "CheckPort", G_CALLBACK (handle_check_port), INF_BUS_OP },
@@ -169,6 +187,7 @@ inf_bus_node_new (InfNode *node, GMainLoop *loop)
   inf_dbus_node1_set_state_directory (skeleton, inf_node_get_storage (node)->state_dir);
   inf_bus_add_methods (skeleton, methods, node, loop);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (export_properties), skeleton, 0);
+  g_signal_connect_object (node, "membership-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "capacity-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "peer-changed", G_CALLBACK (on_peer), skeleton, 0);
   g_signal_connect_object (node, "peer-gone", G_CALLBACK (on_peer), skeleton, 0);

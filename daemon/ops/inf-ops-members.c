@@ -1,109 +1,237 @@
 #include "daemon/ops/inf-ops.h"
 
 #include "common/inf-error.h"
+#include "common/views/inf-member-view.h"
 #include "daemon/inf-node-grid.h"
-#include "discovery/identity/inf-grid-command.h"
+#include "discovery/identity/inf-administration.h"
+#include "discovery/identity/inf-recovery-key.h"
 
-static GVariant *
-describe_reply (InfGridCommandVerb verb, const InfGridCommandReply *reply)
+static InfSession *
+require_session (InfNode *node, GError **error)
 {
-  if (verb == INF_GRID_COMMAND_INVITE)
-    return g_variant_new ("(sx)", reply->token, reply->expires_unix_us);
-  if (verb == INF_GRID_COMMAND_WITHDRAW)
-    return g_variant_new_uint32 (reply->n_withdrawn);
-  if (verb == INF_GRID_COMMAND_LIST)
-    return inf_record_list_to_variant (&inf_grid_inviter_type, reply->inviters);
-  return NULL;
+  InfConnector *connector = inf_node_get_connector (node);
+
+  return inf_connector_require_session (connector, error) ? inf_connector_get_session (connector)
+                                                          : NULL;
 }
 
-static void
-on_founder_reply (GObject *source, GAsyncResult *result, gpointer user_data)
+GVariant *
+inf_ops_invite (InfNode *node, guint lifetime_s, guint uses, gboolean gives_grant, GError **error)
 {
-  InfOp *op = user_data;
-  GError *error = NULL;
-  g_autoptr (InfGridCommandReply) reply = NULL;
+  InfSession *session = require_session (node, error);
+  const InfInviteTerms terms = { lifetime_s ? lifetime_s * G_TIME_SPAN_SECOND : G_TIME_SPAN_DAY,
+                                 MAX (uses, 1), gives_grant };
+  g_autoptr (InfInvite) invite
+      = session ? inf_enrollment_service_invite (session->enrollment, &terms, error) : NULL;
 
-  inf_rpc_call_finish (result, &reply, &error);
-  if (g_error_matches (error, INF_ERROR, INF_ERROR_UNREACHABLE)
-      || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT))
-    g_prefix_error (&error, "cannot reach the founder's node: ");
-  inf_op_return (op, reply ? describe_reply (GPOINTER_TO_INT (op->data), reply) : NULL, error);
+  if (!invite)
+    return NULL;
+  g_autofree char *token = inf_invite_to_text (invite);
+  return g_variant_new ("(sx)", token, invite->expires_unix_us);
 }
 
-/* Sends an administrative request to the founder's node, which may be this node. */
-static void
-call_founder (InfOp *op, const InfGridCommand *command, GError **error)
+GVariant *
+inf_ops_withdraw_invites (InfNode *node, GError **error)
 {
-  InfJobContext *context = inf_node_get_context (op->node);
+  InfSession *session = require_session (node, error);
+  guint n_uses;
+
+  if (!session || !inf_enrollment_service_withdraw (session->enrollment, &n_uses, error))
+    return NULL;
+  return g_variant_new_uint32 (n_uses);
+}
+
+GVariant *
+inf_ops_list_members (InfNode *node)
+{
+  const InfMembership *membership = inf_node_get_account (node)->membership;
+  InfGossip *gossip = inf_node_get_gossip (node);
+  g_autoptr (GPtrArray) members = membership ? inf_membership_list (membership) : NULL;
+  g_autoptr (GPtrArray) views = inf_record_list_new ();
+
+  for (guint i = 0; members && i < members->len; i++)
+    {
+      const InfMember *member = members->pdata[i];
+      if (member->is_removed && !member->is_administrator)
+        continue;
+      g_autoptr (InfPeerInfo) peer = gossip ? inf_gossip_lookup (gossip, &member->id) : NULL;
+      g_autofree char *id = inf_peer_id_to_text (&member->id);
+      InfMemberView view = { id, member->name, .granted_ucredits = member->granted_ucredits,
+                             .is_online = peer && peer->state == INF_PEER_ALIVE };
+      if (member->is_administrator)
+        view.role
+            = inf_public_key_equal (&member->key, &inf_membership_get_grid (membership)->founder)
+                  ? INF_ROLE_FOUNDER
+                  : INF_ROLE_ADMINISTRATOR;
+      inf_record_list_add (views, &inf_member_view_type, &view);
+    }
+  return inf_record_list_to_variant (&inf_member_view_type, views);
+}
+
+/* The resolved arguments of a change to one member. */
+typedef struct
+{
+  InfMembership *membership;
+  InfMembershipSync *sync;
+  InfKeypair *recovery_key; /* nullable */
+  InfPeerId id;
+} Change;
+
+static void
+change_clear (Change *change)
+{
+  g_clear_pointer (&change->recovery_key, inf_keypair_unref);
+}
+
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Change, change_clear)
+
+static gboolean
+find_member (const InfMembership *membership, const char *text, InfPeerId *ret_id, GError **error)
+{
+  g_autoptr (GPtrArray) members = inf_membership_list (membership);
+  guint n_matches = 0;
+
+  if (inf_peer_id_from_text (text, ret_id))
+    return TRUE;
+  for (guint i = 0; i < members->len; i++)
+    {
+      const InfMember *member = members->pdata[i];
+      g_autofree char *id = inf_peer_id_to_text (&member->id);
+      if (!g_str_equal (member->name, text) && !g_str_has_prefix (id, text))
+        continue;
+      *ret_id = member->id;
+      n_matches++;
+    }
+  if (n_matches > 1)
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' matches several nodes; use an id", text);
+  return n_matches == 1 || inf_error_set (error, INF_ERROR_NOT_FOUND, "no node named '%s'", text);
+}
+
+/* @recovery_key: "" to sign with this node's key */
+static gboolean
+change_init (Change *change, InfNode *node, const char *member, const char *recovery_key,
+             GError **error)
+{
+  InfSession *session = require_session (node, error);
+
+  if (!session)
+    return FALSE;
+  change->membership = session->parts.membership;
+  change->sync = session->membership_sync;
+  if (*recovery_key)
+    change->recovery_key = inf_recovery_key_from_text (
+        recovery_key, inf_membership_get_grid (change->membership), error);
+  return (change->recovery_key || !*recovery_key)
+         && find_member (change->membership, member, &change->id, error);
+}
+
+gboolean
+inf_ops_remove_member (InfNode *node, const char *member, GError **error)
+{
+  g_auto (Change) change = { 0 };
+
+  return change_init (&change, node, member, "", error)
+         && inf_administration_remove (change.membership, NULL, &change.id, g_get_real_time (),
+                                       error)
+         && inf_membership_sync_publish (change.sync, error);
+}
+
+gboolean
+inf_ops_appoint (InfNode *node, const char *member, const char *recovery_key, GError **error)
+{
+  g_auto (Change) change = { 0 };
+
+  return change_init (&change, node, member, recovery_key, error)
+         && inf_administration_appoint (change.membership, change.recovery_key, &change.id,
+                                        g_get_real_time (), error)
+         && inf_membership_sync_publish (change.sync, error);
+}
+
+gboolean
+inf_ops_grant_credits (InfNode *node, const char *member, guint64 amount_ucredits,
+                       const char *recovery_key, GError **error)
+{
+  g_auto (Change) change = { 0 };
+
+  return change_init (&change, node, member, recovery_key, error)
+         && inf_administration_grant (change.membership, change.recovery_key, &change.id,
+                                      amount_ucredits, g_get_real_time (), error)
+         && inf_membership_sync_publish (change.sync, error);
+}
+
+/* Returns: (transfer full): a map from each statement in force to the name of its subject */
+static GHashTable *
+name_subjects (const InfMembership *membership)
+{
+  const InfStatementSet *set = inf_membership_get_statements (membership);
+  GHashTable *names = g_hash_table_new_full (NULL, NULL, NULL, g_free);
   InfPeerId id;
 
-  if (!inf_connector_require_session (inf_node_get_connector (op->node), error))
-    return;
-  inf_peer_id_of_key (
-      &inf_membership_get_grid (inf_node_get_account (op->node)->membership)->founder, &id);
-  g_autoptr (InfPeerInfo) founder = inf_gossip_lookup (context->gossip, &id);
-  if (!founder)
+  for (guint i = 0; i < inf_statement_set_get_size (set); i++)
     {
-      inf_error_set (error, INF_ERROR_UNREACHABLE,
-                     "cannot reach the founder's node: it is not connected");
-      return;
+      const InfStatement *statement = inf_statement_set_get (set, i);
+      inf_peer_id_of_key (&statement->subject, &id);
+      if (inf_statement_set_is_in_force (set, statement))
+        g_hash_table_insert (names, (gpointer)statement,
+                             g_strdup (inf_membership_get_name (membership, &id)));
     }
-  g_autoptr (InfEndpoint) endpoint
-      = inf_endpoint_new (&id, (const char *const *)founder->addresses);
-  op->data = GINT_TO_POINTER (command->verb);
-  inf_rpc_call_async (context->links, endpoint, &inf_grid_command_method, command, NULL,
-                      on_founder_reply, op);
+  return names;
 }
 
-void
-inf_ops_invite (InfOp *op, guint lifetime_s, guint uses, gboolean gives_grant, GError **error)
+static GVariant *
+list_discarded (const InfStatementSet *set, GHashTable *former_names)
 {
-  call_founder (op,
-                &(InfGridCommand){ INF_GRID_COMMAND_INVITE, .lifetime_s = lifetime_s,
-                                   .n_uses = uses, .gives_grant = gives_grant },
-                error);
-}
+  g_autoptr (GPtrArray) views = inf_record_list_new ();
 
-void
-inf_ops_withdraw_invites (InfOp *op, GError **error)
-{
-  call_founder (op, &(InfGridCommand){ INF_GRID_COMMAND_WITHDRAW }, error);
-}
-
-void
-inf_ops_list_inviters (InfOp *op, GError **error)
-{
-  call_founder (op, &(InfGridCommand){ INF_GRID_COMMAND_LIST }, error);
-}
-
-/* Asks the founder's node to apply @verb to @member, a name or a peer id. A full peer id needs
- * no lookup, so it also works for members that gossip has forgotten. */
-static void
-change_member (InfOp *op, InfGridCommandVerb verb, const char *member, GError **error)
-{
-  InfGridCommand command = { verb };
-
-  if (!inf_peer_id_from_text (member, &command.member))
+  for (guint i = 0; i < inf_statement_set_get_size (set); i++)
     {
-      g_autoptr (InfPeerInfo) peer = inf_node_find_peer (op->node, member, error);
-      if (!peer)
-        return;
-      command.member = peer->id;
+      const InfStatement *statement = inf_statement_set_get (set, i);
+      const InfMemberChangeView view = { inf_statement_get_kind_name (statement),
+                                         g_hash_table_lookup (former_names, statement),
+                                         inf_statement_set_get_arrival_unix_us (set, i) };
+      if (view.name && !inf_statement_set_is_in_force (set, statement))
+        inf_record_list_add (views, &inf_member_change_view_type, &view);
     }
-  call_founder (op, &command, error);
+  return inf_record_list_to_variant (&inf_member_change_view_type, views);
 }
 
-void
-inf_ops_remove_member (InfOp *op, const char *member, GError **error)
+GVariant *
+inf_ops_dismiss (InfNode *node, const char *text, const char *recovery_key, GVariant *options,
+                 GError **error)
 {
-  change_member (op, INF_GRID_COMMAND_REMOVE, member, error);
-}
+  g_auto (Change) change = { 0 };
+  InfDismissOptions read = { 0 };
+  gint64 now_unix_us = g_get_real_time ();
 
-void
-inf_ops_set_inviter (InfOp *op, const char *member, gboolean is_inviter, GError **error)
-{
-  change_member (op, is_inviter ? INF_GRID_COMMAND_APPOINT : INF_GRID_COMMAND_DISMISS, member,
-                 error);
+  if (!inf_record_update (&inf_dismiss_options_type, &read, options, error)
+      || !change_init (&change, node, text, recovery_key, error))
+    return NULL;
+  const InfStatementSet *set = inf_membership_get_statements (change.membership);
+  const InfMember *member = inf_membership_lookup (change.membership, &change.id);
+  if (member && !read.removes && !member->is_administrator
+      && !inf_statement_set_get_dismissal (set, &member->key))
+    {
+      inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an administrator", member->name);
+      return NULL;
+    }
+  if (read.removes
+      && inf_peer_id_equal (&change.id,
+                            &inf_membership_get_certificate (change.membership)->peer_id))
+    {
+      inf_error_set (error, INF_ERROR_INVALID,
+                     "a node cannot remove itself; run the command on another node");
+      return NULL;
+    }
+  g_autoptr (GHashTable) names = name_subjects (change.membership);
+  if (!inf_administration_dismiss (change.membership, change.recovery_key, &change.id,
+                                   read.has_since ? &read.since_unix_us : NULL, now_unix_us, error))
+    return NULL;
+  /* An administrator without a certificate is no longer listed, and needs no removal. */
+  if (read.removes && inf_membership_lookup (change.membership, &change.id)
+      && !inf_administration_remove (change.membership, change.recovery_key, &change.id,
+                                     now_unix_us, error))
+    return NULL;
+  return inf_membership_sync_publish (change.sync, error) ? list_discarded (set, names) : NULL;
 }
 
 GVariant *

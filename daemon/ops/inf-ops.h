@@ -100,9 +100,15 @@ GVariant *inf_ops_list_replicas (InfNode *node, const char *key, GError **error)
 GVariant *inf_ops_get_dht_stats (InfNode *node, GError **error);
 void inf_ops_bench_dht (InfOp *op, const char *name, GVariant *options, GError **error);
 
-void inf_ops_invite (InfOp *op, guint lifetime_s, guint uses, gboolean gives_grant, GError **error);
-void inf_ops_withdraw_invites (InfOp *op, GError **error);
-void inf_ops_list_inviters (InfOp *op, GError **error);
-void inf_ops_remove_member (InfOp *op, const char *member, GError **error);
-void inf_ops_set_inviter (InfOp *op, const char *member, gboolean is_inviter, GError **error);
+GVariant *inf_ops_invite (InfNode *node, guint lifetime_s, guint uses, gboolean gives_grant,
+                          GError **error);
+GVariant *inf_ops_withdraw_invites (InfNode *node, GError **error);
+GVariant *inf_ops_list_members (InfNode *node);
+gboolean inf_ops_remove_member (InfNode *node, const char *member, GError **error);
+gboolean inf_ops_appoint (InfNode *node, const char *member, const char *recovery_key,
+                          GError **error);
+GVariant *inf_ops_dismiss (InfNode *node, const char *member, const char *recovery_key,
+                           GVariant *options, GError **error);
+gboolean inf_ops_grant_credits (InfNode *node, const char *member, guint64 amount_ucredits,
+                                const char *recovery_key, GError **error);
 GVariant *inf_ops_get_peer (InfNode *node, const char *text, GError **error);

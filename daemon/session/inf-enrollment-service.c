@@ -1,23 +1,22 @@
 #include "daemon/session/inf-enrollment-service.h"
 
 #include "common/inf-error.h"
+#include "daemon/session/inf-recovery-delivery.h"
 #include "discovery/identity/inf-enrollment.h"
-#include "discovery/identity/inf-grid-command.h"
 
+#include <sodium.h>
 #include <string.h>
 
-/* Both sides of joining a grid. The founder serves `grid.enroll` to connections that present an
- * invite's secret, and administrative requests to members. The joining node makes a single call. */
+/* Both sides of joining a grid. An administrator serves `grid.enroll` to connections that present
+ * the secret of one of its invites. The joining node makes a single call. */
 
 static const InfRpcMethod enroll_method
     = { "grid.enroll", &inf_enrollment_request_type, &inf_enrollment_reply_type,
         .timeout_ms = 15000, .flags = INF_RPC_ENROLLMENT };
-const InfRpcMethod inf_grid_command_method
-    = { "grid.command", &inf_grid_command_type, &inf_grid_command_reply_type, .timeout_ms = 10000 };
 
 struct _InfEnrollmentService
 {
-  InfLinks *links;
+  InfMembershipSync *sync;
   InfGossip *gossip;
   InfMembership *membership;
   InfInviteStore *invites;
@@ -25,7 +24,8 @@ struct _InfEnrollmentService
 };
 
 /* Returns whether a connection that presents the invite @secret may ask to join. Used and
- * expired invites are let in too, so that the joining node gets a precise error. */
+ * expired invites are let in too, so that the joining node gets a precise error. So are members
+ * that deliver statements of the recovery key. */
 static gboolean
 may_enroll (GBytes *secret, gpointer user_data)
 {
@@ -37,14 +37,8 @@ may_enroll (GBytes *secret, gpointer user_data)
 
   return inf_invite_store_check_text (service->invites, text, g_get_real_time (), &error)
          || g_error_matches (error, INF_ERROR, INF_ERROR_REFUSED)
-         || g_error_matches (error, INF_ERROR, INF_ERROR_EXPIRED);
-}
-
-static gboolean
-save (InfEnrollmentService *service, GError **error)
-{
-  return inf_membership_save (service->membership, service->state_dir, error)
-         && inf_invite_store_save (service->invites, service->state_dir, error);
+         || g_error_matches (error, INF_ERROR, INF_ERROR_EXPIRED)
+         || inf_recovery_delivery_check_password (service->membership, secret);
 }
 
 static void
@@ -56,7 +50,8 @@ on_enroll (InfRpcCall *call, gpointer request, gpointer user_data)
       service->membership, service->invites, ((InfEnrollmentRequest *)request)->application,
       g_get_real_time (), &error);
 
-  if (reply && save (service, &error))
+  if (reply && inf_membership_sync_publish (service->sync, &error)
+      && inf_invite_store_save (service->invites, service->state_dir, &error))
     inf_rpc_return (call, reply);
   else
     inf_rpc_return_error (call, error);
@@ -79,56 +74,66 @@ list_addresses_for_invite (InfGossip *gossip)
   return g_strv_builder_end (builder);
 }
 
-static void
-on_command (InfRpcCall *call, gpointer request, gpointer user_data)
+/**
+ * inf_enrollment_service_invite:
+ * @error: #INF_ERROR_DENIED unless this node is an administrator, #INF_ERROR_TOO_LARGE or
+ *   #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable): a saved invite, which only this node can redeem
+ */
+InfInvite *
+inf_enrollment_service_invite (InfEnrollmentService *service, const InfInviteTerms *terms,
+                               GError **error)
 {
-  InfEnrollmentService *service = user_data;
   g_auto (GStrv) addresses = list_addresses_for_invite (service->gossip);
-  g_autoptr (GError) error = NULL;
-  const InfGridCommand *command = request;
-  g_autoptr (InfGridCommandReply) reply = inf_grid_command_execute (
-      command, inf_rpc_get_peer_id (call), service->membership, service->invites,
-      (const char *const *)addresses, g_get_real_time (), &error);
+  gint64 now_unix_us = g_get_real_time ();
+  guint8 secret[INF_INVITE_SECRET_SIZE_BYTES];
 
-  if (!reply || (command->verb != INF_GRID_COMMAND_LIST && !save (service, &error)))
-    {
-      inf_rpc_return_error (call, error);
-      return;
-    }
-  if (command->verb == INF_GRID_COMMAND_REMOVE)
-    {
-      inf_gossip_publish_revocations (service->gossip);
-      inf_links_disconnect (service->links, &command->member);
-    }
-  inf_rpc_return (call, reply);
+  randombytes_buf (secret, sizeof secret);
+  if (!inf_membership_check_authority (service->membership, INF_STATEMENT_ADMISSION, error)
+      || !inf_invite_store_add (service->invites, secret, now_unix_us, terms, error)
+      || !inf_invite_store_save (service->invites, service->state_dir, error))
+    return NULL;
+  return inf_invite_new (inf_membership_get_grid (service->membership),
+                         &inf_membership_get_certificate (service->membership)->terms.subject,
+                         (const char *const *)addresses, secret, now_unix_us + terms->lifetime_us);
+}
+
+/* Makes this node's invites expire. @ret_n_uses is the number of nodes that could have joined. */
+gboolean
+inf_enrollment_service_withdraw (InfEnrollmentService *service, guint *ret_n_uses, GError **error)
+{
+  if (!inf_membership_check_authority (service->membership, INF_STATEMENT_ADMISSION, error))
+    return FALSE;
+  *ret_n_uses = inf_invite_store_withdraw (service->invites, g_get_real_time ());
+  return inf_invite_store_save (service->invites, service->state_dir, error);
 }
 
 /**
  * inf_enrollment_service_new:
  * @links: (transfer none): must be stopped before the service is freed
  * @gossip: (transfer none): must outlive the service
- * @membership: (transfer none): the founder's membership
+ * @sync: (transfer none): must outlive the service
  * @error: set if the invites cannot be read from @state_dir
  *
  * Returns: (transfer full) (nullable): the service
  */
 InfEnrollmentService *
 inf_enrollment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *membership,
-                            const char *state_dir, GError **error)
+                            InfMembershipSync *sync, const char *state_dir, GError **error)
 {
   g_autoptr (InfInviteStore) invites = inf_invite_store_load (state_dir, error);
 
   if (!invites)
     return NULL;
   InfEnrollmentService *service = g_new0 (InfEnrollmentService, 1);
-  service->links = links;
+  service->sync = sync;
   service->gossip = gossip;
   service->membership = inf_membership_ref (membership);
   service->invites = g_steal_pointer (&invites);
   service->state_dir = g_strdup (state_dir);
   inf_links_set_enroll (links, may_enroll, service, NULL);
   inf_rpc_add_handler (links, &enroll_method, on_enroll, service, NULL);
-  inf_rpc_add_handler (links, &inf_grid_command_method, on_command, service, NULL);
   return service;
 }
 
@@ -161,11 +166,11 @@ join_free (Join *join)
   g_free (join);
 }
 
-/* An invite does not contain the founder's name. */
+/* An invite does not contain its issuer's name. */
 static char *
-name_founder (const InfPeerId *peer_id, gpointer user_data)
+name_issuer (const InfPeerId *peer_id, gpointer user_data)
 {
-  return g_strdup ("the founder");
+  return g_strdup ("the inviting node");
 }
 
 static void
@@ -189,7 +194,7 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       g_autoptr (GError) cause = g_steal_pointer (&error);
       g_set_error (&error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                   "%s; check that the founder's node is running and that its port is open",
+                   "%s; check that the inviting node is running and that its port is open",
                    cause->message);
     }
   g_prefix_error (&error, "cannot join the grid '%s': ", join->invite->grid_name);
@@ -202,7 +207,7 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
  * @token: an untrusted invite token
  * @node_name: the requested name in the grid
  *
- * Requests a membership certificate from the founder.
+ * Requests a membership certificate from the inviting node.
  */
 void
 inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *node_name,
@@ -230,7 +235,7 @@ inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *n
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&issuer, (const char *const *)join->invite->addresses);
   join->links = inf_links_new (keypair);
-  inf_links_set_name_func (join->links, name_founder, NULL);
+  inf_links_set_name_func (join->links, name_issuer, NULL);
   inf_rpc_enroll_async (join->links, endpoint, secret, &enroll_method,
                         &(InfEnrollmentRequest){ request }, on_enrolled, g_steal_pointer (&task));
 }

@@ -1,20 +1,23 @@
 #pragma once
 
-#include "discovery/gossip/inf-gossip.h"
-#include "discovery/identity/inf-membership.h"
+#include "daemon/session/inf-membership-sync.h"
+#include "discovery/identity/inf-invite-store.h"
 #include "discovery/rpc/inf-rpc.h"
 
 #include <glib.h>
 
-/* Runs an #InfGridCommand on the founder. */
-extern const InfRpcMethod inf_grid_command_method;
-
 typedef struct _InfEnrollmentService InfEnrollmentService;
 
 InfEnrollmentService *inf_enrollment_service_new (InfLinks *links, InfGossip *gossip,
-                                                  InfMembership *membership, const char *state_dir,
+                                                  InfMembership *membership,
+                                                  InfMembershipSync *sync, const char *state_dir,
                                                   GError **error);
 void inf_enrollment_service_free (InfEnrollmentService *service);
+
+InfInvite *inf_enrollment_service_invite (InfEnrollmentService *service,
+                                          const InfInviteTerms *terms, GError **error);
+gboolean inf_enrollment_service_withdraw (InfEnrollmentService *service, guint *ret_n_uses,
+                                          GError **error);
 
 void inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *node_name,
                                 GAsyncReadyCallback callback, gpointer user_data);

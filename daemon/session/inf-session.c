@@ -60,9 +60,10 @@ authorize (const InfPublicKey *key, GBytes *bytes, gpointer user_data, GError **
 
   if (!certificate)
     return FALSE;
-  if (memcmp (&certificate->terms.subject, key, sizeof *key) == 0)
-    return TRUE;
-  return inf_error_set (error, INF_ERROR_DENIED, "the certificate belongs to a different key");
+  if (!inf_public_key_equal (&certificate->terms.subject, key))
+    return inf_error_set (error, INF_ERROR_DENIED, "the certificate belongs to a different key");
+  inf_membership_sync_add_certificate (self->membership_sync, certificate);
+  return TRUE;
 }
 
 /* TCP and UDP use the same port number. If it is in use, any free port works, because peers
@@ -171,16 +172,6 @@ on_peer_dead (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 }
 
 static void
-on_membership_changed (InfGossip *gossip, gpointer user_data)
-{
-  InfSession *self = user_data;
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_membership_save (self->parts.membership, self->parts.storage->state_dir, &error))
-    g_warning ("%s", error->message);
-}
-
-static void
 create_gossip (InfSession *self)
 {
   InfGossip *gossip = inf_gossip_new (self->parts.membership, inf_links_get_port (self->links),
@@ -190,8 +181,6 @@ create_gossip (InfSession *self)
   g_signal_connect_object (gossip, "peer-changed", G_CALLBACK (on_peer_changed), self, 0);
   g_signal_connect_object (gossip, "peer-dead", G_CALLBACK (on_peer_dead), self, 0);
   g_signal_connect_object (gossip, "peer-left", G_CALLBACK (on_peer_gone), self, 0);
-  g_signal_connect_object (gossip, "membership-changed", G_CALLBACK (on_membership_changed), self,
-                           0);
   inf_port_check_serve (self->links, gossip);
   self->gossip = gossip;
   self->carrier = inf_gossip_carrier_new (gossip, self->links);
@@ -303,8 +292,9 @@ take_grant (InfSession *self, GError **error)
   InfCertificate *certificate = inf_membership_get_certificate (self->parts.membership);
   InfGrid *grid = inf_membership_get_grid (self->parts.membership);
 
-  return inf_ledger_grant (self->parts.ledger, grid->id.bytes, certificate->terms.serial,
-                           certificate->terms.grant_ucredits, g_get_real_time (), error);
+  return inf_ledger_grant (self->parts.ledger, grid->id.bytes, 1,
+                           certificate->terms.gives_grant ? grid->grant_ucredits : 0,
+                           g_get_real_time (), error);
 }
 
 /**
@@ -325,6 +315,10 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   if (!take_grant (self, error) || !start_links (self, error))
     return NULL;
   create_gossip (self);
+  self->membership_sync = inf_membership_sync_new (self->links, self->gossip, parts->membership,
+                                                   storage->state_dir, error);
+  if (!self->membership_sync)
+    return NULL;
   self->dht = inf_dht_new (self->links, self->gossip, parts->membership, dht_namespaces,
                            storage->state_dir);
   self->dht_bench
@@ -332,13 +326,10 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   self->heads
       = inf_head_publisher_new (self->dht, parts->ledger, inf_keypair_get_peer_id (parts->keypair));
   self->context = create_context (self);
-  if (inf_membership_is_founder (parts->membership))
-    {
-      self->enrollment = inf_enrollment_service_new (self->links, self->gossip, parts->membership,
-                                                     storage->state_dir, error);
-      if (!self->enrollment)
-        return NULL;
-    }
+  self->enrollment = inf_enrollment_service_new (self->links, self->gossip, parts->membership,
+                                                 self->membership_sync, storage->state_dir, error);
+  if (!self->enrollment)
+    return NULL;
   start_hosting (self);
   start_jobs (self);
   inf_transfer_queue_open (storage->transfers, self->links, self->context->files, list_peers,
@@ -402,6 +393,7 @@ inf_session_close (InfSession *self)
   g_clear_pointer (&self->dht_bench, inf_dht_bench_stop);
   g_clear_pointer (&self->heads, inf_head_publisher_stop);
   g_clear_pointer (&self->dht, inf_dht_stop);
+  g_clear_pointer (&self->membership_sync, inf_membership_sync_stop);
   g_clear_pointer (&self->carrier, inf_gossip_carrier_free);
   g_clear_object (&self->gossip);
   if (self->links)

@@ -39,7 +39,7 @@ G_DECLARE_FINAL_TYPE (InfSession, inf_session, INF, SESSION, GObject)
 /**
  * InfSession:
  * @context: the objects that leases and jobs share
- * @enrollment: (nullable): admits new members; only on the founder's node
+ * @enrollment: admits new members while this node is an administrator
  * @chat: (nullable): %NULL if chat failed to start
  * @is_removed: whether this node appears to have been removed from the grid: no peer responds, and
  *   the last peer tried rejected this node's certificate
@@ -60,6 +60,7 @@ struct _InfSession
   InfLinks *links;
   InfGossip *gossip;
   InfGossipCarrier *carrier;
+  InfMembershipSync *membership_sync;
   InfDht *dht;
   InfDhtBench *dht_bench;
   InfHeadPublisher *heads;

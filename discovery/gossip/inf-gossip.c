@@ -1,5 +1,6 @@
 #include "discovery/gossip/inf-gossip-private.h"
 
+#include "discovery/gossip/message/inf-digest-message.h"
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
@@ -30,6 +31,7 @@ enum
   SIGNAL_PEER_CHANGED,
   SIGNAL_PEER_DEAD,
   SIGNAL_PEER_LEFT,
+  SIGNAL_MEMBERSHIP_DIGEST,
   SIGNAL_MEMBERSHIP_CHANGED,
   SIGNAL_CLONED,
   N_SIGNALS,
@@ -67,6 +69,9 @@ inf_gossip_class_init (InfGossipClass *klass)
   signals[SIGNAL_PEER_CHANGED] = new_peer_signal ("peer-changed");
   signals[SIGNAL_PEER_DEAD] = new_peer_signal ("peer-dead");
   signals[SIGNAL_PEER_LEFT] = new_peer_signal ("peer-left");
+  signals[SIGNAL_MEMBERSHIP_DIGEST]
+      = g_signal_new ("membership-digest", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                      G_TYPE_NONE, 2, G_TYPE_POINTER, G_TYPE_UINT64);
   signals[SIGNAL_MEMBERSHIP_CHANGED]
       = g_signal_new ("membership-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                       G_TYPE_NONE, 0);
@@ -138,6 +143,13 @@ emit_peer (InfGossip *self, guint signal, const InfSwimAction *action)
 static void
 notify_listener (InfGossip *self, const InfSwimAction *action)
 {
+  guint64 digest;
+
+  if (inf_membership_digest_decode (action->payload, &digest))
+    {
+      g_signal_emit (self, signals[SIGNAL_MEMBERSHIP_DIGEST], 0, &action->peer, digest);
+      return;
+    }
   if (!self->listener)
     return;
   self->is_listening = TRUE;
@@ -182,9 +194,6 @@ act (InfGossip *self, const InfSwimAction *action)
       break;
     case INF_SWIM_MESSAGE:
       notify_listener (self, action);
-      break;
-    case INF_SWIM_REVOCATIONS:
-      g_signal_emit (self, signals[SIGNAL_MEMBERSHIP_CHANGED], 0);
       break;
     }
 }
@@ -634,17 +643,26 @@ inf_gossip_add_invited_address (InfGossip *self, const char *address, GError **e
   return add_seed (self, address, FALSE, error);
 }
 
-/**
- * inf_gossip_publish_revocations:
- *
- * Drops revoked peers and gossips the revocation list. Call this after inf_membership_revoke().
- */
+/* Makes up to @n_peers random live peers emit `membership-digest`. */
 void
-inf_gossip_publish_revocations (InfGossip *self)
+inf_gossip_send_membership_digest (InfGossip *self, guint64 digest, guint n_peers)
+{
+  g_autoptr (GBytes) message = inf_membership_digest_encode (digest);
+
+  if (!self->core)
+    return;
+  inf_swim_send_to_random (inf_gossip_core_get_swim (self->core), n_peers, message);
+  run_actions (self);
+}
+
+/* Drops revoked peers, and gossips @statement unless it is %NULL. */
+void
+inf_gossip_membership_changed (InfGossip *self, GBytes *statement)
 {
   if (!self->core)
     return;
-  inf_swim_revocations_changed (inf_gossip_core_get_swim (self->core), g_get_monotonic_time ());
+  inf_swim_membership_changed (inf_gossip_core_get_swim (self->core), statement,
+                               g_get_monotonic_time ());
   run_actions (self);
   g_signal_emit (self, signals[SIGNAL_MEMBERSHIP_CHANGED], 0);
 }

@@ -22,8 +22,8 @@ G_DECLARE_FINAL_TYPE (InfGossip, inf_gossip, INF, GOSSIP, GObject)
  * - `peer-dead`: the peer was declared dead
  * - `peer-left`: the peer left or was removed from the grid
  *
- * `membership-changed` has no argument and means that the list of revoked nodes has changed.
- * Handlers should save the membership and close the TCP links to revoked peers.
+ * `membership-changed` has no argument and follows inf_gossip_membership_changed().
+ * `membership-digest` passes a peer's id and the `guint64` digest of its membership statements.
  */
 
 /**
@@ -73,7 +73,8 @@ gboolean inf_gossip_add_address (InfGossip *gossip, const char *address, GError 
 gboolean inf_gossip_add_invited_address (InfGossip *gossip, const char *address, GError **error);
 void inf_gossip_set_away (InfGossip *gossip, gint64 until_unix_us);
 void inf_gossip_set_supernode (InfGossip *gossip, InfSupernode supernode);
-void inf_gossip_publish_revocations (InfGossip *gossip);
+void inf_gossip_membership_changed (InfGossip *gossip, GBytes *statement);
+void inf_gossip_send_membership_digest (InfGossip *gossip, guint64 digest, guint n_peers);
 
 void inf_gossip_send (InfGossip *gossip, const InfPeerId *to, GBytes *message);
 void inf_gossip_multicast (InfGossip *gossip, const GArray *to, GBytes *message);

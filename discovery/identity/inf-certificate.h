@@ -8,29 +8,17 @@
 #define INF_CERTIFICATE_MAX_SIZE_BYTES 512
 
 /**
- * InfRoles:
- * @INF_ROLES_NONE: an ordinary member
- * @INF_ROLE_FOUNDER: created the grid; signs certificates and revocation lists
- *
- * The privileges that a certificate grants in addition to membership. Unknown bits are preserved
- * and ignored.
- */
-typedef enum
-{
-  INF_ROLES_NONE = 0,
-  INF_ROLE_FOUNDER = 1 << 0,
-} InfRoles;
-
-/**
  * InfCertificateTerms:
  * @grid: the grid that @subject belongs to
  * @subject: the node's public key
- * @name: the node's name, not necessarily unique; see inf_name_is_valid()
- * @roles: a set of #InfRoles
- * @serial: a number that is unique within the grid; revocation lists refer to it
+ * @name: the name that the issuer gave the node; prefer inf_membership_get_name()
+ * @generation: starts at 0, and is raised when a removed node is admitted again
  * @issued_unix_us: the time of signing
  * @expires_unix_us: the expiry time
- * @grant_ucredits: the credits that the node starts with (the welcome grant), in microcredits
+ * @gives_grant: whether the node gets the grid's welcome grant
+ * @issuer: the administrator that signed it; set by inf_certificate_issue()
+ * @endorsement: (nullable): see inf_certificate_endorse(); the founder needs none
+ * @is_endorsed_by_recovery: whether @endorsement is from the recovery key instead of the founder
  *
  * The signed fields of a certificate.
  */
@@ -39,17 +27,19 @@ typedef struct
   InfGridId grid;
   InfPublicKey subject;
   const char *name;
-  guint32 roles;
-  guint64 serial;
+  guint32 generation;
   gint64 issued_unix_us;
   gint64 expires_unix_us;
-  guint64 grant_ucredits;
+  gboolean gives_grant;
+  InfPublicKey issuer;
+  GBytes *endorsement;
+  gboolean is_endorsed_by_recovery;
 } InfCertificateTerms;
 
 /**
  * InfCertificate:
  *
- * The founder's signed statement that a key belongs to a grid. It is reference counted and
+ * An administrator's signed statement that a key belongs to a grid. It is reference counted and
  * immutable, and stores the exact bytes that were signed.
  */
 typedef struct
@@ -57,8 +47,11 @@ typedef struct
   InfCertificateTerms terms;
   GBytes *bytes;     /* the signed wire form */
   InfPeerId peer_id; /* of the subject */
+  InfPeerId hash;    /* the SHA-256 of @bytes */
 } InfCertificate;
 
+GBytes *inf_certificate_endorse (const InfKeypair *appointer, const InfGrid *grid,
+                                 const InfPublicKey *issuer);
 InfCertificate *inf_certificate_issue (const InfKeypair *issuer, const InfCertificateTerms *terms,
                                        GError **error);
 InfCertificate *inf_certificate_from_bytes (GBytes *bytes, GError **error);

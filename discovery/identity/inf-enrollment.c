@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-signed.h"
+#include "discovery/identity/inf-statement-batch.h"
 
 #include <string.h>
 
@@ -12,7 +13,7 @@
  *   joiner                                         issuer
  *     signed request: grid, key, name, secret  →   verifies it, redeems the secret, saves
  *     verifies certificate and grid id, saves  ←   reply: grid (with its key), certificate
- *                                                  and revocation list
+ *                                                  and statements
  *
  * The signature proves that the joiner owns the key to be certified. It covers the grid id, so
  * the request cannot be replayed in another grid. If the reply is lost, the same key can retry. */
@@ -46,11 +47,11 @@ const InfRecordType inf_enrollment_request_type
 static const InfField reply_fields[] = {
   { "grid", INF_RECORD (InfEnrollmentReply, grid, inf_grid_type) },
   { "certificate", INF_BYTES (InfEnrollmentReply, certificate) },
-  { "revocations", INF_BYTES (InfEnrollmentReply, revocations), .flags = INF_FIELD_NULLABLE },
+  { "statements", INF_BYTES (InfEnrollmentReply, statements) },
 };
 const InfRecordType inf_enrollment_reply_type
     = { "enrollment reply", INF_FIELDS (InfEnrollmentReply, reply_fields),
-        .max_size_bytes = 64 << 10 };
+        .max_size_bytes = INF_STATEMENT_BATCH_MAX_SIZE_BYTES };
 
 /**
  * inf_enrollment_apply:
@@ -75,9 +76,10 @@ inf_enrollment_apply (const InfKeypair *keypair, const InfInvite *invite, const 
 static InfEnrollmentReply *
 reply_new (const InfMembership *membership, GBytes *certificate)
 {
-  InfRevocations *revocations = inf_membership_get_revocations (membership);
-  const InfEnrollmentReply reply = { *inf_membership_get_grid (membership), certificate,
-                                     revocations ? inf_revocations_get_bytes (revocations) : NULL };
+  g_autoptr (GBytes) statements
+      = inf_statement_batch_select (inf_membership_get_statements (membership), NULL, NULL);
+  const InfEnrollmentReply reply
+      = { *inf_membership_get_grid (membership), certificate, statements };
 
   return inf_record_copy (&inf_enrollment_reply_type, &reply);
 }
@@ -122,7 +124,11 @@ inf_enrollment_admit (InfMembership *membership, InfInviteStore *store, GBytes *
 
   g_autoptr (GBytes) earlier = inf_invite_store_get_certificate (store, parsed->secret, &peer_id);
   if (earlier)
-    return reply_new (membership, earlier);
+    {
+      g_autoptr (InfCertificate) current
+          = inf_membership_check (membership, earlier, now_unix_us, error);
+      return current ? reply_new (membership, earlier) : NULL;
+    }
   g_autoptr (InfCertificate) certificate = inf_membership_issue (
       membership, &parsed->subject, parsed->node_name,
       inf_invite_store_gives_grant (store, parsed->secret), now_unix_us, error);
@@ -154,6 +160,6 @@ inf_enrollment_accept (InfKeypair *keypair, const InfInvite *invite,
                    invite->grid_name);
       return NULL;
     }
-  return inf_membership_join (keypair, &reply->grid, reply->certificate, reply->revocations,
+  return inf_membership_join (keypair, &reply->grid, reply->certificate, reply->statements,
                               now_unix_us, error);
 }

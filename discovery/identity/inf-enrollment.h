@@ -16,13 +16,13 @@ typedef struct
 /**
  * InfEnrollmentReply:
  * @certificate: the new member's certificate
- * @revocations: (nullable): the grid's revocation list
+ * @statements: the first batch of the grid's statements
  */
 typedef struct
 {
   InfGrid grid;
   GBytes *certificate;
-  GBytes *revocations;
+  GBytes *statements;
 } InfEnrollmentReply;
 
 extern const InfRecordType inf_enrollment_request_type, inf_enrollment_reply_type;

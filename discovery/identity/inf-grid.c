@@ -9,14 +9,17 @@
 
 G_STATIC_ASSERT (INF_GRID_ID_SIZE_BYTES == INF_SHA256_SIZE_BYTES);
 
-/* The id is a hash of the founder, nonce and name, so a second grid cannot have the same id. */
+/* An invite contains the id, so its issuer cannot substitute other keys or another grant. */
 static gboolean
 compute_id (gpointer record, GError **error)
 {
   InfGrid *grid = record;
   g_autoptr (InfSha256) hash = inf_sha256_new ();
+  guint64 grant = GUINT64_TO_LE (grid->grant_ucredits);
 
   inf_sha256_update (hash, grid->founder.bytes, sizeof grid->founder.bytes);
+  inf_sha256_update (hash, grid->recovery.bytes, sizeof grid->recovery.bytes);
+  inf_sha256_update (hash, &grant, sizeof grant);
   inf_sha256_update (hash, grid->nonce, sizeof grid->nonce);
   inf_sha256_update (hash, grid->name, strlen (grid->name));
   inf_sha256_finish (hash, grid->id.bytes);
@@ -33,6 +36,8 @@ static const InfField grid_fields[] = {
   { "nonce", INF_FIXED_BYTES (InfGrid, nonce) },
   { "name", INF_STRING (InfGrid, name), .is_valid = inf_name_is_valid },
   { "founder", INF_FIXED_BYTES (InfGrid, founder) },
+  { "recovery", INF_FIXED_BYTES (InfGrid, recovery) },
+  { "grant", INF_UINT64 (InfGrid, grant_ucredits) },
   { "key", INF_FIXED_BYTES (InfGrid, key) },
 };
 const InfRecordType inf_grid_type
@@ -40,13 +45,15 @@ const InfRecordType inf_grid_type
 
 /**
  * inf_grid_create:
- * @founder: the key that will sign the grid's certificates
+ * @founder: the key of the first administrator
+ * @recovery: (nullable): the public half of the recovery key
  * @error: #INF_ERROR_INVALID if @name fails inf_name_is_valid()
  *
  * Returns: (transfer full) (nullable): a new grid with a random id and key
  */
 InfGrid *
-inf_grid_create (const InfPublicKey *founder, const char *name, GError **error)
+inf_grid_create (const InfPublicKey *founder, const InfPublicKey *recovery, const char *name,
+                 guint64 grant_ucredits, GError **error)
 {
   if (!inf_name_check (name, "grid", error))
     return NULL;
@@ -54,10 +61,19 @@ inf_grid_create (const InfPublicKey *founder, const char *name, GError **error)
   InfGrid *grid = inf_record_new (&inf_grid_type);
   inf_set_string (&grid->name, g_strdup (name));
   grid->founder = *founder;
+  if (recovery)
+    grid->recovery = *recovery;
+  grid->grant_ucredits = grant_ucredits;
   randombytes_buf (grid->nonce, sizeof grid->nonce);
   randombytes_buf (grid->key, sizeof grid->key);
   compute_id (grid, NULL);
   return grid;
+}
+
+gboolean
+inf_grid_has_recovery_key (const InfGrid *grid)
+{
+  return !sodium_is_zero (grid->recovery.bytes, sizeof grid->recovery.bytes);
 }
 
 gboolean

@@ -10,7 +10,7 @@
 
 /**
  * InfGridId:
- * @bytes: the SHA-256 of the founder's public key, a random nonce and the grid's name
+ * @bytes: the SHA-256 of all fields of the #InfGrid except its secret key
  */
 typedef struct
 {
@@ -29,6 +29,8 @@ typedef struct
   InfGridId id; /* computed, not encoded */
   char *name;
   InfPublicKey founder;
+  InfPublicKey recovery;  /* zero if the grid has no recovery key */
+  guint64 grant_ucredits; /* the welcome grant */
   guint8 nonce[16];
   guint8 key[INF_GRID_KEY_SIZE_BYTES];
 } InfGrid;
@@ -37,7 +39,9 @@ typedef struct
  * expected one. */
 extern const InfRecordType inf_grid_type;
 
-InfGrid *inf_grid_create (const InfPublicKey *founder, const char *name, GError **error);
+InfGrid *inf_grid_create (const InfPublicKey *founder, const InfPublicKey *recovery,
+                          const char *name, guint64 grant_ucredits, GError **error);
+gboolean inf_grid_has_recovery_key (const InfGrid *grid);
 
 gboolean inf_grid_id_equal (const InfGridId *a, const InfGridId *b);
 char *inf_grid_id_to_text (const InfGridId *id);

@@ -22,7 +22,6 @@ typedef struct
   guint8 digest[INF_SHA256_SIZE_BYTES]; /* of the secret */
   gint64 expires_unix_us;
   gboolean gives_grant;
-  InfPeerId inviter;
   gboolean is_redeemed;
   InfPeerId subject;   /* the node that joined */
   GBytes *certificate; /* that node's certificate */
@@ -37,7 +36,6 @@ static const InfField entry_fields[] = {
   { "digest", INF_FIXED_BYTES (Entry, digest) },
   { "expires", INF_INT64 (Entry, expires_unix_us) },
   { "gives-grant", INF_BOOLEAN (Entry, gives_grant) },
-  { "inviter", INF_FIXED_BYTES (Entry, inviter) },
   { "redeemed", INF_BOOLEAN (Entry, is_redeemed) },
   { "subject", INF_FIXED_BYTES (Entry, subject) },
   { "certificate", INF_BYTES (Entry, certificate) },
@@ -144,7 +142,6 @@ inf_invite_store_add (InfInviteStore *store, const guint8 secret[INF_INVITE_SECR
       inf_sha256_of_data (secret, INF_INVITE_SECRET_SIZE_BYTES, entry->digest);
       entry->expires_unix_us = now_unix_us + terms->lifetime_us;
       entry->gives_grant = terms->gives_grant;
-      entry->inviter = terms->inviter;
       g_ptr_array_add (store->entries, entry);
     }
   return TRUE;
@@ -260,22 +257,20 @@ inf_invite_store_redeem (InfInviteStore *store, const guint8 secret[INF_INVITE_S
 
 /**
  * inf_invite_store_withdraw:
- * @inviter: (nullable): the member whose invites to cancel, or %NULL for all invites
  *
  * Makes invites expire immediately.
  *
  * Returns: how many more nodes could have joined with those invites
  */
 guint
-inf_invite_store_withdraw (InfInviteStore *store, const InfPeerId *inviter, gint64 now_unix_us)
+inf_invite_store_withdraw (InfInviteStore *store, gint64 now_unix_us)
 {
   guint n_open = 0;
 
   for (guint i = 0; i < store->entries->len; i++)
     {
       Entry *entry = store->entries->pdata[i];
-      if (entry->expires_unix_us <= now_unix_us
-          || (inviter && !inf_peer_id_equal (&entry->inviter, inviter)))
+      if (entry->expires_unix_us <= now_unix_us)
         continue;
       entry->expires_unix_us = now_unix_us;
       n_open += !entry->is_redeemed;

@@ -12,7 +12,6 @@
  * @lifetime_us: how long the invite is valid
  * @n_uses: how many nodes can join with it, at least 1
  * @gives_grant: whether those nodes get the grid's starting credits (the welcome grant)
- * @inviter: the member that requested the invite
  *
  * The parameters of a new invite.
  */
@@ -21,7 +20,6 @@ typedef struct
   gint64 lifetime_us;
   guint n_uses;
   gboolean gives_grant;
-  InfPeerId inviter;
 } InfInviteTerms;
 
 /**
@@ -53,7 +51,6 @@ gboolean inf_invite_store_gives_grant (InfInviteStore *store,
 void inf_invite_store_redeem (InfInviteStore *store,
                               const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
                               const InfPeerId *subject, GBytes *certificate);
-guint inf_invite_store_withdraw (InfInviteStore *store, const InfPeerId *inviter,
-                                 gint64 now_unix_us);
+guint inf_invite_store_withdraw (InfInviteStore *store, gint64 now_unix_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInviteStore, inf_record_unref)

@@ -1,118 +1,65 @@
-#include "discovery/identity/inf-membership-private.h"
+#include "discovery/identity/inf-membership.h"
 
 #include "common/inf-error.h"
+#include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-secret-file.h"
+#include "discovery/identity/inf-signed.h"
+#include "discovery/identity/inf-statement-batch.h"
 
 #include <errno.h>
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* Certificates are never renewed, so they have a long lifetime. To remove a member earlier, the
- * founder revokes its certificate. */
+/* Certificates are never renewed, so they have a long lifetime. */
 #define CERTIFICATE_LIFETIME_US (G_GINT64_CONSTANT (5) * 365 * 24 * 3600 * G_USEC_PER_SEC)
-#define FILE_NAME "membership"
+
+struct _InfMembership
+{
+  InfKeypair *keypair;
+  InfGrid *grid;
+  InfCertificate *certificate;
+  InfStatementSet *statements;
+  InfMemberTable *members;
+  GHookList watches;
+  gatomicrefcount ref_count;
+};
+
+typedef struct
+{
+  GBytes *statement;
+  gint64 arrival_unix_us;
+} SavedStatement;
 
 typedef struct
 {
   InfGrid grid;
   GBytes *certificate;
-  GBytes *revocations;
-  guint64 next_serial;
-  guint64 grant_ucredits;
-  GPtrArray *issued;
-  GPtrArray *inviters;
+  GPtrArray *statements;
 } MembershipFile;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (MembershipFile, inf_record_unref)
 
-static const InfField issued_fields[] = {
-  { "serial", INF_UINT64 (InfIssued, serial) },
-  { "peer", INF_FIXED_BYTES (InfIssued, peer_id) },
-  { "name", INF_STRING (InfIssued, name) },
-  { "issued", INF_INT64 (InfIssued, issued_unix_us) },
+static const InfField saved_fields[] = {
+  { "statement", INF_BYTES (SavedStatement, statement) },
+  { "arrival", INF_INT64 (SavedStatement, arrival_unix_us) },
 };
-static const InfRecordType issued_type
-    = { "issued certificate", INF_FIELDS (InfIssued, issued_fields) };
+static const InfRecordType saved_type
+    = { "saved statement", INF_FIELDS (SavedStatement, saved_fields) };
 
 static const InfField file_fields[] = {
   { "grid", INF_RECORD (MembershipFile, grid, inf_grid_type) },
   { "certificate", INF_BYTES (MembershipFile, certificate) },
-  { "revocations", INF_BYTES (MembershipFile, revocations), .flags = INF_FIELD_NULLABLE },
-  { "next-serial", INF_UINT64 (MembershipFile, next_serial) },
-  { "grant", INF_UINT64 (MembershipFile, grant_ucredits) },
-  { "issued", INF_LIST (MembershipFile, issued, issued_type) },
-  { "inviters", INF_LIST (MembershipFile, inviters, inf_peer_id_type) },
+  { "statements", INF_LIST (MembershipFile, statements, saved_type) },
 };
 static const InfRecordType file_type
-    = { "membership file", INF_FIELDS (MembershipFile, file_fields), .max_size_bytes = 16 << 20 };
+    = { "membership file", INF_FIELDS (MembershipFile, file_fields), .max_size_bytes = 256 << 20 };
 
 static void
-member_free (gpointer member)
+update_members (InfMembership *membership)
 {
-  g_free (((InfMember *)member)->name);
-  g_free (member);
-}
-
-static void
-add_member (const InfMembership *membership, const InfCertificate *certificate)
-{
-  if (inf_membership_lookup (membership, &certificate->peer_id))
-    return;
-
-  InfMember *member = g_new (InfMember, 1);
-  *member = (InfMember){ certificate->peer_id, certificate->terms.subject,
-                         g_strdup (certificate->terms.name), certificate->terms.grant_ucredits };
-  g_hash_table_insert (membership->members, &member->id, member);
-}
-
-const InfMember *
-inf_membership_lookup (const InfMembership *membership, const InfPeerId *id)
-{
-  return g_hash_table_lookup (membership->members, id);
-}
-
-GPtrArray *
-inf_membership_list (const InfMembership *membership)
-{
-  g_autoptr (GList) values = g_hash_table_get_values (membership->members);
-  GPtrArray *members = g_ptr_array_new ();
-
-  for (GList *link = values; link; link = link->next)
-    g_ptr_array_add (members, link->data);
-  return members;
-}
-
-guint64
-inf_membership_get_granted (const InfMembership *membership, const InfPeerId *id)
-{
-  const InfMember *member = inf_membership_lookup (membership, id);
-
-  return member ? member->granted_ucredits : 0;
-}
-
-const char *
-inf_membership_get_name (const InfMembership *membership, const InfPeerId *id)
-{
-  const InfMember *member = inf_membership_lookup (membership, id);
-
-  return member ? member->name : NULL;
-}
-
-gulong
-inf_membership_watch (InfMembership *membership, GHookFunc changed, gpointer user_data)
-{
-  GHook *hook = g_hook_alloc (&membership->watches);
-
-  hook->func = changed;
-  hook->data = user_data;
-  g_hook_append (&membership->watches, hook);
-  return hook->hook_id;
-}
-
-void
-inf_membership_unwatch (InfMembership *membership, gulong watch_id)
-{
-  g_hook_destroy (&membership->watches, watch_id);
+  g_clear_pointer (&membership->members, inf_member_table_free);
+  membership->members = inf_member_table_new (membership->statements, membership->grid);
+  g_hook_list_invoke (&membership->watches, TRUE);
 }
 
 static InfMembership *
@@ -123,18 +70,16 @@ membership_new (InfKeypair *keypair, const InfGrid *grid)
   g_atomic_ref_count_init (&membership->ref_count);
   membership->keypair = inf_keypair_ref (keypair);
   membership->grid = inf_record_copy (&inf_grid_type, grid);
-  membership->next_serial = 1;
-  membership->members
-      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, member_free);
+  membership->statements = inf_statement_set_new (membership->grid);
   g_hook_list_init (&membership->watches, sizeof (GHook));
-  membership->issued = inf_record_list_new ();
-  membership->inviters = inf_record_list_new ();
+  update_members (membership);
   return membership;
 }
 
 /**
  * inf_membership_create_grid:
  * @keypair: the founder's key pair
+ * @recovery: (nullable): the public half of the recovery key
  * @grant_ucredits: the credits that each new member starts with (the welcome grant), including the
  *   founder
  * @error: #INF_ERROR_INVALID if a name is invalid
@@ -142,16 +87,16 @@ membership_new (InfKeypair *keypair, const InfGrid *grid)
  * Returns: (transfer full) (nullable): the founder's membership in a new grid, not yet saved
  */
 InfMembership *
-inf_membership_create_grid (InfKeypair *keypair, const char *grid_name, const char *node_name,
-                            guint64 grant_ucredits, gint64 now_unix_us, GError **error)
+inf_membership_create_grid (InfKeypair *keypair, const InfPublicKey *recovery,
+                            const char *grid_name, const char *node_name, guint64 grant_ucredits,
+                            gint64 now_unix_us, GError **error)
 {
-  g_autoptr (InfGrid) grid
-      = inf_grid_create (inf_keypair_get_public_key (keypair), grid_name, error);
+  g_autoptr (InfGrid) grid = inf_grid_create (inf_keypair_get_public_key (keypair), recovery,
+                                              grid_name, grant_ucredits, error);
   if (!grid)
     return NULL;
 
   g_autoptr (InfMembership) membership = membership_new (keypair, grid);
-  membership->grant_ucredits = grant_ucredits;
   membership->certificate = inf_membership_issue (membership, inf_keypair_get_public_key (keypair),
                                                   node_name, TRUE, now_unix_us, error);
   if (!membership->certificate)
@@ -181,23 +126,23 @@ check_own (const InfMembership *membership, GBytes *bytes, gint64 now_unix_us, G
  * inf_membership_join:
  * @keypair: this node's key pair
  * @certificate: this node's certificate, untrusted
- * @revocations: (nullable): the revocation list, untrusted
- * @error: see inf_membership_check() and inf_revocations_from_bytes()
+ * @batch: (nullable): the grid's statements, untrusted
+ * @error: see inf_membership_check() and inf_membership_merge()
  *
  * Returns: (transfer full) (nullable): the verified membership, not yet saved
  */
 InfMembership *
-inf_membership_join (InfKeypair *keypair, const InfGrid *grid, GBytes *certificate,
-                     GBytes *revocations, gint64 now_unix_us, GError **error)
+inf_membership_join (InfKeypair *keypair, const InfGrid *grid, GBytes *certificate, GBytes *batch,
+                     gint64 now_unix_us, GError **error)
 {
   g_autoptr (InfMembership) membership = membership_new (keypair, grid);
 
-  if (revocations && !inf_membership_update_revocations (membership, revocations, NULL, error))
+  if (batch && !inf_membership_merge (membership, batch, now_unix_us, NULL, error))
     return NULL;
   membership->certificate = check_own (membership, certificate, now_unix_us, error);
-  if (!membership->certificate)
+  if (!membership->certificate
+      || !inf_membership_merge (membership, certificate, now_unix_us, NULL, error))
     return NULL;
-  membership->grant_ucredits = membership->certificate->terms.grant_ucredits;
   return g_steal_pointer (&membership);
 }
 
@@ -216,10 +161,8 @@ inf_membership_unref (InfMembership *membership)
   inf_keypair_unref (membership->keypair);
   inf_record_unref (membership->grid);
   inf_record_unref (membership->certificate);
-  inf_record_unref (membership->revocations);
-  g_ptr_array_unref (membership->issued);
-  g_ptr_array_unref (membership->inviters);
-  g_hash_table_unref (membership->members);
+  inf_member_table_free (membership->members);
+  inf_statement_set_free (membership->statements);
   g_hook_list_clear (&membership->watches);
   g_free (membership);
 }
@@ -247,42 +190,90 @@ inf_membership_get_certificate (const InfMembership *membership)
   return membership->certificate;
 }
 
-/**
- * inf_membership_get_revocations:
- *
- * Returns: (transfer none) (nullable): the revocation list, or %NULL if no member has been removed
- */
-InfRevocations *
-inf_membership_get_revocations (const InfMembership *membership)
+const InfStatementSet *
+inf_membership_get_statements (const InfMembership *membership)
 {
-  return membership->revocations;
+  return membership->statements;
 }
 
-guint64
-inf_membership_get_revocations_version (const InfMembership *membership)
-{
-  return membership->revocations ? inf_revocations_get_version (membership->revocations) : 0;
-}
-
+/* Returns: whether this node created the grid and was not dismissed */
 gboolean
 inf_membership_is_founder (const InfMembership *membership)
 {
-  return memcmp (inf_keypair_get_public_key (membership->keypair), &membership->grid->founder,
-                 sizeof (InfPublicKey))
-         == 0;
+  return inf_membership_check_authority (membership, INF_STATEMENT_APPOINTMENT, NULL);
 }
 
+/* Checks that this node may sign statements of @kind. Fails with #INF_ERROR_DENIED. */
+gboolean
+inf_membership_check_authority (const InfMembership *membership, InfStatementKind kind,
+                                GError **error)
+{
+  static const char *const messages[] = {
+    [INF_STATEMENT_ADMISSION]
+    = "only administrators can invite nodes; run 'infinity grid members' to list them",
+    [INF_STATEMENT_REMOVAL]
+    = "only administrators can remove nodes; run 'infinity grid members' to list them",
+    [INF_STATEMENT_APPOINTMENT]
+    = "only the founder can appoint administrators; add --recovery to use the recovery key",
+    [INF_STATEMENT_GRANT]
+    = "only the founder can grant credits; add --recovery to use the recovery key",
+    [INF_STATEMENT_DISMISSAL] = "only the recovery key can dismiss administrators",
+  };
+
+  return inf_statement_set_may_sign (membership->statements,
+                                     inf_keypair_get_public_key (membership->keypair), kind)
+         || inf_error_set (error, INF_ERROR_DENIED, "%s", messages[kind]);
+}
+
+/* Returns: (nullable): a current or removed member, valid until the membership changes */
+const InfMember *
+inf_membership_lookup (const InfMembership *membership, const InfPeerId *id)
+{
+  return inf_member_table_lookup (membership->members, id);
+}
+
+/* Returns: (transfer container) (element-type InfMember): all current and removed members, valid
+ *   until the membership changes */
+GPtrArray *
+inf_membership_list (const InfMembership *membership)
+{
+  return inf_member_table_list (membership->members);
+}
+
+/* Returns: all grants to @id in microcredits. A dismissal can lower the total. */
 guint64
-inf_membership_get_grant_ucredits (const InfMembership *membership)
+inf_membership_get_granted (const InfMembership *membership, const InfPeerId *id)
 {
-  return membership->grant_ucredits;
+  const InfMember *member = inf_membership_lookup (membership, id);
+
+  return member ? member->granted_ucredits : 0;
 }
 
-/* Returns: how many certificates this node has issued, including its own and revoked ones */
-guint
-inf_membership_count_issued (const InfMembership *membership)
+/* Returns: (nullable): the unique name of @id, valid until the membership changes */
+const char *
+inf_membership_get_name (const InfMembership *membership, const InfPeerId *id)
 {
-  return membership->issued->len;
+  const InfMember *member = inf_membership_lookup (membership, id);
+
+  return member ? member->name : NULL;
+}
+
+/* Calls @changed after each change. Returns: the id for inf_membership_unwatch() */
+gulong
+inf_membership_watch (InfMembership *membership, GHookFunc changed, gpointer user_data)
+{
+  GHook *hook = g_hook_alloc (&membership->watches);
+
+  hook->func = changed;
+  hook->data = user_data;
+  g_hook_append (&membership->watches, hook);
+  return hook->hook_id;
+}
+
+void
+inf_membership_unwatch (InfMembership *membership, gulong watch_id)
+{
+  g_hook_destroy (&membership->watches, watch_id);
 }
 
 /**
@@ -318,32 +309,32 @@ inf_membership_check_certificate (const InfMembership *membership,
                                   const InfCertificate *certificate, gint64 now_unix_us,
                                   GError **error)
 {
-  if (!inf_certificate_verify (certificate, membership->grid, now_unix_us, error))
+  gboolean is_verified = inf_statement_set_contains (membership->statements, &certificate->hash)
+                         && now_unix_us < certificate->terms.expires_unix_us;
+
+  if (!is_verified && !inf_certificate_verify (certificate, membership->grid, now_unix_us, error))
     return FALSE;
-  add_member (membership, certificate);
-  if (membership->revocations
-      && inf_revocations_contains (membership->revocations, certificate->terms.serial))
+  if (inf_membership_is_revoked (membership, certificate))
     return inf_error_set (error, INF_ERROR_DENIED, "'%s' was removed from grid '%s'",
                           certificate->terms.name, membership->grid->name);
   return TRUE;
 }
 
-static gboolean
-require_founder (const InfMembership *membership, GError **error)
+/* Returns: whether a removal or a dismissal has invalidated the verified @certificate */
+gboolean
+inf_membership_is_revoked (const InfMembership *membership, const InfCertificate *certificate)
 {
-  if (inf_membership_is_founder (membership))
-    return TRUE;
-  return inf_error_set (error, INF_ERROR_DENIED,
-                        "only the founder of grid '%s' can do this; run the command on that node",
-                        membership->grid->name);
+  return !inf_statement_set_trusts_issuer (membership->statements, certificate)
+         || inf_member_table_is_revoked (membership->members, certificate);
 }
 
 /**
  * inf_membership_issue:
  * @subject: the new member's key
- * @gives_grant: whether the new member gets the grid's starting credits (the welcome grant)
- * @error: #INF_ERROR_DENIED if this node is not the founder, or #INF_ERROR_INVALID if @node_name is
- *   invalid
+ * @node_name: gets a suffix if it belongs to another node
+ * @gives_grant: whether the new member gets the welcome grant, which counts once per key
+ * @error: #INF_ERROR_DENIED if this node is not an administrator or @subject was removed
+ *   permanently, #INF_ERROR_INVALID if @node_name is invalid, or #INF_ERROR_TOO_LARGE
  *
  * Issues a certificate and records it in @membership. Save @membership before sending the
  * certificate.
@@ -354,133 +345,125 @@ InfCertificate *
 inf_membership_issue (InfMembership *membership, const InfPublicKey *subject, const char *node_name,
                       gboolean gives_grant, gint64 now_unix_us, GError **error)
 {
-  if (!require_founder (membership, error))
-    return NULL;
+  InfPeerId id;
 
-  gboolean is_own = memcmp (subject, &membership->grid->founder, sizeof *subject) == 0;
+  if (!inf_membership_check_authority (membership, INF_STATEMENT_ADMISSION, error)
+      || !inf_name_check (node_name, "node", error))
+    return NULL;
+  inf_peer_id_of_key (subject, &id);
+  g_autofree char *name = inf_member_table_choose_name (membership->members, &id, node_name);
+  const InfStatement *appointment = inf_statement_set_get_appointment (
+      membership->statements, inf_keypair_get_public_key (membership->keypair));
   const InfCertificateTerms terms = {
     .grid = membership->grid->id,
     .subject = *subject,
-    .name = node_name,
-    .roles = is_own ? INF_ROLE_FOUNDER : INF_ROLES_NONE,
-    .serial = membership->next_serial,
+    .name = name,
+    .generation = (guint32)inf_member_table_get_min_generation (membership->members, &id),
     .issued_unix_us = now_unix_us,
     .expires_unix_us = now_unix_us + CERTIFICATE_LIFETIME_US,
-    .grant_ucredits = gives_grant ? membership->grant_ucredits : 0,
+    .gives_grant = gives_grant,
+    .endorsement = appointment ? appointment->endorsement : NULL,
+    .is_endorsed_by_recovery
+    = appointment && inf_public_key_equal (&appointment->signer, &membership->grid->recovery),
   };
-  InfCertificate *certificate = inf_certificate_issue (membership->keypair, &terms, error);
-  if (!certificate)
+  g_autoptr (InfCertificate) certificate
+      = inf_certificate_issue (membership->keypair, &terms, error);
+  /* The endorsement is another node's work, and may be invalid. */
+  if (!certificate || !inf_certificate_verify (certificate, membership->grid, now_unix_us, error))
     return NULL;
-
-  add_member (membership, certificate);
-  const InfIssued issued
-      = { membership->next_serial++, certificate->peer_id, node_name, now_unix_us };
-  g_ptr_array_add (membership->issued, inf_record_copy (&issued_type, &issued));
-  return certificate;
-}
-
-/**
- * inf_membership_revoke:
- * @error: #INF_ERROR_DENIED if this node is not the founder or @peer_id is the founder,
- *   #INF_ERROR_NOT_FOUND or #INF_ERROR_TOO_LARGE
- *
- * Revokes all certificates issued to @peer_id. The node can be invited again later. On success, the
- * caller must save the membership and gossip the new revocation list.
- */
-gboolean
-inf_membership_revoke (InfMembership *membership, const InfPeerId *peer_id, GError **error)
-{
-  g_autoptr (InfRevocations) list
-      = membership->revocations ? inf_record_ref (membership->revocations) : NULL;
-  gboolean is_known = FALSE;
-
-  if (!require_founder (membership, error))
-    return FALSE;
-  if (inf_peer_id_equal (peer_id, inf_keypair_get_peer_id (membership->keypair)))
-    return inf_error_set (error, INF_ERROR_DENIED, "cannot remove the founder from its own grid");
-  for (guint i = 0; i < membership->issued->len; i++)
+  if (inf_member_table_is_revoked (membership->members, certificate))
     {
-      const InfIssued *issued = g_ptr_array_index (membership->issued, i);
-      if (!inf_peer_id_equal (&issued->peer_id, peer_id))
-        continue;
-      is_known = TRUE;
-      if (list && inf_revocations_contains (list, issued->serial))
-        continue;
-      InfRevocations *next = inf_revocations_add (list, membership->keypair, membership->grid,
-                                                  issued->serial, error);
-      if (!next)
-        return FALSE;
-      g_clear_pointer (&list, inf_record_unref);
-      list = next;
-    }
-  if (!is_known)
-    {
-      g_autofree char *short_id = inf_peer_id_to_short (peer_id);
-      return inf_error_set (error, INF_ERROR_NOT_FOUND, "node %s is not a member of grid '%s'",
-                            short_id, membership->grid->name);
-    }
-  g_clear_pointer (&membership->revocations, inf_record_unref);
-  membership->revocations = g_steal_pointer (&list);
-  return TRUE;
-}
-
-/**
- * inf_membership_update_revocations:
- * @revocations: an untrusted revocation list
- * @ret_changed: (out) (optional): whether it replaced the current list
- * @error: see inf_revocations_from_bytes()
- *
- * Replaces the current revocation list if @revocations is newer.
- *
- * Returns: whether @revocations is valid and signed by the founder
- */
-gboolean
-inf_membership_update_revocations (InfMembership *membership, GBytes *revocations,
-                                   gboolean *ret_changed, GError **error)
-{
-  g_autoptr (InfRevocations) list
-      = inf_revocations_from_bytes (revocations, membership->grid, error);
-  if (!list)
-    return FALSE;
-
-  gboolean is_newer
-      = inf_revocations_get_version (list) > inf_membership_get_revocations_version (membership);
-  if (is_newer)
-    {
-      g_clear_pointer (&membership->revocations, inf_record_unref);
-      membership->revocations = g_steal_pointer (&list);
-    }
-  if (ret_changed)
-    *ret_changed = is_newer;
-  return TRUE;
-}
-
-/* Verifies the signatures again, but skips the expiry and revocation checks, so that an expired or
- * removed node can still start and report the problem. */
-static InfMembership *
-membership_from_file (MembershipFile *file, InfKeypair *keypair, GError **error)
-{
-  g_autoptr (InfMembership) membership = membership_new (keypair, &file->grid);
-
-  membership->next_serial = file->next_serial;
-  membership->grant_ucredits = file->grant_ucredits;
-  g_ptr_array_extend_and_steal (membership->issued, g_steal_pointer (&file->issued));
-  g_ptr_array_extend_and_steal (membership->inviters, g_steal_pointer (&file->inviters));
-  if (file->revocations
-      && !inf_membership_update_revocations (membership, file->revocations, NULL, error))
-    return NULL;
-  membership->certificate = inf_certificate_from_bytes (file->certificate, error);
-  if (!membership->certificate
-      || !inf_certificate_verify (membership->certificate, &file->grid, G_MININT64, error))
-    return NULL;
-  if (!inf_peer_id_equal (&membership->certificate->peer_id, inf_keypair_get_peer_id (keypair)))
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the membership file does not belong to this node's identity");
+      inf_error_set (error, INF_ERROR_DENIED,
+                     "'%s' was removed permanently; it needs a new identity to join", name);
       return NULL;
     }
-  add_member (membership, membership->certificate);
-  return g_steal_pointer (&membership);
+  g_autoptr (InfStatement) admission = inf_statement_from_bytes (certificate->bytes, NULL);
+  if (!inf_membership_add (membership, admission, now_unix_us, error))
+    return NULL;
+  return g_steal_pointer (&certificate);
+}
+
+/**
+ * inf_membership_add:
+ * @statement: (transfer none): a statement that was signed on this node, with authority
+ * @error: #INF_ERROR_TOO_LARGE
+ */
+gboolean
+inf_membership_add (InfMembership *membership, InfStatement *statement, gint64 now_unix_us,
+                    GError **error)
+{
+  if (inf_statement_set_contains (membership->statements, &statement->proof.id))
+    return TRUE;
+  if (!inf_statement_set_accepts (membership->statements, statement))
+    return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                          "this administrator has reached its limit of %d changes or %d "
+                          "appointments; use another administrator or the recovery key",
+                          INF_MAX_STATEMENTS_PER_SIGNER, INF_MAX_FOUNDER_APPOINTMENTS);
+  inf_statement_set_add (membership->statements, statement, now_unix_us);
+  update_members (membership);
+  return TRUE;
+}
+
+/**
+ * inf_membership_merge:
+ * @batch: untrusted; see inf_statement_batch_decode()
+ * @ret_changed: (out) (optional): whether a statement was added; also set on failure
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT for a forgery
+ *
+ * Adds new statements, up to the first forged one. Statements without authority are skipped,
+ * because an honest sender may not know of a dismissal yet.
+ */
+gboolean
+inf_membership_merge (InfMembership *membership, GBytes *batch, gint64 now_unix_us,
+                      gboolean *ret_changed, GError **error)
+{
+  g_autoptr (GPtrArray) statements = inf_statement_batch_decode (batch, error);
+  gboolean is_valid = statements != NULL, has_changed = FALSE;
+
+  for (guint i = 0; is_valid && i < statements->len; i++)
+    {
+      InfStatement *statement = statements->pdata[i];
+      if (!inf_statement_set_accepts (membership->statements, statement))
+        continue;
+      is_valid = inf_statement_verify (statement, membership->grid)
+                 || inf_error_set (error, INF_ERROR_CORRUPT, "a membership statement is forged");
+      if (is_valid)
+        inf_statement_set_add (membership->statements, statement, now_unix_us);
+      has_changed |= is_valid;
+    }
+  if (has_changed)
+    update_members (membership);
+  if (ret_changed)
+    *ret_changed = has_changed;
+  return is_valid;
+}
+
+/* The node signs its own file, so that it need not verify every statement at each start. */
+static InfMembership *
+decode_file (GBytes *bytes, InfKeypair *keypair, GError **error)
+{
+  g_autoptr (MembershipFile) file = inf_signed_decode (&file_type, bytes, error);
+
+  if (!file)
+    return NULL;
+  if (!inf_signed_is_from (&file_type, bytes, inf_keypair_get_public_key (keypair)))
+    {
+      inf_error_set (error, INF_ERROR_INVALID,
+                     "the membership file is damaged or does not belong to this node's identity");
+      return NULL;
+    }
+  g_autoptr (InfMembership) membership = membership_new (keypair, &file->grid);
+  for (guint i = 0; i < file->statements->len; i++)
+    {
+      const SavedStatement *saved = file->statements->pdata[i];
+      g_autoptr (InfStatement) statement = inf_statement_from_bytes (saved->statement, error);
+      if (!statement)
+        return NULL;
+      inf_statement_set_add (membership->statements, statement, saved->arrival_unix_us);
+    }
+  update_members (membership);
+  membership->certificate = inf_certificate_from_bytes (file->certificate, error);
+  return membership->certificate ? g_steal_pointer (&membership) : NULL;
 }
 
 /**
@@ -496,18 +479,33 @@ membership_from_file (MembershipFile *file, InfKeypair *keypair, GError **error)
 InfMembership *
 inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error)
 {
-  g_autoptr (GBytes) bytes = inf_secret_file_load (state_dir, FILE_NAME, error);
+  g_autoptr (GBytes) bytes = inf_secret_file_load (state_dir, INF_MEMBERSHIP_FILE_NAME, error);
   if (!bytes)
     return NULL;
-  g_autoptr (MembershipFile) file = inf_message_decode (&file_type, bytes, error);
-  InfMembership *membership = file ? membership_from_file (file, keypair, error) : NULL;
+  InfMembership *membership = decode_file (bytes, keypair, error);
 
-  /* A damaged certificate can fail with any verification error, so report it as corruption. */
-  if (!membership && error && !inf_error_is_malformed (*error))
-    (*error)->code = INF_ERROR_CORRUPT;
   if (!membership)
-    g_prefix_error (error, "%s/" FILE_NAME ": ", state_dir);
+    g_prefix_error (error, "%s/" INF_MEMBERSHIP_FILE_NAME ": ", state_dir);
   return membership;
+}
+
+/* Returns: (transfer full): the contents of the file %INF_MEMBERSHIP_FILE_NAME */
+GBytes *
+inf_membership_encode (const InfMembership *membership)
+{
+  const InfStatementSet *set = membership->statements;
+  g_autoptr (GPtrArray) statements = inf_record_list_new ();
+  const MembershipFile file = { *membership->grid, membership->certificate->bytes, statements };
+
+  for (guint i = 0; i < inf_statement_set_get_size (set); i++)
+    {
+      SavedStatement *saved = inf_record_new (&saved_type);
+      g_bytes_unref (saved->statement);
+      saved->statement = g_bytes_ref (inf_statement_set_get (set, i)->bytes);
+      saved->arrival_unix_us = inf_statement_set_get_arrival_unix_us (set, i);
+      g_ptr_array_add (statements, saved);
+    }
+  return inf_signed_encode (&file_type, &file, membership->keypair);
 }
 
 /**
@@ -520,33 +518,23 @@ inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error)
 gboolean
 inf_membership_save (const InfMembership *membership, const char *state_dir, GError **error)
 {
-  const MembershipFile file = {
-    .grid = *membership->grid,
-    .certificate = membership->certificate->bytes,
-    .revocations
-    = membership->revocations ? inf_revocations_get_bytes (membership->revocations) : NULL,
-    .next_serial = membership->next_serial,
-    .grant_ucredits = membership->grant_ucredits,
-    .issued = membership->issued,
-    .inviters = membership->inviters,
-  };
+  g_autoptr (GBytes) bytes = inf_membership_encode (membership);
 
-  return inf_secret_file_save_record (state_dir, FILE_NAME, &file_type, &file, error);
+  return inf_secret_file_save (state_dir, INF_MEMBERSHIP_FILE_NAME, bytes, error);
 }
 
 /**
  * inf_membership_delete:
  * @error: #INF_ERROR_FAILED
  *
- * Deletes the membership file when the node leaves its grid permanently. If the founder does this,
- * the grid can no longer issue or revoke certificates.
+ * Deletes the membership file when the node leaves its grid permanently.
  *
  * Returns: %TRUE if the file was deleted or did not exist
  */
 gboolean
 inf_membership_delete (const char *state_dir, GError **error)
 {
-  g_autofree char *path = g_build_filename (state_dir, FILE_NAME, NULL);
+  g_autofree char *path = g_build_filename (state_dir, INF_MEMBERSHIP_FILE_NAME, NULL);
 
   if (g_unlink (path) == 0 || errno == ENOENT)
     return TRUE;

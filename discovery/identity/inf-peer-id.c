@@ -134,3 +134,9 @@ inf_public_key_to_variant (const InfPublicKey *key)
 {
   return inf_wire_variant_from_data (key->bytes, sizeof key->bytes);
 }
+
+gboolean
+inf_public_key_equal (gconstpointer a, gconstpointer b)
+{
+  return memcmp (a, b, sizeof (InfPublicKey)) == 0;
+}

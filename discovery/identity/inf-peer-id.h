@@ -38,5 +38,6 @@ char *inf_peer_id_to_short (const InfPeerId *id);
 gboolean inf_peer_id_from_text (const char *text, InfPeerId *ret_id);
 gboolean inf_peer_id_from_variant (GVariant *value, InfPeerId *ret_id);
 
+gboolean inf_public_key_equal (gconstpointer a, gconstpointer b);
 gboolean inf_public_key_from_variant (GVariant *value, InfPublicKey *ret_key);
 GVariant *inf_public_key_to_variant (const InfPublicKey *key);

@@ -75,6 +75,18 @@ on_plain_call_3 (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvocation *invoca
 }
 
 static gboolean
+on_create_grid (InfDBusNode1 *node, GDBusMethodInvocation *invocation, const char *name,
+                const char *node_name, GVariant *options, InfFakeNode *fake)
+{
+  g_autofree char *text = g_variant_print (options, FALSE);
+
+  inf_fake_node_record (fake, "CreateGrid ('%s', '%s', %s)", name, node_name, text);
+  if (!inf_fake_node_fails (fake, invocation))
+    inf_dbus_node1_complete_create_grid (node, invocation, "abcd-efgh");
+  return TRUE;
+}
+
+static gboolean
 on_quit (InfDBusNode1 *node, GDBusMethodInvocation *invocation, InfFakeNode *fake)
 {
   inf_fake_node_on_plain_call (NULL, invocation, fake);
@@ -203,7 +215,8 @@ static void
 connect_methods (InfFakeNode *fake)
 {
   const InfFakeMethod methods[] = {
-    { fake->node, "handle-create-grid", G_CALLBACK (on_plain_call_3) },
+    { fake->node, "handle-create-grid", G_CALLBACK (on_create_grid) },
+    { fake->node, "handle-list-members", G_CALLBACK (on_list_peers) },
     { fake->node, "handle-join-grid", G_CALLBACK (on_plain_call_3) },
     { fake->node, "handle-leave-grid", G_CALLBACK (inf_fake_node_on_plain_call_1) },
     { fake->node, "handle-remove-member", G_CALLBACK (inf_fake_node_on_plain_call_1) },
@@ -263,6 +276,7 @@ set_properties (InfFakeNode *fake)
   inf_dbus_node1_set_grid_name (fake->node, "wood");
   inf_dbus_node1_set_grid_id (fake->node, "gridid");
   inf_dbus_node1_set_is_founder (fake->node, TRUE);
+  inf_dbus_node1_set_has_recovery_key (fake->node, TRUE);
   inf_dbus_node1_set_port (fake->node, 7848);
   inf_dbus_node1_set_state_directory (fake->node, fake->state_dir);
   inf_dbus_node1_set_peers_alive (fake->node, 3);

@@ -446,9 +446,12 @@ test_members (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
 
-  add_peers (fixture->fake);
+  inf_fake_node_take (
+      &fixture->fake->peers,
+      g_variant_new_parsed (
+          "[{'name': <'oak'>, 'id': <'aaaa'>, 'role': <'founder'>, 'online': <true>}]"));
   run = inf_cli_run (fixture->dir, "grid", "members", NULL);
-  inf_cli_assert_contains (run->out->str, "oak         aaaaaaaaaa  self   10.0.0.1:7848\n");
+  inf_cli_assert_contains (run->out->str, "oak   aaaa  founder  yes\n");
 }
 
 static void

@@ -48,6 +48,7 @@ def create_grid(app, lab):
     app.register(PASSPHRASE)
     app.create_grid()
     app.press("Don’t Share")
+    app.press("I Saved the Key")
     app.wait_shows("Add Integers")
     assert not json.loads(lab.infinity_on("oak", "status", "--json"))["hosting"]
     for host in HOSTS[1:]:

@@ -15,6 +15,7 @@
 #include "common/views/inf-chat-view.h"
 #include "common/views/inf-web-view.h"
 #include "common/views/inf-identity-view.h"
+#include "common/views/inf-member-view.h"
 #include "common/views/inf-plan-view.h"
 #include "common/views/inf-result-view.h"
 #include "common/views/inf-software-view.h"
@@ -73,6 +74,9 @@ static const InfRecordType *const records[] = {
   &inf_resource_view_type,
   &inf_live_node_view_type,
   &inf_grid_options_type,
+  &inf_member_view_type,
+  &inf_member_change_view_type,
+  &inf_dismiss_options_type,
   &inf_unlock_options_type,
   &inf_export_options_type,
   &inf_dht_bench_request_type,

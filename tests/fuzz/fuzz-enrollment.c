@@ -1,11 +1,10 @@
 #include "common/record/inf-message.h"
 #include "discovery/identity/inf-enrollment.h"
-#include "discovery/identity/inf-grid-command.h"
 #include "fuzz-grid.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Decodes the input as the request and the reply of both an enrollment and a grid command. */
+/* Decodes the input as the request and the reply of an enrollment. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -33,13 +32,5 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
       = inf_message_decode (&inf_enrollment_reply_type, bytes, NULL);
   if (reply)
     inf_membership_unref (inf_enrollment_accept (joiner, invite, reply, FUZZ_NOW_UNIX_US, NULL));
-
-  InfGridCommand *command = inf_message_decode (&inf_grid_command_type, bytes, NULL);
-  if (command)
-    inf_record_unref (inf_grid_command_execute (
-        command, inf_keypair_get_peer_id (inf_membership_get_keypair (founder)), founder, store,
-        addresses, FUZZ_NOW_UNIX_US, NULL));
-  inf_record_unref (command);
-  inf_record_unref (inf_message_decode (&inf_grid_command_reply_type, bytes, NULL));
   return 0;
 }

@@ -32,7 +32,6 @@ fuzz_certificate (guint8 number)
     .grid = grid->id,
     .subject = *inf_keypair_get_public_key (subject),
     .name = name,
-    .serial = number,
     .issued_unix_us = FUZZ_NOW_UNIX_US,
     .expires_unix_us = FUZZ_NOW_UNIX_US + G_USEC_PER_SEC * G_GINT64_CONSTANT (1000000),
   };

@@ -13,7 +13,6 @@
 #include "discovery/gossip/message/inf-peer-record.h"
 #include "discovery/gossip/swim/inf-rumor-queue.h"
 #include "discovery/identity/inf-enrollment.h"
-#include "discovery/identity/inf-grid-command.h"
 #include "discovery/identity/inf-identity-file.h"
 #include "discovery/identity/inf-signed.h"
 #include "discovery/link/mux/inf-link-message.h"
@@ -185,7 +184,7 @@ write_digest (void)
     { .hint = hint_of (1), .incarnation = 9, .state = INF_PEER_DEAD },
     { .hint = hint_of (2), .incarnation = 9, .state = INF_PEER_ALIVE },
   };
-  const InfBuckets buckets = { .revocations_version = 1, .n_bits = 2, .hashes = { 1, 2, 3, 4 } };
+  const InfBuckets buckets = { .n_bits = 2, .hashes = { 1, 2, 3, 4 } };
   const guint64 unknown = 5, outdated = hint_of (1);
   g_auto (InfDigest) digest = { 0 };
   g_auto (InfWant) want = { 0 };
@@ -210,11 +209,13 @@ write_rumors (void)
 {
   g_autoptr (InfKeypair) founder = fuzz_keypair (1);
   g_autoptr (InfGrid) grid = fuzz_grid ();
-  g_autoptr (InfRevocations) revocations = inf_revocations_add (NULL, founder, grid, 44, NULL);
+  g_autoptr (InfStatement) removal = inf_statement_sign (
+      &(InfStatement){ INF_STATEMENT_REMOVAL, .subject = { { 44 } }, .generation = 1 }, grid,
+      founder);
   g_auto (InfProbe) probe = {
     .type = INF_PROBE_GOSSIP,
     .records = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref),
-    .revocations = g_bytes_ref (inf_revocations_get_bytes (revocations)),
+    .statement = g_bytes_ref (removal->bytes),
   };
   guint8 briefs[33] = { INF_RUMOR_BRIEFS, 9, 8, 7 };
 
@@ -232,9 +233,10 @@ write_identity (void)
   g_autoptr (InfCertificate) certificate = fuzz_certificate (2);
   g_autoptr (InfInviteStore) store = inf_record_new (&inf_invite_store_type);
   InfGrid *grid = inf_membership_get_grid (membership);
-  g_autoptr (InfRevocations) revocations = inf_revocations_add (NULL, founder, grid, 44, NULL);
-  g_autoptr (GBytes) update
-      = inf_revocations_update_encode (inf_revocations_get_bytes (revocations));
+  g_autoptr (InfStatement) removal = inf_statement_sign (
+      &(InfStatement){ INF_STATEMENT_REMOVAL, .subject = { { 44 } }, .generation = 1 }, grid,
+      founder);
+  g_autoptr (GBytes) digest = inf_membership_digest_encode (44);
   const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES] = "fuzzed";
   const char *addresses[] = { "192.0.2.1:7848", "[2001:db8::1]:7848", NULL };
   g_autoptr (InfInvite) invite
@@ -248,14 +250,12 @@ write_identity (void)
   g_autoptr (InfEnrollmentReply) reply
       = inf_enrollment_admit (membership, store, request, FUZZ_NOW_UNIX_US, NULL);
   write_seed ("certificate", "certificate", certificate->bytes);
-  write_seed ("certificate", "revocations", inf_revocations_get_bytes (revocations));
-  write_seed ("gossip", "revocations", update);
+  write_seed ("certificate", "removal", removal->bytes);
+  write_seed ("certificate", "batch", reply->statements);
+  write_seed ("gossip", "membership-digest", digest);
   write_seed ("invite", "token", token_bytes);
   write_seed ("enrollment", "request", request);
   write_record ("enrollment", "reply", &inf_enrollment_reply_type, reply);
-
-  const InfGridCommand command = { INF_GRID_COMMAND_INVITE, .n_uses = 30 };
-  write_record ("enrollment", "command", &inf_grid_command_type, &command);
 }
 
 static void

@@ -40,6 +40,7 @@ def main():
                 app.register("correct horse")
                 report.check(app, "join")
                 app.create_grid()
+                app.press("I Saved the Key")
                 app.wait_shows("Running 2 Jobs")
                 report.check(app, "overview")
                 for screen, text in (("Jobs", "47 minutes ago"), ("Earnings", "Last 7 Days"),

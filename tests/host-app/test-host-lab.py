@@ -49,6 +49,7 @@ def drive(infinity_host, infinity, payload):
             app.register(PASSPHRASE)
         with steps.step("creates a grid"):
             app.create_grid()
+            app.press("I Saved the Key")
             app.wait_shows("Ready for Jobs")
         with steps.step("shows another node joining"):
             token = lab.infinity_on("oak", "grid", "invite").split()[0]

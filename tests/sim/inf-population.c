@@ -47,8 +47,6 @@ make_membership (InfGrid *grid, InfKeypair *founder, guint number)
     .grid = grid->id,
     .subject = *inf_keypair_get_public_key (keypair),
     .name = name,
-    .roles = number == 0 ? INF_ROLE_FOUNDER : INF_ROLES_NONE,
-    .serial = number + 1,
     .issued_unix_us = INF_POPULATION_UNIX_US - LIFETIME_US / 2,
     .expires_unix_us = INF_POPULATION_UNIX_US + LIFETIME_US / 2,
   };

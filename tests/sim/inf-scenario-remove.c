@@ -9,8 +9,8 @@ typedef struct
 {
   InfPopulation *population;
   guint n_members; /* not removed yet */
-  guint n_knowing; /* nodes below this number have the list */
-  guint64 version; /* of the new revocation list */
+  guint n_knowing; /* nodes below this number have the removal */
+  const InfCertificate *removed;
 } Watch;
 
 static gboolean
@@ -19,26 +19,11 @@ has_everyone (InfSim *sim, gpointer data)
   Watch *watched = data;
 
   while (watched->n_knowing < watched->n_members
-         && inf_membership_get_revocations_version (
-                inf_population_get_membership (watched->population, watched->n_knowing))
-                >= watched->version)
+         && inf_membership_is_revoked (
+             inf_population_get_membership (watched->population, watched->n_knowing),
+             watched->removed))
     watched->n_knowing++;
   return watched->n_knowing == watched->n_members;
-}
-
-static void
-revoke_certificate (InfMembership *founder, const InfMembership *removed)
-{
-  guint64 serial = inf_membership_get_certificate (removed)->terms.serial;
-  g_autoptr (GError) error = NULL;
-  g_autoptr (InfRevocations) revocations = inf_revocations_add (
-      inf_membership_get_revocations (founder), inf_membership_get_keypair (founder),
-      inf_membership_get_grid (founder), serial, &error);
-
-  g_assert_no_error (error);
-  inf_membership_update_revocations (founder, inf_revocations_get_bytes (revocations), NULL,
-                                     &error);
-  g_assert_no_error (error);
 }
 
 static void
@@ -48,10 +33,15 @@ remove_one (InfSim *sim, Watch *watched, InfSimRow *row)
 
   watched->n_members--;
   watched->n_knowing = 0;
-  revoke_certificate (founder,
-                      inf_population_get_membership (watched->population, watched->n_members));
-  watched->version = inf_membership_get_revocations_version (founder);
-  inf_swim_revocations_changed (inf_sim_get_swim (sim, 0), inf_sim_get_local_us (sim, 0));
+  watched->removed = inf_membership_get_certificate (
+      inf_population_get_membership (watched->population, watched->n_members));
+  const InfStatement draft
+      = { INF_STATEMENT_REMOVAL, .subject = watched->removed->terms.subject, .generation = 1 };
+  g_autoptr (InfStatement) removal = inf_statement_sign (&draft, inf_membership_get_grid (founder),
+                                                         inf_membership_get_keypair (founder));
+  g_assert_true (inf_membership_add (founder, removal, INF_POPULATION_UNIX_US, NULL));
+  inf_swim_membership_changed (inf_sim_get_swim (sim, 0), removal->bytes,
+                               inf_sim_get_local_us (sim, 0));
   inf_sim_collect (sim, 0);
   gint64 elapsed_us = inf_sim_run_until (sim, has_everyone, watched, TIMEOUT_US);
   if (elapsed_us < 0)
@@ -63,7 +53,7 @@ remove_one (InfSim *sim, Watch *watched, InfSimRow *row)
 InfSimRow *
 inf_scenario_run_remove (const InfScenarioOptions *options)
 {
-  /* At least one other node must remain to receive the list. */
+  /* At least one other node must remain to receive the removal. */
   guint n_repeats = MIN (options->n_repeats, options->n_nodes - 2);
   InfSimRow *row = inf_scenario_begin ("revocation reaches all nodes", "s", "remove", options);
 

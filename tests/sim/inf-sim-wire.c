@@ -128,7 +128,7 @@ inf_sim_collect (InfSim *sim, guint number)
         node->incarnation = inf_swim_get_incarnation (node->swim);
       else if (action->type == INF_SWIM_TCP_PROBE)
         inf_sim_tcp_probe (sim, number, read_address (&action->address));
-      else if (action->type != INF_SWIM_REVOCATIONS)
+      else
         notify_observers (sim, number, action);
     }
   inf_sim_arm (sim, number);

@@ -35,6 +35,7 @@ grid_replayer = executable('grid-replayer', 'fixture/grid-replayer.c')
 grid_outsider = executable('grid-outsider', 'fixture/grid-outsider.c', dependencies: ssh_dep)
 
 system_tests = {
+  'inf-administrators': [],
   'inf-cancel': [],
   'inf-chat': [],
   'inf-chat-faults': [],
@@ -91,7 +92,7 @@ as_root_too = ['inf-cancel', 'inf-containment', 'inf-dbus-api', 'inf-run']
 # Tests that check a deadline. ./dev test runs no CPU-heavy test at the same time.
 timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
 # Tests that a plain ./dev test skips.
-long = ['inf-chat-faults', 'inf-chat-offline',
+long = ['inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
   'inf-udp-blocked', 'inf-clone']

@@ -209,8 +209,8 @@ test_issuer_offline (void)
   g_autofree char *token = grid_invite (grid);
 
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  grid_refused (grid, 3, "cannot reach the founder: ", "elm", "grid", "join", token, NULL);
-  grid_refused (grid, 3, "check that the founder's node is running", "elm", "grid", "join", token,
+  grid_refused (grid, 3, "cannot reach the inviting node: ", "elm", "grid", "join", token, NULL);
+  grid_refused (grid, 3, "check that the inviting node is running", "elm", "grid", "join", token,
                 NULL);
 }
 
@@ -384,66 +384,22 @@ test_removed_member (void)
   grid_poll (reports_removal, grid, GRID_TIMEOUT_MS, "ash still reports its removal");
 }
 
-static void
-test_an_inviter_invites_and_removes (void)
-{
-  g_autoptr (Grid) grid = start_with_founder (3);
-
-  grid_join (grid, "elm");
-  grid_await_peer_state (grid, "oak", "elm", "alive");
-  grid_await_peer_state (grid, "elm", "oak", "alive");
-  grid_refused (grid, 1, "grid appoint", "elm", "grid", "invite", NULL);
-  grid_must (grid, "oak", "grid", "appoint", "elm", NULL);
-  g_autoptr (GridResult) invite
-      = grid_call (grid, "elm", "grid", "invite", "--lifetime", "7d", NULL);
-  g_autoptr (InfInvite) parsed = parse (g_strchomp (invite->out));
-  g_assert_cmpint (parsed->expires_unix_us, >, g_get_real_time () + 6 * G_TIME_SPAN_DAY);
-  grid_must (grid, "ash", "grid", "join", invite->out, NULL);
-  grid_await_peer_state (grid, "elm", "ash", "alive");
-  g_autoptr (JsonNode) status = grid_json (grid, "ash", "status", NULL);
-  const char *ash = grid_text (status, "id");
-
-  /* An inviter withdraws its own invites and the founder withdraws all. Both free entries in the
-   * invite store. */
-  grid_must (grid, "oak", "grid", "invite", "--uses", "3", NULL);
-  g_autofree char *n_uses = g_strdup_printf ("%d", INF_INVITE_STORE_MAX_ENTRIES - 5);
-  grid_must (grid, "elm", "grid", "invite", "--uses", n_uses, NULL);
-  grid_refused (grid, 1, "grid revoke-invites", "elm", "grid", "invite", NULL);
-  grid_must (grid, "elm", "grid", "revoke-invites", NULL);
-  grid_must (grid, "elm", "grid", "invite", NULL);
-  g_autoptr (GridResult) withdrawn = grid_call (grid, "oak", "grid", "revoke-invites", NULL);
-  g_assert_nonnull (strstr (withdrawn->err, "for 4 nodes"));
-
-  grid_refused (grid, 1, "appoint or dismiss", "elm", "grid", "appoint", ash, NULL);
-  grid_refused (grid, 1, "cannot remove the founder", "elm", "grid", "remove", "oak", NULL);
-  grid_must (grid, "oak", "grid", "appoint", ash, NULL);
-  grid_refused (grid, 1, "remove an inviter", "elm", "grid", "remove", ash, NULL);
-  grid_must (grid, "oak", "grid", "dismiss", ash, NULL);
-  grid_must (grid, "elm", "grid", "remove", ash, NULL);
-  grid_poll (has_dropped, grid, GRID_TIMEOUT_MS, "oak and elm have dropped ash");
-  grid_refused (grid, 1, "an inviter must be a member", "oak", "grid", "appoint", ash, NULL);
-}
-
 /* The founder restarts during the test, so the invites are loaded from disk. */
 static void
-test_invites_end_with_their_inviter (gconstpointer verb)
+test_revoke_invites (void)
 {
-  g_autoptr (Grid) grid = start_with_founder (3);
-  g_autofree char *founders = grid_invite (grid);
+  g_autoptr (Grid) grid = start_with_founder (2);
+  g_autofree char *n_uses = g_strdup_printf ("%d", INF_INVITE_STORE_MAX_ENTRIES);
+  g_autoptr (GridResult) invite
+      = grid_call (grid, "oak", "grid", "invite", "--lifetime", "7d", "--uses", n_uses, NULL);
+  g_autoptr (InfInvite) parsed = parse (g_strchomp (invite->out));
 
-  grid_join (grid, "elm");
-  grid_await_peer_state (grid, "oak", "elm", "alive");
-  grid_await_peer_state (grid, "elm", "oak", "alive");
-  grid_must (grid, "oak", "grid", "appoint", "elm", NULL);
-  g_autoptr (GridResult) invite = grid_call (grid, "elm", "grid", "invite", NULL);
+  g_assert_cmpint (parsed->expires_unix_us, >, g_get_real_time () + 6 * G_TIME_SPAN_DAY);
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  grid_refused (grid, 3, "founder's node", "elm", "grid", "invite", NULL);
-
-  g_autoptr (JsonNode) inviters = grid_json (grid, "oak", "grid", "inviters", NULL);
-  grid_must (grid, "oak", "grid", verb,
-             json_object_get_string_member (grid_find (inviters, "name", "elm"), "id"), NULL);
-  join_and_be_refused (grid, "ash", g_strchomp (invite->out), "has expired");
-  grid_must (grid, "ash", "grid", "join", founders, NULL);
+  grid_refused (grid, 1, "grid revoke-invites", "oak", "grid", "invite", NULL);
+  grid_must (grid, "oak", "grid", "revoke-invites", NULL);
+  join_and_be_refused (grid, "elm", invite->out, "has expired");
+  grid_join (grid, "elm");
 }
 
 /* Like a real firewall, the rule lets replies through, so elm stays joined and gossip works. */
@@ -484,11 +440,7 @@ add_tests (void)
   g_test_add_func ("/system/join/two-grids-on-one-lan", test_two_grids_on_one_lan);
   g_test_add_func ("/system/join/removed-member", test_removed_member);
   g_test_add_func ("/system/join/closed-port", test_status_finds_a_closed_port);
-  g_test_add_func ("/system/join/inviter", test_an_inviter_invites_and_removes);
-  g_test_add_data_func ("/system/join/inviter-dismissed", "dismiss",
-                        test_invites_end_with_their_inviter);
-  g_test_add_data_func ("/system/join/inviter-removed", "remove",
-                        test_invites_end_with_their_inviter);
+  g_test_add_func ("/system/join/revoke-invites", test_revoke_invites);
 }
 
 int

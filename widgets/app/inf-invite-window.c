@@ -75,11 +75,10 @@ on_invited (GObject *source, GAsyncResult *result, gpointer user_data)
         return;
       g_dbus_error_strip_remote_error (error);
       error->message[0] = g_ascii_toupper (error->message[0]);
-      gtk_label_set_text (self->error,
-                          g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)
-                              ? _ ("Only the grid’s founder and appointed nodes can create "
-                                   "invites. Ask one of them for an invite.")
-                              : error->message);
+      gtk_label_set_text (self->error, g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)
+                                           ? _ ("Only the grid’s administrators can create "
+                                                "invites. Ask one of them for an invite.")
+                                           : error->message);
       gtk_stack_set_visible_child_name (self->stack, "form");
       gtk_widget_grab_focus (self->create);
       return;

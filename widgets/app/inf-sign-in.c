@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "widgets/app/inf-identity-dialog.h"
 #include "widgets/app/inf-keyring.h"
+#include "widgets/app/inf-recovery-dialog.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
 #include "common/views/inf-identity-view.h"
@@ -394,6 +395,15 @@ on_done (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
   g_autofree char *page = g_steal_pointer (&self->pending_page);
 
+  /* Only CreateGrid returns a string. */
+  if (reply && g_strcmp0 (page, "grid") == 0
+      && g_variant_is_of_type (reply, G_VARIANT_TYPE ("(s)")))
+    {
+      const char *recovery_key;
+
+      g_variant_get (reply, "(&s)", &recovery_key);
+      inf_recovery_dialog_show (GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self))), recovery_key);
+    }
   if (!self->service)
     return;
   if (reply && self->join_call)

@@ -1,5 +1,6 @@
 #include "widgets/peers/inf-peer-window.h"
 
+#include "common/views/inf-member-view.h"
 #include "widgets/files/inf-send-file.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-property.h"
@@ -149,28 +150,28 @@ on_remove_clicked (InfPeerWindow *self)
   gtk_window_present (GTK_WINDOW (dialog));
 }
 
-/* An inviter may remove any node that is not an inviter. If the founder's node does not respond,
- * nobody can. */
+/* An administrator may remove any node that is not an administrator. */
 static void
-on_inviters_listed (GObject *source, GAsyncResult *result, gpointer user_data)
+on_members_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfDBusNode1 *node = INF_DBUS_NODE1 (source);
   InfPeerWindow *self = user_data;
-  g_autoptr (GVariant) inviters = NULL;
-  gboolean is_inviter = FALSE;
-  GVariantIter iter;
-  const char *id;
+  g_autoptr (GVariant) reply = NULL;
+  InfRole own_role = INF_ROLE_MEMBER, peer_role = INF_ROLE_MEMBER;
 
-  if (!inf_dbus_node1_call_list_inviters_finish (node, &inviters, result, NULL))
+  if (!inf_dbus_node1_call_list_members_finish (node, &reply, result, NULL))
     return;
-  g_variant_iter_init (&iter, inviters);
-  while (g_variant_iter_next (&iter, "(&s&s)", &id, NULL))
+  g_autoptr (GPtrArray) members = inf_record_list_from_variant (&inf_member_view_type, reply, NULL);
+  for (guint i = 0; members && i < members->len; i++)
     {
-      if (g_str_equal (id, self->peer->view.id))
-        return;
-      is_inviter |= g_strcmp0 (id, inf_dbus_node1_get_peer_id (node)) == 0;
+      const InfMemberView *member = members->pdata[i];
+      if (g_str_equal (member->id, self->peer->view.id))
+        peer_role = member->role;
+      if (g_strcmp0 (member->id, inf_dbus_node1_get_peer_id (node)) == 0)
+        own_role = member->role;
     }
-  gtk_widget_set_visible (self->remove, is_inviter);
+  gtk_widget_set_visible (self->remove,
+                          own_role != INF_ROLE_MEMBER && peer_role == INF_ROLE_MEMBER);
 }
 
 static void
@@ -242,9 +243,7 @@ inf_peer_window_show (GtkWidget *parent, InfPeerList *list, InfPeerItem *peer)
   add_detail (self, _ ("Node ID"), "short-id", NULL);
   g_signal_connect_object (service, "notify::state", G_CALLBACK (gtk_window_close), self,
                            G_CONNECT_SWAPPED);
-  if (peer->is_remote && inf_dbus_node1_get_is_founder (node))
-    gtk_widget_set_visible (self->remove, TRUE);
-  else if (peer->is_remote)
-    inf_dbus_node1_call_list_inviters (node, self->cancellable, on_inviters_listed, self);
+  if (peer->is_remote)
+    inf_dbus_node1_call_list_members (node, self->cancellable, on_members_listed, self);
   gtk_window_present (GTK_WINDOW (self));
 }

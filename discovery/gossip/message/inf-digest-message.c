@@ -7,13 +7,30 @@
 
 /* The decoders report no errors, because malformed messages are simply dropped. Numbers in the
  * packed lists are little-endian and unpadded. */
-#define BUCKETS_TYPE G_VARIANT_TYPE ("(tyay)") /* the fields of InfBuckets */
+#define BUCKETS_TYPE G_VARIANT_TYPE ("(yay)")  /* the fields of InfBuckets */
 #define DIGEST_TYPE G_VARIANT_TYPE ("(yayay)") /* n_bits, covered, entries */
 
 static GVariant *
 decode (GBytes *bytes, guint8 kind, const GVariantType *type)
 {
   return inf_wire_decode (bytes, kind, type, INF_PAYLOAD_MAX_SIZE_BYTES, NULL);
+}
+
+/* @digest: the hash of the sender's membership statements */
+GBytes *
+inf_membership_digest_encode (guint64 digest)
+{
+  return inf_wire_encode (INF_KIND_MEMBERSHIP_DIGEST, g_variant_new ("(t)", digest));
+}
+
+gboolean
+inf_membership_digest_decode (GBytes *bytes, guint64 *ret_digest)
+{
+  g_autoptr (GVariant) body = decode (bytes, INF_KIND_MEMBERSHIP_DIGEST, G_VARIANT_TYPE ("(t)"));
+
+  if (body)
+    g_variant_get (body, "(t)", ret_digest);
+  return body != NULL;
 }
 
 GBytes *
@@ -26,7 +43,7 @@ inf_buckets_encode (const InfBuckets *buckets)
     hashes[i] = GUINT32_TO_LE (buckets->hashes[i]);
   return inf_wire_encode (
       INF_KIND_BUCKETS,
-      g_variant_new ("(ty@ay)", buckets->revocations_version, (guint8)buckets->n_bits,
+      g_variant_new ("(y@ay)", (guint8)buckets->n_bits,
                      inf_wire_variant_from_data (hashes, n_buckets * sizeof *hashes)));
 }
 
@@ -42,14 +59,13 @@ inf_buckets_decode (GBytes *bytes, InfBuckets *ret_buckets)
   if (!body)
     return FALSE;
 
-  g_autoptr (GVariant) list = g_variant_get_child_value (body, 2);
+  g_autoptr (GVariant) list = g_variant_get_child_value (body, 1);
   gsize size;
   const guint8 *data = g_variant_get_fixed_array (list, &size, 1);
   guint8 n_bits;
-  g_variant_get_child (body, 1, "y", &n_bits);
+  g_variant_get_child (body, 0, "y", &n_bits);
   if (n_bits > INF_BUCKETS_MAX_BITS || size != sizeof (guint32) << n_bits)
     return FALSE;
-  g_variant_get_child (body, 0, "t", &ret_buckets->revocations_version);
   ret_buckets->n_bits = n_bits;
   memcpy (ret_buckets->hashes, data, size);
   for (guint i = 0; i < 1u << n_bits; i++)

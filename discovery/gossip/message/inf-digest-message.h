@@ -14,7 +14,6 @@
 
 /**
  * InfBuckets:
- * @revocations_version: the version of the sender's revocation list
  * @n_bits: the number of leading bits of a peer's short ID (hint) that select its bucket, at most
  *   %INF_BUCKETS_MAX_BITS
  * @hashes: a hash of the peers in each of the (1 << n_bits) buckets
@@ -25,10 +24,12 @@
  */
 typedef struct
 {
-  guint64 revocations_version;
   guint n_bits;
   guint32 hashes[INF_BUCKETS_MAX];
 } InfBuckets;
+
+GBytes *inf_membership_digest_encode (guint64 digest);
+gboolean inf_membership_digest_decode (GBytes *bytes, guint64 *ret_digest);
 
 GBytes *inf_buckets_encode (const InfBuckets *buckets);
 gboolean inf_buckets_decode (GBytes *bytes, InfBuckets *ret_buckets);

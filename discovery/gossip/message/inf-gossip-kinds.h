@@ -13,7 +13,7 @@ enum
   INF_KIND_DIGEST = 23,
   INF_KIND_WANT = 24,
   INF_KIND_INTRODUCTION = 25,
-  INF_KIND_REVOCATIONS_UPDATE = 26,
+  INF_KIND_MEMBERSHIP_DIGEST = 26,
   INF_KIND_BUCKETS = 28,
   /* The search messages belong to discovery/registry. Gossip only transports them. */
   INF_KIND_SEARCH = 30,

@@ -5,15 +5,10 @@
 /* The decoders report no errors, because malformed messages are simply dropped. */
 #define WANT_TYPE G_VARIANT_TYPE ("(atat)")
 #define INTRODUCTIONS_TYPE G_VARIANT_TYPE ("(a(ayayay))") /* certificate, record, address */
-#define REVOCATIONS_UPDATE_TYPE G_VARIANT_TYPE ("(ay)")
 
 /* The encoded size of the smallest valid InfIntroduction, which has no certificate and a minimal
  * peer record. */
 #define MIN_INTRODUCTION_SIZE_BYTES 150
-
-/* The size limit for the list of revoked nodes, far above any realistic list. A list that is too
- * long for UDP is sent over a TCP link. */
-#define REVOCATIONS_MAX_SIZE_BYTES (1u << 20)
 
 static GVariant *
 decode (GBytes *bytes, guint8 kind, const GVariantType *type)
@@ -190,27 +185,4 @@ inf_introductions_decode (GBytes *bytes)
       g_array_append_val (introductions, introduction);
     }
   return introductions;
-}
-
-GBytes *
-inf_revocations_update_encode (GBytes *revocations)
-{
-  return inf_wire_encode (INF_KIND_REVOCATIONS_UPDATE,
-                          g_variant_new ("(@ay)", inf_wire_variant_from_bytes (revocations)));
-}
-
-/**
- * inf_revocations_update_decode:
- *
- * Returns: (transfer full) (nullable): the unverified revocation list, or %NULL if @bytes is
- *   malformed
- */
-GBytes *
-inf_revocations_update_decode (GBytes *bytes)
-{
-  g_autoptr (GVariant) body
-      = inf_wire_decode (bytes, INF_KIND_REVOCATIONS_UPDATE, REVOCATIONS_UPDATE_TYPE,
-                         REVOCATIONS_MAX_SIZE_BYTES, NULL);
-
-  return body ? child_bytes (body, 0) : NULL;
 }

@@ -46,7 +46,4 @@ gsize inf_introduction_count_bytes (const InfIntroduction *introduction);
 GBytes *inf_introductions_encode (const InfIntroduction *introductions, guint n_introductions);
 GArray *inf_introductions_decode (GBytes *bytes);
 
-GBytes *inf_revocations_update_encode (GBytes *revocations);
-GBytes *inf_revocations_update_decode (GBytes *bytes);
-
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfWant, inf_want_clear)

@@ -3,7 +3,7 @@
 #include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
-/* The fields are target, summary, sequence, type, coordinate, liveness, records and revocations.
+/* The fields are target, summary, sequence, type, coordinate, liveness, records and statement.
  * Wide fields come first to minimize padding: a ping without updates is 27 bytes. */
 #define PROBE_TYPE G_VARIANT_TYPE ("(ttuyayaayaayay)")
 
@@ -35,7 +35,7 @@ inf_probe_encode (const InfProbe *probe)
       g_variant_new ("(ttuy@ay@aay@aay@ay)", probe->target, probe->summary, probe->sequence,
                      (guint8)probe->type, inf_wire_variant_from_bytes (probe->coordinate),
                      list_to_variant (probe->liveness), list_to_variant (probe->records),
-                     inf_wire_variant_from_bytes (probe->revocations)));
+                     inf_wire_variant_from_bytes (probe->statement)));
 }
 
 static GPtrArray *
@@ -66,14 +66,14 @@ coordinate_from_body (GVariant *body)
 }
 
 static gboolean
-read_revocations (GVariant *body, InfProbe *probe)
+read_statement (GVariant *body, InfProbe *probe)
 {
   g_autoptr (GVariant) child = g_variant_get_child_value (body, 7);
   gsize size = g_variant_get_size (child);
 
   if (size > 0)
-    probe->revocations = inf_wire_bytes_from_variant (child);
-  return size <= INF_PROBE_MAX_REVOCATIONS_BYTES;
+    probe->statement = inf_wire_bytes_from_variant (child);
+  return size <= INF_PROBE_MAX_STATEMENT_BYTES;
 }
 
 /**
@@ -101,7 +101,7 @@ inf_probe_decode (GBytes *bytes, InfProbe *ret_probe)
   probe.liveness = list_from_body (body, 5, INF_PROBE_MAX_LIVENESS);
   probe.records = list_from_body (body, 6, INF_PROBE_MAX_RECORDS);
   if (type < INF_PROBE_PING || type > INF_PROBE_NACK || !probe.liveness || !probe.records
-      || !read_revocations (body, &probe))
+      || !read_statement (body, &probe))
     return FALSE;
   *ret_probe = probe;
   probe = (InfProbe){ 0 };
@@ -114,5 +114,5 @@ inf_probe_clear (InfProbe *probe)
   g_clear_pointer (&probe->coordinate, g_bytes_unref);
   g_clear_pointer (&probe->liveness, g_ptr_array_unref);
   g_clear_pointer (&probe->records, g_ptr_array_unref);
-  g_clear_pointer (&probe->revocations, g_bytes_unref);
+  g_clear_pointer (&probe->statement, g_bytes_unref);
 }

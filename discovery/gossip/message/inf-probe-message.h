@@ -4,7 +4,7 @@
 
 #define INF_PROBE_MAX_LIVENESS 16
 #define INF_PROBE_MAX_RECORDS 4
-#define INF_PROBE_MAX_REVOCATIONS_BYTES 720
+#define INF_PROBE_MAX_STATEMENT_BYTES 720
 #define INF_PROBE_MAX_COORDINATE_BYTES 32
 
 /**
@@ -35,7 +35,7 @@ typedef enum
  *   (#InfHeartbeat)
  * @records: (element-type GBytes) (nullable): signed peer records, and lists that give only the
  *   records' versions (briefs)
- * @revocations: (nullable): the founder's revocation list
+ * @statement: (nullable): the newest change to the grid's membership
  *
  * A failure detector message with piggybacked updates. The last four fields are opaque at this
  * layer, and the receiver must validate them.
@@ -49,7 +49,7 @@ typedef struct
   GBytes *coordinate;
   GPtrArray *liveness;
   GPtrArray *records;
-  GBytes *revocations;
+  GBytes *statement;
 } InfProbe;
 
 GBytes *inf_probe_encode (const InfProbe *probe);

@@ -255,14 +255,14 @@ toggle_hash (InfRoster *roster, const InfPeer *peer)
 /**
  * inf_roster_get_summary:
  *
- * Returns a hash (the summary) of the peer list and the revocation list version. Two nodes have the
+ * Returns a hash (the summary) of the peer list. Two nodes have the
  * same summary if they hold the same record versions for all peers, not counting peers that are
  * dead or have left.
  */
 guint64
-inf_roster_get_summary (const InfRoster *roster, guint64 revocations_version)
+inf_roster_get_summary (const InfRoster *roster)
 {
-  return mix (revocations_version + 1) ^ roster->hash;
+  return roster->hash;
 }
 
 /**

@@ -87,7 +87,7 @@ InfPeer *inf_roster_get_in_state (const InfRoster *roster, InfPeerState state, g
 InfPeer *inf_roster_find (const InfRoster *roster, guint64 hint);
 guint inf_roster_rank_live (const InfRoster *roster, guint64 hint);
 InfPeer *inf_roster_get_live (const InfRoster *roster, guint index);
-guint64 inf_roster_get_summary (const InfRoster *roster, guint64 revocations_version);
+guint64 inf_roster_get_summary (const InfRoster *roster);
 guint64 inf_roster_get_leaf_hash (const InfRoster *roster, guint leaf);
 
 void inf_roster_iter_init (InfRosterIter *iter, const InfRoster *roster, guint64 first);

@@ -403,8 +403,8 @@ inf_rumor_queue_take (InfRumorQueue *rumors, guint64 recipient, guint n_live, gs
   gsize unused = take_class (rumors, INF_RUMOR_LIVENESS, recipient, n_live, quota,
                              lists[INF_RUMOR_LIVENESS]);
   space_bytes -= quota - unused;
-  space_bytes = take_class (rumors, INF_RUMOR_REVOCATIONS, recipient, n_live, space_bytes,
-                            lists[INF_RUMOR_REVOCATIONS]);
+  space_bytes = take_class (rumors, INF_RUMOR_STATEMENT, recipient, n_live, space_bytes,
+                            lists[INF_RUMOR_STATEMENT]);
   take_class (rumors, INF_RUMOR_RECORDS, recipient, n_live, space_bytes, lists[INF_RUMOR_RECORDS]);
   for (guint i = 0; i < INF_RUMOR_N_CLASSES; i++)
     n_after += lists[i]->len;

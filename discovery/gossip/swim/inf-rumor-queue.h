@@ -6,17 +6,17 @@
  * InfRumorClass:
  * @INF_RUMOR_LIVENESS: failure reports (accusations) and their denials (heartbeats), which are
  *   short and urgent
- * @INF_RUMOR_REVOCATIONS: the founder's newest revocation list
+ * @INF_RUMOR_STATEMENT: the newest change to the grid's membership
  * @INF_RUMOR_RECORDS: the peers' signed descriptions of themselves
  *
  * The classes of updates (rumors) that gossip spreads. Datagrams are filled in this order. Liveness
- * items have a quota so that they cannot starve the other classes. The revocation list changes too
+ * items have a quota so that they cannot starve the other classes. The membership changes too
  * rarely to need a quota.
  */
 typedef enum
 {
   INF_RUMOR_LIVENESS,
-  INF_RUMOR_REVOCATIONS,
+  INF_RUMOR_STATEMENT,
   INF_RUMOR_RECORDS,
 } InfRumorClass;
 

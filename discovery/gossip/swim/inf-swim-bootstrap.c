@@ -161,14 +161,14 @@ find_id (const InfSwim *swim, guint64 hint)
 
 /* Sends a hello message to @address. @hint is the short ID of the peer expected there, or 0 if
  * unknown. Opening a TCP link reveals this node's certificate, so a link is opened only to a
- * specific peer. If the expected peer is unknown, the founder is expected instead. */
+ * specific peer. If the expected peer is unknown, the issuer of that certificate is expected. */
 void
 inf_swim_send_hello_to (InfSwim *swim, guint64 hint, const InfAddress *address, gboolean over_link)
 {
   const InfSwimSavedPeer *saved = inf_swim_get_saved_peer (swim, hint);
   const InfPeer *peer = inf_roster_find (swim->roster, hint);
   const InfPeerRecord *record = peer ? peer->record : saved ? saved->record : NULL;
-  InfGrid *grid = inf_membership_get_grid (swim->membership);
+  const InfCertificate *own = inf_membership_get_certificate (swim->membership);
   InfSwimAction *action = push_hello (swim, INF_HELLO_REQUEST, record, address);
   const InfPeerId *id = find_id (swim, hint);
 
@@ -176,7 +176,7 @@ inf_swim_send_hello_to (InfSwim *swim, guint64 hint, const InfAddress *address, 
   if (id)
     action->peer = *id;
   else
-    inf_peer_id_of_key (&grid->founder, &action->peer);
+    inf_peer_id_of_key (&own->terms.issuer, &action->peer);
 }
 
 /**

@@ -1,8 +1,7 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
 /* Sends peers' certificates and signed descriptions (records) to nodes that request them,
- * several per datagram. Also distributes the founder's list of revoked nodes, over a TCP link if
- * the list is too long for a datagram. */
+ * several per datagram. Also spreads the newest change to the grid's membership (statement). */
 #define MESSAGE_OVERHEAD_BYTES 16
 
 static void
@@ -83,51 +82,25 @@ inf_swim_receive_introduction (InfSwim *swim, const InfIntroduction *introductio
     }
 }
 
-void
-inf_swim_send_revocations (InfSwim *swim, const InfPeer *recipient)
-{
-  InfRevocations *revocations = inf_membership_get_revocations (swim->membership);
-
-  if (!revocations)
-    return;
-  g_autoptr (GBytes) payload
-      = inf_revocations_update_encode (inf_revocations_get_bytes (revocations));
-  inf_swim_send (swim, recipient, payload);
-}
-
-/* Spreads the revocation list by gossip if it fits in a probe message. A longer list is sent
- * directly to a few peers, which forward it in the same way. */
 static void
-spread_revocations (InfSwim *swim, gint64 now_us)
+spread_statement (InfSwim *swim, GBytes *statement, gint64 now_us)
 {
-  InfRevocations *revocations = inf_membership_get_revocations (swim->membership);
-  InfPeer *peers[4];
+  const InfRumor rumor = { .class = INF_RUMOR_STATEMENT, .full = statement, .is_urgent = TRUE };
 
-  if (!revocations)
-    return;
-  GBytes *bytes = inf_revocations_get_bytes (revocations);
-  if (g_bytes_get_size (bytes) <= INF_PROBE_MAX_REVOCATIONS_BYTES)
-    {
-      const InfRumor rumor = { .class = INF_RUMOR_REVOCATIONS, .full = bytes, .is_urgent = TRUE };
-      inf_swim_queue_rumor (swim, &rumor, now_us);
-      return;
-    }
-  guint n_peers = inf_swim_choose_live (swim, 0, G_N_ELEMENTS (peers), peers);
-  for (guint i = 0; i < n_peers; i++)
-    inf_swim_send_revocations (swim, peers[i]);
+  if (g_bytes_get_size (statement) <= INF_PROBE_MAX_STATEMENT_BYTES)
+    inf_swim_queue_rumor (swim, &rumor, now_us);
 }
 
 void
-inf_swim_receive_revocations (InfSwim *swim, GBytes *revocations, gint64 now_us)
+inf_swim_receive_statement (InfSwim *swim, GBytes *statement, gint64 now_us)
 {
-  gboolean changed = FALSE;
+  gboolean has_changed;
 
-  if (!inf_membership_update_revocations (swim->membership, revocations, &changed, NULL)
-      || !changed)
+  inf_membership_merge (swim->membership, statement, now_us + swim->unix_offset_us, &has_changed,
+                        NULL);
+  if (!has_changed)
     return;
-  inf_swim_emit (swim, INF_SWIM_REVOCATIONS, NULL);
-  inf_swim_note_change (swim, now_us);
-  spread_revocations (swim, now_us);
+  spread_statement (swim, statement, now_us);
   /* Defer removing the revoked peers. The sender may be one of them, and the caller still uses
    * its InfPeer. */
   swim->is_review_due = TRUE;
@@ -135,15 +108,15 @@ inf_swim_receive_revocations (InfSwim *swim, GBytes *revocations, gint64 now_us)
 }
 
 /**
- * inf_swim_revocations_changed:
+ * inf_swim_membership_changed:
+ * @statement: (nullable): a new statement to gossip, if it fits in a datagram
  *
- * Drops revoked peers and gossips the new revocation list. Call this after changing the list in the
- * membership.
+ * Drops the peers whose certificates are revoked.
  */
 void
-inf_swim_revocations_changed (InfSwim *swim, gint64 now_us)
+inf_swim_membership_changed (InfSwim *swim, GBytes *statement, gint64 now_us)
 {
   inf_swim_drop_former_members (swim, now_us);
-  inf_swim_note_change (swim, now_us);
-  spread_revocations (swim, now_us);
+  if (statement)
+    spread_statement (swim, statement, now_us);
 }

@@ -19,6 +19,17 @@ inf_swim_send_message (InfSwim *swim, const InfPeerId *to, GBytes *message)
     inf_swim_send (swim, peer, message);
 }
 
+/* Sends @message to up to @n_peers random live peers. */
+void
+inf_swim_send_to_random (InfSwim *swim, guint n_peers, GBytes *message)
+{
+  g_autofree InfPeer **peers = g_new (InfPeer *, n_peers);
+  guint n_chosen = swim->self.has_left ? 0 : inf_swim_choose_live (swim, 0, n_peers, peers);
+
+  for (guint i = 0; i < n_chosen; i++)
+    inf_swim_send (swim, peers[i], message);
+}
+
 /**
  * inf_swim_is_message:
  *

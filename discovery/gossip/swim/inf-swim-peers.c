@@ -166,11 +166,8 @@ inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfPeerRecord *r
 static gboolean
 is_certificate_void (const InfSwim *swim, const InfCertificate *certificate, gint64 now_us)
 {
-  InfRevocations *revocations = inf_membership_get_revocations (swim->membership);
-  const InfCertificateTerms *terms = &certificate->terms;
-
-  return now_us + swim->unix_offset_us >= terms->expires_unix_us
-         || (revocations && inf_revocations_contains (revocations, terms->serial));
+  return now_us + swim->unix_offset_us >= certificate->terms.expires_unix_us
+         || inf_membership_is_revoked (swim->membership, certificate);
 }
 
 /* Works like inf_membership_check(), but uses the verification cache. */
@@ -235,7 +232,7 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
       *ret_is_new = TRUE;
       return add_peer (swim, certificate, verified, now_us);
     }
-  if (certificate->terms.serial > peer->certificate->terms.serial)
+  if (certificate->terms.expires_unix_us > peer->certificate->terms.expires_unix_us)
     {
       g_clear_pointer (&peer->certificate, inf_record_unref);
       peer->certificate = g_steal_pointer (&certificate);

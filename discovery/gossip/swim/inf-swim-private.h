@@ -250,14 +250,13 @@ void inf_swim_pump_wants (InfSwim *swim, gint64 now_us);
 void inf_swim_tick_sync (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_sync_deadline_us (const InfSwim *swim);
 
-/* Sending peer records and the revocation list; see inf-swim-introductions.c. */
+/* Sending peer records and membership statements; see inf-swim-introductions.c. */
 void inf_introducer_add (InfIntroducer *introducer, const InfPeer *peer, gboolean with_certificate);
 void inf_introducer_finish (InfIntroducer *introducer);
 void inf_swim_receive_want (InfSwim *swim, const InfPeer *sender, const InfWant *want);
 void inf_swim_receive_introduction (InfSwim *swim, const InfIntroduction *introduction,
                                     gint64 now_us);
-void inf_swim_send_revocations (InfSwim *swim, const InfPeer *recipient);
-void inf_swim_receive_revocations (InfSwim *swim, GBytes *revocations, gint64 now_us);
+void inf_swim_receive_statement (InfSwim *swim, GBytes *statement, gint64 now_us);
 
 /* Making the first contact with other nodes; see inf-swim-bootstrap.c. */
 void inf_swim_init_bootstrap (InfSwim *swim, gint64 now_us);

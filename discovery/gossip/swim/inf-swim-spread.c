@@ -191,7 +191,7 @@ add_recent (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
 guint
 inf_swim_piggyback_updates (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
 {
-  g_autoptr (GPtrArray) revocations = new_list ();
+  g_autoptr (GPtrArray) statement = new_list ();
 
   if (!probe->liveness)
     probe->liveness = new_list ();
@@ -201,12 +201,12 @@ inf_swim_piggyback_updates (InfSwim *swim, const InfPeer *recipient, InfProbe *p
       = PROBE_SIZE_BYTES + count_bytes (probe->liveness) + count_bytes (probe->records);
   if (used_bytes >= INF_PAYLOAD_MAX_SIZE_BYTES)
     return 0;
-  GPtrArray *lists[INF_RUMOR_N_CLASSES] = { probe->liveness, revocations, probe->records };
+  GPtrArray *lists[INF_RUMOR_N_CLASSES] = { probe->liveness, statement, probe->records };
   guint n_items
       = inf_rumor_queue_take (swim->rumors, recipient->hint, inf_roster_count_live (swim->roster),
                               INF_PAYLOAD_MAX_SIZE_BYTES - used_bytes, lists);
-  if (revocations->len > 0)
-    probe->revocations = g_bytes_ref (g_ptr_array_index (revocations, 0));
+  if (statement->len > 0)
+    probe->statement = g_bytes_ref (g_ptr_array_index (statement, 0));
   inf_swim_refresh_evidence (swim, probe->liveness);
   if (n_items == 0 && probe->type == INF_PROBE_ACK && recipient->hint == swim->spread->differing)
     add_recent (swim, recipient, probe);
@@ -303,7 +303,7 @@ receive_briefs (InfSwim *swim, const InfPeer *sender, const guint8 *data, gsize 
                               inf_le_read (data + 12, 4), now_us);
 }
 
-/* Handles the records and the revocation list that are piggybacked on @probe. */
+/* Handles the records and the statement that are piggybacked on @probe. */
 void
 inf_swim_receive_updates (InfSwim *swim, const InfPeer *sender, const InfProbe *probe,
                           gint64 now_us)
@@ -319,6 +319,6 @@ inf_swim_receive_updates (InfSwim *swim, const InfPeer *sender, const InfProbe *
       else
         inf_swim_admit_record (swim, sender, item, now_us);
     }
-  if (probe->revocations)
-    inf_swim_receive_revocations (swim, probe->revocations, now_us);
+  if (probe->statement)
+    inf_swim_receive_statement (swim, probe->statement, now_us);
 }

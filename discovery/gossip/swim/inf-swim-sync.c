@@ -113,7 +113,6 @@ static void
 send_buckets (InfSwim *swim, const InfPeer *recipient, gint64 now_us)
 {
   InfBuckets buckets = {
-    .revocations_version = inf_membership_get_revocations_version (swim->membership),
     .n_bits = choose_n_bits (swim),
   };
 
@@ -232,20 +231,11 @@ reply_with_digest (InfSwim *swim, const InfPeer *sender, const InfBuckets *bucke
     send_digest (swim, sender, &digest);
 }
 
-static void
-compare_revocations (InfSwim *swim, const InfPeer *sender, guint64 their_version)
-{
-  if (their_version < inf_membership_get_revocations_version (swim->membership))
-    inf_swim_send_revocations (swim, sender);
-}
-
 void
 inf_swim_receive_buckets (InfSwim *swim, const InfPeer *sender, const InfBuckets *buckets,
                           gint64 now_us)
 {
-  compare_revocations (swim, sender, buckets->revocations_version);
-  if (buckets->revocations_version > inf_membership_get_revocations_version (swim->membership)
-      || choose_n_bits (swim) > buckets->n_bits)
+  if (choose_n_bits (swim) > buckets->n_bits)
     send_buckets (swim, sender, now_us);
   else
     reply_with_digest (swim, sender, buckets);

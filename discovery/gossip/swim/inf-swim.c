@@ -27,7 +27,7 @@
  *   inf-swim-location.c       Vivaldi coordinates and addresses behind NAT
  *   inf-swim-spread.c         spreading updates
  *   inf-swim-sync.c           comparing and repairing rosters (anti-entropy)
- *   inf-swim-introductions.c  sending requested records and the revocation list
+ *   inf-swim-introductions.c  sending requested records and membership statements
  *   inf-swim-bootstrap.c      hello messages, the first contact between nodes
  *   inf-swim-seeds.c          addresses at which to look for the grid
  *   inf-swim-messages.c       messages of higher layers
@@ -194,8 +194,7 @@ inf_swim_get_incarnation (const InfSwim *swim)
 guint64
 inf_swim_get_summary (const InfSwim *swim)
 {
-  return inf_roster_get_summary (swim->roster,
-                                 inf_membership_get_revocations_version (swim->membership));
+  return inf_roster_get_summary (swim->roster);
 }
 
 /**
@@ -491,15 +490,6 @@ receive_introduction_bytes (InfSwim *swim, GBytes *payload, gint64 now_us)
 }
 
 static void
-receive_revocations_bytes (InfSwim *swim, GBytes *payload, gint64 now_us)
-{
-  g_autoptr (GBytes) revocations = inf_revocations_update_decode (payload);
-
-  if (revocations)
-    inf_swim_receive_revocations (swim, revocations, now_us);
-}
-
-static void
 receive_kind (InfSwim *swim, guint8 kind, InfPeer *sender, GBytes *payload, const InfAddress *from,
               gint64 now_us)
 {
@@ -520,9 +510,7 @@ receive_kind (InfSwim *swim, guint8 kind, InfPeer *sender, GBytes *payload, cons
     case INF_KIND_INTRODUCTION:
       receive_introduction_bytes (swim, payload, now_us);
       break;
-    case INF_KIND_REVOCATIONS_UPDATE:
-      receive_revocations_bytes (swim, payload, now_us);
-      break;
+    case INF_KIND_MEMBERSHIP_DIGEST:
     case INF_KIND_SEARCH:
     case INF_KIND_SEARCH_RESPONSE:
       inf_swim_emit_message (swim, sender, payload);

@@ -21,7 +21,6 @@
  * @INF_SWIM_INCARNATION: this node's incarnation number increased and must be saved
  * @INF_SWIM_TCP_PROBE: try a TCP connection to @peer at @address and pass the result to
  *   inf_swim_tcp_probed()
- * @INF_SWIM_REVOCATIONS: the membership has a newer revocation list, which must be saved
  * @INF_SWIM_MESSAGE: @peer sent @payload, a message for a higher layer
  * @INF_SWIM_OTHER_RUN: another run of this identity, which may have ended, has used @address
  *
@@ -37,7 +36,6 @@ typedef enum
   INF_SWIM_DEAD,
   INF_SWIM_LEFT,
   INF_SWIM_INCARNATION,
-  INF_SWIM_REVOCATIONS,
   INF_SWIM_TCP_PROBE,
   INF_SWIM_MESSAGE,
   INF_SWIM_OTHER_RUN,
@@ -128,7 +126,7 @@ void inf_swim_network_changed (InfSwim *swim, gint64 now_us);
 void inf_swim_use_links (InfSwim *swim);
 void inf_swim_set_wall_clock (InfSwim *swim, gint64 now_unix_us, gint64 now_us);
 void inf_swim_set_session (InfSwim *swim, guint64 session, gint64 now_us);
-void inf_swim_revocations_changed (InfSwim *swim, gint64 now_us);
+void inf_swim_membership_changed (InfSwim *swim, GBytes *statement, gint64 now_us);
 void inf_swim_supersede_incarnation (InfSwim *swim, guint32 incarnation, gint64 now_us);
 void inf_swim_leave (InfSwim *swim, gint64 now_us);
 void inf_swim_tcp_probed (InfSwim *swim, const InfPeerId *peer, InfSwimTcpProbe tcp_probe,
@@ -137,6 +135,7 @@ void inf_swim_resumed (InfSwim *swim, gint64 gap_us, gint64 now_us);
 void inf_swim_set_away (InfSwim *swim, gint64 until_unix_us, gint64 now_us);
 void inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gint64 now_us);
 
+void inf_swim_send_to_random (InfSwim *swim, guint n_peers, GBytes *message);
 void inf_swim_send_message (InfSwim *swim, const InfPeerId *to, GBytes *message);
 gboolean inf_swim_is_message (GBytes *payload);
 void inf_swim_receive_multicast (InfSwim *swim, guint64 sender_hint, GBytes *payload);

@@ -159,7 +159,7 @@ inf_verify_cache_check_record (InfVerifyCache *cache, InfPeerRecord *record)
 /**
  * inf_verify_cache_check_certificate:
  *
- * Parses an untrusted certificate and verifies the founder's signature. Expiry and revocation are
+ * Parses an untrusted certificate and verifies the issuer's signature. Expiry and revocation are
  * not checked.
  *
  * Returns: (transfer full) (nullable): the cached instance, or %NULL if the certificate is invalid

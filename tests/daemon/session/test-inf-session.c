@@ -43,8 +43,8 @@ make_parts (Fixture *fixture)
 
   parts->storage = fixture->storage = inf_storage_open (fixture->dir, NULL);
   parts->keypair = inf_keypair_generate ();
-  parts->membership
-      = inf_membership_create_grid (parts->keypair, "solo", "oak", 0, g_get_real_time (), NULL);
+  parts->membership = inf_membership_create_grid (parts->keypair, NULL, "solo", "oak", 0,
+                                                  g_get_real_time (), NULL);
   parts->machine = &fixture->machine;
   parts->settings = &fixture->settings;
   parts->ledger = inf_ledger_open (ledger, parts->keypair, NULL);

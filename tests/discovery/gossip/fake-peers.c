@@ -46,8 +46,8 @@ fake_peers_new (guint n_peers)
   FakePeers *peers = g_new0 (FakePeers, 1);
   g_autoptr (InfKeypair) founder = keypair_number (G_MAXUINT16);
 
-  peers->founder
-      = inf_membership_create_grid (founder, "lab", "founder", 0, FAKE_PEERS_NOW_UNIX_US, NULL);
+  peers->founder = inf_membership_create_grid (founder, NULL, "lab", "founder", 0,
+                                               FAKE_PEERS_NOW_UNIX_US, NULL);
   peers->n_peers = n_peers;
   peers->keypairs = g_new0 (InfKeypair *, n_peers);
   peers->certificates = g_new0 (InfCertificate *, n_peers);
@@ -56,9 +56,10 @@ fake_peers_new (guint n_peers)
     {
       g_autofree char *name = g_strdup_printf ("node %u", i);
       peers->keypairs[i] = keypair_number (i);
-      peers->certificates[i]
-          = inf_membership_issue (peers->founder, inf_keypair_get_public_key (peers->keypairs[i]),
-                                  name, TRUE, FAKE_PEERS_NOW_UNIX_US, NULL);
+      const InfCertificateTerms terms = { inf_membership_get_grid (peers->founder)->id,
+                                          *inf_keypair_get_public_key (peers->keypairs[i]), name,
+                                          .expires_unix_us = G_MAXINT64 };
+      peers->certificates[i] = inf_certificate_issue (founder, &terms, NULL);
       peers->records[i] = fake_peers_sign (peers, i, 1, 1);
     }
   return peers;

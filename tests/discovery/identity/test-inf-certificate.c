@@ -17,7 +17,8 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->founder = inf_keypair_generate ();
   fixture->member = inf_keypair_generate ();
-  fixture->grid = inf_grid_create (inf_keypair_get_public_key (fixture->founder), "lab", NULL);
+  fixture->grid
+      = inf_grid_create (inf_keypair_get_public_key (fixture->founder), NULL, "lab", 0, NULL);
   g_assert_nonnull (fixture->grid);
 }
 
@@ -36,10 +37,9 @@ issue (Fixture *fixture, InfKeypair *issuer, const char *name)
     .grid = fixture->grid->id,
     .subject = *inf_keypair_get_public_key (fixture->member),
     .name = name,
-    .serial = 7,
+    .generation = 7,
     .issued_unix_us = NOW_US,
     .expires_unix_us = NOW_US + 100,
-    .grant_ucredits = 42,
   };
 
   return inf_certificate_issue (issuer, &terms, NULL);
@@ -56,8 +56,7 @@ test_round_trip (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_certificate_verify (read, fixture->grid, NOW_US, &error));
   g_assert_no_error (error);
   g_assert_cmpstr (read->terms.name, ==, "oak");
-  g_assert_cmpuint (read->terms.serial, ==, 7);
-  g_assert_cmpuint (read->terms.grant_ucredits, ==, 42);
+  g_assert_cmpuint (read->terms.generation, ==, 7);
   g_assert_true (inf_peer_id_equal (&read->peer_id, inf_keypair_get_peer_id (fixture->member)));
 }
 
@@ -77,7 +76,7 @@ test_refuses_forged_expired_and_foreign (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCertificate) genuine = issue (fixture, fixture->founder, "oak");
   g_autoptr (InfCertificate) self_made = issue (fixture, fixture->member, "oak");
   g_autoptr (InfGrid) other
-      = inf_grid_create (inf_keypair_get_public_key (fixture->founder), "lab", NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->founder), NULL, "lab", 0, NULL);
 
   assert_verify_fails (self_made, fixture->grid, NOW_US, INF_ERROR_CORRUPT);
   assert_verify_fails (genuine, fixture->grid, NOW_US + 100, INF_ERROR_EXPIRED);

@@ -1,140 +1,295 @@
 #include "common/inf-error.h"
-#include "discovery/identity/inf-membership.h"
+#include "discovery/identity/inf-administration.h"
+#include "discovery/identity/inf-name.h"
+#include "discovery/identity/inf-recovery-key.h"
+#include "discovery/identity/inf-statement-batch.h"
 
 #include <glib/gstdio.h>
 #include <sys/stat.h>
 
 #define NOW_US G_GINT64_CONSTANT (1700000000000000)
+#define GRANT 1000
 
+/* oak is the founder, elm an administrator, and ash an ordinary member. */
 typedef struct
 {
-  InfKeypair *founder;
-  InfKeypair *member;
-  InfMembership *membership;
-  InfCertificate *certificate;
+  InfKeypair *recovery;
+  InfMembership *oak, *elm, *ash;
 } Fixture;
 
-static void
-set_up (Fixture *fixture, gconstpointer data)
+static const InfPeerId *
+id_of (const InfMembership *node)
 {
-  fixture->founder = inf_keypair_generate ();
-  fixture->member = inf_keypair_generate ();
-  fixture->membership
-      = inf_membership_create_grid (fixture->founder, "lab", "founder", 1000, NOW_US, NULL);
-  fixture->certificate = inf_membership_issue (
-      fixture->membership, inf_keypair_get_public_key (fixture->member), "oak", TRUE, NOW_US, NULL);
+  return &inf_membership_get_certificate (node)->peer_id;
+}
+
+static const InfPublicKey *
+key_of (const InfMembership *node)
+{
+  return &inf_membership_get_certificate (node)->terms.subject;
+}
+
+static gboolean
+accepts (const InfMembership *node, const InfMembership *peer)
+{
+  return inf_membership_check_certificate (node, inf_membership_get_certificate (peer), NOW_US,
+                                           NULL);
 }
 
 static void
-tear_down (Fixture *fixture, gconstpointer data)
+pull (InfMembership *node, const InfMembership *source, gint64 now_unix_us)
 {
-  inf_keypair_unref (fixture->founder);
-  inf_keypair_unref (fixture->member);
-  inf_membership_unref (fixture->membership);
-  inf_record_unref (fixture->certificate);
+  g_autoptr (GBytes) known = inf_statement_batch_list_known (inf_membership_get_statements (node));
+  guint64 cursor = 0;
+
+  do
+    {
+      g_autoptr (GBytes) batch
+          = inf_statement_batch_select (inf_membership_get_statements (source), known, &cursor);
+      g_assert_true (inf_membership_merge (node, batch, now_unix_us, NULL, NULL));
+    }
+  while (cursor != 0);
 }
 
 static InfMembership *
-join (Fixture *fixture)
+admit (InfMembership *issuer, const char *name, gint64 now_unix_us)
 {
-  g_autoptr (GError) error = NULL;
-  InfMembership *joined
-      = inf_membership_join (fixture->member, inf_membership_get_grid (fixture->membership),
-                             fixture->certificate->bytes, NULL, NOW_US, &error);
+  g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
+  g_autoptr (InfCertificate) certificate = inf_membership_issue (
+      issuer, inf_keypair_get_public_key (keypair), name, TRUE, now_unix_us, NULL);
+  g_autoptr (GBytes) batch
+      = inf_statement_batch_select (inf_membership_get_statements (issuer), NULL, NULL);
 
-  g_assert_no_error (error);
-  return joined;
+  return inf_membership_join (keypair, inf_membership_get_grid (issuer), certificate->bytes, batch,
+                              NOW_US, NULL);
+}
+
+/* Signs without the checks of an honest node. Returns whether @node stored the statement. */
+static gboolean
+inject (InfMembership *node, const InfMembership *signer, const InfStatement *draft)
+{
+  g_autoptr (InfStatement) statement = inf_statement_sign (draft, inf_membership_get_grid (signer),
+                                                           inf_membership_get_keypair (signer));
+  gboolean has_changed;
+
+  inf_membership_merge (node, statement->bytes, NOW_US + 1, &has_changed, NULL);
+  return has_changed;
 }
 
 static void
-test_file_round_trip (Fixture *fixture, gconstpointer data)
+set_up (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfKeypair) founder = inf_keypair_generate ();
+
+  f->recovery = inf_keypair_generate ();
+  f->oak = inf_membership_create_grid (founder, inf_keypair_get_public_key (f->recovery), "lab",
+                                       "oak", GRANT, NOW_US, NULL);
+  f->elm = admit (f->oak, "elm", NOW_US);
+  g_assert_true (inf_administration_appoint (f->oak, NULL, id_of (f->elm), NOW_US, NULL));
+  f->ash = admit (f->oak, "ash", NOW_US);
+  pull (f->elm, f->oak, NOW_US);
+}
+
+static void
+tear_down (Fixture *f, gconstpointer data)
+{
+  inf_keypair_unref (f->recovery);
+  inf_membership_unref (f->oak);
+  inf_membership_unref (f->elm);
+  inf_membership_unref (f->ash);
+}
+
+static void
+test_file_round_trip (Fixture *f, gconstpointer data)
 {
   g_autofree char *dir = g_dir_make_tmp ("infinity-test-XXXXXX", NULL);
   g_autofree char *file = g_build_filename (dir, "membership", NULL);
+  InfKeypair *founder = inf_membership_get_keypair (f->oak);
   g_autoptr (GError) error = NULL;
   struct stat info;
 
-  g_assert_true (inf_membership_revoke (fixture->membership,
-                                        inf_keypair_get_peer_id (fixture->member), &error));
-  g_assert_true (inf_membership_save (fixture->membership, dir, &error));
+  g_assert_true (inf_administration_remove (f->oak, NULL, id_of (f->ash), NOW_US, NULL));
+  g_assert_true (inf_membership_save (f->oak, dir, &error));
   g_assert_cmpint (g_stat (file, &info), ==, 0);
   g_assert_cmpint (info.st_mode & 0777, ==, 0600);
 
-  g_autoptr (InfMembership) loaded = inf_membership_load (dir, fixture->founder, &error);
+  g_autoptr (InfMembership) loaded = inf_membership_load (dir, founder, &error);
   g_assert_no_error (error);
   g_assert_true (inf_membership_is_founder (loaded));
-  g_assert_cmpuint (inf_membership_get_revocations_version (loaded), ==, 1);
-  g_assert_cmpuint (inf_membership_count_issued (loaded), ==, 2);
-  g_assert_true (inf_revocations_contains (inf_membership_get_revocations (loaded), 2));
-  g_autoptr (InfCertificate) next = inf_membership_issue (
-      loaded, inf_keypair_get_public_key (fixture->member), "elm", TRUE, NOW_US, &error);
-  g_assert_cmpuint (next->terms.serial, ==, 3);
+  g_assert_true (accepts (loaded, f->elm));
+  g_assert_false (accepts (loaded, f->ash));
 
-  g_assert_null (inf_membership_load (dir, fixture->member, &error));
+  g_assert_null (inf_membership_load (dir, f->recovery, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   g_clear_error (&error);
   g_assert_true (inf_membership_delete (dir, &error));
-  g_assert_null (inf_membership_load (dir, fixture->founder, &error));
+  g_assert_null (inf_membership_load (dir, founder, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
   g_rmdir (dir);
 }
 
 static void
-test_revoked_member_is_refused_and_may_return (Fixture *fixture, gconstpointer data)
+test_removed_member_may_return (Fixture *f, gconstpointer data)
 {
-  g_autoptr (GError) error = NULL;
-  g_autoptr (InfMembership) joined = join (fixture);
-  gboolean changed = FALSE;
-
-  g_assert_true (inf_membership_revoke (fixture->membership,
-                                        inf_keypair_get_peer_id (fixture->member), &error));
-  GBytes *list = inf_revocations_get_bytes (inf_membership_get_revocations (fixture->membership));
-  g_assert_true (inf_membership_update_revocations (joined, list, &changed, &error));
-  g_assert_true (changed);
-  g_assert_true (inf_membership_update_revocations (joined, list, &changed, &error));
-  g_assert_false (changed);
-  g_assert_false (inf_membership_check_certificate (joined, fixture->certificate, NOW_US, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
-  g_clear_error (&error);
-
+  g_assert_true (inf_administration_remove (f->elm, NULL, id_of (f->ash), NOW_US, NULL));
+  pull (f->oak, f->elm, NOW_US);
   g_autoptr (InfCertificate) second
-      = inf_membership_issue (fixture->membership, inf_keypair_get_public_key (fixture->member),
-                              "oak", TRUE, NOW_US, &error);
-  g_assert_true (inf_membership_check_certificate (joined, second, NOW_US, &error));
+      = inf_membership_issue (f->oak, key_of (f->ash), "ash", TRUE, NOW_US, NULL);
+  g_assert_true (inf_membership_check_certificate (f->elm, second, NOW_US, NULL));
+  g_assert_false (accepts (f->oak, f->ash));
+  g_assert_cmpstr (second->terms.name, ==, "ash");
+  g_assert_cmpuint (inf_membership_get_granted (f->oak, id_of (f->ash)), ==, GRANT);
+
+  g_assert_true (inf_administration_remove (f->elm, f->recovery, id_of (f->ash), NOW_US, NULL));
+  g_assert_false (inf_membership_check_certificate (f->elm, second, NOW_US, NULL));
+  g_assert_null (inf_membership_issue (f->elm, key_of (f->ash), "ash", TRUE, NOW_US, NULL));
 }
 
 static void
-test_only_the_founder_issues_and_revokes (Fixture *fixture, gconstpointer data)
+test_receiver_checks_authority (Fixture *f, gconstpointer data)
 {
-  g_autoptr (GError) error = NULL;
-  g_autoptr (InfMembership) joined = join (fixture);
+  InfStatement draft = { .subject = *key_of (f->oak), .generation = 9 };
 
-  g_assert_null (inf_membership_issue (joined, inf_keypair_get_public_key (fixture->member), "elm",
-                                       TRUE, NOW_US, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
-  g_clear_error (&error);
-  g_assert_false (
-      inf_membership_revoke (joined, inf_keypair_get_peer_id (fixture->founder), &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
-
-  /* A revocation list that an ordinary member signed must be rejected. */
-  g_autoptr (InfRevocations) forged
-      = inf_revocations_add (NULL, fixture->member, inf_membership_get_grid (joined), 1, NULL);
-  g_clear_error (&error);
-  g_assert_false (inf_membership_update_revocations (
-      fixture->membership, inf_revocations_get_bytes (forged), NULL, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
+  for (draft.kind = 0; draft.kind < INF_STATEMENT_ADMISSION; draft.kind++)
+    {
+      g_assert_false (inject (f->ash, f->ash, &draft));
+      g_assert_cmpint (inject (f->ash, f->elm, &draft), ==, draft.kind == INF_STATEMENT_REMOVAL);
+      g_assert_cmpint (inject (f->ash, f->oak, &draft), ==, draft.kind != INF_STATEMENT_DISMISSAL);
+    }
+  inject (f->ash, f->oak, &(InfStatement){ .subject = *key_of (f->elm), .generation = 9 });
+  g_assert_true (accepts (f->ash, f->oak));
+  g_assert_true (accepts (f->ash, f->elm));
 }
 
 static void
-test_certificate_of_another_key_is_rejected (Fixture *fixture, gconstpointer data)
+test_forgeries_are_rejected (Fixture *f, gconstpointer data)
 {
-  g_autoptr (GError) error = NULL;
-  g_autoptr (InfKeypair) thief = inf_keypair_generate ();
+  const InfGrid *grid = inf_membership_get_grid (f->oak);
+  const InfStatement draft = { .subject = *key_of (f->ash), .generation = 1 };
+  g_autoptr (InfStatement) removal = inf_statement_sign (&draft, grid, f->recovery);
+  gsize size = g_bytes_get_size (removal->bytes);
+  gboolean has_changed;
 
-  g_assert_null (inf_membership_join (thief, inf_membership_get_grid (fixture->membership),
-                                      fixture->certificate->bytes, NULL, NOW_US, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
+  for (gsize i = 0; i < size; i++)
+    {
+      guint8 *damaged = g_memdup2 (g_bytes_get_data (removal->bytes, NULL), size);
+      damaged[i] ^= (guint8)(1u << (i % 8));
+      g_autoptr (GBytes) flipped = g_bytes_new_take (damaged, size);
+      inf_membership_merge (f->elm, flipped, NOW_US, &has_changed, NULL);
+      g_assert_false (has_changed);
+    }
+  g_autoptr (InfMembership) other_grid = inf_membership_create_grid (
+      inf_membership_get_keypair (f->oak), NULL, "lab", "oak", GRANT, NOW_US, NULL);
+  g_assert_false (inject (f->elm, other_grid, &draft));
+
+  /* An endorsement is only valid for its own administrator, and a certificate for its own key. */
+  g_autoptr (InfMembership) fir = admit (f->elm, "fir", NOW_US);
+  InfCertificate *genuine = inf_membership_get_certificate (fir);
+  g_autoptr (InfCertificate) copied
+      = inf_certificate_issue (inf_membership_get_keypair (fir), &genuine->terms, NULL);
+  g_assert_false (inf_membership_check_certificate (f->ash, copied, NOW_US, NULL));
+  g_assert_null (inf_membership_join (f->recovery, grid, genuine->bytes, NULL, NOW_US, NULL));
+}
+
+static void
+test_backdating_does_not_help_a_thief (Fixture *f, gconstpointer data)
+{
+  gint64 since_us = NOW_US + 1;
+  g_autoptr (InfMembership) fir = admit (f->oak, "fir", NOW_US - 5);
+
+  g_assert_true (inf_administration_appoint (f->oak, NULL, id_of (fir), NOW_US - 5, NULL));
+  pull (fir, f->oak, NOW_US);
+  g_autoptr (InfMembership) yew = admit (fir, "yew", NOW_US - 5);
+  g_assert_true (accepts (f->ash, yew));
+  pull (f->ash, yew, since_us);
+  g_assert_true (inf_administration_dismiss (f->ash, f->recovery, id_of (f->oak), &since_us,
+                                             NOW_US + 9, NULL));
+  g_autoptr (InfMembership) late = admit (f->oak, "late", NOW_US - 5);
+  pull (f->elm, late, NOW_US);
+  pull (f->elm, f->ash, NOW_US);
+  pull (f->ash, late, NOW_US);
+  g_assert_false (accepts (f->elm, fir) || accepts (f->elm, yew) || accepts (f->elm, late));
+  g_assert_true (accepts (f->elm, f->ash));
+  g_assert_cmpuint (inf_statement_batch_compute_digest (inf_membership_get_statements (f->elm)), ==,
+                    inf_statement_batch_compute_digest (inf_membership_get_statements (f->ash)));
+
+  /* A second dismissal corrects the time. */
+  since_us++;
+  g_assert_true (inf_administration_dismiss (f->ash, f->recovery, id_of (f->oak), &since_us,
+                                             NOW_US + 9, NULL));
+  pull (f->elm, f->ash, NOW_US);
+  g_assert_true (accepts (f->elm, yew));
+  g_assert_false (accepts (f->elm, late));
+}
+
+static void
+test_recovery_after_flood (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfMembership) fir = admit (f->oak, "fir", NOW_US);
+  g_autoptr (InfMembership) thief = admit (f->oak, "yew", NOW_US);
+  InfStatement draft = { INF_STATEMENT_APPOINTMENT };
+
+  while (inject (f->elm, f->oak, &draft))
+    g_assert_cmpuint (++draft.generation, <, INF_MAX_FOUNDER_APPOINTMENTS);
+  draft = (InfStatement){ INF_STATEMENT_REMOVAL, .subject = *key_of (f->ash) };
+  g_assert_true (inf_administration_grant (f->oak, NULL, id_of (fir), 5, NOW_US, NULL));
+  pull (f->ash, f->oak, NOW_US);
+  InfStatementSet *flooded = (InfStatementSet *)inf_membership_get_statements (thief);
+  while (draft.generation++ < INF_MAX_STATEMENTS_PER_SIGNER)
+    {
+      g_autoptr (InfStatement) removal = inf_statement_sign (
+          &draft, inf_membership_get_grid (f->oak), inf_membership_get_keypair (f->oak));
+      inf_statement_set_add (flooded, removal, NOW_US);
+    }
+  pull (f->elm, thief, NOW_US);
+  g_assert_cmpuint (inf_statement_set_get_size (inf_membership_get_statements (f->elm)), ==,
+                    INF_MAX_STATEMENTS_PER_SIGNER);
+
+  g_assert_true (
+      inf_administration_dismiss (f->ash, f->recovery, id_of (f->oak), NULL, NOW_US, NULL));
+  pull (f->elm, f->ash, NOW_US);
+  g_assert_true (accepts (f->elm, f->ash));
+  g_assert_cmpuint (inf_membership_get_granted (f->elm, id_of (fir)), ==, GRANT + 5);
+}
+
+static void
+test_name_stays_with_its_key (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfMembership) second = admit (f->oak, "Ash", NOW_US);
+  g_autoptr (InfMembership) fir = admit (f->oak, "fir", NOW_US);
+  g_autoptr (InfMembership) backdated = admit (f->elm, "fir", NOW_US - 5);
+
+  g_assert_cmpstr (inf_membership_get_name (f->oak, id_of (second)), ==, "Ash-2");
+  pull (f->oak, f->elm, NOW_US);
+  g_assert_true (inf_administration_remove (f->oak, NULL, id_of (fir), NOW_US, NULL));
+  pull (f->ash, f->oak, NOW_US);
+  g_assert_cmpstr (inf_membership_get_name (f->ash, id_of (fir)), ==, "fir");
+  g_assert_true (g_str_has_prefix (inf_membership_get_name (f->ash, id_of (backdated)), "fir-"));
+}
+
+/* This is the space that the largest peer record leaves in a gossip datagram. */
+static void
+test_largest_certificate (Fixture *f, gconstpointer data)
+{
+  g_autofree char *name = g_strnfill (INF_NAME_MAX_BYTES, 'x');
+  g_autoptr (InfMembership) first = admit (f->elm, name, NOW_US);
+  g_autoptr (InfMembership) second = admit (f->elm, name, NOW_US);
+
+  g_assert_cmpuint (g_bytes_get_size (inf_membership_get_certificate (second)->bytes), <=, 328);
+}
+
+static void
+test_recovery_key_text (Fixture *f, gconstpointer data)
+{
+  const InfGrid *grid = inf_membership_get_grid (f->ash);
+  g_autofree char *text = inf_recovery_key_to_text (f->recovery);
+  g_autofree char *typed = g_strdelimit (g_ascii_strup (text, -1), "-", ' ');
+  g_autoptr (InfKeypair) key = inf_recovery_key_from_text (typed, grid, NULL);
+
+  g_assert_nonnull (key);
+  text[0] = text[0] == 'a' ? 'b' : 'a';
+  g_assert_null (inf_recovery_key_from_text (text, grid, NULL));
+  g_assert_null (inf_recovery_key_from_text ("", grid, NULL));
 }
 
 static void
@@ -148,10 +303,13 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   add ("/membership/file-round-trip", test_file_round_trip);
-  add ("/membership/revoked-member-is-refused-and-may-return",
-       test_revoked_member_is_refused_and_may_return);
-  add ("/membership/only-the-founder-issues-and-revokes", test_only_the_founder_issues_and_revokes);
-  add ("/membership/certificate-of-another-key-is-rejected",
-       test_certificate_of_another_key_is_rejected);
+  add ("/membership/removed-member-may-return", test_removed_member_may_return);
+  add ("/membership/receiver-checks-authority", test_receiver_checks_authority);
+  add ("/membership/forgeries-are-rejected", test_forgeries_are_rejected);
+  add ("/membership/backdating-does-not-help-a-thief", test_backdating_does_not_help_a_thief);
+  add ("/membership/recovery-after-flood", test_recovery_after_flood);
+  add ("/membership/name-stays-with-its-key", test_name_stays_with_its_key);
+  add ("/membership/largest-certificate", test_largest_certificate);
+  add ("/membership/recovery-key-text", test_recovery_key_text);
   return g_test_run ();
 }

@@ -1,4 +1,5 @@
 #include "common/inf-error.h"
+#include "discovery/identity/inf-administration.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/chat/inf-chat-room.h"
 #include "tests/grid/chat/chat-fixture.h"
@@ -202,7 +203,8 @@ test_revoked_member_cannot_enter (void)
 {
   g_autoptr (Room) room = room_new ();
 
-  g_assert_true (inf_membership_revoke (room->grid->members[0], chat_id (room->grid, 1), NULL));
+  g_assert_true (
+      inf_administration_remove (room->grid->members[0], NULL, chat_id (room->grid, 1), 0, NULL));
   connect_guest (room, 1, 1);
   respond (room, 1, 1, 1, 1);
   assert_disconnected (room, 1, INF_ERROR_DENIED);
@@ -215,7 +217,8 @@ test_revoked_member_cannot_send (void)
 
   enter (room, 1, 1);
   enter (room, 2, 2);
-  g_assert_true (inf_membership_revoke (room->grid->members[0], chat_id (room->grid, 1), NULL));
+  g_assert_true (
+      inf_administration_remove (room->grid->members[0], NULL, chat_id (room->grid, 1), 0, NULL));
   send_text (room, 1, 1, 1, "still here?");
   assert_disconnected (room, 1, INF_ERROR_DENIED);
   g_assert_cmpuint (room->stored->len, ==, 0);

@@ -149,14 +149,24 @@ test_clone_joins_as_new_node (Fixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid ('infinity:abc234'"));
 }
 
+#define RECOVERY_KEY "k4xm-2f7q-qas7-ng23-gn2j-tq64-erbd-45kj-emyp-qpqi-apwu-pv56-mzxa"
+
 static void
 test_creates_grid (Fixture *fixture, gconstpointer data)
 {
   open_page (fixture, "unlocked");
   shoot (fixture, "join");
+  inf_desktop_node_answer (fixture->node, "Node1.CreateGrid", g_variant_new ("(s)", RECOVERY_KEY));
   inf_gui_test_type (fixture->page, "Grid Name", "wood");
   inf_gui_test_click (fixture->page, "Create _Grid");
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.CreateGrid ('wood', '', "));
+
+  GListModel *windows = gtk_window_get_toplevels ();
+  INF_GUI_WAIT (g_list_model_get_n_items (windows) == 2);
+  g_autoptr (GtkWidget) dialog = g_list_model_get_item (windows, 1);
+  INF_GUI_WAIT (inf_gui_test_shows (dialog, RECOVERY_KEY));
+  inf_gui_test_screenshot (GTK_WINDOW (dialog), "recovery-key");
+  inf_gui_test_click (dialog, "I _Saved the Key");
 }
 
 static void

@@ -271,11 +271,12 @@ test_joining_node_moves_nothing (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_inviter_removes_node (Fixture *fixture, gconstpointer data)
+test_administrator_removes_node (Fixture *fixture, gconstpointer data)
 {
   set_nodes (fixture, 5);
-  inf_desktop_node_answer (fixture->node, "Node1.ListInviters",
-                           g_variant_new_parsed ("([('id0', 'oak')],)"));
+  inf_desktop_node_answer (
+      fixture->node, "Node1.ListMembers",
+      g_variant_new_parsed ("([{'id': <'id0'>, 'role': <'administrator'>}],)"));
   open_page (fixture, "5 nodes");
 
   GtkWidget *details = open_dialog (fixture->window, "elm");
@@ -288,11 +289,11 @@ test_inviter_removes_node (Fixture *fixture, gconstpointer data)
   g_assert_nonnull (inf_desktop_node_find_call (fixture->node, "Node1.RemoveMember ('id1',)"));
   INF_GUI_WAIT (!find_node (fixture, "elm"));
 
-  inf_desktop_node_fail (fixture->node, "Node1.RemoveMember", "the founder is offline");
+  inf_desktop_node_fail (fixture->node, "Node1.RemoveMember", "the disk is full");
   details = open_dialog (fixture->window, "ash");
   INF_GUI_WAIT (inf_gui_test_shows (details, "Remove from Grid"));
   inf_gui_test_click (open_dialog (details, "_Remove from Grid"), "_Remove");
-  INF_GUI_WAIT (inf_gui_test_shows (details, "Could not remove ash: the founder is offline"));
+  INF_GUI_WAIT (inf_gui_test_shows (details, "Could not remove ash: the disk is full"));
 }
 
 static void
@@ -352,7 +353,7 @@ main (int argc, char **argv)
   ADD ("embedded-graph-shows-lease", test_embedded_graph_shows_lease);
   ADD ("large-grid", test_large_grid);
   ADD ("joining-node-moves-nothing", test_joining_node_moves_nothing);
-  ADD ("inviter-removes-node", test_inviter_removes_node);
+  ADD ("administrator-removes-node", test_administrator_removes_node);
   ADD ("invite-many", test_invite_many);
   ADD ("add-by-address-while-alone", test_add_by_address_while_alone);
   ADD ("error-and-offline", test_error_and_offline);

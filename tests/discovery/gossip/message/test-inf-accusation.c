@@ -14,7 +14,8 @@ static void
 set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->accuser = inf_keypair_generate ();
-  fixture->grid = inf_grid_create (inf_keypair_get_public_key (fixture->accuser), "lab", NULL);
+  fixture->grid
+      = inf_grid_create (inf_keypair_get_public_key (fixture->accuser), NULL, "lab", 0, NULL);
   inf_accusation_make (fixture->accuser, fixture->grid, 17, 3, &fixture->accusation);
 }
 
@@ -79,7 +80,7 @@ static void
 test_other_grid_is_refused (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfGrid) other
-      = inf_grid_create (inf_keypair_get_public_key (fixture->accuser), "other", NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->accuser), NULL, "other", 0, NULL);
 
   g_assert_false (inf_accusation_verify (&fixture->accusation, other,
                                          inf_keypair_get_public_key (fixture->accuser)));

@@ -62,14 +62,13 @@ test_bucket_named_twice_is_refused (void)
 static void
 test_bucket_count_is_validated (void)
 {
-  InfBuckets buckets = { .revocations_version = 4, .n_bits = 8 }, read = { 0 };
+  InfBuckets buckets = { .n_bits = 8 }, read = { 0 };
 
   for (guint i = 0; i < INF_BUCKETS_MAX; i++)
     buckets.hashes[i] = i * 0x01010101u;
   g_autoptr (GBytes) bytes = inf_buckets_encode (&buckets);
   g_assert_cmpuint (g_bytes_get_size (bytes), <=, INF_PAYLOAD_MAX_SIZE_BYTES);
   g_assert_true (inf_buckets_decode (bytes, &read));
-  g_assert_cmpuint (read.revocations_version, ==, 4);
   g_assert_cmpmem (read.hashes, sizeof read.hashes, buckets.hashes, sizeof buckets.hashes);
   g_autoptr (GBytes) cut = g_bytes_new_from_bytes (bytes, 0, g_bytes_get_size (bytes) - 4);
   g_assert_false (inf_buckets_decode (cut, &read));

@@ -14,7 +14,8 @@ static void
 set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->subject = inf_keypair_generate ();
-  fixture->grid = inf_grid_create (inf_keypair_get_public_key (fixture->subject), "lab", NULL);
+  fixture->grid
+      = inf_grid_create (inf_keypair_get_public_key (fixture->subject), NULL, "lab", 0, NULL);
   inf_heartbeat_make (fixture->subject, fixture->grid, 5, &fixture->heartbeat);
 }
 

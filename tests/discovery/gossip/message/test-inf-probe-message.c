@@ -31,7 +31,7 @@ test_round_trip (void)
     .coordinate = g_bytes_new ("12345678", 8),
     .liveness = items (3),
     .records = items (1),
-    .revocations = g_bytes_new ("a list", 6),
+    .statement = g_bytes_new ("a list", 6),
   };
   g_autoptr (GBytes) bytes = inf_probe_encode (&probe);
   g_auto (InfProbe) read = { 0 };
@@ -44,7 +44,7 @@ test_round_trip (void)
   g_assert_true (g_bytes_equal (read.coordinate, probe.coordinate));
   g_assert_cmpuint (read.liveness->len, ==, 3);
   g_assert_cmpuint (read.records->len, ==, 1);
-  g_assert_true (g_bytes_equal (read.revocations, probe.revocations));
+  g_assert_true (g_bytes_equal (read.statement, probe.statement));
   g_assert_true (g_bytes_equal (read.liveness->pdata[2], probe.liveness->pdata[2]));
 }
 
@@ -76,13 +76,13 @@ test_too_many_items_are_refused (void)
 }
 
 static void
-test_oversized_revocation_list_is_refused (void)
+test_oversized_statement_is_refused (void)
 {
-  static const guint8 data[INF_PROBE_MAX_REVOCATIONS_BYTES + 1];
+  static const guint8 data[INF_PROBE_MAX_STATEMENT_BYTES + 1];
   g_auto (InfProbe) longest
-      = { .type = INF_PROBE_GOSSIP, .revocations = g_bytes_new_static (data, sizeof data - 1) };
+      = { .type = INF_PROBE_GOSSIP, .statement = g_bytes_new_static (data, sizeof data - 1) };
   g_auto (InfProbe) longer
-      = { .type = INF_PROBE_GOSSIP, .revocations = g_bytes_new_static (data, sizeof data) };
+      = { .type = INF_PROBE_GOSSIP, .statement = g_bytes_new_static (data, sizeof data) };
 
   g_assert_true (travels (&longest));
   g_assert_false (travels (&longer));
@@ -119,8 +119,8 @@ main (int argc, char **argv)
   g_test_add_func ("/probe-message/round-trip", test_round_trip);
   g_test_add_func ("/probe-message/idle-probes-are-short", test_idle_probes_are_short);
   g_test_add_func ("/probe-message/too-many-items-are-refused", test_too_many_items_are_refused);
-  g_test_add_func ("/probe-message/oversized-revocation-list-is-refused",
-                   test_oversized_revocation_list_is_refused);
+  g_test_add_func ("/probe-message/oversized-statement-is-refused",
+                   test_oversized_statement_is_refused);
   g_test_add_func ("/probe-message/unknown-type-is-refused", test_unknown_type_is_refused);
   g_test_add_func ("/probe-message/oversized-coordinate-is-ignored",
                    test_oversized_coordinate_is_ignored);

@@ -55,21 +55,20 @@ test_summary_is_independent_of_history (void)
   g_autoptr (InfRoster) one = roster_of (peers, FALSE);
   g_autoptr (InfRoster) other = roster_of (peers, TRUE);
   g_autoptr (InfPeerRecord) newer = fake_peers_sign (peers, 5, 1, 2);
-  guint64 summary = inf_roster_get_summary (one, 0);
+  guint64 summary = inf_roster_get_summary (one);
 
-  g_assert_cmpuint (summary, ==, inf_roster_get_summary (other, 0));
-  g_assert_cmpuint (summary, !=, inf_roster_get_summary (one, 1));
+  g_assert_cmpuint (summary, ==, inf_roster_get_summary (other));
   inf_roster_set_state (one, find_number (one, peers, 3), INF_PEER_SUSPECT);
-  g_assert_cmpuint (summary, ==, inf_roster_get_summary (one, 0));
+  g_assert_cmpuint (summary, ==, inf_roster_get_summary (one));
   inf_roster_set_state (one, find_number (one, peers, 3), INF_PEER_DEAD);
-  g_assert_cmpuint (summary, !=, inf_roster_get_summary (one, 0));
+  g_assert_cmpuint (summary, !=, inf_roster_get_summary (one));
   inf_roster_set_record (one, find_number (one, peers, 5), newer);
   inf_roster_remove (other, find_number (other, peers, 3));
   inf_roster_set_record (other, find_number (other, peers, 5), newer);
-  g_assert_cmpuint (inf_roster_get_summary (one, 0), ==, inf_roster_get_summary (other, 0));
+  g_assert_cmpuint (inf_roster_get_summary (one), ==, inf_roster_get_summary (other));
   inf_roster_set_state (one, find_number (one, peers, 3), INF_PEER_ALIVE);
   inf_roster_set_record (one, find_number (one, peers, 5), peers->records[5]);
-  g_assert_cmpuint (summary, ==, inf_roster_get_summary (one, 0));
+  g_assert_cmpuint (summary, ==, inf_roster_get_summary (one));
 }
 
 static void

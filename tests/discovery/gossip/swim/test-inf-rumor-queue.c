@@ -93,12 +93,12 @@ test_accusations_have_a_quota (Fixture *fixture, gconstpointer data)
     put (fixture, INF_RUMOR_LIVENESS, i, 0, 87, 0);
   for (guint64 i = 0; i < 1000; i++)
     put (fixture, INF_RUMOR_RECORDS, i, 0, 640, 0);
-  put (fixture, INF_RUMOR_REVOCATIONS, 0, 0, 640, 0);
+  put (fixture, INF_RUMOR_STATEMENT, 0, 0, 640, 0);
   for (guint i = 0; i < 30; i++)
     {
       take (fixture, 5000);
       n_records += fixture->lists[INF_RUMOR_RECORDS]->len;
-      n_lists += fixture->lists[INF_RUMOR_REVOCATIONS]->len;
+      n_lists += fixture->lists[INF_RUMOR_STATEMENT]->len;
       g_assert_true (n_records == 0 || n_lists == 16);
       g_assert_cmpuint (size_of_lists (fixture), <=, ROOM_BYTES);
       g_assert_cmpuint (fixture->lists[INF_RUMOR_LIVENESS]->len, >=, 4);

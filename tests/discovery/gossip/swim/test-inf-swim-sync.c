@@ -276,30 +276,6 @@ test_new_node_downloads_a_thousand_peers (void)
   pair_free (pair);
 }
 
-static void
-test_revocation_reaches_absent_node (void)
-{
-  Pair *pair = pair_new (20);
-  InfMembership *founder = pair->peers->founder;
-  g_autoptr (InfRevocations) revocations = inf_revocations_add (
-      NULL, inf_membership_get_keypair (founder), inf_membership_get_grid (founder), 999, NULL);
-  GBytes *bytes = inf_revocations_get_bytes (revocations);
-
-  for (guint i = 2; i < 20; i++)
-    for (guint side = 0; side < 2; side++)
-      add_known (pair, side, i, NULL);
-  pair->loss_percent = 100;
-  g_assert_true (inf_membership_update_revocations (pair->sides[0].membership, bytes, NULL, NULL));
-  inf_swim_revocations_changed (pair->sides[0].swim, pair->now_us);
-  run (pair, 3 * SECOND_US);
-  g_assert_null (inf_membership_get_revocations (pair->sides[1].membership));
-  pair->loss_percent = 0;
-  show_summary (pair, 0);
-  run (pair, 3 * SECOND_US);
-  g_assert_nonnull (inf_membership_get_revocations (pair->sides[1].membership));
-  pair_free (pair);
-}
-
 int
 main (int argc, char **argv)
 {
@@ -310,7 +286,5 @@ main (int argc, char **argv)
   g_test_add_func ("/swim-sync/halves-of-a-grid-agree", test_halves_of_a_grid_agree);
   g_test_add_func ("/swim-sync/new-node-downloads-a-thousand-peers",
                    test_new_node_downloads_a_thousand_peers);
-  g_test_add_func ("/swim-sync/revocation-reaches-absent-node",
-                   test_revocation_reaches_absent_node);
   return g_test_run ();
 }

@@ -1,4 +1,5 @@
 #include "fake-net.h"
+#include "discovery/identity/inf-administration.h"
 
 #include "discovery/gossip/message/inf-messages.h"
 
@@ -326,9 +327,11 @@ test_removed_member_is_dropped_everywhere (void)
   InfKeypair *removed = inf_membership_get_keypair (net->nodes[5].membership);
   g_autoptr (GError) error = NULL;
 
-  g_assert_true (
-      inf_membership_revoke (net->founder_membership, inf_keypair_get_peer_id (removed), &error));
-  inf_swim_revocations_changed (fake_net_swim (net, 0), net->now_us);
+  g_assert_true (inf_administration_remove (net->founder_membership, NULL,
+                                            inf_keypair_get_peer_id (removed), 0, &error));
+  const InfStatementSet *set = inf_membership_get_statements (net->founder_membership);
+  const InfStatement *removal = inf_statement_set_get (set, inf_statement_set_get_size (set) - 1);
+  inf_swim_membership_changed (fake_net_swim (net, 0), removal->bytes, net->now_us);
   fake_net_collect (net, 0);
   g_assert_cmpint (
       fake_net_run_until (net, is_unknown_to_others, GUINT_TO_POINTER (5), 10 * SECOND_US), >=, 0);

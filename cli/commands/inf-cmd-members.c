@@ -1,0 +1,249 @@
+#include "cli/inf-command.h"
+#include "cli/inf-connection.h"
+#include "cli/inf-list.h"
+#include "cli/inf-passphrase.h"
+#include "cli/inf-terminal.h"
+#include "common/inf-error.h"
+#include "common/inf-quantity.h"
+#include "common/views/inf-member-view.h"
+#include "libinfinity/inf-client.h"
+
+static gboolean opt_recovery;
+static char *opt_since;
+
+static const InfColumn member_columns[] = {
+  { "name", "NAME", INF_CELL_TEXT },     { "id", "ID", INF_CELL_ID },
+  { "role", "ROLE", INF_CELL_TEXT },     { "online", "ONLINE", INF_CELL_YES_NO },
+  { .row_type = &inf_member_view_type },
+};
+
+static int
+run_members (char **arguments, GError **error)
+{
+  g_autoptr (GVariant) members = NULL;
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
+
+  if (!node || !inf_dbus_node1_call_list_members_sync (node, &members, NULL, error))
+    return INF_EXIT_FAILURE;
+  return inf_list_print (
+      member_columns, "id", members,
+      "This node is not in a grid. Run 'infinity grid create' or 'infinity grid join'.", error);
+}
+
+/* Connects to the daemon, and reads the recovery key if @needs_key. */
+static InfDBusNode1 *
+open_node (gboolean needs_key, InfPassphrase **ret_key, GError **error)
+{
+  InfDBusNode1 *node = inf_client_get_node (inf_connection_open (error), error);
+
+  if (!node || !needs_key)
+    return node;
+  *ret_key = inf_passphrase_read_stdin ("Recovery key", error);
+  if (*ret_key && !**ret_key)
+    inf_error_set (error, INF_ERROR_INVALID, "the recovery key is empty");
+  return *ret_key && **ret_key ? node : NULL;
+}
+
+static int
+finish_change (InfDBusNode1 *node)
+{
+  if (inf_dbus_node1_get_peers_alive (node) == 0)
+    inf_terminal_message ("Keep this node connected until another node has received the change.");
+  return INF_EXIT_SUCCESS;
+}
+
+/* Parses a duration before now, or a local date with an optional time. */
+static gboolean
+parse_since (const char *text, gint64 *ret_unix_us, GError **error)
+{
+  static const char *const omitted[] = { "", ":00", " 00:00:00" };
+  g_autoptr (GTimeZone) zone = g_time_zone_new_local ();
+  g_autoptr (GDateTime) time = NULL;
+  gint64 now_unix_us = g_get_real_time ();
+  guint64 ago_s;
+
+  for (guint i = 0; !time && i < G_N_ELEMENTS (omitted); i++)
+    {
+      g_autofree char *complete = g_strconcat (text, omitted[i], NULL);
+      time = g_date_time_new_from_iso8601 (complete, zone);
+    }
+  /* A duration needs its unit, because "14:30" could be meant as a time of day. */
+  if (time && g_date_time_to_unix (time) <= now_unix_us / G_USEC_PER_SEC)
+    *ret_unix_us = g_date_time_to_unix (time) * G_USEC_PER_SEC + g_date_time_get_microsecond (time);
+  else if (*text && g_ascii_isalpha (text[strlen (text) - 1])
+           && inf_quantity_parse_duration (text, &ago_s, NULL) && ago_s <= G_MAXUINT32)
+    *ret_unix_us = now_unix_us - (gint64)ago_s * G_USEC_PER_SEC;
+  else
+    {
+      g_set_error (
+          error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+          "invalid time '%s'; use a past time such as '2025-03-01 14:30', or a duration such as 2d",
+          text);
+      return FALSE;
+    }
+  return TRUE;
+}
+
+static int
+dismiss (const char *member, gboolean removes, GError **error)
+{
+  InfDismissOptions options = { removes, .has_since = opt_since != NULL };
+  g_autoptr (InfPassphrase) key = NULL;
+  g_autoptr (GVariant) reply = NULL;
+
+  if (opt_since && !parse_since (opt_since, &options.since_unix_us, error))
+    return INF_EXIT_USAGE;
+  InfDBusNode1 *node = open_node (TRUE, &key, error);
+  if (!node
+      || !inf_dbus_node1_call_dismiss_administrator_sync (
+          node, member, key, inf_record_to_variant (&inf_dismiss_options_type, &options), &reply,
+          NULL, error))
+    return INF_EXIT_FAILURE;
+  g_autoptr (GPtrArray) discarded
+      = inf_record_list_from_variant (&inf_member_change_view_type, reply, error);
+  if (!discarded)
+    return INF_EXIT_FAILURE;
+  inf_terminal_message (removes ? "Removed %s from the grid permanently."
+                                : "%s is no longer an administrator.",
+                        member);
+  for (guint i = 0; i < discarded->len; i++)
+    {
+      const InfMemberChangeView *change = discarded->pdata[i];
+      g_autofree char *time = inf_quantity_format_time (change->received_unix_us);
+      inf_terminal_message ("Discarded the %s of %s, received at %s.", change->kind, change->name,
+                            time);
+    }
+  if (!opt_since)
+    inf_terminal_message (
+        "Its earlier changes stay valid. If it was stolen, repeat the command with --since.");
+  return finish_change (node);
+}
+
+static int
+run_dismiss (char **arguments, GError **error)
+{
+  return dismiss (arguments[0], FALSE, error);
+}
+
+static int
+run_remove (char **arguments, GError **error)
+{
+  if (opt_recovery)
+    return dismiss (arguments[0], TRUE, error);
+  if (opt_since)
+    {
+      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                           "--since requires --recovery");
+      return INF_EXIT_USAGE;
+    }
+  InfDBusNode1 *node = open_node (FALSE, NULL, error);
+  if (!node || !inf_dbus_node1_call_remove_member_sync (node, arguments[0], NULL, error))
+    return INF_EXIT_FAILURE;
+  inf_terminal_message ("Removed %s from the grid.", arguments[0]);
+  return finish_change (node);
+}
+
+static int
+run_appoint (char **arguments, GError **error)
+{
+  g_autoptr (InfPassphrase) key = NULL;
+  InfDBusNode1 *node = open_node (opt_recovery, &key, error);
+
+  if (!node
+      || !inf_dbus_node1_call_appoint_administrator_sync (node, arguments[0], key ? key : "", NULL,
+                                                          error))
+    return INF_EXIT_FAILURE;
+  inf_terminal_message ("%s can now invite and remove members%s.", arguments[0],
+                        key ? ", and grant credits" : "");
+  return finish_change (node);
+}
+
+static int
+run_grant (char **arguments, GError **error)
+{
+  g_autoptr (InfPassphrase) key = NULL;
+  guint64 amount_ucredits;
+
+  if (!inf_quantity_parse_credits (arguments[1], &amount_ucredits, error))
+    return INF_EXIT_USAGE;
+  InfDBusNode1 *node = open_node (opt_recovery, &key, error);
+  if (!node
+      || !inf_dbus_node1_call_grant_credits_sync (node, arguments[0], amount_ucredits,
+                                                  key ? key : "", NULL, error))
+    return INF_EXIT_FAILURE;
+  inf_terminal_message ("Granted %s credits to %s.", arguments[1], arguments[0]);
+  return finish_change (node);
+}
+
+#define RECOVERY_ENTRY                                                                             \
+  {                                                                                                \
+    "recovery", 0, 0, G_OPTION_ARG_NONE, &opt_recovery,                                            \
+        "Use the recovery key, from a prompt or standard input", NULL                              \
+  }
+
+#define SINCE_ENTRY                                                                                \
+  {                                                                                                \
+    "since", 0, 0, G_OPTION_ARG_STRING, &opt_since,                                                \
+        "Discard the administrator's changes since TIME, such as 2d or '2025-03-01 14:30'", "TIME" \
+  }
+
+static const GOptionEntry members_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
+static const GOptionEntry remove_options[] = { RECOVERY_ENTRY, SINCE_ENTRY, G_OPTION_ENTRY_NULL };
+static const GOptionEntry dismiss_options[] = { SINCE_ENTRY, G_OPTION_ENTRY_NULL };
+static const GOptionEntry recovery_options[] = { RECOVERY_ENTRY, G_OPTION_ENTRY_NULL };
+
+const InfCommand inf_commands_members[] = {
+  { .name = "grid members",
+    .summary = "List the members of the grid and their roles",
+    .examples = "infinity grid members",
+    .options = members_options,
+    .columns = member_columns,
+    .run = run_members },
+  { .name = "grid remove",
+    .arguments = "MEMBER",
+    .summary = "Remove a member from the grid (administrators only)",
+    .details = "Removing an administrator requires --recovery, which works on any node and is "
+               "permanent. See also 'infinity grid dismiss --help'.",
+    .examples = "infinity grid remove elm\n"
+                "infinity grid remove oak --recovery --since 2d",
+    .options = remove_options,
+    .min_arguments = 1,
+    .max_arguments = 1,
+    .words = INF_WORDS_PEERS,
+    .run = run_remove },
+  { .name = "grid appoint",
+    .arguments = "MEMBER",
+    .summary = "Make a member an administrator (founder or recovery key)",
+    .details = "Administrators invite and remove members. Those appointed with --recovery can also "
+               "grant credits. Only the recovery key can undo an appointment.",
+    .examples = "infinity grid appoint elm\n"
+                "infinity grid appoint elm --recovery",
+    .options = recovery_options,
+    .min_arguments = 1,
+    .max_arguments = 1,
+    .words = INF_WORDS_PEERS,
+    .run = run_appoint },
+  { .name = "grid dismiss",
+    .arguments = "MEMBER",
+    .summary = "Make an administrator an ordinary member (recovery key)",
+    .details = "The command prompts for the recovery key, or reads it from standard input. The "
+               "member cannot be appointed again. Only its changes that this node has received "
+               "stay valid, so use a node that is usually online. --since compares the time of "
+               "receipt; repeat the command to correct it.",
+    .examples = "infinity grid dismiss elm",
+    .options = dismiss_options,
+    .min_arguments = 1,
+    .max_arguments = 1,
+    .words = INF_WORDS_PEERS,
+    .run = run_dismiss },
+  { .name = "credits grant",
+    .arguments = "MEMBER CREDITS",
+    .summary = "Give new credits to a member (founder or recovery key)",
+    .examples = "infinity credits grant elm 5000",
+    .options = recovery_options,
+    .min_arguments = 2,
+    .max_arguments = 2,
+    .words = INF_WORDS_PEERS,
+    .run = run_grant },
+  { NULL },
+};

@@ -1,0 +1,208 @@
+#include "tests/system/fixture/grid-checks.h"
+#include "tests/system/fixture/grid-views.h"
+
+#include <string.h>
+
+/* A grid that outlives its founder: administrators, backups and the recovery key. */
+
+#define GRANT_UCREDITS 100000000
+
+typedef struct
+{
+  Grid *grid;
+  const char *host;
+  const char *name;
+  const char *role; /* NULL if it must not be listed */
+  gint64 granted_ucredits;
+} Expected;
+
+static gboolean
+lists_member (gpointer data)
+{
+  Expected *expected = data;
+  g_autoptr (JsonNode) members
+      = grid_json (expected->grid, expected->host, "grid", "members", NULL);
+  JsonObject *member = grid_find (members, "name", expected->name);
+
+  if (!member || !expected->role)
+    return !member && !expected->role;
+  return g_str_equal (json_object_get_string_member (member, "role"), expected->role)
+         && json_object_get_int_member (member, "granted") == expected->granted_ucredits;
+}
+
+static void
+await_member (Grid *grid, const char *host, const char *name, const char *role, guint n_grants)
+{
+  Expected expected = { grid, host, name, role, n_grants * GRANT_UCREDITS };
+  g_autofree char *text = g_strdup_printf ("%s lists %s as %s", host, name, role ? role : "gone");
+
+  grid_poll (lists_member, &expected, GRID_TIMEOUT_MS, text);
+}
+
+/* Saves the recovery key as /tmp/key on every host. */
+static Grid *
+start_with_members (guint n_hosts, guint n_joined)
+{
+  Grid *grid = grid_new (n_hosts);
+  g_autoptr (GridResult) created = grid_call (grid, "oak", "grid", "create", "test", "--node-name",
+                                              "oak", "--grant", "100", NULL);
+
+  for (guint i = 1; i <= n_hosts; i++)
+    grid_write (grid, grid_host (grid, i), "key", created->out);
+  for (guint i = 2; i <= n_joined; i++)
+    {
+      grid_join (grid, grid_host (grid, i));
+      grid_await_peer_state (grid, "oak", grid_host (grid, i), "alive");
+    }
+  return grid;
+}
+
+static void
+join_through (Grid *grid, const char *administrator, const char *host)
+{
+  g_autoptr (GridResult) invite = grid_call (grid, administrator, "grid", "invite", NULL);
+
+  g_assert_cmpint (invite->status, ==, 0);
+  grid_must (grid, host, "grid", "join", g_strchomp (invite->out), "--node-name", host, NULL);
+}
+
+static void
+test_founder_is_off (void)
+{
+  g_autoptr (Grid) grid = start_with_members (4, 3);
+
+  grid_refused (grid, 1, "only ", "elm", "grid", "invite", NULL);
+  grid_must (grid, "ash", "daemon", "stop", NULL);
+  grid_must (grid, "oak", "grid", "appoint", "elm", NULL);
+  grid_assert_prints_on (grid, "elm", "await 'infinity grid invite >/dev/null 2>&1'", "");
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  join_through (grid, "elm", "fir");
+  grid_refused (grid, 1, "only the recovery key", "elm", "grid", "remove", "oak", NULL);
+  grid_refused (grid, 1, "only the founder", "elm", "grid", "appoint", "fir", NULL);
+  grid_refused (grid, 1, "only the founder", "elm", "credits", "grant", "elm", "1", NULL);
+
+  /* ash has missed both the appointment and the admission, and no administrator is online. */
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_await_peer_state (grid, "ash", "fir", "alive");
+  grid_await_peer_state (grid, "fir", "ash", "alive");
+  await_member (grid, "ash", "fir", "member", 1);
+
+  grid_must (grid, "elm", "grid", "remove", "ash", NULL);
+  grid_await_peer_state (grid, "fir", "ash", "unknown");
+  await_member (grid, "oak", "ash", NULL, 0);
+  grid_must (grid, "ash", "grid", "leave", "--force", NULL);
+  g_autofree char *token = grid_invite (grid);
+  g_autoptr (GridResult) joined
+      = grid_call (grid, "ash", "grid", "join", token, "--node-name", "elm", NULL);
+  g_assert_nonnull (strstr (joined->err, "as 'elm-2'"));
+  await_member (grid, "fir", "elm-2", "member", 1);
+}
+
+static void
+test_restored_backup (void)
+{
+  g_autoptr (Grid) grid = start_with_members (4, 1);
+
+  grid_assert_prints (grid, "cp $INFINITY_HOME/membership backup", "");
+  grid_join (grid, "elm");
+  grid_join (grid, "ash");
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  grid_assert_prints (grid, "cp backup $INFINITY_HOME/membership", "");
+  grid_join (grid, "fir");
+  grid_await_views (grid, "oak", "elm ash fir", "alive", GRID_TIMEOUT_MS);
+  grid_await_views (grid, "ash", "elm fir", "alive", GRID_TIMEOUT_MS);
+
+  /* elm and fir were each the first node that joined after the backup. */
+  grid_must (grid, "oak", "grid", "remove", "fir", NULL);
+  grid_await_peer_state (grid, "ash", "fir", "unknown");
+  g_autofree char *state = grid_peer_state (grid, "ash", "elm");
+  g_assert_cmpstr (state, !=, "unknown");
+  grid_must (grid, "oak", "grid", "remove", "elm", NULL);
+  grid_await_peer_state (grid, "ash", "elm", "unknown");
+}
+
+/* The thief uses a copy of its state to make elm and ash each believe that the other was removed.
+ */
+static void
+remove_each_for_the_other (Grid *grid)
+{
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_assert_prints (grid, "cp $INFINITY_HOME/membership backup", "");
+  grid_must (grid, "oak", "grid", "remove", "elm", NULL);
+  await_member (grid, "ash", "elm", NULL, 0);
+  grid_must (grid, "ash", "daemon", "stop", NULL);
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  grid_assert_prints (grid, "cp backup $INFINITY_HOME/membership", "");
+  grid_must (grid, "oak", "grid", "remove", "ash", NULL);
+  await_member (grid, "elm", "ash", NULL, 0);
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  await_member (grid, "ash", "elm", NULL, 0);
+}
+
+static void
+test_stolen_founder (void)
+{
+  g_autoptr (Grid) grid = start_with_members (4, 3);
+
+  grid_await_peer_state (grid, "elm", "ash", "alive");
+  grid_must (grid, "oak", "credits", "grant", "ash", "100", NULL);
+  await_member (grid, "elm", "ash", "member", 2);
+  grid_assert_prints_on (grid, "elm", "date '+%F %T.%6N' >stolen", "");
+  grid_join (grid, "fir");
+  grid_must (grid, "fir", "daemon", "stop", NULL);
+  grid_must (grid, "oak", "grid", "appoint", "fir", NULL);
+  grid_must (grid, "oak", "credits", "grant", "ash", "500", NULL);
+  await_member (grid, "elm", "fir", "administrator", 1);
+  remove_each_for_the_other (grid);
+
+  grid_assert_prints_on (grid, "elm", "tr a-z b-za </tmp/key | infinity grid dismiss oak; echo $?",
+                         "*not the recovery key*1\n");
+  grid_assert_prints_on (grid, "elm", "infinity grid dismiss oak --since 1d </tmp/key",
+                         "*joined after that time*");
+  grid_assert_prints_on (grid, "elm",
+                         "infinity grid remove oak --recovery --since \"$(cat stolen)\" </tmp/key",
+                         "Removed oak*admission of fir*removal of ash*");
+  grid_await_peer_state (grid, "ash", "elm", "alive");
+  await_member (grid, "ash", "oak", NULL, 0);
+  await_member (grid, "ash", "fir", NULL, 0);
+  await_member (grid, "ash", "ash", "member", 2);
+  grid_await_peer_state (grid, "elm", "oak", "unknown");
+
+  grid_assert_prints_on (grid, "ash", "infinity grid appoint elm --recovery </tmp/key",
+                         "elm can now*");
+  await_member (grid, "elm", "elm", "administrator", 1);
+  grid_must (grid, "elm", "credits", "grant", "ash", "100", NULL);
+  await_member (grid, "ash", "ash", "member", 3);
+  grid_must (grid, "fir", "grid", "leave", "--force", NULL);
+  join_through (grid, "elm", "fir");
+  await_member (grid, "ash", "fir", "member", 1);
+  for (guint i = 1; i <= 3; i++)
+    grid_assert_prints_on (grid, grid_host (grid, i), "grep -rlsFf /tmp/key $INFINITY_HOME", "");
+}
+
+static void
+test_dismissal_ends_invites (void)
+{
+  g_autoptr (Grid) grid = start_with_members (3, 2);
+  g_autofree char *token = grid_invite (grid);
+
+  grid_assert_prints_on (grid, "elm", "infinity grid dismiss oak </tmp/key", "oak is no longer*");
+  await_member (grid, "oak", "oak", "member", 1);
+  grid_refused (grid, 1, "only administrators", "ash", "grid", "join", token, NULL);
+  grid_await_peer_state (grid, "elm", "oak", "alive");
+}
+
+static void
+add_tests (void)
+{
+  g_test_add_func ("/system/administrators/founder-is-off", test_founder_is_off);
+  g_test_add_func ("/system/administrators/restored-backup", test_restored_backup);
+  g_test_add_func ("/system/administrators/stolen-founder", test_stolen_founder);
+  g_test_add_func ("/system/administrators/dismissal-ends-invites", test_dismissal_ends_invites);
+}
+
+int
+main (int argc, char **argv)
+{
+  return grid_fixture_main (argc, argv, add_tests);
+}

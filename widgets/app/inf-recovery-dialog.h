@@ -1,0 +1,5 @@
+#pragma once
+
+#include <gtk/gtk.h>
+
+void inf_recovery_dialog_show (GtkWindow *parent, const char *recovery_key);
