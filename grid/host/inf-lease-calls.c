@@ -314,7 +314,7 @@ on_browsed (GObject *source, GAsyncResult *result, gpointer user_data)
 void
 inf_lease_serve_browse (InfHostLease *lease, InfRpcCall *call)
 {
-  if (!get_dir (lease))
+  if (!inf_lease_files_is_staged (inf_host_lease_get_parts (lease)->files))
     {
       inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the lease has no files");
       return;
@@ -381,7 +381,7 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer call)
   InfHostLease *lease = INF_HOST_LEASE (source);
   InfSandbox *sandbox = get_sandbox (lease);
 
-  if (get_dir (lease))
+  if (inf_lease_files_is_staged (inf_host_lease_get_parts (lease)->files))
     inf_lease_collector_run_async (inf_host_lease_get_parts (lease)->collector,
                                    sandbox ? inf_sandbox_get_discarded (sandbox) : NULL,
                                    on_collected, pending_new (lease, call));

@@ -93,7 +93,7 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_lease_collector_run_async:
- * @self: the collector of a lease that has a directory
+ * @self: the collector of a lease whose files are staged
  * @discarded: (nullable): the files that were lost with the sandbox's temporary directory
  */
 void

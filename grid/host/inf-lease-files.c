@@ -27,6 +27,7 @@ struct _InfLeaseFiles
   InfManifest *manifest;
   GCancellable *cancellable; /* cancelled when the lease stops */
   gint64 staging_us;         /* how long staging took; 0 until it has ended */
+  gboolean is_staged;
 
   /* These are set only during staging. */
   GTask *task; /* keeps this object alive */
@@ -128,6 +129,7 @@ end_staging (InfLeaseFiles *self, GError *error)
   g_autoptr (GTask) task = g_steal_pointer (&self->task);
 
   self->staging_us = g_get_monotonic_time () - self->began_us;
+  self->is_staged = !error;
   self->progress = (InfFetchProgress){ 0 };
   g_clear_pointer (&self->copy, inf_copy_unref);
   g_clear_pointer (&self->objects, g_array_unref);
@@ -402,6 +404,14 @@ InfLeaseDir *
 inf_lease_files_get_dir (InfLeaseFiles *self)
 {
   return self->dir;
+}
+
+/* Returns: whether staging has succeeded. Until then, a worker thread may be changing the
+ * directory, even after inf_lease_files_cancel(). */
+gboolean
+inf_lease_files_is_staged (InfLeaseFiles *self)
+{
+  return self->is_staged;
 }
 
 /* Returns: (transfer none) (nullable): %NULL before staging, and once its packs are released */

@@ -35,6 +35,7 @@ void inf_lease_files_release_software (InfLeaseFiles *files);
 
 InfLeasePrepare *inf_lease_files_get_prepare (InfLeaseFiles *files);
 InfLeaseDir *inf_lease_files_get_dir (InfLeaseFiles *files);
+gboolean inf_lease_files_is_staged (InfLeaseFiles *files);
 InfSoftwareDownload *inf_lease_files_get_download (InfLeaseFiles *files);
 InfCachedSoftware *inf_lease_files_get_software (InfLeaseFiles *files, InfManifest **ret_manifest);
 InfLeaseProgress inf_lease_files_get_progress (InfLeaseFiles *files);
