@@ -149,7 +149,8 @@ escrow (InfJobLeaser *self, InfLeaseClient *client, GError **error)
   const InfPlanHost *planned = planned_host (self, host);
   InfLedgerEscrow held = { .host = *host, .lease = inf_lease_get_bytes (lease) };
 
-  if (!planned || planned->escrow_ucredits == 0)
+  /* A host may sign a lower price than it announced, and a free lease is never settled. */
+  if (!planned || planned->escrow_ucredits == 0 || terms->price_ucredits == 0)
     return TRUE;
   memcpy (held.lease_id, terms->lease_id, sizeof held.lease_id);
   memcpy (held.job_id, terms->job_id, sizeof held.job_id);
