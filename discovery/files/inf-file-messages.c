@@ -149,3 +149,19 @@ inf_file_request_decode (GBytes *bytes, GError **error)
                               g_bytes_get_data (request->ids, NULL),
                               g_bytes_get_size (request->ids) / sizeof (InfObjectId));
 }
+
+/**
+ * inf_file_request_open_finish:
+ *
+ * Like inf_links_open_channel_finish(), for a download. The source chooses the code of its error,
+ * but must not be able to claim #INF_ERROR_TOO_LARGE, which means that the local disk is full.
+ */
+InfLinkChannel *
+inf_file_request_open_finish (InfLinks *links, GAsyncResult *result, GError **error)
+{
+  InfLinkChannel *channel = inf_links_open_channel_finish (links, result, error);
+
+  if (error && g_error_matches (*error, INF_ERROR, INF_ERROR_TOO_LARGE))
+    (*error)->code = INF_ERROR_REFUSED;
+  return channel;
+}

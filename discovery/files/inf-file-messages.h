@@ -43,6 +43,8 @@ extern const InfRpcMethod inf_files_damaged_method;
 
 GBytes *inf_file_request_encode (const InfObject *objects, guint n_objects);
 GArray *inf_file_request_decode (GBytes *bytes, GError **error);
+InfLinkChannel *inf_file_request_open_finish (InfLinks *links, GAsyncResult *result,
+                                              GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFileFound, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFileOffer, inf_record_unref)

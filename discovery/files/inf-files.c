@@ -297,7 +297,7 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Request *request = user_data;
 
-  request->channel = inf_links_open_channel_finish (INF_LINKS (source), result, &request->failure);
+  request->channel = inf_file_request_open_finish (INF_LINKS (source), result, &request->failure);
   if (request->channel && g_cancellable_is_cancelled (request->cancellable))
     inf_link_channel_close (request->channel);
   finish_request (request);

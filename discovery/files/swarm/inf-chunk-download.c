@@ -3,6 +3,7 @@
 #include "common/inf-thread-pool.h"
 #include "common/inf-rate-limiter.h"
 #include "common/inf-error.h"
+#include "discovery/files/inf-file-messages.h"
 #include "discovery/files/swarm/inf-chunk-socket.h"
 
 #include <errno.h>
@@ -261,7 +262,7 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfChunkDownload *self = user_data;
   g_autoptr (InfLinkChannel) channel
-      = inf_links_open_channel_finish (INF_LINKS (source), result, &self->error);
+      = inf_file_request_open_finish (INF_LINKS (source), result, &self->error);
 
   if (channel && self->func
       && inf_thread_pool_try_run (&pool, download_in_thread, self, &self->error))
