@@ -138,6 +138,8 @@ test('grid-lease-cheats',
   executable('test-inf-lease-cheats', 'test-inf-lease-cheats.c', dependencies: grid_fixture_dep),
   suite: ['lab', 'long'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, grid_lease_cheat])
 
+subdir('lying')
+
 # A grid that mixes two Debian releases.
 test('grid-mixed-releases',
   executable('test-inf-mixed-releases', 'test-inf-mixed-releases.c', dependencies: grid_fixture_dep),

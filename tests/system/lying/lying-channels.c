@@ -1,0 +1,178 @@
+#include "common/inf-fd.h"
+#include "discovery/link/inf-links.h"
+#include "tests/system/lying/lying-message.h"
+#include "tests/system/lying/lying-plan.h"
+#include "tests/system/lying/lying-wrap.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* Lies about channels. The sites are "open SERVICE" (the header), "accept SERVICE", "exit status",
+ * and the data that this node sends as the "client SERVICE" or the "server SERVICE". */
+
+#define N_FLOODED_BLOCKS 16
+
+LYING_WRAP (inf_links_open_channel_async);
+LYING_WRAP (inf_links_add_service);
+LYING_WRAP (inf_link_incoming_accept);
+LYING_WRAP (inf_link_channel_set_exit_status);
+
+static const char *const stream_lies[]
+    = { "empty", "truncate", "corrupt", "corrupt-header", "drop", "replay", "flood", "stall" };
+
+typedef struct
+{
+  const char *lie;
+  int from_fd, to_fd;
+} Relay;
+
+typedef struct
+{
+  const char *name;
+  InfLinkServiceFunc func;
+  gpointer user_data;
+  GDestroyNotify destroy;
+} Service;
+
+/* Returns: 0 at the end of the data, or once the channel has closed */
+static gsize
+read_block (Relay *self, guint8 *data, gsize max_bytes)
+{
+  struct pollfd fds[] = { { self->from_fd, POLLIN }, { self->to_fd, 0 } };
+  gssize size;
+
+  do
+    size = poll (fds, 2, -1) > 0 && fds[1].revents ? 0 : read (self->from_fd, data, max_bytes);
+  while (size < 0 && (errno == EAGAIN || errno == EINTR));
+  return MAX (size, 0);
+}
+
+/* Applies the lie to the first block, and copies the rest. */
+static gpointer
+relay_in_thread (gpointer user_data)
+{
+  g_autofree Relay *self = user_data;
+  inf_autofd int from_fd = self->from_fd;
+  inf_autofd int to_fd = self->to_fd;
+  guint8 data[65536] = { 0 };
+  gsize size = read_block (self, data, sizeof data);
+
+  if (g_str_equal (self->lie, "truncate"))
+    send (to_fd, data, size / 2, MSG_NOSIGNAL);
+  if (g_str_equal (self->lie, "truncate") || g_str_equal (self->lie, "empty"))
+    return NULL;
+  if (g_str_equal (self->lie, "corrupt"))
+    data[size * 3 / 4] ^= 0x81;
+  else if (g_str_equal (self->lie, "corrupt-header"))
+    memset (data + 1, 0xff, 8);
+  else if (g_str_equal (self->lie, "drop"))
+    size = read_block (self, data, sizeof data);
+  else if (g_str_equal (self->lie, "replay"))
+    send (to_fd, data, size, MSG_NOSIGNAL);
+  for (guint i = 0; g_str_equal (self->lie, "flood") && i < N_FLOODED_BLOCKS; i++)
+    send (to_fd, data, sizeof data, MSG_NOSIGNAL);
+  while (g_str_equal (self->lie, "stall") && lying_plan_is_stalling ())
+    g_usleep (G_USEC_PER_SEC / 10);
+  while (size > 0 && send (to_fd, data, size, MSG_NOSIGNAL) > 0)
+    size = read_block (self, data, sizeof data);
+  return NULL;
+}
+
+/* Returns: @splice, or @buffer with a relay in place of the source of the data */
+static const InfSplice *
+intercept (const char *side, const char *service, const InfSplice *splice, InfSplice *buffer)
+{
+  g_autofree char *site = g_strjoin (" ", side, service, NULL);
+  Relay relay = { NULL };
+  int fds[2];
+
+  if (!splice || splice->in_fd < 0 || !lying_plan_covers (site))
+    return splice;
+  for (guint i = 0; i < G_N_ELEMENTS (stream_lies) && !relay.lie; i++)
+    if (lying_plan_take (site, "%s", stream_lies[i]))
+      relay.lie = stream_lies[i];
+  if (!relay.lie)
+    return splice;
+  g_assert_no_errno (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds));
+  relay.from_fd
+      = splice->in_fd == splice->out_fd ? fcntl (splice->in_fd, F_DUPFD_CLOEXEC, 0) : splice->in_fd;
+  relay.to_fd = fds[1];
+  g_thread_unref (g_thread_new ("lying relay", relay_in_thread, g_memdup2 (&relay, sizeof relay)));
+  *buffer = (InfSplice){ fds[0], splice->out_fd, splice->err_fd };
+  return buffer;
+}
+
+void
+__wrap_inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, const char *service,
+                                     GBytes *header, const InfSplice *splice,
+                                     GCancellable *cancellable, GAsyncReadyCallback callback,
+                                     gpointer user_data)
+{
+  g_autofree char *site = g_strconcat ("open ", service, NULL);
+  gboolean is_covered = header && lying_plan_covers (site);
+  g_autoptr (GBytes) changed = is_covered ? lying_message_mutate (site, header) : NULL;
+  InfSplice buffer;
+
+  __real_inf_links_open_channel_async (links, endpoint, service, changed ?: header,
+                                       intercept ("client", service, splice, &buffer), cancellable,
+                                       callback, user_data);
+  if (is_covered && !changed && lying_plan_take (site, "repeat"))
+    __real_inf_links_open_channel_async (links, endpoint, service, header,
+                                         &(InfSplice){ -1, -1, -1 }, NULL, NULL, NULL);
+}
+
+static void
+on_incoming (InfLinkIncoming *incoming, gpointer user_data)
+{
+  Service *service = user_data;
+  g_autofree char *site = g_strconcat ("accept ", service->name, NULL);
+  g_autoptr (GError) error = lying_plan_covers (site) ? lying_plan_take_error (site) : NULL;
+
+  g_dataset_set_data (incoming, "service", (char *)service->name);
+  if (error)
+    inf_link_incoming_reject (incoming, error);
+  else
+    service->func (incoming, service->user_data);
+}
+
+static void
+service_free (gpointer data)
+{
+  g_autofree Service *service = data;
+
+  if (service->destroy)
+    service->destroy (service->user_data);
+}
+
+void
+__wrap_inf_links_add_service (InfLinks *links, const char *name, InfLinkServiceFunc func,
+                              gpointer user_data, GDestroyNotify destroy)
+{
+  Service service = { name, func, user_data, destroy };
+
+  __real_inf_links_add_service (links, name, on_incoming, g_memdup2 (&service, sizeof service),
+                                service_free);
+}
+
+InfLinkChannel *
+__wrap_inf_link_incoming_accept (InfLinkIncoming *incoming, const InfSplice *splice)
+{
+  const char *service = g_dataset_get_data (incoming, "service");
+  InfSplice buffer;
+
+  return __real_inf_link_incoming_accept (incoming, intercept ("server", service, splice, &buffer));
+}
+
+void
+__wrap_inf_link_channel_set_exit_status (InfLinkChannel *channel, int status)
+{
+  const char *site = "exit status";
+  g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_new_int32 (status));
+  g_autoptr (GVariant) changed
+      = lying_plan_covers (site) ? lying_message_mutate_variant (site, value) : NULL;
+
+  __real_inf_link_channel_set_exit_status (channel, g_variant_get_int32 (changed ?: value));
+}
