@@ -55,7 +55,7 @@ read_policy (InfHostModel *self, InfDBusHost1 *host)
   policy->slots = inf_settings_get_slots (policy, self->cores);
   policy->memory_bytes = inf_settings_get_memory_bytes (policy, self->memory_total_bytes);
   if (!policy->disk_bytes)
-    policy->disk_bytes = self->disk_total_bytes;
+    policy->disk_bytes = inf_settings_get_default_disk_bytes (self->disk_total_bytes);
 }
 
 static void

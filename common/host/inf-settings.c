@@ -270,7 +270,7 @@ static const InfField fields[] = {
     .help = "Let jobs run these installed programs, comma-separated" },
   { "disk-bytes", INF_UINT64 (InfSettings, disk_bytes), .unit = INF_UNIT_BYTES,
     .flags = INF_FIELD_NULLABLE, .min = MIN_DISK_BYTES, .max = G_MAXINT64, .key = "host/disk-bytes",
-    .option = "disk", .label = "Disk", .zero_help = "unlimited",
+    .option = "disk", .label = "Disk", .zero_help = "25% of the disk",
     .help = "Limit the disk space of all jobs to SIZE" },
   { "upload-rate", INF_UINT64 (InfSettings, upload_bytes_s), .unit = INF_UNIT_BYTES_PER_SECOND,
     .max = G_MAXINT64, .key = "host/upload-rate", .option = "upload-rate",
@@ -387,4 +387,11 @@ guint64
 inf_settings_get_memory_bytes (const InfSettings *settings, guint64 physical_bytes)
 {
   return settings->memory_bytes ? settings->memory_bytes : physical_bytes / 4 * 3;
+}
+
+/* Returns: the disk space for all jobs on a disk of @total_bytes, unless the owner sets a limit */
+guint64
+inf_settings_get_default_disk_bytes (guint64 total_bytes)
+{
+  return total_bytes / 4;
 }

@@ -112,6 +112,7 @@ typedef struct
 extern const InfRecordType inf_settings_type;
 
 guint inf_settings_get_slots (const InfSettings *settings, guint cores);
+guint64 inf_settings_get_default_disk_bytes (guint64 total_bytes);
 guint64 inf_settings_get_memory_bytes (const InfSettings *settings, guint64 physical_bytes);
 
 gboolean inf_allow_list_has (const InfAllowList *list, const guint8 *id);

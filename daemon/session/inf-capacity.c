@@ -132,7 +132,8 @@ inf_capacity_free (InfCapacity *capacity)
   g_clear_handle_id (&capacity->publish_source, g_source_remove);
   g_signal_handlers_disconnect_by_data (capacity->host, capacity);
   /* Reset the host's policy, because it borrows the allow list that is freed below. */
-  inf_host_service_set_policy (capacity->host, &(InfHostPolicy){ 0 });
+  inf_host_service_set_policy (capacity->host,
+                               &(InfHostPolicy){ .disk_bytes = capacity->settings->disk_bytes });
   g_object_unref (capacity->host);
   g_object_unref (capacity->gossip);
   g_hash_table_unref (capacity->allowed);

@@ -249,7 +249,6 @@ start_hosting (InfSession *self)
   self->host = inf_host_service_new (self->context);
   self->capacity = inf_capacity_new (parts->machine, parts->settings, self->host, self->gossip,
                                      on_capacity_changed, self);
-  self->disk_watch = inf_disk_watch_new (self->host, parts->storage->software_cache);
   inf_approval_set_host (parts->requests, self->host);
   inf_usage_monitor_set_host (parts->resources, self->host);
 }
@@ -384,7 +383,6 @@ inf_session_close (InfSession *self)
       inf_result_writer_set_dht (self->parts.storage->result_writer, NULL);
       inf_usage_monitor_set_host (self->parts.resources, NULL);
       inf_approval_set_host (self->parts.requests, NULL);
-      g_clear_pointer (&self->disk_watch, inf_disk_watch_free);
       g_clear_pointer (&self->capacity, inf_capacity_free);
       g_clear_object (&self->host);
     }
@@ -414,7 +412,6 @@ void
 inf_session_apply_settings (InfSession *self)
 {
   inf_capacity_apply (self->capacity);
-  inf_disk_watch_set_limit (self->disk_watch, self->parts.settings->disk_bytes);
   inf_registry_set_supernode_mode (self->registry, self->parts.settings->supernode);
 }
 

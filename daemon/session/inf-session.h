@@ -3,7 +3,6 @@
 #include "daemon/inf-storage.h"
 #include "daemon/owner/inf-approval.h"
 #include "daemon/session/inf-capacity.h"
-#include "daemon/session/inf-disk-watch.h"
 #include "daemon/session/inf-enrollment-service.h"
 #include "daemon/session/inf-gossip-carrier.h"
 #include "daemon/session/inf-dht-bench.h"
@@ -68,7 +67,6 @@ struct _InfSession
   InfEnrollmentService *enrollment;
   InfHostService *host;
   InfCapacity *capacity;
-  InfDiskWatch *disk_watch;
   InfJobQueue *jobs;
   InfSettlementSender *settlements;
   InfRegistry *registry;

@@ -1,5 +1,6 @@
 #include "grid/host/inf-host-disk.h"
 
+#include "common/host/inf-settings.h"
 #include "common/inf-tree.h"
 
 #include <sys/statvfs.h>
@@ -7,6 +8,9 @@
 /* Cached inputs use at most a tenth of the free disk space, and are evicted as the disk fills. */
 #define CACHE_SHARE 10
 #define CACHE_REVIEW_S 3
+/* The space that preemptible leases must leave for a new job's software, whose size is not known
+ * yet. It is at most half of the limit. */
+#define SOFTWARE_SPACE_BYTES ((guint64)4 << 30)
 
 struct _InfHostDisk
 {
@@ -14,11 +18,13 @@ struct _InfHostDisk
 
   InfJobContext *context;
   GPtrArray *leases;
-  guint64 limit_bytes; /* 0 for none */
+  guint64 limit_bytes;
   InfInputCache *cache;
-  guint cache_timer;    /* runs while the cache is not empty */
-  gboolean is_trimming; /* a thread is evicting software */
-  guint64 trim_bytes;   /* the space that it leaves for the software */
+  guint cache_timer;       /* runs while the cache is not empty */
+  gboolean is_trimming;    /* a thread is evicting software */
+  guint64 trim_bytes;      /* the space that it leaves for the software */
+  guint64 untrimmed_bytes; /* the size of the software before that */
+  gint64 trimmed_us;
 };
 
 G_DEFINE_FINAL_TYPE (InfHostDisk, inf_host_disk, G_TYPE_OBJECT)
@@ -67,10 +73,28 @@ inf_host_disk_new (InfJobContext *context, GPtrArray *leases)
   return self;
 }
 
+/* @limit_bytes: 0 for the default */
 void
 inf_host_disk_set_limit (InfHostDisk *self, guint64 limit_bytes)
 {
-  self->limit_bytes = limit_bytes;
+  guint64 previous_bytes = self->limit_bytes;
+  struct statvfs disk;
+  gboolean has_size = statvfs (self->context->state_dir, &disk) == 0 && disk.f_blocks > 0;
+
+  self->limit_bytes = limit_bytes
+                          ? limit_bytes
+                          : inf_settings_get_default_disk_bytes (
+                              has_size ? (guint64)disk.f_blocks * disk.f_frsize : G_MAXINT64);
+  if (previous_bytes > 0 && self->limit_bytes >= previous_bytes)
+    return;
+  self->trimmed_us = 0;
+  inf_host_disk_trim_software (self, inf_host_disk_get_software_space (G_OBJECT (self)));
+}
+
+guint64
+inf_host_disk_get_limit (InfHostDisk *self)
+{
+  return self->limit_bytes;
 }
 
 static guint64
@@ -94,8 +118,7 @@ get_cache_limit (InfHostDisk *self)
   if (statvfs (self->context->state_dir, &disk) != 0)
     return 0;
   guint64 space_bytes = (guint64)disk.f_bavail * disk.f_frsize / CACHE_SHARE;
-  return limit_bytes == 0 ? space_bytes
-                          : MIN (space_bytes, limit_bytes - MIN (used_bytes, limit_bytes));
+  return MIN (space_bytes, limit_bytes - MIN (used_bytes, limit_bytes));
 }
 
 static void
@@ -119,13 +142,56 @@ inf_host_disk_cache_inputs (InfHostDisk *self, const InfFetchedInputs *inputs)
   review_cache (self);
 }
 
-/* Checks the disk limit before downloading. Output files that have not been retrieved count too. */
+/**
+ * inf_host_disk_reclaim:
+ * @requester: (nullable): the lease that needs the space; its submitter's waiting leases are spared
+ *
+ * Deletes the largest preemptible lease with its files.
+ *
+ * Returns: whether there was one
+ */
 gboolean
-inf_host_disk_check_space (InfHostDisk *self, guint64 needed_bytes, GError **error)
+inf_host_disk_reclaim (InfHostDisk *self, InfHostLease *requester)
 {
-  guint64 limit_bytes = self->limit_bytes, used_bytes = count_disk_bytes (self);
+  InfHostLease *largest = NULL;
+  guint64 largest_bytes = 0;
 
-  if (limit_bytes == 0 || (used_bytes <= limit_bytes && needed_bytes <= limit_bytes - used_bytes))
+  for (guint i = 0; i < self->leases->len; i++)
+    {
+      InfHostLease *lease = self->leases->pdata[i];
+      gboolean is_spared
+          = requester && inf_host_lease_holds_slots (lease)
+            && inf_host_lease_is_submitter (lease, inf_host_lease_get_submitter (requester));
+
+      /* A preemptible lease in the running state has just produced its outputs. */
+      if (is_spared || !inf_host_lease_is_preemptible (lease)
+          || inf_host_lease_get_state (lease) == INF_HOST_LEASE_RUNNING
+          || inf_host_lease_get_disk_bytes (lease) <= largest_bytes)
+        continue;
+      largest = lease;
+      largest_bytes = inf_host_lease_get_disk_bytes (lease);
+    }
+  if (largest)
+    inf_host_lease_discard (largest);
+  return largest != NULL;
+}
+
+/* Checks the disk limit before @lease downloads its files, and deletes preemptible leases if space
+ * is short. Output files that have not been retrieved count too. Fails with #INF_ERROR_TOO_LARGE.
+ */
+gboolean
+inf_host_disk_make_space (InfHostDisk *self, InfHostLease *lease, guint64 needed_bytes,
+                          GError **error)
+{
+  guint64 limit_bytes = self->limit_bytes;
+
+  while (needed_bytes <= limit_bytes
+         && count_disk_bytes (self) + MIN (SOFTWARE_SPACE_BYTES, limit_bytes / 2)
+                > limit_bytes - needed_bytes)
+    if (!inf_host_disk_reclaim (self, lease))
+      break;
+  guint64 used_bytes = count_disk_bytes (self);
+  if (used_bytes <= limit_bytes && needed_bytes <= limit_bytes - used_bytes)
     return TRUE;
   g_autofree char *needed = g_format_size (needed_bytes);
   g_autofree char *free = g_format_size (limit_bytes - MIN (used_bytes, limit_bytes));
@@ -144,7 +210,7 @@ inf_host_disk_get_software_space (GObject *disk)
   InfHostDisk *self = INF_HOST_DISK (disk);
   guint64 limit_bytes = self->limit_bytes;
 
-  return limit_bytes == 0 ? G_MAXUINT64 : limit_bytes - MIN (count_disk_bytes (self), limit_bytes);
+  return limit_bytes - MIN (count_disk_bytes (self), limit_bytes);
 }
 
 static void
@@ -162,17 +228,26 @@ on_trimmed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfHostDisk) self = user_data;
 
   self->is_trimming = FALSE;
+  self->trimmed_us = g_get_monotonic_time ();
 }
 
-/* Runs inf_software_cache_trim() in a thread, unless it is running already. */
-void
+/* Runs inf_software_cache_trim() in a thread, unless it is running already. Returns %FALSE
+ * if that is pointless, because a recent attempt evicted nothing. */
+gboolean
 inf_host_disk_trim_software (InfHostDisk *self, guint64 space_bytes)
 {
+  guint64 used_bytes = inf_software_cache_get_used_bytes (self->context->software_cache);
+
   if (self->is_trimming)
-    return;
+    return TRUE;
+  if (used_bytes == self->untrimmed_bytes && used_bytes > self->trim_bytes
+      && g_get_monotonic_time () - self->trimmed_us < CACHE_REVIEW_S * G_TIME_SPAN_SECOND)
+    return FALSE;
+  self->untrimmed_bytes = used_bytes;
   g_autoptr (GTask) task = g_task_new (NULL, NULL, on_trimmed, g_object_ref (self));
   self->is_trimming = TRUE;
   self->trim_bytes = space_bytes;
   g_task_set_task_data (task, self, NULL);
   g_task_run_in_thread (task, trim_in_thread);
+  return TRUE;
 }

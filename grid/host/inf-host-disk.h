@@ -9,7 +9,10 @@ G_DECLARE_FINAL_TYPE (InfHostDisk, inf_host_disk, INF, HOST_DISK, GObject)
 
 InfHostDisk *inf_host_disk_new (InfJobContext *context, GPtrArray *leases);
 void inf_host_disk_set_limit (InfHostDisk *disk, guint64 limit_bytes);
+guint64 inf_host_disk_get_limit (InfHostDisk *disk);
+gboolean inf_host_disk_reclaim (InfHostDisk *disk, InfHostLease *requester);
 void inf_host_disk_cache_inputs (InfHostDisk *disk, const InfFetchedInputs *inputs);
-gboolean inf_host_disk_check_space (InfHostDisk *disk, guint64 needed_bytes, GError **error);
+gboolean inf_host_disk_make_space (InfHostDisk *disk, InfHostLease *lease, guint64 needed_bytes,
+                                   GError **error);
 guint64 inf_host_disk_get_software_space (GObject *disk);
-void inf_host_disk_trim_software (InfHostDisk *disk, guint64 space_bytes);
+gboolean inf_host_disk_trim_software (InfHostDisk *disk, guint64 space_bytes);

@@ -17,6 +17,8 @@
 
 /* A submitter counts as active for this long after it last downloaded a file. */
 #define FETCHING_US (60 * (gint64)G_USEC_PER_SEC)
+/* The time to start downloading the files of a job that has exceeded the disk limit. */
+#define OVER_LIMIT_RETENTION_US (10 * G_TIME_SPAN_MINUTE)
 
 struct _InfHostLease
 {
@@ -35,6 +37,8 @@ struct _InfHostLease
   gboolean is_stopping;
   gboolean is_sandbox_stopping;
   gboolean is_preemptible;
+  gboolean is_over_disk_limit;
+  gboolean is_discarded;
   guint timer;        /* fires at the next payment deadline or at expiry */
   guint notice_timer; /* ends the lease after another host's stop notice */
   guint grace_timer;  /* runs from SIGTERM until the forced stop */
@@ -269,6 +273,8 @@ inf_host_lease_dup_job_path (InfHostLease *lease)
 guint64
 inf_host_lease_get_disk_bytes (InfHostLease *lease)
 {
+  if (lease->is_discarded || lease->state == INF_HOST_LEASE_CLOSED)
+    return 0;
   return inf_lease_files_get_disk_bytes (lease->parts.files);
 }
 
@@ -397,7 +403,10 @@ inf_host_lease_is_in_use (InfHostLease *lease)
 static gint64
 get_retention_end_us (InfHostLease *self)
 {
-  gint64 end_us = self->stopped_us + inf_meter_host_get_retention_us (self->parts.meter);
+  gint64 end_us
+      = self->stopped_us
+        + (self->is_over_disk_limit ? OVER_LIMIT_RETENTION_US
+                                    : inf_meter_host_get_retention_us (self->parts.meter));
   guint64 download_s = MIN (inf_host_lease_get_disk_bytes (self) / INF_UNPAID_MIN_BYTES_PER_S,
                             INF_RETENTION_MAX_US / G_USEC_PER_SEC);
   gint64 fetching_until_us
@@ -560,7 +569,8 @@ inf_host_lease_charge (InfHostLease *lease, InfAllowances *allowances, gint64 no
   const InfUsedTime used = inf_meter_host_take_used_time (lease->parts.meter, now_us);
   inf_allowances_charge (allowances, &lease->submitter, &used, now_us);
   if (lease->state >= INF_HOST_LEASE_STOPPED)
-    lease->is_preemptible = !inf_meter_host_is_started (lease->parts.meter)
+    lease->is_preemptible = lease->is_over_disk_limit
+                            || !inf_meter_host_is_started (lease->parts.meter)
                             || inf_allowances_get_blocked_us (allowances, &lease->submitter,
                                                               INF_UNPAID_STORING, now_us)
                                    > 0;
@@ -585,6 +595,40 @@ inf_host_lease_preempt (InfHostLease *lease)
   if (lease->state < INF_HOST_LEASE_RUNNING)
     inf_host_lease_end_async (
         lease, "the job took too long to start, and another job needs the host", NULL, NULL);
+}
+
+static void
+on_stopped_to_discard (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  if (INF_HOST_LEASE (source)->state == INF_HOST_LEASE_STOPPED)
+    inf_host_lease_set_state (INF_HOST_LEASE (source), INF_HOST_LEASE_CLOSED);
+}
+
+/* Ends and closes the lease, which deletes its files. Its disk usage counts as 0 at once. */
+void
+inf_host_lease_discard (InfHostLease *lease)
+{
+  g_message ("deleting the files of a job of %s to free disk space", lease->submitter_name);
+  lease->is_discarded = TRUE;
+  inf_host_lease_end_async (lease, "another job needs the disk space", on_stopped_to_discard, NULL);
+}
+
+/* Ends the lease. Its files are retained briefly, and only while no other job needs the space. */
+void
+inf_host_lease_exceed_disk_limit (InfHostLease *lease, guint64 limit_bytes)
+{
+  g_autofree char *limit = g_format_size_full (limit_bytes, G_FORMAT_SIZE_IEC_UNITS);
+  g_autofree char *reason = g_strdup_printf ("exceeded the host's disk limit of %s", limit);
+
+  lease->is_over_disk_limit = TRUE;
+  lease->is_preemptible |= lease->state == INF_HOST_LEASE_STOPPED;
+  inf_host_lease_end_async (lease, reason, NULL, NULL);
+}
+
+gboolean
+inf_host_lease_is_over_disk_limit (InfHostLease *lease)
+{
+  return lease->is_over_disk_limit;
 }
 
 /**

@@ -12,7 +12,7 @@
  * @paused_reason: (nullable): a phrase such as "paused by its owner", or %NULL if not paused
  * @slots: the number of ranks for all leases together
  * @memory_bytes: the memory for all leases together
- * @disk_bytes: the disk space for all leases together; 0 is unlimited
+ * @disk_bytes: the disk space for all leases together; 0 means the default
  * @price_ucredits: the price per second of one lease
  * @max_duration_us: the longest allowed running time; 0 is unlimited
  * @notice_s: how long a program has to exit when the owner reclaims the machine

@@ -1,7 +1,7 @@
 #include "grid/host/inf-host-service.h"
 
 #include "common/inf-error.h"
-#include "grid/host/inf-host-disk.h"
+#include "grid/host/inf-disk-watch.h"
 #include "grid/host/inf-lease-calls.h"
 #include "grid/host/inf-libraries.h"
 #include "grid/host/inf-host-reservations.h"
@@ -40,6 +40,7 @@ struct _InfHostService
   guint charge_timer; /* runs while there are leases */
   InfHostReservations *reservations;
   InfHostDisk *disk;
+  InfDiskWatch *disk_watch;
 };
 
 G_DEFINE_FINAL_TYPE (InfHostService, inf_host_service, G_TYPE_OBJECT)
@@ -59,6 +60,7 @@ inf_host_service_finalize (GObject *object)
   InfHostService *self = INF_HOST_SERVICE (object);
 
   g_clear_handle_id (&self->close_timer, g_source_remove);
+  inf_disk_watch_free (self->disk_watch);
   g_object_unref (self->disk);
   g_ptr_array_unref (self->waiters);
   inf_host_reservations_free (self->reservations);
@@ -194,6 +196,7 @@ on_lease_changed (InfHostLease *lease, gpointer user_data)
   InfHostService *self = user_data;
 
   charge_leases (self);
+  inf_disk_watch_note_lease (self->disk_watch, lease);
   g_signal_emit (self, signals[SIGNAL_LEASE_CHANGED], 0, lease);
   if (!inf_host_lease_holds_slots (lease))
     g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
@@ -201,12 +204,6 @@ on_lease_changed (InfHostLease *lease, gpointer user_data)
     return;
   self->is_removal_pending = TRUE;
   g_idle_add_once (remove_closed, g_object_ref (self));
-}
-
-void
-inf_host_service_trim_software (InfHostService *service, guint64 space_bytes)
-{
-  inf_host_disk_trim_software (service->disk, space_bytes);
 }
 
 /* @submitter: (nullable): see withholds_slots() */
@@ -477,7 +474,7 @@ on_prepare (InfRpcCall *call, gpointer request, gpointer user_data)
 
   if (!lease)
     return;
-  if (!inf_host_disk_check_space (self->disk, input_bytes, &error))
+  if (!inf_host_disk_make_space (self->disk, lease, input_bytes, &error))
     {
       inf_rpc_return_error (call, error);
       return;
@@ -537,9 +534,6 @@ on_status (InfRpcCall *call, gpointer request, gpointer user_data)
   if (!lease)
     return;
   inf_host_lease_set_status (lease, status);
-  /* Evict unused software before a running job fills the disk. */
-  if (!inf_store_has_space (self->context->store, 0, 1, NULL))
-    inf_host_service_trim_software (self, G_MAXUINT64);
   if (self->report_usage)
     self->report_usage (lease, call, self->report_usage_data);
   else
@@ -651,6 +645,7 @@ inf_host_service_new (InfJobContext *context)
   g_signal_connect_swapped (self, "capacity-changed", G_CALLBACK (inf_host_reservations_offer),
                             self->reservations);
   self->disk = inf_host_disk_new (context, self->leases);
+  self->disk_watch = inf_disk_watch_new (context, self->disk);
   for (guint i = 0; i < G_N_ELEMENTS (methods); i++)
     inf_rpc_add_handler (context->links, methods[i].method, methods[i].func, self, NULL);
   for (guint i = 0; i < G_N_ELEMENTS (lease_methods); i++)

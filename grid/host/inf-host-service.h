@@ -50,7 +50,6 @@ typedef void (*InfLeaseUsageFunc) (InfHostLease *lease, InfRpcCall *call, gpoint
 void inf_host_service_set_usage_func (InfHostService *service, InfLeaseUsageFunc func,
                                       gpointer user_data);
 void inf_host_service_set_draining (InfHostService *service, gboolean is_draining);
-void inf_host_service_trim_software (InfHostService *service, guint64 space_bytes);
 
 guint inf_host_service_get_slots_used (InfHostService *service);
 GPtrArray *inf_host_service_list (InfHostService *service);

@@ -1,6 +1,7 @@
 #include "grid/host/inf-lease-files.h"
 
 #include "common/inf-error.h"
+#include "grid/host/inf-disk-usage.h"
 #include "grid/lease/inf-stored-list.h"
 
 #include <string.h>
@@ -234,11 +235,36 @@ fetch_objects (InfLeaseFiles *self, GAsyncReadyCallback callback)
                          self->objects->len, self->cancellable, on_progress, self, callback, self);
 }
 
+/* Adds the space for directories and small files, which the declared size leaves out. */
+static gboolean
+reserve_overhead (InfLeaseFiles *self, GError **error)
+{
+  guint64 overhead_bytes = inf_disk_usage_predict_overhead (self->prepare);
+
+  if (overhead_bytes > inf_software_download_get_space (self->download))
+    {
+      g_autofree char *needed = g_format_size (self->disk_bytes + overhead_bytes);
+
+      return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                            "not enough disk space: the job's files and folders need %s, which "
+                            "exceeds the host's disk limit; try other hosts or fewer files",
+                            needed);
+    }
+  self->disk_bytes += overhead_bytes;
+  return inf_store_has_space (self->context->store, 0, overhead_bytes, error);
+}
+
 static void
 fetch_inputs (InfLeaseFiles *self)
 {
   const GPtrArray *files = self->prepare->files->files;
+  GError *error = NULL;
 
+  if (!reserve_overhead (self, &error))
+    {
+      end_staging (self, error);
+      return;
+    }
   g_array_set_size (self->objects, 0);
   if (inf_job_object_is_known (&self->prepare->program))
     add_object (self, &self->prepare->program);
@@ -372,6 +398,8 @@ void
 inf_lease_files_cancel (InfLeaseFiles *self)
 {
   g_cancellable_cancel (self->cancellable);
+  if (self->copy)
+    inf_copy_cancel (self->copy);
   if (self->download)
     inf_software_download_cancel (self->download);
 }

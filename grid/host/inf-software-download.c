@@ -176,8 +176,8 @@ inf_software_download_new (InfJobContext *context, InfEndpoint *submitter,
 }
 
 /* Returns: the disk space for the whole cache and this download's packs. Other leases change it. */
-static guint64
-get_space (InfSoftwareDownload *self)
+guint64
+inf_software_download_get_space (InfSoftwareDownload *self)
 {
   guint64 space_bytes
       = self->limits.service ? self->limits.get_space_bytes (self->limits.service) : G_MAXUINT64;
@@ -189,7 +189,7 @@ get_space (InfSoftwareDownload *self)
 static guint64
 get_pack_space (InfSoftwareDownload *self)
 {
-  guint64 space_bytes = get_space (self);
+  guint64 space_bytes = inf_software_download_get_space (self);
   guint64 used_bytes = inf_software_cache_get_used_bytes (self->context->software_cache);
 
   return MAX (space_bytes - MIN (used_bytes, space_bytes), self->largest_pack_bytes);
@@ -551,7 +551,8 @@ make_space (InfSoftwareDownload *self, GError **error)
   guint64 space_bytes = self->space_bytes, needed_bytes = self->largest_pack_bytes;
   guint64 disk_bytes = self->limits.input_bytes + needed_bytes;
 
-  if (space_bytes != G_MAXUINT64)
+  /* The size is 0 until the cache is loaded. */
+  if (inf_software_cache_get_used_bytes (cache) == 0 || !has_space (self, space_bytes))
     inf_software_cache_trim (cache, space_bytes - MIN (needed_bytes, space_bytes));
   if (!inf_store_has_space (self->context->store, 0, disk_bytes, NULL))
     {
@@ -614,7 +615,7 @@ static void on_opened (GObject *source, GAsyncResult *result, gpointer user_data
 static void
 start_opening (InfSoftwareDownload *self)
 {
-  self->space_bytes = get_space (self);
+  self->space_bytes = inf_software_download_get_space (self);
   start_thread (self, open_in_thread, on_opened, self);
 }
 
@@ -634,7 +635,7 @@ fetch_manifest (InfSoftwareDownload *self)
   const InfObject object = object_of (&self->manifest_object);
 
   self->n_pending++;
-  if (object.size_bytes > get_space (self)
+  if (object.size_bytes > inf_software_download_get_space (self)
       || object.size_bytes
              > MAX (self->limits.memory_bytes, MIN_MEMORY_BYTES) / MANIFEST_MEMORY_FACTOR)
     {
@@ -660,7 +661,7 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   if (has_manifest && !self->software)
     fetch_manifest (self);
   /* Another lease may have taken the space while the thread ran. */
-  else if (!has_space (self, get_space (self)))
+  else if (!has_space (self, inf_software_download_get_space (self)))
     start_opening (self);
   else if (!has_manifest)
     finish (self);

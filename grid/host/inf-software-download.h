@@ -51,4 +51,5 @@ gboolean inf_software_download_is_leading (InfSoftwareDownload *download,
                                            const InfJobObject *manifest);
 guint64 inf_software_download_get_progress (InfSoftwareDownload *download,
                                             InfFetchProgress *ret_progress);
+guint64 inf_software_download_get_space (InfSoftwareDownload *download);
 guint64 inf_software_download_get_disk_bytes (InfSoftwareDownload *download);

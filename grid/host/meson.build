@@ -1,4 +1,6 @@
 grid_host_lib = static_library('inf-grid-host',
+  'inf-disk-usage.c',
+  'inf-disk-watch.c',
   'inf-host-disk.c',
   'inf-host-lease.c',
   'inf-host-policy.c',

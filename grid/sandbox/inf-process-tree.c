@@ -172,6 +172,22 @@ is_below (InfProcessTree *tree, const Process *process, gint64 root_pid, const c
   return FALSE;
 }
 
+/* Returns: (transfer full) (element-type gint64): @root_pid and its descendants */
+GArray *
+inf_process_tree_list (InfProcessTree *tree, gint64 root_pid)
+{
+  GArray *pids = g_array_new (FALSE, FALSE, sizeof (gint64));
+
+  for (guint i = 0; i < tree->processes->len; i++)
+    {
+      const Process *process = &g_array_index (tree->processes, Process, i);
+
+      if (is_below (tree, process, root_pid, NULL))
+        g_array_append_val (pids, process->pid);
+    }
+  return pids;
+}
+
 static gboolean
 has_signal_in_masks (InfProcessTree *tree, gint64 pid, int number)
 {

@@ -26,6 +26,7 @@ typedef struct
 InfProcessTree *inf_process_tree_read (const char *proc_dir);
 InfProcessTree *inf_process_tree_read_without_times (const char *proc_dir);
 void inf_process_tree_free (InfProcessTree *tree);
+GArray *inf_process_tree_list (InfProcessTree *tree, gint64 root_pid);
 GArray *inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, const char *ancestor,
                                         const char *name, int number);
 void inf_process_tree_sum (InfProcessTree *tree, gint64 root_pid, InfProcessTotal *ret_total);

@@ -343,7 +343,7 @@ test_defaults_are_real_amounts (InfHostFixture *fixture, gconstpointer data)
   inf_host_fixture_open_page (fixture, "sharing");
   g_assert_true (inf_gui_test_shows (fixture->root, "8 of 8 cores"));
   g_assert_true (inf_gui_test_shows (fixture->root, "12.0\u00a0GiB of 16.0\u00a0GiB"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "250.0\u00a0GiB of 250.0\u00a0GiB"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "62.5\u00a0GiB of 250.0\u00a0GiB"));
 }
 
 static void

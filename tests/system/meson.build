@@ -140,6 +140,10 @@ test('grid-lease-cheats',
 
 subdir('lying')
 
+test('grid-disk-limit',
+  executable('test-inf-disk-limit', 'test-inf-disk-limit.c', dependencies: grid_fixture_dep),
+  suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, disk_hog])
+
 # A grid that mixes two Debian releases.
 test('grid-mixed-releases',
   executable('test-inf-mixed-releases', 'test-inf-mixed-releases.c', dependencies: grid_fixture_dep),

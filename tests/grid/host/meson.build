@@ -8,3 +8,9 @@ test('inf-software-download',
   executable('test-inf-software-download', 'test-inf-software-download.c', link_with: link_fixture,
     dependencies: [grid_host_dep, grid_submit_dep, ssh_dep]),
   suite: 'unit', protocol: 'tap', env: test_env)
+
+disk_hog = executable('disk-hog', 'disk-hog.c', dependencies: threads_dep,
+  c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
+test('inf-disk-usage',
+  executable('test-inf-disk-usage', 'test-inf-disk-usage.c', dependencies: grid_host_dep),
+  suite: ['unit', 'root'], protocol: 'tap', env: test_env, depends: disk_hog)
