@@ -217,7 +217,7 @@
     <method name="ListPeers">
       <arg name="peers" type="aa{sv}" direction="out"/>
     </method>
-    <!-- PEER is a name or a unique id prefix. -->
+    <!-- PEER is a name, or at least eight characters of an id. -->
     <method name="GetPeer">
       <arg name="peer" type="s" direction="in"/>
       <arg name="info" type="a{sv}" direction="out"/>

@@ -81,3 +81,22 @@ inf_base32_decode (const char *text, gsize *ret_size_bytes)
   *ret_size_bytes = size_bytes;
   return g_steal_pointer (&data);
 }
+
+/**
+ * inf_base32_is_abbreviation:
+ * @text: user input, in which case and '-' are ignored
+ * @encoded: a result of inf_base32_encode()
+ *
+ * Returns: whether @text is a prefix of @encoded with at least eight digits. A hash with a shorter
+ *   prefix is easy to generate
+ */
+gboolean
+inf_base32_is_abbreviation (const char *text, const char *encoded)
+{
+  gsize n_digits = 0;
+
+  for (; *text; text++)
+    if (*text != '-' && g_ascii_tolower (*text) != encoded[n_digits++])
+      return FALSE;
+  return n_digits >= 8;
+}

@@ -128,7 +128,8 @@ static const InfField fields[] = {
   /* No limit here, because --host may repeat a name for each slot. */
   { "hosts", INF_STRV (InfJobSpec, hosts), .flags = INF_FIELD_OPTIONAL, .key = "Hosts",
     .option = "host", .short_option = 'H', .placeholder = "NAME[:SLOTS],…",
-    .parse_option = inf_option_parse_list, .help = "Run on these hosts", .default_help = "any" },
+    .parse_option = inf_option_parse_list, .help = "Run on these hosts, by name or id",
+    .default_help = "any" },
   { "exclude", INF_STRV (InfJobSpec, excluded), .max = INF_JOB_SPEC_MAX_NODES,
     .flags = INF_FIELD_OPTIONAL, .key = "Exclude", .option = "exclude", .placeholder = "NAME,…",
     .parse_option = inf_option_parse_list, .help = "Do not run on these hosts" },

@@ -4,6 +4,7 @@
 #include "common/views/inf-dht-view.h"
 #include "discovery/identity/inf-invite.h"
 #include "discovery/identity/inf-name.h"
+#include "discovery/identity/inf-node-name.h"
 
 #include <string.h>
 
@@ -421,34 +422,25 @@ inf_node_join_finish (InfNode *node, GAsyncResult *result, GError **error)
 
 /**
  * inf_node_find_peer:
- * @text: a peer's name or a prefix of its id
- * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if several peers match
+ * @text: as for inf_node_name_resolve()
+ * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, or #INF_ERROR_UNREACHABLE if it is long offline
  *
  * Returns: (transfer full) (nullable): the peer
  */
 InfPeerInfo *
 inf_node_find_peer (InfNode *node, const char *text, GError **error)
 {
-  InfPeerInfo *found = NULL;
+  InfMembership *membership = inf_node_get_account (node)->membership;
+  InfPeerId id;
 
-  if (!inf_connector_require_session (inf_node_get_connector (node), error))
+  if (!inf_connector_require_session (inf_node_get_connector (node), error)
+      || !inf_node_name_resolve (membership, text, &id, error))
     return NULL;
-  g_autoptr (GPtrArray) peers = inf_gossip_list (inf_node_get_gossip (node));
-  for (guint i = 0; i < peers->len; i++)
-    {
-      InfPeerInfo *peer = peers->pdata[i];
-      g_autofree char *id = inf_peer_id_to_text (&peer->id);
-      if (!g_str_equal (peer->name, text) && !g_str_has_prefix (id, text))
-        continue;
-      if (found)
-        {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "'%s' matches several peers; use a longer id", text);
-          return NULL;
-        }
-      found = peer;
-    }
-  if (!found)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no peer named '%s'", text);
-  return found ? inf_peer_info_ref (found) : NULL;
+  InfPeerInfo *peer = inf_gossip_lookup (inf_node_get_gossip (node), &id);
+  const InfMember *member = inf_membership_lookup (membership, &id);
+  if (!peer && member && !member->is_removed)
+    inf_error_set (error, INF_ERROR_UNREACHABLE, "%s is offline", member->name);
+  else if (!peer)
+    inf_error_set (error, INF_ERROR_NOT_FOUND, "'%s' is not a member of this grid", text);
+  return peer;
 }

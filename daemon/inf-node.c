@@ -2,6 +2,7 @@
 
 #include "common/inf-paths.h"
 #include "daemon/inf-settings-file.h"
+#include "discovery/identity/inf-node-name.h"
 
 struct _InfNode
 {
@@ -377,7 +378,8 @@ inf_node_get_name (InfNode *node)
 {
   if (!node->account->membership)
     return "";
-  return inf_membership_get_certificate (node->account->membership)->terms.name;
+  return inf_node_name_get (node->account->membership,
+                            inf_membership_get_certificate (node->account->membership));
 }
 
 guint16

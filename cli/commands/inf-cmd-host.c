@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static InfRecordOptions set_options = { &inf_settings_type };
+static InfRecordOptions set_options = { &inf_settings_type, .unchecked = "allow" };
 
 static gboolean
 set_hosting (gboolean hosting, GError **error)

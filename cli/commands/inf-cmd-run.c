@@ -12,6 +12,7 @@
 #include "cli/job/inf-path-warnings.h"
 #include "cli/inf-help.h"
 #include "cli/inf-list.h"
+#include "common/inf-base32.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-batch-script.h"
@@ -241,8 +242,11 @@ static gboolean
 has_peer (const GPtrArray *peers, const char *name)
 {
   for (guint i = 0; i < peers->len; i++)
-    if (g_str_equal (((const InfPeerView *)peers->pdata[i])->name, name))
-      return TRUE;
+    {
+      const InfPeerView *peer = peers->pdata[i];
+      if (g_str_equal (peer->name, name) || inf_base32_is_abbreviation (name, peer->id))
+        return TRUE;
+    }
   return FALSE;
 }
 

@@ -179,7 +179,11 @@ inf_record_options_parse (const InfRecordOptions *options, GError **error)
       if ((!options->values[i].is_set && !options->values[i].texts) || is_left_to_caller (field))
         continue;
       g_autoptr (GVariant) value = parse_value (field, &options->values[i], &problem);
-      if (value && inf_field_set (field, scratch, g_variant_take_ref (value), &problem))
+      if (value)
+        g_variant_take_ref (value);
+      if (value
+          && (g_strcmp0 (field->option, options->unchecked) == 0
+              || inf_field_set (field, scratch, value, &problem)))
         g_variant_builder_add (&given, "{sv}", field->name, value);
       else /* The codec's messages continue the name, and the others are sentences. */
         g_set_error (error, problem->domain, problem->code, "--%s%s %s", field->option,

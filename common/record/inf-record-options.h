@@ -4,13 +4,15 @@
 
 /**
  * InfRecordOptions:
- * @type: the record; set only this member
+ * @type: the record
+ * @unchecked: (nullable): an option whose value the receiver converts and checks
  *
  * The command-line options that a field table declares, and the values that the user gave.
  */
 typedef struct
 {
   const InfRecordType *type;
+  const char *unchecked;
 
   /*< private >*/
   GOptionEntry *entries;

@@ -107,14 +107,14 @@ static void
 on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfOp *op = user_data;
-  const InfPeerId *own = inf_keypair_get_peer_id (inf_chat_get_context (op->data)->keypair);
+  const InfMembership *membership = inf_chat_get_membership (op->data);
   GError *error = NULL;
   g_autoptr (GPtrArray) entries = inf_chat_store_read_finish (result, &error);
   GVariantBuilder events = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
 
   for (guint i = 0; entries && i < entries->len; i++)
     g_variant_builder_add_value (
-        &events, inf_chat_event_new_entry (entries->pdata[i], (InfChatEventView){ 0 }, own));
+        &events, inf_chat_event_new_entry (entries->pdata[i], (InfChatEventView){ 0 }, membership));
   inf_op_return (op, g_variant_builder_end (&events), error);
 }
 

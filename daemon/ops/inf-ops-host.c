@@ -3,8 +3,29 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "daemon/owner/inf-owner-rules.h"
+#include "discovery/identity/inf-node-name.h"
 
 #define READ_SIZE_BYTES 65536
+
+/* Returns: (transfer full) (nullable): @policy with full ids for all allowed submitters */
+static GVariant *
+resolve_allowed (InfNode *node, GVariant *policy, GError **error)
+{
+  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (policy);
+  g_auto (GStrv) allowed = NULL;
+  InfPeerId id;
+
+  if (!g_variant_dict_lookup (&dict, "allowed", "^as", &allowed))
+    return g_variant_ref (policy);
+  for (char **text = allowed; *text; text++)
+    {
+      if (!inf_node_name_resolve (inf_node_get_account (node)->membership, *text, &id, error))
+        return NULL;
+      inf_set_string (text, inf_peer_id_to_text (&id));
+    }
+  g_variant_dict_insert (&dict, "allowed", "^as", allowed);
+  return g_variant_ref_sink (g_variant_dict_end (&dict));
+}
 
 gboolean
 inf_ops_set_policy (InfNode *node, GVariant *policy, GError **error)
@@ -17,7 +38,8 @@ inf_ops_set_policy (InfNode *node, GVariant *policy, GError **error)
   if (g_variant_lookup (policy, "hosting", "b", &hosting) && hosting && blocked_reason)
     return inf_error_set (error, INF_ERROR_UNSUPPORTED, "this node cannot host jobs: %s",
                           blocked_reason);
-  return inf_record_update (&inf_settings_type, &settings, policy, error)
+  g_autoptr (GVariant) resolved = resolve_allowed (node, policy, error);
+  return resolved && inf_record_update (&inf_settings_type, &settings, resolved, error)
          && inf_node_set_settings (node, &settings, error);
 }
 

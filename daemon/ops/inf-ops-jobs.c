@@ -1,23 +1,60 @@
 #include "daemon/ops/inf-ops.h"
 
+#include "common/inf-base32.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
+#include "common/inf-host-slots.h"
 #include "common/inf-wire.h"
 #include "daemon/inf-node-grid.h"
+#include "discovery/identity/inf-node-name.h"
 #include "grid/job/inf-job-defaults.h"
 #include "grid/submit/inf-job-files.h"
 
 #define MAX_LISTED 1000
 #define JOBS_PER_BATCH 20
 
+/* Replaces the abbreviated ids in a host list with full ids, which no name can imitate later. An
+ * unknown name stays, because that node may join while the job is queued. */
+static gboolean
+expand_ids (const InfMembership *membership, char **entries, GError **error)
+{
+  g_autoptr (GHashTable) seen
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+
+  for (char **entry = entries; *entry; entry++)
+    {
+      g_autoptr (GError) reason = NULL;
+      guint slots;
+      g_autofree char *text = inf_host_slots_parse (*entry, &slots);
+      InfPeerId id;
+
+      if (!inf_node_name_resolve (membership, text, &id, &reason))
+        {
+          if (inf_error_is_not_found (reason))
+            continue;
+          g_propagate_error (error, g_steal_pointer (&reason));
+          return FALSE;
+        }
+      if (!g_hash_table_add (seen, inf_peer_id_copy (&id)))
+        return inf_error_set (error, INF_ERROR_INVALID, "host '%s' is listed twice", text);
+      g_autofree char *full = inf_peer_id_to_text (&id);
+      if (inf_base32_is_abbreviation (text, full))
+        inf_set_string (entry, g_strconcat (full, *entry + strlen (text), NULL));
+    }
+  return TRUE;
+}
+
 /* Like inf_job_spec_complete(), with the defaults that depend on the grid, which @node must have.
  */
 gboolean
 inf_ops_complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
 {
+  const InfMembership *membership = inf_node_get_account (node)->membership;
   gboolean wants_all = inf_job_spec_wants_all_nodes (spec, inf_node_get_tasks (node));
 
-  if (!inf_job_spec_complete (spec, inf_node_get_tasks (node), error))
+  if (!inf_job_spec_complete (spec, inf_node_get_tasks (node), error)
+      || !expand_ids (membership, spec->hosts, error)
+      || !expand_ids (membership, spec->excluded, error))
     return FALSE;
   if (wants_all)
     {
@@ -237,9 +274,12 @@ inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const char
                        guint64 offset, GError **error)
 {
   InfJobRunner *runner = find_runner (op->node, text, error);
+  InfPeerId id;
 
-  if (runner)
-    inf_job_files_read_async (runner->hosts, host, file, offset, on_file_read, op);
+  if (runner
+      && (!*host
+          || inf_node_name_resolve (inf_node_get_account (op->node)->membership, host, &id, error)))
+    inf_job_files_read_async (runner->hosts, *host ? &id : NULL, file, offset, on_file_read, op);
 }
 
 /* Jobs are listed in batches, because 1000 at once would block the main loop for too long. */

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/views/inf-member-view.h"
 #include "daemon/inf-node-grid.h"
+#include "discovery/identity/inf-node-name.h"
 #include "discovery/identity/inf-administration.h"
 #include "discovery/identity/inf-recovery-key.h"
 
@@ -85,28 +86,6 @@ change_clear (Change *change)
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Change, change_clear)
 
-static gboolean
-find_member (const InfMembership *membership, const char *text, InfPeerId *ret_id, GError **error)
-{
-  g_autoptr (GPtrArray) members = inf_membership_list (membership);
-  guint n_matches = 0;
-
-  if (inf_peer_id_from_text (text, ret_id))
-    return TRUE;
-  for (guint i = 0; i < members->len; i++)
-    {
-      const InfMember *member = members->pdata[i];
-      g_autofree char *id = inf_peer_id_to_text (&member->id);
-      if (!g_str_equal (member->name, text) && !g_str_has_prefix (id, text))
-        continue;
-      *ret_id = member->id;
-      n_matches++;
-    }
-  if (n_matches > 1)
-    return inf_error_set (error, INF_ERROR_INVALID, "'%s' matches several nodes; use an id", text);
-  return n_matches == 1 || inf_error_set (error, INF_ERROR_NOT_FOUND, "no node named '%s'", text);
-}
-
 /* @recovery_key: "" to sign with this node's key */
 static gboolean
 change_init (Change *change, InfNode *node, const char *member, const char *recovery_key,
@@ -122,7 +101,7 @@ change_init (Change *change, InfNode *node, const char *member, const char *reco
     change->recovery_key = inf_recovery_key_from_text (
         recovery_key, inf_membership_get_grid (change->membership), error);
   return (change->recovery_key || !*recovery_key)
-         && find_member (change->membership, member, &change->id, error);
+         && inf_node_name_resolve (change->membership, member, &change->id, error);
 }
 
 gboolean

@@ -4,6 +4,7 @@
 #include "discovery/files/inf-file-messages.h"
 #include "discovery/files/inf-store-pins.h"
 #include "discovery/identity/inf-name.h"
+#include "discovery/identity/inf-node-name.h"
 #include "discovery/registry/inf-registry-messages.h"
 
 /* Returns whether a member may still serve its files. */
@@ -58,43 +59,52 @@ inf_ops_search (InfOp *op, const char *const *terms, GError **error)
     inf_registry_search_async (inf_node_get_registry (op->node), terms, NULL, on_searched, op);
 }
 
-/* Returns new search terms that select the files of the nodes named @names. A name that no live
- * member has selects the HTTP guest with that name. */
+/* Returns new search terms that select the files of the nodes with the names or ids @names. A name
+ * that matches no member selects the HTTP guest with that name. */
 static char **
 make_node_terms (InfNode *node, const char *const *names)
 {
-  g_autoptr (GPtrArray) members = inf_gossip_list (inf_node_get_gossip (node));
   GPtrArray *terms = g_ptr_array_new ();
+  InfPeerId id;
 
   for (; *names; names++)
-    {
-      guint n_before = terms->len;
-      for (guint i = 0; i < members->len; i++)
-        {
-          const InfPeerInfo *member = members->pdata[i];
-          if (!g_str_equal (member->name, *names) || !inf_ops_is_live (member))
-            continue;
-          g_autofree char *id = inf_peer_id_to_text (&member->id);
-          g_ptr_array_add (terms, g_strconcat (INF_TERM_MEMBER, id, NULL));
-        }
-      if (terms->len == n_before)
-        g_ptr_array_add (terms, g_strconcat (INF_TERM_GUEST, *names, NULL));
-    }
+    if (inf_node_name_resolve (inf_node_get_account (node)->membership, *names, &id, NULL))
+      {
+        g_autofree char *text = inf_peer_id_to_text (&id);
+        g_ptr_array_add (terms, g_strconcat (INF_TERM_MEMBER, text, NULL));
+      }
+    else
+      g_ptr_array_add (terms, g_strconcat (INF_TERM_GUEST, *names, NULL));
   g_ptr_array_add (terms, NULL);
   return (char **)g_ptr_array_free (terms, FALSE);
 }
 
 static gboolean
-check_filter (const InfFileFilter *filter, GError **error)
+check_node_name (InfNode *node, const char *name, GError **error)
+{
+  g_autoptr (GError) reason = NULL;
+  InfPeerId id;
+
+  if (!inf_name_is_valid (name))
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not a valid node name", name);
+  if (inf_node_name_resolve (inf_node_get_account (node)->membership, name, &id, &reason)
+      || inf_error_is_not_found (reason))
+    return TRUE;
+  g_propagate_error (error, g_steal_pointer (&reason));
+  return FALSE;
+}
+
+static gboolean
+check_filter (InfNode *node, const InfFileFilter *filter, GError **error)
 {
   InfObjectId first, last;
 
   if (!filter->hashes[0] && !filter->names[0] && !filter->nodes[0])
     return inf_error_set (error, INF_ERROR_INVALID,
                           "one of the parameters hash_ids, file_name and node_name is required");
-  for (const char *const *node = filter->nodes; *node; node++)
-    if (!inf_name_is_valid (*node))
-      return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not a valid node name", *node);
+  for (const char *const *name = filter->nodes; *name; name++)
+    if (!check_node_name (node, *name, error))
+      return FALSE;
   for (const char *const *hash = filter->hashes; *hash; hash++)
     if (!inf_hash_range (*hash, &first, &last))
       return inf_error_set (error, INF_ERROR_INVALID,
@@ -112,7 +122,7 @@ void
 inf_ops_search_matching (InfOp *op, const InfFileFilter *filter, GError **error)
 {
   inf_op_set_data (op, filter, sizeof *filter);
-  if (!check_filter (filter, error) || !inf_view_require_grid (op->node, error))
+  if (!check_filter (op->node, filter, error) || !inf_view_require_grid (op->node, error))
     return;
   g_auto (GStrv) terms = filter->hashes[0]  ? g_strdupv ((char **)filter->hashes)
                          : filter->names[0] ? g_strdupv ((char **)filter->names)

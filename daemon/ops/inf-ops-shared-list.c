@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "daemon/inf-node-grid.h"
+#include "discovery/identity/inf-node-name.h"
 #include "discovery/registry/inf-registry-messages.h"
 
 #include <string.h>
@@ -114,12 +115,7 @@ on_guest_found (GObject *source, GAsyncResult *result, gpointer user_data)
       request_page (op, inf_peer_info_ref (nearest->peer), &error);
     }
   else if (findings)
-    {
-      /* Not a guest either, so it can only be a member's id. */
-      InfPeerInfo *peer = inf_node_find_peer (op->node, listing->node, &error);
-      if (peer)
-        request_page (op, peer, &error);
-    }
+    inf_error_set (&error, INF_ERROR_NOT_FOUND, "no node has the name or id '%s'", listing->node);
   if (error)
     inf_op_return (op, NULL, error);
 }
@@ -147,11 +143,14 @@ inf_ops_list_shared (InfOp *op, const char *node, const char *after, GError **er
   listing->request.after_name = after + strlen (hex);
   if (!inf_view_require_grid (op->node, error))
     return;
-  /* A guest's name takes precedence over an id prefix, but not over a member's name. */
-  g_autoptr (InfPeerInfo) peer = inf_node_find_peer (op->node, node, NULL);
-  if (peer && g_str_equal (peer->name, node))
-    request_page (op, g_steal_pointer (&peer), error);
-  else
+  /* Guests choose their own names, so they must not stand in for a member, even an offline one. */
+  g_autoptr (GError) reason = NULL;
+  InfPeerInfo *peer;
+  InfPeerId id;
+  inf_node_name_resolve (inf_node_get_account (op->node)->membership, node, &id, &reason);
+  if (inf_error_is_not_found (reason))
     inf_registry_search_async (inf_node_get_registry (op->node), (const char *[]){ term, NULL },
                                NULL, on_guest_found, op);
+  else if ((peer = inf_node_find_peer (op->node, node, error)))
+    request_page (op, peer, error);
 }

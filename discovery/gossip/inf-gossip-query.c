@@ -1,6 +1,7 @@
 #include "discovery/gossip/inf-gossip-private.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/socket/inf-interfaces.h"
+#include "discovery/identity/inf-node-name.h"
 
 /* Read-only accessors of InfGossip. */
 
@@ -83,6 +84,23 @@ inf_gossip_has_alive_peers (InfGossip *self)
                 > 1;
 }
 
+/* Returns: (transfer none): the membership that was passed to inf_gossip_new() */
+InfMembership *
+inf_gossip_get_membership (InfGossip *self)
+{
+  return self->membership;
+}
+
+static InfPeerInfo *
+describe (InfGossip *self, const InfPeer *peer)
+{
+  InfPeerInfo *info
+      = inf_peer_to_info (peer, inf_swim_get_roster (inf_gossip_core_get_swim (self->core)));
+
+  inf_set_string (&info->name, g_strdup (inf_node_name_get (self->membership, peer->certificate)));
+  return info;
+}
+
 /**
  * inf_gossip_list:
  *
@@ -101,7 +119,7 @@ inf_gossip_list (InfGossip *self)
   const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
   inf_roster_iter_init (&iter, roster, 0);
   while ((peer = inf_roster_iter_next (&iter)))
-    g_ptr_array_add (list, inf_peer_to_info (peer, roster));
+    g_ptr_array_add (list, describe (self, peer));
   return list;
 }
 
@@ -120,7 +138,7 @@ inf_gossip_lookup_address (InfGossip *self, const char *address)
     return NULL;
   const InfSwim *swim = inf_gossip_core_get_swim (self->core);
   const InfPeer *peer = inf_swim_find_seed_peer (swim, &parsed);
-  return peer ? inf_peer_to_info (peer, inf_swim_get_roster (swim)) : NULL;
+  return peer ? describe (self, peer) : NULL;
 }
 
 /**
@@ -137,5 +155,5 @@ inf_gossip_lookup (InfGossip *self, const InfPeerId *id)
   const InfPeer *peer = inf_roster_find (roster, inf_peer_hint (id));
   if (!peer || !inf_peer_id_equal (inf_peer_record_get_peer_id (peer->record), id))
     return NULL;
-  return inf_peer_to_info (peer, roster);
+  return describe (self, peer);
 }

@@ -61,6 +61,7 @@ void inf_gossip_stop (InfGossip *gossip);
 guint16 inf_gossip_get_port (InfGossip *gossip);
 guint64 inf_gossip_get_sent_bytes (InfGossip *gossip);
 const InfPeerId *inf_gossip_get_self_id (InfGossip *gossip);
+InfMembership *inf_gossip_get_membership (InfGossip *gossip);
 char **inf_gossip_dup_own_addresses (InfGossip *gossip);
 guint inf_gossip_count_others (InfGossip *gossip);
 gboolean inf_gossip_has_alive_peers (InfGossip *gossip);

@@ -1,6 +1,7 @@
 #include "discovery/identity/inf-member-table.h"
 
 #include "discovery/identity/inf-name.h"
+#include "discovery/identity/inf-node-name.h"
 
 #include <string.h>
 
@@ -34,19 +35,10 @@ append_suffix (const char *name, const char *suffix)
   return g_strdup_printf ("%.*s-%s", (int)(end - name), name, suffix);
 }
 
-/* Names that differ only in case or in their Unicode form count as the same. */
-static char *
-fold_name (const char *name)
-{
-  g_autofree char *normal = g_utf8_normalize (name, -1, G_NORMALIZE_ALL);
-
-  return g_utf8_casefold (normal, -1);
-}
-
 static gboolean
 is_available (const InfMemberTable *table, const InfPeerId *id, const char *name)
 {
-  g_autofree char *folded = fold_name (name);
+  g_autofree char *folded = inf_node_name_fold (name);
   const InfPeerId *owner = g_hash_table_lookup (table->names, folded);
 
   return !owner || inf_peer_id_equal (owner, id);
@@ -88,7 +80,7 @@ claim_name (InfMemberTable *table, Row *row, const char *wanted, gint64 issued_u
 {
   g_autofree char *unique = make_unique (table, &row->member.id, wanted);
 
-  g_hash_table_insert (table->names, fold_name (unique), &row->member.id);
+  g_hash_table_insert (table->names, inf_node_name_fold (unique), &row->member.id);
   if (!row->member.name)
     g_ptr_array_add (table->listed, &row->member);
   else if (issued_unix_us < row->named_unix_us)

@@ -1,5 +1,6 @@
 #include "grid/chat/inf-chat-event.h"
 
+#include "discovery/identity/inf-node-name.h"
 #include "grid/chat/inf-chat-author.h"
 
 GVariant *
@@ -45,11 +46,13 @@ inf_chat_event_new_message (const InfChatMessage *message, InfChatEventView even
 
 /* @entry must be verified. */
 GVariant *
-inf_chat_event_new_entry (const InfChatEntry *entry, InfChatEventView event, const InfPeerId *own)
+inf_chat_event_new_entry (const InfChatEntry *entry, InfChatEventView event,
+                          const InfMembership *membership)
 {
+  const InfPeerId *own = inf_keypair_get_peer_id (inf_membership_get_keypair (membership));
   g_autofree char *subject = inf_peer_id_to_short (&entry->message->subject);
 
-  event.name = entry->author->terms.name;
+  event.name = inf_node_name_get (membership, entry->author);
   event.time_unix = entry->time_unix_us;
   event.target = entry->message->verb != INF_CHAT_MESSAGE ? subject : NULL;
   return inf_chat_event_new_message (entry->message, event, own);

@@ -13,4 +13,4 @@ GVariant *inf_chat_event_new_member (const InfChatMember *member, InfChatEventKi
 GVariant *inf_chat_event_new_message (const InfChatMessage *message, InfChatEventView event,
                                       const InfPeerId *own);
 GVariant *inf_chat_event_new_entry (const InfChatEntry *entry, InfChatEventView event,
-                                    const InfPeerId *own);
+                                    const InfMembership *membership);

@@ -1,6 +1,7 @@
 #include "grid/chat/inf-chat-feed.h"
 
 #include "common/inf-rate-limiter.h"
+#include "discovery/identity/inf-node-name.h"
 
 #include <string.h>
 
@@ -37,7 +38,6 @@ struct _InfChatFeed
   InfRateLimiter merged_limiter;
   GHashTable *undelivered; /* set of guint64: this node's messages that no other node has */
   InfChatRoster *members;  /* the members that are in the room */
-  InfChatRoster *contacts; /* the nodes that the client has seen, in the room or as authors */
 };
 
 static void
@@ -65,7 +65,6 @@ inf_chat_feed_new (InfChat *chat, InfChatDescriptor *room, InfChatFeedFunc func,
   feed->oldest_unix_us = G_MAXINT64;
   feed->undelivered = g_hash_table_new_full (g_int64_hash, g_int64_equal, g_free, NULL);
   feed->members = inf_chat_roster_new ();
-  feed->contacts = inf_chat_roster_new ();
   return feed;
 }
 
@@ -77,7 +76,6 @@ inf_chat_feed_free (InfChatFeed *feed)
   g_array_unref (feed->seen);
   g_hash_table_unref (feed->undelivered);
   inf_chat_roster_free (feed->members);
-  inf_chat_roster_free (feed->contacts);
   g_free (feed);
 }
 
@@ -153,8 +151,8 @@ report_entry (InfChatFeed *feed, const InfChatEntry *entry, gboolean is_history)
     feed->oldest_unix_us = MIN (feed->oldest_unix_us, entry->time_unix_us);
   if (inf_peer_id_equal (&message->author_id, own_id (feed)))
     await_delivery (feed, message);
-  inf_chat_roster_put (feed->contacts, &message->author_id, entry->author->terms.name, NULL, 0);
-  report (feed, entry->time_unix_us, inf_chat_event_new_entry (entry, event, own_id (feed)));
+  report (feed, entry->time_unix_us,
+          inf_chat_event_new_entry (entry, event, inf_chat_get_membership (feed->chat)));
 }
 
 /* Reports a verified @entry, unless it was reported before. */
@@ -215,7 +213,6 @@ inf_chat_feed_add_mail (InfChatFeed *feed, const InfChatMail *mail)
     }
   else
     event.name = mail->peer_name;
-  inf_chat_roster_put (feed->contacts, &mail->peer, mail->peer_name, NULL, 0);
   /* Unread messages come last, where the user sees them. */
   report (feed, event.is_history ? mail->time_unix_us : G_MAXINT64,
           inf_chat_event_new_message (mail->message, event, own_id (feed)));
@@ -258,7 +255,6 @@ inf_chat_feed_add_member (InfChatFeed *feed, const InfChatMember *member)
 
   inf_chat_roster_put (feed->members, &member->id, member->name, member->display_name,
                        member->since_unix_us);
-  inf_chat_roster_put (feed->contacts, &member->id, member->name, NULL, 0);
   if (is_new)
     report (feed, G_MAXINT64,
             inf_chat_event_new_member (member, INF_CHAT_EVENT_PRESENT, own_id (feed)));
@@ -278,10 +274,7 @@ inf_chat_feed_remove_member (InfChatFeed *feed, const InfPeerId *id)
 /**
  * inf_chat_feed_find_node:
  * @text: a node's name or id; display names are not unique, and never match
- * @error: as for inf_chat_roster_find()
- *
- * Finds a node among the grid's peers and the nodes that the client has seen, which may have been
- * offline for long.
+ * @error: as for inf_node_name_resolve()
  *
  * Returns: (transfer full) (nullable): the node's name
  */
@@ -289,25 +282,10 @@ char *
 inf_chat_feed_find_node (const InfChatFeed *feed, const char *text, InfPeerId *ret_id,
                          GError **error)
 {
-  g_autoptr (GPtrArray) peers = inf_gossip_list (inf_chat_get_context (feed->chat)->gossip);
-  g_autoptr (GPtrArray) contacts = inf_chat_roster_list (feed->contacts);
-  g_autoptr (InfChatRoster) nodes = inf_chat_roster_new ();
+  const InfMembership *membership = inf_chat_get_membership (feed->chat);
 
-  for (guint i = 0; i < contacts->len; i++)
-    {
-      const InfChatMember *contact = contacts->pdata[i];
-
-      inf_chat_roster_put (nodes, &contact->id, contact->name, NULL, 0);
-    }
-  for (guint i = 0; i < peers->len; i++)
-    {
-      const InfPeerInfo *info = peers->pdata[i];
-
-      inf_chat_roster_put (nodes, &info->id, info->name, NULL, 0);
-    }
-  if (!inf_chat_roster_find (feed->members, text, ret_id, NULL)
-      && !inf_chat_roster_find (nodes, text, ret_id, error))
+  if (!inf_node_name_resolve (membership, text, ret_id, error))
     return NULL;
-  const InfChatMember *node = inf_chat_roster_get (nodes, ret_id);
-  return node ? g_strdup (node->name) : inf_peer_id_to_short (ret_id);
+  const char *name = inf_membership_get_name (membership, ret_id);
+  return name ? g_strdup (name) : inf_peer_id_to_short (ret_id);
 }

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-name.h"
+#include "discovery/identity/inf-node-name.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/chat/inf-chat-rate-limit.h"
 
@@ -792,8 +793,8 @@ inf_chat_room_list_people (const InfChatRoom *room, GPtrArray *people)
       Guest *guest = room->guests->pdata[i];
       if (guest->state != ENTERED || !g_hash_table_add (listed, &guest->peer))
         continue;
-      const InfChatAttendee person
-          = { guest->certificate->terms.name, guest->transport, guest->since_unix_us };
+      const InfChatAttendee person = { inf_node_name_get (room->membership, guest->certificate),
+                                       guest->transport, guest->since_unix_us };
       g_ptr_array_add (people, inf_record_copy (&inf_chat_attendee_type, &person));
     }
 }

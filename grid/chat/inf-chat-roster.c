@@ -1,7 +1,5 @@
 #include "grid/chat/inf-chat-roster.h"
 
-#include "common/inf-error.h"
-
 struct _InfChatRoster
 {
   GHashTable *members; /* InfPeerId → InfChatMember */
@@ -57,48 +55,6 @@ inf_chat_roster_list (const InfChatRoster *roster)
   while (g_hash_table_iter_next (&iter, NULL, &member))
     g_ptr_array_add (list, member);
   return list;
-}
-
-static gboolean
-is_called (const InfChatMember *member, const char *text)
-{
-  g_autofree char *id = inf_peer_id_to_text (&member->id);
-  g_autofree char *short_id = inf_peer_id_to_short (&member->id);
-
-  return g_str_equal (member->name, text) || g_str_equal (id, text) || g_str_equal (short_id, text);
-}
-
-/**
- * inf_chat_roster_find:
- * @text: a name, a short id or a full id; a full id is accepted even if it is not in the roster
- * @ret_id: (out): unchanged on failure
- * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID if the name is ambiguous
- */
-gboolean
-inf_chat_roster_find (const InfChatRoster *roster, const char *text, InfPeerId *ret_id,
-                      GError **error)
-{
-  g_autoptr (GPtrArray) members = inf_chat_roster_list (roster);
-  const InfChatMember *found = NULL;
-
-  for (guint i = 0; i < members->len; i++)
-    {
-      const InfChatMember *member = members->pdata[i];
-      if (!is_called (member, text))
-        continue;
-      if (found)
-        return inf_error_set (error, INF_ERROR_INVALID,
-                              "several members are named '%s'; use an id from '/who' instead",
-                              text);
-      found = member;
-    }
-  if (found)
-    *ret_id = found->id;
-  if (found || inf_peer_id_from_text (text, ret_id))
-    return TRUE;
-  return inf_error_set (error, INF_ERROR_NOT_FOUND,
-                        "no node named '%s' is known; run 'infinity peers' to list the nodes",
-                        text);
 }
 
 /**

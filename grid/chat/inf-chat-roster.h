@@ -30,8 +30,6 @@ void inf_chat_roster_free (InfChatRoster *roster);
 
 const InfChatMember *inf_chat_roster_get (const InfChatRoster *roster, const InfPeerId *id);
 GPtrArray *inf_chat_roster_list (const InfChatRoster *roster);
-gboolean inf_chat_roster_find (const InfChatRoster *roster, const char *text, InfPeerId *ret_id,
-                               GError **error);
 guint inf_chat_roster_count_before (const InfChatRoster *roster, const InfPeerId *own,
                                     const InfPeerId *except);
 

@@ -1,6 +1,7 @@
 #include "grid/chat/inf-chat-session.h"
 
 #include "common/inf-backoff.h"
+#include "discovery/identity/inf-node-name.h"
 #include "discovery/identity/inf-signed.h"
 #include "grid/chat/inf-chat-feed.h"
 #include "grid/chat/inf-chat-locator.h"
@@ -406,8 +407,9 @@ handle_presence (Connection *connection, const InfChatFrame *frame, GError **err
     }
   g_autofree char *display_name
       = inf_chat_profile_read_display_name (frame->profile, &certificate->terms.subject);
-  inf_chat_roster_put (connection->roster, id, certificate->terms.name, display_name,
-                       frame->time_unix_us);
+  inf_chat_roster_put (connection->roster, id,
+                       inf_node_name_get (inf_chat_get_membership (self->chat), certificate),
+                       display_name, frame->time_unix_us);
   if (connection->is_entered)
     inf_chat_feed_add_member (self->feed, inf_chat_roster_get (connection->roster, id));
   return TRUE;

@@ -9,7 +9,7 @@
 /* A request to the hosts, and its results so far. */
 typedef struct
 {
-  char *host; /* the name of the host to ask, or "" for any host */
+  InfPeerId *host; /* the host to ask, or NULL for any host */
   char *path;
   guint64 offset;
   guint next; /* the index of the next host to try */
@@ -31,13 +31,14 @@ file_request_free (gpointer data)
 }
 
 static GTask *
-file_request_new (InfJobHosts *self, const char *host, const char *path, guint64 offset,
+file_request_new (InfJobHosts *self, const InfPeerId *host, const char *path, guint64 offset,
                   GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (self, self->driver->cancellable, callback, user_data);
   FileRequest *request = g_new0 (FileRequest, 1);
 
-  request->host = g_strdup (self->driver->job->spec->separate_folders ? host : "");
+  request->host
+      = host && self->driver->job->spec->separate_folders ? inf_peer_id_copy (host) : NULL;
   request->path = inf_job_spec_to_job_path (self->driver->job->spec,
                                             g_str_has_prefix (path, "./") ? path + 2 : path);
   request->offset = offset;
@@ -126,7 +127,7 @@ void
 inf_job_files_list_async (InfJobHosts *self, GAsyncReadyCallback callback, gpointer user_data)
 {
   GPtrArray *hosts = self->driver->job->hosts;
-  g_autoptr (GTask) task = file_request_new (self, "", "", 0, callback, user_data);
+  g_autoptr (GTask) task = file_request_new (self, NULL, "", 0, callback, user_data);
   FileRequest *request = g_task_get_task_data (task);
 
   for (guint i = 0; i < hosts->len; i++)
@@ -183,7 +184,7 @@ try_next_host (GTask *task)
     {
       const InfJobHost *host = hosts->pdata[request->next++];
       InfLeaseClient *client = find_client (self, host);
-      if (!client || (*request->host && !g_str_equal (request->host, host->name)))
+      if (!client || (request->host && !inf_peer_id_equal (request->host, &host->peer_id)))
         continue;
       inf_lease_client_read_async (client, request->path, request->offset,
                                    self->driver->cancellable, on_read, g_steal_pointer (&owned));
@@ -194,14 +195,14 @@ try_next_host (GTask *task)
 
 /**
  * inf_job_files_read_async:
- * @host: a host's name, or "" for the first host that has the file
+ * @host: (nullable): %NULL for the first host that has the file
  * @path: as for inf_job_spec_to_job_path()
  *
  * Reads one chunk of a file, starting at @offset.
  */
 void
-inf_job_files_read_async (InfJobHosts *self, const char *host, const char *path, guint64 offset,
-                          GAsyncReadyCallback callback, gpointer user_data)
+inf_job_files_read_async (InfJobHosts *self, const InfPeerId *host, const char *path,
+                          guint64 offset, GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = file_request_new (self, host, path, offset, callback, user_data);
   const FileRequest *request = g_task_get_task_data (task);

@@ -65,6 +65,7 @@ system_tests = {
   'inf-join': [identity_dep],
   'inf-killed': [],
   'inf-large-files': [],
+  'inf-names': [],
   'inf-node-loss': [],
   'inf-outage': [],
   'inf-outputs': [],

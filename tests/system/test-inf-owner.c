@@ -162,8 +162,7 @@ test_the_owner_accepts (void)
   g_autofree char *job = NULL;
   g_autofree char *id = NULL;
 
-  grid_refused (grid, 1, "'infinity status' on that node", "elm", "host", "set", "--allow=oak",
-                NULL);
+  grid_refused (grid, 1, "no node has the name", "elm", "host", "set", "--allow=okk", NULL);
   grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
   g_autofree char *cancelled = grid_submit (grid, "oak", payload, "wait", NULL);
   grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");

@@ -80,7 +80,7 @@ typedef struct
  * InfPeerInfo:
  * @certificate: (transfer none) (nullable): the peer's verified certificate; %NULL only in the
  *   argument of inf_gossip_set_self()
- * @name: the name in the certificate
+ * @name: the name that is bound to the peer's key
  * @is_self: whether this describes the local node
  * @state: the state as seen by the local node
  * @addresses: (array zero-terminated=1): the peer's addresses as "ip:port" or "[ip]:port", for both

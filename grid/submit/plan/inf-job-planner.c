@@ -111,6 +111,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .all_slots = spec->all_slots,
     .ranks = inf_job_spec_count_ranks (spec),
     .cpus_per_rank = spec->cpus_per_rank,
+    .membership = inf_gossip_get_membership (planner->context->gossip),
     .hosts = (const char *const *)spec->hosts,
     .excluded = (const char *const *)spec->excluded,
     .memory_bytes = spec->memory_bytes,

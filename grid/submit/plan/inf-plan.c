@@ -2,6 +2,7 @@
 
 #include "common/inf-host-slots.h"
 #include "common/inf-name-list.h"
+#include "discovery/identity/inf-node-name.h"
 #include "grid/lease/inf-lease-request.h"
 #include "grid/lease/inf-price.h"
 #include "common/inf-job-spec.h"
@@ -39,6 +40,29 @@ capacity_of (const InfPlanRequest *request, const InfPlanCandidate *candidate)
   return MIN (candidate->slots_free, INF_JOB_SPEC_MAX_SLOTS) / slots_per_rank (request);
 }
 
+/* A full id never matches a name, which could imitate it. */
+static gboolean
+is_named (const InfPlanCandidate *candidate, const char *text)
+{
+  InfPeerId id;
+
+  if (strlen (text) > sizeof id.bytes && inf_peer_id_from_text (text, &id))
+    return inf_peer_id_equal (&id, &candidate->id);
+  return g_str_equal (candidate->name, text);
+}
+
+/* Works like inf_host_slots_lookup(), for the name or the id of @candidate. */
+static gboolean
+is_listed (const char *const *entries, const InfPlanCandidate *candidate, guint *ret_slots)
+{
+  if (!entries || !entries[0])
+    return FALSE;
+  g_autofree char *id = inf_peer_id_to_text (&candidate->id);
+  return inf_host_slots_lookup (entries, id, ret_slots)
+         || (is_named (candidate, candidate->name)
+             && inf_host_slots_lookup (entries, candidate->name, ret_slots));
+}
+
 /* Returns the number of slots that @request needs on @candidate, or 0 if that depends on how the
  * ranks are spread. */
 static guint
@@ -48,15 +72,23 @@ get_wanted_slots (const InfPlanRequest *request, const InfPlanCandidate *candida
 
   if (request->all_slots)
     return capacity_of (request, candidate) * slots_per_rank (request);
-  inf_host_slots_lookup (request->hosts, candidate->name, &slots);
+  is_listed (request->hosts, candidate, &slots);
   return slots > 0 ? slots : request->slots_per_node;
+}
+
+static gboolean
+is_excluded (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+{
+  for (const char *const *text = request->excluded; text && *text; text++)
+    if (is_named (candidate, *text))
+      return TRUE;
+  return FALSE;
 }
 
 static gboolean
 is_allowed (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
-  return !request->hosts || !request->hosts[0]
-         || inf_host_slots_lookup (request->hosts, candidate->name, NULL);
+  return !request->hosts || !request->hosts[0] || is_listed (request->hosts, candidate, NULL);
 }
 
 static InfCause
@@ -111,7 +143,7 @@ find_capacity_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
 InfCause
 inf_plan_find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
-  if (request->excluded && g_strv_contains (request->excluded, candidate->name))
+  if (is_excluded (request, candidate))
     return (InfCause){ INF_CAUSE_EXCLUDED };
   if (candidate->has_declined)
     return (InfCause){ INF_CAUSE_DECLINED };
@@ -189,7 +221,8 @@ filter_usable (const InfPlanRequest *request, const InfPlanCandidate *candidates
       g_autofree char *name = inf_host_slots_parse (*entry, &slots);
 
       for (guint i = 0; i < n_candidates; i++)
-        if (g_str_equal (candidates[i].name, name) && inf_plan_can_use (request, &candidates[i]))
+        if (is_named (&candidates[i], name) && inf_plan_can_use (request, &candidates[i])
+            && !g_ptr_array_find (usable, &candidates[i], NULL))
           g_ptr_array_add (usable, (gpointer)&candidates[i]);
     }
   return usable;
@@ -336,8 +369,20 @@ set_impossible (InfPlan *plan, InfError code, const InfCause *cause)
 typedef struct
 {
   const char *name;
-  const InfPlanCandidate *candidate; /* NULL if no node has this name */
+  const InfPlanCandidate *candidate; /* NULL if gossip does not know the node */
+  gboolean is_member;
 } Rejection;
+
+static const InfMember *
+find_member (const InfMembership *membership, const char *text)
+{
+  InfPeerId id;
+
+  if (!membership || !inf_node_name_resolve (membership, text, &id, NULL))
+    return NULL;
+  const InfMember *member = inf_membership_lookup (membership, &id);
+  return member && !member->is_removed ? member : NULL;
+}
 
 static int
 compare_rejections (gconstpointer a, gconstpointer b)
@@ -371,10 +416,13 @@ set_shortage (InfPlan *plan, InfCause cause, const InfPlanRequest *request,
       char *name = inf_host_slots_parse (*entry, &slots);
 
       g_ptr_array_add (names, name);
-      while (i < n_candidates && !g_str_equal (candidates[i].name, name))
+      while (i < n_candidates && !is_named (&candidates[i], name))
         i++;
-      if (i == n_candidates)
-        g_array_append_vals (rejections, &(Rejection){ name }, 1);
+      if (i < n_candidates)
+        continue;
+      const InfMember *member = find_member (request->membership, name);
+      g_array_append_vals (rejections,
+                           &(Rejection){ member ? member->name : name, NULL, member != NULL }, 1);
     }
   g_array_sort (rejections, compare_rejections);
   for (guint i = 0; i < MIN (rejections->len, MAX_NAMED); i++)
@@ -382,7 +430,8 @@ set_shortage (InfPlan *plan, InfCause cause, const InfPlanRequest *request,
       const Rejection *rejection = &g_array_index (rejections, Rejection, i);
 
       mismatches[i] = rejection->candidate ? inf_plan_find_mismatch (request, rejection->candidate)
-                                           : (InfCause){ INF_CAUSE_UNKNOWN_HOST };
+                      : rejection->is_member ? (InfCause){ INF_CAUSE_OFFLINE }
+                                             : (InfCause){ INF_CAUSE_UNKNOWN_HOST };
       named[i] = (InfUnusableHost){ rejection->name, &mismatches[i] };
       g_ptr_array_add (unusable, &named[i]);
     }

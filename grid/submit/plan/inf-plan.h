@@ -3,6 +3,7 @@
 #include "common/inf-cause.h"
 #include "common/inf-error.h"
 #include "discovery/gossip/message/inf-peer-info.h"
+#include "discovery/identity/inf-membership.h"
 #include "discovery/identity/inf-peer-id.h"
 
 #include <glib.h>
@@ -71,9 +72,9 @@ typedef struct
  * @all_slots: whether to take every free slot of each host; @slots_per_node and @ranks are then 0
  * @ranks: the number of ranks; used only if @slots_per_node is 0
  * @cpus_per_rank: the slots that each rank takes; 0 means 1
- * @hosts: (nullable) (array zero-terminated=1): the names of the allowed hosts in order of
- *   preference, or empty for any. It may instead have NAME:SLOTS for each of @nodes hosts
- * @excluded: (nullable) (array zero-terminated=1): the names of hosts to avoid
+ * @hosts: (nullable) (array zero-terminated=1): the names or full ids of the allowed hosts in order
+ * of preference, or empty for any. It may instead have NAME:SLOTS for each of @nodes hosts
+ * @excluded: (nullable) (array zero-terminated=1): the names or full ids of hosts to avoid
  * @memory_bytes: the memory needed on each host; 0 for any
  * @time_limit_us: the maximum running time, greater than 0
  * @max_price_ucredits: the highest price per host and second; 0 for no limit
@@ -85,6 +86,7 @@ typedef struct
  *   common/inf-name-list.c)
  * @shares_folder: whether the job needs a shared folder if it has several hosts
  * @launch_blocked_reason: (nullable): why the submitter cannot launch jobs
+ * @membership: (nullable): tells offline @hosts from unknown ones
  */
 typedef struct
 {
@@ -105,6 +107,7 @@ typedef struct
   const char *internet;
   gboolean shares_folder;
   const char *launch_blocked_reason;
+  const InfMembership *membership;
 } InfPlanRequest;
 
 /**

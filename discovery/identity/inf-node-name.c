@@ -1,0 +1,119 @@
+#include "discovery/identity/inf-node-name.h"
+
+#include "common/inf-base32.h"
+#include "common/inf-error.h"
+
+/* The Hangul fillers and the empty Braille pattern are invisible, but are not spaces. */
+#define BLANKS "\u115f\u1160\u2800"
+
+/**
+ * inf_node_name_get:
+ * @certificate: a verified certificate
+ *
+ * Use this instead of the name in @certificate, which two administrators may have given to
+ * different nodes.
+ *
+ * Returns: (transfer none): the name that is bound to the node's key, valid until @membership
+ * changes
+ */
+const char *
+inf_node_name_get (const InfMembership *membership, const InfCertificate *certificate)
+{
+  const char *bound = inf_membership_get_name (membership, &certificate->peer_id);
+
+  if (bound)
+    return bound;
+  /* A node can arrive before the statement that admits it. */
+  g_autoptr (GPtrArray) members = inf_membership_list (membership);
+  for (guint i = 0; i < members->len; i++)
+    if (g_str_equal (((const InfMember *)members->pdata[i])->name, certificate->terms.name))
+      return "(new node)";
+  return certificate->terms.name;
+}
+
+/**
+ * inf_node_name_resolve:
+ * @membership: (nullable): %NULL if this node is not in a grid
+ * @text: an exact name, a full id, or at least eight characters of an id
+ * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if @text is ambiguous
+ *
+ * Finds a node among all members, including those that are offline or removed. A full id is never
+ * read as a name, and need not be known.
+ */
+gboolean
+inf_node_name_resolve (const InfMembership *membership, const char *text, InfPeerId *ret_id,
+                       GError **error)
+{
+  const InfMember *found = NULL;
+
+  if (inf_peer_id_from_text (text, ret_id))
+    return TRUE;
+  g_autoptr (GPtrArray) members = membership ? inf_membership_list (membership) : NULL;
+  for (guint i = 0; members && i < members->len; i++)
+    {
+      const InfMember *member = members->pdata[i];
+      g_autofree char *id = inf_peer_id_to_text (&member->id);
+
+      if (!g_str_equal (member->name, text) && !inf_base32_is_abbreviation (text, id))
+        continue;
+      if (found)
+        {
+          g_autofree char *first = inf_peer_id_to_text (&found->id);
+          return inf_error_set (error, INF_ERROR_INVALID,
+                                "'%s' matches several nodes; use a full id: %s (%s) or %s (%s)",
+                                text, first, found->name, id, member->name);
+        }
+      found = member;
+    }
+  if (!found)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "no node has the name or id '%s'; run 'infinity peers' for a list", text);
+  *ret_id = found->id;
+  return TRUE;
+}
+
+/* Covers the common confusables of Unicode Technical Standard #39. */
+static gunichar
+replace_look_alike (gunichar c)
+{
+  /* Cyrillic, Greek and other characters, and the ASCII characters that they resemble. */
+  static const char *const tables[][2] = {
+    { "АВЕЅІЈКМНОРСТУХԚԜҮӀаеѕіјорсухһԁԛԝӏѵ", "ABESIJKMHOPCTYXQWYlaesijopcyxhdqwlv" },
+    { "ΑΒΕΖΗΙΚΜΝΟΡΤΥΧαικνορυϳ", "ABEZHIKMNOPTYXaikvopuj" },
+    { "ɑɡıհոսօ‐‒–—−01", "agihnuo-----ol" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (tables); i++)
+    {
+      const char *found = g_utf8_strchr (tables[i][0], -1, c);
+      if (found)
+        return (gunichar)tables[i][1][g_utf8_pointer_to_offset (tables[i][0], found)];
+    }
+  return c;
+}
+
+/**
+ * inf_node_name_fold:
+ * @name: valid UTF-8
+ *
+ * Returns: (transfer full): a string that is the same for names that differ only in case, accents,
+ *   spaces or look-alike characters
+ */
+char *
+inf_node_name_fold (const char *name)
+{
+  g_autofree char *normal = g_utf8_normalize (name, -1, G_NORMALIZE_NFKD);
+  g_autoptr (GString) plain = g_string_new (NULL);
+  gunichar previous = 0;
+
+  for (const char *at = normal; *at; at = g_utf8_next_char (at))
+    {
+      gunichar c = replace_look_alike (g_utf8_get_char (at));
+
+      if (g_unichar_ismark (c) || g_unichar_isspace (c) || g_utf8_strchr (BLANKS, -1, c))
+        continue;
+      g_string_append_unichar (plain, c == 'I' && g_unichar_islower (previous) ? 'l' : c);
+      previous = c;
+    }
+  return g_utf8_casefold (plain->str, -1);
+}
