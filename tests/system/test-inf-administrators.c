@@ -173,6 +173,7 @@ test_stolen_founder (void)
   await_member (grid, "elm", "elm", "administrator", 1);
   grid_must (grid, "elm", "credits", "grant", "ash", "100", NULL);
   await_member (grid, "ash", "ash", "member", 3);
+  grid_must (grid, "ash", "run", "--host", "elm", "--time-limit", "1m", "true", NULL);
   grid_must (grid, "fir", "grid", "leave", "--force", NULL);
   join_through (grid, "elm", "fir");
   await_member (grid, "ash", "fir", "member", 1);

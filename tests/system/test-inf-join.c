@@ -369,7 +369,7 @@ test_removed_member (void)
   g_autoptr (Grid) grid = grid_start (3);
 
   g_assert_true (claims_machine (grid));
-  grid_refused (grid, 1, "founder", "elm", "grid", "remove", "ash", NULL);
+  grid_refused (grid, 1, "only administrators", "elm", "grid", "remove", "ash", NULL);
   grid_must (grid, "oak", "grid", "remove", "ash", NULL);
   grid_poll (has_dropped, grid, GRID_TIMEOUT_MS, "oak and elm have dropped ash");
   grid_refused (grid, 125, "not recognized as a member", "ash", "run", "--nodes", "3", "/bin/true",
