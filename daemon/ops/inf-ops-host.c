@@ -13,14 +13,19 @@ resolve_allowed (InfNode *node, GVariant *policy, GError **error)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (policy);
   g_auto (GStrv) allowed = NULL;
+  g_autoptr (GError) reason = NULL;
   InfPeerId id;
 
   if (!g_variant_dict_lookup (&dict, "allowed", "^as", &allowed))
     return g_variant_ref (policy);
   for (char **text = allowed; *text; text++)
     {
-      if (!inf_node_name_resolve (inf_node_get_account (node)->membership, *text, &id, error))
-        return NULL;
+      if (!inf_node_name_resolve (inf_node_get_account (node)->membership, *text, &id, &reason))
+        {
+          inf_error_set (error, INF_ERROR_INVALID, "invalid allowed submitter: %s",
+                         reason->message);
+          return NULL;
+        }
       inf_set_string (text, inf_peer_id_to_text (&id));
     }
   g_variant_dict_insert (&dict, "allowed", "^as", allowed);
