@@ -30,6 +30,7 @@ mnl_dep = dependency('libmnl')
 edit_dep = dependency('libedit')
 systemd_dep = dependency('libsystemd')
 mpi_dep = dependency('ompi-c', version: '>= 4.1')
+pmix_dep = dependency('pmix', version: '>= 4.2', include_type: 'system')
 gtk_dep = dependency('gtk4', version: '>= 4.8', required: get_option('apps'))
 adwaita_dep = dependency('libadwaita-1', version: '>= 1.2', required: get_option('apps'))
 secret_dep = dependency('libsecret-1', required: false)
@@ -103,7 +104,7 @@ if get_option('tests')
   subdir('bench')
 
   # The programs that `./dev demo` needs.
-  demo_programs = [infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_step, infinity_tee, infinity_folder,
+  demo_programs = [infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, infinity_folder,
     infinity_chat_rank, lab_programs, task_programs, task_forms, reference_sum_product]
   alias_target('demo', demo_programs)
   if has_apps

@@ -826,6 +826,10 @@
     <method name="List">
       <arg name="people" type="aa{sv}" direction="out"/>
     </method>
+    <!-- Returns the other node's name for each MPI relay that this node runs. -->
+    <method name="ListRelays">
+      <arg name="nodes" type="as" direction="out"/>
+    </method>
     <!-- Opens a room on this node. If this node was in an earlier room with that name, its
          history is restored. Fails with Exists if a room with that name is open. -->
     <method name="Open">

@@ -44,11 +44,8 @@ infinity_folder = executable('infinity-folder', 'folder/infinity-folder.c',
   install: true, install_dir: libexec_dir)
 
 # Two of these MPI processes carry each guest's chat messages. Their sandbox contains only MPI.
-infinity_chat_rank = executable('infinity-chat-rank', 'chat/infinity-chat-rank.c',
-  dependencies: mpi_dep,
-  install: true, install_dir: libexec_dir)
-
-# The remote shell of the mpiexec that starts those two processes.
-infinity_agent = executable('infinity-agent', 'chat/infinity-agent.c',
-  include_directories: root_inc,
+infinity_chat_rank = executable('infinity-chat-rank', 'chat/relay/infinity-chat-rank.c',
+  'chat/relay/inf-pair-launcher.c', 'chat/relay/inf-relay-limits.c',
+  include_directories: root_inc, dependencies: [mpi_dep, pmix_dep, seccomp_dep],
+  c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all', # to fit its memory limit
   install: true, install_dir: libexec_dir)

@@ -83,6 +83,14 @@ format_dht (gconstpointer record)
                           n_keys == 1 ? "" : "s");
 }
 
+static char *
+format_chat_relays (gconstpointer record)
+{
+  char **names = ((const InfNodeView *)record)->chat_relays;
+
+  return *names ? g_strjoinv (", ", names) : g_strdup ("-");
+}
+
 static const InfColumn columns[] = {
   { "name", "Node", INF_CELL_TEXT },
   { "id", "Node ID", INF_CELL_TEXT },
@@ -92,6 +100,7 @@ static const InfColumn columns[] = {
   { "hosting", "Accepts jobs", INF_CELL_YES_NO, .format_record = format_hosting },
   { "leases", "Active leases", INF_CELL_NUMBER },
   { "jobs-active", "Active jobs", INF_CELL_NUMBER },
+  { "chat-relays", "Chat relays", INF_CELL_TEXT, .format_record = format_chat_relays },
   { "dht-under-replicated-keys", "DHT", INF_CELL_NUMBER, .format_record = format_dht },
   { "balance", "Credits", INF_CELL_CREDITS },
   { "rate", "Credits per second", INF_CELL_PRICE },
@@ -123,10 +132,13 @@ collect_status (InfClient *client, GError **error)
   InfDBusHost1 *host = node ? inf_client_get_host (client, error) : NULL;
   InfDBusJobs1 *jobs = host ? inf_client_get_jobs (client, error) : NULL;
   InfDBusCredits1 *credits = jobs ? inf_client_get_credits (client, error) : NULL;
+  InfDBusChat1 *chat = credits ? inf_client_get_chat (client, error) : NULL;
+  g_auto (GStrv) chat_relays = NULL;
   g_autoptr (GVariant) leases = NULL, none = NULL;
   guint n_active;
 
-  if (!credits || !inf_dbus_host1_call_list_leases_sync (host, &leases, NULL, error)
+  if (!chat || !inf_dbus_chat1_call_list_relays_sync (chat, &chat_relays, NULL, error)
+      || !inf_dbus_host1_call_list_leases_sync (host, &leases, NULL, error)
       || !inf_dbus_jobs1_call_list_range_sync (jobs, "active", 0, 0, &n_active, &none, NULL, error))
     return NULL;
 
@@ -156,6 +168,7 @@ collect_status (InfClient *client, GError **error)
     .blocked_reason = inf_dbus_host1_get_blocked_reason (host),
     .sharing = *sharing,
     .n_leases = g_variant_n_children (leases),
+    .chat_relays = chat_relays,
     .n_jobs_active = n_active,
     .n_under_replicated_keys = count_under_replicated_keys (client),
     .balance = inf_dbus_credits1_get_balance (credits),

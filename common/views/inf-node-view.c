@@ -59,6 +59,7 @@ static const InfField node_fields[] = {
   { "sharing", INF_RECORD (InfNodeView, sharing, inf_sharing_view_type),
     .help = "As in Host1.State" },
   { "leases", INF_UINT32 (InfNodeView, n_leases), .help = "The number of active leases" },
+  { "chat-relays", INF_STRV (InfNodeView, chat_relays), .help = "As from Chat1.ListRelays" },
   { "jobs-active", INF_UINT32 (InfNodeView, n_jobs_active), .help = "The number of active jobs" },
   { "dht-under-replicated-keys", INF_UINT32 (InfNodeView, n_under_replicated_keys),
     .help = "The DHT keys on this node that have too few copies online" },

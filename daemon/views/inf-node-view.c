@@ -37,6 +37,16 @@ inf_view_get_credits (InfNode *node)
   return inf_ledger_get_totals (inf_node_get_account (node)->ledger, g_get_monotonic_time ());
 }
 
+/* Returns: (transfer full): the other node's name for each chat relay on this node */
+char **
+inf_view_list_chat_relays (InfNode *node)
+{
+  InfChat *chat = inf_node_get_chat (node);
+  InfChatPairs *pairs = chat ? inf_chat_get_pairs (chat) : NULL;
+
+  return pairs ? inf_chat_pairs_list_peers (pairs) : g_new0 (char *, 1);
+}
+
 static guint
 count_active_jobs (InfNode *node)
 {
@@ -61,6 +71,7 @@ inf_view_describe_node (InfNode *node)
   InfCreditsView credits = inf_view_get_credits (node);
   InfConnector *connector = inf_node_get_connector (node);
   g_auto (GStrv) warnings = inf_damaged_file_list_warnings (inf_node_get_storage (node)->state_dir);
+  g_auto (GStrv) chat_relays = inf_view_list_chat_relays (node);
   g_autoptr (GPtrArray) capabilities = inf_view_list_capabilities (node);
   g_autoptr (InfConnectionView) detail = inf_record_from_variant (
       &inf_connection_view_type, inf_connector_describe_state (connector), NULL);
@@ -84,6 +95,7 @@ inf_view_describe_node (InfNode *node)
     .blocked_reason = inf_node_get_machine (node)->blocked_reason,
     .sharing = *sharing,
     .n_leases = leases->len,
+    .chat_relays = chat_relays,
     .n_jobs_active = count_active_jobs (node),
     .n_under_replicated_keys = inf_view_get_dht_stats (node).n_under_replicated_keys,
     .balance = credits.balance,

@@ -6,7 +6,6 @@
 #include "discovery/rpc/inf-rpc.h"
 #include "grid/chat/inf-chat-frame.h"
 #include "grid/chat/inf-chat-rate-limit.h"
-#include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-wire.h"
 
 #include <string.h>
@@ -38,6 +37,7 @@ static const guint8 no_room[INF_CHAT_ROOM_ID_SIZE_BYTES];
 struct _InfChatDirect
 {
   InfJobContext *context;
+  InfChatPairs *pairs; /* not owned */
   InfChatMailbox *mailbox;
   InfChatStore *store;       /* not owned */
   GArray *listeners;         /* of Listener */
@@ -269,7 +269,7 @@ mark_direction (Conversation *self, gboolean *flag)
   *flag = TRUE;
   if (self->has_sent && self->has_received && starts_pair (self))
     self->pair
-        = inf_chat_pair_new (self->direct->context, &self->peer, no_room, on_pair, self, &error);
+        = inf_chat_pair_new (self->direct->pairs, &self->peer, no_room, on_pair, self, &error);
   if (error)
     g_debug ("chat: not using MPI: %s", error->message);
 }
@@ -455,11 +455,13 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
  * Starts accepting direct messages from grid members, and sending those that wait in @mailbox.
  */
 InfChatDirect *
-inf_chat_direct_new (InfJobContext *context, InfChatMailbox *mailbox, InfChatStore *store)
+inf_chat_direct_new (InfJobContext *context, InfChatPairs *pairs, InfChatMailbox *mailbox,
+                     InfChatStore *store)
 {
   InfChatDirect *direct = g_new (InfChatDirect, 1);
   g_autoptr (GArray) recipients = inf_chat_mailbox_list_recipients (mailbox);
 
+  direct->pairs = pairs;
   direct->context = inf_job_context_ref (context);
   direct->mailbox = mailbox;
   direct->store = store;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/chat/inf-chat-mailbox.h"
+#include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-room.h"
 #include "grid/chat/inf-chat-store.h"
 #include "grid/inf-job-context.h"
@@ -35,8 +36,8 @@ typedef enum
 typedef gboolean (*InfChatDirectFunc) (InfChatDirectEvent event, const InfChatMail *mail,
                                        const char *detail, gpointer user_data);
 
-InfChatDirect *inf_chat_direct_new (InfJobContext *context, InfChatMailbox *mailbox,
-                                    InfChatStore *store);
+InfChatDirect *inf_chat_direct_new (InfJobContext *context, InfChatPairs *pairs,
+                                    InfChatMailbox *mailbox, InfChatStore *store);
 void inf_chat_direct_free (InfChatDirect *direct);
 
 void inf_chat_direct_add_listener (InfChatDirect *direct, InfChatDirectFunc func,

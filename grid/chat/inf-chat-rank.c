@@ -1,212 +1,230 @@
 #include "grid/chat/inf-chat-rank.h"
 
-#include "grid/chat/inf-sandbox-listener.h"
 #include "common/inf-error.h"
+#include "common/inf-fd.h"
 #include "common/inf-paths.h"
 #include "common/inf-tree.h"
-#include "grid/chat/inf-daemon-command.h"
+#include "grid/mpi/inf-open-mpi.h"
 #include "grid/sandbox/inf-sandbox.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <glib-unix.h>
 #include <glib/gstdio.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-/* The memory limit for the rank and mpiexec's daemon together. They use about half of this
- * amount. */
-#define MEMORY_BYTES (64 * 1024 * 1024)
-#define SCRATCH_BYTES (8 * 1024 * 1024)
-#define N_PROCESSES 64
-#define SOCKET_NAME "wire"
+#define PROGRAM "/app/infinity-chat-rank"
+
+/* The program limits its own CPU time; see relay/inf-relay-limits.h. */
+static const InfSandboxLimits limits = {
+  .memory_bytes = 64 << 20,
+  .scratch_bytes = 1 << 20,
+  .n_processes = 32,
+  .lowest_priority = TRUE,
+};
+
+/* The ends of a socket pair. Each is -1 once it has been passed on. */
+enum
+{
+  OUTSIDE,
+  INSIDE,
+};
 
 struct _InfChatRank
 {
-  const InfOpenMpi *mpi;
+  InfChatRole role;
   char *dir;
-  InfSandbox *sandbox;
+  InfSandbox *sandbox; /* NULL once the rank is freed; pending callbacks hold a reference */
   InfJobNetMember *net_member;
-  int listen_fd; /* listens for the rank; -1 once the rank has connected */
+  int wire_fds[2];
+  int launcher_fds[2];
   guint source;
   InfChatRankFunc func;
   gpointer user_data;
 };
 
-static InfLeaseParticipant *
-describe_participant (InfJobContext *context, guint index, const InfPeerId *id, GError **error)
+static void
+report_end (InfChatRank *rank, const char *reason)
 {
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, id);
-
-  if (!info)
-    {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                           "cannot start an MPI pair with an unknown node");
-      return NULL;
-    }
-  return inf_lease_participant_new (index, &info->public_key, (const char *const *)info->addresses,
-                                    1);
+  if (!rank->sandbox)
+    return;
+  g_debug ("chat: an MPI rank ended: %s", reason);
+  g_clear_handle_id (&rank->source, g_source_remove);
+  rank->func (-1, rank->user_data);
 }
 
-/**
- * inf_chat_rank_find_open_mpi:
- * @error: #INF_ERROR_UNSUPPORTED
- *
- * Returns: (transfer none) (nullable): the Open MPI installation on this machine
- */
-const InfOpenMpi *
-inf_chat_rank_find_open_mpi (InfJobContext *context, GError **error)
+static gboolean
+on_connected (int fd, GIOCondition condition, gpointer user_data)
 {
-  g_autoptr (InfPeerInfo) own
-      = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
-  const InfOpenMpi *mpi = own ? inf_open_mpi_find (own->open_mpi_version) : NULL;
+  InfChatRank *rank = user_data;
+  char byte;
 
-  if (!mpi)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                         "no usable Open MPI is installed on this node");
-  return mpi;
+  rank->source = 0;
+  if (recv (fd, &byte, 1, MSG_DONTWAIT) == 1)
+    rank->func (g_steal_fd (&rank->wire_fds[OUTSIDE]), rank->user_data);
+  else
+    report_end (rank, "it could not connect");
+  return G_SOURCE_REMOVE;
 }
 
-/* Sets up Open MPI in a sandbox for chat. Only mpiexec runs its @remote_shell. */
-void
-inf_chat_rank_configure_open_mpi (const InfOpenMpi *mpi, InfSandboxConfig *config,
-                                  const char *remote_shell)
+static void
+on_exited (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_auto (GStrv) env = inf_open_mpi_build_env (mpi, remote_shell);
+  g_autoptr (GError) error = NULL;
+  int wait_status;
 
+  if (inf_sandbox_exec_finish (INF_SANDBOX (source), result, &wait_status, &error))
+    g_spawn_check_wait_status (wait_status, &error);
+  report_end (user_data, error ? error->message : "its stream was closed");
+  g_rc_box_release (user_data);
+}
+
+static void
+run_program (InfChatRank *rank)
+{
+  const char *argv[] = { PROGRAM, rank->role == INF_CHAT_ROLE_GUEST ? "0" : "1", NULL };
+  inf_autofd int wire_fd = g_steal_fd (&rank->wire_fds[INSIDE]);
+  inf_autofd int launcher_fd = g_steal_fd (&rank->launcher_fds[INSIDE]);
+  inf_autofd int null_fd = open ("/dev/null", O_WRONLY | O_CLOEXEC);
+
+  rank->source = g_unix_fd_add (rank->wire_fds[OUTSIDE], G_IO_IN, on_connected, rank);
+  inf_sandbox_exec_async (rank->sandbox, argv, NULL, NULL, (int[]){ wire_fd, launcher_fd, null_fd },
+                          NULL, on_exited, g_rc_box_acquire (rank));
+}
+
+static void
+on_started (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfChatRank *rank = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_sandbox_start_finish (INF_SANDBOX (source), result, &error))
+    report_end (rank, error->message);
+  else if (rank->sandbox)
+    run_program (rank);
+  g_rc_box_release (rank);
+}
+
+/* A pair's network has no submitter, because that participant offers the DHT to the others. */
+static guint
+index_of (InfChatRole role)
+{
+  return INF_SANDBOX_FIRST_HOST_INDEX + role;
+}
+
+static gboolean
+make_sandbox (InfChatRank *rank, const char *state_dir, const InfOpenMpi *mpi, GError **error)
+{
+  g_autofree char *parent = g_build_filename (state_dir, "launch", NULL);
+  g_autofree char *template = g_build_filename (parent, "chat-XXXXXX", NULL);
+  g_autofree char *program = inf_paths_helper ("infinity-chat-rank");
+  g_auto (GStrv) env = inf_open_mpi_build_env (mpi);
+
+  if (g_mkdir_with_parents (parent, 0700) != 0 || !g_mkdtemp (template))
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", template);
+  rank->dir = g_steal_pointer (&template);
+  g_autofree char *job_dir = g_build_filename (rank->dir, "job", NULL);
+  if (g_mkdir (job_dir, 0700) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", job_dir);
+
+  InfSandboxConfig *config = inf_sandbox_config_new (job_dir, index_of (rank->role));
+  inf_sandbox_config_add_participant (config, index_of (!rank->role));
+  /* This makes /job read-only, so the rank cannot write to any disk. */
+  inf_sandbox_config_add_bind (config, job_dir, INF_SANDBOX_JOB_DIR);
+  inf_sandbox_config_add_bind (config, program, PROGRAM);
+  inf_sandbox_config_set_limits (config, &limits);
+  env = g_environ_setenv (env, "OMPI_MCA_btl", "self,tcp", TRUE);
   for (char **entry = env; *entry; entry++)
     {
       g_auto (GStrv) parts = g_strsplit (*entry, "=", 2);
       inf_sandbox_config_set_env (config, parts[0], parts[1]);
     }
+  rank->sandbox = inf_sandbox_new (config);
+  return TRUE;
 }
 
-/**
- * inf_chat_rank_list_participants:
- * @room: the id of the node that serves the room
- * @error: #INF_ERROR_NOT_FOUND
- *
- * Lists the participants of the virtual network for a chat connection over MPI. The guest's node
- * and the room's server compute the same list independently.
- *
- * Returns: (transfer full) (element-type InfLeaseParticipant) (nullable): the list
- */
-GPtrArray *
-inf_chat_rank_list_participants (InfJobContext *context, const InfPeerId *room,
-                                 const InfPeerId *guest, GError **error)
+static char *
+series_of (const InfPeerInfo *info)
 {
-  const InfPeerId *ids[] = { guest, room, guest };
-  g_autoptr (GPtrArray) participants = inf_record_list_new ();
+  g_auto (GStrv) parts
+      = g_strsplit (info && info->open_mpi_version ? info->open_mpi_version : "", ".", 3);
 
-  for (guint i = 0; i < G_N_ELEMENTS (ids); i++)
-    {
-      InfLeaseParticipant *participant
-          = describe_participant (context, INF_SANDBOX_SUBMITTER_INDEX + i, ids[i], error);
-      if (!participant)
-        return NULL;
-      g_ptr_array_add (participants, participant);
-    }
-  return g_steal_pointer (&participants);
+  return g_strv_length (parts) < 2 ? g_strdup ("none")
+                                   : g_strdup_printf ("%s.%s", parts[0], parts[1]);
 }
 
-static gboolean
-on_process (int fd, GIOCondition condition, gpointer user_data)
+static const InfOpenMpi *
+find_common_mpi (const InfPeerInfo *own, const InfPeerInfo *peer, GError **error)
 {
-  InfChatRank *rank = user_data;
-  int connection = accept4 (fd, NULL, NULL, SOCK_CLOEXEC);
+  g_autofree char *own_series = series_of (own);
+  g_autofree char *peer_series = series_of (peer);
+  const InfOpenMpi *mpi = inf_open_mpi_find (own_series);
 
-  if (connection < 0)
-    return G_SOURCE_CONTINUE;
-  rank->source = 0;
-  close (rank->listen_fd);
-  rank->listen_fd = -1;
-  rank->func (rank, connection, rank->user_data);
-  return G_SOURCE_REMOVE;
+  if (mpi && g_str_equal (own_series, peer_series))
+    return mpi;
+  inf_error_set (error, INF_ERROR_UNSUPPORTED, "incompatible Open MPI versions: %s and %s",
+                 own_series, peer_series);
+  return NULL;
 }
 
 static void
-on_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
+add_participant (GPtrArray *participants, InfChatRole role, const InfPeerInfo *info)
 {
-  InfChatRank *rank = user_data;
-
-  if (reason)
-    g_debug ("chat: an MPI rank ended: %s", reason);
-  rank->func (rank, -1, rank->user_data);
-}
-
-/* Creates the rank's sandbox. /job is mounted read-only, so the rank can write only to private
- * memory. */
-static InfSandbox *
-make_sandbox (const InfOpenMpi *mpi, const char *dir, guint index)
-{
-  g_autofree char *job_dir = g_build_filename (dir, "job", NULL);
-  g_autofree char *wire_dir = g_build_filename (dir, "wire", NULL);
-  g_autofree char *program = inf_paths_helper ("infinity-chat-rank");
-  const InfSandboxLimits limits = {
-    .memory_bytes = MEMORY_BYTES,
-    .scratch_bytes = SCRATCH_BYTES,
-    .n_processes = N_PROCESSES,
-    .lowest_priority = FALSE, /* chat is interactive and uses little CPU */
-  };
-  InfSandboxConfig *config = inf_sandbox_config_new (job_dir, index);
-
-  inf_sandbox_config_add_participant (config, INF_SANDBOX_SUBMITTER_INDEX);
-  inf_sandbox_config_add_participant (config, INF_CHAT_ROOM_INDEX);
-  inf_sandbox_config_add_participant (config, INF_CHAT_GUEST_INDEX);
-  inf_sandbox_config_add_bind (config, wire_dir, INF_SANDBOX_JOB_DIR);
-  inf_sandbox_config_add_bind (config, program, INF_CHAT_RANK_PROGRAM);
-  inf_chat_rank_configure_open_mpi (mpi, config, "/bin/false");
-  inf_sandbox_config_set_limits (config, &limits);
-  return inf_sandbox_new (config);
+  g_ptr_array_add (participants,
+                   inf_lease_participant_new (index_of (role), &info->public_key,
+                                              (const char *const *)info->addresses, 1));
 }
 
 /**
  * inf_chat_rank_new:
- * @index: %INF_CHAT_ROOM_INDEX or %INF_CHAT_GUEST_INDEX
- * @participants: (element-type InfLeaseParticipant): from inf_chat_rank_list_participants()
- * @func: called when the process connects and when it ends
- * @error: #INF_ERROR_UNSUPPORTED without Open MPI, #INF_ERROR_EXISTS if @job_id is in use,
+ * @peer: the node that runs the other rank
+ * @func: called when the ranks are connected, and when this one ends
+ * @error: #INF_ERROR_UNSUPPORTED without a common Open MPI, #INF_ERROR_EXISTS if @job_id is in use,
  *   #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): a rank that is not started yet
+ * Returns: (transfer full) (nullable): a rank that is starting
  */
 InfChatRank *
-inf_chat_rank_new (InfJobContext *context, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], guint index,
-                   GPtrArray *participants, InfChatRankFunc func, gpointer user_data,
-                   GError **error)
+inf_chat_rank_new (InfJobContext *context, const guint8 job_id[INF_JOB_ID_SIZE_BYTES],
+                   InfChatRole role, const InfPeerInfo *peer, InfChatRankFunc func,
+                   gpointer user_data, GError **error)
 {
-  g_autoptr (InfChatRank) rank = g_new0 (InfChatRank, 1);
-  g_autofree char *parent = g_build_filename (context->state_dir, "launch", NULL);
-  g_autofree char *template = g_build_filename (parent, "chat-XXXXXX", NULL);
+  g_autoptr (InfPeerInfo) own
+      = inf_gossip_lookup (context->gossip, inf_keypair_get_peer_id (context->keypair));
+  const InfOpenMpi *mpi = find_common_mpi (own, peer, error);
+  g_autoptr (GPtrArray) participants = inf_record_list_new ();
+  g_autoptr (InfChatRank) rank = g_rc_box_new (InfChatRank);
 
-  rank->listen_fd = -1;
-  rank->func = func;
-  rank->user_data = user_data;
-  rank->mpi = inf_chat_rank_find_open_mpi (context, error);
-  if (!rank->mpi)
+  *rank = (InfChatRank){ .role = role,
+                         .wire_fds = { -1, -1 },
+                         .launcher_fds = { -1, -1 },
+                         .func = func,
+                         .user_data = user_data };
+  if (!mpi || !make_sandbox (rank, context->state_dir, mpi, error))
     return NULL;
-  g_mkdir_with_parents (parent, 0700);
-  if (g_mkdtemp (template))
-    rank->dir = g_steal_pointer (&template);
-  g_autofree char *job_dir = rank->dir ? g_build_filename (rank->dir, "job", NULL) : NULL;
-  g_autofree char *wire_dir = rank->dir ? g_build_filename (rank->dir, "wire", NULL) : NULL;
-  if (!rank->dir || g_mkdir (job_dir, 0700) != 0 || g_mkdir (wire_dir, 0700) != 0)
+  if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, rank->wire_fds) != 0
+      || socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, rank->launcher_fds) != 0)
     {
-      inf_error_set_errno (error, INF_ERROR_FAILED, "%s", parent);
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create a socket");
       return NULL;
     }
-  rank->listen_fd = inf_sandbox_listener_open (wire_dir, SOCKET_NAME, SOCK_STREAM, 1, error);
-  if (rank->listen_fd < 0)
-    return NULL;
-  rank->source = g_unix_fd_add (rank->listen_fd, G_IO_IN, on_process, rank);
-  rank->sandbox = make_sandbox (rank->mpi, rank->dir, index);
-  rank->net_member
-      = inf_job_net_join (context->net, job_id, index, participants, rank->sandbox, error);
+  add_participant (participants, INF_CHAT_ROLE_GUEST, role == INF_CHAT_ROLE_GUEST ? own : peer);
+  add_participant (participants, INF_CHAT_ROLE_SERVER, role == INF_CHAT_ROLE_GUEST ? peer : own);
+  rank->net_member = inf_job_net_join (context->net, job_id, index_of (role), participants,
+                                       rank->sandbox, error);
   if (!rank->net_member)
     return NULL;
-  g_signal_connect (rank->sandbox, "ended", G_CALLBACK (on_ended), rank);
+  inf_sandbox_start_async (rank->sandbox, NULL, on_started, g_rc_box_acquire (rank));
   return g_steal_pointer (&rank);
+}
+
+/* Returns: (transfer full): the launcher's socket, for a channel to the peer's. Call this once. */
+InfSplice
+inf_chat_rank_steal_splice (InfChatRank *rank)
+{
+  int fd = g_steal_fd (&rank->launcher_fds[OUTSIDE]);
+
+  return (InfSplice){ fd, fd, -1 };
 }
 
 static void
@@ -220,108 +238,23 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
     g_warning ("cannot remove the directory of a chat rank: %s", error->message);
 }
 
-/**
- * inf_chat_rank_free:
- *
- * Frees a rank in any state. Its processes stop asynchronously. @rank may be %NULL.
- */
+/* Frees a rank in any state. Its processes stop asynchronously. */
 void
 inf_chat_rank_free (InfChatRank *rank)
 {
-  if (!rank)
-    return;
+  g_autoptr (InfSandbox) sandbox = g_steal_pointer (&rank->sandbox);
+
   g_clear_handle_id (&rank->source, g_source_remove);
-  if (rank->listen_fd >= 0)
-    close (rank->listen_fd);
-  g_clear_pointer (&rank->net_member, inf_job_net_member_leave);
-  if (rank->sandbox)
+  for (guint end = OUTSIDE; end <= INSIDE; end++)
     {
-      g_signal_handlers_disconnect_by_data (rank->sandbox, rank);
-      inf_sandbox_stop_async (rank->sandbox, NULL, on_stopped, g_steal_pointer (&rank->dir));
-      g_object_unref (rank->sandbox);
+      inf_fd_clear (&rank->wire_fds[end]);
+      inf_fd_clear (&rank->launcher_fds[end]);
     }
+  g_clear_pointer (&rank->net_member, inf_job_net_member_leave);
+  if (sandbox)
+    inf_sandbox_stop_async (sandbox, NULL, on_stopped, g_steal_pointer (&rank->dir));
   else if (rank->dir)
     inf_tree_remove (rank->dir, NULL);
   g_free (rank->dir);
-  g_free (rank);
-}
-
-static void
-on_started (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GTask) task = user_data;
-  GError *error = NULL;
-
-  if (inf_sandbox_start_finish (INF_SANDBOX (source), result, &error))
-    g_task_return_boolean (task, TRUE);
-  else
-    g_task_return_error (task, error);
-}
-
-/**
- * inf_chat_rank_start_async:
- *
- * Starts the sandbox of a new rank.
- */
-void
-inf_chat_rank_start_async (InfChatRank *rank, GAsyncReadyCallback callback, gpointer user_data)
-{
-  inf_sandbox_start_async (rank->sandbox, NULL, on_started,
-                           g_task_new (NULL, NULL, callback, user_data));
-}
-
-gboolean
-inf_chat_rank_start_finish (GAsyncResult *result, GError **error)
-{
-  return g_task_propagate_boolean (G_TASK (result), error);
-}
-
-static void
-on_daemon_ended (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (GTask) task = user_data;
-  GError *error = NULL;
-  int status;
-
-  if (!inf_sandbox_exec_finish (INF_SANDBOX (source), result, &status, &error))
-    g_task_return_error (task, error);
-  else
-    g_task_return_int (task, WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status));
-}
-
-/**
- * inf_chat_rank_run_async:
- * @command_line: the command that mpiexec passed to its agent; untrusted, and never given to a
- *   shell
- * @fds: (array fixed-size=3): the daemon's standard streams; they are duplicated
- *
- * Runs mpiexec's daemon in the sandbox of a started rank. Completes when the daemon exits.
- */
-void
-inf_chat_rank_run_async (InfChatRank *rank, const char *command_line, const int fds[3],
-                         GAsyncReadyCallback callback, gpointer user_data)
-{
-  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
-  GError *error = NULL;
-  g_auto (GStrv) argv = inf_daemon_command_read (rank->mpi, command_line, &error);
-
-  if (!argv)
-    {
-      g_task_return_error (task, error);
-      return;
-    }
-  inf_sandbox_exec_async (rank->sandbox, (const char *const *)argv, NULL, INF_SANDBOX_JOB_DIR, fds,
-                          NULL, on_daemon_ended, g_steal_pointer (&task));
-}
-
-/**
- * inf_chat_rank_run_finish:
- * @error: #INF_ERROR_REFUSED for a bad command line, #INF_ERROR_FAILED, #INF_ERROR_CANCELLED
- *
- * Returns: the daemon's exit status, or -1 if it did not run
- */
-int
-inf_chat_rank_run_finish (GAsyncResult *result, GError **error)
-{
-  return (int)g_task_propagate_int (G_TASK (result), error);
+  g_rc_box_release (rank);
 }

@@ -652,7 +652,7 @@ start_pair (gpointer user_data)
   self->pair_timer = 0;
   if (self->pair || !self->connection || !self->connection->is_entered)
     return G_SOURCE_REMOVE;
-  self->pair = inf_chat_pair_new (inf_chat_get_context (self->chat),
+  self->pair = inf_chat_pair_new (inf_chat_get_pairs (self->chat),
                                   inf_endpoint_get_peer_id (self->connection->server),
                                   self->descriptor->id, on_pair, self, &error);
   self->n_pairs++;

@@ -1,6 +1,5 @@
 #include "grid/chat/inf-chat.h"
 
-#include "grid/chat/inf-chat-guest-pairs.h"
 #include "grid/chat/inf-chat-server.h"
 
 #include <string.h>
@@ -20,7 +19,7 @@ struct _InfChat
   GPtrArray *servers;  /* of InfChatServer, one per room served here */
   InfChatSync *sync;
   InfChatAuthor *author;
-  InfChatGuestPairs *pairs;
+  InfChatPairs *pairs;
   InfChatDirect *direct;
   InfDht *dht; /* the grid's DHT; not owned; NULL after inf_chat_stop() */
 };
@@ -621,8 +620,8 @@ inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *dht, GE
   chat->author = inf_chat_author_new (context->keypair, context->state_dir);
   chat->servers = g_ptr_array_new ();
   chat->dht = dht;
-  chat->direct = inf_chat_direct_new (context, mailbox, chat->store);
-  chat->pairs = inf_chat_guest_pairs_new (context, on_mpi_guest, chat);
+  chat->pairs = inf_chat_pairs_new (context, on_mpi_guest, chat);
+  chat->direct = inf_chat_direct_new (context, chat->pairs, mailbox, chat->store);
   inf_rpc_add_handler (context->links, &inf_chat_rooms_method, on_rooms, chat, NULL);
   g_signal_connect (chat->sync, "merged", G_CALLBACK (on_merged), chat);
   inf_links_add_service (context->links, INF_SERVICE_CHAT, on_guest, chat, NULL);
@@ -676,7 +675,7 @@ inf_chat_stop (InfChat *chat)
   while (chat->servers->len > 0)
     inf_chat_server_close (g_ptr_array_steal_index_fast (chat->servers, 0), INF_ERROR_UNREACHABLE,
                            "the room's server has left the grid");
-  g_clear_pointer (&chat->pairs, inf_chat_guest_pairs_free);
+  g_clear_pointer (&chat->pairs, inf_chat_pairs_free);
   inf_chat_sync_stop (chat->sync);
   g_clear_pointer (&chat->store, inf_chat_store_close);
 }
@@ -724,4 +723,11 @@ InfDht *
 inf_chat_get_dht (InfChat *chat)
 {
   return chat->dht;
+}
+
+/* Returns NULL after inf_chat_stop(). */
+InfChatPairs *
+inf_chat_get_pairs (InfChat *chat)
+{
+  return chat->pairs;
 }

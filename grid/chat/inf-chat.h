@@ -31,6 +31,7 @@ InfChatStore *inf_chat_get_store (InfChat *chat);
 InfChatSync *inf_chat_get_sync (InfChat *chat);
 InfChatAuthor *inf_chat_get_author (InfChat *chat);
 InfChatDirect *inf_chat_get_direct (InfChat *chat);
+InfChatPairs *inf_chat_get_pairs (InfChat *chat);
 InfDht *inf_chat_get_dht (InfChat *chat);
 
 void inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callback,

@@ -114,7 +114,7 @@ add_host_file (GString *setup, const InfLaunch *launch)
 static void
 add_mpi_env (GString *setup, const InfLaunch *launch)
 {
-  g_auto (GStrv) env = inf_open_mpi_build_env (launch->mpi, INF_STEP_PATH);
+  g_auto (GStrv) env = inf_open_mpi_build_env (launch->mpi);
 
   add_words (setup, (const char *const *)env);
   add_words (setup, launch->mpi->job_parameters);

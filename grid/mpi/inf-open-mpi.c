@@ -63,6 +63,7 @@ const InfOpenMpi inf_open_mpi_4 = {
     NULL,
   },
   .job_parameters = (const char *const[]){
+    "OMPI_MCA_plm_rsh_agent=" INF_STEP_PATH,
     "OMPI_MCA_orte_default_hostfile=" INF_STEP_HOST_FILE,
     "OMPI_MCA_orte_tmpdir_base=" INF_STEP_SESSION_DIR,
     "OMPI_MCA_orte_fork_agent=" INF_TEE_PATH,
@@ -70,7 +71,6 @@ const InfOpenMpi inf_open_mpi_4 = {
     "OMPI_MCA_orte_set_default_slots=0",
     NULL,
   },
-  .remote_shell_variable = "OMPI_MCA_plm_rsh_agent",
 };
 
 /* Open MPI 5.0 (Debian 13, conda-forge), whose runtime is PRRTE. Most parameters have the same
@@ -95,13 +95,13 @@ const InfOpenMpi inf_open_mpi_5 = {
     NULL,
   },
   .job_parameters = (const char *const[]){
+    "PRTE_MCA_plm_ssh_agent=" INF_STEP_PATH,
     "PRTE_MCA_prte_default_hostfile=" INF_STEP_HOST_FILE,
     "PRTE_MCA_prte_tmpdir_base=" INF_STEP_SESSION_DIR,
     "PRTE_MCA_odls_base_exec_agent=" INF_TEE_PATH,
     "PRTE_MCA_prte_set_default_slots=0",
     NULL,
   },
-  .remote_shell_variable = "PRTE_MCA_plm_ssh_agent",
 };
 
 /**
@@ -120,20 +120,17 @@ inf_open_mpi_find (const char *version)
 
 /**
  * inf_open_mpi_build_env:
- * @remote_shell: the program that starts daemons on other hosts. The daemons crash unless it exists
- *   on their hosts too
  *
  * Returns: (transfer full): the NAME=VALUE entries that make Open MPI work in a sandbox
  */
 char **
-inf_open_mpi_build_env (const InfOpenMpi *mpi, const char *remote_shell)
+inf_open_mpi_build_env (const InfOpenMpi *mpi)
 {
   g_autoptr (GStrvBuilder) env = g_strv_builder_new ();
 
   g_strv_builder_addv (env, (const char **)common_parameters);
   g_strv_builder_addv (env, (const char **)mpi->parameters);
-  return g_environ_setenv (g_strv_builder_end (env), mpi->remote_shell_variable, remote_shell,
-                           TRUE);
+  return g_strv_builder_end (env);
 }
 
 /* Returns: (transfer full) (nullable): the version in the output of `mpiexec --version` */

@@ -8,7 +8,6 @@
  * @daemon: the program that mpiexec starts on each host
  * @parameters: (array zero-terminated=1): the NAME=VALUE entries that only this series needs
  * @job_parameters: (array zero-terminated=1): further entries for jobs, but not for chat
- * @remote_shell_variable: names the program that mpiexec uses instead of ssh
  *
  * A supported series of Open MPI.
  */
@@ -18,12 +17,11 @@ typedef struct
   const char *daemon;
   const char *const *parameters;
   const char *const *job_parameters;
-  const char *remote_shell_variable;
 } InfOpenMpi;
 
 extern const InfOpenMpi inf_open_mpi_4;
 extern const InfOpenMpi inf_open_mpi_5;
 
 const InfOpenMpi *inf_open_mpi_find (const char *version);
-char **inf_open_mpi_build_env (const InfOpenMpi *mpi, const char *remote_shell);
+char **inf_open_mpi_build_env (const InfOpenMpi *mpi);
 void inf_open_mpi_probe (InfSandboxReport *report);

@@ -61,8 +61,6 @@ add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
 #ifdef __SANITIZE_ADDRESS__ /* LeakSanitizer needs ptrace, which seccomp blocks. */
   add_variable (argv, "ASAN_OPTIONS", "detect_leaks=0");
 #endif
-  if (*config->agent_dir)
-    add_variable (argv, "INFINITY_AGENT_SOCKET", INF_SANDBOX_AGENT_DIR "/socket");
   for (guint i = 0; i < config->env->len; i++)
     {
       InfSandboxVariable *variable = g_ptr_array_index (config->env, i);

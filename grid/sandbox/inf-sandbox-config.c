@@ -21,12 +21,6 @@ is_hostname (const char *name)
 }
 
 static gboolean
-is_empty_or_absolute (const char *path)
-{
-  return !*path || g_path_is_absolute (path);
-}
-
-static gboolean
 is_inside (const char *sandbox_path)
 {
   return g_path_is_absolute (sandbox_path) && !strstr (sandbox_path, "..");
@@ -65,7 +59,6 @@ static const InfField config_fields[] = {
   { "processes", INF_UINT32 (InfSandboxConfig, limits.n_processes) },
   { "file-bytes", INF_UINT64 (InfSandboxConfig, limits.file_bytes) },
   { "lowest-priority", INF_BOOLEAN (InfSandboxConfig, limits.lowest_priority), .initial = TRUE },
-  { "agent-dir", INF_FILENAME (InfSandboxConfig, agent_dir), .is_valid = is_empty_or_absolute },
   { "folder-program", INF_FILENAME (InfSandboxConfig, folder_program) },
   { "one-slot", INF_BOOLEAN (InfSandboxConfig, has_one_slot) },
   { "software-tree", INF_FILENAME (InfSandboxConfig, software_tree) },
@@ -255,18 +248,6 @@ void
 inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits *limits)
 {
   config->limits = *limits;
-}
-
-/**
- * inf_sandbox_config_set_agent_dir:
- *
- * Mounts the socket directory of an #InfAgentServer at %INF_SANDBOX_AGENT_DIR, with
- * `infinity-agent`, mpiexec's replacement for ssh, beside it. Only chat uses this.
- */
-void
-inf_sandbox_config_set_agent_dir (InfSandboxConfig *config, const char *host_dir)
-{
-  set_string (&config->agent_dir, host_dir);
 }
 
 /**

@@ -16,8 +16,6 @@
  * first one above all sandbox addresses. */
 #define INF_SANDBOX_PROXY_ADDRESS "10.77.255.254"
 #define INF_SANDBOX_PROXY_PORT 3128
-#define INF_SANDBOX_AGENT_DIR "/run/infinity/agent"
-#define INF_SANDBOX_AGENT_PATH "/run/infinity/infinity-agent"
 
 /**
  * InfSandboxLimits:
@@ -64,7 +62,6 @@ typedef struct _InfSandboxConfig
   GPtrArray *binds; /* of InfSandboxBind */
   GPtrArray *env;   /* of InfSandboxVariable */
   InfSandboxLimits limits;
-  char *agent_dir;      /* socket directory for mpiexec's launch agent, or "" */
   char *folder_program; /* path of infinity-folder; "" if /job is not shared */
   gboolean has_one_slot;
   char *software_tree; /* "" if the job uses the host's software */
@@ -90,7 +87,6 @@ void inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_pat
                                   const char *sandbox_path);
 void inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const char *value);
 void inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits *limits);
-void inf_sandbox_config_set_agent_dir (InfSandboxConfig *config, const char *host_dir);
 void inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one_slot);
 
 void inf_sandbox_config_set_software (InfSandboxConfig *config, const char *tree, gboolean is_layer,

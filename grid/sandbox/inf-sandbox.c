@@ -474,15 +474,6 @@ on_start_cancelled (GCancellable *cancellable, gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-static void
-bind_agent (InfSandbox *self)
-{
-  if (!*self->config->agent_dir)
-    return;
-  g_autofree char *agent = inf_paths_helper ("infinity-agent");
-  inf_sandbox_config_add_bind (self->config, agent, INF_SANDBOX_AGENT_PATH);
-}
-
 /**
  * inf_sandbox_start_async:
  * @cancellable: (nullable): stops the sandbox while it is starting
@@ -505,7 +496,6 @@ inf_sandbox_start_async (InfSandbox *self, GCancellable *cancellable, GAsyncRead
                                "the sandbox has already been started");
       return;
     }
-  bind_agent (self);
   g_autoptr (InfSocketMessage) config
       = inf_socket_message_new (&inf_sandbox_config_type, self->config);
   if (g_bytes_get_size (config->bytes) > INF_SANDBOX_MAX_MESSAGE_BYTES)

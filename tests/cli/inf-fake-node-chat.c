@@ -68,6 +68,13 @@ on_list (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, InfFakeNode *fak
   return TRUE;
 }
 
+static gboolean
+on_list_relays (InfDBusChat1 *chat, GDBusMethodInvocation *invocation, InfFakeNode *fake)
+{
+  inf_dbus_chat1_complete_list_relays (chat, invocation, (const char *[]){ NULL });
+  return TRUE;
+}
+
 /* Reports that the last message was delivered, then emits a message from "ash". */
 void
 inf_fake_node_say_in_chat (InfFakeNode *fake, const char *text)
@@ -90,6 +97,7 @@ inf_fake_node_connect_chat (InfFakeNode *fake)
     { fake->chat, "handle-enter", G_CALLBACK (on_enter) },
     { fake->chat, "handle-send", G_CALLBACK (on_send) },
     { fake->chat, "handle-list", G_CALLBACK (on_list) },
+    { fake->chat, "handle-list-relays", G_CALLBACK (on_list_relays) },
     { fake->chat, "handle-open", G_CALLBACK (inf_fake_node_on_plain_call_1) },
     { fake->chat, "handle-close", G_CALLBACK (inf_fake_node_on_plain_call_1) },
   };

@@ -2,11 +2,11 @@
 
 test('containment', find_program('python3'), args: [files('test-containment.py'), infinity_exe],
   suite: 'lab', protocol: 'tap', env: test_env, timeout: 60,
-  depends: [infinityd, infinity_sandbox, infinity_agent, infinity_step, infinity_tee, infinity_folder, task_programs,
+  depends: [infinityd, infinity_sandbox, infinity_step, infinity_tee, infinity_folder, task_programs,
     task_forms])
 
 test('update', find_program('python3'), args: [files('test-update.py'), infinityd, infinity_exe],
-  suite: 'dbus', env: test_env, timeout: 90, depends: [infinity_sandbox, infinity_agent, infinity_step, infinity_tee])
+  suite: 'dbus', env: test_env, timeout: 90, depends: [infinity_sandbox, infinity_step, infinity_tee])
 
 foreach path : ['inf-connection', 'inf-machine', 'inf-settings', 'bus/inf-bus', 'bus/inf-peer-notifier',
     'http/inf-web-key', 'http/inf-web-routes', 'owner/inf-machine-claim', 'owner/inf-owner-rules',
@@ -35,7 +35,7 @@ endforeach
 node_fixture = static_library('node-fixture', 'node-fixture.c', dependencies: daemon_dep)
 # The helpers and the tasks are in one directory, as when they are installed.
 node_libexec = custom_target('node-libexec', output: 'libexec',
-  input: [infinity_sandbox, infinity_agent, infinity_step, infinity_tee, infinity_folder, task_programs],
+  input: [infinity_sandbox, infinity_step, infinity_tee, infinity_folder, task_programs],
   command: ['sh', '-c', 'rm -rf "$0" && mkdir "$0" && cp "$@" "$0"', '@OUTPUT@', '@INPUT@'])
 node_env = test_env
 node_env.set('INFINITY_LIBEXEC_DIR', node_libexec.full_path())

@@ -1,6 +1,6 @@
 #include "discovery/identity/inf-signed.h"
 #include "fuzz-grid.h"
-#include "grid/chat/inf-chat-pair-message.h"
+#include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-listing.h"
 #include "grid/chat/inf-chat-room.h"
 #include "grid/chat/inf-chat-author.h"
@@ -56,10 +56,7 @@ try_listings (GBytes *bytes)
 static void
 try_pair (GBytes *bytes)
 {
-  g_autoptr (InfChatRunRequest) run = inf_message_decode (&inf_chat_run_request_type, bytes, NULL);
-
-  g_assert_true (!run || g_bytes_get_size (run->command_line) < g_bytes_get_size (bytes));
-  inf_record_unref (inf_message_decode (inf_chat_pair_method.request, bytes, NULL));
+  inf_record_unref (inf_message_decode (&inf_chat_pair_request_type, bytes, NULL));
 }
 
 static void

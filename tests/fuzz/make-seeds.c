@@ -25,7 +25,7 @@
 #include "grid/ledger/inf-entry.h"
 #include "fuzz-grid.h"
 #include "grid/chat/inf-chat-message.h"
-#include "grid/chat/inf-chat-pair-message.h"
+#include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-listing.h"
 #include "tests/grid/lease/inf-market-fixture.h"
 
@@ -500,7 +500,6 @@ write_chat (void)
   InfChatListing *listing = inf_chat_listing_new (descriptor);
   const InfChatResponse response = { .server = *inf_keypair_get_peer_id (founder) };
   const InfChatAttendee elm = { "elm", INF_CHAT_BY_MPI, FUZZ_NOW_UNIX_US };
-  g_autoptr (GBytes) command = g_bytes_new_static ("orted", 5);
 
   g_byte_array_append (stream, (const guint8 *)&length, sizeof length);
   g_byte_array_append (stream, g_bytes_get_data (frame, NULL), (guint)g_bytes_get_size (frame));
@@ -509,14 +508,14 @@ write_chat (void)
   g_autoptr (GBytes) stream_bytes = g_bytes_new (stream->data, stream->len);
   g_autoptr (GBytes) listings_bytes
       = inf_message_encode (inf_chat_rooms_method.reply, &(InfChatRoomList){ listings });
-  g_autoptr (GBytes) run
-      = inf_message_encode (&inf_chat_run_request_type, &(InfChatRunRequest){ { 1 }, command });
+  g_autoptr (GBytes) pair
+      = inf_message_encode (&inf_chat_pair_request_type, &(InfChatPairRequest){ { 1 } });
   g_autoptr (GBytes) response_bytes = inf_signed_encode (&inf_chat_response_type, &response, guest);
   write_chosen_seed ("chat", 0, "stream", stream_bytes);
   write_chosen_seed ("chat", 1, "entry", entry->frame);
   write_chosen_seed ("chat", 2, "descriptor", descriptor->bytes);
   write_chosen_seed ("chat", 3, "listings", listings_bytes);
-  write_chosen_seed ("chat", 4, "run", run);
+  write_chosen_seed ("chat", 4, "pair", pair);
   write_chosen_seed ("chat", 5, "response", response_bytes);
 }
 

@@ -11,11 +11,9 @@ executable('make-seeds', 'make-seeds.c',
 # corpus/NAME. Add new targets here.
 fuzz_targets = {
   'account-head': [fuzz_grid_dep, grid_ledger_dep],
-  'agent-request': grid_chat_dep,
   'certificate': fuzz_grid_dep,
   'chat': [fuzz_grid_dep, grid_chat_dep],
   'coordinate': gossip_dep,
-  'daemon-command': grid_chat_dep,
   'datagram': fuzz_grid_dep,
   'dht': [fuzz_grid_dep, dht_dep],
   'enrollment': fuzz_grid_dep,

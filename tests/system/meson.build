@@ -14,7 +14,7 @@ grid_fixture_dep = declare_dependency(link_with: grid_fixture,
   dependencies: [lab_fixture_dep, json_dep])
 
 # Programs that run inside the lab.
-grid_programs = [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_step, infinity_tee, infinity_folder,
+grid_programs = [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, infinity_folder,
   infinity_chat_rank, task_programs, task_forms]
 
 system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)

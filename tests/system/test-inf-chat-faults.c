@@ -84,9 +84,10 @@ test_guest_dies (void)
   grid_chatter_send (elm, "by MPI");
   grid_chatter_await (ash, "message", "text", "by MPI");
 
-  /* If an MPI helper or its mpiexec dies, the session falls back to the link and loses nothing. */
+  /* If an MPI helper or its launcher dies, the session falls back to the link and loses nothing. */
   kill_processes (grid, "elm", "infinity-chat-r");
-  kill_processes (grid, "ash", "mpiexec|prterun");
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "ash", "pkill -o -KILL infinity-chat-r", NULL), ==,
+                   0);
   grid_chatter_send (elm, "still here");
   grid_chatter_await (ash, "message", "text", "still here");
   grid_chatter_await (elm, "transport", "transport", "link");

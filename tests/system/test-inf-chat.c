@@ -203,6 +203,32 @@ misbehave (Grid *grid, const char *mode, const char *expected)
   return process;
 }
 
+/* mpiexec and its daemons would run any command for the other node. */
+static void
+test_only_limited_relays_run (void)
+{
+  static const char inspect[]
+      = "pgrep -l 'mpiex|orte|prte'; for p in $(pgrep infinity-chat-r); do "
+        "echo $(ps -o cls= $p) $(awk '/cpu time/ { print $5 }' /proc/$p/limits) "
+        "$(awk '$5 == \"/job\" { mode = $6 } END { print substr(mode, 1, 2) }' "
+        "/proc/$p/mountinfo); done | sort";
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_set_hosting (grid, "oak", FALSE);
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  GridChatter *elm = grid_chatter_enter (grid, "elm");
+  grid_chatter_await (elm, "transport", "transport", "mpi");
+  grid_assert_prints_on (grid, "oak", inspect, "IDL 2 ro\nIDL 4 ro\n");
+  grid_assert_prints_on (grid, "elm", inspect, "IDL 2 ro\nIDL 4 ro\n");
+  grid_assert_prints (grid, "infinity status 2>&1 | grep Chat", "Chat relays* elm\n");
+  grid_chatter_free (elm);
+
+  grid_must (grid, "ash", "daemon", "stop", NULL);
+  inf_lab_process_free (misbehave (grid, "pairs", "4 at once, 10 in total"));
+  grid_assert_prints (
+      grid, "await '! pgrep infinity-sand >/dev/null'; infinity status 2>&1 | grep elm", "");
+}
+
 static void
 test_misbehaving_guests (void)
 {
@@ -289,6 +315,7 @@ add_tests (void)
   g_test_add_func ("/grid/chat/direct-messages-over-mpi", test_direct_messages_over_mpi);
   g_test_add_func ("/grid/chat/moderation", test_moderation);
   g_test_add_func ("/grid/chat/member-removed-from-grid", test_member_removed_from_grid);
+  g_test_add_func ("/grid/chat/only-limited-relays-run", test_only_limited_relays_run);
   g_test_add_func ("/grid/chat/misbehaving-guests", test_misbehaving_guests);
 }
 

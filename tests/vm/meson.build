@@ -9,12 +9,12 @@ test('advice', find_program('test-advice.sh'), args: [refuse_namespaces, infinit
 # This test boots a virtual machine. The first run also has to build its disk image.
 test('service', find_program('test-service.sh'), args: meson.project_build_root(),
   suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 300, priority: 2,
-  depends: [infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_step, infinity_tee, grid_payload])
+  depends: [infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, grid_payload])
 
 # These test the output of `./dev package --image`, and are skipped without it.
 test('package', find_program('test-package.sh'), args: meson.project_build_root() / 'package',
   suite: 'slow', protocol: 'tap', timeout: 900)
 test('image', find_program('test-image.py'), args: meson.project_build_root(),
   suite: 'slow', timeout: 600,
-  depends: [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_step, infinity_tee, task_programs,
+  depends: [lab_programs, infinity_exe, infinityd, infinity_sandbox, infinity_step, infinity_tee, task_programs,
     task_forms])

@@ -76,10 +76,6 @@ add_own_files (InfMountTree *tree, InfSandboxConfig *config, GError **error)
       if (!add_path (tree, from, to, INF_MOUNT_READ_ONLY, error))
         return FALSE;
     }
-  if (*config->agent_dir
-      && !add_path (tree, INF_STAGING_DIR "/agent", INF_SANDBOX_AGENT_DIR, INF_MOUNT_READ_ONLY,
-                    error))
-    return FALSE;
   return add_binds (tree, config->binds, error);
 }
 

@@ -16,7 +16,6 @@
 /* Collects the sandbox's files in the helper's own mount namespace:
  *
  *   /tmp/job         the job directory
- *   /tmp/agent       the agent server's directory (chat only)
  *   /tmp/folder      infinity-folder, if /job is shared
  *   /tmp/shared      the mount point for the first host's job directory
  *   /tmp/system      the cache entry, if any; see inf-system-tree.c
@@ -42,7 +41,7 @@ static const char *const scratch_dirs[] = { INF_STAGING_DIR "/tmp", INF_STAGING_
 typedef struct
 {
   InfSandboxConfig *config;
-  GArray *fds; /* job dir, agent dir, infinity-folder, software, binds; -1 if unused */
+  GArray *fds; /* job dir, infinity-folder, software, binds; -1 if unused */
 } Sources;
 
 static int
@@ -79,7 +78,6 @@ open_sources (Sources *staging, GError **error)
   InfSandboxConfig *config = staging->config;
 
   if (!add_source (staging, config->job_dir, error)
-      || !add_source (staging, config->agent_dir, error)
       || !add_source (staging, config->folder_program, error)
       || !add_source (staging, config->software_tree, error))
     return FALSE;
@@ -179,21 +177,18 @@ bind_sources (Sources *staging, GError **error)
 
   if (!mount_one (g_array_index (staging->fds, int, 0), INF_STAGING_JOB, error))
     return FALSE;
-  if (*staging->config->agent_dir
-      && !mount_one (g_array_index (staging->fds, int, 1), INF_STAGING_DIR "/agent", error))
-    return FALSE;
   if (*staging->config->folder_program
-      && !mount_one (g_array_index (staging->fds, int, 2), INF_STAGING_FOLDER_PROGRAM, error))
+      && !mount_one (g_array_index (staging->fds, int, 1), INF_STAGING_FOLDER_PROGRAM, error))
     return FALSE;
   if (*staging->config->software_tree
-      && !mount_one (g_array_index (staging->fds, int, 3), INF_STAGING_SYSTEM, error))
+      && !mount_one (g_array_index (staging->fds, int, 2), INF_STAGING_SYSTEM, error))
     return FALSE;
   for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
     if (mkdir (dirs[i], 0755) < 0 && errno != EEXIST)
       return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", dirs[i]);
-  for (guint i = 4; i < staging->fds->len; i++)
+  for (guint i = 3; i < staging->fds->len; i++)
     {
-      g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i - 4);
+      g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i - 3);
       if (!mount_one (g_array_index (staging->fds, int, i), target, error))
         return FALSE;
     }

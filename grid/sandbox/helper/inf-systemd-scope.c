@@ -10,7 +10,7 @@
  *   user@1000.service
  *     ├─ app.slice, session.slice     the owner's programs, including infinityd
  *     └─ infinity.slice               gets only idle CPU time
- *          └─ NAME.scope              one host sandbox; a chat guest's scope is in app.slice
+ *          └─ NAME.scope              one sandbox
  *
  * See org.freedesktop.systemd1(5) for the methods and properties. */
 

@@ -8,9 +8,7 @@ foreach name : ['inf-chat-author', 'inf-chat-listing', 'inf-chat-mailbox', 'inf-
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
-foreach name : ['inf-agent-server', 'inf-daemon-command']
-  test(name,
-    executable('test-' + name, 'test-' + name + '.c', dependencies: grid_chat_dep),
-    depends: infinity_agent,
-    suite: 'unit', protocol: 'tap', env: sandbox_test_env)
-endforeach
+test('inf-relay-limits',
+  executable('test-inf-relay-limits', 'test-inf-relay-limits.c',
+    '../../../grid/chat/relay/inf-relay-limits.c', dependencies: [common_dep, seccomp_dep]),
+  suite: 'unit', protocol: 'tap', env: test_env)

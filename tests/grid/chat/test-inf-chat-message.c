@@ -2,7 +2,6 @@
 #include "common/inf-wire.h"
 #include "grid/chat/inf-chat-frame.h"
 #include "grid/chat/inf-chat-listing.h"
-#include "grid/chat/inf-chat-pair-message.h"
 #include "tests/grid/chat/chat-fixture.h"
 
 #include <string.h>
@@ -148,15 +147,6 @@ test_frame_size_is_limited (void)
 }
 
 static void
-test_an_empty_command_is_refused (void)
-{
-  g_autoptr (GBytes) bytes
-      = inf_message_encode (&inf_chat_run_request_type, &(InfChatRunRequest){ 0 });
-
-  g_assert_null (inf_message_decode (&inf_chat_run_request_type, bytes, NULL));
-}
-
-static void
 test_room_list_is_limited (void)
 {
   const InfRecordType *type = inf_chat_rooms_method.request;
@@ -182,7 +172,6 @@ main (int argc, char **argv)
   g_test_add_func ("/chat-message/largest-text", test_text_size_is_limited);
   g_test_add_func ("/chat-frame/cut-anywhere", test_frames_survive_any_split);
   g_test_add_func ("/chat-frame/largest", test_frame_size_is_limited);
-  g_test_add_func ("/chat-message/empty-command", test_an_empty_command_is_refused);
   g_test_add_func ("/chat-message/room-list", test_room_list_is_limited);
   return g_test_run ();
 }

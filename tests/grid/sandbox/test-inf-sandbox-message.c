@@ -200,11 +200,11 @@ test_error_names_the_relative_path (void)
   g_autoptr (InfSandboxConfig) config = inf_sandbox_config_new ("/job", 2);
   g_autoptr (GError) error = NULL;
 
-  inf_sandbox_config_set_agent_dir (config, "agents");
+  inf_sandbox_config_add_bind (config, "tools", "/tools");
   g_autoptr (GVariant) variant
       = g_variant_ref_sink (inf_record_to_variant (&inf_sandbox_config_type, config));
   g_assert_null (inf_record_from_variant (&inf_sandbox_config_type, variant, &error));
-  g_assert_nonnull (strstr (error->message, "'agents'"));
+  g_assert_nonnull (strstr (error->message, "'tools'"));
 }
 
 static void

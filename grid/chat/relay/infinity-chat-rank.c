@@ -1,9 +1,11 @@
-/* infinity-chat-rank: one of the two processes of an MPI pair. Each connects to its node through
- * the Unix socket /job/wire and relays bytes between that socket and the other rank.
+/* infinity-chat-rank 0|1: one node's half of an MPI pair. It launches a copy of itself, without
+ * arguments, as that rank. The rank relays bytes between its node and the other rank.
  *
  *   guest's infinityd ── socket ── rank ══ MPI ══ rank ── socket ── server's infinityd
  *
- * It exits when either socket closes, or when mpiexec notices that the other rank has died.
+ * Standard input is the socket to the node, where a first byte reports that the ranks are
+ * connected. Standard output is a socket to the other launcher. The program exits when either node
+ * closes its socket.
  *
  * Open MPI's blocking calls busy-wait. This program polls Open MPI's sockets instead and calls
  * MPI only when one is readable, so an idle rank uses no CPU and messages are not delayed by a
@@ -11,23 +13,24 @@
  *
  * The exit status is 0 after a normal end, and 1 if the rank could not connect. */
 
+#include "grid/chat/relay/inf-pair-launcher.h"
+#include "grid/chat/relay/inf-relay-limits.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <mpi.h>
 #include <poll.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
-#define WIRE_PATH "/job/wire"
 #define CHUNK_SIZE_BYTES 65536
 #define MAX_UNCONFIRMED 16
 #define MAX_SOCKETS 16
-#define MAX_DESCRIPTORS 256
-/* The interval for rescanning the file descriptors, in case Open MPI has opened a new socket. */
+/* The delay from the last activity to a scan for new sockets of Open MPI. */
 #define RESCAN_MS 500
+#define IDLE_RESCAN_MS 60000
 /* The interval for retrying a send, in case one of Open MPI's sockets was full. */
 #define SEND_RETRY_MS 20
 enum
@@ -53,20 +56,6 @@ typedef struct
   int is_over;
 } Rank;
 
-static int
-connect_to_node (void)
-{
-  struct sockaddr_un address = { .sun_family = AF_UNIX, .sun_path = WIRE_PATH };
-  int fd = socket (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-  if (fd < 0 || connect (fd, (struct sockaddr *)&address, sizeof address) != 0)
-    {
-      fprintf (stderr, "infinity-chat-rank: %s: %s\n", WIRE_PATH, strerror (errno));
-      return -1;
-    }
-  return fd;
-}
-
 /* Returns whether @fd connects to another rank. Open MPI owns all of this process's TCP sockets,
  * and those not on loopback lead to other ranks. */
 static int
@@ -88,7 +77,7 @@ static void
 find_sockets (Rank *rank)
 {
   rank->n_sockets = 1;
-  for (int fd = 3; fd < MAX_DESCRIPTORS && rank->n_sockets < 1 + MAX_SOCKETS; fd++)
+  for (int fd = 3; fd < INF_RELAY_MAX_FILES && rank->n_sockets < 1 + MAX_SOCKETS; fd++)
     if (fd != rank->wire_fd && is_mpi_socket (fd))
       rank->sockets[rank->n_sockets++] = (struct pollfd){ .fd = fd, .events = POLLIN };
 }
@@ -197,6 +186,8 @@ has_closed_one (const Rank *rank)
 static void
 relay (Rank *rank)
 {
+  int idle_ms = RESCAN_MS;
+
   receive (rank);
   while (!rank->is_over)
     {
@@ -210,7 +201,8 @@ relay (Rank *rank)
        * has hung up, its remaining data is read afterwards. */
       rank->sockets[0].fd = rank->sockets[0].events ? rank->wire_fd : -1;
       int n = poll (rank->sockets, rank->n_sockets,
-                    rank->sending == MPI_REQUEST_NULL ? RESCAN_MS : SEND_RETRY_MS);
+                    rank->sending == MPI_REQUEST_NULL ? idle_ms : SEND_RETRY_MS);
+      idle_ms = n == 0 ? IDLE_RESCAN_MS : RESCAN_MS;
       if (n == 0 || (n > 0 && has_closed_one (rank)))
         find_sockets (rank);
       else if (n > 0 && rank->sockets[0].revents & POLLOUT)
@@ -222,19 +214,20 @@ relay (Rank *rank)
     }
 }
 
-int
-main (int argc, char **argv)
+static int
+run_rank (void)
 {
-  static Rank rank;
+  static Rank rank = { .wire_fd = STDIN_FILENO };
   int index, n_ranks;
   char greeting = 0, reply;
 
-  MPI_Init (&argc, &argv);
+  if (dup2 (STDERR_FILENO, STDOUT_FILENO) < 0 || !inf_relay_limits_apply (INF_RELAY_RANK_CPU_S))
+    return 1;
+  MPI_Init (NULL, NULL);
   MPI_Comm_rank (MPI_COMM_WORLD, &index);
   MPI_Comm_size (MPI_COMM_WORLD, &n_ranks);
-  rank.wire_fd = n_ranks == 2 ? connect_to_node () : -1;
-  if (rank.wire_fd < 0)
-    MPI_Abort (MPI_COMM_WORLD, 1);
+  if (n_ranks != 2)
+    return 1;
   rank.other = 1 - index;
   MPI_Irecv (&reply, 1, MPI_BYTE, rank.other, TAG_DATA, MPI_COMM_WORLD, &rank.receiving);
   MPI_Isend (&greeting, 1, MPI_BYTE, rank.other, TAG_DATA, MPI_COMM_WORLD, &rank.sending);
@@ -242,9 +235,27 @@ main (int argc, char **argv)
   await_request (&rank.receiving);
   /* Exchanging the first message has made Open MPI connect the ranks, so its sockets exist now. */
   find_sockets (&rank);
+  if (send (rank.wire_fd, &greeting, 1, MSG_NOSIGNAL) != 1)
+    return 1;
   relay (&rank);
-  /* Abort instead of finalizing. The other rank may be blocked forever, and the abort makes
-   * mpiexec kill that rank. */
-  MPI_Abort (MPI_COMM_WORLD, 0);
   return 0;
+}
+
+static int
+run_launcher (unsigned rank, char *program)
+{
+  pid_t pid = inf_pair_launcher_start (rank, program);
+  int status;
+
+  if (pid < 0 || !inf_relay_limits_apply (INF_RELAY_LAUNCHER_CPU_S))
+    return 1;
+  inf_pair_launcher_serve (STDOUT_FILENO);
+  return waitpid (pid, &status, 0) != pid || status != 0;
+}
+
+int
+main (int argc, char **argv)
+{
+  /* MPI_Finalize() would wait for the other rank, which may never respond. */
+  _exit (argc > 1 ? run_launcher (strcmp (argv[1], "0") != 0, argv[0]) : run_rank ());
 }
