@@ -88,6 +88,21 @@ find_peer_name (const InfPeerId *peer_id, gpointer user_data)
   return info ? g_strdup (info->name) : NULL;
 }
 
+static GPtrArray *
+list_members (gpointer user_data)
+{
+  InfSession *self = user_data;
+  g_autoptr (GPtrArray) peers = self->gossip ? inf_gossip_list (self->gossip) : g_ptr_array_new ();
+  GPtrArray *members = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_endpoint_unref);
+
+  for (guint i = 0; i < peers->len; i++)
+    {
+      const InfPeerInfo *peer = peers->pdata[i];
+      g_ptr_array_add (members, inf_endpoint_new (&peer->id, (const char *const *)peer->addresses));
+    }
+  return members;
+}
+
 static gboolean
 start_links (InfSession *self, GError **error)
 {
@@ -97,6 +112,7 @@ start_links (InfSession *self, GError **error)
   inf_links_set_certificate (self->links, certificate->bytes);
   inf_links_set_authorize (self->links, authorize, self, NULL);
   inf_links_set_name_func (self->links, find_peer_name, self);
+  inf_links_set_members_func (self->links, list_members, self);
   return listen_somewhere (self->links, self->parts.settings->port, error);
 }
 

@@ -12,6 +12,8 @@
  * probes fail and the peers declare this node dead. */
 #define BACKLOG 512
 #define PAUSE_MS 1000
+/* Keeps a flood of connections from starving the main loop. */
+#define MAX_ACCEPTS_AT_ONCE 64
 
 static GSocket *
 bind_family (GSocketFamily family, guint16 port, GError **error)
@@ -61,11 +63,12 @@ static gboolean
 on_incoming (GSocket *socket, GIOCondition condition, gpointer user_data)
 {
   InfLinks *links = user_data;
-  int fd;
+  int fd = 0;
 
-  while ((fd = accept4 (g_socket_get_fd (socket), NULL, NULL, SOCK_CLOEXEC)) >= 0)
-    inf_links_accept_fd (links, fd);
-  if (errno != EAGAIN && errno != EINTR && errno != ECONNABORTED)
+  for (guint i = 0; i < MAX_ACCEPTS_AT_ONCE && fd >= 0; i++)
+    if ((fd = accept4 (g_socket_get_fd (socket), NULL, NULL, SOCK_CLOEXEC)) >= 0)
+      inf_links_accept_fd (links, fd);
+  if (fd < 0 && errno != EAGAIN && errno != EINTR && errno != ECONNABORTED)
     pause_listening (links);
   return G_SOURCE_CONTINUE;
 }
@@ -120,6 +123,14 @@ guint16
 inf_links_get_port (InfLinks *links)
 {
   return links->port;
+}
+
+/* Lets the members that @func lists connect even if there are too many unauthenticated
+ * connections. @func is not called after inf_links_stop(). */
+void
+inf_links_set_members_func (InfLinks *links, InfLinksMembersFunc func, gpointer user_data)
+{
+  inf_link_admission_set_members_func (links->admission, func, user_data);
 }
 
 void

@@ -11,8 +11,6 @@
  * each other at the same time get two sessions, which is harmless. Each side uses the newest
  * session, because an older one may have failed without being detected yet. */
 
-#define MAX_UNAUTHENTICATED 64
-#define MAX_UNAUTHENTICATED_PER_ADDRESS 16
 #define MAX_SESSIONS_PER_PEER 4
 #define MAX_ENROLLMENTS 64
 #define ENROLLMENT_MS 60000
@@ -170,6 +168,9 @@ on_member_up (InfLinks *links, InfLinkSession *session)
 
   if (peer->dialing == session)
     peer->dialing = NULL;
+  if (!inf_link_session_is_dialed (session))
+    inf_link_admission_remember (links->admission, &peer->id,
+                                 inf_link_session_get_remote_host (session));
   if (peer->sessions->len >= MAX_SESSIONS_PER_PEER)
     inf_link_session_close (peer->sessions->pdata[0], "the peer opened too many links");
   g_ptr_array_add (peer->sessions, session);
@@ -335,54 +336,31 @@ inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret)
   g_hash_table_insert (links->enrolling, session, inf_links_op_ref (op));
 }
 
-/**
- * inf_links_network_of:
- * @ret_network: (out): the IPv4 address or IPv6 /64 prefix of @address
- *
- * Computes the key for per-source connection limits. IPv6 uses the prefix, because a single machine
- * can use any address in its /64.
- */
-void
-inf_links_network_of (const struct sockaddr_storage *address, struct in6_addr *ret_network)
-{
-  memset (ret_network, 0, sizeof *ret_network);
-  if (address->ss_family != AF_INET6)
-    {
-      memcpy (ret_network, &((const struct sockaddr_in *)address)->sin_addr,
-              sizeof (struct in_addr));
-      return;
-    }
-  const struct in6_addr *host = &((const struct sockaddr_in6 *)address)->sin6_addr;
-  memcpy (ret_network, host, IN6_IS_ADDR_V4MAPPED (host) ? sizeof *host : sizeof *host / 2);
-}
-
 static gboolean
-get_remote_network (int fd, struct in6_addr *ret_network)
+get_remote_host (int fd, struct in6_addr *ret_host)
 {
-  struct sockaddr_storage address = { 0 };
-  socklen_t length = sizeof address;
+  struct sockaddr_storage native = { 0 };
+  socklen_t length = sizeof native;
 
-  if (getpeername (fd, (struct sockaddr *)&address, &length) != 0)
+  if (getpeername (fd, (struct sockaddr *)&native, &length) != 0)
     return FALSE;
-  inf_links_network_of (&address, ret_network);
+  g_autoptr (GSocketAddress) address = g_socket_address_new_from_native (&native, length);
+  *ret_host = inf_link_host_from_address (address);
   return TRUE;
 }
 
 static gboolean
 may_accept (InfLinks *links, const struct in6_addr *host)
 {
-  guint n = 0, n_of_host = 0;
+  g_autoptr (GArray) pending = g_array_new (FALSE, FALSE, sizeof *host);
 
   for (guint i = 0; i < links->sessions->len; i++)
     {
       InfLinkSession *session = links->sessions->pdata[i];
-      if (inf_link_session_is_dialed (session) || inf_link_session_is_up (session))
-        continue;
-      n++;
-      if (memcmp (inf_link_session_get_remote_host (session), host, sizeof *host) == 0)
-        n_of_host++;
+      if (!inf_link_session_is_dialed (session) && !inf_link_session_is_up (session))
+        g_array_append_vals (pending, inf_link_session_get_remote_host (session), 1);
     }
-  return n < MAX_UNAUTHENTICATED && n_of_host < MAX_UNAUTHENTICATED_PER_ADDRESS;
+  return inf_link_admission_allows (links->admission, host, pending, g_get_monotonic_time ());
 }
 
 /**
@@ -396,7 +374,7 @@ inf_links_accept_fd (InfLinks *links, int fd)
 {
   struct in6_addr host;
 
-  if (!get_remote_network (fd, &host) || !may_accept (links, &host))
+  if (!get_remote_host (fd, &host) || !may_accept (links, &host))
     {
       close (fd);
       return;

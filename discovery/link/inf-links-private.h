@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/link/session/inf-link-session.h"
-#include "discovery/link/inf-links.h"
+#include "discovery/link/inf-link-admission.h"
 
 typedef struct _InfLinksOp InfLinksOp;
 
@@ -93,6 +93,7 @@ struct _InfLinks
   GPtrArray *sessions;   /* all started sessions */
   GHashTable *enrolling; /* InfLinkSession → InfLinksOp waiting to join a grid */
   GList *holds;          /* of InfLinkHold (keepalive extensions), not owned */
+  InfLinkAdmission *admission;
   GSocket *listener;
   GSource *listener_source;
   guint16 port;
@@ -118,7 +119,6 @@ void inf_links_apply_holds (InfLinks *links, const InfPeerId *peer_id);
 void inf_links_submit (InfLinks *links, InfLinksOp *op);
 void inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret);
 void inf_links_accept_fd (InfLinks *links, int fd);
-void inf_links_network_of (const struct sockaddr_storage *address, struct in6_addr *ret_network);
 void inf_links_peers_init (InfLinks *links, const InfLinkSessionFuncs *request_funcs);
 void inf_links_peers_stop (InfLinks *links);
 

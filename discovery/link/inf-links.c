@@ -43,6 +43,7 @@ inf_links_finalize (GObject *object)
   g_hash_table_unref (self->enrolling);
   g_clear_pointer (&self->certificate, g_bytes_unref);
   g_clear_pointer (&self->keypair, inf_keypair_unref);
+  inf_link_admission_free (self->admission);
   inf_link_source_unref (self->source);
   g_main_context_unref (self->context);
   G_OBJECT_CLASS (inf_links_parent_class)->finalize (object);
@@ -73,6 +74,7 @@ inf_links_init (InfLinks *self)
 
   self->context = g_main_context_ref_thread_default ();
   self->source = inf_link_source_new (self->context);
+  self->admission = inf_link_admission_new ();
   self->methods = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, free_method);
   self->services = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, free_service);
   inf_links_peers_init (self, &request_funcs);

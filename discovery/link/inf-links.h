@@ -49,6 +49,13 @@ typedef gboolean (*InfLinksEnrollFunc) (GBytes *secret, gpointer user_data);
  */
 typedef char *(*InfLinksNameFunc) (const InfPeerId *peer_id, gpointer user_data);
 
+/**
+ * InfLinksMembersFunc:
+ *
+ * Returns: (transfer full) (element-type InfEndpoint): the members and their last known addresses
+ */
+typedef GPtrArray *(*InfLinksMembersFunc) (gpointer user_data);
+
 typedef struct _InfLinkCall InfLinkCall;
 
 /**
@@ -88,6 +95,7 @@ void inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpoin
                               GDestroyNotify destroy);
 void inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_data,
                            GDestroyNotify destroy);
+void inf_links_set_members_func (InfLinks *links, InfLinksMembersFunc func, gpointer user_data);
 void inf_links_set_name_func (InfLinks *links, InfLinksNameFunc func, gpointer user_data);
 char *inf_links_dup_peer_name (InfLinks *links, const InfPeerId *peer_id);
 void inf_links_disconnect (InfLinks *links, const InfPeerId *peer_id);

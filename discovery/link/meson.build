@@ -1,6 +1,8 @@
 link_lib = static_library('inf-link',
   'session/inf-byte-queue.c',
   'inf-endpoint.c',
+  'inf-link-admission.c',
+  'session/inf-link-budget.c',
   'inf-link-channel.c',
   'session/inf-link-dial.c',
   'session/inf-link-exchange-stream.c',

@@ -243,12 +243,33 @@ test_a_removed_member_lies (void)
   g_assert_true (inf_lab_process_signal (liar, SIGKILL, &error));
 }
 
+/* Six addresses hold 96 connections to oak, which must still start a handshake with elm. */
+static void
+test_idle_connections (void)
+{
+  static const char flood[] = "import signal, socket\n"
+                              "held = [socket.create_connection(('127.0.0.1', " PORT
+                              "), None, (f'127.0.0.{2 + i % 6}', 0))\n"
+                              "        for i in range(96)]\n"
+                              "print('last:', held[-1].recv(4), flush=True)\n"
+                              "signal.pause()";
+  g_autoptr (Grid) grid = grid_start (2);
+  g_autofree char *oak = inf_lab_dup_host_address (grid->lab, "oak");
+  g_autofree char *script = g_strdup_printf ("bash -c 'head -c 4 </dev/tcp/%s/" PORT "'", oak);
+  g_autoptr (InfLabProcess) attacker
+      = start_program (grid, "oak", (const char *[]){ "python3", "-c", flood, NULL }, -1);
+
+  await_printed (grid, "oak", "python3.out", "last: b''", 1);
+  grid_assert_prints_on (grid, "elm", script, "SSH-");
+}
+
 static void
 add_tests (void)
 {
   g_test_add_func ("/impostor/replayed-by-an-outsider", test_replayed_by_an_outsider);
   g_test_add_func ("/impostor/replay-does-not-revive-dead-node",
                    test_replay_does_not_revive_dead_node);
+  g_test_add_func ("/impostor/idle-connections", test_idle_connections);
   g_test_add_func ("/impostor/a-member-accuses-everyone", test_a_member_accuses_everyone);
   g_test_add_func ("/impostor/a-removed-member-lies", test_a_removed_member_lies);
 }

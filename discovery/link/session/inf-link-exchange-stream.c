@@ -15,8 +15,6 @@
  * The request is sent without waiting for the peer to accept the stream, so a short call takes
  * one round trip. */
 
-#define MAX_HELD_BYTES (64 * 1024 * 1024)
-
 /* An event about a call, posted to the main context. */
 typedef struct
 {
@@ -90,14 +88,6 @@ detach (InfLinkExchange *exchange)
   exchange->end.stream = NULL;
 }
 
-static gsize
-held_by (const InfLinkExchange *exchange)
-{
-  gsize held = exchange->in ? exchange->in->len : 0;
-
-  return exchange->is_own || !exchange->out ? held : held + g_bytes_get_size (exchange->out);
-}
-
 /* Drops the session's reference to @exchange. A caller that still uses it must hold its own. */
 static void
 release_exchange (InfLinkSession *session, InfLinkExchange *exchange)
@@ -106,8 +96,6 @@ release_exchange (InfLinkSession *session, InfLinkExchange *exchange)
     return;
   exchange->is_done = TRUE;
   detach (exchange);
-  if (!exchange->is_own)
-    session->held_bytes -= held_by (exchange);
   if (g_queue_remove (&session->exchanges, exchange))
     inf_link_exchange_unref (exchange);
 }
@@ -223,12 +211,16 @@ inf_link_session_abandon (InfLinkSession *session, InfLinkExchange *exchange)
   inf_link_session_run_anywhere (session, abandon_command, inf_link_exchange_ref (exchange));
 }
 
-/* Starts receiving a call from the peer. */
+/* Starts receiving a call from the peer, or sets @error if the peer is over its budget. */
 void
-inf_link_exchange_opened (InfLinkSession *session, InfLinkStream *stream, const InfLinkOpen *open)
+inf_link_exchange_opened (InfLinkSession *session, InfLinkStream *stream, const InfLinkOpen *open,
+                          GError **error)
 {
   g_autoptr (InfLinkExchange) exchange = inf_link_exchange_new_incoming (open->name);
 
+  if (!inf_link_charge_add (&exchange->end.charge, session->budget, INF_LINK_STREAM_COST_BYTES,
+                            error))
+    return;
   exchange->end.stream = stream;
   stream->owner = &exchange->end;
   hold_exchange (session, exchange);
@@ -252,16 +244,14 @@ send_reply (InfLinkSession *session, InfLinkExchange *exchange, GBytes *reply)
 
   if (size > INF_LINK_CALL_MAX_BYTES)
     error = too_large ("the reply", exchange->method);
-  else if (session->held_bytes + size > MAX_HELD_BYTES)
-    error = g_error_new_literal (INF_ERROR, INF_ERROR_TOO_LARGE,
-                                 "too many replies are waiting to be read");
+  else
+    inf_link_charge_add (&exchange->end.charge, session->budget, size, &error);
   if (error)
     {
       refuse (session, exchange, error);
       return;
     }
   exchange->out = g_bytes_ref (reply);
-  session->held_bytes += size;
   inf_link_session_schedule (session, &exchange->end);
 }
 
@@ -322,32 +312,24 @@ void
 inf_link_exchange_data (InfLinkSession *session, InfLinkExchange *exchange, const guint8 *data,
                         gsize size_bytes)
 {
+  GError *error = NULL;
+
   if (!exchange)
     return;
   if (size_bytes > INF_LINK_CALL_MAX_BYTES - exchange->in->len)
+    error = too_large (exchange->is_own ? "the reply" : "the request", exchange->method);
+  if (error || !inf_link_charge_add (&exchange->end.charge, session->budget, size_bytes, &error))
     {
-      abort_exchange (session, exchange,
-                      too_large (exchange->is_own ? "the reply" : "the request", exchange->method));
-      return;
-    }
-  if (!exchange->is_own && session->held_bytes + size_bytes > MAX_HELD_BYTES)
-    {
-      abort_exchange (session, exchange,
-                      g_error_new_literal (INF_ERROR, INF_ERROR_TOO_LARGE,
-                                           "too many large requests in progress"));
+      abort_exchange (session, exchange, error);
       return;
     }
   g_byte_array_append (exchange->in, data, size_bytes);
-  if (!exchange->is_own)
-    session->held_bytes += size_bytes;
   inf_link_mux_consumed (session->mux, exchange->end.stream, size_bytes);
 }
 
 static GBytes *
-take_bytes (InfLinkSession *session, InfLinkExchange *exchange)
+take_bytes (InfLinkExchange *exchange)
 {
-  if (!exchange->is_own)
-    session->held_bytes -= exchange->in->len;
   GBytes *bytes = g_byte_array_free_to_bytes (exchange->in);
   exchange->in = g_byte_array_new ();
   return bytes;
@@ -358,7 +340,7 @@ inf_link_exchange_ended (InfLinkSession *session, InfLinkExchange *exchange)
 {
   if (!exchange)
     return;
-  g_autoptr (GBytes) bytes = take_bytes (session, exchange);
+  g_autoptr (GBytes) bytes = take_bytes (exchange);
   if (!exchange->is_own)
     {
       post_event (session, notify_call, exchange, bytes, NULL);

@@ -49,6 +49,7 @@ inf_link_exchange_unref (InfLinkExchange *exchange)
 {
   if (!exchange || !g_atomic_ref_count_dec (&exchange->ref_count))
     return;
+  inf_link_charge_clear (&exchange->end.charge);
   g_free (exchange->method);
   g_clear_pointer (&exchange->out, g_bytes_unref);
   g_clear_pointer (&exchange->in, g_byte_array_unref);

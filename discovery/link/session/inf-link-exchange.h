@@ -1,6 +1,7 @@
 #pragma once
 
 #include "discovery/link/mux/inf-link-mux.h"
+#include "discovery/link/session/inf-link-budget.h"
 
 #include <glib.h>
 
@@ -11,6 +12,7 @@
  * @kind: whether this is part of a call (#InfLinkExchange) or a channel (#InfLinkPort)
  * @stream: the multiplexer's stream; %NULL before it opens and after it closes
  * @is_scheduled: whether this end is in the session's send queue
+ * @charge: refunded when the call or channel is freed
  *
  * The local end of a stream. Only the session's event loop uses it.
  */
@@ -19,6 +21,7 @@ typedef struct
   InfLinkStreamKind kind;
   InfLinkStream *stream;
   gboolean is_scheduled;
+  InfLinkCharge charge;
 } InfLinkEnd;
 
 typedef struct _InfLinkExchange InfLinkExchange;

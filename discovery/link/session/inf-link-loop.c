@@ -33,7 +33,6 @@
 #define SOCKET_EVENTS (EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET)
 #define TICK_MS 2500
 #define MAX_SILENT_TICKS 3
-#define MAX_QUEUED_EVENTS 8192
 #define MAX_OUTPUT_BYTES (8 * 1024 * 1024)
 #define MAX_BACKLOG_INPUT_BYTES (64 * 1024 * 1024)
 #define WINDOW_BUDGET_BYTES (64 * 1024 * 1024)
@@ -69,13 +68,10 @@ on_opened (InfLinkStream *stream, const InfLinkOpen *open, gpointer user_data)
   InfLinkSession *session = user_data;
   g_autoptr (GError) error = NULL;
 
-  /* The limit on open streams does not stop a peer that closes each stream at once. */
-  if (g_atomic_int_get (&session->n_queued_events) >= MAX_QUEUED_EVENTS)
-    inf_error_set (&error, INF_ERROR_TOO_LARGE, "too many requests are waiting to be handled");
-  else if (open->kind == INF_LINK_STREAM_CALL)
-    inf_link_exchange_opened (session, stream, open);
+  if (open->kind == INF_LINK_STREAM_CALL)
+    inf_link_exchange_opened (session, stream, open, &error);
   else if (session->mode == INF_LINK_SESSION_MEMBER)
-    inf_link_port_opened (session, stream, open);
+    inf_link_port_opened (session, stream, open, &error);
   else
     inf_error_set (&error, INF_ERROR_DENIED, "only members of the grid can open channels");
   if (error)
@@ -541,7 +537,11 @@ set_up_loop (InfLinkSession *session)
   const struct timespec tick = { .tv_sec = TICK_MS / 1000, .tv_nsec = TICK_MS % 1000 * 1000000 };
   const struct itimerspec ticks = { .it_interval = tick, .it_value = tick };
   int fd = ssh_get_fd (session->ssh);
+  InfPeerId peer = { 0 }; /* joining nodes share one budget */
 
+  if (session->mode == INF_LINK_SESSION_MEMBER)
+    inf_peer_id_of_key (&session->remote_key, &peer);
+  session->budget = inf_link_source_get_budget (session->source, &peer);
   ssh_set_blocking (session->ssh, FALSE);
   fcntl (fd, F_SETFL, fcntl (fd, F_GETFL) | O_NONBLOCK);
 

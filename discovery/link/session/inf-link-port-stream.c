@@ -252,10 +252,14 @@ inf_link_port_accepted (InfLinkSession *session, InfLinkPort *port)
 }
 
 void
-inf_link_port_opened (InfLinkSession *session, InfLinkStream *stream, const InfLinkOpen *open)
+inf_link_port_opened (InfLinkSession *session, InfLinkStream *stream, const InfLinkOpen *open,
+                      GError **error)
 {
   g_autoptr (InfLinkPort) port = inf_link_port_new (open->name, TRUE);
 
+  if (!inf_link_charge_add (&port->end.charge, session->budget,
+                            INF_LINK_STREAM_COST_BYTES + g_bytes_get_size (open->header), error))
+    return;
   port->header = g_bytes_ref (open->header);
   inf_link_port_hold (session, port, stream);
   post_event (session, notify_channel, port, NULL);

@@ -44,6 +44,7 @@ inf_link_port_unref (InfLinkPort *port)
   if (!port || !g_atomic_ref_count_dec (&port->ref_count))
     return;
   inf_link_pump_close (&port->pump, TRUE);
+  inf_link_charge_clear (&port->end.charge);
   g_free (port->service);
   g_clear_pointer (&port->header, g_bytes_unref);
   g_free (port);

@@ -32,7 +32,7 @@ struct _InfLinkSession
   GBytes *credential;      /* our certificate or invite secret; outgoing only */
   InfLinkSessionMode mode; /* if incoming, valid only after the handshake */
   guint64 rekey_bytes;
-  struct in6_addr remote_host; /* the peer's network; incoming sessions only */
+  struct in6_addr remote_host; /* the peer's address; incoming sessions only */
   GMainContext *context;
   InfLinkSource *source;
   InfLinkSessionFuncs funcs;
@@ -48,7 +48,6 @@ struct _InfLinkSession
   char *close_reason;
   int hold_timeout_ms; /* extended keepalive timeout; accessed atomically */
   gboolean is_hung_up; /* the peer has closed its end; accessed atomically */
-  int n_queued_events; /* posted, but not yet delivered; accessed atomically */
   int wake_fd;
   int guard_fd; /* a duplicate of the socket, for epoll and shutdown() */
 
@@ -86,10 +85,10 @@ struct _InfLinkSession
   gsize deferred_bytes; /* control bytes that can wait for the next packet */
   GQueue senders;
   GQueue waiting_exchanges;
-  GQueue ports;        /* of InfLinkPort: all unfinished channels */
-  GQueue exchanges;    /* of InfLinkExchange: all unfinished calls */
-  GPtrArray *released; /* finished channels, freed after this loop iteration */
-  gsize held_bytes;
+  GQueue ports;          /* of InfLinkPort: all unfinished channels */
+  GQueue exchanges;      /* of InfLinkExchange: all unfinished calls */
+  GPtrArray *released;   /* finished channels, freed after this loop iteration */
+  InfLinkBudget *budget; /* owned by @source */
   gsize window_budget_bytes;
   gint64 resume_us; /* when paused channels are read again; 0 if there are none */
   int tick_fd;
@@ -130,7 +129,7 @@ void inf_link_loop_free (InfLinkSession *session);
 
 /* Handling of calls, defined in inf-link-exchange-stream.c. */
 void inf_link_exchange_opened (InfLinkSession *session, InfLinkStream *stream,
-                               const InfLinkOpen *open);
+                               const InfLinkOpen *open, GError **error);
 void inf_link_exchange_data (InfLinkSession *session, InfLinkExchange *exchange, const guint8 *data,
                              gsize size_bytes);
 void inf_link_exchange_ended (InfLinkSession *session, InfLinkExchange *exchange);
@@ -154,7 +153,8 @@ void inf_link_port_post_opened (InfLinkSession *session, InfLinkPort *port, cons
 void inf_link_port_post_closed (InfLinkSession *session, InfLinkPort *port);
 
 /* Handling of channel events, defined in inf-link-port-stream.c. */
-void inf_link_port_opened (InfLinkSession *session, InfLinkStream *stream, const InfLinkOpen *open);
+void inf_link_port_opened (InfLinkSession *session, InfLinkStream *stream, const InfLinkOpen *open,
+                           GError **error);
 void inf_link_port_accepted (InfLinkSession *session, InfLinkPort *port);
 void inf_link_port_data (InfLinkSession *session, InfLinkPort *port, gboolean is_error,
                          const guint8 *data, gsize size_bytes);

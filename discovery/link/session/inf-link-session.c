@@ -177,8 +177,7 @@ inf_link_session_get_public_key (InfLinkSession *session)
  * inf_link_session_get_remote_host:
  * @session: an incoming session
  *
- * Returns: (transfer none): the peer's IPv4 address or IPv6 prefix, as set with
- *   inf_link_session_set_remote_host()
+ * Returns: (transfer none): the peer's address, as set with inf_link_session_set_remote_host()
  */
 const struct in6_addr *
 inf_link_session_get_remote_host (InfLinkSession *session)

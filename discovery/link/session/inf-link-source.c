@@ -28,7 +28,8 @@ struct _InfLinkSource
   gpointer epoll_tag;
   GQueue unflushed; /* of InfLinkSession, owned; used only in the main context */
   GMutex lock;
-  GQueue events; /* of Event; guarded by @lock */
+  GQueue events;       /* of Event; guarded by @lock */
+  GHashTable *budgets; /* InfPeerId → InfLinkBudget; guarded by @lock */
 };
 
 static guint
@@ -91,8 +92,6 @@ dispatch (GSource *source, GSourceFunc callback, gpointer user_data)
   /* Later events wait for the next iteration, so that they cannot starve other sources. */
   for (guint n = count_events (self); n > 0 && (event = pop_event (self)); n--)
     {
-      if (event->session)
-        g_atomic_int_add (&event->session->n_queued_events, -1);
       event->func (event->session, event->data);
       inf_link_session_unref (event->session);
       g_free (event);
@@ -107,6 +106,7 @@ finalize (GSource *source)
 
   if (self->epoll_fd >= 0)
     close (self->epoll_fd);
+  g_hash_table_unref (self->budgets);
   g_mutex_clear (&self->lock);
 }
 
@@ -120,6 +120,8 @@ inf_link_source_new (GMainContext *context)
 
   g_atomic_ref_count_init (&self->ref_count);
   g_mutex_init (&self->lock);
+  self->budgets = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
+                                         g_atomic_rc_box_release);
   self->context = g_main_context_ref (context);
   self->epoll_fd = epoll_create1 (EPOLL_CLOEXEC);
   if (self->epoll_fd >= 0)
@@ -173,8 +175,6 @@ inf_link_source_post (InfLinkSource *source, InfLinkSession *session, InfLinkEve
   Event *event = g_new (Event, 1);
 
   *event = (Event){ { event }, session ? inf_link_session_ref (session) : NULL, func, data };
-  if (session)
-    g_atomic_int_inc (&session->n_queued_events);
   g_mutex_lock (&source->lock);
   gboolean was_empty = g_queue_is_empty (&source->events);
   g_queue_push_tail_link (&source->events, &event->link);
@@ -189,4 +189,16 @@ void
 inf_link_source_flush_later (InfLinkSource *source, InfLinkSession *session)
 {
   g_queue_push_tail (&source->unflushed, inf_link_session_ref (session));
+}
+
+/* Returns: (transfer none): the budget of an authenticated @peer. This function is thread-safe. */
+InfLinkBudget *
+inf_link_source_get_budget (InfLinkSource *source, const InfPeerId *peer)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&source->lock);
+
+  if (!g_hash_table_contains (source->budgets, peer))
+    g_hash_table_insert (source->budgets, g_memdup2 (peer, sizeof *peer),
+                         g_atomic_rc_box_new0 (InfLinkBudget));
+  return g_hash_table_lookup (source->budgets, peer);
 }

@@ -1,6 +1,7 @@
 #pragma once
 
-#include <glib.h>
+#include "discovery/identity/inf-peer-id.h"
+#include "discovery/link/session/inf-link-budget.h"
 
 typedef struct _InfLinkSession InfLinkSession;
 typedef struct _InfLinkSource InfLinkSource;
@@ -20,3 +21,4 @@ int inf_link_source_get_epoll_fd (InfLinkSource *source);
 void inf_link_source_post (InfLinkSource *source, InfLinkSession *session, InfLinkEventFunc func,
                            gpointer data);
 void inf_link_source_flush_later (InfLinkSource *source, InfLinkSession *session);
+InfLinkBudget *inf_link_source_get_budget (InfLinkSource *source, const InfPeerId *peer);

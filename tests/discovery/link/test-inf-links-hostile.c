@@ -356,29 +356,100 @@ test_survives_descriptor_exhaustion (void)
   assert_still_serves (server);
 }
 
-static void
-assert_networks (const char *one, const char *other, gboolean are_same)
+static GPtrArray *
+list_members (gpointer unused)
 {
-  struct sockaddr_storage addresses[2] = { { .ss_family = AF_INET6 }, { .ss_family = AF_INET6 } };
-  struct in6_addr networks[2];
-  const char *texts[] = { one, other };
+  static const char *const addresses[][4] = {
+    { "192.0.2.1:7848", "[2001:db8::1]:7848" },
+    { "192.0.2.2:7848", "192.0.2.3:7848", "192.0.2.1:7848" },
+  };
+  GPtrArray *members = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_endpoint_unref);
 
-  for (guint i = 0; i < 2; i++)
-    {
-      struct sockaddr_in6 *address = (struct sockaddr_in6 *)&addresses[i];
-      g_assert_cmpint (inet_pton (AF_INET6, texts[i], &address->sin6_addr), ==, 1);
-      inf_links_network_of (&addresses[i], &networks[i]);
-    }
-  g_assert_cmpint (memcmp (&networks[0], &networks[1], sizeof networks[0]) == 0, ==, are_same);
+  for (guint8 i = 0; i < G_N_ELEMENTS (addresses); i++)
+    g_ptr_array_add (members, inf_endpoint_new (&(InfPeerId){ { i } }, addresses[i]));
+  return members;
 }
 
-/* One machine can use any address in its IPv6 /64, so the limits treat a /64 as one source. */
-static void
-test_ipv6_prefix_is_one_source (void)
+static struct in6_addr
+parse_host (const char *text)
 {
-  assert_networks ("2001:db8:1:2::1", "2001:db8:1:2:ffff::2", TRUE);
-  assert_networks ("2001:db8:1:2::1", "2001:db8:1:3::1", FALSE);
-  assert_networks ("::ffff:192.0.2.1", "::ffff:192.0.2.2", FALSE);
+  g_autoptr (GSocketAddress) address = g_inet_socket_address_new_from_string (text, 0);
+
+  return inf_link_host_from_address (address);
+}
+
+static void
+test_admission (void)
+{
+  /* Each host in turn connects until it is refused. */
+  static const struct
+  {
+    const char *host;
+    guint n_admitted;
+  } floods[] = {
+    { "2001:db8::2", 16 },     { "2001:db8::ffff:3", 0 }, /* the same /64 */
+    { "2001:db8:0:1::2", 16 }, { "198.51.100.1", 16 },    { "198.51.100.2", 16 },
+    { "198.51.100.3", 0 },     { "203.0.113.1", 4 }, /* the second member, behind NAT */
+    { "192.0.2.3", 0 },                              /* its other addresses gain it nothing */
+    { "192.0.2.1", 4 }, /* the first member, whose address the second one claims too */
+    { "2001:db8::1", 0 },
+  };
+  InfLinkAdmission *admission = inf_link_admission_new ();
+  struct in6_addr host = parse_host ("203.0.113.1");
+  g_autoptr (GArray) pending = g_array_new (FALSE, FALSE, sizeof host);
+
+  inf_link_admission_set_members_func (admission, list_members, NULL);
+  inf_link_admission_remember (admission, &(InfPeerId){ { 1 } }, &host);
+  for (guint i = 0; i < G_N_ELEMENTS (floods); i++)
+    {
+      guint n_before = pending->len;
+
+      host = parse_host (floods[i].host);
+      while (inf_link_admission_allows (admission, &host, pending, 0))
+        g_array_append_val (pending, host);
+      g_assert_cmpuint (pending->len - n_before, ==, floods[i].n_admitted);
+    }
+  inf_link_admission_free (admission);
+}
+
+static void
+hold_call (InfLinkCall *call, gpointer calls)
+{
+  g_ptr_array_add (calls, call);
+}
+
+/* The client reconnects after each call, which a slow handler outlives. */
+static void
+test_memory_is_bounded_per_peer (void)
+{
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = new_server ();
+  g_autoptr (GPtrArray) calls = g_ptr_array_new ();
+  g_autoptr (GBytes) large
+      = g_bytes_new_take (g_malloc0 (INF_LINK_CALL_MAX_BYTES), INF_LINK_CALL_MAX_BYTES);
+  g_autoptr (GError) error = NULL;
+
+  inf_links_add_method (server->links, "slow", INF_LINK_METHOD_MEMBERS, hold_call, calls, NULL);
+  for (guint i = 1; !g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE); i++)
+    {
+      g_autoptr (GAsyncResult) result = NULL;
+
+      g_assert_cmpuint (i, <=, INF_LINK_BUDGET_BYTES / INF_LINK_CALL_MAX_BYTES);
+      inf_links_call_async (client->links, server->endpoint, "slow", large, 0, NULL, on_result,
+                            &result);
+      wait_until (result || calls->len == i);
+      inf_links_disconnect (client->links, inf_keypair_get_peer_id (server->keypair));
+      wait_until (result && client->n_down == i);
+      g_clear_error (&error);
+      g_assert_null (inf_links_call_finish (client->links, result, &error));
+    }
+  assert_still_serves (server);
+
+  for (guint i = 0; i < calls->len; i++)
+    inf_link_call_return (calls->pdata[i], NULL);
+  g_autofree char *text = g_strnfill (INF_LINK_CALL_MAX_BYTES, 'x');
+  g_autoptr (GBytes) reply = call (client, server, "echo", text, TIMEOUT_MS, NULL);
+  g_assert_nonnull (reply);
 }
 
 int
@@ -389,7 +460,8 @@ main (int argc, char **argv)
   g_test_add_func ("/links/hostile/ssh-offers-nothing-else", test_ssh_offers_nothing_else);
   g_test_add_func ("/links/hostile/libssh-logs-the-packet-limit",
                    test_libssh_logs_the_packet_limit);
-  g_test_add_func ("/links/hostile/ipv6-prefix-is-one-source", test_ipv6_prefix_is_one_source);
+  g_test_add_func ("/links/hostile/admission", test_admission);
+  g_test_add_func ("/links/hostile/memory-is-bounded-per-peer", test_memory_is_bounded_per_peer);
   g_test_add_func ("/links/hostile/repeated-connects", test_repeated_connects);
   g_test_add_func ("/links/hostile/ping-flood-closes-the-link", test_ping_flood_closes_the_link);
   g_test_add_func ("/links/hostile/long-user-name-is-refused", test_long_user_name_is_refused);
