@@ -162,15 +162,13 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
   const char *name = get_room_name (locator);
   InfChatListing *best = inf_chat_listings_choose (listings, name);
   /* The DHT can lead to a different room of this name. Search all nodes for the stored one. */
-  if (best && !locator->descriptor && !inf_chat_store_accepts (store, best->descriptor))
+  if (best && !locator->descriptor && !inf_chat_store_accepts (store, best->descriptor, NULL))
     {
       locator->descriptor = inf_record_ref (inf_chat_store_find_room (store, name));
       search (locator);
       return;
     }
-  for (guint i = listings->len; i-- > 0;)
-    if (!inf_chat_store_accepts (store, ((InfChatListing *)listings->pdata[i])->descriptor))
-      g_ptr_array_remove_index (listings, i);
+  inf_chat_filter_listings (locator->chat, listings);
   InfChatListing *listing = inf_chat_listings_choose (listings, name);
   if (!listing && !locator->name && !locator->descriptor)
     listing = inf_chat_listings_choose (listings, NULL);

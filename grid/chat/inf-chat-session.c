@@ -704,7 +704,7 @@ on_located (const InfChatListing *listing, const char *failure, gpointer user_da
       end_with_reason (self, failure);
       return;
     }
-  /* The descriptor changes when the room merges with an older one of the same name. */
+  /* The descriptor changes when the room merges with another one of the same name. */
   inf_record_unref (self->descriptor);
   self->descriptor = inf_record_ref (listing->descriptor);
   inf_chat_remember_room (self->chat, self->descriptor);

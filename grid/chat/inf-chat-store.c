@@ -347,15 +347,35 @@ inf_chat_store_is_current (InfChatStore *store, const InfChatDescriptor *descrip
   return room && inf_chat_descriptor_compare (descriptor, room->descriptor) == 0;
 }
 
-/* Returns whether this node may use @descriptor for its room. An older descriptor replaces the
- * stored one, unless that would cancel a mute or removal: a member could backdate a descriptor. */
+/**
+ * inf_chat_store_accepts:
+ * @sender: (nullable): the peer that uses @descriptor, or %NULL if the user wants to enter the room
+ *
+ * Anyone can backdate a descriptor, so its age counts only if the founder or the room's moderator
+ * has signed it. Otherwise the moderator must have given up the room, by closing it or by moving to
+ * the other one. A room with mutes or removals keeps its descriptor in any case.
+ *
+ * Returns: whether this node may use @descriptor for its room of that name
+ */
 gboolean
-inf_chat_store_accepts (InfChatStore *store, const InfChatDescriptor *descriptor)
+inf_chat_store_accepts (InfChatStore *store, const InfChatDescriptor *descriptor,
+                        const InfPeerId *sender)
 {
   const InfChatKnownRoom *room = inf_chat_store_get_room (store, descriptor->id);
   int order = room ? inf_chat_descriptor_compare (descriptor, room->descriptor) : 0;
+  InfPeerId founder;
 
-  return order == 0 || (order < 0 && !inf_chat_moderation_has_restrictions (room->moderation));
+  if (order == 0 || inf_chat_moderation_has_restrictions (room->moderation))
+    return order == 0;
+  inf_peer_id_of_key (&store->grid->founder, &founder);
+  const InfPeerId *moderator = &room->descriptor->moderator_id;
+  if (inf_peer_id_equal (&descriptor->moderator_id, moderator))
+    return order < 0;
+  if (sender ? inf_peer_id_equal (sender, moderator) : room->closure != NULL)
+    return TRUE;
+  /* Other peers may present a room that the founder has given up. */
+  return order < 0 && inf_peer_id_equal (&descriptor->moderator_id, &founder)
+         && (!sender || inf_peer_id_equal (sender, &founder));
 }
 
 /* Returns whether @peer is removed from a room. A peer can invent @room_id, so for an unknown room

@@ -43,7 +43,8 @@ const InfChatKnownRoom *inf_chat_store_get_room (InfChatStore *store, const guin
 const GPtrArray *inf_chat_store_get_rooms (InfChatStore *store);
 InfChatKnownRoom inf_chat_store_copy_room (InfChatStore *store, InfChatDescriptor *descriptor);
 gboolean inf_chat_store_is_current (InfChatStore *store, const InfChatDescriptor *descriptor);
-gboolean inf_chat_store_accepts (InfChatStore *store, const InfChatDescriptor *descriptor);
+gboolean inf_chat_store_accepts (InfChatStore *store, const InfChatDescriptor *descriptor,
+                                 const InfPeerId *sender);
 gboolean inf_chat_store_is_removed (InfChatStore *store, const guint8 *room_id,
                                     const InfPeerId *peer);
 void inf_chat_store_put_room (InfChatStore *store, const InfChatKnownRoom *room);

@@ -156,18 +156,18 @@ on_reopened (GObject *source, GAsyncResult *result, gpointer user_data)
 /* Switches a known room to @descriptor, which another node created under the same name, if
  * inf_chat_store_accepts() allows it. The messages remain. */
 static void
-adopt_descriptor (InfChat *chat, InfChatDescriptor *descriptor)
+adopt_descriptor (InfChat *chat, InfChatDescriptor *descriptor, const InfPeerId *sender)
 {
   InfChatServer *server = find_by_id (chat, descriptor->id);
 
   if (!inf_chat_store_get_room (chat->store, descriptor->id)
       || inf_chat_store_is_current (chat->store, descriptor)
-      || !inf_chat_store_accepts (chat->store, descriptor))
+      || !inf_chat_store_accepts (chat->store, descriptor, sender))
     return;
   InfChatKnownRoom room = inf_chat_store_copy_room (chat->store, descriptor);
-  g_message ("chat room '%s' has merged with an older room of that name", descriptor->name);
+  g_message ("chat room '%s' has merged with another room of that name", descriptor->name);
   if (server)
-    stop_serving (chat, server, INF_ERROR_UNREACHABLE, "the room has merged with an older room");
+    stop_serving (chat, server, INF_ERROR_UNREACHABLE, "the room has merged with another room");
   inf_chat_store_put_room (
       chat->store,
       &(InfChatKnownRoom){ descriptor, room.is_served,
@@ -189,7 +189,7 @@ compare (InfChat *chat, const InfPeerId *peer, GPtrArray *theirs)
       InfChatListing *their = theirs->pdata[i];
       const guint8 *id = their->descriptor->id;
 
-      adopt_descriptor (chat, their->descriptor);
+      adopt_descriptor (chat, their->descriptor, peer);
       if (!inf_chat_store_is_current (chat->store, their->descriptor))
         continue;
       merge_state (chat, peer, their);
@@ -301,9 +301,19 @@ on_rooms (InfRpcCall *call, gpointer request, gpointer user_data)
 void
 inf_chat_remember_room (InfChat *chat, InfChatDescriptor *descriptor)
 {
-  adopt_descriptor (chat, descriptor);
+  adopt_descriptor (chat, descriptor, NULL);
   const InfChatKnownRoom room = inf_chat_store_copy_room (chat->store, descriptor);
   inf_chat_store_put_room (chat->store, &room);
+}
+
+/* Removes the @listings that conflict with a stored room. @chat must not be stopped. */
+void
+inf_chat_filter_listings (InfChat *chat, GPtrArray *listings)
+{
+  for (guint i = listings->len; i-- > 0;)
+    if (!inf_chat_store_accepts (chat->store, ((InfChatListing *)listings->pdata[i])->descriptor,
+                                 NULL))
+      g_ptr_array_remove_index (listings, i);
 }
 
 /* Merges the histories of the rooms that both this node and @peer store. */
@@ -506,9 +516,11 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
   InfChat *chat = g_task_get_task_data (task);
   const char *name = g_object_get_data (G_OBJECT (task), "name");
   g_autoptr (GPtrArray) listings = inf_chat_find_finish (result, NULL);
-  InfChatListing *listing = inf_chat_listings_choose (listings, name);
   GError *error = NULL;
 
+  if (chat->store)
+    inf_chat_filter_listings (chat, listings);
+  InfChatListing *listing = inf_chat_listings_choose (listings, name);
   if (!chat->store)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_CANCELLED,
                          "cannot open the room: this node has left its grid");

@@ -228,6 +228,32 @@ test_rooms_of_one_name_merge (void)
   grid_chatter_await (ash, "muted", "name", "oak");
 }
 
+/* To oak and ash, elm's lobby is indistinguishable from a backdated one. */
+static void
+test_older_room_needs_consent (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+
+  grid_must (grid, "elm", "chat", "serve", NULL);
+  post (grid, "elm", "one");
+  stop (grid, "elm");
+  grid_must (grid, "oak", "chat", "serve", NULL);
+  await_server (grid, "ash", "oak");
+  post (grid, "ash", "two");
+  start (grid, "elm");
+  grid_await_peers (grid);
+  GridChatter *ash = grid_chatter_enter (grid, "ash");
+  g_assert_cmpuint (grid_chatter_find (ash, "entered", "server", "oak"), >, 0);
+  grid_chatter_free (ash);
+
+  stop (grid, "ash");
+  grid_must (grid, "oak", "chat", "close", NULL);
+  post (grid, "oak", "three");
+  start (grid, "ash");
+  await_history (grid, "elm", "one two three");
+  await_history (grid, "ash", "one two three");
+}
+
 /* Elm's lobby is the newer one, and merging it would readmit oak. */
 static void
 test_moderated_room_keeps_its_moderator (void)
@@ -419,6 +445,7 @@ add_tests (void)
   g_test_add_func ("/grid/chat-offline/creator-takes-room-back", test_creator_takes_room_back);
   g_test_add_func ("/grid/chat-offline/room-outlives-its-server", test_room_outlives_its_server);
   g_test_add_func ("/grid/chat-offline/rooms-of-one-name-merge", test_rooms_of_one_name_merge);
+  g_test_add_func ("/grid/chat-offline/older-room-needs-consent", test_older_room_needs_consent);
   g_test_add_func ("/grid/chat-offline/only-creator-closes-room", test_only_creator_closes_room);
   g_test_add_func ("/grid/chat-offline/removed-member-cannot-send-direct",
                    test_removed_member_cannot_send_direct);

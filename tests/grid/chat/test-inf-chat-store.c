@@ -110,16 +110,18 @@ test_backdated_descriptor_cannot_cancel_removal (Fixture *f, gconstpointer data)
 
   inf_chat_store_put_room (f->store, &(InfChatKnownRoom){ room });
   add (f, 2, 1, "hello");
+  g_assert_false (inf_chat_store_accepts (f->store, older, NULL));
+  g_assert_false (inf_chat_store_accepts (f->store, older, &older->moderator_id));
   moderate (f, INF_CHAT_REMOVED, 2);
-  g_assert_false (inf_chat_store_accepts (f->store, older));
+  g_assert_false (inf_chat_store_accepts (f->store, older, &room->moderator_id));
   inf_chat_store_close (f->store);
   open_store (f);
-  g_assert_false (inf_chat_store_accepts (f->store, older));
+  g_assert_false (inf_chat_store_accepts (f->store, older, &room->moderator_id));
 
   moderate (f, INF_CHAT_READMITTED, 3);
-  g_assert_true (inf_chat_store_accepts (f->store, older));
+  g_assert_true (inf_chat_store_accepts (f->store, older, &room->moderator_id));
   inf_chat_store_put_room (f->store, &(InfChatKnownRoom){ older });
-  g_assert_false (inf_chat_store_accepts (f->store, room));
+  g_assert_false (inf_chat_store_accepts (f->store, room, chat_id (f->grid, 2)));
   moderate (f, INF_CHAT_REMOVED, 4);
   g_assert_false (inf_chat_store_is_removed (f->store, room->id, chat_id (f->grid, 1)));
   g_autoptr (GPtrArray) remaining = search (f, "", 10);
