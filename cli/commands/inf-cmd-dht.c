@@ -295,7 +295,7 @@ run_list (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   if (is_incomplete)
     inf_terminal_message (
-        "Warning: keys may be missing from this list, because replicas are offline.");
+        "Warning: keys may be missing from this list, because replicas are offline or disagree.");
   g_autoptr (GVariant) rows
       = g_variant_ref_sink (inf_record_list_to_variant (&inf_dht_key_view_type, keys));
   return inf_list_print (key_columns, "key", rows, "No matching keys.", error);

@@ -1,10 +1,17 @@
 #include "daemon/session/inf-dht-bench.h"
 
+#include "common/inf-rate-limiter.h"
+
 #define VALUE_BYTES 100
 /* Removes the keys of a benchmark that was interrupted. */
 #define TTL_S 3600
 /* Limits the share of this node's quota that another member can use up. */
 #define MAX_REMOTE_KEYS 10000
+/* For all other members together: one run of the largest size. */
+#define REMOTE_OPERATIONS_PER_HOUR (3 * MAX_REMOTE_KEYS)
+
+static const InfRate remote_rate
+    = { .per_s = REMOTE_OPERATIONS_PER_HOUR / 3600.0, .burst = REMOTE_OPERATIONS_PER_HOUR };
 
 const InfRpcMethod inf_dht_bench_method = { "dht.bench", &inf_dht_bench_request_type,
                                             &inf_dht_bench_view_type, INF_DHT_BENCH_TIMEOUT_MS };
@@ -14,6 +21,7 @@ struct _InfDhtBench
 {
   InfDht *dht; /* NULL after inf_dht_bench_stop() */
   InfPeerId own_id;
+  InfRateLimiter remote_operations;
 
   /* The running phase */
   InfRpcCall *call;
@@ -121,13 +129,19 @@ on_request (InfRpcCall *call, gpointer record, gpointer user_data)
 {
   InfDhtBench *self = user_data;
   const InfDhtBenchRequest *request = record;
+  gboolean is_remote = !inf_peer_id_equal (inf_rpc_get_peer_id (call), &self->own_id);
 
   if (self->call)
     inf_rpc_return_new_error (call, INF_ERROR_REFUSED, "another benchmark is running");
-  else if (request->n_keys > MAX_REMOTE_KEYS
-           && !inf_peer_id_equal (inf_rpc_get_peer_id (call), &self->own_id))
+  else if (request->n_keys > MAX_REMOTE_KEYS && is_remote)
     inf_rpc_return_new_error (call, INF_ERROR_TOO_LARGE, "other nodes can request at most %d keys",
                               MAX_REMOTE_KEYS);
+  else if (is_remote
+           && !inf_rate_limiter_take (&self->remote_operations, remote_rate, request->n_keys,
+                                      g_get_monotonic_time ()))
+    inf_rpc_return_new_error (call, INF_ERROR_REFUSED,
+                              "other nodes can request at most %d operations per hour; retry later",
+                              REMOTE_OPERATIONS_PER_HOUR);
   else
     {
       self->call = call;

@@ -235,7 +235,8 @@ sign_item (Operation *op, gint64 floor)
   if (op->write.value && op->write.expires_unix_us > 0)
     expires_unix_us = op->write.expires_unix_us;
   else if (op->write.value && op->write.ttl_s > 0)
-    expires_unix_us = now_unix_us + op->write.ttl_s * G_TIME_SPAN_SECOND;
+    expires_unix_us
+        = inf_dht_peers_get_expiry_time (op->coordinator->context->peers, op->write.ttl_s);
   /* The clock ignores the versions of other writers, so that none can push it ahead. */
   if (self->last_version < now_unix_us || self->last_version > now_unix_us + G_TIME_SPAN_SECOND)
     self->last_version = now_unix_us;

@@ -1,8 +1,12 @@
 #include "discovery/dht/inf-dht-lister.h"
 
-/* The first round asks two replicas of each shard. If one fails or is not current, the next rounds
- * ask all five. */
+/* The first round asks two replicas of each shard. If one fails, is not current or is not
+ * confirmed, the next rounds ask all five. */
 #define MAX_ROUNDS 4
+
+/* A replica can sign new keys forever. This limits its full pages of keys that no other replica
+ * has. The refill is slower than the slowest page, so every listing ends. */
+static const InfRate unconfirmed_page_rate = { .per_s = 1.0 / 600, .burst = 32 };
 
 struct _InfDhtLister
 {
@@ -30,6 +34,7 @@ typedef struct
   InfDhtPeer *peer;
   InfDhtShardSet shards;
   InfDhtListReply *reply;
+  const char *last_key; /* of a full reply, which more keys may follow; otherwise NULL */
 } Part;
 
 /* The result of a round. */
@@ -41,6 +46,7 @@ typedef struct
   const char *limit;     /* the last key that every part covers; NULL if they cover all */
   InfDhtShardSet covered;
   gboolean has_failure;
+  gboolean is_truncated; /* the further keys of a peer are ignored */
   gboolean is_current;
   gboolean is_stale;
 } Merge;
@@ -155,7 +161,7 @@ is_valid_part (const Part *part, Merge *merge)
 static void
 merge_part (gpointer peer, gpointer data, gpointer user_data)
 {
-  const Part *part = data;
+  Part *part = data;
   Merge *merge = user_data;
   gint64 now_unix_us = inf_dht_peers_get_grid_time (part->listing->lister->context->peers);
 
@@ -172,13 +178,54 @@ merge_part (gpointer peer, gpointer data, gpointer user_data)
       if (item->version <= now_unix_us + INF_DHT_MAX_CLOCK_SKEW_US
           && inf_dht_item_supersedes (item, g_tree_lookup (merge->newest, item->key)))
         g_tree_replace (merge->newest, item->key, item);
-      if (i + 1 == INF_DHT_LIST_MAX_ITEMS
-          && (!merge->limit || strcmp (item->key, merge->limit) < 0))
-        merge->limit = item->key;
+      if (i + 1 == INF_DHT_LIST_MAX_ITEMS)
+        part->last_key = item->key;
     }
   inf_dht_shard_set_add_all (&merge->covered, &part->shards);
   merge->is_current &= part->reply->is_current;
   merge->is_stale &= part->reply->is_stale;
+}
+
+/* Returns: (nullable): the full part that ends first. All other parts cover its range of keys. */
+static Part *
+find_limiting_part (Listing *listing)
+{
+  GHashTableIter iter;
+  Part *part, *first = NULL;
+
+  g_hash_table_iter_init (&iter, listing->parts);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&part))
+    if (part->last_key && (!first || strcmp (part->last_key, first->last_key) < 0))
+      first = part;
+  return first;
+}
+
+/* Returns: whether other replicas have sent at least half of the items of @part too */
+static gboolean
+is_confirmed (const Part *part, const Merge *merge)
+{
+  guint n_confirmed = 0;
+
+  for (guint i = 0; i < part->reply->items->len; i++)
+    n_confirmed
+        += GPOINTER_TO_UINT (g_hash_table_lookup (merge->n_senders, get_header (part, i))) > 1;
+  return part->peer->is_self || 2 * n_confirmed >= part->reply->items->len;
+}
+
+static void
+choose_limit (Listing *listing, Merge *merge)
+{
+  gint64 now_us = inf_dht_port_get_monotonic_time (&listing->lister->context->port);
+  Part *part;
+
+  while (
+      (part = find_limiting_part (listing)) && !is_confirmed (part, merge)
+      && !inf_rate_limiter_take (&part->peer->unconfirmed_pages, unconfirmed_page_rate, 1, now_us))
+    {
+      part->last_key = NULL;
+      merge->is_truncated = TRUE;
+    }
+  merge->limit = part ? part->last_key : NULL;
 }
 
 static InfDhtPage *
@@ -202,7 +249,7 @@ make_page (InfDhtContext *context, const Merge *merge)
         limit = item->key;
     }
   page->next = g_strdup (limit);
-  page->is_incomplete = merge->is_stale;
+  page->is_incomplete = merge->is_stale || merge->is_truncated;
   for (guint shard = 0; shard < INF_DHT_N_SHARDS && !page->is_incomplete; shard++)
     page->is_incomplete = !inf_dht_shard_set_contains (&merge->covered, shard)
                           || inf_dht_peers_are_replicas_offline (context->peers, shard);
@@ -222,12 +269,15 @@ end_round (Listing *listing)
 
   g_hash_table_foreach (listing->parts, count_senders, &merge);
   g_hash_table_foreach (listing->parts, merge_part, &merge);
+  const Part *limiting = find_limiting_part (listing);
+  gboolean is_certain = merge.is_current && (!limiting || is_confirmed (limiting, &merge));
   if (listing->n_rounds < MAX_ROUNDS
-      && (merge.has_failure || (listing->n_rounds == 1 && !merge.is_current)))
+      && (merge.has_failure || (listing->n_rounds == 1 && !is_certain)))
     {
       begin_round (listing);
       return;
     }
+  choose_limit (listing, &merge);
   g_autoptr (InfDhtPage) page = make_page (listing->lister->context, &merge);
   g_steal_pointer (&listing->func) (page, NULL, listing->user_data);
   g_hash_table_remove (listing->lister->listings, listing);

@@ -14,7 +14,7 @@ typedef struct
  * InfDhtPage:
  * @keys: (element-type InfDhtListedKey): in byte order; may be empty even if more follow
  * @next: (nullable): the key after which the next page begins; %NULL on the last page
- * @is_incomplete: whether keys may be missing, because replicas are offline
+ * @is_incomplete: whether keys may be missing, because replicas are offline or disagree
  *
  * A part of a list of keys. It is reference counted.
  */

@@ -22,6 +22,7 @@ struct _InfDhtPeers
   gint n_own_shards;                   /* -1 if it must be recomputed */
   gboolean is_stale;
 
+  gboolean has_two_clocks;
   gint64 grid_offset_us;
   gint64 clock_base_us; /* real minus monotonic time, when the offsets were measured */
 };
@@ -517,9 +518,11 @@ inf_dht_peers_set_clock (InfDhtPeers *self, InfDhtPeer *peer, gint64 clock_unix_
         g_array_append_val (offsets, other->clock_offset_us);
     }
   g_array_sort (offsets, compare_offsets);
-  self->grid_offset_us = (g_array_index (offsets, gint64, (offsets->len - 1) / 2)
-                          + g_array_index (offsets, gint64, offsets->len / 2))
-                         / 2;
+  gint64 lower_us = g_array_index (offsets, gint64, (offsets->len - 1) / 2);
+  gint64 upper_us = g_array_index (offsets, gint64, offsets->len / 2);
+  /* A single peer cannot be outvoted, so it must not be able to advance the time. */
+  self->has_two_clocks = offsets->len == 2;
+  self->grid_offset_us = self->has_two_clocks ? lower_us : (lower_us + upper_us) / 2;
 }
 
 /**
@@ -536,4 +539,15 @@ inf_dht_peers_get_grid_time (InfDhtPeers *self)
   gint64 now_unix_us = check_local_clock (self);
 
   return now_unix_us + self->grid_offset_us;
+}
+
+/* Returns: the grid time at which a key that is written now expires. A single peer cannot make it
+ * earlier by reporting a slow clock for a while. */
+gint64
+inf_dht_peers_get_expiry_time (InfDhtPeers *self, guint ttl_s)
+{
+  gint64 now_unix_us = check_local_clock (self);
+
+  return now_unix_us + (self->has_two_clocks ? 0 : self->grid_offset_us)
+         + ttl_s * G_TIME_SPAN_SECOND;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "common/inf-rate-limiter.h"
 #include "discovery/dht/inf-dht-messages.h"
 #include "discovery/dht/inf-dht-port.h"
 #include "discovery/dht/inf-dht-store.h"
@@ -57,6 +58,7 @@ typedef struct
   gint64 clock_offset_us;
   gboolean has_usage;
   InfDhtUsage usage;
+  InfRateLimiter unconfirmed_pages; /* see inf-dht-lister.c */
 } InfDhtPeer;
 
 /**
@@ -101,4 +103,5 @@ gboolean inf_dht_peers_is_stale (InfDhtPeers *peers);
 gboolean inf_dht_peers_are_replicas_offline (InfDhtPeers *peers, guint shard);
 
 void inf_dht_peers_set_clock (InfDhtPeers *peers, InfDhtPeer *peer, gint64 clock_unix_us);
+gint64 inf_dht_peers_get_expiry_time (InfDhtPeers *peers, guint ttl_s);
 gint64 inf_dht_peers_get_grid_time (InfDhtPeers *peers);

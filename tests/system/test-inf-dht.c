@@ -156,6 +156,12 @@ test_bench (void)
   grid_refused (grid, 1, "--count must be between", "oak", "dht", "bench", "-n", "0", NULL);
   grid_refused (grid, 1, "'yew'", "oak", "dht", "bench", "yew", NULL);
   grid_refused (grid, 1, "at most 10000 keys", "oak", "dht", "bench", "-n", "10001", "elm", NULL);
+
+  /* Interrupted runs count in full. The node's owner is not limited. */
+  grid_assert_prints (grid,
+                      "await 'timeout 0.5 infinity dht bench -n 10000 elm 2>&1 | grep -o per.hour'",
+                      "per hour\n");
+  grid_must (grid, "elm", "dht", "bench", "-n", "5", NULL);
 }
 
 /* Returns TRUE if the account head of @host, as read by ash, has the balance that @host reports. */

@@ -321,6 +321,60 @@ test_false_clock (Fixture *f, gconstpointer unused)
 }
 
 static void
+test_false_clock_in_grid_of_two (void)
+{
+  g_autoptr (DhtSim) sim = dht_sim_new (1, 2);
+  DhtNode *honest = &sim->nodes[0], *liar = &sim->nodes[1];
+
+  dht_assert_ok (dht_put_with_ttl (honest, "before", "true", 3600));
+  liar->clock_skew_us = -10 * G_TIME_SPAN_HOUR;
+  dht_sim_run (sim, 11 * G_TIME_SPAN_MINUTE);
+  dht_assert_ok (dht_put_with_ttl (honest, "meanwhile", "true", 3600));
+  liar->clock_skew_us = 23 * G_TIME_SPAN_HOUR;
+  dht_sim_run (sim, 11 * G_TIME_SPAN_MINUTE);
+  dht_assert_value (honest, "before", "true");
+  dht_assert_value (honest, "meanwhile", "true");
+  dht_sim_run (sim, G_TIME_SPAN_HOUR);
+  dht_assert_value (honest, "meanwhile", NULL);
+}
+
+/* Fills each page of a listing with new tombstones. */
+static gboolean
+invent_keys (DhtNode *node, const InfRpcMethod *method, gconstpointer request, gpointer reply)
+{
+  Fixture *f = node->tamper_data;
+
+  if (method != &inf_dht_list_method)
+    return TRUE;
+  GPtrArray *copies = ((InfDhtListReply *)reply)->items;
+  g_assert_cmpuint (++f->n_requests, <, 75);
+  g_ptr_array_set_size (copies, 0);
+  for (guint i = 0; i < INF_DHT_LIST_MAX_ITEMS; i++)
+    {
+      g_autofree char *key = g_strdup_printf ("a/%03u/%03u", f->n_requests, i);
+      g_autoptr (InfDhtItem) item
+          = inf_dht_item_sign (node->core->context.signer, key, NULL, 1, INF_DHT_DELETED, NULL);
+      InfDhtCopy *copy = inf_record_new (&inf_dht_copy_type);
+
+      set_bytes (&copy->header, item->header);
+      g_ptr_array_add (copies, copy);
+    }
+  return TRUE;
+}
+
+static void
+test_endless_listing (Fixture *f, gconstpointer unused)
+{
+  gboolean is_incomplete;
+
+  f->liar->tamper = invent_keys;
+  g_autoptr (GPtrArray) keys = dht_list (f->owner, "", &is_incomplete);
+  g_assert_cmpuint (keys->len, ==, 1);
+  g_assert_cmpstr (keys->pdata[0], ==, f->key);
+  g_assert_true (is_incomplete);
+}
+
+static void
 claim_long_history (Fixture *f)
 {
   InfDhtHistory *history = &f->liar->core->context.history;
@@ -518,6 +572,7 @@ main (int argc, char **argv)
     { "/dht/liar/false-established", test_false_established },
     { "/dht/liar/false-established-after-outage", test_false_established_after_outage },
     { "/dht/liar/endless-pages", test_endless_pages },
+    { "/dht/liar/endless-listing", test_endless_listing },
     { "/dht/liar/silence", test_silence },
     { "/dht/liar/notification-flood", test_notification_flood },
     { "/dht/liar/slow-replica", test_slow_replica },
@@ -527,5 +582,6 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   for (guint i = 0; i < G_N_ELEMENTS (tests); i++)
     g_test_add (tests[i].path, Fixture, NULL, set_up, tests[i].func, tear_down);
+  g_test_add_func ("/dht/liar/false-clock-in-grid-of-two", test_false_clock_in_grid_of_two);
   return g_test_run ();
 }
