@@ -184,7 +184,7 @@ run_grant (char **arguments, GError **error)
 #define SINCE_ENTRY                                                                                \
   {                                                                                                \
     "since", 0, 0, G_OPTION_ARG_STRING, &opt_since,                                                \
-        "Discard the administrator's changes since TIME, such as 2d or '2025-03-01 14:30'", "TIME" \
+        "Discard its changes since TIME, such as 2d or 2025-03-01 (default: none)", "TIME"         \
   }
 
 static const GOptionEntry members_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
