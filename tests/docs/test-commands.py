@@ -87,6 +87,8 @@ class Reader:
             if re.search(r"infinity (grid join|host start)", command):
                 # A reader types more slowly than gossip spreads the change.
                 self.wait_for("oak", f"infinity peers --columns name,free | grep '^{host} *[1-9]'")
+            elif "infinity host stop" in command:
+                self.wait_for("oak", f"infinity peers --columns name,free | grep '^{host}  *[^ 1-9]'")
 
     def wait_for(self, host, command):
         deadline = time.monotonic() + TIMEOUT_S
