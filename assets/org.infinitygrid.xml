@@ -897,6 +897,12 @@
     <property name="Escrowed" type="x" access="read"/>
     <property name="Earned" type="x" access="read"/>
     <property name="Paid" type="x" access="read"/>
+    <!-- Computes the view "account" of every member from the payment records in the DHT. COMPLETE
+         is false if records may be missing because their replicas are offline. -->
+    <method name="Audit">
+      <arg name="accounts" type="aa{sv}" direction="out"/>
+      <arg name="complete" type="b" direction="out"/>
+    </method>
     <!-- Returns transactions, newest first. Skips OFFSET and returns up to LIMIT (at most 1000).
          Free jobs have none, and a hosted job has one once it is paid for. -->
     <method name="History">

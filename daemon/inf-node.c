@@ -86,10 +86,6 @@ on_identity_opened (InfIdentity *identity, InfNode *self)
 static void
 on_ledger_changed (gpointer user_data)
 {
-  InfSession *session = get_session (user_data);
-
-  if (session && session->heads)
-    inf_head_publisher_update (session->heads);
   g_signal_emit_by_name (user_data, "credits-changed");
 }
 

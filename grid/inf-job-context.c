@@ -19,6 +19,9 @@ inf_job_context_new (const InfJobContext *parts)
     .files = g_object_ref (parts->files),
     .net = inf_job_net_ref (parts->net),
     .ledger = inf_ledger_ref (parts->ledger),
+    .grid_id = parts->grid_id,
+    .pair_sync = inf_pair_sync_ref (parts->pair_sync),
+    .balances = inf_balance_checker_ref (parts->balances),
     .job_store = inf_job_store_ref (parts->job_store),
     .software_finder = inf_software_finder_ref (parts->software_finder),
     .software_cache = inf_software_cache_ref (parts->software_cache),
@@ -44,6 +47,8 @@ clear (gpointer data)
   inf_software_cache_unref (context->software_cache);
   inf_software_finder_unref (context->software_finder);
   inf_job_store_unref (context->job_store);
+  inf_balance_checker_unref (context->balances);
+  inf_pair_sync_unref (context->pair_sync);
   inf_ledger_unref (context->ledger);
   inf_job_net_unref (context->net);
   g_object_unref (context->files);

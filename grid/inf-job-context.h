@@ -5,6 +5,7 @@
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/identity/inf-keypair.h"
 #include "discovery/link/inf-links.h"
+#include "grid/credits/inf-balance-checker.h"
 #include "grid/job/inf-job-store.h"
 #include "grid/ledger/inf-ledger.h"
 #include "grid/net/inf-job-net.h"
@@ -36,6 +37,9 @@ typedef struct
   InfFiles *files;
   InfJobNet *net;
   InfLedger *ledger;
+  InfGridId grid_id;
+  InfPairSync *pair_sync;
+  InfBalanceChecker *balances;
   InfJobStore *job_store;
   InfSoftwareFinder *software_finder;
   InfSoftwareCache *software_cache;

@@ -1,20 +1,21 @@
 # A module may depend on those listed before it. host/ and submit/ must not depend on each other.
-subdir('ledger')
 subdir('internet')
 subdir('job')
 subdir('software')
 subdir('lease')
+subdir('ledger')
+subdir('credits')
 subdir('folder')
 subdir('sandbox')
 subdir('mpi')
 subdir('net')
 
 job_context_lib = static_library('inf-job-context', 'inf-job-context.c',
-  dependencies: [grid_ledger_dep, grid_net_dep, gossip_dep, files_dep])
+  dependencies: [grid_credits_dep, grid_net_dep, gossip_dep, files_dep])
 
 job_context_dep = declare_dependency(
   link_with: job_context_lib,
-  dependencies: [grid_ledger_dep, grid_net_dep, gossip_dep, files_dep])
+  dependencies: [grid_credits_dep, grid_net_dep, gossip_dep, files_dep])
 
 subdir('host')
 subdir('submit')

@@ -110,6 +110,53 @@ run_history (char **arguments, GError **error)
   return inf_list_print (history_columns, "id", entries, "No transactions yet.", error);
 }
 
+static char *
+format_state (gconstpointer record)
+{
+  const InfAccountView *account = record;
+
+  if (account->is_overdrawn)
+    return g_strdup (account->is_removed ? "overdrawn, removed" : "overdrawn");
+  return g_strdup (account->is_removed ? "removed" : "ok");
+}
+
+static const InfColumn audit_columns[] = {
+  { "name", "NAME", INF_CELL_TEXT },
+  { "granted", "GRANTED", INF_CELL_CREDITS },
+  { "earned", "EARNED", INF_CELL_CREDITS },
+  { "paid", "PAID", INF_CELL_CREDITS },
+  { "reserved", "RESERVED", INF_CELL_CREDITS },
+  { "balance", "BALANCE", INF_CELL_CREDITS },
+  { "overdrawn", "STATE", INF_CELL_TEXT, .format_record = format_state },
+  { "id", "ID", INF_CELL_ID, .is_extra = TRUE },
+  { .row_type = &inf_account_view_type },
+};
+
+static int
+run_audit (char **arguments, GError **error)
+{
+  g_autoptr (GVariant) accounts = NULL;
+  gboolean is_complete;
+  int status;
+
+  if (!inf_list_begin (audit_columns, &status, error))
+    return status;
+  InfDBusCredits1 *credits = inf_client_get_credits (inf_connection_open (error), error);
+  if (!credits)
+    return INF_EXIT_FAILURE;
+  /* The time grows with the grid, and each DHT request has its own timeout. */
+  g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (credits), G_MAXINT);
+  if (!inf_dbus_credits1_call_audit_sync (credits, &accounts, &is_complete, NULL, error))
+    return INF_EXIT_FAILURE;
+  status = inf_list_print (audit_columns, "id", accounts, "No accounts.", error);
+  if (status != 0 || is_complete)
+    return status;
+  inf_error_set (error, INF_ERROR_UNREACHABLE,
+                 "some payments may be missing; try again when more nodes are online");
+  return INF_EXIT_FAILURE;
+}
+
+static const GOptionEntry audit_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry credits_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry history_options[] = {
   INF_LIST_ENTRIES,
@@ -124,6 +171,11 @@ const InfCommand inf_commands_credits[] = {
     .examples = "infinity credits",
     .options = credits_options,
     .run = run_credits },
+  { .name = "credits audit",
+    .summary = "Compute every member's balance from signed payments",
+    .examples = "infinity credits audit",
+    .options = audit_options,
+    .run = run_audit },
   { .name = "credits history",
     .summary = "List what each job cost or earned, newest first",
     .examples = "infinity credits history --limit 10",

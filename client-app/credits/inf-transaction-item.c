@@ -12,7 +12,9 @@ format_title (const InfTransactionView *transaction, const char *nodes)
   const char *name = *transaction->name ? transaction->name : _ ("Job");
 
   if (transaction->kind == INF_TRANSACTION_GRANT)
-    return g_strdup (_ ("Welcome Grant"));
+    return g_strdup (transaction->number > 1 ? _ ("Grant") : _ ("Welcome Grant"));
+  if (transaction->kind == INF_TRANSACTION_CORRECTION)
+    return g_strdup (_ ("Correction"));
   if (transaction->kind == INF_TRANSACTION_JOB)
     return g_strdup (name);
   /* Translators: a job that this node hosted: a program and the name of its submitter */

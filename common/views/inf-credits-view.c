@@ -1,6 +1,6 @@
 #include "common/views/inf-credits-view.h"
 
-const char *const inf_transaction_kind_names[] = { "grant", "job", "hosted", NULL };
+const char *const inf_transaction_kind_names[] = { "grant", "job", "hosted", "correction", NULL };
 
 static const InfField credits_fields[] = {
   { "balance", INF_INT64 (InfCreditsView, balance), .unit = INF_UNIT_MICROCREDITS,
@@ -20,6 +20,22 @@ static const InfField credits_fields[] = {
 const InfRecordType inf_credits_view_type
     = { "credits", INF_FIELDS (InfCreditsView, credits_fields), INF_RECORD_DICTIONARY };
 
+static const InfField account_fields[] = {
+  { "id", INF_STRING (InfAccountView, id) },
+  { "name", INF_STRING (InfAccountView, name) },
+  { "granted", INF_INT64 (InfAccountView, granted), .unit = INF_UNIT_MICROCREDITS },
+  { "earned", INF_INT64 (InfAccountView, earned), .unit = INF_UNIT_MICROCREDITS },
+  { "paid", INF_INT64 (InfAccountView, paid), .unit = INF_UNIT_MICROCREDITS },
+  { "reserved", INF_INT64 (InfAccountView, reserved), .unit = INF_UNIT_MICROCREDITS,
+    .help = "The vouchers of running jobs" },
+  { "balance", INF_INT64 (InfAccountView, balance), .unit = INF_UNIT_MICROCREDITS,
+    .help = "Granted plus earned, minus paid and reserved" },
+  { "overdrawn", INF_BOOLEAN (InfAccountView, is_overdrawn) },
+  { "removed", INF_BOOLEAN (InfAccountView, is_removed) },
+};
+const InfRecordType inf_account_view_type
+    = { "account", INF_FIELDS (InfAccountView, account_fields), INF_RECORD_DICTIONARY };
+
 static const InfField share_fields[] = {
   { "name", INF_STRING (InfShareView, name), .help = "The node's name" },
   { "amount", INF_INT64 (InfShareView, amount), .unit = INF_UNIT_MICROCREDITS },
@@ -33,7 +49,7 @@ static const InfField transaction_fields[] = {
   { "number", INF_UINT64 (InfTransactionView, number),
     .help = "Its place in the history; it rises when the job is charged again" },
   { "kind", INF_ENUM (InfTransactionView, kind, inf_transaction_kind_names),
-    .help = "The welcome grant, a job submitted by this node, or a hosted job" },
+    .help = "A grant, a submitted job, a hosted job, or a difference from the grid's records" },
   { "job", INF_STRING (InfTransactionView, job), .help = "The job id, or empty" },
   { "name", INF_STRING (InfTransactionView, name),
     .help = "The job's name, the program of a hosted job, or empty" },

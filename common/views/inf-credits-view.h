@@ -7,6 +7,7 @@ typedef enum
   INF_TRANSACTION_GRANT,
   INF_TRANSACTION_JOB,
   INF_TRANSACTION_HOSTED,
+  INF_TRANSACTION_CORRECTION,
 } InfTransactionKind;
 
 extern const char *const inf_transaction_kind_names[];
@@ -30,7 +31,7 @@ typedef struct
   guint n_leases;
 } InfShareView;
 
-/* The sum of one job, or the welcome grant. */
+/* The sum of one job, a grant, or the corrections for one node. */
 typedef struct
 {
   const char *id;
@@ -46,7 +47,22 @@ typedef struct
   gint64 time_unix;
 } InfTransactionView;
 
-extern const InfRecordType inf_credits_view_type, inf_share_view_type, inf_transaction_view_type;
+/* A member's account, as computed from the grid's records. */
+typedef struct
+{
+  char *id;
+  char *name;
+  gint64 granted;
+  gint64 earned;
+  gint64 paid;
+  gint64 reserved;
+  gint64 balance;
+  gboolean is_overdrawn;
+  gboolean is_removed;
+} InfAccountView;
+
+extern const InfRecordType inf_account_view_type, inf_credits_view_type, inf_share_view_type,
+    inf_transaction_view_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTransactionView, inf_record_unref)
 

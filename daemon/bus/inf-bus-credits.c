@@ -46,6 +46,7 @@ credits_free (gpointer data)
 }
 
 static const InfBusMethod methods[] = {
+  { "Audit", G_CALLBACK (inf_ops_audit_credits), INF_BUS_OP },
   { "History", G_CALLBACK (inf_view_list_transactions) },
   { NULL },
 };

@@ -95,6 +95,7 @@ void inf_ops_put_key (InfOp *op, const char *key, GBytes *value, const InfDhtWri
                       GError **error);
 void inf_ops_delete_key (InfOp *op, const char *key, const InfDhtWriteOptions *options,
                          GError **error);
+void inf_ops_audit_credits (InfOp *op, GError **error);
 void inf_ops_list_keys (InfOp *op, const char *prefix, const char *after, GError **error);
 GVariant *inf_ops_list_replicas (InfNode *node, const char *key, GError **error);
 GVariant *inf_ops_get_dht_stats (InfNode *node, GError **error);

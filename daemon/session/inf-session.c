@@ -19,7 +19,7 @@ enum
 static guint signals[N_SIGNALS];
 
 static const InfDhtNamespace dht_namespaces[] = {
-  { INF_HEAD_KEY_PREFIX, inf_head_publisher_rank },
+  { INF_PAIR_KEY_PREFIX, inf_pair_record_rank },
   { NULL },
 };
 
@@ -241,6 +241,9 @@ create_context (InfSession *self)
     .files = files,
     .net = net,
     .ledger = self->parts.ledger,
+    .grid_id = inf_membership_get_grid (self->parts.membership)->id,
+    .pair_sync = self->pair_sync,
+    .balances = self->balances,
     .job_store = storage->job_store,
     .software_finder = storage->software_finder,
     .software_cache = storage->software_cache,
@@ -299,19 +302,6 @@ list_peers (gpointer gossip)
   return peers;
 }
 
-/* Adds a new member's starting credits, stated in its membership certificate, to the ledger. The
- * ledger applies them only once. */
-static gboolean
-take_grant (InfSession *self, GError **error)
-{
-  InfCertificate *certificate = inf_membership_get_certificate (self->parts.membership);
-  InfGrid *grid = inf_membership_get_grid (self->parts.membership);
-
-  return inf_ledger_grant (self->parts.ledger, grid->id.bytes, 1,
-                           certificate->terms.gives_grant ? grid->grant_ucredits : 0,
-                           g_get_real_time (), error);
-}
-
 /**
  * inf_session_open:
  *
@@ -327,7 +317,7 @@ inf_session_open (const InfSessionParts *parts, GError **error)
   g_autoptr (GError) chat_error = NULL;
 
   self->parts = *parts;
-  if (!take_grant (self, error) || !start_links (self, error))
+  if (!start_links (self, error))
     return NULL;
   create_gossip (self);
   self->membership_sync = inf_membership_sync_new (self->links, self->gossip, parts->membership,
@@ -338,8 +328,9 @@ inf_session_open (const InfSessionParts *parts, GError **error)
                            storage->state_dir);
   self->dht_bench
       = inf_dht_bench_new (self->dht, self->links, inf_keypair_get_peer_id (parts->keypair));
-  self->heads
-      = inf_head_publisher_new (self->dht, parts->ledger, inf_keypair_get_peer_id (parts->keypair));
+  self->pair_sync
+      = inf_pair_sync_new (parts->ledger, parts->membership, self->dht, self->links, self->gossip);
+  self->balances = inf_balance_checker_new (parts->ledger, parts->membership, self->dht);
   self->context = create_context (self);
   self->enrollment = inf_enrollment_service_new (self->links, self->gossip, parts->membership,
                                                  self->membership_sync, storage->state_dir, error);
@@ -376,6 +367,8 @@ inf_session_open (const InfSessionParts *parts, GError **error)
 void
 inf_session_close (InfSession *self)
 {
+  /* This refuses the lease requests that wait for a check, so the host must still exist. */
+  g_clear_pointer (&self->balances, inf_balance_checker_stop);
   if (self->is_announced)
     {
       /* Announce that this node is leaving, so that peers do not have to wait for a timeout. */
@@ -405,7 +398,7 @@ inf_session_close (InfSession *self)
   g_clear_pointer (&self->enrollment, inf_enrollment_service_free);
   g_clear_pointer (&self->context, inf_job_context_unref);
   g_clear_pointer (&self->dht_bench, inf_dht_bench_stop);
-  g_clear_pointer (&self->heads, inf_head_publisher_stop);
+  g_clear_pointer (&self->pair_sync, inf_pair_sync_stop);
   g_clear_pointer (&self->dht, inf_dht_stop);
   g_clear_pointer (&self->membership_sync, inf_membership_sync_stop);
   g_clear_pointer (&self->carrier, inf_gossip_carrier_free);
@@ -452,6 +445,8 @@ on_host_stopped (GObject *source, GAsyncResult *result, gpointer task)
   InfSession *self = g_task_get_source_object (task);
   const Stop *stop = g_task_get_task_data (task);
 
+  if (self->pair_sync && !self->is_cloned)
+    inf_pair_sync_flush (self->pair_sync);
   if (self->dht && !self->is_cloned)
     inf_dht_hand_over_async (self->dht, stop->is_leaving_grid, on_handed_over, task);
   else

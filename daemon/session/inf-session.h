@@ -6,7 +6,6 @@
 #include "daemon/session/inf-enrollment-service.h"
 #include "daemon/session/inf-gossip-carrier.h"
 #include "daemon/session/inf-dht-bench.h"
-#include "daemon/session/inf-head-publisher.h"
 #include "daemon/usage/inf-usage-monitor.h"
 #include "discovery/registry/inf-registry.h"
 #include "grid/chat/inf-chat.h"
@@ -62,7 +61,8 @@ struct _InfSession
   InfMembershipSync *membership_sync;
   InfDht *dht;
   InfDhtBench *dht_bench;
-  InfHeadPublisher *heads;
+  InfPairSync *pair_sync;
+  InfBalanceChecker *balances;
   InfJobContext *context;
   InfEnrollmentService *enrollment;
   InfHostService *host;

@@ -229,7 +229,7 @@ on_usage_requested (InfHostLease *lease, InfRpcCall *call, gpointer user_data)
   g_task_run_in_thread (task, read_for_request_in_thread);
 }
 
-/* Returns the earnings of leases that are not closed yet, which the ledger does not include. */
+/* Returns the earnings of leases that are not closed yet. */
 static guint64
 earned_in_open_leases (InfUsageMonitor *self)
 {
@@ -489,37 +489,22 @@ inf_usage_monitor_measure_lease (InfUsageMonitor *resources, InfHostLease *lease
   *ret_memory_bytes = usage ? usage->memory_bytes : -1;
 }
 
-static gboolean
-add_earnings (const GArray *entries, gint64 since_unix_us, GArray *earnings)
+/* Returns the earnings of the leases that have not ended. */
+static guint64
+get_accrued_earnings (InfUsageMonitor *self)
 {
-  for (guint i = 0; i < entries->len; i++)
-    {
-      const InfEntry *entry = &g_array_index (entries, InfEntry, i);
-      InfEarning earning = { entry->time_unix_us, entry->amount_ucredits };
-      if (entry->time_unix_us < since_unix_us)
-        return FALSE;
-      if (entry->kind == INF_ENTRY_EARN)
-        g_array_append_val (earnings, earning);
-    }
-  return entries->len > 0;
+  InfCreditsView totals = inf_ledger_get_totals (self->ledger, g_get_monotonic_time ());
+
+  return self->ledger ? (guint64)totals.earned - inf_ledger_get_earned (self->ledger) : 0;
 }
 
 /* Reads the ledger's earnings from now back to @since_unix_us. */
 static GArray *
 read_earnings (InfUsageMonitor *self, gint64 since_unix_us, GError **error)
 {
-  g_autoptr (GArray) earnings = g_array_new (FALSE, FALSE, sizeof (InfEarning));
-  gboolean has_more = self->ledger != NULL;
-
-  for (guint offset = 0; has_more; offset += INF_LEDGER_MAX_HISTORY)
-    {
-      g_autoptr (GArray) entries
-          = inf_ledger_list_history (self->ledger, offset, INF_LEDGER_MAX_HISTORY, error);
-      if (!entries)
-        return NULL;
-      has_more = add_earnings (entries, since_unix_us, earnings);
-    }
-  return g_steal_pointer (&earnings);
+  if (!self->ledger)
+    return g_array_new (FALSE, FALSE, sizeof (InfEarning));
+  return inf_ledger_list_earnings (self->ledger, since_unix_us, error);
 }
 
 /**
@@ -540,7 +525,7 @@ inf_usage_monitor_list_earnings (InfUsageMonitor *resources, guint n_days, GErro
   GArray *days = inf_earnings_by_day (earnings, n_days, now);
   if (days->len > 0)
     g_array_index (days, InfEarningDay, days->len - 1).amount_ucredits
-        += earned_in_open_leases (resources);
+        += get_accrued_earnings (resources);
   return days;
 }
 
@@ -565,7 +550,7 @@ inf_usage_monitor_get_earned_today (InfUsageMonitor *resources)
       for (guint i = 0; earnings && i < earnings->len; i++)
         resources->today_ucredits += g_array_index (earnings, InfEarning, i).amount_ucredits;
     }
-  return resources->today_ucredits + earned_in_open_leases (resources);
+  return resources->today_ucredits + get_accrued_earnings (resources);
 }
 
 static GArray *

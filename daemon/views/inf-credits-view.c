@@ -6,17 +6,17 @@ static GVariant *
 describe_transaction (InfNode *node, const InfTransaction *transaction)
 {
   g_autoptr (GPtrArray) nodes = inf_record_list_new ();
-  InfTransactionKind kind = MIN (transaction->kind, INF_TRANSACTION_HOSTED);
+  InfTransactionKind kind = MIN (transaction->kind, INF_TRANSACTION_CORRECTION);
   g_autofree char *name = g_utf8_make_valid (transaction->name ? transaction->name : "", -1);
-  g_autofree char *job = transaction->kind == INF_TRANSACTION_GRANT
-                             ? g_strdup ("")
-                             : inf_base32_encode (transaction->job_id, sizeof transaction->job_id);
-  g_autofree char *id = g_strconcat (inf_transaction_kind_names[kind], *job ? "-" : "", job, NULL);
+  g_autofree char *job = inf_base32_encode (transaction->job_id, sizeof transaction->job_id);
+  gboolean has_job = kind == INF_TRANSACTION_JOB || kind == INF_TRANSACTION_HOSTED;
+  const char *side = kind == INF_TRANSACTION_CORRECTION && transaction->is_income ? "-earned" : "";
+  g_autofree char *id = g_strconcat (inf_transaction_kind_names[kind], "-", job, side, NULL);
   const InfTransactionView view = {
     .id = id,
     .number = transaction->number,
     .kind = kind,
-    .job = job,
+    .job = has_job ? job : "",
     .name = name,
     .amount = transaction->amount_ucredits,
     .balance = transaction->balance_ucredits,

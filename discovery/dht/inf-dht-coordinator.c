@@ -663,7 +663,7 @@ inf_dht_coordinator_write (InfDhtCoordinator *self, const InfDhtWrite *write, In
           g_bytes_get_size (write->value), INF_DHT_VALUE_MAX_BYTES);
   else if (write->expires_unix_us > 0 && write->expires_unix_us <= get_time (op))
     fail (op, INF_ERROR_EXPIRED, "cannot write '%s': its expiry time has passed", write->key);
-  else if (write->value
+  else if (write->value && !inf_dht_signer_is_ranked (self->context->signer, write->key)
            && inf_dht_coordinator_get_used_bytes (self, is_of_job) >= INF_DHT_QUOTA_BYTES)
     {
       /* Refresh the estimates, because keys may have expired or been deleted by others. */

@@ -90,6 +90,12 @@ find_rank_func (InfDhtSigner *self, const char *key)
   return NULL;
 }
 
+gboolean
+inf_dht_signer_is_ranked (InfDhtSigner *signer, const char *key)
+{
+  return find_rank_func (signer, key) != NULL;
+}
+
 static gboolean
 check_permission (InfDhtSigner *signer, const InfDhtItem *item, GError **error)
 {
@@ -107,7 +113,9 @@ set_value (InfDhtItem *item, InfDhtSigner *signer, GBytes *value, GError **error
 {
   InfDhtRankFunc rank = find_rank_func (signer, item->key);
 
-  if (rank && !rank (item->key, &item->writer, value, &item->rank, error))
+  if (rank
+      && !rank (&inf_membership_get_grid (signer->membership)->id, item->key, &item->writer, value,
+                &item->rank, error))
     return FALSE;
   item->value = g_bytes_ref (value);
   return TRUE;

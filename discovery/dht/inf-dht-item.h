@@ -50,9 +50,10 @@ extern const InfRecordType inf_dht_item_type;
  *
  * The merge function of a namespace. It validates a value and ranks it. Of two items, the one with
  * the higher rank wins, whatever their versions. Such keys cannot be deleted and do not expire.
+ * The node depends on them, so it writes them even if other keys have used up its quota.
  */
-typedef gboolean (*InfDhtRankFunc) (const char *key, const InfPeerId *writer, GBytes *value,
-                                    gint64 *ret_rank, GError **error);
+typedef gboolean (*InfDhtRankFunc) (const InfGridId *grid, const char *key, const InfPeerId *writer,
+                                    GBytes *value, gint64 *ret_rank, GError **error);
 
 /* A list of namespaces ends with a zeroed one. It must be the same on all nodes. */
 typedef struct
@@ -66,6 +67,7 @@ typedef struct _InfDhtSigner InfDhtSigner;
 
 InfDhtSigner *inf_dht_signer_new (InfMembership *membership, const InfDhtNamespace *namespaces);
 void inf_dht_signer_free (InfDhtSigner *signer);
+gboolean inf_dht_signer_is_ranked (InfDhtSigner *signer, const char *key);
 
 InfDhtItem *inf_dht_item_sign (InfDhtSigner *signer, const char *key, GBytes *value, gint64 version,
                                gint64 expires_unix_us, GError **error);

@@ -103,6 +103,15 @@ on_sandbox_ended (InfLeaseSandbox *sandbox, const char *reason, gpointer user_da
   inf_host_lease_end_async (user_data, reason, NULL, NULL);
 }
 
+static void
+on_overdrawn (const char *reason, gpointer user_data)
+{
+  InfHostLease *self = user_data;
+
+  if (!self->is_stopping && !self->grace_timer)
+    inf_host_lease_withdraw_async (self, reason, INF_HOST_POLICY_MIN_NOTICE_S, NULL, NULL);
+}
+
 /**
  * inf_host_lease_new:
  * @lease: a lease that this node has signed
@@ -120,7 +129,7 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
 
   self->lease = inf_lease_ref (lease);
   parts->context = inf_job_context_ref (context);
-  parts->payments = inf_host_payments_new (context, lease);
+  parts->payments = inf_host_payments_new (context, lease, on_overdrawn, self);
   parts->meter = inf_host_payments_get_meter (parts->payments);
   parts->files = inf_lease_files_new (context, submitter, parts->meter);
   parts->sandbox = inf_lease_sandbox_new (context, lease, parts->files);
@@ -475,8 +484,9 @@ void
 inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state)
 {
   lease->state = state;
-  if (state == INF_HOST_LEASE_CLOSED)
-    inf_host_payments_close (lease->parts.payments);
+  /* A failure is retried, and reported when the submitter closes the lease. */
+  if (state >= INF_HOST_LEASE_STOPPED)
+    inf_host_payments_collect (lease->parts.payments, NULL);
   inf_host_payments_accrue (lease->parts.payments);
   inf_meter_host_note_progress (lease->parts.meter, g_get_monotonic_time ());
   inf_host_lease_update_deadline (lease);

@@ -231,7 +231,7 @@ current_state (InfHostService *self, const InfPeerId *submitter)
 
 static InfLease *
 sign_lease (InfHostService *self, const InfLeaseRequest *request, const InfHostState *state,
-            const InfPublicKey *submitter)
+            const InfPublicKey *submitter, GError **error)
 {
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   InfLeaseTerms terms;
@@ -240,6 +240,9 @@ sign_lease (InfHostService *self, const InfLeaseRequest *request, const InfHostS
   inf_host_policy_make_terms (&self->policy, state, request,
                               inf_keypair_get_public_key (self->context->keypair), submitter,
                               lease_id, g_get_real_time (), &terms);
+  if (terms.price_ucredits > 0
+      && !inf_ledger_open_claim (self->context->ledger, &self->context->grid_id, &terms, error))
+    return NULL;
   return inf_lease_sign (&terms, self->context->keypair);
 }
 
@@ -396,7 +399,13 @@ serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
     }
   if (!is_approved (self, call, &request, can_wait))
     return;
-  g_autoptr (InfLease) lease = sign_lease (self, &request, &state, inf_rpc_get_public_key (call));
+  g_autoptr (InfLease) lease
+      = sign_lease (self, &request, &state, inf_rpc_get_public_key (call), &error);
+  if (!lease)
+    {
+      inf_rpc_return_error (call, error);
+      return;
+    }
   preempt_for (self, &request);
   /* Allow only one lease per job, so end any earlier unused lease. The submitter's lease.release
    * for it may have been lost in a disconnect. */
@@ -405,16 +414,60 @@ serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
   inf_rpc_return (call, &(InfLeaseData){ inf_lease_get_bytes (lease) });
 }
 
+/* A lease request that waits for the submitter's balance. */
+typedef struct
+{
+  InfHostService *service;
+  InfRpcCall *call;
+  gboolean can_wait;
+} Unchecked;
+
+static void check_balance (InfHostService *self, InfRpcCall *call, gboolean can_wait);
+
+static void
+retry_balance_check (gpointer user_data)
+{
+  g_autofree Unchecked *unchecked = user_data;
+
+  if (g_cancellable_is_cancelled (inf_rpc_get_cancellable (unchecked->call)))
+    inf_rpc_return_new_error (unchecked->call, INF_ERROR_CANCELLED, "the request was withdrawn");
+  else
+    check_balance (unchecked->service, unchecked->call, unchecked->can_wait);
+}
+
+static void
+check_balance (InfHostService *self, InfRpcCall *call, gboolean can_wait)
+{
+  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
+  const Unchecked unchecked = { self, call, can_wait };
+  InfHostState state = current_state (self, submitter);
+  guint64 price_ucredits = inf_host_policy_price_for (&self->policy, &state, submitter);
+  InfBalanceVerdict verdict = INF_BALANCE_ACCEPTED;
+  g_autoptr (GError) error = NULL;
+
+  /* The policy refuses other submitters, whatever their balance. */
+  if (inf_host_policy_admits (&self->policy, &state, submitter))
+    verdict = inf_balance_checker_poll (self->context->balances, submitter, price_ucredits, TRUE,
+                                        &error);
+  if (verdict == INF_BALANCE_ACCEPTED)
+    serve_request (self, call, can_wait);
+  else if (verdict == INF_BALANCE_PENDING)
+    inf_balance_checker_wait (self->context->balances, retry_balance_check,
+                              g_memdup2 (&unchecked, sizeof unchecked));
+  else
+    inf_rpc_return_error (call, error);
+}
+
 static void
 on_request (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  serve_request (user_data, call, FALSE);
+  check_balance (user_data, call, FALSE);
 }
 
 static void
 on_ask_owner (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  serve_request (user_data, call, TRUE);
+  check_balance (user_data, call, TRUE);
 }
 
 static void
@@ -543,22 +596,13 @@ on_status (InfRpcCall *call, gpointer request, gpointer user_data)
 static void
 on_close (InfRpcCall *call, gpointer request, gpointer user_data)
 {
-  InfHostService *self = user_data;
-  const InfLeasePayload *payload = request;
-  g_autoptr (GError) error = NULL;
-  InfHostLease *lease = inf_host_service_lookup (self, payload->lease_id);
+  InfHostLease *lease = inf_host_service_lookup (user_data, ((InfLeaseRef *)request)->lease_id);
 
+  /* An unknown lease is closed already, or ended when this node restarted. */
   if (lease && inf_host_lease_is_submitter (lease, inf_rpc_get_peer_id (call)))
     inf_lease_serve_close (lease, call);
-  else if (inf_host_payments_close_claim (self->context->ledger, inf_rpc_get_peer_id (call),
-                                          payload, &error))
-    {
-      inf_rpc_return (call, NULL);
-      /* The balance changed, and there is no lease object that could signal it. */
-      g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
-    }
   else
-    inf_rpc_return_error (call, error);
+    inf_rpc_return (call, NULL);
 }
 
 static void

@@ -214,7 +214,6 @@ start_check (gpointer user_data)
     inf_error_set (&check->error, INF_ERROR_INVALID, "the lease is not ready to be checked");
   if (!check->error
       && inf_participants_resolve (parts->context, prepare->participants, &check->error)
-      && inf_host_payments_open_claim (parts->payments, &check->error)
       && inf_lease_sandbox_create (parts->sandbox, &check->error))
     {
       /* All of the job's hosts have their software now, so none needs this host's packs. */
@@ -399,11 +398,9 @@ static void
 on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer call)
 {
   InfHostLease *lease = INF_HOST_LEASE (source);
-  const InfLeasePayload *settlement = inf_rpc_get_request (call);
   g_autoptr (GError) error = NULL;
 
-  inf_host_payments_accept_settlement (inf_host_lease_get_parts (lease)->payments,
-                                       settlement->payload, &error);
+  inf_host_payments_collect (inf_host_lease_get_parts (lease)->payments, &error);
   reply_or_fail (call, NULL, error);
   if (!error)
     inf_host_lease_set_state (lease, INF_HOST_LEASE_CLOSED);

@@ -40,8 +40,6 @@ static const InfField pay_fields[] = {
 };
 const InfRecordType inf_lease_pay_type
     = { "lease payment", INF_FIELDS (InfLeasePayload, pay_fields) };
-const InfRecordType inf_lease_close_type
-    = { "lease close request", INF_FIELDS (InfLeasePayload, pay_fields) };
 
 static const InfField paid_fields[] = {
   { "accepted-ucredits", INF_UINT64 (InfLeasePaid, accepted_ucredits), .max = G_MAXINT64 },

@@ -39,9 +39,9 @@ typedef struct
 
 /**
  * InfLeasePayload:
- * @payload: a signed partial payment (voucher) or final payment (settlement); see inf-voucher.h
+ * @payload: a signed voucher; see inf-voucher.h
  *
- * The body of `lease.pay` and `lease.close`.
+ * The body of `lease.pay`.
  */
 typedef struct
 {
@@ -151,9 +151,9 @@ typedef struct
 } InfLeaseBrowse;
 
 extern const InfRecordType inf_lease_ref_type, inf_job_ref_type, inf_lease_data_type,
-    inf_lease_checked_type, inf_lease_pay_type, inf_lease_close_type, inf_lease_paid_type,
-    inf_lease_stop_type, inf_lease_stopped_type, inf_lease_progress_type, inf_lease_status_type,
-    inf_lease_usage_type, inf_lease_browse_type;
+    inf_lease_checked_type, inf_lease_pay_type, inf_lease_paid_type, inf_lease_stop_type,
+    inf_lease_stopped_type, inf_lease_progress_type, inf_lease_status_type, inf_lease_usage_type,
+    inf_lease_browse_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseData, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseChecked, inf_record_unref)

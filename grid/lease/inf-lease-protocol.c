@@ -65,9 +65,9 @@ const InfRpcMethod inf_method_lease_stop
 const InfRpcMethod inf_method_lease_outputs
     = { "lease.outputs", &inf_lease_ref_type, &inf_lease_data_type, 0, INF_RPC_DURABLE };
 
-/* Delivers the settlement. The host then deletes the lease. */
+/* The host stops the lease if necessary, and deletes it. */
 const InfRpcMethod inf_method_lease_close
-    = { "lease.close", &inf_lease_close_type, NULL, 10000, INF_RPC_DURABLE };
+    = { "lease.close", &inf_lease_ref_type, NULL, 10000, INF_RPC_DURABLE };
 
 /* From a host to the submitter, during lease.prepare. Packing a huge file takes long, so only the
  * lease's unpaid wait limits it. */

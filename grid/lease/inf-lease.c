@@ -23,6 +23,7 @@ check_terms (gpointer record, GError **error)
 
 static const InfField terms_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeaseTerms, lease_id) },
+  { "number", INF_UINT64 (InfLeaseTerms, number), .max = G_MAXINT64 },
   { "job-id", INF_FIXED_BYTES (InfLeaseTerms, job_id) },
   { "submitter", INF_FIXED_BYTES (InfLeaseTerms, submitter) },
   { "host", INF_FIXED_BYTES (InfLeaseTerms, host) },

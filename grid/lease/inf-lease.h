@@ -7,7 +7,8 @@
 
 /**
  * InfLeaseTerms:
- * @lease_id: random, chosen by the host
+ * @lease_id: random for a free lease, and otherwise from inf_pair_make_lease_id()
+ * @number: rises with each paid lease of this submitter on this host; 0 for a free lease
  * @submitter: the node that pays
  * @host: the node that signs the lease and runs the job
  * @slots: the number of ranks
@@ -21,6 +22,7 @@
 typedef struct
 {
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+  guint64 number;
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   InfPublicKey submitter;
   InfPublicKey host;

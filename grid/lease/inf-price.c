@@ -65,3 +65,14 @@ inf_ucredits_add (guint64 a, guint64 b)
 {
   return saturate ((Wide)a + b);
 }
+
+/* Adds signed amounts. The sum saturates at plus or minus %INF_UCREDITS_MAX. */
+gint64
+inf_balance_add (gint64 a, gint64 b)
+{
+  gint64 sum;
+
+  if (__builtin_add_overflow (a, b, &sum))
+    return a < 0 ? -G_MAXINT64 : G_MAXINT64;
+  return MAX (sum, -G_MAXINT64);
+}

@@ -12,3 +12,4 @@ guint64 inf_price_served_ms (gint64 elapsed_us);
 guint64 inf_price_cost (guint64 price_ucredits, guint64 served_ms);
 guint64 inf_price_affordable_ms (guint64 price_ucredits, guint64 budget_ucredits);
 guint64 inf_ucredits_add (guint64 a, guint64 b);
+gint64 inf_balance_add (gint64 a, gint64 b);

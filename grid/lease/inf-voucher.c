@@ -23,19 +23,10 @@ static const InfField bill_fields[] = {
 static const InfRecordType bill_type
     = { "bill", INF_FIELDS (InfBill, bill_fields), .max_size_bytes = 256 };
 
-static const InfField settlement_fields[] = {
-  { "lease-id", INF_FIXED_BYTES (InfSettlement, lease_id) },
-  { "served-ms", INF_UINT64 (InfSettlement, served_ms), .max = INF_SERVED_MS_MAX },
-  { "amount-ucredits", INF_UINT64 (InfSettlement, amount_ucredits) },
-};
-static const InfRecordType settlement_type
-    = { "settlement", INF_FIELDS (InfSettlement, settlement_fields), .max_size_bytes = 256 };
-
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfVoucher, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfBill, inf_record_unref)
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSettlement, inf_record_unref)
 
-/* Checks a decoded voucher, bill or settlement against its lease. */
+/* Checks a decoded voucher or bill against its lease. */
 static gboolean
 check_statement (const InfRecordType *type, GBytes *bytes, const InfLease *lease,
                  const guint8 *lease_id, guint64 time_ms, guint64 amount_ucredits, GError **error)
@@ -84,6 +75,18 @@ inf_voucher_verify (InfVoucher *voucher, GBytes *bytes, const InfLease *lease, G
   return TRUE;
 }
 
+/* Returns: whether the untrusted @bytes are a voucher of @submitter for this lease and amount */
+gboolean
+inf_voucher_proves (GBytes *bytes, const InfPublicKey *submitter, const guint8 *lease_id,
+                    guint64 amount_ucredits)
+{
+  g_autoptr (InfVoucher) read = inf_signed_decode (&voucher_type, bytes, NULL);
+
+  return read && memcmp (read->lease_id, lease_id, sizeof read->lease_id) == 0
+         && read->cumulative_ucredits == amount_ucredits
+         && inf_signed_is_from (&voucher_type, bytes, submitter);
+}
+
 GBytes *
 inf_bill_sign (const InfBill *bill, const InfKeypair *host)
 {
@@ -101,26 +104,5 @@ inf_bill_verify (InfBill *bill, GBytes *bytes, const InfLease *lease, GError **e
                            read->amount_ucredits, error))
     return FALSE;
   *bill = *read;
-  return TRUE;
-}
-
-GBytes *
-inf_settlement_sign (const InfSettlement *settlement, const InfKeypair *submitter)
-{
-  return inf_signed_encode (&settlement_type, settlement, submitter);
-}
-
-/* Like inf_voucher_verify(). */
-gboolean
-inf_settlement_verify (InfSettlement *settlement, GBytes *bytes, const InfLease *lease,
-                       GError **error)
-{
-  g_autoptr (InfSettlement) read = inf_signed_decode (&settlement_type, bytes, error);
-
-  if (!read
-      || !check_statement (&settlement_type, bytes, lease, read->lease_id, read->served_ms,
-                           read->amount_ucredits, error))
-    return FALSE;
-  *settlement = *read;
   return TRUE;
 }

@@ -39,9 +39,9 @@ typedef struct
 /**
  * InfSettlement:
  * @served_ms: the running time that is paid
- * @amount_ucredits: the cost of @served_ms; the submitter records it as paid and the host as earned
+ * @amount_ucredits: the cost of @served_ms
  *
- * The submitter's signed final payment for a lease.
+ * The amount that a submitter records as paid when it closes a lease.
  */
 typedef struct
 {
@@ -53,10 +53,8 @@ typedef struct
 GBytes *inf_voucher_sign (const InfVoucher *voucher, const InfKeypair *submitter);
 gboolean inf_voucher_verify (InfVoucher *voucher, GBytes *bytes, const InfLease *lease,
                              GError **error);
+gboolean inf_voucher_proves (GBytes *bytes, const InfPublicKey *submitter, const guint8 *lease_id,
+                             guint64 amount_ucredits);
 
 GBytes *inf_bill_sign (const InfBill *bill, const InfKeypair *host);
 gboolean inf_bill_verify (InfBill *bill, GBytes *bytes, const InfLease *lease, GError **error);
-
-GBytes *inf_settlement_sign (const InfSettlement *settlement, const InfKeypair *submitter);
-gboolean inf_settlement_verify (InfSettlement *settlement, GBytes *bytes, const InfLease *lease,
-                                GError **error);

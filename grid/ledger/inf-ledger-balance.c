@@ -1,15 +1,18 @@
 #include "grid/ledger/inf-ledger-private.h"
 
+#include "grid/lease/inf-price.h"
+
 #include <string.h>
 
 /* The balance that users see. Entries record a lease only when it is settled, so the ledger also
  * holds, in memory, what each unsettled lease has cost or earned so far. The transaction that
  * settles a lease removes that amount, so it is never counted twice or not at all. */
 
-static gint64
-add (gint64 a, guint64 b)
+/* Returns the balance without running leases. It includes reserved credits, and can be negative. */
+gint64
+inf_ledger_get_settled_balance (InfLedger *ledger)
 {
-  return b > (guint64)(G_MAXINT64 - a) ? G_MAXINT64 : a + (gint64)b;
+  return inf_balance_add (ledger->sums.granted, ledger->sums.earned - ledger->sums.paid);
 }
 
 static guint64
@@ -121,14 +124,15 @@ inf_ledger_get_totals (InfLedger *ledger, gint64 now_us)
       gint64 *amount = accrual->is_income ? &earned : &spent;
       gint64 *rate = accrual->is_income ? &earning_rate : &spending_rate;
 
-      *amount = add (*amount, get_amount (accrual, now_us));
-      *rate = add (*rate, get_rate (accrual, now_us));
+      *amount = inf_balance_add (*amount, (gint64)get_amount (accrual, now_us));
+      *rate = inf_balance_add (*rate, (gint64)get_rate (accrual, now_us));
     }
-  totals.available = (gint64)ledger->account.balance_ucredits;
-  totals.escrowed = MAX ((gint64)ledger->account.escrowed_ucredits - spent, 0);
-  totals.balance = add (add (totals.available, (guint64)totals.escrowed), (guint64)earned);
-  totals.earned = add (earned, ledger->account.earned_ucredits);
-  totals.paid = add (spent, ledger->account.paid_ucredits);
+  totals.available = (gint64)inf_ledger_get_balance (ledger);
+  totals.escrowed = MAX (ledger->sums.escrowed - spent, 0);
+  totals.balance = inf_balance_add (inf_ledger_get_settled_balance (ledger),
+                                    earned - MIN (spent, ledger->sums.escrowed));
+  totals.earned = inf_balance_add (earned, ledger->sums.earned);
+  totals.paid = inf_balance_add (spent, ledger->sums.paid);
   totals.rate = earning_rate - spending_rate;
   totals.is_changing = earning_rate > 0 || spending_rate > 0;
   return totals;

@@ -1,20 +1,21 @@
 #include "grid/ledger/inf-ledger-private.h"
 
 #include "common/inf-error.h"
-
-#include <string.h>
+#include "grid/lease/inf-price.h"
 
 /* The client's side of a lease:
  *
  *   escrow ──▶ OPEN ──note_signed──▶ OPEN, up to `signed` of it promised
- *               │ settle_paid (0)                 │ settle_paid
- *               ▼                                 ▼
- *             CLOSED                    CLOSED, settlement to be delivered ──▶ delivered */
+ *               │                     │
+ *               └──── settle_paid ────┴──▶ CLOSED ──settlement_delivered──▶ confirmed by the host
+ */
 
 typedef struct
 {
-  InfEntry entry; /* lease, job and host are filled in */
-  InfAccountSubject subject;
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
+  InfPeerId host;
+  guint64 escrowed_ucredits;
   guint64 signed_ucredits;
   guint64 paid_ucredits;
   gboolean is_closed;
@@ -39,12 +40,11 @@ load_escrow (InfLedger *ledger, const guint8 *lease_id, Escrow *ret_escrow, gboo
                       INF_DB_LEASE_ID (lease_id));
   Escrow escrow = { 0 };
 
-  *ret_found = inf_db_next (
-      &query, INF_DB_INTO_ID (escrow.entry.lease_id), INF_DB_INTO_ID (escrow.entry.job_id),
-      INF_DB_INTO_ID (escrow.entry.peer), INF_DB_INTO (escrow.subject.escrowed_ucredits),
-      INF_DB_INTO (escrow.signed_ucredits), INF_DB_INTO (escrow.is_closed),
-      INF_DB_INTO (escrow.paid_ucredits));
-  escrow.subject.is_spent = escrow.is_closed;
+  *ret_found
+      = inf_db_next (&query, INF_DB_INTO_ID (escrow.lease_id), INF_DB_INTO_ID (escrow.job_id),
+                     INF_DB_INTO_ID (escrow.host), INF_DB_INTO (escrow.escrowed_ucredits),
+                     INF_DB_INTO (escrow.signed_ucredits), INF_DB_INTO (escrow.is_closed),
+                     INF_DB_INTO (escrow.paid_ucredits));
   *ret_escrow = escrow;
   return !query.has_failed;
 }
@@ -61,15 +61,22 @@ find_escrow (InfLedger *ledger, const guint8 *lease_id, Escrow *ret_escrow, GErr
 }
 
 static gboolean
-append_moves (InfLedger *ledger, Escrow *escrow, InfEntryKind kind, guint64 amount_ucredits,
-              gint64 now_unix_us, GError **error)
+reserve (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix_us, GError **error)
 {
-  if (amount_ucredits == 0)
-    return TRUE;
-  escrow->entry.kind = kind;
-  escrow->entry.amount_ucredits = amount_ucredits;
-  escrow->entry.time_unix_us = now_unix_us;
-  return inf_ledger_append (ledger, &escrow->subject, &escrow->entry, error);
+  const InfLedgerEntry entry = { INF_TRANSACTION_JOB, FALSE, wanted->job_id, 0, now_unix_us };
+  guint64 available_ucredits = inf_ledger_get_balance (ledger);
+
+  if (wanted->amount_ucredits > available_ucredits)
+    {
+      g_autofree char *needed
+          = inf_credits_format_exact ((gint64)MIN (wanted->amount_ucredits, INF_UCREDITS_MAX));
+      g_autofree char *available = inf_credits_format_exact ((gint64)available_ucredits);
+
+      return inf_error_set (error, INF_ERROR_NO_CREDITS,
+                            "%s credits needed, but only %s are available", needed, available);
+    }
+  ledger->sums.escrowed += (gint64)wanted->amount_ucredits;
+  return wanted->amount_ucredits == 0 || inf_ledger_append (ledger, &entry, error);
 }
 
 static gboolean
@@ -82,18 +89,14 @@ append_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix
     return FALSE;
   if (found)
     return inf_error_set (error, INF_ERROR_EXISTS, "credits are already reserved for this lease");
-  memcpy (escrow.entry.lease_id, wanted->lease_id, sizeof escrow.entry.lease_id);
-  memcpy (escrow.entry.job_id, wanted->job_id, sizeof escrow.entry.job_id);
-  escrow.entry.peer = wanted->host;
-  return append_moves (ledger, &escrow, INF_ENTRY_ESCROW, wanted->amount_ucredits, now_unix_us,
-                       error)
+  return reserve (ledger, wanted, now_unix_us, error)
          && inf_db_execute (
              ledger->db, error,
-             "INSERT INTO escrows (lease, job, host, amount, signed, lease_bytes, name)"
-             " VALUES (?1, ?2, ?3, ?4, 0, ?5, ?6)",
+             "INSERT INTO escrows (lease, job, host, amount, signed, lease_bytes, name, number)"
+             " VALUES (?1, ?2, ?3, ?4, 0, ?5, ?6, ?7)",
              INF_DB_ID (wanted->lease_id), INF_DB_ID (wanted->job_id), INF_DB_ID (wanted->host),
              INF_DB_UINT (wanted->amount_ucredits), INF_DB_BYTES (wanted->lease),
-             INF_DB_TEXT (wanted->name));
+             INF_DB_TEXT (wanted->name), INF_DB_UINT (wanted->number));
 }
 
 /**
@@ -151,11 +154,11 @@ inf_ledger_note_signed (InfLedger *ledger, const guint8 *lease_id, guint64 cumul
     return FALSE;
   if (escrow.is_closed)
     return fail_closed (&escrow, error);
-  if (cumulative_ucredits > escrow.subject.escrowed_ucredits)
+  if (cumulative_ucredits > escrow.escrowed_ucredits)
     return inf_error_set (error, INF_ERROR_NO_CREDITS,
                           "voucher of %" G_GUINT64_FORMAT
                           " micro-credits exceeds the %" G_GUINT64_FORMAT " reserved",
-                          cumulative_ucredits, escrow.subject.escrowed_ucredits);
+                          cumulative_ucredits, escrow.escrowed_ucredits);
   if (cumulative_ucredits <= escrow.signed_ucredits)
     return TRUE;
   return inf_db_execute (ledger->db, error, "UPDATE escrows SET signed = ?2 WHERE lease = ?1",
@@ -163,10 +166,10 @@ inf_ledger_note_signed (InfLedger *ledger, const guint8 *lease_id, guint64 cumul
 }
 
 static gboolean
-settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, GBytes *settlement,
-        gint64 now_unix_us, GError **error)
+settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, gint64 now_unix_us,
+        GError **error)
 {
-  guint64 escrowed_ucredits = escrow->subject.escrowed_ucredits;
+  guint64 escrowed_ucredits = escrow->escrowed_ucredits;
 
   if (amount_ucredits > escrowed_ucredits)
     return inf_error_set (error, INF_ERROR_NO_CREDITS,
@@ -175,32 +178,32 @@ settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, GBytes *sett
                           amount_ucredits, escrowed_ucredits);
   if (!inf_ledger_begin (ledger, error))
     return FALSE;
-  gboolean ok = append_moves (ledger, escrow, INF_ENTRY_PAY, amount_ucredits, now_unix_us, error)
-                && append_moves (ledger, escrow, INF_ENTRY_RELEASE,
-                                 escrowed_ucredits - amount_ucredits, now_unix_us, error)
+  const InfLedgerEntry entry
+      = { INF_TRANSACTION_JOB, FALSE, escrow->job_id, -(gint64)amount_ucredits, now_unix_us };
+  ledger->sums.escrowed -= (gint64)escrowed_ucredits;
+  gboolean ok = (escrowed_ucredits == 0 || inf_ledger_append (ledger, &entry, error))
                 && inf_db_execute (
                     ledger->db, error,
-                    "UPDATE escrows SET amount = 0, paid = ?2, settlement = ?3 WHERE lease = ?1",
-                    INF_DB_ID (escrow->entry.lease_id), INF_DB_UINT (amount_ucredits),
-                    INF_DB_BYTES (settlement));
-  return inf_ledger_end_settlement (ledger, escrow->entry.lease_id, FALSE, ok, error);
+                    "UPDATE escrows SET amount = 0, paid = ?2, lease_bytes = NULL WHERE lease = ?1",
+                    INF_DB_ID (escrow->lease_id), INF_DB_UINT (amount_ucredits))
+                && inf_ledger_correct_paid (ledger, &escrow->host, now_unix_us, error);
+  return inf_ledger_end_settlement (ledger, escrow->lease_id, FALSE, ok, error);
 }
 
 /**
  * inf_ledger_settle_paid:
  * @lease_id: a lease that credits are set aside for
  * @amount_ucredits: what it cost
- * @settlement: (nullable): the signed settlement, kept until inf_ledger_settlement_delivered()
  * @now_unix_us: the time
  * @error: #INF_ERROR_NO_CREDITS: more than is set aside; #INF_ERROR_NOT_FOUND;
  *   #INF_ERROR_EXISTS: it is settled already, for another amount; #INF_ERROR_FAILED
  *
- * Pays from what is set aside and gives the rest back to the balance. Call it before the settlement
- * leaves this node. A second call with the same amount changes nothing.
+ * Pays from the reserved credits and refunds the rest. A second call with the same amount changes
+ * nothing. If the host bills another amount, its record corrects the ledger later.
  */
 gboolean
 inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amount_ucredits,
-                        GBytes *settlement, gint64 now_unix_us, GError **error)
+                        gint64 now_unix_us, GError **error)
 {
   Escrow escrow;
 
@@ -208,7 +211,7 @@ inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amoun
     return FALSE;
   if (escrow.is_closed)
     return escrow.paid_ucredits == amount_ucredits || fail_closed (&escrow, error);
-  return settle (ledger, &escrow, amount_ucredits, settlement, now_unix_us, error);
+  return settle (ledger, &escrow, amount_ucredits, now_unix_us, error);
 }
 
 /**
@@ -229,13 +232,6 @@ escrow_free (InfLedgerEscrow *escrow)
 {
   g_clear_pointer (&escrow->lease, g_bytes_unref);
   g_free (escrow);
-}
-
-static void
-settlement_free (InfLedgerSettlement *settlement)
-{
-  g_clear_pointer (&settlement->settlement, g_bytes_unref);
-  g_free (settlement);
 }
 
 /**
@@ -274,14 +270,12 @@ inf_ledger_list_settlements (InfLedger *ledger, GError **error)
 {
   g_auto (InfDbQuery) query
       = inf_db_query (ledger->db, error,
-                      "SELECT lease, host, settlement FROM escrows"
-                      " WHERE settlement IS NOT NULL AND delivered = 0 ORDER BY lease");
-  g_autoptr (GPtrArray) settlements
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)settlement_free);
+                      "SELECT lease, host FROM escrows"
+                      " WHERE paid IS NOT NULL AND delivered = 0 ORDER BY lease");
+  g_autoptr (GPtrArray) settlements = g_ptr_array_new_with_free_func (g_free);
   InfLedgerSettlement row;
 
-  while (inf_db_next (&query, INF_DB_INTO_ID (row.lease_id), INF_DB_INTO_ID (row.host),
-                      INF_DB_INTO (row.settlement)))
+  while (inf_db_next (&query, INF_DB_INTO_ID (row.lease_id), INF_DB_INTO_ID (row.host)))
     g_ptr_array_add (settlements, g_memdup2 (&row, sizeof row));
   return query.has_failed ? NULL : g_steal_pointer (&settlements);
 }

@@ -4,27 +4,6 @@
 
 /* The statement: the entries summed up by job. */
 
-/* Adds @entry to the transaction of its job, and makes that the newest one. */
-gboolean
-inf_ledger_add_to_statement (InfLedger *ledger, const InfEntry *entry, GError **error)
-{
-  InfTransactionKind kind = INF_TRANSACTION_JOB;
-  gint64 amount = (gint64)entry->amount_ucredits;
-
-  if (entry->kind == INF_ENTRY_GRANT)
-    kind = INF_TRANSACTION_GRANT;
-  else if (entry->kind == INF_ENTRY_EARN)
-    kind = INF_TRANSACTION_HOSTED;
-  else
-    amount = entry->kind == INF_ENTRY_PAY ? -amount : 0;
-  return inf_db_execute (
-      ledger->db, error,
-      "INSERT INTO transactions VALUES (?1, ?2, ?3, ?4, ?5) ON CONFLICT (job, kind)"
-      " DO UPDATE SET number = ?1, time = ?4, amount = amount + ?5",
-      INF_DB_UINT (entry->number), INF_DB_ID (entry->job_id), INF_DB_INT (kind),
-      INF_DB_INT (entry->time_unix_us), INF_DB_INT (amount));
-}
-
 static void
 add_share (GArray *shares, const InfTransactionShare *share)
 {
@@ -48,11 +27,11 @@ read_leases (InfLedger *ledger, InfTransaction *transaction, gint64 now_us, GErr
       ledger->db, error,
       transaction->kind == INF_TRANSACTION_JOB
           ? "SELECT name, host, -paid, amount, lease FROM escrows WHERE job = ?1 ORDER BY host"
-          : "SELECT name, client, earned, 0, lease FROM claims"
-            " WHERE job = ?1 AND earned IS NOT NULL ORDER BY client",
+          : "SELECT name, payer, served, 0, lease FROM claims"
+            " WHERE job = ?1 AND served > 0 AND NOT is_open ORDER BY payer",
       INF_DB_ID (transaction->job_id));
   InfTransactionShare share = { .n_leases = 1 };
-  guint8 lease_id[INF_ENTRY_ID_SIZE_BYTES];
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   gint64 reserved;
   char *name;
 
@@ -100,16 +79,19 @@ inf_ledger_list_transactions (InfLedger *ledger, guint offset, guint limit, gint
 {
   g_autoptr (GPtrArray) transactions
       = g_ptr_array_new_with_free_func ((GDestroyNotify)transaction_free);
-  g_auto (InfDbQuery) query = inf_db_query (
-      ledger->db, error,
-      "SELECT number, job, kind, time, amount FROM transactions ORDER BY number DESC LIMIT ?1",
-      INF_DB_INT ((gint64)offset + MIN (limit, INF_LEDGER_MAX_HISTORY)));
-  guint64 balance = ledger->account.balance_ucredits + ledger->account.escrowed_ucredits;
+  g_auto (InfDbQuery) query
+      = inf_db_query (ledger->db, error,
+                      "SELECT number, job, kind, time, amount, is_income, peer FROM transactions"
+                      " ORDER BY number DESC LIMIT ?1",
+                      INF_DB_INT ((gint64)offset + MIN (limit, INF_LEDGER_MAX_HISTORY)));
+  guint64 balance = (guint64)inf_ledger_get_settled_balance (ledger);
+  InfPeerId peer;
   InfTransaction row = { 0 };
 
   for (guint i = 0; inf_db_next (&query, INF_DB_INTO (row.number), INF_DB_INTO_ID (row.job_id),
                                  INF_DB_INTO (row.kind), INF_DB_INTO (row.time_unix_us),
-                                 INF_DB_INTO (row.amount_ucredits));
+                                 INF_DB_INTO (row.amount_ucredits), INF_DB_INTO (row.is_income),
+                                 INF_DB_INTO_ID (peer));
        i++)
     {
       if (i >= offset)
@@ -119,11 +101,31 @@ inf_ledger_list_transactions (InfLedger *ledger, guint offset, guint limit, gint
           transaction->balance_ucredits = (gint64)balance;
           transaction->shares = g_array_new (FALSE, FALSE, sizeof (InfTransactionShare));
           g_ptr_array_add (transactions, transaction);
-          if (transaction->kind != INF_TRANSACTION_GRANT
-              && !read_leases (ledger, transaction, now_us, error))
+          if (transaction->kind == INF_TRANSACTION_CORRECTION)
+            add_share (transaction->shares, &(InfTransactionShare){ peer, row.amount_ucredits });
+          else if (transaction->kind != INF_TRANSACTION_GRANT
+                   && !read_leases (ledger, transaction, now_us, error))
             return NULL;
         }
       balance -= (guint64)row.amount_ucredits;
     }
   return query.has_failed ? NULL : g_steal_pointer (&transactions);
+}
+
+/* Returns: (transfer full) (nullable) (element-type InfEarning): the hosted jobs, newest first */
+GArray *
+inf_ledger_list_earnings (InfLedger *ledger, gint64 since_unix_us, GError **error)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      ledger->db, error, "SELECT kind, time, amount FROM transactions ORDER BY number DESC");
+  g_autoptr (GArray) earnings = g_array_new (FALSE, FALSE, sizeof (InfEarning));
+  InfTransactionKind kind;
+  InfEarning row;
+
+  while (inf_db_next (&query, INF_DB_INTO (kind), INF_DB_INTO (row.time_unix_us),
+                      INF_DB_INTO (row.amount_ucredits))
+         && row.time_unix_us >= since_unix_us)
+    if (kind == INF_TRANSACTION_HOSTED)
+      g_array_append_val (earnings, row);
+  return query.has_failed ? NULL : g_steal_pointer (&earnings);
 }

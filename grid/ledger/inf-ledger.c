@@ -2,96 +2,89 @@
 
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
+#include "grid/lease/inf-price.h"
 
+#include <sodium.h>
 #include <string.h>
 
-/* Entries are the truth, signed and chained; the other tables are what they come to, kept beside
- * them so that no operation has to read the whole chain, and what is not money yet: vouchers and
- * leases. All of one operation is written in one transaction. */
+/* The ledger is a node's own view of its account. Other nodes trust only the pair records, so
+ * editing or deleting it gains nothing. Each operation is one database transaction. */
 
-static const char tables[] = "CREATE TABLE entries ("
+static const char tables[] = "CREATE TABLE account (owner BLOB NOT NULL) STRICT;"
+                             "CREATE TABLE transactions ("
                              "  number INTEGER PRIMARY KEY,"
+                             "  job BLOB NOT NULL,"
                              "  kind INTEGER NOT NULL,"
-                             "  lease BLOB NOT NULL,"
-                             "  statement BLOB NOT NULL,"
-                             "  hash BLOB NOT NULL UNIQUE"
+                             "  is_income INTEGER NOT NULL,"
+                             "  time INTEGER NOT NULL,"
+                             "  amount INTEGER NOT NULL,"
+                             "  peer BLOB NOT NULL,"
+                             "  UNIQUE (job, kind, is_income)"
                              ") STRICT;"
-                             "CREATE TABLE account ("
-                             "  id INTEGER PRIMARY KEY CHECK (id = 1),"
-                             "  owner BLOB NOT NULL,"
-                             "  number INTEGER NOT NULL,"
-                             "  head BLOB NOT NULL,"
-                             "  balance INTEGER NOT NULL CHECK (balance >= 0),"
-                             "  escrowed INTEGER NOT NULL CHECK (escrowed >= 0),"
-                             "  granted INTEGER NOT NULL CHECK (granted >= 0),"
-                             "  earned INTEGER NOT NULL CHECK (earned >= 0),"
-                             "  paid INTEGER NOT NULL CHECK (paid >= 0)"
-                             ") STRICT;"
-                             "CREATE TABLE grants ("
-                             "  reference BLOB PRIMARY KEY,"
-                             "  entry INTEGER NOT NULL UNIQUE REFERENCES entries (number)"
-                             ") STRICT, WITHOUT ROWID;"
                              "CREATE TABLE escrows ("
                              "  lease BLOB PRIMARY KEY,"
                              "  job BLOB NOT NULL,"
                              "  host BLOB NOT NULL,"
+                             "  number INTEGER NOT NULL,"
                              "  amount INTEGER NOT NULL CHECK (amount >= 0),"
                              "  signed INTEGER NOT NULL CHECK (signed >= 0),"
                              "  paid INTEGER,"
                              "  lease_bytes BLOB,"
-                             "  settlement BLOB,"
                              "  delivered INTEGER NOT NULL DEFAULT 0,"
                              "  name TEXT,"
                              "  CHECK (paid IS NULL OR (paid >= 0 AND amount = 0))"
                              ") STRICT, WITHOUT ROWID;"
                              "CREATE INDEX escrows_by_job ON escrows (job);"
+                             "CREATE INDEX escrows_by_host ON escrows (host, number, paid);"
                              "CREATE INDEX escrows_open ON escrows (lease) WHERE paid IS NULL;"
                              "CREATE INDEX settlements_open ON escrows (lease)"
-                             "  WHERE settlement IS NOT NULL AND delivered = 0;"
+                             "  WHERE paid IS NOT NULL AND delivered = 0;"
                              "CREATE TABLE claims ("
                              "  lease BLOB PRIMARY KEY,"
-                             "  job BLOB NOT NULL,"
-                             "  client BLOB NOT NULL,"
-                             "  prepaid INTEGER NOT NULL CHECK (prepaid >= 0),"
-                             "  served_ms INTEGER NOT NULL CHECK (served_ms >= 0),"
-                             "  billed INTEGER NOT NULL,"
+                             "  job BLOB,"
+                             "  payer BLOB NOT NULL,"
+                             "  number INTEGER NOT NULL,"
                              "  voucher BLOB,"
-                             "  lease_bytes BLOB,"
-                             "  earned INTEGER CHECK (earned >= 0),"
-                             "  settlement BLOB,"
-                             "  name TEXT"
+                             "  prepaid INTEGER NOT NULL,"
+                             "  served INTEGER NOT NULL CHECK (served BETWEEN 0 AND prepaid),"
+                             "  is_open INTEGER NOT NULL,"
+                             "  name TEXT,"
+                             "  UNIQUE (payer, number)"
                              ") STRICT, WITHOUT ROWID;"
-                             "CREATE INDEX claims_open ON claims (lease) WHERE earned IS NULL;"
+                             "CREATE INDEX claims_open ON claims (lease) WHERE is_open;"
                              "CREATE INDEX claims_by_job ON claims (job);"
-                             "CREATE TABLE transactions ("
-                             "  number INTEGER PRIMARY KEY,"
-                             "  job BLOB NOT NULL,"
-                             "  kind INTEGER NOT NULL,"
-                             "  time INTEGER NOT NULL,"
-                             "  amount INTEGER NOT NULL,"
-                             "  UNIQUE (job, kind)"
-                             ") STRICT;";
+                             "CREATE TABLE pairs ("
+                             "  peer BLOB NOT NULL,"
+                             "  is_income INTEGER NOT NULL,"
+                             "  record BLOB NOT NULL,"
+                             "  PRIMARY KEY (peer, is_income)"
+                             ") STRICT;"
+                             "CREATE TABLE checks ("
+                             "  payer BLOB PRIMARY KEY,"
+                             "  elsewhere INTEGER NOT NULL,"
+                             "  served INTEGER NOT NULL"
+                             ") STRICT, WITHOUT ROWID;";
 
 static const InfDbSchema schema
     = { .label = "ledger", .application_id = 0x496e664c /* "InfL" */, .sql = tables };
 
 static gboolean
-check_head (InfLedger *ledger, GError **error)
+load_sums (InfLedger *ledger, GError **error)
 {
   g_auto (InfDbQuery) query = inf_db_query (
-      ledger->db, error, "SELECT number, hash FROM entries ORDER BY number DESC LIMIT 1");
-  guint64 number = 0;
-  guint8 head[INF_SHA256_SIZE_BYTES] = { 0 };
+      ledger->db, error,
+      "SELECT sum (amount * (kind = ?1)), sum (amount * (kind != ?1 AND is_income)),"
+      " -sum (amount * (NOT is_income)), (SELECT sum (amount) FROM escrows WHERE paid IS NULL)"
+      " FROM transactions",
+      INF_DB_INT (INF_TRANSACTION_GRANT));
+  InfLedgerSums *sums = &ledger->sums;
 
-  inf_db_next (&query, INF_DB_INTO (number), INF_DB_INTO_ID (head));
-  if (query.has_failed)
+  if (!inf_db_next (&query, INF_DB_INTO (sums->granted), INF_DB_INTO (sums->earned),
+                    INF_DB_INTO (sums->paid), INF_DB_INTO (sums->escrowed)))
     return FALSE;
-  if (number == ledger->account.number && memcmp (head, ledger->account.head, sizeof head) == 0)
-    return TRUE;
-  return inf_error_set (error, INF_ERROR_CORRUPT,
-                        "ledger '%s' is corrupt: the last entry is number %" G_GUINT64_FORMAT
-                        ", but the totals are for entry %" G_GUINT64_FORMAT,
-                        ledger->path, number, ledger->account.number);
+  return (sums->granted >= 0 && sums->earned >= 0 && sums->paid >= 0 && sums->escrowed >= 0)
+         || inf_error_set (error, INF_ERROR_CORRUPT, "ledger '%s' has a negative total",
+                           ledger->path);
 }
 
 /* A new file has none yet. */
@@ -99,27 +92,19 @@ static gboolean
 ensure_account (InfLedger *ledger, GError **error)
 {
   return inf_db_execute (ledger->db, error,
-                         "INSERT INTO account SELECT 1, ?1, 0, zeroblob (?2), 0, 0, 0, 0, 0"
+                         "INSERT INTO account SELECT ?1"
                          " WHERE NOT EXISTS (SELECT 1 FROM account)"
-                         " AND NOT EXISTS (SELECT 1 FROM entries)",
-                         INF_DB_ID (*inf_keypair_get_public_key (ledger->owner)),
-                         INF_DB_INT (INF_SHA256_SIZE_BYTES));
+                         " AND NOT EXISTS (SELECT 1 FROM transactions)",
+                         INF_DB_ID (*inf_keypair_get_public_key (ledger->owner)));
 }
 
 static gboolean
 load_account (InfLedger *ledger, GError **error)
 {
-  g_auto (InfDbQuery) query = inf_db_query (
-      ledger->db, error,
-      "SELECT owner, number, head, balance, escrowed, granted, earned, paid FROM account");
-  InfAccount *account = &ledger->account;
+  g_auto (InfDbQuery) query = inf_db_query (ledger->db, error, "SELECT owner FROM account");
   InfPublicKey owner;
 
-  if (!inf_db_next (&query, INF_DB_INTO_ID (owner), INF_DB_INTO (account->number),
-                    INF_DB_INTO_ID (account->head), INF_DB_INTO (account->balance_ucredits),
-                    INF_DB_INTO (account->escrowed_ucredits),
-                    INF_DB_INTO (account->granted_ucredits), INF_DB_INTO (account->earned_ucredits),
-                    INF_DB_INTO (account->paid_ucredits)))
+  if (!inf_db_next (&query, INF_DB_INTO_ID (owner)))
     return !query.has_failed
            && inf_error_set (error, INF_ERROR_CORRUPT, "ledger '%s' has no account", ledger->path);
   if (memcmp (&owner, inf_keypair_get_public_key (ledger->owner), sizeof owner) != 0)
@@ -128,7 +113,7 @@ load_account (InfLedger *ledger, GError **error)
         "ledger '%s' belongs to a different identity; restore that identity or move the "
         "ledger elsewhere",
         ledger->path);
-  return check_head (ledger, error);
+  return load_sums (ledger, error);
 }
 
 static gboolean
@@ -247,115 +232,52 @@ inf_ledger_set_changed (InfLedger *ledger, InfLedgerChanged changed, gpointer us
   ledger->changed_data = user_data;
 }
 
+/* Returns: the micro-credits that a new job can reserve; 0 if the account is overdrawn */
 guint64
 inf_ledger_get_balance (InfLedger *ledger)
 {
-  return ledger->account.balance_ucredits;
+  gint64 available
+      = inf_balance_add (inf_ledger_get_settled_balance (ledger), -ledger->sums.escrowed);
+
+  return (guint64)MAX (available, 0);
 }
 
 guint64
 inf_ledger_get_escrowed (InfLedger *ledger)
 {
-  return ledger->account.escrowed_ucredits;
+  return (guint64)ledger->sums.escrowed;
 }
 
 guint64
 inf_ledger_get_earned (InfLedger *ledger)
 {
-  return ledger->account.earned_ucredits;
+  return (guint64)ledger->sums.earned;
 }
 
 guint64
 inf_ledger_get_paid (InfLedger *ledger)
 {
-  return ledger->account.paid_ucredits;
-}
-
-guint64
-inf_ledger_get_granted (InfLedger *ledger)
-{
-  return ledger->account.granted_ucredits;
-}
-
-static gboolean
-update_account (InfLedger *ledger, GError **error)
-{
-  const InfAccount *account = &ledger->account;
-
-  return inf_db_execute (
-      ledger->db, error,
-      "UPDATE account SET number = ?1, head = ?2, balance = ?3, escrowed = ?4, granted = ?5,"
-      " earned = ?6, paid = ?7",
-      INF_DB_UINT (account->number), INF_DB_ID (account->head),
-      INF_DB_UINT (account->balance_ucredits), INF_DB_UINT (account->escrowed_ucredits),
-      INF_DB_UINT (account->granted_ucredits), INF_DB_UINT (account->earned_ucredits),
-      INF_DB_UINT (account->paid_ucredits));
+  return (guint64)ledger->sums.paid;
 }
 
 /**
- * inf_ledger_append:
- * @ledger: a ledger with an open transaction
- * @subject: (inout): how the entry's lease, or grant, stands
- * @entry: (inout): what it moves and why; the account's part of it is filled in
- * @error: as inf_account_apply()
+ * inf_ledger_set_granted:
+ * @total_ucredits: all that this node was ever granted, according to the grid's membership
+ * @error: a database error
  *
- * Signs @entry and makes it the last of the account.
+ * Books the difference to the previous total, which may be negative.
  */
 gboolean
-inf_ledger_append (InfLedger *ledger, InfAccountSubject *subject, InfEntry *entry, GError **error)
+inf_ledger_set_granted (InfLedger *ledger, guint64 total_ucredits, gint64 now_unix_us,
+                        GError **error)
 {
-  guint8 hash[INF_SHA256_SIZE_BYTES];
+  gint64 change_ucredits = (gint64)MIN (total_ucredits, INF_UCREDITS_MAX) - ledger->sums.granted;
+  guint8 id[INF_JOB_ID_SIZE_BYTES];
+  const InfLedgerEntry entry = { INF_TRANSACTION_GRANT, TRUE, id, change_ucredits, now_unix_us };
 
-  entry->account = *inf_keypair_get_public_key (ledger->owner);
-  if (!inf_account_prepare (&ledger->account, subject, entry, error))
-    return FALSE;
-  g_autoptr (GBytes) bytes = inf_entry_sign (entry, ledger->owner);
-  inf_entry_hash (bytes, hash);
-  return inf_account_apply (&ledger->account, subject, entry, hash, error)
-         && inf_db_execute (ledger->db, error, "INSERT INTO entries VALUES (?1, ?2, ?3, ?4, ?5)",
-                            INF_DB_UINT (entry->number), INF_DB_INT (entry->kind),
-                            INF_DB_ID (entry->lease_id), INF_DB_BYTES (bytes), INF_DB_ID (hash))
-         && update_account (ledger, error) && inf_ledger_add_to_statement (ledger, entry, error);
-}
-
-static gboolean
-append_grant (InfLedger *ledger, InfEntry *entry, GError **error)
-{
-  InfAccountSubject subject = { 0 };
-
-  return inf_ledger_append (ledger, &subject, entry, error)
-         && inf_db_execute (ledger->db, error, "INSERT INTO grants VALUES (?1, ?2)",
-                            INF_DB_ID (entry->reference), INF_DB_UINT (entry->number));
-}
-
-/**
- * inf_ledger_grant:
- * @grid_id: the grid of the certificate, 32 bytes
- * @serial: the certificate's serial
- * @amount_ucredits: its welcome grant; 0 books nothing
- * @now_unix_us: the time
- * @error: #INF_ERROR_TOO_LARGE, #INF_ERROR_FAILED
- *
- * Books the welcome grant of a grid once: call it whenever the node starts with a certificate. A
- * renewed certificate, or one of a second joining, grants nothing more.
- */
-gboolean
-inf_ledger_grant (InfLedger *ledger, const guint8 grid_id[INF_ENTRY_REFERENCE_SIZE_BYTES],
-                  guint64 serial, guint64 amount_ucredits, gint64 now_unix_us, GError **error)
-{
-  InfEntry entry = { .kind = INF_ENTRY_GRANT,
-                     .amount_ucredits = amount_ucredits,
-                     .serial = serial,
-                     .time_unix_us = now_unix_us };
-
-  if (amount_ucredits == 0)
+  if (change_ucredits == 0)
     return TRUE;
-  memcpy (entry.reference, grid_id, sizeof entry.reference);
-  g_auto (InfDbQuery) known = inf_db_query (
-      ledger->db, error, "SELECT 1 FROM grants WHERE reference = ?1", INF_DB_ID (entry.reference));
-  if (inf_db_next (&known))
-    return TRUE;
-  if (known.has_failed || !inf_ledger_begin (ledger, error))
-    return FALSE;
-  return inf_ledger_end (ledger, append_grant (ledger, &entry, error), error);
+  randombytes_buf (id, sizeof id);
+  return inf_ledger_begin (ledger, error)
+         && inf_ledger_end (ledger, inf_ledger_append (ledger, &entry, error), error);
 }

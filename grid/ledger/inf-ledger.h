@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/views/inf-credits-view.h"
-#include "grid/ledger/inf-entry.h"
+#include "grid/ledger/inf-pair-record.h"
 
 #include <glib.h>
 
@@ -14,6 +14,7 @@ typedef struct _InfLedger InfLedger;
  * @lease_id: the lease, 16 bytes
  * @job_id: the job, 16 bytes
  * @host: the lease's host
+ * @number: the lease's number; 0 in listings
  * @amount_ucredits: set aside (asked for, or held now)
  * @signed_ucredits: the highest voucher that may have been sent; ignored by inf_ledger_escrow()
  * @lease: (nullable): the lease's bytes, kept for settling after a restart
@@ -23,9 +24,10 @@ typedef struct _InfLedger InfLedger;
  */
 typedef struct
 {
-  guint8 lease_id[INF_ENTRY_ID_SIZE_BYTES];
-  guint8 job_id[INF_ENTRY_ID_SIZE_BYTES];
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   InfPeerId host;
+  guint64 number;
   guint64 amount_ucredits;
   guint64 signed_ucredits;
   GBytes *lease;
@@ -34,45 +36,47 @@ typedef struct
 
 /**
  * InfLedgerClaim:
- * @lease_id: the lease, 16 bytes
- * @job_id: the job, 16 bytes
- * @client: the lease's client
- * @prepaid_ucredits: the highest voucher received
- * @served_ms: running time when that voucher was recorded, or of the bill
- * @is_billed: whether the job is over and @served_ms final
- * @voucher: (nullable): that voucher's bytes
- * @lease: (nullable): the lease's bytes
- * @name: (nullable): the program's name, for the statement; %NULL in listings
+ * @voucher: (nullable): a verified voucher
+ * @prepaid_ucredits: the amount of @voucher, or 0
+ * @served_ucredits: the cost of the running time so far
+ * @name: (nullable): the program's name, for the statement
  *
- * What a host holds for one lease that is not settled yet. It is no part of the balance.
+ * The progress of a lease on its host.
  */
 typedef struct
 {
-  guint8 lease_id[INF_ENTRY_ID_SIZE_BYTES];
-  guint8 job_id[INF_ENTRY_ID_SIZE_BYTES];
-  InfPeerId client;
-  guint64 prepaid_ucredits;
-  guint64 served_ms;
-  gboolean is_billed;
   GBytes *voucher;
-  GBytes *lease;
+  guint64 prepaid_ucredits;
+  guint64 served_ucredits;
   const char *name;
 } InfLedgerClaim;
 
 /**
- * InfLedgerSettlement:
- * @lease_id: the lease, 16 bytes
- * @host: to whom it is to be sent
- * @settlement: the settlement's bytes
+ * InfLedgerCheck:
+ * @elsewhere_ucredits: the submitter's earnings, minus its payments and vouchers to other hosts
+ * @served_ucredits: the cost of all running time that this host had served it until then
  *
- * A settlement that is booked here and that the host has not confirmed yet.
+ * The result of a host's last successful balance check of one submitter.
  */
 typedef struct
 {
-  guint8 lease_id[INF_ENTRY_ID_SIZE_BYTES];
+  gint64 elsewhere_ucredits;
+  guint64 served_ucredits;
+} InfLedgerCheck;
+
+/* A lease that is settled here, and whose host has not confirmed closing it. */
+typedef struct
+{
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   InfPeerId host;
-  GBytes *settlement;
 } InfLedgerSettlement;
+
+/* The income from one hosted job, and the time when its last lease ended. */
+typedef struct
+{
+  gint64 time_unix_us;
+  guint64 amount_ucredits;
+} InfEarning;
 
 /**
  * InfLedgerAccrual:
@@ -85,7 +89,7 @@ typedef struct
  */
 typedef struct
 {
-  guint8 lease_id[INF_ENTRY_ID_SIZE_BYTES];
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   gboolean is_income;
   guint64 amount_ucredits;
   guint64 rate_ucredits;
@@ -110,13 +114,15 @@ typedef struct
  * @is_pending: whether a submitted job has unsettled leases
  * @shares: (element-type InfTransactionShare): one for each other node
  *
- * The sum of all entries of one submitted job, of one hosted job, or of the grant.
+ * The sum of all entries of one submitted job, of one hosted job, of one grant, or of the
+ * corrections for one node.
  */
 typedef struct
 {
   guint64 number;
   InfTransactionKind kind;
-  guint8 job_id[INF_ENTRY_ID_SIZE_BYTES];
+  gboolean is_income;
+  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   char *name;
   gint64 time_unix_us;
   gint64 amount_ucredits;
@@ -146,16 +152,15 @@ guint64 inf_ledger_get_balance (InfLedger *ledger);
 guint64 inf_ledger_get_escrowed (InfLedger *ledger);
 guint64 inf_ledger_get_earned (InfLedger *ledger);
 guint64 inf_ledger_get_paid (InfLedger *ledger);
-guint64 inf_ledger_get_granted (InfLedger *ledger);
 
 void inf_ledger_accrue (InfLedger *ledger, const InfLedgerAccrual *accrual);
 InfCreditsView inf_ledger_get_totals (InfLedger *ledger, gint64 now_us);
 GPtrArray *inf_ledger_list_transactions (InfLedger *ledger, guint offset, guint limit,
                                          gint64 now_us, GError **error);
+GArray *inf_ledger_list_earnings (InfLedger *ledger, gint64 since_unix_us, GError **error);
 
-gboolean inf_ledger_grant (InfLedger *ledger, const guint8 grid_id[INF_ENTRY_REFERENCE_SIZE_BYTES],
-                           guint64 serial, guint64 amount_ucredits, gint64 now_unix_us,
-                           GError **error);
+gboolean inf_ledger_set_granted (InfLedger *ledger, guint64 total_ucredits, gint64 now_unix_us,
+                                 GError **error);
 
 /* The client's side of a lease */
 gboolean inf_ledger_escrow (InfLedger *ledger, const InfLedgerEscrow *escrows, guint n_escrows,
@@ -163,23 +168,31 @@ gboolean inf_ledger_escrow (InfLedger *ledger, const InfLedgerEscrow *escrows, g
 gboolean inf_ledger_note_signed (InfLedger *ledger, const guint8 *lease_id,
                                  guint64 cumulative_ucredits, GError **error);
 gboolean inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amount_ucredits,
-                                 GBytes *settlement, gint64 now_unix_us, GError **error);
+                                 gint64 now_unix_us, GError **error);
 gboolean inf_ledger_settlement_delivered (InfLedger *ledger, const guint8 *lease_id,
                                           GError **error);
 GPtrArray *inf_ledger_list_escrows (InfLedger *ledger, GError **error);
 GPtrArray *inf_ledger_list_settlements (InfLedger *ledger, GError **error);
+gboolean inf_ledger_merge_expense (InfLedger *ledger, const InfPairRecord *record,
+                                   gint64 now_unix_us, GError **error);
+GBytes *inf_ledger_sign_total (InfLedger *ledger, const InfPairRecord *record, gint64 now_unix_us,
+                               GError **error);
 
 /* The host's side of a lease */
-gboolean inf_ledger_record_earned (InfLedger *ledger, const InfLedgerClaim *claim, GError **error);
-gboolean inf_ledger_close_earned (InfLedger *ledger, const guint8 *lease_id,
-                                  guint64 amount_ucredits, GBytes *settlement, gint64 now_unix_us,
-                                  GError **error);
-gboolean inf_ledger_get_closed_earned (InfLedger *ledger, const guint8 *lease_id,
-                                       guint64 *ret_amount_ucredits);
-GPtrArray *inf_ledger_list_claims (InfLedger *ledger, GError **error);
-
-GArray *inf_ledger_list_history (InfLedger *ledger, guint offset, guint limit, GError **error);
-GBytes *inf_ledger_dup_last_entry (InfLedger *ledger, GError **error);
-gboolean inf_ledger_verify (InfLedger *ledger, GError **error);
+gboolean inf_ledger_open_claim (InfLedger *ledger, const InfGridId *grid, InfLeaseTerms *terms,
+                                GError **error);
+gboolean inf_ledger_update_claim (InfLedger *ledger, const guint8 *lease_id,
+                                  const InfLedgerClaim *claim, GError **error);
+gboolean inf_ledger_end_claim (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix_us,
+                               GError **error);
+gboolean inf_ledger_end_all_claims (InfLedger *ledger, gint64 now_unix_us, GError **error);
+gboolean inf_ledger_get_income (InfLedger *ledger, const InfPeerId *payer,
+                                InfPairRecord **ret_record, GError **error);
+gboolean inf_ledger_merge_income (InfLedger *ledger, const InfPairRecord *record,
+                                  gint64 now_unix_us, GError **error);
+gboolean inf_ledger_get_check (InfLedger *ledger, const InfPeerId *payer,
+                               InfLedgerCheck *ret_check);
+gboolean inf_ledger_set_check (InfLedger *ledger, const InfPeerId *payer,
+                               const InfLedgerCheck *check, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLedger, inf_ledger_close)

@@ -154,6 +154,7 @@ escrow (InfJobLeaser *self, InfLeaseClient *client, GError **error)
     return TRUE;
   memcpy (held.lease_id, terms->lease_id, sizeof held.lease_id);
   memcpy (held.job_id, terms->job_id, sizeof held.job_id);
+  held.number = terms->number;
   held.name = self->driver->job->name;
   held.amount_ucredits = planned->escrow_ucredits;
   return inf_ledger_escrow (self->driver->context->ledger, &held, 1, g_get_real_time (), error);

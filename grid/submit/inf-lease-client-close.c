@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* Closes a lease on the submitter's side: determines the final amount, records it in the ledger,
- * and sends it to the host. */
+ * and notifies the host. */
 
 #define RECORD_RETRY_MS 1000
 
@@ -57,19 +57,15 @@ decide_settlement (InfLeaseClient *self, InfSettlement *settlement)
     inf_lease_payer_settle (self->payer, has_bill ? &bill : NULL, settlement);
 }
 
-/* Records the final payment in the ledger before it is sent, so that a lost reply cannot change
- * the amount. A free lease, such as one on the submitter's own machine, is not recorded. */
+/* A free lease, such as one on the submitter's own machine, is not recorded. */
 static gboolean
-record_settlement (InfLeaseClient *self, InfSettlement *settlement, GBytes **ret_bytes,
-                   GError **error)
+record_settlement (InfLeaseClient *self, InfSettlement *settlement, GError **error)
 {
   decide_settlement (self, settlement);
-  *ret_bytes = inf_settlement_sign (settlement, self->context->keypair);
   if (inf_lease_get_terms (self->lease)->price_ucredits == 0)
     return TRUE;
   return inf_ledger_settle_paid (self->context->ledger, inf_lease_client_get_lease_id (self),
-                                 settlement->amount_ucredits, *ret_bytes, g_get_real_time (),
-                                 error);
+                                 settlement->amount_ucredits, g_get_real_time (), error);
 }
 
 static void
@@ -90,12 +86,9 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
 
 static void
 send_close (const InfJobContext *context, InfEndpoint *endpoint, const guint8 *id,
-            GBytes *settlement, GAsyncReadyCallback callback, gpointer user_data)
+            GAsyncReadyCallback callback, gpointer user_data)
 {
-  InfLeasePayload payload = { .payload = settlement };
-
-  memcpy (payload.lease_id, id, sizeof payload.lease_id);
-  inf_rpc_call_async (context->links, endpoint, &inf_method_lease_close, &payload, NULL, callback,
+  inf_rpc_call_async (context->links, endpoint, &inf_method_lease_close, id, NULL, callback,
                       user_data);
 }
 
@@ -114,11 +107,10 @@ settle (GTask *task)
 {
   InfLeaseClient *self = g_task_get_source_object (task);
   guint64 *amount = g_task_get_task_data (task);
-  g_autoptr (GBytes) settlement_bytes = NULL;
   InfSettlement settlement;
   GError *error = NULL;
 
-  if (!record_settlement (self, &settlement, &settlement_bytes, &error))
+  if (!record_settlement (self, &settlement, &error))
     {
       if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE) && inf_db_is_disk_full ())
         {
@@ -130,8 +122,7 @@ settle (GTask *task)
       return;
     }
   *amount = settlement.amount_ucredits;
-  send_close (self->context, self->endpoint, settlement.lease_id, settlement_bytes, on_closed,
-              g_object_ref (task));
+  send_close (self->context, self->endpoint, settlement.lease_id, on_closed, g_object_ref (task));
 }
 
 static void
@@ -150,7 +141,7 @@ on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer user_data)
  * inf_lease_client_close_async:
  * @client: a client that holds a lease, in any state
  *
- * Stops the lease if necessary, records the final payment, and sends it to the host. Completes when
+ * Stops the lease if necessary, records the final payment, and notifies the host. Completes when
  * the host confirms. An unconfirmed payment stays in the ledger and is sent again later.
  */
 void
@@ -194,24 +185,13 @@ inf_lease_client_close_finish (InfLeaseClient *client, GAsyncResult *result,
 gboolean
 inf_lease_client_close_locally (InfLeaseClient *client, guint64 *ret_paid_ucredits, GError **error)
 {
-  g_autoptr (GBytes) bytes = NULL;
   InfSettlement settlement;
 
   inf_lease_client_stop_paying (client);
-  if (!record_settlement (client, &settlement, &bytes, error))
+  if (!record_settlement (client, &settlement, error))
     return FALSE;
   *ret_paid_ucredits = settlement.amount_ucredits;
   return TRUE;
-}
-
-static void
-close_unpaid (const InfJobContext *context, InfEndpoint *endpoint, const guint8 *id)
-{
-  InfSettlement nothing = { 0 };
-
-  memcpy (nothing.lease_id, id, sizeof nothing.lease_id);
-  g_autoptr (GBytes) settlement = inf_settlement_sign (&nothing, context->keypair);
-  send_close (context, endpoint, id, settlement, NULL, NULL);
 }
 
 /**
@@ -223,7 +203,8 @@ close_unpaid (const InfJobContext *context, InfEndpoint *endpoint, const guint8 
 void
 inf_lease_client_decline (InfLeaseClient *client)
 {
-  close_unpaid (client->context, client->endpoint, inf_lease_client_get_lease_id (client));
+  send_close (client->context, client->endpoint, inf_lease_client_get_lease_id (client), NULL,
+              NULL);
 }
 
 /**
@@ -238,7 +219,7 @@ inf_lease_client_release (const InfJobContext *context, const InfPeerId *host,
   g_autoptr (InfEndpoint) endpoint = inf_job_planner_endpoint (context, host, NULL);
 
   if (endpoint)
-    close_unpaid (context, endpoint, id);
+    send_close (context, endpoint, id, NULL, NULL);
 }
 
 /**

@@ -275,6 +275,18 @@ inf_lease_client_send_keepalive (InfLeaseClient *client)
   poll_progress (client);
 }
 
+/* With another id, the vouchers could be redeemed by another host or in another grid. */
+static gboolean
+check_lease_id (InfLeaseClient *self, const InfLeaseTerms *terms, GError **error)
+{
+  const InfPair pair = inf_pair_of_lease (&self->context->grid_id, terms);
+  guint8 id[INF_LEASE_ID_SIZE_BYTES];
+
+  inf_pair_make_lease_id (&pair, terms->number, id);
+  return terms->price_ucredits == 0 || memcmp (id, terms->lease_id, sizeof id) == 0
+         || inf_error_set (error, INF_ERROR_INVALID, "the lease's id does not match its number");
+}
+
 static void
 on_requested (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -294,11 +306,15 @@ on_requested (GObject *source, GAsyncResult *result, gpointer user_data)
       g_signal_emit (self, signals[SIGNAL_APPROVAL_NEEDED], 0);
       return;
     }
+  /* The host knows of payments that this node's ledger lacks. */
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_NO_CREDITS))
+    inf_pair_sync_refresh (self->context->pair_sync);
   g_autoptr (InfLease) lease = reply ? inf_lease_from_bytes (reply->data, &error) : NULL;
   gboolean valid = lease
                    && inf_lease_verify (lease, &self->host_key,
                                         inf_keypair_get_public_key (self->context->keypair),
-                                        self->request, &error);
+                                        self->request, &error)
+                   && check_lease_id (self, inf_lease_get_terms (lease), &error);
   if (!valid)
     {
       g_task_return_error (task, error);

@@ -68,7 +68,7 @@ deliver_later (InfSettlementSender *self)
 typedef struct
 {
   InfSettlementSender *sender;
-  guint8 lease_id[INF_ENTRY_ID_SIZE_BYTES];
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
 } Delivery;
 
 static void
@@ -97,17 +97,15 @@ deliver (InfSettlementSender *self, const InfLedgerSettlement *settlement)
 {
   g_autoptr (InfEndpoint) endpoint
       = inf_job_planner_endpoint (self->context, &settlement->host, NULL);
-  InfLeasePayload payload = { .payload = settlement->settlement };
   Delivery *delivery;
 
   if (!endpoint)
     return;
   delivery = g_new0 (Delivery, 1);
   delivery->sender = g_object_ref (self);
-  memcpy (payload.lease_id, settlement->lease_id, sizeof payload.lease_id);
   memcpy (delivery->lease_id, settlement->lease_id, sizeof delivery->lease_id);
-  inf_rpc_call_async (self->context->links, endpoint, &inf_method_lease_close, &payload, NULL,
-                      on_delivered, delivery);
+  inf_rpc_call_async (self->context->links, endpoint, &inf_method_lease_close, settlement->lease_id,
+                      NULL, on_delivered, delivery);
 }
 
 static gboolean
@@ -118,7 +116,7 @@ is_peer_alive (InfSettlementSender *self, const InfPeerId *peer_id)
   return info && (info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT);
 }
 
-/* Resends unconfirmed final payments to @peer_id, or to all live hosts if @peer_id is NULL. */
+/* Resends unconfirmed `lease.close` calls to @peer_id, or to all live hosts if @peer_id is NULL. */
 static void
 deliver_all_to (InfSettlementSender *self, const InfPeerId *peer_id)
 {
@@ -133,7 +131,7 @@ deliver_all_to (InfSettlementSender *self, const InfPeerId *peer_id)
     }
 }
 
-/* Resends unconfirmed final payments when a host connects. A host that restarts within seconds
+/* Resends unconfirmed `lease.close` calls when a host connects. A host that restarts within seconds
  * is never declared dead, so the new connection is the only sign of the restart. */
 static void
 on_link_up (InfLinks *links, const InfPeerId *peer_id, gpointer user_data)

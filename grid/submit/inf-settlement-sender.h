@@ -8,8 +8,8 @@ G_DECLARE_FINAL_TYPE (InfSettlementSender, inf_settlement_sender, INF, SETTLEMEN
 /**
  * InfSettlementSender:
  *
- * Resends the final payments (settlements) that are in the ledger and that their hosts have not
- * confirmed.
+ * Repeats `lease.close` for the leases that are settled in the ledger, until their hosts confirm
+ * it.
  */
 
 InfSettlementSender *inf_settlement_sender_new (InfJobContext *context, InfJobQueue *jobs);

@@ -82,6 +82,7 @@ static const InfRecordType *const records[] = {
   &inf_dht_bench_request_type,
   &inf_dht_bench_view_type,
   &inf_credits_view_type,
+  &inf_account_view_type,
   &inf_share_view_type,
   &inf_transaction_view_type,
   &inf_lease_view_type,

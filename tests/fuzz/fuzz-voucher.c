@@ -6,8 +6,8 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* An accepted voucher, bill or settlement must match the lease's price, and no input may be
- * accepted as more than one of them. */
+/* An accepted voucher or bill must match the lease's price, and no input may be
+ * accepted as both. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -15,7 +15,6 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   g_autoptr (GBytes) bytes = g_bytes_new (data, size);
   InfVoucher voucher;
   InfBill bill;
-  InfSettlement settlement;
   guint n_accepted = 0;
 
   if (!lease)
@@ -28,12 +27,6 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   if (inf_bill_verify (&bill, bytes, lease, NULL))
     {
       g_assert_cmpuint (bill.amount_ucredits, ==, inf_price_cost (PRICE, bill.served_ms));
-      n_accepted++;
-    }
-  if (inf_settlement_verify (&settlement, bytes, lease, NULL))
-    {
-      g_assert_cmpuint (settlement.amount_ucredits, ==,
-                        inf_price_cost (PRICE, settlement.served_ms));
       n_accepted++;
     }
   g_assert_cmpuint (n_accepted, <=, 1);

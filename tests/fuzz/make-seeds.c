@@ -21,8 +21,7 @@
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-price.h"
 #include "grid/lease/inf-voucher.h"
-#include "grid/ledger/inf-account-head.h"
-#include "grid/ledger/inf-entry.h"
+#include "grid/ledger/inf-pair-record.h"
 #include "fuzz-grid.h"
 #include "grid/chat/inf-chat-message.h"
 #include "grid/chat/inf-chat-pair.h"
@@ -462,25 +461,6 @@ write_registry (void)
 }
 
 static void
-write_account_head (void)
-{
-  g_autoptr (InfKeypair) keypair = fuzz_keypair (1);
-  InfEntry entry = { .account = *inf_keypair_get_public_key (keypair),
-                     .number = 1,
-                     .kind = INF_ENTRY_GRANT,
-                     .amount_ucredits = 1 };
-  g_autoptr (GBytes) one = inf_entry_sign (&entry, keypair);
-  g_autoptr (GBytes) honest
-      = inf_account_head_advance (NULL, one, inf_keypair_get_peer_id (keypair), NULL);
-
-  entry.amount_ucredits++;
-  g_autoptr (GBytes) other = inf_entry_sign (&entry, keypair);
-  g_autoptr (GBytes) forked
-      = inf_account_head_advance (honest, other, inf_keypair_get_peer_id (keypair), NULL);
-  write_seed ("account-head", "forked", forked);
-}
-
-static void
 write_chat (void)
 {
   g_autoptr (InfKeypair) founder = fuzz_keypair (1);
@@ -539,22 +519,30 @@ write_file_list (void)
 }
 
 static void
-write_ledger_entries (void)
+add_pair_lease (InfPairRecord *record, InfKeypair *payer, guint64 number, gboolean is_open)
 {
-  static const char *const names[] = { NULL, "grant", "escrow", "release", "pay", "earn" };
-  /* The totals follow the account that the fuzz target starts with. */
-  static const guint64 balances[] = { 0, 600, 400, 600, 500, 600 };
-  static const guint64 escrows[] = { 0, 300, 400, 200, 200, 300 };
-  g_autoptr (InfKeypair) keypair = fuzz_keypair (1);
+  InfVoucher voucher = { { 0 }, 1, 2000, 666 };
 
-  for (InfEntryKind kind = INF_ENTRY_GRANT; kind <= INF_ENTRY_EARN; kind++)
-    {
-      InfEntry entry
-          = { *inf_keypair_get_public_key (keypair), 1, kind, 100, balances[kind], escrows[kind] };
-      g_autoptr (GBytes) bytes = inf_entry_sign (&entry, keypair);
+  inf_pair_make_lease_id (&record->pair, number, voucher.lease_id);
+  g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, payer);
+  inf_record_list_add (record->leases, &inf_pair_lease_type,
+                       &(InfPairLease){ number, bytes, 666, 500, is_open });
+}
 
-      write_seed ("ledger-entry", names[kind], bytes);
-    }
+static void
+write_pair_record (void)
+{
+  g_autoptr (InfKeypair) payer = fixture_keypair (1);
+  const InfPair pair = { .payer = *inf_keypair_get_public_key (payer) };
+  g_autoptr (InfPairRecord) first = inf_pair_record_new (&pair);
+
+  add_pair_lease (first, payer, 1, TRUE);
+  add_pair_lease (first, payer, 2, FALSE);
+  g_autoptr (GBytes) total = inf_pair_record_sign_total (first, payer);
+  g_autoptr (InfPairRecord) second = inf_pair_record_apply_total (first, total, NULL);
+  add_pair_lease (second, payer, 3, FALSE);
+  g_autoptr (GBytes) bytes = inf_message_encode (&inf_pair_record_type, second);
+  write_seed ("pair-record", "record", bytes);
 }
 
 static void
@@ -565,20 +553,16 @@ write_lease (void)
   g_autoptr (InfLease) forged = inf_lease_sign (inf_lease_get_terms (lease), submitter);
   InfVoucher voucher = { { 0 }, 1, 2000, inf_price_cost (333, 2000) };
   InfBill bill = { { 0 }, 2000, voucher.cumulative_ucredits };
-  InfSettlement settlement = { { 0 }, 2000, voucher.cumulative_ucredits };
 
   write_seed ("lease", "signed", inf_lease_get_bytes (lease));
   write_seed ("lease", "free", inf_lease_get_bytes (unpriced));
   write_seed ("lease", "forged", inf_lease_get_bytes (forged));
   memcpy (voucher.lease_id, inf_lease_get_terms (lease)->lease_id, sizeof voucher.lease_id);
   memcpy (bill.lease_id, voucher.lease_id, sizeof bill.lease_id);
-  memcpy (settlement.lease_id, voucher.lease_id, sizeof settlement.lease_id);
   g_autoptr (GBytes) promised = inf_voucher_sign (&voucher, submitter);
   g_autoptr (GBytes) billed = inf_bill_sign (&bill, host);
-  g_autoptr (GBytes) settled = inf_settlement_sign (&settlement, submitter);
   write_seed ("voucher", "voucher", promised);
   write_seed ("voucher", "bill", billed);
-  write_seed ("voucher", "settlement", settled);
 }
 
 static void
@@ -669,9 +653,8 @@ main (int argc, char **argv)
   write_dht ();
   write_files ();
   write_registry ();
-  write_account_head ();
   write_file_list ();
-  write_ledger_entries ();
+  write_pair_record ();
   write_lease ();
   write_job_messages ();
   return 0;

@@ -10,7 +10,6 @@ executable('make-seeds', 'make-seeds.c',
 # There is one target for each decoder of untrusted data: fuzz-NAME.c, with its inputs in
 # corpus/NAME. Add new targets here.
 fuzz_targets = {
-  'account-head': [fuzz_grid_dep, grid_ledger_dep],
   'certificate': fuzz_grid_dep,
   'chat': [fuzz_grid_dep, grid_chat_dep],
   'coordinate': gossip_dep,
@@ -35,7 +34,6 @@ fuzz_targets = {
   'job-messages': grid_lease_dep,
   'job-record': grid_job_dep,
   'lease': grid_lease_dep,
-  'ledger-entry': grid_ledger_dep,
   'link-error': link_dep,
   'link-mux': link_dep,
   'link-open': link_dep,
@@ -48,6 +46,7 @@ fuzz_targets = {
   'object-stream': files_dep,
   'missing': grid_job_dep,
   'outside-address': grid_internet_dep,
+  'pair-record': grid_ledger_dep,
   'progress-line': [grid_job_dep, grid_mpi_dep],
   'proxy-request': grid_internet_dep,
   'peer-record': fuzz_grid_dep,

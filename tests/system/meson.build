@@ -35,6 +35,7 @@ grid_replayer = executable('grid-replayer', 'fixture/grid-replayer.c')
 grid_outsider = executable('grid-outsider', 'fixture/grid-outsider.c', dependencies: ssh_dep)
 
 system_tests = {
+  'inf-accounts': [],
   'inf-administrators': [],
   'inf-cancel': [],
   'inf-chat': [],
@@ -47,7 +48,7 @@ system_tests = {
   'inf-crash': [],
   'inf-credits': [],
   'inf-dbus-api': [],
-  'inf-dht': [grid_ledger_dep],
+  'inf-dht': [],
   'inf-dht-clients': [],
   'inf-discovery': [],
   'inf-every-state': [],
@@ -93,7 +94,7 @@ as_root_too = ['inf-cancel', 'inf-containment', 'inf-dbus-api', 'inf-run']
 # Tests that check a deadline. ./dev test runs no CPU-heavy test at the same time.
 timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
 # Tests that a plain ./dev test skips.
-long = ['inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
+long = ['inf-accounts', 'inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
   'inf-udp-blocked', 'inf-clone']
@@ -110,7 +111,7 @@ foreach name, deps : system_tests
   test(test_name, program,
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
       name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : []],
-    protocol: 'tap', env: test_env, timeout: name in ['inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files'] ? 240 : 120,
+    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files'] ? 240 : 120,
     depends: system_depends, priority: 1)
 endforeach
 

@@ -1,8 +1,5 @@
 #include "tests/system/fixture/grid-checks.h"
 
-#include "grid/ledger/inf-account-head.h"
-#include "grid/ledger/inf-entry.h"
-
 #include <stdio.h>
 #include <string.h>
 
@@ -164,36 +161,8 @@ test_bench (void)
   grid_must (grid, "elm", "dht", "bench", "-n", "5", NULL);
 }
 
-/* Returns TRUE if the account head of @host, as read by ash, has the balance that @host reports. */
-static gboolean
-is_head_current (Grid *grid, const char *host)
-{
-  g_autoptr (JsonNode) status = grid_json (grid, host, "status", NULL);
-  g_autofree char *key = g_strconcat ("account/", grid_text (status, "id"), NULL);
-  g_autoptr (GridResult) result = grid_call (grid, "ash", "get", "--file", "/tmp/head", key, NULL);
-  InfPeerId account;
-  InfEntry entry;
-
-  if (result->status != 0)
-    return FALSE;
-  g_autofree char *path = grid_path (grid, "ash", "head");
-  g_autoptr (GFile) file = g_file_new_for_path (path);
-  g_autoptr (GBytes) head = g_file_load_bytes (file, NULL, NULL, NULL);
-  g_assert_true (inf_peer_id_from_text (grid_text (status, "id"), &account));
-  g_autoptr (GPtrArray) entries = inf_account_head_open (head, &account, NULL);
-  g_assert_cmpuint (entries->len, ==, 1);
-  g_assert_true (inf_entry_parse (&entry, entries->pdata[0], NULL));
-  return (gint64)entry.balance_ucredits == grid_credits (grid, host, "available");
-}
-
-static gboolean
-are_heads_current (gpointer grid)
-{
-  return is_head_current (grid, "oak") && is_head_current (grid, "elm");
-}
-
 static void
-test_job_outputs_and_account_heads (void)
+test_job_outputs (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
 
@@ -201,7 +170,6 @@ test_job_outputs_and_account_heads (void)
              "taskadd", "--generate", "10", NULL);
   g_autofree char *sum = grid_read (grid, "oak", "out/sum.txt");
   assert_value (grid, "ash", "user/sum", sum);
-  grid_poll (are_heads_current, grid, GRID_TIMEOUT_MS, "both accounts have a head");
 
   grid_refused (grid, 125, "reserved for Infinity", "oak", "run", "--put", "account/a=sum.txt",
                 "taskadd", "--generate", "10", NULL);
@@ -211,7 +179,6 @@ test_job_outputs_and_account_heads (void)
                 "taskadd", "--generate", "10", NULL);
   grid_refused (grid, 125, "infinity files add", "oak", "run", "--host", "elm", "--put",
                 "user/a=product.txt", "taskmult", "--generate", "20000", NULL);
-  grid_poll (are_heads_current, grid, GRID_TIMEOUT_MS, "the account heads are up to date");
 }
 
 /* Two ranks race to create one key, using curl as a third-party program would. */
@@ -271,7 +238,7 @@ add_tests (void)
 {
   g_test_add_func ("/system/dht/consistency", test_consistency);
   g_test_add_func ("/system/dht/limits", test_limits);
-  g_test_add_func ("/system/dht/job-outputs-and-account-heads", test_job_outputs_and_account_heads);
+  g_test_add_func ("/system/dht/job-outputs", test_job_outputs);
   g_test_add_func ("/system/dht/ranks", test_ranks_use_the_dht);
   g_test_add_func ("/system/dht/hostile-ranks", test_hostile_ranks);
   g_test_add_func ("/system/dht/expires", test_a_key_expires);

@@ -75,22 +75,20 @@ test_hosts_software_must_match (void)
 }
 
 static gboolean
-has_head (Grid *grid, const char *reader, const char *host)
+sees_earnings (Grid *grid, const char *reader, const char *host)
 {
-  g_autoptr (JsonNode) status = grid_json (grid, host, "status", NULL);
-  g_autofree char *key = g_strconcat ("account/", grid_text (status, "id"), NULL);
-  g_autoptr (GridResult) result = grid_call (grid, reader, "get", "--file", "/tmp/head", key, NULL);
+  g_autoptr (JsonNode) accounts = grid_json (grid, reader, "credits", "audit", NULL);
 
-  return result->status == 0;
+  return json_object_get_int_member (grid_find (accounts, "name", host), "earned") > 0;
 }
 
 static gboolean
-have_heads_crossed (gpointer grid)
+have_records_crossed (gpointer grid)
 {
-  return has_head (grid, "ash", "elm") && has_head (grid, "oak", "fir");
+  return sees_earnings (grid, "ash", "elm") && sees_earnings (grid, "oak", "fir");
 }
 
-/* Nodes of each release can read the signed account heads of the other. */
+/* Nodes of each release can read the signed payment records of the other. */
 static void
 test_credits (void)
 {
@@ -102,7 +100,7 @@ test_credits (void)
   g_assert_cmpint (grid_credits (grid, "fir", "earned"), >, 0);
   g_assert_cmpint (grid_credits (grid, "fir", "earned"), ==, grid_credits (grid, "ash", "paid"));
   g_assert_cmpint (grid_credits (grid, "elm", "earned"), ==, grid_credits (grid, "oak", "paid"));
-  grid_poll (have_heads_crossed, grid, GRID_TIMEOUT_MS, "each release sees the other's account");
+  grid_poll (have_records_crossed, grid, GRID_TIMEOUT_MS, "each release sees the other's account");
 }
 
 static void

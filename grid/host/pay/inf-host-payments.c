@@ -4,25 +4,38 @@
 
 #include <string.h>
 
+/* The balance checker caches, so frequent checks are cheap. They use a timer, because a submitter
+ * that pays far ahead sends no further vouchers. */
+#define CHECK_INTERVAL_S 2
+#define CHECKS_PER_PUBLICATION 15
+
 struct _InfHostPayments
 {
   InfJobContext *context;
   InfLease *lease;
   InfMeterHost *meter;
-  char *program; /* names the lease in the ledger; NULL until known */
-  GBytes *last_voucher;
-  gboolean has_claim; /* the ledger records this lease as awaiting payment */
-  gboolean is_closed;
+  char *program;        /* names the lease in the ledger; NULL until known */
+  InfLedgerClaim claim; /* owns the highest voucher */
+  InfPeerId payer;
+  InfOverdrawnFunc on_overdrawn;
+  gpointer user_data;
+  guint check_timer; /* runs from the first voucher until the bill is collected */
+  guint n_checks;
+  gboolean is_collected;
 };
 
-/* @context and @lease must outlive the result. */
+/* @context and @lease must outlive the result. A paid lease needs inf_ledger_open_claim() first. */
 InfHostPayments *
-inf_host_payments_new (InfJobContext *context, InfLease *lease)
+inf_host_payments_new (InfJobContext *context, InfLease *lease, InfOverdrawnFunc on_overdrawn,
+                       gpointer user_data)
 {
   InfHostPayments *self = g_new0 (InfHostPayments, 1);
 
   self->context = context;
   self->lease = lease;
+  self->on_overdrawn = on_overdrawn;
+  self->user_data = user_data;
+  inf_peer_id_of_key (&inf_lease_get_terms (lease)->submitter, &self->payer);
   self->meter = inf_meter_host_new (lease);
   inf_meter_host_expect (self->meter, g_get_monotonic_time (), 0);
   return self;
@@ -33,7 +46,8 @@ inf_host_payments_free (InfHostPayments *self)
 {
   inf_meter_host_free (self->meter);
   g_free (self->program);
-  g_bytes_unref (self->last_voucher);
+  g_bytes_unref (self->claim.voucher);
+  g_clear_handle_id (&self->check_timer, g_source_remove);
   g_free (self);
 }
 
@@ -49,8 +63,7 @@ inf_host_payments_set_program (InfHostPayments *self, const char *name)
   inf_set_string (&self->program, g_strdup (name));
 }
 
-/* Includes the earnings so far in the balance. Once the lease is closed, they are either in the
- * ledger or were never paid. */
+/* Includes the earnings so far in the balance, until they are collected. */
 void
 inf_host_payments_accrue (InfHostPayments *self)
 {
@@ -60,7 +73,7 @@ inf_host_payments_accrue (InfHostPayments *self)
   if (terms->price_ucredits == 0)
     return;
   memcpy (accrual.lease_id, terms->lease_id, sizeof accrual.lease_id);
-  if (!self->is_closed)
+  if (!self->is_collected)
     {
       accrual.amount_ucredits = inf_meter_host_get_earned_ucredits (self->meter, accrual.time_us);
       accrual.rate_ucredits = inf_meter_host_is_running (self->meter) ? terms->price_ucredits : 0;
@@ -77,43 +90,45 @@ inf_host_payments_stop_clock (InfHostPayments *self)
   inf_host_payments_accrue (self);
 }
 
-/* Marks the lease as settled or abandoned. */
-void
-inf_host_payments_close (InfHostPayments *self)
+static gboolean
+is_free (InfHostPayments *self)
 {
-  self->is_closed = TRUE;
+  return inf_lease_get_terms (self->lease)->price_ucredits == 0;
 }
 
 static gboolean
-record (InfHostPayments *self, gboolean is_billed, GError **error)
+update_claim (InfHostPayments *self, GError **error)
 {
-  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
-  InfLedgerClaim claim = {
-    .prepaid_ucredits = inf_meter_host_get_prepaid_ucredits (self->meter),
-    .served_ms = inf_meter_host_get_served_ms (self->meter, g_get_monotonic_time ()),
-    .is_billed = is_billed,
-    .voucher = self->last_voucher,
-    .lease = inf_lease_get_bytes (self->lease),
-    .name = self->program,
-  };
-
-  if (terms->price_ucredits == 0)
-    return TRUE;
-  memcpy (claim.lease_id, terms->lease_id, sizeof claim.lease_id);
-  memcpy (claim.job_id, terms->job_id, sizeof claim.job_id);
-  inf_peer_id_of_key (&terms->submitter, &claim.client);
-  if (!inf_ledger_record_earned (self->context->ledger, &claim, error))
-    return FALSE;
-  self->has_claim = TRUE;
-  return TRUE;
+  self->claim.served_ucredits
+      = inf_meter_host_get_earned_ucredits (self->meter, g_get_monotonic_time ());
+  self->claim.name = self->program;
+  return is_free (self)
+         || inf_ledger_update_claim (self->context->ledger,
+                                     inf_lease_get_terms (self->lease)->lease_id, &self->claim,
+                                     error);
 }
 
-/* Records in the ledger that the lease awaits payment. The record is saved before the program
- * starts, because after a crash this node accepts payment only for recorded leases. */
-gboolean
-inf_host_payments_open_claim (InfHostPayments *self, GError **error)
+static gboolean
+on_check_timer (gpointer user_data)
 {
-  return record (self, FALSE, error);
+  InfHostPayments *self = user_data;
+  guint64 price_ucredits = inf_lease_get_terms (self->lease)->price_ucredits;
+  g_autoptr (GError) error = NULL;
+  InfBill bill;
+
+  /* Errors here mean a full disk, so they are retried. */
+  if (inf_meter_host_get_bill (self->meter, &bill))
+    {
+      inf_host_payments_collect (self, NULL);
+      return G_SOURCE_CONTINUE;
+    }
+  if (self->n_checks++ % CHECKS_PER_PUBLICATION == 0 && update_claim (self, NULL))
+    inf_pair_sync_publish (self->context->pair_sync, &self->payer);
+  if (inf_balance_checker_poll (self->context->balances, &self->payer, price_ucredits, FALSE,
+                                &error)
+      == INF_BALANCE_REFUSED)
+    self->on_overdrawn (error->message, self->user_data);
+  return G_SOURCE_CONTINUE;
 }
 
 /**
@@ -131,9 +146,15 @@ inf_host_payments_accept_voucher (InfHostPayments *self, GBytes *voucher, InfLea
   if (!inf_voucher_verify (&paid, voucher, self->lease, error)
       || !inf_meter_host_pay (self->meter, &paid, now_us, error))
     return FALSE;
-  g_bytes_unref (self->last_voucher);
-  self->last_voucher = g_bytes_ref (voucher);
-  if (!record (self, FALSE, error))
+  if (paid.cumulative_ucredits > self->claim.prepaid_ucredits)
+    {
+      g_bytes_unref (self->claim.voucher);
+      self->claim.voucher = g_bytes_ref (voucher);
+      self->claim.prepaid_ucredits = paid.cumulative_ucredits;
+    }
+  if (!self->check_timer && !is_free (self))
+    self->check_timer = g_timeout_add_seconds (CHECK_INTERVAL_S, on_check_timer, self);
+  if (!update_claim (self, error))
     return FALSE;
   inf_host_payments_accrue (self);
   ret_paid->accepted_ucredits = inf_meter_host_get_prepaid_ucredits (self->meter);
@@ -150,81 +171,31 @@ inf_host_payments_accept_voucher (InfHostPayments *self, GBytes *voucher, InfLea
 GBytes *
 inf_host_payments_make_bill (InfHostPayments *self)
 {
-  g_autoptr (GError) error = NULL;
   InfBill bill;
 
   if (!inf_meter_host_is_started (self->meter) || !inf_meter_host_get_bill (self->meter, &bill))
     return NULL;
-  /* Skip the ledger if the lease is already closed there, which happens when the submitter
-   * repeats its final payment. */
-  if (!self->is_closed && !record (self, TRUE, &error))
-    g_warning ("cannot record the bill of a lease: %s", error->message);
   return inf_bill_sign (&bill, self->context->keypair);
 }
 
-/* Records the untrusted settlement @bytes of a stopped lease as earned. */
+/**
+ * inf_host_payments_collect:
+ * @self: the payments of a stopped lease
+ *
+ * Adds the bill to this node's balance, once, and publishes it. The vouchers prove the debt, so the
+ * submitter need not be online.
+ */
 gboolean
-inf_host_payments_accept_settlement (InfHostPayments *self, GBytes *bytes, GError **error)
+inf_host_payments_collect (InfHostPayments *self, GError **error)
 {
-  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
-  InfSettlement settlement;
-
-  /* The submitter may not have asked for the bill, which must be in the ledger first. */
-  g_bytes_unref (inf_host_payments_make_bill (self));
-  if (!inf_settlement_verify (&settlement, bytes, self->lease, error))
-    return FALSE;
-  if (!inf_meter_host_accept (self->meter, &settlement, error))
-    return FALSE;
-  if (terms->price_ucredits == 0)
+  if (self->is_collected || is_free (self))
     return TRUE;
-  /* The ledger may have no record of this lease, yet the submitter may pay for vouchers (partial
-   * payments) that were lost in transit. Create the record in that case. */
-  if (!self->has_claim && (settlement.amount_ucredits == 0 || !record (self, TRUE, error)))
-    return settlement.amount_ucredits == 0;
-  return inf_ledger_close_earned (self->context->ledger, terms->lease_id,
-                                  settlement.amount_ucredits, bytes, g_get_real_time (), error);
-}
-
-/* Verifies and records the submitter's final payment (settlement) for a lease from before this
- * node restarted. The payment must cover at least the running time recorded before the restart. */
-static gboolean
-settle_claim (InfLedger *ledger, const InfLedgerClaim *claim, GBytes *bytes, GError **error)
-{
-  g_autoptr (InfLease) lease = inf_lease_from_bytes (claim->lease, error);
-  InfSettlement settlement;
-  InfVoucher last;
-
-  if (!lease || !inf_settlement_verify (&settlement, bytes, lease, error)
-      || (claim->voucher && !inf_voucher_verify (&last, claim->voucher, lease, error)))
+  if (!update_claim (self, error)
+      || !inf_ledger_end_claim (self->context->ledger, inf_lease_get_terms (self->lease)->lease_id,
+                                g_get_real_time (), error))
     return FALSE;
-  g_autoptr (InfMeterHost) meter
-      = inf_meter_host_restore (lease, claim->voucher ? &last : NULL, claim->served_ms);
-  return inf_meter_host_accept (meter, &settlement, error)
-         && inf_ledger_close_earned (ledger, claim->lease_id, settlement.amount_ucredits, bytes,
-                                     g_get_real_time (), error);
-}
-
-/* Accepts the final payment for a lease from before this node restarted, using the last partial
- * payment (voucher) saved in the ledger. If the lease is already closed, the earlier reply was
- * lost, so this succeeds again. */
-gboolean
-inf_host_payments_close_claim (InfLedger *ledger, const InfPeerId *submitter,
-                               const InfLeasePayload *payload, GError **error)
-{
-  g_autoptr (GPtrArray) claims = inf_ledger_list_claims (ledger, error);
-  guint64 earned_ucredits;
-
-  if (inf_ledger_get_closed_earned (ledger, payload->lease_id, &earned_ucredits))
-    return TRUE;
-  for (guint i = 0; claims && i < claims->len; i++)
-    {
-      const InfLedgerClaim *claim = claims->pdata[i];
-      if (memcmp (claim->lease_id, payload->lease_id, sizeof claim->lease_id) != 0
-          || !inf_peer_id_equal (&claim->client, submitter) || !claim->lease)
-        continue;
-      return settle_claim (ledger, claim, payload->payload, error);
-    }
-  if (claims)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such lease");
-  return FALSE;
+  self->is_collected = TRUE;
+  g_clear_handle_id (&self->check_timer, g_source_remove);
+  inf_pair_sync_publish (self->context->pair_sync, &self->payer);
+  return TRUE;
 }

@@ -8,20 +8,19 @@
  * records them in the ledger. Errors come from those three steps. */
 typedef struct _InfHostPayments InfHostPayments;
 
-InfHostPayments *inf_host_payments_new (InfJobContext *context, InfLease *lease);
+/* Called when the submitter can no longer pay for the running lease. */
+typedef void (*InfOverdrawnFunc) (const char *reason, gpointer user_data);
+
+InfHostPayments *inf_host_payments_new (InfJobContext *context, InfLease *lease,
+                                        InfOverdrawnFunc on_overdrawn, gpointer user_data);
 void inf_host_payments_free (InfHostPayments *payments);
 
 InfMeterHost *inf_host_payments_get_meter (InfHostPayments *payments);
 void inf_host_payments_set_program (InfHostPayments *payments, const char *name);
 void inf_host_payments_accrue (InfHostPayments *payments);
 void inf_host_payments_stop_clock (InfHostPayments *payments);
-void inf_host_payments_close (InfHostPayments *payments);
 
-gboolean inf_host_payments_open_claim (InfHostPayments *payments, GError **error);
 gboolean inf_host_payments_accept_voucher (InfHostPayments *payments, GBytes *voucher,
                                            InfLeasePaid *ret_paid, GError **error);
 GBytes *inf_host_payments_make_bill (InfHostPayments *payments);
-gboolean inf_host_payments_accept_settlement (InfHostPayments *payments, GBytes *bytes,
-                                              GError **error);
-gboolean inf_host_payments_close_claim (InfLedger *ledger, const InfPeerId *submitter,
-                                        const InfLeasePayload *payload, GError **error);
+gboolean inf_host_payments_collect (InfHostPayments *payments, GError **error);

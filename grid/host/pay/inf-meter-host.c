@@ -6,14 +6,14 @@
 #include <string.h>
 
 /* Tracks the payment for one lease on the host. While the job runs, the submitter sends vouchers:
- * signed promises to pay for the running time so far. The settlement is its final payment.
+ * signed promises to pay for the running time so far.
  *
  *            launched                first voucher
  *   LEASED ────────────▶ LAUNCHED ──────────────────▶ RUNNING ⟲ voucher: extends the paid time
  *      │                     │                           │
  *      │ staging timeout:    │ no voucher within 10 s:   │ paid time and grace period ended:
  *      │ STOP_UNPAID         │ STOP_UNPAID               │ STOP_UNPAID
- *      └──── finish ─────────┴────────── finish ─────────┴──▶ FINISHED: bill, then settlement
+ *      └──── finish ─────────┴────────── finish ─────────┴──▶ FINISHED: bill
  *
  * The clock starts with the launch or an earlier voucher. It stops when the program exits or is
  * told to stop. Later vouchers are accepted but do not change the bill. Time that vouchers do
@@ -67,32 +67,6 @@ inf_meter_host_new (InfLease *lease)
   InfMeterHost *meter = g_new0 (InfMeterHost, 1);
 
   meter->lease = inf_lease_ref (lease);
-  return meter;
-}
-
-/**
- * inf_meter_host_restore:
- * @last: (nullable): the last payment (voucher) that the ledger recorded, if any
- * @served_ms: the running time that was recorded with @last
- *
- * Recreates the payment state of a lease after this node has restarted. It is unknown how long the
- * job ran after @served_ms, so only @served_ms is billed.
- *
- * Returns: (transfer full): a finished meter that holds a reference to @lease
- */
-InfMeterHost *
-inf_meter_host_restore (InfLease *lease, const InfVoucher *last, guint64 served_ms)
-{
-  InfMeterHost *meter = inf_meter_host_new (lease);
-
-  meter->is_finished = TRUE;
-  if (last)
-    {
-      meter->is_started = TRUE;
-      meter->sequence = last->sequence;
-      meter->covers_ms = last->covers_ms;
-      meter->final_ms = MIN (served_ms, last->covers_ms);
-    }
   return meter;
 }
 
@@ -325,37 +299,6 @@ inf_meter_host_get_bill (const InfMeterHost *meter, InfBill *ret_bill)
   memcpy (ret_bill->lease_id, terms_of (meter)->lease_id, sizeof ret_bill->lease_id);
   ret_bill->served_ms = meter->final_ms;
   ret_bill->amount_ucredits = inf_price_cost (terms_of (meter)->price_ucredits, meter->final_ms);
-  return TRUE;
-}
-
-/**
- * inf_meter_host_accept:
- * @settlement: the submitter's final payment, already verified by inf_settlement_verify()
- * @error: #INF_ERROR_DENIED if the payment is less than the bill; #INF_ERROR_INVALID if the job is
- *   still running
- *
- * Checks that the final payment covers the bill. A higher amount is accepted, because a submitter
- * that cannot fetch the bill pays the amount of its last partial payment (voucher).
- *
- * Returns: whether to record the amount as earned
- */
-gboolean
-inf_meter_host_accept (const InfMeterHost *meter, const InfSettlement *settlement, GError **error)
-{
-  InfBill bill;
-
-  if (!inf_meter_host_get_bill (meter, &bill))
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "cannot settle a lease whose job is still running");
-  if (settlement->amount_ucredits < bill.amount_ucredits)
-    {
-      g_autofree char *offered = inf_credits_format_exact ((gint64)settlement->amount_ucredits);
-      g_autofree char *billed = inf_credits_format_exact ((gint64)bill.amount_ucredits);
-      return inf_error_set (
-          error, INF_ERROR_DENIED,
-          "settlement of %s credits is below the bill of %s, which is covered by signed vouchers",
-          offered, billed);
-    }
   return TRUE;
 }
 

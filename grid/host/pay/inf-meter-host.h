@@ -21,7 +21,6 @@ typedef enum
 } InfMeterHostAction;
 
 InfMeterHost *inf_meter_host_new (InfLease *lease);
-InfMeterHost *inf_meter_host_restore (InfLease *lease, const InfVoucher *last, guint64 served_ms);
 void inf_meter_host_free (InfMeterHost *meter);
 
 void inf_meter_host_expect (InfMeterHost *meter, gint64 now_us, guint64 files_bytes);
@@ -34,8 +33,6 @@ void inf_meter_host_stop_clock (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_finish (InfMeterHost *meter, gint64 now_us);
 
 gboolean inf_meter_host_get_bill (const InfMeterHost *meter, InfBill *ret_bill);
-gboolean inf_meter_host_accept (const InfMeterHost *meter, const InfSettlement *settlement,
-                                GError **error);
 
 gboolean inf_meter_host_is_running (const InfMeterHost *meter);
 gboolean inf_meter_host_is_started (const InfMeterHost *meter);

@@ -245,15 +245,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 close_unpaid (Fixture *fixture, InfLease *lease)
 {
-  const guint8 *id = inf_lease_get_terms (lease)->lease_id;
-  InfSettlement nothing = { 0 };
-  InfLeasePayload payload;
-
-  memcpy (nothing.lease_id, id, sizeof nothing.lease_id);
-  memcpy (payload.lease_id, id, sizeof payload.lease_id);
-  g_autoptr (GBytes) settlement = inf_settlement_sign (&nothing, fixture->parts.keypair);
-  payload.payload = settlement;
-  call (fixture, &inf_method_lease_close, &payload);
+  call (fixture, &inf_method_lease_close, inf_lease_get_terms (lease)->lease_id);
 }
 
 /* The stop timeout is longer than the test's timeout, so waiting for it fails the test. */

@@ -34,8 +34,8 @@ typedef struct
 } Task;
 
 static gboolean
-rank_by_number (const char *key, const InfPeerId *writer, GBytes *value, gint64 *ret_rank,
-                GError **error)
+rank_by_number (const InfGridId *grid, const char *key, const InfPeerId *writer, GBytes *value,
+                gint64 *ret_rank, GError **error)
 {
   g_autofree char *text = g_strndup (g_bytes_get_data (value, NULL), g_bytes_get_size (value));
 

@@ -224,7 +224,7 @@ test_control_round_trips (void)
   g_autoptr (InfLeasePayload) got_pay = inf_message_decode (&inf_lease_pay_type, bytes, NULL);
   g_assert_cmpmem (got_pay->lease_id, 16, pay.lease_id, 16);
   g_assert_true (g_bytes_equal (got_pay->payload, voucher));
-  g_assert_null (inf_message_decode (&inf_lease_close_type, bytes, NULL));
+  g_assert_null (inf_message_decode (&inf_lease_ref_type, bytes, NULL));
 
   g_autoptr (InfLeasePaid) got_paid = round_trip (&inf_lease_paid_type, &paid, NULL);
   g_assert_cmpuint (got_paid->accepted_ucredits, ==, 77);

@@ -91,45 +91,15 @@ test_bill_is_signed_by_host (void)
 }
 
 static void
-test_settlement_is_signed_by_submitter (void)
-{
-  g_autoptr (InfLease) lease = fixture_lease (PRICE);
-  g_autoptr (InfKeypair) submitter = fixture_keypair (1);
-  g_autoptr (InfKeypair) host = fixture_keypair (2);
-  InfSettlement settlement = { .served_ms = 0, .amount_ucredits = 0 }, read;
-  g_autoptr (GError) error = NULL;
-
-  memset (settlement.lease_id, 0x11, sizeof settlement.lease_id);
-  g_autoptr (GBytes) right = inf_settlement_sign (&settlement, submitter);
-  g_autoptr (GBytes) wrong = inf_settlement_sign (&settlement, host);
-  g_assert_true (inf_settlement_verify (&read, right, lease, NULL));
-  g_assert_cmpuint (read.amount_ucredits, ==, 0);
-  g_assert_false (inf_settlement_verify (&read, wrong, lease, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
-}
-
-static void
 test_kinds_are_not_interchangeable (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (PRICE);
-  g_autoptr (InfKeypair) submitter = fixture_keypair (1);
+  g_autoptr (InfKeypair) host = fixture_keypair (2);
   InfVoucher voucher = voucher_of (1, 2000);
-  g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, submitter);
-  InfSettlement settlement;
+  g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, host);
+  InfBill bill;
 
-  g_assert_false (inf_settlement_verify (&settlement, bytes, lease, NULL));
-
-  /* A bill and a settlement have the same fields. Only the name in front differs. */
-  InfBill bill = { 0 };
-  memcpy (bill.lease_id, voucher.lease_id, sizeof bill.lease_id);
-  g_autoptr (GBytes) billed = inf_bill_sign (&bill, submitter);
-  GByteArray *renamed = g_bytes_unref_to_array (g_bytes_ref (billed));
-  g_byte_array_remove_range (renamed, 0, strlen ("bill"));
-  g_byte_array_prepend (renamed, (const guint8 *)"settlement", strlen ("settlement"));
-  g_autoptr (GBytes) forged = g_byte_array_free_to_bytes (renamed);
-  g_autoptr (GError) error = NULL;
-  g_assert_false (inf_settlement_verify (&settlement, forged, lease, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
+  g_assert_false (inf_bill_verify (&bill, bytes, lease, NULL));
 }
 
 int
@@ -141,8 +111,6 @@ main (int argc, char **argv)
   g_test_add_func ("/voucher/that-does-not-fit-is-invalid",
                    test_voucher_that_does_not_fit_is_invalid);
   g_test_add_func ("/voucher/bill-is-signed-by-host", test_bill_is_signed_by_host);
-  g_test_add_func ("/voucher/settlement-is-signed-by-submitter",
-                   test_settlement_is_signed_by_submitter);
   g_test_add_func ("/voucher/kinds-are-not-interchangeable", test_kinds_are_not_interchangeable);
   return g_test_run ();
 }

@@ -7,6 +7,8 @@
 
 #define GRANT 2000000
 
+static const InfGridId grid_id = { { 7 } };
+
 static void
 open_ledger (Peer *peer)
 {
@@ -20,7 +22,6 @@ World *
 world_new (guint32 seed)
 {
   World *world = g_new0 (World, 1);
-  static const guint8 grid_id[INF_ENTRY_REFERENCE_SIZE_BYTES] = { 7 };
 
   world->dir = g_dir_make_tmp ("inf-credits-XXXXXX", NULL);
   world->random = g_rand_new_with_seed (seed);
@@ -33,7 +34,7 @@ world_new (guint32 seed)
       peer->keypair = inf_keypair_from_seed (seed_bytes);
       peer->path = g_strdup_printf ("%s/%u.sqlite", world->dir, i);
       open_ledger (peer);
-      g_assert_true (inf_ledger_grant (peer->ledger, grid_id, i, GRANT, 1, NULL));
+      g_assert_true (inf_ledger_set_granted (peer->ledger, GRANT, 1, NULL));
       world->granted_ucredits += GRANT;
     }
   return world;
@@ -119,37 +120,28 @@ make_terms (World *world, const Deal *deal)
     .expires_unix_us = world->now_us + 1000 * G_USEC_PER_SEC,
   };
 
-  for (guint i = 0; i < sizeof terms.lease_id; i++)
-    terms.lease_id[i] = (guint8)g_rand_int (world->random);
+  g_assert_true (inf_ledger_open_claim (host_ledger (world, deal), &grid_id, &terms, NULL));
   return terms;
 }
 
-/* What the host has in hand for a lease, written down before it answers the client. */
 static void
-record_claim (World *world, const Deal *deal, GBytes *voucher, gboolean is_billed)
+record_claim (World *world, const Deal *deal, GBytes *voucher)
 {
-  const InfLeaseTerms *terms = inf_lease_get_terms (deal->lease);
-  g_autoptr (GError) error = NULL;
-  InfLedgerClaim claim = {
-    .prepaid_ucredits = inf_meter_host_get_prepaid_ucredits (deal->serving),
-    .served_ms = inf_meter_host_get_served_ms (deal->serving, world->now_us),
-    .is_billed = is_billed,
-    .voucher = voucher,
-    .lease = inf_lease_get_bytes (deal->lease),
-  };
+  const InfLedgerClaim claim
+      = { voucher, inf_meter_host_get_prepaid_ucredits (deal->serving),
+          inf_meter_host_get_earned_ucredits (deal->serving, world->now_us) };
 
-  memcpy (claim.lease_id, terms->lease_id, sizeof claim.lease_id);
-  inf_peer_id_of_key (&terms->submitter, &claim.client);
-  inf_ledger_record_earned (host_ledger (world, deal), &claim, &error);
-  g_assert_no_error (error);
+  g_assert_true (
+      inf_ledger_update_claim (host_ledger (world, deal), lease_id_of (deal), &claim, NULL));
 }
 
 static gboolean
 set_aside (World *world, const Deal *deal, guint64 amount_ucredits)
 {
   const InfLeaseTerms *terms = inf_lease_get_terms (deal->lease);
-  InfLedgerEscrow escrow
-      = { .amount_ucredits = amount_ucredits, .lease = inf_lease_get_bytes (deal->lease) };
+  InfLedgerEscrow escrow = { .number = terms->number,
+                             .amount_ucredits = amount_ucredits,
+                             .lease = inf_lease_get_bytes (deal->lease) };
 
   memcpy (escrow.lease_id, terms->lease_id, sizeof escrow.lease_id);
   inf_peer_id_of_key (&terms->host, &escrow.host);
@@ -162,12 +154,11 @@ world_begin_deal (World *world)
 {
   Deal *deal = g_new0 (Deal, 1);
   deal->client = (guint)g_rand_int_range (world->random, 0, N_PEERS);
-  deal->host = (guint)g_rand_int_range (world->random, 0, N_PEERS);
+  deal->host = (deal->client + (guint)g_rand_int_range (world->random, 1, N_PEERS)) % N_PEERS;
   InfLeaseTerms terms = make_terms (world, deal);
   deal->lease = inf_lease_sign (&terms, world->peers[deal->host].keypair);
   deal->serving = inf_meter_host_new (deal->lease);
   g_ptr_array_add (world->deals, deal);
-  record_claim (world, deal, NULL, FALSE);
 
   gint64 limit_us = g_rand_int_range (world->random, 1, 60) * (gint64)G_USEC_PER_SEC;
   guint64 amount = inf_price_cost (terms.price_ucredits, (guint64)limit_us / 1000);
@@ -190,7 +181,7 @@ receive_voucher (World *world, Deal *deal, GBytes *bytes)
   g_assert_no_error (error);
   if (!deal->serving || !inf_meter_host_pay (deal->serving, &voucher, world->now_us, NULL))
     return FALSE;
-  record_claim (world, deal, bytes, FALSE);
+  record_claim (world, deal, bytes);
   return TRUE;
 }
 
@@ -229,7 +220,9 @@ end_service (World *world, Deal *deal)
   if (!deal->serving || inf_meter_host_get_bill (deal->serving, &bill))
     return;
   inf_meter_host_finish (deal->serving, world->now_us);
-  record_claim (world, deal, NULL, TRUE);
+  record_claim (world, deal, NULL);
+  g_assert_true (
+      inf_ledger_end_claim (host_ledger (world, deal), lease_id_of (deal), world->now_us, NULL));
 }
 
 /* What both sides of a running deal do when their deadlines have come. */
@@ -258,38 +251,37 @@ world_poll (World *world, Deal *deal)
     }
 }
 
-/* The host's books take a settlement, the first time it comes. */
+/* The host asks for a running total. The client may also read the record in the DHT. */
 static void
-receive_settlement (World *world, Deal *deal, GBytes *bytes)
+exchange_total (World *world, Peer *client, Peer *host)
 {
-  InfSettlement settlement;
-  guint64 earned_ucredits;
+  g_autoptr (InfPairRecord) record = NULL;
   g_autoptr (GError) error = NULL;
 
-  g_assert_true (inf_settlement_verify (&settlement, bytes, deal->lease, &error));
-  if (inf_ledger_get_closed_earned (host_ledger (world, deal), lease_id_of (deal),
-                                    &earned_ucredits))
-    {
-      g_assert_cmpuint (earned_ucredits, ==, settlement.amount_ucredits);
-      return;
-    }
-  end_service (world, deal);
-  inf_meter_host_accept (deal->serving, &settlement, &error);
+  g_assert_true (inf_ledger_get_income (host->ledger, inf_keypair_get_peer_id (client->keypair),
+                                        &record, NULL));
+  if (inf_pair_record_sum (record).n_ended == 0)
+    return;
+  g_assert_true (inf_record_validate (&inf_pair_record_type, record, NULL));
+  g_assert_true (inf_pair_record_verify (record, &grid_id, &record->pair.host, NULL));
+  if (world_chance (world, 30))
+    g_assert_true (inf_ledger_merge_expense (client->ledger, record, world->now_us, NULL));
+  if (is_lost (world))
+    return;
+  g_autoptr (GBytes) total = inf_ledger_sign_total (client->ledger, record, world->now_us, &error);
   g_assert_no_error (error);
-  inf_ledger_close_earned (host_ledger (world, deal), lease_id_of (deal),
-                           settlement.amount_ucredits, bytes, world->now_us, &error);
-  g_assert_no_error (error);
-  g_clear_pointer (&deal->serving, inf_meter_host_free);
+  g_autoptr (InfPairRecord) settled = inf_pair_record_apply_total (record, total, NULL);
+  if (!is_lost (world))
+    g_assert_true (inf_ledger_merge_income (host->ledger, settled, world->now_us, NULL));
 }
 
 static void
 book_settlement (World *world, Deal *deal, const InfSettlement *settlement)
 {
-  g_autoptr (GBytes) bytes = inf_settlement_sign (settlement, world->peers[deal->client].keypair);
   g_autoptr (GError) error = NULL;
 
   inf_ledger_settle_paid (client_ledger (world, deal), lease_id_of (deal),
-                          settlement->amount_ucredits, bytes, world->now_us, &error);
+                          settlement->amount_ucredits, world->now_us, &error);
   g_assert_no_error (error);
   g_clear_pointer (&deal->paying, inf_meter_client_free);
 }
@@ -302,6 +294,8 @@ world_settle (World *world, Deal *deal)
   InfSettlement settlement;
   g_autoptr (GError) error = NULL;
 
+  if (!deal->serving)
+    world_settle_alone (world, deal);
   if (!deal->paying || is_lost (world))
     return;
   travel (world);
@@ -343,7 +337,7 @@ find_deal (World *world, const guint8 *lease_id)
   g_assert_not_reached ();
 }
 
-/* Every client sends the settlements that its ledger still has to deliver. */
+/* Every client closes its settled leases, and signs its running totals. */
 void
 world_deliver (World *world)
 {
@@ -357,11 +351,13 @@ world_deliver (World *world)
           Deal *deal = find_deal (world, open->lease_id);
           if (is_lost (world))
             continue;
-          receive_settlement (world, deal, open->settlement);
+          end_service (world, deal);
           if (!is_lost (world))
             g_assert_true (
                 inf_ledger_settlement_delivered (world->peers[i].ledger, open->lease_id, NULL));
         }
+      for (guint j = 0; j < N_PEERS; j++)
+        exchange_total (world, &world->peers[i], &world->peers[j]);
     }
 }
 
@@ -381,25 +377,6 @@ recover_client (World *world, guint peer)
     }
 }
 
-/* And a host's likewise. */
-static void
-recover_host (World *world, guint peer)
-{
-  g_autoptr (GPtrArray) claims = inf_ledger_list_claims (world->peers[peer].ledger, NULL);
-
-  for (guint i = 0; i < claims->len; i++)
-    {
-      const InfLedgerClaim *open = g_ptr_array_index (claims, i);
-      Deal *deal = find_deal (world, open->lease_id);
-      g_autoptr (InfLease) lease = inf_lease_from_bytes (open->lease, NULL);
-      InfVoucher last;
-      if (open->voucher)
-        g_assert_true (inf_voucher_verify (&last, open->voucher, lease, NULL));
-      deal->serving = inf_meter_host_restore (lease, open->voucher ? &last : NULL, open->served_ms);
-      record_claim (world, deal, NULL, TRUE);
-    }
-}
-
 /* Everything that was only in memory is gone. */
 void
 world_kill (World *world, guint peer)
@@ -415,5 +392,5 @@ world_kill (World *world, guint peer)
   inf_ledger_close (world->peers[peer].ledger);
   open_ledger (&world->peers[peer]);
   recover_client (world, peer);
-  recover_host (world, peer);
+  g_assert_true (inf_ledger_end_all_claims (world->peers[peer].ledger, world->now_us, NULL));
 }

@@ -24,9 +24,9 @@ typedef struct
  * Deal:
  * @lease: what was agreed
  * @client: the index of the peer that pays
- * @host: the index of the peer that serves; may be the same
+ * @host: the index of the peer that serves
  * @paying: (nullable): the client's meter; %NULL: it was settled
- * @serving: (nullable): the host's meter; %NULL: it was closed
+ * @serving: (nullable): the host's meter; %NULL: the host restarted
  * @wants_end: whether the program has ended
  */
 typedef struct

@@ -1,9 +1,15 @@
 #pragma once
 
+#include "grid/lease/inf-voucher.h"
 #include "grid/ledger/inf-ledger.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
+
+#define FIXTURE_OWNER 1
+#define FIXTURE_PAYER 2
+
+static const InfGridId fixture_grid = { { 7 } };
 
 /* A ledger in a directory of its own, which is removed with it. */
 typedef struct
@@ -38,7 +44,7 @@ fixture_set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->dir = g_dir_make_tmp ("inf-ledger-XXXXXX", NULL);
   fixture->path = g_build_filename (fixture->dir, "ledger.sqlite", NULL);
-  fixture->owner = fixture_keypair (1);
+  fixture->owner = fixture_keypair (data ? (guint8)GPOINTER_TO_UINT (data) : FIXTURE_OWNER);
   fixture_reopen (fixture);
 }
 
@@ -62,10 +68,9 @@ fixture_tear_down (Fixture *fixture, gconstpointer data)
 static inline void
 fixture_grant (Fixture *fixture, guint64 amount_ucredits)
 {
-  static const guint8 grid_id[INF_ENTRY_REFERENCE_SIZE_BYTES] = { 7 };
   g_autoptr (GError) error = NULL;
 
-  g_assert_true (inf_ledger_grant (fixture->ledger, grid_id, 1, amount_ucredits, 1, &error));
+  g_assert_true (inf_ledger_set_granted (fixture->ledger, amount_ucredits, 1, &error));
   g_assert_no_error (error);
 }
 
@@ -73,7 +78,7 @@ fixture_grant (Fixture *fixture, guint64 amount_ucredits)
 static inline const guint8 *
 fixture_lease_id (guint8 fill)
 {
-  static guint8 ids[256][INF_ENTRY_ID_SIZE_BYTES];
+  static guint8 ids[256][INF_LEASE_ID_SIZE_BYTES];
 
   memset (ids[fill], fill, sizeof ids[fill]);
   return ids[fill];
@@ -90,13 +95,40 @@ fixture_escrow (guint8 fill, guint64 amount_ucredits)
   return escrow;
 }
 
-static inline InfLedgerClaim
-fixture_claim (guint8 fill, guint64 prepaid_ucredits, guint64 served_ms)
+static inline void
+fixture_pay (InfLedger *ledger, const InfLeaseTerms *terms, guint64 prepaid, guint64 served)
 {
-  InfLedgerClaim claim = { .prepaid_ucredits = prepaid_ucredits, .served_ms = served_ms };
+  g_autoptr (InfKeypair) payer = fixture_keypair (FIXTURE_PAYER);
+  InfVoucher voucher = { .sequence = 1, .cumulative_ucredits = prepaid };
 
-  memcpy (claim.lease_id, fixture_lease_id (fill), sizeof claim.lease_id);
-  memset (claim.job_id, 0xaa, sizeof claim.job_id);
-  memset (claim.client.bytes, 0xcc, sizeof claim.client.bytes);
-  return claim;
+  memcpy (voucher.lease_id, terms->lease_id, sizeof voucher.lease_id);
+  g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, payer);
+  const InfLedgerClaim claim = { bytes, prepaid, served };
+  g_assert_true (inf_ledger_update_claim (ledger, terms->lease_id, &claim, NULL));
+}
+
+/* Opens a lease of FIXTURE_PAYER on FIXTURE_OWNER, with a voucher unless @prepaid is 0. */
+static inline InfLeaseTerms
+fixture_claim (InfLedger *ledger, gint64 time_unix_us, guint64 prepaid, guint64 served)
+{
+  g_autoptr (InfKeypair) payer = fixture_keypair (FIXTURE_PAYER);
+  g_autoptr (InfKeypair) host = fixture_keypair (FIXTURE_OWNER);
+  InfLeaseTerms terms = { .submitter = *inf_keypair_get_public_key (payer),
+                          .host = *inf_keypair_get_public_key (host),
+                          .signed_unix_us = time_unix_us };
+
+  g_assert_true (inf_ledger_open_claim (ledger, &fixture_grid, &terms, NULL));
+  if (prepaid > 0)
+    fixture_pay (ledger, &terms, prepaid, served);
+  return terms;
+}
+
+static inline InfPairRecord *
+fixture_income (InfLedger *ledger)
+{
+  g_autoptr (InfKeypair) payer = fixture_keypair (FIXTURE_PAYER);
+  InfPairRecord *record = NULL;
+
+  g_assert_true (inf_ledger_get_income (ledger, inf_keypair_get_peer_id (payer), &record, NULL));
+  return record;
 }

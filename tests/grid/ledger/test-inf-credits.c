@@ -5,13 +5,12 @@
  * no credits come into being, and once all is settled none have gone. */
 
 static guint64
-sum_of_accounts (World *world)
+sum_available (World *world)
 {
   guint64 sum_ucredits = 0;
 
   for (guint i = 0; i < N_PEERS; i++)
-    sum_ucredits += inf_ledger_get_balance (world->peers[i].ledger)
-                    + inf_ledger_get_escrowed (world->peers[i].ledger);
+    sum_ucredits += inf_ledger_get_balance (world->peers[i].ledger);
   return sum_ucredits;
 }
 
@@ -47,22 +46,21 @@ settle_all (World *world)
   world_deliver (world);
 }
 
-static void
-assert_deal_is_even (World *world, const Deal *deal)
+/* Returns what the hosts' records say that @client has paid. */
+static guint64
+sum_of_records (World *world, const Peer *client)
 {
-  const guint8 *lease_id = inf_lease_get_terms (deal->lease)->lease_id;
-  guint64 earned_ucredits = 0, paid_ucredits = 0;
+  guint64 sum_ucredits = 0;
 
-  inf_ledger_get_closed_earned (world->peers[deal->host].ledger, lease_id, &earned_ucredits);
-  g_autoptr (GArray) history
-      = inf_ledger_list_history (world->peers[deal->client].ledger, 0, 1000, NULL);
-  for (guint i = 0; i < history->len; i++)
+  for (guint i = 0; i < N_PEERS; i++)
     {
-      const InfEntry *entry = &g_array_index (history, InfEntry, i);
-      if (entry->kind == INF_ENTRY_PAY && memcmp (entry->lease_id, lease_id, 16) == 0)
-        paid_ucredits += entry->amount_ucredits;
+      g_autoptr (InfPairRecord) record = NULL;
+
+      inf_ledger_get_income (world->peers[i].ledger, inf_keypair_get_peer_id (client->keypair),
+                             &record, NULL);
+      sum_ucredits += inf_pair_record_sum (record).paid_ucredits;
     }
-  g_assert_cmpuint (earned_ucredits, ==, paid_ucredits);
+  return sum_ucredits;
 }
 
 static void
@@ -75,22 +73,18 @@ test_credits_are_conserved (gconstpointer data)
   for (guint i = 0; i < 400; i++)
     {
       do_something (world);
-      g_assert_cmpuint (sum_of_accounts (world), <=, world->granted_ucredits);
+      g_assert_cmpuint (sum_available (world), <=, world->granted_ucredits);
     }
   settle_all (world);
 
-  g_assert_cmpuint (sum_of_accounts (world), ==, world->granted_ucredits);
+  g_assert_cmpuint (sum_available (world), ==, world->granted_ucredits);
   for (guint i = 0; i < N_PEERS; i++)
     {
-      g_autoptr (GError) error = NULL;
       InfLedger *ledger = world->peers[i].ledger;
       g_assert_cmpuint (inf_ledger_get_escrowed (ledger), ==, 0);
-      g_assert_true (inf_ledger_verify (ledger, &error));
-      g_assert_no_error (error);
+      g_assert_cmpuint (inf_ledger_get_paid (ledger), ==, sum_of_records (world, &world->peers[i]));
       moved_ucredits += inf_ledger_get_paid (ledger);
     }
-  for (guint i = 0; i < world->deals->len; i++)
-    assert_deal_is_even (world, g_ptr_array_index (world->deals, i));
   g_assert_cmpuint (moved_ucredits, >, 0);
 }
 

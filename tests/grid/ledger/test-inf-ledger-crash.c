@@ -17,32 +17,33 @@
 static gboolean
 do_step (InfLedger *ledger, guint step)
 {
-  static const guint8 grid_id[INF_ENTRY_REFERENCE_SIZE_BYTES] = { 7 };
   InfLedgerEscrow pair[] = { fixture_escrow (1, 300), fixture_escrow (2, 200) };
-  InfLedgerClaim claim = fixture_claim (3, 2000, 10);
-  g_autoptr (GBytes) settlement = g_bytes_new_static ("settlement", 10);
+  g_autoptr (InfPairRecord) income = fixture_income (ledger);
+  InfLeaseTerms hosted;
 
   switch (step)
     {
     case 0:
-      return inf_ledger_grant (ledger, grid_id, 1, 1000, 1, NULL);
+      return inf_ledger_set_granted (ledger, 1000, 1, NULL);
     case 1:
       return inf_ledger_escrow (ledger, pair, 2, 2, NULL);
     case 2:
       return inf_ledger_note_signed (ledger, fixture_lease_id (1), 120, NULL);
     case 3:
-      return inf_ledger_record_earned (ledger, &claim, NULL);
+      fixture_claim (ledger, 1, 0, 0);
+      return TRUE;
     case 4:
       return inf_ledger_note_signed (ledger, fixture_lease_id (1), 150, NULL);
     case 5:
-      return inf_ledger_settle_paid (ledger, fixture_lease_id (1), 111, settlement, 4, NULL);
+      return inf_ledger_settle_paid (ledger, fixture_lease_id (1), 111, 4, NULL);
     case 6:
-      return inf_ledger_settle_paid (ledger, fixture_lease_id (2), 0, NULL, 5, NULL);
+      return inf_ledger_settle_paid (ledger, fixture_lease_id (2), 0, 5, NULL);
     case 7:
-      claim.is_billed = TRUE;
-      return inf_ledger_record_earned (ledger, &claim, NULL);
+      inf_pair_make_lease_id (&income->pair, 1, hosted.lease_id);
+      fixture_pay (ledger, &hosted, 2000, 1999);
+      return TRUE;
     case 8:
-      return inf_ledger_close_earned (ledger, fixture_lease_id (3), 1999, NULL, 6, NULL);
+      return inf_ledger_end_all_claims (ledger, 6, NULL);
     case 9:
       return inf_ledger_settlement_delivered (ledger, fixture_lease_id (1), NULL);
     default:
@@ -59,8 +60,7 @@ describe (InfLedger *ledger)
 {
   g_autoptr (GPtrArray) escrows = inf_ledger_list_escrows (ledger, NULL);
   g_autoptr (GPtrArray) settlements = inf_ledger_list_settlements (ledger, NULL);
-  g_autoptr (GPtrArray) claims = inf_ledger_list_claims (ledger, NULL);
-  g_autoptr (GArray) history = inf_ledger_list_history (ledger, 0, 100, NULL);
+  g_autoptr (InfPairRecord) income = fixture_income (ledger);
   GString *text = g_string_new (NULL);
 
   g_string_append_printf (
@@ -68,24 +68,15 @@ describe (InfLedger *ledger)
       "balance %lu escrowed %lu paid %lu earned %lu:", (gulong)inf_ledger_get_balance (ledger),
       (gulong)inf_ledger_get_escrowed (ledger), (gulong)inf_ledger_get_paid (ledger),
       (gulong)inf_ledger_get_earned (ledger));
-  for (guint i = 0; i < history->len; i++)
-    {
-      const InfEntry *entry = &g_array_index (history, InfEntry, i);
-      g_string_append_printf (text, " kind %d %lu", (int)entry->kind,
-                              (gulong)entry->amount_ucredits);
-    }
   for (guint i = 0; i < escrows->len; i++)
     {
       const InfLedgerEscrow *escrow = g_ptr_array_index (escrows, i);
       g_string_append_printf (text, ", escrow %u %lu/%lu", escrow->lease_id[0],
                               (gulong)escrow->signed_ucredits, (gulong)escrow->amount_ucredits);
     }
-  for (guint i = 0; i < claims->len; i++)
-    {
-      const InfLedgerClaim *claim = g_ptr_array_index (claims, i);
-      g_string_append_printf (text, ", claim %u %lu %d", claim->lease_id[0],
-                              (gulong)claim->prepaid_ucredits, claim->is_billed);
-    }
+  if (income)
+    g_string_append_printf (text, ", %u claims %lu", income->leases->len,
+                            (gulong)inf_pair_record_sum (income).reserved_ucredits);
   g_string_append_printf (text, ", %u settlements", settlements->len);
   return g_string_free (text, FALSE);
 }
@@ -175,11 +166,7 @@ crash_once (Fixture *f, guint first_step, guint crash_at, guint32 seed, guint n_
 static guint
 assert_consistent (Fixture *f, GPtrArray *states, guint n_done, guint n_at_once)
 {
-  g_autoptr (GError) error = NULL;
-
   fixture_reopen (f);
-  g_assert_true (inf_ledger_verify (f->ledger, &error));
-  g_assert_no_error (error);
   g_autofree char *state = describe (f->ledger);
   g_clear_pointer (&f->ledger, inf_ledger_close);
   for (guint i = n_done; i <= MIN (n_done + n_at_once, N_STEPS); i++)

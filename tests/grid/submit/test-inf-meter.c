@@ -285,8 +285,6 @@ test_both_sides_agree_to_the_micro_credit (void)
   g_assert_no_error (error);
   g_assert_cmpuint (settlement.amount_ucredits, ==, bill.amount_ucredits);
   g_assert_cmpuint (settlement.amount_ucredits, <, inf_meter_client_get_signed_ucredits (client));
-  g_assert_true (inf_meter_host_accept (host, &settlement, &error));
-  g_assert_no_error (error);
 }
 
 /* A submitter that never starts its program holds the slots only for a limited time, which still
@@ -443,25 +441,6 @@ test_excessive_bill_is_rejected (void)
 }
 
 static void
-test_settlement_below_the_bill_is_denied (void)
-{
-  g_autoptr (InfMeterHost) host = new_host ();
-  InfVoucher voucher = { .sequence = 1, .covers_ms = 3000 };
-  InfSettlement settlement = { .served_ms = 999, .amount_ucredits = 999 };
-  g_autoptr (GError) running = NULL;
-  g_autoptr (GError) error = NULL;
-
-  g_assert_true (inf_meter_host_pay (host, &voucher, T0, NULL));
-  g_assert_false (inf_meter_host_accept (host, &settlement, &running));
-  g_assert_error (running, INF_ERROR, INF_ERROR_INVALID);
-  inf_meter_host_finish (host, T0 + SECOND);
-  g_assert_false (inf_meter_host_accept (host, &settlement, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
-  settlement.amount_ucredits = 1000;
-  g_assert_true (inf_meter_host_accept (host, &settlement, NULL));
-}
-
-static void
 test_lost_host_is_paid_the_last_voucher (void)
 {
   g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
@@ -489,7 +468,6 @@ test_unused_lease_costs_nothing (void)
   inf_meter_host_finish (host, T0);
   g_assert_true (inf_meter_host_get_bill (host, &bill));
   g_assert_cmpuint (bill.amount_ucredits, ==, 0);
-  g_assert_true (inf_meter_host_accept (host, &settlement, NULL));
 }
 
 static void
@@ -499,19 +477,16 @@ test_both_sides_agree_after_restarts (void)
   InfVoucher last
       = { .sequence = 5, .covers_ms = 4321, .cumulative_ucredits = inf_price_cost (777, 4321) };
   g_autoptr (InfMeterClient) client = inf_meter_client_restore (lease, last.cumulative_ucredits);
-  g_autoptr (InfMeterHost) host = inf_meter_host_restore (lease, &last, 3000);
-  InfBill bill;
+  InfBill bill = { .served_ms = 3000, .amount_ucredits = inf_price_cost (777, 3000) };
   InfSettlement billed, alone;
   g_autoptr (GError) error = NULL;
 
-  g_assert_true (inf_meter_host_get_bill (host, &bill));
-  g_assert_cmpuint (bill.served_ms, ==, 3000);
+  memcpy (bill.lease_id, inf_lease_get_terms (lease)->lease_id, sizeof bill.lease_id);
   g_assert_true (inf_meter_client_settle_bill (client, &bill, &billed, &error));
   g_assert_no_error (error);
   g_assert_cmpuint (billed.amount_ucredits, ==, bill.amount_ucredits);
   inf_meter_client_settle_without_bill (client, &alone);
   g_assert_cmpuint (alone.amount_ucredits, ==, last.cumulative_ucredits);
-  g_assert_true (inf_meter_host_accept (host, &alone, NULL));
 }
 
 #define ADD(name, func) g_test_add_func ("/meter/" name, func)
@@ -542,7 +517,6 @@ main (int argc, char **argv)
   ADD ("voucher-after-the-end-is-rejected", test_voucher_after_the_end_is_rejected);
   ADD ("both-sides-agree-to-the-micro-credit", test_both_sides_agree_to_the_micro_credit);
   ADD ("excessive-bill-is-rejected", test_excessive_bill_is_rejected);
-  ADD ("settlement-below-the-bill-is-denied", test_settlement_below_the_bill_is_denied);
   ADD ("lost-host-is-paid-the-last-voucher", test_lost_host_is_paid_the_last_voucher);
   ADD ("unused-lease-costs-nothing", test_unused_lease_costs_nothing);
   ADD ("both-sides-agree-after-restarts", test_both_sides_agree_after_restarts);

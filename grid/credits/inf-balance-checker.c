@@ -1,0 +1,354 @@
+#include "grid/credits/inf-balance-checker.h"
+
+#include "common/inf-clock.h"
+#include "common/inf-error.h"
+#include "grid/lease/inf-price.h"
+
+/* How often new and running leases start a lookup, and how long its answer counts. */
+#define NEW_LEASE_INTERVAL_US (5 * G_TIME_SPAN_SECOND)
+#define RUNNING_INTERVAL_US (30 * G_TIME_SPAN_SECOND)
+#define ANSWER_LIFETIME_US G_TIME_SPAN_MINUTE
+/* A new lease waits this long for a lookup, and then starts on credit. */
+#define LOOKUP_WAIT_US G_TIME_SPAN_SECOND
+/* An honest account can seem overdrawn until its latest bills and earnings are published. So a
+ * refusal needs a second lookup after a delay, or a timeout. It then holds for a while. */
+#define CONFIRM_DELAY_US G_TIME_SPAN_SECOND
+#define CONFIRM_TIMEOUT_US (6 * G_TIME_SPAN_SECOND)
+#define REFUSAL_LIFETIME_US (15 * G_TIME_SPAN_SECOND)
+#define WAIT_POLL_MS 250
+
+struct _InfBalanceChecker
+{
+  InfLedger *ledger;
+  InfMembership *membership;
+  InfDht *dht;          /* NULL once stopped */
+  GHashTable *accounts; /* InfPeerId → Account */
+  GArray *waiters;
+  guint wait_timer;
+};
+
+typedef struct
+{
+  GSourceOnceFunc func;
+  gpointer user_data;
+} Waiter;
+
+/* Times are boot times, or 0 for never. */
+typedef struct
+{
+  InfBalanceChecker *checker;
+  InfPeerId id;
+  GHashTable *amounts; /* DHT key → gint64: the last known effect of that record on the balance */
+  gboolean has_check;
+  InfLedgerCheck check; /* the last answer */
+  gint64 answered_us;
+  gint64 short_since_us; /* when the credits first seemed too few */
+
+  /* The current or last lookup. */
+  gint64 started_us;
+  guint n_reads;
+  guint n_pending;
+  guint n_failed;
+  gboolean misses_income;
+} Account;
+
+typedef struct
+{
+  Account *account;
+  char *key;
+  gboolean is_income;
+} Read;
+
+static void
+account_free (gpointer account)
+{
+  g_hash_table_unref (((Account *)account)->amounts);
+  g_free (account);
+}
+
+static Account *
+get_account (InfBalanceChecker *self, const InfPeerId *id)
+{
+  Account *account = g_hash_table_lookup (self->accounts, id);
+
+  if (!account)
+    {
+      account = g_memdup2 (&(Account){ self, *id }, sizeof *account);
+      account->amounts = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+      account->has_check = inf_ledger_get_check (self->ledger, id, &account->check);
+      g_hash_table_insert (self->accounts, &account->id, account);
+    }
+  return account;
+}
+
+static gboolean
+is_within (gint64 since_us, gint64 duration_us)
+{
+  return since_us != 0 && inf_clock_get_boottime_us () - since_us < duration_us;
+}
+
+static void
+wake_waiters (gpointer user_data)
+{
+  g_autoptr (InfBalanceChecker) self = inf_balance_checker_ref (user_data);
+  gsize n_waiters;
+  g_autofree Waiter *waiters = g_array_steal (self->waiters, &n_waiters);
+
+  g_clear_handle_id (&self->wait_timer, g_source_remove);
+  for (gsize i = 0; i < n_waiters; i++)
+    waiters[i].func (waiters[i].user_data);
+}
+
+static gint64
+count_owed (const InfPairSums *sums)
+{
+  return (gint64)inf_ucredits_add (sums->paid_ucredits, sums->reserved_ucredits);
+}
+
+static guint64
+count_served (const InfPairSums *sums)
+{
+  return inf_ucredits_add (sums->paid_ucredits, sums->accrued_ucredits);
+}
+
+static gboolean
+sum_own_record (Account *account, InfPairSums *ret_sums, GError **error)
+{
+  g_autoptr (InfPairRecord) record = NULL;
+
+  if (!inf_ledger_get_income (account->checker->ledger, &account->id, &record, error))
+    return FALSE;
+  *ret_sums = inf_pair_record_sum (record);
+  return TRUE;
+}
+
+static gint64
+compute_balance (Account *account, const InfLedgerCheck *check, const InfPairSums *own)
+{
+  guint64 granted = inf_membership_get_granted (account->checker->membership, &account->id);
+
+  return inf_balance_add ((gint64)MIN (granted, INF_UCREDITS_MAX) - count_owed (own),
+                          check->elsewhere_ucredits);
+}
+
+static void
+add_amount (gpointer key, gpointer amount, gpointer sum)
+{
+  *(gint64 *)sum = inf_balance_add (*(gint64 *)sum, *(gint64 *)amount);
+}
+
+/* With many nodes off, some reads always fail. The lookup is an answer if most succeeded, unless
+ * the missing records might be the reason for a refusal. */
+static void
+finish_lookup (Account *account)
+{
+  InfBalanceChecker *self = account->checker;
+  g_autoptr (GError) error = NULL;
+  InfLedgerCheck check = { 0 };
+  InfPairSums own;
+
+  if (2 * account->n_failed > account->n_reads || !sum_own_record (account, &own, NULL))
+    return;
+  g_hash_table_foreach (account->amounts, add_amount, &check.elsewhere_ucredits);
+  check.served_ucredits = count_served (&own);
+  if ((account->misses_income || !inf_membership_lookup (self->membership, &account->id))
+      && compute_balance (account, &check, &own) <= 0)
+    return;
+  account->has_check = TRUE;
+  account->check = check;
+  account->answered_us = inf_clock_get_boottime_us ();
+  if (!inf_ledger_set_check (self->ledger, &account->id, &check, &error))
+    g_debug ("cannot save a balance check: %s", error->message);
+}
+
+static void
+on_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Read *read = user_data;
+  g_autofree char *key = read->key;
+  Account *account = read->account;
+  g_autoptr (InfBalanceChecker) self = account->checker;
+  g_autoptr (InfPairRecord) record = NULL;
+
+  if (!inf_pair_read_finish (result, &record))
+    {
+      account->n_failed++;
+      account->misses_income |= read->is_income;
+    }
+  if (record)
+    {
+      InfPairSums sums = inf_pair_record_sum (record);
+      gint64 amount = read->is_income ? (gint64)sums.paid_ucredits : -count_owed (&sums);
+
+      g_hash_table_insert (account->amounts, g_steal_pointer (&key),
+                           g_memdup2 (&amount, sizeof amount));
+    }
+  if (--account->n_pending > 0 || !self->dht)
+    return;
+  finish_lookup (account);
+  wake_waiters (self);
+}
+
+static void
+start_read (Account *account, const InfPeerId *payer, const InfPeerId *host)
+{
+  const Read read = { account, inf_pair_make_key (payer, host), host == &account->id };
+
+  account->n_reads++;
+  account->n_pending++;
+  inf_dht_get_async (inf_balance_checker_ref (account->checker)->dht, read.key, on_read,
+                     g_memdup2 (&read, sizeof read));
+}
+
+/* Only members' records count, because anyone can generate a key that signs payments. */
+static void
+start_lookup (Account *account)
+{
+  InfMembership *membership = account->checker->membership;
+  const InfPeerId *own_id = inf_keypair_get_peer_id (inf_membership_get_keypair (membership));
+
+  if (account->n_pending > 0)
+    return;
+  g_autoptr (GPtrArray) members = inf_membership_list (membership);
+  account->started_us = inf_clock_get_boottime_us ();
+  account->n_reads = account->n_failed = 0;
+  account->misses_income = FALSE;
+  for (guint i = 0; i < members->len; i++)
+    {
+      const InfMember *other = members->pdata[i];
+
+      if (inf_peer_id_equal (&other->id, &account->id))
+        continue;
+      start_read (account, &other->id, &account->id);
+      if (!inf_peer_id_equal (&other->id, own_id))
+        start_read (account, &account->id, &other->id);
+    }
+}
+
+static gboolean
+confirm_shortage (Account *account)
+{
+  if (!is_within (account->short_since_us, REFUSAL_LIFETIME_US))
+    account->short_since_us = inf_clock_get_boottime_us ();
+  if (is_within (account->short_since_us, CONFIRM_DELAY_US))
+    return FALSE;
+  if (account->started_us < account->short_since_us + CONFIRM_DELAY_US)
+    start_lookup (account);
+  return account->n_pending == 0 || !is_within (account->short_since_us, CONFIRM_TIMEOUT_US);
+}
+
+static void
+explain_refusal (gint64 balance_ucredits, GError **error)
+{
+  g_autofree char *balance = inf_credits_format_exact (balance_ucredits);
+
+  if (balance_ucredits <= 0)
+    inf_error_set (error, INF_ERROR_NO_CREDITS,
+                   "not enough credits: the grid's records show a balance of %s for the submitter; "
+                   "see 'infinity credits audit'",
+                   balance);
+  else
+    inf_error_set (error, INF_ERROR_REFUSED,
+                   "cannot check the submitter's balance, and its %d minutes on credit are used "
+                   "up; try again when more nodes are online",
+                   INF_UNCHECKED_CREDIT_S / 60);
+}
+
+/**
+ * inf_balance_checker_poll:
+ * @price_ucredits: per second; a free lease is always accepted
+ * @is_new_lease: a new lease needs a positive balance, and a running one may use all of it
+ * @error: set for %INF_BALANCE_REFUSED: #INF_ERROR_NO_CREDITS, #INF_ERROR_REFUSED if the balance is
+ *   unknown, or a database error
+ *
+ * Returns: the verdict. If it is polled for, it is pending for at most seven seconds.
+ */
+InfBalanceVerdict
+inf_balance_checker_poll (InfBalanceChecker *self, const InfPeerId *payer, guint64 price_ucredits,
+                          gboolean is_new_lease, GError **error)
+{
+  InfPairSums own;
+
+  if (price_ucredits == 0)
+    return INF_BALANCE_ACCEPTED;
+  if (!self->dht)
+    {
+      inf_error_set (error, INF_ERROR_REFUSED, "the host is disconnecting from the grid");
+      return INF_BALANCE_REFUSED;
+    }
+  Account *account = get_account (self, payer);
+  gboolean has_answer = is_within (account->answered_us, ANSWER_LIFETIME_US);
+  if (!is_within (account->started_us, is_new_lease ? NEW_LEASE_INTERVAL_US : RUNNING_INTERVAL_US))
+    start_lookup (account);
+  if (is_new_lease && !has_answer && account->n_pending > 0
+      && is_within (account->started_us, LOOKUP_WAIT_US))
+    return INF_BALANCE_PENDING;
+  if (!sum_own_record (account, &own, error))
+    return INF_BALANCE_REFUSED;
+
+  gint64 balance
+      = account->has_check ? compute_balance (account, &account->check, &own) : G_MAXINT64;
+  gint64 credit
+      = inf_balance_add ((gint64)inf_price_cost (price_ucredits, INF_UNCHECKED_CREDIT_S * 1000),
+                         (gint64)account->check.served_ucredits - (gint64)count_served (&own));
+  gint64 left = has_answer ? balance : MIN (balance, credit);
+  if (left > 0)
+    account->short_since_us = 0;
+  if (left > 0 || (left == 0 && !is_new_lease))
+    return INF_BALANCE_ACCEPTED;
+  if (!confirm_shortage (account))
+    return INF_BALANCE_PENDING;
+  explain_refusal (balance, error);
+  return INF_BALANCE_REFUSED;
+}
+
+/* Calls @func once, when a pending verdict may have changed or the checker stops. */
+void
+inf_balance_checker_wait (InfBalanceChecker *self, GSourceOnceFunc func, gpointer user_data)
+{
+  g_array_append_val (self->waiters, ((Waiter){ func, user_data }));
+  if (!self->wait_timer)
+    self->wait_timer = g_timeout_add_once (WAIT_POLL_MS, wake_waiters, self);
+}
+
+/* Returns: (transfer full): a checker that borrows its arguments until it is stopped */
+InfBalanceChecker *
+inf_balance_checker_new (InfLedger *ledger, InfMembership *membership, InfDht *dht)
+{
+  InfBalanceChecker *self = g_rc_box_new (InfBalanceChecker);
+
+  *self = (InfBalanceChecker){ ledger, membership, dht };
+  self->accounts = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, account_free);
+  self->waiters = g_array_new (FALSE, FALSE, sizeof (Waiter));
+  return self;
+}
+
+InfBalanceChecker *
+inf_balance_checker_ref (InfBalanceChecker *self)
+{
+  return g_rc_box_acquire (self);
+}
+
+static void
+clear (gpointer data)
+{
+  InfBalanceChecker *self = data;
+
+  g_hash_table_unref (self->accounts);
+  g_array_unref (self->waiters);
+}
+
+void
+inf_balance_checker_unref (InfBalanceChecker *self)
+{
+  g_rc_box_release_full (self, clear);
+}
+
+/* Releases the creator's reference. From then on, all paid leases are refused. */
+void
+inf_balance_checker_stop (InfBalanceChecker *self)
+{
+  self->dht = NULL;
+  wake_waiters (self);
+  inf_balance_checker_unref (self);
+}
