@@ -361,11 +361,12 @@ finish_ended (InfSandbox *self)
   clear_source (&self->reading);
   clear_source (&self->writing);
   inf_fd_clear (&self->control_fd);
-  if (start)
-    g_task_return_error (start, new_ended_error (self));
   g_autoptr (GError) error = new_ended_error (self);
-  inf_sandbox_requests_fail_all (self->requests, error);
+  /* Set the state first, because the callbacks may stop the sandbox. */
   self->state = STATE_ENDED;
+  if (start)
+    g_task_return_error (start, g_error_copy (error));
+  inf_sandbox_requests_fail_all (self->requests, error);
   complete_terminating (self);
   /* Report the reason for ending even after a requested stop, because the job may have exceeded
    * a limit first. */
