@@ -20,7 +20,7 @@ vm_prepare() {
 # and returns the status in $work/status. In the VM, /dev/ttyS0 is the caller's terminal. Without a
 # terminal, /dev/ttyS0 is stdout and /dev/ttyS1 is stderr.
 vm_run() {
-  local megabytes=$1 core free kernel
+  local megabytes=$1 core free kernel preload=()
   shift
   # The VM's memory is a file. Put it in /dev/shm unless that is too small, as in containers.
   free=$(df --output=avail --block-size=1M /dev/shm 2>/dev/null | tail -n 1)
@@ -32,7 +32,12 @@ vm_run() {
   # be allowed.
   core=$(sed 's/.*) //' "/proc/$BASHPID/stat" | cut -d ' ' -f 37)
 
-  kernel=(taskset --cpu-list "$core" setpriv --pdeathsig TERM linux.uml "mem=${megabytes}M" "uml_dir=$work/" rw quiet con=null "con0=null,fd:3" "$@")
+  if grep -qw amx_tile /proc/cpuinfo; then
+    cc -O2 -shared -fPIC -Wl,-z,now -o "$work/xstate.so" "$vm_dir/xstate.c"
+    preload=(env "LD_PRELOAD=$work/xstate.so")
+  fi
+
+  kernel=(taskset --cpu-list "$core" setpriv --pdeathsig TERM "${preload[@]}" linux.uml "mem=${megabytes}M" "uml_dir=$work/" rw quiet con=null "con0=null,fd:3" "$@")
   if [ -e "$work/interactive" ]; then
     # User-mode Linux changes the terminal settings, so give it a separate terminal.
     SHELL=/bin/sh script --quiet --command "${kernel[*]@Q} ssl0=fd:0,fd:1 3>'$work/console'" /dev/null || true
