@@ -1,6 +1,7 @@
 #include "daemon/inf-machine.h"
 
 #include "grid/mpi/inf-open-mpi.h"
+#include "grid/sandbox/inf-delegated-cgroup.h"
 
 #include <sched.h>
 #include <stdlib.h>
@@ -99,11 +100,13 @@ log_missing_capabilities (const InfSandboxReport *report)
 /**
  * inf_machine_probe:
  *
- * Tests which sandbox and MPI features work, and logs those that are missing. Call it once.
+ * Tests which sandbox and MPI features work, and logs those that are missing. Call it once, before
+ * starting any child process.
  */
 void
 inf_machine_probe (InfMachine *machine, const char *state_dir)
 {
+  inf_delegated_cgroup_claim ();
   machine->report = inf_sandbox_probe (state_dir);
   inf_open_mpi_probe (machine->report);
   log_missing_capabilities (machine->report);

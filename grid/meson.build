@@ -21,9 +21,15 @@ subdir('host')
 subdir('submit')
 subdir('chat')
 
+# Preloaded into jobs, whose C library may be any version.
+infinity_mmap = shared_module('infinity-mmap', 'sandbox/helper/infinity-mmap.c', name_prefix: '',
+  c_args: ['-fno-sanitize=all', '-fno-stack-protector'],
+  link_args: ['-nostdlib', '-fno-sanitize=all'],
+  install: true, install_dir: libexec_dir)
+
 # The helper programs are built into one directory, as they are when installed.
 infinity_sandbox = executable('infinity-sandbox', 'sandbox/helper/infinity-sandbox.c',
-  dependencies: grid_sandbox_helper_dep,
+  dependencies: grid_sandbox_helper_dep, link_depends: infinity_mmap,
   install: true, install_dir: libexec_dir)
 
 # These two run in every job's sandbox, whose C library may be any version or missing. The

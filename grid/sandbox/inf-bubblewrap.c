@@ -109,6 +109,9 @@ inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, int seccomp_fd,
    * neither the job nor its software controls. */
   add_args (argv, "--bind", INF_STAGING_ROOT, "/", "--proc", "/proc", "--dev", "/dev", "--bind",
             INF_STAGING_ROOT "/dev/shm", "/dev/shm", NULL);
+  /* A shared mapping of /dev/zero is anonymous memory; see infinity-mmap.c. */
+  if (config->polls_memory)
+    add_args (argv, "--dev-bind", "/dev/full", "/dev/zero", NULL);
   add_env (argv, config, env);
   /* Make these read-only. A job could otherwise fill memory by writing to /dev, and raise
    * its priority through /proc. */

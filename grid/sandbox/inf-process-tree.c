@@ -251,7 +251,8 @@ inf_process_tree_sum (InfProcessTree *tree, gint64 root_pid, InfProcessTotal *re
       InfProcessUsage usage;
       if (!is_below (tree, process, root_pid, NULL))
         continue;
-      g_autofree char *status = read_of (tree, process->pid, "status");
+      g_autofree char *dir = g_strdup_printf ("%s/%" G_GINT64_FORMAT, tree->proc_dir, process->pid);
+      g_autofree char *status = inf_process_read_status (dir, NULL);
       total.cpu_ticks += process->cpu_ticks;
       total.n_processes++;
       if (status && inf_process_usage_parse (status, &usage))

@@ -1,18 +1,77 @@
 #include "grid/sandbox/inf-process-usage.h"
 
+#include "common/inf-fd.h"
+
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#define STATUS_SIZE_BYTES 4096
-
-static guint64
-field (const char *status, const char *name)
+/* Returns: (transfer full) (nullable): the contents of a small file in /proc or /sys */
+char *
+inf_proc_read (const char *dir, const char *name)
 {
-  const char *found = strstr (status, name);
+  g_autofree char *path = g_strconcat (dir, "/", name, NULL);
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC);
+  char buffer[4096];
+  gssize size;
+
+  if (fd < 0)
+    return NULL;
+  GString *text = g_string_new (NULL);
+  while ((size = read (fd, buffer, sizeof buffer)) > 0)
+    g_string_append_len (text, buffer, size);
+  return g_string_free (text, size < 0);
+}
+
+/* Returns the number that follows @name in @text, or 0 if there is none or @text is %NULL. */
+guint64
+inf_proc_field (const char *text, const char *name)
+{
+  const char *found = text ? strstr (text, name) : NULL;
 
   return found ? strtoull (found + strlen (name), NULL, 10) : 0;
+}
+
+static gboolean
+shows_memory (const char *status)
+{
+  return status && strstr (status, "\nRssAnon:");
+}
+
+/**
+ * inf_process_read_status:
+ * @dir: /proc/PID
+ * @ret_thread_dir: (out) (optional): the directory that the status is from
+ *
+ * Reads the status of a process, without blocking on it. Once its main thread has exited, only the
+ * directories of the other threads show its memory and files.
+ *
+ * Returns: (transfer full) (nullable): the status, or %NULL if the process does not exist
+ */
+char *
+inf_process_read_status (const char *dir, char **ret_thread_dir)
+{
+  g_autofree char *thread_dir = g_strdup (dir);
+  char *status = inf_proc_read (dir, "status");
+
+  if (status && !shows_memory (status))
+    {
+      g_autofree char *path = g_strconcat (dir, "/task", NULL);
+      g_autoptr (GDir) threads = g_dir_open (path, 0, NULL);
+      const char *name;
+
+      while (threads && !shows_memory (status) && (name = g_dir_read_name (threads)))
+        {
+          g_free (thread_dir);
+          g_free (status);
+          thread_dir = g_build_filename (path, name, NULL);
+          status = inf_proc_read (thread_dir, "status");
+        }
+    }
+  if (status && ret_thread_dir)
+    *ret_thread_dir = g_steal_pointer (&thread_dir);
+  return status;
 }
 
 /**
@@ -31,9 +90,11 @@ inf_process_usage_parse (const char *status, InfProcessUsage *ret_usage)
   if (!strstr (status, "\nThreads:"))
     return FALSE;
   ret_usage->memory_bytes
-      = (field (status, "\nRssAnon:") + field (status, "\nVmSwap:") + field (status, "\nVmPTE:"))
+      = (inf_proc_field (status, "\nRssAnon:") + inf_proc_field (status, "\nVmSwap:")
+         + inf_proc_field (status, "\nVmPTE:"))
         << 10;
-  ret_usage->n_threads = (guint)field (status, "\nThreads:");
+  ret_usage->largest_bytes = ret_usage->memory_bytes;
+  ret_usage->n_threads = (guint)inf_proc_field (status, "\nThreads:");
   return TRUE;
 }
 
@@ -59,23 +120,6 @@ inf_process_handles_signal (const char *status, int number)
   return FALSE;
 }
 
-static gboolean
-read_status (const char *pid, char *buffer)
-{
-  g_autofree char *path = g_strconcat ("/proc/", pid, "/status", NULL);
-  int fd = open (path, O_RDONLY | O_CLOEXEC);
-  gssize size;
-
-  if (fd < 0)
-    return FALSE;
-  size = read (fd, buffer, STATUS_SIZE_BYTES - 1);
-  close (fd);
-  if (size <= 0)
-    return FALSE;
-  buffer[size] = '\0';
-  return TRUE;
-}
-
 /**
  * inf_process_usage_of_others:
  *
@@ -86,16 +130,19 @@ inf_process_usage_of_others (InfProcessUsage *ret_usage)
 {
   g_autoptr (GDir) dir = g_dir_open ("/proc", 0, NULL);
   InfProcessUsage total = { 0 };
-  char buffer[STATUS_SIZE_BYTES];
   const char *name;
 
   while (dir && (name = g_dir_read_name (dir)))
     {
       InfProcessUsage usage;
 
-      if (!g_ascii_isdigit (*name) || (pid_t)atoi (name) == getpid () || !read_status (name, buffer)
-          || !inf_process_usage_parse (buffer, &usage))
+      if (!g_ascii_isdigit (*name) || (pid_t)atoi (name) == getpid ())
         continue;
+      g_autofree char *path = g_strconcat ("/proc/", name, NULL);
+      g_autofree char *status = inf_process_read_status (path, NULL);
+      if (!status || !inf_process_usage_parse (status, &usage))
+        continue;
+      total.largest_bytes = MAX (total.largest_bytes, usage.memory_bytes);
       total.memory_bytes += usage.memory_bytes;
       total.n_threads += usage.n_threads;
     }

@@ -5,12 +5,18 @@
 /**
  * InfProcessUsage:
  * @memory_bytes: private memory: anonymous pages, swap and page tables
+ * @largest_bytes: the private memory of the largest process
  */
 typedef struct
 {
   guint64 memory_bytes;
+  guint64 largest_bytes;
   guint n_threads;
 } InfProcessUsage;
+
+char *inf_proc_read (const char *dir, const char *name);
+guint64 inf_proc_field (const char *text, const char *name);
+char *inf_process_read_status (const char *dir, char **ret_thread_dir);
 
 gboolean inf_process_usage_parse (const char *status, InfProcessUsage *ret_usage);
 gboolean inf_process_handles_signal (const char *status, int number);

@@ -9,6 +9,7 @@
 
 /* The job network: 10.77.0.0/16. */
 #define NETWORK 0x0a4d0000u
+#define DEFAULT_MEMORY_BYTES (256 << 20)
 #define MAX_BINDS 64
 #define MAX_ENV 256
 #define MAX_NAME_BYTES 63
@@ -54,7 +55,8 @@ static const InfField config_fields[] = {
     .max = INF_SANDBOX_MAX_INDEX },
   { "binds", INF_LIST (InfSandboxConfig, binds, bind_type), .max = MAX_BINDS },
   { "environment", INF_LIST (InfSandboxConfig, env, variable_type), .max = MAX_ENV },
-  { "memory-bytes", INF_UINT64 (InfSandboxConfig, limits.memory_bytes) },
+  { "memory-bytes", INF_UINT64 (InfSandboxConfig, limits.memory_bytes), .min = 1, .max = G_MAXINT64,
+    .initial = DEFAULT_MEMORY_BYTES },
   { "scratch-bytes", INF_UINT64 (InfSandboxConfig, limits.scratch_bytes) },
   { "processes", INF_UINT32 (InfSandboxConfig, limits.n_processes) },
   { "file-bytes", INF_UINT64 (InfSandboxConfig, limits.file_bytes) },
@@ -154,7 +156,7 @@ add_host (InfSandboxConfig *config, guint index)
  *   mounted at /job, unless there are shared paths
  * @own_index: this sandbox's number in the job's virtual network
  *
- * Returns: (transfer full): a configuration that lists no other sandboxes and has no memory limit
+ * Returns: (transfer full): a configuration with no other sandboxes and 256 MiB of memory
  */
 InfSandboxConfig *
 inf_sandbox_config_new (const char *job_dir, guint own_index)

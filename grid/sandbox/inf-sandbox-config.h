@@ -19,9 +19,9 @@
 
 /**
  * InfSandboxLimits:
- * @memory_bytes: the limit for all processes together; 0 is unlimited
+ * @memory_bytes: the limit for all processes together. The sandbox fails to start if it is 0
  * @scratch_bytes: the size of each of `/tmp` and `/dev/shm`, which count toward @memory_bytes; 0
- *   means @memory_bytes, or 256 MiB if that is also 0
+ *   sets no separate limit
  * @n_processes: the limit for processes and threads; 0 means 1024
  * @file_bytes: the maximum file size; 0 is unlimited
  * @lowest_priority: whether the job gets only idle CPU time
@@ -70,6 +70,7 @@ typedef struct _InfSandboxConfig
   char **software_mounts;
   char **shared_paths;
   char *home;
+  gboolean polls_memory; /* not sent: the supervisor sets it if no cgroup limits memory */
 } InfSandboxConfig;
 
 extern const InfRecordType inf_sandbox_config_type;

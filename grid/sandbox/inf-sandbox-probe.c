@@ -135,8 +135,8 @@ inf_sandbox_probe_parse_line (const char *output, const char *name, char **ret_f
   return FALSE;
 }
 
-/* Returns a command that makes cgroups available, or "". System services and containers have no
- * systemd user instance, so installing a session bus would not help there. */
+/* Returns a command that makes cgroups available, or "". Containers have no systemd user
+ * instance, so installing a session bus would not help there. */
 static const char *
 find_cgroups_remedy (void)
 {

@@ -24,3 +24,20 @@ wait_for() {
     sleep 0.2
   done
 }
+
+# prints PATTERN COMMAND…: succeeds if the output of COMMAND matches PATTERN.
+prints() { [[ $("${@:2}" 2>&1) =~ $1 ]]; }
+
+# enter_vm ARGUMENT…: unless this is a virtual machine, boots one and restarts the test in it.
+enter_vm() {
+  local program script
+  [ ! -d /run/vm ] || return 0
+  for program in linux.uml mmdebstrap genext2fs; do
+    command -v "$program" >/dev/null || {
+      echo "1..0 # SKIP $program is not installed"
+      exit 0
+    }
+  done
+  script=$(readlink -f "$0")
+  exec "${script%/*}/../../lab/vm/machine.sh" "$script" "$@"
+}

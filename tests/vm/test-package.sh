@@ -30,9 +30,6 @@ apt_get() { sudo DEBIAN_FRONTEND=noninteractive apt-get -y -qq -o Dpkg::Use-Pty=
 system_node() { sudo -u infinity INFINITY_HOME=/var/lib/infinity infinity "$@"; }
 no_node_runs() { ! pgrep --exact infinityd; }
 
-# prints PATTERN COMMAND…: succeeds if the output of COMMAND matches PATTERN.
-prints() { [[ $("${@:2}" 2>&1) =~ $1 ]]; }
-
 installs() { apt_get install "$package" && no_node_runs; }
 
 computes_sum() {

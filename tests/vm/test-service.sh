@@ -7,19 +7,10 @@ set -u
 here=$(dirname "$(readlink -f "$0")")
 build=$1
 
-if [ ! -d /run/vm ]; then
-  for program in linux.uml mmdebstrap genext2fs; do
-    command -v "$program" >/dev/null || {
-      echo "1..0 # SKIP $program is not installed"
-      exit 0
-    }
-  done
-  exec "$here/../../lab/vm/machine.sh" "$here/test-service.sh" "$build"
-fi
-
 PATH=$build/cli:$build/daemon:$PATH
 # shellcheck source=checks.sh
 . "$here/checks.sh"
+enter_vm "$build"
 
 main_pid() { systemctl --user show --property MainPID --value infinityd; }
 

@@ -10,8 +10,8 @@ typedef struct _InfCgroup InfCgroup;
 InfCgroup *inf_cgroup_new (const char *name, const InfSandboxLimits *limits, GError **error);
 gboolean inf_cgroup_enter (InfCgroup *cgroup, GError **error);
 gboolean inf_cgroup_limits_memory (InfCgroup *cgroup);
-int inf_cgroup_open_events (InfCgroup *cgroup);
-gboolean inf_cgroup_events_show_oom (int events_fd);
+gboolean inf_cgroup_has_killed (InfCgroup *cgroup);
+guint64 inf_cgroup_count_with_tcp (InfCgroup *cgroup);
 char *inf_cgroup_describe (InfCgroup *cgroup);
 void inf_cgroup_remove (InfCgroup *cgroup);
 

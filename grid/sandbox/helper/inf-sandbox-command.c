@@ -19,6 +19,8 @@
 
 #define DEFAULT_PROCESSES 1024
 #define MAX_FILES 4096
+/* Queued signals and timers use kernel memory. */
+#define MAX_PENDING_SIGNALS 8192
 /* The descriptor from which bubblewrap reads the seccomp filter. */
 #define SECCOMP_FD 3
 /* The exit status for a failure of Infinity itself. */
@@ -48,6 +50,7 @@ apply_limits (const InfSandboxLimits *limits)
   limit (RLIMIT_NPROC, limits->n_processes ? limits->n_processes : DEFAULT_PROCESSES);
   limit (RLIMIT_NOFILE, MAX_FILES);
   limit (RLIMIT_MSGQUEUE, 0);
+  limit (RLIMIT_SIGPENDING, MAX_PENDING_SIGNALS);
   /* Allow any stack size, because Fortran puts automatic arrays on the stack. The used part of
    * the stack counts toward the memory limit. */
   limit (RLIMIT_STACK, RLIM_INFINITY);

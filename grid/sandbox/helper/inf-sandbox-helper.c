@@ -5,12 +5,14 @@
 #include "grid/sandbox/inf-autogroup.h"
 #include "grid/sandbox/helper/inf-cgroup.h"
 #include "grid/sandbox/helper/inf-job-network.h"
+#include "grid/sandbox/helper/inf-memory-watch.h"
 #include "grid/sandbox/helper/inf-namespaces.h"
 #include "grid/sandbox/inf-process-tree.h"
 #include "grid/sandbox/inf-process-usage.h"
 #include "grid/sandbox/helper/inf-proxy-socket.h"
 #include "grid/sandbox/helper/inf-sandbox-command.h"
 #include "grid/sandbox/helper/inf-scratch.h"
+#include "grid/sandbox/helper/inf-socket-memory.h"
 #include "grid/sandbox/inf-sandbox-message.h"
 #include "grid/sandbox/helper/inf-staging.h"
 
@@ -34,14 +36,7 @@
 #define MAX_WAITING_MESSAGES 4096
 #define MAX_EVENTS 64
 #define DEFAULT_PROCESSES 1024
-/* Memory usage is polled more often as it nears the limit. The interval assumes that no machine
- * fills memory faster than this rate. */
-#define FILL_BYTES_PER_MS (G_GUINT64_CONSTANT (8) << 20)
-#define MIN_WATCH_MS 10
 #define MAX_WATCH_MS 500
-/* The shortest polling interval while memory usage is unchanged. Polling every MIN_WATCH_MS
- * would cost 1% of a core. */
-#define MIN_STEADY_WATCH_MS 100
 /* The poll interval while waiting for the program to exit. */
 #define TERMINATING_WATCH_MS 50
 /* How long to wait for the last output after the program has exited. */
@@ -76,7 +71,7 @@ typedef struct
   pid_t folder_pid; /* the shared folder process, or 0 */
   pid_t flush_pid;  /* the process that flushes the shared folder, or 0 */
   gint64 next_check_us;
-  guint64 checked_memory_bytes;
+  InfMemoryWatch *memory_watch; /* NULL if a cgroup limits memory */
   gboolean has_host_connection;
   gboolean waits_to_send;
   GArray *signalled;       /* of gint64: pids sent SIGTERM; NULL before it is sent */
@@ -362,7 +357,7 @@ end_if_out_of_memory (Helper *helper)
 {
   g_autofree char *reason = NULL;
 
-  if (!inf_cgroup_events_show_oom (helper->setup->memory_events_fd))
+  if (!inf_cgroup_has_killed (helper->setup->cgroup))
     return FALSE;
   reason = g_strdup_printf (
       "over its memory limit: the kernel killed a process at %" G_GUINT64_FORMAT " MiB",
@@ -418,18 +413,20 @@ check_usage (Helper *helper)
   gboolean yields = !limits->lowest_priority || inf_autogroup_lower_others ();
   guint max_wait_ms = yields ? MAX_WATCH_MS : INF_AUTOGROUP_RETRY_MS;
   guint max_threads = limits->n_processes ? limits->n_processes : DEFAULT_PROCESSES;
-  gboolean watches_memory = limits->memory_bytes > 0 && !helper->setup->memory_is_accounted;
+  guint wait_ms = max_wait_ms;
   g_autofree char *reason = NULL;
   InfProcessUsage usage;
 
   if (end_if_out_of_memory (helper))
     return 0;
   inf_process_usage_of_others (&usage);
-  usage.memory_bytes += inf_staging_count_scratch_bytes ();
-  if (watches_memory && usage.memory_bytes > limits->memory_bytes)
+  guint64 used_bytes = helper->memory_watch
+                           ? inf_memory_watch_check (helper->memory_watch, &usage, &wait_ms)
+                           : inf_cgroup_count_with_tcp (helper->setup->cgroup);
+  if (used_bytes > limits->memory_bytes)
     reason = g_strdup_printf ("over its memory limit: %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
                               " MiB",
-                              usage.memory_bytes >> 20, limits->memory_bytes >> 20);
+                              (used_bytes + (1 << 20) - 1) >> 20, limits->memory_bytes >> 20);
   /* Allow for bubblewrap's own processes, which RLIMIT_NPROC does not count. */
   else if (usage.n_threads > max_threads + 2 * g_hash_table_size (helper->commands))
     reason = g_strdup_printf ("over its process limit: %u of %u", usage.n_threads, max_threads);
@@ -438,12 +435,7 @@ check_usage (Helper *helper)
       end_with_reason (helper, reason);
       return 0;
     }
-  if (!watches_memory)
-    return (int)max_wait_ms;
-  guint64 wait_ms = (limits->memory_bytes - usage.memory_bytes) / FILL_BYTES_PER_MS;
-  gboolean is_steady = usage.memory_bytes == helper->checked_memory_bytes;
-  helper->checked_memory_bytes = usage.memory_bytes;
-  return (int)CLAMP (wait_ms, is_steady ? MIN_STEADY_WATCH_MS : MIN_WATCH_MS, max_wait_ms);
+  return (int)MIN (wait_ms, max_wait_ms);
 }
 
 static void
@@ -543,6 +535,8 @@ set_up (Helper *helper, GError **error)
   raise_file_limit ();
   if (!mount_proc (error) || !inf_job_network_set_up (&helper->network, config->own_index, error))
     return FALSE;
+  if (config->polls_memory)
+    inf_socket_memory_limit_tcp ();
   helper->proxy_fd = inf_proxy_socket_new (error);
   if (helper->proxy_fd < 0)
     return FALSE;
@@ -557,6 +551,9 @@ set_up (Helper *helper, GError **error)
   helper->root = inf_sandbox_root_new (config, error);
   if (!helper->root || !inf_namespaces_drop_capabilities (0, error)
       || !watch_everything (helper, error))
+    return FALSE;
+  if (config->polls_memory
+      && !(helper->memory_watch = inf_memory_watch_new (config->limits.memory_bytes, error)))
     return FALSE;
   if (folder_fd >= 0)
     helper->folder_pid = inf_sandbox_command_start_folder (config, folder_fd, error);

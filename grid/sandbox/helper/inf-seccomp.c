@@ -3,9 +3,13 @@
 #include "common/inf-error.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <linux/close_range.h>
+#include <netinet/in.h>
 #include <sched.h>
 #include <seccomp.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 
@@ -82,10 +86,64 @@ static const char *const refused[] = {
   "vm86old",
 };
 
-/* System calls that are denied unless a cgroup limits memory. They allocate memory that only a
- * cgroup can account for. */
-static const char *const refused_unless_accounted[]
-    = { "memfd_create", "memfd_secret", "shmget", "msgget" };
+typedef struct
+{
+  int number;
+  int error; /* 0 reports success without doing anything */
+  struct scmp_arg_cmp conditions[2];
+} Rule;
+
+/* clang-format off */
+#define HAS_BITS(argument, mask, bits) { argument, SCMP_CMP_MASKED_EQ, mask, bits }
+/* clang-format on */
+#define HAS_FLAGS(argument, flags) HAS_BITS (argument, flags, flags)
+/* The kernel ignores the upper half of an int argument. */
+#define IS_INT(argument, value) HAS_BITS (argument, 0xffffffffu, value)
+
+static const Rule rules[] = {
+  { SCMP_SYS (clone), EPERM, { HAS_FLAGS (0, CLONE_NEWUSER) } },
+  /* seccomp cannot inspect clone3's flags. ENOSYS makes the C library fall back to clone. */
+  { SCMP_SYS (clone3), ENOSYS },
+  { SCMP_SYS (ioctl), EPERM, { IS_INT (1, TIOCSTI) } },
+  { SCMP_SYS (ioctl), EPERM, { IS_INT (1, TIOCLINUX) } },
+  /* The sandbox cannot fully inspect a non-dumpable process. Programs do not check whether this
+   * call had an effect. */
+  { SCMP_SYS (prctl), 0, { IS_INT (0, PR_SET_DUMPABLE) } },
+  { SCMP_SYS (socketpair), EAFNOSUPPORT, { { 0, SCMP_CMP_NE, AF_UNIX } } },
+  /* Protocols such as SCTP and MPTCP have their own buffers. */
+  { SCMP_SYS (socket),
+    EPROTONOSUPPORT,
+    { { 0, SCMP_CMP_EQ, AF_INET }, { 2, SCMP_CMP_GT, IPPROTO_UDP } } },
+  { SCMP_SYS (socket),
+    EPROTONOSUPPORT,
+    { { 0, SCMP_CMP_EQ, AF_INET6 }, { 2, SCMP_CMP_GT, IPPROTO_UDP } } },
+  /* Neither polling nor the memory controller counts reserved huge pages. */
+  { SCMP_SYS (mmap), ENOMEM, { HAS_FLAGS (3, MAP_HUGETLB) } },
+};
+
+/* Without a cgroup, these rules deny the memory that inf-memory-watch.c cannot measure. */
+static const Rule polling_rules[] = {
+  { SCMP_SYS (memfd_create), EPERM },
+  { SCMP_SYS (memfd_secret), EPERM },
+  { SCMP_SYS (shmget), EPERM },
+  { SCMP_SYS (msgget), EPERM },
+  { SCMP_SYS (semget), EPERM },
+  /* infinity-mmap.c provides these mappings. */
+  { SCMP_SYS (mmap), EPERM, { HAS_FLAGS (3, MAP_SHARED | MAP_ANONYMOUS) } },
+  { SCMP_SYS (mmap2), EPERM, { HAS_FLAGS (3, MAP_SHARED | MAP_ANONYMOUS) } },
+  /* These let one buffered byte pin a whole page. On EINVAL, programs use read() and write(). */
+  { SCMP_SYS (vmsplice), EINVAL },
+  { SCMP_SYS (splice), EINVAL },
+  { SCMP_SYS (sendfile), EINVAL },
+  { SCMP_SYS (sendfile64), EINVAL },
+  /* Buffers keep their default sizes. The kernel also caps a socket's buffers silently. */
+  { SCMP_SYS (setsockopt), 0, { IS_INT (1, SOL_SOCKET), IS_INT (2, SO_SNDBUF) } },
+  { SCMP_SYS (setsockopt), 0, { IS_INT (1, SOL_SOCKET), IS_INT (2, SO_RCVBUF) } },
+  { SCMP_SYS (fcntl), EPERM, { IS_INT (1, F_SETPIPE_SZ), { 2, SCMP_CMP_GT, 65536 } } },
+  /* All threads of a process must have the same open files. */
+  { SCMP_SYS (clone), EPERM, { HAS_BITS (0, CLONE_THREAD | CLONE_FILES, CLONE_THREAD) } },
+  { SCMP_SYS (close_range), ENOSYS, { HAS_FLAGS (2, CLOSE_RANGE_UNSHARE) } },
+};
 
 static const int families[] = { AF_UNIX, AF_INET, AF_INET6, AF_NETLINK };
 
@@ -129,46 +187,42 @@ refuse_families (scmp_filter_ctx filter)
 }
 
 static int
-add_rules (scmp_filter_ctx filter, gboolean memory_is_accounted)
+add_table (scmp_filter_ctx filter, const Rule *table, guint n)
+{
+  int result = 0;
+
+  for (const Rule *rule = table; rule < table + n && result == 0; rule++)
+    result = seccomp_rule_add_array (filter, SCMP_ACT_ERRNO (rule->error), rule->number,
+                                     !!rule->conditions[0].op + !!rule->conditions[1].op,
+                                     rule->conditions);
+  return result;
+}
+
+static int
+add_rules (scmp_filter_ctx filter, gboolean polls_memory)
 {
   int result = refuse_names (filter, refused, G_N_ELEMENTS (refused));
 
-  if (result == 0 && !memory_is_accounted)
-    result
-        = refuse_names (filter, refused_unless_accounted, G_N_ELEMENTS (refused_unless_accounted));
   if (result == 0)
-    result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (EPERM), SCMP_SYS (clone), 1,
-                               SCMP_A0 (SCMP_CMP_MASKED_EQ, CLONE_NEWUSER, CLONE_NEWUSER));
-  /* seccomp cannot inspect clone3's flags. ENOSYS makes the C library fall back to clone. */
-  if (result == 0)
-    result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (ENOSYS), SCMP_SYS (clone3), 0);
-  if (result == 0)
-    result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (EPERM), SCMP_SYS (ioctl), 1,
-                               SCMP_A1 (SCMP_CMP_MASKED_EQ, 0xffffffffu, TIOCSTI));
-  if (result == 0)
-    result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (EPERM), SCMP_SYS (ioctl), 1,
-                               SCMP_A1 (SCMP_CMP_MASKED_EQ, 0xffffffffu, TIOCLINUX));
-  /* Make PR_SET_DUMPABLE do nothing and report success, because the sandbox could not inspect a
-   * non-dumpable process. Programs do not check whether the call had an effect. */
-  if (result == 0)
-    result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (0), SCMP_SYS (prctl), 1,
-                               SCMP_A0 (SCMP_CMP_EQ, PR_SET_DUMPABLE));
+    result = add_table (filter, rules, G_N_ELEMENTS (rules));
+  if (result == 0 && polls_memory)
+    result = add_table (filter, polling_rules, G_N_ELEMENTS (polling_rules));
   return result == 0 ? refuse_families (filter) : result;
 }
 
 /**
  * inf_seccomp_write:
- * @memory_is_accounted: whether a cgroup accounts for the job's memory
+ * @polls_memory: whether no cgroup limits the job's memory
  * @error: #INF_ERROR_UNSUPPORTED
  *
  * Writes the sandbox's seccomp filter to @fd in the format of `bwrap --seccomp`. Denied calls fail
  * with an error. Calls that use another architecture's ABI kill the process.
  */
 gboolean
-inf_seccomp_write (int fd, gboolean memory_is_accounted, GError **error)
+inf_seccomp_write (int fd, gboolean polls_memory, GError **error)
 {
   scmp_filter_ctx filter = seccomp_init (SCMP_ACT_ALLOW);
-  int result = filter ? add_rules (filter, memory_is_accounted) : -ENOMEM;
+  int result = filter ? add_rules (filter, polls_memory) : -ENOMEM;
 
   if (result == 0)
     result = seccomp_export_bpf (filter, fd);

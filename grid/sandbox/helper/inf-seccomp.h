@@ -2,4 +2,4 @@
 
 #include <gio/gio.h>
 
-gboolean inf_seccomp_write (int fd, gboolean memory_is_accounted, GError **error);
+gboolean inf_seccomp_write (int fd, gboolean polls_memory, GError **error);

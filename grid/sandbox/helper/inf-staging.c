@@ -22,7 +22,7 @@
  *   /tmp/usr         the mount point for the overlay of a layer and the host's /usr
  *   /tmp/root        the mount point for the job's root; see inf-sandbox-root.c
  *   /tmp/bind-N      the N-th read-only bind mount
- *   /tmp/etc         passwd, group, hosts, nsswitch.conf
+ *   /tmp/etc         passwd, group, hosts, nsswitch.conf, ld.so.preload
  *   /tmp/tmp, shm    the job's tmpfs mounts
  *   /tmp/empty       an empty file, mounted over files that must be hidden
  *   /tmp/seccomp     the seccomp filter
@@ -32,7 +32,8 @@
  * may be under /tmp. They are opened in this mount namespace, because the kernel cannot bind a
  * descriptor from another one. */
 
-#define DEFAULT_SCRATCH_BYTES (G_GUINT64_CONSTANT (256) << 20)
+/* A job that fills a tmpfs should end with "over its memory limit", not with SIGBUS. */
+#define SCRATCH_MARGIN_BYTES (G_GUINT64_CONSTANT (256) << 20)
 /* The approximate kernel memory per tmpfs file. */
 #define INODE_BYTES 1024
 
@@ -156,17 +157,18 @@ write_files (Sources *staging, GError **error)
          && write_text (INF_STAGING_DIR "/etc/nsswitch.conf",
                         "passwd: files\ngroup: files\nhosts: files\n", error)
          && write_text (INF_STAGING_DIR "/etc/hosts", hosts, error)
+         && write_text (INF_STAGING_PRELOAD_LIST, INF_MMAP_LIBRARY_PATH "\n", error)
          && write_text (INF_STAGING_EMPTY, "", error);
 }
 
 static gboolean
-write_filter (gboolean memory_is_accounted, GError **error)
+write_filter (gboolean polls_memory, GError **error)
 {
   inf_autofd int fd = open (INF_STAGING_SECCOMP, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 
   if (fd < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", INF_STAGING_SECCOMP);
-  return inf_seccomp_write (fd, memory_is_accounted, error);
+  return inf_seccomp_write (fd, polls_memory, error);
 }
 
 static gboolean
@@ -200,9 +202,8 @@ bind_sources (Sources *staging, GError **error)
 static gboolean
 mount_scratch (const InfSandboxLimits *limits, GError **error)
 {
-  guint64 size_bytes = limits->scratch_bytes ? limits->scratch_bytes : limits->memory_bytes;
-  g_autofree char *options = g_strdup_printf ("mode=1777,size=%" G_GUINT64_FORMAT,
-                                              size_bytes ? size_bytes : DEFAULT_SCRATCH_BYTES);
+  guint64 size_bytes = limits->scratch_bytes ?: limits->memory_bytes + SCRATCH_MARGIN_BYTES;
+  g_autofree char *options = g_strdup_printf ("mode=1777,size=%" G_GUINT64_FORMAT, size_bytes);
 
   for (guint i = 0; i < G_N_ELEMENTS (scratch_dirs); i++)
     if (mkdir (scratch_dirs[i], 0755) < 0
@@ -232,14 +233,13 @@ inf_staging_count_scratch_bytes (void)
 
 /**
  * inf_staging_mount:
- * @memory_is_accounted: whether a cgroup accounts for the job's memory
  * @error: names the path
  *
  * Populates %INF_STAGING_DIR. The calling thread must have its own mount namespace, which this
  * function makes private.
  */
 gboolean
-inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GError **error)
+inf_staging_mount (InfSandboxConfig *config, GError **error)
 {
   g_autoptr (GArray) fds = g_array_new (FALSE, FALSE, sizeof (int));
   Sources staging = { config, fds };
@@ -252,5 +252,5 @@ inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GErro
   if (mount ("staging", INF_STAGING_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=4m") < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot mount '%s'", INF_STAGING_DIR);
   return bind_sources (&staging, error) && write_files (&staging, error)
-         && mount_scratch (&config->limits, error) && write_filter (memory_is_accounted, error);
+         && mount_scratch (&config->limits, error) && write_filter (config->polls_memory, error);
 }

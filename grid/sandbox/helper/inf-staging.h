@@ -11,6 +11,9 @@
 #define INF_STAGING_ROOT INF_STAGING_DIR "/root"
 #define INF_STAGING_EMPTY INF_STAGING_DIR "/empty"
 #define INF_STAGING_FOLDER_PROGRAM INF_STAGING_DIR "/folder"
+#define INF_STAGING_PRELOAD_LIST INF_STAGING_DIR "/etc/ld.so.preload"
+/* The path of infinity-mmap.so inside the sandbox. */
+#define INF_MMAP_LIBRARY_PATH "/infinity/mmap.so"
 
 guint64 inf_staging_count_scratch_bytes (void);
-gboolean inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GError **error);
+gboolean inf_staging_mount (InfSandboxConfig *config, GError **error);

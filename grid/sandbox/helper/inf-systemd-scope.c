@@ -75,7 +75,7 @@ append_properties (sd_bus_message *call, const InfSandboxLimits *limits, gboolea
    * that it can report the reason. */
   if (result >= 0 && has_oom_policy)
     result = sd_bus_message_append (call, "(sv)", "OOMPolicy", "s", "continue");
-  if (result >= 0 && limits->memory_bytes > 0)
+  if (result >= 0)
     result = sd_bus_message_append (call, "(sv)(sv)", "MemoryMax", "t", limits->memory_bytes,
                                     "MemorySwapMax", "t", G_GUINT64_CONSTANT (0));
   return result;

@@ -61,17 +61,15 @@ report_failure (int control_fd, const char *reason)
 static gboolean
 isolate (Supervisor *supervisor, GError **error)
 {
-  gboolean accounted = inf_cgroup_limits_memory (supervisor->cgroup);
-
   if (supervisor->cgroup && !inf_cgroup_enter (supervisor->cgroup, error))
     return FALSE;
   if (!supervisor->drops_user)
-    return inf_namespaces_enter (error) && inf_staging_mount (supervisor->config, accounted, error);
+    return inf_namespaces_enter (error) && inf_staging_mount (supervisor->config, error);
   /* Mount before changing the uid, while the job directory is still accessible. The mount
    * namespace that inf_namespaces_enter() creates afterwards inherits the mounts. */
   if (unshare (CLONE_NEWNS) < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create a mount namespace");
-  return inf_staging_mount (supervisor->config, accounted, error)
+  return inf_staging_mount (supervisor->config, error)
          && inf_lease_uid_drop (&supervisor->lease_uid, error) && inf_namespaces_enter (error);
 }
 
@@ -85,8 +83,7 @@ run_isolated (Supervisor *supervisor, int pid_fd)
   g_autoptr (GError) error = NULL;
   InfHelperSetup setup = { .config = supervisor->config,
                            .control_fd = supervisor->control_fd,
-                           .memory_is_accounted = inf_cgroup_limits_memory (supervisor->cgroup),
-                           .memory_events_fd = inf_cgroup_open_events (supervisor->cgroup) };
+                           .cgroup = supervisor->cgroup };
 
   prctl (PR_SET_PDEATHSIG, SIGKILL);
   if (!isolate (supervisor, &error))
@@ -186,6 +183,17 @@ clean_up (Supervisor *supervisor)
   inf_lease_uid_release (&supervisor->lease_uid);
 }
 
+static void
+enable_memory_polling (InfSandboxConfig *config)
+{
+  g_autofree char *program = g_file_read_link ("/proc/self/exe", NULL);
+  g_autofree char *dir = g_path_get_dirname (program ?: "/");
+  g_autofree char *library = g_build_filename (dir, "infinity-mmap.so", NULL);
+
+  config->polls_memory = TRUE;
+  inf_sandbox_config_add_bind (config, library, INF_MMAP_LIBRARY_PATH);
+}
+
 static int
 supervise (Supervisor *supervisor, const sigset_t *signals)
 {
@@ -196,6 +204,8 @@ supervise (Supervisor *supervisor, const sigset_t *signals)
   if (take_user (supervisor, &error))
     {
       supervisor->cgroup = inf_cgroup_new (name, &supervisor->config->limits, NULL);
+      if (!inf_cgroup_limits_memory (supervisor->cgroup))
+        enable_memory_polling (supervisor->config);
       pid_t helper = start_helper (supervisor);
       if (helper > 0)
         status = wait_for_helper (helper, signals);

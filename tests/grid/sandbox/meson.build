@@ -14,6 +14,15 @@ foreach name : ['sandbox-mpi', 'sandbox-containment', 'sandbox-lifetime']
     suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
 endforeach
 
+# AddressSanitizer would add its own memory to what this program holds.
+hold_memory = executable('hold-memory', 'hold-memory.c', dependencies: threads_dep,
+  c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
+test('sandbox-memory',
+  executable('test-sandbox-memory', 'test-sandbox-memory.c',
+    link_with: test_job_lib, dependencies: grid_mpi_dep),
+  depends: [sandbox_test_programs, hold_memory],
+  suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
+
 test('sandbox-root',
   executable('test-sandbox-root', 'test-sandbox-root.c',
     link_with: test_job_lib, dependencies: grid_mpi_dep),

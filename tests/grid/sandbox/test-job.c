@@ -233,7 +233,7 @@ make_sandbox (TestJob *job, guint index, const InfSandboxLimits *limits)
   g_autofree char *log = g_strconcat (dir, ".log", NULL);
   InfSandboxConfig *config = inf_sandbox_config_new (dir, index);
   /* Use normal priority, because other tests could starve a low-priority job. */
-  const InfSandboxLimits none = { 0 };
+  InfSandboxLimits chosen = limits ? *limits : (InfSandboxLimits){ 0 };
 
   g_assert_cmpint (g_mkdir (dir, 0700), ==, 0);
   if (is_host)
@@ -247,7 +247,8 @@ make_sandbox (TestJob *job, guint index, const InfSandboxLimits *limits)
   inf_sandbox_config_add_bind (config, program, PROGRAM);
   inf_sandbox_config_add_bind (config, escape, ESCAPE);
   inf_launch_configure_sandbox (config, is_host ? log : NULL);
-  inf_sandbox_config_set_limits (config, limits ? limits : &none);
+  chosen.memory_bytes = chosen.memory_bytes ?: G_GUINT64_CONSTANT (4) << 30;
+  inf_sandbox_config_set_limits (config, &chosen);
   InfSandbox *sandbox = inf_sandbox_new (config);
   test_relay_connections (sandbox, job->sandboxes);
   return sandbox;

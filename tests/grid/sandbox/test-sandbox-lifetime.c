@@ -240,6 +240,9 @@ test_a_failed_start_names_the_cause (void)
   InfSandboxConfig *config = inf_sandbox_config_new ("/nowhere/at/all", 1);
 
   assert_start_fails (config, "/nowhere/at/all");
+  config = inf_sandbox_config_new ("/nowhere", 1);
+  inf_sandbox_config_set_limits (config, &(InfSandboxLimits){ .memory_bytes = 0 });
+  assert_start_fails (config, "'memory-bytes' must be");
   assert_start_fails (inf_sandbox_config_new ("/nowhere", 70000), "'index' must be between");
 }
 

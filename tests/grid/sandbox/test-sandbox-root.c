@@ -44,7 +44,7 @@ new_config (Fixture *fixture, const char *job_name, guint index)
   InfSandboxConfig *config = inf_sandbox_config_new (job_dir, index);
 
   /* Use normal priority, because other tests could starve a low-priority job. */
-  inf_sandbox_config_set_limits (config, &(InfSandboxLimits){ 0 });
+  inf_sandbox_config_set_limits (config, &(InfSandboxLimits){ .memory_bytes = 1 << 30 });
   inf_sandbox_config_set_env (config, "OUTSIDE", fixture->dir);
   return config;
 }
@@ -232,7 +232,7 @@ test_layer_hides_host_modules (Fixture *fixture, gconstpointer data)
   run_inside (fixture->sandbox,
               "test \"$(ls /usr/local)\" = own; test -z \"$(ls /usr/lib/python3)\"\n"
               "read_only /usr/lib/python3/new\n"
-              "test \"$(echo $(ls /etc))\" = 'group hosts nsswitch.conf passwd'");
+              "test \"$(echo $(ls -I ld.so.preload /etc))\" = 'group hosts nsswitch.conf passwd'");
 }
 
 static void

@@ -1,0 +1,11 @@
+#pragma once
+
+#include <glib.h>
+
+#define INF_CGROUP_ROOT "/sys/fs/cgroup"
+
+gboolean inf_cgroup_write (const char *dir, const char *name, const char *value);
+char *inf_cgroup_find_own_dir (const char *controller);
+
+void inf_delegated_cgroup_claim (void);
+char *inf_delegated_cgroup_find (void);
