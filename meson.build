@@ -29,6 +29,8 @@ seccomp_dep = dependency('libseccomp')
 mnl_dep = dependency('libmnl')
 edit_dep = dependency('libedit')
 systemd_dep = dependency('libsystemd')
+wayland_dep = dependency('wayland-client')
+xcb_deps = [dependency('xcb'), dependency('xcb-screensaver')]
 mpi_dep = dependency('ompi-c', version: '>= 4.1')
 pmix_dep = dependency('pmix', version: '>= 4.2', include_type: 'system')
 gtk_dep = dependency('gtk4', version: '>= 4.8', required: get_option('apps'))

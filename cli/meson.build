@@ -46,6 +46,7 @@ cli_src = files(
   'job/inf-job-review.c',
   'job/inf-job-status.c',
   'job/inf-job-watch.c',
+  'inf-idle-warning.c',
   'inf-list.c',
   'job/inf-log-output.c',
   'job/inf-log-reader.c',

@@ -109,8 +109,27 @@ daemon_dep = declare_dependency(
   link_with: daemon_lib,
   dependencies: [grid_chat_dep, grid_host_dep, grid_submit_dep, registry_dep, results_dep, dht_dep, dbus_dep, json_dep, soup_dep, microhttpd_dep, db_dep])
 
+idle_protocol = (dependency('wayland-protocols', version: '>= 1.27').get_variable('pkgdatadir')
+  / 'staging/ext-idle-notify/ext-idle-notify-v1.xml')
+idle_protocol_sources = []
+foreach mode, suffix : {'client-header': '.h', 'private-code': '.c'}
+  idle_protocol_sources += custom_target(input: idle_protocol, output: '@BASENAME@' + suffix,
+    command: [find_program('wayland-scanner'), mode, '@INPUT@', '@OUTPUT@'])
+endforeach
+
+infinity_idle = executable('infinity-idle',
+  'owner/idle/inf-idle-dbus.c',
+  'owner/idle/inf-idle-wayland.c',
+  'owner/idle/inf-idle-x11.c',
+  'owner/idle/infinity-idle.c',
+  idle_protocol_sources,
+  include_directories: root_inc,
+  dependencies: [glib_dep, systemd_dep, wayland_dep, xcb_deps],
+  install: true, install_dir: libexec_dir)
+
 infinityd = executable('infinityd', 'infinityd.c',
   dependencies: daemon_dep,
+  link_depends: infinity_idle,
   install: true)
 
 install_man('infinityd.1')

@@ -3,6 +3,7 @@
 #include "cli/inf-command.h"
 #include "common/host/inf-hours-text.h"
 #include "cli/inf-connection.h"
+#include "cli/inf-idle-warning.h"
 #include "cli/inf-list.h"
 #include "cli/job/inf-log-output.h"
 #include "common/inf-quantity.h"
@@ -92,6 +93,7 @@ run_set (char **arguments, GError **error)
   host = inf_client_get_host (inf_connection_open (error), error);
   if (!host || !inf_dbus_host1_call_set_policy_sync (host, policy, NULL, error))
     return INF_EXIT_FAILURE;
+  inf_idle_warning_print (host, policy);
   return INF_EXIT_SUCCESS;
 }
 

@@ -1,6 +1,7 @@
 #include "common/host/inf-settings.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
+#include "cli/inf-idle-warning.h"
 #include "cli/inf-list.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -253,7 +254,10 @@ run_status (char **arguments, GError **error)
   inf_list_print_record (columns, row);
   if (!inf_list_options.is_json)
     {
+      InfDBusHost1 *host = inf_client_get_host (client, NULL);
+
       print_offers (client);
+      inf_idle_warning_print (host, inf_dbus_host1_get_policy (host));
       print_warnings (inf_client_get_node (client, NULL));
     }
   return INF_EXIT_SUCCESS;

@@ -38,8 +38,9 @@ static const char *const power_sources[] = { "unknown", "mains", "battery", NULL
 
 static const InfField sensors_fields[] = {
   { "idle-seconds", INF_INT64 (InfSensorsView, idle_s),
-    .help = "the machine's idle time; -1 if unknown" },
-  { "idle-source", INF_STRING (InfSensorsView, idle_source), .help = "logind, terminals or empty" },
+    .help = "the machine's idle time; -1 if unknown or if idle-minutes is 0" },
+  { "idle-source", INF_STRING (InfSensorsView, idle_source),
+    .help = "gnome, wayland, x11, logind, terminals, pending or empty" },
   { "power", INF_ENUM (InfSensorsView, power, power_sources), .help = "the power source" },
   { "busy-percent", INF_INT32 (InfSensorsView, busy_percent),
     .help = "the CPU use of everything except jobs; -1 if not known yet" },

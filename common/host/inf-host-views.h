@@ -30,6 +30,9 @@ typedef struct
   int busy_percent;
 } InfSensorsView;
 
+/* The idle source until the first reading has arrived. */
+#define INF_IDLE_SOURCE_PENDING "pending"
+
 /* A lease that awaits the owner's approval. */
 typedef struct
 {
@@ -100,6 +103,7 @@ typedef struct
 extern const InfRecordType inf_sharing_view_type, inf_sensors_view_type, inf_request_view_type,
     inf_cache_entry_view_type, inf_sample_type, inf_earning_day_type;
 
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSensorsView, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSharingView, inf_record_unref)
 
 InfSharingView *inf_sharing_view_new (GVariant *state);

@@ -1,49 +1,103 @@
 #include "daemon/owner/inf-sensors.h"
 
+#include "common/inf-paths.h"
+
 #include <gio/gio.h>
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* Idle time comes from logind, which tracks every session, and from the access times of
+/* Idle time comes from infinity-idle, which queries the desktops, and from the access times of
  * terminals. */
 
-#define LOGIND_NAME "org.freedesktop.login1"
-#define LOGIND_PATH "/org/freedesktop/login1"
-#define LOGIND_MANAGER "org.freedesktop.login1.Manager"
+#define RESTART_DELAY_S 5
 
 struct _InfIdleWatch
 {
   GCancellable *cancellable;
-  GDBusProxy *logind; /* NULL if unavailable */
+  GSubprocess *helper; /* NULL while waiting to restart it */
+  guint restart_timer;
+  char source[16];
+  gint64 input_us; /* the last input on a desktop, on the monotonic clock; -1 if unknown */
+  InfIdleFunc on_reading;
+  gpointer user_data;
 };
 
+static void start_helper (gpointer user_data);
+
 static void
-on_logind (GObject *source, GAsyncResult *result, gpointer user_data)
+stop_helper (InfIdleWatch *watch)
 {
+  if (watch->helper)
+    g_subprocess_force_exit (watch->helper);
+  g_clear_object (&watch->helper);
+}
+
+static void
+restart_later (InfIdleWatch *watch)
+{
+  stop_helper (watch);
+  watch->input_us = -1;
+  watch->restart_timer = g_timeout_add_once (RESTART_DELAY_S * 1000, start_helper, watch);
+}
+
+static void
+on_line (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  GDataInputStream *lines = G_DATA_INPUT_STREAM (source);
   g_autoptr (GError) error = NULL;
-  GDBusProxy *proxy = g_dbus_proxy_new_for_bus_finish (result, &error);
+  g_autofree char *line = g_data_input_stream_read_line_finish (lines, result, NULL, &error);
   InfIdleWatch *watch = user_data;
 
   /* If the call was cancelled, the watch has been freed. */
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  watch->logind = proxy;
+  if (line && sscanf (line, "%15s %" G_GINT64_FORMAT, watch->source, &watch->input_us) == 2)
+    g_data_input_stream_read_line_async (lines, G_PRIORITY_DEFAULT, watch->cancellable, on_line,
+                                         watch);
+  else
+    restart_later (watch);
+  watch->on_reading (watch->user_data);
+}
+
+static void
+start_helper (gpointer user_data)
+{
+  InfIdleWatch *watch = user_data;
+  g_autofree char *program = inf_paths_helper ("infinity-idle");
+  g_autoptr (GError) error = NULL;
+
+  watch->restart_timer = 0;
+  /* libxcb would log every refused connection. */
+  watch->helper = g_subprocess_new (
+      G_SUBPROCESS_FLAGS_STDOUT_PIPE | G_SUBPROCESS_FLAGS_STDERR_SILENCE, &error, program, NULL);
+  if (!watch->helper)
+    {
+      if (watch->input_us >= 0)
+        g_message ("cannot detect idle time: %s", error->message);
+      restart_later (watch);
+      return;
+    }
+  g_autoptr (GDataInputStream) lines
+      = g_data_input_stream_new (g_subprocess_get_stdout_pipe (watch->helper));
+  g_data_input_stream_read_line_async (lines, G_PRIORITY_DEFAULT, watch->cancellable, on_line,
+                                       watch);
 }
 
 /**
  * inf_idle_watch_new:
+ * @on_reading: called every few seconds, from the main loop
  *
- * Returns: (transfer full): a watch, which connects to logind asynchronously
+ * Returns: (transfer full): a watch. The machine counts as in use until the first reading
  */
 InfIdleWatch *
-inf_idle_watch_new (void)
+inf_idle_watch_new (InfIdleFunc on_reading, gpointer user_data)
 {
-  InfIdleWatch *watch = g_new0 (InfIdleWatch, 1);
+  InfIdleWatch *watch = g_new (InfIdleWatch, 1);
 
-  watch->cancellable = g_cancellable_new ();
-  g_dbus_proxy_new_for_bus (G_BUS_TYPE_SYSTEM, G_DBUS_PROXY_FLAGS_DO_NOT_AUTO_START, NULL,
-                            LOGIND_NAME, LOGIND_PATH, LOGIND_MANAGER, watch->cancellable, on_logind,
-                            watch);
+  *watch = (InfIdleWatch){ g_cancellable_new (), .source = INF_IDLE_SOURCE_PENDING,
+                           .input_us = g_get_monotonic_time (), .on_reading = on_reading,
+                           .user_data = user_data };
+  start_helper (watch);
   return watch;
 }
 
@@ -54,7 +108,8 @@ inf_idle_watch_free (InfIdleWatch *watch)
     return;
   g_cancellable_cancel (watch->cancellable);
   g_object_unref (watch->cancellable);
-  g_clear_object (&watch->logind);
+  g_clear_handle_id (&watch->restart_timer, g_source_remove);
+  stop_helper (watch);
   g_free (watch);
 }
 
@@ -101,44 +156,23 @@ inf_terminals_idle_s (const char *dev_dir, gint64 now_unix_s)
   return latest < 0 ? -1 : MAX (now_unix_s - latest, 0);
 }
 
-static gboolean
-query_logind (InfIdleWatch *watch, gint64 *ret_idle_s)
-{
-  g_autofree char *owner = watch->logind ? g_dbus_proxy_get_name_owner (watch->logind) : NULL;
-
-  if (!owner)
-    return FALSE;
-  g_autoptr (GVariant) hint = g_dbus_proxy_get_cached_property (watch->logind, "IdleHint");
-  g_autoptr (GVariant) since
-      = g_dbus_proxy_get_cached_property (watch->logind, "IdleSinceHintMonotonic");
-  if (!hint || !g_variant_is_of_type (hint, G_VARIANT_TYPE_BOOLEAN) || !since
-      || !g_variant_is_of_type (since, G_VARIANT_TYPE_UINT64))
-    return FALSE;
-  gint64 idle_us = g_get_monotonic_time () - (gint64)g_variant_get_uint64 (since);
-  *ret_idle_s = g_variant_get_boolean (hint) ? MAX (idle_us, 0) / G_USEC_PER_SEC : 0;
-  return TRUE;
-}
-
 /**
  * inf_idle_watch_get_idle_s:
- * @ret_source: (out) (transfer none): "logind", "terminals", or "" if there is no source
+ * @watch: (nullable): without a watch, the time is unknown
+ * @ret_source: (out) (transfer none): see #InfSensorsView; valid until the main loop runs
  *
- * logind counts from when a session declares itself idle, which most desktops do only after a few
- * minutes. Terminal input always counts as activity, because logind does not track remote users.
- *
- * Returns: the machine's idle time in seconds, or -1 if unknown
+ * Returns: the seconds since the last input on a desktop or terminal, or -1 if unknown
  */
 gint64
 inf_idle_watch_get_idle_s (InfIdleWatch *watch, const char **ret_source)
 {
-  gint64 terminals = inf_terminals_idle_s ("/dev", g_get_real_time () / G_USEC_PER_SEC);
-  gint64 logind;
-
-  if (query_logind (watch, &logind))
-    {
-      *ret_source = "logind";
-      return terminals >= 0 ? MIN (logind, terminals) : logind;
-    }
-  *ret_source = terminals >= 0 ? "terminals" : "";
-  return terminals;
+  *ret_source = "";
+  if (!watch || watch->input_us < 0)
+    return -1;
+  gint64 terminals_s = inf_terminals_idle_s ("/dev", g_get_real_time () / G_USEC_PER_SEC);
+  gint64 desktops_s = MAX (g_get_monotonic_time () - watch->input_us, 0) / G_USEC_PER_SEC;
+  if (terminals_s < 0 && g_str_equal (watch->source, "terminals"))
+    return -1;
+  *ret_source = watch->source;
+  return terminals_s < 0 ? desktops_s : MIN (desktops_s, terminals_s);
 }

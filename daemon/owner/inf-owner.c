@@ -16,8 +16,8 @@ struct _InfOwner
   gpointer user_data;
   InfOwnerRules rules;
   InfOwnerVerdict verdict;
-  InfIdleWatch *idle_watch;
-  InfMachineClaim *claim; /* exclusive right to host; NULL if hosting is off */
+  InfIdleWatch *idle_watch; /* NULL unless a rule needs it */
+  InfMachineClaim *claim;   /* exclusive right to host; NULL if hosting is off */
   guint timer;
 
   InfCpuTimes times; /* the machine's CPU times at the last sample */
@@ -114,7 +114,6 @@ inf_owner_new (const InfOwnerFuncs *funcs, gpointer user_data)
 
   owner->funcs = *funcs;
   owner->user_data = user_data;
-  owner->idle_watch = inf_idle_watch_new ();
   owner->busy_percent = -1;
   return owner;
 }
@@ -151,6 +150,10 @@ void
 inf_owner_set_rules (InfOwner *owner, const InfOwnerRules *rules)
 {
   owner->rules = *rules;
+  if (rules->idle_minutes == 0)
+    g_clear_pointer (&owner->idle_watch, inf_idle_watch_free);
+  else if (!owner->idle_watch)
+    owner->idle_watch = inf_idle_watch_new (reevaluate, owner);
   if (rules->busy_percent > 0 && owner->times.total == 0)
     sample_cpu (owner);
   reevaluate (owner);

@@ -28,10 +28,12 @@ gint64 inf_terminals_idle_s (const char *dev_dir, gint64 now_unix_s);
 /**
  * InfIdleWatch:
  *
- * Reports the machine's idle time, from logind and from the last input on any terminal.
+ * Reports the machine's idle time, from the last input on any desktop or terminal.
  */
 typedef struct _InfIdleWatch InfIdleWatch;
 
-InfIdleWatch *inf_idle_watch_new (void);
+typedef void (*InfIdleFunc) (gpointer user_data);
+
+InfIdleWatch *inf_idle_watch_new (InfIdleFunc on_reading, gpointer user_data);
 void inf_idle_watch_free (InfIdleWatch *watch);
 gint64 inf_idle_watch_get_idle_s (InfIdleWatch *watch, const char **ret_source);

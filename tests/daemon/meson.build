@@ -22,6 +22,11 @@ test('inf-result-writer',
   executable('test-inf-result-writer', 'session/test-inf-result-writer.c', link_with: job_fixture_lib, dependencies: daemon_dep),
   suite: 'unit', protocol: 'tap', env: test_env)
 
+test('idle', find_program('owner/test-idle.py'), args: 'Basic', suite: 'long', env: test_env,
+  timeout: 180, depends: demo_programs)
+test('idle-desktops', find_program('owner/test-idle.py'), args: 'Slow', suite: 'slow', env: test_env,
+  timeout: 400, depends: demo_programs)
+
 test('bus-methods', find_program('bus/test-methods.py'), suite: 'unit')
 
 # Tests of the HTTP interface, from a script and from a browser.
@@ -35,7 +40,8 @@ endforeach
 node_fixture = static_library('node-fixture', 'node-fixture.c', dependencies: daemon_dep)
 # The helpers and the tasks are in one directory, as when they are installed.
 node_libexec = custom_target('node-libexec', output: 'libexec',
-  input: [infinity_sandbox, infinity_step, infinity_tee, infinity_folder, task_programs],
+  input: [infinity_sandbox, infinity_step, infinity_tee, infinity_folder, task_programs,
+    infinity_idle, infinity_mmap],
   command: ['sh', '-c', 'rm -rf "$0" && mkdir "$0" && cp "$@" "$0"', '@OUTPUT@', '@INPUT@'])
 node_env = test_env
 node_env.set('INFINITY_LIBEXEC_DIR', node_libexec.full_path())
