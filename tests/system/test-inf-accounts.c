@@ -97,6 +97,26 @@ test_lost_ledger_is_rebuilt (void)
   grid_await_settled (grid);
 }
 
+/* The machines take turns, because a clone that meets its original disconnects. */
+static void
+test_clone_shares_the_balance (void)
+{
+  g_autoptr (Grid) grid = grid_start (4);
+  g_autofree char *original = grid_path (grid, "elm", "state.tar");
+  g_autofree char *copy = grid_path (grid, "fir", "state.tar");
+
+  tamper (grid, "elm", "tar cf /tmp/state.tar identity membership gossip ledger-*");
+  g_autoptr (GFile) from = g_file_new_for_path (original), to = g_file_new_for_path (copy);
+  g_assert_true (g_file_copy (from, to, G_FILE_COPY_NONE, NULL, NULL, NULL, NULL));
+  gint64 paid = run_short_job (grid);
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_must (grid, "fir", "daemon", "stop", NULL);
+  grid_assert_prints_on (grid, "fir", "cd $INFINITY_HOME; rm *.db*; tar xf /tmp/state.tar", "");
+  grid_must (grid, "fir", "daemon", "start", NULL);
+  grid_poll (is_in_ledger, &(Expected){ grid, "fir", "paid", paid }, GRID_TIMEOUT_MS,
+             "the clone knows what the original paid");
+}
+
 static void
 test_host_republishes (void)
 {
@@ -217,6 +237,7 @@ static void
 add_tests (void)
 {
   ADD ("lost-ledger-is-rebuilt", test_lost_ledger_is_rebuilt);
+  ADD ("clone-shares-the-balance", test_clone_shares_the_balance);
   ADD ("host-republishes", test_host_republishes);
   ADD ("overdrawn-account-is-refused", test_overdrawn_account_is_refused);
   ADD ("vanished-submitter-pays", test_vanished_submitter_pays);

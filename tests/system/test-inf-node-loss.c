@@ -52,7 +52,8 @@ await_failure (const char *job, gint64 start_us)
   g_assert_cmpint (status, ==, JOB_FAILED);
   g_assert_cmpint (elapsed_us, <, DETECTED_WITHIN_US);
   g_assert_cmpint (grid_number (shown, "spent"), <=, max_spent);
-  g_assert_cmpint (grid_credits (grid, "oak", "paid") - paid_before, ==,
+  /* A lost host's record may already have refunded part of the last voucher. */
+  g_assert_cmpint (grid_credits (grid, "oak", "paid") - paid_before, <=,
                    grid_number (shown, "spent"));
 }
 

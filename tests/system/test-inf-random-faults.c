@@ -190,7 +190,8 @@ test_random_faults (void)
       g_test_message ("account of %s: %s", grid_host (grid, i), text);
     }
   grid_await_clean (grid);
-  g_assert_cmpint (grid_credits (grid, "oak", "paid"), ==, spent);
+  /* A job without a bill reports its last voucher, of which the unused part is refunded. */
+  g_assert_cmpint (grid_credits (grid, "oak", "paid"), <=, spent);
 }
 
 static void
