@@ -18,6 +18,10 @@
 /* A hello is recent if its timestamp is this close to the time on this node. */
 #define RECENT_US (30 * INF_SWIM_SECOND_US)
 
+/* A retry counts if it was sent at least this long after the hello that got no reply. */
+#define MIN_RETRY_GAP_US INF_SWIM_SECOND_US
+#define N_IGNORED 64
+
 /* About this many nodes reply to a multicast hello. The others learn of the sender through
  * gossip. */
 #define N_REPLIES 16
@@ -39,8 +43,16 @@
 #define UDP_FRESH_US (5 * INF_SWIM_SECOND_US)
 #define UDP_GAP_US (20 * INF_SWIM_SECOND_US)
 
+typedef struct
+{
+  guint32 route; /* a hash of the sender, the source address and the destination address */
+  gint64 sent_unix_us;
+  gint64 received_us;
+} IgnoredHello;
+
 struct _InfSwimBootstrap
 {
+  IgnoredHello ignored[N_IGNORED]; /* indexed by route */
   gint64 started_us;
   gint64 next_multicast_us;
   guint n_multicasts;
@@ -214,6 +226,30 @@ lists_address (const InfPeerRecord *record, guint32 address_tag)
   return FALSE;
 }
 
+/* Returns whether @hello follows an ignored one, at about the interval by which their timestamps
+ * differ. This needs neither synchronized clocks nor known addresses. */
+static gboolean
+is_retry (InfSwim *swim, const InfHello *hello, const InfPeerRecord *sender, const InfAddress *from,
+          gint64 now_us)
+{
+  guint32 route = (guint32)inf_peer_hint (inf_peer_record_get_peer_id (sender))
+                  ^ hash_address (from) ^ hello->address_tag;
+  IgnoredHello *ignored = &swim->bootstrap->ignored[route % N_IGNORED];
+
+  if (ignored->route == route && hello->sent_unix_us > ignored->sent_unix_us)
+    {
+      guint64 sent_gap_us = (guint64)hello->sent_unix_us - (guint64)ignored->sent_unix_us;
+      guint64 gap_us = (guint64)(now_us - ignored->received_us);
+
+      if (sent_gap_us < MIN_RETRY_GAP_US)
+        return FALSE;
+      if (sent_gap_us > gap_us - gap_us / 4 && sent_gap_us < gap_us + gap_us / 4)
+        return TRUE;
+    }
+  *ignored = (IgnoredHello){ route, hello->sent_unix_us, now_us };
+  return FALSE;
+}
+
 /**
  * inf_swim_is_hello_fresh:
  *
@@ -225,7 +261,7 @@ lists_address (const InfPeerRecord *record, guint32 address_tag)
  * - It is addressed to this node. This can fail if this node is behind NAT.
  * - It is recent. This fails if a clock is wrong.
  *
- * An honest sender that fails this check retries over a TCP link, or receives this node's hello.
+ * An honest sender that fails this check gets a reply when it retries.
  *
  * Returns: whether the untrusted hello in @payload may be processed
  */
@@ -242,19 +278,24 @@ inf_swim_is_hello_fresh (InfSwim *swim, GBytes *payload, const InfAddress *from,
     return TRUE;
   g_autoptr (InfPeerRecord) record
       = inf_verify_cache_read_record (swim->verify_cache, hello.record);
-  if (!record || hello.sent_unix_us < swim->bootstrap->started_us + swim->unix_offset_us)
+  if (!record)
     return FALSE;
 
+  gboolean is_after_start
+      = hello.sent_unix_us >= swim->bootstrap->started_us + swim->unix_offset_us;
   gboolean is_from_sender
       = inf_address_is_loopback (from) || lists_address (record, hash_address (from));
   gboolean is_recent = hello.sent_unix_us > now_unix_us - RECENT_US
                        && hello.sent_unix_us < now_unix_us + RECENT_US;
   /* A multicast passes no NAT, but records omit link-local addresses. */
   if (hello.type == INF_HELLO_IF_NEEDED)
-    return is_from_sender || (is_recent && inf_address_is_link_local (from));
+    return (is_from_sender || inf_address_is_link_local (from))
+           && ((is_after_start && (is_from_sender || is_recent))
+               || is_retry (swim, &hello, record, from, now_us));
   gboolean is_for_self = hello.recipient_tag == (guint32)swim->self.hint
                          || lists_address (self->record, hello.address_tag);
-  return is_from_sender + is_for_self + is_recent >= 2;
+  return (is_after_start && is_from_sender + is_for_self + is_recent >= 2)
+         || is_retry (swim, &hello, record, from, now_us);
 }
 
 /* Updates the address of @peer after a datagram arrived from @from. Traffic to the peer switches

@@ -212,25 +212,37 @@ test_replayed_hello_gets_no_reply (void)
   g_assert_null (fake_net_peer (net, 0, 1));
 
   fake_net_run (net, 60 * SECOND_US);
+  g_assert_false (gets_reply (net, 0, hello, sender));
   g_assert_false (gets_reply (net, 2, hello, sender));
   fake_net_free (net);
 }
 
+/* @hidden: a bit for each node that is behind NAT */
 static void
-test_hello_passes_nat (void)
+check_first_contact (guint hidden, guint skewed, gint64 skew_us)
 {
-  for (guint hidden = 0; hidden < 2; hidden++)
-    {
-      FakeNet *net = lonely_net (52, 2);
-      InfAddress inner;
+  FakeNet *net = lonely_net (52, 2);
+  InfAddress inner;
 
-      g_assert_true (inf_address_from_text ("192.168.0.2:1", 0, &inner));
-      inf_swim_set_addresses (fake_net_swim (net, hidden), &inner, 1, net->now_us);
-      fake_net_run (net, SECOND_US);
-      point_at (net, 1, 0);
-      settle (net);
-      fake_net_free (net);
-    }
+  g_assert_true (inf_address_from_text ("192.168.0.2:1", 0, &inner));
+  for (guint i = 0; i < 2; i++)
+    if (hidden & (1u << i))
+      inf_swim_set_addresses (fake_net_swim (net, i), &inner, 1, net->now_us);
+  inf_swim_set_wall_clock (fake_net_swim (net, skewed), fake_net_get_unix_us (net) + skew_us,
+                           net->now_us);
+  fake_net_run (net, SECOND_US);
+  point_at (net, 1, 0);
+  g_assert_cmpint (fake_net_run_until (net, fake_net_all_know_all, NULL, 3 * SECOND_US), >=, 0);
+  fake_net_free (net);
+}
+
+static void
+test_hello_passes_nat_and_clock_skew (void)
+{
+  for (guint hidden = 0; hidden < 4; hidden++)
+    for (guint skewed = 0; skewed < 2; skewed++)
+      for (int hours = -15; hours <= 15; hours += 15)
+        check_first_contact (hidden, skewed, hours * G_TIME_SPAN_HOUR);
 }
 
 static void
@@ -299,7 +311,8 @@ main (int argc, char **argv)
   g_test_add_func ("/swim-bootstrap/split-grid-merges", test_split_grid_merges);
   g_test_add_func ("/swim-bootstrap/replayed-hello-gets-no-reply",
                    test_replayed_hello_gets_no_reply);
-  g_test_add_func ("/swim-bootstrap/hello-passes-nat", test_hello_passes_nat);
+  g_test_add_func ("/swim-bootstrap/hello-passes-nat-and-clock-skew",
+                   test_hello_passes_nat_and_clock_skew);
   g_test_add_func ("/swim-bootstrap/wrong-clocks-meet-by-multicast",
                    test_wrong_clocks_meet_by_multicast);
   g_test_add_func ("/swim-bootstrap/link-serves-until-udp-works-both-ways",
