@@ -9,6 +9,7 @@
 #include "libinfinity/inf-client.h"
 
 static gboolean opt_recovery;
+static gboolean opt_force;
 static char *opt_since;
 
 static const InfColumn member_columns[] = {
@@ -87,7 +88,7 @@ parse_since (const char *text, gint64 *ret_unix_us, GError **error)
 static int
 dismiss (const char *member, gboolean removes, GError **error)
 {
-  InfDismissOptions options = { removes, .has_since = opt_since != NULL };
+  InfDismissOptions options = { removes, .has_since = opt_since != NULL, .is_forced = opt_force };
   g_autoptr (InfPassphrase) key = NULL;
   g_autoptr (GVariant) reply = NULL;
 
@@ -113,9 +114,10 @@ dismiss (const char *member, gboolean removes, GError **error)
       inf_terminal_message ("Discarded the %s of %s, received at %s.", change->kind, change->name,
                             time);
     }
+  inf_terminal_message (
+      "Nodes that it admitted must join again unless 'infinity grid members' lists them.");
   if (!opt_since)
-    inf_terminal_message (
-        "Its earlier changes stay valid. If it was stolen, repeat the command with --since.");
+    inf_terminal_message ("If it was stolen, repeat the command with --since.");
   return finish_change (node);
 }
 
@@ -130,10 +132,10 @@ run_remove (char **arguments, GError **error)
 {
   if (opt_recovery)
     return dismiss (arguments[0], TRUE, error);
-  if (opt_since)
+  if (opt_since || opt_force)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                           "--since requires --recovery");
+                           "--since and --force require --recovery");
       return INF_EXIT_USAGE;
     }
   InfDBusNode1 *node = open_node (FALSE, NULL, error);
@@ -187,9 +189,16 @@ run_grant (char **arguments, GError **error)
         "Discard its changes since TIME, such as 2d or 2025-03-01 (default: none)", "TIME"         \
   }
 
+#define FORCE_ENTRY                                                                                \
+  {                                                                                                \
+    "force", 0, 0, G_OPTION_ARG_NONE, &opt_force,                                                  \
+        "Continue even if earlier members may have to join again", NULL                            \
+  }
+
 static const GOptionEntry members_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
-static const GOptionEntry remove_options[] = { RECOVERY_ENTRY, SINCE_ENTRY, G_OPTION_ENTRY_NULL };
-static const GOptionEntry dismiss_options[] = { SINCE_ENTRY, G_OPTION_ENTRY_NULL };
+static const GOptionEntry remove_options[]
+    = { RECOVERY_ENTRY, SINCE_ENTRY, FORCE_ENTRY, G_OPTION_ENTRY_NULL };
+static const GOptionEntry dismiss_options[] = { SINCE_ENTRY, FORCE_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry recovery_options[] = { RECOVERY_ENTRY, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_members[] = {

@@ -30,6 +30,8 @@ static const InfField dismiss_options_fields[] = {
   { "since", INF_INT64 (InfDismissOptions, since_unix_us), .unit = INF_UNIT_UNIX_MICROSECONDS,
     INF_PRESENCE (InfDismissOptions, has_since),
     .help = "Discard the administrator's changes that this node has received since this time" },
+  { "force", INF_BOOLEAN (InfDismissOptions, is_forced), .flags = INF_FIELD_OPTIONAL,
+    .help = "Do not fail with NeedsApproval if earlier members may be lost" },
 };
 const InfRecordType inf_dismiss_options_type
     = { "dismiss options", INF_FIELDS (InfDismissOptions, dismiss_options_fields),

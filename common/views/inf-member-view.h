@@ -30,6 +30,7 @@ typedef struct
   gboolean removes;
   gboolean has_since;
   gint64 since_unix_us;
+  gboolean is_forced;
 } InfDismissOptions;
 
 extern const InfRecordType inf_member_view_type, inf_member_change_view_type,

@@ -156,7 +156,7 @@ static const InfBusMethod methods[] = {
   { "LeaveGrid", G_CALLBACK (handle_leave_grid), INF_BUS_OP },
   { "RemoveMember", G_CALLBACK (inf_ops_remove_member) },
   { "AppointAdministrator", G_CALLBACK (inf_ops_appoint) },
-  { "DismissAdministrator", G_CALLBACK (inf_ops_dismiss) },
+  { "DismissAdministrator", G_CALLBACK (inf_ops_dismiss), INF_BUS_OP },
   { "GrantCredits", G_CALLBACK (inf_ops_grant_credits) },
   { "ListMembers", G_CALLBACK (inf_ops_list_members) },
   { "Connect", G_CALLBACK (inf_node_connect) },

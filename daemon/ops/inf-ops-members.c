@@ -7,6 +7,9 @@
 #include "discovery/identity/inf-administration.h"
 #include "discovery/identity/inf-recovery-key.h"
 
+#define CATCH_UP_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
+#define CATCH_UP_POLL_MS 250
+
 static InfSession *
 require_session (InfNode *node, GError **error)
 {
@@ -174,43 +177,125 @@ list_discarded (const InfStatementSet *set, GHashTable *former_names)
   return inf_record_list_to_variant (&inf_member_change_view_type, views);
 }
 
-GVariant *
-inf_ops_dismiss (InfNode *node, const char *text, const char *recovery_key, GVariant *options,
-                 GError **error)
+typedef struct
 {
+  const char *member;
+  const char *recovery_key;
+  InfDismissOptions options;
+  gint64 started_us;
+} Dismissal;
+
+/* An admission that is dated before @since_unix_us but arrived later was either backdated, or made
+ * while this node was offline. Only the user can tell which. */
+static gboolean
+check_late_admissions (const InfStatementSet *set, const InfMember *signer, gint64 since_unix_us,
+                       GError **error)
+{
+  for (guint i = 0; i < inf_statement_set_get_size (set); i++)
+    {
+      const InfStatement *statement = inf_statement_set_get (set, i);
+
+      if (statement->certificate && inf_public_key_equal (&statement->signer, &signer->key)
+          && inf_statement_set_is_in_force (set, statement)
+          && statement->certificate->terms.issued_unix_us < since_unix_us
+          && inf_statement_set_get_arrival_unix_us (set, i) >= since_unix_us)
+        return inf_error_set (
+            error, INF_ERROR_NEEDS_APPROVAL,
+            "the admission of '%s' is dated before that time, but this node received it later; use "
+            "a node that was online then, or add --force to discard all such admissions",
+            statement->certificate->terms.name);
+    }
+  return TRUE;
+}
+
+static gboolean
+check_dismissal (const Change *change, const InfDismissOptions *options, GError **error)
+{
+  const InfStatementSet *set = inf_membership_get_statements (change->membership);
+  const InfMember *member = inf_membership_lookup (change->membership, &change->id);
+
+  if (member && !options->removes && !member->is_administrator
+      && !inf_statement_set_get_dismissal (set, &member->key))
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an administrator", member->name);
+  if (options->removes
+      && inf_peer_id_equal (&change->id,
+                            &inf_membership_get_certificate (change->membership)->peer_id))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "a node cannot remove itself; run the command on another node");
+  return !member || !options->has_since || options->is_forced
+         || check_late_admissions (set, member, options->since_unix_us, error);
+}
+
+static GVariant *
+dismiss (InfNode *node, const Dismissal *dismissal, GError **error)
+{
+  const InfDismissOptions *options = &dismissal->options;
   g_auto (Change) change = { 0 };
-  InfDismissOptions read = { 0 };
   gint64 now_unix_us = g_get_real_time ();
 
-  if (!inf_record_update (&inf_dismiss_options_type, &read, options, error)
-      || !change_init (&change, node, text, recovery_key, error))
+  if (!change_init (&change, node, dismissal->member, dismissal->recovery_key, error)
+      || !check_dismissal (&change, options, error))
     return NULL;
   const InfStatementSet *set = inf_membership_get_statements (change.membership);
-  const InfMember *member = inf_membership_lookup (change.membership, &change.id);
-  if (member && !read.removes && !member->is_administrator
-      && !inf_statement_set_get_dismissal (set, &member->key))
-    {
-      inf_error_set (error, INF_ERROR_INVALID, "'%s' is not an administrator", member->name);
-      return NULL;
-    }
-  if (read.removes
-      && inf_peer_id_equal (&change.id,
-                            &inf_membership_get_certificate (change.membership)->peer_id))
-    {
-      inf_error_set (error, INF_ERROR_INVALID,
-                     "a node cannot remove itself; run the command on another node");
-      return NULL;
-    }
   g_autoptr (GHashTable) names = name_subjects (change.membership);
   if (!inf_administration_dismiss (change.membership, change.recovery_key, &change.id,
-                                   read.has_since ? &read.since_unix_us : NULL, now_unix_us, error))
+                                   options->has_since ? &options->since_unix_us : NULL, now_unix_us,
+                                   error))
     return NULL;
   /* An administrator without a certificate is no longer listed, and needs no removal. */
-  if (read.removes && inf_membership_lookup (change.membership, &change.id)
+  if (options->removes && inf_membership_lookup (change.membership, &change.id)
       && !inf_administration_remove (change.membership, change.recovery_key, &change.id,
                                      now_unix_us, error))
     return NULL;
   return inf_membership_sync_publish (change.sync, error) ? list_discarded (set, names) : NULL;
+}
+
+/* A dismissal voids the statements that this node lacks, so it first fetches them from peers. */
+static gboolean
+dismiss_when_current (gpointer user_data)
+{
+  InfOp *op = user_data;
+  const Dismissal *dismissal = op->data;
+  GError *error = NULL;
+  InfSession *session = require_session (op->node, &error);
+
+  if (session)
+    {
+      InfMembershipSync *sync = session->membership_sync;
+      gboolean may_proceed = inf_membership_sync_catch_up (sync, dismissal->started_us)
+                             || dismissal->options.is_forced;
+
+      if ((!may_proceed || inf_membership_sync_is_pulling (sync))
+          && g_get_monotonic_time () < dismissal->started_us + CATCH_UP_TIMEOUT_US)
+        return G_SOURCE_CONTINUE;
+      if (!may_proceed)
+        inf_error_set (&error, INF_ERROR_NEEDS_APPROVAL,
+                       "no other node is reachable, so 'infinity grid members' may be out of date, "
+                       "and unlisted members would have to join again; add --force to continue");
+    }
+  if (!error && !g_cancellable_set_error_if_cancelled (op->cancellable, &error))
+    inf_op_set_value (op, dismiss (op->node, dismissal, &error));
+  inf_op_return (op, NULL, error);
+  return G_SOURCE_REMOVE;
+}
+
+void
+inf_ops_dismiss (InfOp *op, const char *member, const char *recovery_key, GVariant *options,
+                 GError **error)
+{
+  Dismissal dismissal = { member, recovery_key, .started_us = g_get_monotonic_time () };
+  InfSession *session = require_session (op->node, error);
+
+  if (!session
+      || !inf_record_update (&inf_dismiss_options_type, &dismissal.options, options, error))
+    return;
+  /* Report a mistyped key without waiting. */
+  g_autoptr (InfKeypair) key = inf_recovery_key_from_text (
+      recovery_key, inf_membership_get_grid (session->parts.membership), error);
+  if (!key)
+    return;
+  inf_op_set_data (op, &dismissal, sizeof dismissal);
+  inf_op_add_timeout (op, CATCH_UP_POLL_MS, dismiss_when_current);
 }
 
 GVariant *

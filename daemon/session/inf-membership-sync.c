@@ -16,6 +16,7 @@
  *
  * Rounds are frequent after a change, and then slow down. */
 #define PEERS_PER_ROUND 3
+#define PEERS_PER_CATCH_UP 16
 #define MAX_BATCHES_PER_PULL 1024
 static const InfBackoff backoff
     = { .first_us = 200 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = 30 * G_TIME_SPAN_SECOND };
@@ -63,6 +64,7 @@ struct _InfMembershipSync
   InfRecoveryDelivery *delivery;
   GHashTable *certificates; /* InfPeerId → the InfCertificate that the peer presented */
   GHashTable *pulls;        /* the ids of the peers that this node is pulling from */
+  gint64 pulled_us;         /* when a pull last completed */
   guint64 digest;
   gulong watch_id;
   guint apply_id;
@@ -140,9 +142,12 @@ on_batch (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (PullReply) reply = NULL;
   g_autoptr (GError) error = NULL;
 
-  if (inf_rpc_call_finish (result, &reply, &error) && membership
-      && inf_membership_merge (membership, reply->batch, g_get_real_time (), NULL, &error)
-      && reply->cursor != 0 && ++pull->n_batches < MAX_BATCHES_PER_PULL)
+  gboolean is_merged
+      = inf_rpc_call_finish (result, &reply, &error) && membership
+        && inf_membership_merge (membership, reply->batch, g_get_real_time (), NULL, &error);
+  if (is_merged && reply->cursor == 0)
+    pull->sync->pulled_us = g_get_monotonic_time ();
+  if (is_merged && reply->cursor != 0 && ++pull->n_batches < MAX_BATCHES_PER_PULL)
     request_batch (pull, reply->cursor, FALSE);
   else
     pull_free (pull);
@@ -179,6 +184,30 @@ start_pull (InfMembershipSync *self, const InfPeerId *peer, gboolean is_mutual)
   *pull = (Pull){ g_rc_box_acquire (self), *peer };
   g_hash_table_add (self->pulls, &pull->peer);
   request_batch (pull, 0, is_mutual);
+}
+
+/* Returns whether a pull has completed since the monotonic time @since_us. If not, starts pulls
+ * from several peers. */
+gboolean
+inf_membership_sync_catch_up (InfMembershipSync *self, gint64 since_us)
+{
+  if (self->pulled_us >= since_us)
+    return TRUE;
+
+  g_autoptr (GPtrArray) peers = inf_gossip_list (self->gossip);
+  for (guint i = 0; i < peers->len && g_hash_table_size (self->pulls) < PEERS_PER_CATCH_UP; i++)
+    {
+      const InfPeerInfo *peer = peers->pdata[i];
+      if (!peer->is_self && peer->state == INF_PEER_ALIVE)
+        start_pull (self, &peer->id, FALSE);
+    }
+  return FALSE;
+}
+
+gboolean
+inf_membership_sync_is_pulling (InfMembershipSync *self)
+{
+  return g_hash_table_size (self->pulls) > 0;
 }
 
 static void

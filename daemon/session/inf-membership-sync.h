@@ -13,3 +13,5 @@ void inf_membership_sync_stop (InfMembershipSync *sync);
 
 void inf_membership_sync_add_certificate (InfMembershipSync *sync, InfCertificate *certificate);
 gboolean inf_membership_sync_publish (InfMembershipSync *sync, GError **error);
+gboolean inf_membership_sync_catch_up (InfMembershipSync *sync, gint64 since_us);
+gboolean inf_membership_sync_is_pulling (InfMembershipSync *sync);

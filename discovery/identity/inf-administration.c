@@ -140,9 +140,11 @@ inf_administration_dismiss (InfMembership *membership, const InfKeypair *recover
         g_byte_array_append (ids, statement->proof.id.bytes, sizeof statement->proof.id);
     }
 
-  /* The time orders dismissals that were made on nodes that could not reach each other. */
+  /* This node may lack some of the statements that the previous dismissal kept. */
   const InfStatement *previous = inf_statement_set_get_dismissal (set, &member->key);
-  g_autoptr (GBytes) kept = g_bytes_new (ids->data, ids->len);
+  g_autoptr (GBytes) kept = previous && !since_unix_us ? g_bytes_ref (previous->kept)
+                                                       : g_bytes_new (ids->data, ids->len);
+  /* The time orders dismissals that were made on nodes that could not reach each other. */
   const InfStatement draft
       = { INF_STATEMENT_DISMISSAL, .subject = member->key, .kept = kept,
           .generation = MAX (previous ? previous->generation + 1 : 0, (guint64)now_unix_us) };

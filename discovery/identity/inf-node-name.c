@@ -31,6 +31,40 @@ inf_node_name_get (const InfMembership *membership, const InfCertificate *certif
   return certificate->terms.name;
 }
 
+/* Returns: (nullable): a current member that was admitted with the name of @owner. It has its id as
+ *   a suffix on this node, but not on nodes that received the two admissions in the other order. */
+static const InfMember *
+find_namesake (const InfMembership *membership, const InfMember *owner)
+{
+  const InfStatementSet *set = inf_membership_get_statements (membership);
+
+  for (guint i = 0; i < inf_statement_set_get_size (set); i++)
+    {
+      const InfStatement *statement = inf_statement_set_get (set, i);
+      const InfCertificate *certificate = statement->certificate;
+
+      if (!certificate || !g_str_equal (certificate->terms.name, owner->name)
+          || !inf_statement_set_is_in_force (set, statement))
+        continue;
+      const InfMember *member = inf_membership_lookup (membership, &certificate->peer_id);
+      g_autofree char *suffix = inf_peer_id_to_short (&member->id);
+      if (member != owner && !member->is_removed && strstr (member->name, suffix))
+        return member;
+    }
+  return NULL;
+}
+
+static gboolean
+fail_ambiguous (const char *text, const InfMember *first, const InfMember *second, GError **error)
+{
+  g_autofree char *first_id = inf_peer_id_to_text (&first->id);
+  g_autofree char *second_id = inf_peer_id_to_text (&second->id);
+
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "'%s' matches several nodes; use a full id: %s (%s) or %s (%s)", text,
+                        first_id, first->name, second_id, second->name);
+}
+
 /**
  * inf_node_name_resolve:
  * @membership: (nullable): %NULL if this node is not in a grid
@@ -57,17 +91,16 @@ inf_node_name_resolve (const InfMembership *membership, const char *text, InfPee
       if (!g_str_equal (member->name, text) && !inf_base32_is_abbreviation (text, id))
         continue;
       if (found)
-        {
-          g_autofree char *first = inf_peer_id_to_text (&found->id);
-          return inf_error_set (error, INF_ERROR_INVALID,
-                                "'%s' matches several nodes; use a full id: %s (%s) or %s (%s)",
-                                text, first, found->name, id, member->name);
-        }
+        return fail_ambiguous (text, found, member, error);
       found = member;
     }
   if (!found)
     return inf_error_set (error, INF_ERROR_NOT_FOUND,
                           "no node has the name or id '%s'; run 'infinity peers' for a list", text);
+  const InfMember *namesake
+      = g_str_equal (found->name, text) ? find_namesake (membership, found) : NULL;
+  if (namesake)
+    return fail_ambiguous (text, found, namesake, error);
   *ret_id = found->id;
   return TRUE;
 }

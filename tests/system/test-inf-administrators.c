@@ -193,12 +193,39 @@ test_dismissal_ends_invites (void)
   grid_await_peer_state (grid, "elm", "oak", "alive");
 }
 
+/* elm is off while ash joins. */
+static void
+test_recovery_on_stale_node (void)
+{
+  g_autoptr (Grid) grid = start_with_members (3, 2);
+
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_join (grid, "ash");
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  grid_must (grid, "ash", "daemon", "stop", NULL);
+  grid_assert_prints_on (grid, "elm", "infinity grid dismiss oak </tmp/key; echo $?",
+                         "*may be out of date*--force*1\n");
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_must (grid, "ash", "daemon", "start", NULL);
+  grid_assert_prints_on (grid, "elm",
+                         "infinity grid dismiss oak --since \"$(date '+%F %T.%6N')\" </tmp/key",
+                         "*admission of 'ash' is dated before*");
+  grid_assert_prints_on (grid, "elm", "infinity grid dismiss oak </tmp/key", "*oak is no longer*");
+  await_member (grid, "ash", "oak", "member", 1);
+  await_member (grid, "elm", "ash", "member", 1);
+
+  grid_must (grid, "ash", "daemon", "stop", NULL);
+  grid_assert_prints_on (grid, "elm", "infinity grid remove oak --recovery --force </tmp/key",
+                         "Removed oak*");
+}
+
 static void
 add_tests (void)
 {
   g_test_add_func ("/system/administrators/founder-is-off", test_founder_is_off);
   g_test_add_func ("/system/administrators/restored-backup", test_restored_backup);
   g_test_add_func ("/system/administrators/stolen-founder", test_stolen_founder);
+  g_test_add_func ("/system/administrators/recovery-on-stale-node", test_recovery_on_stale_node);
   g_test_add_func ("/system/administrators/dismissal-ends-invites", test_dismissal_ends_invites);
 }
 

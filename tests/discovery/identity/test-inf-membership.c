@@ -1,6 +1,7 @@
 #include "common/inf-error.h"
 #include "discovery/identity/inf-administration.h"
 #include "discovery/identity/inf-name.h"
+#include "discovery/identity/inf-node-name.h"
 #include "discovery/identity/inf-recovery-key.h"
 #include "discovery/identity/inf-statement-batch.h"
 
@@ -267,6 +268,41 @@ test_name_stays_with_its_key (Fixture *f, gconstpointer data)
   g_assert_true (g_str_has_prefix (inf_membership_get_name (f->ash, id_of (backdated)), "fir-"));
 }
 
+static void
+test_name_admitted_twice_is_ambiguous (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfMembership) first = admit (f->oak, "fir", NOW_US);
+  g_autoptr (InfMembership) second = admit (f->elm, "fir", NOW_US);
+  InfPeerId id;
+
+  pull (f->oak, f->elm, NOW_US);
+  pull (f->elm, f->oak, NOW_US);
+  g_assert_false (inf_node_name_resolve (f->oak, "fir", &id, NULL));
+  g_assert_false (inf_node_name_resolve (f->elm, "fir", &id, NULL));
+
+  g_assert_true (inf_administration_remove (f->oak, NULL, id_of (second), NOW_US, NULL));
+  g_assert_true (inf_node_name_resolve (f->oak, "fir", &id, NULL));
+  g_autoptr (InfCertificate) renamed
+      = inf_membership_issue (f->oak, key_of (second), "yew", TRUE, NOW_US + 1, NULL);
+  g_assert_true (inf_node_name_resolve (f->oak, "fir", &id, NULL));
+  g_assert_true (inf_peer_id_equal (&id, id_of (first)));
+}
+
+/* ash has the first dismissal, but not yet the admission that it keeps. */
+static void
+test_repeated_dismissal_keeps_members (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfMembership) fir = admit (f->oak, "fir", NOW_US);
+
+  g_assert_true (inf_administration_dismiss (fir, f->recovery, id_of (f->oak), NULL, NOW_US, NULL));
+  const InfStatement *first
+      = inf_statement_set_get_dismissal (inf_membership_get_statements (fir), key_of (f->oak));
+  g_assert_true (inf_membership_merge (f->ash, first->bytes, NOW_US, NULL, NULL));
+  g_assert_true (
+      inf_administration_dismiss (f->ash, f->recovery, id_of (f->oak), NULL, NOW_US, NULL));
+  g_assert_true (accepts (f->ash, fir));
+}
+
 /* This is the space that the largest peer record leaves in a gossip datagram. */
 static void
 test_largest_certificate (Fixture *f, gconstpointer data)
@@ -309,6 +345,8 @@ main (int argc, char **argv)
   add ("/membership/backdating-does-not-help-a-thief", test_backdating_does_not_help_a_thief);
   add ("/membership/recovery-after-flood", test_recovery_after_flood);
   add ("/membership/name-stays-with-its-key", test_name_stays_with_its_key);
+  add ("/membership/name-admitted-twice-is-ambiguous", test_name_admitted_twice_is_ambiguous);
+  add ("/membership/repeated-dismissal-keeps-members", test_repeated_dismissal_keeps_members);
   add ("/membership/largest-certificate", test_largest_certificate);
   add ("/membership/recovery-key-text", test_recovery_key_text);
   return g_test_run ();
