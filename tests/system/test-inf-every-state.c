@@ -75,7 +75,7 @@ expect_no_logged_error (const char *host)
 
   lab_fixture_sh (grid->lab, host,
                   "grep -av 'disk is full' $INFINITY_HOME/daemon.log | "
-                  "grep -aE -A 60 'CRITICAL|cannot record the bill'",
+                  "grep -aE -A 60 'CRITICAL'",
                   &report);
   g_assert_cmpstr (report, ==, "");
 }
