@@ -55,23 +55,11 @@ run_honest_job (Grid *grid)
 }
 
 static gboolean
-sees_free_slot (Grid *grid, const char *observer)
-{
-  g_autoptr (JsonNode) peers = grid_json (grid, observer, "peers", NULL);
-
-  return json_object_get_int_member (grid_find (peers, "name", "elm"), "slots-free") == 1;
-}
-
-static gboolean
-offers_slot (gpointer grid)
-{
-  return sees_free_slot (grid, "elm");
-}
-
-static gboolean
 has_free_slot (gpointer grid)
 {
-  return sees_free_slot (grid, "oak");
+  g_autoptr (JsonNode) peers = grid_json (grid, "oak", "peers", NULL);
+
+  return json_object_get_int_member (grid_find (peers, "name", "elm"), "slots-free") == 1;
 }
 
 static void
@@ -142,7 +130,7 @@ test_unused_slots_are_preempted (void)
       set_cheats (grid, "oak", "lease.check");
       g_autofree char *job = submit (grid, "true");
       grid_await_state (grid, "oak", job, "checking");
-      grid_poll (offers_slot, grid, GRID_TIMEOUT_MS, "elm offers the leased slot");
+      await_script (grid, "elm", "test -e /tmp/yields");
       set_cheats (grid, "elm", "");
       run_honest_job (grid);
       set_cheats (grid, "oak", "");
