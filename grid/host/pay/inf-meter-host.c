@@ -278,7 +278,8 @@ inf_meter_host_take_used_time (InfMeterHost *meter, gint64 now_us)
   if (meter->is_started || meter->is_finished)
     total_us[INF_UNPAID_RUNNING]
         = (ran_us - paid_us) * (INF_PAY_GRACE_US / G_USEC_PER_SEC) / grace_s;
-  total_us[INF_UNPAID_STORING] = now_us - end_us;
+  /* The outputs of a long job can take longer to download than the allowance lasts. */
+  total_us[INF_UNPAID_STORING] = now_us - end_us - paid_us;
   for (guint kind = 0; kind < INF_UNPAID_N_KINDS; kind++)
     used.unpaid_us[kind] = take (&taken_us[kind], total_us[kind]);
   return used;
