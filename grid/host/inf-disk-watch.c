@@ -32,7 +32,10 @@ typedef struct
   gint64 next_scan_us; /* G_MAXINT64 once the files can no longer change */
   guint n_incomplete;  /* consecutive scans */
   gint64 measured_bytes;
+  gint64 measured_us;         /* when the last finished scan began */
   gint64 initial_other_bytes; /* count_other_bytes() before the lease had files */
+  guint64 harmless_bytes;     /* its size when the reserve was last free */
+  gboolean has_fitted;        /* all jobs were within the limit after its last scan */
 } Watched;
 
 struct _InfDiskWatch
@@ -100,6 +103,7 @@ on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
   else if (watched->next_scan_us > 0)
     watched->next_scan_us
         = watched->scan_began_us + MAX (SCAN_INTERVAL_US, SCAN_DUTY_DIVISOR * took_us);
+  watched->measured_us = watched->scan_began_us;
   watched->measured_bytes = (gint64)scan->usage.size_bytes;
   inf_host_lease_set_disk_bytes (watched->lease, scan->usage.size_bytes);
 }
@@ -178,8 +182,8 @@ count_job_bytes (InfDiskWatch *self, const InfPeerId *submitter)
   return size_bytes + hidden_bytes;
 }
 
-/* Returns the largest job of the submitter that uses the most space, or NULL. A finished job is
- * chosen only if it exceeds the limit by itself. */
+/* Returns the largest job of the submitter that uses the most space, or NULL. A finished job
+ * whose files once fitted is chosen only if it exceeds the limit by itself. */
 static InfHostLease *
 find_largest (InfDiskWatch *self, guint64 limit_bytes)
 {
@@ -195,8 +199,7 @@ find_largest (InfDiskWatch *self, guint64 limit_bytes)
           = inf_host_lease_get_disk_bytes (lease) + estimate_hidden_bytes (self, watched);
 
       if (inf_host_lease_is_over_disk_limit (lease)
-          || (!inf_host_lease_holds_slots (lease) && own_bytes <= limit_bytes)
-          || total_bytes < max_total_bytes
+          || (watched->has_fitted && own_bytes <= limit_bytes) || total_bytes < max_total_bytes
           || (total_bytes == max_total_bytes && own_bytes <= max_own_bytes))
         continue;
       largest = lease;
@@ -204,6 +207,28 @@ find_largest (InfDiskWatch *self, guint64 limit_bytes)
       max_own_bytes = own_bytes;
     }
   return largest;
+}
+
+/* A running job may have grown since its last scan, so only later scans prove anything. */
+static void
+note_fitting (InfDiskWatch *self)
+{
+  gint64 oldest_us = G_MAXINT64;
+
+  for (guint i = 0; i < self->watched->len; i++)
+    {
+      const Watched *watched = self->watched->pdata[i];
+
+      if (watched->next_scan_us < G_MAXINT64)
+        oldest_us = MIN (oldest_us, watched->measured_us);
+    }
+  for (guint i = 0; i < self->watched->len; i++)
+    {
+      Watched *watched = self->watched->pdata[i];
+
+      watched->has_fitted
+          |= watched->next_scan_us == G_MAXINT64 && watched->measured_us <= oldest_us;
+    }
 }
 
 /* Frees space with the least harm: unused software first, then preemptible leases, then a job. */
@@ -214,6 +239,8 @@ enforce_limit (InfDiskWatch *self)
           job_bytes = count_job_bytes (self, NULL);
   guint64 total_bytes = job_bytes + inf_software_cache_get_used_bytes (self->cache);
 
+  if (job_bytes <= limit_bytes)
+    note_fitting (self);
   if (total_bytes <= limit_bytes
       || (job_bytes <= limit_bytes
           && inf_host_disk_trim_software (self->disk, limit_bytes - job_bytes)))
@@ -234,6 +261,26 @@ enforce_limit (InfDiskWatch *self)
     inf_host_lease_exceed_disk_limit (largest, limit_bytes);
 }
 
+/* A job can take the whole reserve between two ticks, and stopping it would free nothing. */
+static void
+discard_reserve_users (InfDiskWatch *self, guint64 free_bytes, guint64 reserve_bytes)
+{
+  for (guint i = 0; i < self->watched->len; i++)
+    {
+      Watched *watched = self->watched->pdata[i];
+      guint64 size_bytes = inf_host_lease_get_disk_bytes (watched->lease);
+
+      if (free_bytes >= reserve_bytes)
+        watched->harmless_bytes = size_bytes;
+      else if (free_bytes < reserve_bytes / 2
+               && size_bytes > watched->harmless_bytes + reserve_bytes / 2)
+        {
+          inf_host_lease_end_async (watched->lease, "its disk is full", NULL, NULL);
+          inf_host_lease_discard (watched->lease);
+        }
+    }
+}
+
 static void
 enforce_reserve (InfDiskWatch *self, const struct statvfs *info, gint64 now_us)
 {
@@ -245,6 +292,7 @@ enforce_reserve (InfDiskWatch *self, const struct statvfs *info, gint64 now_us)
   if (free_bytes < 2 * reserve_bytes && !inf_store_has_space (self->store, 0, reserve_bytes, NULL))
     inf_host_disk_trim_software (self->disk,
                                  cached_bytes - MIN (2 * reserve_bytes - free_bytes, cached_bytes));
+  discard_reserve_users (self, free_bytes, reserve_bytes);
   if (free_bytes >= reserve_bytes
       && info->f_favail >= MIN (RESERVED_INODES, info->f_files / RESERVED_INODES_DIVISOR))
     {
@@ -361,7 +409,7 @@ inf_disk_watch_note_lease (InfDiskWatch *self, InfHostLease *lease)
   read_disk (self, &info);
   const Watched watched
       = { g_object_ref (lease), .next_scan_us = g_get_monotonic_time () + SCAN_INTERVAL_US,
-          .initial_other_bytes = count_other_bytes (self) };
+          .measured_us = g_get_monotonic_time (), .initial_other_bytes = count_other_bytes (self) };
   g_ptr_array_add (self->watched, g_memdup2 (&watched, sizeof watched));
   if (self->timer == 0)
     self->timer = g_timeout_add (TICK_MS, on_tick, self);

@@ -151,6 +151,47 @@ test_unpaid_files_are_deleted (void)
   await_script (grid, "elm", "test -z \"$(ls \"$INFINITY_HOME/leases\")\"");
 }
 
+static Grid *
+start_grid_with_disk_limit (const char *limit)
+{
+  Grid *grid = start_grid ();
+
+  grid_shrink_disk (grid, "elm");
+  grid_must (grid, "elm", "host", "set", "--disk", limit, NULL);
+  set_cheats (grid, "oak", "lease.outputs lease.close");
+  return grid;
+}
+
+/* oak's job ends before it is measured, and takes the total over the limit. */
+static void
+test_leftovers_stop_no_other_job (void)
+{
+  g_autoptr (Grid) grid = start_grid_with_disk_limit ("16M");
+
+  grid_set (grid, "elm", "--slots", "2", "slots-free", 2);
+  g_autofree char *honest = grid_submit (
+      grid, "ash", "--no-software", "--retries", "0", "--host", "elm", "/bin/sh", "-c",
+      "fallocate -l 4M small; echo ready; until rm go 2>/dev/null; do sleep 0.1; done; sleep 4",
+      NULL);
+  grid_poll_log (grid, "ash", honest, "ready");
+  g_autofree char *job = submit (grid, "fallocate -l 14M large");
+  await_script (grid, "elm",
+                "cd $INFINITY_HOME/leases && find . -name large | grep -q . && "
+                "for f in $(find . -name small); do touch ${f%small}go; done");
+  g_assert_cmpint (grid_wait (grid, "ash", honest), ==, 0);
+}
+
+static void
+test_leftovers_cannot_fill_the_disk (void)
+{
+  g_autoptr (Grid) grid = start_grid_with_disk_limit ("1G");
+  g_autofree char *job = submit (
+      grid, "echo ready; sleep 1; fallocate -l $(($(stat -fc '%a * %S' .) - 500000)) large");
+
+  grid_poll_log (grid, "oak", job, "ready");
+  await_script (grid, "elm", "test -z \"$(ls \"$INFINITY_HOME/leases\")\"");
+}
+
 static void
 add_tests (void)
 {
@@ -162,6 +203,8 @@ add_tests (void)
   g_test_add_func ("/lease-cheats/unpaid-running", test_unpaid_running_is_remembered);
   g_test_add_func ("/lease-cheats/unused-slots", test_unused_slots_are_preempted);
   g_test_add_func ("/lease-cheats/unpaid-files", test_unpaid_files_are_deleted);
+  g_test_add_func ("/lease-cheats/leftovers/limit", test_leftovers_stop_no_other_job);
+  g_test_add_func ("/lease-cheats/leftovers/reserve", test_leftovers_cannot_fill_the_disk);
 }
 
 int
