@@ -811,7 +811,8 @@
                             actions of the room's moderator
 
     The other kinds are:
-      entered               the session has entered the room, or reentered it after "lost"
+      entered               the session has entered the room, or reentered it after "lost";
+                            "text" warns of another room with its name
       transport             the session switched to another transport
       present, left, typing
                             the status of a member

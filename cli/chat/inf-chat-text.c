@@ -65,9 +65,10 @@ status_text (const InfChatEventView *event, const char *label)
   switch (event->kind)
     {
     case INF_CHAT_EVENT_ENTERED:
-      return g_strdup_printf ("· entered room '%s' on %s (transport: %s)%s", event->room,
+      return g_strdup_printf ("· entered room '%s' on %s (transport: %s)%s%s%s", event->room,
                               event->server, event->transport,
-                              event->is_muted ? "; the moderator has muted you" : "");
+                              event->is_muted ? "; the moderator has muted you" : "",
+                              *event->text ? "; " : "", event->text);
     case INF_CHAT_EVENT_PRESENT:
       return event->is_own ? NULL : g_strdup_printf ("· %s is here", label);
     case INF_CHAT_EVENT_LEFT:

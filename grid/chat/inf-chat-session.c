@@ -300,12 +300,14 @@ handle_welcome (Connection *connection, gboolean may_write)
   else
     {
       g_autoptr (InfPeerInfo) server = look_up (self, &self->last_server);
+      g_autofree char *warning = inf_chat_describe_split (self->chat, self->descriptor);
 
       inf_chat_merge_with (self->chat, &self->last_server);
       inf_chat_sync_report_delivered (inf_chat_get_sync (self->chat), self->descriptor);
       emit (self,
             inf_chat_event_new ((InfChatEventView){
                 INF_CHAT_EVENT_ENTERED,
+                .text = warning,
                 .room = self->descriptor->name,
                 .server = server ? server->name : NULL,
                 .transport = inf_chat_transport_names[connection->transport],

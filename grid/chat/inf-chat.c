@@ -15,8 +15,9 @@ struct _InfChat
   gatomicrefcount ref_count;
   InfJobContext *context;
   InfMembership *membership;
-  InfChatStore *store; /* the chat database; NULL after inf_chat_stop() */
-  GPtrArray *servers;  /* of InfChatServer, one per room served here */
+  InfChatStore *store;    /* the chat database; NULL after inf_chat_stop() */
+  GPtrArray *servers;     /* of InfChatServer, one per room served here */
+  GHashTable *peer_rooms; /* InfPeerId → GPtrArray of the InfChatDescriptors that it last served */
   InfChatSync *sync;
   InfChatAuthor *author;
   InfChatPairs *pairs;
@@ -184,11 +185,15 @@ compare (InfChat *chat, const InfPeerId *peer, GPtrArray *theirs)
 
   if (theirs->len == 0 || !inf_chat_listings_verify (theirs, grid, NULL))
     return;
+  GPtrArray *served = inf_record_list_new ();
+  g_hash_table_replace (chat->peer_rooms, g_memdup2 (peer, sizeof *peer), served);
   for (guint i = 0; i < theirs->len; i++)
     {
       InfChatListing *their = theirs->pdata[i];
       const guint8 *id = their->descriptor->id;
 
+      if (their->state == INF_CHAT_ROOM_SERVED)
+        g_ptr_array_add (served, inf_record_ref (their->descriptor));
       adopt_descriptor (chat, their->descriptor, peer);
       if (!inf_chat_store_is_current (chat->store, their->descriptor))
         continue;
@@ -314,6 +319,36 @@ inf_chat_filter_listings (InfChat *chat, GPtrArray *listings)
     if (!inf_chat_store_accepts (chat->store, ((InfChatListing *)listings->pdata[i])->descriptor,
                                  NULL))
       g_ptr_array_remove_index (listings, i);
+}
+
+static gboolean
+is_namesake (gconstpointer a, gconstpointer b)
+{
+  const InfChatDescriptor *room = a, *other = b;
+
+  return g_str_equal (room->name, other->name) && inf_chat_descriptor_compare (room, other) != 0;
+}
+
+/* Returns: (transfer full) (nullable): a warning, if an online peer serves a different room with
+ * the name of @room */
+char *
+inf_chat_describe_split (InfChat *chat, const InfChatDescriptor *room)
+{
+  GHashTableIter iter;
+  gpointer peer, served;
+
+  g_hash_table_iter_init (&iter, chat->peer_rooms);
+  while (g_hash_table_iter_next (&iter, &peer, &served))
+    {
+      if (!g_ptr_array_find_with_equal_func (served, room, is_namesake, NULL))
+        continue;
+      g_autoptr (InfPeerInfo) info = inf_gossip_lookup (chat->context->gossip, peer);
+      if (info && info->state == INF_PEER_ALIVE)
+        return g_strdup_printf ("%s serves a separate room with this name. To merge them, one "
+                                "creator must close their room and join again",
+                                info->name);
+    }
+  return NULL;
 }
 
 /* Merges the histories of the rooms that both this node and @peer store. */
@@ -631,6 +666,8 @@ inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *dht, GE
   chat->sync = inf_chat_sync_new (context, grid, chat->store);
   chat->author = inf_chat_author_new (context->keypair, context->state_dir);
   chat->servers = g_ptr_array_new ();
+  chat->peer_rooms = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free,
+                                            (GDestroyNotify)g_ptr_array_unref);
   chat->dht = dht;
   chat->pairs = inf_chat_pairs_new (context, on_mpi_guest, chat);
   chat->direct = inf_chat_direct_new (context, chat->pairs, mailbox, chat->store);
@@ -663,6 +700,7 @@ inf_chat_unref (InfChat *chat)
   if (!chat || !g_atomic_ref_count_dec (&chat->ref_count))
     return;
   g_ptr_array_unref (chat->servers);
+  g_hash_table_unref (chat->peer_rooms);
   g_object_unref (chat->sync);
   g_object_unref (chat->author);
   inf_membership_unref (chat->membership);

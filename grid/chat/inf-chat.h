@@ -42,6 +42,7 @@ gboolean inf_chat_open_finish (InfChat *chat, GAsyncResult *result, GError **err
 gboolean inf_chat_close (InfChat *chat, const char *name, GError **error);
 void inf_chat_remember_room (InfChat *chat, InfChatDescriptor *descriptor);
 void inf_chat_filter_listings (InfChat *chat, GPtrArray *listings);
+char *inf_chat_describe_split (InfChat *chat, const InfChatDescriptor *room);
 void inf_chat_merge_with (InfChat *chat, const InfPeerId *peer);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChat, inf_chat_unref)

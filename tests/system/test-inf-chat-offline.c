@@ -228,6 +228,17 @@ test_rooms_of_one_name_merge (void)
   grid_chatter_await (ash, "muted", "name", "oak");
 }
 
+static gboolean
+is_warned_of_elm (gpointer grid)
+{
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+
+  return grid_chatter_find (oak, "entered", "text",
+                            "elm serves a separate room with this name. To merge them, one "
+                            "creator must close their room and join again")
+         > 0;
+}
+
 /* To oak and ash, elm's lobby is indistinguishable from a backdated one. */
 static void
 test_older_room_needs_consent (void)
@@ -245,6 +256,7 @@ test_older_room_needs_consent (void)
   GridChatter *ash = grid_chatter_enter (grid, "ash");
   g_assert_cmpuint (grid_chatter_find (ash, "entered", "server", "oak"), >, 0);
   grid_chatter_free (ash);
+  grid_poll (is_warned_of_elm, grid, GRID_TIMEOUT_MS, "oak is warned of the other room");
 
   stop (grid, "ash");
   grid_must (grid, "oak", "chat", "close", NULL);

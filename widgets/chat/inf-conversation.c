@@ -498,6 +498,8 @@ inf_conversation_handle_event (InfConversation *self, GVariant *value)
     {
       self->is_moderator = event->is_moderator;
       inf_set_string (&self->server, inf_chat_format_clean (event->server));
+      if (*event->text)
+        add_status (self, event->text);
       set_state (self, INF_CONVERSATION_IN, NULL);
     }
   else if (event->kind == INF_CHAT_EVENT_PRESENT || event->kind == INF_CHAT_EVENT_LEFT)
