@@ -8,8 +8,8 @@
 #include "tests/system/lying/lying-wrap.h"
 
 /* Lies in messages that are framed, hashed or encrypted before they reach the network. The sites
- * are "frame RECORD" for chat, "value RECORD" for the DHT, "software manifest", "search query" and
- * "search response". */
+ * are "frame RECORD" for chat, "value RECORD" for the DHT, "datagram KIND" for gossip,
+ * "software manifest", "search query" and "search response". */
 
 LYING_WRAP (inf_chat_wire_send);
 LYING_WRAP (inf_dht_item_sign);
@@ -60,9 +60,12 @@ __wrap_inf_manifest_encode (const InfManifest *manifest)
 GBytes *
 __wrap_inf_wire_encode (guint8 kind, GVariant *body)
 {
-  const char *site = kind == INF_KIND_SEARCH ? "search query" : "search response";
+  g_autofree char *other = g_strdup_printf ("datagram %u", kind);
+  const char *site = kind == INF_KIND_SEARCH            ? "search query"
+                     : kind == INF_KIND_SEARCH_RESPONSE ? "search response"
+                                                        : other;
 
-  if ((kind != INF_KIND_SEARCH && kind != INF_KIND_SEARCH_RESPONSE) || !lying_plan_covers (site))
+  if (kind < INF_KIND_HELLO || !lying_plan_covers (site))
     return __real_inf_wire_encode (kind, body);
   g_autoptr (GVariant) honest = g_variant_ref_sink (body);
   g_autoptr (GVariant) changed = lying_message_mutate_variant (site, honest);

@@ -25,6 +25,12 @@ WITHOUT_LIE_S = 10
 SANITIZER_REPORT = re.compile(r"Sanitizer|: runtime error: |CRITICAL")
 
 
+def one_at_a_time(action):
+    """Marks an action that must end before the sweep starts the next one."""
+    action.timeout_s = HANG_TIMEOUT_S
+    return action
+
+
 class LyingGrid(Lab):
     def __init__(self, options):
         super().__init__(options.build_dir, 3, name=f"lying-{os.getpid()}")
@@ -158,7 +164,7 @@ class LyingGrid(Lab):
         possible = self.files / "possible"
         possible.mkdir()
         for attempt in itertools.count():
-            self._await_lie(self.start(action), lambda: False)
+            self._run_until_lie(action, lambda: False)
             missing = set(required) - set(os.listdir(possible))
             if attempt >= n_repeats and not missing:
                 break
@@ -166,10 +172,11 @@ class LyingGrid(Lab):
         found = possible.rename(self.files / f"possible-{next(self._numbers)}")
         return {site.name: sorted(os.listdir(site)) for site in sorted(found.iterdir())}
 
-    def _await_lie(self, running, has_lied):
+    def _run_until_lie(self, action, has_lied):
+        running = self.start(action)
         deadline = time.monotonic() + WITHOUT_LIE_S
         self.poll(lambda: running.done() or has_lied() or time.monotonic() > deadline, "a lie is told", 0.02)
-        concurrent.futures.wait([running], AFTER_LIE_S)
+        concurrent.futures.wait([running], getattr(action, "timeout_s", AFTER_LIE_S))
 
     def _choose(self, site, lies, n_lies):
         """Starts with the empty message, and alternates between lies about a field and other lies.
@@ -199,7 +206,7 @@ class LyingGrid(Lab):
         while left and n_futile < (30 if is_required and left == set(lies) else 2):
             if self.options.slow and n_futile == 0 and chance.random() < 0.25:
                 self.plan(site, "skip")  # so that lies also hit an action's second message
-            self._await_lie(self.start(action), lambda: left - self.list_planned(site))
+            self._run_until_lie(action, lambda: left - self.list_planned(site))
             told = left - self.list_planned(site)
             for lie in sorted(told):
                 print(f"# {time.monotonic() - began:5.1f} s {site}/{lie}", flush=True)

@@ -5,7 +5,7 @@ import argparse
 import glob
 import random
 
-from lying_grid import HONEST, LIAR, LyingGrid
+from lying_grid import HONEST, LIAR, LyingGrid, one_at_a_time
 
 STEP_S = 2
 CLOCK_TOLERANCE_S = 0.5
@@ -13,7 +13,7 @@ UCREDITS_PER_S = 1000000
 RUN = "infinity run --quiet --no-software --time-limit 20s --memory 256M --max-price 1"
 LEASE_METHODS = "lease.request lease.prepare lease.check lease.pay lease.stop lease.outputs lease.close"
 # The other roles cover the sites that this excludes.
-JOB_SITES = r"(?!.* (dht\.|registry\.|chat|gossip))"
+JOB_SITES = r"(?!datagram|value|.* (dht\.|registry\.|grid\.|account\.|chat|gossip))"
 
 
 def calls(direction, methods):
@@ -53,6 +53,10 @@ class Jobs:
                   f"read line && infinity job ls {name}; infinity job get {name} a; sleep 1\n"
                   f"infinity job cancel {name}; cat; }}")
 
+    def audited(self, number):
+        self.short(number)
+        self.grid.shell("elm", "sleep 1; infinity credits audit")
+
     def on_two_hosts(self, number):
         self._run(f"{RUN} --host elm,{self.host} /bin/sh -c 'echo {number} >>a'")
 
@@ -65,6 +69,8 @@ class Jobs:
                         JOB_SITES + "(?!.* (job.status|lease.progress))")
         self.grid.sweep(self.browsed, calls(self.direction, "job.status lease.browse lease.terminate"), is_costly=True)
         self.grid.sweep(self.slow_to_stage, calls(self.direction, "lease.progress"), is_costly=True)
+        self.grid.sweep(self.audited, ["request account.sign", "value payment record"] if self.host == LIAR
+                        else ["reply account.sign"], r"value|.* account\.")
         if self.grid.options.slow:
             self.grid.sweep(self.on_two_hosts, [], JOB_SITES, is_costly=True)
             self.grid.sweep(self.with_software, [], ".*software", is_costly=True)
@@ -126,6 +132,7 @@ def replica(grid):
     def list_from_liar(_):
         grid.shell(LIAR, "infinity dht list")
 
+    @one_at_a_time
     def reconnect(number):
         grid.shell(LIAR, f"infinity put user/own-{number} 1; infinity disconnect")
         grid.shell("oak", f"infinity put user/{number} {number}")
@@ -136,7 +143,7 @@ def replica(grid):
     grid.sweep(list_from_oak, ["reply dht.list"])
     grid.sweep(use_from_liar, ["request dht.batch"])
     grid.sweep(list_from_liar, ["request dht.list"])
-    grid.sweep(reconnect, calls("request", "dht.hello dht.exchange"), r".* (dht|grid|account)", is_costly=True)
+    grid.sweep(reconnect, calls("request", "dht.hello dht.exchange"), r".* dht\.", is_costly=True)
     assert grid.must("elm", "infinity get user/truth") == "42"
 
 
@@ -207,6 +214,24 @@ def chat(grid):
     grid.await_success("oak", "infinity chat honest --search works | grep works")
 
 
+def member(grid):
+    @one_at_a_time
+    def pull(_):
+        grid.shell(LIAR, "infinity disconnect")
+        grid.must("oak", "infinity credits grant elm 1")
+        grid.shell(LIAR, "infinity connect; sleep 1")
+
+    @one_at_a_time
+    def serve_pull(_):
+        grid.must("elm", "infinity disconnect")
+        grid.must("oak", "infinity credits grant elm 1; sleep 0.5; infinity disconnect")
+        grid.must("elm", "infinity connect; sleep 1")
+        grid.must("oak", "infinity connect")
+
+    grid.sweep(pull, ["request grid.pull"], "datagram", is_costly=True)
+    grid.sweep(serve_pull, [], "reply grid", is_costly=True)
+
+
 def request_outputs_during_staging(grid):
     """The host must not read a job folder while another thread fills it."""
     def count_replies(text=""):
@@ -271,7 +296,7 @@ def check_honest_nodes(grid):
 
 
 def main():
-    roles = {role.__name__: role for role in (host, submitter, replica, supernode, chat, regressions)}
+    roles = {role.__name__: role for role in (host, submitter, replica, supernode, chat, member, regressions)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build_dir")
     parser.add_argument("role", choices=roles)
