@@ -20,8 +20,7 @@ typedef struct
  * @open: (element-type guint64): the numbers of the leases that had not ended, in ascending order
  *
  * The payer's signed statement of all that it has paid the host. It covers the leases numbered up
- * to
- * @last_number, except the @open ones.
+ * to @last_number, except the @open ones.
  */
 typedef struct
 {
