@@ -76,7 +76,7 @@ test_shells_and_help (void)
 {
   assert_offers ("completion ", "bash zsh fish");
   assert_offers ("help cred", "credits");
-  assert_offers ("help credits ", "history grant");
+  assert_offers ("help credits ", "audit history grant");
 }
 
 int
