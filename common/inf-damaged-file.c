@@ -19,7 +19,7 @@ static const struct
                     "identity import' or 'infinity identity create'") },
   { "membership", N_ ("This node lost its grid membership: restore the file from a backup, or run "
                       "'infinity grid join'") },
-  { "ledger-", N_ ("The credit balance was reset to the starting credits") },
+  { "ledger-", N_ ("The balance is rebuilt from the records of the grid") },
   { "jobs.db", N_ ("Earlier jobs, including unfinished ones, are lost; their results are kept") },
   { "settings.ini", N_ ("The settings were reset and hosting was turned off: check them, then run "
                         "'infinity host start'") },
