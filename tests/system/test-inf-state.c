@@ -116,8 +116,11 @@ test_restarted_on_a_full_disk (void)
   g_autoptr (JsonNode) status = grid_json (grid, "oak", "status", NULL);
   g_assert_cmpint (grid_number (status, "jobs-active"), ==, 10);
 
-  /* A new node cannot start on the full disk, and cannot write its log either. */
-  must_sh ("oak", "INFINITY_HOME=$INFINITY_HOME/new %s daemon start 2>&1 | grep -q 'disk.*is full'",
+  /* A new node cannot start on a full disk, and cannot write its log either. It gets its own disk,
+   * because the running node can free space at any time. */
+  must_sh ("oak", "mkdir /tmp/full && mount -t tmpfs -o size=1m,mode=700 none /tmp/full && "
+                  "! head -c 2M /dev/zero >/tmp/full/fill");
+  must_sh ("oak", "INFINITY_HOME=/tmp/full/new %s daemon start 2>&1 | grep -q 'disk.*is full'",
            infinity);
   grid_set_disk_full (grid, "oak", FALSE);
   grid_await_peers (grid);

@@ -70,8 +70,9 @@ test_rank_environment (void)
       grid, "look",
       "[ $(hostname) = elm ] || exit 0\n"
       "getent hosts fir; df -BM --output=size /tmp /dev/shm; [ $(ulimit -s) = $(ulimit -Hs) ]");
+  /* Each tmpfs is 256 MiB larger than the memory limit, so that a job reaches the limit first. */
   grid_assert_prints (grid, "infinity run -q --host elm,fir --memory 400M ./look && echo stack",
-                      "10.77.0.3 * fir*400M\n*400M\nstack\n");
+                      "10.77.0.3 * fir*656M\n*656M\nstack\n");
 }
 
 static void
