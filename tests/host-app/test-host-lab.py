@@ -72,6 +72,9 @@ def drive(infinity_host, infinity, payload):
                 text.endswith(("credit/s", "credits/s")) and not text.startswith("0 ")
                 for text in app.texts()))
         with steps.step("shows the job's output"):
+            # Without a window manager, the focus does not return from the recovery key's dialog.
+            subprocess.run(["xdotool", "search", "--onlyvisible", "--name", "^Infinity Host$",
+                            "windowfocus"], check=True, timeout=30)
             app.select("Pages", "Jobs")
             app.activate_row(app.wait("the job", lambda: next(
                 (text for text in app.texts() if text.endswith("for elm")), None)))
