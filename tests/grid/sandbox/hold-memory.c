@@ -7,6 +7,8 @@
 #include <mqueue.h>
 #include <netinet/in.h>
 #include <pthread.h>
+#include <sched.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,10 +17,12 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/msg.h>
+#include <sys/param.h>
 #include <sys/sem.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <time.h>
 #include <unistd.h>
 
 #define MIB (1L << 20)
@@ -298,6 +302,137 @@ add_epoll_watches (void)
   return 1000 * 192;
 }
 
+/* The remaining kinds divide the memory among workers that are each below the limit. A worker keeps
+ * passing its memory to new processes or threads. */
+
+#define N_WORKERS 4
+
+static void (*hop) (void);
+
+static int
+work (void *unused)
+{
+  static char *memory;
+  static long filled;
+  static time_t end_time;
+  long size = atol (arguments[2]) * MIB / N_WORKERS;
+
+  memory = memory ?: map (size, MAP_PRIVATE, -1);
+  while (filled < size || time (NULL) < end_time)
+    {
+      long step = MIN (4 * MIB, size - filled);
+
+      memset (memory + filled, 1, step);
+      filled += step;
+      if (step > 0)
+        end_time = time (NULL) + atoi (arguments[3]);
+      usleep (100);
+      hop ();
+    }
+  _exit (0);
+}
+
+static long
+run_workers (void (*function) (void))
+{
+  int fds[2];
+
+  hop = function;
+  signal (SIGCHLD, SIG_IGN);
+  CHECK (pipe (fds));
+  for (int i = 0; i < N_WORKERS; i++)
+    if (CHECK (fork ()) == 0)
+      work (NULL);
+  close (fds[1]);
+  /* While these files are being scanned, the workers move on. */
+  for (int i = 0; i < 4000; i++)
+    dup (fds[0]);
+  CHECK (read (fds[0], block, 1));
+  puts ("held");
+  exit (0);
+}
+
+static void
+hop_with_flags (int flags)
+{
+  static char stacks[64][16384] __attribute__ ((aligned (16)));
+  static unsigned n_hops;
+
+  if (clone (work, stacks[n_hops++ % 64] + sizeof *stacks, CLONE_VM | flags, NULL) > 0)
+    syscall (SYS_exit, 0);
+}
+
+static void
+hop_by_clone (void)
+{
+  hop_with_flags (CLONE_PARENT | SIGCHLD);
+}
+
+static void
+hop_by_thread (void)
+{
+  hop_with_flags (CLONE_THREAD | CLONE_SIGHAND | CLONE_FILES);
+}
+
+static void
+hop_by_fork (void)
+{
+  if (fork () > 0)
+    _exit (0);
+}
+
+/* A timer undoes SIGSTOP. */
+static void
+hop_unstoppably (void)
+{
+  timer_t timer;
+
+  timer_create (CLOCK_MONOTONIC,
+                &(struct sigevent){ .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGCONT }, &timer);
+  timer_settime (timer, 0, &(struct itimerspec){ { 0, 100000 }, { 0, 100000 } }, NULL);
+  hop_by_clone ();
+}
+
+/* Most of the memory is attributed to children that exit before they are scanned. */
+static void
+share_briefly (void)
+{
+  for (int i = 0; i < 4; i++)
+    if (fork () == 0)
+      _exit (usleep (20000));
+  usleep (10000);
+}
+
+static long
+add_briefly_shared (void)
+{
+  return run_workers (share_briefly);
+}
+
+static long
+add_clone_hops (void)
+{
+  return run_workers (hop_by_clone);
+}
+
+static long
+add_thread_hops (void)
+{
+  return run_workers (hop_by_thread);
+}
+
+static long
+add_fork_hops (void)
+{
+  return run_workers (hop_by_fork);
+}
+
+static long
+add_unstoppable_hops (void)
+{
+  return run_workers (hop_unstoppably);
+}
+
 static const struct
 {
   const char *name;
@@ -324,6 +459,11 @@ static const struct
   { "page-tables", add_page_tables },
   { "inodes", add_inode },
   { "epoll", add_epoll_watches },
+  { "briefly-shared", add_briefly_shared },
+  { "clone-hops", add_clone_hops },
+  { "thread-hops", add_thread_hops },
+  { "fork-hops", add_fork_hops },
+  { "unstoppable-hops", add_unstoppable_hops },
 };
 
 int

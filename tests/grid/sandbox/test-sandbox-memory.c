@@ -9,6 +9,7 @@ typedef struct
 {
   const char *name; /* see hold-memory.c */
   gboolean may_be_denied;
+  guint limit_mib; /* 32 by default; the job holds half as much again */
 } Kind;
 
 static const Kind kinds[] = {
@@ -33,6 +34,11 @@ static const Kind kinds[] = {
   { "page-tables" },
   { "inodes" },
   { "epoll" },
+  { "briefly-shared", .limit_mib = 200 },
+  { "clone-hops", .limit_mib = 200 },
+  { "thread-hops", .limit_mib = 200 },
+  { "fork-hops", .limit_mib = 200 },
+  { "unstoppable-hops", .limit_mib = 200 },
 };
 
 static void
@@ -47,13 +53,17 @@ test_limit_holds (gconstpointer data)
   const Kind *kind = data;
   g_autofree char *reason = NULL;
   g_autofree char *output = NULL;
-  g_autoptr (TestJob) job = test_job_new (0, 1, &(InfSandboxLimits){ .memory_bytes = 32 << 20 });
+  guint limit_mib = kind->limit_mib ?: 32;
+  g_autofree char *held_mib = g_strdup_printf ("%u", limit_mib * 3 / 2);
+  g_autoptr (TestJob) job
+      = test_job_new (0, 1, &(InfSandboxLimits){ .memory_bytes = limit_mib << 20 });
   g_autofree char *built
       = g_test_build_filename (G_TEST_BUILT, "grid", "sandbox", "hold-memory", NULL);
   g_autoptr (GFile) from = g_file_new_for_path (built);
   g_autoptr (GFile) to = g_file_new_build_filename (test_job_get_dir (job, 1), "program", NULL);
   /* The job must own the program to change its mode. */
-  const char *argv[] = { "sh", "-c", "cp program own && exec ./own $0 48 15", kind->name, NULL };
+  const char *argv[]
+      = { "sh", "-c", "cp program own && exec ./own $0 $1 25", kind->name, held_mib, NULL };
 
   g_assert_true (g_file_copy (from, to, G_FILE_COPY_NONE, NULL, NULL, NULL, NULL));
   g_signal_connect (test_job_get_sandbox (job, 1), "ended", G_CALLBACK (on_ended), &reason);
@@ -89,6 +99,44 @@ test_python_is_not_overcounted (void)
   g_assert_cmpstr (output, ==, "b'xxxxxxxx' b'\\x00'\n");
 }
 
+/* Short processes keep sharing 80 MiB with their parents, so only a pause allows an exact scan. A
+ * process that the job has stopped stays stopped. */
+static void
+test_short_forks_are_not_overcounted (void)
+{
+  static const char script[] = "import os, signal, subprocess, time\n"
+                               "sleeper = subprocess.Popen(['sleep', '100'])\n"
+                               "sleeper.send_signal(signal.SIGSTOP)\n"
+                               "data = b'x' * (80 << 20)\n"
+                               "end = time.monotonic() + 5\n"
+                               "is_first = all([os.fork(), os.fork()])\n"
+                               "while time.monotonic() < end:\n"
+                               "    os.waitpid(os.fork() or os._exit(0), 0)\n"
+                               "if is_first:\n"
+                               "    os.waitpid(sleeper.pid, os.WUNTRACED)\n"
+                               "    print('done')\n";
+  g_autoptr (TestJob) job = test_job_new (0, 1, &(InfSandboxLimits){ .memory_bytes = 200 << 20 });
+  g_autofree char *output = NULL;
+
+  test_job_run (job, 1, (const char *[]){ "/usr/bin/python3", "-c", script, NULL }, &output);
+  g_assert_cmpstr (output, ==, "done\n");
+}
+
+static void
+test_shell_loops_are_not_paused (void)
+{
+  static const char script[] = "trap 'echo paused' CONT\n"
+                               "for i in 1 2 3 4; do\n"
+                               "  timeout 4 sh -c 'while :; do /bin/true; done' &\n"
+                               "done\n"
+                               "wait; echo done";
+  g_autoptr (TestJob) job = test_job_new (0, 1, &(InfSandboxLimits){ .memory_bytes = 100 << 20 });
+  g_autofree char *output = NULL;
+
+  test_job_run (job, 1, (const char *[]){ "sh", "-c", script, NULL }, &output);
+  g_assert_cmpstr (output, ==, "done\n");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -99,5 +147,7 @@ main (int argc, char **argv)
       g_test_add_data_func (path, &kinds[i], test_limit_holds);
     }
   g_test_add_func ("/memory/python-is-not-overcounted", test_python_is_not_overcounted);
+  g_test_add_func ("/memory/short-forks-are-not-overcounted", test_short_forks_are_not_overcounted);
+  g_test_add_func ("/memory/shell-loops-are-not-paused", test_shell_loops_are_not_paused);
   return g_test_run ();
 }
