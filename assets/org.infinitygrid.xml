@@ -898,6 +898,8 @@
     <property name="Escrowed" type="x" access="read"/>
     <property name="Earned" type="x" access="read"/>
     <property name="Paid" type="x" access="read"/>
+    <!-- Whether the ledger was lost, and the amounts may still lack payments from the DHT. -->
+    <property name="Rebuilding" type="b" access="read"/>
     <!-- Computes the view "account" of every member from the payment records in the DHT. COMPLETE
          is false if records may be missing because their replicas are offline. -->
     <method name="Audit">

@@ -47,6 +47,26 @@ inf_account_drop_membership (InfAccount *self)
   g_clear_pointer (&self->ledger, inf_ledger_close);
 }
 
+static gboolean
+adopt_membership (InfAccount *self, InfMembership *membership, gboolean has_just_joined,
+                  GError **error)
+{
+  InfGrid *grid = inf_membership_get_grid (membership);
+  g_autofree char *grid_id = inf_grid_id_to_text (&grid->id);
+  g_autofree char *name = g_strdup_printf ("ledger-%.16s.db", grid_id);
+  g_autofree char *path = g_build_filename (self->state_dir, name, NULL);
+
+  self->ledger = inf_ledger_open (path, inf_identity_get_keypair (self->identity), error);
+  if (!self->ledger)
+    return FALSE;
+  if (has_just_joined)
+    inf_ledger_end_rebuild (self->ledger);
+  self->membership = inf_membership_ref (membership);
+  inf_ledger_set_changed (self->ledger, self->ledger_changed, self->user_data);
+  inf_usage_monitor_set_ledger (self->resources, self->ledger);
+  return TRUE;
+}
+
 /**
  * inf_account_set_membership:
  * @account: an unlocked account without a membership
@@ -57,18 +77,7 @@ inf_account_drop_membership (InfAccount *self)
 gboolean
 inf_account_set_membership (InfAccount *self, InfMembership *membership, GError **error)
 {
-  InfGrid *grid = inf_membership_get_grid (membership);
-  g_autofree char *grid_id = inf_grid_id_to_text (&grid->id);
-  g_autofree char *name = g_strdup_printf ("ledger-%.16s.db", grid_id);
-  g_autofree char *path = g_build_filename (self->state_dir, name, NULL);
-
-  self->ledger = inf_ledger_open (path, inf_identity_get_keypair (self->identity), error);
-  if (!self->ledger)
-    return FALSE;
-  self->membership = inf_membership_ref (membership);
-  inf_ledger_set_changed (self->ledger, self->ledger_changed, self->user_data);
-  inf_usage_monitor_set_ledger (self->resources, self->ledger);
-  return TRUE;
+  return adopt_membership (self, membership, TRUE, error);
 }
 
 /* Loads the saved membership. Succeeds if there is none. */
@@ -80,7 +89,7 @@ inf_account_load_membership (InfAccount *self, GError **error)
       self->state_dir, inf_identity_get_keypair (self->identity), &local_error);
 
   if (membership)
-    return inf_account_set_membership (self, membership, error);
+    return adopt_membership (self, membership, FALSE, error);
   if (inf_error_is_not_found (local_error))
     return TRUE;
   if (inf_error_is_malformed (local_error))

@@ -2,6 +2,7 @@
 #include "cli/inf-command.h"
 #include "cli/inf-connection.h"
 #include "cli/inf-list.h"
+#include "cli/inf-terminal.h"
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
 
@@ -26,7 +27,12 @@ run_credits (char **arguments, GError **error)
   InfCreditsView view = inf_client_read_credits (credits);
   g_autoptr (GVariant) row
       = g_variant_ref_sink (inf_record_to_variant (&inf_credits_view_type, &view));
-  return inf_list_print_record (account_columns, row);
+  int status = inf_list_print_record (account_columns, row);
+  if (inf_dbus_credits1_get_rebuilding (credits))
+    inf_terminal_message (
+        "This balance may be wrong: the ledger was lost, and is being rebuilt from "
+        "other nodes. Try again in a few seconds, or when more nodes are online.");
+  return status;
 }
 
 static char *
@@ -173,6 +179,9 @@ const InfCommand inf_commands_credits[] = {
     .run = run_credits },
   { .name = "credits audit",
     .summary = "Compute every member's balance from signed payments",
+    .details
+    = "Hosts publish payments in the background, and grants take time to reach every node. "
+      "A job that has just ended or a new grant may be missing for a few seconds.",
     .examples = "infinity credits audit",
     .options = audit_options,
     .run = run_audit },

@@ -30,6 +30,8 @@ export_properties (InfNode *node, InfDBusCredits1 *skeleton)
   g_object_set (skeleton, "balance", totals.balance, "rate", totals.rate, "available",
                 totals.available, "escrowed", totals.escrowed, "earned", totals.earned, "paid",
                 totals.paid, NULL);
+  InfLedger *ledger = inf_node_get_account (node)->ledger;
+  inf_dbus_credits1_set_rebuilding (skeleton, ledger && inf_ledger_is_rebuilding (ledger));
   if (!totals.is_changing)
     g_clear_handle_id (&self->timer, g_source_remove);
   else if (!self->timer)

@@ -46,7 +46,8 @@ typedef struct
   gboolean is_publishing;
   gboolean has_read_income; /* the ledger had its chance to recover the last total */
   gboolean is_reading_expense;
-  InfPairRecord *proposal; /* the record that the peer is signing, or NULL */
+  gboolean has_income_answer, has_expense_answer; /* from the DHT, and merged into the ledger */
+  InfPairRecord *proposal;                        /* the record that the peer is signing, or NULL */
 } Peer;
 
 static void
@@ -94,6 +95,25 @@ inf_pair_read_finish (GAsyncResult *result, InfPairRecord **ret_record)
   if (entry.value)
     *ret_record = inf_message_decode (&inf_pair_record_type, entry.value, NULL);
   return TRUE;
+}
+
+/* A new ledger is complete once the DHT has answered for both records of every other member. */
+static void
+check_rebuild (InfPairSync *self)
+{
+  if (!inf_ledger_is_rebuilding (self->ledger))
+    return;
+  g_autoptr (GPtrArray) members = inf_membership_list (self->membership);
+  for (guint i = 0; i < members->len; i++)
+    {
+      const InfMember *member = members->pdata[i];
+      const Peer *peer = g_hash_table_lookup (self->peers, &member->id);
+
+      if (!inf_peer_id_equal (&member->id, &self->own_id)
+          && !(peer && peer->has_income_answer && peer->has_expense_answer))
+        return;
+    }
+  inf_ledger_end_rebuild (self->ledger);
 }
 
 static void publish (Peer *peer);
@@ -213,7 +233,7 @@ on_income_read (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   /* If the replicas are offline, write anyway. The highest total wins when they return. */
-  inf_pair_read_finish (result, &published);
+  gboolean has_answer = inf_pair_read_finish (result, &published);
   peer->is_publishing = FALSE;
   if (!self->dht)
     return;
@@ -222,6 +242,8 @@ on_income_read (GObject *source, GAsyncResult *result, gpointer user_data)
       retry_later (peer, error);
       return;
     }
+  peer->has_income_answer |= has_answer;
+  check_rebuild (self);
   write_income (peer, published);
   if (!peer->has_read_income)
     {
@@ -293,9 +315,15 @@ on_expense_read (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   peer->is_reading_expense = FALSE;
-  if (inf_pair_read_finish (result, &record) && record && self->dht
-      && !inf_ledger_merge_expense (self->ledger, record, g_get_real_time (), &error))
-    g_message ("cannot update the ledger, will retry: %s", error->message);
+  if (!inf_pair_read_finish (result, &record) || !self->dht)
+    return;
+  if (record && !inf_ledger_merge_expense (self->ledger, record, g_get_real_time (), &error))
+    {
+      g_message ("cannot update the ledger, will retry: %s", error->message);
+      return;
+    }
+  peer->has_expense_answer = TRUE;
+  check_rebuild (self);
 }
 
 static void
@@ -336,6 +364,7 @@ inf_pair_sync_refresh (InfPairSync *self)
   g_autoptr (GPtrArray) members = inf_membership_list (self->membership);
   for (guint i = 0; i < members->len; i++)
     refresh_peer (self, &((const InfMember *)members->pdata[i])->id);
+  check_rebuild (self);
 }
 
 static gboolean

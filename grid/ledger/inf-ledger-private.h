@@ -28,6 +28,7 @@ struct _InfLedger
   InfLedgerSums sums;
   InfLedgerSums committed;
   GArray *accruals;
+  gboolean is_rebuilding;
   InfLedgerChanged changed;
   gpointer changed_data;
 };

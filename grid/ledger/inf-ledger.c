@@ -119,6 +119,7 @@ load_account (InfLedger *ledger, GError **error)
 static gboolean
 open_file (InfLedger *ledger, GError **error)
 {
+  ledger->is_rebuilding = !g_file_test (ledger->path, G_FILE_TEST_EXISTS);
   ledger->db = inf_db_open (ledger->path, &schema, error);
   return ledger->db && ensure_account (ledger, error) && load_account (ledger, error);
 }
@@ -218,6 +219,21 @@ GBytes *
 inf_ledger_serialize (InfLedger *ledger, GError **error)
 {
   return inf_db_serialize (ledger->db, error);
+}
+
+/* Returns: whether the file is new, and may still lack the payments that the DHT records */
+gboolean
+inf_ledger_is_rebuilding (InfLedger *ledger)
+{
+  return ledger->is_rebuilding;
+}
+
+void
+inf_ledger_end_rebuild (InfLedger *ledger)
+{
+  ledger->is_rebuilding = FALSE;
+  if (ledger->changed)
+    ledger->changed (ledger->changed_data);
 }
 
 /**

@@ -97,6 +97,24 @@ test_lost_ledger_is_rebuilt (void)
   grid_await_settled (grid);
 }
 
+static void
+test_rebuild_is_reported (void)
+{
+  g_autoptr (Grid) grid = grid_start (3);
+  gint64 paid = run_short_job (grid);
+
+  await_amount (grid, "elm", "paid", paid);
+  for (guint i = 1; i <= 3; i++)
+    grid_must (grid, grid_host (grid, i), "daemon", "stop", NULL);
+  grid_assert_prints_on (grid, "elm", "rm $INFINITY_HOME/ledger-* $INFINITY_HOME/dht-*", "");
+  grid_must (grid, "elm", "daemon", "start", NULL);
+  grid_assert_prints_on (grid, "elm", "infinity credits", "*being rebuilt*");
+  grid_must (grid, "oak", "daemon", "start", NULL);
+  grid_must (grid, "ash", "daemon", "start", NULL);
+  grid_assert_prints_on (grid, "elm", "await '! infinity credits 2>&1 | grep -q rebuilt'", "");
+  g_assert_cmpint (grid_credits (grid, "elm", "paid"), ==, paid);
+}
+
 /* The machines take turns, because a clone that meets its original disconnects. */
 static void
 test_clone_shares_the_balance (void)
@@ -237,6 +255,7 @@ static void
 add_tests (void)
 {
   ADD ("lost-ledger-is-rebuilt", test_lost_ledger_is_rebuilt);
+  ADD ("rebuild-is-reported", test_rebuild_is_reported);
   ADD ("clone-shares-the-balance", test_clone_shares_the_balance);
   ADD ("host-republishes", test_host_republishes);
   ADD ("overdrawn-account-is-refused", test_overdrawn_account_is_refused);
