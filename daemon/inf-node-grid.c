@@ -66,15 +66,18 @@ inf_node_create_grid (InfNode *node, const InfPublicKey *recovery, const char *g
 
 /**
  * inf_node_ensure_grid:
- * @error: as inf_node_create_grid()
+ * @error: as inf_node_create_grid(), or #INF_ERROR_REFUSED if the node is disconnected or removed
  *
  * Creates a single-node grid if the node is not in a grid, so that jobs can run without any setup.
  */
 gboolean
 inf_node_ensure_grid (InfNode *node, GError **error)
 {
+  InfConnector *connector = inf_node_get_connector (node);
+
   if (inf_node_get_account (node)->membership)
-    return inf_connector_require_session (inf_node_get_connector (node), error);
+    return inf_connector_require_session (connector, error)
+           && inf_session_check_not_removed (inf_connector_get_session (connector), error);
   return inf_node_create_grid (node, NULL, "solo", "", INF_NODE_DEFAULT_GRANT_UCREDITS, error);
 }
 
@@ -306,6 +309,12 @@ start_join (GTask *task, const char *token, const char *node_name)
     {
       inf_enrollment_join_async (inf_identity_get_successor (account->identity), token, name,
                                  on_joined, g_object_ref (task));
+      return;
+    }
+  InfSession *session = inf_connector_get_session (inf_node_get_connector (node));
+  if (session && !inf_session_check_not_removed (session, &error))
+    {
+      g_task_return_error (task, error);
       return;
     }
   g_autoptr (InfInvite) invite = inf_invite_from_text (token, NULL);

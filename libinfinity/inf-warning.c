@@ -41,8 +41,8 @@ check_connection (InfDBusNode1 *node)
 
   if (detail->is_removed)
     return warning_new (TRUE, _ ("This node was removed from the grid"), "",
-                        _ ("Other nodes reject this node. Leave the grid in Preferences or with "
-                           "'infinity grid leave', then join with a new invite."));
+                        _ ("Other nodes reject this node. Run 'infinity grid leave' (in the apps: "
+                           "Preferences), then join with a new invite."));
   if (g_str_equal (detail->reason, "no-response"))
     return warning_new (TRUE, _ ("No other node responds"), "",
                         _ ("This node has no contact with its grid. Check the network, or add a "

@@ -43,6 +43,8 @@ format_grid (gconstpointer record)
 
   if (!*node->grid)
     return g_strdup ("none; run 'infinity grid create' or 'infinity grid join'");
+  if (node->detail.is_removed)
+    return g_strdup_printf ("%s (removed)", node->grid);
   return g_strdup_printf ("%s%s", node->grid, node->is_founder ? " (founder)" : "");
 }
 

@@ -19,10 +19,19 @@ require_session (InfNode *node, GError **error)
                                                           : NULL;
 }
 
+/* No other node would accept the changes that a removed node signs. */
+static InfSession *
+require_member_session (InfNode *node, GError **error)
+{
+  InfSession *session = require_session (node, error);
+
+  return session && inf_session_check_not_removed (session, error) ? session : NULL;
+}
+
 GVariant *
 inf_ops_invite (InfNode *node, guint lifetime_s, guint uses, gboolean gives_grant, GError **error)
 {
-  InfSession *session = require_session (node, error);
+  InfSession *session = require_member_session (node, error);
   const InfInviteTerms terms = { lifetime_s ? lifetime_s * G_TIME_SPAN_SECOND : G_TIME_SPAN_DAY,
                                  MAX (uses, 1), gives_grant };
   g_autoptr (InfInvite) invite
@@ -37,7 +46,7 @@ inf_ops_invite (InfNode *node, guint lifetime_s, guint uses, gboolean gives_gran
 GVariant *
 inf_ops_withdraw_invites (InfNode *node, GError **error)
 {
-  InfSession *session = require_session (node, error);
+  InfSession *session = require_member_session (node, error);
   guint n_uses;
 
   if (!session || !inf_enrollment_service_withdraw (session->enrollment, &n_uses, error))
@@ -94,7 +103,10 @@ static gboolean
 change_init (Change *change, InfNode *node, const char *member, const char *recovery_key,
              GError **error)
 {
-  InfSession *session = require_session (node, error);
+  /* A thief may have removed every member, so dismissals and appointments by the recovery key reach
+   * the grid even from a removed node. */
+  InfSession *session
+      = *recovery_key ? require_session (node, error) : require_member_session (node, error);
 
   if (!session)
     return FALSE;
@@ -135,7 +147,8 @@ inf_ops_grant_credits (InfNode *node, const char *member, guint64 amount_ucredit
 {
   g_auto (Change) change = { 0 };
 
-  return change_init (&change, node, member, recovery_key, error)
+  return require_member_session (node, error)
+         && change_init (&change, node, member, recovery_key, error)
          && inf_administration_grant (change.membership, change.recovery_key, &change.id,
                                       amount_ucredits, g_get_real_time (), error)
          && inf_membership_sync_publish (change.sync, error);
@@ -247,6 +260,9 @@ dismiss (InfNode *node, const Dismissal *dismissal, GError **error)
       && !inf_administration_remove (change.membership, change.recovery_key, &change.id,
                                      now_unix_us, error))
     return NULL;
+  if (options->removes)
+    inf_session_forget_rejection (inf_connector_get_session (inf_node_get_connector (node)),
+                                  &change.id);
   return inf_membership_sync_publish (change.sync, error) ? list_discarded (set, names) : NULL;
 }
 

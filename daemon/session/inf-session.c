@@ -125,18 +125,45 @@ on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
   g_signal_emit (self, signals[SIGNAL_PEER_GONE], 0, id);
 }
 
+typedef struct
+{
+  GWeakRef session;
+  InfPeerId peer;
+} Dial;
+
 static void
 on_last_peer_dialed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autofree GWeakRef *session = user_data;
-  g_autoptr (InfSession) self = g_weak_ref_get (session);
+  g_autofree Dial *dial = user_data;
+  g_autoptr (InfSession) self = g_weak_ref_get (&dial->session);
   g_autoptr (GError) error = NULL;
 
-  g_weak_ref_clear (session);
+  g_weak_ref_clear (&dial->session);
   inf_links_connect_finish (INF_LINKS (source), result, &error);
   if (!self || !g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
     return;
   self->is_removed = TRUE;
+  self->rejected_by = dial->peer;
+  g_signal_emit_by_name (self, "removed-changed");
+}
+
+/* Fails with #INF_ERROR_REFUSED if the other nodes reject this node. */
+gboolean
+inf_session_check_not_removed (InfSession *self, GError **error)
+{
+  return !self->is_removed
+         || inf_error_set (error, INF_ERROR_REFUSED,
+                           "this node was removed from the grid; run 'infinity grid leave', then "
+                           "join with a new invite");
+}
+
+/* Call this after removing @peer, whose rejection of this node then means nothing. */
+void
+inf_session_forget_rejection (InfSession *self, const InfPeerId *peer)
+{
+  if (!self->is_removed || !inf_peer_id_equal (&self->rejected_by, peer))
+    return;
+  self->is_removed = FALSE;
   g_signal_emit_by_name (self, "removed-changed");
 }
 
@@ -153,9 +180,10 @@ check_whether_removed (InfSession *self, InfGossip *gossip, const InfPeerId *id)
     return;
   g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (id, (const char *const *)info->addresses);
   /* Use a weak reference, because the session must not outlive the objects that it borrows. */
-  GWeakRef *session = g_new (GWeakRef, 1);
-  g_weak_ref_init (session, self);
-  inf_links_connect_async (self->links, endpoint, NULL, on_last_peer_dialed, session);
+  Dial *dial = g_new (Dial, 1);
+  g_weak_ref_init (&dial->session, self);
+  dial->peer = *id;
+  inf_links_connect_async (self->links, endpoint, NULL, on_last_peer_dialed, dial);
 }
 
 static void

@@ -41,6 +41,7 @@ G_DECLARE_FINAL_TYPE (InfSession, inf_session, INF, SESSION, GObject)
  * @chat: (nullable): %NULL if chat failed to start
  * @is_removed: whether this node appears to have been removed from the grid: no peer responds, and
  *   the last peer tried rejected this node's certificate
+ * @rejected_by: that peer, while @is_removed
  *
  * The services that run while a node is connected to its grid, in start order. Each may use those
  * above it. The fields are read-only, and %NULL once the session is closed.
@@ -73,6 +74,7 @@ struct _InfSession
   InfChat *chat;
   gboolean is_announced; /* gossip has started */
   gboolean is_removed;
+  InfPeerId rejected_by;
   gboolean is_cloned;
 };
 
@@ -86,5 +88,7 @@ guint inf_session_stop_finish (GAsyncResult *result);
 void inf_session_close (InfSession *session);
 
 void inf_session_apply_settings (InfSession *session);
+gboolean inf_session_check_not_removed (InfSession *session, GError **error);
+void inf_session_forget_rejection (InfSession *session, const InfPeerId *peer);
 gboolean inf_session_is_idle (InfSession *session);
 guint inf_session_count_leases (InfSession *session);

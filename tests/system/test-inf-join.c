@@ -1,4 +1,4 @@
-#include "tests/system/fixture/grid-fixture.h"
+#include "tests/system/fixture/grid-checks.h"
 
 #include "common/inf-base32.h"
 #include "common/inf-sha256.h"
@@ -372,8 +372,11 @@ test_removed_member (void)
   grid_refused (grid, 1, "only administrators", "elm", "grid", "remove", "ash", NULL);
   grid_must (grid, "oak", "grid", "remove", "ash", NULL);
   grid_poll (has_dropped, grid, GRID_TIMEOUT_MS, "oak and elm have dropped ash");
-  grid_refused (grid, 125, "not recognized as a member", "ash", "run", "--nodes", "3", "/bin/true",
-                NULL);
+  /* The reason depends on whether ash has noticed its removal yet. */
+  grid_assert_prints_on (grid, "ash",
+                         "infinity run --nodes 3 /bin/true 2>err; echo $?; "
+                         "grep -qE 'not recognized as a member|was removed' err || cat err",
+                         "125\n");
   grid_poll (reports_removal, grid, GRID_TIMEOUT_MS, "ash reports its removal");
   g_autoptr (GridResult) status = grid_call (grid, "ash", "status", NULL);
   g_assert_nonnull (strstr (status->out, "no: removed from the grid"));
