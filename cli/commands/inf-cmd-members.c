@@ -3,6 +3,7 @@
 #include "cli/inf-list.h"
 #include "cli/inf-passphrase.h"
 #include "cli/inf-terminal.h"
+#include "common/inf-credits.h"
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
 #include "common/views/inf-member-view.h"
@@ -85,6 +86,23 @@ parse_since (const char *text, gint64 *ret_unix_us, GError **error)
   return TRUE;
 }
 
+static void
+warn_without_administrator (InfDBusNode1 *node)
+{
+  g_autoptr (GVariant) reply = NULL;
+
+  if (!inf_dbus_node1_call_list_members_sync (node, &reply, NULL, NULL))
+    return;
+  g_autoptr (GPtrArray) members = inf_record_list_from_variant (&inf_member_view_type, reply, NULL);
+  if (!members)
+    return;
+  for (guint i = 0; i < members->len; i++)
+    if (((const InfMemberView *)members->pdata[i])->role != INF_ROLE_MEMBER)
+      return;
+  inf_terminal_message ("The grid has no administrator now, so no node can invite or remove "
+                        "members. Run 'infinity grid appoint NAME --recovery'.");
+}
+
 static int
 dismiss (const char *member, gboolean removes, GError **error)
 {
@@ -104,8 +122,9 @@ dismiss (const char *member, gboolean removes, GError **error)
       = inf_record_list_from_variant (&inf_member_change_view_type, reply, error);
   if (!discarded)
     return INF_EXIT_FAILURE;
-  inf_terminal_message (removes ? "Removed %s from the grid permanently."
-                                : "%s is no longer an administrator.",
+  inf_terminal_message (removes
+                            ? "Removed %s from the grid permanently."
+                            : "%s is no longer an administrator, and cannot be appointed again.",
                         member);
   for (guint i = 0; i < discarded->len; i++)
     {
@@ -114,10 +133,14 @@ dismiss (const char *member, gboolean removes, GError **error)
       inf_terminal_message ("Discarded the %s of %s, received at %s.", change->kind, change->name,
                             time);
     }
-  inf_terminal_message (
-      "Nodes that it admitted must join again unless 'infinity grid members' lists them.");
+  inf_terminal_message ("Check 'infinity grid members'. If a node that %s invited is missing, it "
+                        "needs a new invite.",
+                        member);
   if (!opt_since)
-    inf_terminal_message ("If it was stolen, repeat the command with --since.");
+    inf_terminal_message ("If %s was stolen, run this command again with --since TIME to undo what "
+                          "%s has done since the theft.",
+                          member, member);
+  warn_without_administrator (node);
   return finish_change (node);
 }
 
@@ -173,7 +196,8 @@ run_grant (char **arguments, GError **error)
       || !inf_dbus_node1_call_grant_credits_sync (node, arguments[0], amount_ucredits,
                                                   key ? key : "", NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("Granted %s credits to %s.", arguments[1], arguments[0]);
+  g_autofree char *amount = inf_credits_format_exact ((gint64)amount_ucredits);
+  inf_terminal_message ("Granted %s credits to %s.", amount, arguments[0]);
   return finish_change (node);
 }
 
@@ -186,7 +210,7 @@ run_grant (char **arguments, GError **error)
 #define SINCE_ENTRY                                                                                \
   {                                                                                                \
     "since", 0, 0, G_OPTION_ARG_STRING, &opt_since,                                                \
-        "Discard its changes since TIME, such as 2d or 2025-03-01 (default: none)", "TIME"         \
+        "Undo what MEMBER did since TIME, such as 2d or 2025-03-01 (default: none)", "TIME"        \
   }
 
 #define FORCE_ENTRY                                                                                \
@@ -234,11 +258,12 @@ const InfCommand inf_commands_members[] = {
     .run = run_appoint },
   { .name = "grid dismiss",
     .arguments = "MEMBER",
-    .summary = "Make an administrator an ordinary member (recovery key)",
+    .summary = "Demote an administrator permanently (recovery key)",
     .details = "The command prompts for the recovery key, or reads it from standard input. The "
-               "member cannot be appointed again. Only its changes that this node has received "
-               "stay valid, so use a node that is usually online. --since compares the time of "
-               "receipt; repeat the command to correct it.",
+               "member cannot be appointed again. Its admissions, removals, appointments and "
+               "grants stay valid only if this node has received them, so use a node that is "
+               "usually online. --since compares the time of receipt; repeat the command to "
+               "correct it.",
     .examples = "infinity grid dismiss elm",
     .options = dismiss_options,
     .min_arguments = 1,
@@ -247,7 +272,9 @@ const InfCommand inf_commands_members[] = {
     .run = run_dismiss },
   { .name = "credits grant",
     .arguments = "MEMBER CREDITS",
-    .summary = "Give new credits to a member (founder or recovery key)",
+    .summary = "Give new credits to a member",
+    .details = "Run this on the founder or on an administrator that was appointed with --recovery. "
+               "On any other node, add --recovery.",
     .examples = "infinity credits grant elm 5000",
     .options = recovery_options,
     .min_arguments = 2,

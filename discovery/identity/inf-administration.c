@@ -105,6 +105,21 @@ inf_administration_grant (InfMembership *membership, const InfKeypair *recovery_
   return sign_and_add (membership, recovery_key, &draft, now_unix_us, error);
 }
 
+/* Suggests the first whole second after @joined_unix_us. The client may use another time zone. */
+static gboolean
+refuse_early_time (gint64 joined_unix_us, GError **error)
+{
+  g_autoptr (GDateTime) time
+      = g_date_time_new_from_unix_local (joined_unix_us / G_USEC_PER_SEC + 1);
+  g_autofree char *text = time ? g_date_time_format (time, "%F %T%:z") : g_strdup ("TIME");
+
+  return inf_error_set (error, INF_ERROR_INVALID,
+                        "this node joined after that time, so it cannot tell which changes are "
+                        "older; the earliest time that works here is --since '%s', which keeps all "
+                        "changes from before this node joined",
+                        text);
+}
+
 /**
  * inf_administration_dismiss:
  * @since_unix_us: (nullable): void the statements of @id that this node received at or after this
@@ -133,9 +148,7 @@ inf_administration_dismiss (InfMembership *membership, const InfKeypair *recover
                              ? inf_statement_set_get_arrival_unix_us (set, i) < *since_unix_us
                              : inf_statement_set_is_in_force (set, statement);
       if (since_unix_us && !is_kept && inf_peer_id_equal (&statement->proof.id, own))
-        return inf_error_set (error, INF_ERROR_INVALID,
-                              "this node joined after that time, so it cannot tell which changes "
-                              "are older; run the command on a node that joined earlier");
+        return refuse_early_time (inf_statement_set_get_arrival_unix_us (set, i), error);
       if (is_kept && inf_public_key_equal (&statement->signer, &member->key))
         g_byte_array_append (ids, statement->proof.id.bytes, sizeof statement->proof.id);
     }

@@ -216,7 +216,8 @@ inf_membership_check_authority (const InfMembership *membership, InfStatementKin
     [INF_STATEMENT_APPOINTMENT]
     = "only the founder can appoint administrators; add --recovery to use the recovery key",
     [INF_STATEMENT_GRANT]
-    = "only the founder can grant credits; add --recovery to use the recovery key",
+    = "only the founder and administrators appointed with the recovery key can grant credits; add "
+      "--recovery to use the recovery key",
     [INF_STATEMENT_DISMISSAL] = "only the recovery key can dismiss administrators",
   };
 

@@ -111,7 +111,7 @@ foreach name, deps : system_tests
   test(test_name, program,
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
       name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : []],
-    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files'] ? 240 : 120,
+    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-administrators', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files'] ? 240 : 120,
     depends: system_depends, priority: 1)
 endforeach
 

@@ -193,6 +193,59 @@ test_dismissal_ends_invites (void)
   grid_await_peer_state (grid, "elm", "oak", "alive");
 }
 
+static void
+await_removal (Grid *grid, const char *host)
+{
+  grid_assert_prints_on (grid, host,
+                         "await 'infinity status --json | grep -qE \"removed. ?: ?true\"'", "");
+}
+
+static void
+test_removed_founder (void)
+{
+  g_autoptr (Grid) grid = start_with_members (3, 2);
+  g_autofree char *token = grid_invite (grid);
+  const char *reason = "this node was removed from the grid; run 'infinity grid leave'";
+
+  grid_assert_prints (grid, "infinity credits grant oak 1000", "Granted 1,000 credits to oak.*");
+  await_member (grid, "elm", "oak", "founder", 11);
+  /* The error names a time that works. */
+  grid_assert_prints_on (grid, "elm",
+                         "infinity grid remove oak --recovery --since 2d </tmp/key 2>err\n"
+                         "since=$(cut -d \"'\" -f 2 err)\n"
+                         "await '[ $(date +%s) -ge $(date -d \"$since\" +%s) ]'\n"
+                         "infinity grid remove oak --recovery --since \"$since\" </tmp/key",
+                         "Removed oak*no administrator*grid appoint NAME --recovery*");
+  await_removal (grid, "oak");
+  grid_assert_prints (grid, "infinity status 2>&1 | grep ^Grid:", "* test (removed)\n");
+  grid_refused (grid, 1, reason, "oak", "grid", "invite", NULL);
+  grid_refused (grid, 1, reason, "oak", "grid", "revoke-invites", NULL);
+  grid_refused (grid, 1, reason, "oak", "grid", "appoint", "elm", NULL);
+  grid_refused (grid, 1, reason, "oak", "grid", "remove", "elm", NULL);
+  grid_refused (grid, 1, reason, "oak", "grid", "join", token, NULL);
+  grid_refused (grid, 1, reason, "oak", "credits", "grant", "elm", "1", NULL);
+  grid_refused (grid, 125, reason, "oak", "run", "true", NULL);
+  grid_assert_prints (grid, "infinity credits grant elm 1 --recovery </tmp/key", "*was removed*");
+  grid_must (grid, "oak", "grid", "leave", "--force", NULL);
+}
+
+/* The thief has removed the only other member, which takes the grid back. */
+static void
+test_recovery_on_removed_node (void)
+{
+  g_autoptr (Grid) grid = start_with_members (3, 2);
+
+  grid_must (grid, "elm", "daemon", "stop", NULL);
+  grid_must (grid, "oak", "grid", "remove", "elm", NULL);
+  grid_must (grid, "elm", "daemon", "start", NULL);
+  await_removal (grid, "elm");
+  grid_assert_prints_on (grid, "elm", "infinity grid remove oak --recovery --force </tmp/key",
+                         "Removed oak*");
+  grid_assert_prints_on (grid, "elm", "infinity grid appoint elm --recovery </tmp/key",
+                         "elm can now*");
+  join_through (grid, "elm", "ash");
+}
+
 /* elm is off while ash joins. */
 static void
 test_recovery_on_stale_node (void)
@@ -226,6 +279,9 @@ add_tests (void)
   g_test_add_func ("/system/administrators/restored-backup", test_restored_backup);
   g_test_add_func ("/system/administrators/stolen-founder", test_stolen_founder);
   g_test_add_func ("/system/administrators/recovery-on-stale-node", test_recovery_on_stale_node);
+  g_test_add_func ("/system/administrators/removed-founder", test_removed_founder);
+  g_test_add_func ("/system/administrators/recovery-on-removed-node",
+                   test_recovery_on_removed_node);
   g_test_add_func ("/system/administrators/dismissal-ends-invites", test_dismissal_ends_invites);
 }
 
