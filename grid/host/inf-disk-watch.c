@@ -24,6 +24,9 @@
 #define RESERVED_INODES 10000
 #define RESERVED_INODES_DIVISOR 20
 
+/* Jobs stop within a second below the reserve: one tick notices it, and one notices the timeout. */
+G_STATIC_ASSERT (2 * TICK_MS * G_TIME_SPAN_MILLISECOND + RESERVE_TIMEOUT_US < G_TIME_SPAN_SECOND);
+
 typedef struct
 {
   InfHostLease *lease;

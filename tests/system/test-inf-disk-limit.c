@@ -70,8 +70,9 @@ test_small_job_runs_until_the_reserve (void)
                       "fallocate -l $(($(df -k --output=avail . | tail -1) - 2048))K fill",
                       NULL),
       ==, 0);
-  g_test_message ("stopped after %" G_GINT64_FORMAT " us",
-                  grid_await_processes_gone_us (grid, (const char *[]){ "elm", NULL }));
+  /* This allows for a loaded machine. inf-disk-watch.c asserts that its delays are below 1 s. */
+  g_assert_cmpint (grid_await_processes_gone_us (grid, (const char *[]){ "elm", NULL }), <,
+                   5 * G_TIME_SPAN_SECOND);
   assert_stopped (small, "its disk is full");
 }
 
