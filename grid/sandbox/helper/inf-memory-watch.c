@@ -73,7 +73,7 @@ struct _InfMemoryWatch
   GMutex lock; /* for the fields below */
   GCond wakeup;
   gboolean wants_scan;
-  gboolean is_paused;
+  GArray *paused;         /* of pid_t */
   pid_t scanning_tid;     /* 0 between scans */
   gint64 stalled_us;      /* how long scans were blocked since the last conclusive one */
   guint64 kernel_bytes;   /* what checks miss, as of the last scan */
@@ -271,64 +271,86 @@ scan_exactly (InfMemoryWatch *self, guint64 *ret_bytes)
   return is_complete && (freed_bytes == 0 || *ret_bytes + freed_bytes <= self->limit_bytes);
 }
 
-/* Returns the state letter of a process or thread, see proc(5), or 0 if it does not exist. */
-static char
-read_state (pid_t id)
+static char *
+read_status (pid_t id)
 {
   g_autofree char *dir = g_strdup_printf ("/proc/%d", id);
-  g_autofree char *status = inf_proc_read (dir, "status");
-  const char *field = status ? strstr (status, "\nState:\t") : NULL;
 
-  return field ? field[strlen ("\nState:\t")] : 0;
+  return inf_proc_read (dir, "status");
 }
 
-/* Returns the PIDs of the processes that the job itself has stopped. */
-static GArray *
-list_stopped (void)
+static gboolean
+is_running (pid_t id)
 {
-  g_autoptr (GDir) dir = g_dir_open ("/proc", 0, NULL);
-  GArray *pids = g_array_new (FALSE, FALSE, sizeof (pid_t));
-  const char *name;
+  g_autofree char *status = read_status (id);
 
-  while (dir && (name = g_dir_read_name (dir)))
-    {
-      pid_t pid = atoi (name);
-      if (pid > 0 && read_state (pid) == 'T')
-        g_array_append_val (pids, pid);
-    }
-  return pids;
+  return status && strstr (status, "\nState:\tR");
 }
 
-/* Pauses or resumes all other processes, including those that are being forked. */
+/* Returns whether pausing and resuming a process leaves it as it was. That is not so if it is
+ * already stopped or catches SIGCONT, like mpiexec, which can fail when it forwards the signal. */
+static gboolean
+tolerates_pause (pid_t pid)
+{
+  g_autofree char *status = read_status (pid);
+  const char *caught = status ? strstr (status, "\nSigCgt:") : NULL;
+
+  return caught && !strstr (status, "\nState:\tT")
+         && !(g_ascii_strtoull (caught + strlen ("\nSigCgt:"), NULL, 16) & (1 << (SIGCONT - 1)));
+}
+
+/* A @pid of -1 pauses all other processes at once, including those that are being forked. */
 static void
-set_paused (InfMemoryWatch *self, gboolean is_paused)
+pause_process (InfMemoryWatch *self, pid_t pid)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
 
-  self->is_paused = is_paused;
-  kill (-1, is_paused ? SIGSTOP : SIGCONT);
+  if (kill (pid, SIGSTOP) == 0)
+    g_array_append_val (self->paused, pid);
+}
+
+static void
+pause_tolerant_processes (InfMemoryWatch *self)
+{
+  g_autoptr (GDir) dir = g_dir_open ("/proc", 0, NULL);
+  const char *name;
+
+  while (dir && (name = g_dir_read_name (dir)))
+    if (atoi (name) > 1 && tolerates_pause (atoi (name)))
+      pause_process (self, atoi (name));
+}
+
+/* Resumes the newest processes first, so that parents don't find their children stopped. */
+static void
+resume_locked (InfMemoryWatch *self)
+{
+  for (guint i = self->paused->len; i > 0; i--)
+    kill (g_array_index (self->paused, pid_t, i - 1), SIGCONT);
+  g_array_set_size (self->paused, 0);
 }
 
 static guint64
 scan_paused (InfMemoryWatch *self)
 {
-  g_autoptr (GArray) stopped = list_stopped ();
   gint64 start_us = g_get_monotonic_time ();
   gboolean is_certain = FALSE;
   guint64 used_bytes = 0;
 
   for (guint i = 0; i < MAX_PAUSED_SCANS && !is_certain; i++)
     {
-      set_paused (self, TRUE);
+      if (i < MAX_PAUSED_SCANS / 2)
+        pause_tolerant_processes (self);
+      else
+        pause_process (self, -1);
       g_usleep (i > 0 ? PAUSED_RETRY_US : 1000);
       is_certain = scan_exactly (self, &used_bytes);
     }
   /* The job resumes itself, for example with a timer that sends SIGCONT. Assume the worst. */
   if (!is_certain)
     used_bytes = scan_all (self, SCAN_BOUND, &is_certain);
-  set_paused (self, FALSE);
-  for (guint i = 0; i < stopped->len; i++)
-    kill (g_array_index (stopped, pid_t, i), SIGSTOP);
+  g_mutex_lock (&self->lock);
+  resume_locked (self);
+  g_mutex_unlock (&self->lock);
   self->last_pause_us = g_get_monotonic_time () - start_us;
   self->n_excesses = 0;
   return is_certain ? used_bytes : MAX (used_bytes, self->limit_bytes + 1);
@@ -426,10 +448,13 @@ inf_memory_watch_new (guint64 limit_bytes, GError **error)
   g_autofree InfMemoryWatch *self = g_new0 (InfMemoryWatch, 1);
 
   self->limit_bytes = limit_bytes;
+  self->paused = g_array_new (FALSE, FALSE, sizeof (pid_t));
   inf_socket_memory_init (&self->sockets);
   g_mutex_init (&self->lock);
   g_cond_init (&self->wakeup);
   g_autoptr (GThread) thread = g_thread_try_new ("memory", scan_until_exceeded, self, error);
+  if (!thread)
+    g_array_unref (self->paused);
   return thread ? g_steal_pointer (&self) : NULL;
 }
 
@@ -450,14 +475,14 @@ inf_memory_watch_check (InfMemoryWatch *self, const InfProcessUsage *usage, guin
   gboolean is_steady = bound_bytes == self->checked_bytes;
   gint64 now_us = g_get_monotonic_time ();
   /* A scan that is only slow, because the job is large or the machine is busy, has not stalled. */
-  gboolean is_blocked = self->scanning_tid > 0 && read_state (self->scanning_tid) != 'R';
+  gboolean is_blocked = self->scanning_tid > 0 && !is_running (self->scanning_tid);
   gboolean is_complete;
 
   if (is_blocked)
     self->stalled_us += MIN (now_us - self->checked_us, G_TIME_SPAN_SECOND);
   /* The scan may be waiting for the shared folder process, which is paused too. */
-  if (is_blocked && self->is_paused && self->stalled_us > PAUSED_STALL_US)
-    kill (-1, SIGCONT);
+  if (is_blocked && self->stalled_us > PAUSED_STALL_US)
+    resume_locked (self);
   self->checked_us = now_us;
   self->checked_bytes = bound_bytes;
   *ret_wait_ms = CLAMP (free_bytes / FILL_BYTES_PER_MS,

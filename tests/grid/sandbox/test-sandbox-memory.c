@@ -100,7 +100,7 @@ test_python_is_not_overcounted (void)
 }
 
 /* Short processes keep sharing 80 MiB with their parents, so only a pause allows an exact scan. A
- * process that the job has stopped stays stopped. */
+ * process that the job has stopped stays stopped, and one that catches SIGCONT doesn't get it. */
 static void
 test_short_forks_are_not_overcounted (void)
 {
@@ -117,24 +117,28 @@ test_short_forks_are_not_overcounted (void)
                                "    print('done')\n";
   g_autoptr (TestJob) job = test_job_new (0, 1, &(InfSandboxLimits){ .memory_bytes = 200 << 20 });
   g_autofree char *output = NULL;
+  const char *argv[]
+      = { "sh", "-c", "trap 'echo paused' CONT; /usr/bin/python3 -c \"$0\"; :", script, NULL };
 
-  test_job_run (job, 1, (const char *[]){ "/usr/bin/python3", "-c", script, NULL }, &output);
+  test_job_run (job, 1, argv, &output);
   g_assert_cmpstr (output, ==, "done\n");
 }
 
 static void
 test_shell_loops_are_not_paused (void)
 {
-  static const char script[] = "trap 'echo paused' CONT\n"
-                               "for i in 1 2 3 4; do\n"
-                               "  timeout 4 sh -c 'while :; do /bin/true; done' &\n"
-                               "done\n"
-                               "wait; echo done";
+  static const char script[]
+      = "import os, subprocess\n"
+        "loop = ['timeout', '4', 'sh', '-c', 'while :; do /bin/true; done']\n"
+        "idle = subprocess.Popen(['sleep', '100'])\n"
+        "for process in [subprocess.Popen(loop) for _ in range(4)]:\n"
+        "    process.wait()\n"
+        "print(os.waitpid(idle.pid, os.WCONTINUED | os.WNOHANG))\n";
   g_autoptr (TestJob) job = test_job_new (0, 1, &(InfSandboxLimits){ .memory_bytes = 100 << 20 });
   g_autofree char *output = NULL;
 
-  test_job_run (job, 1, (const char *[]){ "sh", "-c", script, NULL }, &output);
-  g_assert_cmpstr (output, ==, "done\n");
+  test_job_run (job, 1, (const char *[]){ "/usr/bin/python3", "-c", script, NULL }, &output);
+  g_assert_cmpstr (output, ==, "(0, 0)\n");
 }
 
 int
