@@ -1,5 +1,7 @@
 #include "daemon/views/inf-views.h"
 
+#include "discovery/gossip/message/inf-address.h"
+
 static gint64
 last_seen_ms (const InfPeerInfo *info)
 {
@@ -40,6 +42,19 @@ list_neighbors (const InfPeerInfo *info)
   return list;
 }
 
+/* Gossip may reach a peer at its IPv6 link-local address, depending on which multicast arrived
+ * last. Users don't recognize that address and cannot use it on other nodes, so prefer another. */
+static const char *
+choose_address (const InfPeerInfo *info)
+{
+  InfAddress address;
+
+  for (char **text = info->addresses; text && *text; text++)
+    if (inf_address_from_text (*text, 0, &address) && address.scope == 0)
+      return *text;
+  return info->addresses ? info->addresses[0] : NULL;
+}
+
 GVariant *
 inf_view_describe_peer (const InfPeerInfo *info)
 {
@@ -52,7 +67,7 @@ inf_view_describe_peer (const InfPeerInfo *info)
     .state = get_status (info),
     .away_until_unix = info->away_until_unix_us,
     .expires_unix = info->expires_unix_us,
-    .address = info->addresses ? info->addresses[0] : NULL,
+    .address = choose_address (info),
     .observed_address = info->observed_address,
     .cores = info->cores,
     .memory_bytes = info->memory_bytes,
