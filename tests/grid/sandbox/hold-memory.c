@@ -313,14 +313,14 @@ static int
 work (void *unused)
 {
   static char *memory;
-  static long filled;
+  static size_t filled;
   static time_t end_time;
-  long size = atol (arguments[2]) * MIB / N_WORKERS;
+  size_t size = atol (arguments[2]) * MIB / N_WORKERS;
 
   memory = memory ?: map (size, MAP_PRIVATE, -1);
   while (filled < size || time (NULL) < end_time)
     {
-      long step = MIN (4 * MIB, size - filled);
+      size_t step = MIN ((size_t) 4 * MIB, size - filled);
 
       memset (memory + filled, 1, step);
       filled += step;
@@ -346,7 +346,8 @@ run_workers (void (*function) (void))
   close (fds[1]);
   /* While these files are being scanned, the workers move on. */
   for (int i = 0; i < 4000; i++)
-    dup (fds[0]);
+    if (dup (fds[0]) < 0)
+      break;
   CHECK (read (fds[0], block, 1));
   puts ("held");
   exit (0);
