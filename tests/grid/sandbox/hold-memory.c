@@ -320,7 +320,7 @@ work (void *unused)
   memory = memory ?: map (size, MAP_PRIVATE, -1);
   while (filled < size || time (NULL) < end_time)
     {
-      size_t step = MIN ((size_t) 4 * MIB, size - filled);
+      size_t step = MIN ((size_t)4 * MIB, size - filled);
 
       memset (memory + filled, 1, step);
       filled += step;
