@@ -108,7 +108,10 @@ typedef struct
   char *image;
   gboolean no_software;
   gboolean separate_folders;
-  char *internet; /* see inf-name-list.c */
+  char *internet;    /* see inf-name-list.c */
+  gboolean is_batch; /* @program runs once, on the first host, and starts the ranks itself */
+  char *output_file; /* of a batch script, with Slurm's %j and so on; NULL for slurm-%j.out */
+  char *error_file;  /* likewise; NULL for the output file */
 
   gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
 
