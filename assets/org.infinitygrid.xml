@@ -483,6 +483,14 @@
     <method name="Cancel">
       <arg name="job" type="s" direction="in"/>
     </method>
+    <!-- Adds time to the job's limit, for this and all later attempts, and returns the job. Fails
+         and changes nothing unless all of its hosts agree and the balance covers the new limit. A
+         host's owner may take two minutes to decide. -->
+    <method name="Extend">
+      <arg name="job" type="s" direction="in"/>
+      <arg name="extra_us" type="t" direction="in"/>
+      <arg name="info" type="a{sv}" direction="out"/>
+    </method>
     <!-- Retries saving the result of a finished job, for example after disk space was freed.
          Returns immediately; the job passes through the state "saving" again. -->
     <method name="RetrySave">

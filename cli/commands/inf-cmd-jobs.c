@@ -8,12 +8,13 @@
 #include "cli/job/inf-log-reader.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "common/inf-quantity.h"
 
 #include <errno.h>
 #include <unistd.h>
 
 #define JOBS_PER_PAGE 1000
-#define EXPLAIN_AFTER_S 3 /* delay before explaining a slow cancellation */
+#define EXPLAIN_AFTER_S 3 /* delay before explaining a slow request */
 
 static gboolean opt_all;
 static char *opt_state;
@@ -222,6 +223,47 @@ run_cancel (char **arguments, GError **error)
   return INF_EXIT_FAILURE;
 }
 
+static void
+on_extended (GObject *source, GAsyncResult *result, gpointer ret_result)
+{
+  *(GAsyncResult **)ret_result = g_object_ref (result);
+}
+
+static gboolean
+on_extension_slow (gpointer user_data)
+{
+  inf_terminal_message ("Waiting for the hosts. An owner who approves each job has two minutes to "
+                        "decide.");
+  return G_SOURCE_REMOVE;
+}
+
+static int
+run_extend (char **arguments, GError **error)
+{
+  g_autoptr (GAsyncResult) result = NULL;
+  g_autoptr (GVariant) reply = NULL;
+  guint64 extra_s;
+
+  if (!inf_quantity_parse_duration (arguments[1], &extra_s, error))
+    return INF_EXIT_USAGE;
+  InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
+  if (!jobs)
+    return INF_EXIT_FAILURE;
+  g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (jobs), G_MAXINT);
+  inf_dbus_jobs1_call_extend (jobs, arguments[0], MIN (extra_s, G_MAXUINT32) * G_USEC_PER_SEC, NULL,
+                              on_extended, &result);
+  g_timeout_add_seconds (EXPLAIN_AFTER_S, on_extension_slow, NULL);
+  while (!result)
+    g_main_context_iteration (NULL, TRUE);
+  if (!inf_dbus_jobs1_call_extend_finish (jobs, &reply, result, error))
+    return INF_EXIT_FAILURE;
+  g_autoptr (InfJobView) job = inf_record_from_variant (&inf_job_view_type, reply, error);
+  if (!job)
+    return INF_EXIT_FAILURE;
+  inf_job_report_extension (job, extra_s * G_USEC_PER_SEC);
+  return INF_EXIT_SUCCESS;
+}
+
 static const InfColumn file_columns[] = {
   { "name", "FILE", INF_CELL_TEXT },
   { "size-bytes", "SIZE", INF_CELL_SIZE },
@@ -387,6 +429,15 @@ const InfCommand inf_commands_jobs[] = {
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_JOBS,
     .run = run_cancel },
+  { .name = "job extend",
+    .arguments = "JOB DURATION",
+    .summary = "Add DURATION to a job's time limit, if its hosts agree",
+    .examples = "infinity job extend melt-1 4h\n"
+                "infinity job extend melt-1 30m",
+    .min_arguments = 2,
+    .max_arguments = 2,
+    .words = INF_WORDS_JOBS,
+    .run = run_extend },
   { .name = "job ls",
     .arguments = "JOB",
     .summary = "List the files of a running job",

@@ -66,8 +66,15 @@ run_resume (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
+static char *
+format_request_type (gconstpointer record)
+{
+  return g_strdup (((const InfRequestView *)record)->is_extension ? "extension" : "new job");
+}
+
 static const InfColumn request_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
+  { "type", "TYPE", INF_CELL_TEXT, .format_record = format_request_type },
   { "submitter-name", "SUBMITTER", INF_CELL_TEXT },
   { "program", "PROGRAM", INF_CELL_TEXT },
   { "slots", "SLOTS", INF_CELL_NUMBER },
@@ -77,7 +84,7 @@ static const InfColumn request_columns[] = {
   { "requested-unix", "REQUESTED", INF_CELL_TIME },
   { "expires-unix", "EXPIRES", INF_CELL_TIME },
   { "submitter", "PEER", INF_CELL_ID, .is_extra = TRUE },
-  { NULL },
+  { .row_type = &inf_request_view_type },
 };
 
 static int

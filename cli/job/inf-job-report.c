@@ -29,6 +29,14 @@ format_elapsed (gconstpointer record)
 }
 
 static char *
+format_time_limit (gconstpointer record)
+{
+  const InfJobView *job = record;
+
+  return job->time_limit_us ? inf_quantity_format_limit (job->time_limit_us) : NULL;
+}
+
+static char *
 format_attempt (gconstpointer record)
 {
   const InfJobView *job = record;
@@ -119,6 +127,7 @@ const InfColumn inf_job_record_columns[] = {
   { "started-unix", "Started", INF_CELL_TIME },
   { "finished-unix", "Finished", INF_CELL_TIME },
   { "elapsed", "Elapsed", INF_CELL_TEXT, .format_record = format_elapsed },
+  { "time-limit-us", "Time limit", INF_CELL_TEXT, .format_record = format_time_limit },
   { "result", "Outputs", INF_CELL_TEXT },
   { "copied-to", "Copied to", INF_CELL_TEXT },
   { .row_type = &inf_job_view_type },
@@ -306,6 +315,23 @@ inf_job_report_end (const InfJobView *job, const char *printed)
   end_sentence (text);
   append_result (text, job);
   return g_string_free (text, FALSE);
+}
+
+/* Prints the limit and the maximum cost of a job that has just been extended by @extra_us. */
+void
+inf_job_report_extension (const InfJobView *job, guint64 extra_us)
+{
+  g_autofree char *name = inf_text_make_safe (job->name);
+  g_autofree char *extra = inf_quantity_format_limit (extra_us);
+  g_autofree char *limit = inf_quantity_format_limit (job->time_limit_us);
+  g_autofree char *worst_case = format_credits (job->worst_case);
+  g_autofree char *cost
+      = job->state <= INF_JOB_PLANNING
+            ? g_strdup ("Its maximum cost depends on the hosts that it gets")
+            : g_strdup_printf ("It costs at most %s credits in total", worst_case);
+
+  inf_terminal_message ("Extended job %s by %s. Its time limit is now %s. %s.", name, extra, limit,
+                        cost);
 }
 
 static gboolean

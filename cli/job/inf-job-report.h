@@ -12,6 +12,7 @@ char *inf_job_report_end (const InfJobView *job, const char *printed);
 
 void inf_job_report_start (const InfPlanView *plan, const InfSoftwareView *software,
                            gboolean is_dry_run);
+void inf_job_report_extension (const InfJobView *job, guint64 extra_us);
 void inf_job_report_details (const InfJobView *job);
 void inf_job_report_json (const InfJobView *job);
 void inf_job_report_skipped (GVariant *reply);

@@ -8,7 +8,9 @@
 #include "cli/job/inf-job-status.h"
 #include "cli/inf-signal-trap.h"
 #include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
 #include "common/inf-error.h"
+#include "common/inf-time-limit.h"
 
 #include <gio/gunixfdlist.h>
 #include <signal.h>
@@ -137,13 +139,28 @@ report_status (InfJobWatch *watch)
 }
 
 static void
+warn_of_time_limit (InfJobWatch *watch)
+{
+  g_autofree char *name = inf_text_make_safe (watch->job->name);
+  g_autofree char *warning = inf_time_limit_format_warning (
+      name, watch->job->time_limit_us, g_get_real_time () - watch->job->started_unix);
+
+  prepare_message (watch);
+  inf_terminal_message ("%s", warning);
+}
+
+static void
 take_job (InfJobWatch *watch, InfJobView *job)
 {
   /* An update that arrives after the final state is stale. */
   if (watch->is_final)
     return;
+  gboolean was_warned = watch->job && watch->job->is_near_time_limit;
   inf_record_unref (watch->job);
   watch->job = inf_record_ref (job);
+  /* The log has the same warning. */
+  if (job->is_near_time_limit && !was_warned && watch->status && !watch->output)
+    warn_of_time_limit (watch);
   watch->is_final = job->state >= INF_JOB_DONE;
   /* The caller prints the final state. */
   if (watch->status && !watch->is_final)

@@ -61,6 +61,8 @@ static const InfField request_fields[] = {
     .help = "the requested memory" },
   { "seconds", INF_UINT32 (InfRequestView, duration_s), .unit = INF_UNIT_SECONDS,
     .help = "the maximum duration" },
+  { "extension", INF_BOOLEAN (InfRequestView, is_extension),
+    .help = "whether a job on this host asks to raise its time limit to 'seconds'" },
   { "price", INF_UINT64 (InfRequestView, price_ucredits), .unit = INF_UNIT_MICROCREDITS,
     .help = "the price per second" },
   { "max-earnings", INF_UINT64 (InfRequestView, max_earnings_ucredits),

@@ -43,6 +43,7 @@ typedef struct
   guint slots;
   guint64 memory_bytes;
   guint duration_s;
+  gboolean is_extension;
   guint64 price_ucredits;
   guint64 max_earnings_ucredits;
   gint64 requested_unix_us;

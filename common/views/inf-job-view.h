@@ -57,6 +57,9 @@ typedef struct
   guint64 spent;
   GPtrArray *host_costs; /* of InfHostCostView */
   guint64 worst_case;
+  guint64 time_limit_us;
+  gboolean is_near_time_limit;
+  gboolean can_extend;
   InfSoftwareView software;
   gboolean has_software;
   gint64 submitted_unix;

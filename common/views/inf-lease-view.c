@@ -37,6 +37,9 @@ static const InfField lease_fields[] = {
   { "memory-bytes", INF_UINT64 (InfLeaseView, memory_bytes),
     INF_PRESENCE (InfLeaseView, is_current), .unit = INF_UNIT_BYTES,
     .help = "Its memory limit; missing in the history" },
+  { "time-limit-us", INF_UINT64 (InfLeaseView, time_limit_us),
+    INF_PRESENCE (InfLeaseView, is_current), .unit = INF_UNIT_MICROSECONDS,
+    .help = "How long its program may run; missing in the history" },
 };
 const InfRecordType inf_lease_view_type
     = { "lease view", INF_FIELDS (InfLeaseView, lease_fields), INF_RECORD_DICTIONARY };

@@ -45,6 +45,7 @@ typedef struct
   gint64 cpu_milli;
   gint64 memory_used_bytes;
   guint64 memory_bytes;
+  guint64 time_limit_us;
 } InfLeaseView;
 
 extern const InfRecordType inf_lease_view_type;

@@ -95,3 +95,11 @@ static const InfField health_check_fields[] = {
 };
 const InfRecordType inf_health_check_type
     = { "health check", INF_FIELDS (InfHealthCheck, health_check_fields), INF_RECORD_DICTIONARY };
+
+static const InfField job_extension_fields[] = {
+  { "extra-us", INF_UINT64 (InfJobExtension, extra_us), .unit = INF_UNIT_MICROSECONDS,
+    .flags = INF_FIELD_REQUIRED, .help = "The time to add to the job's limit" },
+};
+const InfRecordType inf_job_extension_type
+    = { "job extension", INF_FIELDS (InfJobExtension, job_extension_fields),
+        INF_RECORD_DICTIONARY };

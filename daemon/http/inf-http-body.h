@@ -32,7 +32,14 @@ typedef struct
   gboolean has_name;
 } InfHealthCheck;
 
-extern const InfRecordType inf_registration_type, inf_health_check_type;
+/* POST /api/jobs/{job}/extend */
+typedef struct
+{
+  guint64 extra_us;
+} InfJobExtension;
+
+extern const InfRecordType inf_registration_type, inf_health_check_type, inf_job_extension_type;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRegistration, inf_record_unref)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHealthCheck, inf_record_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobExtension, inf_record_unref)

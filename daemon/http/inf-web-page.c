@@ -145,6 +145,7 @@ static const struct
   { "DhtStats", &inf_dht_stats_view_type },
   { "DhtVersion", &inf_dht_version_view_type },
   { "HealthCheck", &inf_health_check_type, TRUE },
+  { "JobExtension", &inf_job_extension_type, TRUE },
   { "JobSpec", &inf_job_spec_request_type, TRUE },
   { "Registration", &inf_registration_type, TRUE },
 };

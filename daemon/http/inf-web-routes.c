@@ -199,6 +199,23 @@ handle_cancel (InfHttpCall *call, InfWeb *web, GError **error)
 }
 
 static void
+send_job (InfOp *op, GVariant *job)
+{
+  respond (op->call, &inf_job_view_type, job);
+}
+
+static void
+handle_extend (InfHttpCall *call, InfWeb *web, GError **error)
+{
+  g_autoptr (InfJobExtension) request
+      = inf_record_json_read (&inf_job_extension_type, inf_http_call_get_object (call), error);
+
+  if (request)
+    inf_ops_extend_job (inf_http_call_begin_op (call, web->node, send_job),
+                        inf_http_call_get_name (call), request->extra_us, error);
+}
+
+static void
 handle_log (InfHttpCall *call, InfWeb *web, GError **error)
 {
   g_autofree char *path = inf_ops_find_job_log (web->node, inf_http_call_get_name (call), error);
@@ -284,6 +301,7 @@ const InfHttpRoute inf_web_routes[] = {
   { "POST", "/api/jobs", INF_WEB_CALLER_OWNER, "application/x-infinity-job", handle_submit },
   { "GET", "/api/jobs/{job}", INF_WEB_CALLER_OWNER, NULL, handle_job },
   { "DELETE", "/api/jobs/{job}", INF_WEB_CALLER_OWNER, NULL, handle_cancel },
+  { "POST", "/api/jobs/{job}/extend", INF_WEB_CALLER_OWNER, NULL, handle_extend },
   { "GET", "/api/jobs/{job}/log", INF_WEB_CALLER_OWNER, NULL, handle_log },
   { "GET", "/api/results", INF_WEB_CALLER_OWNER, NULL, handle_results },
   { "GET", "/api/results/{result}", INF_WEB_CALLER_OWNER, NULL, handle_result },

@@ -225,6 +225,32 @@ inf_ops_cancel_job (InfOp *op, const char *text, GError **error)
     inf_job_queue_cancel_async (inf_node_get_jobs (op->node), job, NULL, inf_op_on_done, op);
 }
 
+static void
+on_extended (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfOp *op = user_data;
+  GError *error = NULL;
+
+  if (inf_job_extender_extend_finish (result, &error))
+    inf_op_return (op, inf_view_describe_job (op->node, op->data, NULL), NULL);
+  else
+    inf_op_return (op, NULL, error);
+}
+
+/* Adds @extra_us to the job's time limit, and returns the job. */
+void
+inf_ops_extend_job (InfOp *op, const char *text, guint64 extra_us, GError **error)
+{
+  g_autoptr (InfJob) job = inf_ops_find_job (op->node, text, error);
+  InfJobRunner *runner
+      = job ? inf_job_queue_find_runner (inf_node_get_jobs (op->node), job, error) : NULL;
+
+  if (!runner)
+    return;
+  op->data = inf_op_own (op, g_steal_pointer (&job), inf_record_unref);
+  inf_job_extender_extend_async (runner->extender, extra_us, op->cancellable, on_extended, op);
+}
+
 /* Returns: (transfer full) (nullable): the path of the job's log, which may not exist yet */
 char *
 inf_ops_find_job_log (InfNode *node, const char *text, GError **error)

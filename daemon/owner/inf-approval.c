@@ -159,6 +159,7 @@ on_lease_requested (InfRpcCall *call, const InfLeaseRequest *lease, const char *
     .slots = lease->slots,
     .memory_bytes = lease->memory_bytes,
     .duration_us = lease->duration_us,
+    .is_extension = lease->is_extension,
     .price_ucredits = self->settings->price_ucredits,
   };
 

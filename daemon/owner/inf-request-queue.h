@@ -17,6 +17,7 @@
  * @slots: the number of ranks
  * @memory_bytes: the memory for all ranks together
  * @duration_us: the maximum duration
+ * @is_extension: whether the job already has a lease, and asks for a longer one
  * @price_ucredits: the price per node and second
  * @requested_us: when the request arrived, in boot time
  * @expires_us: when it is declined automatically, in boot time
@@ -33,6 +34,7 @@ typedef struct
   guint slots;
   guint64 memory_bytes;
   gint64 duration_us;
+  gboolean is_extension;
   guint64 price_ucredits;
   gint64 requested_us;
   gint64 expires_us;

@@ -57,6 +57,7 @@ inf_view_describe_lease (InfNode *node, InfHostLease *lease)
     .cpu_milli = cpu_milli,
     .memory_used_bytes = memory_bytes,
     .memory_bytes = terms->memory_bytes,
+    .time_limit_us = (guint64)inf_lease_get_time_limit_us (inf_host_lease_get_lease (lease)),
     .is_current = TRUE,
   };
   return inf_record_to_variant (&inf_lease_view_type, &view);
@@ -131,6 +132,7 @@ inf_view_describe_request (const InfRequest *request)
     .slots = request->slots,
     .memory_bytes = request->memory_bytes,
     .duration_s = MIN (seconds, G_MAXUINT32),
+    .is_extension = request->is_extension,
     .price_ucredits = request->price_ucredits,
     .max_earnings_ucredits = request->price_ucredits * seconds,
     .requested_unix_us = boot_unix_us + request->requested_us,

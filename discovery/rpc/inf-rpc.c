@@ -257,6 +257,12 @@ inf_rpc_get_request (InfRpcCall *call)
   return call->request;
 }
 
+const InfRpcMethod *
+inf_rpc_get_method (InfRpcCall *call)
+{
+  return call->method;
+}
+
 /* Returns: (transfer none): the caller's id; all zero in an enrollment call */
 const InfPeerId *
 inf_rpc_get_peer_id (InfRpcCall *call)

@@ -63,6 +63,7 @@ gboolean inf_rpc_call_finish (GAsyncResult *result, gpointer ret_reply, GError *
 
 void inf_rpc_add_handler (InfLinks *links, const InfRpcMethod *method, InfRpcHandler handler,
                           gpointer user_data, GDestroyNotify destroy);
+const InfRpcMethod *inf_rpc_get_method (InfRpcCall *call);
 gpointer inf_rpc_get_request (InfRpcCall *call);
 const InfPeerId *inf_rpc_get_peer_id (InfRpcCall *call);
 const InfPublicKey *inf_rpc_get_public_key (InfRpcCall *call);

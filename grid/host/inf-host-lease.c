@@ -493,6 +493,26 @@ inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state)
   g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
 }
 
+/* Returns whether nothing has begun to end the lease. */
+gboolean
+inf_host_lease_can_extend (InfHostLease *lease)
+{
+  return lease->state < INF_HOST_LEASE_STOPPED && !lease->is_stopping && !lease->grace_timer
+         && !lease->notice_timer;
+}
+
+/* Signs the lease again with another time limit. */
+void
+inf_host_lease_extend (InfHostLease *lease, gint64 time_limit_us)
+{
+  const InfLeaseTerms terms = inf_lease_make_extended_terms (lease->lease, time_limit_us);
+  g_autoptr (InfLease) extended = inf_lease_sign (&terms, lease->parts.context->keypair);
+
+  inf_lease_extend (lease->lease, extended, time_limit_us, NULL);
+  inf_host_lease_update_deadline (lease);
+  g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
+}
+
 /* Records that this host, not the program or the submitter, ends the job. Only the first reason is
  * kept. */
 void

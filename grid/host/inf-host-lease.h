@@ -71,6 +71,8 @@ GBytes *inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_
 
 void inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state);
 void inf_host_lease_set_end_reason (InfHostLease *lease, const char *reason);
+gboolean inf_host_lease_can_extend (InfHostLease *lease);
+void inf_host_lease_extend (InfHostLease *lease, gint64 time_limit_us);
 void inf_host_lease_update_deadline (InfHostLease *lease);
 void inf_host_lease_note_notice (InfHostLease *lease, const InfPeerId *sender);
 

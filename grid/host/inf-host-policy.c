@@ -1,6 +1,7 @@
 #include "grid/host/inf-host-policy.h"
 
 #include "common/inf-error.h"
+#include "common/inf-quantity.h"
 #include "grid/lease/inf-price.h"
 
 #include <string.h>
@@ -216,6 +217,35 @@ inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
       if (reason)
         return inf_error_set (error, INF_ERROR_REFUSED, "lease refused: %s", reason);
     }
+  return TRUE;
+}
+
+/**
+ * inf_host_policy_decide_extension:
+ * @request: has the lease's price as its maximum, and the new total duration
+ * @error: #INF_ERROR_REFUSED, with the first reason that applies
+ *
+ * Returns: whether to extend a lease, which keeps its slots, memory and price
+ */
+gboolean
+inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostState *state,
+                                  const InfLeaseRequest *request, const InfPeerId *submitter,
+                                  GError **error)
+{
+  g_autofree char *limit = inf_quantity_format_limit ((guint64)policy->max_duration_us);
+
+  if (!policy->hosting || state->is_draining)
+    return inf_error_set (error, INF_ERROR_REFUSED, "the host is no longer accepting jobs");
+  if (!inf_host_policy_admits (policy, state, submitter))
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "the host now accepts jobs only from listed submitters");
+  if (policy->max_duration_us > 0 && request->duration_us > policy->max_duration_us)
+    return inf_error_set (error, INF_ERROR_REFUSED, "the host limits jobs to %s in total", limit);
+  if (inf_host_policy_price_for (policy, state, submitter) > request->max_price_ucredits)
+    return inf_error_set (error, INF_ERROR_REFUSED,
+                          "the host has raised its price since the job started");
+  if (policy->paused_reason)
+    return inf_error_set (error, INF_ERROR_REFUSED, "%s; try again later", policy->paused_reason);
   return TRUE;
 }
 

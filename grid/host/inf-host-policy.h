@@ -68,6 +68,9 @@ void inf_host_policy_complete_request (const InfHostPolicy *policy, InfLeaseRequ
 gboolean inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
                                  const InfLeaseRequest *request, const InfPeerId *submitter,
                                  GError **error);
+gboolean inf_host_policy_decide_extension (const InfHostPolicy *policy, const InfHostState *state,
+                                           const InfLeaseRequest *request,
+                                           const InfPeerId *submitter, GError **error);
 gboolean inf_host_policy_admits (const InfHostPolicy *policy, const InfHostState *state,
                                  const InfPeerId *submitter);
 guint64 inf_host_policy_price_for (const InfHostPolicy *policy, const InfHostState *state,

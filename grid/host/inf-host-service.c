@@ -414,6 +414,58 @@ serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
   inf_rpc_return (call, &(InfLeaseData){ inf_lease_get_bytes (lease) });
 }
 
+static InfHostLease *find_for (InfHostService *self, InfRpcCall *call, const guint8 *lease_id);
+
+static gboolean
+is_longer (InfHostLease *lease, const InfLeaseExtension *extension)
+{
+  return extension->duration_us > inf_lease_get_time_limit_us (inf_host_lease_get_lease (lease));
+}
+
+static void
+serve_extension (InfHostService *self, InfRpcCall *call)
+{
+  const InfLeaseExtension *extension = inf_rpc_get_request (call);
+  const InfPeerId *submitter = inf_rpc_get_peer_id (call);
+  InfHostLease *lease = find_for (self, call, extension->lease_id);
+  InfHostState state = current_state (self, submitter);
+  g_autoptr (GError) error = NULL;
+
+  if (!lease)
+    return;
+  InfLeaseRequest request = {
+    .slots = get_terms (lease)->slots,
+    .memory_bytes = get_terms (lease)->memory_bytes,
+    .max_price_ucredits = get_terms (lease)->price_ucredits,
+    .duration_us = extension->duration_us,
+    .program = (char *)inf_host_lease_get_program (lease),
+    .is_extension = TRUE,
+  };
+  memcpy (request.job_id, get_terms (lease)->job_id, sizeof request.job_id);
+  if (!inf_host_lease_can_extend (lease))
+    inf_error_set (&error, INF_ERROR_REFUSED, "the job is already ending on this host");
+  else if (is_longer (lease, extension)
+           && inf_host_policy_decide_extension (&self->policy, &state, &request, submitter, &error)
+           && !is_approved (self, call, &request, extension->can_wait))
+    return;
+  if (error)
+    {
+      inf_rpc_return_error (call, error);
+      return;
+    }
+  inf_host_lease_extend (lease, extension->duration_us);
+  inf_rpc_return (call, &(InfLeaseData){ inf_lease_get_bytes (inf_host_lease_get_lease (lease)) });
+}
+
+static void
+serve (InfHostService *self, InfRpcCall *call, gboolean can_wait)
+{
+  if (inf_rpc_get_method (call) == &inf_method_lease_extend)
+    serve_extension (self, call);
+  else
+    serve_request (self, call, can_wait);
+}
+
 /* A lease request that waits for the submitter's balance. */
 typedef struct
 {
@@ -450,7 +502,7 @@ check_balance (InfHostService *self, InfRpcCall *call, gboolean can_wait)
     verdict = inf_balance_checker_poll (self->context->balances, submitter, price_ucredits, TRUE,
                                         &error);
   if (verdict == INF_BALANCE_ACCEPTED)
-    serve_request (self, call, can_wait);
+    serve (self, call, can_wait);
   else if (verdict == INF_BALANCE_PENDING)
     inf_balance_checker_wait (self->context->balances, retry_balance_check,
                               g_memdup2 (&unchecked, sizeof unchecked));
@@ -468,6 +520,18 @@ static void
 on_ask_owner (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   check_balance (user_data, call, TRUE);
+}
+
+static void
+on_extend (InfRpcCall *call, gpointer request, gpointer user_data)
+{
+  const InfLeaseExtension *extension = request;
+  InfHostLease *lease = find_for (user_data, call, extension->lease_id);
+
+  if (lease && is_longer (lease, extension))
+    check_balance (user_data, call, extension->can_wait);
+  else if (lease)
+    serve_extension (user_data, call);
 }
 
 static void
@@ -670,7 +734,7 @@ inf_host_service_new (InfJobContext *context)
     { &inf_method_lease_prepare, on_prepare }, { &inf_method_lease_close, on_close },
     { &inf_method_lease_release, on_release }, { &inf_method_slots_wait, on_wait },
     { &inf_method_lease_notice, on_notice },   { &inf_method_host_ping, on_ping },
-    { &inf_method_job_status, on_status },
+    { &inf_method_job_status, on_status },     { &inf_method_lease_extend, on_extend },
   };
   InfHostService *self = g_object_new (INF_TYPE_HOST_SERVICE, NULL);
   const LeaseMethod lease_methods[] = {
@@ -750,14 +814,14 @@ inf_host_service_set_approval_func (InfHostService *service, InfLeaseApprovalFun
 
 /**
  * inf_host_service_serve_request:
- * @call: (transfer full): a lease request that was held for approval
+ * @call: (transfer full): a request for a lease or an extension that was held for approval
  *
  * Processes @call as if it had just arrived.
  */
 void
 inf_host_service_serve_request (InfHostService *service, InfRpcCall *call)
 {
-  serve_request (service, call, TRUE);
+  serve (service, call, TRUE);
 }
 
 /* @func: (nullable): measures a lease for its submitter */

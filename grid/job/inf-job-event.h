@@ -75,6 +75,7 @@ typedef struct
  * @INF_JOB_EVENT_RESTARTED: the node started and found this job unfinished in its store
  * @INF_JOB_EVENT_NODE_STOPPING: the node is shutting down and will resume the job later; text: why
  * @INF_JOB_EVENT_CANCEL_REQUESTED: text: the reason, or %NULL
+ * @INF_JOB_EVENT_EXTENDED: limit_us: the new time limit, for which the job has leases and credits
  * @INF_JOB_EVENT_HOSTS_FOUND: hosts are available for a queued job, so it is planned again
  * @INF_JOB_EVENT_HOSTS_MISSING: code, cause: the current reason why a queued job is waiting
  * @INF_JOB_EVENT_TICK: the time from #InfJob.deadline_us has passed
@@ -133,6 +134,7 @@ typedef enum
   INF_JOB_EVENT_RESTARTED,
   INF_JOB_EVENT_NODE_STOPPING,
   INF_JOB_EVENT_CANCEL_REQUESTED,
+  INF_JOB_EVENT_EXTENDED,
   INF_JOB_EVENT_HOSTS_FOUND,
   INF_JOB_EVENT_HOSTS_MISSING,
   INF_JOB_EVENT_TICK,
@@ -207,6 +209,7 @@ typedef struct
   const InfCause *cause;
   const char *const *missing;
   guint64 ucredits;
+  guint64 limit_us;
   int status;
   double fraction;
   gint64 cpu_milli;

@@ -34,6 +34,9 @@ void inf_job_transition_begin_round (InfJobTransition *transition);
 void inf_job_transition_queue (InfJobTransition *transition, InfError code, const InfCause *cause);
 void inf_job_transition_late_reply (InfJobTransition *transition, const InfJobEvent *event);
 
+/* Defined in inf-job-extension.c. */
+void inf_job_transition_extend (InfJobTransition *transition, guint64 limit_us);
+
 /* Defined in inf-job-leasing.c. */
 void inf_job_transition_in_planning (InfJobTransition *transition, const InfJobEvent *event);
 void inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,

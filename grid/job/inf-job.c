@@ -540,6 +540,9 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
     case INF_JOB_EVENT_CANCEL_REQUESTED:
       inf_job_transition_cancel (transition, event->text);
       return;
+    case INF_JOB_EVENT_EXTENDED:
+      inf_job_transition_extend (transition, event->limit_us);
+      return;
     case INF_JOB_EVENT_RESTARTED:
       restarted (transition);
       return;

@@ -114,6 +114,10 @@ gboolean inf_job_is_finished (const InfJob *job);
 InfJobState inf_job_get_end_state (const InfJob *job);
 void inf_job_shift_times (InfJob *job, gint64 step_us);
 
+gboolean inf_job_uses_leases (const InfJob *job);
+gboolean inf_job_can_extend (const InfJob *job);
+gboolean inf_job_is_near_time_limit (const InfJob *job, gint64 unix_us);
+
 gboolean inf_job_can_add_software (const InfJob *job);
 
 GPtrArray *inf_job_list_last_hosts (const InfJob *job);

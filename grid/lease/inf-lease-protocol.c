@@ -49,6 +49,13 @@ const InfRpcMethod inf_method_lease_pay
 const InfRpcMethod inf_method_job_status
     = { "job.status", &inf_lease_status_type, &inf_lease_usage_type, 5000 };
 
+/* The reply holds the lease, signed again with the new duration. If the call fails with
+ * INF_ERROR_NEEDS_APPROVAL, it is repeated with `can-wait` and the timeout of lease.ask-owner. A
+ * shorter duration undoes an extension that another host refused. */
+const InfRpcMethod inf_method_lease_extend
+    = { "lease.extend", &inf_lease_extension_type, &inf_lease_data_type, REQUEST_TIMEOUT_MS,
+        INF_RPC_DURABLE };
+
 /* The reply holds part of a file of the running job, or a list of its files. */
 const InfRpcMethod inf_method_lease_browse
     = { "lease.browse", &inf_lease_browse_type, &inf_lease_data_type, 60000 };

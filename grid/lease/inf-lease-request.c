@@ -39,6 +39,15 @@ static const InfField request_fields[] = {
 const InfRecordType inf_lease_request_type
     = { "lease request", INF_FIELDS (InfLeaseRequest, request_fields), .max_size_bytes = 3072 };
 
+static const InfField extension_fields[] = {
+  { "lease-id", INF_FIXED_BYTES (InfLeaseExtension, lease_id) },
+  { "duration-us", INF_INT64 (InfLeaseExtension, duration_us), .min = 1,
+    .max = INF_LEASE_MAX_DURATION_US },
+  { "can-wait", INF_BOOLEAN (InfLeaseExtension, can_wait) },
+};
+const InfRecordType inf_lease_extension_type
+    = { "lease extension", INF_FIELDS (InfLeaseExtension, extension_fields) };
+
 /* Sets the required libraries to a copy of @names, without those that don't fit in the message. */
 void
 inf_lease_request_set_libraries (InfLeaseRequest *request, char *const *names)

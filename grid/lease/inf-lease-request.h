@@ -27,6 +27,7 @@
  * @open_mpi_series: (nullable): the required Open MPI series, such as "4.1"
  * @internet: (nullable): the internet hosts that the job needs, see common/inf-name-list.c
  * @libraries: (array zero-terminated=1): required shared libraries
+ * @is_extension: whether the host made this request from an #InfLeaseExtension; not sent
  *
  * A submitter's request for a lease. It is not signed, because the link authenticates the sender.
  */
@@ -43,9 +44,24 @@ typedef struct
   char *open_mpi_series;
   char *internet;
   char **libraries;
+  gboolean is_extension;
 } InfLeaseRequest;
 
-extern const InfRecordType inf_lease_request_type;
+/**
+ * InfLeaseExtension:
+ * @duration_us: how long the program may run in total
+ * @can_wait: whether the submitter waits for the owner's decision
+ *
+ * The body of `lease.extend`.
+ */
+typedef struct
+{
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+  gint64 duration_us;
+  gboolean can_wait;
+} InfLeaseExtension;
+
+extern const InfRecordType inf_lease_request_type, inf_lease_extension_type;
 
 void inf_lease_request_set_libraries (InfLeaseRequest *request, char *const *names);
 gboolean inf_open_mpi_is_of_series (const char *version, const char *series);

@@ -1,6 +1,7 @@
 #include "grid/lease/inf-lease.h"
 
 #include "common/inf-error.h"
+#include "common/record/inf-message.h"
 #include "discovery/identity/inf-signed.h"
 
 #include <string.h>
@@ -174,5 +175,44 @@ inf_lease_verify (const InfLease *lease, const InfPublicKey *host, const InfPubl
   const char *deviation = find_deviation (terms, request);
   if (deviation)
     return inf_error_set (error, INF_ERROR_INVALID, "lease has %s than requested", deviation);
+  return TRUE;
+}
+
+/* Returns how long the lease's program may run. */
+gint64
+inf_lease_get_time_limit_us (const InfLease *lease)
+{
+  return lease->terms.expires_unix_us - lease->terms.signed_unix_us - INF_LEASE_MARGIN_US;
+}
+
+/* Returns the terms of @lease with another time limit. */
+InfLeaseTerms
+inf_lease_make_extended_terms (const InfLease *lease, gint64 time_limit_us)
+{
+  InfLeaseTerms terms = lease->terms;
+
+  terms.expires_unix_us = terms.signed_unix_us + time_limit_us + INF_LEASE_MARGIN_US;
+  return terms;
+}
+
+/**
+ * inf_lease_extend:
+ * @extended: the lease that the host has signed in place of @lease
+ * @error: #INF_ERROR_INVALID unless @extended differs only in having @time_limit_us
+ *
+ * Replaces the contents of @lease, so that all of its holders see the new expiry.
+ */
+gboolean
+inf_lease_extend (InfLease *lease, const InfLease *extended, gint64 time_limit_us, GError **error)
+{
+  const InfLeaseTerms terms = inf_lease_make_extended_terms (lease, time_limit_us);
+  g_autoptr (GBytes) expected = inf_message_encode (&terms_type, &terms);
+  g_autoptr (GBytes) actual = inf_message_encode (&terms_type, &extended->terms);
+
+  if (!g_bytes_equal (expected, actual))
+    return inf_error_set (error, INF_ERROR_INVALID, "the extended lease has other terms");
+  lease->terms.expires_unix_us = terms.expires_unix_us;
+  g_bytes_unref (lease->bytes);
+  lease->bytes = g_bytes_ref (extended->bytes);
   return TRUE;
 }

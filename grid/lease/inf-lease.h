@@ -48,4 +48,9 @@ gboolean inf_lease_verify (const InfLease *lease, const InfPublicKey *host,
                            const InfPublicKey *submitter, const InfLeaseRequest *request,
                            GError **error);
 
+gint64 inf_lease_get_time_limit_us (const InfLease *lease);
+InfLeaseTerms inf_lease_make_extended_terms (const InfLease *lease, gint64 time_limit_us);
+gboolean inf_lease_extend (InfLease *lease, const InfLease *extended, gint64 time_limit_us,
+                           GError **error);
+
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLease, inf_lease_unref)

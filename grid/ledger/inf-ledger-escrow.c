@@ -3,6 +3,8 @@
 #include "common/inf-error.h"
 #include "grid/lease/inf-price.h"
 
+#include <string.h>
+
 /* The client's side of a lease:
  *
  *   escrow ──▶ OPEN ──note_signed──▶ OPEN, up to `signed` of it promised
@@ -61,20 +63,25 @@ find_escrow (InfLedger *ledger, const guint8 *lease_id, Escrow *ret_escrow, GErr
 }
 
 static gboolean
+check_available (InfLedger *ledger, guint64 ucredits, GError **error)
+{
+  guint64 available_ucredits = inf_ledger_get_balance (ledger);
+
+  if (ucredits <= available_ucredits)
+    return TRUE;
+  g_autofree char *needed = inf_credits_format_exact ((gint64)MIN (ucredits, INF_UCREDITS_MAX));
+  g_autofree char *available = inf_credits_format_exact ((gint64)available_ucredits);
+  return inf_error_set (error, INF_ERROR_NO_CREDITS, "%s credits needed, but only %s are available",
+                        needed, available);
+}
+
+static gboolean
 reserve (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix_us, GError **error)
 {
   const InfLedgerEntry entry = { INF_TRANSACTION_JOB, FALSE, wanted->job_id, 0, now_unix_us };
-  guint64 available_ucredits = inf_ledger_get_balance (ledger);
 
-  if (wanted->amount_ucredits > available_ucredits)
-    {
-      g_autofree char *needed
-          = inf_credits_format_exact ((gint64)MIN (wanted->amount_ucredits, INF_UCREDITS_MAX));
-      g_autofree char *available = inf_credits_format_exact ((gint64)available_ucredits);
-
-      return inf_error_set (error, INF_ERROR_NO_CREDITS,
-                            "%s credits needed, but only %s are available", needed, available);
-    }
+  if (!check_available (ledger, wanted->amount_ucredits, error))
+    return FALSE;
   ledger->sums.escrowed += (gint64)wanted->amount_ucredits;
   return wanted->amount_ucredits == 0 || inf_ledger_append (ledger, &entry, error);
 }
@@ -129,6 +136,73 @@ fail_closed (const Escrow *escrow, GError **error)
   return inf_error_set (error, INF_ERROR_EXISTS,
                         "lease is already settled for %" G_GUINT64_FORMAT " micro-credits",
                         escrow->paid_ucredits);
+}
+
+static gboolean
+find_missing (InfLedger *ledger, const InfLedgerEscrow *wanted, Escrow *ret_escrow,
+              guint64 *ret_ucredits, GError **error)
+{
+  if (!find_escrow (ledger, wanted->lease_id, ret_escrow, error))
+    return FALSE;
+  *ret_ucredits
+      = wanted->amount_ucredits - MIN (ret_escrow->escrowed_ucredits, wanted->amount_ucredits);
+  return !ret_escrow->is_closed || fail_closed (ret_escrow, error);
+}
+
+/* Checks whether inf_ledger_raise_escrows() would succeed. */
+gboolean
+inf_ledger_can_raise_escrows (InfLedger *ledger, const InfLedgerEscrow *escrows, guint n_escrows,
+                              GError **error)
+{
+  guint64 sum_ucredits = 0, ucredits = 0;
+  Escrow escrow;
+
+  for (guint i = 0; i < n_escrows; i++)
+    {
+      if (!find_missing (ledger, &escrows[i], &escrow, &ucredits, error))
+        return FALSE;
+      sum_ucredits = inf_ucredits_add (sum_ucredits, ucredits);
+    }
+  return check_available (ledger, sum_ucredits, error);
+}
+
+static gboolean
+raise_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix_us, GError **error)
+{
+  InfLedgerEscrow extra = { 0 };
+  Escrow escrow;
+
+  if (!find_missing (ledger, wanted, &escrow, &extra.amount_ucredits, error))
+    return FALSE;
+  memcpy (extra.job_id, escrow.job_id, sizeof extra.job_id);
+  return reserve (ledger, &extra, now_unix_us, error)
+         && inf_db_execute (
+             ledger->db, error,
+             "UPDATE escrows SET amount = amount + ?2, lease_bytes = ?3 WHERE lease = ?1",
+             INF_DB_ID (escrow.lease_id), INF_DB_UINT (extra.amount_ucredits),
+             INF_DB_BYTES (wanted->lease));
+}
+
+/**
+ * inf_ledger_raise_escrows:
+ * @escrows: (array length=n_escrows): for each open lease its id, its new bytes and the total
+ * amount
+ * @error: #INF_ERROR_NO_CREDITS; #INF_ERROR_NOT_FOUND; #INF_ERROR_EXISTS if a lease is settled;
+ *   #INF_ERROR_FAILED
+ *
+ * Reserves more credits for extended leases: for all of them or, on failure, for none.
+ */
+gboolean
+inf_ledger_raise_escrows (InfLedger *ledger, const InfLedgerEscrow *escrows, guint n_escrows,
+                          gint64 now_unix_us, GError **error)
+{
+  gboolean ok = TRUE;
+
+  if (!inf_ledger_begin (ledger, error))
+    return FALSE;
+  for (guint i = 0; i < n_escrows && ok; i++)
+    ok = raise_escrow (ledger, &escrows[i], now_unix_us, error);
+  return inf_ledger_end (ledger, ok, error);
 }
 
 /**

@@ -167,6 +167,10 @@ gboolean inf_ledger_set_granted (InfLedger *ledger, guint64 total_ucredits, gint
 /* The client's side of a lease */
 gboolean inf_ledger_escrow (InfLedger *ledger, const InfLedgerEscrow *escrows, guint n_escrows,
                             gint64 now_unix_us, GError **error);
+gboolean inf_ledger_can_raise_escrows (InfLedger *ledger, const InfLedgerEscrow *escrows,
+                                       guint n_escrows, GError **error);
+gboolean inf_ledger_raise_escrows (InfLedger *ledger, const InfLedgerEscrow *escrows,
+                                   guint n_escrows, gint64 now_unix_us, GError **error);
 gboolean inf_ledger_note_signed (InfLedger *ledger, const guint8 *lease_id,
                                  guint64 cumulative_ucredits, GError **error);
 gboolean inf_ledger_settle_paid (InfLedger *ledger, const guint8 *lease_id, guint64 amount_ucredits,

@@ -180,8 +180,9 @@ append (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
     }
 }
 
-static void
-append_message (InfJobLog *log, const char *message)
+/* Appends one line from Infinity to the standard error. */
+void
+inf_job_log_announce (InfJobLog *log, const char *message)
 {
   g_autofree char *line = g_strdup_printf ("infinity: %s\n", message);
 
@@ -193,7 +194,7 @@ append_message (InfJobLog *log, const char *message)
 static void
 write_held_output (InfJobLog *log)
 {
-  append_message (log, "warning: the standard output so far is from the failed attempt");
+  inf_job_log_announce (log, "warning: the standard output so far is from the failed attempt");
   if (!log->is_truncated && log->output->len > 0)
     append (log, log->output->str, log->output->len, FALSE);
   g_string_free (g_steal_pointer (&log->repeatable), TRUE);
@@ -242,7 +243,7 @@ inf_job_log_begin_attempt (InfJobLog *log)
 void
 inf_job_log_announce_retry (InfJobLog *log, const char *message)
 {
-  append_message (log, message);
+  inf_job_log_announce (log, message);
   if (log->output->len == 0 || log->repeatable)
     return;
   log->repeatable = g_steal_pointer (&log->output);

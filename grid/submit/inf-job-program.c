@@ -138,6 +138,16 @@ on_line (const InfProgressLine *line, gpointer user_data)
     self->lines_timer = g_timeout_add_once (LINES_INTERVAL_MS, on_lines_timer, self);
 }
 
+/* Writes one line for the user between the program's output. */
+void
+inf_job_program_announce (InfJobProgram *self, const char *message)
+{
+  if (!self->log)
+    return;
+  inf_job_log_announce (self->log, message);
+  inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
+}
+
 /* Opens the log at @path, creating its directory. */
 static gboolean
 open_log (InfJobProgram *self, const char *path, GError **error)

@@ -15,6 +15,7 @@ G_DECLARE_FINAL_TYPE (InfJobProgram, inf_job_program, INF, JOB_PROGRAM, GObject)
 
 InfJobProgram *inf_job_program_new (InfJobHosts *hosts, const char *log_path, InfJobStdin *in);
 
+void inf_job_program_announce (InfJobProgram *self, const char *message);
 InfJobLog *inf_job_program_get_log (InfJobProgram *self);
 gboolean inf_job_program_can_repeat_stdin (InfJobProgram *self);
 guint64 inf_job_program_get_log_size_bytes (InfJobProgram *self);

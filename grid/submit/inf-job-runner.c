@@ -24,6 +24,7 @@ inf_job_runner_finalize (GObject *object)
   stop_staging (self);
   inf_job_program_reset (self->program);
   inf_image_pin_free (self->image);
+  g_object_unref (self->extender);
   g_object_unref (self->program);
   g_object_unref (self->leaser);
   g_object_unref (self->hosts);
@@ -221,6 +222,7 @@ inf_job_runner_new (InfJobContext *context, InfJob *job, InfJobStdin *in,
   self->hosts = inf_job_hosts_new (self->driver);
   self->leaser = inf_job_leaser_new (self->hosts);
   self->program = inf_job_program_new (self->hosts, log_path, in);
+  self->extender = inf_job_extender_new (self->hosts, self->program);
   self->result_store = *result_store;
   self->image = job->spec->image ? pin_image (context, job) : NULL;
   g_signal_connect_object (self->driver, "action", G_CALLBACK (on_action), self, 0);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/submit/inf-copy-watch.h"
+#include "grid/submit/inf-job-extender.h"
 #include "grid/submit/inf-job-leaser.h"
 #include "grid/submit/inf-job-program.h"
 #include "grid/submit/inf-job-result-store.h"
@@ -25,6 +26,7 @@ struct _InfJobRunner
   InfJobLeaser *leaser;
   InfStaging *staging;
   InfJobProgram *program;
+  InfJobExtender *extender;
 
   /*< private >*/
   InfJobResultStore result_store;

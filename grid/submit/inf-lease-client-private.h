@@ -30,6 +30,7 @@ struct _InfLeaseClient
   gboolean is_sending_status; /* a status request is pending */
   gboolean is_restored;       /* the lease dates from before this node restarted */
   guint64 signed_ucredits;
+  guint64 extended_ucredits; /* the credits reserved by the last extension, or 0 */
 };
 
 const guint8 *inf_lease_client_get_lease_id (InfLeaseClient *client);

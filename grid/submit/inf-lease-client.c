@@ -351,6 +351,73 @@ inf_lease_client_request_finish (InfLeaseClient *client, GAsyncResult *result, G
 }
 
 static void
+on_duration_set (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfLeaseClient *self = g_task_get_source_object (task);
+  InfLeaseExtension *extension = g_task_get_task_data (task);
+  g_autoptr (InfLeaseData) reply = NULL;
+  GError *error = NULL;
+
+  inf_rpc_call_finish (result, &reply, &error);
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL) && !extension->can_wait)
+    {
+      g_error_free (error);
+      extension->can_wait = TRUE;
+      inf_rpc_call_with_timeout_async (
+          self->context->links, self->endpoint, &inf_method_lease_extend, extension,
+          inf_method_lease_ask_owner.timeout_ms, g_task_get_cancellable (task), on_duration_set,
+          g_object_ref (task));
+      return;
+    }
+  g_autoptr (InfLease) extended = reply ? inf_lease_from_bytes (reply->data, &error) : NULL;
+  if (extended && inf_lease_extend (self->lease, extended, extension->duration_us, &error))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_error (task, error);
+}
+
+/**
+ * inf_lease_client_set_duration_async:
+ * @client: a client that holds a lease
+ * @duration_us: how long the program may run in total
+ * @cancellable: (nullable)
+ *
+ * Asks the host to sign the lease with another duration, and waits for its owner if necessary.
+ * Payments are not affected; see inf_lease_client_extend_payment().
+ */
+void
+inf_lease_client_set_duration_async (InfLeaseClient *client, gint64 duration_us,
+                                     GCancellable *cancellable, GAsyncReadyCallback callback,
+                                     gpointer user_data)
+{
+  GTask *task = g_task_new (client, cancellable, callback, user_data);
+  InfLeaseExtension *extension = g_new0 (InfLeaseExtension, 1);
+
+  memcpy (extension->lease_id, inf_lease_client_get_lease_id (client), sizeof extension->lease_id);
+  extension->duration_us = duration_us;
+  g_task_set_task_data (task, extension, g_free);
+  inf_lease_client_call (task, &inf_method_lease_extend, extension, on_duration_set);
+}
+
+gboolean
+inf_lease_client_set_duration_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+/* Pays until the new @time_limit_us, from a total of @escrowed_ucredits. Payments need not have
+ * started. */
+void
+inf_lease_client_extend_payment (InfLeaseClient *client, guint64 escrowed_ucredits,
+                                 gint64 time_limit_us)
+{
+  client->extended_ucredits = escrowed_ucredits;
+  if (client->payer)
+    inf_lease_payer_extend (client->payer, escrowed_ucredits, time_limit_us);
+}
+
+static void
 on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   inf_lease_client_stop_polling (g_task_get_source_object (user_data));
@@ -464,6 +531,7 @@ inf_lease_client_start_paying (InfLeaseClient *client, guint64 escrowed_ucredits
       = inf_gossip_lookup (client->context->gossip, inf_endpoint_get_peer_id (client->endpoint));
 
   client->session = info ? info->session : 0;
+  escrowed_ucredits = MAX (escrowed_ucredits, client->extended_ucredits);
   client->payer = inf_lease_payer_new (client->context, client->endpoint, client->host_name,
                                        client->lease, escrowed_ucredits, time_limit_us);
   g_signal_connect (client->payer, "spent", G_CALLBACK (on_spent), client);

@@ -47,6 +47,14 @@ void inf_lease_client_request_async (InfLeaseClient *client, InfLeaseRequest *re
 gboolean inf_lease_client_request_finish (InfLeaseClient *client, GAsyncResult *result,
                                           GError **error);
 
+void inf_lease_client_set_duration_async (InfLeaseClient *client, gint64 duration_us,
+                                          GCancellable *cancellable, GAsyncReadyCallback callback,
+                                          gpointer user_data);
+gboolean inf_lease_client_set_duration_finish (InfLeaseClient *client, GAsyncResult *result,
+                                               GError **error);
+void inf_lease_client_extend_payment (InfLeaseClient *client, guint64 escrowed_ucredits,
+                                      gint64 time_limit_us);
+
 void inf_lease_client_prepare_async (InfLeaseClient *client, const InfLeasePrepare *prepare,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,
                                      gpointer user_data);

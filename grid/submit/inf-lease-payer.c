@@ -272,6 +272,15 @@ inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error)
   return TRUE;
 }
 
+/* See inf_meter_client_extend(). */
+void
+inf_lease_payer_extend (InfLeasePayer *payer, guint64 escrowed_ucredits, gint64 time_limit_us)
+{
+  inf_meter_client_extend (payer->meter, escrowed_ucredits, time_limit_us);
+  if (payer->is_started)
+    poll_meter (payer);
+}
+
 /**
  * inf_lease_payer_finish:
  *

@@ -29,6 +29,7 @@ InfLeasePayer *inf_lease_payer_new (InfJobContext *context, InfEndpoint *endpoin
                                     guint64 escrowed_ucredits, gint64 time_limit_us);
 
 gboolean inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error);
+void inf_lease_payer_extend (InfLeasePayer *payer, guint64 escrowed_ucredits, gint64 time_limit_us);
 void inf_lease_payer_finish (InfLeasePayer *payer);
 guint64 inf_lease_payer_get_spent_ucredits (InfLeasePayer *payer);
 gint64 inf_lease_payer_get_outage_us (InfLeasePayer *payer);

@@ -102,6 +102,14 @@ inf_meter_client_restore (InfLease *lease, guint64 signed_ucredits)
   return meter;
 }
 
+/* Raises the limits from inf_meter_client_new(), after the lease has been extended. */
+void
+inf_meter_client_extend (InfMeterClient *meter, guint64 escrowed_ucredits, gint64 time_limit_us)
+{
+  meter->escrowed_ucredits = escrowed_ucredits;
+  meter->time_limit_ms = MIN ((guint64)time_limit_us / 1000, duration_ms (meter->lease));
+}
+
 void
 inf_meter_client_free (InfMeterClient *meter)
 {

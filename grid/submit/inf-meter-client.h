@@ -27,6 +27,8 @@ typedef enum
 InfMeterClient *inf_meter_client_new (InfLease *lease, guint64 escrowed_ucredits,
                                       gint64 time_limit_us);
 InfMeterClient *inf_meter_client_restore (InfLease *lease, guint64 signed_ucredits);
+void inf_meter_client_extend (InfMeterClient *meter, guint64 escrowed_ucredits,
+                              gint64 time_limit_us);
 void inf_meter_client_free (InfMeterClient *meter);
 
 gboolean inf_meter_client_start (InfMeterClient *meter, gint64 now_us, GError **error);

@@ -52,6 +52,7 @@ system_tests = {
   'inf-dht-clients': [],
   'inf-discovery': [],
   'inf-every-state': [],
+  'inf-extend': [],
   'inf-faulty-host': [],
   'inf-files': [],
   'inf-folders': [],
@@ -94,7 +95,7 @@ as_root_too = ['inf-cancel', 'inf-containment', 'inf-dbus-api', 'inf-run']
 # Tests that check a deadline. ./dev test runs no CPU-heavy test at the same time.
 timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
 # Tests that a plain ./dev test skips.
-long = ['inf-accounts', 'inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
+long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
   'inf-udp-blocked', 'inf-clone']

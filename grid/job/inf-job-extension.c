@@ -1,0 +1,55 @@
+#include "grid/job/inf-job-private.h"
+
+#include "common/inf-time-limit.h"
+
+/* Raises a job's time limit. */
+
+/* Returns whether the job has leases on which its program runs or is about to run. */
+gboolean
+inf_job_uses_leases (const InfJob *job)
+{
+  return job->state >= INF_JOB_STAGING && job->state <= INF_JOB_RUNNING;
+}
+
+/* Returns whether the program is running and has not been told to stop, or will run again. */
+gboolean
+inf_job_can_extend (const InfJob *job)
+{
+  if (job->state <= INF_JOB_RUNNING)
+    return job->state < INF_JOB_RUNNING || job->outcome == INF_JOB_OUTCOME_NONE;
+  return job->state < INF_JOB_SAVING
+         && (job->outcome == INF_JOB_OUTCOME_RETRY || job->outcome == INF_JOB_OUTCOME_REPLAN
+             || job->outcome == INF_JOB_OUTCOME_QUEUE);
+}
+
+/* Returns whether the user should be warned of the time limit, and can still raise it. */
+gboolean
+inf_job_is_near_time_limit (const InfJob *job, gint64 unix_us)
+{
+  return job->state == INF_JOB_RUNNING && inf_job_can_extend (job)
+         && inf_time_limit_is_near (job->spec->time_limit_us,
+                                    unix_us - job->steps[INF_JOB_RUNNING].began_unix_us);
+}
+
+/* Returns the running time at which the program receives SIGTERM. */
+static gint64
+compute_terminate_us (guint64 limit_us)
+{
+  return (gint64)limit_us - inf_job_grace_us ((gint64)limit_us);
+}
+
+void
+inf_job_transition_extend (InfJobTransition *transition, guint64 limit_us)
+{
+  __extension__ typedef unsigned __int128 Wide;
+  InfJob *job = transition->job;
+  guint64 old_us = job->spec->time_limit_us;
+
+  if (limit_us <= old_us || !inf_job_can_extend (job))
+    return;
+  job->spec->time_limit_us = limit_us;
+  job->worst_case_ucredits = (guint64)MIN (
+      ((Wide)job->worst_case_ucredits * limit_us + old_us - 1) / old_us, G_MAXINT64);
+  if (job->state == INF_JOB_RUNNING && job->deadline_us < G_MAXINT64)
+    job->deadline_us += compute_terminate_us (limit_us) - compute_terminate_us (old_us);
+}
