@@ -33,8 +33,16 @@ do_show_job (GSimpleAction *action, GVariant *parameter, gpointer user_data)
                               g_variant_get_string (parameter, NULL));
 }
 
+static void
+do_extend_job (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  inf_client_window_extend_job (INF_CLIENT_WINDOW (inf_application_present (user_data)),
+                                g_variant_get_string (parameter, NULL));
+}
+
 static const GActionEntry entries[] = {
   { "show-job", do_show_job, "s" },
+  { "extend-job", do_extend_job, "s" },
 };
 
 static const InfApplicationKeys keys[] = {

@@ -1,15 +1,16 @@
 #include "client-app/inf-client-notifications.h"
 
 #include "widgets/inf-notification.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
 /**
  * InfClientNotifications:
  *
- * Sends a desktop notification when a job ends. Activating it opens the job's page. Holds the
- * application while jobs are active, so that notifications are sent even after the window is
- * closed.
+ * Sends a desktop notification when a job ends or nears its time limit. Activating it opens the
+ * job's page. Holds the application while jobs are active, so that notifications are sent even
+ * after the window is closed.
  */
 struct _InfClientNotifications
 {
@@ -19,6 +20,7 @@ struct _InfClientNotifications
   InfClientModel *model;
   GSettings *settings;
   gboolean is_holding;
+  GHashTable *warned; /* the ids of the jobs that have a time limit notification */
 };
 
 G_DEFINE_FINAL_TYPE (InfClientNotifications, inf_client_notifications, G_TYPE_OBJECT)
@@ -36,6 +38,39 @@ update_hold (InfClientNotifications *self)
     g_application_hold (self->application);
   else
     g_application_release (self->application);
+}
+
+static void
+on_job_changed (InfJobList *jobs, InfJobItem *job, gpointer user_data)
+{
+  InfClientNotifications *self = user_data;
+  const InfJobView *view = &job->view;
+  gboolean wants = job->is_active && view->is_near_time_limit
+                   && g_settings_get_boolean (self->settings, "notify-jobs");
+
+  update_hold (self);
+  if (wants == g_hash_table_contains (self->warned, view->id))
+    return;
+  g_autofree char *notification_id = g_strconcat ("time-limit-", view->id, NULL);
+  if (!wants)
+    {
+      g_hash_table_remove (self->warned, view->id);
+      inf_notification_withdraw (self->application, notification_id);
+      return;
+    }
+  /* Translators: %s is a job name */
+  g_autofree char *title = g_strdup_printf (_ ("%s is near its time limit"), view->name);
+  g_autofree char *limit = inf_ui_format_duration ((gint64)MIN (view->time_limit_us, G_MAXINT64));
+  /* Translators: %s is a duration */
+  g_autofree char *body
+      = g_strdup_printf (_ ("The job will be stopped when it has run for %s."), limit);
+  g_autoptr (GNotification) notification = g_notification_new (title);
+  g_hash_table_add (self->warned, g_strdup (view->id));
+  g_notification_set_body (notification, body);
+  g_notification_set_default_action_and_target (notification, "app.show-job", "s", view->id);
+  g_notification_add_button_with_target (notification, _ ("Extend…"), "app.extend-job", "s",
+                                         view->id);
+  inf_notification_send (self->application, notification_id, notification);
 }
 
 /* Cancelled jobs get no notification, because the user requested the cancellation. */
@@ -72,6 +107,7 @@ inf_client_notifications_dispose (GObject *object)
   if (self->is_holding)
     g_application_release (self->application);
   self->is_holding = FALSE;
+  g_clear_pointer (&self->warned, g_hash_table_unref);
   g_clear_object (&self->model);
   g_clear_object (&self->settings);
   G_OBJECT_CLASS (inf_client_notifications_parent_class)->dispose (object);
@@ -86,6 +122,7 @@ inf_client_notifications_class_init (InfClientNotificationsClass *klass)
 static void
 inf_client_notifications_init (InfClientNotifications *self)
 {
+  self->warned = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 }
 
 /**
@@ -104,7 +141,7 @@ inf_client_notifications_new (GApplication *application, InfClientModel *model, 
   self->model = g_object_ref (model);
   self->settings = g_object_ref (settings);
   g_signal_connect (jobs, "job-ended", G_CALLBACK (on_job_ended), self);
-  g_signal_connect_swapped (jobs, "job-changed", G_CALLBACK (update_hold), self);
+  g_signal_connect (jobs, "job-changed", G_CALLBACK (on_job_changed), self);
   g_signal_connect_swapped (jobs, "loaded", G_CALLBACK (update_hold), self);
   g_signal_connect_swapped (settings, "changed::notify-jobs", G_CALLBACK (update_hold), self);
   update_hold (self);

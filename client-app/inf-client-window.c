@@ -201,6 +201,14 @@ inf_client_window_show_job (InfClientWindow *self, const char *id)
   inf_client_jobs_show_job (self->jobs, id);
 }
 
+/* Shows a job, and offers to raise its time limit if that is still possible. */
+void
+inf_client_window_extend_job (InfClientWindow *self, const char *id)
+{
+  inf_client_window_show_job (self, id);
+  gtk_widget_activate_action (GTK_WIDGET (self->jobs), "job.extend", NULL);
+}
+
 /* Loads a job file into the New Job page without running it. */
 void
 inf_client_window_open_job_file (InfClientWindow *self, GFile *file)

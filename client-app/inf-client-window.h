@@ -11,4 +11,5 @@ InfClientWindow *inf_client_window_new (GtkApplication *application, InfClientMo
                                         GSettings *settings);
 
 void inf_client_window_show_job (InfClientWindow *self, const char *id);
+void inf_client_window_extend_job (InfClientWindow *self, const char *id);
 void inf_client_window_open_job_file (InfClientWindow *self, GFile *file);

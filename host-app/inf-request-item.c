@@ -21,7 +21,11 @@ derive (gpointer item)
   g_autofree char *duration = inf_ui_format_duration (view->duration_s * G_TIME_SPAN_SECOND);
   g_autofree char *amount = inf_ui_format_credits (MIN (view->max_earnings_ucredits, G_MAXINT64));
 
-  if (*view->program)
+  if (view->is_extension)
+    /* Translators: submitter name, program name */
+    self->title
+        = g_strdup_printf (_ ("%s wants more time for %s"), view->submitter_name, view->program);
+  else if (*view->program)
     /* Translators: submitter name, program name */
     self->title = g_strdup_printf (_ ("%s wants to run %s"), view->submitter_name, view->program);
   else

@@ -1,5 +1,6 @@
 #include "client-app/jobs/inf-job-actions.h"
 
+#include "client-app/jobs/inf-extend-dialog.h"
 #include "client-app/submit/inf-submit-call.h"
 #include "libinfinity/inf-reply.h"
 #include "widgets/inf-message-dialog.h"
@@ -106,6 +107,14 @@ activate_cancel (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 
   present_dialog (create_dialog (self, heading, body, _ ("_Keep Running")), "cancel-job",
                   _ ("_Cancel Job"));
+}
+
+static void
+activate_extend (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  InfJobActions *self = user_data;
+
+  inf_extend_dialog_show (GTK_WINDOW (gtk_widget_get_root (self->widget)), self->model, self->job);
 }
 
 static void
@@ -219,6 +228,7 @@ update_enabled (InfJobActions *self)
 
   enable (self, "cancel",
           is_active && job->view.state != INF_JOB_SETTLING && job->view.state != INF_JOB_SAVING);
+  enable (self, "extend", is_active && job->view.can_extend);
   enable (self, "remove", job && !is_active);
   enable (self, "retry-save", exists && !is_active);
   enable (self, "run-again", exists);
@@ -248,7 +258,7 @@ inf_job_actions_init (InfJobActions *self)
   static const GActionEntry entries[] = {
     { "cancel", activate_cancel },       { "edit", activate_edit },
     { "remove", activate_remove },       { "retry-save", activate_retry_save },
-    { "run-again", activate_run_again },
+    { "run-again", activate_run_again }, { "extend", activate_extend },
   };
 
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);

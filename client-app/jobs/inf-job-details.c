@@ -35,6 +35,7 @@ struct _InfJobDetails
   char *current_step;
   char *next_steps;
   char *time;
+  char *time_limit;
   char *answer;
   char *answer_label;
   char **answer_classes;
@@ -158,6 +159,22 @@ format_time (const InfJobView *job, double fraction, gint64 now_unix)
   return g_strdup_printf (_ ("%s elapsed · about %s left"), elapsed, remaining);
 }
 
+/* "1 hour · 12 minutes left" */
+static char *
+format_time_limit (const InfJobView *job, gint64 now_unix)
+{
+  gint64 limit_us = (gint64)MIN (job->time_limit_us, G_MAXINT64 / 2);
+  gint64 left_us = limit_us - (now_unix - job->started_unix);
+  g_autofree char *limit = inf_ui_format_duration (limit_us);
+  g_autofree char *left = inf_ui_format_duration (
+      left_us > 2 * G_TIME_SPAN_MINUTE ? left_us - left_us % G_TIME_SPAN_MINUTE : left_us);
+
+  if (job->state != INF_JOB_RUNNING)
+    return g_steal_pointer (&limit);
+  /* Translators: a time limit, and the part of it that remains */
+  return g_strdup_printf (_ ("%s · %s left"), limit, left);
+}
+
 /* The details of a failure, and what to do about it. */
 static char *
 format_advice (const char *detail, const char *advice)
@@ -237,6 +254,7 @@ derive (gpointer item)
   self->current_step = list_steps (job->view.state, 0, "●");
   self->next_steps = list_steps (job->view.state, 1, "○");
   self->time = format_time (&job->view, job->fraction, self->now_unix);
+  self->time_limit = format_time_limit (&job->view, self->now_unix);
   self->nodes_heading = job->is_active || !*job->cost
                             ? g_strdup (_ ("Nodes"))
                             /* Translators: %s is a cost, such as “2.4 credits” */
@@ -257,6 +275,7 @@ static const InfField derived[] = {
   { "current-step", INF_STRING (InfJobDetails, current_step) },
   { "next-steps", INF_STRING (InfJobDetails, next_steps) },
   { "time", INF_STRING (InfJobDetails, time) },
+  { "time-limit", INF_STRING (InfJobDetails, time_limit) },
   { "answer", INF_STRING (InfJobDetails, answer) },
   { "answer-label", INF_STRING (InfJobDetails, answer_label) },
   { "answer-classes", INF_STRV (InfJobDetails, answer_classes) },

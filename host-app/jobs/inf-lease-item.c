@@ -51,6 +51,9 @@ derive (gpointer item)
   self->search_text = g_strjoin (" ", self->name, lease->program, lease->submitter_name, NULL);
   self->status = format_status (lease);
   self->duration_text = inf_ui_format_duration (end_unix - lease->since_unix);
+  self->time_limit_text = lease->time_limit_us
+                              ? inf_ui_format_duration (MIN (lease->time_limit_us, G_MAXINT64))
+                              : g_strdup ("");
   self->earned_text = inf_ui_format_change (MIN (lease->earned, G_MAXINT64));
 }
 
@@ -61,6 +64,7 @@ static const InfField derived[] = {
   { "search-text", INF_STRING (InfLeaseItem, search_text) },
   { "status", INF_STRING (InfLeaseItem, status) },
   { "duration-text", INF_STRING (InfLeaseItem, duration_text) },
+  { "time-limit-text", INF_STRING (InfLeaseItem, time_limit_text) },
   { "earned-text", INF_STRING (InfLeaseItem, earned_text) },
 };
 

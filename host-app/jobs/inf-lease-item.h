@@ -20,6 +20,7 @@ struct _InfLeaseItem
   char *search_text;
   char *status;
   char *duration_text;
+  char *time_limit_text; /* empty in the history */
   char *earned_text;
 };
 

@@ -80,7 +80,8 @@ inf_jobs_scenario_some (InfDesktopNode *node)
               "'program': <'/home/birch/heat-flow'>, 'nodes': <@u 3>, 'progress': <0.42>,"
               " 'progress-text': <'step 4,200 of 10,000, residual 0.00031'>,"
               " 'hosts': <['ash', 'elm', 'oak']>, 'price': <@t 2500>, 'spent': <@t 885000>,"
-              " 'worst-case': <@t 9000000>, 'log-bytes': <@t 640>"),
+              " 'worst-case': <@t 9000000>, 'log-bytes': <@t 640>,"
+              " 'time-limit-us': <@t 3600000000>, 'can-extend': <true>"),
     make_job ("job4done723456723456723456ab", "product of primes", "done", now_unix - 90 * MINUTE,
               11 * MINUTE, TRUE,
               "'program': <'taskmult'>, 'nodes': <@u 4>, 'progress': <1.0>, 'exit-status': <@i 0>,"

@@ -211,6 +211,45 @@ test_cancel_confirmation_and_back (InfClientFixture *fixture, gconstpointer data
 }
 
 static void
+test_extend (InfClientFixture *fixture, gconstpointer data)
+{
+  GtkWidget *dialog;
+
+  open_job (fixture, RUNNING);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1 hour · 54 minutes left"));
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Extend",
+      g_variant_new_parsed ("({'time-limit-us': <@t 7200000000>, 'worst-case': <@t 17000000>},)"));
+  inf_gui_test_click (fixture->root, "E_xtend…");
+  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
+  INF_GUI_WAIT (inf_gui_test_shows (dialog, "New time limit: 2 hours · at most 18"));
+  inf_gui_test_screenshot (GTK_WINDOW (dialog), "client-extend-dialog");
+  inf_gui_test_click (dialog, "_Extend");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "New time limit: 2 hours · at most 17"));
+  g_assert_true (
+      inf_client_fixture_was_called (fixture, "Jobs1.Extend ('" RUNNING "', uint64 3600000000)")
+      || inf_client_fixture_was_called (fixture, "Jobs1.Extend ('" RUNNING "', 3600000000)"));
+}
+
+/* The button of the notification opens the same dialog. */
+static void
+test_extension_is_refused (InfClientFixture *fixture, gconstpointer data)
+{
+  GtkWidget *dialog;
+
+  open_job (fixture, RUNNING);
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'time-limit-us': <@t 420000000>, 'near-time-limit': <true>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "7 minutes · "));
+  inf_client_fixture_shoot (fixture, "job-near-time-limit");
+  inf_desktop_node_fail (fixture->node, "Jobs1.Extend", "elm refused: paused by its owner");
+  inf_client_window_extend_job (fixture->window, RUNNING);
+  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
+  inf_gui_test_click (dialog, "_Extend");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "refused: paused by its owner"));
+}
+
+static void
 test_log_survives_restart (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_set_log (fixture->node, "before\n");
@@ -339,6 +378,8 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/queued-job-shows-reason", test_queued_job_shows_reason);
   INF_CLIENT_TEST ("/job-page/failed-job-shows-reason-and-advice",
                    test_failed_job_shows_reason_and_advice);
+  INF_CLIENT_TEST ("/job-page/extend", test_extend);
+  INF_CLIENT_TEST ("/job-page/extension-is-refused", test_extension_is_refused);
   INF_CLIENT_TEST ("/job-page/cancelled-job", test_cancelled_job);
   INF_CLIENT_TEST ("/job-page/stopped-by-owner", test_job_stopped_by_owner);
   INF_CLIENT_TEST ("/job-page/sidebar-returns-to-list", test_sidebar_returns_to_list);
