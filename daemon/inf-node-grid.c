@@ -110,7 +110,9 @@ inf_node_leave_grid (InfNode *node, GError **error)
     return FALSE;
   /* The session saves the membership when it closes. */
   inf_connector_drop_membership (inf_node_get_connector (node));
-  return inf_membership_delete (inf_node_get_storage (node)->state_dir, error);
+  const char *state_dir = inf_node_get_storage (node)->state_dir;
+  return inf_membership_delete (state_dir, error)
+         && inf_host_service_delete_saved (state_dir, error);
 }
 
 typedef struct

@@ -289,8 +289,7 @@ on_copies_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_boolean (task, TRUE);
       return;
     }
-  /* The output files of hosted jobs do not survive a restart of infinityd, so give submitters
-   * time to download them. */
+  /* This node may stay away for long, so give submitters time to download their output files. */
   gboolean has_leases = !inf_host_service_is_idle (session->host);
   inf_session_stop_async (session, "is shutting down", has_leases ? INF_SESSION_STOP_TIMEOUT_MS : 0,
                           FALSE, on_session_stopped, g_steal_pointer (&task));

@@ -98,7 +98,13 @@ derive (gpointer item)
   InfHostModel *self = item;
   InfDBusHost1 *host = inf_service_get_host (self->service);
 
-  self->n_leases = g_list_model_get_n_items (G_LIST_MODEL (self->leases));
+  self->n_leases = 0;
+  for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self->leases)); i++)
+    {
+      g_autoptr (GObject) lease = g_list_model_get_item (G_LIST_MODEL (self->leases), i);
+
+      self->n_leases += ((InfLeaseItem *)lease)->can_stop;
+    }
   self->has_requests = g_list_model_get_n_items (G_LIST_MODEL (self->requests)) > 0;
   self->past_error = self->past_failure ? g_strdup (self->past_failure->message) : NULL;
   self->is_connected = FALSE;
@@ -200,6 +206,8 @@ update_lease (InfHostModel *self, GVariant *lease)
   if (view->state != INF_HOST_LEASE_CLOSED)
     {
       inf_keyed_list_update (self->leases, lease, INF_LIST_FIRST);
+      if (view->state == INF_HOST_LEASE_STOPPED)
+        update_fields (self);
       return;
     }
   if (self->wants_past)

@@ -209,11 +209,13 @@ static const InfColumn lease_columns[] = {
   { "program", "PROGRAM", INF_CELL_TEXT },
   { "slots", "SLOTS", INF_CELL_NUMBER },
   { "memory-bytes", "MEMORY", INF_CELL_SIZE },
+  { "disk-bytes", "DISK", INF_CELL_SIZE },
   { "state", "STATE", INF_CELL_TEXT },
   { "since-unix", "SINCE", INF_CELL_TIME },
   { "price", "PRICE", INF_CELL_PRICE },
   { "earned", "EARNED", INF_CELL_CREDITS },
   { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
+  { "kept-until-unix", "KEPT UNTIL", INF_CELL_TIME, .is_extra = TRUE },
   { .row_type = &inf_lease_view_type },
 };
 

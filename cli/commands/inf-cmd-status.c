@@ -137,11 +137,10 @@ collect_status (InfClient *client, GError **error)
   InfDBusCredits1 *credits = jobs ? inf_client_get_credits (client, error) : NULL;
   InfDBusChat1 *chat = credits ? inf_client_get_chat (client, error) : NULL;
   g_auto (GStrv) chat_relays = NULL;
-  g_autoptr (GVariant) leases = NULL, none = NULL;
+  g_autoptr (GVariant) none = NULL;
   guint n_active;
 
   if (!chat || !inf_dbus_chat1_call_list_relays_sync (chat, &chat_relays, NULL, error)
-      || !inf_dbus_host1_call_list_leases_sync (host, &leases, NULL, error)
       || !inf_dbus_jobs1_call_list_range_sync (jobs, "active", 0, 0, &n_active, &none, NULL, error))
     return NULL;
 
@@ -170,7 +169,7 @@ collect_status (InfClient *client, GError **error)
     .is_hosting = policy.hosting,
     .blocked_reason = inf_dbus_host1_get_blocked_reason (host),
     .sharing = *sharing,
-    .n_leases = g_variant_n_children (leases),
+    .n_leases = sharing->n_leases,
     .chat_relays = chat_relays,
     .n_jobs_active = n_active,
     .n_under_replicated_keys = count_under_replicated_keys (client),

@@ -1,7 +1,7 @@
 #include "common/views/inf-lease-view.h"
 
 static const char *const state_names[]
-    = { "leased", "staging", "ready", "running", "stopping", "closed", NULL };
+    = { "leased", "staging", "ready", "running", "stopped", "closed", NULL };
 
 static const InfField lease_fields[] = {
   { "id", INF_STRING (InfLeaseView, id), .help = "The lease id" },
@@ -40,6 +40,12 @@ static const InfField lease_fields[] = {
   { "time-limit-us", INF_UINT64 (InfLeaseView, time_limit_us),
     INF_PRESENCE (InfLeaseView, is_current), .unit = INF_UNIT_MICROSECONDS,
     .help = "How long its program may run; missing in the history" },
+  { "disk-bytes", INF_UINT64 (InfLeaseView, disk_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The disk space that its files use" },
+  { "kept-until-unix", INF_INT64 (InfLeaseView, kept_until_unix),
+    .unit = INF_UNIT_UNIX_MICROSECONDS,
+    .help
+    = "When its results are deleted unless the submitter downloads them; 0 unless 'stopped'" },
 };
 const InfRecordType inf_lease_view_type
     = { "lease view", INF_FIELDS (InfLeaseView, lease_fields), INF_RECORD_DICTIONARY };

@@ -46,6 +46,8 @@ typedef struct
   gint64 memory_used_bytes;
   guint64 memory_bytes;
   guint64 time_limit_us;
+  guint64 disk_bytes;
+  gint64 kept_until_unix;
 } InfLeaseView;
 
 extern const InfRecordType inf_lease_view_type;

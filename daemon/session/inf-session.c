@@ -563,13 +563,11 @@ inf_session_is_idle (InfSession *session)
 /**
  * inf_session_count_leases:
  *
- * Returns: the number of leases on this node, including those that have ended but are not closed
- *   yet
+ * Returns: the number of leases on this node, including those that have ended but whose
+ *   submitter is still retrieving the results
  */
 guint
 inf_session_count_leases (InfSession *session)
 {
-  g_autoptr (GPtrArray) leases = inf_host_service_list (session->host);
-
-  return leases->len;
+  return inf_host_service_count_active (session->host);
 }

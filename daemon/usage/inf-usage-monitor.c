@@ -423,6 +423,8 @@ inf_usage_monitor_set_host (InfUsageMonitor *resources, InfHostService *host)
   resources->host = host;
   if (!host)
     return;
+  /* Restored leases are not new earnings. The sum that includes them again does not wrap around. */
+  resources->closed_ucredits -= earned_in_open_leases (resources);
   inf_host_service_set_usage_func (host, on_usage_requested, resources);
   resources->lease_handler
       = g_signal_connect (host, "lease-changed", G_CALLBACK (on_lease_changed), resources);

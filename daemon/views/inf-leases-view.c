@@ -58,6 +58,8 @@ inf_view_describe_lease (InfNode *node, InfHostLease *lease)
     .memory_used_bytes = memory_bytes,
     .memory_bytes = terms->memory_bytes,
     .time_limit_us = (guint64)inf_lease_get_time_limit_us (inf_host_lease_get_lease (lease)),
+    .disk_bytes = inf_host_lease_get_disk_bytes (lease),
+    .kept_until_unix = inf_host_lease_get_kept_until_unix_us (lease),
     .is_current = TRUE,
   };
   return inf_record_to_variant (&inf_lease_view_type, &view);

@@ -66,8 +66,6 @@ inf_view_describe_node (InfNode *node)
   InfGrid *grid = membership ? inf_membership_get_grid (membership) : NULL;
   g_autofree char *id = inf_identity_dup_peer_id_text (inf_node_get_account (node)->identity);
   g_autofree char *grid_id = grid ? inf_grid_id_to_text (&grid->id) : g_strdup ("");
-  InfHostService *host = inf_node_get_host_service (node);
-  g_autoptr (GPtrArray) leases = host ? inf_host_service_list (host) : g_ptr_array_new ();
   InfCreditsView credits = inf_view_get_credits (node);
   InfConnector *connector = inf_node_get_connector (node);
   g_auto (GStrv) warnings = inf_damaged_file_list_warnings (inf_node_get_storage (node)->state_dir);
@@ -94,7 +92,7 @@ inf_view_describe_node (InfNode *node)
     .is_hosting = inf_node_get_settings (node)->hosting,
     .blocked_reason = inf_node_get_machine (node)->blocked_reason,
     .sharing = *sharing,
-    .n_leases = leases->len,
+    .n_leases = sharing->n_leases,
     .chat_relays = chat_relays,
     .n_jobs_active = count_active_jobs (node),
     .n_under_replicated_keys = inf_view_get_dht_stats (node).n_under_replicated_keys,

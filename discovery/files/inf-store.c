@@ -672,7 +672,7 @@ inf_store_add_reference (InfStore *store, const char *path, InfCopy *copy, InfOb
 
 /**
  * inf_store_add_linked:
- * @fd: a regular file that is no longer being written; its mode may be changed
+ * @fd: a regular file that is no longer being written
  * @copy: (nullable): receives progress
  * @ret_id: (out): the object, which the caller must release with inf_store_unpin(); unchanged on
  *   failure
@@ -687,7 +687,7 @@ inf_store_add_linked (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_i
   g_autofree char *file = g_strdup_printf ("/proc/self/fd/%d", fd);
   g_autofree char *path = make_temporary_path (store);
 
-  if (fchmod (fd, 0400) != 0 || linkat (AT_FDCWD, file, AT_FDCWD, path, AT_SYMLINK_FOLLOW) != 0)
+  if (linkat (AT_FDCWD, file, AT_FDCWD, path, AT_SYMLINK_FOLLOW) != 0)
     return inf_store_add_fd (store, fd, copy, ret_id, ret_size_bytes, error);
   return hash_and_adopt (store, g_steal_pointer (&path), fd, -1, copy, ret_id, ret_size_bytes,
                          error);

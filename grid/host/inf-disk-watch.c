@@ -12,6 +12,8 @@
  * that has been allocated since it began and that belongs to no lease or cached software. */
 
 #define TICK_MS 100
+/* While only stopped leases are left, the owner may still lower the limit or fill the disk. */
+#define IDLE_TICK_MS 3000
 #define SCAN_INTERVAL_US (3 * G_TIME_SPAN_SECOND)
 /* A periodic scan takes at most this fraction of the time. */
 #define SCAN_DUTY_DIVISOR 20
@@ -49,6 +51,7 @@ struct _InfDiskWatch
   char *path;
   GPtrArray *watched;
   guint timer;
+  guint tick_ms;           /* the interval of @timer, or 0 */
   gint64 used_bytes;       /* of the whole file system */
   gint64 least_used_bytes; /* since all leases were last scanned at once */
   gint64 low_since_us;     /* 0 while the reserve is free */
@@ -257,6 +260,8 @@ enforce_limit (InfDiskWatch *self)
         return;
     }
   InfHostLease *largest = find_largest (self, limit_bytes);
+  if (!largest && job_bytes > limit_bytes)
+    inf_host_disk_reclaim (self->disk, NULL);
   /* Deleting other leases cannot help a job that is too large by itself. */
   if (largest
       && (inf_host_lease_get_disk_bytes (largest) > limit_bytes
@@ -326,6 +331,20 @@ read_disk (InfDiskWatch *self, struct statvfs *ret_info)
   return TRUE;
 }
 
+static gboolean on_tick (gpointer user_data);
+
+/* @tick_ms: 0 stops the timer */
+static void
+set_tick (InfDiskWatch *self, guint tick_ms)
+{
+  if (tick_ms == self->tick_ms)
+    return;
+  self->tick_ms = tick_ms;
+  g_clear_handle_id (&self->timer, g_source_remove);
+  if (tick_ms > 0)
+    self->timer = g_timeout_add (tick_ms, on_tick, self);
+}
+
 static gboolean
 on_tick (gpointer user_data)
 {
@@ -351,11 +370,12 @@ on_tick (gpointer user_data)
       scan_if_due (watched, now_us);
       is_active |= watched->next_scan_us < G_MAXINT64;
     }
-  if (is_active)
-    return G_SOURCE_CONTINUE;
-  self->timer = 0;
-  self->low_since_us = 0;
-  return G_SOURCE_REMOVE;
+  if (!is_active)
+    {
+      self->low_since_us = 0;
+      set_tick (self, self->watched->len > 0 ? IDLE_TICK_MS : 0);
+    }
+  return G_SOURCE_CONTINUE;
 }
 
 /* @context and @disk must outlive the result. */
@@ -407,13 +427,17 @@ inf_disk_watch_note_lease (InfDiskWatch *self, InfHostLease *lease)
         known->next_scan_us = 0;
       return;
     }
-  if (state != INF_HOST_LEASE_STAGING)
+  gboolean is_restored = state == INF_HOST_LEASE_STOPPED && inf_host_lease_is_saved (lease);
+  if (state != INF_HOST_LEASE_STAGING && !is_restored)
     return;
   read_disk (self, &info);
-  const Watched watched
-      = { g_object_ref (lease), .next_scan_us = g_get_monotonic_time () + SCAN_INTERVAL_US,
-          .measured_us = g_get_monotonic_time (), .initial_other_bytes = count_other_bytes (self) };
+  const Watched watched = {
+    g_object_ref (lease),
+    .next_scan_us = is_restored ? 0 : g_get_monotonic_time () + SCAN_INTERVAL_US,
+    .measured_us = g_get_monotonic_time (),
+    .initial_other_bytes = count_other_bytes (self),
+    .harmless_bytes = is_restored ? G_MAXINT64 : 0,
+  };
   g_ptr_array_add (self->watched, g_memdup2 (&watched, sizeof watched));
-  if (self->timer == 0)
-    self->timer = g_timeout_add (TICK_MS, on_tick, self);
+  set_tick (self, TICK_MS);
 }

@@ -1,7 +1,6 @@
 #include "grid/host/inf-host-disk.h"
 
 #include "common/host/inf-settings.h"
-#include "common/inf-tree.h"
 
 #include <sys/statvfs.h>
 
@@ -55,21 +54,15 @@ inf_host_disk_init (InfHostDisk *self)
 /**
  * inf_host_disk_new:
  * @leases: (element-type InfHostLease): the host's leases, which the caller keeps up to date
- *
- * Also removes the job directories that a killed daemon left behind.
  */
 InfHostDisk *
 inf_host_disk_new (InfJobContext *context, GPtrArray *leases)
 {
   InfHostDisk *self = g_object_new (INF_TYPE_HOST_DISK, NULL);
-  g_autofree char *dir = g_build_filename (context->state_dir, "leases", NULL);
-  g_autoptr (GError) error = NULL;
 
   self->context = inf_job_context_ref (context);
   self->leases = g_ptr_array_ref (leases);
   self->cache = inf_input_cache_new (context->store);
-  if (!inf_tree_remove (dir, &error))
-    g_warning ("%s", error->message);
   return self;
 }
 

@@ -2,8 +2,10 @@
 
 #include "common/inf-clock.h"
 #include "grid/host/inf-host-policy.h"
+#include "grid/host/inf-saved-lease.h"
 
 #include <string.h>
+#include <sys/statvfs.h>
 
 /* The life cycle of a lease on the host:
  *
@@ -12,13 +14,18 @@
  *    │                    │                      │                      ▼ unpaid or expired
  *    └────────────────────┴──────────────────────┴───────────────▶ STOPPED ──close──▶ CLOSED
  *
- * A stopped lease retains its outputs and its bill for a while, in case the submitter reconnects.
+ * A stopped lease retains its outputs and its bill until the submitter returns. A paid lease is
+ * saved in its directory, and is STOPPED after a restart of this node.
  */
 
 /* A submitter counts as active for this long after it last downloaded a file. */
 #define FETCHING_US (60 * (gint64)G_USEC_PER_SEC)
 /* The time to start downloading the files of a job that has exceeded the disk limit. */
 #define OVER_LIMIT_RETENTION_US (10 * G_TIME_SPAN_MINUTE)
+/* The longest time by which a download delays the end of the retention. */
+#define MAX_DOWNLOAD_S (24 * 3600)
+/* Most leases are closed sooner than this, so their files need never be written to disk. */
+#define SYNC_DELAY_MS 3000
 
 struct _InfHostLease
 {
@@ -39,6 +46,10 @@ struct _InfHostLease
   gboolean is_preemptible;
   gboolean is_over_disk_limit;
   gboolean is_discarded;
+  gboolean is_saved;
+  gboolean is_syncing;
+  char **discarded; /* of a restored lease; see inf_host_lease_get_discarded() */
+  guint sync_timer;
   guint timer;        /* fires at the next payment deadline or at expiry */
   guint notice_timer; /* ends the lease after another host's stop notice */
   guint grace_timer;  /* runs from SIGTERM until the forced stop */
@@ -69,6 +80,8 @@ inf_host_lease_finalize (GObject *object)
   g_clear_handle_id (&self->timer, g_source_remove);
   g_clear_handle_id (&self->grace_timer, g_source_remove);
   g_clear_handle_id (&self->notice_timer, g_source_remove);
+  g_clear_handle_id (&self->sync_timer, g_source_remove);
+  g_strfreev (self->discarded);
   g_object_unref (self->parts.sandbox);
   inf_lease_collector_free (self->parts.collector);
   g_object_unref (self->parts.files);
@@ -154,6 +167,121 @@ static InfSandbox *
 get_sandbox (InfHostLease *self)
 {
   return inf_lease_sandbox_get_sandbox (self->parts.sandbox);
+}
+
+static InfLeaseDir *
+get_dir (InfHostLease *self)
+{
+  return inf_lease_files_get_dir (self->parts.files);
+}
+
+static void
+on_synced (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfHostLease) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  self->is_syncing = FALSE;
+  if (!inf_saved_lease_sync_finish (result, &error))
+    g_message ("the results of a job may not survive a reboot: %s", error->message);
+}
+
+static void
+on_sync_timer (gpointer user_data)
+{
+  InfHostLease *self = user_data;
+
+  self->sync_timer = 0;
+  self->is_syncing = TRUE;
+  inf_saved_lease_sync_async (inf_lease_dir_get_path (get_dir (self)), on_synced,
+                              g_object_ref (self));
+}
+
+static gboolean
+save (InfHostLease *self)
+{
+  const InfSavedLease saved = {
+    .lease_bytes = inf_lease_get_bytes (self->lease),
+    .prepare_bytes = inf_lease_files_get_request (self->parts.files),
+    .submitter_name = self->submitter_name,
+    .since_unix_us = self->since_unix_us,
+    .ended_unix_us = self->ended_unix_us,
+    .served_ms = inf_meter_host_get_served_ms (self->parts.meter, g_get_monotonic_time ()),
+    .end_reason = self->end_reason,
+    .is_over_disk_limit = self->is_over_disk_limit,
+    .discarded = (char **)inf_host_lease_get_discarded (self),
+  };
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_saved_lease_write (self->parts.context, inf_lease_dir_get_path (get_dir (self)), &saved,
+                              &error))
+    {
+      g_message ("the results of a job may not survive a restart: %s", error->message);
+      return FALSE;
+    }
+  if (self->ended_unix_us != 0)
+    self->sync_timer = g_timeout_add_once (SYNC_DELAY_MS, on_sync_timer, self);
+  return TRUE;
+}
+
+/* Call this after each voucher. From the first one on, the lease survives a restart. */
+void
+inf_host_lease_note_paid (InfHostLease *lease)
+{
+  if (!lease->is_saved && lease->state == INF_HOST_LEASE_RUNNING && save (lease))
+    {
+      lease->is_saved = TRUE;
+      inf_lease_dir_set_kept (get_dir (lease), TRUE);
+    }
+  inf_host_lease_update_deadline (lease);
+}
+
+static void
+forget (InfHostLease *self)
+{
+  self->is_saved = FALSE;
+  g_clear_handle_id (&self->sync_timer, g_source_remove);
+  inf_saved_lease_forget (inf_lease_dir_get_path (get_dir (self)));
+  inf_lease_dir_set_kept (get_dir (self), FALSE);
+}
+
+/**
+ * inf_host_lease_restore:
+ * @path: the directory of a lease from before a restart
+ * @error: as for inf_saved_lease_read()
+ *
+ * Returns: (transfer full) (nullable): a stopped lease
+ */
+InfHostLease *
+inf_host_lease_restore (InfJobContext *context, const char *path, GError **error)
+{
+  g_autoptr (InfSavedLease) saved = inf_saved_lease_read (context, path, error);
+  gint64 now_unix_us = g_get_real_time ();
+
+  if (!saved)
+    return NULL;
+  const InfLeaseParticipant *submitter = saved->prepare->participants->pdata[0];
+  g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (&submitter->peer_id, NULL);
+  InfHostLease *self = inf_host_lease_new (context, saved->lease, endpoint, saved->submitter_name);
+  self->state = INF_HOST_LEASE_STOPPED;
+  self->is_saved = TRUE;
+  self->is_over_disk_limit = saved->is_over_disk_limit;
+  self->end_reason = g_strdup (saved->end_reason);
+  self->discarded = g_strdupv (saved->discarded);
+  self->since_unix_us = saved->since_unix_us;
+  self->ended_unix_us = saved->ended_unix_us ? saved->ended_unix_us : now_unix_us;
+  gint64 age_us = MAX (now_unix_us - self->ended_unix_us, 0);
+  self->stopped_us = g_get_monotonic_time () - age_us;
+  inf_lease_files_restore (self->parts.files, path, saved->prepare);
+  inf_host_payments_restore (self->parts.payments, saved->served_ms, age_us);
+  if (saved->is_interrupted)
+    inf_host_lease_set_end_reason (
+        self, saved->ended_unix_us ? "the host went down before the output files were on disk"
+                                   : "the host went down while the job was running");
+  if (!saved->is_synced)
+    save (self);
+  inf_host_lease_update_deadline (self);
+  return self;
 }
 
 const InfPeerId *
@@ -266,6 +394,14 @@ inf_host_lease_get_since_unix_us (InfHostLease *lease)
   return lease->since_unix_us;
 }
 
+/* Returns: (transfer none) (nullable): the files that were lost with the sandbox's /tmp */
+const char *const *
+inf_host_lease_get_discarded (InfHostLease *lease)
+{
+  return get_sandbox (lease) ? inf_sandbox_get_discarded (get_sandbox (lease))
+                             : (const char *const *)lease->discarded;
+}
+
 /**
  * inf_host_lease_dup_job_path:
  *
@@ -274,9 +410,7 @@ inf_host_lease_get_since_unix_us (InfHostLease *lease)
 char *
 inf_host_lease_dup_job_path (InfHostLease *lease)
 {
-  InfLeaseDir *dir = inf_lease_files_get_dir (lease->parts.files);
-
-  return dir ? g_strdup (inf_lease_dir_get_job_path (dir)) : NULL;
+  return get_dir (lease) ? g_strdup (inf_lease_dir_get_job_path (get_dir (lease))) : NULL;
 }
 
 guint64
@@ -292,8 +426,11 @@ inf_host_lease_get_disk_bytes (InfHostLease *lease)
 void
 inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes)
 {
-  if (lease->state > INF_HOST_LEASE_STAGING)
-    inf_lease_files_set_disk_bytes (lease->parts.files, disk_bytes);
+  if (lease->state <= INF_HOST_LEASE_STAGING)
+    return;
+  inf_lease_files_set_disk_bytes (lease->parts.files, disk_bytes);
+  if (lease->state == INF_HOST_LEASE_STOPPED)
+    g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
 }
 
 /**
@@ -393,8 +530,8 @@ is_being_fetched (InfHostLease *self)
   return served_us > 0 && g_get_monotonic_time () - served_us < FETCHING_US;
 }
 
-/* Returns whether the job is running or about to run, or the submitter has worked on retrieving
- * the outputs within the last minute. */
+/* Returns whether the job is running or about to run, its outputs are being synced, or the
+ * submitter has worked on retrieving them within the last minute. */
 gboolean
 inf_host_lease_is_in_use (InfHostLease *lease)
 {
@@ -403,8 +540,22 @@ inf_host_lease_is_in_use (InfHostLease *lease)
 
   if (lease->state != INF_HOST_LEASE_STOPPED)
     return lease->state < INF_HOST_LEASE_STOPPED;
-  return inf_lease_collector_is_running (collector) || is_being_fetched (lease)
+  return inf_lease_collector_is_running (collector) || is_being_fetched (lease) || lease->is_syncing
          || (get_sandbox (lease) && g_get_monotonic_time () - offered_us < FETCHING_US);
+}
+
+/* Returns whether the lease survives a restart. */
+gboolean
+inf_host_lease_is_saved (InfHostLease *lease)
+{
+  return lease->is_saved;
+}
+
+/* Returns %FALSE if the lease is closed, or only keeps results for an absent submitter. */
+gboolean
+inf_host_lease_is_active (InfHostLease *lease)
+{
+  return lease->is_saved ? inf_host_lease_is_in_use (lease) : lease->state != INF_HOST_LEASE_CLOSED;
 }
 
 /* Returns when a stopped lease is closed. A download delays that, but only for as long as a slow
@@ -416,14 +567,23 @@ get_retention_end_us (InfHostLease *self)
       = self->stopped_us
         + (self->is_over_disk_limit ? OVER_LIMIT_RETENTION_US
                                     : inf_meter_host_get_retention_us (self->parts.meter));
-  guint64 download_s = MIN (inf_host_lease_get_disk_bytes (self) / INF_UNPAID_MIN_BYTES_PER_S,
-                            INF_RETENTION_MAX_US / G_USEC_PER_SEC);
+  guint64 download_s
+      = MIN (inf_host_lease_get_disk_bytes (self) / INF_UNPAID_MIN_BYTES_PER_S, MAX_DOWNLOAD_S);
   gint64 fetching_until_us
       = inf_lease_collector_get_served_us (self->parts.collector) + FETCHING_US;
 
   if (!is_being_fetched (self))
     return end_us;
   return CLAMP (fetching_until_us, end_us, end_us + (gint64)download_s * G_USEC_PER_SEC);
+}
+
+/* Returns when the files of a stopped lease are deleted at the latest; 0 in other states. */
+gint64
+inf_host_lease_get_kept_until_unix_us (InfHostLease *lease)
+{
+  if (lease->state != INF_HOST_LEASE_STOPPED)
+    return 0;
+  return g_get_real_time () + get_retention_end_us (lease) - g_get_monotonic_time ();
 }
 
 static gint64
@@ -463,7 +623,7 @@ on_timer (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Schedules the timer for the lease's next deadline. Call this after a payment. */
+/* Schedules the timer for the lease's next deadline. */
 void
 inf_host_lease_update_deadline (InfHostLease *lease)
 {
@@ -487,6 +647,10 @@ inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state)
   /* A failure is retried, and reported when the submitter closes the lease. */
   if (state >= INF_HOST_LEASE_STOPPED)
     inf_host_payments_collect (lease->parts.payments, NULL);
+  if (lease->is_saved && state == INF_HOST_LEASE_STOPPED)
+    save (lease);
+  else if (lease->is_saved && state == INF_HOST_LEASE_CLOSED)
+    forget (lease);
   inf_host_payments_accrue (lease->parts.payments);
   inf_meter_host_note_progress (lease->parts.meter, g_get_monotonic_time ());
   inf_host_lease_update_deadline (lease);
@@ -521,6 +685,19 @@ inf_host_lease_set_end_reason (InfHostLease *lease, const char *reason)
   if (!lease->end_reason)
     lease->end_reason = g_strdup (reason);
   inf_lease_sandbox_withhold_status (lease->parts.sandbox);
+}
+
+/* Call this when the job ends. A full disk is the host's fault, not the program's, so the job may
+ * be retried elsewhere. */
+void
+inf_host_lease_check_free_space (InfHostLease *lease)
+{
+  struct statvfs disk;
+
+  if (lease->state < INF_HOST_LEASE_STOPPED && get_dir (lease)
+      && statvfs (inf_lease_dir_get_job_path (get_dir (lease)), &disk) == 0 && disk.f_blocks > 0
+      && disk.f_bavail == 0)
+    inf_host_lease_set_end_reason (lease, "its disk is full");
 }
 
 static void
@@ -576,6 +753,7 @@ inf_host_lease_note_exit (InfHostLease *lease)
 {
   if (lease->is_stopping || lease->state != INF_HOST_LEASE_RUNNING)
     return;
+  inf_host_lease_check_free_space (lease);
   inf_host_payments_stop_clock (lease->parts.payments);
   stop_sandbox (lease);
   inf_host_lease_update_deadline (lease);

@@ -16,7 +16,7 @@ G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
  * work, and don't know the lease. The submitter's requests are handled in inf-lease-calls.c.
  *
  * Signals:
- * `changed`: the state or the earnings changed
+ * `changed`: the state, the earnings or the size of a stopped lease changed
  */
 
 /* These exist as long as their lease. */
@@ -32,6 +32,7 @@ typedef struct
 
 InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submitter,
                                   const char *submitter_name);
+InfHostLease *inf_host_lease_restore (InfJobContext *context, const char *path, GError **error);
 
 const InfHostLeaseParts *inf_host_lease_get_parts (InfHostLease *lease);
 const InfPeerId *inf_host_lease_get_submitter (InfHostLease *lease);
@@ -47,6 +48,8 @@ guint64 inf_host_lease_get_earned_ucredits (InfHostLease *lease);
 const char *inf_host_lease_get_end_reason (InfHostLease *lease);
 gint64 inf_host_lease_get_since_unix_us (InfHostLease *lease);
 gint64 inf_host_lease_get_ended_unix_us (InfHostLease *lease);
+gint64 inf_host_lease_get_kept_until_unix_us (InfHostLease *lease);
+const char *const *inf_host_lease_get_discarded (InfHostLease *lease);
 char *inf_host_lease_dup_job_path (InfHostLease *lease);
 guint64 inf_host_lease_get_disk_bytes (InfHostLease *lease);
 void inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes);
@@ -62,6 +65,8 @@ gboolean inf_host_lease_is_over_disk_limit (InfHostLease *lease);
 void inf_host_lease_note_exit (InfHostLease *lease);
 gboolean inf_host_lease_is_stopping (InfHostLease *lease);
 gboolean inf_host_lease_is_in_use (InfHostLease *lease);
+gboolean inf_host_lease_is_saved (InfHostLease *lease);
+gboolean inf_host_lease_is_active (InfHostLease *lease);
 gboolean inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id,
                                    const InfPeerId *peer_id);
 gboolean inf_host_lease_is_submitter (InfHostLease *lease, const InfPeerId *peer_id);
@@ -73,6 +78,8 @@ void inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state);
 void inf_host_lease_set_end_reason (InfHostLease *lease, const char *reason);
 gboolean inf_host_lease_can_extend (InfHostLease *lease);
 void inf_host_lease_extend (InfHostLease *lease, gint64 time_limit_us);
+void inf_host_lease_check_free_space (InfHostLease *lease);
+void inf_host_lease_note_paid (InfHostLease *lease);
 void inf_host_lease_update_deadline (InfHostLease *lease);
 void inf_host_lease_note_notice (InfHostLease *lease, const InfPeerId *sender);
 

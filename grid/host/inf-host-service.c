@@ -1,6 +1,7 @@
 #include "grid/host/inf-host-service.h"
 
 #include "common/inf-error.h"
+#include "common/inf-tree.h"
 #include "grid/host/inf-disk-watch.h"
 #include "grid/host/inf-lease-calls.h"
 #include "grid/host/inf-libraries.h"
@@ -33,7 +34,7 @@ struct _InfHostService
   InfLeaseUsageFunc report_usage; /* NULL if leases are not measured */
   gpointer report_usage_data;
   GPtrArray *leases;  /* of InfHostLease */
-  GPtrArray *waiters; /* GTasks that finish when no lease is left */
+  GPtrArray *waiters; /* GTasks that finish when no lease is active */
   guint close_timer;
   gboolean has_extended_timeout;
   InfAllowances *allowances;
@@ -162,7 +163,7 @@ remove_closed (gpointer user_data)
   for (guint i = self->leases->len; i-- > 0;)
     if (inf_host_lease_get_state (self->leases->pdata[i]) == INF_HOST_LEASE_CLOSED)
       g_ptr_array_remove_index (self->leases, i);
-  if (self->leases->len == 0)
+  if (inf_host_service_count_active (self) == 0)
     complete_waiters (self);
 }
 
@@ -341,6 +342,30 @@ on_released (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_host_lease_set_state (INF_HOST_LEASE (source), INF_HOST_LEASE_CLOSED);
 }
 
+/* Makes room for a new lease, if necessary by deleting the oldest results that may be evicted. */
+static gboolean
+make_room (InfHostService *self)
+{
+  InfHostLease *oldest = NULL;
+
+  if (self->leases->len < MAX_LEASES)
+    return TRUE;
+  for (guint i = 0; i < self->leases->len; i++)
+    {
+      InfHostLease *lease = self->leases->pdata[i];
+
+      if (inf_host_lease_is_preemptible (lease) && !inf_host_lease_is_in_use (lease)
+          && inf_host_lease_get_state (lease) == INF_HOST_LEASE_STOPPED
+          && (!oldest
+              || inf_host_lease_get_ended_unix_us (lease)
+                     < inf_host_lease_get_ended_unix_us (oldest)))
+        oldest = lease;
+    }
+  if (oldest)
+    inf_host_lease_set_state (oldest, INF_HOST_LEASE_CLOSED);
+  return oldest != NULL;
+}
+
 static gboolean
 is_unused_lease_of (InfHostLease *lease, const InfPeerId *submitter, const guint8 *job_id)
 {
@@ -370,14 +395,6 @@ serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
   InfLeaseRequest request = *(InfLeaseRequest *)inf_rpc_get_request (call);
   g_autoptr (GError) error = NULL;
 
-  if (self->leases->len >= MAX_LEASES
-      || count_leases_of (self, inf_rpc_get_peer_id (call)) >= MAX_LEASES_PER_SUBMITTER)
-    {
-      inf_rpc_return_new_error (
-          call, INF_ERROR_REFUSED,
-          "lease refused: too many open leases; wait for other jobs to finish");
-      return;
-    }
   state.slots_reserved
       = inf_host_reservations_count_ahead (self->reservations, inf_rpc_get_peer_id (call));
   inf_host_policy_complete_request (&self->policy, &request);
@@ -395,6 +412,14 @@ serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
                                 "the program needs %s, which this host lacks; run it without "
                                 "--no-software",
                                 missing);
+      return;
+    }
+  if (count_leases_of (self, inf_rpc_get_peer_id (call)) >= MAX_LEASES_PER_SUBMITTER
+      || !make_room (self))
+    {
+      inf_rpc_return_new_error (
+          call, INF_ERROR_REFUSED,
+          "lease refused: too many open leases; wait for other jobs to finish");
       return;
     }
   if (!is_approved (self, call, &request, can_wait))
@@ -662,7 +687,7 @@ on_close (InfRpcCall *call, gpointer request, gpointer user_data)
 {
   InfHostLease *lease = inf_host_service_lookup (user_data, ((InfLeaseRef *)request)->lease_id);
 
-  /* An unknown lease is closed already, or ended when this node restarted. */
+  /* An unknown lease is closed already, or was not paid before this node restarted. */
   if (lease && inf_host_lease_is_submitter (lease, inf_rpc_get_peer_id (call)))
     inf_lease_serve_close (lease, call);
   else
@@ -716,6 +741,45 @@ on_link_down (InfLinks *links, const InfPeerId *peer_id, gpointer user_data)
   inf_host_reservations_forget (INF_HOST_SERVICE (user_data)->reservations, peer_id);
 }
 
+/* Restores the saved leases, and removes the other directories that a killed daemon left behind. */
+static void
+restore_leases (InfHostService *self)
+{
+  g_autofree char *parent = g_build_filename (self->context->state_dir, "leases", NULL);
+  g_autoptr (GDir) dir = g_dir_open (parent, 0, NULL);
+  const char *name;
+
+  while (dir && (name = g_dir_read_name (dir)))
+    {
+      g_autofree char *path = g_build_filename (parent, name, NULL);
+      g_autoptr (GError) error = NULL;
+      InfHostLease *lease = inf_host_lease_restore (self->context, path, &error);
+
+      if (lease)
+        {
+          g_signal_connect_object (lease, "changed", G_CALLBACK (on_lease_changed), self, 0);
+          g_ptr_array_add (self->leases, lease);
+          inf_disk_watch_note_lease (self->disk_watch, lease);
+          continue;
+        }
+      if (!inf_error_is_not_found (error))
+        g_message ("cannot restore the results of a job: %s", error->message);
+      g_clear_error (&error);
+      if (!inf_tree_remove (path, &error))
+        g_warning ("%s", error->message);
+    }
+  charge_leases (self);
+}
+
+/* Deletes the results that a host keeps for absent submitters. No service may exist. */
+gboolean
+inf_host_service_delete_saved (const char *state_dir, GError **error)
+{
+  g_autofree char *path = g_build_filename (state_dir, "leases", NULL);
+
+  return inf_tree_remove (path, error);
+}
+
 /**
  * inf_host_service_new:
  *
@@ -763,6 +827,7 @@ inf_host_service_new (InfJobContext *context)
   g_signal_connect_object (context->links, "link-down", G_CALLBACK (on_link_down), self, 0);
   g_signal_connect_object (context->gossip, "peer-dead", G_CALLBACK (on_submitter_gone), self, 0);
   g_signal_connect_object (context->gossip, "peer-left", G_CALLBACK (on_submitter_gone), self, 0);
+  restore_leases (self);
   return self;
 }
 
@@ -862,6 +927,17 @@ inf_host_service_list (InfHostService *service)
   return leases;
 }
 
+/* Returns the number of leases, without those that only keep results for an absent submitter. */
+guint
+inf_host_service_count_active (InfHostService *service)
+{
+  guint n = 0;
+
+  for (guint i = 0; i < service->leases->len; i++)
+    n += inf_host_lease_is_active (service->leases->pdata[i]);
+  return n;
+}
+
 static gboolean
 has_lease_that (InfHostService *service, gboolean (*matches) (InfHostLease *))
 {
@@ -927,8 +1003,8 @@ is_collecting (InfHostLease *lease)
   return inf_lease_collector_is_running (inf_host_lease_get_parts (lease)->collector);
 }
 
-/* Abandons the outputs and bills of stopped leases. The timeout is extended once if this host is
- * still hashing output files. */
+/* Stops waiting for submitters, and abandons the leases that are not saved. The timeout is extended
+ * once if this host is still hashing output files. */
 static gboolean
 on_close_timeout (gpointer user_data)
 {
@@ -940,8 +1016,10 @@ on_close_timeout (gpointer user_data)
     return G_SOURCE_CONTINUE;
   self->close_timer = 0;
   for (guint i = 0; i < leases->len; i++)
-    if (inf_host_lease_get_state (leases->pdata[i]) == INF_HOST_LEASE_STOPPED)
+    if (inf_host_lease_get_state (leases->pdata[i]) == INF_HOST_LEASE_STOPPED
+        && !inf_host_lease_is_saved (leases->pdata[i]))
       inf_host_lease_set_state (leases->pdata[i], INF_HOST_LEASE_CLOSED);
+  complete_waiters (self);
   return G_SOURCE_REMOVE;
 }
 
@@ -952,7 +1030,7 @@ on_all_ended (GObject *source, GAsyncResult *result, gpointer user_data)
   InfHostService *self = INF_HOST_SERVICE (source);
   guint timeout_ms = GPOINTER_TO_UINT (g_task_get_task_data (task));
 
-  if (self->leases->len == 0 || timeout_ms == 0)
+  if (inf_host_service_count_active (self) == 0 || timeout_ms == 0)
     {
       g_task_return_boolean (task, TRUE);
       return;
@@ -968,7 +1046,7 @@ on_all_ended (GObject *source, GAsyncResult *result, gpointer user_data)
  * @reason: sent to the submitters
  * @timeout_ms: how long submitters have to download outputs and close their leases; 0 does not
  *   wait, and they can settle after a restart
- * @callback: called after all processes have ended and all leases are closed or abandoned
+ * @callback: called after all processes have ended and all leases are closed, saved or abandoned
  */
 void
 inf_host_service_shutdown_async (InfHostService *service, const char *reason, guint timeout_ms,

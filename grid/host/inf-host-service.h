@@ -19,6 +19,7 @@ G_DECLARE_FINAL_TYPE (InfHostService, inf_host_service, INF, HOST_SERVICE, GObje
  */
 
 InfHostService *inf_host_service_new (InfJobContext *context);
+gboolean inf_host_service_delete_saved (const char *state_dir, GError **error);
 
 void inf_host_service_set_policy (InfHostService *service, const InfHostPolicy *policy);
 void inf_host_service_set_machine (InfHostService *service, const char *arch,
@@ -55,6 +56,7 @@ guint inf_host_service_get_slots_used (InfHostService *service);
 GPtrArray *inf_host_service_list (InfHostService *service);
 InfHostLease *inf_host_service_lookup (InfHostService *service, const guint8 *lease_id);
 
+guint inf_host_service_count_active (InfHostService *service);
 gboolean inf_host_service_is_idle (InfHostService *service);
 void inf_host_service_end_all_async (InfHostService *service, const char *reason,
                                      GAsyncReadyCallback callback, gpointer user_data);

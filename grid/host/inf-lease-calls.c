@@ -4,7 +4,6 @@
 #include "grid/host/inf-participants.h"
 
 #include <string.h>
-#include <sys/statvfs.h>
 
 #define GOSSIP_POLL_MS 20
 
@@ -277,7 +276,7 @@ inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call)
                    *reason ? reason : "it was stopped");
   else if (inf_host_payments_accept_voucher (inf_host_lease_get_parts (lease)->payments,
                                              voucher->payload, &paid, &error))
-    inf_host_lease_update_deadline (lease);
+    inf_host_lease_note_paid (lease);
   reply_or_fail (call, &paid, error);
 }
 
@@ -355,12 +354,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer call)
 void
 inf_lease_serve_stop (InfHostLease *lease, InfRpcCall *call)
 {
-  struct statvfs disk;
-
-  /* A full disk is the host's fault, not the program's, so the job may be retried elsewhere. */
-  if (get_dir (lease) && statvfs (inf_lease_dir_get_job_path (get_dir (lease)), &disk) == 0
-      && disk.f_blocks > 0 && disk.f_bavail == 0)
-    inf_host_lease_set_end_reason (lease, "its disk is full");
+  inf_host_lease_check_free_space (lease);
   inf_host_lease_end_async (lease, NULL, on_stopped, call);
 }
 
@@ -378,12 +372,11 @@ static void
 on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer call)
 {
   InfHostLease *lease = INF_HOST_LEASE (source);
-  InfSandbox *sandbox = get_sandbox (lease);
 
   if (inf_lease_files_is_staged (inf_host_lease_get_parts (lease)->files))
     inf_lease_collector_run_async (inf_host_lease_get_parts (lease)->collector,
-                                   sandbox ? inf_sandbox_get_discarded (sandbox) : NULL,
-                                   on_collected, pending_new (lease, call));
+                                   inf_host_lease_get_discarded (lease), on_collected,
+                                   pending_new (lease, call));
   else
     inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the lease has no files");
 }

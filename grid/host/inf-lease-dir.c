@@ -5,6 +5,7 @@
 #include "common/inf-job-folder.h"
 #include "common/inf-sparse.h"
 #include "common/inf-tree.h"
+#include "common/record/inf-message.h"
 #include "discovery/files/inf-chunk-list.h"
 #include "grid/folder/inf-placeholder.h"
 #include "common/inf-job-name.h"
@@ -23,7 +24,9 @@
  *
  *   PATH/job/          the job folder, which mirrors "/": inputs, outputs and the user's program
  *   PATH/program/NAME  a built-in task, mounted read-only at /app/NAME
- *   PATH/log           a FIFO for the job's output, see inf-host-lease-log.c
+ *   PATH/log           a FIFO for the job's output, see inf-lease-log.c
+ *   PATH/inputs        the files that were staged, to tell them from outputs after a restart
+ *   PATH/started, …    the lease's state, see inf-saved-lease.c
  *
  * The files that a job leaves are untrusted. Collection checks their names, depth, number and
  * types, and never follows symbolic links. */
@@ -59,7 +62,43 @@ struct _InfLeaseDir
   InfFileList *files;   /* the job's input files; NULL until copied */
   InfFileList *program; /* the user's own program, if any */
   GHashTable *staged;   /* path → Staged, for the inputs and the program */
+  gboolean is_restored; /* the lists of staged files are only on disk */
+  gboolean is_kept;
 };
+
+/* The content of PATH/inputs. The lists are encoded, and have the times that are on disk. */
+typedef struct
+{
+  GBytes *files;
+  GBytes *program;
+  char **made;
+} SavedInputs;
+
+static const InfField saved_inputs_fields[] = {
+  { "files", INF_BYTES (SavedInputs, files) },
+  { "program", INF_BYTES (SavedInputs, program) },
+  { "made", INF_STRV (SavedInputs, made) },
+};
+static const InfRecordType saved_inputs_type
+    = { "saved inputs", INF_FIELDS (SavedInputs, saved_inputs_fields),
+        .max_size_bytes = 2 * INF_FILE_LIST_MAX_SIZE_BYTES };
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (SavedInputs, inf_record_unref)
+
+static InfLeaseDir *
+lease_dir_new (const char *path, const char *working_dir, char **shared_paths)
+{
+  InfLeaseDir *dir = g_new0 (InfLeaseDir, 1);
+
+  dir->path = g_strdup (path);
+  dir->job_path = g_build_filename (path, "job", NULL);
+  dir->working_dir = g_strdup (working_dir);
+  dir->shared_paths = g_strdupv (shared_paths);
+  dir->program = inf_file_list_new ();
+  dir->staged = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, staged_free);
+  dir->made = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  return dir;
+}
 
 /**
  * inf_lease_dir_new:
@@ -79,15 +118,25 @@ inf_lease_dir_new (const char *path, GError **error)
       inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
       return NULL;
     }
-  InfLeaseDir *dir = g_new0 (InfLeaseDir, 1);
-  dir->path = g_strdup (path);
-  dir->job_path = g_steal_pointer (&job_path);
-  dir->working_dir = g_strdup (INF_JOB_FOLDER_DEFAULT_DIR);
-  dir->shared_paths = g_new0 (char *, 1);
-  dir->program = inf_file_list_new ();
-  dir->staged = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, staged_free);
-  dir->made = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  return lease_dir_new (path, INF_JOB_FOLDER_DEFAULT_DIR, (char *[]){ NULL });
+}
+
+/* Returns: (transfer full): a directory that was filled for @prepare before a restart; it is kept
+ */
+InfLeaseDir *
+inf_lease_dir_restore (const char *path, const InfLeasePrepare *prepare)
+{
+  InfLeaseDir *dir = lease_dir_new (path, prepare->working_dir, prepare->shared_paths);
+
+  dir->is_restored = dir->is_kept = TRUE;
   return dir;
+}
+
+/* Sets whether inf_lease_dir_free() leaves the directory on disk. */
+void
+inf_lease_dir_set_kept (InfLeaseDir *dir, gboolean is_kept)
+{
+  dir->is_kept = is_kept;
 }
 
 void
@@ -97,7 +146,7 @@ inf_lease_dir_free (InfLeaseDir *dir)
 
   if (!dir)
     return;
-  if (!inf_tree_remove (dir->path, &error))
+  if (!dir->is_kept && !inf_tree_remove (dir->path, &error))
     g_warning ("%s", error->message);
   g_hash_table_unref (dir->staged);
   inf_file_list_unref (dir->files);
@@ -319,6 +368,78 @@ make_shared_paths (InfLeaseDir *dir, const char *home_dir, GError **error)
   return !home_dir || is_home_elsewhere (dir, home_dir) || make_directory (dir, home_dir, error);
 }
 
+static GBytes *
+encode_as_staged (const InfLeaseDir *dir, const InfFileList *list)
+{
+  g_autoptr (InfFileList) copy = inf_file_list_new ();
+
+  for (guint i = 0; i < list->files->len; i++)
+    {
+      InfListedFile file = *(InfListedFile *)list->files->pdata[i];
+      const Staged *staged = g_hash_table_lookup (dir->staged, file.path);
+
+      file.mtime_unix_ns = staged->mtime_unix_ns;
+      inf_file_list_add_copy (copy, &file);
+    }
+  return inf_file_list_encode (copy);
+}
+
+static gboolean
+save_inputs (const InfLeaseDir *dir, GError **error)
+{
+  g_autofree char *path = g_build_filename (dir->path, "inputs", NULL);
+  g_autoptr (GBytes) files = encode_as_staged (dir, dir->files);
+  g_autoptr (GBytes) program = encode_as_staged (dir, dir->program);
+  g_autofree char **made = (char **)g_hash_table_get_keys_as_array (dir->made, NULL);
+  g_autoptr (GBytes) bytes
+      = inf_message_encode (&saved_inputs_type, &(SavedInputs){ files, program, made });
+  inf_autofd int fd = open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+
+  return (fd >= 0
+          && inf_fd_write_all (fd, g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes)))
+         || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
+}
+
+static void
+note_staged (InfLeaseDir *dir, const InfFileList *list)
+{
+  for (guint i = 0; i < list->files->len; i++)
+    {
+      const InfListedFile *file = list->files->pdata[i];
+      const Staged staged
+          = { file, file->mtime_unix_ns,
+              file->target ? inf_link_target_from_list (dir->working_dir, file) : NULL };
+
+      g_hash_table_insert (dir->staged, file->path, g_memdup2 (&staged, sizeof staged));
+    }
+}
+
+/* Returns: (transfer full) (nullable): a copy of @restored that knows the staged files */
+static InfLeaseDir *
+load_inputs (const InfLeaseDir *restored, GError **error)
+{
+  g_autofree char *path = g_build_filename (restored->path, "inputs", NULL);
+  g_autoptr (GMappedFile) file = g_mapped_file_new (path, FALSE, error);
+  g_autoptr (GBytes) bytes = file ? g_mapped_file_get_bytes (file) : NULL;
+  g_autoptr (SavedInputs) saved
+      = bytes ? inf_message_decode (&saved_inputs_type, bytes, error) : NULL;
+  g_autoptr (InfFileList) files = saved ? inf_file_list_decode (saved->files, error) : NULL;
+  InfFileList *program = files ? inf_file_list_decode (saved->program, error) : NULL;
+
+  if (!program)
+    return NULL;
+  InfLeaseDir *dir = lease_dir_new (restored->path, restored->working_dir, restored->shared_paths);
+  dir->is_kept = TRUE;
+  dir->files = g_steal_pointer (&files);
+  inf_file_list_unref (dir->program);
+  dir->program = program;
+  note_staged (dir, dir->files);
+  note_staged (dir, dir->program);
+  for (char **place = saved->made; *place; place++)
+    g_hash_table_add (dir->made, g_strdup (*place));
+  return dir;
+}
+
 /**
  * inf_lease_dir_fill:
  * @dir: a new directory
@@ -347,7 +468,7 @@ inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *pr
       || !place_files (dir, store, TRUE, copy, error))
     return FALSE;
   set_parent_times (dir);
-  return TRUE;
+  return save_inputs (dir, error);
 }
 
 /* The state of a traversal of the job directory. */
@@ -579,9 +700,10 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
                        InfLeaseOutputs *outputs, GError **error)
 {
   g_autoptr (GHashTable) found = g_hash_table_new (NULL, NULL);
-  Walk walk = { dir, store, pins, copy, outputs->files, found, FALSE };
+  g_autoptr (InfLeaseDir) loaded = dir->is_restored ? load_inputs (dir, error) : NULL;
+  Walk walk = { dir->is_restored ? loaded : dir, store, pins, copy, outputs->files, found, FALSE };
 
-  if (!collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
+  if (!walk.dir || !collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
     return FALSE;
   list_removed (&walk);
   return inf_file_list_fits_message (outputs->files)

@@ -9,6 +9,8 @@
 typedef struct _InfLeaseDir InfLeaseDir;
 
 InfLeaseDir *inf_lease_dir_new (const char *path, GError **error);
+InfLeaseDir *inf_lease_dir_restore (const char *path, const InfLeasePrepare *prepare);
+void inf_lease_dir_set_kept (InfLeaseDir *dir, gboolean is_kept);
 void inf_lease_dir_free (InfLeaseDir *dir);
 
 const char *inf_lease_dir_get_path (const InfLeaseDir *dir);

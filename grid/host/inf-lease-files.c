@@ -21,6 +21,7 @@ struct _InfLeaseFiles
   InfEndpoint *submitter;
   InfMeterHost *meter;
   InfLeasePrepare *prepare;
+  GBytes *request; /* @prepare as it arrived, or NULL */
   InfLeaseDir *dir;
   guint64 disk_bytes; /* current or expected disk usage */
   InfSoftwareDownload *download;
@@ -65,6 +66,7 @@ inf_lease_files_finalize (GObject *object)
     }
   g_clear_pointer (&self->pins, inf_store_pins_free);
   g_object_unref (self->cancellable);
+  g_bytes_unref (self->request);
   inf_record_unref (self->prepare);
   inf_endpoint_unref (self->submitter);
   inf_job_context_unref (self->context);
@@ -110,8 +112,20 @@ inf_lease_files_open (InfLeaseFiles *self, InfLeasePrepare *prepare, GError **er
     return FALSE;
   inf_record_unref (self->prepare);
   self->prepare = inf_record_ref (prepare);
+  self->request = inf_message_encode (&inf_lease_prepare_type, prepare);
   self->disk_bytes = inf_lease_prepare_count_bytes (prepare);
   return TRUE;
+}
+
+/* Like inf_lease_files_open(), for a directory that was staged before a restart. */
+void
+inf_lease_files_restore (InfLeaseFiles *self, const char *path, InfLeasePrepare *prepare)
+{
+  self->dir = inf_lease_dir_restore (path, prepare);
+  inf_record_unref (self->prepare);
+  self->prepare = inf_record_ref (prepare);
+  self->request = inf_message_encode (&inf_lease_prepare_type, prepare);
+  self->is_staged = TRUE;
 }
 
 /* Extends the time to start the program. Cached files count too, because the job's other hosts may
@@ -425,6 +439,13 @@ InfLeasePrepare *
 inf_lease_files_get_prepare (InfLeaseFiles *self)
 {
   return self->prepare;
+}
+
+/* Returns: (transfer none) (nullable): the encoded request of inf_lease_files_open() */
+GBytes *
+inf_lease_files_get_request (InfLeaseFiles *self)
+{
+  return self->request;
 }
 
 /* Returns: (transfer none) (nullable): %NULL before inf_lease_files_open() */

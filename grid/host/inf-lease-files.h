@@ -13,7 +13,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseFiles, inf_lease_files, INF, LEASE_FILES, GObject)
  * InfLeaseFiles:
  *
  * A lease's job description, directory and software. It downloads the software, the program and the
- * input files, and removes the directory when it is finalized.
+ * input files, and removes the directory when it is finalized, unless that is kept.
  *
  * Signals:
  * `inputs-fetched` (#InfFetchedInputs): emitted before the inputs move from the store to the job
@@ -24,6 +24,7 @@ InfLeaseFiles *inf_lease_files_new (InfJobContext *context, InfEndpoint *submitt
                                     InfMeterHost *meter);
 
 gboolean inf_lease_files_open (InfLeaseFiles *files, InfLeasePrepare *prepare, GError **error);
+void inf_lease_files_restore (InfLeaseFiles *files, const char *path, InfLeasePrepare *prepare);
 void inf_lease_files_stage_async (InfLeaseFiles *files, const InfSoftwareLimits *limits,
                                   InfSoftwareDownload *leader, GCancellable *cancellable,
                                   GAsyncReadyCallback callback, gpointer user_data);
@@ -34,6 +35,7 @@ void inf_lease_files_release_packs (InfLeaseFiles *files);
 void inf_lease_files_release_software (InfLeaseFiles *files);
 
 InfLeasePrepare *inf_lease_files_get_prepare (InfLeaseFiles *files);
+GBytes *inf_lease_files_get_request (InfLeaseFiles *files);
 InfLeaseDir *inf_lease_files_get_dir (InfLeaseFiles *files);
 gboolean inf_lease_files_is_staged (InfLeaseFiles *files);
 InfSoftwareDownload *inf_lease_files_get_download (InfLeaseFiles *files);

@@ -101,6 +101,16 @@ inf_ledger_end_claim (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix
   return inf_ledger_end_settlement (ledger, lease_id, TRUE, ok, error);
 }
 
+/* Returns: whether this node has a claim for the lease; if not, @ret_ucredits is unchanged */
+gboolean
+inf_ledger_get_served (InfLedger *ledger, const guint8 *lease_id, guint64 *ret_ucredits)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      ledger->db, NULL, "SELECT served FROM claims WHERE lease = ?1", INF_DB_LEASE_ID (lease_id));
+
+  return inf_db_next (&query, INF_DB_INTO (*ret_ucredits));
+}
+
 /* Ends the leases that were open when this node stopped. Errors: as inf_ledger_end_claim(). */
 gboolean
 inf_ledger_end_all_claims (InfLedger *ledger, gint64 now_unix_us, GError **error)

@@ -191,6 +191,7 @@ gboolean inf_ledger_update_claim (InfLedger *ledger, const guint8 *lease_id,
                                   const InfLedgerClaim *claim, GError **error);
 gboolean inf_ledger_end_claim (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix_us,
                                GError **error);
+gboolean inf_ledger_get_served (InfLedger *ledger, const guint8 *lease_id, guint64 *ret_ucredits);
 gboolean inf_ledger_end_all_claims (InfLedger *ledger, gint64 now_unix_us, GError **error);
 gboolean inf_ledger_get_income (InfLedger *ledger, const InfPeerId *payer,
                                 InfPairRecord **ret_record, GError **error);

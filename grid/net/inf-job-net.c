@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/net/inf-stream-limit.h"
+#include "grid/net/inf-unavailable.h"
 
 #include <string.h>
 #include <sys/resource.h>
@@ -16,6 +17,8 @@
  * number. A connection uses one descriptor. If both ends are on this node, it uses four and
  * counts in both directions. One job therefore uses at most half of the process's descriptors. */
 #define DESCRIPTOR_SHARE 8
+/* How long a rank waits for a connection to the DHT, before it gets status 503. */
+#define DHT_TIMEOUT_MS 5000
 
 /* Relays the TCP connections (streams) of each job's virtual network between this node's
  * sandboxes and the links to other nodes.
@@ -140,6 +143,8 @@ typedef struct
   GCancellable *cancellable;
   InfStreamPermit *permit;
   InfLinkChannel *channel; /* NULL until the remote side accepts */
+  GCancellable *timeout;   /* cancels a request for the DHT; NULL for other ports */
+  guint timer;
 } Request;
 
 static guint
@@ -180,6 +185,7 @@ request_free (Request *request)
   g_hash_table_unref (request->requests);
   g_object_unref (request->cancellable);
   g_clear_object (&request->channel);
+  g_clear_object (&request->timeout);
   g_object_unref (request->sandbox);
   inf_stream_permit_free (request->permit);
   g_free (request);
@@ -218,6 +224,25 @@ is_refusal (const GError *error)
 }
 
 static void
+on_connected_without_dht (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (Request) request = user_data;
+  int fd = inf_sandbox_connect_finish (INF_SANDBOX (source), result, NULL);
+
+  if (fd >= 0)
+    inf_unavailable_serve (fd, g_steal_pointer (&request->permit));
+}
+
+static void
+on_dht_timeout (gpointer user_data)
+{
+  Request *request = user_data;
+
+  request->timer = 0;
+  g_cancellable_cancel (request->timeout);
+}
+
+static void
 on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Request) request = user_data;
@@ -225,6 +250,7 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   const InfTcpSyn *syn = &request->syn;
   g_autoptr (GError) error = NULL;
 
+  g_clear_handle_id (&request->timer, g_source_remove);
   request->channel = inf_links_open_channel_finish (INF_LINKS (source), result, &error);
   if (request->channel)
     {
@@ -236,7 +262,11 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   g_debug ("job network: cannot connect to port %u of participant %u: %s", syn->peer_port,
            syn->peer_index, error->message);
-  if (is_refusal (error))
+  /* A refusal counts too, because a submitter that has just restarted does not know the job yet. */
+  if (request->timeout)
+    inf_sandbox_connect_async (sandbox, syn->peer_index, syn->peer_port, syn->own_port, NULL,
+                               on_connected_without_dht, g_steal_pointer (&request));
+  else if (is_refusal (error))
     inf_sandbox_refuse (sandbox, syn);
 }
 
@@ -272,9 +302,17 @@ on_connect_request (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_dat
     }
   memcpy (header.job_id, member->job_id, sizeof header.job_id);
   g_autoptr (GBytes) bytes = inf_message_encode (&inf_net_header_type, &header);
+  Request *request = request_new (member, syn, permit);
+  if (syn->peer_index == INF_SANDBOX_SUBMITTER_INDEX && syn->peer_port == INF_JOB_DHT_PORT)
+    {
+      request->timeout = g_cancellable_new ();
+      request->timer = g_timeout_add_once (DHT_TIMEOUT_MS, on_dht_timeout, request);
+      g_signal_connect_object (member->cancellable, "cancelled", G_CALLBACK (g_cancellable_cancel),
+                               request->timeout, G_CONNECT_SWAPPED);
+    }
   inf_links_open_channel_async (member->net->links, to->endpoint, INF_SERVICE_NET, bytes, NULL,
-                                member->cancellable, on_channel_opened,
-                                request_new (member, syn, permit));
+                                request->timeout ? request->timeout : member->cancellable,
+                                on_channel_opened, request);
 }
 
 /* An incoming connection from another participant. */

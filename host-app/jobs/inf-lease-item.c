@@ -16,7 +16,7 @@ format_status (const InfLeaseView *lease)
     [INF_HOST_LEASE_STAGING] = N_ ("Receiving files"),
     [INF_HOST_LEASE_READY] = N_ ("Ready to start"),
     [INF_HOST_LEASE_RUNNING] = N_ ("Running"),
-    [INF_HOST_LEASE_STOPPED] = N_ ("Stopping"),
+    [INF_HOST_LEASE_STOPPED] = N_ ("Keeping results for the submitter"),
     [INF_HOST_LEASE_CLOSED] = N_ ("Ended"),
   };
   gboolean is_running = lease->state == INF_HOST_LEASE_RUNNING;
@@ -32,6 +32,12 @@ format_status (const InfLeaseView *lease)
           = inf_host_status_format_share (lease->memory_used_bytes, lease->memory_bytes);
 
       g_string_append_printf (text, " · %s", memory);
+    }
+  if (lease->state == INF_HOST_LEASE_STOPPED)
+    {
+      g_autofree char *size = g_format_size_full (lease->disk_bytes, G_FORMAT_SIZE_IEC_UNITS);
+
+      g_string_append_printf (text, " · %s", size);
     }
   return g_string_free (text, FALSE);
 }

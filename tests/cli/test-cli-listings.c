@@ -338,15 +338,16 @@ test_leases (Fixture *fixture, gconstpointer data)
       &fixture->fake->leases,
       g_variant_new_parsed ("[{'id': <'lease1'>, 'submitter': <'clientid'>, 'submitter-name': <''>,"
                             " 'program': <'solver'>, 'slots': <@u 2>, 'state': <'running'>,"
-                            " 'memory-bytes': <@t 536870912>,"
+                            " 'memory-bytes': <@t 536870912>, 'disk-bytes': <@t 2048>,"
                             " 'since-unix': <@x 1700000000000000>, 'price': <@t 2000>,"
                             " 'earned': <@t 4000>, 'job': <'jobid'>}]"));
   run = inf_cli_run (fixture->dir, "host", "leases", NULL);
   g_assert_cmpstr (
       run->out->str, ==,
-      "ID      SUBMITTER  PROGRAM  SLOTS     MEMORY  STATE    SINCE                PRICE  EARNED\n"
-      "lease1  clientid   solver       2  512.0 MiB  running  2023-11-14 22:13:20  0.002   "
-      "0.004\n");
+      "ID      SUBMITTER  PROGRAM  SLOTS     MEMORY     DISK  STATE    SINCE                "
+      "PRICE  EARNED\n"
+      "lease1  clientid   solver       2  512.0 MiB  2.0 KiB  running  2023-11-14 22:13:20  "
+      "0.002   0.004\n");
 }
 
 static void

@@ -55,7 +55,7 @@ test_ended_job_moves_to_history (InfHostFixture *fixture, gconstpointer data)
   g_assert_cmpuint (g_list_model_get_n_items (inf_host_model_get_past_leases (fixture->model)), ==,
                     1);
   inf_desktop_node_emit (fixture->node, "Host1.LeaseChanged",
-                         g_variant_new_parsed ("({'id': <'lease1'>, 'state': <'stopping'>},)"));
+                         g_variant_new_parsed ("({'id': <'lease1'>, 'state': <'stopped'>},)"));
   INF_GUI_WAIT (
       !gtk_widget_is_sensitive (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Stop")));
   inf_desktop_node_emit (fixture->node, "Host1.LeaseChanged",

@@ -76,6 +76,7 @@ system_tests = {
   'inf-peers': [],
   'inf-queue': [],
   'inf-refusal': [],
+  'inf-retention': [],
   'inf-run': [],
   'inf-search': [],
   'inf-sharing': [],

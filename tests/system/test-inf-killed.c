@@ -121,12 +121,12 @@ restart_host (const char *host)
 }
 
 static gboolean
-is_lease_stopping (gpointer unused)
+is_lease_stopped (gpointer unused)
 {
   g_autoptr (GridResult) leases
       = grid_call (grid, "elm", "host", "leases", "--columns", "state", NULL);
 
-  return strstr (leases->out, "stopping") != NULL;
+  return strstr (leases->out, "stopped") != NULL;
 }
 
 static void
@@ -138,7 +138,7 @@ test_host_stopped_while_collecting (void)
   job = grid_submit (grid, "oak", "--host", "elm", payload, "output", "3", NULL);
   grid_await_state (grid, "oak", job, "collecting");
   /* The job changes state before the host learns that the program has ended. */
-  grid_poll (is_lease_stopping, NULL, GRID_TIMEOUT_MS, "the host stops the lease");
+  grid_poll (is_lease_stopped, NULL, GRID_TIMEOUT_MS, "the host stops the lease");
   grid_must (grid, "elm", "daemon", "stop", NULL);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   expect_result (job);

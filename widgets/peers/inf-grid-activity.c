@@ -66,7 +66,7 @@ update_lease (InfGridActivity *self, GVariant *value)
 
   if (!lease)
     return;
-  if (*lease->submitter && lease->state != INF_HOST_LEASE_CLOSED)
+  if (*lease->submitter && lease->state < INF_HOST_LEASE_STOPPED)
     {
       g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_JOB, lease->submitter, "");
       for (guint i = 0; lease->hosts[i]; i++)

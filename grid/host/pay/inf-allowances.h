@@ -13,6 +13,8 @@ typedef enum
   INF_UNPAID_N_KINDS
 } InfUnpaidKind;
 
+#define INF_ALLOWANCE_STORING_US G_TIME_SPAN_HOUR
+
 typedef struct
 {
   gint64 paid_us;

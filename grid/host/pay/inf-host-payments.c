@@ -1,6 +1,7 @@
 #include "grid/host/pay/inf-host-payments.h"
 
 #include "common/inf-error.h"
+#include "grid/lease/inf-price.h"
 
 #include <string.h>
 
@@ -49,6 +50,28 @@ inf_host_payments_free (InfHostPayments *self)
   g_bytes_unref (self->claim.voucher);
   g_clear_handle_id (&self->check_timer, g_source_remove);
   g_free (self);
+}
+
+/**
+ * inf_host_payments_restore:
+ * @self: new payments, for a lease from before a restart
+ * @served_ms: the billed time, if it was saved
+ * @age_us: the time since the lease stopped
+ *
+ * The bill is the amount in the ledger, which has already added it to the balance.
+ */
+void
+inf_host_payments_restore (InfHostPayments *self, guint64 served_ms, gint64 age_us)
+{
+  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
+  guint64 served_ucredits;
+
+  if (inf_ledger_get_served (self->context->ledger, terms->lease_id, &served_ucredits)
+      && served_ucredits != inf_price_cost (terms->price_ucredits, served_ms))
+    served_ms = inf_price_affordable_ms (terms->price_ucredits, served_ucredits);
+  inf_meter_host_restore (self->meter, MIN (served_ms, INF_SERVED_MS_MAX), age_us,
+                          g_get_monotonic_time ());
+  self->is_collected = TRUE;
 }
 
 InfMeterHost *
@@ -122,7 +145,8 @@ on_check_timer (gpointer user_data)
       inf_host_payments_collect (self, NULL);
       return G_SOURCE_CONTINUE;
     }
-  if (self->n_checks++ % CHECKS_PER_PUBLICATION == 0 && update_claim (self, NULL))
+  /* If this node crashes, it bills the time that was recorded last. */
+  if (update_claim (self, NULL) && self->n_checks++ % CHECKS_PER_PUBLICATION == 0)
     inf_pair_sync_publish (self->context->pair_sync, &self->payer);
   if (inf_balance_checker_poll (self->context->balances, &self->payer, price_ucredits, FALSE,
                                 &error)

@@ -15,6 +15,7 @@ InfHostPayments *inf_host_payments_new (InfJobContext *context, InfLease *lease,
                                         InfOverdrawnFunc on_overdrawn, gpointer user_data);
 void inf_host_payments_free (InfHostPayments *payments);
 
+void inf_host_payments_restore (InfHostPayments *payments, guint64 served_ms, gint64 age_us);
 InfMeterHost *inf_host_payments_get_meter (InfHostPayments *payments);
 void inf_host_payments_set_program (InfHostPayments *payments, const char *name);
 void inf_host_payments_accrue (InfHostPayments *payments);

@@ -235,14 +235,30 @@ inf_meter_host_finish (InfMeterHost *meter, gint64 now_us)
   meter->finished_us = now_us;
 }
 
+/**
+ * inf_meter_host_restore:
+ * @meter: a new meter
+ * @age_us: the time since the lease stopped
+ *
+ * Finishes the meter of a lease from before a restart. Its storage is charged again, but no more
+ * than uses up the allowance, just as if the host had kept running.
+ */
+void
+inf_meter_host_restore (InfMeterHost *meter, guint64 served_ms, gint64 age_us, gint64 now_us)
+{
+  gint64 served_us = (gint64)served_ms * 1000;
+
+  meter->is_launched = meter->is_started = meter->is_finished = TRUE;
+  meter->final_ms = meter->covers_ms = served_ms;
+  meter->finished_us = now_us - MIN (age_us, served_us + INF_ALLOWANCE_STORING_US);
+  meter->signed_us = meter->start_us = meter->finished_us - served_us;
+}
+
 /* Returns: how long to retain the lease and its files after inf_meter_host_finish() */
 gint64
 inf_meter_host_get_retention_us (const InfMeterHost *meter)
 {
-  if (!meter->is_started)
-    return INF_RETENTION_UNPAID_US;
-  return MIN (INF_RETENTION_US + INF_RETENTION_PER_PAID_TIME * (gint64)meter->final_ms * 1000,
-              INF_RETENTION_MAX_US);
+  return meter->is_started && meter->is_launched ? INF_RETENTION_US : INF_RETENTION_UNPAID_US;
 }
 
 /* Raises @taken_us to @total_us, and returns the increase. */

@@ -31,6 +31,7 @@ gboolean inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gin
 InfMeterHostAction inf_meter_host_poll (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_stop_clock (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_finish (InfMeterHost *meter, gint64 now_us);
+void inf_meter_host_restore (InfMeterHost *meter, guint64 served_ms, gint64 age_us, gint64 now_us);
 
 gboolean inf_meter_host_get_bill (const InfMeterHost *meter, InfBill *ret_bill);
 

@@ -19,9 +19,7 @@
 /* How long an unpaid lease may wait without any transfer progress. */
 #define INF_UNPAID_IDLE_US ((gint64)60 * G_USEC_PER_SEC)
 
-/* How long a stopped lease's files are retained: a base time, plus a multiple of the paid time, up
- * to one day. A lease without payments is retained only to answer late requests. */
-#define INF_RETENTION_US G_TIME_SPAN_HOUR
-#define INF_RETENTION_PER_PAID_TIME 24
-#define INF_RETENTION_MAX_US G_TIME_SPAN_DAY
+/* How long a stopped lease's files are retained, unless jobs need the space. A lease without
+ * payments is retained only to answer late requests. */
+#define INF_RETENTION_US (7 * G_TIME_SPAN_DAY)
 #define INF_RETENTION_UNPAID_US (15 * G_TIME_SPAN_SECOND)

@@ -342,7 +342,7 @@ test_all_time_is_accounted_for (void)
   g_assert_cmpint (used.unpaid_us[INF_UNPAID_STORING], ==, 13 * SECOND - used.paid_us);
   used = inf_meter_host_take_used_time (host, T0 + 30 * SECOND);
   g_assert_cmpmem (&used, sizeof used, &(InfUsedTime){ 0 }, sizeof used);
-  g_assert_cmpint (inf_meter_host_get_retention_us (host), ==, HOUR + 48 * SECOND);
+  g_assert_cmpint (inf_meter_host_get_retention_us (host), ==, 7 * 24 * HOUR);
 }
 
 static InfLease *

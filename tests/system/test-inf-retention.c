@@ -1,0 +1,213 @@
+#include "tests/system/fixture/grid-checks.h"
+
+#include <glib/gstdio.h>
+#include <string.h>
+
+/* What hosts do on their own: they keep results across a restart, and answer for a submitter that
+ * is away. oak submits; elm and ash are hosts. */
+
+#define PRICE_UCREDITS 1000000
+#define SLOW_MBIT 8
+/* Makes a script wait for open_gate(). */
+#define GATE "touch gate; echo waiting; while test -e gate; do sleep 0.1; done\n"
+
+static Grid *grid;
+static char *payload;
+
+static void
+kill_node (const char *host)
+{
+  grid_signal_node (grid, host, SIGKILL);
+  grid_await_node_gone (grid, host);
+}
+
+static void
+start_node (const char *host)
+{
+  grid_must (grid, host, "daemon", "start", NULL);
+}
+
+/* Returns: (transfer full): the only lease on @host */
+static JsonNode *
+get_lease (const char *host)
+{
+  g_autoptr (JsonNode) leases = grid_json (grid, host, "host", "leases", NULL);
+
+  g_assert_cmpuint (json_array_get_length (json_node_get_array (leases)), ==, 1);
+  return json_array_dup_element (json_node_get_array (leases), 0);
+}
+
+static gboolean
+is_stopped (gpointer host)
+{
+  g_autoptr (JsonNode) lease = get_lease (host);
+
+  return g_str_equal (grid_text (lease, "state"), "stopped")
+         && grid_number (lease, "disk-bytes") > 0;
+}
+
+static JsonNode *
+await_stopped (const char *host)
+{
+  grid_poll (is_stopped, (gpointer)host, GRID_TIMEOUT_MS, "the lease is stopped");
+  return get_lease (host);
+}
+
+/* Returns: whether the shell command @script succeeds in the directory of leases of @host */
+static gboolean
+succeeds_in_leases (const char *host, const char *script)
+{
+  g_autofree char *home = inf_lab_dup_infinity_home (grid->lab, host);
+  g_autofree char *dir = g_build_filename (home, "leases", NULL);
+  const char *argv[] = { "/bin/sh", "-c", script, NULL };
+  int status = -1;
+
+  g_spawn_sync (dir, (char **)argv, NULL, G_SPAWN_STDERR_TO_DEV_NULL, NULL, NULL, NULL, NULL,
+                &status, NULL);
+  return status == 0;
+}
+
+static gboolean
+succeeds_on_elm (gpointer script)
+{
+  return succeeds_in_leases ("elm", script);
+}
+
+static void
+await_on_elm (const char *script)
+{
+  grid_poll (succeeds_on_elm, (gpointer)script, GRID_TIMEOUT_MS, script);
+}
+
+static void
+open_gate (void)
+{
+  await_on_elm ("find . -name gate -print -delete | grep -q .");
+}
+
+static gboolean
+has_earned (gpointer host)
+{
+  g_autoptr (JsonNode) lease = get_lease (host);
+
+  return grid_number (lease, "earned") > 3 * PRICE_UCREDITS;
+}
+
+/* The host restarts while the submitter, which was downloading the results, is down. */
+static void
+test_results_survive_a_crash (void)
+{
+  gint64 before_ucredits = grid_credits (grid, "oak", "balance");
+
+  grid_assert_prints (grid, "mkdir /tmp/in && cd /tmp/in && echo 1 >same && echo 2 >gone", "");
+  g_assert_true (inf_lab_rate (grid->lab, "elm", SLOW_MBIT, NULL));
+  g_autofree char *job
+      = grid_submit (grid, "oak", "--host", "elm", "--input", "/tmp/in", "--to", "/tmp/out", "sh",
+                     "-c", "head -c 8M /dev/urandom >large; echo 3 >tool; chmod 755 tool", NULL);
+  await_on_elm ("find . -name large -links 2 | grep -q .");
+  kill_node ("oak");
+  g_autoptr (JsonNode) before = await_stopped ("elm");
+  kill_node ("elm");
+  g_assert_true (inf_lab_rate (grid->lab, "elm", 0, NULL));
+  start_node ("elm");
+
+  g_autoptr (JsonNode) after = await_stopped ("elm");
+  g_assert_cmpstr (grid_text (after, "end-reason"), ==, "");
+  g_assert_cmpstr (grid_text (after, "submitter-name"), ==, "oak");
+  g_assert_cmpint (grid_number (after, "earned"), ==, grid_number (before, "earned"));
+  g_assert_cmpint (grid_number (after, "disk-bytes"), >=, 8 << 20);
+  gint64 kept_us = grid_number (after, "kept-until-unix") - grid_number (after, "ended-unix");
+  g_assert_cmpint ((kept_us + G_TIME_SPAN_MINUTE) / G_TIME_SPAN_HOUR, ==, 7 * 24);
+
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  grid_assert_prints (grid, "cd /tmp/out; echo $(find . -type f | sort) $(stat -c %a tool)",
+                      "./large ./tool 755\n");
+  grid_await_clean (grid);
+  g_assert_cmpint (before_ucredits - grid_credits (grid, "oak", "balance"), ==,
+                   grid_number (after, "earned"));
+}
+
+static void
+test_interrupted_job_is_billed_for_its_time (void)
+{
+  gint64 before_ucredits = grid_credits (grid, "oak", "balance");
+  gint64 start_us = g_get_monotonic_time ();
+  g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", payload, "wait", NULL);
+
+  grid_await_waiting (grid, job, 1);
+  grid_poll (has_earned, (gpointer) "elm", GRID_TIMEOUT_MS, "the host has recorded some time");
+  kill_node ("oak");
+  kill_node ("elm");
+  gint64 took_us = g_get_monotonic_time () - start_us;
+  start_node ("elm");
+
+  g_autoptr (JsonNode) lease = await_stopped ("elm");
+  gint64 earned_ucredits = grid_number (lease, "earned");
+  g_assert_cmpstr (grid_text (lease, "end-reason"), ==,
+                   "the host went down while the job was running");
+  g_assert_cmpint (earned_ucredits, >, 0);
+  g_assert_cmpint (earned_ucredits, <, took_us * PRICE_UCREDITS / G_USEC_PER_SEC);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 125);
+  grid_await_clean (grid);
+  g_assert_cmpint (before_ucredits - grid_credits (grid, "oak", "balance"), ==, earned_ucredits);
+}
+
+/* Kept results don't stop the owner from disconnecting. Altered ones are deleted. */
+static void
+test_altered_state_is_rejected (void)
+{
+  g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", payload, "wait", NULL);
+
+  await_on_elm ("test -s */started");
+  kill_node ("oak");
+  kill_node ("elm");
+  start_node ("elm");
+  json_node_unref (await_stopped ("elm"));
+  grid_must (grid, "elm", "disconnect", NULL);
+  g_assert_true (succeeds_in_leases ("elm", "sed -i s/oak/fir/ */started */stopped"));
+  grid_must (grid, "elm", "connect", NULL);
+  await_on_elm ("test -z \"$(ls)\"");
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 125);
+  grid_await_clean (grid);
+}
+
+static void
+test_dht_is_unavailable (void)
+{
+  static const char script[]
+      = "put () { curl -s -i -X PUT -d 1 -H 'Content-Type: application/octet-stream' "
+        "$INFINITY_DHT/job/$INFINITY_JOB/key >reply; }\n" GATE
+        "put && grep -q '^HTTP/1.1 503' reply && grep -q '^Retry-After: ' reply && touch refused\n"
+        "until put && grep -q '^HTTP/1.1 200' reply; do sleep 0.1; done\n";
+  g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "sh", "-c", script, NULL);
+
+  grid_await_waiting (grid, job, 1);
+  grid_signal_node (grid, "oak", SIGSTOP);
+  open_gate ();
+  await_on_elm ("find . -name refused | grep -q .");
+  grid_signal_node (grid, "oak", SIGCONT);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  grid_await_clean (grid);
+}
+
+static void
+add_tests (void)
+{
+  payload = grid_payload ();
+  grid = grid_start (3);
+  grid_set_hosting (grid, "oak", FALSE);
+  g_test_add_func ("/retention/results-survive-a-crash", test_results_survive_a_crash);
+  g_test_add_func ("/retention/interrupted-job", test_interrupted_job_is_billed_for_its_time);
+  g_test_add_func ("/retention/altered-state", test_altered_state_is_rejected);
+  g_test_add_func ("/retention/dht-is-unavailable", test_dht_is_unavailable);
+}
+
+int
+main (int argc, char **argv)
+{
+  int status = grid_fixture_main (argc, argv, add_tests);
+
+  g_clear_pointer (&grid, grid_free);
+  g_free (payload);
+  return status;
+}
