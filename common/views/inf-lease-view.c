@@ -8,6 +8,8 @@ static const InfField lease_fields[] = {
   { "job", INF_STRING (InfLeaseView, job), .help = "The submitter's job id" },
   { "submitter", INF_STRING (InfLeaseView, submitter), .help = "The submitter's peer id" },
   { "submitter-name", INF_STRING (InfLeaseView, submitter_name), .help = "The submitter's name" },
+  { "submitter-away", INF_BOOLEAN (InfLeaseView, is_submitter_away),
+    .help = "Whether the submitter is offline or asleep; false in the history" },
   { "program", INF_STRING (InfLeaseView, program), .help = "The program that it runs" },
   { "title", INF_STRING (InfLeaseView, title),
     .help = "The display name of a built-in task, else the program" },

@@ -29,6 +29,7 @@ typedef struct
   const char *job;
   const char *submitter;
   const char *submitter_name;
+  gboolean is_submitter_away;
   const char *program;
   const char *title;
   double progress;

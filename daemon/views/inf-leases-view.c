@@ -22,6 +22,15 @@ list_hosts (InfHostLease *lease)
   return ids;
 }
 
+static gboolean
+is_away (InfNode *node, const InfPeerId *peer_id)
+{
+  InfGossip *gossip = inf_node_get_gossip (node);
+  g_autoptr (InfPeerInfo) info = gossip ? inf_gossip_lookup (gossip, peer_id) : NULL;
+
+  return !info || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT);
+}
+
 GVariant *
 inf_view_describe_lease (InfNode *node, InfHostLease *lease)
 {
@@ -42,6 +51,7 @@ inf_view_describe_lease (InfNode *node, InfHostLease *lease)
     .job = job,
     .submitter = submitter_id,
     .submitter_name = inf_host_lease_get_submitter_name (lease),
+    .is_submitter_away = is_away (node, &submitter),
     .program = inf_host_lease_get_program (lease),
     .title = title,
     .progress = inf_host_lease_get_progress (lease),

@@ -23,6 +23,8 @@ format_status (const InfLeaseView *lease)
   GString *text = g_string_new (is_running && *lease->progress_text ? lease->progress_text
                                                                     : _ (states[lease->state]));
 
+  if (is_running && lease->is_submitter_away)
+    g_string_append_printf (text, " · %s", _ ("Submitter away"));
   if (is_running && lease->cpu_milli >= 0)
     /* Translators: number of busy cores */
     g_string_append_printf (text, _ (" · %.1f cores"), lease->cpu_milli / 1000.0);

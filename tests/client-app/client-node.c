@@ -11,7 +11,7 @@
  * Serves $INFINITY_HOME until it is terminated. By default the node has jobs; with --ready it
  * has none, and with --sign-in it is unregistered. SIGUSR1 finishes the running job. With
  * --busy, that job reports its progress and cost every second. SIGUSR2 locks the identity;
- * its passphrase is "secret". */
+ * its passphrase is "secret". SIGHUP brings the running job near its time limit. */
 
 #define RUNNING "job5running23456723456723456"
 
@@ -56,6 +56,15 @@ on_done (gpointer user_data)
   inf_jobs_scenario_tell (user_data, RUNNING,
                           "{'name': <'heat-flow'>, 'state': <'done'>, 'summary': <'all of it'>,"
                           " 'result': <'/nonexistent'>}");
+  return G_SOURCE_CONTINUE;
+}
+
+static gboolean
+on_near_time_limit (gpointer user_data)
+{
+  inf_jobs_scenario_tell (user_data, RUNNING,
+                          "{'name': <'heat-flow'>, 'state': <'running'>, 'can-extend': <true>,"
+                          " 'time-limit-us': <@t 420000000>, 'near-time-limit': <true>}");
   return G_SOURCE_CONTINUE;
 }
 
@@ -108,6 +117,7 @@ main (int argc, char **argv)
     g_timeout_add (1000, on_second, node);
   inf_desktop_node_set_hook (node, on_call, NULL);
   g_unix_signal_add (SIGUSR1, on_done, node);
+  g_unix_signal_add (SIGHUP, on_near_time_limit, node);
   g_unix_signal_add (SIGUSR2, on_lock, node);
   g_unix_signal_add (SIGTERM, on_signal, loop);
   g_main_loop_run (loop);

@@ -42,6 +42,16 @@ def unlock(app, node, report):
     app.wait("the focus in the sidebar", lambda: role_of(app.focused()) == Atspi.Role.LIST_ITEM)
 
 
+def extend(app, node, notices, report):
+    """Opens the Extend dialog from the notification about the time limit."""
+    title = "heat-flow is near its time limit"
+    node.send_signal(signal.SIGHUP)
+    wait_for("a notification about the time limit", lambda: notices.find(title))
+    notices.press(notices.find(title), "Extend…")
+    app.wait_shows("Minutes to Add")
+    report.check(app, "extend")
+
+
 def main():
     infinity_client, client_node = sys.argv[1:]
     report = AccessibleReport()
@@ -66,6 +76,7 @@ def main():
                 app.enter("")
                 unlock(app, node, report)
                 walk_screens(app, report)
+                extend(app, node, notices, report)
                 node.send_signal(signal.SIGUSR1)
                 wait_for("a notification that the job is done", lambda: notices.find("heat-flow finished"))
     print(f"1..{report.number}")

@@ -114,6 +114,19 @@ test_job_details (InfHostFixture *fixture, gconstpointer data)
   GtkWidget *dialog = open_details (fixture);
 
   INF_GUI_WAIT (inf_gui_test_shows (dialog, "No Output Yet"));
+  g_assert_true (inf_gui_test_shows (dialog, "1 hour"));
+  for (guint i = 1; i <= 2; i++)
+    {
+      g_autofree char *id = g_strdup_printf ("lease%u", i);
+
+      inf_desktop_node_emit (
+          fixture->node, "Host1.LeaseChanged",
+          g_variant_new_parsed ("({'id': <%s>, 'state': <'running'>, 'submitter-away': <true>,"
+                                " 'time-limit-us': <@t 18000000000>},)",
+                                id));
+    }
+  INF_GUI_WAIT (inf_gui_test_shows (dialog, "5 hours"));
+  g_assert_true (inf_gui_test_shows (dialog, "Submitter away"));
   shoot_dialog (dialog, "job");
   inf_gui_test_click (dialog, "_Stop Job");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.StopLease ('lease"));

@@ -87,6 +87,21 @@ test_all_or_nothing (void)
   grid_refused (grid, 1, "has finished", "oak", "job", "extend", job, "1h", NULL);
 }
 
+static void
+test_host_sees_submitter_away (void)
+{
+  g_autofree char *job = start_on_both ();
+
+  grid_assert_prints_on (grid, "elm", "infinity host leases --json", "*submitter-away\"*: false*");
+  grid_signal_node (grid, "oak", SIGSTOP);
+  grid_assert_prints_on (grid, "elm",
+                         "await 'infinity host leases --json | grep -q \"away. *: true\"'", "");
+  grid_signal_node (grid, "oak", SIGCONT);
+  grid_await_peer_state (grid, "oak", "elm", "alive");
+  grid_await_peer_state (grid, "oak", "ash", "alive");
+  cancel (job);
+}
+
 static int
 extend_and_decide (const char *job, const char *decision)
 {
@@ -156,6 +171,7 @@ add_tests (void)
   g_test_add_func ("/extend/all-or-nothing", test_all_or_nothing);
   g_test_add_func ("/extend/running-program-gets-the-time", test_running_program_gets_the_time);
   g_test_add_func ("/extend/queued-job-and-restart", test_queued_job_and_restart);
+  g_test_add_func ("/extend/host-sees-submitter-away", test_host_sees_submitter_away);
   g_test_add_func ("/extend/owner-decides", test_owner_decides);
 }
 
