@@ -87,7 +87,7 @@ const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NU
 
 /* The rows that only the job store has come first, then those that a new job cannot have. */
 #define N_STORED_ONLY 3
-#define N_INTERNAL (N_STORED_ONLY + 2)
+#define N_INTERNAL (N_STORED_ONLY + 3)
 
 static const InfField fields[] = {
   { "sha256", INF_FIXED_BYTES (InfJobSpec, object.sha256) },
@@ -95,6 +95,7 @@ static const InfField fields[] = {
   { "software", INF_DICTIONARY (InfJobSpec, software), .flags = INF_FIELD_NULLABLE },
 
   { "needs-stdin", INF_BOOLEAN (InfJobSpec, needs_stdin), .flags = INF_FIELD_OPTIONAL },
+  { "attached", INF_BOOLEAN (InfJobSpec, is_attached), .flags = INF_FIELD_OPTIONAL },
   { "activate", INF_STRING (InfJobSpec, activate), .flags = UNSET | INF_FIELD_PATH,
     .key = "Activate" },
 

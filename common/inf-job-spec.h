@@ -117,6 +117,7 @@ typedef struct
 
   char *activate;       /* consumed by inf_activation_put() */
   gboolean needs_stdin; /* the job fails if its standard input, which is not stored, is lost */
+  gboolean is_attached; /* the job pays as it goes, and ends if its submitter is away */
   InfJobObject object;  /* the program's content, once known; zero if it is installed */
   GVariant *software;   /* from inf_software_summarize(), if the job has a software environment */
 } InfJobSpec;

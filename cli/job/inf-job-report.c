@@ -37,6 +37,14 @@ format_time_limit (gconstpointer record)
 }
 
 static char *
+format_prepaid (gconstpointer record)
+{
+  const InfJobView *job = record;
+
+  return job->prepaid_us ? inf_quantity_format_limit (job->prepaid_us) : NULL;
+}
+
+static char *
 format_attempt (gconstpointer record)
 {
   const InfJobView *job = record;
@@ -128,6 +136,7 @@ const InfColumn inf_job_record_columns[] = {
   { "finished-unix", "Finished", INF_CELL_TIME },
   { "elapsed", "Elapsed", INF_CELL_TEXT, .format_record = format_elapsed },
   { "time-limit-us", "Time limit", INF_CELL_TEXT, .format_record = format_time_limit },
+  { "prepaid-us", "Prepaid", INF_CELL_TEXT, .format_record = format_prepaid },
   { "result", "Outputs", INF_CELL_TEXT },
   { "copied-to", "Copied to", INF_CELL_TEXT },
   { .row_type = &inf_job_view_type },

@@ -82,6 +82,8 @@ static const InfField job_fields[] = {
     .help = "Whether the program is in the last fifth, and the last hour, of its time limit" },
   { "can-extend", INF_BOOLEAN (InfJobView, can_extend),
     .help = "Whether the time limit can still be raised" },
+  { "prepaid-us", INF_UINT64 (InfJobView, prepaid_us), .unit = INF_UNIT_MICROSECONDS,
+    .help = "How long the program may run while this node is away" },
   { "software", INF_RECORD (InfJobView, software, inf_software_view_type),
     INF_PRESENCE (InfJobView, has_software),
     .help = "Missing if the job uses the hosts' software" },

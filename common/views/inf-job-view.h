@@ -60,6 +60,7 @@ typedef struct
   guint64 time_limit_us;
   gboolean is_near_time_limit;
   gboolean can_extend;
+  guint64 prepaid_us;
   InfSoftwareView software;
   gboolean has_software;
   gint64 submitted_unix;

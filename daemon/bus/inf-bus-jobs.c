@@ -34,6 +34,7 @@ handle_submit_with_input (InfOp *op, GUnixFDList *fds, GVariant *dictionary, GVa
   if (!spec)
     return;
   spec->needs_stdin = is_needed;
+  spec->is_attached = TRUE;
   if (!fds || index < 0 || index >= g_unix_fd_list_get_length (fds))
     inf_error_set (error, INF_ERROR_INVALID,
                    "the request has no file descriptor for standard input");
@@ -55,7 +56,12 @@ handle_get_spec (InfNode *node, const char *text, GError **error)
 {
   g_autoptr (InfJob) job = inf_ops_find_job (node, text, error);
 
-  return job ? inf_job_spec_to_dictionary (job->spec) : NULL;
+  if (!job)
+    return NULL;
+  /* A client that repeats the job does not wait for it as 'infinity run' did. */
+  InfJobSpec spec = *job->spec;
+  spec.is_attached = FALSE;
+  return inf_job_spec_to_dictionary (&spec);
 }
 
 static gboolean

@@ -160,6 +160,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .time_limit_us = spec->time_limit_us,
     .is_near_time_limit = inf_job_is_near_time_limit (job, g_get_real_time ()),
     .can_extend = inf_job_can_extend (job),
+    .prepaid_us = inf_job_uses_leases (job) ? (guint64)job->prepaid_us : 0,
     .software = software ? *software : (InfSoftwareView){ 0 },
     .has_software = software != NULL,
     .submitted_unix = job->submitted_unix_us,

@@ -302,6 +302,13 @@ inf_balance_checker_poll (InfBalanceChecker *self, const InfPeerId *payer, guint
   return INF_BALANCE_REFUSED;
 }
 
+/* Returns whether verdicts about @payer rest on a recent lookup. */
+gboolean
+inf_balance_checker_has_answer (InfBalanceChecker *self, const InfPeerId *payer)
+{
+  return is_within (get_account (self, payer)->answered_us, ANSWER_LIFETIME_US);
+}
+
 /* Calls @func once, when a pending verdict may have changed or the checker stops. */
 void
 inf_balance_checker_wait (InfBalanceChecker *self, GSourceOnceFunc func, gpointer user_data)

@@ -29,6 +29,7 @@ void inf_balance_checker_stop (InfBalanceChecker *checker);
 InfBalanceVerdict inf_balance_checker_poll (InfBalanceChecker *checker, const InfPeerId *payer,
                                             guint64 price_ucredits, gboolean is_new_lease,
                                             GError **error);
+gboolean inf_balance_checker_has_answer (InfBalanceChecker *checker, const InfPeerId *payer);
 void inf_balance_checker_wait (InfBalanceChecker *checker, GSourceOnceFunc func,
                                gpointer user_data);
 

@@ -3,6 +3,7 @@
 #include "common/inf-clock.h"
 #include "grid/host/inf-host-policy.h"
 #include "grid/host/inf-saved-lease.h"
+#include "grid/job/inf-job.h"
 
 #include <string.h>
 #include <sys/statvfs.h>
@@ -50,9 +51,11 @@ struct _InfHostLease
   gboolean is_syncing;
   char **discarded; /* of a restored lease; see inf_host_lease_get_discarded() */
   guint sync_timer;
-  guint timer;        /* fires at the next payment deadline or at expiry */
-  guint notice_timer; /* ends the lease after another host's stop notice */
-  guint grace_timer;  /* runs from SIGTERM until the forced stop */
+  gboolean has_exited;
+  gboolean is_paid_time_over; /* the program of a prepaid lease was told to end */
+  guint timer;                /* fires at the next payment deadline or at expiry */
+  guint notice_timer;         /* ends the lease after another host's stop notice */
+  guint grace_timer;          /* runs from SIGTERM until the forced stop */
   gint64 grace_end_us;
 
   gint64 granted_boottime_us;
@@ -83,6 +86,7 @@ inf_host_lease_finalize (GObject *object)
   g_clear_handle_id (&self->sync_timer, g_source_remove);
   g_strfreev (self->discarded);
   g_object_unref (self->parts.sandbox);
+  g_object_unref (self->parts.spool);
   inf_lease_collector_free (self->parts.collector);
   g_object_unref (self->parts.files);
   inf_host_payments_free (self->parts.payments);
@@ -117,6 +121,12 @@ on_sandbox_ended (InfLeaseSandbox *sandbox, const char *reason, gpointer user_da
 }
 
 static void
+on_spool_failed (InfHostLease *self, const char *reason)
+{
+  inf_host_lease_end_async (self, reason, NULL, NULL);
+}
+
+static void
 on_overdrawn (const char *reason, gpointer user_data)
 {
   InfHostLease *self = user_data;
@@ -146,6 +156,9 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
   parts->meter = inf_host_payments_get_meter (parts->payments);
   parts->files = inf_lease_files_new (context, submitter, parts->meter);
   parts->sandbox = inf_lease_sandbox_new (context, lease, parts->files);
+  parts->spool = inf_lease_spool_new (parts->files);
+  g_signal_connect_object (parts->spool, "failed", G_CALLBACK (on_spool_failed), self,
+                           G_CONNECT_SWAPPED);
   parts->collector = inf_lease_collector_new (context, lease, parts->files);
   g_signal_connect_object (parts->sandbox, "ended", G_CALLBACK (on_sandbox_ended), self, 0);
   self->submitter = *inf_endpoint_get_peer_id (submitter);
@@ -418,7 +431,8 @@ inf_host_lease_get_disk_bytes (InfHostLease *lease)
 {
   if (lease->is_discarded || lease->state == INF_HOST_LEASE_CLOSED)
     return 0;
-  return inf_lease_files_get_disk_bytes (lease->parts.files);
+  return inf_lease_files_get_disk_bytes (lease->parts.files)
+         + inf_lease_spool_get_size_bytes (lease->parts.spool);
 }
 
 /* Records the lease's measured disk usage. The value is ignored until the input files are in
@@ -593,6 +607,45 @@ expiry_us (InfHostLease *self)
                                                : g_get_monotonic_time () + count_left_us (self);
 }
 
+/* Returns when this host must next act to end a prepaid program, or G_MAXINT64. The first host
+ * sends SIGTERM on all hosts, early enough for the program to exit within the paid time. */
+static gint64
+get_prepaid_deadline_us (InfHostLease *self, gint64 now_us)
+{
+  InfMeterHost *meter = self->parts.meter;
+  gint64 end_us = now_us + inf_meter_host_get_paid_for_us (meter, now_us);
+
+  if (!inf_lease_get_terms (self->lease)->is_prepaid || self->state != INF_HOST_LEASE_RUNNING
+      || !inf_meter_host_is_started (meter))
+    return G_MAXINT64;
+  if (self->has_exited)
+    return now_us;
+  if (self->is_paid_time_over
+      || inf_lease_files_get_prepare (self->parts.files)->own_index != INF_SANDBOX_FIRST_HOST_INDEX)
+    return end_us;
+  return end_us - inf_job_grace_us ((gint64)inf_meter_host_get_paid_ms (meter) * 1000);
+}
+
+static void on_all_hosts_saved (GObject *source, GAsyncResult *result, gpointer user_data);
+
+static void
+end_prepaid_program (InfHostLease *self, gint64 now_us)
+{
+  if (!self->has_exited && !self->is_paid_time_over)
+    {
+      self->is_paid_time_over = TRUE;
+      inf_lease_spool_note_paid_time_over (self->parts.spool);
+    }
+  if (self->has_exited || inf_meter_host_get_paid_for_us (self->parts.meter, now_us) == 0)
+    {
+      inf_host_lease_end_async (self, NULL, NULL, NULL);
+      return;
+    }
+  inf_lease_sandbox_terminate_all_async (self->parts.sandbox, on_all_hosts_saved,
+                                         g_object_ref (self));
+  inf_host_lease_update_deadline (self);
+}
+
 static gboolean
 on_timer (gpointer user_data)
 {
@@ -610,6 +663,8 @@ on_timer (gpointer user_data)
     inf_host_lease_update_deadline (self);
   else if (self->state == INF_HOST_LEASE_STOPPED)
     inf_host_lease_set_state (self, INF_HOST_LEASE_CLOSED);
+  else if (now_us >= get_prepaid_deadline_us (self, now_us))
+    end_prepaid_program (self, now_us);
   else if (count_left_us (self) <= 0)
     inf_host_lease_end_async (self, "the lease expired", NULL, NULL);
   else if (inf_meter_host_poll (self->parts.meter, now_us) == INF_METER_HOST_STOP_UNPAID)
@@ -634,6 +689,7 @@ inf_host_lease_update_deadline (InfHostLease *lease)
     return;
   if (lease->state < INF_HOST_LEASE_STOPPED)
     deadline_us = MIN (deadline_us, inf_meter_host_get_deadline_us (lease->parts.meter));
+  deadline_us = MIN (deadline_us, get_prepaid_deadline_us (lease, g_get_monotonic_time ()));
   gint64 left_us = deadline_us - g_get_monotonic_time ();
   gint64 wait_ms = (MAX (left_us, 0) + 999) / 1000;
   lease->timer = g_timeout_add ((guint)MIN (wait_ms, G_MAXINT32), on_timer, lease);
@@ -662,7 +718,7 @@ gboolean
 inf_host_lease_can_extend (InfHostLease *lease)
 {
   return lease->state < INF_HOST_LEASE_STOPPED && !lease->is_stopping && !lease->grace_timer
-         && !lease->notice_timer;
+         && !lease->notice_timer && !lease->is_paid_time_over;
 }
 
 /* Signs the lease again with another time limit. */
@@ -703,8 +759,8 @@ inf_host_lease_check_free_space (InfHostLease *lease)
 static void
 finish_stop (InfHostLease *self)
 {
+  inf_lease_spool_finish (self->parts.spool);
   g_autoptr (GPtrArray) waiters = g_steal_pointer (&self->stop_waiters);
-
   self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
   self->is_stopping = FALSE;
   inf_lease_files_release_software (self->parts.files);
@@ -747,13 +803,15 @@ stop_sandbox (InfHostLease *self)
 }
 
 /* Stops the meter after the program's exit, and with it everything in the sandbox. The lease stays
- * open, because the last output and vouchers may still be in transit. */
+ * open, because the last output and vouchers may still be in transit. A prepaid lease
+ * stops by itself once it has its voucher. */
 void
 inf_host_lease_note_exit (InfHostLease *lease)
 {
   if (lease->is_stopping || lease->state != INF_HOST_LEASE_RUNNING)
     return;
   inf_host_lease_check_free_space (lease);
+  lease->has_exited = TRUE;
   inf_host_payments_stop_clock (lease->parts.payments);
   stop_sandbox (lease);
   inf_host_lease_update_deadline (lease);

@@ -27,6 +27,7 @@ typedef struct
   InfMeterHost *meter; /* owned by @payments */
   InfLeaseFiles *files;
   InfLeaseSandbox *sandbox;
+  InfLeaseSpool *spool;
   InfLeaseCollector *collector;
 } InfHostLeaseParts;
 

@@ -805,6 +805,7 @@ inf_host_service_new (InfJobContext *context)
     { &inf_method_lease_progress, inf_lease_serve_progress, self },
     { &inf_method_lease_check, inf_lease_serve_check, self },
     { &inf_method_lease_pay, inf_lease_serve_pay, self },
+    { &inf_method_lease_follow, inf_lease_serve_follow, self },
     { &inf_method_lease_browse, inf_lease_serve_browse, self },
     { &inf_method_lease_terminate, inf_lease_serve_terminate, self },
     { &inf_method_lease_stop, inf_lease_serve_stop, self },

@@ -253,7 +253,9 @@ inf_lease_serve_exec (InfHostLease *lease, InfLinkIncoming *incoming)
 
   if (check_not_ended (lease, &error) && !(is_ready (lease) && get_sandbox (lease)))
     inf_error_set (&error, INF_ERROR_INVALID, "the lease is not ready to run");
-  if (error || !inf_lease_sandbox_exec (parts->sandbox, incoming, on_program_exited, lease, &error))
+  if (error
+      || !inf_lease_sandbox_exec (parts->sandbox, incoming, parts->spool, on_program_exited, lease,
+                                  &error))
     {
       inf_link_incoming_reject (incoming, error);
       return;
@@ -278,6 +280,65 @@ inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call)
                                              voucher->payload, &paid, &error))
     inf_host_lease_note_paid (lease);
   reply_or_fail (call, &paid, error);
+}
+
+/* A `lease.follow` that waits for output or for the end of the lease. */
+typedef struct
+{
+  InfHostLease *lease;
+  InfRpcCall *call;
+  GSource *timer;
+} Follow;
+
+static gboolean
+reply_to_follow (gpointer user_data)
+{
+  g_autofree Follow *follow = user_data;
+  g_autoptr (InfHostLease) lease = follow->lease;
+  const InfHostLeaseParts *parts = inf_host_lease_get_parts (lease);
+  guint64 offset = ((InfLeaseFollow *)inf_rpc_get_request (follow->call))->offset;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) data = inf_lease_spool_read (parts->spool, offset, &error);
+  gsize size_bytes = data ? g_bytes_get_size (data) : 0;
+  const InfLeaseFollowed reply = {
+    .data = data,
+    /* After a power failure, the spool can end with an incomplete frame. */
+    .has_more
+    = size_bytes > 0 && offset + size_bytes < inf_lease_spool_get_size_bytes (parts->spool),
+    .is_stopped = !inf_host_lease_holds_slots (lease),
+    .reason = (char *)inf_host_lease_get_end_reason (lease),
+    .served_ms = inf_meter_host_get_served_ms (parts->meter, g_get_monotonic_time ()),
+    .paid_ms = inf_meter_host_get_paid_ms (parts->meter),
+  };
+
+  g_signal_handlers_disconnect_by_data (parts->spool, follow);
+  g_signal_handlers_disconnect_by_data (lease, follow);
+  g_source_unref (follow->timer);
+  reply_or_fail (follow->call, &reply, error);
+  return G_SOURCE_REMOVE;
+}
+
+static void
+wake_follow (Follow *follow)
+{
+  g_source_set_ready_time (follow->timer, 0);
+}
+
+void
+inf_lease_serve_follow (InfHostLease *lease, InfRpcCall *call)
+{
+  InfLeaseSpool *spool = inf_host_lease_get_parts (lease)->spool;
+  const InfLeaseFollow *request = inf_rpc_get_request (call);
+  gboolean has_news = !inf_host_lease_holds_slots (lease)
+                      || request->offset < inf_lease_spool_get_size_bytes (spool);
+  Follow *follow = g_new (Follow, 1);
+
+  *follow = (Follow){ g_object_ref (lease), call,
+                      g_timeout_source_new (has_news ? 0 : INF_LEASE_FOLLOW_WAIT_MS) };
+  g_signal_connect_swapped (spool, "grew", G_CALLBACK (wake_follow), follow);
+  g_signal_connect_swapped (lease, "changed", G_CALLBACK (wake_follow), follow);
+  g_source_set_callback (follow->timer, reply_to_follow, follow, NULL);
+  g_source_attach (follow->timer, NULL);
 }
 
 static void

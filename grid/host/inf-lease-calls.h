@@ -10,6 +10,7 @@ void inf_lease_serve_prepare (InfHostLease *lease, InfRpcCall *call,
 void inf_lease_serve_progress (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_check (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call);
+void inf_lease_serve_follow (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_browse (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_stop (InfHostLease *lease, InfRpcCall *call);

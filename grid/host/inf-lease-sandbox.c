@@ -23,7 +23,8 @@ struct _InfLeaseSandbox
   InfSandbox *sandbox;
   InfJobNetMember *net_member;
   GSList *holds;           /* InfLinkHold: keeps links to the job's nodes open */
-  InfLinkChannel *channel; /* to the submitter; NULL unless the program is running */
+  InfLinkChannel *channel; /* to the submitter, while a program without a spool runs */
+  InfLeaseSpool *spool;    /* set while the program of a prepaid lease runs */
   gboolean withholds_status;
   GCancellable *cancellable;
 };
@@ -200,14 +201,19 @@ on_step_ended (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = user_data;
   InfLeaseSandbox *self = g_task_get_source_object (task);
   g_autoptr (InfLinkChannel) channel = g_steal_pointer (&self->channel);
-  int wait_status;
+  g_autoptr (InfLeaseSpool) spool = g_steal_pointer (&self->spool);
+  int wait_status = 0;
+  gboolean has_status = inf_sandbox_exec_finish (INF_SANDBOX (source), result, &wait_status, NULL)
+                        && !self->withholds_status;
 
-  if (inf_sandbox_exec_finish (INF_SANDBOX (source), result, &wait_status, NULL)
-      && !self->withholds_status)
+  if (spool && has_status)
+    inf_lease_spool_set_exit_status (spool, (guint8)exit_status_of (wait_status));
+  else if (has_status)
     inf_link_channel_set_exit_status (channel, exit_status_of (wait_status));
-  else
+  else if (channel)
     inf_link_channel_close (channel);
-  g_signal_handlers_disconnect_by_data (channel, self);
+  if (channel)
+    g_signal_handlers_disconnect_by_data (channel, self);
   g_task_return_boolean (task, TRUE);
 }
 
@@ -247,6 +253,8 @@ hold_links (InfLeaseSandbox *self)
     {
       const InfLeaseParticipant *other = participants->pdata[i];
 
+      if (terms->is_prepaid && other->index == INF_SANDBOX_SUBMITTER_INDEX)
+        continue;
       self->holds
           = g_slist_prepend (self->holds, inf_links_hold (self->context->links, &other->peer_id,
                                                           terms->step_us + terms->grace_us));
@@ -256,24 +264,35 @@ hold_links (InfLeaseSandbox *self)
 /**
  * inf_lease_sandbox_exec:
  * @incoming: the submitter's channel for the standard streams; consumed on success
+ * @spool: receives the output and exit status instead of @incoming, if the lease is prepaid
  * @on_exit: called when the program has exited, if this succeeds
  *
  * Starts `infinity-step`, which reads the job's command from the channel. This node does not parse
  * the command, because the sandbox contains whatever it does.
  */
 gboolean
-inf_lease_sandbox_exec (InfLeaseSandbox *self, InfLinkIncoming *incoming,
+inf_lease_sandbox_exec (InfLeaseSandbox *self, InfLinkIncoming *incoming, InfLeaseSpool *spool,
                         GAsyncReadyCallback on_exit, gpointer user_data, GError **error)
 {
+  gboolean is_prepaid = inf_lease_get_terms (self->lease)->is_prepaid;
   int pipes[3][2];
 
-  if (!make_pipes (pipes, error))
+  if ((is_prepaid && !inf_lease_spool_start (spool, error)) || !make_pipes (pipes, error))
     return FALSE;
   const int fds[3] = { pipes[0][0], pipes[1][1], pipes[2][1] };
   InfSplice splice = { .in_fd = pipes[1][0], .out_fd = pipes[0][1], .err_fd = pipes[2][0] };
 
-  self->channel = inf_link_incoming_accept (incoming, &splice);
-  g_signal_connect (self->channel, "closed", G_CALLBACK (on_channel_closed), self);
+  if (is_prepaid)
+    {
+      self->spool = g_object_ref (spool);
+      inf_lease_spool_capture (spool, g_steal_fd (&splice.in_fd), g_steal_fd (&splice.err_fd));
+      g_object_unref (inf_link_incoming_accept (incoming, &splice));
+    }
+  else
+    {
+      self->channel = inf_link_incoming_accept (incoming, &splice);
+      g_signal_connect (self->channel, "closed", G_CALLBACK (on_channel_closed), self);
+    }
   inf_sandbox_exec_async (self->sandbox, (const char *[]){ INF_STEP_PATH, NULL }, NULL, "/", fds,
                           NULL, on_step_ended, g_task_new (self, NULL, on_exit, user_data));
   for (guint i = 0; i < 3; i++)
@@ -307,7 +326,8 @@ inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *self, GAsyncReadyCallbac
 
   *n_saving = 1;
   g_task_set_task_data (task, n_saving, g_free);
-  for (guint i = 0; self->channel && i < prepare->participants->len; i++)
+  for (guint i = 0; inf_lease_sandbox_is_running_program (self) && i < prepare->participants->len;
+       i++)
     {
       const InfLeaseParticipant *other = prepare->participants->pdata[i];
 
@@ -365,5 +385,5 @@ inf_lease_sandbox_get_log (InfLeaseSandbox *self)
 gboolean
 inf_lease_sandbox_is_running_program (InfLeaseSandbox *self)
 {
-  return self->channel != NULL;
+  return self->channel || self->spool;
 }

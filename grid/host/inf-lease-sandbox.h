@@ -2,6 +2,7 @@
 
 #include "grid/host/inf-lease-files.h"
 #include "grid/host/inf-lease-internet.h"
+#include "grid/host/inf-lease-spool.h"
 
 #define INF_TYPE_LEASE_SANDBOX (inf_lease_sandbox_get_type ())
 G_DECLARE_FINAL_TYPE (InfLeaseSandbox, inf_lease_sandbox, INF, LEASE_SANDBOX, GObject)
@@ -24,7 +25,8 @@ void inf_lease_sandbox_allow_internet (InfLeaseSandbox *sandbox, const InfIntern
 
 InfSandbox *inf_lease_sandbox_create (InfLeaseSandbox *sandbox, GError **error);
 gboolean inf_lease_sandbox_exec (InfLeaseSandbox *sandbox, InfLinkIncoming *incoming,
-                                 GAsyncReadyCallback on_exit, gpointer user_data, GError **error);
+                                 InfLeaseSpool *spool, GAsyncReadyCallback on_exit,
+                                 gpointer user_data, GError **error);
 void inf_lease_sandbox_terminate_all_async (InfLeaseSandbox *sandbox, GAsyncReadyCallback callback,
                                             gpointer user_data);
 void inf_lease_sandbox_withhold_status (InfLeaseSandbox *sandbox);

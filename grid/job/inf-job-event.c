@@ -1,9 +1,9 @@
 #include "grid/job/inf-job-event.h"
 
 static const char *const action_texts[] = {
-  "plan",       "lease",         "stage",        "check",    "launch", "start-meter",
-  "stop-meter", "terminate",     "stop-program", "collect",  "settle", "release",
-  "abandon",    "find-software", "save",         "finished",
+  "plan",    "lease",      "stage",         "check",        "launch",   "start-meter",
+  "attach",  "stop-meter", "terminate",     "stop-program", "collect",  "settle",
+  "release", "abandon",    "find-software", "save",         "finished",
 };
 
 G_STATIC_ASSERT (G_N_ELEMENTS (action_texts) == INF_JOB_ACTION_FINISHED + 1);

@@ -18,6 +18,8 @@
  * @INF_JOB_ACTION_LAUNCH: start the program; reply LAUNCHED or LAUNCH_FAILED, and later
  *   PROGRAM_EXITED
  * @INF_JOB_ACTION_START_METER: start paying; no reply, but SPENT is sent periodically
+ * @INF_JOB_ACTION_ATTACH: follow a prepaid program that was launched before this node restarted;
+ *   reply PROGRAM_EXITED when it has ended
  * @INF_JOB_ACTION_STOP_METER: stop signing vouchers; no reply
  * @INF_JOB_ACTION_TERMINATE: send SIGTERM to the program on each host; reply TERMINATED when every
  *   process that handles the signal has exited
@@ -44,6 +46,7 @@ typedef enum
   INF_JOB_ACTION_CHECK,
   INF_JOB_ACTION_LAUNCH,
   INF_JOB_ACTION_START_METER,
+  INF_JOB_ACTION_ATTACH,
   INF_JOB_ACTION_STOP_METER,
   INF_JOB_ACTION_TERMINATE,
   INF_JOB_ACTION_STOP_PROGRAM,
@@ -79,12 +82,12 @@ typedef struct
  * @INF_JOB_EVENT_HOSTS_FOUND: hosts are available for a queued job, so it is planned again
  * @INF_JOB_EVENT_HOSTS_MISSING: code, cause: the current reason why a queued job is waiting
  * @INF_JOB_EVENT_TICK: the time from #InfJob.deadline_us has passed
- * @INF_JOB_EVENT_PLANNED: hosts; ucredits: the worst-case cost
+ * @INF_JOB_EVENT_PLANNED: hosts; ucredits: the worst-case cost; duration_us: the time to prepay
  * @INF_JOB_EVENT_PLAN_IMPOSSIBLE: code, cause; flag: whether waiting can help
  * @INF_JOB_EVENT_PROGRAM_INCOMPATIBLE: no host can run the program, so no lease was requested;
  *   code, text
  * @INF_JOB_EVENT_APPROVAL_NEEDED: host: its lease request waits for its owner's decision
- * @INF_JOB_EVENT_LEASED: host, lease_id
+ * @INF_JOB_EVENT_LEASED: host, lease_id, signed_lease
  * @INF_JOB_EVENT_LEASE_REFUSED: host, code, text: the refusal, or why there was no reply
  * @INF_JOB_EVENT_STAGED: host
  * @INF_JOB_EVENT_STAGE_FAILED: host (%NULL for a local error), code, text
@@ -104,13 +107,15 @@ typedef struct
  * @INF_JOB_EVENT_SUMMARY: text: the program's one-line summary
  * @INF_JOB_EVENT_ANSWER: text: the program's short result, then optionally a space and its label
  * @INF_JOB_EVENT_USAGE: host, cpu_milli, memory_bytes: the resources that the program uses there
- * @INF_JOB_EVENT_SPENT: host, ucredits: the total paid to the host in this attempt
+ * @INF_JOB_EVENT_SPENT: host, ucredits: the total paid to the host in this attempt; duration_us:
+ *   the running time that a prepaid host has reported
  * @INF_JOB_EVENT_HOST_DEAD: host, text: how the death was detected, or %NULL
  * @INF_JOB_EVENT_LINK_LOST: host, text: as above, but the host may still be running; flag: whether
  *   the host has not responded for the lease's whole grace period
  * @INF_JOB_EVENT_HOST_STOPPED: host, text, flag: as above, but the host ended the lease, for
  *   example at its owner's request or for lack of payment
  * @INF_JOB_EVENT_CREDITS_LOW: the reserved credits only cover a grace period
+ * @INF_JOB_EVENT_PAID_TIME_OVER: the hosts have ended a prepaid program; PROGRAM_EXITED follows
  * @INF_JOB_EVENT_OUT_OF_CREDITS: text (or %NULL)
  * @INF_JOB_EVENT_NODE_FAILED: text: a local failure, such as a payment that cannot be recorded
  *   because the disk is full
@@ -163,6 +168,7 @@ typedef enum
   INF_JOB_EVENT_LINK_LOST,
   INF_JOB_EVENT_HOST_STOPPED,
   INF_JOB_EVENT_CREDITS_LOW,
+  INF_JOB_EVENT_PAID_TIME_OVER,
   INF_JOB_EVENT_OUT_OF_CREDITS,
   INF_JOB_EVENT_NODE_FAILED,
   INF_JOB_EVENT_COLLECTED,
@@ -204,6 +210,8 @@ typedef struct
   const InfPeerId *other;
   GPtrArray *hosts;
   const guint8 *lease_id;
+  GBytes *signed_lease;
+  gint64 duration_us;
   InfError code;
   const char *text;
   const InfCause *cause;

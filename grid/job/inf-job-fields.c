@@ -79,6 +79,8 @@ static const InfField fields[] = {
   { "answer", INF_STRING (InfJob, answer), .flags = UNSET },
   { "answer-label", INF_STRING (InfJob, answer_label), .flags = UNSET },
   { "log-path", INF_STRING (InfJob, log_path), .flags = UNSET },
+  { "log-start", INF_UINT64 (InfJob, log_start_bytes) },
+  { "prepaid-us", INF_INT64 (InfJob, prepaid_us) },
   { "software-retries", INF_UINT32 (InfJob, n_software_retries) },
   { "missing", INF_STRV (InfJob, missing) },
   { "added", INF_STRV (InfJob, added) },

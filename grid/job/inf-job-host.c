@@ -8,6 +8,7 @@ static const InfField fields[] = {
   { "price", INF_UINT64 (InfJobHost, price_ucredits) },
   { "lease", INF_UINT32 (InfJobHost, lease), .max = INF_JOB_LEASE_CLOSED },
   { "lease-id", INF_FIXED_BYTES (InfJobHost, lease_id) },
+  { "signed-lease", INF_BYTES (InfJobHost, signed_lease), .flags = INF_FIELD_NULLABLE },
   { "lost", INF_BOOLEAN (InfJobHost, is_lost) },
   { "dead", INF_BOOLEAN (InfJobHost, is_dead) },
   { "spent", INF_UINT64 (InfJobHost, spent_ucredits) },

@@ -33,6 +33,7 @@ typedef enum
  * @slots: the number of slots leased
  * @price_ucredits: the host's price, in micro-credits per second
  * @lease_id: the id of the lease; all zero until %INF_JOB_LEASE_HELD
+ * @signed_lease: (nullable): set if the lease is prepaid
  * @is_lost: whether the host died or became unreachable in this attempt
  * @is_dead: whether the host is known to be down, so that no requests are sent to it
  * @spent_ucredits: the amount paid to the host
@@ -42,6 +43,7 @@ typedef enum
  * @address: (nullable): the host's IP address when it was chosen
  * @cores: the number of cores of the machine
  * @run_us: how long the program ran; 0 until it has ended
+ * @served_us: the running time that the host of a prepaid lease has reported; not saved
  * @cpu_milli: the number of cores that the job uses, times 1000; -1 if unknown; not saved
  * @memory_used_bytes: the memory that the job uses; -1 if unknown; not saved
  * @needs_approval: whether the lease request was passed to the host's owner; not saved
@@ -58,6 +60,7 @@ typedef struct
   guint64 price_ucredits;
   InfJobLease lease;
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+  GBytes *signed_lease;
   gboolean is_lost;
   gboolean is_dead;
   guint64 spent_ucredits;
@@ -66,6 +69,7 @@ typedef struct
   char *address;
   guint cores;
   gint64 run_us;
+  gint64 served_us;
   gint64 cpu_milli;
   gint64 memory_used_bytes;
   gboolean needs_approval;

@@ -59,6 +59,7 @@ planned (InfJobTransition *transition, const InfJobEvent *event)
       return;
     }
   job->worst_case_ucredits = event->ucredits;
+  job->prepaid_us = event->duration_us;
   inf_job_transition_enter (transition, INF_JOB_LEASING, LEASE_TIMEOUT_US);
   for (guint i = 0; i < job->hosts->len; i++)
     inf_job_transition_act_on (transition, INF_JOB_ACTION_LEASE, job->round, job->hosts->pdata[i]);
@@ -221,6 +222,7 @@ inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
       if (!host || host->is_ready || !event->lease_id)
         return;
       memcpy (host->lease_id, event->lease_id, sizeof host->lease_id);
+      host->signed_lease = event->signed_lease ? g_bytes_ref (event->signed_lease) : NULL;
       host->lease = INF_JOB_LEASE_HELD;
       host->is_ready = TRUE;
       break;

@@ -14,6 +14,26 @@ inf_job_is_finished (const InfJob *job)
   return job->state >= INF_JOB_DONE;
 }
 
+/* Returns whether the program is running on its hosts without needing this node. */
+gboolean
+inf_job_is_detached (const InfJob *job)
+{
+  return job->prepaid_us > 0 && job->state == INF_JOB_RUNNING
+         && job->outcome == INF_JOB_OUTCOME_NONE;
+}
+
+/* Returns whether the hosts have the result of a prepaid program that succeeded or used up its
+ * time. The job then waits for hosts that are unreachable, instead of giving the result up. */
+gboolean
+inf_job_waits_for_outputs (const InfJob *job)
+{
+  return job->prepaid_us > 0 && job->state == INF_JOB_COLLECTING && !job->is_stopping
+         && (job->outcome == INF_JOB_OUTCOME_DONE
+             || (job->outcome == INF_JOB_OUTCOME_FAILED && job->cause
+                 && (job->cause->code == INF_CAUSE_TIME_LIMIT
+                     || job->cause->code == INF_CAUSE_OUT_OF_CREDITS)));
+}
+
 /**
  * inf_job_get_end_state:
  * @job: a job that is saving its result or has finished

@@ -58,6 +58,9 @@ record_end_of_run (InfJob *job, gint64 unix_us)
       InfJobHost *host = job->hosts->pdata[i];
 
       host->run_us = MAX (unix_us - job->steps[INF_JOB_RUNNING].began_unix_us, 0);
+      /* The program may have ended long before this node learned of it. */
+      if (host->served_us > 0)
+        host->run_us = MIN (host->run_us, host->served_us);
       host->cpu_milli = host->memory_used_bytes = -1;
     }
 }

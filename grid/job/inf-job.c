@@ -32,6 +32,7 @@
  *  - A program first receives SIGTERM if it is cancelled, is near the end of its time limit or its
  *    credits, or this node shuts down. The job stays RUNNING, and keeps paying, during the grace
  *    period.
+ *  - The hosts end a prepaid program by themselves. It stays RUNNING across restarts of this node.
  *  - COLLECTING starts by stopping the program, unless it has already exited.
  *  - SETTLING ends with a search if the program reported missing software, which can start a new
  *    attempt.
@@ -73,6 +74,15 @@ begin_step (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
   inf_job_transition_act_on_held (transition, type);
 }
 
+static gint64
+get_run_timeout_us (const InfJob *job)
+{
+  gint64 limit_us = (gint64)job->spec->time_limit_us;
+
+  return job->prepaid_us > 0 ? limit_us + INF_JOB_RESULT_TIMEOUT_US
+                             : limit_us - inf_job_grace_us (limit_us);
+}
+
 static void
 step_done (InfJobTransition *transition)
 {
@@ -86,9 +96,7 @@ step_done (InfJobTransition *transition)
       return;
     default:
       transition->job->is_metered = TRUE;
-      begin_step (transition, INF_JOB_RUNNING,
-                  (gint64)transition->job->spec->time_limit_us
-                      - inf_job_grace_us ((gint64)transition->job->spec->time_limit_us),
+      begin_step (transition, INF_JOB_RUNNING, get_run_timeout_us (transition->job),
                   INF_JOB_ACTION_START_METER);
       return;
     }
@@ -280,8 +288,8 @@ in_queued (InfJobTransition *transition, const InfJobEvent *event)
     }
 }
 
-/* Resumes a job after a node restart. The program is no longer running, and earlier requests may
- * or may not have taken effect. */
+/* Resumes a job after a node restart. Only a prepaid program may still be running, and earlier
+ * requests may or may not have taken effect. */
 static void
 restarted (InfJobTransition *transition)
 {
@@ -310,6 +318,13 @@ restarted (InfJobTransition *transition)
       if (job->outcome != INF_JOB_OUTCOME_NONE)
         {
           inf_job_transition_stop_program (transition); /* SIGTERM was already sent */
+          return;
+        }
+      if (inf_job_is_detached (job))
+        {
+          job->deadline_us = transition->now_us + get_run_timeout_us (job);
+          inf_job_transition_act (transition, INF_JOB_ACTION_ATTACH);
+          inf_job_transition_act_on_held (transition, INF_JOB_ACTION_START_METER);
           return;
         }
       inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED, &cause);
@@ -378,6 +393,21 @@ credits_low (InfJobTransition *transition)
 }
 
 static void
+paid_time_over (InfJob *job)
+{
+  if (!inf_job_is_detached (job))
+    return;
+  job->outcome = INF_JOB_OUTCOME_FAILED;
+  if (job->prepaid_us < (gint64)job->spec->time_limit_us)
+    inf_job_set_cause (job, INF_ERROR_NO_CREDITS,
+                       &(InfCause){ INF_CAUSE_OUT_OF_CREDITS,
+                                    .detail = "the credits reserved for the job are used up" });
+  else
+    inf_job_set_cause (job, INF_ERROR_TIMED_OUT,
+                       &(InfCause){ INF_CAUSE_TIME_LIMIT, .limit_us = job->spec->time_limit_us });
+}
+
+static void
 node_failed (InfJobTransition *transition, const char *text)
 {
   /* Choosing hosts again is safe: the program has not run yet, and no new leases are requested
@@ -411,7 +441,10 @@ record_status (InfJob *job, const InfJobEvent *event)
   InfJobHost *host = event->host ? inf_job_get_host (job, event->host) : NULL;
 
   if (event->type == INF_JOB_EVENT_SPENT && host && job->is_metered)
-    host->spent_ucredits = MAX (host->spent_ucredits, event->ucredits);
+    {
+      host->spent_ucredits = MAX (host->spent_ucredits, event->ucredits);
+      host->served_us = MAX (host->served_us, event->duration_us);
+    }
   if (event->type == INF_JOB_EVENT_USAGE && host && job->state == INF_JOB_RUNNING)
     {
       host->cpu_milli = event->cpu_milli;
@@ -551,6 +584,9 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
       return;
     case INF_JOB_EVENT_CREDITS_LOW:
       credits_low (transition);
+      return;
+    case INF_JOB_EVENT_PAID_TIME_OVER:
+      paid_time_over (job);
       return;
     case INF_JOB_EVENT_OUT_OF_CREDITS:
       out_of_credits (transition, event);

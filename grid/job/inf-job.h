@@ -13,6 +13,9 @@
 #define INF_JOB_MAX_SOFTWARE_RETRIES 3
 #define INF_JOB_MAX_SOFTWARE_RUN_US G_TIME_SPAN_MINUTE /* of an attempt that is retried */
 
+/* How long a prepaid job waits for a host that may have its result. */
+#define INF_JOB_RESULT_TIMEOUT_US (7 * G_TIME_SPAN_DAY)
+
 /**
  * InfJobStep:
  * @began_unix_us: when the step was last entered, or 0 if never
@@ -76,6 +79,8 @@ typedef struct _InfJob
   char *answer; /* the short result that the program reported, such as a number */
   char *answer_label;
   char *log_path;
+  guint64 log_start_bytes;   /* where this attempt's output starts in the log */
+  gint64 prepaid_us;         /* the running time that this attempt pays in advance, or 0 */
   gboolean is_log_truncated; /* the log lacks some output; not saved */
 
   /* These fields describe the job's downloaded output files. */
@@ -109,6 +114,9 @@ InfJob *inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, I
 
 GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
 gint64 inf_job_grace_us (gint64 limit_us);
+
+gboolean inf_job_is_detached (const InfJob *job);
+gboolean inf_job_waits_for_outputs (const InfJob *job);
 
 gboolean inf_job_is_finished (const InfJob *job);
 InfJobState inf_job_get_end_state (const InfJob *job);

@@ -48,6 +48,26 @@ static const InfField paid_fields[] = {
 const InfRecordType inf_lease_paid_type
     = { "lease payment reply", INF_FIELDS (InfLeasePaid, paid_fields) };
 
+static const InfField follow_fields[] = {
+  { "lease-id", INF_FIXED_BYTES (InfLeaseFollow, lease_id) },
+  { "offset", INF_UINT64 (InfLeaseFollow, offset), .max = G_MAXINT64 },
+};
+const InfRecordType inf_lease_follow_type
+    = { "lease follow request", INF_FIELDS (InfLeaseFollow, follow_fields) };
+
+static const InfField followed_fields[] = {
+  { "data", INF_BYTES (InfLeaseFollowed, data) },
+  { "has-more", INF_BOOLEAN (InfLeaseFollowed, has_more) },
+  { "stopped", INF_BOOLEAN (InfLeaseFollowed, is_stopped) },
+  { "reason", INF_STRING (InfLeaseFollowed, reason), .max = MAX_REASON_BYTES,
+    .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
+  { "served-ms", INF_UINT64 (InfLeaseFollowed, served_ms) },
+  { "paid-ms", INF_UINT64 (InfLeaseFollowed, paid_ms) },
+};
+const InfRecordType inf_lease_followed_type
+    = { "lease follow reply", INF_FIELDS (InfLeaseFollowed, followed_fields),
+        .max_size_bytes = 2 * INF_LEASE_FOLLOW_MAX_BYTES };
+
 static const InfField stop_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeaseStop, lease_id) },
   { "reason", INF_STRING (InfLeaseStop, reason), .max = MAX_REASON_BYTES,

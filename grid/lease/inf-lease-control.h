@@ -150,6 +150,41 @@ typedef struct
   guint64 offset;
 } InfLeaseBrowse;
 
+#define INF_LEASE_FOLLOW_MAX_BYTES (512 * 1024)
+/* How long a host delays its reply to `lease.follow` if there is nothing new. */
+#define INF_LEASE_FOLLOW_WAIT_MS 1000
+
+/* A request for the frames of a prepaid lease's spool, from @offset on. */
+typedef struct
+{
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+  guint64 offset;
+} InfLeaseFollow;
+
+/**
+ * InfLeaseFollowed:
+ * @data: whole frames; see inf-spool-frame.h
+ * @has_more: whether the spool goes on after @data
+ * @is_stopped: whether no process is left, so that the spool is complete
+ * @reason: (nullable): why the host ended the lease
+ * @served_ms: the running time so far
+ * @paid_ms: the running time that the host has a voucher for
+ *
+ * The reply to `lease.follow`.
+ */
+typedef struct
+{
+  GBytes *data;
+  gboolean has_more;
+  gboolean is_stopped;
+  char *reason;
+  guint64 served_ms;
+  guint64 paid_ms;
+} InfLeaseFollowed;
+
+extern const InfRecordType inf_lease_follow_type, inf_lease_followed_type;
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseFollowed, inf_record_unref)
+
 extern const InfRecordType inf_lease_ref_type, inf_job_ref_type, inf_lease_data_type,
     inf_lease_checked_type, inf_lease_pay_type, inf_lease_paid_type, inf_lease_stop_type,
     inf_lease_stopped_type, inf_lease_progress_type, inf_lease_status_type, inf_lease_usage_type,

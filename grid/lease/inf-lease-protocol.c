@@ -45,6 +45,10 @@ const InfRpcMethod inf_method_lease_check
 const InfRpcMethod inf_method_lease_pay
     = { "lease.pay", &inf_lease_pay_type, &inf_lease_paid_type, 5000, INF_RPC_DURABLE };
 
+/* The reply holds the next output of a prepaid lease. It is delayed briefly if there is none. */
+const InfRpcMethod inf_method_lease_follow
+    = { "lease.follow", &inf_lease_follow_type, &inf_lease_followed_type, 10000, INF_RPC_BULK };
+
 /* Exchanges the job's progress for its resource use. */
 const InfRpcMethod inf_method_job_status
     = { "job.status", &inf_lease_status_type, &inf_lease_usage_type, 5000 };

@@ -21,6 +21,7 @@
  * @max_price_ucredits: the highest acceptable price per second
  * @duration_us: how long the program may run, above 0; the lease lasts %INF_LEASE_MARGIN_US longer
  * @step_us: how far in advance the submitter pays, which is the most that it can lose
+ * @is_prepaid: see #InfLeaseTerms
  * @program: (nullable): an installed program that the host must offer; %NULL if the program is
  *   staged
  * @arch: (nullable): the required architecture, such as "x86_64"
@@ -39,6 +40,7 @@ typedef struct
   guint64 max_price_ucredits;
   gint64 duration_us;
   gint64 step_us;
+  gboolean is_prepaid;
   char *program;
   char *arch;
   char *open_mpi_series;

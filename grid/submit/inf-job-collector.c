@@ -34,7 +34,7 @@ static void collect (gpointer user_data);
 
 /* Reports that the download is blocked, and retries later. Takes ownership of @self and @text. */
 static void
-wait_for_space (Collector *self, char *text)
+retry_later (Collector *self, char *text)
 {
   InfJobEvent event = {
     .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .round = self->round, .text = text, .flag = TRUE
@@ -73,11 +73,19 @@ collect_failed (Collector *self, const GError *error)
     .flag = !inf_lease_client_get_statement (self->client),
   };
 
+  if (event.code == INF_ERROR_UNREACHABLE && inf_job_waits_for_outputs (self->driver->job)
+      && inf_job_driver_get_time_in_state_us (self->driver) < INF_JOB_RESULT_TIMEOUT_US)
+    {
+      inf_lease_client_refresh_endpoint (self->client);
+      retry_later (self, g_strdup_printf ("waiting for %s, which has output files",
+                                          inf_lease_client_get_host_name (self->client)));
+      return;
+    }
   if (should_wait_for_space (self, error))
     {
-      wait_for_space (self, g_strdup_printf ("this node's disk is too full to download from %s: %s",
-                                             inf_lease_client_get_host_name (self->client),
-                                             error->message));
+      retry_later (self,
+                   g_strdup_printf ("this node's disk is too full to download from %s: %s",
+                                    inf_lease_client_get_host_name (self->client), error->message));
       return;
     }
   inf_job_driver_handle (self->driver, &event);
@@ -97,7 +105,7 @@ record_outputs (Collector *self)
 
   if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
     {
-      wait_for_space (self, g_strdup_printf ("this node's disk is full: %s", error->message));
+      retry_later (self, g_strdup_printf ("this node's disk is full: %s", error->message));
       return;
     }
   inf_job_driver_reply (self->driver,
@@ -185,8 +193,9 @@ collect (gpointer user_data)
   else if (self->outputs)
     record_outputs (self);
   else /* After an outage, TCP can take as long again to resume. */
-    inf_lease_client_stop_async (self->client, "the program has ended",
-                                 inf_lease_client_get_outage_us (self->client), on_stopped, self);
+    inf_lease_client_stop_async (
+        self->client, "the program has ended",
+        MIN (inf_lease_client_get_outage_us (self->client), G_TIME_SPAN_MINUTE), on_stopped, self);
 }
 
 /* Performs %INF_JOB_ACTION_COLLECT for @host. */

@@ -34,6 +34,22 @@ inf_job_hosts_init (InfJobHosts *self)
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_object_unref);
 }
 
+/* Passes the cost and running time so far to the job. */
+void
+inf_job_hosts_report_spent (InfJobHosts *self, const InfJobHost *host)
+{
+  InfLeaseClient *client = inf_job_hosts_get_client (self, host);
+
+  if (client)
+    inf_job_driver_handle (self->driver,
+                           &(InfJobEvent){
+                               .type = INF_JOB_EVENT_SPENT,
+                               .host = &host->peer_id,
+                               .ucredits = inf_lease_client_get_spent_ucredits (client),
+                               .duration_us = inf_lease_client_get_served_us (client),
+                           });
+}
+
 static gboolean
 on_status_timer (gpointer user_data)
 {
@@ -59,13 +75,10 @@ on_status_timer (gpointer user_data)
         }
       inf_lease_client_send_status (client, self->driver->job->progress, text);
       /* Payments are less frequent, so update the cost between them. */
-      InfJobEvent spent = {
-        .type = INF_JOB_EVENT_SPENT,
-        .host = &host->peer_id,
-        .ucredits = inf_lease_client_get_spent_ucredits (client),
-      };
-      inf_job_driver_handle (self->driver, &spent);
+      inf_job_hosts_report_spent (self, host);
     }
+  if (self->driver->job->prepaid_us > 0 && self->driver->job->state == INF_JOB_RUNNING)
+    inf_job_hosts_check_outages (self);
   return G_SOURCE_CONTINUE;
 }
 
@@ -128,6 +141,9 @@ inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gboolean
     .text = detail,
   };
 
+  /* This node may be the one that is offline. The launcher or the collector decides. */
+  if (inf_job_is_detached (self->driver->job) || inf_job_waits_for_outputs (self->driver->job))
+    return;
   if (!inf_job_driver_is_waiting (self->driver) && inf_job_get_host (self->driver->job, peer_id))
     inf_job_hosts_report (self, &event);
 }
@@ -151,7 +167,8 @@ inf_job_hosts_check_outages (InfJobHosts *self)
         continue;
       g_autoptr (InfPeerInfo) info
           = inf_gossip_lookup (self->driver->context->gossip, &host->peer_id);
-      if (info && info->session != inf_lease_client_get_session (client))
+      if (info && self->driver->job->prepaid_us == 0
+          && info->session != inf_lease_client_get_session (client))
         inf_job_hosts_report_loss (self, &host->peer_id, TRUE, "it restarted");
       else if (!inf_job_driver_tolerates_outage (self->driver)
                && (!info || info->state > INF_PEER_SUSPECT))
@@ -349,7 +366,8 @@ is_lease_of (InfJobHosts *self, const InfJobHost *host, const InfLedgerEscrow *h
 }
 
 /* Recreates a lease client after a node restart. The ledger stores every lease that has reserved
- * credits, and the lease contains the host's key. */
+ * credits, and the lease contains the host's key. The job stores prepaid leases, which may be free.
+ */
 static InfLeaseClient *
 restore_client (InfJobHosts *self, const InfJobHost *host)
 {
@@ -359,22 +377,25 @@ restore_client (InfJobHosts *self, const InfJobHost *host)
   g_autoptr (InfEndpoint) endpoint
       = known ? g_steal_pointer (&known) : inf_endpoint_new (&host->peer_id, nowhere);
   g_autoptr (GPtrArray) escrows = inf_ledger_list_escrows (self->driver->context->ledger, NULL);
+  g_autoptr (InfLease) lease = NULL;
+  guint64 signed_ucredits = 0;
 
-  for (guint i = 0; escrows && i < escrows->len; i++)
+  for (guint i = 0; escrows && !lease && i < escrows->len; i++)
     {
       const InfLedgerEscrow *held = escrows->pdata[i];
-      if (!held->lease || !is_lease_of (self, host, held))
-        continue;
-      g_autoptr (InfLease) lease = inf_lease_from_bytes (held->lease, NULL);
-      if (!lease)
-        continue;
-      InfLeaseClient *client = inf_lease_client_new_held (self->driver->context, endpoint,
-                                                          &inf_lease_get_terms (lease)->host,
-                                                          host->name, lease, held->signed_ucredits);
-      inf_job_hosts_add (self, client);
-      return client;
+      if (held->lease && is_lease_of (self, host, held)
+          && (lease = inf_lease_from_bytes (held->lease, NULL)))
+        signed_ucredits = held->signed_ucredits;
     }
-  return NULL;
+  if (!lease && host->signed_lease && host->lease == INF_JOB_LEASE_HELD)
+    lease = inf_lease_from_bytes (host->signed_lease, NULL);
+  if (!lease)
+    return NULL;
+  InfLeaseClient *client = inf_lease_client_new_held (self->driver->context, endpoint,
+                                                      &inf_lease_get_terms (lease)->host,
+                                                      host->name, lease, signed_ucredits);
+  inf_job_hosts_add (self, client);
+  return client;
 }
 
 /**

@@ -3,6 +3,7 @@
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/mpi/inf-mpiexec-output.h"
 #include "grid/submit/inf-job-command.h"
+#include "grid/submit/inf-lease-follower.h"
 
 #include <fcntl.h>
 #include <gio/gunixinputstream.h>
@@ -16,6 +17,7 @@
 /* The exit status of a channel that was closed before its process exited. */
 #define NO_EXIT_STATUS (-1)
 #define LOST_HOST_WAIT_STATUS W_EXITCODE (1, 0)
+#define MAX_STEP_ERROR_BYTES 4096
 
 struct _InfJobLauncher
 {
@@ -35,6 +37,15 @@ struct _InfJobLauncher
   guint n_open;     /* output pipes that are not at their end yet */
   int wait_status;
   gboolean has_lost_host;
+
+  /* For a prepaid job. */
+  GPtrArray *clients;
+  GPtrArray *followers;    /* an InfLeaseFollower for each host, once all have started */
+  GByteArray *step_errors; /* from the other hosts; shown last, so that the log can be replayed */
+  int exit_status;
+  gboolean is_paid_time_over;
+  gboolean is_stopping;
+  gint64 stop_seen_us; /* when another host was first seen to have ended the job, or 0 */
 };
 
 G_DEFINE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, G_TYPE_OBJECT)
@@ -54,6 +65,9 @@ inf_job_launcher_finalize (GObject *object)
   InfJobLauncher *self = INF_JOB_LAUNCHER (object);
 
   g_clear_object (&self->errors);
+  g_clear_pointer (&self->clients, g_ptr_array_unref);
+  g_ptr_array_unref (self->followers);
+  g_byte_array_unref (self->step_errors);
   g_object_unref (self->cancellable);
   inf_mpiexec_output_free (self->filter);
   g_clear_pointer (&self->software, inf_record_unref);
@@ -78,6 +92,9 @@ inf_job_launcher_init (InfJobLauncher *self)
 {
   self->cancellable = g_cancellable_new ();
   self->filter = inf_mpiexec_output_new ();
+  self->followers = g_ptr_array_new_with_free_func (g_object_unref);
+  self->step_errors = g_byte_array_new ();
+  self->exit_status = NO_EXIT_STATUS;
 }
 
 /**
@@ -134,6 +151,8 @@ end_run (InfJobLauncher *self, int wait_status)
     return;
   self->wait_status = wait_status;
   g_cancellable_cancel (self->cancellable);
+  for (guint i = 0; i < self->followers->len; i++)
+    inf_lease_follower_stop (self->followers->pdata[i]);
   /* Don't re-enter the caller of inf_job_launcher_stop(). */
   g_timeout_add_once (0, complete_later, g_object_ref (self));
 }
@@ -172,6 +191,119 @@ read_output (InfJobLauncher *self, GInputStream *stream)
 {
   g_input_stream_read_bytes_async (stream, READ_SIZE_BYTES, G_PRIORITY_DEFAULT, NULL, on_output,
                                    g_object_ref (self));
+}
+
+/* @data: (transfer full) (nullable) */
+static void
+emit_output (InfJobLauncher *self, GBytes *data, gboolean is_error)
+{
+  if (data && g_bytes_get_size (data) > 0)
+    g_signal_emit (self, signals[SIGNAL_OUTPUT], 0, data, is_error);
+  g_bytes_unref (data);
+}
+
+static void
+on_frame (InfLeaseFollower *follower, const InfSpoolFrame *frame, InfJobLauncher *self)
+{
+  g_autoptr (GBytes) data = g_bytes_new (frame->data, frame->size_bytes);
+
+  if (frame->type == INF_SPOOL_PAID_TIME_OVER)
+    self->is_paid_time_over = TRUE;
+  else if (follower != self->followers->pdata[0])
+    {
+      if (frame->type == INF_SPOOL_STDERR && self->step_errors->len < MAX_STEP_ERROR_BYTES)
+        g_byte_array_append (self->step_errors, frame->data, (guint)frame->size_bytes);
+    }
+  else if (frame->type == INF_SPOOL_STDOUT)
+    emit_output (self, g_steal_pointer (&data), FALSE);
+  else if (frame->type == INF_SPOOL_STDERR)
+    emit_output (self, inf_mpiexec_output_feed (self->filter, data), TRUE);
+  else if (frame->type == INF_SPOOL_TRUNCATED)
+    inf_job_mark_log_truncated (self->job);
+  else if (frame->type == INF_SPOOL_EXIT && frame->size_bytes == 1)
+    self->exit_status = frame->data[0];
+}
+
+/* Fails the attempt because of the host of @follower. */
+static void
+blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
+{
+  InfJobEvent event = {
+    .type = INF_JOB_EVENT_LINK_LOST,
+    .host = inf_lease_client_get_host_id (follower->client),
+  };
+
+  if (follower->is_forgotten)
+    {
+      event.type = INF_JOB_EVENT_HOST_DEAD;
+      event.text = "it no longer has the job";
+    }
+  else if (follower->has_ended)
+    {
+      event.type = INF_JOB_EVENT_HOST_STOPPED;
+      event.text = follower->end_reason ? follower->end_reason : "no reason given";
+    }
+  self->has_lost_host = TRUE;
+  g_signal_emit (self, signals[SIGNAL_EVENT], 0, &event);
+  end_run (self, LOST_HOST_WAIT_STATUS);
+}
+
+static void
+end_followed_run (InfJobLauncher *self)
+{
+  emit_output (self, inf_mpiexec_output_finish (self->filter), TRUE);
+  emit_output (self, g_bytes_new (self->step_errors->data, self->step_errors->len), TRUE);
+  if (self->is_paid_time_over)
+    g_signal_emit (self, signals[SIGNAL_EVENT], 0,
+                   &(InfJobEvent){ .type = INF_JOB_EVENT_PAID_TIME_OVER });
+  end_run (self, self->exit_status == NO_EXIT_STATUS ? SIGKILL : W_EXITCODE (self->exit_status, 0));
+}
+
+/* The first host knows best how the job ended. What the others report counts only if it is still
+ * running the job and its output so far has been read, or if it is unreachable. */
+static void
+on_follower_changed (InfJobLauncher *self)
+{
+  g_autoptr (InfJobLauncher) self_ref = g_object_ref (self);
+  InfLeaseFollower *first = self->followers->pdata[0], *stopped = NULL, *lost = NULL;
+
+  if (has_ended (self))
+    return;
+  for (guint i = 1; i < self->followers->len; i++)
+    {
+      InfLeaseFollower *other = self->followers->pdata[i];
+
+      if (!stopped && other->has_ended && (other->end_reason || other->is_forgotten))
+        stopped = other;
+      if (!lost && other->is_lost)
+        lost = other;
+    }
+  if (stopped && self->stop_seen_us == 0)
+    self->stop_seen_us = g_get_monotonic_time ();
+  if (first->has_ended
+      && (self->exit_status != NO_EXIT_STATUS || self->is_paid_time_over || self->is_stopping))
+    end_followed_run (self);
+  else if (first->has_ended || first->is_lost || (stopped && first->is_unreachable))
+    blame_host (self, first);
+  else if (lost)
+    blame_host (self, lost);
+  else if (stopped && first->current_us >= self->stop_seen_us)
+    blame_host (self, stopped);
+}
+
+static void
+follow (InfJobLauncher *self, GPtrArray *clients, gboolean was_away)
+{
+  for (guint i = 0; i < clients->len && !has_ended (self); i++)
+    {
+      InfLeaseFollower *follower
+          = inf_lease_follower_new (self->context, clients->pdata[i], was_away);
+
+      g_ptr_array_add (self->followers, follower);
+      g_signal_connect_object (follower, "frame", G_CALLBACK (on_frame), self, 0);
+      g_signal_connect_object (follower, "changed", G_CALLBACK (on_follower_changed), self,
+                               G_CONNECT_SWAPPED);
+    }
 }
 
 /* The `infinity-step` process on one host. */
@@ -267,6 +399,17 @@ on_step_opened (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   step->channel = channel;
+  if (self->clients)
+    {
+      if (!has_ended (self) && --self->n_starting == 0)
+        {
+          g_signal_emit (self, signals[SIGNAL_EVENT], 0,
+                         &(InfJobEvent){ .type = INF_JOB_EVENT_LAUNCHED, .round = self->round });
+          follow (self, self->clients, FALSE);
+        }
+      step_free (step);
+      return;
+    }
   /* A program that has already exited normally also counts as launched. */
   if (!has_ended (self)
       && !(inf_link_channel_is_closed (channel)
@@ -308,6 +451,19 @@ open_output (int *ret_write_fd, GError **error)
   return g_unix_input_stream_new (fds[0], TRUE);
 }
 
+static void
+start_prepaid (InfJobLauncher *self, GPtrArray *clients, GArray *setups)
+{
+  self->clients = g_ptr_array_new_with_free_func (g_object_unref);
+  self->n_starting = clients->len;
+  for (guint i = 0; i < clients->len; i++)
+    {
+      g_ptr_array_add (self->clients, g_object_ref (clients->pdata[i]));
+      start_step (self, i, clients->pdata[i],
+                  &(InfSplice){ g_steal_fd (&g_array_index (setups, int, i)), -1, -1 });
+    }
+}
+
 /**
  * inf_job_launcher_run_async:
  * @clients: (element-type InfLeaseClient): one for each of the job's hosts, in the same order
@@ -328,8 +484,14 @@ inf_job_launcher_run_async (InfJobLauncher *launcher, GPtrArray *clients, gboole
   GError *error = NULL;
   int out_fd = -1, err_fd = -1;
   g_autoptr (GArray) setups = inf_job_command_open_setups (launcher->job, &options, &error);
-  g_autoptr (GInputStream) output = setups ? open_output (&out_fd, &error) : NULL;
 
+  if (setups && launcher->job->prepaid_us > 0)
+    {
+      launcher->run = g_steal_pointer (&task);
+      start_prepaid (launcher, clients, setups);
+      return;
+    }
+  g_autoptr (GInputStream) output = setups ? open_output (&out_fd, &error) : NULL;
   launcher->errors = output ? open_output (&err_fd, &error) : NULL;
   if (!launcher->errors)
     {
@@ -351,6 +513,16 @@ inf_job_launcher_run_async (InfJobLauncher *launcher, GPtrArray *clients, gboole
   close (err_fd);
   read_output (launcher, output);
   read_output (launcher, launcher->errors);
+}
+
+/* Like inf_job_launcher_run_async(), for a prepaid program that was launched before this node
+ * restarted. All of its output is emitted again. */
+void
+inf_job_launcher_attach_async (InfJobLauncher *launcher, GPtrArray *clients,
+                               GAsyncReadyCallback callback, gpointer user_data)
+{
+  launcher->run = g_task_new (launcher, NULL, callback, user_data);
+  follow (launcher, clients, TRUE);
 }
 
 /**
@@ -376,9 +548,21 @@ inf_job_launcher_has_lost_host (InfJobLauncher *launcher)
   return launcher->has_lost_host;
 }
 
-/* Kills the program on all hosts, in any state. A run completes later, from the main loop. */
+/* Kills the program on all hosts, in any state. A run completes later, from the main loop. For a
+ * prepaid job the caller must stop the leases, and the run lasts until the output has been read. */
 void
 inf_job_launcher_stop (InfJobLauncher *launcher)
+{
+  const InfJobHost *first = launcher->followers->len > 0 ? launcher->job->hosts->pdata[0] : NULL;
+
+  launcher->is_stopping = TRUE;
+  if (!first || first->is_lost)
+    end_run (launcher, SIGKILL);
+}
+
+/* Ends the run on this node. Only a prepaid program keeps running. */
+void
+inf_job_launcher_detach (InfJobLauncher *launcher)
 {
   end_run (launcher, SIGKILL);
 }

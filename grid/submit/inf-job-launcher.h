@@ -13,7 +13,8 @@ G_DECLARE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, INF, JOB_LAUNCHER, GObje
  * InfJobLauncher:
  *
  * Runs one attempt of a job: the job's command on the first host, and a step server on each of the
- * others. It has one channel to each host, and closing a channel ends the job there.
+ * others. It has one channel to each host, and closing a channel ends the job there. The channels
+ * of a prepaid job only deliver the command, and its output comes from the hosts' spools.
  *
  * Signals:
  *
@@ -28,8 +29,11 @@ InfJobLauncher *inf_job_launcher_new (InfJobContext *context, InfJob *job, InfSo
 
 void inf_job_launcher_run_async (InfJobLauncher *launcher, GPtrArray *clients, gboolean has_stdin,
                                  GAsyncReadyCallback callback, gpointer user_data);
+void inf_job_launcher_attach_async (InfJobLauncher *launcher, GPtrArray *clients,
+                                    GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_job_launcher_run_finish (InfJobLauncher *launcher, GAsyncResult *result,
                                       int *ret_wait_status, GError **error);
 
 gboolean inf_job_launcher_has_lost_host (InfJobLauncher *launcher);
 void inf_job_launcher_stop (InfJobLauncher *launcher);
+void inf_job_launcher_detach (InfJobLauncher *launcher);

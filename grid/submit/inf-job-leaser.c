@@ -1,6 +1,7 @@
 #include "grid/submit/inf-job-leaser.h"
 
 #include "common/inf-db.h"
+#include "grid/lease/inf-price.h"
 #include "grid/submit/inf-job-needs.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
@@ -130,6 +131,7 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
     .round = self->driver->job->round,
     .hosts = hosts,
     .ucredits = plan->worst_case_ucredits,
+    .duration_us = self->driver->job->spec->is_attached ? 0 : plan->funded_us,
   };
   for (guint i = 0; i < plan->hosts->len; i++)
     g_ptr_array_add (hosts, make_job_host (self, plan->hosts->pdata[i]));
@@ -174,7 +176,11 @@ accept_grant (gpointer user_data)
 
   if (call->round != self->driver->job->round || escrow (self, call->client, &error))
     {
-      event.lease_id = inf_lease_get_terms (inf_lease_client_get_lease (call->client))->lease_id;
+      InfLease *lease = inf_lease_client_get_lease (call->client);
+
+      event.lease_id = inf_lease_get_terms (lease)->lease_id;
+      if (inf_lease_get_terms (lease)->is_prepaid)
+        event.signed_lease = inf_lease_get_bytes (lease);
       inf_job_driver_handle (self->driver, &event);
       return G_SOURCE_REMOVE;
     }
@@ -280,6 +286,18 @@ request_leases (InfJobLeaser *self, const InfJobAction *action)
 }
 
 static void
+prepay (InfJobLeaser *self, const InfJobAction *action)
+{
+  for (guint i = 0; i < action->hosts->len; i++)
+    {
+      InfLeaseClient *client = inf_job_hosts_need_client (self->hosts, action->hosts->pdata[i]);
+
+      if (client)
+        inf_lease_client_prepay (client, self->driver->job->prepaid_us);
+    }
+}
+
+static void
 start_meter (InfJobLeaser *self, const InfJobAction *action)
 {
   gint64 now_us = g_get_monotonic_time ();
@@ -374,6 +392,23 @@ close_one (InfJobLeaser *self, const InfJobAction *action, const InfJobHost *hos
                               NULL);
 }
 
+/* Settling without a bill would cost the whole prepayment, so it stays reserved until
+ * #InfSettlementSender reaches the host. */
+static void
+note_open_prepayment (InfJob *job, const InfJobHost *host, InfLeaseClient *client)
+{
+  guint64 price_ucredits
+      = inf_lease_get_terms (inf_lease_client_get_lease (client))->price_ucredits;
+  g_autofree char *amount = inf_credits_format_exact (
+      (gint64)inf_price_cost (price_ucredits, inf_price_served_ms (job->prepaid_us)));
+  g_autofree char *notice = g_strdup_printf (
+      "%s%sWarning: %s has not sent its bill; %s credits stay reserved until it is back.",
+      job->notice ? job->notice : "", job->notice ? "\n" : "", host->name, amount);
+
+  inf_lease_client_stop_paying (client);
+  inf_job_set_result (job, NULL, job->has_lost_outputs, notice);
+}
+
 static void
 abandon (InfJobLeaser *self, const InfJobAction *action)
 {
@@ -388,7 +423,9 @@ abandon (InfJobLeaser *self, const InfJobAction *action)
 
       if (!client)
         continue;
-      if (inf_lease_client_close_locally (client, &paid, &error))
+      if (inf_lease_client_is_prepaid (client) && !inf_lease_client_is_stopped (client))
+        note_open_prepayment (self->driver->job, host, client);
+      else if (inf_lease_client_close_locally (client, &paid, &error))
         inf_job_set_paid (self->driver->job, action->round, &host->peer_id, paid);
       else
         g_warning ("cannot close the lease with %s locally: %s", host->name, error->message);
@@ -407,7 +444,10 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobLeaser *self)
       request_leases (self, action);
       break;
     case INF_JOB_ACTION_START_METER:
-      start_meter (self, action);
+      if (driver->job->prepaid_us > 0)
+        prepay (self, action);
+      else
+        start_meter (self, action);
       break;
     case INF_JOB_ACTION_STOP_METER:
       stop_meter (self, action);

@@ -27,6 +27,7 @@ struct _InfJobLog
   int fd;
   guint64 size_bytes;
   gboolean is_truncated;
+  guint64 n_replayed_bytes; /* how much of the coming output the log already has */
   int turns_fd;
   guint64 n_turns;
   InfEpilogue epilogue;
@@ -233,6 +234,19 @@ inf_job_log_begin_attempt (InfJobLog *log)
 }
 
 /**
+ * inf_job_log_replay_from:
+ * @start_bytes: where the current attempt's output starts in the log
+ *
+ * Prepares for receiving all of that output again after a restart. It is parsed again, but only
+ * the new part is written.
+ */
+void
+inf_job_log_replay_from (InfJobLog *log, guint64 start_bytes)
+{
+  log->n_replayed_bytes = log->size_bytes - MIN (start_bytes, log->size_bytes);
+}
+
+/**
  * inf_job_log_announce_retry:
  * @message: one line for the user, which is written as standard error
  *
@@ -314,6 +328,9 @@ inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error)
     return;
   parse (log, bytes, size_bytes, is_error);
   gsize n_repeated = is_error ? 0 : count_repeated (log, bytes, size_bytes);
+  gsize n_replayed = MIN (size_bytes - n_repeated, log->n_replayed_bytes);
+  log->n_replayed_bytes -= n_replayed;
+  n_repeated += n_replayed;
   if (log->is_truncated || n_repeated == size_bytes)
     return;
   bytes += n_repeated;

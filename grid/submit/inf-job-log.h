@@ -21,6 +21,7 @@ const InfMissingReports *inf_job_log_get_missing (const InfJobLog *log);
 
 void inf_job_log_begin_attempt (InfJobLog *log);
 void inf_job_log_announce (InfJobLog *log, const char *message);
+void inf_job_log_replay_from (InfJobLog *log, guint64 start_bytes);
 void inf_job_log_announce_retry (InfJobLog *log, const char *message);
 
 GUnixFDList *inf_job_log_open_files (const char *path, GError **error);

@@ -144,7 +144,12 @@ inf_job_program_announce (InfJobProgram *self, const char *message)
 {
   if (!self->log)
     return;
+  guint64 before_bytes = inf_job_log_get_size_bytes (self->log);
   inf_job_log_announce (self->log, message);
+  /* The line must not count as the program's output when that is replayed. */
+  self->job->log_start_bytes += inf_job_log_get_size_bytes (self->log) - before_bytes;
+  if (self->job->prepaid_us > 0)
+    inf_job_store_put (self->driver->context->job_store, self->job, NULL);
   inf_job_driver_notify (self->driver, INF_JOB_CHANGE_LOG);
 }
 
@@ -294,6 +299,8 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
   };
 
   flush_lines (self);
+  for (guint i = 0; self->job->prepaid_us > 0 && i < self->job->hosts->len; i++)
+    inf_job_hosts_report_spent (self->hosts, self->job->hosts->pdata[i]);
   if (missing && round == self->job->round && self->job->state <= INF_JOB_RUNNING)
     inf_software_repair_learn (self->driver->context, self->job, event.missing);
   inf_job_driver_handle (self->driver, &event);
@@ -424,9 +431,33 @@ inf_job_program_launch (InfJobProgram *self)
     g_ptr_array_add (clients, inf_job_hosts_get_client (self->hosts, hosts->pdata[i]));
   if (self->log)
     inf_job_log_begin_attempt (self->log);
+  self->job->log_start_bytes = inf_job_program_get_log_size_bytes (self);
   self->is_running = TRUE;
   inf_job_launcher_run_async (self->launcher, clients, self->in != NULL, on_program_ended,
                               g_object_ref (self));
+}
+
+/* Follows a prepaid program that was launched before this node restarted. */
+void
+inf_job_program_attach (InfJobProgram *self)
+{
+  GPtrArray *hosts = self->job->hosts;
+  g_autoptr (GPtrArray) clients = g_ptr_array_new ();
+
+  for (guint i = 0; i < hosts->len; i++)
+    g_ptr_array_add (clients, inf_job_hosts_need_client (self->hosts, hosts->pdata[i]));
+  if (g_ptr_array_find (clients, NULL, NULL))
+    {
+      inf_job_driver_handle (self->driver,
+                             &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_FAILED,
+                                             .text = "a lease was lost when this node restarted" });
+      return;
+    }
+  inf_job_program_prepare (self, NULL, FALSE);
+  if (self->log)
+    inf_job_log_replay_from (self->log, self->job->log_start_bytes);
+  self->is_running = TRUE;
+  inf_job_launcher_attach_async (self->launcher, clients, on_program_ended, g_object_ref (self));
 }
 
 static void
@@ -523,7 +554,7 @@ inf_job_program_reset (InfJobProgram *self)
   if (self->launcher)
     {
       g_signal_handlers_disconnect_by_data (self->launcher, self);
-      inf_job_launcher_stop (self->launcher);
+      inf_job_launcher_detach (self->launcher);
       g_clear_object (&self->launcher);
     }
   self->is_stopping = self->is_running = self->has_lost_daemon = FALSE;

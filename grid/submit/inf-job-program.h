@@ -23,6 +23,7 @@ void inf_job_program_close_stdin (InfJobProgram *self);
 
 void inf_job_program_prepare (InfJobProgram *self, InfSoftware *software, gboolean needs_mpi);
 void inf_job_program_launch (InfJobProgram *self);
+void inf_job_program_attach (InfJobProgram *self);
 void inf_job_program_terminate (InfJobProgram *self, const InfJobAction *action);
 void inf_job_program_stop (InfJobProgram *self);
 void inf_job_program_reset (InfJobProgram *self);

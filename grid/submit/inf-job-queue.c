@@ -727,12 +727,21 @@ on_stop_timeout (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
+/* Returns whether @job loses nothing if this node stops at once. */
+static gboolean
+can_be_left (InfJobQueue *self, const InfJob *job)
+{
+  return (inf_job_is_detached (job)
+          || (inf_job_waits_for_outputs (job) && inf_job_is_blocked (job)))
+         && !inf_job_get_host (job, inf_keypair_get_peer_id (self->context->keypair));
+}
+
 /**
  * inf_job_queue_stop_async:
  * @reason: why the node is stopping; interrupted jobs include this text in their failure message
  *
- * Stops running programs and refuses new jobs. Completes when all jobs are finished or suspended,
- * after at most STOP_TIMEOUT_S.
+ * Stops the programs that need this node, and refuses new jobs. Completes when all jobs are
+ * finished or suspended, after at most STOP_TIMEOUT_S.
  *
  * Jobs are not cancelled. Waiting jobs resume when the node restarts, and so do jobs that are still
  * downloading outputs, paying or saving their result.
@@ -749,7 +758,7 @@ inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCall
     {
       InfJobRunner *runner = runners->pdata[i];
 
-      if (inf_job_driver_is_waiting (runner->driver))
+      if (inf_job_driver_is_waiting (runner->driver) || can_be_left (jobs, runner->driver->job))
         suspend_runner (jobs, runner);
       else
         inf_job_driver_handle (

@@ -147,6 +147,10 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       if (inf_job_driver_is_at (driver, action->round, INF_JOB_LAUNCHING))
         inf_job_program_launch (self->program);
       break;
+    case INF_JOB_ACTION_ATTACH:
+      if (inf_job_driver_is_at (driver, action->round, INF_JOB_RUNNING))
+        inf_job_program_attach (self->program);
+      break;
     case INF_JOB_ACTION_TERMINATE:
       inf_job_program_terminate (self->program, action);
       break;

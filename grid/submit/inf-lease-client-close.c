@@ -27,7 +27,7 @@ read_bill (InfLeaseClient *self, InfBill *ret_bill)
   return FALSE;
 }
 
-/* Determines the final payment for a lease from before this node restarted. A valid bill is
+/* Determines the final payment for a lease that this node has not timed. A valid bill is
  * paid, up to the highest amount that this node promised. Without a valid bill, that whole
  * amount is paid, because the host may hold the signed promise (voucher). */
 static void
@@ -51,7 +51,11 @@ decide_settlement (InfLeaseClient *self, InfSettlement *settlement)
 
   memset (settlement, 0, sizeof *settlement);
   memcpy (settlement->lease_id, inf_lease_client_get_lease_id (self), sizeof settlement->lease_id);
-  if (self->is_restored)
+  /* A host that has stopped without a bill never got the voucher, and accepts none now. If it
+   * lies, its record corrects the ledger. */
+  if (inf_lease_client_is_prepaid (self) && self->is_stopped && !self->bill)
+    return;
+  if (self->is_restored || self->prepaid_ms > 0)
     settle_restored (self, has_bill ? &bill : NULL, settlement);
   else if (self->payer && inf_lease_payer_is_started (self->payer))
     inf_lease_payer_settle (self->payer, has_bill ? &bill : NULL, settlement);
@@ -151,7 +155,7 @@ inf_lease_client_close_async (InfLeaseClient *client, GAsyncReadyCallback callba
   g_autoptr (GTask) task = g_task_new (client, NULL, callback, user_data);
 
   g_task_set_task_data (task, g_new0 (guint64, 1), g_free);
-  if (client->bill || !(client->payer || client->is_restored))
+  if (client->bill || !(client->payer || client->is_restored || client->prepaid_ms > 0))
     settle (task);
   else
     inf_lease_client_stop_async (client, "the job has finished", 0, on_stopped_to_close,

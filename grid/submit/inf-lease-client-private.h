@@ -31,6 +31,15 @@ struct _InfLeaseClient
   gboolean is_restored;       /* the lease dates from before this node restarted */
   guint64 signed_ucredits;
   guint64 extended_ucredits; /* the credits reserved by the last extension, or 0 */
+  InfEndpoint *first_endpoint; /* NULL unless @endpoint was replaced */
+
+  /* For a prepaid lease. */
+  guint64 prepaid_ms; /* 0 until the program is launched */
+  guint64 served_ms;  /* as reported by the host */
+  gint64 followed_us; /* when the host last reported */
+  gboolean is_prepaying;
+  gboolean has_ended; /* the host has reported the end of the program */
+  gboolean has_stopped_paying;
 };
 
 const guint8 *inf_lease_client_get_lease_id (InfLeaseClient *client);
@@ -38,5 +47,6 @@ void inf_lease_client_call (GTask *task, const InfRpcMethod *method, gconstpoint
                             GAsyncReadyCallback callback);
 gboolean inf_lease_client_take_reply (GTask *task, GAsyncResult *result, gpointer ret_reply);
 void inf_lease_client_set_progress (InfLeaseClient *client, const InfLeaseProgress *progress);
+void inf_lease_client_accrue_prepaid (InfLeaseClient *client, gboolean is_running);
 void inf_lease_client_start_polling (InfLeaseClient *client);
 void inf_lease_client_stop_polling (InfLeaseClient *client);

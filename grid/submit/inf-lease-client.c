@@ -1,6 +1,7 @@
 #include "grid/submit/inf-lease-client-private.h"
 
 #include "common/inf-error.h"
+#include "grid/lease/inf-price.h"
 
 #include <string.h>
 
@@ -33,6 +34,7 @@ inf_lease_client_finalize (GObject *object)
   g_clear_object (&self->payer);
   g_clear_pointer (&self->lease, inf_lease_unref);
   g_clear_pointer (&self->endpoint, inf_endpoint_unref);
+  g_clear_pointer (&self->first_endpoint, inf_endpoint_unref);
   g_clear_pointer (&self->bill, g_bytes_unref);
   g_clear_pointer (&self->statement, g_bytes_unref);
   g_clear_pointer (&self->host_name, g_free);
@@ -119,7 +121,8 @@ inf_lease_client_get_endpoint (InfLeaseClient *client)
 const InfPeerId *
 inf_lease_client_get_host_id (InfLeaseClient *client)
 {
-  return inf_endpoint_get_peer_id (client->endpoint);
+  return inf_endpoint_get_peer_id (client->first_endpoint ? client->first_endpoint
+                                                          : client->endpoint);
 }
 
 const InfPublicKey *
@@ -415,6 +418,8 @@ inf_lease_client_extend_payment (InfLeaseClient *client, guint64 escrowed_ucredi
   client->extended_ucredits = escrowed_ucredits;
   if (client->payer)
     inf_lease_payer_extend (client->payer, escrowed_ucredits, time_limit_us);
+  else if (client->prepaid_ms > 0)
+    inf_lease_client_prepay (client, time_limit_us);
 }
 
 static void
@@ -548,10 +553,14 @@ inf_lease_client_get_session (InfLeaseClient *client)
   return client->session;
 }
 
-/* Returns how long the host has left the latest payment unacknowledged, or 0. */
+/* Returns how long the host has left a payment or a request for output unanswered, or 0. */
 gint64
 inf_lease_client_get_outage_us (InfLeaseClient *client)
 {
+  gint64 due_us = client->followed_us + 3 * INF_LEASE_FOLLOW_WAIT_MS * G_TIME_SPAN_MILLISECOND / 2;
+
+  if (client->prepaid_ms > 0 && !client->has_ended)
+    return MAX (g_get_monotonic_time () - due_us, 0);
   return client->payer ? inf_lease_payer_get_outage_us (client->payer) : 0;
 }
 
@@ -560,12 +569,17 @@ inf_lease_client_stop_paying (InfLeaseClient *client)
 {
   if (client->payer)
     inf_lease_payer_finish (client->payer);
+  if (client->prepaid_ms > 0 && !client->has_stopped_paying)
+    inf_lease_client_accrue_prepaid (client, FALSE);
+  client->has_stopped_paying = TRUE;
 }
 
 /* Returns the cost of the running time so far. */
 guint64
 inf_lease_client_get_spent_ucredits (InfLeaseClient *client)
 {
+  if (client->prepaid_ms > 0)
+    return inf_price_cost (inf_lease_get_terms (client->lease)->price_ucredits, client->served_ms);
   return client->payer && inf_lease_payer_is_started (client->payer)
              ? inf_lease_payer_get_spent_ucredits (client->payer)
              : 0;

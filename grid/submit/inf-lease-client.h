@@ -73,6 +73,11 @@ gboolean inf_lease_client_terminate_finish (InfLeaseClient *client, GAsyncResult
 
 gboolean inf_lease_client_start_paying (InfLeaseClient *client, guint64 escrowed_ucredits,
                                         gint64 time_limit_us, gint64 now_us, GError **error);
+void inf_lease_client_prepay (InfLeaseClient *client, gint64 prepaid_us);
+void inf_lease_client_note_followed (InfLeaseClient *client, const InfLeaseFollowed *reply);
+gint64 inf_lease_client_get_served_us (InfLeaseClient *client);
+gboolean inf_lease_client_is_prepaid (InfLeaseClient *client);
+void inf_lease_client_refresh_endpoint (InfLeaseClient *client);
 void inf_lease_client_stop_paying (InfLeaseClient *client);
 guint64 inf_lease_client_get_spent_ucredits (InfLeaseClient *client);
 void inf_lease_client_send_status (InfLeaseClient *client, double progress, const char *text);

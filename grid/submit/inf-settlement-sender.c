@@ -1,6 +1,7 @@
 #include "grid/submit/inf-settlement-sender.h"
 
 #include "common/inf-backoff.h"
+#include "common/inf-base32.h"
 #include "common/inf-error.h"
 #include "grid/submit/inf-lease-client.h"
 #include "grid/submit/plan/inf-job-planner.h"
@@ -15,6 +16,7 @@ struct _InfSettlementSender
   GObject parent;
 
   InfJobContext *context;
+  InfJobQueue *jobs; /* weak; NULL until its jobs have resumed */
   guint retry_timer;
   guint n_retries;
 };
@@ -27,6 +29,7 @@ inf_settlement_sender_finalize (GObject *object)
   InfSettlementSender *self = INF_SETTLEMENT_SENDER (object);
 
   g_clear_handle_id (&self->retry_timer, g_source_remove);
+  g_clear_weak_pointer (&self->jobs);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_settlement_sender_parent_class)->finalize (object);
 }
@@ -116,6 +119,91 @@ is_peer_alive (InfSettlementSender *self, const InfPeerId *peer_id)
   return info && (info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT);
 }
 
+/* Replaces the job's estimate with the amount of the bill. */
+static void
+record_late_bill (InfSettlementSender *self, InfLeaseClient *client, guint64 paid_ucredits)
+{
+  const InfLeaseTerms *terms = inf_lease_get_terms (inf_lease_client_get_lease (client));
+  g_autofree char *id = inf_base32_encode (terms->job_id, sizeof terms->job_id);
+  g_autoptr (InfJob) job = self->jobs ? inf_job_queue_get (self->jobs, id, NULL) : NULL;
+
+  for (guint i = 0; job && i < job->hosts->len + job->past_hosts->len; i++)
+    {
+      const InfJobHost *host = i < job->hosts->len ? job->hosts->pdata[i]
+                                                   : job->past_hosts->pdata[i - job->hosts->len];
+
+      if (memcmp (host->lease_id, terms->lease_id, sizeof host->lease_id) != 0)
+        continue;
+      inf_job_set_paid (job, host->round, &host->peer_id, paid_ucredits);
+      inf_job_store_put (self->context->job_store, job, NULL);
+    }
+}
+
+static void
+on_abandoned_closed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfSettlementSender) self = user_data;
+  g_autoptr (GError) error = NULL;
+  guint64 paid_ucredits;
+
+  if (inf_lease_client_close_finish (INF_LEASE_CLIENT (source), result, &paid_ucredits, &error))
+    {
+      record_late_bill (self, INF_LEASE_CLIENT (source), paid_ucredits);
+      return;
+    }
+  /* The host has lost the lease. Its record in the DHT refunds the unused part. */
+  if (inf_error_is_not_found (error))
+    inf_lease_client_close_locally (INF_LEASE_CLIENT (source), &paid_ucredits, NULL);
+  deliver_later (self);
+}
+
+static gboolean
+is_abandoned (InfSettlementSender *self, const InfLedgerEscrow *held)
+{
+  InfJobRunner *runner = inf_job_queue_find_active (self->jobs, held->job_id);
+  const InfJobHost *host = runner ? inf_job_get_host (runner->driver->job, &held->host) : NULL;
+
+  if (!runner)
+    {
+      /* A job that is suspended for a shutdown has no runner either. */
+      g_autofree char *id = inf_base32_encode (held->job_id, sizeof held->job_id);
+      g_autoptr (GError) error = NULL;
+      g_autoptr (InfJob) job = inf_job_queue_get (self->jobs, id, &error);
+
+      return job ? inf_job_is_finished (job) : inf_error_is_not_found (error);
+    }
+  return !host || host->lease == INF_JOB_LEASE_CLOSED
+         || memcmp (host->lease_id, held->lease_id, sizeof held->lease_id) != 0;
+}
+
+/* Stops and settles the prepaid leases that their jobs gave up while the host was unreachable. */
+static void
+close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
+{
+  g_autoptr (GPtrArray) escrows
+      = self->jobs ? inf_ledger_list_escrows (self->context->ledger, NULL) : NULL;
+
+  for (guint i = 0; escrows && i < escrows->len; i++)
+    {
+      const InfLedgerEscrow *held = escrows->pdata[i];
+
+      if (!held->lease || held->signed_ucredits == 0
+          || !(peer_id ? inf_peer_id_equal (&held->host, peer_id)
+                       : is_peer_alive (self, &held->host))
+          || !is_abandoned (self, held))
+        continue;
+      g_autoptr (InfLease) lease = inf_lease_from_bytes (held->lease, NULL);
+      g_autoptr (InfEndpoint) endpoint
+          = inf_job_planner_endpoint (self->context, &held->host, NULL);
+      if (!lease || !endpoint || !inf_lease_get_terms (lease)->is_prepaid)
+        continue;
+      g_autoptr (InfLeaseClient) client
+          = inf_lease_client_new_held (self->context, endpoint, &inf_lease_get_terms (lease)->host,
+                                       "a host", lease, held->signed_ucredits);
+      inf_lease_client_close_async (client, on_abandoned_closed, g_object_ref (self));
+    }
+}
+
 /* Resends unconfirmed `lease.close` calls to @peer_id, or to all live hosts if @peer_id is NULL. */
 static void
 deliver_all_to (InfSettlementSender *self, const InfPeerId *peer_id)
@@ -129,6 +217,7 @@ deliver_all_to (InfSettlementSender *self, const InfPeerId *peer_id)
                   : is_peer_alive (self, &settlement->host))
         deliver (self, settlement);
     }
+  close_abandoned (self, peer_id);
 }
 
 /* Resends unconfirmed `lease.close` calls when a host connects. A host that restarts within seconds
@@ -148,6 +237,15 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
   deliver_all_to (self, peer_id);
 }
 
+static gboolean
+has_lost_prepaid_host (const InfJob *job)
+{
+  for (guint i = 0; job->prepaid_us > 0 && i < job->hosts->len; i++)
+    if (((InfJobHost *)job->hosts->pdata[i])->is_lost)
+      return TRUE;
+  return job->prepaid_us > 0 && inf_job_is_finished (job) && job->notice;
+}
+
 static void
 on_job_changed (InfJobQueue *jobs, InfJob *job, InfSettlementSender *self)
 {
@@ -155,7 +253,7 @@ on_job_changed (InfJobQueue *jobs, InfJob *job, InfSettlementSender *self)
       = inf_job_is_finished (job) ? inf_ledger_list_settlements (self->context->ledger, NULL)
                                   : NULL;
 
-  if (settlements && settlements->len > 0)
+  if ((settlements && settlements->len > 0) || has_lost_prepaid_host (job))
     deliver_later (self);
 }
 
@@ -187,6 +285,7 @@ inf_settlement_sender_settle_orphans (InfSettlementSender *self, InfJobQueue *jo
 {
   g_autoptr (GPtrArray) escrows = inf_ledger_list_escrows (self->context->ledger, NULL);
 
+  g_set_weak_pointer (&self->jobs, jobs);
   for (guint i = 0; escrows && i < escrows->len; i++)
     {
       const InfLedgerEscrow *held = escrows->pdata[i];
@@ -200,7 +299,8 @@ inf_settlement_sender_settle_orphans (InfSettlementSender *self, InfJobQueue *jo
       g_autoptr (InfLeaseClient) client
           = inf_lease_client_new_held (self->context, endpoint, &inf_lease_get_terms (lease)->host,
                                        "a host", lease, held->signed_ucredits);
-      if (inf_lease_client_close_locally (client, &paid_ucredits, &error))
+      if (inf_lease_client_is_prepaid (client)
+          || inf_lease_client_close_locally (client, &paid_ucredits, &error))
         deliver_later (self);
       else
         g_warning ("cannot refund the credits reserved for a lost job: %s", error->message);

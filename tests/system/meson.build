@@ -48,6 +48,7 @@ system_tests = {
   'inf-crash': [],
   'inf-credits': [],
   'inf-dbus-api': [],
+  'inf-detached': [],
   'inf-dht': [],
   'inf-dht-clients': [],
   'inf-discovery': [],
@@ -101,7 +102,7 @@ long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', '
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
   'inf-udp-blocked', 'inf-clone']
 # Lab tests that .ci/run repeats under the sanitizers.
-sanitized = ['inf-chat', 'inf-crash', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',
+sanitized = ['inf-chat', 'inf-crash', 'inf-detached', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',
   'inf-internet', 'inf-killed', 'inf-outputs', 'inf-run', 'inf-dht']
 
 system_programs = {}
@@ -211,7 +212,7 @@ test('grid-large-files-slow', system_programs['inf-large-files'], args: ['-m', '
 
 # The slow cases of these tests, such as forty queued jobs, every fault in every job state, a 30 s
 # outage and a chat room at 1 Mbit/s.
-foreach name : ['chat', 'chat-faults', 'queue', 'every-state', 'outage', 'owner']
+foreach name : ['chat', 'chat-faults', 'detached', 'queue', 'every-state', 'outage', 'owner']
   test('grid-' + name + '-slow', system_programs['inf-' + name], args: ['-m', 'slow'], suite: 'slow',
     protocol: 'tap', env: test_env, timeout: 600, depends: system_depends, is_parallel: name != 'queue')
 endforeach

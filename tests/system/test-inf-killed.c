@@ -99,13 +99,17 @@ test_stopped_while_queued (void)
   grid_await_clean (grid);
 }
 
+/* Unlike a submitted job, a job of 'infinity run' needs its submitter. */
 static void
 test_stopped_while_running (void)
 {
-  g_autofree char *job = grid_submit (grid, "oak", "--nodes", "2", payload, "wait", NULL);
+  const char *job = "attached-1";
+  g_autoptr (InfLabProcess) run = grid_spawn (grid, "oak", "run", "run", "--name", "attached",
+                                              "--nodes", "2", payload, "wait", NULL);
 
   grid_await_waiting (grid, job, 2);
   grid_must (grid, "oak", "daemon", "stop", NULL);
+  g_assert_cmpint (grid_await_exit (run), !=, 0);
   expect_state (job, "failed");
   grid_assert_cause (grid, job, "node-stopped", NULL);
   grid_await_clean (grid);

@@ -28,6 +28,19 @@ start_on_elm_and_ash (void)
   return job;
 }
 
+/* Like start_on_elm_and_ash(), for a job that pays as it goes. It is named @name-1. */
+static InfLabProcess *
+run_on_elm_and_ash (const char *name)
+{
+  g_autofree char *job = g_strconcat (name, "-1", NULL);
+
+  grid_set_hosting (grid, "fir", FALSE);
+  InfLabProcess *run = grid_spawn (grid, "oak", name, "run", "--name", name, "--nodes", "2",
+                                   payload, "wait", NULL);
+  grid_await_waiting (grid, job, 2);
+  return run;
+}
+
 static void
 expect_failure (const char *job, const char *codes, const char *host)
 {
@@ -165,13 +178,15 @@ test_an_owner_stops_the_lease (void)
 static void
 test_submitter_daemon_is_killed (void)
 {
-  g_autofree char *job = start_on_elm_and_ash ();
+  const char *job = "killed-1";
+  g_autoptr (InfLabProcess) run = run_on_elm_and_ash ("killed");
   gint64 start_us = g_get_monotonic_time ();
 
   grid_signal_node (grid, "oak", SIGKILL);
   grid_await_node_gone (grid, "oak");
   await_nothing_runs_on ("elm", "ash");
   g_assert_cmpint (g_get_monotonic_time () - start_us, <, UNPAID_WITHIN_US);
+  g_assert_cmpint (grid_await_exit (run), ==, JOB_FAILED);
   /* This command restarts the daemon. */
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, JOB_FAILED);
   expect_failure (job, "restarted", NULL);
@@ -181,14 +196,15 @@ test_submitter_daemon_is_killed (void)
 static void
 test_the_submitter_stops_paying (void)
 {
-  g_autofree char *job = start_on_elm_and_ash ();
+  const char *job = "frozen-1";
+  g_autoptr (InfLabProcess) run = run_on_elm_and_ash ("frozen");
   gint64 start_us = g_get_monotonic_time ();
 
   grid_signal_node (grid, "oak", SIGSTOP);
   await_nothing_runs_on ("elm", "ash");
   g_assert_cmpint (g_get_monotonic_time () - start_us, <, UNPAID_WITHIN_US);
   grid_signal_node (grid, "oak", SIGCONT);
-  g_assert_cmpint (grid_wait (grid, "oak", job), ==, JOB_FAILED);
+  g_assert_cmpint (grid_await_exit (run), ==, JOB_FAILED);
   /* The reason is either a missed payment or a closed connection, whichever oak notices first. */
   expect_failure (job, "host-stopped host-died link-lost", NULL);
   grid_await_clean (grid);

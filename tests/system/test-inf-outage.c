@@ -46,7 +46,8 @@ test_job_survives (void)
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   grid_await_clean (grid);
   gint64 unpaid = grid_credits (grid, "elm", "balance") - grid_credits (grid, "ash", "balance");
-  g_assert_cmpint (unpaid, >=, (cut_s - 4) * PRICE_UCREDITS);
+  /* The job is prepaid, so ash is also paid for the time in which it was cut off. */
+  g_assert_cmpint (unpaid, <, (cut_s - 4) * PRICE_UCREDITS);
 }
 
 /* The hosts reach each other again, and finish the job, before the submitter reaches ash. */

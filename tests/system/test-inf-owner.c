@@ -276,8 +276,12 @@ test_disconnecting_waits_for_outputs (void)
 static void
 test_disconnecting_times_out_dead_submitter (void)
 {
-  g_free (run_here ());
+  g_autoptr (InfLabProcess) run
+      = grid_spawn (grid, "oak", "run", "run", "--name", "attached", payload, "wait", NULL);
+
+  grid_await_waiting (grid, "attached-1", 1);
   grid_signal_node (grid, "oak", SIGKILL);
+  g_assert_cmpint (grid_await_exit (run), !=, 0);
   grid_must (grid, "elm", "disconnect", "--finish", NULL);
   grid_poll (has_connection, (gpointer) "offline", 3 * GRID_TIMEOUT_MS, "offline");
 }

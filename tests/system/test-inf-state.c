@@ -92,8 +92,8 @@ test_damaged_job_store (void)
   must_sh ("oak", "cd $INFINITY_HOME && echo garbage | tee jobs.db >jobs.db-wal");
   grid_must (grid, "oak", "daemon", "start", NULL);
   assert_warning ("oak", "jobs.db.damaged-");
-  g_assert_cmpint (grid_credits (grid, "oak", "escrowed"), ==, 0);
   grid_await_clean (grid);
+  g_assert_cmpint (grid_credits (grid, "oak", "escrowed"), ==, 0);
   grid_must (grid, "oak", "run", "--name", "sum", "taskadd", "--generate", "5", NULL);
   grid_must (grid, "oak", "results", "--verify", "sum-2", NULL);
   must_sh ("oak", "rm $INFINITY_HOME/*.damaged-*");

@@ -22,6 +22,7 @@ struct _InfHostPayments
   gpointer user_data;
   guint check_timer; /* runs from the first voucher until the bill is collected */
   guint n_checks;
+  gboolean is_covered; /* a lookup showed that the submitter can pay the highest voucher */
   gboolean is_collected;
 };
 
@@ -148,9 +149,13 @@ on_check_timer (gpointer user_data)
   /* If this node crashes, it bills the time that was recorded last. */
   if (update_claim (self, NULL) && self->n_checks++ % CHECKS_PER_PUBLICATION == 0)
     inf_pair_sync_publish (self->context->pair_sync, &self->payer);
-  if (inf_balance_checker_poll (self->context->balances, &self->payer, price_ucredits, FALSE,
-                                &error)
-      == INF_BALANCE_REFUSED)
+  InfBalanceVerdict verdict = inf_balance_checker_poll (self->context->balances, &self->payer,
+                                                        price_ucredits, FALSE, &error);
+  if (verdict == INF_BALANCE_ACCEPTED && inf_lease_get_terms (self->lease)->is_prepaid)
+    self->is_covered |= inf_balance_checker_has_answer (self->context->balances, &self->payer);
+  /* Lookups may fail while the submitter is away. That must not end a job that is paid for. */
+  if (verdict == INF_BALANCE_REFUSED
+      && (!self->is_covered || g_error_matches (error, INF_ERROR, INF_ERROR_NO_CREDITS)))
     self->on_overdrawn (error->message, self->user_data);
   return G_SOURCE_CONTINUE;
 }
@@ -172,6 +177,7 @@ inf_host_payments_accept_voucher (InfHostPayments *self, GBytes *voucher, InfLea
     return FALSE;
   if (paid.cumulative_ucredits > self->claim.prepaid_ucredits)
     {
+      self->is_covered = FALSE;
       g_bytes_unref (self->claim.voucher);
       self->claim.voucher = g_bytes_ref (voucher);
       self->claim.prepaid_ucredits = paid.cumulative_ucredits;

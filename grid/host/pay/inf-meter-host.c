@@ -375,3 +375,10 @@ inf_meter_host_get_prepaid_ucredits (const InfMeterHost *meter)
 {
   return inf_price_cost (terms_of (meter)->price_ucredits, meter->covers_ms);
 }
+
+/* Returns the total running time that vouchers cover. */
+guint64
+inf_meter_host_get_paid_ms (const InfMeterHost *meter)
+{
+  return meter->covers_ms;
+}

@@ -42,6 +42,7 @@ gint64 inf_meter_host_get_retention_us (const InfMeterHost *meter);
 InfUsedTime inf_meter_host_take_used_time (InfMeterHost *meter, gint64 now_us);
 gint64 inf_meter_host_get_paid_for_us (const InfMeterHost *meter, gint64 now_us);
 guint64 inf_meter_host_get_served_ms (const InfMeterHost *meter, gint64 now_us);
+guint64 inf_meter_host_get_paid_ms (const InfMeterHost *meter);
 guint64 inf_meter_host_get_earned_ucredits (const InfMeterHost *meter, gint64 now_us);
 guint64 inf_meter_host_get_prepaid_ucredits (const InfMeterHost *meter);
 

@@ -180,6 +180,7 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
   request->max_price_ucredits = host->price_ucredits;
   request->duration_us = MIN ((gint64)spec->time_limit_us, INF_LEASE_MAX_DURATION_US);
   request->step_us = INF_LEASE_STEP_US;
+  request->is_prepaid = !spec->is_attached;
   request->program = g_strdup (get_required_program (spec));
   request->arch = g_strdup (get_required_arch (spec, self));
   if (inf_job_spec_uses_host_software (spec))

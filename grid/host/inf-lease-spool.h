@@ -1,0 +1,28 @@
+#pragma once
+
+#include "grid/host/inf-lease-files.h"
+
+#define INF_TYPE_LEASE_SPOOL (inf_lease_spool_get_type ())
+G_DECLARE_FINAL_TYPE (InfLeaseSpool, inf_lease_spool, INF, LEASE_SPOOL, GObject)
+
+/**
+ * InfLeaseSpool:
+ *
+ * Saves the output and exit status of a prepaid lease's program in the lease's directory, so that
+ * the submitter can read them at any time. See inf-spool-frame.h for the format.
+ *
+ * Signals:
+ * `grew`: there is more to read
+ * `failed` (char *reason): output cannot be saved, so the lease must end
+ */
+
+InfLeaseSpool *inf_lease_spool_new (InfLeaseFiles *files);
+
+gboolean inf_lease_spool_start (InfLeaseSpool *spool, GError **error);
+void inf_lease_spool_capture (InfLeaseSpool *spool, int out_fd, int err_fd);
+void inf_lease_spool_note_paid_time_over (InfLeaseSpool *spool);
+void inf_lease_spool_set_exit_status (InfLeaseSpool *spool, guint8 exit_status);
+void inf_lease_spool_finish (InfLeaseSpool *spool);
+
+guint64 inf_lease_spool_get_size_bytes (InfLeaseSpool *spool);
+GBytes *inf_lease_spool_read (InfLeaseSpool *spool, guint64 offset, GError **error);

@@ -1,0 +1,188 @@
+#include "tests/system/fixture/grid-checks.h"
+
+#include <string.h>
+
+/* A submitted job keeps running while its submitter is away. Afterwards the submitter gets the
+ * whole log, the result and a bill for the running time. */
+
+#define EXIT_TIME_LIMIT 124
+#define EXIT_INFINITY_FAILED 125
+#define PRICE_UCREDITS_PER_US 1
+#define N_LINES 100000
+/* Longer than a payment step and the hosts' grace period. */
+#define ABSENCE_US (4 * G_USEC_PER_SEC)
+
+/* Rank 0 goes on when the test removes the file "gate". */
+static const char script[] = "[ ${OMPI_COMM_WORLD_RANK:-0} = 0 ] || exit 0; "
+                             "touch gate; echo waiting; "
+                             "while [ -e gate ]; do sleep 0.1; done; "
+                             "seq " G_STRINGIFY (N_LINES) "; echo 42 >answer";
+
+static Grid *grid;
+static gint64 submitted_us;
+static gint64 paid_before;
+
+static gboolean
+has_voucher (gpointer host)
+{
+  g_autoptr (JsonNode) leases = grid_json (grid, host, "host", "leases", NULL);
+
+  return grid_number (json_array_get_element (json_node_get_array (leases), 0), "earned") > 0;
+}
+
+static char *
+start_job (const char *time_limit)
+{
+  paid_before = grid_credits (grid, "oak", "paid");
+  submitted_us = g_get_monotonic_time ();
+  char *job = grid_submit (grid, "oak", "--host", "elm,ash", "--time-limit", time_limit, "--to",
+                           "/tmp/out", "--force", "/bin/sh", "-c", script, NULL);
+  grid_await_waiting (grid, job, 1);
+  grid_poll (has_voucher, (gpointer) "elm", GRID_TIMEOUT_MS, "elm is paid");
+  grid_poll (has_voucher, (gpointer) "ash", GRID_TIMEOUT_MS, "ash is paid");
+  return job;
+}
+
+static void
+kill_node (const char *host)
+{
+  grid_signal_node (grid, host, SIGKILL);
+  grid_await_node_gone (grid, host);
+}
+
+/* Returns: an upper bound for the running time */
+static gint64
+finish_program (void)
+{
+  g_assert_cmpint (
+      lab_fixture_sh (grid->lab, "elm", "rm $(find $INFINITY_HOME/leases -name gate)", NULL), ==,
+      0);
+  grid_await_processes_gone_us (grid, (const char *[]){ "elm", "ash", NULL });
+  return g_get_monotonic_time () - submitted_us;
+}
+
+static void
+expect_complete (const char *job, gint64 max_run_us)
+{
+  g_autoptr (GString) expected = g_string_new ("waiting\n");
+
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  g_autoptr (GridResult) log = grid_call (grid, "oak", "job", "log", job, NULL);
+  for (guint i = 1; i <= N_LINES; i++)
+    g_string_append_printf (expected, "%u\n", i);
+  g_assert_cmpmem (log->out, strlen (log->out), expected->str, expected->len);
+  g_assert_cmpint (
+      lab_fixture_sh (grid->lab, "oak", "grep -qx 42 /tmp/out/answer && rm /tmp/out/answer", NULL),
+      ==, 0);
+
+  grid_await_clean (grid);
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+  gint64 spent = grid_number (shown, "spent");
+  g_assert_cmpint (grid_number (shown, "attempt"), ==, 1);
+  g_assert_cmpint (spent, >, 0);
+  g_assert_cmpint (spent, <=, 2 * PRICE_UCREDITS_PER_US * max_run_us);
+  g_assert_cmpint (grid_credits (grid, "oak", "paid") - paid_before, ==, spent);
+}
+
+static void
+test_killed_for_the_whole_run (void)
+{
+  g_autofree char *job = start_job ("1h");
+
+  kill_node ("oak");
+  gint64 max_run_us = finish_program ();
+  g_usleep (ABSENCE_US); /* This time must not be billed. */
+  expect_complete (job, max_run_us);
+}
+
+static void
+test_restarted_and_frozen (void)
+{
+  g_autofree char *job = start_job ("1h");
+
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  grid_await_state (grid, "oak", job, "running");
+  grid_await_peer_state (grid, "oak", "elm", "alive");
+  grid_signal_node (grid, "oak", SIGSTOP);
+  g_usleep (ABSENCE_US);
+  grid_signal_node (grid, "oak", SIGCONT);
+  expect_complete (job, finish_program ());
+}
+
+static void
+test_hosts_enforce_the_time_limit (void)
+{
+  g_autofree char *job = start_job ("10s");
+
+  kill_node ("oak");
+  grid_await_processes_gone_us (grid, (const char *[]){ "elm", "ash", NULL });
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, EXIT_TIME_LIMIT);
+  grid_await_clean (grid);
+  g_assert_cmpint (grid_credits (grid, "oak", "paid") - paid_before, <=,
+                   2 * PRICE_UCREDITS_PER_US * 10 * G_USEC_PER_SEC);
+}
+
+static gboolean
+has_waited_for_elm (gpointer job)
+{
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+
+  g_assert_cmpstr (grid_text (shown, "state"), ==, "running");
+  return g_pattern_match_simple ("elm has not responded for ?? s",
+                                 grid_text (shown, "progress-text"));
+}
+
+static void
+test_result_on_unreachable_host (void)
+{
+  g_autofree char *job = start_job ("1h");
+
+  kill_node ("oak");
+  gint64 max_run_us = finish_program ();
+  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  grid_poll (has_waited_for_elm, job, GRID_TIMEOUT_MS, "the job waits for elm");
+  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  expect_complete (job, max_run_us);
+}
+
+static void
+test_lost_host_does_not_keep_the_prepayment (void)
+{
+  g_autofree char *job = start_job ("1h");
+
+  kill_node ("elm");
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, EXIT_INFINITY_FAILED);
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+  g_assert_nonnull (strstr (grid_text (shown, "notice"), "stay reserved"));
+  g_assert_cmpint (grid_credits (grid, "oak", "escrowed"), >, 0);
+  grid_must (grid, "elm", "daemon", "start", NULL);
+  grid_await_clean (grid);
+  g_assert_cmpint (grid_credits (grid, "oak", "paid") - paid_before, <=,
+                   2 * PRICE_UCREDITS_PER_US * (g_get_monotonic_time () - submitted_us));
+}
+
+static void
+add_tests (void)
+{
+  grid = grid_start (3);
+  grid_set_hosting (grid, "oak", FALSE);
+  grid_must (grid, "elm", "host", "set", "--submitter-timeout", g_test_slow () ? "3s" : "1s", NULL);
+  grid_must (grid, "ash", "host", "set", "--submitter-timeout", g_test_slow () ? "3s" : "1s", NULL);
+  g_test_add_func ("/detached/killed-for-the-whole-run", test_killed_for_the_whole_run);
+  g_test_add_func ("/detached/restarted-and-frozen", test_restarted_and_frozen);
+  if (!g_test_slow ())
+    return;
+  g_test_add_func ("/detached/hosts-enforce-the-time-limit", test_hosts_enforce_the_time_limit);
+  g_test_add_func ("/detached/result-on-unreachable-host", test_result_on_unreachable_host);
+  g_test_add_func ("/detached/lost-host-does-not-keep-the-prepayment",
+                   test_lost_host_does_not_keep_the_prepayment);
+}
+
+int
+main (int argc, char **argv)
+{
+  int status = grid_fixture_main (argc, argv, add_tests);
+
+  g_clear_pointer (&grid, grid_free);
+  return status;
+}
