@@ -19,10 +19,13 @@ test_sigwait_gets_a_grace_period (void)
 static void
 test_stopping_the_submitter_gives_a_grace_period (void)
 {
-  g_autofree char *job = grid_submit (grid, "oak", "--to", "/tmp/stopped", payload, "save", NULL);
+  const char *job = "stopped-1";
+  g_autoptr (InfLabProcess) run = grid_spawn (grid, "oak", "run", "run", "--name", "stopped",
+                                              "--to", "/tmp/stopped", payload, "save", NULL);
 
   grid_await_waiting (grid, job, 1);
   grid_assert_prints (grid, "(infinity daemon stop && infinity daemon start) >/dev/null 2>&1", "");
+  g_assert_cmpint (grid_await_exit (run), ==, 125);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 125);
   grid_assert_prints (grid, "cat /tmp/stopped/restart", "so far\n");
   for (guint i = 2; i <= grid->n_members; i++)
