@@ -41,6 +41,7 @@ struct _InfHostLease
 
   InfHostLeaseState state;
   char *end_reason;        /* why this host ended the lease, or NULL */
+  InfHostFault fault;      /* the other host that is the cause of @end_reason, if any */
   GPtrArray *stop_waiters; /* GTasks that finish when all processes have ended */
   gboolean is_stopping;
   gboolean is_sandbox_stopping;
@@ -85,6 +86,7 @@ inf_host_lease_finalize (GObject *object)
   g_clear_handle_id (&self->notice_timer, g_source_remove);
   g_clear_handle_id (&self->sync_timer, g_source_remove);
   g_strfreev (self->discarded);
+  inf_lease_heartbeat_free (self->parts.heartbeat);
   g_object_unref (self->parts.sandbox);
   g_object_unref (self->parts.spool);
   inf_lease_collector_free (self->parts.collector);
@@ -94,6 +96,7 @@ inf_host_lease_finalize (GObject *object)
   inf_lease_unref (self->lease);
   g_free (self->submitter_name);
   g_free (self->end_reason);
+  g_free (self->fault.reason);
   g_free (self->progress_text);
   g_clear_pointer (&self->parts.context, inf_job_context_unref);
   G_OBJECT_CLASS (inf_host_lease_parent_class)->finalize (object);
@@ -124,6 +127,42 @@ static void
 on_spool_failed (InfHostLease *self, const char *reason)
 {
   inf_host_lease_end_async (self, reason, NULL, NULL);
+}
+
+static void
+on_ended_elsewhere (const InfHostFault *fault, gpointer user_data)
+{
+  InfHostLease *self = user_data;
+
+  if (!fault)
+    {
+      inf_host_lease_note_exit (self);
+      return;
+    }
+  const InfLeaseParticipant *host
+      = inf_lease_files_get_prepare (self->parts.files)->participants->pdata[fault->host_index - 1];
+  g_autofree char *name = inf_links_dup_peer_name (self->parts.context->links, &host->peer_id);
+  const char *role = fault->host_index == INF_SANDBOX_FIRST_HOST_INDEX ? "the job's first host"
+                                                                       : "the job's host";
+  g_autofree char *reason
+      = fault->is_lost ? g_strdup_printf ("%s %s was lost", role, name)
+                       : g_strdup_printf ("%s %s stopped the job: %s", role, name,
+                                          fault->reason ? fault->reason : "no reason given");
+  if (!self->end_reason)
+    self->fault = (InfHostFault){ fault->host_index, fault->is_lost, g_strdup (fault->reason) };
+  inf_host_lease_end_async (self, reason, NULL, NULL);
+}
+
+/* Tells the job's other hosts how it has ended here. */
+static void
+stop_heartbeat (InfHostLease *self)
+{
+  const InfHostFault own
+      = { inf_lease_files_get_prepare (self->parts.files)->own_index, .reason = self->end_reason };
+
+  inf_lease_heartbeat_stop (self->parts.heartbeat, self->fault.host_index ? &self->fault
+                                                   : self->end_reason     ? &own
+                                                                          : NULL);
 }
 
 static void
@@ -160,6 +199,8 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
   g_signal_connect_object (parts->spool, "failed", G_CALLBACK (on_spool_failed), self,
                            G_CONNECT_SWAPPED);
   parts->collector = inf_lease_collector_new (context, lease, parts->files);
+  parts->heartbeat
+      = inf_lease_heartbeat_new (context, lease, parts->files, on_ended_elsewhere, self);
   g_signal_connect_object (parts->sandbox, "ended", G_CALLBACK (on_sandbox_ended), self, 0);
   self->submitter = *inf_endpoint_get_peer_id (submitter);
   self->submitter_name = g_strdup (submitter_name);
@@ -221,6 +262,7 @@ save (InfHostLease *self)
     .ended_unix_us = self->ended_unix_us,
     .served_ms = inf_meter_host_get_served_ms (self->parts.meter, g_get_monotonic_time ()),
     .end_reason = self->end_reason,
+    .fault = self->fault,
     .is_over_disk_limit = self->is_over_disk_limit,
     .discarded = (char **)inf_host_lease_get_discarded (self),
   };
@@ -280,6 +322,8 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
   self->is_saved = TRUE;
   self->is_over_disk_limit = saved->is_over_disk_limit;
   self->end_reason = g_strdup (saved->end_reason);
+  self->fault = saved->fault;
+  self->fault.reason = g_strdup (saved->fault.reason);
   self->discarded = g_strdupv (saved->discarded);
   self->since_unix_us = saved->since_unix_us;
   self->ended_unix_us = saved->ended_unix_us ? saved->ended_unix_us : now_unix_us;
@@ -291,6 +335,7 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
     inf_host_lease_set_end_reason (
         self, saved->ended_unix_us ? "the host went down before the output files were on disk"
                                    : "the host went down while the job was running");
+  stop_heartbeat (self);
   if (!saved->is_synced)
     save (self);
   inf_host_lease_update_deadline (self);
@@ -390,6 +435,13 @@ const char *
 inf_host_lease_get_end_reason (InfHostLease *lease)
 {
   return lease->end_reason ? lease->end_reason : "";
+}
+
+/* Returns: (transfer none): the other host whose failure ended the lease; all zero if none */
+const InfHostFault *
+inf_host_lease_get_fault (InfHostLease *lease)
+{
+  return &lease->fault;
 }
 
 gint64
@@ -808,10 +860,12 @@ stop_sandbox (InfHostLease *self)
 void
 inf_host_lease_note_exit (InfHostLease *lease)
 {
+  inf_lease_heartbeat_check_links (lease->parts.heartbeat);
   if (lease->is_stopping || lease->state != INF_HOST_LEASE_RUNNING)
     return;
   inf_host_lease_check_free_space (lease);
   lease->has_exited = TRUE;
+  stop_heartbeat (lease);
   inf_host_payments_stop_clock (lease->parts.payments);
   stop_sandbox (lease);
   inf_host_lease_update_deadline (lease);
@@ -914,6 +968,7 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
   lease->is_stopping = TRUE;
   g_clear_handle_id (&lease->grace_timer, g_source_remove);
   g_clear_handle_id (&lease->notice_timer, g_source_remove);
+  stop_heartbeat (lease);
   inf_host_payments_stop_clock (lease->parts.payments);
   inf_lease_files_cancel (lease->parts.files);
   inf_lease_sandbox_disconnect (lease->parts.sandbox, reason != NULL);

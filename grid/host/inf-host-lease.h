@@ -2,6 +2,7 @@
 
 #include "common/views/inf-lease-view.h"
 #include "grid/host/inf-lease-collector.h"
+#include "grid/host/inf-lease-heartbeat.h"
 #include "grid/host/inf-lease-sandbox.h"
 #include "grid/host/pay/inf-host-payments.h"
 #include "grid/lease/inf-lease-protocol.h"
@@ -29,6 +30,7 @@ typedef struct
   InfLeaseSandbox *sandbox;
   InfLeaseSpool *spool;
   InfLeaseCollector *collector;
+  InfLeaseHeartbeat *heartbeat;
 } InfHostLeaseParts;
 
 InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submitter,
@@ -47,6 +49,7 @@ const char *inf_host_lease_get_progress_text (InfHostLease *lease);
 void inf_host_lease_set_status (InfHostLease *lease, const InfLeaseStatus *status);
 guint64 inf_host_lease_get_earned_ucredits (InfHostLease *lease);
 const char *inf_host_lease_get_end_reason (InfHostLease *lease);
+const InfHostFault *inf_host_lease_get_fault (InfHostLease *lease);
 gint64 inf_host_lease_get_since_unix_us (InfHostLease *lease);
 gint64 inf_host_lease_get_ended_unix_us (InfHostLease *lease);
 gint64 inf_host_lease_get_kept_until_unix_us (InfHostLease *lease);

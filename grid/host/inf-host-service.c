@@ -666,6 +666,27 @@ on_notice (InfRpcCall *call, gpointer request, gpointer user_data)
                             "the sender is not a participant of a job with this id on this host");
 }
 
+/* The last lease of a job belongs to its latest attempt. */
+static void
+on_heartbeat (InfRpcCall *call, gpointer request, gpointer user_data)
+{
+  InfHostService *self = user_data;
+  const InfHeartbeat *heartbeat = request;
+
+  for (guint i = self->leases->len; i-- > 0;)
+    {
+      InfHostLease *lease = self->leases->pdata[i];
+
+      if (inf_host_lease_is_submitter (lease, &heartbeat->submitter)
+          && memcmp (get_terms (lease)->job_id, heartbeat->job_id, sizeof heartbeat->job_id) == 0)
+        {
+          inf_lease_heartbeat_serve (inf_host_lease_get_parts (lease)->heartbeat, call);
+          return;
+        }
+    }
+  inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "no such job");
+}
+
 static void
 on_status (InfRpcCall *call, gpointer request, gpointer user_data)
 {
@@ -798,7 +819,8 @@ inf_host_service_new (InfJobContext *context)
     { &inf_method_lease_prepare, on_prepare }, { &inf_method_lease_close, on_close },
     { &inf_method_lease_release, on_release }, { &inf_method_slots_wait, on_wait },
     { &inf_method_lease_notice, on_notice },   { &inf_method_host_ping, on_ping },
-    { &inf_method_job_status, on_status },     { &inf_method_lease_extend, on_extend },
+    { &inf_method_job_status, on_status },     { &inf_method_lease_heartbeat, on_heartbeat },
+    { &inf_method_lease_extend, on_extend },
   };
   InfHostService *self = g_object_new (INF_TYPE_HOST_SERVICE, NULL);
   const LeaseMethod lease_methods[] = {

@@ -262,6 +262,8 @@ inf_lease_serve_exec (InfHostLease *lease, InfLinkIncoming *incoming)
     }
   g_object_ref (lease); /* for on_program_exited() */
   inf_meter_host_launched (parts->meter, g_get_monotonic_time ());
+  if (inf_lease_get_terms (inf_host_lease_get_lease (lease))->is_prepaid)
+    inf_lease_heartbeat_start (parts->heartbeat);
   inf_host_lease_set_state (lease, INF_HOST_LEASE_RUNNING);
 }
 
@@ -307,6 +309,7 @@ reply_to_follow (gpointer user_data)
     = size_bytes > 0 && offset + size_bytes < inf_lease_spool_get_size_bytes (parts->spool),
     .is_stopped = !inf_host_lease_holds_slots (lease),
     .reason = (char *)inf_host_lease_get_end_reason (lease),
+    .fault = *inf_host_lease_get_fault (lease),
     .served_ms = inf_meter_host_get_served_ms (parts->meter, g_get_monotonic_time ()),
     .paid_ms = inf_meter_host_get_paid_ms (parts->meter),
   };

@@ -60,6 +60,7 @@ static const InfField saved_fields[] = {
   { "served-ms", INF_UINT64 (InfSavedLease, served_ms), .max = INF_SERVED_MS_MAX },
   { "end-reason", INF_STRING (InfSavedLease, end_reason), .max = MAX_TEXT_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
+  { "fault", INF_RECORD (InfSavedLease, fault, inf_host_fault_type) },
   { "over-disk-limit", INF_BOOLEAN (InfSavedLease, is_over_disk_limit) },
   { "discarded", INF_STRV (InfSavedLease, discarded) },
 };

@@ -10,6 +10,7 @@
  * @ended_unix_us: 0 while the lease is running
  * @served_ms: the billed time
  * @end_reason: (nullable): why this host ended the lease
+ * @fault: the other host whose failure is the cause of @end_reason, if any
  * @discarded: the files that were lost with the sandbox's temporary directory
  * @lease: @lease_bytes, decoded
  * @prepare: @prepare_bytes, decoded
@@ -30,6 +31,7 @@ typedef struct
   gint64 ended_unix_us;
   guint64 served_ms;
   char *end_reason;
+  InfHostFault fault;
   gboolean is_over_disk_limit;
   char **discarded;
 

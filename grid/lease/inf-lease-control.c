@@ -48,6 +48,23 @@ static const InfField paid_fields[] = {
 const InfRecordType inf_lease_paid_type
     = { "lease payment reply", INF_FIELDS (InfLeasePaid, paid_fields) };
 
+static const InfField fault_fields[] = {
+  { "host-index", INF_UINT32 (InfHostFault, host_index) },
+  { "lost", INF_BOOLEAN (InfHostFault, is_lost) },
+  { "reason", INF_STRING (InfHostFault, reason), .max = MAX_REASON_BYTES,
+    .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
+};
+const InfRecordType inf_host_fault_type = { "host fault", INF_FIELDS (InfHostFault, fault_fields) };
+
+static const InfField heartbeat_fields[] = {
+  { "job-id", INF_FIXED_BYTES (InfHeartbeat, job_id) },
+  { "submitter", INF_FIXED_BYTES (InfHeartbeat, submitter) },
+  { "ended", INF_BOOLEAN (InfHeartbeat, has_ended) },
+  { "fault", INF_RECORD (InfHeartbeat, fault, inf_host_fault_type) },
+};
+const InfRecordType inf_heartbeat_type
+    = { "job heartbeat", INF_FIELDS (InfHeartbeat, heartbeat_fields) };
+
 static const InfField follow_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeaseFollow, lease_id) },
   { "offset", INF_UINT64 (InfLeaseFollow, offset), .max = G_MAXINT64 },
@@ -61,6 +78,7 @@ static const InfField followed_fields[] = {
   { "stopped", INF_BOOLEAN (InfLeaseFollowed, is_stopped) },
   { "reason", INF_STRING (InfLeaseFollowed, reason), .max = MAX_REASON_BYTES,
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
+  { "fault", INF_RECORD (InfLeaseFollowed, fault, inf_host_fault_type) },
   { "served-ms", INF_UINT64 (InfLeaseFollowed, served_ms) },
   { "paid-ms", INF_UINT64 (InfLeaseFollowed, paid_ms) },
 };

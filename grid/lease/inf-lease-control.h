@@ -150,6 +150,33 @@ typedef struct
   guint64 offset;
 } InfLeaseBrowse;
 
+/**
+ * InfHostFault:
+ * @host_index: the host's index in the job's network; 0 if no host has failed
+ * @is_lost: whether it became unreachable; otherwise it ended the job
+ * @reason: (nullable): why it ended the job
+ *
+ * The failure of one of a job's hosts.
+ */
+typedef struct
+{
+  guint host_index;
+  gboolean is_lost;
+  char *reason;
+} InfHostFault;
+
+/* The request and the reply of `lease.heartbeat`: whether the job has ended on the sender. */
+typedef struct
+{
+  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
+  InfPeerId submitter;
+  gboolean has_ended;
+  InfHostFault fault;
+} InfHeartbeat;
+
+extern const InfRecordType inf_host_fault_type, inf_heartbeat_type;
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHeartbeat, inf_record_unref)
+
 #define INF_LEASE_FOLLOW_MAX_BYTES (512 * 1024)
 /* How long a host delays its reply to `lease.follow` if there is nothing new. */
 #define INF_LEASE_FOLLOW_WAIT_MS 1000
@@ -167,6 +194,7 @@ typedef struct
  * @has_more: whether the spool goes on after @data
  * @is_stopped: whether no process is left, so that the spool is complete
  * @reason: (nullable): why the host ended the lease
+ * @fault: the other host whose failure is the cause of @reason, if any
  * @served_ms: the running time so far
  * @paid_ms: the running time that the host has a voucher for
  *
@@ -178,6 +206,7 @@ typedef struct
   gboolean has_more;
   gboolean is_stopped;
   char *reason;
+  InfHostFault fault;
   guint64 served_ms;
   guint64 paid_ms;
 } InfLeaseFollowed;

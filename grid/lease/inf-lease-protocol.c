@@ -93,3 +93,8 @@ const InfRpcMethod inf_method_host_ping
 /* From a host whose owner reclaims it, to the job's other hosts. It works like lease.terminate. */
 const InfRpcMethod inf_method_lease_notice
     = { "lease.notice", &inf_job_ref_type, NULL, 0, INF_RPC_DURABLE };
+
+/* From the other hosts of a prepaid job to its first host. inf-lease-heartbeat.c has the timeout.
+ */
+const InfRpcMethod inf_method_lease_heartbeat
+    = { "lease.heartbeat", &inf_heartbeat_type, &inf_heartbeat_type, 0 };

@@ -17,7 +17,7 @@ extern const InfRpcMethod inf_method_slots_wait, inf_method_lease_request,
     inf_method_lease_outputs, inf_method_lease_close, inf_method_software_files,
     inf_method_host_ping, inf_method_lease_notice;
 extern const InfRpcMethod inf_method_lease_extend;
-extern const InfRpcMethod inf_method_lease_follow;
+extern const InfRpcMethod inf_method_lease_follow, inf_method_lease_heartbeat;
 
 /* How long a host may wait for gossip about a job's nodes during `lease.check`. */
 #define INF_LEASE_GOSSIP_TIMEOUT_MS 5000

@@ -2,6 +2,7 @@
 
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/mpi/inf-mpiexec-output.h"
+#include "grid/sandbox/inf-sandbox.h"
 #include "grid/submit/inf-job-command.h"
 #include "grid/submit/inf-lease-follower.h"
 
@@ -224,7 +225,7 @@ on_frame (InfLeaseFollower *follower, const InfSpoolFrame *frame, InfJobLauncher
     self->exit_status = frame->data[0];
 }
 
-/* Fails the attempt because of the host of @follower. */
+/* Fails the attempt because of the host of @follower, or the one whose failure it reports. */
 static void
 blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
 {
@@ -232,8 +233,18 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
     .type = INF_JOB_EVENT_LINK_LOST,
     .host = inf_lease_client_get_host_id (follower->client),
   };
+  const InfHostFault *fault = &follower->fault;
+  guint position = fault->host_index - INF_SANDBOX_FIRST_HOST_INDEX;
 
-  if (follower->is_forgotten)
+  if (follower->has_ended && follower == self->followers->pdata[0]
+      && position < self->followers->len)
+    {
+      event.type = fault->is_lost ? INF_JOB_EVENT_LINK_LOST : INF_JOB_EVENT_HOST_STOPPED;
+      event.host = inf_lease_client_get_host_id (
+          INF_LEASE_FOLLOWER (self->followers->pdata[position])->client);
+      event.text = fault->is_lost ? NULL : fault->reason ? fault->reason : "no reason given";
+    }
+  else if (follower->is_forgotten)
     {
       event.type = INF_JOB_EVENT_HOST_DEAD;
       event.text = "it no longer has the job";
@@ -281,7 +292,8 @@ on_follower_changed (InfJobLauncher *self)
   if (stopped && self->stop_seen_us == 0)
     self->stop_seen_us = g_get_monotonic_time ();
   if (first->has_ended
-      && (self->exit_status != NO_EXIT_STATUS || self->is_paid_time_over || self->is_stopping))
+      && ((self->exit_status != NO_EXIT_STATUS && !first->end_reason) || self->is_paid_time_over
+          || self->is_stopping))
     end_followed_run (self);
   else if (first->has_ended || first->is_lost || (stopped && first->is_unreachable))
     blame_host (self, first);

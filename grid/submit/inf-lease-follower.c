@@ -25,6 +25,7 @@ inf_lease_follower_finalize (GObject *object)
   g_object_unref (self->cancellable);
   g_object_unref (self->client);
   g_free (self->end_reason);
+  g_free (self->fault.reason);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_lease_follower_parent_class)->finalize (object);
 }
@@ -76,6 +77,9 @@ take_reply (InfLeaseFollower *self, const InfLeaseFollowed *reply, gint64 asked_
     self->current_us = asked_us;
   self->has_ended = reply->is_stopped && !reply->has_more;
   inf_set_string (&self->end_reason, g_strdup (reply->reason));
+  g_free (self->fault.reason);
+  self->fault = reply->fault;
+  self->fault.reason = g_strdup (reply->fault.reason);
 }
 
 static void

@@ -11,6 +11,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseFollower, inf_lease_follower, INF, LEASE_FOLLOWER,
  * @has_ended: no process is left on the host, and all frames were read
  * @is_forgotten: the host does not know the lease; @has_ended is set too
  * @end_reason: (nullable): why the host ended the lease
+ * @fault: untrusted; the other host whose failure is the cause of @end_reason, if any
  * @current_us: a monotonic time such that all earlier frames were read
  * @is_unreachable: the host has been silent for some seconds, although other nodes respond
  * @is_lost: the host failed while this node was watching, so it cannot have a result
@@ -30,6 +31,7 @@ struct _InfLeaseFollower
   gboolean has_ended;
   gboolean is_forgotten;
   char *end_reason;
+  InfHostFault fault;
   gint64 current_us;
   gboolean is_unreachable;
   gboolean is_lost;

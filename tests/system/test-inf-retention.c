@@ -86,6 +86,12 @@ open_gate (void)
 }
 
 static gboolean
+is_paid (gpointer host)
+{
+  return succeeds_in_leases (host, "test -s */started");
+}
+
+static gboolean
 has_earned (gpointer host)
 {
   g_autoptr (JsonNode) lease = get_lease (host);
@@ -190,6 +196,75 @@ test_dht_is_unavailable (void)
   grid_await_clean (grid);
 }
 
+/* Starts a rank on each host, and kills the submitter. */
+static char *
+submit_and_leave (void)
+{
+  char *job = grid_submit (grid, "oak", "--host", "elm,ash", "--to", "/tmp/both", "sh", "-c",
+                           "test $INFINITY_HOST = ash && exit\n" GATE "echo 42 >answer", NULL);
+
+  grid_await_waiting (grid, job, 1);
+  await_on_elm ("test -s */started");
+  grid_poll (is_paid, (gpointer) "ash", GRID_TIMEOUT_MS, "ash has its voucher");
+  kill_node ("oak");
+  return job;
+}
+
+static void
+test_job_ends_on_all_hosts (void)
+{
+  gint64 before_ucredits = grid_credits (grid, "oak", "balance");
+  g_autofree char *job = submit_and_leave ();
+
+  open_gate ();
+  json_node_unref (await_stopped ("elm"));
+  g_autoptr (JsonNode) other = await_stopped ("ash");
+  g_assert_cmpstr (grid_text (other, "end-reason"), ==, "");
+  kill_node ("elm");
+  start_node ("elm");
+  g_autoptr (JsonNode) first = await_stopped ("elm");
+
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  grid_assert_prints (grid, "cat /tmp/both/answer", "42\n");
+  grid_await_clean (grid);
+  g_assert_cmpint (before_ucredits - grid_credits (grid, "oak", "balance"), ==,
+                   grid_number (first, "earned") + grid_number (other, "earned"));
+}
+
+/* The job fails although the lost host has not returned. */
+static void
+test_host_is_lost (gconstpointer lost)
+{
+  gboolean is_first = g_str_equal (lost, "elm");
+  g_autofree char *job = submit_and_leave ();
+
+  kill_node (lost);
+  g_autoptr (JsonNode) lease = await_stopped (is_first ? "ash" : "elm");
+  g_assert_cmpstr (grid_text (lease, "end-reason"), ==,
+                   is_first ? "the job's first host elm was lost" : "the job's host ash was lost");
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 125);
+  grid_assert_cause (grid, job, "host-died link-lost", lost);
+  start_node (lost);
+  grid_await_clean (grid);
+}
+
+static void
+test_hosts_are_partitioned (void)
+{
+  grid_must (grid, "elm", "host", "set", "--submitter-timeout", "5s", NULL);
+  grid_must (grid, "ash", "host", "set", "--submitter-timeout", "5s", NULL);
+  g_autofree char *job = submit_and_leave ();
+
+  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  g_autoptr (JsonNode) other = await_stopped ("ash");
+  g_autoptr (JsonNode) first = await_stopped ("elm");
+  g_assert_cmpstr (grid_text (other, "end-reason"), ==, "the job's first host elm was lost");
+  g_assert_cmpstr (grid_text (first, "end-reason"), ==, "the job's host ash was lost");
+  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 125);
+  grid_await_clean (grid);
+}
+
 static void
 add_tests (void)
 {
@@ -200,6 +275,10 @@ add_tests (void)
   g_test_add_func ("/retention/interrupted-job", test_interrupted_job_is_billed_for_its_time);
   g_test_add_func ("/retention/altered-state", test_altered_state_is_rejected);
   g_test_add_func ("/retention/dht-is-unavailable", test_dht_is_unavailable);
+  g_test_add_func ("/retention/job-ends-on-all-hosts", test_job_ends_on_all_hosts);
+  g_test_add_data_func ("/retention/first-host-is-lost", "elm", test_host_is_lost);
+  g_test_add_data_func ("/retention/other-host-is-lost", "ash", test_host_is_lost);
+  g_test_add_func ("/retention/hosts-are-partitioned", test_hosts_are_partitioned);
 }
 
 int
