@@ -99,7 +99,7 @@ timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspen
 # Tests that a plain ./dev test skips.
 long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
-  'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-sharing', 'inf-suspend',
+  'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-retention', 'inf-sharing', 'inf-suspend',
   'inf-udp-blocked', 'inf-clone']
 # Lab tests that .ci/run repeats under the sanitizers.
 sanitized = ['inf-chat', 'inf-crash', 'inf-detached', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',
@@ -114,9 +114,14 @@ foreach name, deps : system_tests
   test(test_name, program,
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
       name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : []],
-    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-administrators', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files'] ? 240 : 120,
+    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-administrators', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files', 'inf-retention'] ? 240 : 120,
     depends: system_depends, priority: 1)
 endforeach
+
+# The part of grid-retention that a plain ./dev test runs.
+test('grid-retention-crash', system_programs['inf-retention'],
+  args: ['-p', '/retention/results-survive-a-crash'],
+  suite: ['lab', 'sanitized'], protocol: 'tap', env: test_env, timeout: 120, depends: system_depends)
 
 # The DHT under faults. Each group of cases is one test, so that the groups can run in parallel.
 dht_faults_test = find_program('test-dht-faults.py')

@@ -42,8 +42,15 @@ is_stopped (gpointer host)
 {
   g_autoptr (JsonNode) lease = get_lease (host);
 
-  return g_str_equal (grid_text (lease, "state"), "stopped")
-         && grid_number (lease, "disk-bytes") > 0;
+  return g_str_equal (grid_text (lease, "state"), "stopped");
+}
+
+static gboolean
+is_measured (gpointer host)
+{
+  g_autoptr (JsonNode) lease = get_lease (host);
+
+  return grid_number (lease, "disk-bytes") >= 8 << 20;
 }
 
 static JsonNode *
@@ -121,7 +128,7 @@ test_results_survive_a_crash (void)
   g_assert_cmpstr (grid_text (after, "end-reason"), ==, "");
   g_assert_cmpstr (grid_text (after, "submitter-name"), ==, "oak");
   g_assert_cmpint (grid_number (after, "earned"), ==, grid_number (before, "earned"));
-  g_assert_cmpint (grid_number (after, "disk-bytes"), >=, 8 << 20);
+  grid_poll (is_measured, (gpointer) "elm", GRID_TIMEOUT_MS, "the owner sees the size");
   gint64 kept_us = grid_number (after, "kept-until-unix") - grid_number (after, "ended-unix");
   g_assert_cmpint ((kept_us + G_TIME_SPAN_MINUTE) / G_TIME_SPAN_HOUR, ==, 7 * 24);
 
