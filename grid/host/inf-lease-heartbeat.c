@@ -10,6 +10,8 @@
  * other, and the first host passes a failure on to the remaining hosts. */
 
 #define TICK_MS 2000
+/* A first host that replies at once must not keep this one busy. */
+#define MAX_REPLIES_PER_TICK 2
 /* The job's connections end with their link, so the grace period of an outage no longer helps. This
  * is enough for a new link after a change of address. */
 #define LINK_DOWN_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
@@ -32,6 +34,7 @@ struct _InfLeaseHeartbeat
   GArray *others; /* Other, by index in the job's network */
   InfHeartbeat own;
   GCancellable *calling; /* NULL between calls */
+  guint n_replies;       /* since the last tick */
   guint timer;           /* runs while the job does */
   gulong link_handler;
 };
@@ -155,10 +158,11 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
                     self->user_data);
   if (!reply)
     return; /* The next tick retries. */
+  note_heard (self, INF_SANDBOX_FIRST_HOST_INDEX);
   if (!reply->has_ended)
     {
-      note_heard (self, INF_SANDBOX_FIRST_HOST_INDEX);
-      call_first_host (self, on_reply);
+      if (++self->n_replies <= MAX_REPLIES_PER_TICK)
+        call_first_host (self, on_reply);
       return;
     }
   if (reply->fault.host_index > get_prepare (self)->participants->len)
@@ -182,6 +186,7 @@ on_tick (gpointer user_data)
         }
     }
   reply_to_all (self);
+  self->n_replies = 0;
   if (!is_first (self) && !self->calling)
     call_first_host (self, on_reply);
   return G_SOURCE_CONTINUE;
