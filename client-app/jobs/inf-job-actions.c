@@ -176,6 +176,7 @@ use_spec (InfJobActions *self, GObject *proxy, GAsyncResult *result, gboolean su
       gtk_widget_activate_action_variant (self->widget, "win.submit-again", dictionary);
       return;
     }
+  spec->is_attached = FALSE;
   copy = inf_submit_call_begin (self->model, spec, on_submitted, g_object_ref (self));
   g_signal_connect_object (copy, "changed", G_CALLBACK (on_copy_progress), self->model, 0);
 }

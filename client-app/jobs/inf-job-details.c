@@ -31,6 +31,7 @@ struct _InfJobDetails
   char *headline;
   char *message;
   char *spent;
+  char *prepayment;
   char *past_steps;
   char *current_step;
   char *next_steps;
@@ -159,6 +160,22 @@ format_time (const InfJobView *job, double fraction, gint64 now_unix)
   return g_strdup_printf (_ ("%s elapsed · about %s left"), elapsed, remaining);
 }
 
+/* Returns "" unless the job is running and does not need this node. Until it runs, hosts may still
+ * be downloading its files. */
+static char *
+format_prepayment (const InfJobView *job)
+{
+  double ucredits = (double)job->price * (double)job->prepaid_us / G_USEC_PER_SEC;
+  g_autofree char *amount = inf_ui_format_credits ((gint64)MIN (ucredits, G_MAXINT64 / 2));
+  g_autofree char *duration = inf_ui_format_duration ((gint64)MIN (job->prepaid_us, G_MAXINT64));
+
+  if (job->prepaid_us == 0 || job->price == 0 || job->state != INF_JOB_RUNNING)
+    return g_strdup ("");
+  /* Translators: an amount of credits, and a duration */
+  return g_strdup_printf (_ ("%s credits reserved for %s. Unused credits are refunded."), amount,
+                          duration);
+}
+
 /* "1 hour · 12 minutes left" */
 static char *
 format_time_limit (const InfJobView *job, gint64 now_unix)
@@ -250,6 +267,7 @@ derive (gpointer item)
   self->headline
       = job->fraction < 0 ? g_strdup (state) : inf_ui_format_percent (job->fraction * 100);
   self->spent = inf_ui_format_balance (MIN (job->view.spent, G_MAXINT64));
+  self->prepayment = format_prepayment (&job->view);
   self->past_steps = list_steps (job->view.state, -1, "✓");
   self->current_step = list_steps (job->view.state, 0, "●");
   self->next_steps = list_steps (job->view.state, 1, "○");
@@ -271,6 +289,7 @@ static const InfField derived[] = {
   { "headline", INF_STRING (InfJobDetails, headline) },
   { "message", INF_STRING (InfJobDetails, message) },
   { "spent", INF_STRING (InfJobDetails, spent) },
+  { "prepayment", INF_STRING (InfJobDetails, prepayment) },
   { "past-steps", INF_STRING (InfJobDetails, past_steps) },
   { "current-step", INF_STRING (InfJobDetails, current_step) },
   { "next-steps", INF_STRING (InfJobDetails, next_steps) },

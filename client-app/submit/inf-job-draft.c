@@ -18,8 +18,8 @@ static guint edited_signal;
 /* Every field of the job spec is a setting, whose text is converted by inf-job-field.c, except
  * these. */
 static const char *const not_settings[]
-    = { "program",  "kind",     "inputs",       "all-slots",   "replace", "working-dir",
-        "home-dir", "activate", "software-env", "needs-stdin", NULL };
+    = { "program",  "kind",     "inputs",       "all-slots",   "replace",  "working-dir",
+        "home-dir", "activate", "software-env", "needs-stdin", "attached", NULL };
 /* The settings that are left out for programs other than the user's own. */
 static const char *const own_settings[] = { "with", "image", "no-software", NULL };
 /* The summary names these settings or leaves them out, and counts the others. */

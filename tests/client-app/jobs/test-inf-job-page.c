@@ -211,6 +211,16 @@ test_cancel_confirmation_and_back (InfClientFixture *fixture, gconstpointer data
 }
 
 static void
+test_prepaid_job (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  g_assert_false (inf_gui_test_shows (fixture->root, "Continues While This Node Is Off"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING, "{'prepaid-us': <@t 3600000000>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "9 credits reserved for 1 hour"));
+  inf_client_fixture_shoot (fixture, "job-prepaid");
+}
+
+static void
 test_extend (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
@@ -384,6 +394,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/stopped-by-owner", test_job_stopped_by_owner);
   INF_CLIENT_TEST ("/job-page/sidebar-returns-to-list", test_sidebar_returns_to_list);
   INF_CLIENT_TEST ("/job-page/unknown-job", test_unknown_job);
+  INF_CLIENT_TEST ("/job-page/prepaid-job", test_prepaid_job);
   INF_CLIENT_TEST ("/job-page/cancel-confirmation-and-back", test_cancel_confirmation_and_back);
   INF_CLIENT_TEST ("/job-page/shows-notice", test_shows_notice);
   INF_CLIENT_TEST ("/job-page/retry-save", test_retry_save);
