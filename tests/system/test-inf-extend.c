@@ -147,6 +147,23 @@ test_running_program_gets_the_time (void)
   grid_await_clean (grid);
 }
 
+/* The host enforces the limit of a prepaid job. */
+static void
+test_prepaid_job_and_restart (void)
+{
+  g_autofree char *job = grid_submit (grid, "oak", "--time-limit", "10s", payload, "wait", NULL);
+
+  grid_await_waiting (grid, job, 1);
+  grid_must (grid, "oak", "job", "extend", job, "5s", NULL);
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  grid_must (grid, "oak", "daemon", "start", NULL);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, TIME_LIMIT);
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+  g_assert_cmpint (grid_number (shown, "spent"), >, 13 * 1000000);
+  g_assert_cmpint (grid_number (shown, "spent"), <=, 15 * 1000000);
+  grid_await_clean (grid);
+}
+
 static void
 test_queued_job_and_restart (void)
 {
@@ -170,6 +187,7 @@ add_tests (void)
   grid_set_hosting (grid, "oak", FALSE);
   g_test_add_func ("/extend/all-or-nothing", test_all_or_nothing);
   g_test_add_func ("/extend/running-program-gets-the-time", test_running_program_gets_the_time);
+  g_test_add_func ("/extend/prepaid-job-and-restart", test_prepaid_job_and_restart);
   g_test_add_func ("/extend/queued-job-and-restart", test_queued_job_and_restart);
   g_test_add_func ("/extend/host-sees-submitter-away", test_host_sees_submitter_away);
   g_test_add_func ("/extend/owner-decides", test_owner_decides);
