@@ -156,12 +156,31 @@ inf_job_pattern_matches (const char *pattern, const char *path)
          || g_pattern_match_simple (below, path);
 }
 
-static gboolean
-matches_any (char **patterns, const char *path)
+/* Returns whether inf_job_pattern_matches() for one of @patterns. */
+gboolean
+inf_job_patterns_match (char **patterns, const char *path)
 {
   for (; *patterns; patterns++)
     if (inf_job_pattern_matches (*patterns, path))
       return TRUE;
+  return FALSE;
+}
+
+/* Returns whether one of @patterns could match something in the directory with the job path @dir.
+ */
+gboolean
+inf_job_patterns_may_match_below (char **patterns, const char *dir)
+{
+  g_autofree char *prefix = g_strconcat (dir, "/", NULL);
+
+  for (; *patterns; patterns++)
+    {
+      const char *pattern = g_str_has_prefix (*patterns, "./") ? *patterns + 2 : *patterns;
+
+      if (inf_job_pattern_matches (pattern, dir)
+          || strncmp (pattern, prefix, MIN (strcspn (pattern, "*?"), strlen (prefix))) == 0)
+        return TRUE;
+    }
   return FALSE;
 }
 
@@ -174,7 +193,7 @@ matches_any (char **patterns, const char *path)
 gboolean
 inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path)
 {
-  return matches_any (spec->checkpoint_files, path);
+  return inf_job_patterns_match (spec->checkpoint_files, path);
 }
 
 /**
@@ -186,6 +205,6 @@ inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path)
 gboolean
 inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)
 {
-  return !spec->outputs[0] || matches_any (spec->outputs, path)
+  return !spec->outputs[0] || inf_job_patterns_match (spec->outputs, path)
          || inf_job_spec_is_checkpoint_file (spec, path);
 }

@@ -15,6 +15,7 @@
 #define INF_JOB_SPEC_MAX_RANKS (INF_JOB_SPEC_MAX_NODES * INF_JOB_SPEC_MAX_SLOTS)
 #define INF_JOB_SPEC_MAX_COMMANDS 16
 #define INF_JOB_SPEC_MAX_RETRIES 10
+#define INF_JOB_SPEC_DEFAULT_CHECKPOINT_INTERVAL_US (15 * G_TIME_SPAN_MINUTE)
 #define INF_JOB_SPEC_MAX_TIME_US ((guint64)30 * 24 * 3600 * G_USEC_PER_SEC)
 #define INF_JOB_SPEC_MAX_SIZE_BYTES (256 * 1024)
 #define INF_JOB_SPEC_DEFAULT_TIME_US ((guint64)3600 * G_USEC_PER_SEC)
@@ -100,6 +101,7 @@ typedef struct
   guint retries;
   char **puts;
   char **checkpoint_files;
+  guint64 checkpoint_interval_us;
   char **env; /* overrides @software_env */
   char *working_dir;
   char *home_dir;
@@ -157,6 +159,8 @@ gboolean inf_job_spec_is_local_program (const InfJobSpec *spec, const char *prog
 char *inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text);
 gboolean inf_job_pattern_matches (const char *pattern, const char *path);
+gboolean inf_job_patterns_match (char **patterns, const char *path);
+gboolean inf_job_patterns_may_match_below (char **patterns, const char *dir);
 gboolean inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path);
 gboolean inf_job_spec_wants_output (const InfJobSpec *spec, const char *path);
 

@@ -133,6 +133,8 @@ const InfColumn inf_job_record_columns[] = {
   { "spent", "Spent", INF_CELL_CREDITS },
   { "submitted-unix", "Submitted", INF_CELL_TIME },
   { "started-unix", "Started", INF_CELL_TIME },
+  { "checkpoint-unix", "Checkpoint", INF_CELL_TIME },
+  { "checkpoint-warning", "Warning", INF_CELL_TEXT },
   { "finished-unix", "Finished", INF_CELL_TIME },
   { "elapsed", "Elapsed", INF_CELL_TEXT, .format_record = format_elapsed },
   { "time-limit-us", "Time limit", INF_CELL_TEXT, .format_record = format_time_limit },

@@ -68,6 +68,8 @@ typedef struct
   gint64 finished_unix;
   GPtrArray *steps; /* of InfStepView */
   guint attempt;
+  gint64 checkpoint_unix;
+  const char *checkpoint_warning;
   const char *result;
   const char *save_error;
   const char *to;

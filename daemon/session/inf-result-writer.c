@@ -1,9 +1,12 @@
 #include "daemon/session/inf-result-writer.h"
 
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "discovery/files/inf-store-pins.h"
+#include "discovery/identity/inf-signed.h"
 #include "grid/job/inf-output-filter.h"
+#include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/inf-job-snapshot.h"
 #include "results/inf-result-notice.h"
 #include "results/inf-result-path.h"
@@ -25,17 +28,32 @@ struct _InfResultWriter
   GHashTable *pins;
   /* Job id → InfStorePins. Keeps a job's input files in the store until the job has finished. */
   GHashTable *input_pins;
+  /* "JOB/ROUND" → InfStorePins. Like @pins, for the latest copy of the checkpoint files. */
+  GHashTable *copy_pins;
 };
 
 static void
-pin (InfResultWriter *self, const char *job_id, const InfFileList *outputs)
+free_when_saved (gboolean is_saved, gpointer pins)
 {
-  InfStorePins *pins = g_hash_table_lookup (self->pins, job_id);
+  inf_store_pins_free (pins);
+}
 
-  if (!pins)
+static void
+pin (InfResultWriter *self, const InfJobPart *part, const InfFileList *outputs)
+{
+  gboolean is_copy = part->kind == INF_JOB_PART_COPY;
+  GHashTable *table = is_copy ? self->copy_pins : self->pins;
+  g_autofree char *key
+      = is_copy ? g_strdup_printf ("%s/%u", part->job_id, part->round) : g_strdup (part->job_id);
+  InfStorePins *pins = g_hash_table_lookup (table, key);
+  gpointer old_key = NULL, replaced = NULL;
+
+  if (is_copy)
+    g_hash_table_steal_extended (table, key, &old_key, &replaced);
+  if (is_copy || !pins)
     {
       pins = inf_store_pins_new (self->store);
-      g_hash_table_insert (self->pins, g_strdup (job_id), pins);
+      g_hash_table_insert (table, g_steal_pointer (&key), pins);
     }
   for (guint i = 0; i < outputs->files->len; i++)
     {
@@ -47,6 +65,10 @@ pin (InfResultWriter *self, const char *job_id, const InfFileList *outputs)
       memcpy (id.bytes, file->object.sha256, sizeof id.bytes);
       inf_store_pins_add (pins, &id);
     }
+  /* After a crash, the job store may still name the previous copy. */
+  if (replaced)
+    inf_db_when_saved (free_when_saved, replaced);
+  g_free (old_key);
 }
 
 static void
@@ -56,7 +78,7 @@ pin_earlier (InfResultWriter *self, const InfJobPart *part)
   g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, &error);
 
   if (outputs)
-    pin (self, part->job_id, outputs);
+    pin (self, part, outputs);
   else
     g_warning ("cannot decode an output list of job %s: %s", part->job_id, error->message);
 }
@@ -104,6 +126,8 @@ inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_st
                                         (GDestroyNotify)inf_store_pins_free);
   writer->input_pins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
                                               (GDestroyNotify)inf_store_pins_free);
+  writer->copy_pins = g_hash_table_new_full (g_str_hash, g_str_equal, g_free,
+                                             (GDestroyNotify)inf_store_pins_free);
   pin_earlier_inputs (writer);
   g_autoptr (GPtrArray) parts = inf_job_store_list_parts (job_store, NULL, &error);
   if (!parts)
@@ -138,6 +162,7 @@ clear (gpointer data)
 
   leave_pins (writer->pins);
   leave_pins (writer->input_pins);
+  leave_pins (writer->copy_pins);
   inf_results_unref (writer->results);
   inf_store_unref (writer->store);
   inf_job_store_unref (writer->job_store);
@@ -165,13 +190,17 @@ list_parts (InfResultWriter *self, InfJob *job, GError **error)
   return parts;
 }
 
+/* Returns: (nullable): the outputs of @host, or else the last copy of its checkpoint files */
 static const InfJobPart *
 part_of (GPtrArray *parts, const InfPeerId *host)
 {
+  const InfJobPart *found = NULL;
+
   for (guint i = 0; i < parts->len; i++)
-    if (inf_peer_id_equal (&((InfJobPart *)parts->pdata[i])->host, host))
-      return parts->pdata[i];
-  return NULL;
+    if (inf_peer_id_equal (&((InfJobPart *)parts->pdata[i])->host, host)
+        && (!found || found->kind == INF_JOB_PART_COPY))
+      found = parts->pdata[i];
+  return found;
 }
 
 static void
@@ -186,10 +215,17 @@ release_inputs (InfResultWriter *self, InfJob *job)
   g_hash_table_remove (self->input_pins, job->id_text);
 }
 
+static gboolean
+is_of_job (gpointer key, gpointer pins, gpointer job_id)
+{
+  return g_str_has_prefix (key, job_id);
+}
+
 static void
 release_outputs (InfResultWriter *self, InfJob *job)
 {
   g_hash_table_remove (self->pins, job->id_text);
+  g_hash_table_foreach_remove (self->copy_pins, is_of_job, job->id_text);
 }
 
 static gboolean
@@ -198,24 +234,57 @@ has_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host)
   if (!g_hash_table_contains (self->pins, job->id_text))
     return FALSE;
   g_autoptr (GPtrArray) parts = list_parts (self, job, NULL);
-  return parts && part_of (parts, &host->peer_id);
+  const InfJobPart *part = parts ? part_of (parts, &host->peer_id) : NULL;
+  return part && part->kind != INF_JOB_PART_COPY;
 }
 
 static gboolean
-take_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfFileList *outputs,
-              GBytes *statement, GError **error)
+put_part (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfJobPartKind kind,
+          InfFileList *outputs, GBytes *statement, GError **error)
 {
   g_autoptr (GBytes) encoded = inf_file_list_encode (outputs);
   const InfJobPart part = { .job_id = (char *)job->id_text,
                             .host = host->peer_id,
                             .round = job->round,
                             .outputs = encoded,
-                            .statement = statement };
+                            .statement = statement,
+                            .kind = kind };
 
   if (!inf_job_store_put_part (self->job_store, &part, error))
     return FALSE;
-  pin (self, part.job_id, outputs);
+  pin (self, &part, outputs);
   return TRUE;
+}
+
+static InfJobPartKind
+classify_outputs (const InfJobSpec *spec, const InfFileList *outputs, GBytes *statement)
+{
+  gboolean has_checkpoint = FALSE;
+
+  for (guint i = 0; i < outputs->files->len; i++)
+    has_checkpoint |= inf_job_spec_is_checkpoint_file (
+        spec, ((InfListedFile *)outputs->files->pdata[i])->path);
+  for (guint i = 0; i < outputs->removed->len; i++)
+    has_checkpoint |= inf_job_spec_is_checkpoint_file (spec, outputs->removed->pdata[i]);
+  if (!has_checkpoint)
+    return INF_JOB_PART_PLAIN;
+  g_autoptr (InfLeaseOutputs) stated = inf_signed_decode (&inf_lease_outputs_type, statement, NULL);
+  return stated && !stated->is_interrupted ? INF_JOB_PART_COMPLETE : INF_JOB_PART_INTERRUPTED;
+}
+
+static gboolean
+take_outputs (InfResultWriter *self, InfJob *job, const InfJobHost *host, InfFileList *outputs,
+              GBytes *statement, GError **error)
+{
+  return put_part (self, job, host, classify_outputs (job->spec, outputs, statement), outputs,
+                   statement, error);
+}
+
+static gboolean
+set_checkpoint (InfResultWriter *self, InfJob *job, InfFileList *files, GBytes *statement,
+                GError **error)
+{
+  return put_part (self, job, job->hosts->pdata[0], INF_JOB_PART_COPY, files, statement, error);
 }
 
 static InfResultManifest *
@@ -311,7 +380,7 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
              GPtrArray *lists, GError **error)
 {
   InfResultManifest *manifest = writing->manifest;
-  g_autoptr (InfFileList) downloaded = inf_file_list_decode (part->outputs, error);
+  g_autoptr (InfFileList) downloaded = inf_job_part_decode (part, writing->spec, error);
 
   if (!downloaded)
     return FALSE;
@@ -385,7 +454,8 @@ has_match (const Writing *writing)
       const InfJobPart *part = writing->parts->pdata[i];
       g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, NULL);
 
-      if (outputs && inf_output_filter_has_match (writing->spec, outputs))
+      if (outputs && part == part_of (writing->parts, &part->host)
+          && inf_output_filter_has_match (writing->spec, outputs))
         return TRUE;
     }
   return FALSE;
@@ -629,15 +699,20 @@ describe_hosts (InfJob *job, Writing *writing)
 }
 
 static void
-describe_earlier_host (InfJob *job, const InfJobPart *part, InfResultManifest *manifest)
+describe_earlier_host (InfJob *job, GPtrArray *parts, guint index, InfResultManifest *manifest)
 {
+  const InfJobPart *part = parts->pdata[index],
+                   *before = index > 0 ? parts->pdata[index - 1] : NULL;
+  /* A first host has two parts if its copy of the checkpoint is used. */
+  gboolean is_repeated
+      = before && before->round == part->round && inf_peer_id_equal (&before->host, &part->host);
   const InfJobHost *host = inf_job_part_find_host (part, job->past_hosts);
   g_autofree char *id = inf_peer_id_to_short (&part->host);
   InfResultManifestHost *entry
       = inf_result_manifest_add_host (manifest, &part->host, host ? host->name : id);
 
   entry->slots = host ? host->slots : 0;
-  entry->spent_ucredits = host ? host->spent_ucredits : 0;
+  entry->spent_ucredits = host && !is_repeated ? host->spent_ucredits : 0;
   entry->statement = g_bytes_ref (part->statement);
 }
 
@@ -674,7 +749,7 @@ save_result (InfResultWriter *self, InfJob *job, GTask *task)
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_bytes_unref);
   describe_hosts (job, writing);
   for (guint i = 0; i < earlier->len; i++)
-    describe_earlier_host (job, earlier->pdata[i], writing->manifest);
+    describe_earlier_host (job, earlier, i, writing->manifest);
 
   Saving *saving = g_new0 (Saving, 1);
   saving->writer = g_rc_box_acquire (self);
@@ -706,6 +781,7 @@ inf_result_writer_get_store (InfResultWriter *writer)
                               .release_inputs = release_inputs,
                               .has_outputs = has_outputs,
                               .add_outputs = take_outputs,
+                              .set_checkpoint = set_checkpoint,
                               .release_outputs = release_outputs,
                               .save = save_result,
                               .has_result = has_result,

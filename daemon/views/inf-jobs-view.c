@@ -168,6 +168,8 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .finished_unix = job->ended_unix_us,
     .steps = steps,
     .attempt = job->attempt,
+    .checkpoint_unix = job->checkpoint_unix_us,
+    .checkpoint_warning = job->checkpoint_warning,
     .result = result,
     .save_error = job->save_error,
     .to = spec->to,

@@ -1,6 +1,7 @@
 #include "grid/host/inf-host-lease.h"
 
 #include "common/inf-clock.h"
+#include "grid/host/inf-checkpoint-dir.h"
 #include "grid/host/inf-host-policy.h"
 #include "grid/host/inf-saved-lease.h"
 #include "grid/job/inf-job.h"
@@ -87,6 +88,8 @@ inf_host_lease_finalize (GObject *object)
   g_clear_handle_id (&self->sync_timer, g_source_remove);
   g_strfreev (self->discarded);
   inf_lease_heartbeat_free (self->parts.heartbeat);
+  inf_lease_log_set_func (inf_lease_sandbox_get_log (self->parts.sandbox), NULL, NULL);
+  g_object_unref (self->parts.checkpoints);
   g_object_unref (self->parts.sandbox);
   g_object_unref (self->parts.spool);
   inf_lease_collector_free (self->parts.collector);
@@ -198,6 +201,9 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
   parts->spool = inf_lease_spool_new (parts->files);
   g_signal_connect_object (parts->spool, "failed", G_CALLBACK (on_spool_failed), self,
                            G_CONNECT_SWAPPED);
+  parts->checkpoints = inf_lease_checkpoints_new (context, parts->files);
+  inf_lease_log_set_func (inf_lease_sandbox_get_log (parts->sandbox), inf_lease_checkpoints_feed,
+                          parts->checkpoints);
   parts->collector = inf_lease_collector_new (context, lease, parts->files);
   parts->heartbeat
       = inf_lease_heartbeat_new (context, lease, parts->files, on_ended_elsewhere, self);
@@ -330,6 +336,8 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
   gint64 age_us = MAX (now_unix_us - self->ended_unix_us, 0);
   self->stopped_us = g_get_monotonic_time () - age_us;
   inf_lease_files_restore (self->parts.files, path, saved->prepare);
+  if (saved->is_interrupted)
+    inf_checkpoint_dir_mark_torn (inf_lease_files_get_dir (self->parts.files));
   inf_host_payments_restore (self->parts.payments, saved->served_ms, age_us);
   if (saved->is_interrupted)
     inf_host_lease_set_end_reason (
@@ -484,7 +492,8 @@ inf_host_lease_get_disk_bytes (InfHostLease *lease)
   if (lease->is_discarded || lease->state == INF_HOST_LEASE_CLOSED)
     return 0;
   return inf_lease_files_get_disk_bytes (lease->parts.files)
-         + inf_lease_spool_get_size_bytes (lease->parts.spool);
+         + inf_lease_spool_get_size_bytes (lease->parts.spool)
+         + inf_lease_checkpoints_get_disk_bytes (lease->parts.checkpoints);
 }
 
 /* Records the lease's measured disk usage. The value is ignored until the input files are in
@@ -693,6 +702,7 @@ end_prepaid_program (InfHostLease *self, gint64 now_us)
       inf_host_lease_end_async (self, NULL, NULL, NULL);
       return;
     }
+  inf_lease_checkpoints_note_sigterm (self->parts.checkpoints, NULL);
   inf_lease_sandbox_terminate_all_async (self->parts.sandbox, on_all_hosts_saved,
                                          g_object_ref (self));
   inf_host_lease_update_deadline (self);
@@ -866,6 +876,7 @@ inf_host_lease_note_exit (InfHostLease *lease)
   inf_host_lease_check_free_space (lease);
   lease->has_exited = TRUE;
   stop_heartbeat (lease);
+  inf_lease_checkpoints_note_exit (lease->parts.checkpoints);
   inf_host_payments_stop_clock (lease->parts.payments);
   stop_sandbox (lease);
   inf_host_lease_update_deadline (lease);
@@ -971,6 +982,7 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
   stop_heartbeat (lease);
   inf_host_payments_stop_clock (lease->parts.payments);
   inf_lease_files_cancel (lease->parts.files);
+  inf_lease_checkpoints_stop (lease->parts.checkpoints);
   inf_lease_sandbox_disconnect (lease->parts.sandbox, reason != NULL);
   if (get_sandbox (lease))
     stop_sandbox (lease);
@@ -989,12 +1001,19 @@ on_grace_over (gpointer user_data)
 }
 
 static void
-on_all_hosts_saved (GObject *source, GAsyncResult *result, gpointer user_data)
+on_checkpoint_inspected (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfHostLease) self = user_data;
 
   if (!self->is_stopping && self->state < INF_HOST_LEASE_STOPPED)
     inf_host_lease_end_async (self, self->end_reason, NULL, NULL);
+}
+
+static void
+on_all_hosts_saved (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  inf_lease_checkpoints_inspect_async (INF_HOST_LEASE (user_data)->parts.checkpoints,
+                                       on_checkpoint_inspected, user_data);
 }
 
 /**
@@ -1025,6 +1044,7 @@ inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint no
       return;
     }
   g_ptr_array_add (lease->stop_waiters, g_task_new (lease, NULL, callback, user_data));
+  inf_lease_checkpoints_note_sigterm (lease->parts.checkpoints, NULL);
   if (lease->grace_timer == 0)
     inf_lease_sandbox_terminate_all_async (lease->parts.sandbox, on_all_hosts_saved,
                                            g_object_ref (lease));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/views/inf-lease-view.h"
+#include "grid/host/inf-lease-checkpoints.h"
 #include "grid/host/inf-lease-collector.h"
 #include "grid/host/inf-lease-heartbeat.h"
 #include "grid/host/inf-lease-sandbox.h"
@@ -27,6 +28,7 @@ typedef struct
   InfHostPayments *payments;
   InfMeterHost *meter; /* owned by @payments */
   InfLeaseFiles *files;
+  InfLeaseCheckpoints *checkpoints;
   InfLeaseSandbox *sandbox;
   InfLeaseSpool *spool;
   InfLeaseCollector *collector;

@@ -286,6 +286,14 @@ check_pays (InfHostService *self, const InfPeerId *submitter, GError **error)
                            (int)(blocked_us / G_TIME_SPAN_MINUTE + 1));
 }
 
+static gboolean
+make_checkpoint_space (InfHostService *self, const guint8 *lease_id, guint64 size_bytes,
+                       GError **error)
+{
+  return inf_host_disk_make_space (self->disk, inf_host_service_lookup (self, lease_id), size_bytes,
+                                   error);
+}
+
 static void
 add_lease (InfHostService *self, InfLease *lease, const InfLeaseRequest *request,
            const InfPeerId *submitter)
@@ -305,6 +313,8 @@ add_lease (InfHostService *self, InfLease *lease, const InfLeaseRequest *request
   g_signal_connect_object (held, "changed", G_CALLBACK (on_lease_changed), self, 0);
   g_signal_connect_object (parts->files, "inputs-fetched", G_CALLBACK (inf_host_disk_cache_inputs),
                            self->disk, G_CONNECT_SWAPPED);
+  g_signal_connect_object (parts->checkpoints, "make-space", G_CALLBACK (make_checkpoint_space),
+                           self, G_CONNECT_SWAPPED);
   g_ptr_array_add (self->leases, held);
   charge_leases (self);
   g_signal_emit (self, signals[SIGNAL_LEASE_CHANGED], 0, held);
@@ -687,6 +697,30 @@ on_heartbeat (InfRpcCall *call, gpointer request, gpointer user_data)
   inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "no such job");
 }
 
+/* A method that another host of a running job calls. Its request starts with the job's id. */
+typedef struct
+{
+  const InfRpcMethod *method;
+  void (*serve) (InfLeaseCheckpoints *checkpoints, InfRpcCall *call);
+  InfHostService *service;
+} CheckpointMethod;
+
+static void
+on_checkpoint_call (InfRpcCall *call, gpointer request, gpointer user_data)
+{
+  const CheckpointMethod *method = user_data;
+  GPtrArray *leases = method->service->leases;
+
+  for (guint i = 0; i < leases->len; i++)
+    if (inf_host_lease_runs_with (leases->pdata[i], ((InfJobRef *)request)->job_id,
+                                  inf_rpc_get_peer_id (call)))
+      {
+        method->serve (inf_host_lease_get_parts (leases->pdata[i])->checkpoints, call);
+        return;
+      }
+  inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the job is not running on that host");
+}
+
 static void
 on_status (InfRpcCall *call, gpointer request, gpointer user_data)
 {
@@ -833,6 +867,11 @@ inf_host_service_new (InfJobContext *context)
     { &inf_method_lease_stop, inf_lease_serve_stop, self },
     { &inf_method_lease_outputs, inf_lease_serve_outputs, self },
   };
+  const CheckpointMethod checkpoint_methods[] = {
+    { &inf_method_checkpoint_request, inf_lease_checkpoints_serve_request, self },
+    { &inf_method_checkpoint_confirm, inf_lease_checkpoints_serve_confirm, self },
+    { &inf_method_checkpoint_replicate, inf_lease_checkpoints_serve_replicate, self },
+  };
 
   self->context = inf_job_context_ref (context);
   self->allowances = inf_allowances_new (inf_keypair_get_peer_id (context->keypair));
@@ -846,6 +885,9 @@ inf_host_service_new (InfJobContext *context)
   for (guint i = 0; i < G_N_ELEMENTS (lease_methods); i++)
     inf_rpc_add_handler (context->links, lease_methods[i].method, on_lease_call,
                          g_memdup2 (&lease_methods[i], sizeof (LeaseMethod)), g_free);
+  for (guint i = 0; i < G_N_ELEMENTS (checkpoint_methods); i++)
+    inf_rpc_add_handler (context->links, checkpoint_methods[i].method, on_checkpoint_call,
+                         g_memdup2 (&checkpoint_methods[i], sizeof (CheckpointMethod)), g_free);
   inf_links_add_service (context->links, INF_SERVICE_EXEC, on_exec, self, NULL);
   g_signal_connect_object (context->links, "link-down", G_CALLBACK (on_link_down), self, 0);
   g_signal_connect_object (context->gossip, "peer-dead", G_CALLBACK (on_submitter_gone), self, 0);

@@ -261,6 +261,7 @@ inf_lease_serve_exec (InfHostLease *lease, InfLinkIncoming *incoming)
       return;
     }
   g_object_ref (lease); /* for on_program_exited() */
+  inf_lease_checkpoints_start (parts->checkpoints);
   inf_meter_host_launched (parts->meter, g_get_monotonic_time ());
   if (inf_lease_get_terms (inf_host_lease_get_lease (lease))->is_prepaid)
     inf_lease_heartbeat_start (parts->heartbeat);
@@ -388,19 +389,28 @@ inf_lease_serve_browse (InfHostLease *lease, InfRpcCall *call)
 }
 
 static void
+on_checkpoint_inspected (GObject *source, GAsyncResult *result, gpointer call)
+{
+  inf_rpc_return (call, NULL);
+}
+
+static void
 on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfRpcCall *call = user_data;
+  g_autoptr (Pending) pending = user_data;
 
   inf_sandbox_terminate_finish (INF_SANDBOX (source), result, NULL);
-  inf_rpc_return (call, NULL);
+  inf_lease_checkpoints_inspect_async (inf_host_lease_get_parts (pending->lease)->checkpoints,
+                                       on_checkpoint_inspected, pending->call);
 }
 
 void
 inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call)
 {
+  inf_lease_checkpoints_note_sigterm (inf_host_lease_get_parts (lease)->checkpoints,
+                                      inf_rpc_get_cancellable (call));
   if (get_sandbox (lease) && !inf_host_lease_is_stopping (lease))
-    inf_sandbox_terminate_async (get_sandbox (lease), on_terminated, call);
+    inf_sandbox_terminate_async (get_sandbox (lease), on_terminated, pending_new (lease, call));
   else
     inf_rpc_return (call, NULL);
 }

@@ -1,5 +1,6 @@
 #include "grid/host/inf-lease-collector.h"
 
+#include "grid/host/inf-checkpoint-dir.h"
 #include "grid/sandbox/inf-sandbox.h"
 
 #include <string.h>
@@ -52,13 +53,22 @@ collect_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellabl
   Run *run = task_data;
   InfLeaseCollector *self = run->collector;
   const InfLeasePrepare *prepare = inf_lease_files_get_prepare (self->files);
+  InfLeaseDir *dir = inf_lease_files_get_dir (self->files);
   GError *error = NULL;
   gboolean has_inputs_only
       = prepare->shares_folder && prepare->own_index != INF_SANDBOX_FIRST_HOST_INDEX;
 
+  if (prepare->checkpoint_files[0])
+    {
+      run->outputs->is_interrupted
+          = !inf_checkpoint_dir_is_complete (dir, prepare->checkpoint_files);
+      if (run->outputs->is_interrupted)
+        run->outputs->checkpoint
+            = inf_checkpoint_dir_load (dir, self->context->store, run->pins, run->copy);
+    }
   if (has_inputs_only
-      || inf_lease_dir_collect (inf_lease_files_get_dir (self->files), self->context->store,
-                                run->pins, run->copy, run->outputs, &error))
+      || inf_lease_dir_collect (dir, self->context->store, run->pins, run->copy, run->outputs,
+                                &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);

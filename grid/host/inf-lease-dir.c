@@ -16,8 +16,10 @@
 #include <fcntl.h>
 #include <glib/gstdio.h>
 #include <limits.h>
+#include <linux/openat2.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 /* The layout of a lease's directory:
@@ -481,6 +483,7 @@ typedef struct
   InfFileList *files;
   GHashTable *found;      /* InfListedFile of each input that still exists */
   gboolean is_incomplete; /* some entries were not examined */
+  char **patterns;        /* selects the entries of a running job; otherwise NULL */
 } Walk;
 
 static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const char *place,
@@ -508,12 +511,13 @@ list_file (Walk *walk, const InfListedFile *file)
 /* Opens a file or directory that the job left, restoring permissions that the job removed. That
  * works because this user owns the files. O_NONBLOCK prevents a FIFO from blocking the host. */
 static int
-open_entry (int dir_fd, const char *name)
+open_entry (const Walk *walk, int dir_fd, const char *name)
 {
   const int flags = O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
   int fd = openat (dir_fd, name, flags);
 
-  if (fd < 0 && errno == EACCES && fchmodat (dir_fd, name, 0700, 0) == 0)
+  /* A running job could swap the entry for a link, which fchmodat() would follow. */
+  if (fd < 0 && errno == EACCES && !walk->patterns && fchmodat (dir_fd, name, 0700, 0) == 0)
     fd = openat (dir_fd, name, flags);
   return fd;
 }
@@ -524,7 +528,7 @@ collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const 
 {
   InfObjectId id;
   guint64 size_bytes;
-  int fd = open_entry (dir_fd, name);
+  int fd = open_entry (walk, dir_fd, name);
 
   if (fd < 0)
     {
@@ -550,6 +554,20 @@ collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const 
   file.mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim);
   list_file (walk, &file);
   return TRUE;
+}
+
+static void
+list_unhashed (Walk *walk, const char *path, const struct stat *info)
+{
+  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+  const InfListedFile file = { .path = (char *)path,
+                               .mode = info->st_mode & 0777,
+                               .object.size_bytes = (guint64)info->st_size,
+                               .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
+
+  if (!staged || staged->mtime_unix_ns != file.mtime_unix_ns
+      || staged->file->object.size_bytes != file.object.size_bytes)
+    inf_file_list_add_copy (walk->files, &file);
 }
 
 static void
@@ -593,6 +611,21 @@ examine_entry (Walk *walk, int dir_fd, const char *name, const char *path, struc
 }
 
 static gboolean
+is_selected (const Walk *walk, const char *path)
+{
+  return !walk->patterns || inf_job_patterns_match (walk->patterns, path);
+}
+
+static gboolean
+may_hold_selected (const Walk *walk, int dir_fd, const char *name, const char *path)
+{
+  struct stat info;
+
+  return inf_job_patterns_may_match_below (walk->patterns, path)
+         && fstatat (dir_fd, name, &info, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR (info.st_mode);
+}
+
+static gboolean
 collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GError **error)
 {
   g_autofree char *place = g_strconcat (prefix, "/", name, NULL);
@@ -602,6 +635,8 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
 
   if (inf_path_get_below (walk->dir->working_dir, place))
     return collect_dir (walk, dir_fd, name, place, error);
+  if (!is_selected (walk, path) && !may_hold_selected (walk, dir_fd, name, path))
+    return TRUE;
   if (!inf_job_path_is_safe (path))
     reason = inf_job_path_is_safe (name) ? INF_MISSING_DEEP : INF_MISSING_NAME;
   else if (walk->files->files->len >= INF_FILE_LIST_MAX_FILES)
@@ -610,6 +645,11 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
     reason = INF_MISSING_UNREADABLE;
   else if (!S_ISDIR (info.st_mode) && inf_is_placeholder (&info))
     return TRUE;
+  else if (S_ISREG (info.st_mode) && walk->patterns)
+    {
+      list_unhashed (walk, path, &info);
+      return TRUE;
+    }
   else if (S_ISREG (info.st_mode))
     return collect_file (walk, dir_fd, name, path, &info, error);
   else if (S_ISDIR (info.st_mode))
@@ -636,7 +676,7 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *place, GEr
 {
   g_autofree char *path = inf_job_path_from_absolute (walk->dir->working_dir, *place ? place : "/");
   gboolean holds_working_dir = inf_path_get_below (walk->dir->working_dir, place) != NULL;
-  int fd = open_entry (parent_fd, name);
+  int fd = open_entry (walk, parent_fd, name);
   struct stat info;
   DIR *stream = fd >= 0 && fstat (fd, &info) == 0 ? fdopendir (fd) : NULL;
   gboolean collected = TRUE, is_empty = TRUE;
@@ -660,7 +700,7 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *place, GEr
   const InfListedFile self = { .path = (char *)path,
                                .kind = INF_LISTED_DIRECTORY,
                                .mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim) };
-  if (holds_working_dir || inf_is_placeholder (&info)
+  if (holds_working_dir || !is_selected (walk, path) || inf_is_placeholder (&info)
       || (is_empty && g_hash_table_contains (walk->dir->made, place)))
     return collected;
   if (is_empty)
@@ -679,7 +719,7 @@ list_removed (Walk *walk)
     {
       const InfListedFile *file = inputs->files->pdata[i];
 
-      if (!g_hash_table_contains (walk->found, file))
+      if (!g_hash_table_contains (walk->found, file) && is_selected (walk, file->path))
         g_ptr_array_add (walk->files->removed, g_strdup (file->path));
     }
 }
@@ -708,4 +748,57 @@ inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, In
   list_removed (&walk);
   return inf_file_list_fits_message (outputs->files)
          || inf_stored_list_put (store, pins, outputs->files, &outputs->list, error);
+}
+
+/**
+ * inf_lease_dir_list:
+ * @dir: the job may be running in it
+ * @error: #INF_ERROR_FAILED
+ *
+ * Like inf_lease_dir_collect(), but neither reads nor changes any file. Blocks.
+ *
+ * Returns: (transfer full) (nullable): the entries that match @patterns, without hashes
+ */
+InfFileList *
+inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error)
+{
+  g_autoptr (InfFileList) files = inf_file_list_new ();
+  g_autoptr (GHashTable) found = g_hash_table_new (NULL, NULL);
+  g_autoptr (InfLeaseDir) loaded = dir->is_restored ? load_inputs (dir, error) : NULL;
+  Walk walk = {
+    .dir = dir->is_restored ? loaded : dir, .files = files, .found = found, .patterns = patterns
+  };
+
+  if (!walk.dir || !collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
+    return NULL;
+  if (walk.is_incomplete)
+    {
+      const InfMissingFile *last = files->missing->pdata[files->missing->len - 1];
+
+      inf_error_set (error, INF_ERROR_FAILED, "%s: %s", last->path,
+                     inf_missing_reason_to_text (last->reason));
+      return NULL;
+    }
+  list_removed (&walk);
+  g_ptr_array_set_size (files->missing, 0);
+  files->n_missing = 0;
+  return g_steal_pointer (&files);
+}
+
+/* Opens a file of a running job for reading, without following any link. Returns -1 and sets errno
+ * on failure. */
+int
+inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path)
+{
+  const struct open_how how = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK,
+                                .resolve = RESOLVE_IN_ROOT | RESOLVE_NO_SYMLINKS };
+  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
+  int top_fd = open (dir->job_path, O_PATH | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+
+  if (top_fd < 0)
+    return -1;
+  int fd = (int)syscall (SYS_openat2, top_fd, place, &how, sizeof how), code = errno;
+  close (top_fd);
+  errno = code;
+  return fd;
 }

@@ -21,5 +21,7 @@ gboolean inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePr
                              InfCopy *copy, GError **error);
 gboolean inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins,
                                 InfCopy *copy, InfLeaseOutputs *outputs, GError **error);
+InfFileList *inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error);
+int inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseDir, inf_lease_dir_free)

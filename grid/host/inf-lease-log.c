@@ -24,6 +24,8 @@ struct _InfLeaseLog
   guint64 begin;     /* stream offset of the first byte */
   int fifo_fd;       /* -1 until the FIFO is opened */
   guint fifo_source;
+  InfLeaseLogFunc func;
+  gpointer user_data;
 };
 
 InfLeaseLog *
@@ -34,6 +36,14 @@ inf_lease_log_new (void)
   log->bytes = g_byte_array_new ();
   log->fifo_fd = -1;
   return log;
+}
+
+/* @func: (nullable): receives everything that is read from the FIFO */
+void
+inf_lease_log_set_func (InfLeaseLog *log, InfLeaseLogFunc func, gpointer user_data)
+{
+  log->func = func;
+  log->user_data = user_data;
 }
 
 void
@@ -83,6 +93,8 @@ on_output (int fd, GIOCondition condition, gpointer user_data)
 
   if (n > 0)
     inf_lease_log_append (log, data, (gsize)n);
+  if (n > 0 && log->func)
+    log->func (data, (gsize)n, log->user_data);
   if (n > FIFO_SIZE_BYTES / 2)
     return G_SOURCE_CONTINUE;
   log->fifo_source = g_timeout_add_once (PAUSE_MS, watch_fifo, log);

@@ -12,7 +12,10 @@
  */
 typedef struct _InfLeaseLog InfLeaseLog;
 
+typedef void (*InfLeaseLogFunc) (const guint8 *output, gsize size_bytes, gpointer user_data);
+
 InfLeaseLog *inf_lease_log_new (void);
+void inf_lease_log_set_func (InfLeaseLog *log, InfLeaseLogFunc func, gpointer user_data);
 void inf_lease_log_free (InfLeaseLog *log);
 
 char *inf_lease_log_open_fifo (InfLeaseLog *log, const char *dir, GError **error);

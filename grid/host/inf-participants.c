@@ -42,6 +42,18 @@ inf_participants_have_addresses (InfJobContext *context, GPtrArray *participants
   return TRUE;
 }
 
+/* Returns: (transfer full) (nullable): the node's current endpoint, unless it is dead or has left
+ */
+InfEndpoint *
+inf_participants_locate (InfJobContext *context, const InfLeaseParticipant *participant)
+{
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &participant->peer_id);
+
+  if (!info || info->state > INF_PEER_SUSPECT)
+    return NULL;
+  return inf_endpoint_new (&participant->peer_id, (const char *const *)info->addresses);
+}
+
 typedef struct
 {
   GTask *task; /* shared by all pings; its data is the number of those that are pending */

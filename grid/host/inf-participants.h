@@ -3,10 +3,12 @@
 #include "grid/inf-job-context.h"
 #include "grid/lease/inf-lease-protocol.h"
 
-/* Finds and pings the other nodes of a job, for `lease.check`. */
+/* Finds and pings the other nodes of a job. */
 
 gboolean inf_participants_resolve (InfJobContext *context, GPtrArray *participants, GError **error);
 gboolean inf_participants_have_addresses (InfJobContext *context, GPtrArray *participants);
+InfEndpoint *inf_participants_locate (InfJobContext *context,
+                                      const InfLeaseParticipant *participant);
 
 void inf_participants_ping_async (InfLinks *links, const InfLeasePrepare *prepare,
                                   GCancellable *cancellable, GAsyncReadyCallback callback,

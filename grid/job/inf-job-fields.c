@@ -81,6 +81,8 @@ static const InfField fields[] = {
   { "log-path", INF_STRING (InfJob, log_path), .flags = UNSET },
   { "log-start", INF_UINT64 (InfJob, log_start_bytes) },
   { "prepaid-us", INF_INT64 (InfJob, prepaid_us) },
+  { "checkpoint-unix", INF_INT64 (InfJob, checkpoint_unix_us) },
+  { "checkpoint-warning", INF_STRING (InfJob, checkpoint_warning), .flags = UNSET },
   { "software-retries", INF_UINT32 (InfJob, n_software_retries) },
   { "missing", INF_STRV (InfJob, missing) },
   { "added", INF_STRV (InfJob, added) },

@@ -7,6 +7,7 @@
 /* The accessors of a job. The state machine is in inf-job.c. */
 
 #define MAX_SAVE_ERROR_BYTES 500
+#define MAX_WARNING_BYTES 600
 
 gboolean
 inf_job_is_finished (const InfJob *job)
@@ -77,6 +78,8 @@ inf_job_shift_times (InfJob *job, gint64 step_us)
   job->submitted_unix_us += step_us;
   if (job->ended_unix_us != 0)
     job->ended_unix_us += step_us;
+  if (job->checkpoint_unix_us != 0)
+    job->checkpoint_unix_us += step_us;
   for (guint i = 0; i < INF_JOB_N_STEPS; i++)
     {
       if (job->steps[i].began_unix_us != 0)
@@ -187,6 +190,20 @@ inf_job_set_log_path (InfJob *job, const char *path)
 
   g_free (job->log_path);
   job->log_path = copy;
+}
+
+void
+inf_job_set_checkpoint_time (InfJob *job, gint64 unix_us)
+{
+  job->checkpoint_unix_us = unix_us;
+}
+
+/* @text: (nullable): untrusted */
+void
+inf_job_set_checkpoint_warning (InfJob *job, const char *text)
+{
+  inf_set_string (&job->checkpoint_warning,
+                  text ? inf_sanitize_line (text, -1, MAX_WARNING_BYTES) : NULL);
 }
 
 /* Records that the log lacks some of the program's output. */

@@ -10,6 +10,7 @@
  * columns are for queries and for inspection with the sqlite3 shell. Name counters have their
  * own table, so that a new job never reuses the result folder of a removed one. */
 
+#define FIRST_HOST_INDEX 2
 #define MAX_PREFIX_BYTES 256
 #define COLUMNS "spec, record, name"
 
@@ -36,7 +37,8 @@ static const char tables[]
       /* Each row lists the output files from one host in one attempt, until the result is saved. */
       "CREATE TABLE parts ("
       "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
-      "  statement BLOB NOT NULL, PRIMARY KEY (job, host, round));";
+      "  statement BLOB NOT NULL, kind INTEGER NOT NULL, is_copy INTEGER NOT NULL,"
+      "  PRIMARY KEY (job, host, round, is_copy));";
 
 static const InfDbSchema schema
     = { .label = "job store", .application_id = 0x496e664a /* "InfJ" */, .sql = tables };
@@ -443,8 +445,8 @@ inf_job_part_free (InfJobPart *part)
  * @error: as for inf_db_fail()
  *
  * Stores @part, the list of output files downloaded from one host. It replaces any list with the
- * same host and round number. inf_job_store_put() deletes it once the job has finished and its
- * result is saved.
+ * same host and round number, except that copies replace only copies. inf_job_store_put() deletes
+ * it once the job has finished and its result is saved.
  *
  * Returns: whether the list was written
  */
@@ -452,9 +454,23 @@ gboolean
 inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error)
 {
   return inf_db_execute (
-      store->db, error, "INSERT OR REPLACE INTO parts VALUES (?1, ?2, ?3, ?4, ?5)",
+      store->db, error, "INSERT OR REPLACE INTO parts VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
       INF_DB_TEXT (part->job_id), INF_DB_ID (part->host), INF_DB_INT (part->round),
-      INF_DB_BYTES (part->outputs), INF_DB_BYTES (part->statement));
+      INF_DB_BYTES (part->outputs), INF_DB_BYTES (part->statement), INF_DB_INT (part->kind),
+      INF_DB_INT (part->kind == INF_JOB_PART_COPY));
+}
+
+/* Returns: (transfer full) (nullable): the statement of the current round's %INF_JOB_PART_COPY */
+GBytes *
+inf_job_store_get_checkpoint (InfJobStore *store, const InfJob *job)
+{
+  g_auto (InfDbQuery) query = inf_db_query (
+      store->db, NULL, "SELECT statement FROM parts WHERE job = ?1 AND round = ?2 AND is_copy",
+      INF_DB_TEXT (job->id_text), INF_DB_INT (job->round));
+  GBytes *statement = NULL;
+
+  inf_db_next (&query, INF_DB_INTO (statement));
+  return statement;
 }
 
 /**
@@ -469,15 +485,15 @@ GPtrArray *
 inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error)
 {
   g_auto (InfDbQuery) query = inf_db_query (store->db, error,
-                                            "SELECT job, host, round, outputs, statement FROM parts"
-                                            " WHERE ?1 IS NULL OR job = ?1",
+                                            "SELECT job, host, round, outputs, statement, kind"
+                                            " FROM parts WHERE ?1 IS NULL OR job = ?1",
                                             INF_DB_TEXT (job_id));
   g_autoptr (GPtrArray) parts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_part_free);
   InfJobPart row = { 0 };
 
   while (inf_db_next (&query, INF_DB_INTO (row.job_id), INF_DB_INTO_ID (row.host),
                       INF_DB_INTO (row.round), INF_DB_INTO (row.outputs),
-                      INF_DB_INTO (row.statement)))
+                      INF_DB_INTO (row.statement), INF_DB_INTO (row.kind)))
     {
       g_autoptr (InfJobPart) part = g_memdup2 (&row, sizeof row);
       if (part->outputs && part->statement)
@@ -507,6 +523,59 @@ inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts)
   return NULL;
 }
 
+/**
+ * inf_job_part_decode:
+ * @error: as for inf_file_list_decode()
+ *
+ * Returns: (transfer full) (nullable): the part's files, without superseded checkpoint files
+ */
+InfFileList *
+inf_job_part_decode (const InfJobPart *part, const InfJobSpec *spec, GError **error)
+{
+  InfFileList *list = inf_file_list_decode (part->outputs, error);
+
+  if (!list || !part->is_superseded)
+    return list;
+  for (guint i = list->files->len; i-- > 0;)
+    if (inf_job_spec_is_checkpoint_file (spec, ((InfListedFile *)list->files->pdata[i])->path))
+      g_ptr_array_remove_index_fast (list->files, i);
+  for (guint i = list->removed->len; i-- > 0;)
+    if (inf_job_spec_is_checkpoint_file (spec, list->removed->pdata[i]))
+      g_ptr_array_remove_index_fast (list->removed, i);
+  return list;
+}
+
+/* Chooses the checkpoint files that the round after @round starts from. Files that may be
+ * half-written are used only if the job has never had complete ones. */
+static void
+choose_checkpoint (GPtrArray *parts, const InfJob *job, guint round, gboolean *has_complete)
+{
+  InfJobPart *copy = NULL, *first = NULL;
+  gboolean is_spread = FALSE;
+
+  for (guint i = 0; i < parts->len; i++)
+    {
+      InfJobPart *part = parts->pdata[i];
+      const InfJobHost *host = inf_job_part_find_host (part, job->past_hosts);
+
+      if (part->round != round || part->kind == INF_JOB_PART_PLAIN)
+        continue;
+      if (part->kind == INF_JOB_PART_COPY)
+        copy = part;
+      else if (host && host->index == FIRST_HOST_INDEX)
+        first = part;
+      else
+        is_spread |= job->spec->separate_folders;
+    }
+  /* A copy would not match the files in the other hosts' separate folders. */
+  gboolean uses_outputs = is_spread || (first && first->kind == INF_JOB_PART_COMPLETE);
+  *has_complete |= !is_spread && (uses_outputs || copy);
+  if (first)
+    first->is_superseded = !uses_outputs && *has_complete;
+  if (copy && uses_outputs)
+    g_ptr_array_remove (parts, copy);
+}
+
 static int
 compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
 {
@@ -525,7 +594,7 @@ compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
  *
  * Returns: (transfer full) (nullable) (element-type InfJobPart): each host's list of output files
  *   from the job's earlier attempts, latest attempt first and then in host order. The array is
- *   empty for a job without checkpoint files
+ *   empty for a job without checkpoint files. Read the lists with inf_job_part_decode()
  */
 GPtrArray *
 inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error)
@@ -538,6 +607,9 @@ inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **erro
   g_ptr_array_sort_with_data (parts, compare_parts, job->past_hosts);
   while (parts->len > 0 && ((InfJobPart *)parts->pdata[0])->round == job->round)
     g_ptr_array_remove_index (parts, 0);
+  gboolean has_complete = FALSE;
+  for (guint round = 0; round < job->round; round++)
+    choose_checkpoint (parts, job, round, &has_complete);
   return parts;
 }
 

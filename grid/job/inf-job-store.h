@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/job/inf-file-list.h"
 #include "grid/job/inf-job.h"
 
 #include <glib.h>
@@ -18,12 +19,29 @@ typedef struct _InfJobStore InfJobStore;
 typedef struct _InfJobRows InfJobRows;
 
 /**
+ * InfJobPartKind:
+ * @INF_JOB_PART_PLAIN: output files that include no checkpoint files
+ * @INF_JOB_PART_COMPLETE: output files of a program that finished writing its checkpoint files
+ * @INF_JOB_PART_INTERRUPTED: output files whose checkpoint files may be half-written
+ * @INF_JOB_PART_COPY: the latest copy of the first host's checkpoint files, made while the program
+ *   ran. The host may have another part in the same round.
+ */
+typedef enum
+{
+  INF_JOB_PART_PLAIN,
+  INF_JOB_PART_COMPLETE,
+  INF_JOB_PART_INTERRUPTED,
+  INF_JOB_PART_COPY,
+} InfJobPartKind;
+
+/**
  * InfJobPart:
  * @job_id: the job's id as text
  * @host: the host that produced the files
  * @round: the number of the plan (choice of hosts) in which the files were produced
  * @outputs: an encoded #InfFileList; the contents are in the object store
- * @statement: the host's signed list of outputs
+ * @statement: the host's signed list of outputs, or its signed checkpoint
+ * @is_superseded: whether another part's checkpoint files are used instead; not stored
  *
  * The output files downloaded from one host. They are recorded until the result is saved, because
  * the host deletes its copy when the lease closes.
@@ -35,9 +53,12 @@ typedef struct
   guint round;
   GBytes *outputs;
   GBytes *statement;
+  InfJobPartKind kind;
+  gboolean is_superseded;
 } InfJobPart;
 
 const InfJobHost *inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts);
+InfFileList *inf_job_part_decode (const InfJobPart *part, const InfJobSpec *spec, GError **error);
 void inf_job_part_free (InfJobPart *part);
 
 InfJobStore *inf_job_store_open (const char *path, GError **error);
@@ -55,6 +76,7 @@ gboolean inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GByte
 GBytes *inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error);
 char **inf_job_store_list_unfinished (InfJobStore *store, GError **error);
 gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error);
+GBytes *inf_job_store_get_checkpoint (InfJobStore *store, const InfJob *job);
 gboolean inf_job_store_remove_last_parts (InfJobStore *store, InfJob *job, GError **error);
 GPtrArray *inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error);
 GPtrArray *inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error);

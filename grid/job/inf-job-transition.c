@@ -189,6 +189,7 @@ inf_job_transition_begin_round (InfJobTransition *transition)
   g_clear_pointer (&job->answer, g_free);
   g_clear_pointer (&job->answer_label, g_free);
   g_clear_pointer (&job->notice, g_free);
+  g_clear_pointer (&job->checkpoint_warning, g_free);
   inf_job_set_cause (job, INF_ERROR_FAILED, NULL);
   inf_job_transition_enter (transition, INF_JOB_PLANNING, PLAN_TIMEOUT_US);
   inf_job_transition_act (transition, INF_JOB_ACTION_PLAN);

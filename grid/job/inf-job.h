@@ -83,6 +83,9 @@ typedef struct _InfJob
   gint64 prepaid_us;         /* the running time that this attempt pays in advance, or 0 */
   gboolean is_log_truncated; /* the log lacks some output; not saved */
 
+  gint64 checkpoint_unix_us; /* when the latest downloaded checkpoint was copied, or 0 */
+  char *checkpoint_warning;  /* why that is incomplete or out of date */
+
   /* These fields describe the job's downloaded output files. */
   char *copied_to;           /* a directory besides the result folder */
   gboolean has_lost_outputs; /* the job wrote data that is missing from its result */
@@ -146,6 +149,8 @@ guint64 inf_job_spec_get_worst_case_ucredits (const InfJobSpec *spec, guint64 at
 guint64 inf_job_get_price_ucredits (const InfJob *job);
 
 void inf_job_set_log_path (InfJob *job, const char *path);
+void inf_job_set_checkpoint_time (InfJob *job, gint64 unix_us);
+void inf_job_set_checkpoint_warning (InfJob *job, const char *text);
 void inf_job_mark_log_truncated (InfJob *job);
 void inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_outputs,
                          const char *notice);

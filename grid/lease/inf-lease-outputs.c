@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-signed.h"
+#include "grid/lease/inf-checkpoint.h"
 
 static gboolean
 check_outputs (gpointer record, GError **error)
@@ -15,10 +16,14 @@ static const InfField outputs_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeaseOutputs, lease_id) },
   { "files", INF_FILE_LIST (InfLeaseOutputs, files) },
   { "list", INF_RECORD (InfLeaseOutputs, list, inf_job_object_type) },
+  { "interrupted", INF_BOOLEAN (InfLeaseOutputs, is_interrupted) },
+  { "checkpoint", INF_BYTES (InfLeaseOutputs, checkpoint), .max = INF_CHECKPOINT_MAX_SIZE_BYTES,
+    .flags = INF_FIELD_NULLABLE },
 };
 const InfRecordType inf_lease_outputs_type
     = { "list of output files", INF_FIELDS (InfLeaseOutputs, outputs_fields),
-        .max_size_bytes = INF_FILE_LIST_MAX_INLINE_BYTES + 256, .check = check_outputs };
+        .max_size_bytes = INF_FILE_LIST_MAX_INLINE_BYTES + INF_CHECKPOINT_MAX_SIZE_BYTES + 512,
+        .check = check_outputs };
 
 /* Returns: (transfer full): the signed message, which omits the files if their list is stored */
 GBytes *

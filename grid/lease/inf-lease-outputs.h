@@ -9,6 +9,8 @@
  * @files: the files that the job created or changed, including those that cannot be retrieved
  * @list: the stored object that holds @files if the list is too large for the message; otherwise
  *   all zero
+ * @is_interrupted: whether checkpoint files among @files may be half-written
+ * @checkpoint: (nullable): the latest signed #InfCheckpoint that this host has
  *
  * The reply to `lease.outputs`. The host signs it, so that a result can be traced back to the host.
  */
@@ -17,6 +19,8 @@ typedef struct
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   InfFileList *files;
   InfJobObject list;
+  gboolean is_interrupted;
+  GBytes *checkpoint;
 } InfLeaseOutputs;
 
 extern const InfRecordType inf_lease_outputs_type;

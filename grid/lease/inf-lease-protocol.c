@@ -85,6 +85,24 @@ const InfRpcMethod inf_method_lease_close
 const InfRpcMethod inf_method_software_files
     = { "software.files", &inf_software_request_type, &inf_job_object_type, 0 };
 
+/* From a host whose ranks printed `@infinity checkpoint`, to the job's first host. */
+const InfRpcMethod inf_method_checkpoint_request
+    = { "checkpoint.request", &inf_job_ref_type, NULL, 10000 };
+
+/* From the first host to the others, after it has copied the checkpoint files. It fails unless the
+ * job is still running there. */
+const InfRpcMethod inf_method_checkpoint_confirm
+    = { "checkpoint.confirm", &inf_job_ref_type, NULL, 30000 };
+
+/* From the first host to the submitter, which replies when it has saved the checkpoint. The caller
+ * derives the timeout from the size. */
+const InfRpcMethod inf_method_checkpoint_submit
+    = { "checkpoint.submit", &inf_checkpoint_offer_type, NULL, 0, INF_RPC_DURABLE };
+
+/* The same to another host, if the submitter did not take it. */
+const InfRpcMethod inf_method_checkpoint_replicate
+    = { "checkpoint.replicate", &inf_checkpoint_offer_type, NULL, 0 };
+
 /* From a host to another node of the job. It times out before lease.check does, so that the host
  * can report which node is unreachable. */
 const InfRpcMethod inf_method_host_ping

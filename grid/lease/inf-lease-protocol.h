@@ -2,6 +2,7 @@
 
 #include "discovery/rpc/inf-rpc.h"
 #include "grid/lease/inf-channel-header.h"
+#include "grid/lease/inf-checkpoint.h"
 #include "grid/lease/inf-lease-control.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/lease/inf-lease-prepare.h"
@@ -18,6 +19,9 @@ extern const InfRpcMethod inf_method_slots_wait, inf_method_lease_request,
     inf_method_host_ping, inf_method_lease_notice;
 extern const InfRpcMethod inf_method_lease_extend;
 extern const InfRpcMethod inf_method_lease_follow, inf_method_lease_heartbeat;
+
+extern const InfRpcMethod inf_method_checkpoint_request, inf_method_checkpoint_confirm,
+    inf_method_checkpoint_submit, inf_method_checkpoint_replicate;
 
 /* How long a host may wait for gossip about a job's nodes during `lease.check`. */
 #define INF_LEASE_GOSSIP_TIMEOUT_MS 5000

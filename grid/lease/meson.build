@@ -1,5 +1,6 @@
 grid_lease_lib = static_library('inf-grid-lease',
   'inf-channel-header.c',
+  'inf-checkpoint.c',
   'inf-lease-control.c',
   'inf-lease-outputs.c',
   'inf-lease-prepare.c',

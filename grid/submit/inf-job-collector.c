@@ -13,6 +13,7 @@ typedef struct
 {
   InfJobDriver *driver;
   InfJobHosts *hosts;
+  InfJobCheckpoints *checkpoints;
   InfJobResultStore result_store;
   guint round;
   InfLeaseClient *client;
@@ -26,6 +27,7 @@ collector_free (Collector *self)
   g_clear_object (&self->result);
   g_clear_pointer (&self->outputs, inf_file_list_unref);
   g_object_unref (self->client);
+  g_object_unref (self->checkpoints);
   g_object_unref (self->hosts);
   g_free (self);
 }
@@ -115,6 +117,12 @@ record_outputs (Collector *self)
 }
 
 static void
+on_checkpoint_collected (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  collect (user_data);
+}
+
+static void
 on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Collector *self = user_data;
@@ -127,7 +135,8 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   self->result = g_object_ref (result);
-  collect (self);
+  inf_job_checkpoints_collect_async (self->checkpoints, self->client, on_checkpoint_collected,
+                                     self);
 }
 
 /* Sends %INF_JOB_EVENT_HOST_STOPPED to the job if the host itself ended the program, for example
@@ -200,8 +209,8 @@ collect (gpointer user_data)
 
 /* Performs %INF_JOB_ACTION_COLLECT for @host. */
 void
-inf_job_collector_start (InfJobHosts *hosts, const InfJobResultStore *result_store, guint round,
-                         const InfJobHost *host)
+inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints,
+                         const InfJobResultStore *result_store, guint round, const InfJobHost *host)
 {
   InfJobDriver *driver = hosts->driver;
   InfLeaseClient *client = inf_job_hosts_need_client (hosts, host);
@@ -217,8 +226,8 @@ inf_job_collector_start (InfJobHosts *hosts, const InfJobResultStore *result_sto
     {
       Collector *self = g_new (Collector, 1);
 
-      *self = (Collector){ driver, g_object_ref (hosts), *result_store, round,
-                           g_object_ref (client) };
+      *self = (Collector){ driver, g_object_ref (hosts), g_object_ref (checkpoints), *result_store,
+                           round,  g_object_ref (client) };
       collect (self);
     }
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "grid/submit/inf-job-hosts.h"
-#include "grid/submit/inf-job-result-store.h"
+#include "grid/submit/inf-job-checkpoints.h"
 
-void inf_job_collector_start (InfJobHosts *hosts, const InfJobResultStore *result_store,
-                              guint round, const InfJobHost *host);
+void inf_job_collector_start (InfJobHosts *hosts, InfJobCheckpoints *checkpoints,
+                              const InfJobResultStore *result_store, guint round,
+                              const InfJobHost *host);

@@ -101,6 +101,25 @@ on_software_requested (InfRpcCall *call, gpointer data, gpointer user_data)
 }
 
 static void
+on_checkpoint_offered (InfRpcCall *call, gpointer data, gpointer user_data)
+{
+  const InfCheckpointOffer *offer = data;
+  g_autoptr (InfJobQueue) self = g_weak_ref_get (user_data);
+  InfJobRunner *runner = self ? inf_job_queue_find_active (self, offer->job_id) : NULL;
+
+  inf_job_checkpoints_serve_offer (runner ? runner->checkpoints : NULL, call);
+}
+
+static GWeakRef *
+weak_ref_new (InfJobQueue *self)
+{
+  GWeakRef *ref = g_new0 (GWeakRef, 1);
+
+  g_weak_ref_init (ref, self);
+  return ref;
+}
+
+static void
 weak_ref_free (gpointer ref)
 {
   g_weak_ref_clear (ref);
@@ -122,10 +141,10 @@ inf_job_queue_new (InfJobContext *context, const InfJobResultStore *result_store
   self->context = inf_job_context_ref (context);
   self->result_store = *result_store;
   self->dispatcher = inf_dispatcher_new (context);
-  GWeakRef *ref = g_new0 (GWeakRef, 1);
-  g_weak_ref_init (ref, self);
-  inf_rpc_add_handler (context->links, &inf_method_software_files, on_software_requested, ref,
-                       weak_ref_free);
+  inf_rpc_add_handler (context->links, &inf_method_checkpoint_submit, on_checkpoint_offered,
+                       weak_ref_new (self), weak_ref_free);
+  inf_rpc_add_handler (context->links, &inf_method_software_files, on_software_requested,
+                       weak_ref_new (self), weak_ref_free);
   return self;
 }
 

@@ -17,6 +17,7 @@ typedef struct _InfResultWriter InfResultWriter;
  * @has_outputs: returns whether @add_outputs was called for @host since the job last chose hosts
  * @add_outputs: records a host's output files, which are verified objects in the store, and its
  *   signed list of them. The host deletes its copy afterwards. Hosts are added in any order
+ * @set_checkpoint: likewise records a copy of the checkpoint files, in place of the round's last
  * @save: builds the result from the recorded outputs. The task (transfer full) returns %TRUE when
  *   the result is on disk, or an error
  * @release_outputs: deletes the output files of a job whose result was not saved
@@ -32,6 +33,8 @@ typedef struct
   gboolean (*has_outputs) (InfResultWriter *writer, InfJob *job, const InfJobHost *host);
   gboolean (*add_outputs) (InfResultWriter *writer, InfJob *job, const InfJobHost *host,
                            InfFileList *outputs, GBytes *statement, GError **error);
+  gboolean (*set_checkpoint) (InfResultWriter *writer, InfJob *job, InfFileList *files,
+                              GBytes *statement, GError **error);
   void (*save) (InfResultWriter *writer, InfJob *job, GTask *task);
   void (*release_outputs) (InfResultWriter *writer, InfJob *job);
   gboolean (*has_result) (InfResultWriter *writer, const char *name);

@@ -27,6 +27,7 @@ inf_job_runner_finalize (GObject *object)
   g_object_unref (self->extender);
   g_object_unref (self->program);
   g_object_unref (self->leaser);
+  g_object_unref (self->checkpoints);
   g_object_unref (self->hosts);
   g_object_unref (self->driver);
   G_OBJECT_CLASS (inf_job_runner_parent_class)->finalize (object);
@@ -159,7 +160,7 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
       break;
     case INF_JOB_ACTION_COLLECT:
       for (guint i = 0; i < action->hosts->len; i++)
-        inf_job_collector_start (self->hosts, &self->result_store, action->round,
+        inf_job_collector_start (self->hosts, self->checkpoints, &self->result_store, action->round,
                                  action->hosts->pdata[i]);
       break;
     case INF_JOB_ACTION_FIND_SOFTWARE:
@@ -228,6 +229,7 @@ inf_job_runner_new (InfJobContext *context, InfJob *job, InfJobStdin *in,
   self->program = inf_job_program_new (self->hosts, log_path, in);
   self->extender = inf_job_extender_new (self->hosts, self->program);
   self->result_store = *result_store;
+  self->checkpoints = inf_job_checkpoints_new (self->driver, result_store);
   self->image = job->spec->image ? pin_image (context, job) : NULL;
   g_signal_connect_object (self->driver, "action", G_CALLBACK (on_action), self, 0);
   g_signal_connect_object (self->driver, "handled", G_CALLBACK (on_handled), self, 0);

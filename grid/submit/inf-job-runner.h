@@ -1,6 +1,7 @@
 #pragma once
 
 #include "grid/submit/inf-copy-watch.h"
+#include "grid/submit/inf-job-checkpoints.h"
 #include "grid/submit/inf-job-extender.h"
 #include "grid/submit/inf-job-leaser.h"
 #include "grid/submit/inf-job-program.h"
@@ -24,6 +25,7 @@ struct _InfJobRunner
   InfJobDriver *driver;
   InfJobHosts *hosts;
   InfJobLeaser *leaser;
+  InfJobCheckpoints *checkpoints;
   InfStaging *staging;
   InfJobProgram *program;
   InfJobExtender *extender;

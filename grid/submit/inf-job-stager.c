@@ -123,7 +123,7 @@ apply_earlier_attempts (Hashing *hashing, GError **error)
   for (guint i = 0; i < hashing->earlier->len; i++)
     {
       const InfJobPart *part = hashing->earlier->pdata[i];
-      InfFileList *outputs = inf_file_list_decode (part->outputs, error);
+      InfFileList *outputs = inf_job_part_decode (part, hashing->spec, error);
 
       if (!outputs)
         return FALSE;

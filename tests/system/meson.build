@@ -42,6 +42,7 @@ system_tests = {
   'inf-chat-faults': [],
   'inf-chat-offline': [],
   'inf-checkpoint': [],
+  'inf-checkpoint-copies': [],
   'inf-clone': [],
   'inf-cluster': [],
   'inf-containment': [],
@@ -166,6 +167,9 @@ foreach name, args : {'grid-mpi-features': [], 'grid-mpi-features-trixie': ['tri
   test(name, mpi_features_test, args: args, suite: ['lab', 'fuse', args == [] ? 'root' : []],
     protocol: 'tap', env: test_env, timeout: 300, depends: [grid_programs, mpi_features])
 endforeach
+
+test('grid-checkpoint-lammps', system_programs['inf-checkpoint-copies'], args: ['-m', 'slow'], suite: 'slow',
+  protocol: 'tap', env: test_env, timeout: 600, depends: system_depends)
 
 # The command-line tests again, with Open MPI 5.
 test('grid-usage-trixie', system_programs['inf-usage'], args: ['-m', 'slow'], suite: 'slow',

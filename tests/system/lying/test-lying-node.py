@@ -53,6 +53,10 @@ class Jobs:
                   f"read line && infinity job ls {name}; infinity job get {name} a; sleep 1\n"
                   f"infinity job cancel {name}; cat; }}")
 
+    def checkpointed(self, number):
+        self._run(f"{RUN} --host {self.host} --checkpoint-files a --retries 0 "
+                  f"/bin/sh -c 'echo {number} >a; echo @infinity checkpoint; sleep 3'")
+
     def audited(self, number):
         self.short(number)
         self.grid.shell("elm", "sleep 1; infinity credits audit")
@@ -73,6 +77,7 @@ class Jobs:
                         else ["reply account.sign"], r"value|.* account\.")
         if self.grid.options.slow:
             self.grid.sweep(self.on_two_hosts, [], JOB_SITES, is_costly=True)
+            self.grid.sweep(self.checkpointed, [], ".*checkpoint", is_costly=True)
             self.grid.sweep(self.with_software, [], ".*software", is_costly=True)
 
     def await_end(self, should_cancel):
