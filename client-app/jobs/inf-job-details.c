@@ -37,6 +37,7 @@ struct _InfJobDetails
   char *next_steps;
   char *time;
   char *time_limit;
+  char *checkpoint;
   char *answer;
   char *answer_label;
   char **answer_classes;
@@ -192,6 +193,17 @@ format_time_limit (const InfJobView *job, gint64 now_unix)
   return g_strdup_printf (_ ("%s · %s left"), limit, left);
 }
 
+/* Returns "" for a job that has neither a checkpoint nor a problem with one. */
+static char *
+format_checkpoint (const InfJobView *job, gint64 now_unix)
+{
+  g_autofree char *age = inf_ui_format_age (MAX (now_unix - job->checkpoint_unix, 0) / 1000);
+
+  if (job->checkpoint_unix <= 0)
+    return g_strdup (job->checkpoint_warning);
+  return g_strconcat (age, *job->checkpoint_warning ? " · " : "", job->checkpoint_warning, NULL);
+}
+
 /* The details of a failure, and what to do about it. */
 static char *
 format_advice (const char *detail, const char *advice)
@@ -273,6 +285,7 @@ derive (gpointer item)
   self->next_steps = list_steps (job->view.state, 1, "○");
   self->time = format_time (&job->view, job->fraction, self->now_unix);
   self->time_limit = format_time_limit (&job->view, self->now_unix);
+  self->checkpoint = format_checkpoint (&job->view, self->now_unix);
   self->nodes_heading = job->is_active || !*job->cost
                             ? g_strdup (_ ("Nodes"))
                             /* Translators: %s is a cost, such as “2.4 credits” */
@@ -295,6 +308,7 @@ static const InfField derived[] = {
   { "next-steps", INF_STRING (InfJobDetails, next_steps) },
   { "time", INF_STRING (InfJobDetails, time) },
   { "time-limit", INF_STRING (InfJobDetails, time_limit) },
+  { "checkpoint", INF_STRING (InfJobDetails, checkpoint) },
   { "answer", INF_STRING (InfJobDetails, answer) },
   { "answer-label", INF_STRING (InfJobDetails, answer_label) },
   { "answer-classes", INF_STRV (InfJobDetails, answer_classes) },

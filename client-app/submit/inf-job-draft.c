@@ -10,6 +10,7 @@
 #include <string.h>
 
 #define DEFAULT_MINUTES "60"
+#define DEFAULT_CHECKPOINT_MINUTES "15"
 
 G_DEFINE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF_TYPE_ITEM)
 
@@ -23,8 +24,15 @@ static const char *const not_settings[]
 /* The settings that are left out for programs other than the user's own. */
 static const char *const own_settings[] = { "with", "image", "no-software", NULL };
 /* The summary names these settings or leaves them out, and counts the others. */
-static const char *const basic_settings[]
-    = { "args", "nodes", "slots", "ranks", "time-limit-us", "retries", "internet", NULL };
+static const char *const basic_settings[] = { "args",
+                                              "nodes",
+                                              "slots",
+                                              "ranks",
+                                              "time-limit-us",
+                                              "retries",
+                                              "internet",
+                                              "checkpoint-interval-us",
+                                              NULL };
 
 static const InfField derived[] = {
   { "task", INF_STRING (InfJobDraft, task) },
@@ -482,6 +490,8 @@ inf_job_draft_get (InfJobDraft *self, const char *field)
     return parameter->initial;
   if (g_str_equal (field, "activate"))
     return inf_activation_get_prefix ((const char *const *)self->environment) ?: "";
+  if (g_str_equal (field, "checkpoint-interval-us"))
+    return DEFAULT_CHECKPOINT_MINUTES;
   return g_str_equal (field, "time-limit-us") ? DEFAULT_MINUTES : "";
 }
 

@@ -260,6 +260,21 @@ test_extension_is_refused (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_last_checkpoint (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *changed = g_strdup_printf ("{'checkpoint-unix': <@x %" G_GINT64_FORMAT ">}",
+                                              g_get_real_time () - 3 * G_TIME_SPAN_MINUTE);
+
+  open_job (fixture, RUNNING);
+  g_assert_false (inf_gui_test_shows (fixture->root, "Last Checkpoint"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING, changed);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 minutes ago"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING, "{'checkpoint-warning': <'a & b are open'>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 minutes ago · a & b are open"));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-job-checkpoint");
+}
+
+static void
 test_log_survives_restart (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_set_log (fixture->node, "before\n");
@@ -390,6 +405,7 @@ main (int argc, char **argv)
                    test_failed_job_shows_reason_and_advice);
   INF_CLIENT_TEST ("/job-page/extend", test_extend);
   INF_CLIENT_TEST ("/job-page/extension-is-refused", test_extension_is_refused);
+  INF_CLIENT_TEST ("/job-page/last-checkpoint", test_last_checkpoint);
   INF_CLIENT_TEST ("/job-page/cancelled-job", test_cancelled_job);
   INF_CLIENT_TEST ("/job-page/stopped-by-owner", test_job_stopped_by_owner);
   INF_CLIENT_TEST ("/job-page/sidebar-returns-to-list", test_sidebar_returns_to_list);
