@@ -196,6 +196,23 @@ inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path)
   return inf_job_patterns_match (spec->checkpoint_files, path);
 }
 
+/* Returns: whether Slurm's file name @pattern, such as "%x-%4j.out", can expand to @path */
+static gboolean
+matches_script_file (const char *pattern, const char *path)
+{
+  g_autoptr (GString) glob = g_string_new (NULL);
+
+  for (const char *at = pattern; *at; at++)
+    {
+      gboolean is_symbol = *at == '%' && at[1 + strspn (at + 1, G_CSET_DIGITS)];
+
+      g_string_append_c (glob, is_symbol ? '*' : *at);
+      if (is_symbol)
+        at += 1 + strspn (at + 1, G_CSET_DIGITS);
+    }
+  return g_pattern_match_simple (glob->str, path);
+}
+
 /**
  * inf_job_spec_wants_output:
  * @path: a job path
@@ -206,5 +223,7 @@ gboolean
 inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)
 {
   return !spec->outputs[0] || inf_job_patterns_match (spec->outputs, path)
-         || inf_job_spec_is_checkpoint_file (spec, path);
+         || inf_job_spec_is_checkpoint_file (spec, path)
+         || (spec->is_batch && matches_script_file (spec->output_file ?: "slurm-%j.out", path))
+         || (spec->error_file && matches_script_file (spec->error_file, path));
 }

@@ -264,6 +264,25 @@ validate_memory (guint64 size_bytes, GError **error)
 }
 
 static gboolean
+validate_batch (const InfJobSpec *spec, GError **error)
+{
+  const char *files[] = { spec->output_file, spec->error_file };
+
+  if (spec->is_batch && (spec->commands->len > 0 || spec->kind == INF_PROGRAM_BUILTIN))
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "a job script must be the job's only program, and not a built-in task");
+  for (guint i = 0; i < G_N_ELEMENTS (files); i++)
+    if (files[i] && !spec->is_batch)
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "only a job script can have an output or error file");
+    else if (files[i] && !inf_job_path_is_safe (files[i]) && !g_str_equal (files[i], "/dev/null"))
+      return inf_error_set (error, INF_ERROR_INVALID,
+                            "invalid output file '%s': expected a relative path without '..'",
+                            files[i]);
+  return TRUE;
+}
+
+static gboolean
 is_absolute_path (const char *text)
 {
   return g_path_is_absolute (text) && strlen (text) < 4096;
@@ -361,7 +380,9 @@ inf_job_spec_check (const InfJobSpec *spec, GError **error)
          && validate_patterns (spec->checkpoint_files, error) && validate_puts (spec->puts, error)
          && validate_commands (spec, error) && validate_ranks (spec, error)
          && validate_names (spec->hosts, error) && validate_names (spec->excluded, error)
-         && validate_host_slots (spec, error) && validate_memory (spec->memory_bytes, error);
+         && validate_host_slots (spec, error) && validate_batch (spec, error)
+         && validate_memory (inf_job_spec_get_memory_bytes (spec, MAX (spec->cpus_per_rank, 1)),
+                             error);
 }
 
 /* Like inf_job_spec_check(), for a spec that was changed or made without the codec. */

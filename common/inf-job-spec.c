@@ -86,13 +86,14 @@ const InfRecordType inf_job_command_type
 const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NULL };
 
 /* The rows that only the job store has come first, then those that a new job cannot have. */
-#define N_STORED_ONLY 3
+#define N_STORED_ONLY 4
 #define N_INTERNAL (N_STORED_ONLY + 3)
 
 static const InfField fields[] = {
   { "sha256", INF_FIXED_BYTES (InfJobSpec, object.sha256) },
   { "size-bytes", INF_UINT64 (InfJobSpec, object.size_bytes) },
   { "software", INF_DICTIONARY (InfJobSpec, software), .flags = INF_FIELD_NULLABLE },
+  { "script-notice", INF_STRING (InfJobSpec, script_notice), .flags = UNSET },
 
   { "needs-stdin", INF_BOOLEAN (InfJobSpec, needs_stdin), .flags = INF_FIELD_OPTIONAL },
   { "attached", INF_BOOLEAN (InfJobSpec, is_attached), .flags = INF_FIELD_OPTIONAL },
@@ -157,6 +158,9 @@ static const InfField fields[] = {
     .max = G_MAXINT64, .key = "MemoryBytes", .option = "memory", .short_option = 'm',
     .help = "Reserve SIZE of memory on each host, at least 16 MiB",
     .default_help = "in proportion to the slots" },
+  { "memory-per-slot-bytes", INF_UINT64 (InfJobSpec, memory_per_slot_bytes), .unit = INF_UNIT_BYTES,
+    .max = G_MAXINT64 / INF_JOB_SPEC_MAX_SLOTS, .flags = INF_FIELD_OPTIONAL,
+    .key = "MemoryPerSlotBytes", .help = "Memory for each slot, unless `memory-bytes` is set" },
   { "max-price-ucredits", INF_UINT64 (InfJobSpec, max_price_ucredits),
     .unit = INF_UNIT_MICROCREDITS, .max = G_MAXINT64, .key = "MaxPrice", .option = "max-price",
     .help = "Use only hosts that charge at most CREDITS per second", .default_help = "any price" },
@@ -217,11 +221,12 @@ static const InfField fields[] = {
     .help = "The file for a job script's standard error", .default_help = "the output file" },
 };
 
-/* infinityd sets the software of a spec that it has received. */
+/* infinityd sets these in a spec that it has received. */
 static void
-clear_software (gpointer record)
+clear_stored_only (gpointer record)
 {
   g_clear_pointer (&((InfJobSpec *)record)->software, g_variant_unref);
+  g_clear_pointer (&((InfJobSpec *)record)->script_notice, g_free);
 }
 
 const InfRecordType inf_job_spec_stored_type
@@ -233,7 +238,7 @@ const InfRecordType inf_job_spec_type = { "job spec",
                                           fields + N_STORED_ONLY,
                                           G_N_ELEMENTS (fields) - N_STORED_ONLY,
                                           INF_RECORD_STRICT_DICTIONARY,
-                                          .clear = clear_software };
+                                          .clear = clear_stored_only };
 
 /* This type only describes and reads JSON. Allocate a spec with one of the others. */
 const InfRecordType inf_job_spec_request_type
@@ -271,7 +276,13 @@ inf_job_spec_from_dictionary (GVariant *dictionary, GError **error)
   g_autoptr (GVariant) owned = g_variant_ref_sink (dictionary);
 
   if (g_variant_get_size (owned) <= INF_JOB_SPEC_MAX_SIZE_BYTES)
-    return inf_record_from_variant (&inf_job_spec_type, owned, error);
+    {
+      InfJobSpec *spec = inf_record_from_variant (&inf_job_spec_type, owned, error);
+
+      if (spec)
+        spec->has_time_limit = g_variant_lookup (owned, "time-limit-us", "t", NULL);
+      return spec;
+    }
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "the job description is larger than %d bytes",
                INF_JOB_SPEC_MAX_SIZE_BYTES);
   return NULL;
@@ -363,6 +374,13 @@ inf_job_spec_count_ranks (const InfJobSpec *spec)
   for (guint i = 0; i < spec->commands->len; i++)
     ranks += ((InfJobCommand *)spec->commands->pdata[i])->ranks;
   return ranks;
+}
+
+/* Returns: the memory to lease with @slots slots of a host; 0 for the host's default share */
+guint64
+inf_job_spec_get_memory_bytes (const InfJobSpec *spec, guint slots)
+{
+  return spec->memory_bytes > 0 ? spec->memory_bytes : spec->memory_per_slot_bytes * slots;
 }
 
 gboolean

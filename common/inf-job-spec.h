@@ -96,6 +96,7 @@ typedef struct
   char *name;
   guint64 time_limit_us;
   guint64 memory_bytes;       /* 0 for a share in proportion to the slots */
+  guint64 memory_per_slot_bytes; /* replaces that share */
   guint64 max_price_ucredits; /* 0 for no limit */
   gboolean wait_for_hosts;
   guint retries;
@@ -116,7 +117,9 @@ typedef struct
   char *error_file;  /* likewise; NULL for the output file */
 
   gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
+  gboolean has_time_limit; /* not a field, so a copy loses it */
 
+  char *script_notice;  /* from inf_batch_script_apply(), if infinityd called it */
   char *activate;       /* consumed by inf_activation_put() */
   gboolean needs_stdin; /* the job fails if its standard input, which is not stored, is lost */
   gboolean is_attached; /* the job pays as it goes, and ends if its submitter is away */
@@ -146,6 +149,7 @@ gboolean inf_job_spec_resolve_programs (InfJobSpec *spec, InfJobProgramFunc reso
 guint inf_job_spec_fit_ranks (const InfJobSpec *spec, guint slots);
 guint inf_job_spec_fit_listed_ranks (const InfJobSpec *spec);
 guint inf_job_spec_count_ranks (const InfJobSpec *spec);
+guint64 inf_job_spec_get_memory_bytes (const InfJobSpec *spec, guint slots);
 gboolean inf_job_spec_is_one_process (const InfJobSpec *spec);
 gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
 gboolean inf_job_spec_can_add_software (const InfJobSpec *spec);

@@ -64,30 +64,14 @@ refuse_batch_job (const InfJobSpec *spec, GError **error)
   return FALSE;
 }
 
-/* Rejects a Slurm batch script that is named without a slash or lacks execute permission, as
- * sbatch allows. Otherwise "submit job.sh" would only report that PATH has no such program. */
-static gboolean
-refuse_batch_file (const char *program, GError **error)
-{
-  g_autofree char *path = g_canonicalize_filename (program, NULL);
-
-  if (!g_utf8_validate (path, -1, NULL) || !g_file_test (path, G_FILE_TEST_IS_REGULAR)
-      || (strchr (program, '/') && g_file_test (path, G_FILE_TEST_IS_EXECUTABLE)))
-    return TRUE;
-  g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
-  return refuse_batch_job (spec, error);
-}
-
 /* Builds the job specification for a program that is not a built-in task. */
 static InfJobSpec *
 build_program_spec (char **arguments, GError **error)
 {
-  if (!refuse_batch_file (arguments[0], error))
-    return NULL;
   g_autoptr (InfJobSpec) spec = inf_job_request_build (&inf_job_options, NULL, arguments, error);
   if (!spec || !refuse_batch_job (spec, error))
     return NULL;
-  if (!strchr (arguments[0], '/'))
+  if (!strchr (arguments[0], '/') && !spec->is_batch)
     hint_at_file (arguments[0]);
   return g_steal_pointer (&spec);
 }
@@ -470,6 +454,10 @@ static const GOptionEntry submit_options[] = {
   "Inputs that the job changed are replaced; their old versions are saved in the result. Input "   \
   "folders are sent without .git, .env, .ssh and similar, or paths listed in .infinityignore.\n"   \
   "\n"                                                                                             \
+  "A job script has #SBATCH or #INFINITY lines, or calls mpirun, mpiexec or srun. It runs once, "  \
+  "on "                                                                                            \
+  "a copy of this directory, and its outputs are copied back. Options override its directives.\n"  \
+  "\n"                                                                                             \
   "A job file, NAME.infinity-job, can take the place of PROGRAM and its arguments. Options "       \
   "override the file. Its local paths are listed, and those that may be private need "             \
   "confirmation."
@@ -508,7 +496,8 @@ const InfCommand inf_commands_run[] = {
     .details = PROGRAM_DETAILS "\n"
                                "\n"
                                "The job waits in the queue until enough hosts are available.",
-    .examples = "infinity submit -n 8 --name melt --time-limit 2h ./solver",
+    .examples = "infinity submit job.sh\n"
+                "infinity submit -n 8 --name melt --time-limit 2h ./solver",
     .record_options = &inf_job_options.fields,
     .shared_options = inf_job_option_entries,
     .options = submit_options,

@@ -1,7 +1,5 @@
 #include "cli/job/inf-cluster-options.h"
 
-#include "common/inf-quantity.h"
-
 #include <string.h>
 
 const InfForeignOption inf_cluster_options[] = {
@@ -53,59 +51,6 @@ const InfForeignOption inf_cluster_options[] = {
     .advice = "Infinity starts Open MPI on the hosts itself; remove the option" },
   { NULL },
 };
-
-/**
- * inf_cluster_parse_time:
- * @text: as for Slurm's --time: M, M:S, H:M:S, D-H, D-H:M or D-H:M:S; or with units, as for
- *   inf_quantity_parse_duration()
- * @ret_seconds: (out): the duration
- * @error: %G_OPTION_ERROR_BAD_VALUE
- */
-gboolean
-inf_cluster_parse_time (const char *text, guint64 *ret_seconds, GError **error)
-{
-  static const guint64 unit_seconds[] = { 86400, 3600, 60, 1 };
-
-  if (!g_regex_match_simple ("^(\\d{1,9}-)?\\d{1,9}(:\\d{1,9}){0,2}$", text,
-                             G_REGEX_RAW | G_REGEX_DOLLAR_ENDONLY, 0))
-    {
-      if (inf_quantity_parse_duration (text, ret_seconds, NULL))
-        return TRUE;
-      g_set_error (
-          error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-          "invalid time '%s': write MINUTES, HH:MM:SS, DAYS-HH:MM:SS, or units as in 1h30m", text);
-      return FALSE;
-    }
-
-  g_auto (GStrv) fields = g_strsplit_set (text, "-:", -1);
-  guint unit = strchr (text, '-') ? 0 : g_strv_length (fields) == 3 ? 1 : 2;
-
-  *ret_seconds = 0;
-  for (char **field = fields; *field; field++)
-    *ret_seconds += g_ascii_strtoull (*field, NULL, 10) * unit_seconds[unit++];
-  return TRUE;
-}
-
-/**
- * inf_cluster_parse_memory:
- * @text: as for Slurm's --mem: a number of MiB, or a size with a unit
- * @ret_size_bytes: (out): the size, which is never 0
- * @error: %G_OPTION_ERROR_BAD_VALUE
- */
-gboolean
-inf_cluster_parse_memory (const char *text, guint64 *ret_size_bytes, GError **error)
-{
-  gboolean is_bare = *text && !text[strspn (text, G_CSET_DIGITS)];
-  g_autofree char *size = g_strconcat (text, is_bare ? "M" : "", NULL);
-
-  if (!inf_quantity_parse_size (size, ret_size_bytes, error))
-    return FALSE;
-  if (*ret_size_bytes == 0)
-    g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                         "--mem=0 (all of a host's memory) is not supported: give a size, or omit "
-                         "--mem to get memory in proportion to the slots");
-  return *ret_size_bytes > 0;
-}
 
 /* Checks whether @selection includes @component. @selection is a list of Open MPI components, or
  * a list of excluded ones if it starts with "^". */

@@ -5,6 +5,7 @@
 #include "cli/job/inf-host-list.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
+#include "common/inf-quantity.h"
 
 #include <string.h>
 
@@ -104,22 +105,24 @@ apply_limits (const InfJobOptions *options, InfJobSpec *spec, GError **error)
   const char *limit = limits ? limits[g_strv_length (limits) - 1] : NULL;
   guint64 seconds;
 
+  spec->has_time_limit |= limit || options->slurm_time;
   /* Slurm users expect minutes. */
   if (limit && !limit[strspn (limit, G_CSET_DIGITS)])
     inf_terminal_message ("--time-limit %s means seconds; write %ss, or %sm for minutes.", limit,
                           limit, limit);
   if (options->slurm_time)
     {
-      g_autoptr (GVariant) limit_us = inf_cluster_parse_time (options->slurm_time, &seconds, error)
-                                          ? inf_job_spec_new_time_limit (seconds, error)
-                                          : NULL;
+      g_autoptr (GVariant) limit_us
+          = inf_quantity_parse_slurm_time (options->slurm_time, &seconds, error)
+                ? inf_job_spec_new_time_limit (seconds, error)
+                : NULL;
 
       if (!limit_us)
         return FALSE;
       spec->time_limit_us = g_variant_get_uint64 (limit_us);
     }
   return !options->slurm_memory
-         || inf_cluster_parse_memory (options->slurm_memory, &spec->memory_bytes, error);
+         || inf_quantity_parse_slurm_memory (options->slurm_memory, &spec->memory_bytes, error);
 }
 
 /* Returns NAME=VALUE for an argument of --env. A name alone takes its value from this process. */

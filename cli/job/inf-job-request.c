@@ -1,8 +1,12 @@
 #include "cli/job/inf-job-request.h"
 
+#include "cli/inf-terminal.h"
+#include "cli/inf-text.h"
 #include "cli/job/inf-job-inputs.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
+#include "common/inf-activation.h"
+#include "common/inf-batch-script.h"
 #include "common/inf-error.h"
 #include "common/inf-job-folder.h"
 
@@ -95,6 +99,44 @@ set_working_dir (InfJobSpec *spec, const char *dir)
     spec->env = g_environ_setenv (spec->env, "PWD", shell_dir, FALSE);
 }
 
+/* Returns: (transfer full) (nullable): the path of the job's program, if that is a job script. As
+ *   for sbatch, a name is looked up in the current directory first. */
+static char *
+find_script (const InfJobSpec *spec)
+{
+  g_autofree char *path = inf_local_path_make_absolute (spec->program);
+
+  if (spec->is_batch || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
+      || (spec->image && inf_activation_is_image_path (spec->program)))
+    return NULL;
+  if (!strchr (spec->program, '/') && !g_file_test (path, G_FILE_TEST_IS_REGULAR)
+      && inf_activation_is_used (spec))
+    inf_set_string (&path, g_find_program_in_path (spec->program));
+  return path && g_utf8_validate (path, -1, NULL) && inf_batch_script_is_script (path)
+             ? g_steal_pointer (&path)
+             : NULL;
+}
+
+static gboolean
+apply_script (InfJobSpec *spec, const char *working_dir, GError **error)
+{
+  g_autofree char *path = find_script (spec), *notice = NULL;
+
+  if (!path)
+    return TRUE;
+  inf_set_string (&spec->program, g_steal_pointer (&path));
+  spec->has_kind = TRUE;
+  set_working_dir (spec, working_dir);
+  /* It may be a directory that the job cannot start in. */
+  inf_set_string (&spec->working_dir, g_strdup (working_dir));
+  if (!inf_batch_script_apply (spec, spec->program, &notice, error))
+    return FALSE;
+  g_autofree char *safe = notice ? inf_text_make_safe (notice) : NULL;
+  if (safe)
+    inf_terminal_message ("%s", safe);
+  return TRUE;
+}
+
 /**
  * inf_job_request_override:
  * @spec: from a job file
@@ -112,9 +154,10 @@ inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboole
   g_autofree char *working_dir = g_steal_pointer (&spec->working_dir);
 
   if (!inf_job_options_apply (options, spec, error)
-      || !inf_software_request_complete (spec, is_task, error)
       || !inf_job_inputs_add (spec, inf_record_options_get (&options->fields, "input"),
                               is_task ? NULL : working_dir, error)
+      || (!is_task && !apply_script (spec, working_dir, error))
+      || !inf_software_request_complete (spec, is_task, error)
       || (spec->to && !inf_local_path_check_destination (spec->to, error)))
     return FALSE;
   if (!is_task)

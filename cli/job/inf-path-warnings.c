@@ -33,6 +33,21 @@ print_unsent (char **unsent)
                           names->str);
 }
 
+/* The command line shows none of this. */
+static void
+print_batch (const InfJobSpec *spec)
+{
+  const InfJobInput *first = spec->inputs->len > 0 ? spec->inputs->pdata[0] : NULL;
+  gboolean sends_dir = first && g_strcmp0 (first->path, spec->working_dir) == 0;
+  g_autofree char *text = g_strdup_printf (
+      "The job script runs once%s%s, and writes to %s%s%s.", sends_dir ? ", on a copy of " : "",
+      sends_dir ? first->path : "", spec->output_file ?: "slurm-%j.out",
+      spec->internet ? ". It requests internet access to " : "", spec->internet ?: "");
+  g_autofree char *safe = inf_text_make_safe (text);
+
+  inf_terminal_message ("%s", safe);
+}
+
 /**
  * inf_path_warnings_print:
  * @spec: a job whose program is not a built-in task
@@ -51,6 +66,8 @@ inf_path_warnings_print (const InfJobSpec *spec, GError **error)
   if (!has_working_dir && !inf_list_options.is_quiet)
     inf_terminal_message ("The job starts in " INF_JOB_FOLDER_DEFAULT_DIR ", because the working "
                           "directory is a system directory or has an unprintable name.");
+  if (spec->is_batch && !inf_list_options.is_quiet)
+    print_batch (spec);
   if (!unsent[0])
     return TRUE;
   /* Only infinityd knows which files are part of the software. */

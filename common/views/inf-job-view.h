@@ -75,6 +75,7 @@ typedef struct
   const char *to;
   const char *copied_to;
   const char *notice;
+  const char *script_notice;
   gboolean has_lost_outputs;
   guint64 log_bytes;
   char **skipped;

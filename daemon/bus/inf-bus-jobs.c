@@ -21,7 +21,7 @@ handle_submit (InfOp *op, GVariant *dictionary, const char *copy_id, GError **er
   g_autoptr (InfJobSpec) spec = inf_ops_read_spec (op->node, dictionary, error);
 
   if (spec)
-    inf_ops_submit (op, spec, NULL, copy_id, describe_submission, error);
+    inf_ops_submit (op, spec, NULL, FALSE, copy_id, describe_submission, error);
 }
 
 static void
@@ -33,13 +33,13 @@ handle_submit_with_input (InfOp *op, GUnixFDList *fds, GVariant *dictionary, GVa
 
   if (!spec)
     return;
-  spec->needs_stdin = is_needed;
   spec->is_attached = TRUE;
   if (!fds || index < 0 || index >= g_unix_fd_list_get_length (fds))
     inf_error_set (error, INF_ERROR_INVALID,
                    "the request has no file descriptor for standard input");
   else if ((fd = g_unix_fd_list_get (fds, index, error)) >= 0)
-    inf_ops_submit (op, spec, inf_job_stdin_new (fd), copy_id, describe_submission, error);
+    inf_ops_submit (op, spec, inf_job_stdin_new (fd), is_needed, copy_id, describe_submission,
+                    error);
 }
 
 static GVariant *
@@ -96,7 +96,7 @@ handle_open_log (InfOp *op, GUnixFDList *received, const char *text, GError **er
 }
 
 static const InfBusMethod methods[] = {
-  { "Plan", G_CALLBACK (inf_ops_plan) },
+  { "Plan", G_CALLBACK (inf_ops_plan), INF_BUS_OP },
   { "Preview", G_CALLBACK (inf_ops_preview), INF_BUS_OP },
   { "Submit", G_CALLBACK (handle_submit), INF_BUS_OP },
   { "SubmitWithInput", G_CALLBACK (handle_submit_with_input), INF_BUS_OP },

@@ -128,7 +128,7 @@ send_new_job (InfOp *op, GVariant *job)
  * token's holder can send any of the user's files as an input, so software paths are not
  * restricted either. */
 static gboolean
-complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
+find_programs (InfNode *node, InfJobSpec *spec, GError **error)
 {
   static const char *const empty[] = { NULL };
   const InfTaskCatalog *tasks = inf_node_get_tasks (node);
@@ -143,14 +143,14 @@ complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
                               "%s; set 'no-software' for a program that is installed on the hosts",
                               missing->message);
     }
-  return inf_ops_complete_spec (node, spec, error);
+  return TRUE;
 }
 
 static void
 submit (InfOp *op, InfJobSpec *spec, GError **error)
 {
-  if (inf_node_ensure_grid (op->node, error) && complete_spec (op->node, spec, error))
-    inf_ops_submit (op, spec, NULL, "", inf_view_describe_job, error);
+  if (inf_node_ensure_grid (op->node, error) && find_programs (op->node, spec, error))
+    inf_ops_submit (op, spec, NULL, FALSE, "", inf_view_describe_job, error);
 }
 
 static void

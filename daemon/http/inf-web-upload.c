@@ -1,11 +1,15 @@
 #include "daemon/http/inf-web-upload.h"
 
+#include "common/inf-batch-script.h"
 #include "common/inf-error.h"
+#include "common/inf-job-name.h"
 #include "common/inf-tree.h"
 #include "daemon/http/inf-http-body.h"
 #include "common/inf-job-spec.h"
 
 #include <libsoup/soup.h>
+#include <stdio.h>
+#include <sys/stat.h>
 
 /* A job that is submitted together with its input files, as multipart/form-data (RFC 7578). */
 
@@ -38,6 +42,30 @@ add_input (const char *directory, int index, const char *name, GBytes *content,
   inf_job_spec_add_input (uploaded, name, path);
   return g_file_set_contents_full (path, data ?: "", size_bytes, G_FILE_SET_CONTENTS_NONE, 0644,
                                    error);
+}
+
+/* Lets the spec name an uploaded job script as its program. The file gets its real name, because
+ * the job is named after it. */
+static gboolean
+find_script (InfJobSpec *spec, const char *directory, GError **error)
+{
+  const char *name = spec->program + (g_str_has_prefix (spec->program, "./") ? 2 : 0);
+  g_autofree char *folder = g_build_filename (directory, "script", NULL);
+
+  for (guint i = 0; i < spec->inputs->len && inf_job_name_is_safe (name); i++)
+    {
+      InfJobInput *input = spec->inputs->pdata[i];
+
+      if (!g_str_equal (input->name, name) || !inf_batch_script_is_script (input->path))
+        continue;
+      g_autofree char *path = g_build_filename (folder, name, NULL);
+      if (mkdir (folder, 0700) != 0 || rename (input->path, path) != 0)
+        return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot save '%s'", name);
+      inf_set_string (&input->path, g_strdup (path));
+      inf_set_string (&spec->program, g_steal_pointer (&path));
+      break;
+    }
+  return TRUE;
 }
 
 static InfJobSpec *
@@ -96,7 +124,7 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
       return NULL;
     }
   g_ptr_array_extend_and_steal (spec->inputs, g_steal_pointer (&uploaded->inputs));
-  return g_steal_pointer (&spec);
+  return find_script (spec, directory, error) ? g_steal_pointer (&spec) : NULL;
 }
 
 /**

@@ -1,6 +1,8 @@
 #include "daemon/ops/inf-ops.h"
 
+#include "common/inf-activation.h"
 #include "common/inf-base32.h"
+#include "common/inf-batch-script.h"
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-host-slots.h"
@@ -46,8 +48,8 @@ expand_ids (const InfMembership *membership, char **entries, GError **error)
 
 /* Like inf_job_spec_complete(), with the defaults that depend on the grid, which @node must have.
  */
-gboolean
-inf_ops_complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
+static gboolean
+complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
 {
   const InfMembership *membership = inf_node_get_account (node)->membership;
   gboolean wants_all = inf_job_spec_wants_all_nodes (spec, inf_node_get_tasks (node));
@@ -65,28 +67,86 @@ inf_ops_complete_spec (InfNode *node, InfJobSpec *spec, GError **error)
   return TRUE;
 }
 
-/* Decodes a job spec and fills in its defaults. A node without a grid creates its own.
+/* Decodes a job spec. A node without a grid creates its own.
  *
- * Returns: (transfer full) (nullable): the spec */
+ * Returns: (transfer full) (nullable): the spec, which is not complete yet */
 InfJobSpec *
 inf_ops_read_spec (InfNode *node, GVariant *dictionary, GError **error)
 {
-  g_autoptr (InfJobSpec) spec = NULL;
-
-  if (inf_node_ensure_grid (node, error)
-      && (spec = inf_job_spec_from_dictionary (dictionary, error))
-      && inf_ops_complete_spec (node, spec, error))
-    return g_steal_pointer (&spec);
-  return NULL;
+  return inf_node_ensure_grid (node, error) ? inf_job_spec_from_dictionary (dictionary, error)
+                                            : NULL;
 }
 
-GVariant *
-inf_ops_plan (InfNode *node, GVariant *dictionary, GError **error)
+/* A request to plan, preview or submit a job. */
+typedef struct
 {
-  g_autoptr (InfJobSpec) spec = inf_ops_read_spec (node, dictionary, error);
-  g_autoptr (InfPlan) plan = spec ? inf_job_queue_plan (inf_node_get_jobs (node), spec) : NULL;
+  InfJobSpec *spec;
+  InfOpStepFunc then; /* called once the spec is complete */
+  InfJobStdin *in;
+  gboolean needs_stdin;
+  InfDescribeJobFunc describe;
+  InfPreviewView *view;
+} Request;
 
-  return plan ? inf_view_describe_plan (plan, spec) : NULL;
+static void
+request_free (gpointer data)
+{
+  Request *request = data;
+
+  inf_record_unref (request->spec);
+  g_clear_pointer (&request->in, inf_job_stdin_free);
+  inf_record_unref (request->view);
+  g_free (request);
+}
+
+static gboolean
+read_script (InfOp *op, GError **error)
+{
+  InfJobSpec *spec = ((Request *)op->data)->spec;
+
+  if (spec->is_batch || spec->kind != INF_PROGRAM_OWN || spec->commands->len > 0
+      || !g_path_is_absolute (spec->program)
+      || (spec->image && inf_activation_is_image_path (spec->program))
+      || !inf_batch_script_is_script (spec->program))
+    return TRUE;
+  return inf_batch_script_apply (spec, spec->program, &spec->script_notice, error);
+}
+
+static gboolean
+continue_request (InfOp *op, GError **error)
+{
+  const Request *request = op->data;
+
+  /* The node may have disconnected in the meantime. */
+  return inf_view_require_grid (op->node, error) && complete_spec (op->node, request->spec, error)
+         && request->then (op, error);
+}
+
+/* @request: its members are consumed */
+static void
+set_request (InfOp *op, Request request)
+{
+  op->data = inf_op_own (op, g_memdup2 (&request, sizeof request), request_free);
+}
+
+static gboolean
+return_plan (InfOp *op, GError **error)
+{
+  const InfJobSpec *spec = ((Request *)op->data)->spec;
+  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (op->node), spec);
+
+  inf_op_return (op, inf_view_describe_plan (plan, spec), NULL);
+  return TRUE;
+}
+
+void
+inf_ops_plan (InfOp *op, GVariant *dictionary, GError **error)
+{
+  InfJobSpec *spec = inf_ops_read_spec (op->node, dictionary, error);
+
+  set_request (op, (Request){ spec, return_plan });
+  if (spec)
+    inf_op_run_in_thread (op, read_script, continue_request);
 }
 
 /* Begins a copy that is cancelled if the client disconnects. Otherwise a killed client would leave
@@ -100,27 +160,21 @@ begin_cancellable_copy (InfOp *op, const char *copy_id, GError **error)
   return TRUE;
 }
 
-typedef struct
-{
-  InfJobSpec *spec;
-  InfPreviewView *view;
-} Preview;
-
 static gboolean
 preview_in_thread (InfOp *op, GError **error)
 {
-  Preview *preview = op->data;
+  Request *preview = op->data;
 
   preview->view = inf_view_describe_preview (inf_node_get_storage (op->node)->software_finder,
                                              preview->spec, op->copy, error);
-  return inf_op_own (op, preview->view, inf_record_unref) != NULL;
+  return preview->view != NULL;
 }
 
 /* Adds the plan last, because it needs the software's architecture. */
 static gboolean
 return_preview (InfOp *op, GError **error)
 {
-  const Preview *preview = op->data;
+  const Request *preview = op->data;
   InfJobSpec *spec = preview->spec;
   InfPreviewView *view = preview->view;
 
@@ -139,15 +193,21 @@ return_preview (InfOp *op, GError **error)
   return TRUE;
 }
 
+static gboolean
+start_preview (InfOp *op, GError **error)
+{
+  inf_op_run_in_thread (op, preview_in_thread, return_preview);
+  return TRUE;
+}
+
 void
 inf_ops_preview (InfOp *op, GVariant *dictionary, const char *copy_id, GError **error)
 {
-  InfJobSpec *spec
-      = inf_op_own (op, inf_ops_read_spec (op->node, dictionary, error), inf_record_unref);
+  InfJobSpec *spec = inf_ops_read_spec (op->node, dictionary, error);
 
-  inf_op_set_data (op, &(Preview){ spec }, sizeof (Preview));
+  set_request (op, (Request){ spec, start_preview });
   if (spec && begin_cancellable_copy (op, copy_id, error))
-    inf_op_run_in_thread (op, preview_in_thread, return_preview);
+    inf_op_run_in_thread (op, read_script, continue_request);
 }
 
 static void
@@ -165,7 +225,7 @@ static void
 on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfOp *op = user_data;
-  const InfDescribeJobFunc *describe = op->data;
+  const Request *request = op->data;
   GError *error = NULL;
   g_autoptr (GPtrArray) skipped = NULL;
   g_autoptr (InfJob) job = inf_job_queue_submit_finish (result, &skipped, &error);
@@ -175,28 +235,37 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
       inf_op_return (op, NULL, error);
       return;
     }
-  inf_op_set_value (op, (*describe) (op->node, job, skipped));
+  inf_op_set_value (op, request->describe (op->node, job, skipped));
   inf_db_when_saved (on_submission_saved, op);
+}
+
+static gboolean
+start_submission (InfOp *op, GError **error)
+{
+  Request *request = op->data;
+
+  request->spec->needs_stdin = request->needs_stdin;
+  inf_job_queue_submit_async (inf_node_get_jobs (op->node), request->spec,
+                              g_steal_pointer (&request->in), op->copy, on_submitted, op);
+  return TRUE;
 }
 
 /**
  * inf_ops_submit:
- * @spec: a complete spec; the node must be connected to its grid
+ * @spec: the client's spec, which this function completes
  * @in: (transfer full) (nullable): the job's standard input
+ * @needs_stdin: whether the job fails if @in is lost
  * @describe: makes the result from the job and the input files that were skipped
  *
  * Completes only after the job is synced to disk, so that it survives a power failure.
  */
 void
-inf_ops_submit (InfOp *op, InfJobSpec *spec, InfJobStdin *in, const char *copy_id,
-                InfDescribeJobFunc describe, GError **error)
+inf_ops_submit (InfOp *op, InfJobSpec *spec, InfJobStdin *in, gboolean needs_stdin,
+                const char *copy_id, InfDescribeJobFunc describe, GError **error)
 {
-  g_autoptr (InfJobStdin) owned = in;
-
-  inf_op_set_data (op, &describe, sizeof describe);
+  set_request (op, (Request){ inf_record_ref (spec), start_submission, in, needs_stdin, describe });
   if (begin_cancellable_copy (op, copy_id, error))
-    inf_job_queue_submit_async (inf_node_get_jobs (op->node), spec, g_steal_pointer (&owned),
-                                op->copy, on_submitted, op);
+    inf_op_run_in_thread (op, read_script, continue_request);
 }
 
 /* Returns: (transfer full) (nullable): the job that a client names with @text */

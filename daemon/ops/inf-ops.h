@@ -64,12 +64,11 @@ GVariant *inf_ops_read_lease_log (InfNode *node, const char *prefix, guint64 off
 
 typedef GVariant *(*InfDescribeJobFunc) (InfNode *node, InfJob *job, GPtrArray *skipped);
 
-gboolean inf_ops_complete_spec (InfNode *node, InfJobSpec *spec, GError **error);
 InfJobSpec *inf_ops_read_spec (InfNode *node, GVariant *dictionary, GError **error);
-GVariant *inf_ops_plan (InfNode *node, GVariant *dictionary, GError **error);
+void inf_ops_plan (InfOp *op, GVariant *dictionary, GError **error);
 void inf_ops_preview (InfOp *op, GVariant *dictionary, const char *copy_id, GError **error);
-void inf_ops_submit (InfOp *op, InfJobSpec *spec, InfJobStdin *in, const char *copy_id,
-                     InfDescribeJobFunc describe, GError **error);
+void inf_ops_submit (InfOp *op, InfJobSpec *spec, InfJobStdin *in, gboolean needs_stdin,
+                     const char *copy_id, InfDescribeJobFunc describe, GError **error);
 InfJob *inf_ops_find_job (InfNode *node, const char *text, GError **error);
 GVariant *inf_ops_get_job (InfNode *node, const char *text, GError **error);
 void inf_ops_list_jobs (InfOp *op, const char *filter, GError **error);

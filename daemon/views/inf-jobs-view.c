@@ -175,6 +175,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .to = spec->to,
     .copied_to = job->copied_to,
     .notice = job->notice,
+    .script_notice = spec->script_notice,
     .has_lost_outputs = job->has_lost_outputs,
     .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
     .skipped = skipped_paths,

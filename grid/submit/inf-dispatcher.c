@@ -188,8 +188,8 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
           const InfJobHost *host = hosts->pdata[k];
 
           if (inf_job_hosts_holds_slots (entry->runner->hosts, host))
-            inf_schedule_add_lease (schedule, &host->peer_id, host->slots, spec->memory_bytes,
-                                    left_us);
+            inf_schedule_add_lease (schedule, &host->peer_id, host->slots,
+                                    inf_job_spec_get_memory_bytes (spec, host->slots), left_us);
         }
     }
   return schedule;

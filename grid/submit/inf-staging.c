@@ -133,7 +133,7 @@ stage_one (InfStaging *self, GPtrArray *participants, const InfJobHost *host)
   prepare.files = self->staged->files;
   prepare.list = self->staged->list;
   prepare.manifest = self->staged->manifest;
-  prepare.memory_bytes = spec->memory_bytes;
+  prepare.memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);
   prepare.checkpoint_files = spec->checkpoint_files;
   prepare.checkpoint_interval_us = spec->checkpoint_interval_us;
   prepare.time_limit_us = spec->time_limit_us;

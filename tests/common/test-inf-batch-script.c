@@ -4,6 +4,7 @@
 #include "common/inf-tree.h"
 
 #include <string.h>
+#include <unistd.h>
 
 static char *dir;
 
@@ -38,70 +39,174 @@ check_job (const char *command_line)
   return g_strdup (error->message);
 }
 
-static char *
-check_script (const char *lines)
+static gboolean
+is_script (const char *lines)
 {
   g_autofree char *text = g_strconcat ("#!/bin/bash\n", lines, "\n", NULL);
+  g_autofree char *path = g_build_filename (dir, "job.sh", NULL);
 
   write_file ("job.sh", text);
-  return check_job ("./job.sh");
+  return inf_batch_script_is_script (path);
 }
 
-static void
-assert_advice (char *owned_message, const char *what, const char *arguments)
+/* @given: the user's own keys
+ * Returns: (transfer full): the resulting spec and the notice as text, or the error message */
+static char *
+apply (const char *lines, const char *given)
 {
-  g_autofree char *message = owned_message;
-  const char *command = message ? strstr (message, "infinity run ") : NULL;
+  g_autofree char *path = g_build_filename (dir, "job.sh", NULL), *notice = NULL;
+  g_autofree char *keys
+      = g_strdup_printf ("{'program': <'%s'>%s%s}", path, *given ? ", " : "", given);
+  g_autoptr (InfJobSpec) spec = inf_job_spec_from_dictionary (g_variant_new_parsed (keys), NULL);
+  g_autoptr (GError) error = NULL;
 
-  if (!command || !g_str_equal (command + strlen ("infinity run "), arguments))
-    g_test_fail_printf ("%s: expected “%s”, got: %s", what, arguments,
-                        message ? message : "accepted");
-}
-
-static void
-test_gives_the_equivalent_command (void)
-{
-  static const char *const scripts[][2] = {
-    { "#SBATCH --job-name=melt\n#SBATCH -N 2 --ntasks=8 # why\n#SBATCH -t 1-00:00:00\n"
-      "#SBATCH -o %j.out\nmodule load mpi\nmpirun -np $SLURM_NTASKS ./melt -in 'a b' >log "
-      "2>&1\necho ok",
-      "--name melt -N 2 -n 8 --time 1-00:00:00 --input . --to . ./melt -in 'a b' >log 2>&1" },
-    { "#SBATCH -n 4 --mem 2000\n./serial", "--mem 2000 --input . --to . ./job.sh" },
-    { "#PBS -l nodes=2\n./serial", "--input . --to . ./job.sh" },
-    { "srun -n4 -c 2 -x yew --mpi=pmix ./a", "-n 4 --exclude yew --input . --to . ./a" },
-    { "#SBATCH -Jmelt --unknown value -t 5\nsrun ./a",
-      "--name melt --time 5 --input . --to . ./a" },
-    { "mpirun -c 4 --unknown=1 --stdin none ./a", "-n 4 --input . --to . ./a" },
-    { "ibrun -n 4 ./a", "-n 4 --input . --to . ./a" },
-    { "aprun -n 8 -N 4 -d 2 -cc none ./a", "-n 8 --slots 4 --input . --to . ./a" },
-    { "salloc -N 2 mpirun -np 4 ./a", "-N 2 -n 4 --input . --to . ./a" },
-    { "sbatch -n 4 -t 5 absent.sh x", "--time 5 --input . --to . ./absent.sh x" },
-    { "mpiexec --oversubscribe --bind-to core -x A -x B=1 \\\n --mca btl self,tcp -N 2 ./a",
-      "--slots 2 -x A -x B=1 --mca btl self,tcp --input . --to . ./a" },
-  };
-
-  for (guint i = 0; i < G_N_ELEMENTS (scripts); i++)
-    assert_advice (check_script (scripts[i][0]), scripts[i][0], scripts[i][1]);
-}
-
-static void
-test_lists_unsupported_options (void)
-{
-  static const char *const scripts[][2] = {
-    { "#SBATCH --array=1-9\n#SBATCH -c 4 --mem-per-cpu 2G\n#SBATCH --gres=gpu:1 -d afterok:7\n"
-      "srun --cpus-per-task=2 ./a",
-      "*: --array=1-9, -c 4, --mem-per-cpu 2G, --gres=gpu:1, -d afterok:7, --cpus-per-task=2. *" },
-    { "#SBATCH --unknown value --exclusive\n./a", "*: --unknown value, --exclusive. *" },
-    { "#PBS -J 1-9\n./a", "*: #PBS -J 1-9. *" },
-    { "mpirun --unknown value -np 2 ./a", "*option --unknown is unknown*infinity run --help'*" },
-  };
-
-  for (guint i = 0; i < G_N_ELEMENTS (scripts); i++)
+  is_script (lines);
+  if (!inf_batch_script_apply (spec, path, &notice, &error))
     {
-      g_autofree char *message = check_script (scripts[i][0]);
-      if (!message || !g_pattern_match_simple (scripts[i][1], message))
-        g_test_fail_printf ("%s: %s", scripts[i][0], message ? message : "accepted");
+      g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
+      return g_strdup (error->message);
     }
+  g_autoptr (GVariant) dictionary = g_variant_ref_sink (inf_job_spec_to_dictionary (spec));
+  g_autofree char *printed = g_variant_print (dictionary, FALSE);
+  GString *text = g_string_new (printed);
+  g_string_replace (text, dir, "DIR", 0);
+  g_string_replace (text, "uint32 ", "", 0);
+  g_string_replace (text, "uint64 ", "", 0);
+  g_string_replace (text, "'", "", 0);
+  g_string_append (text, notice ?: "");
+  return g_string_free (text, FALSE);
+}
+
+/* @cases: the script, the user's keys, and a pattern for the result of apply() */
+static void
+assert_cases (const char *const (*cases)[3], guint n_cases)
+{
+  for (guint i = 0; i < n_cases; i++)
+    {
+      g_autofree char *result = apply (cases[i][0], cases[i][1]);
+
+      if (!g_pattern_match_simple (cases[i][2], result))
+        g_test_fail_printf ("%s: expected “%s”, got: %s", cases[i][0], cases[i][2], result);
+    }
+}
+
+static void
+test_syntax (void)
+{
+  static const char *const cases[][3] = {
+    { "#SBATCH -N2 -n 8 --cpus-per-task 3 # -c 5\n\n  # note\n#SBATCH\t--job-name='a #b'#c", "",
+      "*ranks: <8>, nodes: <2>, cpus-per-rank: <3>, inputs: <[(., DIR)]>*to: <DIR>, name: <a #b>*"
+      "batch: <true>}" },
+    { "#SBATCH --job=a\\ b --out=\"x y\" -elogs/%x.err", "",
+      "*name: <a b>*output-file: <x y>, error-file: <logs/%x.err>}" },
+    { "#SBATCH -n 2\n#SBATCH -vn3\n##SBATCH -n 4\n #SBATCH -n 5", "", "*ranks: <3>*" },
+    { "#SBATCH -n 2\ntrue\n#SBATCH -n 3 --array=1-2", "",
+      "*ranks: <2>*}Ignored in job.sh: directives after the first command." },
+    { "#SBATCH -p gpu --account=a --exclusive -A b\n#SBATCH --mail-type END --mem=0 -D .", "",
+      "*}Ignored in job.sh: --partition, --account, --exclusive, --mail-type, --mem=0." },
+    { "#SBATCH --export=NONE,A=b -w elm,ash -x yew --no-requeue", "",
+      "*hosts: <[elm, ash]>, exclude: <[yew]>*retries: <0>*env: <[A=b]>*}" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_units_and_counts (void)
+{
+  static const char *const cases[][3] = {
+    { "#SBATCH -t 5 --mem 2000", "", "*limit-us: <300000000>, memory-bytes: <2097152000>*" },
+    { "#SBATCH -t 5:30 --mem=2gb", "", "*limit-us: <330000000>, memory-bytes: <2147483648>*" },
+    { "#SBATCH -t 1:00:01", "", "*limit-us: <3601000000>*" },
+    { "#SBATCH -t 1-2", "", "*limit-us: <93600000000>*" },
+    { "#SBATCH -t 1-0:1", "", "*limit-us: <86460000000>*" },
+    { "#SBATCH -t 1-0:0:1", "", "*limit-us: <86401000000>*" },
+    { "#SBATCH --mem-per-cpu=1G", "", "*memory-bytes: <0>, memory-per-slot-bytes: <1073741824>*" },
+    { "#SBATCH -N 2 --ntasks-per-node=3 -c 2", "", "*[]>, nodes: <2>, slots: <6>, cpus*" },
+    { "#SBATCH -n 7 --tasks-per-node=3", "", "*ranks: <7>, nodes: <3>, slots: <3>*" },
+    { "#SBATCH -N 2 -n 2 --ntasks-per-node=4", "", "*ranks: <2>, nodes: <2>, slots: <1>*" },
+    { "#SBATCH -N 2-4", "", "*nodes: <2>*" },
+    { "#SBATCH -N 2-4 -n 6 --ntasks-per-node=2", "", "*nodes: <3>, slots: <2>*" },
+    { "#SBATCH -N 4 -n 2", "", "*ranks: <2>, nodes: <2>*" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_user_overrides (void)
+{
+  static const char *const cases[][3] = {
+    { "#SBATCH -t 5 -J a", "'time-limit-us': <@t 3600000000>, 'name': <'b'>",
+      "*name: <b>, time-limit-us: <3600000000>*" },
+    { "#SBATCH -N 2 --ntasks-per-node=2 -c 4", "'nodes': <@u 3>, 'cpus-per-rank': <@u 1>",
+      "*nodes: <3>, slots: <2>, cpus-per-rank: <1>*" },
+    { "#SBATCH --mem-per-cpu=1G", "'memory-bytes': <@t 5>", "*memory-bytes: <5>, max-price*" },
+    { "#SBATCH --export=A=1,B=2,C", "'env': <['A=0', 'C=3']>", "*env: <[A=0, C=3, B=2]>*" },
+    { "#INFINITY --input /etc/passwd --to /tmp",
+      "'inputs': <[('/etc/passwd', '/etc/passwd')]>, 'to': <'/out'>",
+      "*inputs: <[(., DIR), (/etc/passwd, /etc/passwd)]>*to: </out>*" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_own_options (void)
+{
+  static const char *const cases[][3] = {
+    { "#INFINITY --checkpoint-files 'a.*' --retries=2\n#INFINITY --checkpoint-files b --internet",
+      "", "*retries: <2>, checkpoint-files: <[a.*, b]>*internet: <*>*" },
+    { "#INFINITY --slots all -x A=b --with git --to new/out -i job.sh=b", "",
+      "*all-slots: <true>, inputs: <[(., DIR), (b, DIR/job.sh)]>*to: <DIR/new/out>*env: <[A=b]>*"
+      "with: <[git]>*" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_refusals (void)
+{
+  static const char *const cases[][3] = {
+    { "#SBATCH -n 1\n#SBATCH --array=1-9", "", "job.sh:3: --array is not supported: *" },
+    { "#SBATCH --gres gpu:1", "", "job.sh:2: --gres is not supported: *" },
+    { "#SBATCH -G1", "", "job.sh:2: --gpus is not supported: *" },
+    { "#SBATCH -d afterok:7", "", "job.sh:2: --dependency is not supported: *" },
+    { "#SBATCH --frob", "", "job.sh:2: unknown option '--frob'*" },
+    { "#SBATCH --n=2", "", "job.sh:2: unknown option '--n=2'*" },
+    { "#SBATCH hetjob", "", "job.sh:2: expected an option, not 'hetjob'" },
+    { "#SBATCH -n", "", "job.sh:2: --ntasks needs a value" },
+    { "#SBATCH -n $N", "", "job.sh:2: --ntasks: '$N' is not a whole number*" },
+    { "#SBATCH --nodes=", "", "job.sh:2: --nodes: *" },
+    { "#SBATCH -t UNLIMITED", "", "job.sh:2: --time: the time limit must be*" },
+    { "#SBATCH -J 'a", "", "job.sh:2: a quote is not closed" },
+    { "#SBATCH -n 1\r", "", "job.sh:2: *Windows line endings*" },
+    { "#SBATCH -o /scratch/%j.out", "", "job.sh:2: --output: *" },
+    { "#SBATCH -D /scratch", "", "job.sh:2: --chdir: *" },
+    { "#SBATCH -N 2 -n 9 --ntasks-per-node 4", "", "job.sh: 9 tasks need 3 nodes*" },
+    { "#INFINITY --frob", "", "job.sh:2: *--frob*" },
+    { "#INFINITY --retries 99", "", "job.sh:2: --retries *" },
+    { "#SBATCH -n 1", "'working-dir': <'/'>", "*home directory*--input" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_script_is_not_trusted (void)
+{
+  static const char *const lines[] = {
+    "#INFINITY --input ../x",  "#INFINITY --input .env",   "#INFINITY -i link/passwd=x",
+    "#INFINITY --with /opt",   "#INFINITY --image link/x", "#INFINITY --to link/new",
+    "#INFINITY --to new/.git", "#INFINITY --force",        "#INFINITY -o .git/hooks/pre-commit",
+    "#INFINITY --env TOKEN",   "#SBATCH --export=TOKEN",
+  };
+  g_autofree char *link = g_build_filename (dir, "link", NULL);
+
+  g_assert_no_errno (symlink ("/etc", link));
+  for (guint i = 0; i < G_N_ELEMENTS (lines); i++)
+    assert_cases (&(const char *const[3]){ lines[i], "", "job.sh:2: *a script can*" }, 1);
 }
 
 static void
@@ -125,7 +230,8 @@ test_finds_calls (void)
 
   write_file ("inner.sh", "mpirun ./a\n");
   for (guint i = 0; i < G_N_ELEMENTS (scripts); i++)
-    assert_advice (check_script (scripts[i]), scripts[i], "--input . --to . ./a");
+    if (!is_script (scripts[i]))
+      g_test_fail_printf ("not recognized: %s", scripts[i]);
 }
 
 static void
@@ -146,25 +252,34 @@ test_accepts_mere_mentions (void)
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (scripts); i++)
-    {
-      g_autofree char *message = check_script (scripts[i]);
-      if (message)
-        g_test_fail_printf ("%s: %s", scripts[i], message);
-    }
+    if (is_script (scripts[i]))
+      g_test_fail_printf ("taken for a job script: %s", scripts[i]);
 }
 
 static void
 test_command_lines (void)
 {
+  static const char *const refused[][2] = {
+    { "mpirun -np 4 ./a", "mpirun cannot run in this job*" },
+    { "/bin/sh -c 'cd x; env mpiexec -n 2 ./a'", "mpiexec cannot run in this job*" },
+    { "bash -x batch.sh", "*'infinity submit batch.sh'" },
+    { "./batch.py", "*'infinity submit batch.py'" },
+    { "./chain.sh", "'chain.sh' calls sbatch*" },
+    { "./pbs.sh", "'pbs.sh' has #PBS lines*" },
+  };
+
   write_file ("batch.sh", "#SBATCH -n 4\nsrun ./a\n");
   write_file ("batch.py", "#!/usr/bin/python3\n#SBATCH -t 5\nprint()\n");
   write_file ("plain.py", "#!/usr/bin/python3\nmpirun = 1\n");
-  assert_advice (check_job ("mpirun -np 4 ./a 'b c'"), "mpirun", "-n 4 ./a 'b c'");
-  assert_advice (check_job ("/usr/bin/env mpiexec ./a"), "env", "./a");
-  assert_advice (check_job ("/bin/sh -c 'cd x; mpirun -n 2 ./a'"), "sh -c", "-n 2 ./a");
-  assert_advice (check_job ("bash -x batch.sh"), "bash", "-n 4 --input . --to . ./a");
-  assert_advice (check_job ("./batch.py"), "Python", "--time 5 --input . --to . ./batch.py");
-  assert_advice (check_job ("sbatch -n 8 batch.sh"), "sbatch", "-n 8 --input . --to . ./a");
+  write_file ("chain.sh", "./a; sbatch $0\n");
+  write_file ("pbs.sh", "#PBS -l nodes=2\nmpirun ./a\n");
+  for (guint i = 0; i < G_N_ELEMENTS (refused); i++)
+    {
+      g_autofree char *message = check_job (refused[i][0]);
+
+      if (!message || !g_pattern_match_simple (refused[i][1], message))
+        g_test_fail_printf ("%s: %s", refused[i][0], message ?: "accepted");
+    }
   g_assert_null (check_job ("./plain.py"));
   g_assert_null (check_job ("/bin/echo mpirun ./a"));
   g_assert_null (check_job ("/bin/cat batch.sh"));
@@ -174,10 +289,20 @@ test_command_lines (void)
 static void
 test_survives_noise (void)
 {
-  static const char *const pieces[]
-      = { "$(", ")", "(",      "`",  "\"",    "'",          "\\",        "<<",   "<",
-          "&",  ">", ";;",     "\n", " ",     "case a in ", "esac",      "${",   "$((",
-          "#",  "=", "mpirun", "-n", "--mca", "sh -c",      "#SBATCH -", "\xff", "|" };
+  static const char *const pieces[] = { "$(",          ")",
+                                        "(",           "`",
+                                        "\"",          "'",
+                                        "\\",          "<<",
+                                        "<",           "&",
+                                        ">",           ";;",
+                                        "\n",          " ",
+                                        "case a in ",  "esac",
+                                        "${",          "$((",
+                                        "#",           "=",
+                                        "mpirun",      "-n",
+                                        "--mca",       "sh -c",
+                                        "\n#SBATCH -", "\n#INFINITY -",
+                                        "\xff",        "|" };
   g_autoptr (GRand) rand = g_rand_new_with_seed (1);
 
   for (guint i = 0; i < 2000; i++)
@@ -190,6 +315,9 @@ test_survives_noise (void)
       g_assert_true (
           g_file_set_contents_full (path, text->str, -1, G_FILE_SET_CONTENTS_NONE, 0600, NULL));
       g_autofree char *message = check_job ("./job.sh");
+      g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, path);
+      g_autofree char *notice = NULL;
+      inf_batch_script_apply (spec, path, &notice, NULL);
       g_assert_true (!message || g_utf8_validate (message, -1, NULL));
     }
 }
@@ -200,8 +328,12 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_set_nonfatal_assertions ();
   dir = g_dir_make_tmp ("inf-batch-XXXXXX", NULL);
-  g_test_add_func ("/batch-script/equivalent-command", test_gives_the_equivalent_command);
-  g_test_add_func ("/batch-script/left-out", test_lists_unsupported_options);
+  g_test_add_func ("/batch-script/syntax", test_syntax);
+  g_test_add_func ("/batch-script/units-and-counts", test_units_and_counts);
+  g_test_add_func ("/batch-script/user-overrides", test_user_overrides);
+  g_test_add_func ("/batch-script/own-options", test_own_options);
+  g_test_add_func ("/batch-script/refusals", test_refusals);
+  g_test_add_func ("/batch-script/script-is-not-trusted", test_script_is_not_trusted);
   g_test_add_func ("/batch-script/finds-calls", test_finds_calls);
   g_test_add_func ("/batch-script/accepts-mentions", test_accepts_mere_mentions);
   g_test_add_func ("/batch-script/command-lines", test_command_lines);

@@ -18,6 +18,7 @@ grid_programs = [lab_programs, infinity_exe, infinityd, infinity_sandbox, infini
   infinity_chat_rank, task_programs, task_forms]
 
 system_mpi = executable('system-mpi', 'system-mpi.c', dependencies: mpi_dep)
+script_ranks = executable('ranks', 'job-scripts/ranks.c', dependencies: [mpi_dep, dependency('openmp')])
 grid_app = executable('grid-app', 'fixture/grid-app.c', dependencies: dbus_dep)
 grid_clock = shared_module('grid-clock', 'fixture/grid-clock.c', name_prefix: '')
 grid_corrupt = shared_module('grid-corrupt', 'fixture/grid-corrupt.c', name_prefix: '')
@@ -66,6 +67,8 @@ system_tests = {
   'inf-inputs': [],
   'inf-internet': [declare_dependency(
     compile_args: '-DWEB_SERVER="' + meson.current_source_dir() / 'web-server.py' + '"')],
+  'inf-job-scripts': [declare_dependency(
+    compile_args: '-DSCRIPTS_DIR="' + meson.current_source_dir() / 'job-scripts' + '"')],
   'inf-join': [identity_dep],
   'inf-killed': [],
   'inf-large-files': [],
@@ -90,7 +93,7 @@ system_tests = {
   'inf-verify': [],
 }
 system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, grid_payload, grid_replayer,
-  grid_faulty_host, grid_corrupt, grid_halt, grid_outsider, reference_sum_product, system_mpi]
+  grid_faulty_host, grid_corrupt, grid_halt, grid_outsider, reference_sum_product, script_ranks, system_mpi]
 
 # Tests that behave differently when infinityd runs as root: the job's user, the enforcement of
 # limits and file ownership all change.

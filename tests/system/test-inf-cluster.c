@@ -74,40 +74,6 @@ test_mca_takes_effect (void)
 }
 
 static void
-test_batch_scripts_are_refused (void)
-{
-  grid_write_script (grid, "batch", "#SBATCH --ntasks=2\nmpirun ./solver\necho finished");
-  grid_assert_prints (
-      grid,
-      "infinity jobs -q >before; for c in 'run ./batch' 'submit ./batch' 'run /bin/sh "
-      "batch' 'run mpirun -n 2 ./solver'; do\n"
-      "  infinity $c 2>error; echo $? $(grep -c 'infinity run -n 2 .*./solver' error)\n"
-      "done; infinity jobs -q | cmp - before",
-      "126 1\n126 1\n126 1\n126 1\n");
-  /* As with sbatch, the script may be given without a slash or execute permission. */
-  grid_assert_prints (
-      grid, "cat batch >plain; infinity submit batch; echo $?; infinity run ./plain; echo $?",
-      "*other commands*-n 2 *./solver\n126\n*-n 2 *./solver\n126\n");
-}
-
-/* The node must check too, because the apps and the HTTP API bypass the command line. */
-static void
-test_node_refuses (void)
-{
-  grid_write_script (grid, "batch", "#SBATCH --ntasks=2\nmpirun ./solver");
-  grid_assert_prints (
-      grid,
-      "infinity web listen --plain all >/dev/null 2>&1\n"
-      "post () { curl -sS -w ' %{http_code}\\n' -H \"Authorization: Bearer $(infinity web token)\" "
-      "-H \"Content-Type: application/$1\" --data-binary @- $(infinity web address | head "
-      "-1)/api/jobs; }\n"
-      "printf '{\"program\": \"%s/batch\"}' $PWD | post json\n"
-      "printf '[Infinity Job]\\nVersion=1\\nProgram=bash\\nArguments=batch;\\n"
-      "WorkingDirectory=%s\\n[Input 1]\\nPath=%s/batch\\n' $PWD $PWD | post x-infinity-job",
-      "*infinity run -n 2 * 400\n*infinity run -n 2 * 400\n");
-}
-
-static void
 test_hidden_launcher_fails_the_job (void)
 {
   grid_write_script (grid, "hidden", "\"$@\" /bin/true; echo finished");
@@ -165,8 +131,6 @@ add_tests (void)
   g_test_add_func ("/cluster/unused-input-is-refused", test_unused_input_is_refused);
   g_test_add_func ("/cluster/host-lists", test_host_lists);
   g_test_add_func ("/cluster/mca-takes-effect", test_mca_takes_effect);
-  g_test_add_func ("/cluster/batch-scripts-are-refused", test_batch_scripts_are_refused);
-  g_test_add_func ("/cluster/node-refuses", test_node_refuses);
   g_test_add_func ("/cluster/hidden-launcher-fails-the-job", test_hidden_launcher_fails_the_job);
   g_test_add_func ("/cluster/quiet-prints-only-the-warning", test_quiet_prints_only_the_warning);
   g_test_add_func ("/cluster/nohup", test_nohup);

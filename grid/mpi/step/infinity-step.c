@@ -21,7 +21,7 @@
 
 #define EXIT_NOT_FOUND 127
 
-/* The same names as inf_mpi_launchers, which is not available without GLib. */
+/* The same names as the launchers in common/inf-batch-script.c, which needs GLib. */
 static const char *const launchers[]
     = { "mpirun", "mpiexec", "srun", "sbatch", "salloc", "ibrun", "aprun", NULL };
 

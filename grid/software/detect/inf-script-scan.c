@@ -50,6 +50,13 @@ static const char *const wrappers[] = {
   "mpirun",  "mpiexec", "orterun", "oshrun", "srun",   "xvfb-run", NULL,
 };
 
+/* A job script gets these from Infinity, whether or not this machine has them. */
+static const char *const batch_launchers[] = {
+  "srun",          "mpirun",        "mpiexec", "mpirun.openmpi", "mpiexec.openmpi", "mpirun.mpich",
+  "mpiexec.mpich", "mpiexec.hydra", NULL,
+};
+static const char *const batch_commands[] = { "module", "ml", "scontrol", "sacct", NULL };
+
 /* Returns: %FALSE if the scan must stop, because it is cancelled or has reached a limit */
 gboolean
 inf_scan_step (InfScan *scan)
@@ -268,6 +275,18 @@ inf_scan_context_find_command (const InfScanContext *context, const char *name)
   return NULL;
 }
 
+/* Job scripts often copy their programs to a scratch directory, and run them from there. */
+static char *
+find_job_command (const InfScan *scan, const InfScanContext *context, const char *name)
+{
+  char *path = inf_scan_context_find_command (context, name);
+  InfScanContext start = { context->env, (char *)inf_job_spec_get_working_dir (scan->spec) };
+
+  if (!path && scan->spec->is_batch && strchr (name, '/'))
+    path = inf_scan_context_find_command (&start, name);
+  return path;
+}
+
 static void
 interpreter_free (gpointer data)
 {
@@ -347,6 +366,27 @@ scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, cons
         {
           inf_scan_command (scan, &context, args);
           return;
+        }
+    }
+}
+
+/* A word after an option may be its value and still name an executable, as in "srun -J test ./a".
+ * The search therefore continues after such a word, and after the ":" between two programs. */
+static void
+scan_launcher (InfScan *scan, const InfScanContext *context, const char *const *argv)
+{
+  gboolean is_found = FALSE;
+
+  for (const char *const *arg = argv + 1; *arg && inf_scan_step (scan); arg++)
+    {
+      g_autofree char *path = NULL;
+
+      if (g_str_equal (*arg, ":"))
+        is_found = FALSE;
+      else if (!is_found && **arg != '-' && (path = find_job_command (scan, context, *arg)))
+        {
+          inf_scan_command (scan, context, arg);
+          is_found = arg[-1][0] != '-' || strchr (arg[-1], '=');
         }
     }
 }
@@ -441,7 +481,20 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
 {
   if (!argv[0] || scan->depth >= MAX_DEPTH || !inf_scan_step (scan))
     return;
-  g_autofree char *path = inf_scan_context_find_command (context, argv[0]);
+  g_autofree char *name = g_path_get_basename (argv[0]);
+  if (scan->spec->is_batch && g_strv_contains (batch_launchers, name))
+    {
+      scan->depth++;
+      scan_launcher (scan, context, argv);
+      scan->depth--;
+      return;
+    }
+  if (scan->spec->is_batch && g_strv_contains (batch_commands, argv[0]))
+    return;
+  /* A job script needs no execute permission. */
+  gboolean is_job_script = scan->spec->is_batch && g_str_equal (argv[0], scan->spec->program);
+  g_autofree char *path
+      = is_job_script ? g_strdup (argv[0]) : find_job_command (scan, context, argv[0]);
   /* A packaged script that a host has requested must not lead to the user's own commands. */
   if (!path
       || (scan->is_untrusted

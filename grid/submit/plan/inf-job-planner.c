@@ -115,6 +115,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .hosts = (const char *const *)spec->hosts,
     .excluded = (const char *const *)spec->excluded,
     .memory_bytes = spec->memory_bytes,
+    .memory_per_slot_bytes = spec->memory_bytes > 0 ? 0 : spec->memory_per_slot_bytes,
     .time_limit_us = (gint64)spec->time_limit_us,
     .max_price_ucredits = spec->max_price_ucredits,
     .balance_ucredits = planner->balance_ucredits,
@@ -176,7 +177,7 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
 
   memcpy (request->job_id, job->id, sizeof request->job_id);
   request->slots = host->slots;
-  request->memory_bytes = spec->memory_bytes;
+  request->memory_bytes = inf_job_spec_get_memory_bytes (spec, host->slots);
   request->max_price_ucredits = host->price_ucredits;
   request->duration_us = MIN ((gint64)spec->time_limit_us, INF_LEASE_MAX_DURATION_US);
   request->step_us = INF_LEASE_STEP_US;

@@ -37,7 +37,18 @@ slots_per_rank (const InfPlanRequest *request)
 static guint
 capacity_of (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
-  return MIN (candidate->slots_free, INF_JOB_SPEC_MAX_SLOTS) / slots_per_rank (request);
+  guint64 slots = MIN (candidate->slots_free, INF_JOB_SPEC_MAX_SLOTS);
+
+  if (request->memory_per_slot_bytes > 0 && candidate->memory_bytes > 0)
+    slots = MIN (slots, candidate->memory_bytes / request->memory_per_slot_bytes);
+  return (guint)slots / slots_per_rank (request);
+}
+
+/* Returns: the memory that @request needs with @slots slots of a host; 0 for any */
+guint64
+inf_plan_request_get_memory_bytes (const InfPlanRequest *request, guint slots)
+{
+  return request->memory_bytes + request->memory_per_slot_bytes * slots;
 }
 
 /* A full id never matches a name, which could imitate it. */
@@ -118,6 +129,7 @@ static InfCause
 find_capacity_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
   guint slots = MAX (get_wanted_slots (request, candidate), slots_per_rank (request));
+  guint64 memory_bytes = inf_plan_request_get_memory_bytes (request, slots);
   gboolean needs_others
       = request->nodes > 0 ? request->nodes > 1 : capacity_of (request, candidate) < request->ranks;
 
@@ -127,9 +139,9 @@ find_capacity_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
   if (candidate->slots_free < slots)
     return (InfCause){ INF_CAUSE_TOO_FEW_SLOTS, .free_slots = candidate->slots_free,
                        .total_slots = candidate->slots_total, .requested = slots };
-  if (candidate->memory_bytes > 0 && candidate->memory_bytes < request->memory_bytes)
+  if (candidate->memory_bytes > 0 && candidate->memory_bytes < memory_bytes)
     return (InfCause){ INF_CAUSE_TOO_LITTLE_MEMORY, .memory_bytes = candidate->memory_bytes,
-                       .requested_bytes = request->memory_bytes };
+                       .requested_bytes = memory_bytes };
   if (request->shares_folder && needs_others && !candidate->can_share_folder)
     return (InfCause){ INF_CAUSE_NO_SHARED_FOLDER };
   return (InfCause){ INF_CAUSE_NONE };
@@ -275,7 +287,7 @@ find_memory_that_satisfies (const InfPlanRequest *request, const InfPlanCandidat
   InfPlanRequest relaxed = *request;
   const InfPlanCandidate *last;
 
-  relaxed.memory_bytes = 0;
+  relaxed.memory_bytes = relaxed.memory_per_slot_bytes = 0;
   g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates);
   if (usable->len < request->nodes)
     return 0;
@@ -467,10 +479,10 @@ add_host (InfPlan *plan, const InfPlanCandidate *candidate, guint slots)
 }
 
 static int
-compare_capacity (gconstpointer a, gconstpointer b)
+compare_capacity (gconstpointer a, gconstpointer b, gpointer request)
 {
-  return compare_numbers ((*(const InfPlanCandidate *const *)b)->slots_free,
-                          (*(const InfPlanCandidate *const *)a)->slots_free);
+  return compare_numbers (capacity_of (request, *(const InfPlanCandidate *const *)b),
+                          capacity_of (request, *(const InfPlanCandidate *const *)a));
 }
 
 static guint
@@ -494,7 +506,7 @@ spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandida
   g_autoptr (GPtrArray) chosen = g_ptr_array_new ();
   guint nodes = request->nodes, capacity;
 
-  g_ptr_array_sort (largest, compare_capacity);
+  g_ptr_array_sort_with_data (largest, compare_capacity, (gpointer)request);
   capacity = capacity_of_first (request, largest, nodes > 0 ? nodes : INF_JOB_SPEC_MAX_NODES);
   if (capacity < request->ranks)
     {
@@ -701,6 +713,7 @@ inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
   return one->nodes == other->nodes && one->slots_per_node == other->slots_per_node
          && one->all_slots == other->all_slots && one->ranks == other->ranks
          && one->cpus_per_rank == other->cpus_per_rank && one->memory_bytes == other->memory_bytes
+         && one->memory_per_slot_bytes == other->memory_per_slot_bytes
          && one->time_limit_us == other->time_limit_us
          && one->max_price_ucredits == other->max_price_ucredits
          && are_same_names (one->hosts, other->hosts)

@@ -76,6 +76,7 @@ typedef struct
  * of preference, or empty for any. It may instead have NAME:SLOTS for each of @nodes hosts
  * @excluded: (nullable) (array zero-terminated=1): the names or full ids of hosts to avoid
  * @memory_bytes: the memory needed on each host; 0 for any
+ * @memory_per_slot_bytes: the memory needed for each slot; 0 if @memory_bytes is set
  * @time_limit_us: the maximum running time, greater than 0
  * @max_price_ucredits: the highest price per host and second; 0 for no limit
  * @balance_ucredits: the credits that the submitter can reserve
@@ -98,6 +99,7 @@ typedef struct
   const char *const *hosts;
   const char *const *excluded;
   guint64 memory_bytes;
+  guint64 memory_per_slot_bytes;
   gint64 time_limit_us;
   guint64 max_price_ucredits;
   guint64 balance_ucredits;
@@ -159,6 +161,7 @@ gboolean inf_plan_is_possible (const InfPlan *plan);
 
 InfCause inf_plan_find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate);
 gboolean inf_plan_can_use (const InfPlanRequest *request, const InfPlanCandidate *candidate);
+guint64 inf_plan_request_get_memory_bytes (const InfPlanRequest *request, guint slots);
 gboolean inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPlan, inf_plan_unref)

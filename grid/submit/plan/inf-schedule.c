@@ -195,7 +195,7 @@ count_free_slots (const Host *host, const InfScheduleJob *job, Booking taken)
     return slots;
   if (job->request.memory_bytes > 0)
     return job->request.memory_bytes <= free_bytes ? slots : 0;
-  return (guint)MIN (slots, free_bytes / slot_bytes);
+  return (guint)MIN (slots, free_bytes / (job->request.memory_per_slot_bytes ?: slot_bytes));
 }
 
 typedef enum
@@ -347,7 +347,8 @@ reserve (InfSchedule *self, const InfScheduleJob *job, const InfPlan *ideal)
       if (is_spare)
         wanted = MIN (usual_slots, view.slots_total);
       if (!is_spare || !earliest)
-        add_booking (host, host->reservations, wanted, job->request.memory_bytes, time_us);
+        add_booking (host, host->reservations, wanted,
+                     inf_plan_request_get_memory_bytes (&job->request, wanted), time_us);
       if (host->waiter)
         continue;
       host->waiter = job;
@@ -363,7 +364,8 @@ assign_hosts (InfSchedule *self, const InfScheduleJob *job, InfPlan *plan)
       const InfPlanHost *planned = plan->hosts->pdata[i];
       Host *host = g_hash_table_lookup (self->by_id, &planned->id);
 
-      add_booking (host, host->leases, planned->slots, job->request.memory_bytes,
+      add_booking (host, host->leases, planned->slots,
+                   inf_plan_request_get_memory_bytes (&job->request, planned->slots),
                    MAX (job->expected_us, 1));
       self->escrow_ucredits += planned->escrow_ucredits;
     }

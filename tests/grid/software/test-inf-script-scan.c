@@ -129,6 +129,25 @@ test_shell (void)
 }
 
 static void
+test_job_script (void)
+{
+  g_autoptr (InfJobSpec) spec = make_spec ("work/job.sh", NULL);
+
+  put ("work/job.sh", "#!@HOME@/opt/bin/sh -l\nmodule load x; scontrol show hostnames\n"
+                      "time srun -J awk --mpi=pmix bc dc\nRUN='mpirun -np 4'\n"
+                      "cd /; $RUN ./a : -np 1 $SLURM_SUBMIT_DIR/b\n");
+  put ("work/a", ELF);
+  put ("work/b", ELF);
+  put ("opt/bin/module", ELF);
+  put ("opt/bin/scontrol", ELF);
+  put ("opt/bin/mpirun", ELF);
+  g_assert_no_errno (chmod (spec->program, 0600));
+  spec->is_batch = TRUE;
+  g_autoptr (GPtrArray) paths = inf_script_scan (spec, dpkg, spec->program, NULL, NULL, NULL, NULL);
+  assert_paths (paths, "awk bc sh work/a work/b");
+}
+
+static void
 test_functions_hide_commands (void)
 {
   put ("work/lib.sh", "function dc { :; }\n");
@@ -410,6 +429,7 @@ main (int argc, char **argv)
   dpkg = inf_dpkg_read ("/var/lib/dpkg");
   g_test_add_func ("/script-scan/shebangs-and-wrappers", test_shebangs_and_wrappers);
   g_test_add_func ("/script-scan/shell", test_shell);
+  g_test_add_func ("/script-scan/job-script", test_job_script);
   g_test_add_func ("/script-scan/functions-hide-commands", test_functions_hide_commands);
   g_test_add_func ("/script-scan/system-calls", test_system_calls);
   g_test_add_func ("/script-scan/own-scripts-are-not-software", test_own_scripts_are_not_software);

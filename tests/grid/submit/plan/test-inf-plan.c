@@ -386,6 +386,23 @@ test_too_much_memory_suggests_memory (void)
 }
 
 static void
+test_memory_per_slot_spreads_ranks (void)
+{
+  InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2) };
+  InfPlanRequest request = request_for (0);
+
+  request.slots_per_node = 0;
+  request.ranks = 4;
+  request.memory_per_slot_bytes = 400 << 20;
+  g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
+  g_assert_cmpuint (plan->hosts->len, ==, 2);
+  g_assert_cmpuint (((InfPlanHost *)plan->hosts->pdata[0])->slots, ==, 2);
+  request.ranks = 5;
+  g_autoptr (InfPlan) too_large = inf_plan_new (&request, peers, 2);
+  g_assert_false (inf_plan_is_possible (too_large));
+}
+
+static void
 test_no_hosts_suggests_host_start (void)
 {
   InfPlanRequest request = request_for (1);
@@ -533,6 +550,7 @@ main (int argc, char **argv)
   ADD ("too-many-slots-suggests-slots", test_too_many_slots_suggests_slots);
   ADD ("low-price-suggests-max-price", test_low_price_suggests_max_price);
   ADD ("too-much-memory-suggests-memory", test_too_much_memory_suggests_memory);
+  ADD ("memory-per-slot-spreads-ranks", test_memory_per_slot_spreads_ranks);
   ADD ("host-without-shared-folder-works-alone", test_host_without_shared_folder_works_alone);
   ADD ("no-hosts-suggests-host-start", test_no_hosts_suggests_host_start);
   ADD ("balance-limits-funded-time", test_balance_limits_funded_time);

@@ -1,0 +1,117 @@
+#include "tests/system/fixture/grid-checks.h"
+
+/* Slurm scripts run unchanged. They are in job-scripts/, without execute permission, and are
+ * submitted from oak; elm and ash have two slots each. */
+
+#define WAIT "wait_for () { infinity job wait -q $1 >/dev/null 2>&1 || infinity job show $1; }\n"
+
+static Grid *grid;
+
+/* Runs @commands in a directory that has the scripts and their programs. */
+static void
+assert_prints (const char *commands, const char *pattern)
+{
+  g_autofree char *script
+      = g_strdup_printf ("cp %s/* $root/tests/system/ranks .\n" WAIT "%s", SCRIPTS_DIR, commands);
+
+  grid_assert_prints (grid, script, pattern);
+}
+
+static void
+test_mpirun (void)
+{
+  assert_prints ("wait_for $(infinity submit -q job.sh); cat trial-[0-9]*.out",
+                 "*together: 4\n*job finished\n");
+}
+
+static void
+test_hybrid (void)
+{
+  assert_prints ("wait_for $(infinity submit -q hybrid.sh); cat slurm-[0-9]*.out",
+                 "Ignored in hybrid.sh: --account, --partition, --hint, --mail-type, --mail-user.\n"
+                 "*Running 2 tasks on 2 nodes\ntogether: 2\nthreads: 4\n*");
+}
+
+static void
+test_python (void)
+{
+  if (!g_file_test ("/usr/lib/python3/dist-packages/mpi4py", G_FILE_TEST_IS_DIR))
+    g_test_skip ("needs python3-mpi4py");
+  else
+    assert_prints ("wait_for $(PATH=$root/cli:/usr/bin infinity submit -q python.sh 1000)\n"
+                   "cat pi.*.out pi.txt; grep -c ^Started pi.*.err",
+                   "Ignored in *.\n1000 steps on 3 ranks\n3.1416\n1\n");
+}
+
+static void
+test_side_by_side (void)
+{
+  assert_prints ("wait_for $(infinity submit -q side-by-side.sh); cat logs/side-by-side.sh-*.log",
+                 "Ignored in *.\n* 2 ash\n* 2 elm\n");
+}
+
+/* Without directives, a call to a launcher makes a job script. */
+static void
+test_run_and_options (void)
+{
+  assert_prints ("job 'echo once $1; mpirun ./ranks; exit 3'; infinity run -n 2 ./job a; echo $?",
+                 "*runs once, on a copy of /tmp/*once a\ntogether: 2\n*\n3\n");
+  assert_prints ("infinity run -q -n 1 -o none --name one job.sh >/dev/null 2>&1\n"
+                 "cat trial-*.out; infinity jobs | grep -c one-1",
+                 "*together: 1\n*\n1\n");
+  assert_prints ("job 'echo each'; infinity run -q -n 2 ./job", "each\neach\n");
+}
+
+static void
+test_refusals_cost_nothing (void)
+{
+  assert_prints ("infinity jobs -q >before; sed '3i#SBATCH --array=1-4' job.sh >array.sh\n"
+                 "infinity submit array.sh || infinity run bash job.sh ||\n"
+                 "  HOME=$PWD infinity submit job.sh || infinity jobs -q | cmp - before",
+                 "*array.sh:3: --array is not supported*'infinity submit job.sh'\n"
+                 "*whole home directory*--input\n");
+  assert_prints ("HOME=$PWD infinity submit --dry-run --input ranks job.sh >sent 2>&1; echo $?\n"
+                 "grep -c hybrid.sh sent",
+                 "0\n0\n");
+}
+
+static void
+test_http (void)
+{
+  assert_prints (
+      "api () { p=$1; shift; curl -sS -H \"Authorization: Bearer $(infinity web token)\" \"$@\" "
+      "$(infinity web address | head -1)/api/$p; }\n"
+      "post () { api jobs -H 'Content-Type: application/json' -d \"$1\"; }\n"
+      "post '{\"program\": \"'$PWD'/hybrid.sh\", \"nodes\": 1}' | grep -o 'Ignored in hybrid.sh'\n"
+      "wait_for $(infinity jobs -q | head -1); grep together slurm-*.out\n"
+      "printf '#!/bin/sh\\n#SBATCH -n 2 -o up.out\\nsrun cat pi.py | grep -c ^import\\n' >up.sh\n"
+      "api uploads -F 'spec={\"program\": \"up.sh\"}' -F input=@up.sh -F input=@pi.py >/dev/null\n"
+      "wait_for up.sh-1; api 'results/up.sh-1/output?name=up.out'\n"
+      "sed -i '2i#SBATCH --gres=gpu' job.sh; post '{\"program\": \"'$PWD'/job.sh\"}'",
+      "Ignored in hybrid.sh\ntogether: 1\n2\n*job.sh:2: --gres is not supported*");
+}
+
+static void
+add_tests (void)
+{
+  grid = grid_start (3);
+  grid_set_hosting (grid, "oak", FALSE);
+  grid_set (grid, "elm", "--slots", "2", "slots-total", 2);
+  grid_set (grid, "ash", "--slots", "2", "slots-total", 2);
+  g_test_add_func ("/job-scripts/mpirun", test_mpirun);
+  g_test_add_func ("/job-scripts/hybrid", test_hybrid);
+  g_test_add_func ("/job-scripts/python", test_python);
+  g_test_add_func ("/job-scripts/side-by-side", test_side_by_side);
+  g_test_add_func ("/job-scripts/run-and-options", test_run_and_options);
+  g_test_add_func ("/job-scripts/refusals-cost-nothing", test_refusals_cost_nothing);
+  g_test_add_func ("/job-scripts/http", test_http);
+}
+
+int
+main (int argc, char **argv)
+{
+  int status = grid_fixture_main (argc, argv, add_tests);
+
+  g_clear_pointer (&grid, grid_free);
+  return status;
+}
