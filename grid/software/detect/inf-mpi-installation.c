@@ -68,6 +68,22 @@ inf_find_launcher_of_library (InfFileTree *tree, InfLoader *loader, InfFile *lib
   return path;
 }
 
+/* Returns: (transfer full) (nullable): the Hydra launcher that was installed with @library */
+char *
+inf_find_hydra_of_library (InfFileTree *tree, InfFile *library)
+{
+  InfFile *prefix = library->parent->parent;
+
+  for (guint i = 0; prefix && i < MAX_LEVELS_BELOW_PREFIX; i++, prefix = prefix->parent)
+    {
+      g_autofree char *path = g_strconcat (prefix->path, "/bin/mpiexec.hydra", NULL);
+
+      if (inf_file_tree_resolve (tree, NULL, path, NULL))
+        return g_steal_pointer (&path);
+    }
+  return NULL;
+}
+
 /**
  * inf_find_launcher_in_path:
  * @search_path: (nullable): the job's `PATH`

@@ -334,6 +334,22 @@ add_library_overrides (Search *search)
     }
 }
 
+static gboolean
+add_hydra (Search *search, InfFile *mpich, GError **error)
+{
+  char *launcher = search->software->launcher = inf_find_hydra_of_library (search->tree, mpich);
+
+  if (!launcher)
+    return inf_error_set (error, INF_ERROR_NOT_FOUND,
+                          "cannot find the mpiexec.hydra that belongs to '%s'; install the package "
+                          "mpich",
+                          mpich->path);
+  g_autofree char *proxy = g_canonicalize_filename ("../hydra_pmi_proxy", launcher);
+  inf_closure_add_path (search->closure, launcher, INF_USE_SUPPORT);
+  inf_closure_add_path (search->closure, proxy, INF_USE_SUPPORT);
+  return TRUE;
+}
+
 /* A launcher starts only its own library's ranks as one job. With any other, each process would
  * silently run as rank 0 of 1. */
 static gboolean
@@ -341,17 +357,20 @@ add_launcher (Search *search, GError **error)
 {
   InfFile *library = inf_closure_get_open_mpi (search->closure);
   InfFile *mpich = inf_closure_get_mpich (search->closure);
+  gboolean is_batch = search->spec->is_batch;
 
-  if (mpich && !library && !inf_job_spec_is_one_process (search->spec))
+  if (mpich && library && is_batch)
     return inf_error_set (error, INF_ERROR_UNSUPPORTED,
-                          "the program uses '%s', which is not Open MPI; rebuild it with Open MPI",
-                          mpich->path);
+                          "the script's programs use both '%s' and '%s'; build them with one MPI",
+                          library->path, mpich->path);
+  if (mpich && !library && (is_batch || !inf_job_spec_is_one_process (search->spec)))
+    return add_hydra (search, mpich, error);
   char *launcher
       = library ? inf_find_launcher_of_library (search->tree, search->loader, library) : NULL;
   if (!launcher)
     launcher = inf_find_launcher_in_path (search->tree, search->loader,
                                           g_environ_getenv (search->env, "PATH"));
-  if (!launcher && (library || !inf_job_spec_is_one_process (search->spec)))
+  if (!launcher && (library || !(is_batch || inf_job_spec_is_one_process (search->spec))))
     return inf_error_set (error, INF_ERROR_NOT_FOUND,
                           "cannot find Open MPI's mpiexec on this machine; install the package "
                           "openmpi-bin, or use the hosts' software with --no-software");

@@ -231,15 +231,21 @@ test_launcher_belongs_to_the_library (Fixture *f, gconstpointer data)
 }
 
 static void
-test_mpich_is_no_launcher (Fixture *f, gconstpointer data)
+test_hydra_launches_only_mpich (Fixture *f, gconstpointer data)
 {
-  shell (f, "mkdir bin; cp /bin/true bin/mpiexec.hydra; ln -s mpiexec.hydra bin/mpiexec;" LIBRARY
-            "-o libmpi.so.12;" PROGRAM ("f") "-o a @/libmpi.so.12");
+  shell (f,
+         "mkdir bin lib; cp /bin/true bin/mpiexec.hydra; ln -s mpiexec.hydra bin/mpiexec;" LIBRARY
+         "-o lib/libmpi.so.12;" PROGRAM ("f") "-o a @/lib/libmpi.so.12");
   set_variable (f, "PATH", "@/bin:/usr/bin");
   f->spec->ranks = 2;
   find (f, "/bin/true");
   g_assert_true (g_str_has_prefix (f->software->launcher, "/usr/bin/"));
-  assert_fails (f, "@/a", INF_ERROR_UNSUPPORTED, "not Open MPI");
+  shell (f, "cp /bin/true bin/hydra_pmi_proxy; echo 'srun -n 2 @/a' >job.sh");
+  f->spec->is_batch = TRUE;
+  inf_set_string (&f->spec->program, g_strdup (expand (f, "@/job.sh")));
+  find (f, "@/job.sh");
+  g_assert_cmpstr (f->software->launcher, ==, expand (f, "@/bin/mpiexec.hydra"));
+  assert_sent (f, "@/bin/hydra_pmi_proxy @/lib/libmpi.so.12 !/usr/bin/mpiexec");
 }
 
 static void
@@ -496,7 +502,7 @@ main (int argc, char **argv)
     { "/software-finder/refuses-another-architecture", test_refuses_another_architecture },
     { "/software-finder/refuses-a-missing-interpreter", test_refuses_a_missing_interpreter },
     { "/software-finder/launcher-belongs-to-the-library", test_launcher_belongs_to_the_library },
-    { "/software-finder/mpich-is-no-launcher", test_mpich_is_no_launcher },
+    { "/software-finder/hydra-launches-only-mpich", test_hydra_launches_only_mpich },
     { "/software-finder/conda-keeps-other-environments-private",
       test_conda_keeps_other_environments_private },
     { "/software-finder/venv-in-the-working-directory", test_venv_in_the_working_directory },
