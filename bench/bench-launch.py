@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Compares the launch of a trivial MPI program on four hosts with mpiexec, over OpenSSH and over
-nsenter."""
+nsenter. Also measures each further mpirun in a job script."""
 
 import os
 import statistics
@@ -14,6 +14,16 @@ from lab_grid import SUBMITTER, LabGrid
 from plain_mpi import remote_shell, write_agent
 
 WARM_UPS = 2
+# Prints the seconds per call. The first call loads the program from disk, so it does not count.
+SCRIPT = """#!/bin/bash
+#SBATCH --nodes={n_hosts}
+#SBATCH --ntasks-per-node=1
+set -e
+mpirun ./trivial-mpi >/dev/null
+began=$(date +%s%N)
+for i in 1 2 3 4; do mpirun ./trivial-mpi >/dev/null; done
+echo $((($(date +%s%N) - began) / 4))e-9
+"""
 
 
 def seconds(command):
@@ -31,6 +41,16 @@ def mpiexec(lab, program, *options):
     hosts = [host for host in lab.hosts if host != SUBMITTER]
     as_root = ["--allow-run-as-root"] if os.geteuid() == 0 else []
     return ["mpiexec", *as_root, *options, "--host", ",".join(hosts), "-np", str(len(hosts)), program]
+
+
+def seconds_in_script(lab, program):
+    """Returns the wall time of one mpirun in a job script."""
+    prepare = ('mkdir -p /tmp/script && cd /tmp/script && cp "$1" . && printf %s "$2" >job.sh '
+               '&& exec "$3" run -q ./job.sh')
+    return float(subprocess.run(
+        [*lab.enter(SUBMITTER), "sh", "-c", prepare, "sh", program,
+         SCRIPT.format(n_hosts=lab.n_hosts - 1), lab.infinity],
+        stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=True).stdout)
 
 
 def measure(options, lab, ssh_config):
@@ -52,15 +72,16 @@ def measure(options, lab, ssh_config):
         for _ in range(WARM_UPS):
             seconds(command)
     return [{side: seconds(command) for side, command in commands.items()}
+            | {"script": seconds_in_script(lab, program)}
             for _ in range(options.rounds)]
 
 
-def row(rounds, side, what, limit):
+def row(rounds, side, what, limit, ours="infinity"):
     return rows.Row(
         f"a trivial MPI program on 4 hosts; {what}", "s",
-        statistics.median(times["infinity"] for times in rounds),
+        statistics.median(times[ours] for times in rounds),
         statistics.median(times[side] for times in rounds),
-        statistics.median(times["infinity"] / times[side] for times in rounds), limit)
+        statistics.median(times[ours] / times[side] for times in rounds), limit)
 
 
 def main():
@@ -72,7 +93,8 @@ def main():
         with openssh.Servers(lab, [host for host in lab.hosts if host != SUBMITTER]) as servers:
             rounds = measure(options, lab, servers.client_config)
     table = [row(rounds, "ssh", "mpiexec over OpenSSH", "<= 0.8"),
-             row(rounds, "agent", "mpiexec over nsenter (no login)", "<= 1.5")]
+             row(rounds, "agent", "mpiexec over nsenter (no login)", "<= 1.5"),
+             row(rounds, "ssh", "each further mpirun in a script; over OpenSSH", "<= 0.5", "script")]
     if "separate" in rounds[0]:
         more_ms = statistics.median(1000 * (times["infinity"] - times["separate"]) for times in rounds)
         table.append(rows.Row("launch overhead of the shared folder", "ms", more_ms, None, None, "<= 100"))

@@ -57,7 +57,7 @@ check_launch (const InfLaunch *launch, GError **error)
   if (n_ranks == 0 || n_ranks > count_capacity (launch->hosts, launch->n_hosts))
     return inf_error_set (error, INF_ERROR_INVALID, "cannot place %u ranks on %u hosts", n_ranks,
                           launch->n_hosts);
-  if (n_ranks > 1 && !launch->launcher)
+  if (n_ranks > 1 && !launch->launcher && !launch->output_file)
     return inf_error_set (error, INF_ERROR_INVALID, "cannot start %u ranks without Open MPI",
                           n_ranks);
   for (guint i = 0; i < launch->n_commands; i++)
@@ -92,9 +92,33 @@ add_number (GString *setup, guint number)
   g_string_append_printf (setup, "%u%c", number, '\0');
 }
 
+/* Writes a host file with exactly the job's ranks, spread evenly. */
+static void
+add_exact_host_file (GString *setup, const InfLaunch *launch)
+{
+  g_autofree guint *counts = g_new0 (guint, launch->n_hosts);
+
+  for (guint n = count_ranks (launch->commands, launch->n_commands), i = 0; n > 0;
+       i = (i + 1) % launch->n_hosts)
+    if (counts[i] < launch->hosts[i].n_ranks)
+      counts[i]++, n--;
+  for (guint i = 0; i < launch->n_hosts; i++)
+    {
+      g_autofree char *address = inf_sandbox_address_text (launch->hosts[i].index);
+      g_string_append_printf (setup, "%s slots=%u # cpus=%u\n", address, counts[i],
+                              launch->hosts[i].n_slots);
+    }
+  g_string_append_c (setup, '\0');
+}
+
 static void
 add_host_file (GString *setup, const InfLaunch *launch)
 {
+  if (launch->output_file || (launch->launcher && !launch->mpi))
+    {
+      add_exact_host_file (setup, launch);
+      return;
+    }
   /* MPI_Comm_spawn() across hosts fails in Open MPI 4.1.4 and 5.0.7 if mpiexec has ranks of its
    * own. A job with free slots may spawn, so its first host gets a separate daemon. */
   if (launch->launcher && launch->n_hosts > 1
@@ -109,6 +133,20 @@ add_host_file (GString *setup, const InfLaunch *launch)
     }
   g_string_append_c (setup, '\0');
 }
+
+static const char *const hydra_env[] = {
+  "HYDRA_LAUNCHER=rsh",
+  "HYDRA_LAUNCHER_EXEC=" INF_STEP_PATH,
+  /* A job script has Slurm's variables, but no Slurm. */
+  "HYDRA_RMK=user",
+  /* The remote shell forwards the variables, except those that describe the first host. */
+  "HYDRA_ENV=none",
+  "HWLOC_PLUGINS_PATH=/nonexistent",
+  /* MPICH uses UCX or libfabric between hosts. Their other transports fail in the sandbox. */
+  "UCX_TLS=self,tcp",
+  "FI_PROVIDER=tcp",
+  NULL,
+};
 
 /* Adds the variables with which any call of mpiexec on the first host uses the job's hosts. */
 static void
@@ -162,11 +200,13 @@ static void
 add_context (GString *setup, const InfLaunch *launch, const InfLaunchCommand *commands,
              guint n_commands)
 {
-  add_words (setup, (const char *[]){ "--wdir", launch->working_dir, "-np", NULL });
+  add_words (setup, (const char *[]){ launch->mpi ? "--wdir" : "-wdir", launch->working_dir, "-np",
+                                      NULL });
   add_number (setup, count_ranks (commands, n_commands));
-  for (const char *const *entry = launch->rank_env; entry && *entry; entry++)
+  for (const char *const *entry = launch->rank_env; launch->mpi && entry && *entry; entry++)
     add_words (setup, (const char *[]){ "-x", *entry, NULL });
-  add_library_path (setup, launch);
+  if (launch->mpi)
+    add_library_path (setup, launch);
   /* mpiexec has no way to quote a ":". */
   if (n_commands > 1 || (commands->args && g_strv_contains (commands->args, ":")))
     add_selector (setup, commands, n_commands);
@@ -182,7 +222,7 @@ add_context (GString *setup, const InfLaunch *launch, const InfLaunchCommand *co
 static gboolean
 supports_several_contexts (const InfLaunch *launch)
 {
-  return launch->mpi->major == 4
+  return !launch->mpi || launch->mpi->major == 4
          || (g_path_is_absolute (launch->launcher)
              && !g_str_has_prefix (launch->launcher, "/usr/bin/"));
 }
@@ -192,12 +232,13 @@ add_mpiexec (GString *setup, const InfLaunch *launch)
 {
   guint n_together = supports_several_contexts (launch) ? 1 : launch->n_commands;
 
-  /* With a path in argv[0], Open MPI 4 would put its own directory first in each rank's PATH, ahead
-   * of the user's environment. */
-  add_words (setup, (const char *[]){ launch->launcher, "mpiexec", NULL });
+  if (!launch->mpi)
+    add_words (setup, launch->rank_env);
+  add_words (setup, (const char *[]){ "", launch->launcher, "mpiexec", NULL });
   /* Ranks fill one host after another, unless that would leave the last host idle. */
-  if (count_ranks (launch->commands, launch->n_commands)
-      <= count_capacity (launch->hosts, launch->n_hosts - 1))
+  if (launch->mpi
+      && count_ranks (launch->commands, launch->n_commands)
+             <= count_capacity (launch->hosts, launch->n_hosts - 1))
     add_words (setup, (const char *[]){ "--map-by", "node", NULL });
   for (guint i = 0; i < launch->n_commands; i += n_together)
     {
@@ -217,6 +258,19 @@ add_lone_process (GString *setup, const InfLaunch *launch)
                                       "OMPI_COMM_WORLD_LOCAL_RANK=0",
                                       "OMPI_COMM_WORLD_LOCAL_SIZE=1", "", NULL });
   add_words (setup, (const char *[]){ INF_TEE_PATH, INF_TEE_PATH, "--alone",
+                                      launch->commands->program, NULL });
+  add_words (setup, launch->commands->args);
+}
+
+static void
+add_script (GString *setup, const InfLaunch *launch)
+{
+  if (launch->launcher)
+    add_word (g_string_append (setup, INF_STEP_LAUNCHER_VARIABLE "="), launch->launcher);
+  add_words (setup, launch->rank_env);
+  add_words (setup, (const char *[]){ "", INF_TEE_PATH, INF_TEE_PATH, "--script", INF_STEP_PATH,
+                                      "--script", launch->output_file,
+                                      launch->error_file ? launch->error_file : launch->output_file,
                                       launch->commands->program, NULL });
   add_words (setup, launch->commands->args);
 }
@@ -260,14 +314,17 @@ inf_launch_open_setup (const InfLaunch *launch, guint position, GError **error)
   add_host_file (setup, launch);
   add_word (setup, launch->working_dir);
   add_words (setup, launch->software_env);
-  if (launch->launcher)
-    {
-      add_mpi_env (setup, launch);
-      add_word (setup, "");
-    }
-  if (position == 0 && launch->launcher)
+  if (launch->launcher && launch->mpi)
+    add_mpi_env (setup, launch);
+  else if (launch->launcher)
+    add_words (setup, hydra_env);
+  if (position > 0)
+    add_word (setup, "");
+  else if (launch->output_file)
+    add_script (setup, launch);
+  else if (launch->launcher)
     add_mpiexec (setup, launch);
-  else if (position == 0)
+  else
     add_lone_process (setup, launch);
   return open_frame (setup, error);
 }

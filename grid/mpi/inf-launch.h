@@ -7,11 +7,13 @@
  * InfLaunchHost:
  * @index: the host's number in the job network, from 2
  * @n_ranks: the most ranks that it runs
+ * @n_slots: its slots; only for a job script
  */
 typedef struct
 {
   guint index;
   guint n_ranks;
+  guint n_slots;
 } InfLaunchHost;
 
 /**
@@ -35,7 +37,10 @@ typedef struct
  * @software_env: (nullable) (array zero-terminated=1): NAME=VALUE entries for all processes
  * @rank_env: (nullable) (array zero-terminated=1): entries for the ranks only; they take precedence
  * @launcher: (nullable): the path or name of mpiexec; %NULL to start a single process directly
- * @mpi: (nullable): the series of @launcher
+ * @mpi: (nullable): the series of @launcher; %NULL if that is MPICH's Hydra
+ * @output_file: (nullable): if the only command is a job script, the pattern for its output file.
+ *   The script runs once, with @rank_env, and its ranks are the tasks that it may start
+ * @error_file: (nullable): the pattern for its error file, if that is another one
  *
  * What to run on the hosts of a job.
  */
@@ -50,6 +55,8 @@ typedef struct
   const char *const *rank_env;
   const char *launcher;
   const InfOpenMpi *mpi;
+  const char *output_file;
+  const char *error_file;
 } InfLaunch;
 
 void inf_launch_configure_sandbox (InfSandboxConfig *config, const char *log);

@@ -69,6 +69,9 @@ const InfOpenMpi inf_open_mpi_4 = {
     "OMPI_MCA_orte_fork_agent=" INF_TEE_PATH,
     /* If the host file does not list the node of mpiexec, its cores would count as slots. */
     "OMPI_MCA_orte_set_default_slots=0",
+    /* A job script has Slurm's variables, but no Slurm. */
+    "OMPI_MCA_ras=^slurm",
+    "OMPI_MCA_schizo=^slurm",
     NULL,
   },
 };
@@ -100,6 +103,7 @@ const InfOpenMpi inf_open_mpi_5 = {
     "PRTE_MCA_prte_tmpdir_base=" INF_STEP_SESSION_DIR,
     "PRTE_MCA_odls_base_exec_agent=" INF_TEE_PATH,
     "PRTE_MCA_prte_set_default_slots=0",
+    "PRTE_MCA_ras=^slurm",
     NULL,
   },
 };

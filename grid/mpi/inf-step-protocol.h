@@ -14,8 +14,22 @@
 #define INF_STEP_SESSION_DIR INF_STEP_DIR "/session"
 /* Comes first in a rank's PATH. Its mpirun, srun and so on are links to infinity-tee. */
 #define INF_STEP_STUB_DIR INF_STEP_DIR "/bin"
-/* Exists once a rank has called a launcher. */
+/* Comes first in a job script's PATH. Its mpirun, srun and so on are links to infinity-step. */
+#define INF_STEP_COMMAND_DIR INF_STEP_DIR "/commands"
+/* Followed by the number of a run, exists once one of its ranks has called a launcher. */
 #define INF_STEP_MARKER_FILE INF_STEP_DIR "/launcher-called"
+/* Exists on the host that runs a job script. */
+#define INF_STEP_SCRIPT_FILE INF_STEP_DIR "/script"
+/* The InfStepRankRecord items of this host. While a rank runs, it holds a read lock on the byte
+ * whose offset is the number of its run. */
+#define INF_STEP_RANKS_FILE INF_STEP_DIR "/ranks"
+
+/* The number of the launcher call that a process belongs to. */
+#define INF_STEP_RUN_VARIABLE "INFINITY_RUN"
+/* The real mpiexec, for a job script's commands. */
+#define INF_STEP_LAUNCHER_VARIABLE "INFINITY_LAUNCHER"
+/* The name of the processes that run launchers. They and their helpers get no SIGTERM. */
+#define INF_STEP_LAUNCHER_NAME "infinity-launch"
 
 /* A name for the first host that mpiexec does not recognize as its own. If the host file starts
  * with it, the first host runs a step server too, and a comment line gives the host's address. */
@@ -30,7 +44,8 @@
  * @INF_STEP_SETUP: from the submitter, on infinity-step's standard input. A list of NUL-terminated
  *   strings: the host file, the working directory, NAME=VALUE entries, an empty string, the
  *   program and its argv. Without a program, infinity-step runs the step server
- * @INF_STEP_COMMAND: the first frame to a step server: a shell command line
+ * @INF_STEP_ENV: to a step server, before the command: NUL-terminated NAME=VALUE entries
+ * @INF_STEP_COMMAND: to a step server: a shell command line
  * @INF_STEP_STDIN: to the server; an empty frame is the end of the input
  * @INF_STEP_EXIT: the server's last frame: one byte, the command's exit status
  */
@@ -42,6 +57,7 @@ typedef enum
   INF_STEP_STDOUT,
   INF_STEP_STDERR,
   INF_STEP_EXIT,
+  INF_STEP_ENV,
 } InfStepFrameType;
 
 /* Precedes each frame's data. Both fields are in network byte order. */
@@ -50,3 +66,11 @@ typedef struct
   uint32_t type;
   uint32_t size_bytes;
 } InfStepFrameHeader;
+
+/* @value: the rank's exit status if it @has_exited, otherwise the number of ranks in its run */
+typedef struct
+{
+  uint32_t run;
+  uint32_t has_exited;
+  uint32_t value;
+} InfStepRankRecord;

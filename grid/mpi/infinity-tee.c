@@ -3,13 +3,19 @@
  *   the host's infinityd reads, if there is one. The copying process is not a child of PROGRAM, so
  *   PROGRAM does not notice it.
  *
- *   If INFINITY_STDIN is ADDRESS:PORT, rank 0 reads its standard input from there.
+ *   If INFINITY_STDIN is ADDRESS:PORT, rank 0 reads its standard input from there. With
+ *   INFINITY_STDIN_ALL, every rank does.
+ *
+ *   It records the rank's start and exit for the supervisor of mpiexec (inf-step-launcher.c).
  *
  *   The wrapper exits as PROGRAM does, except after SIGURG, which marks the start of the
  *   grace period. mpiexec would otherwise kill the ranks that are still writing a checkpoint.
  *
  * infinity-tee --alone PROGRAM ARGUMENT…
  *   Runs a single process without Open MPI, and exits with its status as a shell would.
+ *
+ * infinity-tee --script PROGRAM ARGUMENT…
+ *   Likewise for a job script, which may call launchers.
  *
  * infinity-tee --select N_RANKS =PROGRAM =ARGUMENT… [N_RANKS =PROGRAM =ARGUMENT…]…
  *   Runs the command that belongs to this rank. The "=" hides each word from mpiexec's parser.
@@ -49,6 +55,55 @@ typedef struct
   int from; /* the program's output; -1 after its end */
   int to;   /* the original destination; -1 once it is closed */
 } Stream;
+
+static char marker_path[sizeof INF_STEP_MARKER_FILE + 16];
+
+/* Returns a variable that Open MPI or Hydra sets for a rank, or @fallback. */
+static long
+get_rank_variable (const char *open_mpi_name, const char *hydra_name, long fallback)
+{
+  const char *text = getenv (getenv ("PMI_FD") ? hydra_name : open_mpi_name);
+
+  return text ? atol (text) : fallback;
+}
+
+static uint32_t
+get_run (void)
+{
+  const char *text = getenv (INF_STEP_RUN_VARIABLE);
+
+  return text ? (uint32_t)atol (text) : 0;
+}
+
+/* A lost record can only make the supervisor report a failure. */
+static void
+add_record (int fd, int has_exited, long value)
+{
+  const InfStepRankRecord record = { get_run (), (uint32_t)has_exited, (uint32_t)value };
+
+  if (fd >= 0 && write (fd, &record, sizeof record) != sizeof record)
+    perror ("infinity-tee: cannot record the rank's state");
+}
+
+/* Returns a descriptor, or -1. The rank counts as running while any process has it open. */
+static int
+record_start (void)
+{
+  struct flock lock = { .l_type = F_RDLCK, .l_start = get_run (), .l_len = 1 };
+  int fd = open (INF_STEP_RANKS_FILE, O_RDWR | O_APPEND | O_CLOEXEC);
+
+  fcntl (fd, F_OFD_SETLKW, &lock);
+  add_record (fd, 0, get_rank_variable ("OMPI_COMM_WORLD_SIZE", "PMI_SIZE", 1));
+  return fd;
+}
+
+/* On a script's host, the ranks' output reaches the log as part of the script's. */
+static int
+open_log (void)
+{
+  return open (access (INF_STEP_SCRIPT_FILE, F_OK) == 0 ? "/dev/null" : INF_TEE_LOG_PATH,
+               O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+}
 
 static void
 wait_for (int fd, short events, int timeout_ms)
@@ -208,7 +263,7 @@ begin_copying (void)
   int lifetime[2] = { -1, -1 };
   Stream streams[N_STREAMS] = { { -1, -1 }, { -1, -1 } };
   int writing[N_STREAMS] = { -1, -1 };
-  int log = open (INF_TEE_LOG_PATH, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+  int log = open_log ();
   int is_ready = log >= 0 && pipe2 (lifetime, O_CLOEXEC) == 0;
 
   for (int i = 0; i < N_STREAMS && is_ready; i++)
@@ -301,22 +356,24 @@ begin_fetching_input (const char *place)
 static int
 is_first_rank (void)
 {
-  const char *rank = getenv ("OMPI_COMM_WORLD_RANK");
-
-  return rank && strcmp (rank, "0") == 0 && !getenv ("OMPI_PARENT_PORT");
+  return get_rank_variable ("OMPI_COMM_WORLD_RANK", "PMI_RANK", 0) == 0
+         && !getenv ("OMPI_PARENT_PORT") && !getenv ("PMI_SPAWNED");
 }
 
 static int
 open_input (void)
 {
-  const char *place = getenv ("INFINITY_STDIN");
+  const char *place = getenv ("INFINITY_STDIN_ALL");
 
-  if (place && is_first_rank () && begin_fetching_input (place) != 0)
+  if (!place && is_first_rank ())
+    place = getenv ("INFINITY_STDIN");
+  if (place && begin_fetching_input (place) != 0)
     {
       perror ("infinity-tee: cannot open standard input");
       return 0;
     }
   unsetenv ("INFINITY_STDIN");
+  unsetenv ("INFINITY_STDIN_ALL");
   return 1;
 }
 
@@ -354,7 +411,7 @@ on_grace (int number)
 static int
 check_launcher_calls (int status)
 {
-  if (status != 0 || access (INF_STEP_MARKER_FILE, F_OK) != 0)
+  if (status != 0 || access (marker_path, F_OK) != 0)
     return status;
   fprintf (stderr, "The program called a launcher such as mpirun, which cannot run inside a job. "
                    "Pass the MPI program itself to 'infinity run'.\n");
@@ -372,9 +429,21 @@ intercept_launchers (void)
     putenv (new_path);
   /* The real mpirun can still be called by its path. Version 4 refuses to run inside a rank, but
    * creates its XML output file first. Version 5 runs the stub as its wrapper or remote shell. */
-  setenv ("OMPI_MCA_orte_xml_file", INF_STEP_MARKER_FILE, 1);
+  setenv ("OMPI_MCA_orte_xml_file", marker_path, 1);
   setenv ("PRTE_MCA_odls_base_exec_agent", INF_STEP_STUB_DIR "/mpirun", 1);
   setenv ("PRTE_MCA_plm_ssh_agent", INF_STEP_STUB_DIR "/mpirun", 1);
+}
+
+/* A program that is linked with the other MPI would silently run as rank 0 of 1. Make it fail. */
+static void
+disable_other_mpi (void)
+{
+  if (get_rank_variable ("OMPI_COMM_WORLD_SIZE", "PMI_SIZE", 1) == 1)
+    return;
+  if (getenv ("PMI_FD"))
+    setenv ("OMPI_MCA_pml", "this-job-uses-MPICH", 1);
+  else
+    setenv ("PMI_PORT", "this-job-uses-Open-MPI:1", 1);
 }
 
 /* Runs the launcher that the stub hides, which follows it in PATH. Returns if there is none. */
@@ -399,7 +468,7 @@ run_launcher_stub (const char *name, char **argv)
   if (is_query)
     exec_real_launcher (name, argv);
   else
-    close (open (INF_STEP_MARKER_FILE, O_WRONLY | O_CREAT, 0600));
+    close (open (marker_path, O_WRONLY | O_CREAT, 0600));
   fprintf (stderr, "%s cannot run inside a job; pass the program itself to infinity run\n", name);
   return EXIT_LAUNCHER_CALLED;
 }
@@ -407,8 +476,7 @@ run_launcher_stub (const char *name, char **argv)
 static int
 run_selected (char **words)
 {
-  const char *rank_text = getenv ("OMPI_COMM_WORLD_RANK");
-  long rank = rank_text ? atol (rank_text) : 0;
+  long rank = get_rank_variable ("OMPI_COMM_WORLD_RANK", "PMI_RANK", 0);
 
   while (*words)
     {
@@ -440,7 +508,7 @@ drain_output (int copier_fd)
 }
 
 static int
-run_rank (char **argv, int copier_fd)
+run_rank (char **argv, int copier_fd, int ranks_fd)
 {
   int status;
 
@@ -454,13 +522,18 @@ run_rank (char **argv, int copier_fd)
   ignore_signals ();
   close (STDIN_FILENO);
   close (STDOUT_FILENO);
-  copier_fd = dup (copier_fd); /* moves it below the descriptors that are closed next */
-  closefrom (STDERR_FILENO + 1);
+  /* Move these below the descriptors that are closed next. */
+  copier_fd = dup (copier_fd);
+  ranks_fd = dup (ranks_fd);
+  /* Hydra kills all ranks as soon as one has closed its connection. */
+  if (!getenv ("PMI_FD"))
+    closefrom (STDERR_FILENO + 1);
   if (waitpid (pid, &status, 0) != pid)
     return EXIT_NOT_RUN;
   while (is_in_grace)
     pause ();
   int exit_status = WIFEXITED (status) ? check_launcher_calls (WEXITSTATUS (status)) : -1;
+  add_record (ranks_fd, 1, exit_status >= 0 ? exit_status : 128 + WTERMSIG (status));
   if (exit_status != 0)
     drain_output (copier_fd);
   if (exit_status >= 0)
@@ -475,7 +548,7 @@ static int
 run_alone (char **words)
 {
   struct termios raw = { 0 };
-  int out[2], err[2], status;
+  int out[2], err[2], status, log = open_log ();
   pid_t pid;
 
   if (!open_input ())
@@ -500,7 +573,7 @@ run_alone (char **words)
   signal (SIGPIPE, SIG_IGN);
   /* Keep the original descriptors open, because closing them would look like the program's exit. */
   Stream streams[N_STREAMS] = { { out[0], dup (STDOUT_FILENO) }, { err[0], dup (STDERR_FILENO) } };
-  copy (streams, open (INF_TEE_LOG_PATH, O_WRONLY | O_NONBLOCK));
+  copy (streams, log);
   if (waitpid (pid, &status, 0) != pid)
     return EXIT_NOT_RUN;
   return WIFEXITED (status) ? check_launcher_calls (WEXITSTATUS (status)) : 128 + WTERMSIG (status);
@@ -511,6 +584,8 @@ main (int argc, char **argv)
 {
   const char *name = argc > 0 ? basename (argv[0]) : "tee";
 
+  snprintf (marker_path, sizeof marker_path, INF_STEP_MARKER_FILE "%.10s",
+            getenv (INF_STEP_RUN_VARIABLE) ? getenv (INF_STEP_RUN_VARIABLE) : "");
   if (!strstr (name, "tee"))
     return run_launcher_stub (name, argv);
   if (argc < 2)
@@ -520,9 +595,13 @@ main (int argc, char **argv)
     }
   if (strcmp (argv[1], "--select") == 0)
     return run_selected (argv + 2);
+  if (argc > 2 && strcmp (argv[1], "--script") == 0)
+    return run_alone (argv + 2);
   intercept_launchers ();
   if (argc > 2 && strcmp (argv[1], "--alone") == 0)
     return run_alone (argv + 2);
+  disable_other_mpi ();
+  int ranks_fd = record_start ();
   int copier_fd = begin_copying ();
-  return open_input () ? run_rank (argv + 1, copier_fd) : EXIT_NOT_RUN;
+  return open_input () ? run_rank (argv + 1, copier_fd, ranks_fd) : EXIT_NOT_RUN;
 }

@@ -13,6 +13,15 @@ grid_mpi_dep = declare_dependency(
 step_sources = files(
   'step/inf-step-client.c',
   'step/inf-step-frame.c',
+  'step/inf-step-hosts.c',
+  'step/inf-step-input.c',
+  'step/inf-step-launcher.c',
+  'step/inf-step-mpirun.c',
+  'step/inf-step-script.c',
   'step/inf-step-server.c',
   'step/inf-step-shell.c',
+  'step/inf-step-slots.c',
+  'step/inf-step-srun-options.c',
+  'step/inf-step-srun.c',
+  'step/inf-step-task.c',
   'step/infinity-step.c')

@@ -143,6 +143,10 @@ inf_process_tree_free (InfProcessTree *tree)
   g_free (tree);
 }
 
+/* INF_STEP_LAUNCHER_NAME. In a job script, mpiexec descends from a wrapper too, and it would kill
+ * its ranks on SIGTERM. */
+#define LAUNCHER_NAME "infinity-launch"
+
 static gboolean
 has_name (InfProcessTree *tree, gint64 pid, const char *name)
 {
@@ -152,7 +156,7 @@ has_name (InfProcessTree *tree, gint64 pid, const char *name)
 }
 
 /* Returns whether @process is @root_pid or a descendant of it. If @ancestor is not NULL, a process
- * between the two, or the root, must also have that name. */
+ * between the two, or the root, must also have that name, with no launcher below it. */
 static gboolean
 is_below (InfProcessTree *tree, const Process *process, gint64 root_pid, const char *ancestor)
 {
@@ -161,6 +165,8 @@ is_below (InfProcessTree *tree, const Process *process, gint64 root_pid, const c
     {
       if (process->pid == root_pid)
         return ancestor == NULL;
+      if (ancestor && has_name (tree, process->pid, LAUNCHER_NAME))
+        return FALSE;
       gsize parent = (gsize)process->parent_pid;
       guint slot = GPOINTER_TO_UINT (g_hash_table_lookup (tree->by_pid, GSIZE_TO_POINTER (parent)));
       if (slot == 0)

@@ -187,3 +187,10 @@ inf_software_pin_encoded_image (GBytes *bytes)
 
   return software && software->content_dir ? inf_image_pin_new (software->content_dir) : NULL;
 }
+
+/* Returns whether the launcher is MPICH's. */
+gboolean
+inf_software_has_hydra (const InfSoftware *software)
+{
+  return software->launcher && g_str_has_suffix (software->launcher, "/mpiexec.hydra");
+}

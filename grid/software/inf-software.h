@@ -30,7 +30,7 @@ typedef struct
  * @content_dir: (nullable): for an image, the directory that holds each file under its SHA-256 in
  *   hexadecimal. %NULL if each file is at its own path
  * @env: (array zero-terminated=1): NAME=VALUE entries that activate the environment in the job
- * @launcher: (nullable): the absolute path of Open MPI's `mpiexec` in the environment
+ * @launcher: (nullable): the absolute path of Open MPI's `mpiexec` or MPICH's `mpiexec.hydra`
  * @warnings: (array zero-terminated=1): one-line warnings for the user
  *
  * The submitter's view of a job's software environment. Hosts get only @manifest. It is a record,
@@ -57,6 +57,7 @@ InfSoftwarePart *inf_software_add_part (InfSoftware *software, InfSoftwarePartKi
                                         const char *name, const char *version);
 gboolean inf_software_set_content_dir (InfSoftware *software, const char *dir);
 char *inf_software_dup_source (const InfSoftware *software, const InfManifestEntry *entry);
+gboolean inf_software_has_hydra (const InfSoftware *software);
 
 GVariant *inf_software_summarize (const InfSoftware *software);
 InfSoftware *inf_software_decode (GBytes *bytes, InfManifest *manifest, GError **error);

@@ -24,6 +24,38 @@ choose_thread_count (const InfJobSpec *spec)
 }
 
 static char **
+set_number (char **env, const char *name, guint64 number)
+{
+  g_autofree char *text = g_strdup_printf ("%" G_GUINT64_FORMAT, number);
+
+  return g_environ_setenv (env, name, text, TRUE);
+}
+
+/* Adds the variables of Slurm that do not depend on the hosts; see inf-step-script.c. */
+static char **
+add_slurm_env (char **env, InfJob *job)
+{
+  const InfJobSpec *spec = job->spec;
+  g_autofree char *script = g_path_get_basename (spec->program);
+  /* Scripts expect a number. It names output files, so it should differ between all jobs. */
+  guint number = 100000000 + g_str_hash (job->id_text) % 900000000;
+
+  env = set_number (env, "SLURM_JOB_ID", number);
+  env = set_number (env, "SLURM_JOBID", number);
+  if (spec->cpus_per_rank > 0)
+    env = set_number (env, "SLURM_CPUS_PER_TASK", spec->cpus_per_rank);
+  if (spec->memory_bytes > 0)
+    env = set_number (env, "SLURM_MEM_PER_NODE", spec->memory_bytes >> 20);
+  if (spec->memory_per_slot_bytes > 0)
+    env = set_number (env, "SLURM_MEM_PER_CPU", spec->memory_per_slot_bytes >> 20);
+  env = g_environ_setenv (env, "SLURM_JOB_NAME", spec->name ? spec->name : script, TRUE);
+  env = g_environ_setenv (env, "SLURM_JOB_USER", g_get_user_name (), TRUE);
+  env = g_environ_setenv (env, "SLURM_CLUSTER_NAME", "infinity", TRUE);
+  env = g_environ_setenv (env, "SLURM_SUBMIT_HOST", g_get_host_name (), TRUE);
+  return g_environ_setenv (env, "SLURM_SUBMIT_DIR", inf_job_spec_get_working_dir (spec), TRUE);
+}
+
+static char **
 make_rank_env (InfJob *job, gboolean has_stdin)
 {
   const InfJobSpec *spec = job->spec;
@@ -40,10 +72,13 @@ make_rank_env (InfJob *job, gboolean has_stdin)
    * is unlimited. */
   if (!g_environ_getenv (env, "GOMP_STACKSIZE"))
     env = g_environ_setenv (env, "OMP_STACKSIZE", "8M", FALSE);
+  if (spec->is_batch)
+    env = add_slurm_env (env, job);
   return has_stdin ? g_environ_setenv (env, "INFINITY_STDIN", input, TRUE) : env;
 }
 
-/* Returns the environment's mpiexec, in the directory that also has Open MPI's daemon. */
+/* Returns the environment's mpiexec, in the directory that also has its daemon. For MPICH,
+ * @ret_mpi is NULL. */
 static char *
 find_launcher (const InfSoftware *software, const InfOpenMpi **ret_mpi)
 {
@@ -52,6 +87,8 @@ find_launcher (const InfSoftware *software, const InfOpenMpi **ret_mpi)
   g_autofree char *orted = g_build_filename (dir, inf_open_mpi_4.daemon, NULL);
 
   *ret_mpi = inf_manifest_resolve (software->manifest, orted) ? &inf_open_mpi_4 : &inf_open_mpi_5;
+  if (inf_software_has_hydra (software))
+    *ret_mpi = NULL;
   return g_strdup (file ? file->path : software->launcher);
 }
 
@@ -102,7 +139,8 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
   for (guint i = 0; i < job_hosts->len; i++)
     {
       const InfJobHost *host = job_hosts->pdata[i];
-      hosts[i] = (InfLaunchHost){ host->index, inf_job_spec_fit_ranks (spec, host->slots) };
+      hosts[i]
+          = (InfLaunchHost){ host->index, inf_job_spec_fit_ranks (spec, host->slots), host->slots };
       capacity += hosts[i].n_ranks;
     }
   const InfJobCommand first = { spec->ranks ? spec->ranks : capacity, spec->program, spec->args };
@@ -114,14 +152,15 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
           = (InfLaunchCommand){ command->ranks, paths[i], (const char *const *)command->args };
     }
 
-  gboolean needs_launcher = options->needs_mpi || first.ranks > 1 || spec->commands->len > 0;
+  gboolean needs_launcher
+      = options->needs_mpi || first.ranks > 1 || spec->commands->len > 0 || spec->is_batch;
   const InfOpenMpi *mpi = inf_open_mpi_find (options->open_mpi_version);
   g_autofree char *launcher = NULL;
   if (needs_launcher && software && software->launcher)
     launcher = find_launcher (software, &mpi);
   else if (needs_launcher && !software)
     launcher = g_strdup ("mpiexec");
-  if (launcher && !mpi)
+  if (launcher && !software && !mpi)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
                            "Open MPI is no longer installed on this node");
@@ -137,6 +176,10 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
     .rank_env = (const char *const *)rank_env,
     .launcher = launcher,
     .mpi = mpi,
+    .output_file = !spec->is_batch     ? NULL
+                   : spec->output_file ? spec->output_file
+                                       : "slurm-%j.out",
+    .error_file = spec->error_file,
   };
   return open_setups (&launch, error);
 }

@@ -98,10 +98,11 @@ add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *
     {
       /* Under Open MPI's mpiexec, each process would run as a separate rank 0. */
       if (inf_library_is_mpich (program->libraries->pdata[i])
-          && !(needs->software && inf_job_spec_is_one_process (spec)))
+          && !(needs->software
+               && (inf_job_spec_is_one_process (spec) || inf_software_has_hydra (needs->software))))
         return inf_error_set (
             error, INF_ERROR_UNSUPPORTED,
-            "'%s' is linked with MPICH, but Infinity uses Open MPI; rebuild it with "
+            "'%s' is linked with MPICH, but this job uses Open MPI; rebuild it with "
             "mpicc.openmpi",
             path);
       if (!program->has_own_path && !needs->software)

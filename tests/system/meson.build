@@ -38,6 +38,7 @@ grid_outsider = executable('grid-outsider', 'fixture/grid-outsider.c', dependenc
 system_tests = {
   'inf-accounts': [],
   'inf-administrators': [],
+  'inf-batch-steps': [],
   'inf-cancel': [],
   'inf-chat': [],
   'inf-chat-faults': [],

@@ -1,6 +1,7 @@
 #include "grid/mpi/step/inf-step-client.h"
 
 #include "grid/mpi/step/inf-step-frame.h"
+#include "grid/mpi/step/inf-step-hosts.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -57,9 +58,54 @@ connect_to_server (const struct sockaddr_in *address)
     }
 }
 
+static bool
+has_prefix (const char *text, const char *prefix)
+{
+  return strncmp (text, prefix, strlen (prefix)) == 0;
+}
+
+/* Open MPI forwards its own variables. Those of mpiexec itself would confuse its daemons. */
+static bool
+is_from_open_mpi (const char *entry)
+{
+  return has_prefix (entry, "OMPI_") || has_prefix (entry, "ORTE_") || has_prefix (entry, "PMIX_")
+         || has_prefix (entry, "PRTE_");
+}
+
+/* Ranks get a script's exported variables on every host, as they do under Slurm. */
+static bool
+send_environment (int fd, bool is_direct)
+{
+  char *entries = NULL;
+  size_t size_bytes = 0;
+  FILE *stream = open_memstream (&entries, &size_bytes);
+
+  if (!stream)
+    return false;
+  for (char **entry = environ; *entry; entry++)
+    if (!has_prefix (*entry, "INFINITY_HOST=") && (is_direct || !is_from_open_mpi (*entry)))
+      fwrite (*entry, 1, strlen (*entry) + 1, stream);
+  bool is_sent
+      = fclose (stream) == 0 && inf_step_frame_write (fd, INF_STEP_ENV, entries, size_bytes);
+  free (entries);
+  return is_sent;
+}
+
+static void
+put_quoted (const char *word, FILE *stream)
+{
+  fputc ('\'', stream);
+  for (; *word; word++)
+    if (*word == '\'')
+      fputs ("'\"'\"'", stream);
+    else
+      fputc (*word, stream);
+  fputs ("' ", stream);
+}
+
 /* Joins the words with spaces, as ssh does. */
 static bool
-send_command (int fd, char **words)
+send_command (int fd, char **words, bool is_direct)
 {
   char *line = NULL;
   size_t size_bytes = 0;
@@ -68,7 +114,10 @@ send_command (int fd, char **words)
   if (!stream)
     return false;
   for (; *words; words++)
-    fprintf (stream, "%s ", *words);
+    if (is_direct)
+      put_quoted (*words, stream);
+    else
+      fprintf (stream, "%s ", *words);
   bool is_sent
       = fclose (stream) == 0 && inf_step_frame_write (fd, INF_STEP_COMMAND, line, size_bytes);
   free (line);
@@ -112,7 +161,8 @@ relay (int fd)
         read_input (&input);
       if (wait[0].revents & POLLOUT)
         {
-          ssize_t n = send (fd, input.data + input.sent_bytes, unsent_bytes, MSG_DONTWAIT);
+          ssize_t n
+              = send (fd, input.data + input.sent_bytes, unsent_bytes, MSG_DONTWAIT | MSG_NOSIGNAL);
           input.sent_bytes += n > 0 ? (size_t)n : 0;
         }
       if (!(wait[0].revents & ~POLLOUT))
@@ -131,29 +181,34 @@ relay (int fd)
 
 /**
  * inf_step_client_run:
- * @host: an address from the host file
+ * @host: the name or address of one of the job's hosts
  * @words: (array zero-terminated=1): the parts of a shell command line
+ * @is_direct: whether @words are a program and its arguments instead, without a launcher
  *
- * The remote shell. Runs a command on another host, connected to this process's standard streams.
+ * The remote shell. Runs a command on another host, connected to this process's standard streams
+ * and with its variables.
  *
  * Returns: the command's exit status, or %INF_STEP_EXIT_FAILED
  */
 int
-inf_step_client_run (const char *host, char **words)
+inf_step_client_run (const char *host, char **words, bool is_direct)
 {
+  static InfStepHosts hosts;
   struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons (INF_STEP_PORT) };
 
-  signal (SIGPIPE, SIG_IGN);
-  if (strcmp (host, INF_STEP_FIRST_HOST_ALIAS) == 0)
-    host = INF_STEP_FIRST_HOST_ADDRESS;
+  if (!is_direct)
+    signal (SIGPIPE, SIG_IGN);
+  inf_step_hosts_read (&hosts);
+  host = inf_step_hosts_resolve (&hosts, host);
   errno = 0;
   if (inet_pton (AF_INET, host, &address.sin_addr) != 1)
-    return inf_step_fail ("'%s' is not the address of a host of this job", host);
+    return inf_step_fail ("'%s' is not a host of this job", host);
   int fd = connect_to_server (&address);
   if (fd < 0)
     return inf_step_fail ("cannot connect to %s", host);
   setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof (int));
-  int status = send_command (fd, words) ? relay (fd) : -1;
+  int status
+      = send_environment (fd, is_direct) && send_command (fd, words, is_direct) ? relay (fd) : -1;
   /* Print nothing if the host is lost. mpiexec notices that too, and the job reports the cause. */
   return status < 0 ? INF_STEP_EXIT_FAILED : status;
 }

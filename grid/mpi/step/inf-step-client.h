@@ -1,3 +1,5 @@
 #pragma once
 
-int inf_step_client_run (const char *host, char **words);
+#include <stdbool.h>
+
+int inf_step_client_run (const char *host, char **words, bool is_direct);

@@ -2,10 +2,13 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 /* Returns whether a failed read or write should be repeated. Waits if @fd is non-blocking. */
@@ -78,6 +81,7 @@ inf_step_frame_write (int fd, InfStepFrameType type, const void *data, size_t si
 int
 inf_step_fail (const char *format, ...)
 {
+  const char *name = program_invocation_short_name;
   int saved = errno;
   char message[1024];
   va_list args;
@@ -85,7 +89,32 @@ inf_step_fail (const char *format, ...)
   va_start (args, format);
   vsnprintf (message, sizeof message, format, args);
   va_end (args);
-  fprintf (stderr, "infinity-step: %s%s%s\n", message, saved ? ": " : "",
-           saved ? strerror (saved) : "");
+  fprintf (stderr, "%s: %s%s%s\n", strcmp (name, "step") == 0 ? "infinity-step" : name, message,
+           saved ? ": " : "", saved ? strerror (saved) : "");
   return INF_STEP_EXIT_FAILED;
+}
+
+/* Returns the exit status that a shell would report. */
+int
+inf_step_exit_status (int wait_status)
+{
+  return WIFEXITED (wait_status) ? WEXITSTATUS (wait_status) : 128 + WTERMSIG (wait_status);
+}
+
+void
+inf_step_set_number (const char *variable, unsigned number)
+{
+  char text[16];
+
+  snprintf (text, sizeof text, "%u", number);
+  setenv (variable, text, 1);
+}
+
+/* Creates an empty file. Returns false if it exists or cannot be created. */
+bool
+inf_step_is_first_time (const char *marker_path)
+{
+  int fd = open (marker_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+  return fd >= 0 && close (fd) == 0;
 }

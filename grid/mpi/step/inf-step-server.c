@@ -86,7 +86,7 @@ reap_children (Step *step)
     ;
   for (pid_t pid; (pid = waitpid (-1, &status, WNOHANG)) > 0;)
     if (pid == step->pid && step->exit_status < 0)
-      step->exit_status = WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status);
+      step->exit_status = inf_step_exit_status (status);
 }
 
 static bool
@@ -174,10 +174,10 @@ is_child (const char *pid)
   return parent == getpid ();
 }
 
-/* Ranks have their own process groups. This process is their subreaper, so each round finds the
- * orphans of the previous one. */
-static void
-kill_descendants (void)
+/* Ranks have their own process groups. This process must be their subreaper, so each round finds
+ * the orphans of the previous one. */
+void
+inf_step_kill_descendants (void)
 {
   while (waitpid (-1, NULL, WNOHANG) >= 0)
     {
@@ -193,6 +193,23 @@ kill_descendants (void)
     }
 }
 
+static bool
+receive_environment (int fd)
+{
+  InfStepFrame frame;
+
+  if (!inf_step_frame_read (fd, &frame) || frame.type != INF_STEP_ENV)
+    return false;
+  for (char *entry = frame.data; entry < frame.data + frame.size_bytes; entry += strlen (entry) + 1)
+    {
+      char *copy = strdup (entry);
+
+      if (!copy || (strchr (copy, '=') && putenv (copy) != 0))
+        return false;
+    }
+  return true;
+}
+
 static int
 serve_connection (int fd)
 {
@@ -202,13 +219,14 @@ serve_connection (int fd)
   prctl (PR_SET_CHILD_SUBREAPER, 1);
   setsockopt (fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof (int));
   alarm (CLIENT_TIMEOUT_S);
-  if (!inf_step_frame_read (fd, &frame) || frame.type != INF_STEP_COMMAND)
+  if (!receive_environment (fd) || !inf_step_frame_read (fd, &frame)
+      || frame.type != INF_STEP_COMMAND)
     return INF_STEP_EXIT_FAILED;
   alarm (0);
   if (!start_command (&step, frame.data))
     return inf_step_fail ("cannot start a command");
   bool is_complete = relay (&step);
-  kill_descendants ();
+  inf_step_kill_descendants ();
   if (!is_complete
       || !inf_step_frame_write (fd, INF_STEP_EXIT, &(unsigned char){ step.exit_status }, 1))
     return INF_STEP_EXIT_FAILED;
@@ -252,6 +270,7 @@ inf_step_server_run (const char *host_file)
   if (listen_fd < 0 || bind (listen_fd, (struct sockaddr *)&address, sizeof address) != 0
       || listen (listen_fd, SOMAXCONN) != 0)
     return inf_step_fail ("cannot listen on port %d", INF_STEP_PORT);
+  prctl (PR_SET_NAME, INF_STEP_LAUNCHER_NAME);
   signal (SIGCHLD, SIG_IGN);
   signal (SIGPIPE, SIG_IGN);
   for (;;)

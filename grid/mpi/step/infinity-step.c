@@ -5,11 +5,24 @@
  * infinity-step HOST COMMAND…
  *   The remote shell that mpiexec uses to reach the step servers.
  *
+ * infinity-step --script OUTPUT ERROR SCRIPT ARGUMENT…
+ *   Runs a job script. OUTPUT and ERROR are the patterns for its output files.
+ *
+ * infinity-step --task|--count-ranks|--await-ranks …
+ *   What srun and a launcher's supervisor run on the other hosts.
+ *
+ * Called as mpirun, srun and so on, it is that command of a job script.
+ *
  * It is linked statically, because the sandbox may contain any C library, or none. */
 
 #include "grid/mpi/step/inf-step-client.h"
 #include "grid/mpi/step/inf-step-frame.h"
+#include "grid/mpi/step/inf-step-hosts.h"
+#include "grid/mpi/step/inf-step-mpirun.h"
+#include "grid/mpi/step/inf-step-script.h"
 #include "grid/mpi/step/inf-step-server.h"
+#include "grid/mpi/step/inf-step-srun.h"
+#include "grid/mpi/step/inf-step-task.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -24,6 +37,8 @@
 /* The same names as the launchers in common/inf-batch-script.c, which needs GLib. */
 static const char *const launchers[]
     = { "mpirun", "mpiexec", "srun", "sbatch", "salloc", "ibrun", "aprun", NULL };
+static const char *const commands[]
+    = { "mpirun", "mpiexec", "srun", "sbatch", "salloc", "scontrol", "module", "ml", NULL };
 
 /* Returns a NULL-terminated copy of the frame's strings, or NULL. */
 static char **
@@ -51,20 +66,45 @@ make_dir (const char *path)
 }
 
 static bool
-create_files (const char *host_file)
+create_links (const char *dir, const char *const *names, const char *target)
 {
-  if (!make_dir (INF_STEP_DIR) || !make_dir (INF_STEP_SESSION_DIR) || !make_dir (INF_STEP_STUB_DIR))
+  if (!make_dir (dir))
     return false;
-  for (const char *const *name = launchers; *name; name++)
+  for (; *names; names++)
     {
-      char path[sizeof INF_STEP_STUB_DIR + 16];
+      char path[128];
 
-      snprintf (path, sizeof path, INF_STEP_STUB_DIR "/%s", *name);
-      if (symlink (INF_TEE_PATH, path) != 0 && errno != EEXIST)
+      snprintf (path, sizeof path, "%s/%s", dir, *names);
+      if (symlink (target, path) != 0 && errno != EEXIST)
         return false;
     }
+  return true;
+}
+
+static bool
+create_files (const char *host_file)
+{
+  if (!make_dir (INF_STEP_DIR) || !make_dir (INF_STEP_SESSION_DIR)
+      || !create_links (INF_STEP_STUB_DIR, launchers, INF_TEE_PATH)
+      || !create_links (INF_STEP_COMMAND_DIR, commands, INF_STEP_PATH)
+      || (!inf_step_is_first_time (INF_STEP_RANKS_FILE) && errno != EEXIST))
+    return false;
   int fd = open (INF_STEP_HOST_FILE, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   return fd >= 0 && inf_step_write_all (fd, host_file, strlen (host_file)) && close (fd) == 0;
+}
+
+static int
+run_launcher (const char *launcher, char **args)
+{
+  static InfStepHosts hosts;
+  InfStepRun run;
+
+  if (!inf_step_run_begin (&run)
+      || (inf_step_uses_hydra ()
+          && !(inf_step_hosts_read (&hosts)
+               && inf_step_hosts_select (&hosts, NULL, false, run.dir))))
+    return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
+  return inf_step_mpirun_launch (&run, launcher, args);
 }
 
 static int
@@ -87,20 +127,48 @@ start_job (void)
     return inf_step_fail ("cannot change to the working directory '%s'", working_dir);
   if (!strings[0] || !strings[1])
     return inf_step_server_run (host_file);
-  if (strstr (host_file, INF_STEP_FIRST_HOST_ALIAS) && fork () == 0)
+  if (!strings[2] || !strings[3])
+    return inf_step_fail ("did not receive the job's command");
+  bool is_script = strcmp (strings[3], "--script") == 0;
+  if ((is_script || strstr (host_file, INF_STEP_FIRST_HOST_ALIAS)) && fork () == 0)
     _exit (inf_step_server_run (host_file));
+  if (strcmp (strings[1], INF_TEE_PATH) != 0)
+    return run_launcher (strings[1], strings + 3);
   execvp (strings[1], strings + 2);
   inf_step_fail ("cannot run '%s'", strings[1]);
   return EXIT_NOT_FOUND;
 }
 
+static int
+run_command (const char *name, int argc, char **argv)
+{
+  if (strcmp (name, "mpirun") == 0 || strcmp (name, "mpiexec") == 0)
+    return inf_step_mpirun (argv + 1);
+  if (strcmp (name, "srun") == 0)
+    return inf_step_srun (argc, argv);
+  if (strcmp (name, "scontrol") == 0)
+    return inf_step_scontrol (argv + 1);
+  if (strcmp (name, "module") == 0 || strcmp (name, "ml") == 0)
+    return inf_step_module ();
+  errno = 0;
+  return inf_step_fail ("a job cannot submit other jobs");
+}
+
 int
 main (int argc, char **argv)
 {
+  if (argc > 0 && !strstr (program_invocation_short_name, "step"))
+    return run_command (program_invocation_short_name, argc, argv);
   if (argc == 1)
     return start_job ();
+  if (argc > 4 && strcmp (argv[1], "--script") == 0)
+    return inf_step_script_run (argv[2], argv[3], argv + 4);
+  if (argc > 2 && strcmp (argv[1], "--task") == 0)
+    return inf_step_task_run (argv + 2);
+  if (argc == 3 && (!strcmp (argv[1], "--count-ranks") || !strcmp (argv[1], "--await-ranks")))
+    return inf_step_launcher_print_ranks ((unsigned)atoi (argv[2]), argv[1][2] == 'a');
   if (argc > 2)
-    return inf_step_client_run (argv[1], argv + 2);
+    return inf_step_client_run (argv[1], argv + 2, false);
   fprintf (stderr, "usage: infinity-step HOST COMMAND…\n");
   return INF_STEP_EXIT_FAILED;
 }

@@ -1,0 +1,6 @@
+#pragma once
+
+#include "grid/mpi/step/inf-step-launcher.h"
+
+int inf_step_mpirun (char **args);
+int inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args);

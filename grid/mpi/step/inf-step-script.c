@@ -1,0 +1,274 @@
+#include "grid/mpi/step/inf-step-script.h"
+
+#include "grid/mpi/step/inf-step-frame.h"
+#include "grid/mpi/step/inf-step-hosts.h"
+#include "grid/mpi/step/inf-step-task.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+/* Runs a job script in a Slurm-like environment, and copies its output to its output files. */
+
+/* How long output is still copied after the script has exited, if it left processes behind. */
+#define DRAIN_MS 500
+/* A full pipe is one read. */
+#define READ_BYTES 65536
+#define EXIT_NOT_FOUND 127
+
+static InfStepHosts hosts;
+
+static void
+set_variables (void)
+{
+  unsigned tasks[INF_STEP_MAX_HOSTS] = { 0 }, cpus[INF_STEP_MAX_HOSTS] = { 0 }, n_tasks = 0;
+
+  for (unsigned i = 0; i < hosts.n; i++)
+    {
+      n_tasks += tasks[i] = hosts.items[i].n_tasks;
+      cpus[i] = hosts.items[i].n_cpus;
+    }
+  inf_step_set_number ("SLURM_NTASKS", n_tasks);
+  inf_step_set_number ("SLURM_NPROCS", n_tasks);
+  inf_step_set_number ("SLURM_NNODES", hosts.n);
+  inf_step_set_number ("SLURM_JOB_NUM_NODES", hosts.n);
+  inf_step_set_number ("SLURM_CPUS_ON_NODE", cpus[0]);
+  if (tasks[0] * hosts.n == n_tasks)
+    inf_step_set_number ("SLURM_NTASKS_PER_NODE", tasks[0]);
+  setenv ("SLURM_JOB_NODELIST", inf_step_hosts_format_names (&hosts, cpus), 1);
+  setenv ("SLURM_NODELIST", inf_step_hosts_format_names (&hosts, cpus), 1);
+  setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, tasks), 1);
+  setenv ("SLURM_JOB_CPUS_PER_NODE", inf_step_hosts_format_counts (&hosts, cpus), 1);
+  inf_step_task_set_place (0, 0, 0, hosts.items[0].name);
+}
+
+/* Puts Infinity's commands first in PATH. A launcher that is only a name is looked up before. */
+static bool
+add_commands (void)
+{
+  const char *launcher = getenv (INF_STEP_LAUNCHER_VARIABLE);
+  const char *path = getenv ("PATH") ? getenv ("PATH") : "/usr/bin:/bin";
+  char *text;
+
+  for (const char *dir = path; launcher && *launcher != '/' && *dir; dir += *dir == ':')
+    {
+      if (asprintf (&text, "%.*s/%s", (int)strcspn (dir, ":"), dir, launcher) < 0)
+        return false;
+      if (access (text, X_OK) == 0)
+        setenv (INF_STEP_LAUNCHER_VARIABLE, launcher = text, 1);
+      dir += strcspn (dir, ":");
+    }
+  return asprintf (&text, "PATH=" INF_STEP_COMMAND_DIR ":%s", path) > 0 && putenv (text) == 0;
+}
+
+/* Calls the interpreter itself, because a job script needs no execute permission or "#!" line.
+ * @argv must have two writable elements before it. */
+static int
+exec_script (char **argv)
+{
+  static char line[256];
+  FILE *file = fopen (argv[0], "re");
+  char *interpreter = (char *)"/bin/bash", *option = NULL;
+
+  if (file && fgets (line, sizeof line, file) && strncmp (line, "#!", 2) == 0)
+    {
+      for (size_t n = strlen (line); strchr (" \t\n", line[n - 1]);)
+        line[--n] = '\0';
+      option = line + 2 + strspn (line + 2, " \t");
+      interpreter = strsep (&option, " \t");
+      option = option ? option + strspn (option, " \t") : NULL;
+    }
+  /* A login shell is how clusters provide "module". Here its profile would only reset PATH. */
+  if (option && strstr (interpreter, "sh")
+      && (!strcmp (option, "-l") || !strcmp (option, "--login")))
+    option = NULL;
+  if (option)
+    *--argv = option;
+  *--argv = interpreter;
+  execv (interpreter, argv);
+  inf_step_fail ("cannot run '%s'", interpreter);
+  return EXIT_NOT_FOUND;
+}
+
+/* Removes the harmless warning that inf-mpiexec-output.c describes. Returns the new size. */
+static size_t
+remove_warnings (char *data, size_t size_bytes)
+{
+  static const char words[] = "sh: Warning: setpgid(";
+
+  for (char *found; (found = memmem (data, size_bytes, words, sizeof words - 1));)
+    {
+      char *start = memrchr (data, '[', (size_t)(found - data));
+      char *end = memchr (found, '\n', size_bytes - (size_t)(found - data));
+
+      if (!start || !end || memchr (start, '\n', (size_t)(found - start)))
+        break;
+      memmove (start, end + 1, size_bytes - (size_t)(end + 1 - data));
+      size_bytes -= (size_t)(end + 1 - start);
+    }
+  return size_bytes;
+}
+
+static bool has_lost_output;
+
+static void
+copy_output (struct pollfd *from, int stream, int file)
+{
+  static char data[READ_BYTES];
+  ssize_t n = read (from->fd, data, sizeof data);
+
+  if (n <= 0)
+    {
+      from->fd = -1;
+      return;
+    }
+  size_t size_bytes = stream == STDERR_FILENO ? remove_warnings (data, (size_t)n) : (size_t)n;
+  if (!inf_step_write_all (file, data, size_bytes) && !has_lost_output)
+    has_lost_output = inf_step_fail ("cannot write the script's output file");
+  inf_step_write_all (stream, data, size_bytes);
+}
+
+static long long
+now_ms (void)
+{
+  struct timespec now;
+
+  clock_gettime (CLOCK_MONOTONIC, &now);
+  return now.tv_sec * 1000LL + now.tv_nsec / 1000000;
+}
+
+static volatile sig_atomic_t is_in_grace;
+
+static void
+on_grace (int number)
+{
+  is_in_grace = 1;
+}
+
+/* Returns the script's exit status. @fds: its standard output and error, and a signalfd */
+static int
+relay (pid_t pid, struct pollfd fds[3], const int files[2])
+{
+  struct signalfd_siginfo info;
+  long long deadline_ms = 0;
+  int status = -1, wait_status;
+
+  for (bool is_last = false; !is_last;)
+    {
+      bool is_draining = status >= 0 && !is_in_grace;
+
+      is_last = is_draining && (now_ms () >= deadline_ms || (fds[0].fd < 0 && fds[1].fd < 0));
+      if (poll (fds, 3, is_last ? 0 : is_draining ? DRAIN_MS : -1) < 0)
+        continue;
+      for (int i = 0; i < 2; i++)
+        if (fds[i].revents)
+          copy_output (&fds[i], STDOUT_FILENO + i, files[i]);
+      if (fds[2].revents && read (fds[2].fd, &info, sizeof info) > 0
+          && waitpid (pid, &wait_status, WNOHANG) == pid)
+        {
+          status = inf_step_exit_status (wait_status);
+          deadline_ms = now_ms () + DRAIN_MS;
+        }
+    }
+  return status == 0 && has_lost_output ? 1 : status;
+}
+
+/**
+ * inf_step_script_run:
+ * @output: the pattern for the output file
+ * @error: the pattern for the error file
+ * @argv: the script and its arguments, as a part of this process's own, from the third on
+ *
+ * Like `infinity-tee`, this does not return during the grace period, because ending the job would
+ * kill the ranks that are writing a checkpoint.
+ *
+ * Returns: the script's exit status
+ */
+int
+inf_step_script_run (const char *output, const char *error, char **argv)
+{
+  int out[2], err[2], files[2];
+  sigset_t children;
+
+  if (!inf_step_hosts_read (&hosts) || !inf_step_hosts_select (&hosts, NULL, false, INF_STEP_DIR)
+      || !add_commands () || !inf_step_is_first_time (INF_STEP_SCRIPT_FILE))
+    return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
+  set_variables ();
+  if ((files[0] = inf_step_task_open_output (output, O_TRUNC)) < 0
+      || (files[1] = inf_step_task_open_output (error, O_TRUNC)) < 0)
+    return 1;
+  prctl (PR_SET_NAME, "tee");
+  signal (SIGURG, on_grace);
+  sigemptyset (&children);
+  sigaddset (&children, SIGCHLD);
+  sigprocmask (SIG_BLOCK, &children, NULL);
+  int children_fd = signalfd (-1, &children, SFD_CLOEXEC);
+  pid_t pid = -1;
+  if (children_fd < 0 || pipe2 (out, O_CLOEXEC) != 0 || pipe2 (err, O_CLOEXEC) != 0
+      || (pid = fork ()) < 0)
+    return inf_step_fail ("cannot start the script");
+  if (pid == 0)
+    {
+      /* Scripts end their background steps with "kill 0". */
+      setpgid (0, 0);
+      sigprocmask (SIG_UNBLOCK, &children, NULL);
+      _exit (dup2 (out[1], STDOUT_FILENO) < 0 || dup2 (err[1], STDERR_FILENO) < 0
+                 ? INF_STEP_EXIT_FAILED
+                 : exec_script (argv));
+    }
+  close (out[1]);
+  close (err[1]);
+  return relay (
+      pid, (struct pollfd[]){ { out[0], POLLIN }, { err[0], POLLIN }, { children_fd, POLLIN } },
+      files);
+}
+
+static const char *
+get_variable (const char *name)
+{
+  return getenv (name) ? getenv (name) : "";
+}
+
+/* @args: (array zero-terminated=1): the arguments, without argv[0] */
+int
+inf_step_scontrol (char **args)
+{
+  const char *subject = args[0] && args[1] && strcmp (args[0], "show") == 0 ? args[1] : "";
+
+  if (strcmp (subject, "hostnames") == 0 || strcmp (subject, "hostname") == 0)
+    {
+      const char *list = args[2] ? args[2] : get_variable ("SLURM_JOB_NODELIST");
+
+      errno = 0;
+      if (strchr (list, '['))
+        return !!inf_step_fail ("Infinity does not support ranges such as '%s'", list);
+      for (; *list; list++)
+        putchar (*list == ',' ? '\n' : *list);
+      return putchar ('\n') == EOF;
+    }
+  errno = 0;
+  if (strncmp (subject, "job", strlen ("job")) != 0)
+    return !!inf_step_fail ("Infinity supports only 'show hostnames' and 'show job'");
+  printf ("JobId=%s JobName=%s\n   NodeList=%s\n   NumNodes=%s NumTasks=%s\n   WorkDir=%s\n",
+          get_variable ("SLURM_JOB_ID"), get_variable ("SLURM_JOB_NAME"),
+          get_variable ("SLURM_JOB_NODELIST"), get_variable ("SLURM_JOB_NUM_NODES"),
+          get_variable ("SLURM_NTASKS"), get_variable ("SLURM_SUBMIT_DIR"));
+  return 0;
+}
+
+int
+inf_step_module (void)
+{
+  if (inf_step_is_first_time (INF_STEP_DIR "/module-called"))
+    fprintf (stderr, "module: ignored, because the job uses the software of the submitting node\n");
+  return 0;
+}

@@ -1,0 +1,3 @@
+#pragma once
+
+int inf_step_srun (int argc, char **argv);

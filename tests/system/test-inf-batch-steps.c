@@ -1,0 +1,149 @@
+#include "tests/system/fixture/grid-checks.h"
+
+/* The commands inside a job script. Scripts are submitted on oak; elm and ash have two slots. */
+
+static Grid *grid;
+
+#define BUILD_RANKS(compiler)                                                                      \
+  "cat >ranks.c <<'END'\n"                                                                         \
+  "#include <mpi.h>\n#include <stdio.h>\n#include <stdlib.h>\n"                                    \
+  "int main (int argc, char **argv) { int rank, n, one = 1; MPI_Init (0, 0);\n"                    \
+  "MPI_Comm_rank (MPI_COMM_WORLD, &rank); if (argc > 1 && rank == 3) exit (atoi (argv[1]));\n"     \
+  "MPI_Allreduce (&one, &n, 1, MPI_INT, MPI_SUM, MPI_COMM_WORLD);\n"                               \
+  "if (!rank) printf (\"together: %d\\n\", n); return MPI_Finalize (); }\n"                        \
+  "END\n" compiler " -o ranks ranks.c"
+
+/* Runs @lines as a job script of four tasks, and then the command @after. */
+static void
+assert_script (const char *lines, const char *after, const char *pattern)
+{
+  g_autofree char *command = g_strdup_printf (
+      "cat >job.sh <<'END'\n#!/bin/bash -l\n#SBATCH -N 2 -n 4 -J steps\n%s\nEND\n"
+      "infinity run -q --host elm,ash ./job.sh 2>../errors; echo status $?\n%s",
+      lines, after);
+
+  grid_assert_prints (grid, command, pattern);
+  if (g_test_failed ())
+    grid_assert_prints (grid, "cat ../errors", "");
+}
+
+static void
+test_mpirun (void)
+{
+  grid_assert_prints (grid, BUILD_RANKS ("mpicc"), "");
+  assert_script ("#SBATCH -o logs/%x-%j.out\n"
+                 "module purge; ml load gcc\n"
+                 "mpirun ./ranks\n"
+                 "mkdir sub; cd sub; export A='a b'; seq 50000 >in\n"
+                 "mpiexec sh -c 'echo $(hostname) ${PWD##*/} $A $(wc -l)' <in | sort\n"
+                 "srun -n 3 ../ranks; srun -n 1 ../ranks; exit 7",
+                 "cat logs/steps-[0-9]*.out | sed -n '1s/,.*//p; $p'; grep -c module ../errors",
+                 "together: 4\nash sub a b 0\nash sub a b 0\nelm sub a b 0\nelm sub a b 50000\n"
+                 "together: 3\ntogether: 1\nstatus 7\nmodule: ignored\ntogether: 1\n1\n");
+}
+
+static void
+test_srun (void)
+{
+  assert_script (
+      "echo $SLURM_JOB_NAME $SLURM_NTASKS $SLURM_TASKS_PER_NODE $(scontrol show hostnames)\n"
+      "seq 50000 | srun -l --mpi=pmix --cpu-bind=cores \\\n"
+      "  sh -c 'echo $SLURM_PROCID $SLURM_NODEID $SLURM_LOCALID $(hostname) $(wc -l)' | sort\n"
+      "srun --ntasks-per-node=1 -o task-%2t.txt hostname; cat task-00.txt task-01.txt\n"
+      "A=a B=b srun -w ash -n1 --export=A,C=c sh -c \"echo \\$A\\$B\\$C 'x  y'; cat\" <<<in\n"
+      "srun -n1 sh -c 'exit 3'; echo $?\n"
+      "srun -n1 sh -c 'mpirun true; true'; echo $?\n"
+      "srun --gres=gpu:1 true 2>&1; srun -n5 true 2>&1; srun -n1 true",
+      "ls slurm-[0-9]*.out | wc -l",
+      "steps 4 2(x2) elm ash\n"
+      "0: 0 0 0 elm 50000\n1: 1 0 1 elm 50000\n2: 2 1 0 ash 50000\n3: 3 1 1 ash 50000\n"
+      "elm\nash\nac x  y\nin\n3\n126\n"
+      "srun: '--gres=gpu:1' is *not supported*\nsrun: cannot place 5 tasks*\nstatus 0\n1\n");
+}
+
+/* No step ends before all have started. */
+static void
+test_side_by_side (void)
+{
+  assert_script (
+      "meet='mktemp $0.XXXX >/dev/null; hostname\n"
+      "  until [ $(ls $0.* | wc -l) -ge 4 ]; do sleep 0.05; done'\n"
+      "{ for i in 1 2 3 4; do srun -n1 --exclusive sh -c \"$meet\" a & done; wait; } | sort\n"
+      "{ for i in 1 2; do mpirun -np 2 sh -c \"$meet\" b & done; wait; } | sort\n"
+      "{ for i in 1 2 3 4 5; do srun -n1 -c2 echo queued & done; wait; } | wc -l",
+      "", "ash\nash\nelm\nelm\nash\nash\nelm\nelm\n5\nstatus 0\n");
+}
+
+/* The script stops mpiexec once its ranks have started, and replaces it to make it start none. */
+static void
+test_broken_launcher (void)
+{
+  assert_script ("INFINITY_LAUNCHER=/bin/true mpirun hostname 2>&1; echo $?\n"
+                 "mpirun sh -c 'r=$OMPI_COMM_WORLD_RANK; touch up.$r\n"
+                 "  until [ -e go ]; do sleep 0.05; done; exit $((r == 3 ? 5 : 0))' 2>&1 &\n"
+                 "until [ $(ls up.* 2>/dev/null | wc -l) = 4 ]; do sleep 0.05; done\n"
+                 "kill -STOP $(grep -lx mpiexec -z /proc/[0-9]*/cmdline | cut -d/ -f3 | xargs -I@ "
+                 "grep -l \"^PPid:.$!$\" /proc/@/status | cut -d/ -f3)\n"
+                 "touch go; wait $!",
+                 "", "*without starting the program\n1\n*did not exit*\nstatus 5\n");
+}
+
+static void
+test_ranks_get_sigterm (void)
+{
+  grid_assert_prints (
+      grid,
+      "cat >job.sh <<'END'\n#!/bin/bash\n#SBATCH -N 2 -n 4\ntrap true EXIT\n"
+      "srun sh -c 'trap \"sleep 0.5; echo saved; exit\" TERM; echo up; while sleep 0.1; do :; "
+      "done'\nEND\n"
+      "id=$(infinity submit -q ./job.sh)\n"
+      "await '[ $(infinity job log $id | grep -c ^up) = 4 ]'\n"
+      "infinity job cancel $id >/dev/null 2>&1; infinity job wait $id >/dev/null 2>&1\n"
+      "infinity job log $id | grep -c ^saved",
+      "4\n");
+}
+
+static void
+test_mpich (void)
+{
+  g_autofree char *compiler = g_find_program_in_path ("mpicc.mpich");
+
+  if (!compiler)
+    {
+      g_test_skip ("needs MPICH");
+      return;
+    }
+  grid_assert_prints (grid, BUILD_RANKS ("mpicc.mpich"), "");
+  grid_assert_prints (grid, "infinity run -q -n 4 ./ranks; echo $?", "together: 4\n0\n");
+  assert_script ("mpirun -genv A b -np 4 ./ranks; srun -n 2 ./ranks\n"
+                 "export A=a; echo in | srun sh -c 'echo $SLURM_PROCID $INFINITY_HOST $A $(cat)' | "
+                 "sort\n"
+                 "mpirun ./ranks 3 >/dev/null",
+                 "",
+                 "together: 4\ntogether: 2\n0 elm a in\n1 elm a in\n2 ash a in\n3 ash a in\n"
+                 "status 3\n");
+}
+
+static void
+add_tests (void)
+{
+  grid = grid_start (3);
+  grid_set_hosting (grid, "oak", FALSE);
+  grid_set (grid, "elm", "--slots", "2", "slots-total", 2);
+  grid_set (grid, "ash", "--slots", "2", "slots-total", 2);
+  g_test_add_func ("/batch-steps/mpirun", test_mpirun);
+  g_test_add_func ("/batch-steps/srun", test_srun);
+  g_test_add_func ("/batch-steps/side-by-side", test_side_by_side);
+  g_test_add_func ("/batch-steps/broken-launcher", test_broken_launcher);
+  g_test_add_func ("/batch-steps/ranks-get-sigterm", test_ranks_get_sigterm);
+  g_test_add_func ("/batch-steps/mpich", test_mpich);
+}
+
+int
+main (int argc, char **argv)
+{
+  int status = grid_fixture_main (argc, argv, add_tests);
+
+  g_clear_pointer (&grid, grid_free);
+  return status;
+}
