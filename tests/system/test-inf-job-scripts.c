@@ -57,7 +57,7 @@ test_run_and_options (void)
   assert_prints ("job 'echo once $1; mpirun ./ranks; exit 3'; infinity run -n 2 ./job a; echo $?",
                  "*runs once, on a copy of /tmp/*once a\ntogether: 2\n*\n3\n");
   assert_prints ("infinity run -q -n 1 -o none --name one job.sh >/dev/null 2>&1\n"
-                 "cat trial-*.out; infinity jobs | grep -c one-1",
+                 "cat trial-*.out; infinity jobs --all | grep -c one-1",
                  "*together: 1\n*\n1\n");
   assert_prints ("job 'echo each'; infinity run -q -n 2 ./job", "each\neach\n");
 }
@@ -65,9 +65,9 @@ test_run_and_options (void)
 static void
 test_refusals_cost_nothing (void)
 {
-  assert_prints ("infinity jobs -q >before; sed '3i#SBATCH --array=1-4' job.sh >array.sh\n"
+  assert_prints ("infinity jobs --all -q >before; sed '3i#SBATCH --array=1-4' job.sh >array.sh\n"
                  "infinity submit array.sh || infinity run bash job.sh ||\n"
-                 "  HOME=$PWD infinity submit job.sh || infinity jobs -q | cmp - before",
+                 "  HOME=$PWD infinity submit job.sh || infinity jobs --all -q | cmp - before",
                  "*array.sh:3: --array is not supported*'infinity submit job.sh'\n"
                  "*whole home directory*--input\n");
   assert_prints ("HOME=$PWD infinity submit --dry-run --input ranks job.sh >sent 2>&1; echo $?\n"
@@ -82,8 +82,9 @@ test_http (void)
       "api () { p=$1; shift; curl -sS -H \"Authorization: Bearer $(infinity web token)\" \"$@\" "
       "$(infinity web address | head -1)/api/$p; }\n"
       "post () { api jobs -H 'Content-Type: application/json' -d \"$1\"; }\n"
-      "post '{\"program\": \"'$PWD'/hybrid.sh\", \"nodes\": 1}' | grep -o 'Ignored in hybrid.sh'\n"
-      "wait_for $(infinity jobs -q | head -1); grep together slurm-*.out\n"
+      "post '{\"program\": \"'$PWD'/hybrid.sh\", \"nodes\": 1, \"name\": \"http\"}' |\n"
+      "  grep -o 'Ignored in hybrid.sh'\n"
+      "wait_for http-1; grep together slurm-*.out\n"
       "printf '#!/bin/sh\\n#SBATCH -n 2 -o up.out\\nsrun cat pi.py | grep -c ^import\\n' >up.sh\n"
       "api uploads -F 'spec={\"program\": \"up.sh\"}' -F input=@up.sh -F input=@pi.py >/dev/null\n"
       "wait_for up.sh-1; api 'results/up.sh-1/output?name=up.out'\n"
