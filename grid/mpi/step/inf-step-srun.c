@@ -235,7 +235,7 @@ build_command (const InfSrunOptions *options, const char *dir, const unsigned *c
 
   while (options->command[n_words])
     n_words++;
-  char **words = calloc (N_WRAPPER_WORDS + INF_STEP_TASK_PROGRAM + n_words, sizeof *words);
+  char **words = calloc (N_WRAPPER_WORDS + INF_STEP_TASK_PROGRAM + n_words + 1, sizeof *words);
   if (!words)
     exit (inf_step_fail ("cannot build the command"));
   for (unsigned i = 0; i < hosts.n; i++)
