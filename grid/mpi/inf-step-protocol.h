@@ -28,6 +28,8 @@
 #define INF_STEP_RUN_VARIABLE "INFINITY_RUN"
 /* The real mpiexec, for a job script's commands. */
 #define INF_STEP_LAUNCHER_VARIABLE "INFINITY_LAUNCHER"
+/* Holds OMPI_MCA_schizo while a job script runs. */
+#define INF_STEP_SCHIZO_VARIABLE "INFINITY_SCHIZO"
 /* The name of the processes that run launchers. They and their helpers get no SIGTERM. */
 #define INF_STEP_LAUNCHER_NAME "infinity-launch"
 

@@ -36,11 +36,14 @@ static void
 test_python (void)
 {
   if (!g_file_test ("/usr/lib/python3/dist-packages/mpi4py", G_FILE_TEST_IS_DIR))
-    g_test_skip ("needs python3-mpi4py");
-  else
-    assert_prints ("wait_for $(PATH=$root/cli:/usr/bin infinity submit -q python.sh 1000)\n"
-                   "cat pi.*.out pi.txt; grep -c ^Started pi.*.err",
-                   "Ignored in *.\n1000 steps on 3 ranks\n3.1416\n1\n");
+    {
+      g_test_skip ("needs python3-mpi4py");
+      return;
+    }
+  assert_prints ("PATH=$root/cli:/usr/bin infinity submit -q python.sh 1000", "Ignored in *");
+  grid_await_state (grid, "oak", "pi-1", "done");
+  grid_assert_prints (grid, "cat pi.*.out pi.txt; grep -c ^Started pi.*.err",
+                      "1000 steps on 3 ranks\n3.1416\n1\n");
 }
 
 static void
@@ -54,8 +57,9 @@ test_side_by_side (void)
 static void
 test_run_and_options (void)
 {
-  assert_prints ("job 'echo once $1; mpirun ./ranks; exit 3'; infinity run -n 2 ./job a; echo $?",
-                 "*runs once, on a copy of /tmp/*once a\ntogether: 2\n*\n3\n");
+  assert_prints (
+      "job 'echo once $1; ./ranks; mpirun ./ranks; exit 3'; infinity run -n 2 ./job a; echo $?",
+      "*runs once, on a copy of /tmp/*once a\ntogether: 1\n*together: 2\n*\n3\n");
   assert_prints ("infinity run -q -n 1 -o none --name one job.sh >/dev/null 2>&1\n"
                  "cat trial-*.out; infinity jobs --all | grep -c one-1",
                  "*together: 1\n*\n1\n");

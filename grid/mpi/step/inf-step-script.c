@@ -46,6 +46,12 @@ set_variables (void)
     inf_step_set_number ("SLURM_NTASKS_PER_NODE", tasks[0]);
   setenv ("SLURM_JOB_NODELIST", inf_step_hosts_format_names (&hosts, cpus), 1);
   setenv ("SLURM_NODELIST", inf_step_hosts_format_names (&hosts, cpus), 1);
+  /* Given that variable, an Open MPI 4 program without a launcher starts only if it has its Slurm
+   * component. mpirun excludes the component again. */
+  if (getenv ("OMPI_MCA_schizo"))
+    setenv (INF_STEP_SCHIZO_VARIABLE, getenv ("OMPI_MCA_schizo"), 1);
+  unsetenv ("OMPI_MCA_schizo");
+  setenv ("OMPI_MCA_ess_singleton_isolated", "1", 0);
   setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, tasks), 1);
   setenv ("SLURM_JOB_CPUS_PER_NODE", inf_step_hosts_format_counts (&hosts, cpus), 1);
   inf_step_task_set_place (0, 0, 0, hosts.items[0].name);

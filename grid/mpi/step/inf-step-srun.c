@@ -266,6 +266,8 @@ run_one_task (char **words, const unsigned *counts)
   words[1] = (char *)"--alone";
   /* Open MPI 4 would start a daemon for an MPI program that has no launcher. */
   setenv ("OMPI_MCA_ess_singleton_isolated", "1", 1);
+  /* With this variable, it would look for Slurm's process manager. SLURM_JOB_NODELIST remains. */
+  unsetenv ("SLURM_NODELIST");
   return inf_step_client_run (hosts.items[position].address, words, true);
 }
 
