@@ -6,6 +6,7 @@
 #include "client-app/submit/inf-software-row.h"
 #include "client-app/submit/inf-submit-call.h"
 #include "client-app/submit/inf-task-tiles.h"
+#include "common/inf-batch-script.h"
 #include "common/inf-job-file.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
@@ -168,7 +169,10 @@ on_remove_clicked (GtkWidget *button, InfClientSubmit *self)
 static GtkWidget *
 create_input_row (gpointer input, gpointer self)
 {
-  const char *name = INF_INPUT_FILE (input)->name;
+  /* A job script sends its whole folder, which is "." in the job. */
+  g_autofree char *name = g_str_equal (INF_INPUT_FILE (input)->name, ".")
+                              ? g_filename_display_basename (INF_INPUT_FILE (input)->path)
+                              : g_strdup (INF_INPUT_FILE (input)->name);
   g_autofree char *removal = g_strdup_printf (_ ("Remove %s"), name);
   GtkWidget *row = g_object_new (ADW_TYPE_ACTION_ROW, "use-markup", FALSE, "tooltip-text",
                                  INF_INPUT_FILE (input)->path, NULL);
@@ -326,6 +330,49 @@ on_generate_clicked (InfClientSubmit *self)
   inf_job_draft_clear_inputs (self->draft);
 }
 
+static void
+on_script_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfClientSubmit *self = INF_CLIENT_SUBMIT (source);
+  g_autofree char *path = user_data;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (InfJobSpec) spec = inf_job_file_open_finish (result, &error);
+
+  /* The user may have chosen another program meanwhile. */
+  if (!self->model || !g_str_equal (path, inf_job_draft_get (self->draft, "program")))
+    return;
+  if (spec)
+    inf_job_draft_load (self->draft, spec);
+  else if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
+    inf_job_draft_set (self->draft, "program", "");
+  else
+    inf_job_draft_hold_script (self->draft, path, error->message);
+}
+
+/* Fills in the form from the directives of the job script at @path. */
+static void
+open_script (InfClientSubmit *self, const char *path)
+{
+  char *copy = g_strdup (path);
+
+  inf_job_draft_hold_script (self->draft, copy, _ ("Reading the job script…"));
+  inf_job_file_open_async (GTK_WIDGET (self), copy, on_script_read, copy);
+}
+
+static void
+on_script_chosen (InfClientSubmit *self)
+{
+  open_script (self, inf_job_draft_get (self->draft, "program"));
+}
+
+/* A script that is dropped on another program is an input of that program. */
+static gboolean
+is_wanted_script (InfClientSubmit *self, const char *path)
+{
+  return !(self->draft->is_own && *inf_job_draft_get (self->draft, "program"))
+         && g_utf8_validate (path, -1, NULL) && inf_batch_script_is_script (path);
+}
+
 static gboolean
 is_wanted_program (InfClientSubmit *self, const char *path)
 {
@@ -352,6 +399,8 @@ on_drop (InfClientSubmit *self, const GValue *value)
 
       if (path && g_str_has_suffix (path, INF_JOB_FILE_SUFFIX))
         inf_client_submit_open_job_file (self, files->data);
+      else if (path && is_wanted_script (self, path))
+        open_script (self, path);
       else if (path && is_wanted_program (self, path))
         inf_job_draft_set (self->draft, "program", path);
       else
@@ -413,6 +462,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_plan_button_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_plan_changed);
   gtk_widget_class_bind_template_callback (widget_class, on_retry_clicked);
+  gtk_widget_class_bind_template_callback (widget_class, on_script_chosen);
   gtk_widget_class_bind_template_callback (widget_class, update_planner);
 }
 
@@ -548,10 +598,14 @@ inf_client_submit_open_job_file (InfClientSubmit *self, GFile *file)
 static void
 show_job_file_chooser (GtkFileChooser *chooser)
 {
+  static const char *const script_patterns[] = { "*.sh", "*.slurm", "*.sbatch" };
   g_autoptr (GtkFileFilter) filter = gtk_file_filter_new ();
 
   gtk_file_filter_set_name (filter, _ ("Job Files"));
   gtk_file_filter_add_pattern (filter, "*" INF_JOB_FILE_SUFFIX);
+  if (gtk_file_chooser_get_action (chooser) == GTK_FILE_CHOOSER_ACTION_OPEN)
+    for (guint i = 0; i < G_N_ELEMENTS (script_patterns); i++)
+      gtk_file_filter_add_pattern (filter, script_patterns[i]);
   gtk_file_chooser_add_filter (chooser, filter);
   gtk_native_dialog_show (GTK_NATIVE_DIALOG (chooser));
 }

@@ -2,6 +2,7 @@
 
 #include "client-app/submit/inf-job-field.h"
 #include "common/inf-activation.h"
+#include "common/inf-batch-script.h"
 #include "common/inf-host-slots.h"
 #include "common/inf-job-folder.h"
 #include "widgets/inf-ui-format.h"
@@ -15,6 +16,7 @@
 G_DEFINE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF_TYPE_ITEM)
 
 static guint edited_signal;
+static guint script_chosen_signal;
 
 /* Every field of the job spec is a setting, whose text is converted by inf-job-field.c, except
  * these. */
@@ -23,6 +25,9 @@ static const char *const not_settings[]
         "home-dir", "activate", "software-env", "needs-stdin", "attached", NULL };
 /* The settings that are left out for programs other than the user's own. */
 static const char *const own_settings[] = { "with", "image", "no-software", NULL };
+/* The settings that only a job script makes. They have no rows, and end with that script. */
+static const char *const script_settings[]
+    = { "batch", "output-file", "error-file", "memory-per-slot-bytes", NULL };
 /* The summary names these settings or leaves them out, and counts the others. */
 static const char *const basic_settings[] = { "args",
                                               "nodes",
@@ -46,6 +51,7 @@ static const InfField derived[] = {
   { "use-generator", INF_STRING (InfJobDraft, use_generator) },
   { "lacks-stdin", INF_BOOLEAN (InfJobDraft, lacks_stdin) },
   { "summary", INF_STRING (InfJobDraft, summary) },
+  { "script-status", INF_STRING (InfJobDraft, script_status) },
 };
 
 static void
@@ -65,6 +71,21 @@ has_setting (InfJobDraft *self, const char *field)
 {
   return *inf_job_draft_get (self, field) && !g_strv_contains (not_settings, field)
          && (!g_strv_contains (own_settings, field) || g_str_equal (self->id, "own"));
+}
+
+static gboolean
+is_script (InfJobDraft *self)
+{
+  return inf_job_field_is_on (inf_job_draft_get (self, "batch"));
+}
+
+static void
+forget_script (InfJobDraft *self)
+{
+  for (guint i = 0; script_settings[i]; i++)
+    g_hash_table_remove (self->values, script_settings[i]);
+  g_clear_pointer (&self->script_problem, g_free);
+  g_clear_pointer (&self->script_notice, g_free);
 }
 
 static gboolean
@@ -204,9 +225,11 @@ write_program (InfJobDraft *self, InfJobSpec *spec)
 
   /* infinityd reports a missing program when the job is submitted. */
   const char *path = parts[1] ? "" : inf_job_draft_get (self, "program");
-  if (*path != '/' && strchr (path, '/'))
+  if (self->script_problem)
+    add_error (self, "program", g_strdup (self->script_problem));
+  else if (*path != '/' && strchr (path, '/'))
     add_error (self, "program", g_strdup (_ ("Enter a name or a full path.")));
-  else if (*path == '/' && g_file_test (path, G_FILE_TEST_EXISTS)
+  else if (*path == '/' && !is_script (self) && g_file_test (path, G_FILE_TEST_EXISTS)
            && !g_file_test (path, G_FILE_TEST_IS_EXECUTABLE))
     add_error (self, "program", g_strdup (_ ("This file is not executable.")));
 }
@@ -307,7 +330,8 @@ summarize (InfJobDraft *self)
 
   for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
     n_others += has_setting (self, inf_job_spec_type.fields[i].name)
-                && !g_strv_contains (basic_settings, inf_job_spec_type.fields[i].name);
+                && !g_strv_contains (basic_settings, inf_job_spec_type.fields[i].name)
+                && !g_strv_contains (script_settings, inf_job_spec_type.fields[i].name);
   /* Translators: %s is a duration */
   g_string_printf (text, _ ("Time limit %s"), limit);
   if (retries == 0)
@@ -340,6 +364,12 @@ derive (gpointer item)
     self->use_generator = g_strdup_printf (_ ("Use %s"), task->generator->title);
   self->generates_input = task && task->generator && !self->use_generator;
   self->summary = summarize (self);
+  if (is_script (self))
+    self->script_status
+        = g_strjoin ("\n",
+                     _ ("This job script runs once, on the first node. Its directives have been "
+                        "copied to the settings below."),
+                     self->script_notice, NULL);
 }
 
 static void
@@ -411,6 +441,8 @@ inf_job_draft_finalize (GObject *object)
   remove_all_inputs (self);
   g_object_unref (self->inputs);
   g_strfreev (self->environment);
+  g_free (self->script_problem);
+  g_free (self->script_notice);
   g_ptr_array_unref (self->tasks);
   g_hash_table_unref (self->values);
   g_hash_table_unref (self->errors);
@@ -427,6 +459,8 @@ inf_job_draft_class_init (InfJobDraftClass *klass)
   inf_item_class_set_derived (klass, derived, G_N_ELEMENTS (derived), derive);
   edited_signal = g_signal_new ("edited", INF_TYPE_JOB_DRAFT, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
                                 NULL, G_TYPE_NONE, 0);
+  script_chosen_signal = g_signal_new ("script-chosen", INF_TYPE_JOB_DRAFT, G_SIGNAL_RUN_LAST, 0,
+                                       NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
 static void
@@ -461,6 +495,10 @@ inf_job_draft_select (InfJobDraft *self, const char *id)
   g_free (self->id);
   self->id = g_strdup (id);
   const InfTask *task = inf_job_draft_get_task (self);
+  /* The script's directives must be read again if it is to run after all. */
+  if (is_script (self) || self->script_problem)
+    g_hash_table_remove (self->values, "program");
+  forget_script (self);
   g_hash_table_remove (self->values, "args");
   g_hash_table_remove (self->values, "commands");
   set_value (self, "internet", task && task->uses_internet ? "true" : "");
@@ -500,7 +538,24 @@ inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
 {
   if (g_str_equal (inf_job_draft_get (self, field), text))
     return;
+  gboolean is_program = g_str_equal (field, "program");
   set_value (self, field, text);
+  if (is_program)
+    forget_script (self);
+  update (self);
+  if (is_program && *text == '/' && inf_batch_script_is_script (text))
+    g_signal_emit (self, script_chosen_signal, 0);
+}
+
+/* Makes the job script at @path the program, but blocks the job with @problem until the script is
+ * loaded or another program is chosen. */
+void
+inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *problem)
+{
+  inf_job_draft_select (self, "own");
+  set_value (self, "program", path);
+  forget_script (self);
+  self->script_problem = g_strdup (problem);
   update (self);
 }
 
@@ -665,6 +720,8 @@ void
 inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
 {
   g_hash_table_remove_all (self->values);
+  forget_script (self);
+  self->script_notice = g_strdup (spec->script_notice);
   remove_all_inputs (self);
   g_free (self->id);
   self->id = read_id (self, spec);

@@ -19,7 +19,7 @@ G_DECLARE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF, JOB_DRAFT, InfItem)
  * The value of a task's main input is the name of one of the inputs; other file
  * parameters hold a local path.
  *
- * Emits "edited" after every change.
+ * Emits "edited" after every change, and "script-chosen" when "program" is set to a job script.
  */
 struct _InfJobDraft
 {
@@ -30,6 +30,8 @@ struct _InfJobDraft
   GHashTable *values; /* field to text */
   GListStore *inputs; /* InfInputFile */
   char **environment; /* of this app, or of the job that is being edited */
+  char *script_problem; /* why the program, a job script, cannot run; or NULL */
+  char *script_notice;  /* its ignored directives, or NULL */
 
   /* Set by update(). */
   GHashTable *errors; /* field to message */
@@ -47,6 +49,7 @@ struct _InfJobDraft
   char *use_generator;  /* the label of the button that drops the file, or NULL */
   gboolean lacks_stdin; /* whether it is a copy of a job that read standard input */
   char *summary;        /* of the advanced settings */
+  char *script_status;  /* what the form took from a job script; empty for other programs */
 };
 
 void inf_job_draft_set_tasks (InfJobDraft *self, GPtrArray *tasks);
@@ -64,5 +67,6 @@ void inf_job_draft_remove_input (InfJobDraft *self, InfInputFile *input);
 void inf_job_draft_clear_inputs (InfJobDraft *self);
 
 void inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec);
+void inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *problem);
 InfJobSpec *inf_job_draft_get_spec (InfJobDraft *self);
 const char *inf_job_draft_get_problem (InfJobDraft *self);

@@ -1,5 +1,7 @@
 #include "client-app/submit/inf-job-file-open.h"
 
+#include "common/inf-batch-script.h"
+#include "common/inf-job-file.h"
 #include "common/inf-job-paths.h"
 #include "widgets/inf-message-dialog.h"
 
@@ -25,6 +27,17 @@ opening_free (gpointer data)
   g_free (opening);
 }
 
+static InfJobSpec *
+read_job (const char *path, GError **error)
+{
+  if (g_str_has_suffix (path, INF_JOB_FILE_SUFFIX) || !inf_batch_script_is_script (path))
+    return inf_job_paths_read_file (path, error);
+  g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
+  inf_set_string (&spec->program, g_strdup (path));
+  return inf_batch_script_apply (spec, path, &spec->script_notice, error) ? g_steal_pointer (&spec)
+                                                                          : NULL;
+}
+
 static void
 read_and_review (GTask *task, gpointer source, gpointer data, GCancellable *cancellable)
 {
@@ -32,7 +45,7 @@ read_and_review (GTask *task, gpointer source, gpointer data, GCancellable *canc
   GError *error = NULL;
   guint n_risks = 0;
 
-  opening->spec = inf_job_paths_read_file (opening->path, &error);
+  opening->spec = read_job (opening->path, &error);
   if (!opening->spec)
     {
       g_task_return_error (task, error);
@@ -109,7 +122,8 @@ on_reviewed (GObject *source, GAsyncResult *result, gpointer user_data)
 /**
  * inf_job_file_open_async:
  *
- * Reads an untrusted job file. If it uses paths that may be private, asks the user first.
+ * Reads an untrusted job file or job script. If it uses paths that may be private, asks the user
+ * first.
  */
 void
 inf_job_file_open_async (GtkWidget *parent, const char *path, GAsyncReadyCallback callback,

@@ -281,6 +281,57 @@ test_dropped_file_becomes_task_input (InfClientFixture *fixture, gconstpointer d
   INF_GUI_WAIT (has_planned (fixture, "--generate"));
 }
 
+static char *
+make_script (InfClientFixture *fixture, const char *directive)
+{
+  g_autofree char *folder = g_build_filename (fixture->dir, "melt", NULL);
+  g_autofree char *text = g_strdup_printf ("#!/bin/bash\n"
+                                           "#SBATCH --nodes=2 --time=02:30:00 -o melt-%%j.log\n"
+                                           "#SBATCH %s\n"
+                                           "srun hostname\n",
+                                           directive);
+
+  g_assert_cmpint (g_mkdir_with_parents (folder, 0700), ==, 0);
+  return make_file (fixture, "melt/job.sh", text);
+}
+
+static void
+test_job_script_fills_the_form (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *script = make_script (fixture, "--partition=short");
+  g_autofree char *to = g_strdup_printf ("'to': <'%s/melt'>", fixture->dir);
+  g_autofree char *input = g_strdup_printf ("'%s/melt')]>", fixture->dir);
+
+  open_ready (fixture);
+  drop (fixture, script);
+  INF_GUI_WAIT (can_run (fixture) && has_planned (fixture, "'batch': <true>"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "--partition"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Time limit 2 h 30 min"));
+  g_assert_true (has_planned (fixture, "'nodes': <uint32 2>"));
+  g_assert_true (has_planned (fixture, "melt-%j.log"));
+  g_assert_true (has_planned (fixture, to));
+  g_assert_true (has_planned (fixture, input));
+  inf_client_fixture_shoot (fixture, "submit-script");
+
+  type (fixture, "Program", "/bin/true");
+  INF_GUI_WAIT (has_planned (fixture, "/bin/true"));
+  g_assert_false (has_planned (fixture, "'batch': <true>"));
+  g_assert_false (has_planned (fixture, "melt-%j.log"));
+}
+
+static void
+test_job_script_is_refused (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *script = make_script (fixture, "--array=1-10");
+
+  open_ready (fixture);
+  inf_gui_test_click (fixture->root, "Run an MPI program");
+  type (fixture, "Program", script);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "--array"));
+  g_assert_false (can_run (fixture));
+  inf_client_fixture_shoot (fixture, "submit-script-refused");
+}
+
 static void
 test_custom_program (InfClientFixture *fixture, gconstpointer data)
 {
@@ -573,6 +624,8 @@ main (int argc, char **argv)
   ADD ("stale-plan-is-dropped", test_stale_plan_is_dropped);
   ADD ("plan-error", test_plan_error);
   ADD ("dropped-file-becomes-task-input", test_dropped_file_becomes_task_input);
+  ADD ("job-script-fills-the-form", test_job_script_fills_the_form);
+  ADD ("job-script-is-refused", test_job_script_is_refused);
   ADD ("custom-program", test_custom_program);
   ADD ("software-is-shown", test_software_is_shown);
   ADD ("program-offered-by-hosts", test_program_offered_by_hosts);
