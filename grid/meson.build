@@ -32,6 +32,11 @@ infinity_sandbox = executable('infinity-sandbox', 'sandbox/helper/infinity-sandb
   dependencies: grid_sandbox_helper_dep, link_depends: infinity_mmap,
   install: true, install_dir: libexec_dir)
 
+# Preloaded into the ranks of MPICH.
+infinity_ucx = shared_module('infinity-ucx', 'mpi/infinity-ucx.c', name_prefix: '',
+  c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all',
+  install: true, install_dir: libexec_dir)
+
 # These two run in every job's sandbox, whose C library may be any version or missing. The
 # sanitizers cannot be linked statically.
 static_c_args = ['-fno-sanitize=all']
@@ -42,7 +47,7 @@ infinity_step = executable('infinity-step', step_sources, include_directories: r
   install: true, install_dir: libexec_dir)
 
 infinity_tee = executable('infinity-tee', 'mpi/infinity-tee.c', include_directories: root_inc,
-  c_args: static_c_args, link_args: static_link_args, pie: true,
+  c_args: static_c_args, link_args: static_link_args, pie: true, link_depends: infinity_ucx,
   install: true, install_dir: libexec_dir)
 
 # The server and the client of a job's shared folder.

@@ -6,6 +6,7 @@
 
 #define INF_STEP_PATH "/infinity/step"
 #define INF_TEE_PATH "/infinity/tee"
+#define INF_UCX_LIBRARY_PATH "/infinity/ucx.so"
 #define INF_TEE_LOG_PATH "/infinity/log"
 
 /* Files that are private to one host. They are not in /tmp, which may be in the shared folder. */

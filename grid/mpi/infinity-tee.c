@@ -446,6 +446,19 @@ disable_other_mpi (void)
     setenv ("PMI_PORT", "this-job-uses-Open-MPI:1", 1);
 }
 
+static void
+preload_ucx_fix (void)
+{
+  const char *others = getenv ("LD_PRELOAD");
+  char *entry;
+
+  /* The user's libraries stay first, as sanitizers require. */
+  if (asprintf (&entry, "LD_PRELOAD=%s%s" INF_UCX_LIBRARY_PATH, others ? others : "",
+                others ? ":" : "")
+      > 0)
+    putenv (entry);
+}
+
 /* Runs the launcher that the stub hides, which follows it in PATH. Returns if there is none. */
 static void
 exec_real_launcher (const char *name, char **argv)
@@ -601,6 +614,8 @@ main (int argc, char **argv)
   if (argc > 2 && strcmp (argv[1], "--alone") == 0)
     return run_alone (argv + 2);
   disable_other_mpi ();
+  if (getenv ("PMI_FD"))
+    preload_ucx_fix ();
   int ranks_fd = record_start ();
   int copier_fd = begin_copying ();
   return open_input () ? run_rank (argv + 1, copier_fd, ranks_fd) : EXIT_NOT_RUN;

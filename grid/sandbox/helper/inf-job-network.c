@@ -36,7 +36,7 @@
  * TCP accepts packets for them that belong to a connection and ignores the rest. If they were
  * local addresses, the kernel would reset every SYN. */
 
-#define INSIDE "job0"
+#define INSIDE INF_JOB_NETWORK_INTERFACE
 #define OUTSIDE "job1"
 #define PREFIX_LENGTH 16
 /* The maximum size of the IP and TCP headers, including options. */

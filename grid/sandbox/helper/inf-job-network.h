@@ -4,6 +4,8 @@
 
 #include <gio/gio.h>
 
+#define INF_JOB_NETWORK_INTERFACE "job0"
+
 /**
  * InfJobNetwork:
  * @packet_fd: readable when a process of the job connects to another of the job's sandboxes

@@ -17,6 +17,8 @@
 /* Fits the largest request, or an error reply that repeats it. */
 #define MESSAGE_BYTES 1024
 #define REPLY_TIMEOUT_S 5
+/* Above the tunnel interfaces that some kernels put into every new namespace. */
+#define VETH_INDEX 32
 /* Use the largest MTU, because these packets never reach a physical network. */
 #define VETH_MTU_BYTES 65535
 
@@ -101,7 +103,12 @@ gboolean
 inf_netlink_add_veth (InfNetlink *netlink, const char *name, const char *peer_name,
                       int peer_namespace_fd, GError **error)
 {
-  const struct ifinfomsg link = { .ifi_flags = IFF_NOARP, .ifi_change = IFF_NOARP };
+  /* If both ends have the same index, the kernel reports them as running up to a second late, and
+   * UCX ignores an interface that is not running. */
+  const struct ifinfomsg link
+      = { .ifi_index = VETH_INDEX, .ifi_flags = IFF_NOARP, .ifi_change = IFF_NOARP };
+  const struct ifinfomsg peer
+      = { .ifi_index = VETH_INDEX + 1, .ifi_flags = IFF_NOARP, .ifi_change = IFF_NOARP };
   Message buffer;
   struct nlmsghdr *request
       = begin_request (&buffer, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, &link, sizeof link);
@@ -111,7 +118,7 @@ inf_netlink_add_veth (InfNetlink *netlink, const char *name, const char *peer_na
   mnl_attr_put_str (request, IFLA_INFO_KIND, "veth");
   struct nlattr *data = mnl_attr_nest_start (request, IFLA_INFO_DATA);
   struct nlattr *other = mnl_attr_nest_start (request, VETH_INFO_PEER);
-  memcpy (mnl_nlmsg_put_extra_header (request, sizeof link), &link, sizeof link);
+  memcpy (mnl_nlmsg_put_extra_header (request, sizeof peer), &peer, sizeof peer);
   describe_end (request, peer_name);
   mnl_attr_put_u32 (request, IFLA_NET_NS_FD, (guint32)peer_namespace_fd);
   mnl_attr_nest_end (request, other);

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "grid/sandbox/inf-sandbox-config.h"
+#include "grid/sandbox/helper/inf-job-network.h"
 #include "grid/sandbox/helper/inf-seccomp.h"
 
 #include <errno.h>
@@ -152,6 +153,13 @@ write_files (Sources *staging, GError **error)
   if (mkdir (INF_STAGING_DIR "/etc", 0755) < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'",
                                 INF_STAGING_DIR "/etc");
+  /* UCX, which MPICH uses, takes the names of network interfaces from the links in /sys. */
+  if (mkdir (INF_STAGING_INTERFACES, 0755) < 0
+      || symlink ("../../devices/virtual/net/" INF_JOB_NETWORK_INTERFACE,
+                  INF_STAGING_INTERFACES "/" INF_JOB_NETWORK_INTERFACE)
+             < 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'",
+                                INF_STAGING_INTERFACES);
   return write_text (INF_STAGING_DIR "/etc/passwd", passwd, error)
          && write_text (INF_STAGING_DIR "/etc/group", "job:x:1000:\n", error)
          && write_text (INF_STAGING_DIR "/etc/nsswitch.conf",

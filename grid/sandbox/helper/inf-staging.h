@@ -10,6 +10,7 @@
 #define INF_STAGING_USR INF_STAGING_DIR "/usr"
 #define INF_STAGING_ROOT INF_STAGING_DIR "/root"
 #define INF_STAGING_EMPTY INF_STAGING_DIR "/empty"
+#define INF_STAGING_INTERFACES INF_STAGING_DIR "/net"
 #define INF_STAGING_FOLDER_PROGRAM INF_STAGING_DIR "/folder"
 #define INF_STAGING_PRELOAD_LIST INF_STAGING_DIR "/etc/ld.so.preload"
 /* The path of infinity-mmap.so inside the sandbox. */

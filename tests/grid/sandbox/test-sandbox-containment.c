@@ -59,7 +59,12 @@ test_cannot_read_owner_files (void)
   assert_unreadable (job, "/etc/hostname");
   assert_unreadable (job, "/var/log");
   assert_unreadable (job, "/run/user");
-  assert_unreadable (job, "/sys/class/net");
+  assert_unreadable (job, "/sys/devices/virtual/net");
+  g_autofree char *interfaces = NULL;
+  g_assert_cmpint (
+      test_job_run (job, 1, (const char *[]){ "ls", "-A", "/sys/class/net", NULL }, &interfaces),
+      ==, 0);
+  g_assert_cmpstr (interfaces, ==, "job0\n");
   g_unlink (secret);
   close (fd);
 }

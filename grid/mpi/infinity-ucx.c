@@ -1,0 +1,84 @@
+/* infinity-ucx.so is preloaded into the ranks of MPICH.
+ *
+ * In MPI_Finalize(), MPICH before 4.2 closes its UCX endpoints and then waits for the other ranks
+ * by reading from Hydra. Closing a TCP endpoint needs a reply from the peer, so slower ranks wait
+ * forever for faster ones (github.com/pmodels/mpich/pull/6596). This library keeps UCX replying
+ * during that read. */
+
+#undef _FORTIFY_SOURCE /* which would define read() */
+
+#include <dlfcn.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define POLL_MS 1
+
+int ucp_worker_create (void *context, const void *params, void **ret_worker);
+void ucp_worker_destroy (void *worker);
+void *ucp_disconnect_nb (void *endpoint);
+
+static void *first_worker;
+static int hydra_fd = -1; /* set while the rank is finalizing */
+
+/* RTLD_NEXT would miss a library that an interpreter has loaded privately. */
+static void *
+find_in_ucx (const char *name)
+{
+  void *library = dlopen ("libucp.so.0", RTLD_LAZY | RTLD_NOLOAD);
+
+  return dlsym (library ? library : RTLD_NEXT, name);
+}
+
+int
+ucp_worker_create (void *context, const void *params, void **ret_worker)
+{
+  int (*real) (void *, const void *, void **) = find_in_ucx ("ucp_worker_create");
+  int status = real (context, params, ret_worker);
+
+  /* The status is one byte. */
+  if ((signed char)status == 0 && !first_worker)
+    first_worker = *ret_worker;
+  return status;
+}
+
+void *
+ucp_disconnect_nb (void *endpoint)
+{
+  void *(*real) (void *) = find_in_ucx ("ucp_disconnect_nb");
+  const char *fd = getenv ("PMI_FD");
+
+  if (fd && first_worker)
+    hydra_fd = atoi (fd);
+  return real (endpoint);
+}
+
+void
+ucp_worker_destroy (void *worker)
+{
+  void (*real) (void *) = find_in_ucx ("ucp_worker_destroy");
+
+  if (worker == first_worker)
+    {
+      first_worker = NULL;
+      hydra_fd = -1;
+    }
+  real (worker);
+}
+
+ssize_t
+read (int fd, void *data, size_t size_bytes)
+{
+  static ssize_t (*real) (int, void *, size_t);
+
+  if (fd >= 0 && fd == hydra_fd)
+    {
+      unsigned (*progress) (void *) = find_in_ucx ("ucp_worker_progress");
+
+      while (poll (&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, POLL_MS) == 0)
+        progress (first_worker);
+    }
+  if (!real)
+    real = dlsym (RTLD_NEXT, "read");
+  return real (fd, data, size_bytes);
+}
