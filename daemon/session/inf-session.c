@@ -88,6 +88,15 @@ find_peer_name (const InfPeerId *peer_id, gpointer user_data)
   return info ? g_strdup (info->name) : NULL;
 }
 
+static InfEndpoint *
+locate_peer (const InfPeerId *peer_id, gpointer user_data)
+{
+  InfSession *self = user_data;
+  g_autoptr (InfPeerInfo) info = self->gossip ? inf_gossip_lookup (self->gossip, peer_id) : NULL;
+
+  return info ? inf_endpoint_new (peer_id, (const char *const *)info->addresses) : NULL;
+}
+
 static GPtrArray *
 list_members (gpointer user_data)
 {
@@ -112,6 +121,7 @@ start_links (InfSession *self, GError **error)
   inf_links_set_certificate (self->links, certificate->bytes);
   inf_links_set_authorize (self->links, authorize, self, NULL);
   inf_links_set_name_func (self->links, find_peer_name, self);
+  inf_links_set_locate_func (self->links, locate_peer, self);
   inf_links_set_members_func (self->links, list_members, self);
   return listen_somewhere (self->links, self->parts.settings->port, error);
 }
@@ -191,6 +201,7 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
   InfSession *self = user_data;
 
+  inf_links_peer_changed (self->links, id);
   if (!inf_gossip_has_alive_peers (gossip))
     check_whether_removed (self, gossip, id);
   else if (self->is_removed)
@@ -225,6 +236,8 @@ create_gossip (InfSession *self)
   g_signal_connect_object (gossip, "peer-changed", G_CALLBACK (on_peer_changed), self, 0);
   g_signal_connect_object (gossip, "peer-dead", G_CALLBACK (on_peer_dead), self, 0);
   g_signal_connect_object (gossip, "peer-left", G_CALLBACK (on_peer_gone), self, 0);
+  g_signal_connect_object (gossip, "network-changed", G_CALLBACK (inf_links_network_changed),
+                           self->links, G_CONNECT_SWAPPED);
   inf_port_check_serve (self->links, gossip);
   self->gossip = gossip;
   self->carrier = inf_gossip_carrier_new (gossip, self->links);

@@ -33,6 +33,7 @@ enum
   SIGNAL_PEER_LEFT,
   SIGNAL_MEMBERSHIP_DIGEST,
   SIGNAL_MEMBERSHIP_CHANGED,
+  SIGNAL_NETWORK_CHANGED,
   SIGNAL_CLONED,
   N_SIGNALS,
 };
@@ -75,6 +76,8 @@ inf_gossip_class_init (InfGossipClass *klass)
   signals[SIGNAL_MEMBERSHIP_CHANGED]
       = g_signal_new ("membership-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                       G_TYPE_NONE, 0);
+  signals[SIGNAL_NETWORK_CHANGED] = g_signal_new (
+      "network-changed", INF_TYPE_GOSSIP, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
 
 static void
@@ -315,7 +318,10 @@ refresh (InfGossip *self, gint64 now_us)
   if (n_addresses > 0)
     inf_clone_watch_set_address (self->clone_watch, &addresses[0], now_us);
   if (!update_own_addresses (self, addresses, n_addresses))
-    inf_swim_network_changed (inf_gossip_core_get_swim (self->core), now_us);
+    {
+      inf_swim_network_changed (inf_gossip_core_get_swim (self->core), now_us);
+      g_signal_emit (self, signals[SIGNAL_NETWORK_CHANGED], 0);
+    }
   inf_swim_set_wall_clock (inf_gossip_core_get_swim (self->core), g_get_real_time (), now_us);
   inf_swim_set_addresses (inf_gossip_core_get_swim (self->core), addresses, n_addresses, now_us);
 }

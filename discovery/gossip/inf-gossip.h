@@ -22,6 +22,7 @@ G_DECLARE_FINAL_TYPE (InfGossip, inf_gossip, INF, GOSSIP, GObject)
  * - `peer-dead`: the peer was declared dead
  * - `peer-left`: the peer left or was removed from the grid
  *
+ * `network-changed` has no argument and follows a change of this node's addresses.
  * `membership-changed` has no argument and follows inf_gossip_membership_changed().
  * `membership-digest` passes a peer's id and the `guint64` digest of its membership statements.
  */

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 
 #include <netinet/in.h>
+#include <sodium.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -20,7 +21,8 @@ typedef struct
   InfPeerId id;
   GPtrArray *sessions; /* established sessions, newest last; not owned */
   InfLinkSession *dialing;
-  GQueue waiting; /* of InfLinksOp waiting for a session; owned */
+  InfEndpoint *located; /* the addresses at the last inf_links_peer_changed() */
+  GQueue waiting;       /* of InfLinksOp waiting for a session; owned */
 } Peer;
 
 static void
@@ -29,6 +31,7 @@ peer_free (gpointer data)
   Peer *peer = data;
 
   g_ptr_array_unref (peer->sessions);
+  inf_endpoint_unref (peer->located);
   g_assert (g_queue_is_empty (&peer->waiting));
   g_free (peer);
 }
@@ -42,6 +45,7 @@ ensure_peer (InfLinks *links, const InfPeerId *id)
     return peer;
   peer = g_new0 (Peer, 1);
   peer->id = *id;
+  peer->located = inf_links_locate (links, id);
   peer->sessions = g_ptr_array_new ();
   g_hash_table_insert (links->peers, &peer->id, peer);
   return peer;
@@ -103,7 +107,11 @@ on_authorize (InfLinkSession *session, const InfPublicKey *key, GBytes *certific
   InfLinks *links = inf_link_session_get_owner (session);
   const InfPublicKey *own = inf_keypair_get_public_key (links->keypair);
   g_autoptr (GError) error = NULL;
+  InfPeerId peer_id;
 
+  inf_peer_id_of_key (key, &peer_id);
+  if (inf_links_is_attempt (session) && !inf_links_find_resumed (links, session, &peer_id))
+    return FALSE;
   if (!links->authorize || memcmp (own->bytes, key->bytes, sizeof own->bytes) == 0)
     return FALSE;
   if (links->authorize (key, certificate, links->authorize_data, &error))
@@ -206,6 +214,24 @@ on_up (InfLinkSession *session)
 }
 
 static void
+on_stalled (InfLinkSession *session)
+{
+  inf_links_resume (inf_link_session_get_owner (session), session);
+}
+
+static InfLinkSession *
+on_reconnected (InfLinkSession *attempt)
+{
+  InfLinks *links = inf_link_session_get_owner (attempt);
+  const InfPeerId *peer_id = inf_link_session_get_peer_id (attempt);
+
+  if (!inf_link_session_is_dialed (attempt))
+    inf_link_admission_remember (links->admission, peer_id,
+                                 inf_link_session_get_remote_host (attempt));
+  return inf_links_find_resumed (links, attempt, peer_id);
+}
+
+static void
 on_member_down (InfLinks *links, InfLinkSession *session, const GError *error)
 {
   const InfPeerId id = *inf_link_session_get_peer_id (session);
@@ -213,10 +239,11 @@ on_member_down (InfLinks *links, InfLinkSession *session, const GError *error)
 
   if (!peer)
     return;
+  inf_links_cancel_attempts (links, session);
   gboolean was_up = g_ptr_array_remove (peer->sessions, session);
   if (peer->dialing == session)
     peer->dialing = NULL;
-  if (peer->sessions->len == 0 && !peer->dialing)
+  if (!peer->dialing)
     fail_waiting (peer, error);
   gboolean is_last = was_up && peer->sessions->len == 0;
   remove_idle_peer (links, peer);
@@ -236,6 +263,8 @@ on_down (InfLinkSession *session, const GError *error)
       inf_links_op_fail (op, error);
       g_hash_table_remove (links->enrolling, session);
     }
+  else if (inf_links_is_attempt (session))
+    inf_links_attempt_ended (links, session, error);
   else
     on_member_down (links, session, error);
   g_ptr_array_remove_fast (links->sessions, session);
@@ -250,28 +279,30 @@ inf_links_peers_init (InfLinks *links, const InfLinkSessionFuncs *request_funcs)
   links->session_funcs.enroll = on_enroll;
   links->session_funcs.up = on_up;
   links->session_funcs.down = on_down;
+  links->session_funcs.stalled = on_stalled;
+  links->session_funcs.reconnected = on_reconnected;
   links->peers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, peer_free);
   links->sessions = g_ptr_array_new_with_free_func (free_session);
   links->enrolling = g_hash_table_new_full (NULL, NULL, NULL, (GDestroyNotify)inf_links_op_unref);
 }
 
-static InfLinkSession *
-start_session (InfLinks *links, InfLinkSession *session)
+/* Dials a new link for the operations that wait for @peer. An earlier dial continues, and may still
+ * succeed. */
+static void
+dial (InfLinks *links, Peer *peer)
 {
-  g_ptr_array_add (links->sessions, session);
-  inf_link_session_set_rekey_bytes (session, links->rekey_bytes);
-  inf_link_session_start (session);
-  return session;
-}
+  InfLinksOp *op = g_queue_peek_head (&peer->waiting);
+  InfLinkName name = { 0 };
 
-static InfLinkSession *
-dial (InfLinks *links, InfEndpoint *endpoint, InfLinkSessionMode mode, GBytes *credential)
-{
-  g_autofree char *name = inf_links_dup_peer_name (links, inf_endpoint_get_peer_id (endpoint));
-
-  return start_session (links, inf_link_session_new_dialed (links->source, links->keypair, endpoint,
-                                                            name, mode, credential,
-                                                            &links->session_funcs, links));
+  if (!op)
+    return;
+  while (name.id == 0)
+    randombytes_buf (&name.id, sizeof name.id);
+  /* An endpoint without addresses asks for an existing link only. */
+  g_autoptr (InfEndpoint) endpoint = inf_endpoint_get_addresses (op->endpoint)[0]
+                                         ? inf_links_update_endpoint (links, op->endpoint)
+                                         : inf_endpoint_ref (op->endpoint);
+  peer->dialing = inf_links_dial (links, endpoint, &name, links->certificate);
 }
 
 static void
@@ -307,7 +338,8 @@ inf_links_submit (InfLinks *links, InfLinksOp *op)
   Peer *peer = ensure_peer (links, id);
   /* A failed call is reported before its session is removed, and a retry must not use that one. */
   for (guint i = peer->sessions->len; i > 0; i--)
-    if (!inf_link_session_is_ending (peer->sessions->pdata[i - 1]))
+    if (!inf_link_session_is_ending (peer->sessions->pdata[i - 1])
+        && !inf_link_session_is_reset (peer->sessions->pdata[i - 1]))
       {
         start_op (op, peer->sessions->pdata[i - 1]);
         return;
@@ -315,7 +347,53 @@ inf_links_submit (InfLinks *links, InfLinksOp *op)
   op->queue = &peer->waiting;
   g_queue_push_tail (op->queue, inf_links_op_ref (op));
   if (!peer->dialing)
-    peer->dialing = dial (links, op->endpoint, INF_LINK_SESSION_MEMBER, links->certificate);
+    dial (links, peer);
+}
+
+/**
+ * inf_links_network_changed:
+ *
+ * Call this when this node's addresses have changed. Links that used a former address continue on
+ * new connections.
+ */
+void
+inf_links_network_changed (InfLinks *links)
+{
+  GHashTableIter iter;
+  Peer *peer;
+
+  g_hash_table_iter_init (&iter, links->peers);
+  while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&peer))
+    {
+      for (guint i = 0; i < peer->sessions->len; i++)
+        inf_links_check_local_address (links, peer->sessions->pdata[i]);
+      dial (links, peer);
+    }
+}
+
+/**
+ * inf_links_peer_changed:
+ *
+ * Call this when the result of the #InfLinksLocateFunc for @peer_id may have changed. Links to a
+ * former address continue on new connections.
+ */
+void
+inf_links_peer_changed (InfLinks *links, const InfPeerId *peer_id)
+{
+  Peer *peer = g_hash_table_lookup (links->peers, peer_id);
+
+  if (!peer)
+    return;
+  g_autoptr (InfEndpoint) earlier = peer->located;
+  peer->located = inf_links_locate (links, peer_id);
+  /* If no addresses were known, the peer has not moved but is new. */
+  if (!inf_endpoint_get_addresses (earlier)[0]
+      || g_strv_equal (inf_endpoint_get_addresses (earlier),
+                       inf_endpoint_get_addresses (peer->located)))
+    return;
+  for (guint i = 0; i < peer->sessions->len; i++)
+    inf_links_check_remote_address (links, peer->sessions->pdata[i], peer->located);
+  dial (links, peer);
 }
 
 /**
@@ -332,7 +410,7 @@ inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret)
       fail_stopped (op);
       return;
     }
-  InfLinkSession *session = dial (links, op->endpoint, INF_LINK_SESSION_ENROLLMENT, secret);
+  InfLinkSession *session = inf_links_dial (links, op->endpoint, NULL, secret);
   g_hash_table_insert (links->enrolling, session, inf_links_op_ref (op));
 }
 
@@ -382,7 +460,7 @@ inf_links_accept_fd (InfLinks *links, int fd)
   InfLinkSession *session = inf_link_session_new_accepted (links->source, links->keypair, fd,
                                                            &links->session_funcs, links);
   inf_link_session_set_remote_host (session, &host);
-  start_session (links, session);
+  inf_links_start_session (links, session);
 }
 
 /**

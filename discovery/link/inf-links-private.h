@@ -85,6 +85,8 @@ struct _InfLinks
   GDestroyNotify enroll_destroy;
   InfLinksNameFunc find_name;
   gpointer find_name_data;
+  InfLinksLocateFunc locate;
+  gpointer locate_data;
 
   InfLinkSessionFuncs session_funcs;
   GHashTable *methods;   /* name → InfLinksMethod */
@@ -114,6 +116,23 @@ GTask *inf_links_op_take_task (InfLinksOp *op);
 
 /* Defined in inf-links-hold.c. */
 void inf_links_apply_holds (InfLinks *links, const InfPeerId *peer_id);
+
+/* Defined in inf-links-dial.c. */
+InfEndpoint *inf_links_locate (InfLinks *links, const InfPeerId *peer_id);
+InfEndpoint *inf_links_update_endpoint (InfLinks *links, InfEndpoint *known);
+void inf_links_start_session (InfLinks *links, InfLinkSession *session);
+InfLinkSession *inf_links_dial (InfLinks *links, InfEndpoint *endpoint, const InfLinkName *name,
+                                GBytes *credential);
+
+/* Defined in inf-links-resume.c. */
+void inf_links_resume (InfLinks *links, InfLinkSession *link);
+void inf_links_check_local_address (InfLinks *links, InfLinkSession *link);
+void inf_links_check_remote_address (InfLinks *links, InfLinkSession *link, InfEndpoint *current);
+gboolean inf_links_is_attempt (InfLinkSession *session);
+InfLinkSession *inf_links_find_resumed (InfLinks *links, InfLinkSession *attempt,
+                                        const InfPeerId *peer_id);
+void inf_links_attempt_ended (InfLinks *links, InfLinkSession *attempt, const GError *error);
+void inf_links_cancel_attempts (InfLinks *links, InfLinkSession *link);
 
 /* Defined in inf-links-peers.c. */
 void inf_links_submit (InfLinks *links, InfLinksOp *op);

@@ -110,6 +110,7 @@ inf_links_stop (InfLinks *links)
   inf_links_peers_stop (links);
   inf_links_set_authorize (links, NULL, NULL, NULL);
   inf_links_set_enroll (links, NULL, NULL, NULL);
+  inf_links_set_locate_func (links, NULL, NULL);
   g_hash_table_remove_all (links->methods);
   g_hash_table_remove_all (links->services);
 }

@@ -56,6 +56,13 @@ typedef char *(*InfLinksNameFunc) (const InfPeerId *peer_id, gpointer user_data)
  */
 typedef GPtrArray *(*InfLinksMembersFunc) (gpointer user_data);
 
+/**
+ * InfLinksLocateFunc:
+ *
+ * Returns: (transfer full) (nullable): the peer's last known addresses, or %NULL if it is unknown
+ */
+typedef InfEndpoint *(*InfLinksLocateFunc) (const InfPeerId *peer_id, gpointer user_data);
+
 typedef struct _InfLinkCall InfLinkCall;
 
 /**
@@ -97,8 +104,11 @@ void inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer us
                            GDestroyNotify destroy);
 void inf_links_set_members_func (InfLinks *links, InfLinksMembersFunc func, gpointer user_data);
 void inf_links_set_name_func (InfLinks *links, InfLinksNameFunc func, gpointer user_data);
+void inf_links_set_locate_func (InfLinks *links, InfLinksLocateFunc func, gpointer user_data);
 char *inf_links_dup_peer_name (InfLinks *links, const InfPeerId *peer_id);
 void inf_links_disconnect (InfLinks *links, const InfPeerId *peer_id);
+void inf_links_network_changed (InfLinks *links);
+void inf_links_peer_changed (InfLinks *links, const InfPeerId *peer_id);
 
 typedef struct _InfLinkHold InfLinkHold;
 

@@ -1,8 +1,13 @@
 #include "discovery/link/mux/inf-link-mux.h"
 
+#include <string.h>
+
 /* Fuzzes the data that a peer sends on an established link. The first byte selects which side
  * connected and the chunk size for the rest. The driver consumes and replies like the real one,
  * and checks the bounds that it relies on. */
+
+/* A chunk that starts with this byte arrives on a replacement connection. */
+#define RESUME_BYTE 0xa5
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
@@ -103,6 +108,20 @@ check (InfLinkMux *mux)
                     INF_LINK_MAX_CHANNELS);
 }
 
+static void
+send_output (InfLinkMux *mux)
+{
+  InfLinkReplay *replay = inf_link_mux_get_replay (mux);
+  GByteArray *output = inf_link_mux_get_output (mux);
+  gsize n = MIN (output->len, INF_LINK_CHUNK_BYTES);
+
+  memcpy (inf_link_replay_reserve (replay), output->data, n);
+  inf_link_replay_commit (replay, n);
+  g_byte_array_remove_range (output, 0, n);
+  while ((n = inf_link_replay_peek (replay, NULL)) > 0)
+    inf_link_replay_advance (replay, n);
+}
+
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -118,7 +137,13 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   for (gsize i = 1; i < size; i += portion)
     {
       g_autoptr (GError) error = NULL;
-      gboolean is_fed = inf_link_mux_feed (mux, data + i, MIN (portion, size - i), &error);
+      gsize n_skipped = data[i] == RESUME_BYTE ? 1 : 0;
+
+      send_output (mux);
+      if (n_skipped > 0)
+        inf_link_replay_resume (inf_link_mux_get_replay (mux));
+      gboolean is_fed = inf_link_mux_feed (mux, data + i + n_skipped,
+                                           MIN (portion, size - i) - n_skipped, &error);
       g_assert_true (is_fed == !error);
       check (mux);
       if (!is_fed)

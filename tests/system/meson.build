@@ -37,6 +37,7 @@ grid_outsider = executable('grid-outsider', 'fixture/grid-outsider.c', dependenc
 
 system_tests = {
   'inf-accounts': [],
+  'inf-address-change': [],
   'inf-administrators': [],
   'inf-batch-steps': [],
   'inf-cancel': [],
@@ -105,7 +106,7 @@ timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspen
 long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-retention', 'inf-sharing', 'inf-suspend',
-  'inf-udp-blocked', 'inf-clone']
+  'inf-udp-blocked', 'inf-address-change', 'inf-clone']
 # Lab tests that .ci/run repeats under the sanitizers.
 sanitized = ['inf-chat', 'inf-crash', 'inf-detached', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',
   'inf-internet', 'inf-killed', 'inf-outputs', 'inf-run', 'inf-dht']
@@ -119,7 +120,7 @@ foreach name, deps : system_tests
   test(test_name, program,
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
       name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : []],
-    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-administrators', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files', 'inf-retention'] ? 240 : 120,
+    protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files', 'inf-retention'] ? 240 : 120,
     depends: system_depends, priority: 1)
 endforeach
 

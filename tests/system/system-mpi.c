@@ -91,6 +91,27 @@ run_outlast (void)
   return 0;
 }
 
+/* Prints each number from standard input after it has visited the last rank. */
+static int
+run_echo (int rank, int n_ranks)
+{
+  for (;;)
+    {
+      int number = -1, copy;
+
+      if (rank == 0 && scanf ("%d", &number) != 1)
+        number = -1;
+      MPI_Bcast (&number, 1, MPI_INT, 0, MPI_COMM_WORLD);
+      if (number < 0)
+        return 0;
+      copy = rank == 0 ? -1 : number;
+      MPI_Bcast (&copy, 1, MPI_INT, n_ranks - 1, MPI_COMM_WORLD);
+      if (rank == 0)
+        printf ("%d\n", copy);
+      fflush (stdout);
+    }
+}
+
 static int
 run_spawn (char **argv)
 {
@@ -131,6 +152,8 @@ main (int argc, char **argv)
     raise (atoi (argv[2]));
   else if (argc == 2 && strcmp (argv[1], "outlast") == 0)
     status = run_outlast ();
+  else if (argc == 2 && strcmp (argv[1], "echo") == 0)
+    status = run_echo (rank, n_ranks);
   else if (argc == 2 && strcmp (argv[1], "hang") == 0)
     run_hang (rank);
   MPI_Finalize ();

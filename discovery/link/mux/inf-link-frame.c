@@ -70,6 +70,8 @@ fixed_body_bytes (InfLinkFrameType type)
     case INF_LINK_FRAME_CREDIT:
     case INF_LINK_FRAME_EXIT:
       return 4;
+    case INF_LINK_FRAME_ACK:
+      return 8;
     default:
       return -1;
     }
@@ -83,7 +85,7 @@ parse_header (InfLinkFrameParser *parser, GError **error)
   header->body_bytes = inf_le_read (parser->header_bytes, 4);
   header->type = parser->header_bytes[4];
   header->stream_id = inf_le_read (parser->header_bytes + 5, 4);
-  if (header->type < INF_LINK_FRAME_OPEN || header->type > INF_LINK_FRAME_HELLO)
+  if (header->type < INF_LINK_FRAME_OPEN || header->type > INF_LINK_FRAME_ACK)
     return inf_error_set (error, INF_ERROR_INVALID, "unknown link frame type %u", header->type);
   int fixed = fixed_body_bytes (header->type);
   if (header->body_bytes > INF_LINK_FRAME_MAX_BODY_BYTES

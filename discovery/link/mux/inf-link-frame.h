@@ -19,6 +19,7 @@
  * @INF_LINK_FRAME_PING: a keepalive request on stream 0; no body
  * @INF_LINK_FRAME_PONG: a keepalive reply on stream 0; no body
  * @INF_LINK_FRAME_HELLO: each side's first frame, on stream 0; the body lists its protocol versions
+ * @INF_LINK_FRAME_ACK: on stream 0; the body is the 64-bit count of bytes received on the link
  *
  * The frame types of the link protocol. Numbers are little-endian.
  */
@@ -36,6 +37,7 @@ typedef enum
   INF_LINK_FRAME_PING,
   INF_LINK_FRAME_PONG,
   INF_LINK_FRAME_HELLO,
+  INF_LINK_FRAME_ACK,
 } InfLinkFrameType;
 
 typedef struct

@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Multiplexes many streams over one link. This module does no I/O: the driver feeds it the
- * received bytes and sends the contents of inf_link_mux_get_output().
+ * received bytes, and sends the contents of inf_link_mux_get_output() through the #InfLinkReplay.
  *
  * The states of a stream on each side:
  *
@@ -39,6 +39,8 @@ struct _InfLinkMux
   guint32 next_id;
   guint32 last_remote_id;
   GByteArray *output;
+  InfLinkReplay *replay;
+  guint64 reported_bytes; /* the count in the last ACK that this side sent */
 };
 
 #define MAX_SEND_CREDIT_BYTES ((gsize)G_MAXINT32)
@@ -57,6 +59,13 @@ GByteArray *
 inf_link_mux_get_output (InfLinkMux *mux)
 {
   return mux->output;
+}
+
+/* Returns: (transfer none): the buffer through which all outgoing bytes must pass */
+InfLinkReplay *
+inf_link_mux_get_replay (InfLinkMux *mux)
+{
+  return mux->replay;
 }
 
 guint
@@ -113,6 +122,7 @@ inf_link_mux_new (gboolean is_dialer, const InfLinkMuxFuncs *funcs, gpointer use
   mux->next_id = is_dialer ? 1 : 2;
   mux->streams = g_hash_table_new_full (NULL, NULL, NULL, g_free);
   mux->output = g_byte_array_new ();
+  mux->replay = inf_link_replay_new ();
   inf_protocols_to_bytes (inf_protocols_get_own (), hello);
   put_frame (mux, INF_LINK_FRAME_HELLO, 0, hello, sizeof hello);
   return mux;
@@ -132,6 +142,7 @@ inf_link_mux_free (InfLinkMux *mux)
   inf_link_frame_parser_free (mux->parser);
   g_hash_table_unref (mux->streams);
   g_byte_array_unref (mux->output);
+  inf_link_replay_free (mux->replay);
   g_free (mux);
 }
 
@@ -319,6 +330,19 @@ inf_link_mux_ping (InfLinkMux *mux)
   put_frame (mux, INF_LINK_FRAME_PING, 0, NULL, 0);
 }
 
+/* Sends an ACK if at least @min_bytes have arrived since the last one. */
+void
+inf_link_mux_acknowledge (InfLinkMux *mux, gsize min_bytes)
+{
+  guint64 received_bytes = inf_link_replay_get_received_bytes (mux->replay);
+  guint64 body = GUINT64_TO_LE (received_bytes);
+
+  if (received_bytes - mux->reported_bytes < min_bytes)
+    return;
+  mux->reported_bytes = received_bytes;
+  put_frame (mux, INF_LINK_FRAME_ACK, 0, &body, sizeof body);
+}
+
 static gboolean
 protocol_violation (GError **error, const char *reason, guint32 stream_id)
 {
@@ -455,6 +479,8 @@ on_frame (const InfLinkFrameHeader *header, const guint8 *body, gsize size_bytes
       put_frame (mux, INF_LINK_FRAME_PONG, 0, NULL, 0);
       return TRUE;
     }
+  if (header->type == INF_LINK_FRAME_ACK)
+    return inf_link_replay_acknowledge (mux->replay, inf_le_read (body, 8), error);
   if (header->type == INF_LINK_FRAME_HELLO)
     return handle_hello (body, size_bytes, error);
   if (header->type == INF_LINK_FRAME_OPEN)
@@ -489,5 +515,6 @@ on_frame (const InfLinkFrameHeader *header, const guint8 *body, gsize size_bytes
 gboolean
 inf_link_mux_feed (InfLinkMux *mux, const guint8 *data, gsize size_bytes, GError **error)
 {
-  return inf_link_frame_parser_feed (mux->parser, data, size_bytes, error);
+  return inf_link_replay_receive (mux->replay, &data, &size_bytes, error)
+         && inf_link_frame_parser_feed (mux->parser, data, size_bytes, error);
 }

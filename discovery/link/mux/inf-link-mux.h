@@ -2,6 +2,7 @@
 
 #include "discovery/link/mux/inf-link-frame.h"
 #include "discovery/link/mux/inf-link-message.h"
+#include "discovery/link/mux/inf-link-replay.h"
 
 #include <glib.h>
 
@@ -73,6 +74,7 @@ void inf_link_mux_free (InfLinkMux *mux);
 
 gboolean inf_link_mux_feed (InfLinkMux *mux, const guint8 *data, gsize size_bytes, GError **error);
 GByteArray *inf_link_mux_get_output (InfLinkMux *mux);
+InfLinkReplay *inf_link_mux_get_replay (InfLinkMux *mux);
 guint inf_link_mux_count (InfLinkMux *mux, InfLinkStreamKind kind, gboolean is_own);
 void inf_link_mux_foreach (InfLinkMux *mux, GFunc func, gpointer user_data);
 
@@ -88,5 +90,6 @@ void inf_link_mux_close (InfLinkMux *mux, InfLinkStream *stream);
 void inf_link_mux_consumed (InfLinkMux *mux, InfLinkStream *stream, gsize size_bytes);
 void inf_link_mux_widen (InfLinkMux *mux, InfLinkStream *stream, gsize window_bytes);
 void inf_link_mux_ping (InfLinkMux *mux);
+void inf_link_mux_acknowledge (InfLinkMux *mux, gsize min_bytes);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLinkMux, inf_link_mux_free)

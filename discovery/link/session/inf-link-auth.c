@@ -6,6 +6,7 @@
 typedef struct
 {
   InfPublicKey key;
+  InfLinkName name;
   GBytes *credential;
   gboolean is_enrollment;
   gboolean is_decided;
@@ -28,6 +29,7 @@ handle_request (InfLinkSession *session, gpointer data)
   AuthRequest *request = data;
   gboolean is_allowed = FALSE;
 
+  session->public_name = request->name;
   if (session->owner && request->is_enrollment)
     is_allowed = session->funcs.enroll (session, request->credential);
   else if (session->owner)
@@ -66,6 +68,7 @@ inf_link_session_authorize_member (InfLinkSession *session, const InfPublicKey *
   AuthRequest *request = g_new0 (AuthRequest, 1);
 
   request->key = *key;
+  request->name = session->name;
   request->credential = g_bytes_ref (certificate);
   return wait_for_decision (session, request);
 }

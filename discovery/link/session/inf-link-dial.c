@@ -11,17 +11,30 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+/**
+ * inf_link_parse_address:
+ * @text: such as "192.0.2.1:7848" or "[2001:db8::1]:7848"
+ *
+ * Returns: (transfer full) (nullable): the address, or %NULL if @text is invalid
+ */
+GSocketAddress *
+inf_link_parse_address (const char *text)
+{
+  g_autoptr (GSocketConnectable) parsed = g_network_address_parse (text, 0, NULL);
+  guint16 port = parsed ? g_network_address_get_port (G_NETWORK_ADDRESS (parsed)) : 0;
+
+  if (port == 0)
+    return NULL;
+  return g_inet_socket_address_new_from_string (
+      g_network_address_get_hostname (G_NETWORK_ADDRESS (parsed)), port);
+}
+
 static gboolean
 parse_address (const char *text, struct sockaddr_storage *ret_address, socklen_t *ret_length,
                GError **error)
 {
-  g_autoptr (GSocketConnectable) parsed = g_network_address_parse (text, 0, NULL);
-  guint16 port = parsed ? g_network_address_get_port (G_NETWORK_ADDRESS (parsed)) : 0;
-  g_autoptr (GSocketAddress) address = NULL;
+  g_autoptr (GSocketAddress) address = inf_link_parse_address (text);
 
-  if (port > 0)
-    address = g_inet_socket_address_new_from_string (
-        g_network_address_get_hostname (G_NETWORK_ADDRESS (parsed)), port);
   if (!address)
     return inf_error_set (error, INF_ERROR_INVALID, "invalid address '%s': expected IP:PORT", text);
   *ret_length = g_socket_address_get_native_size (address);

@@ -16,8 +16,9 @@
 /* The handshake turns a TCP connection into a mutually authenticated session:
  *
  *   key exchange     The server proves its identity key, which is the SSH host key.
- *   authentication   A member proves its identity key and sends its certificate as the user
- *                    name. A joining node uses user "enroll" and the invite secret as password.
+ *   authentication   A member proves its identity key. Its user name is CERTIFICATE.ID.GENERATION
+ *                    (see InfLinkName). A joining node uses user "enroll" and the invite secret as
+ *                    password.
  *                    One failed attempt closes the connection without giving a reason.
  *   channels         Each side opens one SSH session channel and sends only on that channel.
  *
@@ -59,6 +60,22 @@ from_text (const char *text)
   g_strdelimit (standard, "_", '/');
   guint8 *data = g_base64_decode (standard, &size);
   return g_bytes_new_take (data, size);
+}
+
+/* Returns: (transfer full) (nullable): the certificate, or %NULL if @user is malformed */
+static GBytes *
+parse_user (const char *user, InfLinkName *ret_name)
+{
+  g_auto (GStrv) parts = g_strsplit (user, ".", 3);
+  guint n_parts = g_strv_length (parts);
+  guint64 id = 0, generation = 0;
+
+  if (n_parts > 1
+      && (n_parts != 3 || !g_ascii_string_to_unsigned (parts[1], 16, 1, G_MAXUINT64, &id, NULL)
+          || !g_ascii_string_to_unsigned (parts[2], 16, 0, G_MAXINT32, &generation, NULL)))
+    return NULL;
+  *ret_name = (InfLinkName){ id, generation };
+  return from_text (n_parts > 0 ? parts[0] : "");
 }
 
 static gboolean
@@ -163,8 +180,9 @@ on_public_key (ssh_session ssh, const char *user, struct ssh_key_struct *key, ch
   session->is_refused = TRUE;
   if (signature_state != SSH_PUBLICKEY_STATE_VALID || !store_remote_key (session, key))
     return SSH_AUTH_DENIED;
-  g_autoptr (GBytes) certificate = from_text (user);
-  if (!inf_link_session_authorize_member (session, &session->remote_key, certificate))
+  g_autoptr (GBytes) certificate = parse_user (user, &session->name);
+  if (!certificate
+      || !inf_link_session_authorize_member (session, &session->remote_key, certificate))
     return SSH_AUTH_DENIED;
   session->is_refused = FALSE;
   session->is_authenticated = TRUE;
@@ -280,7 +298,9 @@ authenticate_to_server (InfLinkSession *session, GError **error)
   else
     {
       ssh_key key = inf_ssh_key_from_keypair (session->keypair);
-      status = ssh_userauth_publickey (session->ssh, credential, key);
+      g_autofree char *user = g_strdup_printf ("%s.%" G_GINT64_MODIFIER "x.%x", credential,
+                                               session->name.id, session->name.generation);
+      status = ssh_userauth_publickey (session->ssh, user, key);
       ssh_key_free (key);
     }
   if (status == SSH_AUTH_SUCCESS)

@@ -32,9 +32,17 @@
 #define MAX_CHUNKS 4
 #define SOCKET_EVENTS (EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET)
 #define TICK_MS 2500
+#define STALLED_TICKS 2 /* a ping has had no reply for one tick */
 #define MAX_SILENT_TICKS 3
 #define MAX_OUTPUT_BYTES (8 * 1024 * 1024)
 #define MAX_BACKLOG_INPUT_BYTES (64 * 1024 * 1024)
+/* An ACK is added to a packet that is sent anyway. Only bulk data can cause one of its own. */
+#define ACK_BYTES 4096
+#define URGENT_ACK_BYTES (1024 * 1024)
+/* Stream data waits while this much is unacknowledged. Control frames do not, because they include
+ * the ACK that the peer may be waiting for. */
+#define FULL_REPLAY_BYTES (16 * 1024 * 1024)
+#define MAX_REPLAY_BYTES (32 * 1024 * 1024)
 #define WINDOW_BUDGET_BYTES (64 * 1024 * 1024)
 
 /* The addresses of these variables identify epoll events that do not belong to a channel. */
@@ -137,6 +145,12 @@ static const InfLinkMuxFuncs mux_funcs = {
   .closed = on_closed,
 };
 
+static InfLinkReplay *
+get_replay (InfLinkSession *session)
+{
+  return inf_link_mux_get_replay (session->mux);
+}
+
 /* Passes the data that has arrived over SSH to the stream multiplexer. */
 static void
 feed_arrived (InfLinkSession *session)
@@ -149,6 +163,8 @@ feed_arrived (InfLinkSession *session)
   if (!session->error && !inf_link_mux_feed (session->mux, arrived->data, arrived->len, &error))
     inf_link_session_fail (session, error);
   g_byte_array_set_size (arrived, 0);
+  if (!inf_link_replay_is_resuming (get_replay (session)))
+    inf_link_connection_close_retired (session);
 }
 
 /* Collects incoming SSH packets up to INF_LINK_CHUNK_BYTES before passing them on, because one
@@ -175,9 +191,28 @@ is_connected (InfLinkSession *session)
 }
 
 static void
-check_connected (InfLinkSession *session)
+notify_stalled (InfLinkSession *session, gpointer data)
 {
-  if (!session->error && !is_connected (session))
+  if (session->owner && session->is_up)
+    session->funcs.stalled (session);
+}
+
+/* A peer that closes the connection ends the link. A reset may instead come from a router whose
+ * address has changed. A replacement that the peer has not used yet may have lost to a newer one.
+ */
+static void
+lose_connection (InfLinkSession *session)
+{
+  session->is_lost = TRUE;
+  session->is_readable = FALSE;
+  if (inf_link_replay_is_resuming (get_replay (session)))
+    return;
+  if (session->name.id != 0 && inf_link_connection_is_reset (session))
+    {
+      g_atomic_int_set (&session->is_reset, TRUE);
+      inf_link_session_post (session, notify_stalled, NULL);
+    }
+  else
     inf_link_session_fail (session, g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE,
                                                          "the peer closed the connection"));
 }
@@ -208,12 +243,15 @@ step_connection (InfLinkSession *session)
 static void
 read_connection (InfLinkSession *session)
 {
+  if (session->is_lost)
+    return;
   session->is_stuck = FALSE;
   session->is_readable = TRUE;
   for (guint i = 0; i < MAX_READS && session->is_readable && !session->error; i++)
     session->is_readable = step_connection (session);
   feed_arrived (session);
-  check_connected (session);
+  if (!session->error && !is_connected (session))
+    lose_connection (session);
 }
 
 /* Returns how many bytes can be passed to libssh now. libssh accepts nothing while rekeying, and
@@ -221,7 +259,7 @@ read_connection (InfLinkSession *session)
 static gsize
 get_send_capacity (InfLinkSession *session)
 {
-  if (session->is_stuck || is_write_pending (session))
+  if (session->is_lost || session->is_stuck || is_write_pending (session))
     return 0;
   return MIN (ssh_channel_window_size (session->out_channel), INF_LINK_CHUNK_BYTES);
 }
@@ -252,16 +290,24 @@ fill_from (InfLinkSession *session, InfLinkEnd *end, gsize capacity)
   return inf_link_port_fill (session, (InfLinkPort *)end, buffer, capacity);
 }
 
-/* Fills the send buffer (session->chunk) with the next frames. A stream's END and CLOSE frames
- * directly follow its data, so a short call fits in one packet and queued calls can share a
- * packet. */
+static gboolean
+has_senders (InfLinkSession *session)
+{
+  return session->senders.length > 0
+         && inf_link_replay_get_unacknowledged_bytes (get_replay (session)) < FULL_REPLAY_BYTES;
+}
+
+/* Adds the next frames to the replay buffer. A stream's END and CLOSE frames directly follow its
+ * data, so a short call fits in one packet and queued calls can share a packet. */
 static void
 gather_chunk (InfLinkSession *session, gsize capacity)
 {
   const gsize least = INF_LINK_FRAME_HEADER_BYTES + MIN (capacity / 4, 1024);
 
+  session->chunk = inf_link_replay_reserve (get_replay (session));
+  session->chunk_bytes = 0;
   append_control_frames (session, capacity);
-  while (inf_link_mux_get_output (session->mux)->len == 0 && session->senders.length > 0
+  while (inf_link_mux_get_output (session->mux)->len == 0 && has_senders (session)
          && capacity - session->chunk_bytes > least)
     {
       InfLinkEnd *end = g_queue_pop_head (&session->senders);
@@ -273,40 +319,47 @@ gather_chunk (InfLinkSession *session, gsize capacity)
       unref_end (end);
       append_control_frames (session, capacity);
     }
+  if (session->chunk_bytes > 0 && capacity - session->chunk_bytes > least)
+    {
+      inf_link_mux_acknowledge (session->mux, ACK_BYTES);
+      append_control_frames (session, capacity);
+    }
+  inf_link_replay_commit (get_replay (session), session->chunk_bytes);
 }
 
 static gboolean
 has_more (InfLinkSession *session)
 {
-  return session->chunk_bytes > 0 || session->senders.length > 0
-         || inf_link_mux_get_output (session->mux)->len > session->deferred_bytes;
+  if (inf_link_replay_peek (get_replay (session), NULL) > 0)
+    return TRUE;
+  return !inf_link_replay_is_resuming (get_replay (session))
+         && (has_senders (session)
+             || inf_link_mux_get_output (session->mux)->len > session->deferred_bytes);
 }
 
 /* Returns whether any data was sent. */
 static gboolean
 send_chunk (InfLinkSession *session)
 {
+  InfLinkReplay *replay = get_replay (session);
   gsize capacity = get_send_capacity (session);
+  const guint8 *data;
 
   if (capacity <= INF_LINK_FRAME_HEADER_BYTES)
     return FALSE;
-  if (session->chunk_bytes == 0)
+  if (inf_link_replay_peek (replay, NULL) == 0)
     gather_chunk (session, capacity);
-  gsize size = MIN (session->chunk_bytes, capacity);
+  gsize size = inf_link_replay_peek (replay, &data);
   if (size == 0)
     return FALSE;
-  int n = ssh_channel_write (session->out_channel, session->chunk, size);
+  int n = ssh_channel_write (session->out_channel, data, MIN (size, capacity));
   feed_arrived (session); /* libssh also reads during a write */
   if (n < 0)
     {
-      check_connected (session);
-      inf_link_session_fail (session, g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                                   "the connection was lost: %s",
-                                                   ssh_get_error (session->ssh)));
+      lose_connection (session);
       return FALSE;
     }
-  session->chunk_bytes -= n;
-  memmove (session->chunk, session->chunk + n, session->chunk_bytes);
+  inf_link_replay_advance (replay, n);
   session->is_stuck = n == 0;
   return n > 0;
 }
@@ -326,14 +379,15 @@ can_make_progress (InfLinkSession *session)
   return has_more (session) && get_send_capacity (session) > INF_LINK_FRAME_HEADER_BYTES;
 }
 
-/* Disconnects a peer that sends requests but never reads the replies, which would exhaust this
- * node's memory. */
+/* Disconnects a peer that sends requests but never reads or acknowledges the replies, which would
+ * exhaust this node's memory. */
 static void
 check_bounds (InfLinkSession *session)
 {
   if (!is_write_pending (session))
     session->in_bytes_when_drained = session->counter.in_bytes;
   if (inf_link_mux_get_output (session->mux)->len > MAX_OUTPUT_BYTES
+      || inf_link_replay_get_unacknowledged_bytes (get_replay (session)) > MAX_REPLAY_BYTES
       || session->counter.in_bytes - session->in_bytes_when_drained > MAX_BACKLOG_INPUT_BYTES)
     inf_link_session_fail (
         session, g_error_new_literal (INF_ERROR, INF_ERROR_INVALID,
@@ -347,12 +401,6 @@ inf_link_session_set_hold_timeout (InfLinkSession *session, int hold_timeout_ms)
   g_atomic_int_set (&session->hold_timeout_ms, hold_timeout_ms);
 }
 
-/* Runs every TICK_MS. Sends a ping if the peer has been silent since the last run, and fails the
- * link on timeout.
- *
- * It also pings while it receives bulk data, to show the sending peer that this node is alive.
- * On a slow connection, that peer's own pings are queued behind its data, so it would get no
- * replies and time out. */
 /* TCP doubles its retransmission interval, so a link can stay silent after an outage for as long as
  * the outage took. The end of a hold must not cut that time short. */
 static int
@@ -369,6 +417,12 @@ get_silence_limit_ms (InfLinkSession *session)
   return MAX (MAX_SILENT_TICKS * TICK_MS, MAX (hold_timeout_ms, session->recovery_timeout_ms));
 }
 
+/* Runs every TICK_MS. Sends a ping if the peer has been silent since the last run, then requests a
+ * replacement connection, and fails the link on timeout.
+ *
+ * It also pings while it receives bulk data, to show the sending peer that this node is alive.
+ * On a slow connection, that peer's own pings are queued behind its data, so it would get no
+ * replies and time out. */
 static void
 check_keepalive (InfLinkSession *session)
 {
@@ -387,6 +441,8 @@ check_keepalive (InfLinkSession *session)
                                                  session->n_silent_ticks * TICK_MS / 1000));
   else if (session->n_silent_ticks > 0 || is_receiving)
     inf_link_mux_ping (session->mux);
+  if (!session->error && (session->n_silent_ticks >= STALLED_TICKS || session->is_lost))
+    inf_link_session_post (session, notify_stalled, NULL);
   session->n_silent_ticks++;
 }
 
@@ -410,6 +466,7 @@ handle_event (InfLinkSession *session, const struct epoll_event *event)
       if (session->is_in_main) /* the main loop may be stalled */
         read_connection (session);
       check_keepalive (session);
+      inf_link_replay_trim (get_replay (session));
     }
   else if (event->data.ptr != &wake_tag)
     inf_link_port_ready (session, event->data.ptr, event->events);
@@ -434,6 +491,7 @@ finish_round (InfLinkSession *session)
 {
   g_ptr_array_set_size (session->released, 0);
   inf_link_exchange_start_waiting (session);
+  inf_link_mux_acknowledge (session->mux, URGENT_ACK_BYTES);
   send_chunks (session);
   check_bounds (session);
 }
@@ -536,25 +594,18 @@ set_up_loop (InfLinkSession *session)
 {
   const struct timespec tick = { .tv_sec = TICK_MS / 1000, .tv_nsec = TICK_MS % 1000 * 1000000 };
   const struct itimerspec ticks = { .it_interval = tick, .it_value = tick };
-  int fd = ssh_get_fd (session->ssh);
   InfPeerId peer = { 0 }; /* joining nodes share one budget */
 
   if (session->mode == INF_LINK_SESSION_MEMBER)
     inf_peer_id_of_key (&session->remote_key, &peer);
   session->budget = inf_link_source_get_budget (session->source, &peer);
-  ssh_set_blocking (session->ssh, FALSE);
-  fcntl (fd, F_SETFL, fcntl (fd, F_GETFL) | O_NONBLOCK);
-
   session->mux = inf_link_mux_new (session->is_dialed, &mux_funcs, session);
-  session->chunk = g_malloc (INF_LINK_CHUNK_BYTES);
   session->arrived = g_byte_array_new ();
   session->released = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_link_port_unref);
   session->window_budget_bytes = WINDOW_BUDGET_BYTES;
-  ssh_set_counters (session->ssh, &session->counter, NULL);
   session->in_callbacks.userdata = session;
   session->in_callbacks.channel_data_function = on_channel_data;
   ssh_callbacks_init (&session->in_callbacks);
-  ssh_set_channel_callbacks (session->in_channel, &session->in_callbacks);
 
   session->epoll_fd = epoll_create1 (EPOLL_CLOEXEC);
   session->tick_fd = timerfd_create (CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
@@ -565,7 +616,6 @@ set_up_loop (InfLinkSession *session)
       return;
     }
   timerfd_settime (session->tick_fd, 0, &ticks, NULL);
-  add_to_set (session, session->guard_fd, SOCKET_EVENTS, &connection_tag);
   add_to_set (session, session->wake_fd, EPOLLIN, &wake_tag);
   add_to_set (session, session->tick_fd, EPOLLIN, &tick_tag);
 }
@@ -581,6 +631,33 @@ read_early_data (InfLinkSession *session)
          && (n = ssh_channel_read_nonblocking (session->in_channel, buffer, sizeof buffer, 0)) > 0)
     on_channel_data (session->ssh, session->in_channel, buffer, n, 0, session);
   feed_arrived (session);
+}
+
+/* Starts using the session's connection. Runs in the session thread. */
+void
+inf_link_loop_attach (InfLinkSession *session)
+{
+  int fd = ssh_get_fd (session->ssh);
+
+  session->is_lost = session->is_stuck = FALSE;
+  session->is_readable = TRUE;
+  g_atomic_int_set (&session->is_hung_up, FALSE);
+  g_atomic_int_set (&session->is_reset, FALSE);
+  ssh_set_blocking (session->ssh, FALSE);
+  fcntl (fd, F_SETFL, fcntl (fd, F_GETFL) | O_NONBLOCK);
+  ssh_set_counters (session->ssh, &session->counter, NULL);
+  ssh_set_channel_callbacks (session->in_channel, &session->in_callbacks);
+  add_to_set (session, session->guard_fd, SOCKET_EVENTS, &connection_tag);
+  read_early_data (session);
+}
+
+/* Stops using the session's connection, without closing it. Runs in the session thread. */
+void
+inf_link_loop_detach (InfLinkSession *session)
+{
+  move_socket (session, FALSE);
+  epoll_ctl (session->epoll_fd, EPOLL_CTL_DEL, session->guard_fd, NULL);
+  ssh_remove_channel_callbacks (session->in_channel, &session->in_callbacks);
 }
 
 /**
@@ -601,11 +678,9 @@ inf_link_loop_free (InfLinkSession *session)
       end->is_scheduled = FALSE;
       unref_end (end);
     }
-  ssh_remove_channel_callbacks (session->in_channel, &session->in_callbacks);
   g_byte_array_unref (session->arrived);
   g_ptr_array_unref (session->released);
   g_clear_pointer (&session->mux, inf_link_mux_free);
-  g_clear_pointer (&session->chunk, g_free);
   if (session->tick_fd >= 0)
     close (session->tick_fd);
   if (session->epoll_fd >= 0)
@@ -623,9 +698,9 @@ inf_link_loop (InfLinkSession *session)
 {
   g_mutex_lock (&session->loop_lock);
   set_up_loop (session);
-  read_early_data (session);
+  inf_link_loop_attach (session);
   while (!session->error)
     run_round (session);
-  move_socket (session, FALSE);
+  inf_link_loop_detach (session);
   g_mutex_unlock (&session->loop_lock);
 }

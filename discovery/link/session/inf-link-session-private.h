@@ -5,9 +5,6 @@
 #include <libssh/callbacks.h>
 #include <libssh/libssh.h>
 
-/* How many bytes a session passes to libssh in one write. They fill two SSH packets, and are few
- * enough for the kernel to pass through TCP in one piece. */
-#define INF_LINK_CHUNK_BYTES 65000
 /* How long a program's bulk output accumulates before it is read again. */
 #define INF_LINK_PAUSE_MS 2
 #define INF_LINK_HANDSHAKE_MS 10000
@@ -20,6 +17,8 @@
  */
 typedef void (*InfLinkCommandFunc) (InfLinkSession *session, gpointer data, gboolean is_alive);
 
+typedef struct _InfLinkConnection InfLinkConnection;
+
 struct _InfLinkSession
 {
   gatomicrefcount ref_count;
@@ -31,6 +30,7 @@ struct _InfLinkSession
   gboolean is_dialed;
   GBytes *credential;      /* our certificate or invite secret; outgoing only */
   InfLinkSessionMode mode; /* if incoming, valid only after the handshake */
+  InfLinkName name;        /* likewise; see inf_link_session_get_name() */
   guint64 rekey_bytes;
   struct in6_addr remote_host; /* the peer's address; incoming sessions only */
   GMainContext *context;
@@ -48,8 +48,12 @@ struct _InfLinkSession
   char *close_reason;
   int hold_timeout_ms; /* extended keepalive timeout; accessed atomically */
   gboolean is_hung_up; /* the peer has closed its end; accessed atomically */
+  gboolean is_reset;   /* the connection was reset and has no replacement yet; likewise */
   int wake_fd;
   int guard_fd; /* a duplicate of the socket, for epoll and shutdown() */
+  struct sockaddr_storage local_address, remote_address;
+  guint64 earlier_transferred_bytes; /* on the connections that were replaced */
+  InfLinkConnection *offered;        /* a replacement that the session thread has yet to take */
 
   /* Used only in the main context */
   gpointer owner;
@@ -58,6 +62,8 @@ struct _InfLinkSession
   gboolean is_up;
   InfPeerId peer_id;
   InfPublicKey public_key;
+  InfLinkName public_name;
+  guint newest_generation; /* of the connections that either side has dialed */
 
   /* Used by the session thread, and by the main context while @is_in_main is set. In
    * inf_link_loop(), they are guarded by @loop_lock, which is taken before @lock. */
@@ -75,12 +81,16 @@ struct _InfLinkSession
   gboolean is_refused;
   guint n_auth_requests;
   InfPublicKey remote_key;
+  guint generation;   /* of the present connection */
+  gboolean is_lost;   /* the connection has ended, and the link waits for a replacement */
+  int retired_fds[4]; /* earlier connections, which the peer may still be using */
+  guint n_retired_fds;
   InfLinkMux *mux;
   int epoll_fd;
   gboolean is_readable;
   gboolean is_stuck;
   GByteArray *arrived; /* decrypted bytes not yet passed to @mux */
-  guint8 *chunk;
+  guint8 *chunk;       /* the frames that are being assembled; points into the #InfLinkReplay */
   gsize chunk_bytes;
   gsize deferred_bytes; /* control bytes that can wait for the next packet */
   GQueue senders;
@@ -118,6 +128,13 @@ void inf_link_session_schedule (InfLinkSession *session, InfLinkEnd *end);
 /* Defined in inf-link-handshake.c. */
 gboolean inf_link_handshake (InfLinkSession *session, GError **error);
 
+/* Defined in inf-link-connection.c. */
+void inf_link_connection_hand_over (InfLinkSession *session);
+void inf_link_connection_read_addresses (InfLinkSession *session);
+gboolean inf_link_connection_is_reset (InfLinkSession *session);
+void inf_link_connection_close_retired (InfLinkSession *session);
+void inf_link_connection_close (InfLinkSession *session);
+
 /* Defined in inf-link-dial.c. */
 int inf_link_dial (InfEndpoint *endpoint, int wake_fd, guint address_timeout_ms, guint *index,
                    GError **error);
@@ -125,6 +142,8 @@ int inf_link_dial (InfEndpoint *endpoint, int wake_fd, guint address_timeout_ms,
 /* Defined in inf-link-loop.c. */
 void inf_link_loop (InfLinkSession *session);
 void inf_link_loop_step (InfLinkSession *session, guint32 socket_events);
+void inf_link_loop_attach (InfLinkSession *session);
+void inf_link_loop_detach (InfLinkSession *session);
 void inf_link_loop_free (InfLinkSession *session);
 
 /* Handling of calls, defined in inf-link-exchange-stream.c. */

@@ -10,10 +10,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* A session is one SSH connection and its thread. The main context sends commands to the session
- * through a queue. The session sends events back, in order, through the node's InfLinkSource.
+/* A session is a link's SSH connection and its thread. The main context sends commands to the
+ * session through a queue. The session sends events back, in order, through the node's
+ * InfLinkSource.
  *
  *   new ── start ── dial, handshake ── up ── loop ── down
+ *                        ├── reconnected ──────────────┤
  *                        └── failed or refused ────────┘ */
 
 typedef struct
@@ -49,7 +51,8 @@ session_new (InfLinkSource *source, InfKeypair *keypair, const InfLinkSessionFun
  * inf_link_session_new_dialed:
  * @keypair: this node's key pair
  * @endpoint: the peer to dial; a server with any other key is rejected
- * @credential: (nullable): this node's certificate or the invite's secret, depending on @mode
+ * @name: (nullable): the link that the connection is for; %NULL to join a grid
+ * @credential: (nullable): this node's certificate, or the invite's secret
  * @funcs: (transfer none): copied
  * @owner: data for the callbacks; must stay valid until inf_link_session_finish()
  *
@@ -57,7 +60,7 @@ session_new (InfLinkSource *source, InfKeypair *keypair, const InfLinkSessionFun
  */
 InfLinkSession *
 inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair, InfEndpoint *endpoint,
-                             const char *peer_name, InfLinkSessionMode mode, GBytes *credential,
+                             const char *peer_name, const InfLinkName *name, GBytes *credential,
                              const InfLinkSessionFuncs *funcs, gpointer owner)
 {
   InfLinkSession *session = session_new (source, keypair, funcs, owner);
@@ -65,7 +68,9 @@ inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair, InfEndp
   session->is_dialed = TRUE;
   session->endpoint = inf_endpoint_ref (endpoint);
   session->peer_name = g_strdup (peer_name);
-  session->mode = mode;
+  session->mode = name ? INF_LINK_SESSION_MEMBER : INF_LINK_SESSION_ENROLLMENT;
+  if (name)
+    session->name = session->public_name = *name;
   session->credential = credential ? g_bytes_ref (credential) : NULL;
   session->peer_id = *inf_endpoint_get_peer_id (endpoint);
   return session;
@@ -146,6 +151,28 @@ inf_link_session_is_ending (InfLinkSession *session)
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&session->lock);
 
   return session->is_ending;
+}
+
+/* Returns whether the connection was reset. The link then ends unless it is replaced at once. */
+gboolean
+inf_link_session_is_reset (InfLinkSession *session)
+{
+  return g_atomic_int_get (&session->is_reset);
+}
+
+/* Returns: (transfer none): the name of the session's first connection. For an incoming session, it
+ *   is all zero until the `authorize` callback. */
+const InfLinkName *
+inf_link_session_get_name (InfLinkSession *session)
+{
+  return &session->public_name;
+}
+
+/* Returns: (transfer none) (nullable): the endpoint that was dialed, or %NULL if incoming */
+InfEndpoint *
+inf_link_session_get_endpoint (InfLinkSession *session)
+{
+  return session->endpoint;
 }
 
 InfLinkSessionMode
@@ -319,7 +346,7 @@ inf_link_session_run_commands (InfLinkSession *session)
   return !is_closing;
 }
 
-/* Returns: the number of bytes that have arrived at either end of the connection */
+/* Returns: the number of bytes that have arrived at either end of the link */
 guint64
 inf_link_session_get_transferred_bytes (InfLinkSession *session)
 {
@@ -327,8 +354,9 @@ inf_link_session_get_transferred_bytes (InfLinkSession *session)
 
   g_mutex_lock (&session->lock);
   getsockopt (session->guard_fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){ sizeof info });
+  guint64 earlier_bytes = session->earlier_transferred_bytes;
   g_mutex_unlock (&session->lock);
-  return info.tcpi_bytes_acked + info.tcpi_bytes_received;
+  return earlier_bytes + info.tcpi_bytes_acked + info.tcpi_bytes_received;
 }
 
 gboolean
@@ -385,6 +413,7 @@ inf_link_session_set_connection (InfLinkSession *session, int fd)
   if (session->guard_fd >= 0)
     close (session->guard_fd);
   session->guard_fd = fcntl (fd, F_DUPFD_CLOEXEC, 3);
+  inf_link_connection_read_addresses (session);
   gboolean is_closing = session->is_closing;
   g_mutex_unlock (&session->lock);
   return !is_closing;
@@ -434,25 +463,6 @@ take_close_error (InfLinkSession *session)
   return g_steal_pointer (&session->error);
 }
 
-static void
-free_ssh (InfLinkSession *session)
-{
-  if (session->event)
-    {
-      ssh_event_remove_session (session->event, session->ssh);
-      ssh_event_free (session->event);
-      session->event = NULL;
-    }
-  /* Avoid ssh_disconnect(), which leaks a socket that libssh did not open itself. */
-  g_clear_pointer (&session->ssh, ssh_free);
-  /* guard_fd keeps the connection open until the session is freed. Shut it down now so that the
-   * peer sees the disconnect. */
-  g_mutex_lock (&session->lock);
-  if (session->guard_fd >= 0)
-    shutdown (session->guard_fd, SHUT_RDWR);
-  g_mutex_unlock (&session->lock);
-}
-
 static gpointer
 run_thread (gpointer data)
 {
@@ -460,14 +470,16 @@ run_thread (gpointer data)
   g_autoptr (GError) handshake_error = NULL;
   GQueue commands;
 
-  if (inf_link_handshake (session, &handshake_error))
+  if (!inf_link_handshake (session, &handshake_error))
+    inf_link_session_fail (session, g_steal_pointer (&handshake_error));
+  else if (session->name.generation > 0)
+    inf_link_connection_hand_over (session);
+  else
     {
       inf_link_session_post (session, notify_up,
                              g_memdup2 (&session->remote_key, sizeof session->remote_key));
       inf_link_loop (session);
     }
-  else
-    inf_link_session_fail (session, g_steal_pointer (&handshake_error));
 
   g_autoptr (GError) error = take_close_error (session);
   g_mutex_lock (&session->lock);
@@ -482,7 +494,7 @@ run_thread (gpointer data)
   g_mutex_unlock (&session->lock);
   run_queue (session, &commands, FALSE);
   inf_link_session_post (session, notify_down, g_error_copy (error));
-  free_ssh (session);
+  inf_link_connection_close (session);
   inf_link_session_unref (session);
   return NULL;
 }

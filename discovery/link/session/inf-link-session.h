@@ -21,6 +21,20 @@ typedef enum
 } InfLinkSessionMode;
 
 /**
+ * InfLinkName:
+ * @id: chosen at random by the node that first dialed; 0 if the link cannot be resumed
+ * @generation: 0 for the link's first connection. Replacements have increasing numbers: odd ones if
+ *   the node that first dialed dials them, and otherwise even ones.
+ *
+ * Identifies one connection of a link between two given keys.
+ */
+typedef struct
+{
+  guint64 id;
+  guint generation;
+} InfLinkName;
+
+/**
  * InfLinkSessionFuncs:
  * @authorize: decides whether to admit a peer with @key and @certificate; the session thread blocks
  *   meanwhile
@@ -28,6 +42,9 @@ typedef enum
  *   thread blocks meanwhile
  * @up: the handshake has completed
  * @down: the session has ended with @error; this is the last callback
+ * @stalled: the connection is silent or lost, and should be replaced
+ * @reconnected: called instead of @up for a replacement connection; returns the link that gets it,
+ *   or %NULL
  * @call: the peer called a method; the callback takes ownership of @exchange and must reply
  * @call_abandoned: the peer no longer waits for the reply
  * @channel: the peer opened a channel; the callback takes ownership of @port and must accept or
@@ -41,6 +58,8 @@ typedef struct
   gboolean (*enroll) (InfLinkSession *session, GBytes *secret);
   void (*up) (InfLinkSession *session);
   void (*down) (InfLinkSession *session, const GError *error);
+  void (*stalled) (InfLinkSession *session);
+  InfLinkSession *(*reconnected) (InfLinkSession *session);
   void (*call) (InfLinkSession *session, InfLinkExchange *exchange, GBytes *request);
   void (*call_abandoned) (InfLinkSession *session, InfLinkExchange *exchange);
   void (*channel) (InfLinkSession *session, InfLinkPort *port);
@@ -48,7 +67,7 @@ typedef struct
 
 InfLinkSession *inf_link_session_new_dialed (InfLinkSource *source, InfKeypair *keypair,
                                              InfEndpoint *endpoint, const char *peer_name,
-                                             InfLinkSessionMode mode, GBytes *credential,
+                                             const InfLinkName *name, GBytes *credential,
                                              const InfLinkSessionFuncs *funcs, gpointer owner);
 InfLinkSession *inf_link_session_new_accepted (InfLinkSource *source, InfKeypair *keypair, int fd,
                                                const InfLinkSessionFuncs *funcs, gpointer owner);
@@ -59,11 +78,16 @@ gpointer inf_link_session_get_owner (InfLinkSession *session);
 gboolean inf_link_session_is_dialed (InfLinkSession *session);
 gboolean inf_link_session_is_up (InfLinkSession *session);
 gboolean inf_link_session_is_ending (InfLinkSession *session);
+gboolean inf_link_session_is_reset (InfLinkSession *session);
+const InfLinkName *inf_link_session_get_name (InfLinkSession *session);
+InfEndpoint *inf_link_session_get_endpoint (InfLinkSession *session);
 InfLinkSessionMode inf_link_session_get_mode (InfLinkSession *session);
 const InfPeerId *inf_link_session_get_peer_id (InfLinkSession *session);
 const InfPublicKey *inf_link_session_get_public_key (InfLinkSession *session);
 
 const struct in6_addr *inf_link_session_get_remote_host (InfLinkSession *session);
+GSocketAddress *inf_link_session_dup_address (InfLinkSession *session, gboolean is_remote);
+GSocketAddress *inf_link_parse_address (const char *text);
 
 void inf_link_session_set_remote_host (InfLinkSession *session, const struct in6_addr *host);
 void inf_link_session_set_rekey_bytes (InfLinkSession *session, guint64 size_bytes);
@@ -72,6 +96,9 @@ guint64 inf_link_session_get_transferred_bytes (InfLinkSession *session);
 void inf_link_session_start (InfLinkSession *session);
 void inf_link_session_close (InfLinkSession *session, const char *reason);
 void inf_link_session_finish (InfLinkSession *session);
+
+gboolean inf_link_session_name_replacement (InfLinkSession *session, InfLinkName *ret_name);
+void inf_link_session_replacement_ended (InfLinkSession *session, const InfLinkName *name);
 
 void inf_link_session_send (InfLinkSession *session, InfLinkExchange *exchange);
 void inf_link_session_abandon (InfLinkSession *session, InfLinkExchange *exchange);

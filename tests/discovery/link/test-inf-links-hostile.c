@@ -269,6 +269,38 @@ test_ping_flood_closes_the_link (void)
   assert_still_serves (server);
 }
 
+static Stranger *reader;
+
+/* Reads all replies to its pings, but sends no ACK. */
+static void
+never_acknowledge (ssh_session ssh, ssh_channel channel)
+{
+  const InfLinkFrameHeader ping = { INF_LINK_FRAME_PING, 0, 0 };
+  guint8 pings[INF_LINK_FRAME_HEADER_BYTES * 3000], pongs[sizeof pings];
+
+  for (gsize i = 0; i < sizeof pings; i += INF_LINK_FRAME_HEADER_BYTES)
+    inf_link_frame_write_header (&ping, pings + i);
+  for (gsize n = 0; ssh_channel_write (channel, pings, sizeof pings) > 0; n += sizeof pings)
+    {
+      g_assert_cmpuint (n, <, 64 * 1024 * 1024);
+      while (reader->from_server
+             && ssh_channel_read_nonblocking (reader->from_server, pongs, sizeof pongs, 0) > 0)
+        ;
+    }
+}
+
+static void
+test_missing_acks_close_the_link (void)
+{
+  g_autoptr (Node) server = new_server ();
+  Stranger stranger = { .act = never_acknowledge };
+
+  reader = &stranger;
+  run_against (server, &stranger);
+  reader = NULL;
+  wait_until (server->n_up == 1 && server->n_down == 1);
+}
+
 static void
 test_long_user_name_is_refused (void)
 {
@@ -464,6 +496,7 @@ main (int argc, char **argv)
   g_test_add_func ("/links/hostile/memory-is-bounded-per-peer", test_memory_is_bounded_per_peer);
   g_test_add_func ("/links/hostile/repeated-connects", test_repeated_connects);
   g_test_add_func ("/links/hostile/ping-flood-closes-the-link", test_ping_flood_closes_the_link);
+  g_test_add_func ("/links/hostile/missing-acks-close-the-link", test_missing_acks_close_the_link);
   g_test_add_func ("/links/hostile/long-user-name-is-refused", test_long_user_name_is_refused);
   g_test_add_func ("/links/hostile/passwords-are-rejected", test_passwords_are_rejected);
   g_test_add_func ("/links/hostile/survives-descriptor-exhaustion",

@@ -309,7 +309,8 @@ test_protocol_violations (Fixture *fixture, gconstpointer data)
     { INF_LINK_FRAME_PING, 0, 1 },            /* too long */
     { INF_LINK_FRAME_DATA, 1, sizeof zeros }, /* too long */
     { (InfLinkFrameType)0, 1, 0 },            /* unknown type */
-    { (InfLinkFrameType)13, 1, 0 },           /* unknown type */
+    { INF_LINK_FRAME_ACK, 0, 4 },             /* too short */
+    { (InfLinkFrameType)14, 1, 0 },           /* unknown type */
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
