@@ -84,6 +84,7 @@ on_record (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfPairRecord) record = NULL;
 
   audit->is_incomplete |= !inf_pair_read_finish (result, &record);
+  inf_pair_record_release_overdue (record, g_get_real_time ());
   InfPairSums sums = inf_pair_record_sum (record);
   read->host->earned = inf_balance_add (read->host->earned, (gint64)sums.paid_ucredits);
   read->payer->paid = inf_balance_add (read->payer->paid, (gint64)sums.paid_ucredits);

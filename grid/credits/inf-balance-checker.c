@@ -177,6 +177,7 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   if (record)
     {
+      inf_pair_record_release_overdue (record, g_get_real_time ());
       InfPairSums sums = inf_pair_record_sum (record);
       gint64 amount = read->is_income ? (gint64)sums.paid_ucredits : -count_owed (&sums);
 

@@ -66,10 +66,11 @@ inf_ledger_update_claim (InfLedger *ledger, const guint8 *lease_id, const InfLed
   return inf_db_execute (
       ledger->db, error,
       "UPDATE claims SET voucher = iif (?3 > prepaid, ?2, voucher), prepaid = max (?3, prepaid),"
-      " served = min (?4, max (?3, prepaid)), name = ?5 WHERE lease = ?1 AND is_open",
+      " served = min (?4, max (?3, prepaid)), name = ?5, expires = ?6"
+      " WHERE lease = ?1 AND is_open",
       INF_DB_LEASE_ID (lease_id), INF_DB_BYTES (claim->voucher),
       INF_DB_UINT (claim->prepaid_ucredits), INF_DB_UINT (claim->served_ucredits),
-      INF_DB_TEXT (claim->name));
+      INF_DB_TEXT (claim->name), INF_DB_INT (claim->expires_unix_us));
 }
 
 /**

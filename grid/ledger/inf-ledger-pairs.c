@@ -58,14 +58,14 @@ add_claims (InfLedger *ledger, const InfPeerId *payer, guint64 first, guint64 la
 {
   g_auto (InfDbQuery) query
       = inf_db_query (ledger->db, error,
-                      "SELECT number, voucher, prepaid, served, is_open FROM claims"
+                      "SELECT number, voucher, prepaid, served, is_open, expires FROM claims"
                       " WHERE payer = ?1 AND number BETWEEN ?2 AND ?3 ORDER BY number",
                       INF_DB_ID (*payer), INF_DB_UINT (first), INF_DB_UINT (last));
   InfPairLease row;
 
   while (inf_db_next (&query, INF_DB_INTO (row.number), INF_DB_INTO (row.voucher),
                       INF_DB_INTO (row.prepaid_ucredits), INF_DB_INTO (row.served_ucredits),
-                      INF_DB_INTO (row.is_open)))
+                      INF_DB_INTO (row.is_open), INF_DB_INTO (row.expires_unix_us)))
     {
       InfPairLease *lease = inf_record_new (&inf_pair_lease_type);
 

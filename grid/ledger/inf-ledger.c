@@ -48,6 +48,7 @@ static const char tables[] = "CREATE TABLE account (owner BLOB NOT NULL) STRICT;
                              "  prepaid INTEGER NOT NULL,"
                              "  served INTEGER NOT NULL CHECK (served BETWEEN 0 AND prepaid),"
                              "  is_open INTEGER NOT NULL,"
+                             "  expires INTEGER NOT NULL DEFAULT 0,"
                              "  name TEXT,"
                              "  UNIQUE (payer, number)"
                              ") STRICT, WITHOUT ROWID;"

@@ -40,6 +40,7 @@ typedef struct
  * @prepaid_ucredits: the amount of @voucher, or 0
  * @served_ucredits: the cost of the running time so far
  * @name: (nullable): the program's name, for the statement
+ * @expires_unix_us: from the lease's current terms
  *
  * The progress of a lease on its host.
  */
@@ -49,6 +50,7 @@ typedef struct
   guint64 prepaid_ucredits;
   guint64 served_ucredits;
   const char *name;
+  gint64 expires_unix_us;
 } InfLedgerClaim;
 
 /**

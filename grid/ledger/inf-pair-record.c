@@ -42,6 +42,7 @@ static const InfField lease_fields[] = {
   { "prepaid-ucredits", INF_UINT64 (InfPairLease, prepaid_ucredits), .max = G_MAXINT64 },
   { "served-ucredits", INF_UINT64 (InfPairLease, served_ucredits) },
   { "open", INF_BOOLEAN (InfPairLease, is_open) },
+  { "expires", INF_INT64 (InfPairLease, expires_unix_us) },
   { "voucher", INF_BYTES (InfPairLease, voucher), .flags = INF_FIELD_NULLABLE },
 };
 const InfRecordType inf_pair_lease_type
@@ -188,6 +189,25 @@ inf_pair_record_verify (const InfPairRecord *record, const InfGridId *grid, cons
   return is_signed
          || inf_error_set (error, INF_ERROR_CORRUPT,
                            "the payment record has an amount that the payer did not sign");
+}
+
+/**
+ * inf_pair_record_release_overdue:
+ * @record: (nullable): a copy that is only summed, because it no longer verifies
+ *
+ * Lowers each open lease whose bill is overdue to the amount that was served, so that a host that
+ * never returns does not block a prepayment.
+ */
+void
+inf_pair_record_release_overdue (InfPairRecord *record, gint64 now_unix_us)
+{
+  for (guint i = 0; record && i < record->leases->len; i++)
+    {
+      InfPairLease *lease = record->leases->pdata[i];
+
+      if (lease->is_open && lease->expires_unix_us < now_unix_us - INF_PAIR_BILL_TIMEOUT_US)
+        lease->prepaid_ucredits = lease->served_ucredits;
+    }
 }
 
 /* @record: (nullable): %NULL sums to zero. The sums saturate at %INF_UCREDITS_MAX. */

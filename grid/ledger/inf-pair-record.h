@@ -7,6 +7,10 @@
 /* This many leases with the largest vouchers fit in one DHT value. */
 #define INF_PAIR_MAX_LEASES 160
 
+/* If a host has not billed a lease this long after it expired, the unused part of its voucher is no
+ * longer reserved. */
+#define INF_PAIR_BILL_TIMEOUT_US (7 * G_TIME_SPAN_DAY)
+
 /* A payer and a host in one grid. */
 typedef struct
 {
@@ -34,6 +38,7 @@ typedef struct
  * InfPairLease:
  * @voucher: (nullable): the payer's highest voucher, for @prepaid_ucredits
  * @served_ucredits: the host's bill, or the cost so far; at most @prepaid_ucredits
+ * @expires_unix_us: when an open lease ends at the latest, according to the host
  */
 typedef struct
 {
@@ -42,6 +47,7 @@ typedef struct
   guint64 prepaid_ucredits;
   guint64 served_ucredits;
   gboolean is_open;
+  gint64 expires_unix_us;
 } InfPairLease;
 
 /**
@@ -89,6 +95,7 @@ int inf_running_total_compare (const InfRunningTotal *a, const InfRunningTotal *
 InfPairRecord *inf_pair_record_new (const InfPair *pair);
 gboolean inf_pair_record_verify (const InfPairRecord *record, const InfGridId *grid,
                                  const InfPeerId *host, GError **error);
+void inf_pair_record_release_overdue (InfPairRecord *record, gint64 now_unix_us);
 InfPairSums inf_pair_record_sum (const InfPairRecord *record);
 GBytes *inf_pair_record_sign_total (const InfPairRecord *record, const InfKeypair *payer);
 InfPairRecord *inf_pair_record_apply_total (const InfPairRecord *record, GBytes *signed_total,

@@ -8,6 +8,8 @@
 
 #include <string.h>
 
+#define OVERDUE_CHECK_INTERVAL_S 3600
+
 static const InfBackoff backoff
     = { .first_us = 2 * G_TIME_SPAN_SECOND, .factor = 2, .max_us = 30 * G_TIME_SPAN_SECOND };
 
@@ -19,6 +21,7 @@ struct _InfSettlementSender
   InfJobQueue *jobs; /* weak; NULL until its jobs have resumed */
   guint retry_timer;
   guint n_retries;
+  guint overdue_timer;
 };
 
 G_DEFINE_FINAL_TYPE (InfSettlementSender, inf_settlement_sender, G_TYPE_OBJECT)
@@ -29,6 +32,7 @@ inf_settlement_sender_finalize (GObject *object)
   InfSettlementSender *self = INF_SETTLEMENT_SENDER (object);
 
   g_clear_handle_id (&self->retry_timer, g_source_remove);
+  g_clear_handle_id (&self->overdue_timer, g_source_remove);
   g_clear_weak_pointer (&self->jobs);
   inf_job_context_unref (self->context);
   G_OBJECT_CLASS (inf_settlement_sender_parent_class)->finalize (object);
@@ -119,24 +123,58 @@ is_peer_alive (InfSettlementSender *self, const InfPeerId *peer_id)
   return info && (info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT);
 }
 
-/* Replaces the job's estimate with the amount of the bill. */
-static void
-record_late_bill (InfSettlementSender *self, InfLeaseClient *client, guint64 paid_ucredits)
+/* Returns: (nullable): the host of @job, in any attempt, that granted the lease with @terms */
+static const InfJobHost *
+find_host (const InfJob *job, const InfLeaseTerms *terms)
 {
-  const InfLeaseTerms *terms = inf_lease_get_terms (inf_lease_client_get_lease (client));
-  g_autofree char *id = inf_base32_encode (terms->job_id, sizeof terms->job_id);
-  g_autoptr (InfJob) job = self->jobs ? inf_job_queue_get (self->jobs, id, NULL) : NULL;
-
   for (guint i = 0; job && i < job->hosts->len + job->past_hosts->len; i++)
     {
       const InfJobHost *host = i < job->hosts->len ? job->hosts->pdata[i]
                                                    : job->past_hosts->pdata[i - job->hosts->len];
 
-      if (memcmp (host->lease_id, terms->lease_id, sizeof host->lease_id) != 0)
-        continue;
-      inf_job_set_paid (job, host->round, &host->peer_id, paid_ucredits);
-      inf_job_store_put (self->context->job_store, job, NULL);
+      if (memcmp (host->lease_id, terms->lease_id, sizeof host->lease_id) == 0)
+        return host;
     }
+  return NULL;
+}
+
+/* Returns: (transfer full) (nullable) */
+static InfJob *
+get_job (InfSettlementSender *self, const InfLeaseTerms *terms)
+{
+  g_autofree char *id = inf_base32_encode (terms->job_id, sizeof terms->job_id);
+
+  return self->jobs ? inf_job_queue_get (self->jobs, id, NULL) : NULL;
+}
+
+/* Replaces the job's estimate with the amount that was booked. */
+static void
+record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guint64 paid_ucredits)
+{
+  g_autoptr (InfJob) job = get_job (self, terms);
+  const InfJobHost *host = find_host (job, terms);
+
+  if (!host)
+    return;
+  inf_job_set_paid (job, host->round, &host->peer_id, paid_ucredits);
+  inf_job_store_put (self->context->job_store, job, NULL);
+}
+
+/* Pays the last cost that the host reported, and refunds the rest. If the host ever returns, its
+ * record corrects the ledger. */
+static void
+settle_overdue (InfSettlementSender *self, const InfLedgerEscrow *held, const InfLeaseTerms *terms)
+{
+  g_autoptr (InfJob) job = get_job (self, terms);
+  const InfJobHost *host = find_host (job, terms);
+  guint64 paid_ucredits = host ? MIN (host->spent_ucredits, held->signed_ucredits) : 0;
+  g_autoptr (GError) error = NULL;
+
+  if (inf_ledger_settle_paid (self->context->ledger, held->lease_id, paid_ucredits,
+                              g_get_real_time (), &error))
+    record_late_payment (self, terms, paid_ucredits);
+  else
+    g_warning ("cannot refund a prepayment: %s", error->message);
 }
 
 static void
@@ -148,7 +186,9 @@ on_abandoned_closed (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (inf_lease_client_close_finish (INF_LEASE_CLIENT (source), result, &paid_ucredits, &error))
     {
-      record_late_bill (self, INF_LEASE_CLIENT (source), paid_ucredits);
+      record_late_payment (
+          self, inf_lease_get_terms (inf_lease_client_get_lease (INF_LEASE_CLIENT (source))),
+          paid_ucredits);
       return;
     }
   /* The host has lost the lease. Its record in the DHT refunds the unused part. */
@@ -188,20 +228,32 @@ close_abandoned (InfSettlementSender *self, const InfPeerId *peer_id)
       const InfLedgerEscrow *held = escrows->pdata[i];
 
       if (!held->lease || held->signed_ucredits == 0
-          || !(peer_id ? inf_peer_id_equal (&held->host, peer_id)
-                       : is_peer_alive (self, &held->host))
-          || !is_abandoned (self, held))
+          || (peer_id && !inf_peer_id_equal (&held->host, peer_id)) || !is_abandoned (self, held))
         continue;
       g_autoptr (InfLease) lease = inf_lease_from_bytes (held->lease, NULL);
+      const InfLeaseTerms *terms = lease ? inf_lease_get_terms (lease) : NULL;
+      if (!terms || !terms->is_prepaid)
+        continue;
+      if (terms->expires_unix_us < g_get_real_time () - INF_PAIR_BILL_TIMEOUT_US)
+        {
+          settle_overdue (self, held, terms);
+          continue;
+        }
       g_autoptr (InfEndpoint) endpoint
           = inf_job_planner_endpoint (self->context, &held->host, NULL);
-      if (!lease || !endpoint || !inf_lease_get_terms (lease)->is_prepaid)
+      if (!endpoint || !(peer_id || is_peer_alive (self, &held->host)))
         continue;
-      g_autoptr (InfLeaseClient) client
-          = inf_lease_client_new_held (self->context, endpoint, &inf_lease_get_terms (lease)->host,
-                                       "a host", lease, held->signed_ucredits);
+      g_autoptr (InfLeaseClient) client = inf_lease_client_new_held (
+          self->context, endpoint, &terms->host, "a host", lease, held->signed_ucredits);
       inf_lease_client_close_async (client, on_abandoned_closed, g_object_ref (self));
     }
+}
+
+static gboolean
+on_overdue_timer (gpointer user_data)
+{
+  close_abandoned (user_data, NULL);
+  return G_SOURCE_CONTINUE;
 }
 
 /* Resends unconfirmed `lease.close` calls to @peer_id, or to all live hosts if @peer_id is NULL. */
@@ -267,6 +319,7 @@ inf_settlement_sender_new (InfJobContext *context, InfJobQueue *jobs)
   InfSettlementSender *self = g_object_new (INF_TYPE_SETTLEMENT_SENDER, NULL);
 
   self->context = inf_job_context_ref (context);
+  self->overdue_timer = g_timeout_add_seconds (OVERDUE_CHECK_INTERVAL_S, on_overdue_timer, self);
   g_signal_connect_object (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), self, 0);
   g_signal_connect_object (context->links, "link-up", G_CALLBACK (on_link_up), self, 0);
   g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), self, 0);

@@ -161,6 +161,34 @@ test_lost_host_does_not_keep_the_prepayment (void)
                    2 * PRICE_UCREDITS_PER_US * (g_get_monotonic_time () - submitted_us));
 }
 
+static gboolean
+has_no_reserved_credits (gpointer host)
+{
+  return grid_credits (grid, host, "escrowed") == 0;
+}
+
+/* This test is last, because elm stays off and oak's clock stays wrong. */
+static void
+test_host_never_returns (void)
+{
+  g_autofree char *job = start_job ("1h");
+  g_autofree char *clock = grid_built ("tests/system/grid-clock.so");
+  g_autofree char *infinity = grid_built ("cli/infinity");
+  g_autofree char *start_next_week
+      = g_strdup_printf ("ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD=%s "
+                         "GRID_CLOCK_AHEAD_S=%d %s daemon start",
+                         clock, 8 * 24 * 3600, infinity);
+
+  kill_node ("elm");
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, EXIT_INFINITY_FAILED);
+  g_assert_false (has_no_reserved_credits ((gpointer) "oak"));
+  grid_must (grid, "oak", "daemon", "stop", NULL);
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", start_next_week, NULL), ==, 0);
+  grid_poll (has_no_reserved_credits, (gpointer) "oak", GRID_TIMEOUT_MS, "oak gets its refund");
+  g_assert_cmpint (grid_credits (grid, "oak", "paid") - paid_before, <=,
+                   2 * PRICE_UCREDITS_PER_US * (g_get_monotonic_time () - submitted_us));
+}
+
 static void
 add_tests (void)
 {
@@ -176,6 +204,7 @@ add_tests (void)
   g_test_add_func ("/detached/result-on-unreachable-host", test_result_on_unreachable_host);
   g_test_add_func ("/detached/lost-host-does-not-keep-the-prepayment",
                    test_lost_host_does_not_keep_the_prepayment);
+  g_test_add_func ("/detached/host-never-returns", test_host_never_returns);
 }
 
 int

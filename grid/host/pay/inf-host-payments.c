@@ -126,6 +126,7 @@ update_claim (InfHostPayments *self, GError **error)
   self->claim.served_ucredits
       = inf_meter_host_get_earned_ucredits (self->meter, g_get_monotonic_time ());
   self->claim.name = self->program;
+  self->claim.expires_unix_us = inf_lease_get_terms (self->lease)->expires_unix_us;
   return is_free (self)
          || inf_ledger_update_claim (self->context->ledger,
                                      inf_lease_get_terms (self->lease)->lease_id, &self->claim,

@@ -176,6 +176,25 @@ test_counts_all_records (Fixture *f, gconstpointer data)
 }
 
 static void
+put_prepayment (gint64 expired_us)
+{
+  g_autoptr (InfPairRecord) record = inf_pair_record_new (&(InfPair){ 0 });
+
+  inf_record_list_add (record->leases, &inf_pair_lease_type,
+                       &(InfPairLease){ 1, NULL, 1000, 10, TRUE, g_get_real_time () - expired_us });
+  put (PAYER, OTHER, inf_message_encode (&inf_pair_record_type, record));
+}
+
+static void
+test_releases_overdue_prepayment (Fixture *f, gconstpointer data)
+{
+  put_prepayment (6 * G_TIME_SPAN_DAY);
+  g_assert_cmpint (request_later (), ==, INF_ERROR_NO_CREDITS);
+  put_prepayment (8 * G_TIME_SPAN_DAY);
+  g_assert_cmpint (request_later (), ==, ACCEPTED);
+}
+
+static void
 test_avoids_lookups (Fixture *f, gconstpointer data)
 {
   g_assert_cmpint (inf_balance_checker_poll (checker, &members[PAYER].id, 0, TRUE, NULL), ==,
@@ -255,6 +274,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("counts-all-records", test_counts_all_records);
+  ADD ("releases-overdue-prepayment", test_releases_overdue_prepayment);
   ADD ("avoids-lookups", test_avoids_lookups);
   ADD ("slow-lookup-does-not-stall", test_slow_lookup_does_not_stall);
   ADD ("credit-is-given-once", test_credit_is_given_once);
