@@ -360,6 +360,7 @@ run_run (char **arguments, GError **error)
 
   if (!spec || !inf_connection_open (error))
     return INF_EXIT_FAILURE;
+  spec->is_attached = TRUE;
   if (!task && !inf_path_warnings_print (spec, error))
     return fail_submission (spec, error);
   if (inf_job_options.is_dry_run)
@@ -367,7 +368,6 @@ run_run (char **arguments, GError **error)
   if ((task && !connect_task_input (task, spec, &reads_input, error))
       || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
-  spec->is_attached = TRUE;
   watch = inf_job_watch_new (choose_flags (task != NULL, !plan->is_possible), error);
   input = reads_input ? inf_run_input_new () : NULL;
   if (!watch

@@ -24,8 +24,9 @@ format_elapsed (gconstpointer record)
 {
   const InfJobView *job = record;
   gint64 end_unix = job->finished_unix > 0 ? job->finished_unix : g_get_real_time ();
+  gint64 elapsed_us = end_unix - job->started_unix - inf_job_view_get_absence_us (job);
 
-  return job->started_unix > 0 ? inf_quantity_format_duration (end_unix - job->started_unix) : NULL;
+  return job->started_unix > 0 ? inf_quantity_format_duration (elapsed_us) : NULL;
 }
 
 static char *
@@ -398,6 +399,8 @@ print_plan (const InfPlanView *plan, const InfSoftwareView *software, gboolean i
   if (plan->has_separate_folders)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
                           "other hosts or share a file with MPI-IO.");
+  if (plan->is_on_submitter)
+    inf_terminal_message ("This node is one of the hosts. Keep it on until the job ends.");
 }
 
 /**

@@ -115,7 +115,7 @@ static char *
 format_subtitle (const InfJobView *job, const char *state)
 {
   guint n_nodes = g_strv_length (job->hosts);
-  gint64 took_us = job->finished_unix - job->submitted_unix;
+  gint64 took_us = job->finished_unix - job->submitted_unix - inf_job_view_get_absence_us (job);
   g_autofree char *took = inf_ui_format_run_time (took_us);
 
   if (job->state == INF_JOB_DONE && took_us > 0)

@@ -105,6 +105,9 @@ describe_warnings (const InfPlanView *plan)
     g_string_append_printf (text, "%s%s", text->len ? " " : "",
                             _ ("The hosts have separate folders: ranks cannot read files written"
                                " on other hosts or share a file with MPI-IO."));
+  if (plan->is_on_submitter)
+    g_string_append_printf (text, "%s%s", text->len ? " " : "",
+                            _ ("This node is one of the hosts. Keep it on until the job ends."));
   return g_string_free (text, FALSE);
 }
 

@@ -133,3 +133,22 @@ static const InfField job_file_fields[] = {
 };
 const InfRecordType inf_job_file_view_type
     = { "job file entry", INF_FIELDS (InfJobFileView, job_file_fields) };
+
+/* Returns: the time between the end of the program and the moment when the submitter learned of it,
+ *   or 0 if the program has not ended */
+gint64
+inf_job_view_get_absence_us (const InfJobView *job)
+{
+  gint64 run_us = 0;
+
+  for (guint i = 0; job->usage && i < job->usage->len; i++)
+    run_us = MAX (run_us, ((InfUsageView *)job->usage->pdata[i])->run_us);
+  for (guint i = 0; run_us > 0 && job->steps && i < job->steps->len; i++)
+    {
+      const InfStepView *step = job->steps->pdata[i];
+
+      if (step->step == INF_JOB_RUNNING && step->end_unix > step->begin_unix)
+        return MAX (step->end_unix - step->begin_unix - run_us, 0);
+    }
+  return 0;
+}

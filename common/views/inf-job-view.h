@@ -94,4 +94,6 @@ typedef struct
 extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_step_view_type,
     inf_job_view_type, inf_job_file_view_type;
 
+gint64 inf_job_view_get_absence_us (const InfJobView *job);
+
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobView, inf_record_unref)

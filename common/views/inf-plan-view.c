@@ -27,6 +27,8 @@ static const InfField plan_fields[] = {
     .help = "How long the balance would last; only if that is less than the time limit" },
   { "separate-folders", INF_BOOLEAN (InfPlanView, has_separate_folders),
     .help = "Whether several hosts would each have their own folder; false for tasks" },
+  { "on-submitter", INF_BOOLEAN (InfPlanView, is_on_submitter),
+    .help = "Whether this node would be a host of a prepaid job, and so must stay on" },
 };
 const InfRecordType inf_plan_view_type
     = { "plan", INF_FIELDS (InfPlanView, plan_fields), INF_RECORD_DICTIONARY };

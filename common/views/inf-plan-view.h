@@ -23,6 +23,7 @@ typedef struct
   gint64 funded_us;
   gboolean is_underfunded;
   gboolean has_separate_folders;
+  gboolean is_on_submitter;
 } InfPlanView;
 
 typedef struct

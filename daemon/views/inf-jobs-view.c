@@ -99,6 +99,14 @@ get_reported_state (InfJobQueue *jobs, InfJob *job)
   return jobs && inf_job_queue_is_finishing (jobs, job) ? INF_JOB_SAVING : job->state;
 }
 
+static gboolean
+is_on_node (InfJob *job, InfNode *node)
+{
+  InfKeypair *keypair = inf_identity_get_keypair (inf_node_get_account (node)->identity);
+
+  return keypair && inf_job_get_host (job, inf_keypair_get_peer_id (keypair));
+}
+
 /**
  * inf_view_list_skipped:
  * @skipped: (element-type utf8): the input files that a submission skipped
@@ -160,7 +168,8 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .time_limit_us = spec->time_limit_us,
     .is_near_time_limit = inf_job_is_near_time_limit (job, g_get_real_time ()),
     .can_extend = inf_job_can_extend (job),
-    .prepaid_us = inf_job_uses_leases (job) ? (guint64)job->prepaid_us : 0,
+    .prepaid_us
+    = inf_job_uses_leases (job) && !is_on_node (job, node) ? (guint64)job->prepaid_us : 0,
     .software = software ? *software : (InfSoftwareView){ 0 },
     .has_software = software != NULL,
     .submitted_unix = job->submitted_unix_us,
@@ -206,6 +215,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
     .is_underfunded = inf_plan_is_possible (plan) && plan->is_underfunded,
     .has_separate_folders
     = spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN && may_span_hosts,
+    .is_on_submitter = inf_plan_is_possible (plan) && plan->uses_submitter && !spec->is_attached,
   };
 
   for (guint i = 0; i < plan->hosts->len; i++)

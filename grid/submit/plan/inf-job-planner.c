@@ -124,6 +124,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .open_mpi_series = inf_job_spec_uses_host_software (spec) ? planner->series : NULL,
     .internet = spec->internet,
     .shares_folder = !spec->separate_folders,
+    .is_prepaid = !spec->is_attached,
     .launch_blocked_reason = launch_blocked_reason (planner, spec),
   };
 }

@@ -476,6 +476,7 @@ add_host (InfPlan *plan, const InfPlanCandidate *candidate, guint slots)
   host->slots = slots;
   host->price_ucredits = price_of (candidate);
   g_ptr_array_add (plan->hosts, host);
+  plan->uses_submitter |= candidate->is_self;
 }
 
 static int
@@ -603,17 +604,8 @@ fund (InfPlan *plan, const InfPlanRequest *request)
                                  .price_ucredits = plan->price_per_second_ucredits });
 }
 
-/**
- * inf_plan_new:
- * @candidates: (array length=n_candidates): every known node, including the submitter
- *
- * Chooses hosts. This reserves nothing, and each host may still refuse. If only credits are
- * lacking, the plan still lists the hosts and their prices.
- *
- * Returns: (transfer full): the plan, which may be impossible
- */
-InfPlan *
-inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n_candidates)
+static InfPlan *
+make_plan (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n_candidates)
 {
   InfPlan *plan = g_rc_box_new0 (InfPlan);
 
@@ -636,6 +628,32 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
   if (inf_plan_is_possible (plan))
     fund (plan, request);
   return plan;
+}
+
+/**
+ * inf_plan_new:
+ * @candidates: (array length=n_candidates): every known node, including the submitter
+ *
+ * Chooses hosts. This reserves nothing, and each host may still refuse. If only credits are
+ * lacking, the plan still lists the hosts and their prices.
+ *
+ * Returns: (transfer full): the plan, which may be impossible
+ */
+InfPlan *
+inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n_candidates)
+{
+  g_autoptr (InfPlan) cheapest = make_plan (request, candidates, n_candidates);
+
+  if (!request->is_prepaid || !cheapest->uses_submitter || (request->hosts && request->hosts[0]))
+    return g_steal_pointer (&cheapest);
+  g_autofree InfPlanCandidate *others = g_new (InfPlanCandidate, n_candidates);
+  guint n_others = 0;
+  for (guint i = 0; i < n_candidates; i++)
+    if (!candidates[i].is_self)
+      others[n_others++] = candidates[i];
+  g_autoptr (InfPlan) remote = make_plan (request, others, n_others);
+  return inf_plan_ref (inf_plan_is_possible (remote) && !remote->is_underfunded ? remote
+                                                                                : cheapest);
 }
 
 /**
@@ -721,5 +739,5 @@ inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
          && g_strcmp0 (one->program, other->program) == 0 && g_strcmp0 (one->arch, other->arch) == 0
          && g_strcmp0 (one->open_mpi_series, other->open_mpi_series) == 0
          && g_strcmp0 (one->internet, other->internet) == 0
-         && one->shares_folder == other->shares_folder;
+         && one->shares_folder == other->shares_folder && one->is_prepaid == other->is_prepaid;
 }

@@ -86,6 +86,8 @@ typedef struct
  * @internet: (nullable): the internet hosts that the job needs to reach (see
  *   common/inf-name-list.c)
  * @shares_folder: whether the job needs a shared folder if it has several hosts
+ * @is_prepaid: whether the job should not depend on the submitter. It then runs there only if
+ * @hosts says so, or if other nodes have too few slots or cost more than the balance
  * @launch_blocked_reason: (nullable): why the submitter cannot launch jobs
  * @membership: (nullable): tells offline @hosts from unknown ones
  */
@@ -108,6 +110,7 @@ typedef struct
   const char *open_mpi_series;
   const char *internet;
   gboolean shares_folder;
+  gboolean is_prepaid;
   const char *launch_blocked_reason;
   const InfMembership *membership;
 } InfPlanRequest;
@@ -135,6 +138,7 @@ typedef struct
  * @funded_us: how long the balance lasts, at most the time limit; credits are reserved for this
  *   long
  * @is_underfunded: whether @funded_us is less than the time limit
+ * @uses_submitter: whether the submitter is one of @hosts
  * @code: the error code, if the plan is impossible
  * @reason: (nullable): why the plan is impossible and what would help, or %NULL if it is possible
  * @cause: (nullable): the source of @reason. A possible plan has one
@@ -147,6 +151,7 @@ typedef struct
   guint64 worst_case_ucredits;
   gint64 funded_us;
   gboolean is_underfunded;
+  gboolean uses_submitter;
   InfError code;
   char *reason;
   InfCause *cause;

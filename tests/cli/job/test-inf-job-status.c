@@ -78,6 +78,22 @@ test_changing_reason_is_printed_once_a_minute (void)
   assert_messages (TRUE, steps, "Waiting: 0 s.\nWaiting: 60 s.\n");
 }
 
+static void
+test_absence_is_not_running_time (void)
+{
+  g_autoptr (GPtrArray) usage = g_ptr_array_new (), steps = g_ptr_array_new ();
+  const InfJobView job = { .usage = usage, .steps = steps };
+  InfUsageView hosts[] = { { .run_us = 18 }, { .run_us = 20 } };
+  InfStepView running = { INF_JOB_RUNNING, .begin_unix = 100 };
+
+  g_ptr_array_add (usage, &hosts[0]);
+  g_ptr_array_add (usage, &hosts[1]);
+  g_ptr_array_add (steps, &running);
+  g_assert_cmpint (inf_job_view_get_absence_us (&job), ==, 0);
+  running.end_unix = 900;
+  g_assert_cmpint (inf_job_view_get_absence_us (&job), ==, 780);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -85,5 +101,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-status/reason-before-retry", test_reason_is_printed_only_before_a_retry);
   g_test_add_func ("/job-status/queue-reason-once", test_queue_reason_is_printed_once);
   g_test_add_func ("/job-status/changing-reason", test_changing_reason_is_printed_once_a_minute);
+  g_test_add_func ("/job-status/absence", test_absence_is_not_running_time);
   return g_test_run ();
 }

@@ -95,6 +95,35 @@ test_order_is_price_slots_load_distance_id (void)
   g_assert_cmpstr (names, ==, "cheap roomy idle near id-low id-high unknown asking");
 }
 
+static gboolean
+uses_submitter (const InfPlanRequest *request)
+{
+  InfPlanCandidate peers[] = { candidate ("laptop", 1), candidate ("ash", 2) };
+
+  peers[0].is_self = TRUE;
+  g_autoptr (InfPlan) plan = inf_plan_new (request, peers, G_N_ELEMENTS (peers));
+  g_assert_true (inf_plan_is_possible (plan));
+  return plan->uses_submitter;
+}
+
+static void
+test_prepaid_job_avoids_submitter (void)
+{
+  InfPlanRequest request = request_for (1);
+
+  g_assert_true (uses_submitter (&request));
+  request.is_prepaid = TRUE;
+  g_assert_false (uses_submitter (&request));
+
+  InfPlanRequest named = request, poor = request, large = request;
+  named.hosts = (const char *const[]){ "laptop", "ash", NULL };
+  poor.balance_ucredits = 99 * 1000;
+  large.nodes = 2;
+  g_assert_true (uses_submitter (&named));
+  g_assert_true (uses_submitter (&poor));
+  g_assert_true (uses_submitter (&large));
+}
+
 /* Returns the host that a job gets at @now_us while @loaded has the higher load. */
 static char
 choose_host (InfHostMetrics *metrics, char loaded, gint64 now_us)
@@ -556,6 +585,7 @@ main (int argc, char **argv)
   ADD ("balance-limits-funded-time", test_balance_limits_funded_time);
   ADD ("too-few-credits-reports-amounts", test_too_few_credits_reports_amounts);
   ADD ("enormous-prices-do-not-overflow", test_enormous_prices_do_not_overflow);
+  g_test_add_func ("/plan/prepaid-job-avoids-submitter", test_prepaid_job_avoids_submitter);
   g_test_add_func ("/plan/not-offered", test_a_program_that_nobody_offers_can_be_sent);
   ADD ("ranks-take-several-slots", test_ranks_take_several_slots);
   return g_test_run ();
