@@ -5,9 +5,10 @@
 /* Downloads the output files of one host and records them. The job is stopped on the host first, so
  * that no process is still writing them. */
 
-/* The retry interval while the local disk is full. */
-#define WRITE_RETRY_MS 2000
+/* The retry interval while the local disk is full or the host is away. */
+#define RETRY_MS 2000
 #define MAX_DISK_WAIT_US G_TIME_SPAN_HOUR
+#define MAX_HOST_RESTARTS 3
 
 typedef struct
 {
@@ -19,6 +20,7 @@ typedef struct
   InfLeaseClient *client;
   InfFileList *outputs; /* NULL until downloaded */
   GAsyncResult *result; /* keeps the downloaded files in the store */
+  guint n_host_restarts;
 } Collector;
 
 static void
@@ -43,7 +45,7 @@ retry_later (Collector *self, char *text)
   };
 
   inf_job_driver_handle (self->driver, &event);
-  g_timeout_add_once (WRITE_RETRY_MS, collect, self);
+  g_timeout_add_once (RETRY_MS, collect, self);
   g_free (text);
 }
 
@@ -129,6 +131,12 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   self->outputs = inf_lease_client_collect_finish (self->client, result, &error);
+  /* A host that has restarted serves its files only after it has listed them again. */
+  if (inf_error_is_not_found (error) && self->n_host_restarts++ < MAX_HOST_RESTARTS)
+    {
+      collect (self);
+      return;
+    }
   if (!self->outputs)
     {
       collect_failed (self, error);
