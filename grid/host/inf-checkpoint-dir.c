@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
+#include "discovery/identity/inf-signed.h"
 #include "grid/host/inf-checkpoint-scan.h"
 
 #include <errno.h>
@@ -72,6 +73,31 @@ inf_checkpoint_dir_save (InfLeaseDir *dir, InfStore *store, const InfCheckpointF
   return TRUE;
 }
 
+/* Returns: (transfer full) (nullable): the saved statement, unverified */
+static GBytes *
+read_statement (InfLeaseDir *dir)
+{
+  g_autofree char *path = locate (dir, OBJECTS_DIR "/" STATEMENT);
+  g_autofree char *data = NULL;
+  gsize size_bytes;
+
+  if (!g_file_get_contents (path, &data, &size_bytes, NULL)
+      || size_bytes > INF_CHECKPOINT_MAX_SIZE_BYTES)
+    return NULL;
+  return g_bytes_new_take (g_steal_pointer (&data), size_bytes);
+}
+
+/* Returns: the space that the saved checkpoint needs, or 0 if there is none */
+guint64
+inf_checkpoint_dir_read_disk_bytes (InfLeaseDir *dir)
+{
+  g_autoptr (GBytes) statement = read_statement (dir);
+  g_autoptr (InfCheckpoint) checkpoint
+      = statement ? inf_signed_decode (&inf_checkpoint_type, statement, NULL) : NULL;
+
+  return checkpoint ? checkpoint->disk_bytes : 0;
+}
+
 /**
  * inf_checkpoint_dir_load:
  * @pins: receives the checkpoint's objects, which are added to @store if it has lost them
@@ -83,13 +109,10 @@ GBytes *
 inf_checkpoint_dir_load (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCopy *copy)
 {
   g_autofree char *path = locate (dir, OBJECTS_DIR);
-  g_autofree char *statement_path = g_build_filename (path, STATEMENT, NULL);
-  g_autoptr (GDir) stream = g_dir_open (path, 0, NULL);
-  g_autofree char *data = NULL;
-  gsize size_bytes;
+  g_autoptr (GBytes) statement = read_statement (dir);
+  g_autoptr (GDir) stream = statement ? g_dir_open (path, 0, NULL) : NULL;
 
-  if (!stream || !g_file_get_contents (statement_path, &data, &size_bytes, NULL)
-      || size_bytes > INF_CHECKPOINT_MAX_SIZE_BYTES)
+  if (!stream)
     return NULL;
   for (const char *name; (name = g_dir_read_name (stream));)
     {
@@ -107,7 +130,7 @@ inf_checkpoint_dir_load (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, 
       else if (error)
         g_message ("cannot read a job's checkpoint: %s", error->message);
     }
-  return g_bytes_new_take (g_steal_pointer (&data), size_bytes);
+  return g_steal_pointer (&statement);
 }
 
 /**

@@ -8,6 +8,7 @@
 
 gboolean inf_checkpoint_dir_save (InfLeaseDir *dir, InfStore *store,
                                   const InfCheckpointFiles *files, GError **error);
+guint64 inf_checkpoint_dir_read_disk_bytes (InfLeaseDir *dir);
 GBytes *inf_checkpoint_dir_load (InfLeaseDir *dir, InfStore *store, InfStorePins *pins,
                                  InfCopy *copy);
 

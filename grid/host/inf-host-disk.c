@@ -135,6 +135,18 @@ inf_host_disk_cache_inputs (InfHostDisk *self, const InfFetchedInputs *inputs)
   review_cache (self);
 }
 
+static gboolean
+is_reclaimable (InfHostLease *lease, InfHostLease *requester)
+{
+  gboolean is_spared
+      = requester && inf_host_lease_holds_slots (lease)
+        && inf_host_lease_is_submitter (lease, inf_host_lease_get_submitter (requester));
+
+  /* A preemptible lease in the running state has just produced its outputs. */
+  return !is_spared && inf_host_lease_is_preemptible (lease)
+         && inf_host_lease_get_state (lease) != INF_HOST_LEASE_RUNNING;
+}
+
 /**
  * inf_host_disk_reclaim:
  * @requester: (nullable): the lease that needs the space; its submitter's waiting leases are spared
@@ -152,13 +164,8 @@ inf_host_disk_reclaim (InfHostDisk *self, InfHostLease *requester)
   for (guint i = 0; i < self->leases->len; i++)
     {
       InfHostLease *lease = self->leases->pdata[i];
-      gboolean is_spared
-          = requester && inf_host_lease_holds_slots (lease)
-            && inf_host_lease_is_submitter (lease, inf_host_lease_get_submitter (requester));
 
-      /* A preemptible lease in the running state has just produced its outputs. */
-      if (is_spared || !inf_host_lease_is_preemptible (lease)
-          || inf_host_lease_get_state (lease) == INF_HOST_LEASE_RUNNING
+      if (!is_reclaimable (lease, requester)
           || inf_host_lease_get_disk_bytes (lease) <= largest_bytes)
         continue;
       largest = lease;
@@ -169,18 +176,32 @@ inf_host_disk_reclaim (InfHostDisk *self, InfHostLease *requester)
   return largest != NULL;
 }
 
-/* Checks the disk limit before @lease downloads its files, and deletes preemptible leases if space
- * is short. Output files that have not been retrieved count too. Fails with #INF_ERROR_TOO_LARGE.
- */
+/* Returns the space that @requester would have after all possible inf_host_disk_reclaim() calls. */
+static guint64
+count_attainable_bytes (InfHostDisk *self, InfHostLease *requester)
+{
+  guint64 space_bytes = self->limit_bytes;
+
+  for (guint i = 0; i < self->leases->len; i++)
+    if (!is_reclaimable (self->leases->pdata[i], requester))
+      space_bytes -= MIN (inf_host_lease_get_disk_bytes (self->leases->pdata[i]), space_bytes);
+  return space_bytes;
+}
+
+/* Checks the disk limit before @lease downloads its files or copies a checkpoint. Output files that
+ * have not been retrieved count too. Deletes preemptible leases if space is short and that helps.
+ * Fails with #INF_ERROR_TOO_LARGE. */
 gboolean
 inf_host_disk_make_space (InfHostDisk *self, InfHostLease *lease, guint64 needed_bytes,
                           GError **error)
 {
   guint64 limit_bytes = self->limit_bytes;
+  guint64 software_bytes = inf_host_lease_get_state (lease) < INF_HOST_LEASE_RUNNING
+                               ? MIN (SOFTWARE_SPACE_BYTES, limit_bytes / 2)
+                               : 0;
+  gboolean can_fit = needed_bytes <= count_attainable_bytes (self, lease);
 
-  while (needed_bytes <= limit_bytes
-         && count_disk_bytes (self) + MIN (SOFTWARE_SPACE_BYTES, limit_bytes / 2)
-                > limit_bytes - needed_bytes)
+  while (can_fit && count_disk_bytes (self) + software_bytes > limit_bytes - needed_bytes)
     if (!inf_host_disk_reclaim (self, lease))
       break;
   guint64 used_bytes = count_disk_bytes (self);

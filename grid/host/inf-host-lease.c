@@ -1,7 +1,6 @@
 #include "grid/host/inf-host-lease.h"
 
 #include "common/inf-clock.h"
-#include "grid/host/inf-checkpoint-dir.h"
 #include "grid/host/inf-host-policy.h"
 #include "grid/host/inf-saved-lease.h"
 #include "grid/job/inf-job.h"
@@ -336,8 +335,7 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
   gint64 age_us = MAX (now_unix_us - self->ended_unix_us, 0);
   self->stopped_us = g_get_monotonic_time () - age_us;
   inf_lease_files_restore (self->parts.files, path, saved->prepare);
-  if (saved->is_interrupted)
-    inf_checkpoint_dir_mark_torn (inf_lease_files_get_dir (self->parts.files));
+  inf_lease_checkpoints_restore (self->parts.checkpoints, saved->is_interrupted);
   inf_host_payments_restore (self->parts.payments, saved->served_ms, age_us);
   if (saved->is_interrupted)
     inf_host_lease_set_end_reason (

@@ -25,6 +25,7 @@ struct _InfLeaseCheckpoints
   InfLeaseFiles *files;
   gboolean is_running;
   guint8 tail[MARKER_BYTES]; /* the end of the output so far */
+  guint64 restored_bytes;    /* the size of a copy from before a restart */
 
   /* On the first host. */
   InfCheckpointSender *sender;
@@ -78,6 +79,22 @@ inf_lease_checkpoints_new (InfJobContext *context, InfLeaseFiles *files)
   return self;
 }
 
+/**
+ * inf_lease_checkpoints_restore:
+ * @is_interrupted: whether the job's files may not have reached the disk
+ *
+ * Call this after inf_lease_files_restore().
+ */
+void
+inf_lease_checkpoints_restore (InfLeaseCheckpoints *self, gboolean is_interrupted)
+{
+  InfLeaseDir *dir = inf_lease_files_get_dir (self->files);
+
+  self->restored_bytes = inf_checkpoint_dir_read_disk_bytes (dir);
+  if (is_interrupted)
+    inf_checkpoint_dir_mark_torn (dir);
+}
+
 static const InfLeaseParticipant *
 get_first_host (InfLeaseCheckpoints *self)
 {
@@ -125,7 +142,8 @@ inf_lease_checkpoints_get_disk_bytes (InfLeaseCheckpoints *self)
 {
   if (self->sender)
     return inf_checkpoint_sender_get_disk_bytes (self->sender);
-  return self->reserved_bytes + (self->replica ? self->replica->checkpoint->disk_bytes : 0);
+  return self->reserved_bytes
+         + (self->replica ? self->replica->checkpoint->disk_bytes : self->restored_bytes);
 }
 
 static void

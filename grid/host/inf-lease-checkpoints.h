@@ -19,6 +19,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseCheckpoints, inf_lease_checkpoints, INF, LEASE_CHE
  */
 
 InfLeaseCheckpoints *inf_lease_checkpoints_new (InfJobContext *context, InfLeaseFiles *files);
+void inf_lease_checkpoints_restore (InfLeaseCheckpoints *checkpoints, gboolean is_interrupted);
 void inf_lease_checkpoints_start (InfLeaseCheckpoints *checkpoints);
 void inf_lease_checkpoints_stop (InfLeaseCheckpoints *checkpoints);
 guint64 inf_lease_checkpoints_get_disk_bytes (InfLeaseCheckpoints *checkpoints);

@@ -46,11 +46,21 @@ is_stopped (gpointer host)
 }
 
 static gboolean
-is_measured (gpointer host)
+elm_counts_mib (gpointer size_mib)
 {
-  g_autoptr (JsonNode) lease = get_lease (host);
+  g_autoptr (JsonNode) leases = grid_json (grid, "elm", "host", "leases", NULL);
+  JsonArray *array = json_node_get_array (leases);
+  gint64 size_bytes = 0;
 
-  return grid_number (lease, "disk-bytes") >= 8 << 20;
+  for (guint i = 0; i < json_array_get_length (array); i++)
+    size_bytes += grid_number (json_array_get_element (array, i), "disk-bytes");
+  return size_bytes >> 20 >= GPOINTER_TO_INT (size_mib);
+}
+
+static void
+await_disk_use (int size_mib)
+{
+  grid_poll (elm_counts_mib, GINT_TO_POINTER (size_mib), GRID_TIMEOUT_MS, "elm counts the files");
 }
 
 static JsonNode *
@@ -128,7 +138,7 @@ test_results_survive_a_crash (void)
   g_assert_cmpstr (grid_text (after, "end-reason"), ==, "");
   g_assert_cmpstr (grid_text (after, "submitter-name"), ==, "oak");
   g_assert_cmpint (grid_number (after, "earned"), ==, grid_number (before, "earned"));
-  grid_poll (is_measured, (gpointer) "elm", GRID_TIMEOUT_MS, "the owner sees the size");
+  await_disk_use (8);
   gint64 kept_us = grid_number (after, "kept-until-unix") - grid_number (after, "ended-unix");
   g_assert_cmpint ((kept_us + G_TIME_SPAN_MINUTE) / G_TIME_SPAN_HOUR, ==, 7 * 24);
 
@@ -138,6 +148,22 @@ test_results_survive_a_crash (void)
   grid_await_clean (grid);
   g_assert_cmpint (before_ucredits - grid_credits (grid, "oak", "balance"), ==,
                    grid_number (after, "earned"));
+}
+
+/* The restarted host offers no files until the submitter asks for their list again. */
+static void
+test_download_survives_a_crash (void)
+{
+  g_assert_true (inf_lab_rate (grid->lab, "elm", SLOW_MBIT, NULL));
+  g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "--to", "/tmp/again", "sh",
+                                      "-c", "head -c 8M /dev/urandom >large", NULL);
+  await_on_elm ("test -e */synced");
+  kill_node ("elm");
+  g_assert_true (inf_lab_rate (grid->lab, "elm", 0, NULL));
+  start_node ("elm");
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
+  grid_assert_prints (grid, "stat -c %s /tmp/again/large", "8388608\n");
+  grid_await_clean (grid);
 }
 
 static void
@@ -181,6 +207,51 @@ test_altered_state_is_rejected (void)
   grid_must (grid, "elm", "connect", NULL);
   await_on_elm ("test -z \"$(ls)\"");
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 125);
+  grid_await_clean (grid);
+}
+
+/* Leaves 4 MiB of ash's results on elm, which may delete them because they exceeded its limit. */
+static char *
+leave_evictable_results (void)
+{
+  char *job = grid_submit (grid, "ash", "--no-software", "--host", "elm", "/bin/sh", "-c",
+                           "head -c 4M /dev/urandom >kept; sleep 1000", NULL);
+
+  await_on_elm ("test -s */started");
+  kill_node ("ash");
+  await_disk_use (4);
+  grid_must (grid, "elm", "host", "set", "--disk", "1M", NULL);
+  json_node_unref (await_stopped ("elm"));
+  grid_must (grid, "elm", "host", "set", "--disk", "64M", NULL);
+  return job;
+}
+
+/* The first checkpoint fits beside the kept results. The second would not fit even without them. */
+static void
+test_checkpoints_and_the_disk_limit (void)
+{
+  g_autofree char *absent = leave_evictable_results ();
+  g_autofree char *job
+      = grid_submit (grid, "oak", "--no-software", "--host", "elm", "--name", "large", "--retries",
+                     "0", "--checkpoint-files", "state", "/bin/sh", "-c",
+                     "head -c 16M /dev/urandom >state; " GATE "echo @infinity checkpoint; " GATE
+                     "truncate -s 60M state; echo @infinity checkpoint; sleep 1000",
+                     NULL);
+
+  await_disk_use (4 + 16);
+  open_gate ();
+  grid_assert_prints (grid, "await 'infinity job show large-1 | grep -q ^Checkpoint'", "");
+  open_gate ();
+  grid_assert_prints (grid, "await 'infinity job show large-1 | grep -q \"not enough disk\"'", "");
+  g_assert_true (succeeds_on_elm ((gpointer) "find . -name kept | grep -q ."));
+
+  kill_node ("oak");
+  kill_node ("elm");
+  start_node ("elm");
+  await_disk_use (4 + 16 + 16);
+  grid_must (grid, "elm", "host", "set", "--disk", "10G", NULL);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 125);
+  g_assert_cmpint (grid_wait (grid, "ash", absent), ==, 125);
   grid_await_clean (grid);
 }
 
@@ -279,8 +350,10 @@ add_tests (void)
   grid = grid_start (3);
   grid_set_hosting (grid, "oak", FALSE);
   g_test_add_func ("/retention/results-survive-a-crash", test_results_survive_a_crash);
+  g_test_add_func ("/retention/download-survives-a-crash", test_download_survives_a_crash);
   g_test_add_func ("/retention/interrupted-job", test_interrupted_job_is_billed_for_its_time);
   g_test_add_func ("/retention/altered-state", test_altered_state_is_rejected);
+  g_test_add_func ("/retention/checkpoints", test_checkpoints_and_the_disk_limit);
   g_test_add_func ("/retention/dht-is-unavailable", test_dht_is_unavailable);
   g_test_add_func ("/retention/job-ends-on-all-hosts", test_job_ends_on_all_hosts);
   g_test_add_data_func ("/retention/first-host-is-lost", "elm", test_host_is_lost);
