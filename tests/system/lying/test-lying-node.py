@@ -11,6 +11,7 @@ STEP_S = 2
 CLOCK_TOLERANCE_S = 0.5
 UCREDITS_PER_S = 1000000
 RUN = "infinity run --quiet --no-software --time-limit 20s --memory 256M --max-price 1"
+SUBMIT = RUN.replace("infinity run", "infinity submit")
 LEASE_METHODS = "lease.request lease.prepare lease.check lease.pay lease.stop lease.outputs lease.close"
 # The other roles cover the sites that this excludes.
 JOB_SITES = r"(?!datagram|value|.* (dht\.|registry\.|grid\.|account\.|chat|gossip))"
@@ -120,6 +121,37 @@ def submitter(grid):
     if grid.options.slow:
         await_idle(grid)
     jobs.check_total(get_balance(grid) - balance)
+
+
+def prepaid(grid):
+    """A dishonest host may take its whole prepayment, so this does not check the cost."""
+    def submit(node, hosts, number):
+        grid.shell(node, f"id=$({SUBMIT} --host {hosts} --checkpoint-files a --retries 0 /bin/sh -c "
+                         f"'echo {number} >a; echo @infinity checkpoint; sleep 3') || exit\n"
+                         "infinity job extend $id 1s; timeout 20 infinity job wait $id || infinity job cancel $id")
+
+    def as_first_host(number):
+        submit("oak", f"{LIAR},elm", number)
+
+    def as_other_host(number):
+        submit("oak", f"elm,{LIAR}", number)
+
+    def as_submitter(number):
+        submit(LIAR, "oak", number)
+
+    def bypassing_the_submitter(number):
+        grid.plan("request checkpoint.submit", "drop")
+        as_first_host(number)
+
+    for action, requests, replies in (
+            (as_first_host, "checkpoint.confirm checkpoint.submit", "lease.follow lease.extend lease.heartbeat"),
+            (as_other_host, "lease.heartbeat checkpoint.request", "checkpoint.confirm"),
+            (as_submitter, "lease.follow lease.extend", "checkpoint.submit"),
+            (bypassing_the_submitter, "checkpoint.replicate", "")):
+        grid.sweep(action, calls("request", requests) + calls("reply", replies), is_costly=grid.options.slow)
+    Jobs(grid, "oak", LIAR).await_end(should_cancel=True)
+    Jobs(grid, LIAR, "oak").await_end(should_cancel=True)
+    get_balance(grid)
 
 
 def replica(grid):
@@ -301,7 +333,8 @@ def check_honest_nodes(grid):
 
 
 def main():
-    roles = {role.__name__: role for role in (host, submitter, replica, supernode, chat, member, regressions)}
+    roles = {role.__name__: role
+             for role in (host, submitter, prepaid, replica, supernode, chat, member, regressions)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build_dir")
     parser.add_argument("role", choices=roles)
