@@ -118,7 +118,7 @@ test_mpich (void)
   assert_script ("mpirun -genv A b -np 4 ./ranks; srun -n 2 ./ranks\n"
                  "export A=a; echo in | srun sh -c 'echo $SLURM_PROCID $INFINITY_HOST $A $(cat)' | "
                  "sort\n"
-                 "mpirun ./ranks 3 >/dev/null",
+                 "mpirun sh -c '[ $PMI_RANK = 3 ] && exit 3; sleep 600' >/dev/null",
                  "",
                  "together: 4\ntogether: 2\n0 elm a in\n1 elm a in\n2 ash a in\n3 ash a in\n"
                  "status 3\n");

@@ -160,22 +160,26 @@ stays_idle (pid_t launcher)
   return !is_blocked && count_written_bytes (launcher) - before_bytes < IDLE_BYTES;
 }
 
-/* Returns the ranks' exit status once @launcher hangs. */
+/* Returns the ranks' exit status once @launcher hangs. Hydra can leave ranks waiting forever for
+ * one that has failed, so its ranks are polled instead of awaited. */
 static int
 await_hang (unsigned number, pid_t launcher)
 {
+  bool waits = !inf_step_uses_hydra ();
+
   for (Ranks before, after;;)
     {
-      bool is_known = read_ranks (number, true, &before);
-      /* A rank that left no exit status was killed together with its wrapper. */
-      int status = before.exit_status > 0               ? (int)before.exit_status
-                   : before.n_exited < before.n_started ? 128 + SIGKILL
-                                                        : 0;
+      bool is_known = read_ranks (number, waits, &before);
+      bool lacks_status = before.n_exited < before.n_started;
+      /* An ended rank that left no exit status was killed together with its wrapper. */
+      int status = before.exit_status > 0  ? (int)before.exit_status
+                   : waits && lacks_status ? 128 + SIGKILL
+                                           : 0;
 
       if (!is_known || before.n_started == 0
-          || (status == 0 && before.n_started < before.n_expected))
+          || (status == 0 && (lacks_status || before.n_started < before.n_expected)))
         sleep (WATCH_DELAY_S);
-      else if (stays_idle (launcher) && read_ranks (number, true, &after)
+      else if (stays_idle (launcher) && read_ranks (number, waits, &after)
                && memcmp (&before, &after, sizeof after) == 0)
         return status;
     }
@@ -266,7 +270,8 @@ inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
           status = check_status (run->number, wait_status);
         else if (child == watcher && WIFEXITED (wait_status))
           {
-            fprintf (stderr, "mpiexec did not exit after its ranks, so Infinity ended it\n");
+            fprintf (stderr, "mpiexec did not exit after its ranks had %s, so Infinity ended it\n",
+                     WEXITSTATUS (wait_status) ? "failed" : "finished");
             status = WEXITSTATUS (wait_status);
           }
     }
