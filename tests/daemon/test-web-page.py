@@ -105,6 +105,8 @@ def test_live(node, window):
     job = {"program": "taskadd", "args": ["--generate", "10"], "nodes": 3, "wait-for-hosts": True, "name": "first"}
     assert node.post("/api/jobs", job)[0] == 201
     window.wait_for(row("jobs", "first-1"))
+    window.run("window.prompt = () => '30'; document.querySelector('#jobs .extend').click()")
+    window.wait_for(row("jobs", "time limit 90 minutes"))
     window.run("window.confirm = () => true; document.querySelector('#jobs .cancel').click()")
     window.wait_for(row("jobs", "Cancelled"))
     path = os.path.join(node.home, MARKUP.replace("/", "∕"))

@@ -102,6 +102,25 @@ async function cancelJob(job, row) {
   }
 }
 
+async function extendJob(job, row) {
+  const minutes = prompt(`Add how many minutes to the time limit of ${job.name}? All of its nodes must agree.`, "60");
+  const button = row.querySelector(".extend"), problem = row.querySelector("p.bad");
+  if (minutes === null)
+    return;
+  problem.textContent = "";
+  Object.assign(button, { disabled: true, textContent: "Extending…" });
+  try {
+    if (!/^[1-9]\d{0,5}$/.test(minutes.trim()))
+      throw new Error("Enter a whole number of minutes.");
+    const body = new Blob([JSON.stringify({ "extra-us": minutes * 60e6 })], { type: "application/json" });
+    await request(`/api/jobs/${job.id}/extend`, { method: "POST", body });
+    await updateJobs();
+  } catch (error) {
+    problem.textContent = error.message;
+  }
+  Object.assign(button, { disabled: false, textContent: "Extend…" });
+}
+
 /* Shows the end of the log, and follows it unless the user has scrolled up. */
 async function updateLog() {
   const job = logJob, log = $("log");
@@ -150,6 +169,7 @@ function addControls(row, job) {
     create("p", { className: "bad", role: "alert" }),
     create("div", { className: "actions" },
       create("button", { className: "show-log", ariaLabel: `Show Log of ${job.name}`, onclick: () => showLog(job) }, "Show Log"),
+      create("button", { className: "extend", ariaLabel: `Extend ${job.name}`, onclick: () => extendJob(job, row) }, "Extend…"),
       create("button", { className: "cancel", ariaLabel: `Cancel ${job.name}`, onclick: () => cancelJob(job, row) }, "Cancel")));
 }
 
@@ -159,7 +179,8 @@ function showJob(row, job) {
   const message = job.reason || (isActive(job) ? job["progress-text"] : job["answer-label"] || job.summary);
   const place = job.hosts.length ? `on ${job.hosts.join(", ")}` : count(job.nodes, "node", "nodes");
   const answer = job.state === "done" && job.answer || "";
-  describe(row, job.name, [message, place, `${credits(job.spent)} credits`].filter(Boolean).join(" · "),
+  const limit = job["can-extend"] && `time limit ${count(Math.ceil(job["time-limit-us"] / 60e6), "minute", "minutes")}`;
+  describe(row, job.name, [message, place, limit, `${credits(job.spent)} credits`].filter(Boolean).join(" · "),
            hasProgress ? `${state}, ${Math.floor(job.progress * 100)} %` : state, style);
   if (!row.querySelector(".actions"))
     addControls(row, job);
@@ -170,6 +191,7 @@ function showJob(row, job) {
   else
     bar.removeAttribute("value");
   bar.hidden = row.querySelector(".cancel").hidden = !isActive(job);
+  row.querySelector(".extend").hidden = !job["can-extend"];
   row.querySelector("details").hidden = !job.result;
 }
 
