@@ -42,6 +42,8 @@ add_slurm_env (char **env, InfJob *job)
 
   env = set_number (env, "SLURM_JOB_ID", number);
   env = set_number (env, "SLURM_JOBID", number);
+  if (job->attempt > job->n_software_retries + 1)
+    env = set_number (env, "SLURM_RESTART_COUNT", job->attempt - job->n_software_retries - 1);
   if (spec->cpus_per_rank > 0)
     env = set_number (env, "SLURM_CPUS_PER_TASK", spec->cpus_per_rank);
   if (spec->memory_bytes > 0)

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* The mpirun and mpiexec of a job script, which wrap the job's real launcher. */
@@ -20,6 +21,7 @@
 #define PLACEMENTS                                                                                 \
   " H host hosts hostlist hostfile machinefile machine default-hostfile f rf rankfile map-by N "   \
   "npernode pernode npersocket ppn perhost bynode nolocal app configfile "
+#define WITH_TWO_VALUES " mca gmca omca pmixmca prtemca genv env "
 #define HYDRA_WITH_TWO_VALUES " genv env "
 #define HYDRA_WITH_ONE_VALUE                                                                       \
   " n np f hostfile machinefile machine host hosts hostlist wdir configfile genvlist envlist ppn " \
@@ -39,13 +41,27 @@ is_option (const char *word, const char *names)
          && strstr (names, name);
 }
 
+/* Returns whether @word follows an option, or the name of a parameter, and is no program here. */
 static bool
-has_option (char **args, const char *names)
+may_be_value (char **args, char **word)
 {
-  for (; *args; args++)
-    if (is_option (*args, names))
-      return true;
-  return false;
+  bool follows_option = (word - args > 0 && *word[-1] == '-')
+                        || (word - args > 1 && is_option (word[-2], WITH_TWO_VALUES));
+  struct stat info;
+
+  return follows_option
+         && !(strchr (*word, '/') && stat (*word, &info) == 0 && S_ISREG (info.st_mode)
+              && (info.st_mode & S_IXUSR) && !is_option (word[-1], PLACEMENTS));
+}
+
+/* Returns the first of @names among the options before the program, or NULL. */
+static char **
+find_option (char **args, const char *names)
+{
+  for (char **word = args; *word && (**word == '-' || may_be_value (args, word)); word++)
+    if (is_option (*word, names))
+      return word;
+  return NULL;
 }
 
 /* Hydra has no setting for a wrapper, so this inserts infinity-tee before each program. */
@@ -105,16 +121,14 @@ inf_step_mpirun_launch (const InfStepRun *run, const char *launcher, char **args
 static unsigned
 find_rank_count (char **args)
 {
-  unsigned n_ranks = 0;
+  char **count = find_option (args, RANK_COUNTS);
 
-  if (has_option (args, PLACEMENTS))
-    return 0;
   for (char **word = args; *word; word++)
     if (strcmp (*word, ":") == 0)
       return 0;
-    else if (n_ranks == 0 && word[1] && is_option (*word, RANK_COUNTS))
-      n_ranks = (unsigned)strtoul (word[1], NULL, 10);
-  return n_ranks;
+  return count && count[1] && !find_option (args, PLACEMENTS)
+             ? (unsigned)strtoul (count[1], NULL, 10)
+             : 0;
 }
 
 /* Every launcher starts at the first host. Offering each only the free slots spreads the calls that
@@ -163,7 +177,7 @@ inf_step_mpirun (char **args)
       return inf_step_fail ("cannot run '%s'", launcher);
     }
   if (!inf_step_run_begin (&run) || (n_ranks > 0 && !select_free_slots (&run, n_ranks))
-      || (!has_option (args, " stdin ") && !inf_step_input_serve (false)))
+      || (!find_option (args, " stdin ") && !inf_step_input_serve (false)))
     return inf_step_fail ("cannot prepare the launch");
   return inf_step_mpirun_launch (&run, launcher, args);
 }

@@ -52,6 +52,9 @@ set_variables (void)
     setenv (INF_STEP_SCHIZO_VARIABLE, getenv ("OMPI_MCA_schizo"), 1);
   unsetenv ("OMPI_MCA_schizo");
   setenv ("OMPI_MCA_ess_singleton_isolated", "1", 0);
+  /* Open MPI 5's mpirun then runs Infinity's, even if the script calls it by its path. */
+  if (getenv ("PRTE_MCA_prte_default_hostfile"))
+    setenv ("OMPI_PRTERUN", INF_STEP_COMMAND_DIR "/mpirun", 1);
   setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, tasks), 1);
   setenv ("SLURM_JOB_CPUS_PER_NODE", inf_step_hosts_format_counts (&hosts, cpus), 1);
   inf_step_task_set_place (0, 0, 0, hosts.items[0].name);
@@ -268,6 +271,15 @@ inf_step_scontrol (char **args)
           get_variable ("SLURM_JOB_ID"), get_variable ("SLURM_JOB_NAME"),
           get_variable ("SLURM_JOB_NODELIST"), get_variable ("SLURM_JOB_NUM_NODES"),
           get_variable ("SLURM_NTASKS"), get_variable ("SLURM_SUBMIT_DIR"));
+  return 0;
+}
+
+/* Scripts often end with a report on their resource usage, which must not make the job fail. */
+int
+inf_step_accounting (void)
+{
+  errno = 0;
+  inf_step_fail ("ignored, because Infinity has no Slurm accounting");
   return 0;
 }
 

@@ -37,8 +37,23 @@
 /* The same names as the launchers in common/inf-batch-script.c, which needs GLib. */
 static const char *const launchers[]
     = { "mpirun", "mpiexec", "srun", "sbatch", "salloc", "ibrun", "aprun", NULL };
-static const char *const commands[]
-    = { "mpirun", "mpiexec", "srun", "sbatch", "salloc", "scontrol", "module", "ml", NULL };
+static const char *const commands[] = { "mpirun",
+                                        "mpirun.openmpi",
+                                        "mpirun.mpich",
+                                        "mpiexec",
+                                        "mpiexec.openmpi",
+                                        "mpiexec.mpich",
+                                        "mpiexec.hydra",
+                                        "srun",
+                                        "sbatch",
+                                        "salloc",
+                                        "scontrol",
+                                        "sacct",
+                                        "sstat",
+                                        "seff",
+                                        "module",
+                                        "ml",
+                                        NULL };
 
 /* Returns a NULL-terminated copy of the frame's strings, or NULL. */
 static char **
@@ -142,12 +157,16 @@ start_job (void)
 static int
 run_command (const char *name, int argc, char **argv)
 {
-  if (strcmp (name, "mpirun") == 0 || strcmp (name, "mpiexec") == 0)
+  /* Open MPI 5's mpirun would call this program again, as "prterun". */
+  unsetenv ("OMPI_PRTERUN");
+  if (strncmp (name, "mpi", strlen ("mpi")) == 0 || strcmp (name, "prterun") == 0)
     return inf_step_mpirun (argv + 1);
   if (strcmp (name, "srun") == 0)
     return inf_step_srun (argc, argv);
   if (strcmp (name, "scontrol") == 0)
     return inf_step_scontrol (argv + 1);
+  if (strcmp (name, "sacct") == 0 || strcmp (name, "sstat") == 0 || strcmp (name, "seff") == 0)
+    return inf_step_accounting ();
   if (strcmp (name, "module") == 0 || strcmp (name, "ml") == 0)
     return inf_step_module ();
   errno = 0;

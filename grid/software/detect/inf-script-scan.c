@@ -55,7 +55,8 @@ static const char *const batch_launchers[] = {
   "srun",          "mpirun",        "mpiexec", "mpirun.openmpi", "mpiexec.openmpi", "mpirun.mpich",
   "mpiexec.mpich", "mpiexec.hydra", NULL,
 };
-static const char *const batch_commands[] = { "module", "ml", "scontrol", "sacct", NULL };
+static const char *const batch_commands[]
+    = { "module", "ml", "scontrol", "sacct", "sstat", "seff", NULL };
 
 /* Returns: %FALSE if the scan must stop, because it is cancelled or has reached a limit */
 gboolean
