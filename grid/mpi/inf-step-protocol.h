@@ -27,6 +27,8 @@
 
 /* The number of the launcher call that a process belongs to. */
 #define INF_STEP_RUN_VARIABLE "INFINITY_RUN"
+/* ADDRESS:PORT of the srun that collects a task's output. */
+#define INF_STEP_OUTPUT_VARIABLE "INFINITY_OUTPUT"
 /* The real mpiexec, for a job script's commands. */
 #define INF_STEP_LAUNCHER_VARIABLE "INFINITY_LAUNCHER"
 /* Holds OMPI_MCA_schizo while a job script runs. */
@@ -51,6 +53,7 @@
  * @INF_STEP_COMMAND: to a step server: a shell command line
  * @INF_STEP_STDIN: to the server; an empty frame is the end of the input
  * @INF_STEP_EXIT: the server's last frame: one byte, the command's exit status
+ * @INF_STEP_TASK: to srun, before a task's output: the task's number as text
  */
 typedef enum
 {
@@ -61,6 +64,7 @@ typedef enum
   INF_STEP_STDERR,
   INF_STEP_EXIT,
   INF_STEP_ENV,
+  INF_STEP_TASK,
 } InfStepFrameType;
 
 /* Precedes each frame's data. Both fields are in network byte order. */

@@ -4,7 +4,8 @@
  *   PROGRAM does not notice it.
  *
  *   If INFINITY_STDIN is ADDRESS:PORT, rank 0 reads its standard input from there. With
- *   INFINITY_STDIN_ALL, every rank does.
+ *   INFINITY_STDIN_ALL, every rank does. With INFINITY_OUTPUT, the output goes to the srun at that
+ *   address (inf-step-output.c).
  *
  *   It records the rank's start and exit for the supervisor of mpiexec (inf-step-launcher.c).
  *
@@ -29,6 +30,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <pty.h>
 #include <signal.h>
@@ -49,14 +51,19 @@
 #define DRAIN_TIMEOUT_MS 2000
 #define GATHER_US 500
 #define N_STREAMS 2
+#define CHECKPOINT_REQUEST "@infinity checkpoint\n"
 
 typedef struct
 {
-  int from; /* the program's output; -1 after its end */
-  int to;   /* the original destination; -1 once it is closed */
+  int from;         /* the program's output; -1 after its end */
+  int to;           /* the original destination; -1 once it is closed */
+  size_t n_matched; /* of CHECKPOINT_REQUEST, at the end of the output so far */
 } Stream;
 
 static char marker_path[sizeof INF_STEP_MARKER_FILE + 16];
+static int srun_fd = -1;
+/* On a script's host, the ranks' output reaches the log as part of the script's. */
+static int is_script_logged;
 
 /* Returns a variable that Open MPI or Hydra sets for a rank, or @fallback. */
 static long
@@ -67,12 +74,13 @@ get_rank_variable (const char *open_mpi_name, const char *hydra_name, long fallb
   return text ? atol (text) : fallback;
 }
 
+/* The ranks of a launcher that is not supervised belong to no run. */
 static uint32_t
 get_run (void)
 {
   const char *text = getenv (INF_STEP_RUN_VARIABLE);
 
-  return text ? (uint32_t)atol (text) : 0;
+  return text ? (uint32_t)atol (text) : UINT32_MAX;
 }
 
 /* A lost record can only make the supervisor report a failure. */
@@ -97,12 +105,11 @@ record_start (void)
   return fd;
 }
 
-/* On a script's host, the ranks' output reaches the log as part of the script's. */
 static int
 open_log (void)
 {
-  return open (access (INF_STEP_SCRIPT_FILE, F_OK) == 0 ? "/dev/null" : INF_TEE_LOG_PATH,
-               O_WRONLY | O_NONBLOCK | O_CLOEXEC);
+  is_script_logged = access (INF_STEP_SCRIPT_FILE, F_OK) == 0;
+  return open (INF_TEE_LOG_PATH, O_WRONLY | O_NONBLOCK | O_CLOEXEC);
 }
 
 static void
@@ -157,7 +164,43 @@ write_log (int log, const char *data, size_t size, unsigned long *n_omitted)
     *n_omitted += size;
 }
 
-static void
+/* Returns whether @data completes a request for a checkpoint. */
+static int
+requests_checkpoint (Stream *stream, const char *data, size_t size)
+{
+  int is_found = 0;
+
+  for (; size > 0; data++, size--)
+    {
+      stream->n_matched = *data == CHECKPOINT_REQUEST[stream->n_matched]
+                              ? stream->n_matched + 1
+                              : *data == CHECKPOINT_REQUEST[0];
+      if (stream->n_matched == strlen (CHECKPOINT_REQUEST))
+        {
+          stream->n_matched = 0;
+          is_found = 1;
+        }
+    }
+  return is_found;
+}
+
+/* @size: at most PART_SIZE_BYTES */
+static int
+send_to_srun (InfStepFrameType type, const char *data, size_t size)
+{
+  struct
+  {
+    InfStepFrameHeader header;
+    char data[PART_SIZE_BYTES];
+  } frame;
+
+  frame.header = (InfStepFrameHeader){ htonl (type), htonl ((uint32_t)size) };
+  memcpy (frame.data, data, size);
+  return write_all (srun_fd, (const char *)&frame, sizeof frame.header + size) == 0;
+}
+
+/* Returns false if srun did not get all of the output. */
+static int
 copy (Stream streams[N_STREAMS], int log)
 {
   unsigned long n_omitted = 0;
@@ -185,13 +228,22 @@ copy (Stream streams[N_STREAMS], int log)
           if (n <= 0)
             {
               close (stream->from);
-              close (stream->to);
+              /* The launcher must wait until srun has written everything. */
+              if (srun_fd < 0)
+                close (stream->to);
               stream->from = stream->to = -1;
               continue;
             }
           /* Write the log first, so that it is complete when the job ends. */
-          write_log (log, data, (size_t)n, &n_omitted);
-          if (stream->to >= 0 && write_all (stream->to, data, (size_t)n) != 0)
+          if (!is_script_logged)
+            write_log (log, data, (size_t)n, &n_omitted);
+          /* The host finds this request in the log, and the script may send it to a file. */
+          else if (requests_checkpoint (stream, data, (size_t)n))
+            write_log (log, CHECKPOINT_REQUEST, strlen (CHECKPOINT_REQUEST), &n_omitted);
+          if (srun_fd >= 0
+              && !send_to_srun (i == 0 ? INF_STEP_STDOUT : INF_STEP_STDERR, data, (size_t)n))
+            return 0;
+          if (srun_fd < 0 && stream->to >= 0 && write_all (stream->to, data, (size_t)n) != 0)
             {
               close (stream->to);
               stream->to = -1;
@@ -202,6 +254,7 @@ copy (Stream streams[N_STREAMS], int log)
       if (n_copied > 0 && n_copied < PART_SIZE_BYTES / 8)
         usleep (GATHER_US);
     }
+  return srun_fd < 0 || (shutdown (srun_fd, SHUT_WR) == 0 && read (srun_fd, data, 1) == 0);
 }
 
 /* Creates a terminal if @like is one, so that output stays line-buffered; otherwise a pipe. */
@@ -233,7 +286,7 @@ make_channel (int like, int *ret_reading, int *ret_writing)
 static int
 copy_in_background (Stream streams[N_STREAMS], const int writing[N_STREAMS], int log)
 {
-  pid_t pid = fork ();
+  pid_t rank = getpid (), pid = fork ();
   int status = 0;
 
   if (pid == 0)
@@ -249,7 +302,8 @@ copy_in_background (Stream streams[N_STREAMS], const int writing[N_STREAMS], int
           close (i == 0 ? STDOUT_FILENO : STDERR_FILENO);
         }
       close (STDIN_FILENO);
-      copy (streams, log);
+      if (!copy (streams, log))
+        kill (rank, SIGKILL);
       _exit (0);
     }
   return pid > 0 && waitpid (pid, &status, 0) == pid && status == 0;
@@ -284,7 +338,7 @@ begin_copying (void)
     }
   close (log);
   close (lifetime[1]);
-  return lifetime[0];
+  return is_ready ? lifetime[0] : -1;
 }
 
 /* Signals to the process group are meant for the program. */
@@ -296,22 +350,51 @@ ignore_signals (void)
       signal (number, SIG_IGN);
 }
 
+/* Returns a socket that is connected to ADDRESS:PORT, or -1. */
+static int
+connect_to (const char *place)
+{
+  struct sockaddr_in address = { .sin_family = AF_INET };
+  char host[INET_ADDRSTRLEN];
+  unsigned short port;
+  int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+  if (sscanf (place, "%15[^:]:%hu", host, &port) != 2
+      || inet_pton (AF_INET, host, &address.sin_addr) != 1)
+    return -1;
+  address.sin_port = htons (port);
+  return connect (fd, (struct sockaddr *)&address, sizeof address) == 0 ? fd : -1;
+}
+
+static int
+open_output (void)
+{
+  const char *place = getenv (INF_STEP_OUTPUT_VARIABLE);
+  char task[32];
+
+  if (!place)
+    return 1;
+  snprintf (task, sizeof task, "%ld", get_rank_variable ("OMPI_COMM_WORLD_RANK", "PMI_RANK", 0));
+  srun_fd = connect_to (place);
+  if (srun_fd < 0 || !send_to_srun (INF_STEP_TASK, task, strlen (task)))
+    {
+      perror ("infinity-tee: cannot connect to srun");
+      return 0;
+    }
+  setsockopt (srun_fd, IPPROTO_TCP, TCP_NODELAY, &(int){ 1 }, sizeof (int));
+  unsetenv (INF_STEP_OUTPUT_VARIABLE);
+  return 1;
+}
+
 /* Returns false if the connection failed before the program stopped reading. */
 static int
 fetch_input (const char *place, int to)
 {
   static char data[INPUT_PART_BYTES];
-  struct sockaddr_in address = { .sin_family = AF_INET };
-  char host[INET_ADDRSTRLEN];
-  unsigned short port;
-  int from = socket (AF_INET, SOCK_STREAM, 0);
+  int from = connect_to (place);
   ssize_t n;
 
-  if (sscanf (place, "%15[^:]:%hu", host, &port) != 2
-      || inet_pton (AF_INET, host, &address.sin_addr) != 1)
-    return 0;
-  address.sin_port = htons (port);
-  if (connect (from, (struct sockaddr *)&address, sizeof address) != 0)
+  if (from < 0)
     return 0;
   do
     n = read (from, data, sizeof data);
@@ -586,8 +669,7 @@ run_alone (char **words)
   signal (SIGPIPE, SIG_IGN);
   /* Keep the original descriptors open, because closing them would look like the program's exit. */
   Stream streams[N_STREAMS] = { { out[0], dup (STDOUT_FILENO) }, { err[0], dup (STDERR_FILENO) } };
-  copy (streams, log);
-  if (waitpid (pid, &status, 0) != pid)
+  if (!copy (streams, log) || waitpid (pid, &status, 0) != pid)
     return EXIT_NOT_RUN;
   return WIFEXITED (status) ? check_launcher_calls (WEXITSTATUS (status)) : 128 + WTERMSIG (status);
 }
@@ -611,6 +693,8 @@ main (int argc, char **argv)
   if (argc > 2 && strcmp (argv[1], "--script") == 0)
     return run_alone (argv + 2);
   intercept_launchers ();
+  if (!open_output ())
+    return EXIT_NOT_RUN;
   if (argc > 2 && strcmp (argv[1], "--alone") == 0)
     return run_alone (argv + 2);
   disable_other_mpi ();
@@ -618,5 +702,10 @@ main (int argc, char **argv)
     preload_ucx_fix ();
   int ranks_fd = record_start ();
   int copier_fd = begin_copying ();
+  if (copier_fd < 0 && srun_fd >= 0)
+    {
+      fprintf (stderr, "infinity-tee: cannot send the output to srun\n");
+      return EXIT_NOT_RUN;
+    }
   return open_input () ? run_rank (argv + 1, copier_fd, ranks_fd) : EXIT_NOT_RUN;
 }

@@ -17,6 +17,7 @@ step_sources = files(
   'step/inf-step-input.c',
   'step/inf-step-launcher.c',
   'step/inf-step-mpirun.c',
+  'step/inf-step-output.c',
   'step/inf-step-script.c',
   'step/inf-step-server.c',
   'step/inf-step-shell.c',

@@ -36,7 +36,7 @@ test_mpirun (void)
                  "mpirun ./ranks\n"
                  "mkdir sub; cd sub; export A='a b'; seq 50000 >in\n"
                  "mpiexec sh -c 'echo $(hostname) ${PWD##*/} $A $(wc -l)' <in | sort\n"
-                 "srun -n 3 ../ranks; srun -n 1 ../ranks; exit 7",
+                 "srun -n 3 ../ranks; srun -n 1 ../ranks; sacct 2>/dev/null && exit 7",
                  "cat logs/steps-[0-9]*.out | sed -n '1s/,.*//p; $p'; grep -c module ../errors",
                  "together: 4\nash sub a b 0\nash sub a b 0\nelm sub a b 0\nelm sub a b 50000\n"
                  "together: 3\ntogether: 1\nstatus 7\nmodule: ignored\ntogether: 1\n1\n");
@@ -61,6 +61,21 @@ test_srun (void)
       "srun: '--gres=gpu:1' is *not supported*\nsrun: cannot place 5 tasks*\nstatus 0\n1\n");
 }
 
+static void
+test_whole_lines (void)
+{
+  assert_script ("count () { sort | uniq -c | awk -v n=$1 '$1 == n' | wc -l; }\n"
+                 "srun seq 20000 | count 4\n"
+                 "srun -l -o out seq 20000; grep -x '[0-3]: [0-9]*' out | count 1\n"
+                 "{ for i in 1 2; do srun -n1 seq 20000 & done; wait; } | count 2\n"
+                 "srun -n1 -l -e e.%t sh -c 'printf a; printf b >&2'; cat e.0\n"
+                 "srun -n1 -u sh -c 'printf a; until [ -e go ]; do sleep 0.05; done' |\n"
+                 "  { head -c1; touch go; }\n"
+                 "srun -o /dev/full echo 2>&1 || echo failed; srun -n1 yes | head -1",
+                 "",
+                 "20000\n80000\n20000\n0: a\n0: b\nasrun: cannot write*\nfailed\ny\nstatus 0\n");
+}
+
 /* No step ends before all have started. */
 static void
 test_side_by_side (void)
@@ -69,16 +84,18 @@ test_side_by_side (void)
       "meet='mktemp $0.XXXX >/dev/null; hostname\n"
       "  until [ $(ls $0.* | wc -l) -ge 4 ]; do sleep 0.05; done'\n"
       "{ for i in 1 2 3 4; do srun -n1 --exclusive sh -c \"$meet\" a & done; wait; } | sort\n"
-      "{ for i in 1 2; do mpirun -np 2 sh -c \"$meet\" b & done; wait; } | sort\n"
+      "{ for i in 1 2; do mpirun -np 2 sh -c \"$meet\" b -f & done; wait; } | sort\n"
       "{ for i in 1 2 3 4 5; do srun -n1 -c2 echo queued & done; wait; } | wc -l",
       "", "ash\nash\nelm\nelm\nash\nash\nelm\nelm\n5\nstatus 0\n");
 }
 
-/* The script stops mpiexec once its ranks have started, and replaces it to make it start none. */
+/* The script stops mpiexec once its ranks have started, and replaces it to make it start none.
+ * Open MPI 5 is supervised even if it is called by its path. */
 static void
 test_broken_launcher (void)
 {
-  assert_script ("INFINITY_LAUNCHER=/bin/true mpirun hostname 2>&1; echo $?\n"
+  assert_script ("by_path=${INFINITY_SCHIZO:+mpirun.openmpi} real=$INFINITY_LAUNCHER\n"
+                 "INFINITY_LAUNCHER=/bin/true ${by_path:-$real} hostname 2>&1; echo $?\n"
                  "mpirun sh -c 'r=$OMPI_COMM_WORLD_RANK; touch up.$r\n"
                  "  until [ -e go ]; do sleep 0.05; done; exit $((r == 3 ? 5 : 0))' 2>&1 &\n"
                  "until [ $(ls up.* 2>/dev/null | wc -l) = 4 ]; do sleep 0.05; done\n"
@@ -133,6 +150,7 @@ add_tests (void)
   grid_set (grid, "ash", "--slots", "2", "slots-total", 2);
   g_test_add_func ("/batch-steps/mpirun", test_mpirun);
   g_test_add_func ("/batch-steps/srun", test_srun);
+  g_test_add_func ("/batch-steps/whole-lines", test_whole_lines);
   g_test_add_func ("/batch-steps/side-by-side", test_side_by_side);
   g_test_add_func ("/batch-steps/broken-launcher", test_broken_launcher);
   g_test_add_func ("/batch-steps/ranks-get-sigterm", test_ranks_get_sigterm);

@@ -154,6 +154,36 @@ test_other_host_keeps_the_copy (void)
   await_hosts ();
 }
 
+/* Each attempt requests its checkpoint in another way, and only the last one ends. */
+static void
+test_job_script_resumes (void)
+{
+  grid_write_script (grid, "batch",
+                     "#INFINITY --checkpoint-files state\n#SBATCH -o batch.out\n"
+                     "echo attempt $SLURM_RESTART_COUNT $(cat state 2>/dev/null)\n"
+                     "request='@infinity checkpoint'\n"
+                     "case $SLURM_RESTART_COUNT in\n"
+                     "  '') echo script >state; echo $request;;\n"
+                     "  1) echo srun >state; srun -l -o log echo $request;;\n"
+                     "  *) exit;;\n"
+                     "esac; exec sleep 1000");
+  grid_assert_prints (grid, "infinity submit -q -N 1 --host elm,ash,fir --name batch ./batch",
+                      JOB_ID);
+  for (guint i = 0; i < 2 && !g_test_failed (); i++)
+    {
+      grid_assert_prints (grid,
+                          "get () { infinity job show --json batch-1 |\n"
+                          "  grep -o '\"checkpoint-unix\" *: *[1-9][0-9]*'; }\n"
+                          "touch ../seen; await 'get | grep -qvxFf ../seen'; get >../seen",
+                          "");
+      crash (get_host ("batch-1", 0));
+      await_hosts ();
+    }
+  g_assert_cmpint (grid_wait (grid, "oak", "batch-1"), ==, 0);
+  grid_assert_prints (grid, "infinity job log batch-1 | grep ^attempt; cat batch.out",
+                      "attempt\nattempt 1 script\nattempt 2 srun\nattempt 2 srun\n");
+}
+
 /* LAMMPS alternates between two restart files. The host dies one interval, and some time for the
  * copy, after a step that the retry must not repeat. */
 static void
@@ -204,6 +234,7 @@ add_tests (void)
   g_test_add_func ("/copies/interrupted-output", test_interrupted_output_loses);
   g_test_add_func ("/copies/sigterm", test_checkpoint_after_sigterm_wins);
   g_test_add_func ("/copies/submitter-away", test_other_host_keeps_the_copy);
+  g_test_add_func ("/copies/job-script", test_job_script_resumes);
 }
 
 int

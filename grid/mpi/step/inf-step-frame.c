@@ -77,6 +77,24 @@ inf_step_frame_write (int fd, InfStepFrameType type, const void *data, size_t si
          && inf_step_write_all (fd, data, size_bytes);
 }
 
+/* Listens on a free port of the first host, and sets @variable to ADDRESS:PORT. Returns the socket,
+ * or -1. */
+int
+inf_step_listen (const char *variable)
+{
+  struct sockaddr_in address = { .sin_family = AF_INET };
+  socklen_t length = sizeof address;
+  int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  char place[32];
+
+  if (fd < 0 || bind (fd, (struct sockaddr *)&address, sizeof address) != 0
+      || listen (fd, SOMAXCONN) != 0 || getsockname (fd, (struct sockaddr *)&address, &length) != 0)
+    return -1;
+  snprintf (place, sizeof place, INF_STEP_FIRST_HOST_ADDRESS ":%u", ntohs (address.sin_port));
+  setenv (variable, place, 1);
+  return fd;
+}
+
 /* Prints the message and the text of errno, unless that is 0. Returns INF_STEP_EXIT_FAILED. */
 int
 inf_step_fail (const char *format, ...)

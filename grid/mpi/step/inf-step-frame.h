@@ -20,6 +20,7 @@ typedef struct
 bool inf_step_write_all (int fd, const void *data, size_t size_bytes);
 bool inf_step_frame_read (int fd, InfStepFrame *frame);
 bool inf_step_frame_write (int fd, InfStepFrameType type, const void *data, size_t size_bytes);
+int inf_step_listen (const char *variable);
 int inf_step_fail (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
 int inf_step_exit_status (int wait_status);
 void inf_step_set_number (const char *variable, unsigned number);

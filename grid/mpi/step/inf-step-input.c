@@ -2,7 +2,6 @@
 
 #include "grid/mpi/step/inf-step-frame.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -10,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -92,9 +92,7 @@ serve (int listen_fd, off_t offset, int spool)
 bool
 inf_step_input_serve (bool is_for_all)
 {
-  struct sockaddr_in address = { .sin_family = AF_INET };
-  socklen_t length = sizeof address;
-  char place[32], spool_path[] = INF_STEP_DIR "/input-XXXXXX";
+  char spool_path[] = INF_STEP_DIR "/input-XXXXXX";
   struct stat input, null;
   int spool = -1;
 
@@ -106,15 +104,12 @@ inf_step_input_serve (bool is_for_all)
   if (is_for_all && offset < 0
       && ((spool = mkostemp (spool_path, O_CLOEXEC)) < 0 || unlink (spool_path) != 0))
     return false;
-  int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0 || bind (fd, (struct sockaddr *)&address, sizeof address) != 0
-      || listen (fd, SOMAXCONN) != 0 || getsockname (fd, (struct sockaddr *)&address, &length) != 0)
+  int fd = inf_step_listen (is_for_all ? "INFINITY_STDIN_ALL" : "INFINITY_STDIN");
+  if (fd < 0)
     return false;
   pid_t pid = fork ();
   if (pid == 0)
     serve (fd, offset, spool);
   close (fd);
-  snprintf (place, sizeof place, INF_STEP_FIRST_HOST_ADDRESS ":%u", ntohs (address.sin_port));
-  setenv (is_for_all ? "INFINITY_STDIN_ALL" : "INFINITY_STDIN", place, 1);
   return pid > 0 && freopen ("/dev/null", "r", stdin);
 }

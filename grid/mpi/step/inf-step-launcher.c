@@ -179,6 +179,9 @@ await_hang (unsigned number, pid_t launcher)
       if (!is_known || before.n_started == 0
           || (status == 0 && (lacks_status || before.n_started < before.n_expected)))
         sleep (WATCH_DELAY_S);
+      /* The tasks of srun may still be sending their output. */
+      else if (!waits && status == 0)
+        waits = true;
       else if (stays_idle (launcher) && read_ranks (number, waits, &after)
                && memcmp (&before, &after, sizeof after) == 0)
         return status;

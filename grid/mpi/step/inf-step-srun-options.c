@@ -19,7 +19,7 @@ enum
   GRES,
 };
 
-#define SHORT_OPTIONS "+:n:N:c:w:x:i:o:e:D:m:K::lOsJ:p:A:uvQk"
+#define SHORT_OPTIONS "+:n:N:c:w:x:i:o:e:D:m:K::lOsJ:p:A:W:uvQk"
 
 /* Options that are not listed could change the result, and are refused. */
 static const struct option long_options[] = {
@@ -63,8 +63,9 @@ static const struct option long_options[] = {
   { "quiet", no_argument, NULL, IGNORED },
   { "resv-ports", optional_argument, NULL, IGNORED },
   { "threads-per-core", required_argument, NULL, IGNORED },
-  { "unbuffered", no_argument, NULL, IGNORED },
+  { "unbuffered", no_argument, NULL, 'u' },
   { "verbose", no_argument, NULL, IGNORED },
+  { "wait", required_argument, NULL, IGNORED },
   { "whole", no_argument, NULL, IGNORED },
   { 0 },
 };
@@ -91,6 +92,14 @@ parse_nodes (InfSrunOptions *options, char *text)
          && options->min_nodes <= options->max_nodes;
 }
 
+/* In Slurm, a number would select the output of one task. */
+static bool
+parse_file (const char *text, const char **ret_pattern)
+{
+  *ret_pattern = strcmp (text, "all") == 0 ? NULL : text;
+  return text[strspn (text, "0123456789")] != '\0';
+}
+
 /* Returns false if the option or its value is not supported. */
 static bool
 apply (InfSrunOptions *options, int option, char *value)
@@ -112,9 +121,9 @@ apply (InfSrunOptions *options, int option, char *value)
     case 'i':
       return *(options->input = value) && !strchr (value, '%');
     case 'o':
-      return *(options->output = value);
+      return parse_file (value, &options->output);
     case 'e':
-      return *(options->error = value);
+      return parse_file (value, &options->error);
     case 'D':
       return *(options->dir = value);
     case EXPORT:
@@ -123,6 +132,8 @@ apply (InfSrunOptions *options, int option, char *value)
       return (options->appends = strcmp (value, "append") == 0) || strcmp (value, "truncate") == 0;
     case 'l':
       return options->has_labels = true;
+    case 'u':
+      return options->is_unbuffered = true;
     case OVERLAP:
       return options->overlaps = true;
     case 'O':

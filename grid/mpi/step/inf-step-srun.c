@@ -4,12 +4,12 @@
 #include "grid/mpi/step/inf-step-frame.h"
 #include "grid/mpi/step/inf-step-input.h"
 #include "grid/mpi/step/inf-step-mpirun.h"
+#include "grid/mpi/step/inf-step-output.h"
 #include "grid/mpi/step/inf-step-slots.h"
 #include "grid/mpi/step/inf-step-srun-options.h"
 #include "grid/mpi/step/inf-step-task.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -200,22 +200,6 @@ set_variables (const InfSrunOptions *options, const InfStepRun *run, const unsig
   setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, counts), 1);
 }
 
-/* Tasks may share a file, so they only append to it. */
-static bool
-truncate_output (const char *pattern, const unsigned *counts)
-{
-  for (unsigned i = 0, task = 0, node = 0; pattern && i<hosts.n; node += counts[i++]> 0)
-    for (unsigned local_task = 0; local_task < counts[i]; local_task++)
-      {
-        inf_step_task_set_place (task++, node, local_task, hosts.items[i].name);
-        int fd = inf_step_task_open_output (pattern, O_TRUNC);
-        if (fd < 0)
-          return false;
-        close (fd);
-      }
-  return true;
-}
-
 static char *
 hide_word (const char *word)
 {
@@ -246,9 +230,6 @@ build_command (const InfSrunOptions *options, const char *dir, const unsigned *c
   args[-1] = (char *)"--task";
   args[INF_STEP_TASK_DIR] = hide_word (dir);
   args[INF_STEP_TASK_COUNTS] = hide_word (list);
-  args[INF_STEP_TASK_LABEL] = hide_word (options->has_labels ? "label" : NULL);
-  args[INF_STEP_TASK_OUTPUT] = hide_word (options->output);
-  args[INF_STEP_TASK_ERROR] = hide_word (options->error ? options->error : options->output);
   for (size_t i = 0; i < n_words; i++)
     args[INF_STEP_TASK_PROGRAM + i] = hide_word (options->command[i]);
   return words;
@@ -266,8 +247,10 @@ run_one_task (char **words, const unsigned *counts)
   words[1] = (char *)"--alone";
   /* Open MPI 4 would start a daemon for an MPI program that has no launcher. */
   setenv ("OMPI_MCA_ess_singleton_isolated", "1", 1);
-  /* With this variable, it would look for Slurm's process manager. SLURM_JOB_NODELIST remains. */
-  unsetenv ("SLURM_NODELIST");
+  /* With this variable, version 4 insists on Slurm's process manager. SLURM_JOB_NODELIST remains.
+   */
+  if (getenv (INF_STEP_SCHIZO_VARIABLE))
+    unsetenv ("SLURM_NODELIST");
   return inf_step_client_run (hosts.items[position].address, words, true);
 }
 
@@ -322,8 +305,7 @@ inf_step_srun (int argc, char **argv)
   if (options.exported)
     apply_export (options.exported);
   set_variables (&options, &run, counts);
-  if (!options.appends
-      && (!truncate_output (options.output, counts) || !truncate_output (options.error, counts)))
+  if (!inf_step_output_collect (&options, &hosts, counts))
     return 1;
   char **words = build_command (&options, dir, counts);
   return options.n_tasks == 1 ? run_one_task (words, counts)

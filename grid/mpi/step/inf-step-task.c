@@ -1,6 +1,7 @@
 #include "grid/mpi/step/inf-step-task.h"
 
 #include "grid/mpi/step/inf-step-frame.h"
+#include "grid/mpi/step/inf-step-hosts.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* Starts one task of srun, on the task's host. */
@@ -99,57 +99,14 @@ inf_step_task_open_output (const char *pattern, int flags)
   return fd;
 }
 
-static bool
-redirect (const char *pattern, int stream)
-{
-  int fd = *pattern ? inf_step_task_open_output (pattern, 0) : stream;
-
-  return fd >= 0 && dup2 (fd, stream) >= 0;
-}
-
-static _Noreturn void
-copy_with_label (int from, int to, const char *label)
-{
-  char *line = NULL;
-  size_t size_bytes = 0;
-  FILE *input = dup2 (from, STDIN_FILENO) >= 0 ? stdin : NULL;
-  FILE *output = to == STDOUT_FILENO ? stdout : stderr;
-
-  closefrom (STDERR_FILENO + 1);
-  setvbuf (output, NULL, _IOFBF, BUFSIZ);
-  for (ssize_t n; input && (n = getline (&line, &size_bytes, input)) > 0; fflush (output))
-    {
-      fputs (label, output);
-      fwrite (line, 1, (size_t)n, output);
-      if (line[n - 1] != '\n')
-        fputc ('\n', output);
-    }
-  _exit (0);
-}
-
-/* The copying process is not a child of the program, so the program does not notice it. */
-static bool
-add_label (int stream, const char *label)
-{
-  int fds[2], status;
-  pid_t pid;
-
-  if (pipe2 (fds, O_CLOEXEC) != 0 || (pid = fork ()) < 0)
-    return false;
-  if (pid == 0 && (pid = fork ()) != 0)
-    _exit (pid < 0);
-  if (pid == 0)
-    copy_with_label (fds[0], stream, label);
-  return waitpid (pid, &status, 0) == pid && status == 0 && dup2 (fds[1], stream) >= 0;
-}
-
 /* @args: see #InfStepTaskArgument. Returns an exit status if the program cannot be started. */
 int
 inf_step_task_run (char **args)
 {
+  static InfStepHosts hosts;
   const char *rank = getenv (getenv ("PMI_RANK") ? "PMI_RANK" : "OMPI_COMM_WORLD_RANK");
   unsigned task = rank ? (unsigned)atoi (rank) : 0, local_task = task, node = 0, n_tasks = 0;
-  char host[HOST_NAME_MAX + 1] = "", label[32];
+  char host[HOST_NAME_MAX + 1] = "";
   size_t n_args = 0;
 
   for (; args[n_args] && *args[n_args] == '='; n_args++)
@@ -165,15 +122,12 @@ inf_step_task_run (char **args)
   gethostname (host, sizeof host - 1);
   inf_step_task_set_place (task, node, local_task, host);
   inf_step_set_number ("SLURM_TASK_PID", (unsigned)getpid ());
+  inf_step_hosts_read (&hosts);
+  for (unsigned i = 0; i < hosts.n; i++)
+    if (strcmp (hosts.items[i].name, host) == 0)
+      inf_step_set_number ("SLURM_CPUS_ON_NODE", hosts.items[i].n_cpus);
   if (chdir (args[INF_STEP_TASK_DIR]) != 0)
     return inf_step_fail ("cannot change to '%s' on %s", args[INF_STEP_TASK_DIR], host);
-  if (!redirect (args[INF_STEP_TASK_OUTPUT], STDOUT_FILENO)
-      || !redirect (args[INF_STEP_TASK_ERROR], STDERR_FILENO))
-    return 1;
-  snprintf (label, sizeof label, "%*u: ", snprintf (NULL, 0, "%u", n_tasks - 1), task);
-  if (*args[INF_STEP_TASK_LABEL]
-      && (!add_label (STDOUT_FILENO, label) || !add_label (STDERR_FILENO, label)))
-    return inf_step_fail ("cannot label the output");
   execvp (args[INF_STEP_TASK_PROGRAM], args + INF_STEP_TASK_PROGRAM);
   inf_step_fail ("cannot run '%s'", args[INF_STEP_TASK_PROGRAM]);
   return EXIT_NOT_FOUND;

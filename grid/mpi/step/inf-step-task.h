@@ -4,10 +4,7 @@
 typedef enum
 {
   INF_STEP_TASK_DIR,
-  INF_STEP_TASK_COUNTS, /* the tasks on each of the step's hosts, such as "2,2,1" */
-  INF_STEP_TASK_LABEL,  /* not empty if lines get the task's number */
-  INF_STEP_TASK_OUTPUT, /* a file name pattern, or empty */
-  INF_STEP_TASK_ERROR,
+  INF_STEP_TASK_COUNTS,  /* the tasks on each of the step's hosts, such as "2,2,1" */
   INF_STEP_TASK_PROGRAM, /* followed by its arguments */
 } InfStepTaskArgument;
 
