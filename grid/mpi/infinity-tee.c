@@ -38,6 +38,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
@@ -49,6 +50,9 @@
 #define INPUT_PART_BYTES 65536
 #define LOG_TIMEOUT_MS 1000
 #define DRAIN_TIMEOUT_MS 2000
+/* This many reads empty the largest pipe. */
+#define N_LAST_POLLS 512
+#define LAST_POLL_MS 4
 #define GATHER_US 500
 #define N_STREAMS 2
 #define CHECKPOINT_REQUEST "@infinity checkpoint\n"
@@ -199,21 +203,28 @@ send_to_srun (InfStepFrameType type, const char *data, size_t size)
   return write_all (srun_fd, (const char *)&frame, sizeof frame.header + size) == 0;
 }
 
-/* Returns false if srun did not get all of the output. */
+/* Returns false if srun did not get all of the output. As in Slurm, a task of srun ends with its
+ * @process, even if it leaves others behind. */
 static int
-copy (Stream streams[N_STREAMS], int log)
+copy (Stream streams[N_STREAMS], int log, pid_t process)
 {
+  int process_fd = srun_fd >= 0 ? (int)syscall (SYS_pidfd_open, process, 0) : -1;
+  int has_exited = srun_fd >= 0 && process_fd < 0 && errno == ESRCH;
   unsigned long n_omitted = 0;
   char data[PART_SIZE_BYTES];
 
-  while (streams[0].from >= 0 || streams[1].from >= 0)
+  for (int n_polls_left = N_LAST_POLLS;
+       n_polls_left > 0 && (streams[0].from >= 0 || streams[1].from >= 0);
+       n_polls_left -= has_exited)
     {
-      struct pollfd wait[N_STREAMS] = { { .fd = streams[0].from, .events = POLLIN },
-                                        { .fd = streams[1].from, .events = POLLIN } };
+      struct pollfd wait[] = { { .fd = streams[0].from, .events = POLLIN },
+                               { .fd = streams[1].from, .events = POLLIN },
+                               { .fd = has_exited ? -1 : process_fd, .events = POLLIN } };
       ssize_t n_copied = 0;
 
-      if (poll (wait, N_STREAMS, -1) < 0)
+      if (poll (wait, N_STREAMS + 1, has_exited ? LAST_POLL_MS : -1) < 0)
         continue;
+      has_exited |= wait[N_STREAMS].revents != 0;
       for (int i = 0; i < N_STREAMS; i++)
         {
           Stream *stream = &streams[i];
@@ -302,7 +313,7 @@ copy_in_background (Stream streams[N_STREAMS], const int writing[N_STREAMS], int
           close (i == 0 ? STDOUT_FILENO : STDERR_FILENO);
         }
       close (STDIN_FILENO);
-      if (!copy (streams, log))
+      if (!copy (streams, log, rank))
         kill (rank, SIGKILL);
       _exit (0);
     }
@@ -669,7 +680,7 @@ run_alone (char **words)
   signal (SIGPIPE, SIG_IGN);
   /* Keep the original descriptors open, because closing them would look like the program's exit. */
   Stream streams[N_STREAMS] = { { out[0], dup (STDOUT_FILENO) }, { err[0], dup (STDERR_FILENO) } };
-  if (!copy (streams, log) || waitpid (pid, &status, 0) != pid)
+  if (!copy (streams, log, pid) || waitpid (pid, &status, 0) != pid)
     return EXIT_NOT_RUN;
   return WIFEXITED (status) ? check_launcher_calls (WEXITSTATUS (status)) : 128 + WTERMSIG (status);
 }
