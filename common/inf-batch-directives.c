@@ -15,6 +15,7 @@
 
 #define MAX_LINE_BYTES 8192
 #define MAX_IGNORED 32
+#define REQUEUE_RETRIES 3
 
 typedef struct
 {
@@ -192,13 +193,15 @@ read_chdir (Reader *reader, const char *value, GError **error)
                            value);
 }
 
+/* As in Slurm, the variable applies to the script and to srun. */
 static gboolean
 read_open_mode (Reader *reader, const char *value, GError **error)
 {
-  return g_str_equal (value, "truncate")
-         || inf_error_set (error, INF_ERROR_INVALID,
-                           "output files are always truncated; remove the option, and put %%j in "
-                           "their names");
+  if (!g_str_equal (value, "append") && !g_str_equal (value, "truncate"))
+    return inf_error_set (error, INF_ERROR_INVALID, "expected append or truncate, not '%s'", value);
+  reader->wanted->env
+      = g_environ_setenv (reader->wanted->env, "SLURM_OPEN_MODE", *value == 'a' ? "a" : "t", TRUE);
+  return TRUE;
 }
 
 static gboolean
@@ -257,6 +260,15 @@ read_excluded (Reader *reader, const char *value, GError **error)
   return read_names (value, &reader->wanted->excluded, error);
 }
 
+/* This keeps the number from an "#INFINITY --retries" line. */
+static gboolean
+read_requeue (Reader *reader, const char *value, GError **error)
+{
+  reader->wanted->retries = reader->wanted->retries ?: REQUEUE_RETRIES;
+  reader->wanted->has_retries = TRUE;
+  return TRUE;
+}
+
 static gboolean
 read_no_requeue (Reader *reader, const char *value, GError **error)
 {
@@ -281,6 +293,7 @@ static const Option options[] = {
   { "export", "", VALUE, read_export },
   { "nodelist", "w", VALUE, read_hosts },
   { "exclude", "x", VALUE, read_excluded },
+  { "requeue", "", FLAG, read_requeue },
   { "no-requeue", "", FLAG, read_no_requeue },
 
   /* The letters of a row belong to its first names. */
@@ -290,7 +303,7 @@ static const Option options[] = {
     "mincpus mem-bind cpu-freq profile acctg-freq kill-on-invalid-dep wait-all-nodes",
     "pAqCMLmBS", VALUE },
   { "no-kill exclusive nice get-user-env propagate", "k", OPTIONAL_VALUE },
-  { "oversubscribe overcommit quiet verbose requeue contiguous spread-job use-min-nodes parsable "
+  { "oversubscribe overcommit quiet verbose contiguous spread-job use-min-nodes parsable "
     "ignore-pbs",
     "sOQv", FLAG },
 

@@ -52,6 +52,9 @@ add_slurm_env (char **env, InfJob *job)
     env = set_number (env, "SLURM_MEM_PER_CPU", spec->memory_per_slot_bytes >> 20);
   env = g_environ_setenv (env, "SLURM_JOB_NAME", spec->name ? spec->name : script, TRUE);
   env = g_environ_setenv (env, "SLURM_JOB_USER", g_get_user_name (), TRUE);
+  env = g_environ_setenv (env, "SLURM_JOB_ACCOUNT", g_get_user_name (), TRUE);
+  env = g_environ_setenv (env, "SLURM_JOB_PARTITION", "infinity", TRUE);
+  env = g_environ_setenv (env, "SLURM_JOB_QOS", "normal", TRUE);
   env = g_environ_setenv (env, "SLURM_CLUSTER_NAME", "infinity", TRUE);
   env = g_environ_setenv (env, "SLURM_SUBMIT_HOST", g_get_host_name (), TRUE);
   return g_environ_setenv (env, "SLURM_SUBMIT_DIR", inf_job_spec_get_working_dir (spec), TRUE);

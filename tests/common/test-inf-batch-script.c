@@ -104,6 +104,8 @@ test_syntax (void)
       "*ranks: <2>*}Ignored in job.sh: directives after the first command." },
     { "#SBATCH -p gpu --account=a --exclusive -A b\n#SBATCH --mail-type END --mem=0 -D .", "",
       "*}Ignored in job.sh: --partition, --account, --exclusive, --mail-type, --mem=0." },
+    { "#SBATCH --requeue --open-mode=append", "", "*retries: <3>*SLURM_OPEN_MODE=a*" },
+    { "#INFINITY --retries 5\n#SBATCH --requeue", "", "*retries: <5>*" },
     { "#SBATCH --export=NONE,A=b -w elm,ash -x yew --no-requeue", "",
       "*hosts: <[elm, ash]>, exclude: <[yew]>*retries: <0>*env: <[A=b]>*}" },
   };

@@ -76,6 +76,22 @@ test_whole_lines (void)
                  "20000\n80000\n20000\n0: a\n0: b\nasrun: cannot write*\nfailed\ny\nstatus 0\n");
 }
 
+static void
+test_step_ends_with_its_tasks (void)
+{
+  assert_script ("for n in 1 3; do srun -n $n sh -c 'setsid sleep 1000 & echo left'; done", "",
+                 "left\nleft\nleft\nleft\nstatus 0\n");
+}
+
+static void
+test_append (void)
+{
+  grid_assert_prints (grid, "echo old | tee log >task", "");
+  assert_script ("#SBATCH -o log --open-mode=append\n"
+                 "set -u; srun -n1 -o task echo new; echo $SLURM_JOB_PARTITION",
+                 "cat log task", "infinity\nstatus 0\nold\ninfinity\nold\nnew\n");
+}
+
 /* No step ends before all have started. */
 static void
 test_side_by_side (void)
@@ -151,6 +167,8 @@ add_tests (void)
   g_test_add_func ("/batch-steps/mpirun", test_mpirun);
   g_test_add_func ("/batch-steps/srun", test_srun);
   g_test_add_func ("/batch-steps/whole-lines", test_whole_lines);
+  g_test_add_func ("/batch-steps/left-behind", test_step_ends_with_its_tasks);
+  g_test_add_func ("/batch-steps/append", test_append);
   g_test_add_func ("/batch-steps/side-by-side", test_side_by_side);
   g_test_add_func ("/batch-steps/broken-launcher", test_broken_launcher);
   g_test_add_func ("/batch-steps/ranks-get-sigterm", test_ranks_get_sigterm);

@@ -181,7 +181,8 @@ test_job_script_resumes (void)
     }
   g_assert_cmpint (grid_wait (grid, "oak", "batch-1"), ==, 0);
   grid_assert_prints (grid, "infinity job log batch-1 | grep ^attempt; cat batch.out",
-                      "attempt\nattempt 1 script\nattempt 2 srun\nattempt 2 srun\n");
+                      "attempt\nattempt 1 script\nattempt 2 srun\n"
+                      "infinity: this job was restarted*\nattempt 2 srun\n");
 }
 
 /* LAMMPS alternates between two restart files. The host dies one interval, and some time for the

@@ -57,6 +57,8 @@ set_variables (void)
     setenv ("OMPI_PRTERUN", INF_STEP_COMMAND_DIR "/mpirun", 1);
   setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, tasks), 1);
   setenv ("SLURM_JOB_CPUS_PER_NODE", inf_step_hosts_format_counts (&hosts, cpus), 1);
+  inf_step_set_number ("SLURM_JOB_UID", getuid ());
+  inf_step_set_number ("SLURM_JOB_GID", getgid ());
   inf_step_task_set_place (0, 0, 0, hosts.items[0].name);
 }
 
@@ -212,9 +214,13 @@ inf_step_script_run (const char *output, const char *error, char **argv)
       || !add_commands () || !inf_step_is_first_time (INF_STEP_SCRIPT_FILE))
     return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
   set_variables ();
-  if ((files[0] = inf_step_task_open_output (output, O_TRUNC)) < 0
-      || (files[1] = inf_step_task_open_output (error, O_TRUNC)) < 0)
+  int flags = inf_step_task_appends_by_default () ? 0 : O_TRUNC;
+  if ((files[0] = inf_step_task_open_output (output, flags)) < 0
+      || (files[1] = inf_step_task_open_output (error, flags)) < 0)
     return 1;
+  if (getenv ("SLURM_RESTART_COUNT"))
+    dprintf (files[1], "infinity: this job was restarted; 'infinity job log' has the output of its "
+                       "earlier attempts\n");
   prctl (PR_SET_NAME, "tee");
   signal (SIGURG, on_grace);
   sigemptyset (&children);
@@ -229,6 +235,7 @@ inf_step_script_run (const char *output, const char *error, char **argv)
     {
       /* Scripts end their background steps with "kill 0". */
       setpgid (0, 0);
+      inf_step_set_number ("SLURM_TASK_PID", (unsigned)getpid ());
       sigprocmask (SIG_UNBLOCK, &children, NULL);
       _exit (dup2 (out[1], STDOUT_FILENO) < 0 || dup2 (err[1], STDERR_FILENO) < 0
                  ? INF_STEP_EXIT_FAILED

@@ -1,6 +1,7 @@
 #include "grid/mpi/step/inf-step-srun-options.h"
 
 #include "grid/mpi/step/inf-step-frame.h"
+#include "grid/mpi/step/inf-step-task.h"
 
 #include <errno.h>
 #include <getopt.h>
@@ -153,7 +154,7 @@ apply (InfSrunOptions *options, int option, char *value)
 bool
 inf_srun_options_parse (InfSrunOptions *options, int argc, char **argv)
 {
-  *options = (InfSrunOptions){ 0 };
+  *options = (InfSrunOptions){ .appends = inf_step_task_appends_by_default () };
   for (int start = optind, option;
        (option = getopt_long (argc, argv, SHORT_OPTIONS, long_options, NULL)) != -1; start = optind)
     if (!apply (options, option, optarg))

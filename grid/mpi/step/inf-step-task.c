@@ -66,6 +66,15 @@ expand_pattern (const char *pattern, FILE *path)
     }
 }
 
+/* Returns whether the script has "#SBATCH --open-mode=append". */
+bool
+inf_step_task_appends_by_default (void)
+{
+  const char *mode = getenv ("SLURM_OPEN_MODE");
+
+  return mode && *mode == 'a';
+}
+
 /**
  * inf_step_task_open_output:
  * @pattern: a Slurm file name pattern, whose fields come from the SLURM_ variables

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <stdbool.h>
+
 /* The arguments of `infinity-step --task`. Each has a "=" in front, which hides it from mpiexec. */
 typedef enum
 {
@@ -9,5 +11,6 @@ typedef enum
 } InfStepTaskArgument;
 
 int inf_step_task_run (char **args);
+bool inf_step_task_appends_by_default (void);
 int inf_step_task_open_output (const char *pattern, int flags);
 void inf_step_task_set_place (unsigned task, unsigned node, unsigned local_task, const char *host);
