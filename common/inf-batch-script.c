@@ -368,6 +368,42 @@ inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, G
 }
 
 /**
+ * inf_batch_script_list_unsent_variables:
+ * @spec: a job whose program is a job script
+ * @env: the user's environment, which sbatch would pass on
+ *
+ * Blocks to read the script.
+ *
+ * Returns: (transfer full): the names from @env that the script seems to read, but will not get
+ */
+char **
+inf_batch_script_list_unsent_variables (const InfJobSpec *spec, char **env)
+{
+  /* The job or its shell has its own values for these. */
+  static const char own[] = "^(HOME|HOSTNAME|LANG|LOGNAME|(OLD)?PWD|SHELL|SHLVL|TMPDIR|USER|_|"
+                            "OMP_NUM_THREADS|\\w*PATH|(SLURM|INFINITY)\\w*)$|\\W";
+  g_autofree char *text = read_start (spec->program);
+  g_autoptr (GStrvBuilder) unsent = g_strv_builder_new ();
+
+  for (; text && *env; env++)
+    {
+      g_autofree char *name = g_strndup (*env, strcspn (*env, "="));
+
+      if (!*name || !strstr (text, name) || g_regex_match_simple (own, name, G_REGEX_RAW, 0)
+          || g_environ_getenv (spec->env, name) || g_environ_getenv (spec->software_env, name))
+        continue;
+      g_autofree char *use = g_strdup_printf ("^[^#\\n]*\\$\\{?%s\\b", name);
+      /* "N=${N:-1}" is not an assignment that hides the user's value. */
+      g_autofree char *assignment
+          = g_strdup_printf ("^[^#\\n]*\\b(%s=(?!\\S*\\$\\{?%s\\b)|for %s in)", name, name, name);
+      if (g_regex_match_simple (use, text, G_REGEX_RAW | G_REGEX_MULTILINE, 0)
+          && !g_regex_match_simple (assignment, text, G_REGEX_RAW | G_REGEX_MULTILINE, 0))
+        g_strv_builder_add (unsent, name);
+    }
+  return g_strv_builder_end (unsent);
+}
+
+/**
  * inf_batch_script_check_job:
  * @local_dir: (nullable): where to find a script that the arguments name but the inputs do not
  *   include

@@ -4,6 +4,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "cli/job/inf-job-preview.h"
+#include "common/inf-batch-script.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-unsent-arguments.h"
 
@@ -48,13 +49,26 @@ print_batch (const InfJobSpec *spec)
   inf_terminal_message ("%s", safe);
 }
 
+static void
+print_unsent_variables (const InfJobSpec *spec)
+{
+  g_auto (GStrv) env = g_get_environ ();
+  g_auto (GStrv) names = inf_batch_script_list_unsent_variables (spec, env);
+
+  for (char **name = names; *name; name++)
+    inf_terminal_message ("Warning: the script uses $%s, which is not sent to the hosts. Send it "
+                          "with '-x %s'.",
+                          *name, *name);
+}
+
 /**
  * inf_path_warnings_print:
  * @spec: a job whose program is not a built-in task
  * @error: from Jobs1.Preview, which is called only if an argument is not among the inputs
  *
- * Warns if the job won't have the working directory, or a local file that an argument names. The
- * latter is printed even with --quiet, because a program may ignore a missing file.
+ * Warns if the job won't have the working directory, a local file that an argument names, or a
+ * variable that its script uses. The last two are printed even with --quiet, because a program may
+ * ignore that they are missing.
  */
 gboolean
 inf_path_warnings_print (const InfJobSpec *spec, GError **error)
@@ -68,6 +82,8 @@ inf_path_warnings_print (const InfJobSpec *spec, GError **error)
                           "directory is a system directory or has an unprintable name.");
   if (spec->is_batch && !inf_list_options.is_quiet)
     print_batch (spec);
+  if (spec->is_batch)
+    print_unsent_variables (spec);
   if (!unsent[0])
     return TRUE;
   /* Only infinityd knows which files are part of the software. */

@@ -263,6 +263,9 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
   const char *name = NULL;
   guint capacity = 0;
 
+  /* A job script may have failed by itself. */
+  if (spec->is_batch && !epilogue->has_rank)
+    return NULL;
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
@@ -276,7 +279,8 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
       if (!name && epilogue->has_rank && epilogue->rank < capacity)
         name = host->name;
     }
-  return spec->all_slots || capacity == inf_job_spec_count_ranks (spec) ? name : NULL;
+  return !spec->is_batch && (spec->all_slots || capacity == inf_job_spec_count_ranks (spec)) ? name
+                                                                                             : NULL;
 }
 
 static void

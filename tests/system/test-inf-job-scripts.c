@@ -64,6 +64,16 @@ test_run_and_options (void)
                  "cat trial-*.out; infinity jobs --all | grep -c one-1",
                  "*together: 1\n*\n1\n");
   assert_prints ("job 'echo each'; infinity run -q -n 2 ./job", "each\neach\n");
+  assert_prints ("job '#SBATCH -n 1\nexit 3'; infinity run ./job 2>&1 | grep -c rank", "0\n");
+}
+
+static void
+test_unsent_variables (void)
+{
+  assert_prints ("job 'A=${A:-1}; B=2; srun echo $A $B $C $HOME # $D'\n"
+                 "A=a B=b C=c D=d infinity run -q -x C ./job",
+                 "Warning: the script uses $A, which is not sent to the hosts. Send it with "
+                 "'-x A'.\n1 2 c /*\n");
 }
 
 static void
@@ -108,6 +118,7 @@ add_tests (void)
   g_test_add_func ("/job-scripts/python", test_python);
   g_test_add_func ("/job-scripts/side-by-side", test_side_by_side);
   g_test_add_func ("/job-scripts/run-and-options", test_run_and_options);
+  g_test_add_func ("/job-scripts/unsent-variables", test_unsent_variables);
   g_test_add_func ("/job-scripts/refusals-cost-nothing", test_refusals_cost_nothing);
   g_test_add_func ("/job-scripts/http", test_http);
 }
