@@ -67,13 +67,13 @@ test_whole_lines (void)
   assert_script ("count () { sort | uniq -c | awk -v n=$1 '$1 == n' | wc -l; }\n"
                  "srun seq 20000 | count 4\n"
                  "srun -l -o out seq 20000; grep -x '[0-3]: [0-9]*' out | count 1\n"
-                 "{ for i in 1 2; do srun -n1 seq 20000 & done; wait; } | count 2\n"
-                 "srun -n1 -l -e e.%t sh -c 'printf a; printf b >&2'; cat e.0\n"
+                 "{ for i in 1 2; do srun -n1 seq 20000 & done; wait; } | count 2",
+                 "", "20000\n80000\n20000\nstatus 0\n");
+  assert_script ("srun -n1 -l -e e.%t sh -c 'printf a; printf b >&2'; cat e.0\n"
                  "srun -n1 -u sh -c 'printf a; until [ -e go ]; do sleep 0.05; done' |\n"
                  "  { head -c1; touch go; }\n"
-                 "srun -o /dev/full echo 2>&1 || echo failed; srun -n1 yes | head -1",
-                 "",
-                 "20000\n80000\n20000\n0: a\n0: b\nasrun: cannot write*\nfailed\ny\nstatus 0\n");
+                 "srun -n1 -o /dev/full echo 2>&1 || echo failed; srun -n1 yes | head -1",
+                 "", "0: a\n0: b\nasrun: cannot write*\nfailed\ny\nstatus 0\n");
 }
 
 static void
@@ -132,8 +132,8 @@ test_ranks_get_sigterm (void)
       "id=$(infinity submit -q ./job.sh)\n"
       "await '[ $(infinity job log $id | grep -c ^up) = 4 ]'\n"
       "infinity job cancel $id >/dev/null 2>&1; infinity job wait $id >/dev/null 2>&1\n"
-      "infinity job log $id | grep -c ^saved",
-      "4\n");
+      "infinity job log $id | grep -c ^saved; grep -c 'being stopped' slurm-*.out",
+      "4\n1\n");
 }
 
 static void

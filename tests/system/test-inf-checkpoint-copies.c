@@ -171,6 +171,7 @@ test_job_script_resumes (void)
                       JOB_ID);
   for (guint i = 0; i < 2 && !g_test_failed (); i++)
     {
+      grid_poll_log (grid, "oak", "batch-1", i == 0 ? "attempt\n" : "attempt 1 script\n");
       grid_assert_prints (grid,
                           "get () { infinity job show --json batch-1 |\n"
                           "  grep -o '\"checkpoint-unix\" *: *[1-9][0-9]*'; }\n"

@@ -158,10 +158,18 @@ now_ms (void)
 }
 
 static volatile sig_atomic_t is_in_grace;
+static int error_file;
 
 static void
 on_grace (int number)
 {
+  static const char notice[]
+      = "infinity: this job is being stopped; 'infinity job show' gives the reason\n";
+  int saved = errno;
+
+  /* The job may be killed at any moment now. */
+  inf_step_write_all (error_file, notice, sizeof notice - 1);
+  errno = saved;
   is_in_grace = 1;
 }
 
@@ -221,6 +229,7 @@ inf_step_script_run (const char *output, const char *error, char **argv)
   if (getenv ("SLURM_RESTART_COUNT"))
     dprintf (files[1], "infinity: this job was restarted; 'infinity job log' has the output of its "
                        "earlier attempts\n");
+  error_file = files[1];
   prctl (PR_SET_NAME, "tee");
   signal (SIGURG, on_grace);
   sigemptyset (&children);
@@ -278,15 +287,6 @@ inf_step_scontrol (char **args)
           get_variable ("SLURM_JOB_ID"), get_variable ("SLURM_JOB_NAME"),
           get_variable ("SLURM_JOB_NODELIST"), get_variable ("SLURM_JOB_NUM_NODES"),
           get_variable ("SLURM_NTASKS"), get_variable ("SLURM_SUBMIT_DIR"));
-  return 0;
-}
-
-/* Scripts often end with a report on their resource usage, which must not make the job fail. */
-int
-inf_step_accounting (void)
-{
-  errno = 0;
-  inf_step_fail ("ignored, because Infinity has no Slurm accounting");
   return 0;
 }
 

@@ -2,5 +2,4 @@
 
 int inf_step_script_run (const char *output, const char *error, char **argv);
 int inf_step_scontrol (char **args);
-int inf_step_accounting (void);
 int inf_step_module (void);

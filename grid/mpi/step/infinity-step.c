@@ -37,23 +37,11 @@
 /* The same names as the launchers in common/inf-batch-script.c, which needs GLib. */
 static const char *const launchers[]
     = { "mpirun", "mpiexec", "srun", "sbatch", "salloc", "ibrun", "aprun", NULL };
-static const char *const commands[] = { "mpirun",
-                                        "mpirun.openmpi",
-                                        "mpirun.mpich",
-                                        "mpiexec",
-                                        "mpiexec.openmpi",
-                                        "mpiexec.mpich",
-                                        "mpiexec.hydra",
-                                        "srun",
-                                        "sbatch",
-                                        "salloc",
-                                        "scontrol",
-                                        "sacct",
-                                        "sstat",
-                                        "seff",
-                                        "module",
-                                        "ml",
-                                        NULL };
+static const char *const commands[]
+    = { "mpirun",        "mpirun.openmpi", "mpirun.mpich", "mpiexec", "mpiexec.openmpi",
+        "mpiexec.mpich", "mpiexec.hydra",  "srun",         "sbatch",  "salloc",
+        "scontrol",      "sacct",          "sstat",        "seff",    "squeue",
+        "sinfo",         "module",         "ml",           NULL };
 
 /* Returns a NULL-terminated copy of the frame's strings, or NULL. */
 static char **
@@ -165,12 +153,14 @@ run_command (const char *name, int argc, char **argv)
     return inf_step_srun (argc, argv);
   if (strcmp (name, "scontrol") == 0)
     return inf_step_scontrol (argv + 1);
-  if (strcmp (name, "sacct") == 0 || strcmp (name, "sstat") == 0 || strcmp (name, "seff") == 0)
-    return inf_step_accounting ();
   if (strcmp (name, "module") == 0 || strcmp (name, "ml") == 0)
     return inf_step_module ();
   errno = 0;
-  return inf_step_fail ("a job cannot submit other jobs");
+  if (strcmp (name, "sbatch") == 0 || strcmp (name, "salloc") == 0)
+    return inf_step_fail ("a job cannot submit other jobs");
+  /* Scripts often end with a report such as sacct's, which must not make the job fail. */
+  inf_step_fail ("ignored, because the job does not run under Slurm");
+  return 0;
 }
 
 int

@@ -56,7 +56,7 @@ static const char *const batch_launchers[] = {
   "mpiexec.mpich", "mpiexec.hydra", NULL,
 };
 static const char *const batch_commands[]
-    = { "module", "ml", "scontrol", "sacct", "sstat", "seff", NULL };
+    = { "module", "ml", "scontrol", "sacct", "sstat", "seff", "squeue", "sinfo", NULL };
 
 /* Returns: %FALSE if the scan must stop, because it is cancelled or has reached a limit */
 gboolean
