@@ -19,13 +19,13 @@ run_start (char **arguments, GError **error)
   return client ? INF_EXIT_SUCCESS : INF_EXIT_UNREACHABLE;
 }
 
-/* Prints which active jobs will be stopped and how many will resume later. */
+/* Prints which active jobs stop, which keep running, and how many will resume later. */
 static void
 print_active_jobs (InfClient *client)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, NULL);
   g_autoptr (GVariant) list = NULL;
-  g_autoptr (GString) stopped = g_string_new (NULL);
+  g_autoptr (GString) stopped = g_string_new (NULL), prepaid = g_string_new (NULL);
   guint n_waiting = 0;
 
   if (!jobs || !inf_dbus_jobs1_call_list_sync (jobs, "active", &list, NULL, NULL))
@@ -35,13 +35,17 @@ print_active_jobs (InfClient *client)
       g_autoptr (GVariant) value = g_variant_get_child_value (list, i);
       g_autoptr (InfJobView) job = inf_reply_decode (&inf_job_view_type, value);
 
-      if (job && (job->state == INF_JOB_LAUNCHING || job->state == INF_JOB_RUNNING))
+      if (job && job->state == INF_JOB_RUNNING && job->prepaid_us > 0)
+        g_string_append_printf (prepaid, "%s%s", prepaid->len ? ", " : "", job->name);
+      else if (job && (job->state == INF_JOB_LAUNCHING || job->state == INF_JOB_RUNNING))
         g_string_append_printf (stopped, "%s%s", stopped->len ? ", " : "", job->name);
       else
         n_waiting++;
     }
   if (stopped->len)
     inf_terminal_message ("Stopping running jobs: %s", stopped->str);
+  if (prepaid->len)
+    inf_terminal_message ("These jobs keep running on their hosts: %s", prepaid->str);
   if (n_waiting)
     inf_terminal_message ("%u job%s resume when infinityd starts again.", n_waiting,
                           n_waiting == 1 ? " will" : "s will");
@@ -75,7 +79,7 @@ const InfCommand inf_commands_daemon[] = {
     .examples = "infinity daemon start",
     .run = run_start },
   { .name = "daemon stop",
-    .summary = "Stop infinityd and running jobs; queued jobs resume at the next start",
+    .summary = "Stop infinityd and the jobs that need it; queued jobs resume later",
     .examples = "infinity daemon stop",
     .run = run_stop },
   { NULL },

@@ -11,6 +11,7 @@
 #include "common/inf-quantity.h"
 
 #include <errno.h>
+#include <string.h>
 #include <unistd.h>
 
 #define JOBS_PER_PAGE 1000
@@ -242,9 +243,12 @@ run_extend (char **arguments, GError **error)
 {
   g_autoptr (GAsyncResult) result = NULL;
   g_autoptr (GVariant) reply = NULL;
+  const char *duration = arguments[1] + (arguments[1][0] == '+');
   guint64 extra_s;
 
-  if (!inf_quantity_parse_duration (arguments[1], &extra_s, error))
+  /* A number without a unit is refused, because not every user expects Slurm's minutes. */
+  if (!(strpbrk (duration, ":-") ? inf_quantity_parse_slurm_time (duration, &extra_s, error)
+                                 : inf_quantity_parse_duration (duration, &extra_s, error)))
     return INF_EXIT_USAGE;
   InfDBusJobs1 *jobs = inf_client_get_jobs (inf_connection_open (error), error);
   if (!jobs)
@@ -433,7 +437,7 @@ const InfCommand inf_commands_jobs[] = {
     .arguments = "JOB DURATION",
     .summary = "Add DURATION to a job's time limit, if its hosts agree",
     .examples = "infinity job extend melt-1 4h\n"
-                "infinity job extend melt-1 30m",
+                "infinity job extend melt-1 00:30:00",
     .min_arguments = 2,
     .max_arguments = 2,
     .words = INF_WORDS_JOBS,

@@ -212,7 +212,7 @@ confirm_low_balance (const InfPlanView *plan, GError **error)
     return TRUE;
   g_autofree char *last = inf_quantity_format_duration (plan->funded_us);
   if (!has_max_price && !inf_list_options.is_quiet)
-    inf_job_report_start (plan, NULL, TRUE);
+    inf_job_report_start (plan, NULL, INF_JOB_START_DRY_RUN);
   if (!has_max_price || !inf_list_options.is_quiet)
     inf_terminal_message ("Your credits cover only %s, which is less than the time limit.", last);
   if (has_max_price || inf_terminal_confirm ("Run the job anyway?"))
@@ -411,7 +411,9 @@ run_submit (char **arguments, GError **error)
   if (!task)
     job = inf_client_fetch_job (jobs, id, NULL);
   inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,
-                        job && job->has_software ? &job->software : NULL, FALSE);
+                        job && job->has_software ? &job->software : NULL, INF_JOB_START_SUBMIT);
+  if (job && !inf_list_options.is_quiet)
+    inf_job_report_submitted (job);
   if (!inf_list_options.is_json)
     {
       line = g_strconcat (id, "\n", NULL);

@@ -79,7 +79,7 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
       g_autofree char *json = inf_record_json_write (
           &inf_preview_view_type, inf_record_to_variant (&inf_preview_view_type, preview));
       inf_terminal_print (json);
-      inf_job_report_start (inf_list_options.is_quiet ? NULL : plan, NULL, TRUE);
+      inf_job_report_start (inf_list_options.is_quiet ? NULL : plan, NULL, INF_JOB_START_DRY_RUN);
       return TRUE;
     }
   append_table (text, part_columns, preview->parts);
@@ -88,6 +88,6 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
   append_list (text, "SKIPPED", preview->skipped);
   inf_terminal_print (text->str);
   inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,
-                        preview->has_software ? &preview->software : NULL, TRUE);
+                        preview->has_software ? &preview->software : NULL, INF_JOB_START_DRY_RUN);
   return TRUE;
 }

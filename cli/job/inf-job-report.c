@@ -24,7 +24,7 @@ format_elapsed (gconstpointer record)
 {
   const InfJobView *job = record;
   gint64 end_unix = job->finished_unix > 0 ? job->finished_unix : g_get_real_time ();
-  gint64 elapsed_us = end_unix - job->started_unix - inf_job_view_get_absence_us (job);
+  gint64 elapsed_us = inf_job_view_get_run_us (job) ?: end_unix - job->started_unix;
 
   return job->started_unix > 0 ? inf_quantity_format_duration (elapsed_us) : NULL;
 }
@@ -119,6 +119,7 @@ const InfColumn inf_job_columns[] = {
 const InfColumn inf_job_record_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
   { "name", "Name", INF_CELL_TEXT },
+  { "slurm-job-id", "Slurm ID", INF_CELL_TEXT },
   { "program", "Program", INF_CELL_TEXT },
   { "software", "Software", INF_CELL_TEXT, .format_record = format_software },
   { "state", "State", INF_CELL_TEXT },
@@ -382,20 +383,25 @@ inf_job_report_details (const InfJobView *job)
 }
 
 static void
-print_plan (const InfPlanView *plan, const InfSoftwareView *software, gboolean is_dry_run)
+print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStart start)
 {
+  gboolean is_dry_run = start == INF_JOB_START_DRY_RUN;
+  gboolean is_queued = start == INF_JOB_START_SUBMIT && plan->is_possible && plan->cause;
+  const char *verb = is_dry_run ? "Would run" : is_queued ? "Queued to run" : "Running";
   g_autofree char *description = software ? describe_software (software) : NULL;
   g_autofree char *safe = software ? inf_text_make_safe (description) : NULL;
   g_autofree char *limit = inf_quantity_format_limit (plan->time_limit_us);
   g_autofree char *text
       = plan->is_possible
-            ? format_plan (plan, safe, is_dry_run ? "Would run" : "Running")
+            ? format_plan (plan, safe, verb)
             : g_strconcat (is_dry_run ? "The job cannot start now" : "Waiting for hosts", ": ",
                            inf_job_report_get_reason (plan), NULL);
 
   inf_terminal_message ("%s. Time limit: %s.", text, limit);
   if (!plan->is_possible && software)
     inf_terminal_message ("Software: %s.", safe);
+  if (is_queued)
+    inf_terminal_message ("These hosts are busy, so the job may get others, including this node.");
   if (plan->has_separate_folders)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
                           "other hosts or share a file with MPI-IO.");
@@ -407,20 +413,31 @@ print_plan (const InfPlanView *plan, const InfSoftwareView *software, gboolean i
  * inf_job_report_start:
  * @plan: (nullable): %NULL prints only the warnings
  * @software: (nullable): %NULL omits the software
- * @is_dry_run: whether the job was not submitted
  *
  * Prints a job's plan, and the warnings about its software.
  */
 void
-inf_job_report_start (const InfPlanView *plan, const InfSoftwareView *software, gboolean is_dry_run)
+inf_job_report_start (const InfPlanView *plan, const InfSoftwareView *software, InfJobStart start)
 {
   if (plan)
-    print_plan (plan, software, is_dry_run);
+    print_plan (plan, software, start);
   for (guint i = 0; software && software->warnings[i]; i++)
     {
       g_autofree char *safe = inf_text_make_safe (software->warnings[i]);
       inf_terminal_message ("Warning: %s", safe);
     }
+}
+
+/* Prints the names by which commands find a job that was just submitted. */
+void
+inf_job_report_submitted (const InfJobView *job)
+{
+  g_autofree char *name = inf_text_make_safe (job->name);
+
+  if (*job->slurm_job_id)
+    inf_terminal_message ("Submitted job %s, with SLURM_JOB_ID %s.", name, job->slurm_job_id);
+  else
+    inf_terminal_message ("Submitted job %s.", name);
 }
 
 /* Prints @job as JSON. */

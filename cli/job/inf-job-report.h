@@ -4,6 +4,13 @@
 #include "common/views/inf-job-view.h"
 #include "common/views/inf-plan-view.h"
 
+typedef enum
+{
+  INF_JOB_START_DRY_RUN,
+  INF_JOB_START_RUN,
+  INF_JOB_START_SUBMIT,
+} InfJobStart;
+
 extern const InfColumn inf_job_columns[];
 extern const InfColumn inf_job_record_columns[];
 
@@ -11,7 +18,8 @@ const char *inf_job_report_get_reason (const InfPlanView *plan);
 char *inf_job_report_end (const InfJobView *job, const char *printed);
 
 void inf_job_report_start (const InfPlanView *plan, const InfSoftwareView *software,
-                           gboolean is_dry_run);
+                           InfJobStart start);
+void inf_job_report_submitted (const InfJobView *job);
 void inf_job_report_extension (const InfJobView *job, guint64 extra_us);
 void inf_job_report_details (const InfJobView *job);
 void inf_job_report_json (const InfJobView *job);

@@ -552,7 +552,7 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
       inf_job_report_start (
           watch->plan,
           watch->flags & INF_JOB_WATCH_SOFTWARE && info->has_software ? &info->software : NULL,
-          FALSE);
+          INF_JOB_START_RUN);
     }
   if (watch->output)
     watch->reader = inf_log_reader_new (watch->jobs, watch->id);

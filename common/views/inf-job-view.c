@@ -84,6 +84,8 @@ static const InfField job_fields[] = {
     .help = "Whether the time limit can still be raised" },
   { "prepaid-us", INF_UINT64 (InfJobView, prepaid_us), .unit = INF_UNIT_MICROSECONDS,
     .help = "How long the program may run while this node is away" },
+  { "slurm-job-id", INF_STRING (InfJobView, slurm_job_id),
+    .help = "The SLURM_JOB_ID of a job script, or empty" },
   { "software", INF_RECORD (InfJobView, software, inf_software_view_type),
     INF_PRESENCE (InfJobView, has_software),
     .help = "Missing if the job uses the hosts' software" },
@@ -134,15 +136,24 @@ static const InfField job_file_fields[] = {
 const InfRecordType inf_job_file_view_type
     = { "job file entry", INF_FIELDS (InfJobFileView, job_file_fields) };
 
-/* Returns: the time between the end of the program and the moment when the submitter learned of it,
- *   or 0 if the program has not ended */
+/* Returns: how long the program has run in the last attempt; 0 if it has not started */
 gint64
-inf_job_view_get_absence_us (const InfJobView *job)
+inf_job_view_get_run_us (const InfJobView *job)
 {
   gint64 run_us = 0;
 
   for (guint i = 0; job->usage && i < job->usage->len; i++)
     run_us = MAX (run_us, ((InfUsageView *)job->usage->pdata[i])->run_us);
+  return run_us;
+}
+
+/* Returns: the time between the end of the program and the moment when the submitter learned of it,
+ *   or 0 if the program has not ended */
+gint64
+inf_job_view_get_absence_us (const InfJobView *job)
+{
+  gint64 run_us = inf_job_view_get_run_us (job);
+
   for (guint i = 0; run_us > 0 && job->steps && i < job->steps->len; i++)
     {
       const InfStepView *step = job->steps->pdata[i];

@@ -76,6 +76,7 @@ typedef struct
   const char *copied_to;
   const char *notice;
   const char *script_notice;
+  const char *slurm_job_id;
   gboolean has_lost_outputs;
   guint64 log_bytes;
   char **skipped;
@@ -94,6 +95,7 @@ typedef struct
 extern const InfRecordType inf_usage_view_type, inf_host_cost_view_type, inf_step_view_type,
     inf_job_view_type, inf_job_file_view_type;
 
+gint64 inf_job_view_get_run_us (const InfJobView *job);
 gint64 inf_job_view_get_absence_us (const InfJobView *job);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobView, inf_record_unref)

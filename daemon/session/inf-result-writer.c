@@ -743,6 +743,11 @@ save_result (InfResultWriter *self, InfJob *job, GTask *task)
   writing->to = parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
   writing->spec = inf_record_ref (job->spec);
   writing->notice = g_string_new (job->notice);
+  if (earlier->len > 0)
+    inf_result_notice_add (writing->notice,
+                           "Warning: the job took %u attempts. Only checkpoint files were carried "
+                           "over, so other files may lack the output of earlier attempts.",
+                           job->attempt);
   if (inf_job_get_end_state (job) == INF_JOB_DONE)
     writing->puts = g_strdupv (job->spec->puts);
   writing->values

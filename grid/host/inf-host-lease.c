@@ -690,7 +690,13 @@ static void on_all_hosts_saved (GObject *source, GAsyncResult *result, gpointer 
 static void
 end_prepaid_program (InfHostLease *self, gint64 now_us)
 {
-  if (!self->has_exited && !self->is_paid_time_over)
+  gboolean is_first
+      = inf_lease_files_get_prepare (self->parts.files)->own_index == INF_SANDBOX_FIRST_HOST_INDEX;
+
+  /* The first host was paid for longer, and must not take the loss of this one for success. */
+  if (!self->has_exited && !is_first && !self->notice_timer)
+    inf_host_lease_set_end_reason (self, "its paid time ended before that of the first host");
+  else if (!self->has_exited && !self->is_paid_time_over)
     {
       self->is_paid_time_over = TRUE;
       inf_lease_spool_note_paid_time_over (self->parts.spool);

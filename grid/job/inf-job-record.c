@@ -1,5 +1,6 @@
 #include "grid/job/inf-job-private.h"
 
+#include "common/inf-credits.h"
 #include "common/inf-sanitize.h"
 
 #include <string.h>
@@ -224,4 +225,41 @@ inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_output
   job->copied_to = g_strdup (copied_to);
   job->has_lost_outputs = has_lost_outputs;
   job->notice = g_strdup (notice);
+}
+
+/* Returns: (transfer full): the nine digits that a job script gets as SLURM_JOB_ID. They name
+ * output files, so they should differ between the jobs of all nodes */
+char *
+inf_job_id_to_slurm (const char *id_text)
+{
+  return g_strdup_printf ("%u", 100000000 + g_str_hash (id_text) % 900000000);
+}
+
+#define MISSING_BILL_FORMAT "Warning: %s has not sent its bill; "
+
+/* Adds a line about @host to the job's notice. */
+void
+inf_job_add_missing_bill (InfJob *job, const InfJobHost *host, guint64 reserved_ucredits)
+{
+  g_autofree char *amount = inf_credits_format_exact ((gint64)reserved_ucredits);
+
+  inf_set_string (&job->notice,
+                  g_strdup_printf ("%s%s" MISSING_BILL_FORMAT "%s credits stay reserved until it "
+                                   "does, or for a week after the time limit.",
+                                   job->notice ? job->notice : "", job->notice ? "\n" : "",
+                                   host->name, amount));
+}
+
+/* Undoes inf_job_add_missing_bill(). */
+void
+inf_job_remove_missing_bill (InfJob *job, const InfJobHost *host)
+{
+  g_autofree char *prefix = g_strdup_printf (MISSING_BILL_FORMAT, host->name);
+  g_auto (GStrv) lines = g_strsplit (job->notice ? job->notice : "", "\n", -1);
+  g_autoptr (GString) rest = g_string_new (NULL);
+
+  for (char **line = lines; *line; line++)
+    if (!g_str_has_prefix (*line, prefix))
+      g_string_append_printf (rest, "%s%s", rest->len > 0 ? "\n" : "", *line);
+  inf_set_string (&job->notice, rest->len > 0 ? g_strdup (rest->str) : NULL);
 }

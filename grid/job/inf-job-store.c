@@ -271,9 +271,27 @@ name_candidates (GPtrArray *jobs)
   return g_string_free (names, FALSE);
 }
 
+/* Returns: (transfer full) (nullable): the id of the latest job whose SLURM_JOB_ID is @text */
+static char *
+find_slurm_id (InfJobStore *store, const char *text)
+{
+  if (text[strspn (text, "0123456789")] != '\0')
+    return NULL;
+  g_auto (InfDbQuery) query
+      = inf_db_query (store->db, NULL, "SELECT id FROM jobs ORDER BY submitted_unix_us DESC");
+  for (char *id; inf_db_next (&query, INF_DB_INTO (id)); g_free (id))
+    {
+      g_autofree char *slurm_id = inf_job_id_to_slurm (id);
+
+      if (g_str_equal (slurm_id, text))
+        return id;
+    }
+  return NULL;
+}
+
 /**
  * inf_job_store_get:
- * @text: a job's name or id, or a prefix of either
+ * @text: a job's name or id, a prefix of either, or its SLURM_JOB_ID
  * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if the prefix is ambiguous
  *
  * Looks up a job. An exact match takes precedence over prefix matches.
@@ -301,6 +319,9 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
   g_autoptr (GPtrArray) jobs = read_jobs (&query);
   if (!jobs)
     return NULL;
+  g_autofree char *id = jobs->len == 0 ? find_slurm_id (store, text) : NULL;
+  if (id)
+    return inf_job_store_get (store, id, error);
   if (jobs->len == 0)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such job '%s'", text);

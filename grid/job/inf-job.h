@@ -121,6 +121,8 @@ gint64 inf_job_grace_us (gint64 limit_us);
 gboolean inf_job_is_detached (const InfJob *job);
 gboolean inf_job_waits_for_outputs (const InfJob *job);
 
+char *inf_job_id_to_slurm (const char *id_text);
+
 gboolean inf_job_is_finished (const InfJob *job);
 InfJobState inf_job_get_end_state (const InfJob *job);
 void inf_job_shift_times (InfJob *job, gint64 step_us);
@@ -148,6 +150,8 @@ guint64 inf_job_get_worst_case_ucredits (const InfJob *job);
 guint64 inf_job_spec_get_worst_case_ucredits (const InfJobSpec *spec, guint64 attempt_ucredits);
 guint64 inf_job_get_price_ucredits (const InfJob *job);
 
+void inf_job_add_missing_bill (InfJob *job, const InfJobHost *host, guint64 reserved_ucredits);
+void inf_job_remove_missing_bill (InfJob *job, const InfJobHost *host);
 void inf_job_set_log_path (InfJob *job, const char *path);
 void inf_job_set_checkpoint_time (InfJob *job, gint64 unix_us);
 void inf_job_set_checkpoint_warning (InfJob *job, const char *text);

@@ -37,11 +37,10 @@ add_slurm_env (char **env, InfJob *job)
 {
   const InfJobSpec *spec = job->spec;
   g_autofree char *script = g_path_get_basename (spec->program);
-  /* Scripts expect a number. It names output files, so it should differ between all jobs. */
-  guint number = 100000000 + g_str_hash (job->id_text) % 900000000;
+  g_autofree char *id = inf_job_id_to_slurm (job->id_text);
 
-  env = set_number (env, "SLURM_JOB_ID", number);
-  env = set_number (env, "SLURM_JOBID", number);
+  env = g_environ_setenv (env, "SLURM_JOB_ID", id, TRUE);
+  env = g_environ_setenv (env, "SLURM_JOBID", id, TRUE);
   if (job->attempt > job->n_software_retries + 1)
     env = set_number (env, "SLURM_RESTART_COUNT", job->attempt - job->n_software_retries - 1);
   if (spec->cpus_per_rank > 0)

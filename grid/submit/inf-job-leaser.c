@@ -399,15 +399,10 @@ note_open_prepayment (InfJob *job, const InfJobHost *host, InfLeaseClient *clien
 {
   guint64 price_ucredits
       = inf_lease_get_terms (inf_lease_client_get_lease (client))->price_ucredits;
-  g_autofree char *amount = inf_credits_format_exact (
-      (gint64)inf_price_cost (price_ucredits, inf_price_served_ms (job->prepaid_us)));
-  g_autofree char *notice = g_strdup_printf (
-      "%s%sWarning: %s has not sent its bill; %s credits stay reserved until it does, or for a "
-      "week after the time limit.",
-      job->notice ? job->notice : "", job->notice ? "\n" : "", host->name, amount);
 
   inf_lease_client_stop_paying (client);
-  inf_job_set_result (job, NULL, job->has_lost_outputs, notice);
+  inf_job_add_missing_bill (job, host,
+                            inf_price_cost (price_ucredits, inf_price_served_ms (job->prepaid_us)));
 }
 
 static void

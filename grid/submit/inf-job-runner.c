@@ -186,9 +186,25 @@ on_action (InfJobDriver *driver, const InfJobAction *action, InfJobRunner *self)
 }
 
 /* Stops reading files when the job no longer needs them. */
+/* `infinity run` reports retries itself. */
+static void
+log_failed_attempt (InfJobRunner *self)
+{
+  const InfJob *job = self->driver->job;
+
+  if (job->spec->is_attached || job->state != INF_JOB_SETTLING
+      || job->outcome != INF_JOB_OUTCOME_RETRY || !job->reason || job->missing[0]
+      || self->logged_attempt == job->attempt)
+    return;
+  g_autofree char *message = g_strdup_printf ("attempt %u failed: %s", job->attempt, job->reason);
+  self->logged_attempt = job->attempt;
+  inf_job_program_announce (self->program, message);
+}
+
 static void
 on_handled (InfJobDriver *driver, const InfJobEvent *event, InfJobRunner *self)
 {
+  log_failed_attempt (self);
   if (self->staging && driver->job->state != INF_JOB_STAGING)
     inf_staging_stop_sending (self->staging);
   if (!driver->job->missing[0])

@@ -13,6 +13,8 @@
 #define AWAY_US (10 * G_TIME_SPAN_SECOND)
 /* Long enough to connect again after this node's own outage. */
 #define UNREACHABLE_S 4
+/* A host that replies at once with no output must not keep this node busy. */
+#define MAX_EMPTY_REPLIES_PER_TICK 4
 
 G_DEFINE_FINAL_TYPE (InfLeaseFollower, inf_lease_follower, G_TYPE_OBJECT)
 
@@ -73,6 +75,7 @@ take_reply (InfLeaseFollower *self, const InfLeaseFollowed *reply, gint64 asked_
       g_signal_emit_by_name (self, "frame", &frame);
     }
   self->offset += done_bytes;
+  self->n_empty_replies += done_bytes == 0;
   if (!reply->has_more)
     self->current_us = asked_us;
   self->has_ended = reply->is_stopped && !reply->has_more;
@@ -106,7 +109,7 @@ on_followed (GObject *source, GAsyncResult *result, gpointer user_data)
     return; /* the timer retries */
   if (self->has_ended)
     inf_lease_follower_stop (self);
-  else
+  else if (self->n_empty_replies <= MAX_EMPTY_REPLIES_PER_TICK)
     ask (self);
   g_signal_emit_by_name (self, "changed");
 }
@@ -168,6 +171,7 @@ on_timer (gpointer user_data)
 {
   g_autoptr (InfLeaseFollower) self = g_object_ref (user_data);
 
+  self->n_empty_replies = 0;
   if (self->asked_us != 0 && inf_lease_client_get_outage_us (self->client) == 0)
     return G_SOURCE_CONTINUE;
   judge_silence (self);

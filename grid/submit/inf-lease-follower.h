@@ -42,7 +42,8 @@ struct _InfLeaseFollower
   InfLinkHold *hold;
   guint timer;
   guint64 offset;
-  gint64 asked_us; /* when the pending request was sent, or 0 */
+  gint64 asked_us;       /* when the pending request was sent, or 0 */
+  guint n_empty_replies; /* since the last tick */
   gboolean is_disconnected;
   gboolean was_away;
   gint64 online_boottime_us; /* when this node last knew that it was online */

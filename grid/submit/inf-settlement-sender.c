@@ -156,6 +156,7 @@ record_late_payment (InfSettlementSender *self, const InfLeaseTerms *terms, guin
 
   if (!host)
     return;
+  inf_job_remove_missing_bill (job, host);
   inf_job_set_paid (job, host->round, &host->peer_id, paid_ucredits);
   inf_job_store_put (self->context->job_store, job, NULL);
 }

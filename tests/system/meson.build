@@ -107,6 +107,8 @@ long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', '
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
   'inf-dht-clients', 'inf-fetch', 'inf-large-files', 'inf-node-loss', 'inf-outage', 'inf-partition', 'inf-peers', 'inf-retention', 'inf-sharing', 'inf-suspend',
   'inf-udp-blocked', 'inf-address-change', 'inf-clone']
+# Lab tests of batch jobs, which .ci/run repeats on the other Debian release.
+batch = ['inf-address-change', 'inf-batch-steps', 'inf-detached', 'inf-job-scripts']
 # Lab tests that .ci/run repeats under the sanitizers.
 sanitized = ['inf-chat', 'inf-crash', 'inf-detached', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',
   'inf-internet', 'inf-killed', 'inf-outputs', 'inf-run', 'inf-dht']
@@ -119,7 +121,8 @@ foreach name, deps : system_tests
   test_name = name.replace('inf-', 'grid-')
   test(test_name, program,
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
-      name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : []],
+      name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : [],
+      name in batch ? 'batch' : []],
     protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files', 'inf-retention'] ? 240 : 120,
     depends: system_depends, priority: 1)
 endforeach

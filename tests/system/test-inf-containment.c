@@ -27,6 +27,7 @@ expect_unharmed (void)
   g_assert_cmpstr (grid_text (job, "state"), ==, "running");
 }
 
+/* @data: an earlier number of processes, which may include some that were about to exit */
 static gboolean
 is_other_alone (gpointer data)
 {
@@ -39,7 +40,7 @@ is_other_alone (gpointer data)
   while (dir && g_dir_read_name (dir))
     n_dirs++;
   return json_array_get_length (json_node_get_array (leases)) == 1 && n_dirs == 1
-         && grid_count_job_processes (grid, "elm") == *(int *)data;
+         && grid_count_job_processes (grid, "elm") <= *(int *)data;
 }
 
 /* Runs the payload on elm next to the other job, and checks that it is cleaned up afterwards. */

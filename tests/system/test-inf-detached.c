@@ -100,7 +100,8 @@ test_restarted_and_frozen (void)
 {
   g_autofree char *job = start_job ("1h");
 
-  grid_must (grid, "oak", "daemon", "stop", NULL);
+  g_autoptr (GridResult) stop = grid_call (grid, "oak", "daemon", "stop", NULL);
+  g_assert_true (g_str_has_prefix (stop->err, "These jobs keep running"));
   grid_await_state (grid, "oak", job, "running");
   grid_await_peer_state (grid, "oak", "elm", "alive");
   grid_signal_node (grid, "oak", SIGSTOP);
@@ -145,6 +146,14 @@ test_result_on_unreachable_host (void)
   expect_complete (job, max_run_us);
 }
 
+static gboolean
+has_no_notice (gpointer job)
+{
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+
+  return !strstr (grid_text (shown, "notice"), "stay reserved");
+}
+
 static void
 test_lost_host_does_not_keep_the_prepayment (void)
 {
@@ -157,6 +166,7 @@ test_lost_host_does_not_keep_the_prepayment (void)
   g_assert_cmpint (grid_credits (grid, "oak", "escrowed"), >, 0);
   grid_must (grid, "elm", "daemon", "start", NULL);
   grid_await_clean (grid);
+  grid_poll (has_no_notice, job, GRID_TIMEOUT_MS, "the warning is gone");
   g_assert_cmpint (grid_credits (grid, "oak", "paid") - paid_before, <=,
                    2 * PRICE_UCREDITS_PER_US * (g_get_monotonic_time () - submitted_us));
 }

@@ -136,7 +136,7 @@ test_running_program_gets_the_time (void)
                                               "--time-limit", "10s", payload, "wait", NULL);
 
   grid_assert_prints (grid, "await 'infinity jobs 2>&1 | grep -q short-1.*running'", "");
-  grid_must (grid, "oak", "job", "extend", "short-1", "3s", NULL);
+  grid_must (grid, "oak", "job", "extend", "short-1", "+00:00:03", NULL);
   grid_assert_prints (grid, "infinity job wait short-1 2>&1; echo status $?",
                       "*warning: job short-1 reaches its time limit of 13 seconds in *; to add an "
                       "hour, run 'infinity job extend short-1 1h'*status 124*");

@@ -25,6 +25,15 @@ test_mpirun (void)
 }
 
 static void
+test_job_is_found_by_slurm_id (void)
+{
+  assert_prints ("id=$(infinity submit --name id job.sh 2>&1 |\n"
+                 "  sed -n 's/^Submitted job id-1, with SLURM_JOB_ID \\([0-9]*\\).$/\\1/p')\n"
+                 "wait_for $id; grep together trial-$id.out; infinity job show $id | grep -c $id",
+                 "together: 4\n1\n");
+}
+
+static void
 test_hybrid (void)
 {
   assert_prints ("wait_for $(infinity submit -q hybrid.sh); cat slurm-[0-9]*.out",
@@ -59,7 +68,7 @@ test_run_and_options (void)
 {
   assert_prints (
       "job 'echo once $1; ./ranks; mpirun ./ranks; exit 3'; infinity run -n 2 ./job a; echo $?",
-      "*runs once, on a copy of /tmp/*once a\ntogether: 1\n*together: 2\n*\n3\n");
+      "*on the first host, in a copy of /tmp/*once a\ntogether: 1\n*together: 2\n*\n3\n");
   assert_prints ("infinity run -q -n 1 -o none --name one job.sh >/dev/null 2>&1\n"
                  "cat trial-*.out; infinity jobs --all | grep -c one-1",
                  "*together: 1\n*\n1\n");
@@ -114,6 +123,7 @@ add_tests (void)
   grid_set (grid, "elm", "--slots", "2", "slots-total", 2);
   grid_set (grid, "ash", "--slots", "2", "slots-total", 2);
   g_test_add_func ("/job-scripts/mpirun", test_mpirun);
+  g_test_add_func ("/job-scripts/slurm-id", test_job_is_found_by_slurm_id);
   g_test_add_func ("/job-scripts/hybrid", test_hybrid);
   g_test_add_func ("/job-scripts/python", test_python);
   g_test_add_func ("/job-scripts/side-by-side", test_side_by_side);
