@@ -95,9 +95,9 @@ typedef struct
   gboolean replaces;
   char *name;
   guint64 time_limit_us;
-  guint64 memory_bytes;       /* 0 for a share in proportion to the slots */
+  guint64 memory_bytes;          /* 0 for a share in proportion to the slots */
   guint64 memory_per_slot_bytes; /* replaces that share */
-  guint64 max_price_ucredits; /* 0 for no limit */
+  guint64 max_price_ucredits;    /* 0 for no limit */
   gboolean wait_for_hosts;
   guint retries;
   char **puts;

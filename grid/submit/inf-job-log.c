@@ -231,6 +231,7 @@ inf_job_log_begin_attempt (InfJobLog *log)
   inf_epilogue_clear (&log->epilogue);
   log->missing = (InfMissingReports){ 0 };
   g_string_truncate (log->output, 0);
+  log->n_replayed_bytes = 0;
 }
 
 /**

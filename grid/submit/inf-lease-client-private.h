@@ -30,7 +30,7 @@ struct _InfLeaseClient
   gboolean is_sending_status; /* a status request is pending */
   gboolean is_restored;       /* the lease dates from before this node restarted */
   guint64 signed_ucredits;
-  guint64 extended_ucredits; /* the credits reserved by the last extension, or 0 */
+  guint64 extended_ucredits;   /* the credits reserved by the last extension, or 0 */
   InfEndpoint *first_endpoint; /* NULL unless @endpoint was replaced */
 
   /* For a prepaid lease. */

@@ -198,15 +198,15 @@ has_reservation (gpointer grid)
   return get_audited (grid, "elm", "reserved") > 0;
 }
 
-static Grid *
-start_long_job (void)
+/* @command: "run" or "submit" */
+static InfLabProcess *
+start_long_job (Grid *grid, const char *command)
 {
-  Grid *grid = grid_start (3);
-
   grid_must (grid, "ash", "host", "set", "--submitter-timeout", "5s", NULL);
-  g_free (grid_submit (grid, "elm", "--host", "ash", "sleep", "600", NULL));
+  InfLabProcess *process
+      = grid_spawn (grid, "elm", "long", command, "--host", "ash", "sleep", "600", NULL);
   grid_poll (has_served, grid, GRID_TIMEOUT_MS, "ash has served for a second");
-  return grid;
+  return process;
 }
 
 /* Returns: what ash has earned */
@@ -226,12 +226,12 @@ await_payment (Grid *grid)
 static void
 test_vanished_submitter_pays (void)
 {
-  g_autoptr (Grid) grid = start_long_job ();
+  g_autoptr (Grid) grid = grid_start (3);
+  g_autoptr (InfLabProcess) run = start_long_job (grid, "run");
 
   grid_signal_node (grid, "elm", SIGKILL);
   grid_await_node_gone (grid, "elm");
   gint64 earned = await_payment (grid);
-  /* The host forgets the lease, so the submitter gets no bill and books its last voucher. */
   grid_must (grid, "ash", "daemon", "stop", NULL);
   grid_must (grid, "ash", "daemon", "start", NULL);
   grid_must (grid, "elm", "daemon", "start", NULL);
@@ -242,7 +242,8 @@ test_vanished_submitter_pays (void)
 static void
 test_removed_submitter_pays (void)
 {
-  g_autoptr (Grid) grid = start_long_job ();
+  g_autoptr (Grid) grid = grid_start (3);
+  g_autoptr (InfLabProcess) submit = start_long_job (grid, "submit");
 
   grid_poll (has_reservation, grid, GRID_TIMEOUT_MS, "the open lease is published");
   grid_must (grid, "oak", "grid", "remove", "elm", NULL);

@@ -248,9 +248,10 @@ inf_meter_host_restore (InfMeterHost *meter, guint64 served_ms, gint64 age_us, g
 {
   gint64 served_us = (gint64)served_ms * 1000;
 
-  meter->is_launched = meter->is_started = meter->is_finished = TRUE;
+  meter->is_launched = meter->is_started = meter->is_clock_stopped = meter->is_finished = TRUE;
   meter->final_ms = meter->covers_ms = served_ms;
   meter->finished_us = now_us - MIN (age_us, served_us + INF_ALLOWANCE_STORING_US);
+  meter->stopped_us = meter->finished_us;
   meter->signed_us = meter->start_us = meter->finished_us - served_us;
 }
 

@@ -280,6 +280,17 @@ test_truncation_is_reported (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_job_log_is_truncated (fixture->log));
 }
 
+static void
+test_unfinished_replay_spares_the_retry (Fixture *fixture, gconstpointer data)
+{
+  add (fixture, "first attempt\n");
+  inf_job_log_replay_from (fixture->log, 0);
+  add (fixture, "first");
+  inf_job_log_begin_attempt (fixture->log);
+  add (fixture, "retry\n");
+  assert_file (fixture, "first attempt\nretry\n");
+}
+
 int
 main (int argc, char **argv)
 {
@@ -297,6 +308,7 @@ main (int argc, char **argv)
   ADD ("last-output-may-be-unterminated", test_last_output_may_be_unterminated);
   ADD ("stderr-is-separated-from-stdout", test_stderr_is_separated_from_stdout);
   ADD ("messages-are-found-in-any-chunk", test_messages_are_found_in_any_chunk);
+  ADD ("unfinished-replay-spares-the-retry", test_unfinished_replay_spares_the_retry);
   ADD ("truncation-is-reported", test_truncation_is_reported);
   ADD ("missing-directory-is-an-error", test_missing_directory_is_an_error);
   return g_test_run ();

@@ -345,6 +345,16 @@ test_all_time_is_accounted_for (void)
   g_assert_cmpint (inf_meter_host_get_retention_us (host), ==, 7 * 24 * HOUR);
 }
 
+static void
+test_downtime_is_not_unpaid_running (void)
+{
+  g_autoptr (InfMeterHost) host = new_host ();
+
+  inf_meter_host_restore (host, 2000, HOUR / 2, HOUR);
+  inf_meter_host_stop_clock (host, HOUR);
+  g_assert_cmpint (inf_meter_host_take_used_time (host, HOUR).unpaid_us[INF_UNPAID_RUNNING], ==, 0);
+}
+
 static InfLease *
 patient_lease (void)
 {
@@ -498,6 +508,7 @@ main (int argc, char **argv)
   ADD ("bounded-wait", test_waiting_for_a_program_is_bounded);
   ADD ("clock-starts-at-the-launch", test_clock_starts_at_the_launch);
   ADD ("all-time-is-accounted-for", test_all_time_is_accounted_for);
+  ADD ("downtime-is-not-unpaid-running", test_downtime_is_not_unpaid_running);
   ADD ("outage", test_both_meters_pause_in_an_outage);
   ADD ("feigned-outages", test_feigned_outages_are_bounded);
   ADD ("late-voucher", test_late_voucher_does_not_add_to_the_bill);
