@@ -183,10 +183,30 @@ charge_leases (InfHostService *self)
     g_signal_emit (self, signals[SIGNAL_CAPACITY_CHANGED], 0);
 }
 
+/* A prepaid job would otherwise run on, although nobody can cancel it or fetch its results. */
+static void
+end_leases_of_removed_nodes (InfHostService *self)
+{
+  InfMembership *membership = inf_gossip_get_membership (self->context->gossip);
+  g_autoptr (GPtrArray) leases = inf_host_service_list (self);
+
+  for (guint i = 0; i < leases->len; i++)
+    {
+      InfHostLease *lease = leases->pdata[i];
+      const InfMember *submitter
+          = inf_membership_lookup (membership, inf_host_lease_get_submitter (lease));
+
+      if (submitter && submitter->is_removed && get_terms (lease)->is_prepaid
+          && inf_host_lease_holds_slots (lease) && !inf_host_lease_is_stopping (lease))
+        inf_host_lease_end_async (lease, "the submitter was removed from the grid", NULL, NULL);
+    }
+}
+
 static gboolean
 on_charge_timer (gpointer user_data)
 {
   INF_HOST_SERVICE (user_data)->charge_timer = 0;
+  end_leases_of_removed_nodes (user_data);
   charge_leases (user_data);
   return G_SOURCE_REMOVE;
 }

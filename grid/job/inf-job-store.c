@@ -309,6 +309,9 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
                            "invalid job: expected a job name, an id, or a prefix of either");
       return NULL;
     }
+  g_autofree char *id = find_slurm_id (store, text);
+  if (id)
+    text = id;
   g_auto (InfDbQuery) query
       = inf_db_query (store->db, error,
                       "SELECT " COLUMNS " FROM jobs "
@@ -319,9 +322,6 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
   g_autoptr (GPtrArray) jobs = read_jobs (&query);
   if (!jobs)
     return NULL;
-  g_autofree char *id = jobs->len == 0 ? find_slurm_id (store, text) : NULL;
-  if (id)
-    return inf_job_store_get (store, id, error);
   if (jobs->len == 0)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such job '%s'", text);

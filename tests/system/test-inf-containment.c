@@ -27,7 +27,6 @@ expect_unharmed (void)
   g_assert_cmpstr (grid_text (job, "state"), ==, "running");
 }
 
-/* @data: an earlier number of processes, which may include some that were about to exit */
 static gboolean
 is_other_alone (gpointer data)
 {
@@ -40,7 +39,7 @@ is_other_alone (gpointer data)
   while (dir && g_dir_read_name (dir))
     n_dirs++;
   return json_array_get_length (json_node_get_array (leases)) == 1 && n_dirs == 1
-         && grid_count_job_processes (grid, "elm") <= *(int *)data;
+         && grid_count_job_processes (grid, "elm") == *(int *)data;
 }
 
 /* Runs the payload on elm next to the other job, and checks that it is cleaned up afterwards. */
@@ -229,6 +228,15 @@ test_end (void)
   grid_await_clean (grid);
 }
 
+/* The supervisor of mpiexec starts a second process after a delay. */
+static gboolean
+has_all_processes (gpointer data)
+{
+  g_autofree char *text = inf_lab_describe_processes (grid->lab, "elm", NULL);
+
+  return text && g_pattern_match_simple ("* infinity-launch* infinity-launch*", text);
+}
+
 static void
 add_tests (void)
 {
@@ -239,6 +247,7 @@ add_tests (void)
   grid_set (grid, "elm", "--memory", "1024M", "memory-bytes", 1 << 30);
   other = grid_submit (grid, "oak", "--memory", OTHER_MEMORY, payload, "wait", OTHER_PORT, NULL);
   grid_await_waiting (grid, other, 1);
+  grid_poll (has_all_processes, NULL, GRID_TIMEOUT_MS, "the other job has all its processes");
   elm_pid = grid_node_pid (grid, "elm");
   g_test_add_func ("/containment/file-isolation", test_file_isolation);
   g_test_add_func ("/containment/network-isolation", test_network_isolation);
