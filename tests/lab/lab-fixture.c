@@ -7,6 +7,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+/* A script may run several MPI jobs. */
+#define SCRIPT_TIMEOUT_MS 60000
+
 /* Checks, in a child process, whether this user can create user namespaces. */
 static gboolean
 have_user_namespaces (void)
@@ -90,7 +93,7 @@ lab_fixture_sh (InfLab *lab, const char *host, const char *script, char **ret_ou
   g_autofree char *out = NULL;
   int status = -1;
 
-  inf_lab_run (lab, host, argv, LAB_FIXTURE_TIMEOUT_MS, &out, NULL, &status, &error);
+  inf_lab_run (lab, host, argv, SCRIPT_TIMEOUT_MS, &out, NULL, &status, &error);
   g_assert_no_error (error);
   g_strchomp (out);
   if (status != 0)

@@ -115,7 +115,8 @@ test_broken_launcher (void)
                  "mpirun sh -c 'r=$OMPI_COMM_WORLD_RANK; touch up.$r\n"
                  "  until [ -e go ]; do sleep 0.05; done; exit $((r == 3 ? 5 : 0))' 2>&1 &\n"
                  "until [ $(ls up.* 2>/dev/null | wc -l) = 4 ]; do sleep 0.05; done\n"
-                 "kill -STOP $(grep -lx mpiexec -z /proc/[0-9]*/cmdline | cut -d/ -f3 | xargs -I@ "
+                 "kill -STOP $(grep -Elxz '(.*/)?(mpiexec|prterun)' /proc/[0-9]*/cmdline | cut -d/ "
+                 "-f3 | xargs -I@ "
                  "grep -l \"^PPid:.$!$\" /proc/@/status | cut -d/ -f3)\n"
                  "touch go; wait $!",
                  "", "*without starting the program\n1\n*did not exit*\nstatus 5\n");

@@ -38,7 +38,7 @@ test_hybrid (void)
 {
   assert_prints ("wait_for $(infinity submit -q hybrid.sh); cat slurm-[0-9]*.out",
                  "Ignored in hybrid.sh: --account, --partition, --hint, --mail-type, --mail-user.\n"
-                 "*Running 2 tasks on 2 nodes\ntogether: 2\nthreads: 4\n*");
+                 "*Running 2 tasks on 2 nodes\n*together: 2\nthreads: 4\n*");
 }
 
 static void
