@@ -109,6 +109,8 @@ long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', '
   'inf-udp-blocked', 'inf-address-change', 'inf-clone']
 # Lab tests of batch jobs, which .ci/run repeats on the other Debian release.
 batch = ['inf-address-change', 'inf-batch-steps', 'inf-detached', 'inf-job-scripts']
+# Tests that skip some cases if the hosts cannot share a folder.
+fuse = ['inf-batch-steps', 'inf-checkpoint-copies', 'inf-job-scripts']
 # Lab tests that .ci/run repeats under the sanitizers.
 sanitized = ['inf-chat', 'inf-crash', 'inf-detached', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',
   'inf-internet', 'inf-killed', 'inf-outputs', 'inf-run', 'inf-dht']
@@ -122,7 +124,7 @@ foreach name, deps : system_tests
   test(test_name, program,
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
       name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : [],
-      name in batch ? 'batch' : []],
+      name in batch ? 'batch' : [], name in fuse ? 'fuse' : []],
     protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files', 'inf-retention'] ? 240 : 120,
     depends: system_depends, priority: 1)
 endforeach

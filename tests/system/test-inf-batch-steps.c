@@ -30,6 +30,8 @@ assert_script (const char *lines, const char *after, const char *pattern)
 static void
 test_mpirun (void)
 {
+  if (grid_skip_without_shared_folder ())
+    return;
   grid_assert_prints (grid, BUILD_RANKS ("mpicc"), "");
   assert_script ("#SBATCH -o logs/%x-%j.out\n"
                  "module purge; ml load gcc\n"
@@ -45,6 +47,8 @@ test_mpirun (void)
 static void
 test_srun (void)
 {
+  if (grid_skip_without_shared_folder ())
+    return;
   assert_script (
       "echo $SLURM_JOB_NAME $SLURM_NTASKS $SLURM_TASKS_PER_NODE $(scontrol show hostnames)\n"
       "seq 50000 | srun -l --mpi=pmix --cpu-bind=cores \\\n"
@@ -96,6 +100,8 @@ test_append (void)
 static void
 test_side_by_side (void)
 {
+  if (grid_skip_without_shared_folder ())
+    return;
   assert_script (
       "meet='mktemp $0.XXXX >/dev/null; hostname\n"
       "  until [ $(ls $0.* | wc -l) -ge 4 ]; do sleep 0.05; done'\n"
@@ -110,6 +116,8 @@ test_side_by_side (void)
 static void
 test_broken_launcher (void)
 {
+  if (grid_skip_without_shared_folder ())
+    return;
   assert_script ("by_path=${INFINITY_SCHIZO:+mpirun.openmpi} real=$INFINITY_LAUNCHER\n"
                  "INFINITY_LAUNCHER=/bin/true ${by_path:-$real} hostname 2>&1; echo $?\n"
                  "mpirun sh -c 'r=$OMPI_COMM_WORLD_RANK; touch up.$r\n"

@@ -132,6 +132,8 @@ test_checkpoint_after_sigterm_wins (void)
 static void
 test_other_host_keeps_the_copy (void)
 {
+  if (grid_skip_without_shared_folder ())
+    return;
   grid_write_script (grid, "away",
                      "test $OMPI_COMM_WORLD_RANK = 1 || { test -e state || sleep 1000; exit; }\n"
                      "test -e state && exec cat state\n"

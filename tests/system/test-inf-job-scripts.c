@@ -44,6 +44,8 @@ test_hybrid (void)
 static void
 test_python (void)
 {
+  if (grid_skip_without_shared_folder ())
+    return;
   if (!g_file_test ("/usr/lib/python3/dist-packages/mpi4py", G_FILE_TEST_IS_DIR))
     {
       g_test_skip ("needs python3-mpi4py");
@@ -58,6 +60,8 @@ test_python (void)
 static void
 test_side_by_side (void)
 {
+  if (grid_skip_without_shared_folder ())
+    return;
   assert_prints ("wait_for $(infinity submit -q side-by-side.sh); cat logs/side-by-side.sh-*.log",
                  "Ignored in *.\n* 2 ash\n* 2 elm\n");
 }

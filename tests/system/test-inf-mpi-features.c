@@ -1,8 +1,6 @@
 #include "tests/system/fixture/grid-checks.h"
 
-#include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
 
 /* Runs each family of mpi-features.c on oak and elm. On ash and fir, /dev/fuse is closed. With the
  * argument "trixie", all hosts run Debian 13, which has Open MPI 5. */
@@ -14,14 +12,6 @@
 static Grid *grid;
 static char *debian_13; /* NULL for this machine's system */
 static char *program;
-
-static gboolean
-can_open_fuse (void)
-{
-  int fd = open ("/dev/fuse", O_RDWR | O_CLOEXEC);
-
-  return fd >= 0 && close (fd) == 0;
-}
 
 static gboolean
 has_open_mpi_4 (void)
@@ -41,13 +31,13 @@ assert_family_passes (const char *family, const char *hosts, guint n_ranks)
                                                strchr (hosts, ',') && n_ranks > 1 ? 2 : 1);
   g_autoptr (GridResult) result = grid_call (
       grid, "oak", "run", "--host", hosts, "--slots", "2", "-n", ranks, "--time-limit", TIME_LIMIT,
-      can_open_fuse () ? "--" : "--separate-folders", program, family, NULL);
+      grid_has_shared_folder () ? "--" : "--separate-folders", program, family, NULL);
 
   g_assert_cmpint (result->status, ==, 0);
   g_assert_cmpstr (result->out, ==, expected);
   /* An ordinary job has no discarded files. */
   g_assert_cmpstr (strstr (result->err, "Warning:"), ==, NULL);
-  if (can_open_fuse ())
+  if (grid_has_shared_folder ())
     g_assert_null (strstr (result->err, SEPARATE_FOLDERS));
 }
 
@@ -75,14 +65,11 @@ test_spawn (void)
   assert_family_passes ("spawn", "oak,elm", has_open_mpi_4 () ? 2 : 1);
 }
 
-/* Root can open /dev/fuse whatever its mode, so this runs in every lab that root starts. */
 static void
 test_io (void)
 {
-  if (can_open_fuse ())
+  if (!grid_skip_without_shared_folder ())
     test_family ("io");
-  else
-    g_test_skip ("cannot open /dev/fuse; see tests/with-fuse.sh");
 }
 
 /* Open MPI removes its session files unless it is killed. Rank 3 waits until they exist, and leaves
