@@ -50,7 +50,8 @@ struct _InfHostLease
   gboolean is_discarded;
   gboolean is_saved;
   gboolean is_syncing;
-  char **discarded; /* of a restored lease; see inf_host_lease_get_discarded() */
+  gboolean is_end_confirmed; /* of a restored lease */
+  char **discarded;          /* of a restored lease; see inf_host_lease_get_discarded() */
   guint sync_timer;
   gboolean has_exited;
   gboolean is_paid_time_over; /* the program of a prepaid lease was told to end */
@@ -245,19 +246,8 @@ on_synced (GObject *source, GAsyncResult *result, gpointer user_data)
     g_message ("the results of a job may not survive a reboot: %s", error->message);
 }
 
-static void
-on_sync_timer (gpointer user_data)
-{
-  InfHostLease *self = user_data;
-
-  self->sync_timer = 0;
-  self->is_syncing = TRUE;
-  inf_saved_lease_sync_async (inf_lease_dir_get_path (get_dir (self)), on_synced,
-                              g_object_ref (self));
-}
-
 static gboolean
-save (InfHostLease *self)
+write_state (InfHostLease *self)
 {
   const InfSavedLease saved = {
     .lease_bytes = inf_lease_get_bytes (self->lease),
@@ -269,6 +259,7 @@ save (InfHostLease *self)
     .end_reason = self->end_reason,
     .fault = self->fault,
     .is_over_disk_limit = self->is_over_disk_limit,
+    .is_end_confirmed = inf_host_lease_is_end_confirmed (self),
     .discarded = (char **)inf_host_lease_get_discarded (self),
   };
   g_autoptr (GError) error = NULL;
@@ -279,6 +270,28 @@ save (InfHostLease *self)
       g_message ("the results of a job may not survive a restart: %s", error->message);
       return FALSE;
     }
+  return TRUE;
+}
+
+static void
+on_sync_timer (gpointer user_data)
+{
+  InfHostLease *self = user_data;
+
+  self->sync_timer = 0;
+  self->is_syncing = TRUE;
+  /* The confirmations often arrive just after the lease has stopped. */
+  if (inf_lease_heartbeat_is_end_confirmed (self->parts.heartbeat))
+    write_state (self);
+  inf_saved_lease_sync_async (inf_lease_dir_get_path (get_dir (self)), on_synced,
+                              g_object_ref (self));
+}
+
+static gboolean
+save (InfHostLease *self)
+{
+  if (!write_state (self))
+    return FALSE;
   if (self->ended_unix_us != 0)
     self->sync_timer = g_timeout_add_once (SYNC_DELAY_MS, on_sync_timer, self);
   return TRUE;
@@ -326,6 +339,7 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
   self->state = INF_HOST_LEASE_STOPPED;
   self->is_saved = TRUE;
   self->is_over_disk_limit = saved->is_over_disk_limit;
+  self->is_end_confirmed = saved->is_end_confirmed;
   self->end_reason = g_strdup (saved->end_reason);
   self->fault = saved->fault;
   self->fault.reason = g_strdup (saved->fault.reason);
@@ -448,6 +462,13 @@ const InfHostFault *
 inf_host_lease_get_fault (InfHostLease *lease)
 {
   return &lease->fault;
+}
+
+/* See inf_lease_heartbeat_is_end_confirmed(). This also knows the answer after a restart. */
+gboolean
+inf_host_lease_is_end_confirmed (InfHostLease *lease)
+{
+  return lease->is_end_confirmed || inf_lease_heartbeat_is_end_confirmed (lease->parts.heartbeat);
 }
 
 gint64

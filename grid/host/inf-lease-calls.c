@@ -448,9 +448,9 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer call)
   InfHostLease *lease = INF_HOST_LEASE (source);
 
   if (inf_lease_files_is_staged (inf_host_lease_get_parts (lease)->files))
-    inf_lease_collector_run_async (inf_host_lease_get_parts (lease)->collector,
-                                   inf_host_lease_get_discarded (lease), on_collected,
-                                   pending_new (lease, call));
+    inf_lease_collector_run_async (
+        inf_host_lease_get_parts (lease)->collector, inf_host_lease_get_discarded (lease),
+        inf_host_lease_is_end_confirmed (lease), on_collected, pending_new (lease, call));
   else
     inf_rpc_return_new_error (call, INF_ERROR_NOT_FOUND, "the lease has no files");
 }

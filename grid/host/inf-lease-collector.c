@@ -105,10 +105,12 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
  * inf_lease_collector_run_async:
  * @self: the collector of a lease whose files are staged
  * @discarded: (nullable): the files that were lost with the sandbox's temporary directory
+ * @is_end_confirmed: see #InfLeaseOutputs
  */
 void
 inf_lease_collector_run_async (InfLeaseCollector *self, const char *const *discarded,
-                               GAsyncReadyCallback callback, gpointer user_data)
+                               gboolean is_end_confirmed, GAsyncReadyCallback callback,
+                               gpointer user_data)
 {
   Run *run = g_new0 (Run, 1);
   g_autoptr (GTask) worker = g_task_new (NULL, NULL, on_collected, run);
@@ -121,6 +123,7 @@ inf_lease_collector_run_async (InfLeaseCollector *self, const char *const *disca
   run->outputs = inf_record_new (&inf_lease_outputs_type);
   memcpy (run->outputs->lease_id, inf_lease_get_terms (self->lease)->lease_id,
           INF_LEASE_ID_SIZE_BYTES);
+  run->outputs->is_end_confirmed = is_end_confirmed;
   for (; discarded && *discarded; discarded++)
     inf_file_list_add_missing (run->outputs->files, *discarded, INF_MISSING_TEMPORARY);
   g_task_set_task_data (worker, run, NULL);

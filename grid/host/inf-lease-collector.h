@@ -10,7 +10,8 @@ InfLeaseCollector *inf_lease_collector_new (InfJobContext *context, InfLease *le
 void inf_lease_collector_free (InfLeaseCollector *collector);
 
 void inf_lease_collector_run_async (InfLeaseCollector *collector, const char *const *discarded,
-                                    GAsyncReadyCallback callback, gpointer user_data);
+                                    gboolean is_end_confirmed, GAsyncReadyCallback callback,
+                                    gpointer user_data);
 GBytes *inf_lease_collector_run_finish (GAsyncResult *result, GError **error);
 
 void inf_lease_collector_get_progress (InfLeaseCollector *collector, InfLeaseProgress *progress);

@@ -19,9 +19,10 @@
 /* A host that this one exchanges heartbeats with. */
 typedef struct
 {
-  gint64 deadline_us;  /* 0 if it is not expected to be heard from */
-  gboolean is_cut_off; /* its link has closed since it was last heard from */
-  InfRpcCall *call;    /* its held call, or NULL */
+  gint64 deadline_us;    /* 0 if it is not expected to be heard from */
+  gboolean is_cut_off;   /* its link has closed since it was last heard from */
+  gboolean has_finished; /* it reported a normal end after the job had ended here */
+  InfRpcCall *call;      /* its held call, or NULL */
 } Other;
 
 struct _InfLeaseHeartbeat
@@ -253,6 +254,19 @@ inf_lease_heartbeat_stop (InfLeaseHeartbeat *self, const InfHostFault *fault)
     call_first_host (self, NULL);
 }
 
+/* Returns whether this is the first host, and every other host has confirmed that it ran the job to
+ * its end. Without that, an exit status of 0 may hide the loss of a host. */
+gboolean
+inf_lease_heartbeat_is_end_confirmed (InfLeaseHeartbeat *self)
+{
+  guint last_index = get_prepare (self)->participants->len;
+
+  for (guint i = INF_SANDBOX_FIRST_HOST_INDEX + 1; i <= last_index; i++)
+    if (!get_other (self, i)->has_finished)
+      return FALSE;
+  return last_index > INF_SANDBOX_FIRST_HOST_INDEX;
+}
+
 /* @call: (transfer full): an untrusted `lease.heartbeat` that names this lease's job */
 void
 inf_lease_heartbeat_serve (InfLeaseHeartbeat *self, InfRpcCall *call)
@@ -273,6 +287,7 @@ inf_lease_heartbeat_serve (InfLeaseHeartbeat *self, InfRpcCall *call)
               request->fault.reason };
 
       get_other (self, index)->deadline_us = 0;
+      get_other (self, index)->has_finished = self->own.has_ended && !request->fault.host_index;
       if (request->fault.host_index && self->timer)
         self->on_ended (&fault, self->user_data);
     }

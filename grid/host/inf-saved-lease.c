@@ -62,6 +62,7 @@ static const InfField saved_fields[] = {
     .flags = INF_FIELD_SANITIZED | INF_FIELD_NULLABLE },
   { "fault", INF_RECORD (InfSavedLease, fault, inf_host_fault_type) },
   { "over-disk-limit", INF_BOOLEAN (InfSavedLease, is_over_disk_limit) },
+  { "end-confirmed", INF_BOOLEAN (InfSavedLease, is_end_confirmed) },
   { "discarded", INF_STRV (InfSavedLease, discarded) },
 };
 static const InfRecordType saved_type
@@ -84,7 +85,7 @@ read_boot_id (void)
  * @lease: its grid id and boot id are ignored
  * @error: a #GFileError
  *
- * Call this once while the lease is running, and once when it has stopped.
+ * Call this once while the lease is running, and again after it has stopped, before syncing it.
  */
 gboolean
 inf_saved_lease_write (InfJobContext *context, const char *dir, const InfSavedLease *lease,

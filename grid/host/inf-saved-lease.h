@@ -11,6 +11,7 @@
  * @served_ms: the billed time
  * @end_reason: (nullable): why this host ended the lease
  * @fault: the other host whose failure is the cause of @end_reason, if any
+ * @is_end_confirmed: see #InfLeaseOutputs
  * @discarded: the files that were lost with the sandbox's temporary directory
  * @lease: @lease_bytes, decoded
  * @prepare: @prepare_bytes, decoded
@@ -33,6 +34,7 @@ typedef struct
   char *end_reason;
   InfHostFault fault;
   gboolean is_over_disk_limit;
+  gboolean is_end_confirmed;
   char **discarded;
 
   InfLease *lease;

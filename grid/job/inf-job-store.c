@@ -481,13 +481,22 @@ inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **err
       INF_DB_INT (part->kind == INF_JOB_PART_COPY));
 }
 
-/* Returns: (transfer full) (nullable): the statement of the current round's %INF_JOB_PART_COPY */
+/**
+ * inf_job_store_get_statement:
+ * @job: must have hosts
+ * @is_copy: whether to read the %INF_JOB_PART_COPY instead of the output files
+ *
+ * Returns: (transfer full) (nullable): the first host's signed statement for the current round
+ */
 GBytes *
-inf_job_store_get_checkpoint (InfJobStore *store, const InfJob *job)
+inf_job_store_get_statement (InfJobStore *store, const InfJob *job, gboolean is_copy)
 {
+  const InfJobHost *first = job->hosts->pdata[0];
   g_auto (InfDbQuery) query = inf_db_query (
-      store->db, NULL, "SELECT statement FROM parts WHERE job = ?1 AND round = ?2 AND is_copy",
-      INF_DB_TEXT (job->id_text), INF_DB_INT (job->round));
+      store->db, NULL,
+      "SELECT statement FROM parts WHERE job = ?1 AND host = ?2 AND round = ?3 AND is_copy = ?4",
+      INF_DB_TEXT (job->id_text), INF_DB_ID (first->peer_id), INF_DB_INT (job->round),
+      INF_DB_INT (is_copy));
   GBytes *statement = NULL;
 
   inf_db_next (&query, INF_DB_INTO (statement));

@@ -76,7 +76,7 @@ gboolean inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GByte
 GBytes *inf_job_store_get_inputs (InfJobStore *store, const char *job_id, GError **error);
 char **inf_job_store_list_unfinished (InfJobStore *store, GError **error);
 gboolean inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error);
-GBytes *inf_job_store_get_checkpoint (InfJobStore *store, const InfJob *job);
+GBytes *inf_job_store_get_statement (InfJobStore *store, const InfJob *job, gboolean is_copy);
 gboolean inf_job_store_remove_last_parts (InfJobStore *store, InfJob *job, GError **error);
 GPtrArray *inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error);
 GPtrArray *inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error);

@@ -17,6 +17,7 @@ static const InfField outputs_fields[] = {
   { "files", INF_FILE_LIST (InfLeaseOutputs, files) },
   { "list", INF_RECORD (InfLeaseOutputs, list, inf_job_object_type) },
   { "interrupted", INF_BOOLEAN (InfLeaseOutputs, is_interrupted) },
+  { "end-confirmed", INF_BOOLEAN (InfLeaseOutputs, is_end_confirmed) },
   { "checkpoint", INF_BYTES (InfLeaseOutputs, checkpoint), .max = INF_CHECKPOINT_MAX_SIZE_BYTES,
     .flags = INF_FIELD_NULLABLE },
 };

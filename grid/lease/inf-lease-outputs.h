@@ -10,6 +10,8 @@
  * @list: the stored object that holds @files if the list is too large for the message; otherwise
  *   all zero
  * @is_interrupted: whether checkpoint files among @files may be half-written
+ * @is_end_confirmed: whether this is the job's first host, and all the others have reported to it
+ *   that they ran the job to its end
  * @checkpoint: (nullable): the latest signed #InfCheckpoint that this host has
  *
  * The reply to `lease.outputs`. The host signs it, so that a result can be traced back to the host.
@@ -20,6 +22,7 @@ typedef struct
   InfFileList *files;
   InfJobObject list;
   gboolean is_interrupted;
+  gboolean is_end_confirmed;
   GBytes *checkpoint;
 } InfLeaseOutputs;
 

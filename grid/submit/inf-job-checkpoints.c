@@ -78,7 +78,7 @@ is_new (InfJobCheckpoints *self, const InfCheckpoint *checkpoint)
 {
   const InfJob *job = self->driver->job;
   g_autoptr (GBytes) statement
-      = inf_job_store_get_checkpoint (self->driver->context->job_store, job);
+      = inf_job_store_get_statement (self->driver->context->job_store, job, TRUE);
   g_autoptr (InfCheckpoint) stored
       = statement ? inf_signed_decode (&inf_checkpoint_type, statement, NULL) : NULL;
 

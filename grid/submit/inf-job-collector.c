@@ -1,6 +1,7 @@
 #include "grid/submit/inf-job-collector.h"
 
 #include "common/inf-db.h"
+#include "discovery/identity/inf-signed.h"
 
 /* Downloads the output files of one host and records them. The job is stopped on the host first, so
  * that no process is still writing them. */
@@ -61,6 +62,22 @@ should_wait_for_space (Collector *self, const GError *error)
              && inf_job_driver_get_time_in_state_us (self->driver) < MAX_DISK_WAIT_US);
 }
 
+/* Returns whether the result is complete without this collector's host. The shared folder is on the
+ * first host, but only a confirmed end shows that this host did not fail while the program ran. */
+static gboolean
+is_result_complete (Collector *self)
+{
+  const InfJob *job = self->driver->job;
+  g_autoptr (GBytes) statement
+      = job->spec->separate_folders
+            ? NULL
+            : inf_job_store_get_statement (self->driver->context->job_store, job, FALSE);
+  g_autoptr (InfLeaseOutputs) outputs
+      = statement ? inf_signed_decode (&inf_lease_outputs_type, statement, NULL) : NULL;
+
+  return outputs && outputs->is_end_confirmed;
+}
+
 /* Handles a failed download, and takes ownership of @self. A timeout counts as an unreachable host,
  * even if the connection has not failed yet. */
 static void
@@ -76,9 +93,16 @@ collect_failed (Collector *self, const GError *error)
     /* Blame the host only if its file list never arrived. */
     .flag = !inf_lease_client_get_statement (self->client),
   };
+  gboolean is_away
+      = event.code == INF_ERROR_UNREACHABLE && inf_job_waits_for_outputs (self->driver->job);
 
-  if (event.code == INF_ERROR_UNREACHABLE && inf_job_waits_for_outputs (self->driver->job)
-      && inf_job_driver_get_time_in_state_us (self->driver) < INF_JOB_RESULT_TIMEOUT_US)
+  if (is_away && is_result_complete (self))
+    {
+      inf_job_driver_reply (self->driver, INF_JOB_EVENT_COLLECTED, self->round, event.host, NULL);
+      collector_free (self);
+      return;
+    }
+  if (is_away && inf_job_driver_get_time_in_state_us (self->driver) < INF_JOB_RESULT_TIMEOUT_US)
     {
       inf_lease_client_refresh_endpoint (self->client);
       retry_later (self, g_strdup_printf ("waiting for %s, which has output files",

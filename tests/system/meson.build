@@ -110,7 +110,7 @@ long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', '
 # Lab tests of batch jobs, which .ci/run repeats on the other Debian release.
 batch = ['inf-address-change', 'inf-batch-steps', 'inf-detached', 'inf-job-scripts']
 # Tests that skip some cases if the hosts cannot share a folder.
-fuse = ['inf-batch-steps', 'inf-checkpoint-copies', 'inf-job-scripts']
+fuse = ['inf-batch-steps', 'inf-checkpoint-copies', 'inf-detached', 'inf-job-scripts']
 # Lab tests that .ci/run repeats under the sanitizers.
 sanitized = ['inf-chat', 'inf-crash', 'inf-detached', 'inf-faulty-host', 'inf-files', 'inf-hostile', 'inf-http', 'inf-inputs',
   'inf-internet', 'inf-killed', 'inf-outputs', 'inf-run', 'inf-dht']

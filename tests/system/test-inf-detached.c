@@ -147,6 +147,64 @@ test_result_on_unreachable_host (void)
 }
 
 static gboolean
+has_synced (gpointer host)
+{
+  return lab_fixture_sh (grid->lab, host, "test -e $INFINITY_HOME/leases/*/synced", NULL) == 0;
+}
+
+/* Both hosts are switched off after the job, and only the first returns. */
+static void
+test_result_needs_only_the_first_host (void)
+{
+  if (grid_skip_without_shared_folder ())
+    return;
+  g_autofree char *job = start_job ("1h");
+
+  kill_node ("oak");
+  gint64 max_run_us = finish_program ();
+  grid_poll (has_synced, (gpointer) "elm", GRID_TIMEOUT_MS, "elm has saved the result");
+  kill_node ("ash");
+  kill_node ("elm");
+  grid_must (grid, "elm", "daemon", "start", NULL);
+  grid_await_state (grid, "oak", job, "done");
+  grid_must (grid, "ash", "daemon", "start", NULL);
+  expect_complete (job, max_run_us);
+}
+
+static gboolean
+is_waiting_for_ash (gpointer job)
+{
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+
+  g_assert_cmpstr (grid_text (shown, "state"), !=, "done");
+  return g_str_has_prefix (grid_text (shown, "progress-text"), "waiting for ash");
+}
+
+/* The script exits with status 0 before the first host has noticed that ash is gone. */
+static void
+test_unconfirmed_end_is_no_success (void)
+{
+  grid_must (grid, "elm", "host", "set", "--submitter-timeout", "60s", NULL);
+  grid_write_script (grid, "gated",
+                     "#SBATCH -N 2\ntouch gate; while [ -e gate ]; do sleep 0.1; done");
+  grid_assert_prints (grid, "infinity submit -q --host elm,ash ./gated >/dev/null", "");
+  grid_await_state (grid, "oak", "gated-1", "running");
+  grid_poll (has_voucher, (gpointer) "elm", GRID_TIMEOUT_MS, "elm is paid");
+  grid_poll (has_voucher, (gpointer) "ash", GRID_TIMEOUT_MS, "ash is paid");
+  kill_node ("oak");
+  grid_signal_node (grid, "ash", SIGSTOP);
+  grid_assert_prints_on (grid, "elm",
+                         "await 'rm $(find $INFINITY_HOME/leases -name gate) 2>/dev/null'", "");
+  grid_poll (has_synced, (gpointer) "elm", GRID_TIMEOUT_MS, "elm has saved the result");
+  kill_node ("ash");
+  grid_poll (is_waiting_for_ash, (gpointer) "gated-1", GRID_TIMEOUT_MS, "the job waits for ash");
+  grid_must (grid, "ash", "daemon", "start", NULL);
+  g_assert_cmpint (grid_wait (grid, "oak", "gated-1"), ==, EXIT_INFINITY_FAILED);
+  grid_await_clean (grid);
+  grid_must (grid, "elm", "host", "set", "--submitter-timeout", "3s", NULL);
+}
+
+static gboolean
 has_no_notice (gpointer job)
 {
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
@@ -208,10 +266,13 @@ add_tests (void)
   grid_must (grid, "ash", "host", "set", "--submitter-timeout", g_test_slow () ? "3s" : "1s", NULL);
   g_test_add_func ("/detached/killed-for-the-whole-run", test_killed_for_the_whole_run);
   g_test_add_func ("/detached/restarted-and-frozen", test_restarted_and_frozen);
+  g_test_add_func ("/detached/result-needs-only-the-first-host",
+                   test_result_needs_only_the_first_host);
   if (!g_test_slow ())
     return;
   g_test_add_func ("/detached/hosts-enforce-the-time-limit", test_hosts_enforce_the_time_limit);
   g_test_add_func ("/detached/result-on-unreachable-host", test_result_on_unreachable_host);
+  g_test_add_func ("/detached/unconfirmed-end-is-no-success", test_unconfirmed_end_is_no_success);
   g_test_add_func ("/detached/lost-host-does-not-keep-the-prepayment",
                    test_lost_host_does_not_keep_the_prepayment);
   g_test_add_func ("/detached/host-never-returns", test_host_never_returns);
