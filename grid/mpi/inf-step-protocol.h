@@ -29,6 +29,8 @@
 #define INF_STEP_RUN_VARIABLE "INFINITY_RUN"
 /* ADDRESS:PORT of the srun that collects a task's output. */
 #define INF_STEP_OUTPUT_VARIABLE "INFINITY_OUTPUT"
+/* ADDRESS:PORT of Hydra's supervisor. A rank that fails before MPI_Finalize() connects to it. */
+#define INF_STEP_SUPERVISOR_VARIABLE "INFINITY_SUPERVISOR"
 /* The real mpiexec, for a job script's commands. */
 #define INF_STEP_LAUNCHER_VARIABLE "INFINITY_LAUNCHER"
 /* Holds OMPI_MCA_schizo while a job script runs. */

@@ -614,6 +614,17 @@ drain_output (int copier_fd)
     wait_for (copier_fd, POLLIN, DRAIN_TIMEOUT_MS);
 }
 
+/* Other ranks may wait forever for one that has failed, unless it has called MPI_Finalize(). That
+ * shuts down the connection to Hydra, which this process shares. */
+static void
+report_failure (void)
+{
+  const char *place = getenv (INF_STEP_SUPERVISOR_VARIABLE), *hydra_fd = getenv ("PMI_FD");
+
+  if (place && hydra_fd && poll (&(struct pollfd){ .fd = atoi (hydra_fd) }, 1, 0) != 1)
+    close (connect_to (place));
+}
+
 static int
 run_rank (char **argv, int copier_fd, int ranks_fd)
 {
@@ -642,7 +653,10 @@ run_rank (char **argv, int copier_fd, int ranks_fd)
   int exit_status = WIFEXITED (status) ? check_launcher_calls (WEXITSTATUS (status)) : -1;
   add_record (ranks_fd, 1, exit_status >= 0 ? exit_status : 128 + WTERMSIG (status));
   if (exit_status != 0)
-    drain_output (copier_fd);
+    {
+      report_failure ();
+      drain_output (copier_fd);
+    }
   if (exit_status >= 0)
     return exit_status;
   signal (WTERMSIG (status), SIG_DFL);

@@ -145,17 +145,24 @@ test_ranks_get_sigterm (void)
       "4\n1\n");
 }
 
-static void
-test_mpich (void)
+/* Skips the test if MPICH is not installed. */
+static gboolean
+build_with_mpich (void)
 {
   g_autofree char *compiler = g_find_program_in_path ("mpicc.mpich");
 
-  if (!compiler)
-    {
-      g_test_skip ("needs MPICH");
-      return;
-    }
-  grid_assert_prints (grid, BUILD_RANKS ("mpicc.mpich"), "");
+  if (compiler)
+    grid_assert_prints (grid, BUILD_RANKS ("mpicc.mpich"), "");
+  else
+    g_test_skip ("needs MPICH");
+  return compiler != NULL;
+}
+
+static void
+test_mpich (void)
+{
+  if (!build_with_mpich ())
+    return;
   grid_assert_prints (grid, "infinity run -q -n 4 ./ranks; echo $?", "together: 4\n0\n");
   assert_script ("mpirun -genv A b -np 4 ./ranks; srun -n 2 ./ranks\n"
                  "export A=a; echo in | srun sh -c 'echo $SLURM_PROCID $INFINITY_HOST $A $(cat)' | "
@@ -164,6 +171,28 @@ test_mpich (void)
                  "",
                  "together: 4\ntogether: 2\n0 elm a in\n1 elm a in\n2 ash a in\n3 ash a in\n"
                  "status 3\n");
+}
+
+/* The other ranks outlast the supervisor's timeout. */
+static void
+test_mpich_fails_after_finalize (void)
+{
+  if (build_with_mpich ())
+    assert_script ("srun -n1 ./ranks\n"
+                   "mpirun sh -c './ranks; [ $PMI_RANK = 3 ] && exit 3; sleep 9; echo saved'",
+                   "", "together: 1\ntogether: 4\nsaved\nsaved\nsaved\nstatus 3\n");
+}
+
+/* Counts the connections that ash accepts. The supervisor needs at most one. */
+static void
+test_mpich_is_not_polled (void)
+{
+  if (build_with_mpich ())
+    assert_script (
+        "mpirun ./ranks\n"
+        "mpirun sh -c 'count () { awk \"/^Tcp: [0-9]/ { print \\$7 }\" /proc/net/snmp; }\n"
+        "  n=$(count); sleep 5; [ $PMI_RANK != 3 ] || echo $((n > 0)) $(($(count) - n < 2))'",
+        "", "together: 4\n1 1\nstatus 0\n");
 }
 
 static void
@@ -182,6 +211,8 @@ add_tests (void)
   g_test_add_func ("/batch-steps/broken-launcher", test_broken_launcher);
   g_test_add_func ("/batch-steps/ranks-get-sigterm", test_ranks_get_sigterm);
   g_test_add_func ("/batch-steps/mpich", test_mpich);
+  g_test_add_func ("/batch-steps/mpich-fails-after-finalize", test_mpich_fails_after_finalize);
+  g_test_add_func ("/batch-steps/mpich-is-not-polled", test_mpich_is_not_polled);
 }
 
 int

@@ -160,13 +160,11 @@ stays_idle (pid_t launcher)
   return !is_blocked && count_written_bytes (launcher) - before_bytes < IDLE_BYTES;
 }
 
-/* Returns the ranks' exit status once @launcher hangs. Hydra can leave ranks waiting forever for
- * one that has failed, so its ranks are polled instead of awaited. */
+/* Returns the ranks' exit status once @launcher hangs. Unless it @waits for all ranks, one failed
+ * rank counts as the end of all. */
 static int
-await_hang (unsigned number, pid_t launcher)
+await_hang (unsigned number, pid_t launcher, bool waits)
 {
-  bool waits = !inf_step_uses_hydra ();
-
   for (Ranks before, after;;)
     {
       bool is_known = read_ranks (number, waits, &before);
@@ -177,15 +175,28 @@ await_hang (unsigned number, pid_t launcher)
                                            : 0;
 
       if (!is_known || before.n_started == 0
-          || (status == 0 && (lacks_status || before.n_started < before.n_expected)))
+          || (status == 0 && (!waits || lacks_status || before.n_started < before.n_expected)))
         sleep (WATCH_DELAY_S);
-      /* The tasks of srun may still be sending their output. */
-      else if (!waits && status == 0)
-        waits = true;
       else if (stays_idle (launcher) && read_ranks (number, waits, &after)
                && memcmp (&before, &after, sizeof after) == 0)
         return status;
     }
+}
+
+/* Starts a process that exits with the ranks' status once @launcher hangs.
+ *
+ * @failures_fd: a socket on which to wait for the report of a failed rank; -1 to wait for all */
+static pid_t
+start_watcher (unsigned number, pid_t launcher, int failures_fd)
+{
+  pid_t pid = fork ();
+
+  if (pid != 0)
+    return pid;
+  prctl (PR_SET_PDEATHSIG, SIGKILL);
+  if (failures_fd >= 0)
+    poll (&(struct pollfd){ .fd = failures_fd, .events = POLLIN }, 1, -1);
+  _exit (await_hang (number, launcher, failures_fd < 0));
 }
 
 static int
@@ -236,9 +247,12 @@ inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
 {
   static const int handled[] = { SIGCHLD, SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2 };
   sigset_t signals, original;
-  pid_t watcher = 0;
-  int status = -1;
+  pid_t watcher = 0, failure_watcher = 0;
+  int status = -1, failures_fd = -1;
 
+  /* Hydra can leave ranks waiting forever for one that has failed. */
+  if (inf_step_uses_hydra () && (failures_fd = inf_step_listen (INF_STEP_SUPERVISOR_VARIABLE)) < 0)
+    return inf_step_fail ("cannot prepare the launch");
   sigemptyset (&signals);
   for (size_t i = 0; i < sizeof handled / sizeof *handled; i++)
     sigaddset (&signals, handled[i]);
@@ -261,17 +275,16 @@ inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
       int number = sigtimedwait (&signals, NULL, &(struct timespec){ .tv_sec = WATCH_DELAY_S });
       int wait_status;
 
-      if (number < 0 && watcher <= 0 && (watcher = fork ()) == 0)
-        {
-          prctl (PR_SET_PDEATHSIG, SIGKILL);
-          _exit (await_hang (run->number, pid));
-        }
+      if (number < 0 && watcher <= 0)
+        watcher = start_watcher (run->number, pid, -1);
+      if (number < 0 && failure_watcher <= 0 && failures_fd >= 0)
+        failure_watcher = start_watcher (run->number, pid, failures_fd);
       if (number > 0 && number != SIGCHLD)
         kill (pid, number);
       for (pid_t child; status < 0 && (child = waitpid (-1, &wait_status, WNOHANG)) > 0;)
         if (child == pid)
           status = check_status (run->number, wait_status);
-        else if (child == watcher && WIFEXITED (wait_status))
+        else if ((child == watcher || child == failure_watcher) && WIFEXITED (wait_status))
           {
             fprintf (stderr, "mpiexec did not exit after its ranks had %s, so Infinity ended it\n",
                      WEXITSTATUS (wait_status) ? "failed" : "finished");
