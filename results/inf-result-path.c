@@ -14,8 +14,8 @@
 
 /* Returns whether @path uses a top-level name that is reserved for Infinity's files or the
  * per-host folders. */
-static gboolean
-is_reserved (const char *path)
+gboolean
+inf_result_path_is_reserved (const char *path)
 {
   return g_str_equal (path, INF_RESULTS_MANIFEST) || g_str_equal (path, INF_RESULTS_MANIFEST_HASH)
          || g_str_equal (path, INF_RESULTS_LOG) || g_str_has_prefix (path, INF_RESULT_PATH_PREFIX)
@@ -70,7 +70,7 @@ char *
 inf_result_path_choose (const InfResultManifest *manifest, const InfResultManifestHost *host,
                         const char *path)
 {
-  if (!is_reserved (path) && is_free (manifest, path))
+  if (!inf_result_path_is_reserved (path) && is_free (manifest, path))
     return g_strdup (path);
   g_autofree char *below = path_in_host_folder (host, FALSE, path);
   if (is_free (manifest, below))
@@ -198,4 +198,101 @@ inf_result_path_get_job_path (const char *path)
   const char *slash = g_str_has_prefix (path, INF_RESULT_PATH_PREFIX) ? strchr (path, '/') : NULL;
 
   return slash ? slash + 1 : path;
+}
+
+/* Returns: (nullable): the job path of @path, if it was moved because that name is reserved */
+static const char *
+get_reserved_path (const char *path)
+{
+  const char *job_path = inf_result_path_get_job_path (path);
+
+  return job_path != path && inf_result_path_is_reserved (job_path) ? job_path : NULL;
+}
+
+static guint
+get_host_index (const InfResultManifest *manifest, const InfPeerId *peer_id)
+{
+  guint i = 0;
+
+  while (i < manifest->hosts->len
+         && !inf_peer_id_equal (&((InfResultManifestHost *)manifest->hosts->pdata[i])->peer_id,
+                                peer_id))
+    i++;
+  return i;
+}
+
+/* Shorter paths come first, so that no output takes the path at which another one must stay. */
+static int
+compare_reserved (gconstpointer a, gconstpointer b, gpointer manifest)
+{
+  const InfResultManifestOutput *left = *(gconstpointer *)a, *right = *(gconstpointer *)b;
+  const char *one = get_reserved_path (left->path), *other = get_reserved_path (right->path);
+
+  return (int)strlen (one) - (int)strlen (other)
+             ?: strcmp (one, other)
+             ?: (int)get_host_index (manifest, &left->host)
+                    - (int)get_host_index (manifest, &right->host);
+}
+
+static void
+add_placed (InfResultManifest *placed, const InfResultManifestOutput *output)
+{
+  inf_result_manifest_add_output (placed, output->path, &output->host, output->sha256, 0)->kind
+      = output->kind;
+}
+
+/* Adjusts @link, which was at @old_path, if it or its destination has moved. */
+static void
+restore_target (const InfResultManifest *manifest, const InfResultManifest *placed,
+                InfResultManifestOutput *link, const char *old_path)
+{
+  const InfResultManifestHost host = { .peer_id = link->host };
+  g_autofree char *absolute = inf_link_get_destination (old_path, link->target);
+  const char *destination = absolute + 1;
+  gboolean has_moved = get_reserved_path (destination)
+                       && leads_to_output (manifest, &host, destination)
+                       && !leads_to_output (placed, &host, destination);
+
+  if (!has_moved && g_str_equal (link->path, old_path))
+    return;
+  g_free (link->target);
+  link->target = inf_path_make_relative (link->path,
+                                         has_moved ? get_reserved_path (destination) : destination);
+}
+
+/**
+ * inf_result_path_restore:
+ * @outputs: (element-type InfResultManifestOutput): copies of the outputs of @manifest, in the same
+ *   order. Each borrows its path and owns its target
+ *
+ * Gives the outputs with reserved names their job paths again, for a directory in which no name is
+ * reserved. If several hosts wrote a path, the first host's file gets it.
+ */
+void
+inf_result_path_restore (const InfResultManifest *manifest, GPtrArray *outputs)
+{
+  g_autoptr (InfResultManifest) placed = inf_record_new (&inf_result_manifest_type);
+  g_autoptr (GPtrArray) reserved = g_ptr_array_new ();
+
+  for (guint i = 0; i < outputs->len; i++)
+    if (get_reserved_path (((InfResultManifestOutput *)outputs->pdata[i])->path))
+      g_ptr_array_add (reserved, outputs->pdata[i]);
+    else
+      add_placed (placed, outputs->pdata[i]);
+  g_ptr_array_sort_with_data (reserved, compare_reserved, (gpointer)manifest);
+  for (guint i = 0; i < reserved->len; i++)
+    {
+      InfResultManifestOutput *output = reserved->pdata[i];
+
+      if (is_free (placed, get_reserved_path (output->path)))
+        output->path = (char *)get_reserved_path (output->path);
+      add_placed (placed, output);
+    }
+  for (guint i = 0; i < outputs->len; i++)
+    {
+      const InfResultManifestOutput *stored = manifest->outputs->pdata[i];
+
+      if (stored->kind == INF_LISTED_LINK)
+        restore_target (manifest, placed, outputs->pdata[i], stored->path);
+    }
 }

@@ -19,7 +19,7 @@
  * untrusted host, so no change to an existing directory may cause the host's code to run without
  * the user's consent. decide() implements the rules. */
 
-/* An output to export. output.path is its path in the destination directory. The strings belong
+/* An output to export. output.path is its path in the destination directory. The paths belong
  * to the manifest. */
 typedef struct
 {
@@ -373,45 +373,29 @@ write_items (Export *export, GPtrArray *items, GError **error)
   return ok;
 }
 
-/* An output with a name that the result's folder reserves, such as "log.txt", is stored under
- * from-HOSTNAME/. This gives it its original name in the export. If several hosts wrote such a
- * file, the files stay in their per-host folders. */
 static void
-restore_name (GPtrArray *items, const char *name)
+item_free (gpointer data)
 {
-  InfResultManifestOutput *found = NULL;
+  g_autofree Item *item = data;
 
-  for (guint i = 0; i < items->len; i++)
-    {
-      InfResultManifestOutput *output = items->pdata[i];
-
-      if (output->kind != INF_LISTED_FILE
-          || !g_str_equal (inf_result_path_get_job_path (output->path), name))
-        continue;
-      if (found)
-        return;
-      found = output;
-    }
-  if (found)
-    found->path = (char *)inf_result_path_get_job_path (found->path);
+  g_free (item->output.target);
 }
 
 /* Returns: (transfer full) (element-type Item): one for each output */
 static GPtrArray *
 list_items (const InfResultManifest *manifest)
 {
-  GPtrArray *items = g_ptr_array_new_with_free_func (g_free);
+  GPtrArray *items = g_ptr_array_new_with_free_func (item_free);
 
   for (guint i = 0; i < manifest->outputs->len; i++)
     {
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
-      const Item item = { .output = *output, .result_path = output->path };
+      Item item = { .output = *output, .result_path = output->path };
 
+      item.output.target = g_strdup (output->target);
       g_ptr_array_add (items, g_memdup2 (&item, sizeof item));
     }
-  restore_name (items, INF_RESULTS_LOG);
-  restore_name (items, INF_RESULTS_MANIFEST);
-  restore_name (items, INF_RESULTS_MANIFEST_HASH);
+  inf_result_path_restore (manifest, items);
   return items;
 }
 
@@ -422,14 +406,15 @@ list_items (const InfResultManifest *manifest)
 static gboolean
 select_directory (GPtrArray *items, const char *directory)
 {
+  g_autofree char *prefix = g_strconcat (directory, "/", NULL);
   gboolean is_found = FALSE;
 
   for (guint i = 0; i < items->len; i++)
     {
       Item *item = items->pdata[i];
-      const char *path = item->output.path;
 
-      if (g_str_has_prefix (path, directory) && path[strlen (directory)] == '/')
+      if (g_str_has_prefix (item->output.path, prefix)
+          || g_str_has_prefix (item->result_path, prefix))
         is_found = item->is_selected = TRUE;
     }
   return is_found;

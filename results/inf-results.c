@@ -181,7 +181,7 @@ inf_results_add (InfResults *results, const char *name, InfResultManifest *manif
                  const InfResultManifestHost *host, const InfListedFile *file, int fd,
                  gboolean is_verified, GError **error)
 {
-  if (has_already (manifest, host, file))
+  if (!inf_result_path_is_reserved (file->path) && has_already (manifest, host, file))
     return TRUE;
   g_autofree char *result_path = inf_result_path_choose (manifest, host, file->path);
   g_autofree char *target = dup_target (manifest, host, file, result_path);

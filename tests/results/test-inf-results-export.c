@@ -58,10 +58,10 @@ add_output (Fixture *f, const char *path, guint mode)
 }
 
 static void
-add_link (Fixture *f, const char *path)
+add_link (Fixture *f, const char *path, const char *target)
 {
   const InfListedFile file
-      = { .path = (char *)path, .kind = INF_LISTED_LINK, .target = (char *)"x" };
+      = { .path = (char *)path, .kind = INF_LISTED_LINK, .target = (char *)target };
 
   g_assert_true (inf_results_add (f->results, "job", f->manifest, f->host, &file, -1, FALSE, NULL));
 }
@@ -151,6 +151,54 @@ test_unchanged_inputs_are_replaced (Fixture *f, gconstpointer data)
 }
 
 static void
+test_reserved_names_are_restored (Fixture *f, gconstpointer data)
+{
+  g_assert_no_errno (g_mkdir ("to/from-a", 0700));
+  add_changed_input (f, "from-a/job.sh", "old", 0644);
+  add_changed_input (f, "from-a/state", "old", 0644);
+  add_output (f, "from-a/.envrc", 0644);
+  add_output (f, "log.txt", 0644);
+  add_output (f, "from-oak/log.txt", 0644);
+  add_output (f, "replaced-inputs/x", 0644);
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_PROTECTED, "from-a/job.sh");
+  assert_noted (f, INF_EXPORT_REPLACED, "from-a/state");
+  assert_noted (f, INF_EXPORT_WITHHELD, "from-a/.envrc");
+  assert_content ("to/log.txt", "new");
+  assert_content ("to/from-oak/log.txt", "new");
+  assert_content ("to/replaced-inputs/x", "new");
+}
+
+static void
+test_links_follow_restored_names (Fixture *f, gconstpointer data)
+{
+  add_output (f, "data", 0644);
+  add_output (f, "from-a/x", 0644);
+  add_link (f, "from-a/up", "../data");
+  add_link (f, "latest", "from-a");
+  g_assert_no_errno (g_rmdir ("to"));
+  export(f, NULL, FALSE);
+  assert_content ("to/from-a/up", "new");
+  assert_content ("to/latest/x", "new");
+  g_assert_false (g_file_test ("to/from-oak", G_FILE_TEST_EXISTS));
+}
+
+static void
+test_first_host_gets_a_reserved_name (Fixture *f, gconstpointer data)
+{
+  add_link (f, "x", "y");
+  add_link (f, "log.txt", "y");
+  add_link (f, "from-ash/x", "y");
+  f->host = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 2 } }, "ash");
+  add_output (f, "x", 0644);
+  add_output (f, "log.txt", 0644);
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_WITHHELD, "from-oak/from-ash/x log.txt x");
+  assert_content ("to/from-ash/x", "new");
+  assert_content ("to/from-ash/log.txt", "new");
+}
+
+static void
 test_programs_are_not_replaced (Fixture *f, gconstpointer data)
 {
   f->manifest->program_path = g_strdup ("solver");
@@ -215,7 +263,7 @@ add_dangerous_outputs (Fixture *f)
   add_output (f, ".git/hooks/pre-commit", 0755);
   add_output (f, "out/.envrc", 0644);
   add_output (f, "out/tool", 0755);
-  add_link (f, "out/link");
+  add_link (f, "out/link", "x");
 }
 
 static void
@@ -339,6 +387,9 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("unchanged-inputs", test_unchanged_inputs_are_replaced);
+  ADD ("reserved-names", test_reserved_names_are_restored);
+  ADD ("reserved-names-links", test_links_follow_restored_names);
+  ADD ("reserved-names-hosts", test_first_host_gets_a_reserved_name);
   ADD ("programs", test_programs_are_not_replaced);
   ADD ("interpreted-file", test_interpreted_file_is_not_replaced);
   ADD ("conflicts", test_only_conflicts_are_left_out);
