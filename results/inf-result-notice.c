@@ -94,6 +94,20 @@ inf_result_notice_add_outside (GString *notice, const InfResultManifest *manifes
     add_outside (notice, manifest->job_name, paths);
 }
 
+/* Reports the inputs at @paths, which the job removed but which are still in @directory. */
+void
+inf_result_notice_add_removed (GString *notice, const char *directory, const GPtrArray *paths)
+{
+  if (paths->len == 0)
+    return;
+  inf_result_notice_add (
+      notice, "Inputs that the job deleted or renamed were left in place in %s: ", directory);
+  append_names (notice, paths);
+  if (paths->len > MAX_LISTED)
+    g_string_append_printf (notice, " and %u more", paths->len - MAX_LISTED);
+  g_string_append_c (notice, '.');
+}
+
 static gboolean
 has_match (const InfResultManifest *manifest, const char *pattern)
 {

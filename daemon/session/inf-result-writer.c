@@ -562,6 +562,46 @@ read_value (Writing *writing, const char *put, GError **error)
   return FALSE;
 }
 
+/* Adds the paths that the job removed in @parts to the set @removed. A retry gets the original
+ * inputs again, so only the checkpoint files stay removed after an earlier attempt. */
+static void
+list_removed (const Writing *writing, const GPtrArray *parts, GHashTable *removed)
+{
+  for (guint i = 0; i < parts->len; i++)
+    {
+      g_autoptr (InfFileList) list = inf_job_part_decode (parts->pdata[i], writing->spec, NULL);
+
+      for (guint k = 0; list && k < list->removed->len; k++)
+        if (parts == writing->parts
+            || inf_job_spec_is_checkpoint_file (writing->spec, list->removed->pdata[k]))
+          g_hash_table_add (removed, g_strdup (list->removed->pdata[k]));
+    }
+}
+
+/* A host could claim that any file was removed, so the user's files are only reported. */
+static void
+report_removed_inputs (Writing *writing)
+{
+  const InfResultManifest *manifest = writing->manifest;
+  g_autoptr (GHashTable) removed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GPtrArray) left = g_ptr_array_new ();
+
+  list_removed (writing, writing->parts, removed);
+  list_removed (writing, writing->earlier, removed);
+  for (guint i = 0; i < manifest->inputs->len; i++)
+    {
+      char *path = ((InfResultManifestInput *)manifest->inputs->pdata[i])->path;
+
+      if (!g_hash_table_contains (removed, path)
+          || inf_result_manifest_find_output (manifest, path))
+        continue;
+      g_autofree char *local = g_build_filename (writing->to, path, NULL);
+      if (g_file_test (local, G_FILE_TEST_IS_REGULAR))
+        g_ptr_array_add (left, path);
+    }
+  inf_result_notice_add_removed (writing->notice, writing->to, left);
+}
+
 static void
 copy_outputs (Writing *writing)
 {
@@ -575,6 +615,7 @@ copy_outputs (Writing *writing)
   else
     inf_result_notice_add (writing->notice, "Error: cannot copy the output files to %s: %s",
                            writing->to, error->message);
+  report_removed_inputs (writing);
 }
 
 static void

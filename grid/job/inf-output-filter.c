@@ -157,10 +157,7 @@ inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list, gboole
         inf_file_list_add_missing (wanted, file->path, file->reason);
     }
   wanted->n_missing += list->n_missing - list->missing->len;
-  /* Copy the list of paths that the job removed only if the job has checkpoint files. The list
-   * is needed only to keep a deleted checkpoint file from being restored from an earlier
-   * attempt. */
-  for (guint i = 0; spec->checkpoint_files[0] && i < list->removed->len; i++)
+  for (guint i = 0; i < list->removed->len; i++)
     g_ptr_array_add (wanted->removed, g_strdup (list->removed->pdata[i]));
   return wanted;
 }

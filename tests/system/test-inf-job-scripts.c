@@ -90,6 +90,15 @@ test_unsent_variables (void)
 }
 
 static void
+test_deleted_inputs_are_reported (void)
+{
+  assert_prints ("job '#SBATCH -N 2\nrm pi.py; mv job.sh old.sh'\n"
+                 "infinity job wait -q $(infinity submit -q ./job); ls job.sh old.sh pi.py",
+                 "*Inputs that the job deleted or renamed were left in place in /tmp/*: job.sh, "
+                 "pi.py.\njob.sh\nold.sh\npi.py\n");
+}
+
+static void
 test_refusals_cost_nothing (void)
 {
   assert_prints ("infinity jobs --all -q >before; sed '3i#SBATCH --array=1-4' job.sh >array.sh\n"
@@ -133,6 +142,7 @@ add_tests (void)
   g_test_add_func ("/job-scripts/side-by-side", test_side_by_side);
   g_test_add_func ("/job-scripts/run-and-options", test_run_and_options);
   g_test_add_func ("/job-scripts/unsent-variables", test_unsent_variables);
+  g_test_add_func ("/job-scripts/deleted-inputs", test_deleted_inputs_are_reported);
   g_test_add_func ("/job-scripts/refusals-cost-nothing", test_refusals_cost_nothing);
   g_test_add_func ("/job-scripts/http", test_http);
 }
