@@ -193,6 +193,7 @@ check_manifest (gpointer record, GError **error)
   Manifest *manifest = record;
 
   manifest->n_missing = MAX (manifest->n_missing, manifest->missing->len);
+  manifest->n_scratch = MIN (manifest->n_scratch, manifest->n_missing);
   return (sort_files (manifest->inputs) && sort_files (manifest->outputs))
          || inf_field_reject (error, "a file is listed twice");
 }
@@ -220,6 +221,7 @@ static const InfField manifest_fields[] = {
   { "outputs", INF_LIST (Manifest, outputs, inf_result_output_types[0]),
     .max = INF_RESULT_MANIFEST_MAX_OUTPUTS },
   { "missing-count", INF_UINT64 (Manifest, n_missing), .flags = INF_FIELD_OPTIONAL },
+  { "scratch-count", INF_UINT64 (Manifest, n_scratch), .flags = INF_FIELD_OPTIONAL },
   { "missing", INF_LIST (Manifest, missing, missing_type), .max = INF_RESULT_MANIFEST_MAX_MISSING,
     .flags = INF_FIELD_OPTIONAL },
 };

@@ -99,6 +99,7 @@ typedef struct
  * @missing: (element-type InfResultManifestMissing): files that could not be retrieved, up to
  *   %INF_RESULT_MANIFEST_MAX_MISSING
  * @n_missing: the total number of such files
+ * @n_scratch: how many of those a job script left in temporary directories. They are not outputs
  *
  * Describes a finished job, its output files and the hosts that produced them.
  */
@@ -126,6 +127,7 @@ typedef struct
   GPtrArray *outputs;
   GPtrArray *missing;
   guint64 n_missing;
+  guint64 n_scratch;
 } InfResultManifest;
 
 /* The fields of manifest.json. Those of an output depend on its #InfListedKind. */

@@ -50,8 +50,10 @@ inf_result_notice_add_missing (GString *notice, const InfResultManifest *manifes
     }
   if (temporary->len > 0)
     {
-      inf_result_notice_add (notice, "Warning: files left in temporary directories were "
-                                     "discarded: ");
+      inf_result_notice_add (notice, "%s were discarded: ",
+                             manifest->n_scratch > 0
+                                 ? "Scratch files"
+                                 : "Warning: files left in temporary directories");
       append_names (notice, temporary);
       g_string_append_printf (notice, "%s. To keep a file, write it to the working directory.",
                               temporary->len > MAX_LISTED ? " and more" : "");

@@ -35,7 +35,7 @@ static const InfField result_fields[] = {
   { "missing", INF_LIST (InfResultView, missing, inf_missing_output_view_type),
     .help = "The files that were not retrieved; may be truncated" },
   { "missing-count", INF_UINT64 (InfResultView, n_missing),
-    .help = "The total number of missing files" },
+    .help = "The number of missing files, without a job script's scratch files" },
   { "notice", INF_STRING (InfResultView, notice),
     .help = "A warning about output patterns that match no file, or empty" },
 };

@@ -55,6 +55,7 @@ describe_manifest (InfNode *node, const InfResultManifest *manifest)
   g_autofree char *path
       = inf_results_get_path (inf_node_get_storage (node)->results, manifest->job_name);
   g_autoptr (GString) notice = g_string_new (NULL);
+  guint64 n_missing = manifest->n_missing - manifest->n_scratch;
 
   inf_result_notice_add_patterns (notice, manifest);
   const InfResultView view = {
@@ -63,10 +64,10 @@ describe_manifest (InfNode *node, const InfResultManifest *manifest)
     .program = manifest->program,
     .directory = path,
     .finished_unix = manifest->ended_unix_us,
-    .is_complete = g_str_equal (manifest->state, "done") && manifest->n_missing == 0,
+    .is_complete = g_str_equal (manifest->state, "done") && n_missing == 0,
     .outputs = outputs,
     .missing = missing,
-    .n_missing = manifest->n_missing,
+    .n_missing = n_missing,
     .notice = notice->str,
   };
   return inf_record_to_variant (&inf_result_view_type, &view);

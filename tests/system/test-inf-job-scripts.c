@@ -99,6 +99,15 @@ test_deleted_inputs_are_reported (void)
 }
 
 static void
+test_scratch_files_are_not_missing (void)
+{
+  assert_prints ("job '#SBATCH -n 1\necho 1 >$TMPDIR/a'\n"
+                 "infinity job wait -q $(infinity submit -q --name scratch ./job)\n"
+                 "infinity results scratch | tr -s ' '",
+                 "Scratch files were discarded: */tmp/a. *Complete: yes\n*/tmp/a discarded*");
+}
+
+static void
 test_refusals_cost_nothing (void)
 {
   assert_prints ("infinity jobs --all -q >before; sed '3i#SBATCH --array=1-4' job.sh >array.sh\n"
@@ -143,6 +152,7 @@ add_tests (void)
   g_test_add_func ("/job-scripts/run-and-options", test_run_and_options);
   g_test_add_func ("/job-scripts/unsent-variables", test_unsent_variables);
   g_test_add_func ("/job-scripts/deleted-inputs", test_deleted_inputs_are_reported);
+  g_test_add_func ("/job-scripts/scratch-files", test_scratch_files_are_not_missing);
   g_test_add_func ("/job-scripts/refusals-cost-nothing", test_refusals_cost_nothing);
   g_test_add_func ("/job-scripts/http", test_http);
 }
