@@ -19,6 +19,7 @@ void inf_job_exclude (InfJob *job, const InfPeerId *peer_id);
 
 /* Defined in inf-job-transition.c. */
 void inf_job_set_cause (InfJob *job, InfError code, const InfCause *cause);
+void inf_job_set_wait_cause (InfJob *job, InfError code, const InfCause *cause);
 void inf_job_set_problem (InfJob *job, InfError code, const InfCause *cause);
 InfCause inf_job_describe_loss (const InfJob *job, const InfJobHost *host,
                                 const InfJobEvent *event);

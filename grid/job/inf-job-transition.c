@@ -195,6 +195,30 @@ inf_job_transition_begin_round (InfJobTransition *transition)
   inf_job_transition_act (transition, INF_JOB_ACTION_PLAN);
 }
 
+/* Returns whether @cause names a host that is skipped because of the job's problem. */
+static gboolean
+hides_problem (const InfJob *job, const InfCause *cause)
+{
+  for (guint i = 0; job->problem && cause && cause->unusable && i < cause->unusable->len; i++)
+    {
+      InfCauseCode code = ((InfUnusableHost *)cause->unusable->pdata[i])->cause->code;
+
+      if (code == INF_CAUSE_FAILED_BEFORE || (code == INF_CAUSE_DECLINED && *job->problem->detail))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Records why the job is queued, including why a host refused it while that host is skipped. */
+void
+inf_job_set_wait_cause (InfJob *job, InfError code, const InfCause *cause)
+{
+  const InfCause both
+      = { INF_CAUSE_NO_OTHER_HOSTS, .first = job->problem, .then = (InfCause *)cause };
+
+  inf_job_set_cause (job, code, hides_problem (job, cause) ? &both : cause);
+}
+
 /* Queues the job until hosts are available. Excluded hosts become eligible again. */
 void
 inf_job_transition_queue (InfJobTransition *transition, InfError code, const InfCause *cause)
@@ -206,8 +230,7 @@ inf_job_transition_queue (InfJobTransition *transition, InfError code, const Inf
   g_ptr_array_set_size (job->decliners, 0);
   job->refusals = 0;
   job->outcome = INF_JOB_OUTCOME_NONE;
-  inf_job_set_cause (job, code, cause);
-  inf_job_set_problem (job, INF_ERROR_FAILED, NULL);
+  inf_job_set_wait_cause (job, code, cause);
   inf_job_transition_enter (
       transition, INF_JOB_QUEUED,
       MAX_QUEUED_US - CLAMP (transition->unix_us - job->submitted_unix_us, 0, MAX_QUEUED_US));

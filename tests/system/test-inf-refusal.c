@@ -110,6 +110,19 @@ test_too_long (void)
 }
 
 static void
+test_queued_job_gives_the_reason (void)
+{
+  grid_must (grid, "elm", "host", "set", "--max-time", "30s", NULL);
+  grid_assert_prints (grid,
+                      "id=$(infinity submit -q --time-limit 61s /bin/true)\n"
+                      "await 'infinity jobs | grep -q \"queued.*30 s, but 61 s\"'\n"
+                      "infinity job cancel $id",
+                      "Cancelled job *");
+  grid_must (grid, "elm", "host", "set", "--max-time", "0", NULL);
+  grid_await_clean (grid);
+}
+
+static void
 test_program_not_offered (void)
 {
   grid_refused (grid, JOB_REFUSED, "elm: does not offer 'blender'", "oak", "run", "--no-software",
@@ -152,6 +165,7 @@ add_tests (void)
   g_test_add_func ("/refusal/memory-taken", test_memory_taken);
   g_test_add_func ("/refusal/price-above-maximum", test_price_above_maximum);
   g_test_add_func ("/refusal/too-long", test_too_long);
+  g_test_add_func ("/refusal/queued", test_queued_job_gives_the_reason);
   g_test_add_func ("/refusal/program-not-offered", test_program_not_offered);
   g_test_add_func ("/refusal/not-enough-credits", test_not_enough_credits);
   g_test_add_func ("/refusal/too-few-hosts", test_too_few_hosts);

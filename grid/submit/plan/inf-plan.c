@@ -396,11 +396,18 @@ find_member (const InfMembership *membership, const char *text)
   return member && !member->is_removed ? member : NULL;
 }
 
+static gboolean
+has_failed (const Rejection *rejection)
+{
+  return rejection->candidate && rejection->candidate->has_failed;
+}
+
+/* Only the first few hosts are named, so those that refused or failed the job come first. */
 static int
 compare_rejections (gconstpointer a, gconstpointer b)
 {
   const Rejection *left = a, *right = b;
-  int order = strcmp (left->name, right->name);
+  int order = has_failed (right) - has_failed (left) ?: strcmp (left->name, right->name);
 
   return order != 0 || !left->candidate
              ? order

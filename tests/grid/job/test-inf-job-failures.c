@@ -81,6 +81,36 @@ test_refused_lease_releases_the_others_and_replans (void)
 }
 
 static void
+test_queued_job_reports_the_refusal (void)
+{
+  g_auto (JobFixture) f;
+  InfCause mismatch = { INF_CAUSE_FAILED_BEFORE };
+  InfUnusableHost oak = { "oak", &mismatch };
+  g_autoptr (GPtrArray) unusable = g_ptr_array_new ();
+  const InfCause cause = { INF_CAUSE_TOO_MANY_RANKS, .requested = 1, .unusable = unusable };
+  InfJobEvent event = { .type = INF_JOB_EVENT_PLAN_IMPOSSIBLE, .cause = &cause, .flag = TRUE };
+
+  g_ptr_array_add (unusable, &oak);
+  job_fixture_init (&f, 1, 0, TRUE);
+  job_fixture_emit (&f, INF_JOB_EVENT_SUBMITTED, NULL);
+  job_fixture_plan (&f, "oak");
+  job_fixture_emit_text (&f, INF_JOB_EVENT_LEASE_REFUSED, "oak", INF_ERROR_REFUSED, "disk full");
+  event.round = f.job->round;
+  for (guint i = 0; i < 2; i++)
+    {
+      job_fixture_send (&f, event);
+      assert_state (&f, "queued");
+      assert_reason (&f, "cannot get slots from oak: disk full; cannot retry on other hosts: not "
+                         "enough free slots: 0 of 1 available (oak: refused or failed this job "
+                         "earlier)");
+      event.type = INF_JOB_EVENT_HOSTS_MISSING;
+    }
+  mismatch.code = INF_CAUSE_OFFLINE;
+  job_fixture_send (&f, event);
+  assert_reason (&f, "not enough free slots: 0 of 1 available (oak: offline)");
+}
+
+static void
 test_gives_up_after_a_few_refusals (void)
 {
   g_auto (JobFixture) f;
@@ -693,6 +723,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job-failures/late-failure-gets-advice", test_late_failure_gets_advice);
   g_test_add_func ("/job-failures/status-0-without-installed-software-fails",
                    test_status_0_without_installed_software_fails);
+  g_test_add_func ("/job-failures/queued-reports-refusal", test_queued_job_reports_the_refusal);
   g_test_add_func ("/job-failures/cancel-ends-the-search", test_cancel_ends_the_search);
   return g_test_run ();
 }
