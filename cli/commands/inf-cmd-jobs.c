@@ -176,6 +176,25 @@ print_cancel_outcome (InfDBusJobs1 *jobs, const char *name, GError **error)
   else if (job)
     inf_terminal_message ("Job %s was not cancelled: its state is '%s'.", name,
                           inf_job_state_to_text (job->state));
+  if (job && *job->notice)
+    inf_terminal_message ("%s", job->notice);
+}
+
+/* Warns if the job's output files cannot be downloaded now. Returns whether to cancel the job,
+ * which a user at a terminal decides in that case. */
+static gboolean
+confirm_cancel (InfDBusJobs1 *jobs, const char *name)
+{
+  g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, name, NULL);
+
+  if (!job || !job->is_blocked
+      || (job->state != INF_JOB_RUNNING && job->state != INF_JOB_COLLECTING))
+    return TRUE;
+  inf_terminal_message ("Warning: job %s is blocked: %s. Cancelling it now can discard its output "
+                        "files, even if the program has finished.",
+                        name, job->progress_text);
+  return !isatty (STDIN_FILENO) || !inf_terminal_is_stderr ()
+         || inf_terminal_confirm ("Cancel the job anyway?");
 }
 
 static void
@@ -210,6 +229,12 @@ run_cancel (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   for (guint i = 0; arguments[i]; i++)
     {
+      if (!confirm_cancel (jobs, arguments[i]))
+        {
+          if (!all.error)
+            inf_error_set (&all.error, INF_ERROR_REFUSED, "job %s was not cancelled", arguments[i]);
+          continue;
+        }
       CancelledJob *cancelled = g_new0 (CancelledJob, 1);
       *cancelled = (CancelledJob){ &all, arguments[i] };
       all.n_waiting++;

@@ -104,7 +104,11 @@ activate_cancel (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   g_autofree char *heading = g_strdup_printf (_ ("Cancel “%s”?"), self->job->view.name);
   const char *body = _ ("The job will be stopped on all nodes. Its output so far will be saved, "
                         "but credits already spent will not be refunded.");
+  InfJobState state = self->job->view.state;
 
+  if (self->job->view.is_blocked && (state == INF_JOB_RUNNING || state == INF_JOB_COLLECTING))
+    body = _ ("The job’s output files cannot be downloaded right now. If you cancel the job, they "
+              "can be lost, even if the program has finished.");
   present_dialog (create_dialog (self, heading, body, _ ("_Keep Running")), "cancel-job",
                   _ ("_Cancel Job"));
 }

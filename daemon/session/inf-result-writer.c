@@ -758,6 +758,26 @@ describe_earlier_host (InfJob *job, GPtrArray *parts, guint index, InfResultMani
   entry->statement = g_bytes_ref (part->statement);
 }
 
+/* Reports the hosts whose output files were given up, for example by a cancellation. If a host is
+ * at fault, the job's reason already says so. */
+static void
+report_abandoned_outputs (InfJob *job, Writing *writing)
+{
+  if (!job->cause || *job->cause->host)
+    return;
+  for (guint i = 0; i < job->hosts->len && (i == 0 || job->spec->separate_folders); i++)
+    {
+      const InfJobHost *host = job->hosts->pdata[i];
+      const InfJobPart *part = part_of (writing->parts, &host->peer_id);
+
+      if (host->run_us > 0 && (!part || part->kind == INF_JOB_PART_COPY))
+        inf_result_notice_add (writing->notice,
+                               "Warning: the output files on %s were not downloaded and are lost, "
+                               "even if the program had finished.",
+                               host->name);
+    }
+}
+
 /* Writes the result in a thread, because copying and hashing can take a long time. */
 static void
 save_result (InfResultWriter *self, InfJob *job, GTask *task)
@@ -785,6 +805,7 @@ save_result (InfResultWriter *self, InfJob *job, GTask *task)
   writing->to = parts->len + earlier->len > 0 ? g_strdup (job->spec->to) : NULL;
   writing->spec = inf_record_ref (job->spec);
   writing->notice = g_string_new (job->notice);
+  report_abandoned_outputs (job, writing);
   if (earlier->len > 0)
     inf_result_notice_add (writing->notice,
                            "Warning: the job took %u attempts. Only checkpoint files were carried "

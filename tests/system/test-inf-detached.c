@@ -204,6 +204,26 @@ test_unconfirmed_end_is_no_success (void)
   grid_must (grid, "elm", "host", "set", "--submitter-timeout", "3s", NULL);
 }
 
+static void
+test_cancel_warns_of_a_lost_result (void)
+{
+  g_autofree char *job = start_job ("1h");
+
+  kill_node ("oak");
+  finish_program ();
+  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  grid_poll (has_waited_for_elm, job, GRID_TIMEOUT_MS, "the job waits for elm");
+  g_autofree char *decline
+      = g_strdup_printf ("echo n | script -qec 'infinity job cancel %s' /dev/null", job);
+  grid_assert_prints (grid, decline, "*Cancel the job anyway?*was not cancelled*");
+  g_autoptr (GridResult) cancel = grid_call (grid, "oak", "job", "cancel", job, NULL);
+  g_assert_nonnull (strstr (cancel->err, "is blocked: elm has not responded"));
+  g_assert_nonnull (strstr (cancel->err, "the output files on elm were not downloaded"));
+  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  grid_await_peer_state (grid, "oak", "elm", "alive");
+  grid_await_clean (grid);
+}
+
 static gboolean
 has_no_notice (gpointer job)
 {
@@ -273,6 +293,7 @@ add_tests (void)
   g_test_add_func ("/detached/hosts-enforce-the-time-limit", test_hosts_enforce_the_time_limit);
   g_test_add_func ("/detached/result-on-unreachable-host", test_result_on_unreachable_host);
   g_test_add_func ("/detached/unconfirmed-end-is-no-success", test_unconfirmed_end_is_no_success);
+  g_test_add_func ("/detached/cancel-warns-of-a-lost-result", test_cancel_warns_of_a_lost_result);
   g_test_add_func ("/detached/lost-host-does-not-keep-the-prepayment",
                    test_lost_host_does_not_keep_the_prepayment);
   g_test_add_func ("/detached/host-never-returns", test_host_never_returns);

@@ -93,7 +93,8 @@ async function submitJob(event) {
 }
 
 async function cancelJob(job, row) {
-  if (!confirm(`Cancel ${job.name}? Credits that it has spent are not refunded.`))
+  const risk = row.isResultAtRisk ? " Its output files cannot be downloaded right now and can be lost." : "";
+  if (!confirm(`Cancel ${job.name}? Credits that it has spent are not refunded.${risk}`))
     return;
   try {
     await request(`/api/jobs/${job.id}`, { method: "DELETE" });
@@ -191,6 +192,7 @@ function showJob(row, job) {
   else
     bar.removeAttribute("value");
   bar.hidden = row.querySelector(".cancel").hidden = !isActive(job);
+  row.isResultAtRisk = job.blocked && ["running", "collecting"].includes(job.state);
   row.querySelector(".extend").hidden = !job["can-extend"];
   row.querySelector("details").hidden = !job.result;
 }
