@@ -209,7 +209,7 @@ static const Code codes[INF_N_CAUSES] = {
                             N_ ("cancelled by the submitter after the program ended; outputs not "
                                 "yet downloaded were discarded") },
   [INF_CAUSE_NO_OTHER_HOSTS]
-  = { "no-other-hosts", FIRST | THEN, N_ ("{first}; cannot retry on other hosts: {then}") },
+  = { "no-other-hosts", FIRST | THEN, N_ ("{first}; cannot use other hosts: {then}") },
 };
 
 /* Returns: whether a member has its zero value, an empty string or an empty list */

@@ -438,7 +438,9 @@ mark_requested (GPtrArray *items, const char *result, const char *const *names, 
     {
       Item *item = items->pdata[i];
       g_hash_table_insert (by_path, item->output.path, item);
-      g_hash_table_insert (by_path, (char *)item->result_path, item);
+      /* One output's path in the result can be another's destination, which takes precedence. */
+      if (!g_hash_table_contains (by_path, item->result_path))
+        g_hash_table_insert (by_path, (char *)item->result_path, item);
     }
   for (; *names; names++)
     {

@@ -8,12 +8,22 @@
 
 G_DEFINE_FINAL_TYPE (InfJobResult, inf_job_result, INF_TYPE_ITEM)
 
+/* Returns: (nullable): the first missing file, preferring one that is not a scratch file. Only
+ * files in temporary directories have absolute paths. */
+static const InfMissingOutputView *
+find_missing_output (const GPtrArray *missing)
+{
+  for (guint i = 0; i < missing->len; i++)
+    if (!g_path_is_absolute (((InfMissingOutputView *)missing->pdata[i])->name))
+      return missing->pdata[i];
+  return missing->len > 0 ? missing->pdata[0] : NULL;
+}
+
 /* One line for each problem. */
 static char *
 format_warning (InfJobResult *self)
 {
-  const GPtrArray *missing = self->view.missing;
-  const InfMissingOutputView *first = missing->len > 0 ? missing->pdata[0] : NULL;
+  const InfMissingOutputView *first = find_missing_output (self->view.missing);
   guint n_missing = MIN (self->view.n_missing, G_MAXUINT);
   guint n_damaged = self->n_damaged;
   GString *text = g_string_new (self->error);

@@ -758,7 +758,7 @@ describe_earlier_host (InfJob *job, GPtrArray *parts, guint index, InfResultMani
   entry->statement = g_bytes_ref (part->statement);
 }
 
-/* Reports the hosts whose output files were given up, for example by a cancellation. If a host is
+/* Reports the hosts whose output files were not downloaded, as after a cancellation. If a host is
  * at fault, the job's reason already says so. */
 static void
 report_abandoned_outputs (InfJob *job, Writing *writing)

@@ -464,7 +464,7 @@ inf_host_lease_get_fault (InfHostLease *lease)
   return &lease->fault;
 }
 
-/* See inf_lease_heartbeat_is_end_confirmed(). This also knows the answer after a restart. */
+/* See inf_lease_heartbeat_is_end_confirmed(). The value is saved across restarts. */
 gboolean
 inf_host_lease_is_end_confirmed (InfHostLease *lease)
 {

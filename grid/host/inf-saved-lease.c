@@ -83,7 +83,7 @@ read_boot_id (void)
  * inf_saved_lease_write:
  * @dir: the lease's directory
  * @lease: its grid id and boot id are ignored
- * @error: a #GFileError
+ * @error: a #GFileError or #INF_ERROR_FAILED
  *
  * Call this once while the lease is running, and again after it has stopped, before syncing it.
  */
@@ -92,15 +92,19 @@ inf_saved_lease_write (InfJobContext *context, const char *dir, const InfSavedLe
                        GError **error)
 {
   g_autofree char *path = g_build_filename (dir, lease->ended_unix_us ? STOPPED : STARTED, NULL);
+  g_autofree char *temporary = g_strconcat (path, ".new", NULL);
   g_autofree char *boot_id = read_boot_id ();
   InfSavedLease complete = *lease;
 
   complete.grid_id = context->grid_id;
   complete.boot_id = boot_id;
   g_autoptr (GBytes) bytes = inf_signed_encode (&saved_type, &complete, context->keypair);
-  return g_file_set_contents_full (path, g_bytes_get_data (bytes, NULL),
+  /* GLib's own atomic replacement would wait for the disk. */
+  return g_file_set_contents_full (temporary, g_bytes_get_data (bytes, NULL),
                                    (gssize)g_bytes_get_size (bytes), G_FILE_SET_CONTENTS_NONE, 0600,
-                                   error);
+                                   error)
+         && (g_rename (temporary, path) == 0
+             || inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", path));
 }
 
 static InfSavedLease *

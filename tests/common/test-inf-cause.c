@@ -94,13 +94,13 @@ test_styles (void)
         " 'found': <@u 1>, 'requested': <@u 2>, 'try': <'nodes'>, 'value': <@t 1>}>}";
 
   check_style (both, INF_CAUSE_STYLE_MESSAGE,
-               "host elm died while the program was running (it restarted); cannot retry on other"
+               "host elm died while the program was running (it restarted); cannot use other"
                " hosts: not enough hosts: 1 of 2 available; try --nodes 1");
   check_style (both, INF_CAUSE_STYLE_SENTENCE,
-               "Host elm died while the program was running (it restarted); cannot retry on other"
+               "Host elm died while the program was running (it restarted); cannot use other"
                " hosts: not enough hosts: 1 of 2 available.");
   check_style (both, INF_CAUSE_STYLE_SUMMARY,
-               "Host elm died while the program was running; cannot retry on other hosts: not"
+               "Host elm died while the program was running; cannot use other hosts: not"
                " enough hosts: 1 of 2 available.");
 }
 

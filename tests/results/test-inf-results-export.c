@@ -169,6 +169,18 @@ test_reserved_names_are_restored (Fixture *f, gconstpointer data)
   assert_content ("to/replaced-inputs/x", "new");
 }
 
+/* The second output is stored at the first one's destination. */
+static void
+test_name_means_the_destination (Fixture *f, gconstpointer data)
+{
+  g_assert_no_errno (g_mkdir ("to/from-z", 0700));
+  add_output (f, "from-oak/from-z/job.sh", 0644);
+  add_changed_input (f, "from-z/job.sh", "old", 0644);
+  export(f, "from-oak/from-z/job.sh", TRUE);
+  assert_content ("to/from-z/job.sh", "old");
+  assert_content ("to/from-oak/from-z/job.sh", "new");
+}
+
 static void
 test_links_follow_restored_names (Fixture *f, gconstpointer data)
 {
@@ -388,6 +400,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("unchanged-inputs", test_unchanged_inputs_are_replaced);
   ADD ("reserved-names", test_reserved_names_are_restored);
+  ADD ("reserved-names-requested", test_name_means_the_destination);
   ADD ("reserved-names-links", test_links_follow_restored_names);
   ADD ("reserved-names-hosts", test_first_host_gets_a_reserved_name);
   ADD ("programs", test_programs_are_not_replaced);

@@ -184,6 +184,8 @@ is_waiting_for_ash (gpointer job)
 static void
 test_unconfirmed_end_is_no_success (void)
 {
+  if (grid_skip_without_shared_folder ())
+    return;
   grid_must (grid, "elm", "host", "set", "--submitter-timeout", "60s", NULL);
   grid_write_script (grid, "gated",
                      "#SBATCH -N 2\ntouch gate; while [ -e gate ]; do sleep 0.1; done");

@@ -74,9 +74,9 @@ test_refused_lease_releases_the_others_and_replans (void)
   g_assert_false (inf_job_is_excluded (f.job, &ash));
   g_assert_cmpuint (f.job->attempt, ==, 1);
   assert_actions (impossible (&f, TRUE), "finished");
-  assert_reason (
-      &f, "cannot get slots from oak: 1 of 4 slots free, 2 asked; cannot retry on other hosts: "
-          "not enough hosts: 1 of 2 available; try --nodes 1");
+  assert_reason (&f,
+                 "cannot get slots from oak: 1 of 4 slots free, 2 asked; cannot use other hosts: "
+                 "not enough hosts: 1 of 2 available; try --nodes 1");
   g_assert_cmpint (f.job->error_code, ==, INF_ERROR_REFUSED);
 }
 
@@ -100,7 +100,7 @@ test_queued_job_reports_the_refusal (void)
     {
       job_fixture_send (&f, event);
       assert_state (&f, "queued");
-      assert_reason (&f, "cannot get slots from oak: disk full; cannot retry on other hosts: not "
+      assert_reason (&f, "cannot get slots from oak: disk full; cannot use other hosts: not "
                          "enough free slots: 0 of 1 available (oak: refused or failed this job "
                          "earlier)");
       event.type = INF_JOB_EVENT_HOSTS_MISSING;
