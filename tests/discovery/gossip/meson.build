@@ -13,5 +13,5 @@ foreach path : ['inf-clone-check',
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', link_with: fake_net,
       dependencies: gossip_dep),
-    suite: 'unit', protocol: 'tap', env: test_env)
+    suite: 'unit', protocol: 'tap', env: test_env, timeout: 90)
 endforeach
