@@ -200,6 +200,9 @@ test_unconfirmed_end_is_no_success (void)
   grid_poll (has_synced, (gpointer) "elm", GRID_TIMEOUT_MS, "elm has saved the result");
   kill_node ("ash");
   grid_poll (is_waiting_for_ash, (gpointer) "gated-1", GRID_TIMEOUT_MS, "the job waits for ash");
+  /* Every job waits until it has the first host's outputs, so let the collector retry. */
+  g_usleep (ABSENCE_US);
+  grid_poll (is_waiting_for_ash, (gpointer) "gated-1", GRID_TIMEOUT_MS, "the job still waits");
   grid_must (grid, "ash", "daemon", "start", NULL);
   g_assert_cmpint (grid_wait (grid, "oak", "gated-1"), ==, EXIT_INFINITY_FAILED);
   grid_await_clean (grid);
