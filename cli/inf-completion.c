@@ -9,6 +9,8 @@
  * scripts in inf-cmd-help.c call `infinity complete WORD…` and offer the lines that it prints. */
 
 #define ID_LENGTH 10
+/* Shorter than for commands, because the shell accepts no input meanwhile. */
+#define CONNECT_TIMEOUT_MS 5000
 
 static void
 add_candidate (GPtrArray *candidates, const char *prefix, const char *word)
@@ -101,7 +103,7 @@ add_rows (GPtrArray *candidates, const char *prefix, GVariant *rows)
 static GVariant *
 query_node (InfWords words)
 {
-  g_autoptr (InfClient) client = inf_client_connect_running (NULL);
+  g_autoptr (InfClient) client = inf_client_connect_running (CONNECT_TIMEOUT_MS, NULL);
   InfDBusNode1 *node = NULL;
   InfDBusHost1 *host = NULL;
   InfDBusJobs1 *jobs = NULL;

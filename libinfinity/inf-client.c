@@ -45,10 +45,10 @@ on_timeout (gpointer user_data)
 /* Connects asynchronously with a timeout, because a hung daemon can hold the socket without
  * responding. The connection emits "closed" in the main context in which it was created. */
 static GDBusConnection *
-open_connection (const char *address, GError **error)
+open_connection (const char *address, guint timeout_ms, GError **error)
 {
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
-  guint timeout = g_timeout_add (INF_CONTRACT_CONNECT_TIMEOUT_MS, on_timeout, cancellable);
+  guint timeout = g_timeout_add (timeout_ms, on_timeout, cancellable);
   Attempt attempt = { 0 };
 
   while (TRUE)
@@ -72,11 +72,11 @@ open_connection (const char *address, GError **error)
 }
 
 static InfClient *
-connect_to_socket (const char *socket_path, GError **error)
+connect_to_socket (const char *socket_path, guint timeout_ms, GError **error)
 {
   g_autofree char *address = inf_contract_dup_address ();
   g_autoptr (GError) reason = NULL;
-  GDBusConnection *connection = open_connection (address, &reason);
+  GDBusConnection *connection = open_connection (address, timeout_ms, &reason);
   InfClient *client;
 
   if (!connection)
@@ -117,7 +117,7 @@ find_socket (GError **error)
 static gpointer
 try_connect (gpointer user_data, GError **error)
 {
-  return connect_to_socket (user_data, error);
+  return connect_to_socket (user_data, INF_CLIENT_CONNECT_TIMEOUT_MS, error);
 }
 
 /**
@@ -138,21 +138,22 @@ inf_client_connect (GError **error)
 
   if (!path)
     return NULL;
-  client = connect_to_socket (path, &reason);
+  client = connect_to_socket (path, INF_CLIENT_CONNECT_TIMEOUT_MS, &reason);
   if (client)
     return client;
-  if (inf_paths_is_system_node ())
-    return inf_client_connect_running (error);
   if (!inf_error_is_not_found (reason))
     {
       g_propagate_error (error, g_steal_pointer (&reason));
       return NULL;
     }
+  if (inf_paths_is_system_node ())
+    return inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, error);
   return inf_autostart (try_connect, path, error);
 }
 
 /**
  * inf_client_connect_running:
+ * @timeout_ms: normally #INF_CLIENT_CONNECT_TIMEOUT_MS
  * @error: %INF_ERROR_UNREACHABLE if infinityd is not running or does not respond
  *
  * Like inf_client_connect(), but never starts the daemon.
@@ -160,7 +161,7 @@ inf_client_connect (GError **error)
  * Returns: (transfer full): the connection
  */
 InfClient *
-inf_client_connect_running (GError **error)
+inf_client_connect_running (guint timeout_ms, GError **error)
 {
   g_autofree char *path = find_socket (error);
   g_autoptr (GError) reason = NULL;
@@ -168,7 +169,7 @@ inf_client_connect_running (GError **error)
 
   if (!path)
     return NULL;
-  client = connect_to_socket (path, &reason);
+  client = connect_to_socket (path, timeout_ms, &reason);
   if (client)
     return client;
   /* Suggest the system-wide infinityd if its socket exists. Only root and the service's user can

@@ -7,10 +7,14 @@
 
 #include <gio/gio.h>
 
+/* infinityd does not accept connections while it starts or syncs a file, which can take many
+ * seconds on a busy disk. This is the same as GDBus's timeout for a method call. */
+#define INF_CLIENT_CONNECT_TIMEOUT_MS 25000
+
 typedef struct _InfClient InfClient;
 
 InfClient *inf_client_connect (GError **error);
-InfClient *inf_client_connect_running (GError **error);
+InfClient *inf_client_connect_running (guint timeout_ms, GError **error);
 void inf_client_free (InfClient *client);
 
 InfDBusNode1 *inf_client_get_node (InfClient *client, GError **error);

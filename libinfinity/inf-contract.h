@@ -2,10 +2,6 @@
 
 #include "inf-dbus.h"
 
-/* Connecting needs a timeout, because a hung infinityd can hold its socket without ever
- * responding. */
-#define INF_CONTRACT_CONNECT_TIMEOUT_MS 5000
-
 /**
  * InfContractPart:
  *

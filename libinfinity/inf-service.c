@@ -7,6 +7,9 @@
 
 #include <glib/gi18n.h>
 
+/* After this long, the app reports that infinityd is not responding, and tries again. */
+#define CONNECT_TIMEOUT_MS 5000
+
 /* If nothing is listening after WATCH_AFTER_RETRIES, the attempts stop until the socket changes, so
  * that an app in the background has no timer. */
 #define WATCH_AFTER_RETRIES 3
@@ -249,7 +252,7 @@ try_to_connect (InfService *self)
 
   drop_connection (self);
   self->attempt = g_cancellable_new ();
-  self->timeout_id = g_timeout_add (INF_CONTRACT_CONNECT_TIMEOUT_MS, on_timeout, self);
+  self->timeout_id = g_timeout_add (CONNECT_TIMEOUT_MS, on_timeout, self);
   g_dbus_connection_new_for_address (address, G_DBUS_CONNECTION_FLAGS_AUTHENTICATION_CLIENT, NULL,
                                      self->attempt, on_connected, self);
 }

@@ -55,7 +55,7 @@ static int
 run_stop (char **arguments, GError **error)
 {
   g_autoptr (GError) reason = NULL;
-  g_autoptr (InfClient) client = inf_client_connect_running (error);
+  g_autoptr (InfClient) client = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, error);
   InfDBusNode1 *node = client ? inf_client_get_node (client, error) : NULL;
 
   if (!node)

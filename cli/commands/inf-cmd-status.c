@@ -245,7 +245,7 @@ print_offers (InfClient *client)
 static int
 run_status (char **arguments, GError **error)
 {
-  g_autoptr (InfClient) client = inf_client_connect_running (error);
+  g_autoptr (InfClient) client = inf_client_connect_running (INF_CLIENT_CONNECT_TIMEOUT_MS, error);
 
   if (!client)
     return INF_EXIT_UNREACHABLE;

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 /* Far longer than any run, so that a hanging test fails with a clear message. */
-#define LIMIT_S 30
+#define LIMIT_S 45
 
 typedef struct
 {

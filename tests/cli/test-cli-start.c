@@ -2,6 +2,7 @@
 
 #include <gio/gunixsocketaddress.h>
 #include <glib/gstdio.h>
+#include <signal.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -211,6 +212,41 @@ test_unresponsive_socket (Fixture *fixture, gconstpointer data)
   inf_cli_assert_contains (run->err->str, "cannot connect to infinityd");
 }
 
+static pid_t
+find_daemon (Fixture *fixture)
+{
+  g_autofree char *path = g_build_filename (fixture->dir, "bus", NULL);
+  g_autoptr (GSocketAddress) address = g_unix_socket_address_new (path);
+  g_autoptr (GSocket) socket
+      = g_socket_new (G_SOCKET_FAMILY_UNIX, G_SOCKET_TYPE_STREAM, G_SOCKET_PROTOCOL_DEFAULT, NULL);
+
+  g_assert_true (g_socket_connect (socket, address, NULL, NULL));
+  g_autoptr (GCredentials) credentials = g_socket_get_credentials (socket, NULL);
+  pid_t pid = g_credentials_get_unix_pid (credentials, NULL);
+  g_assert_cmpint (pid, >, 0);
+  return pid;
+}
+
+/* Completion gives up on a stalled daemon, but a command that started earlier keeps waiting. */
+static void
+test_stalled_daemon (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfCliRun) start = NULL, stop = NULL;
+
+  g_assert_cmpint (symlink (g_getenv ("INFINITY_FAKE_DAEMON"), fixture->program), ==, 0);
+  start = inf_cli_run (fixture->dir, "daemon", "start", NULL);
+  g_assert_cmpint (start->status, ==, 0);
+  pid_t pid = find_daemon (fixture);
+  kill (pid, SIGSTOP);
+  stop = inf_cli_run_start (fixture->dir, (const char *const[]){ "daemon", "stop", NULL });
+  for (guint i = 0; i < 2; i++)
+    inf_cli_run_free (inf_cli_run (fixture->dir, "complete", "peers", "show", "", NULL));
+  kill (pid, SIGCONT);
+  inf_cli_run_wait (stop);
+  g_assert_cmpstr (stop->err->str, ==, "");
+  g_assert_cmpint (stop->status, ==, 0);
+}
+
 #define ADD(name, function)                                                                        \
   g_test_add ("/cli/start/" name, Fixture, NULL, set_up, function, tear_down)
 
@@ -231,6 +267,7 @@ main (int argc, char **argv)
   ADD ("keeps-one-older-log", test_keeps_one_older_log);
   ADD ("long-directory", test_long_directory);
   ADD ("unresponsive-socket", test_unresponsive_socket);
+  ADD ("stalled-daemon", test_stalled_daemon);
   status = g_test_run ();
   inf_cli_remove_state_dir (libexec_dir);
   return status;
