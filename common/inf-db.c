@@ -30,8 +30,13 @@ struct _InfDb
 /* The paths of the databases that this process has open. SQLite's lock only excludes other
  * processes. If this process opened the credit ledger twice, it could sign two entries with the
  * same sequence number, which is double spending. */
-G_LOCK_DEFINE_STATIC (open_paths);
-static GSList *open_paths;
+static struct
+{
+  GMutex lock;
+  GCond changed;
+  GSList *open;
+  GSList *closing; /* those open paths that a background thread is closing */
+} paths;
 
 static gboolean
 is_out_of_space (InfDb *db)
@@ -413,11 +418,13 @@ connect_to_file (InfDb *db, InfDb *template, GError **error)
 static gboolean
 claim_path (InfDb *db, GError **error)
 {
-  G_LOCK (open_paths);
-  gboolean is_free = !g_slist_find_custom (open_paths, db->path, (GCompareFunc)strcmp);
+  g_mutex_lock (&paths.lock);
+  while (g_slist_find_custom (paths.closing, db->path, (GCompareFunc)strcmp))
+    g_cond_wait (&paths.changed, &paths.lock);
+  gboolean is_free = !g_slist_find_custom (paths.open, db->path, (GCompareFunc)strcmp);
   if (is_free)
-    open_paths = g_slist_prepend (open_paths, db->path);
-  G_UNLOCK (open_paths);
+    paths.open = g_slist_prepend (paths.open, db->path);
+  g_mutex_unlock (&paths.lock);
   if (!is_free)
     g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s '%s' is already open", db->schema->label,
                  db->path);
@@ -431,7 +438,7 @@ claim_path (InfDb *db, GError **error)
  * @error: as for inf_db_fail(), or #INF_ERROR_UNSUPPORTED for another schema version
  *
  * Opens a database and checks its integrity. A damaged file is quarantined with a warning and
- * replaced by an empty one.
+ * replaced by an empty one. If @path is being closed in the background, waits for that first.
  *
  * Returns: (transfer full) (nullable): the open database
  */
@@ -472,10 +479,47 @@ inf_db_close (InfDb *db)
   if (!db)
     return;
   disconnect (db);
-  G_LOCK (open_paths);
-  open_paths = g_slist_remove (open_paths, db->path);
-  G_UNLOCK (open_paths);
+  g_mutex_lock (&paths.lock);
+  paths.open = g_slist_remove (paths.open, db->path);
+  paths.closing = g_slist_remove (paths.closing, db->path);
+  g_cond_broadcast (&paths.changed);
+  g_mutex_unlock (&paths.lock);
   g_hash_table_unref (db->statements);
   g_free (db->path);
   g_free (db);
+}
+
+static gpointer
+run_close (gpointer db)
+{
+  inf_db_close (db);
+  return NULL;
+}
+
+/**
+ * inf_db_close_in_background:
+ * @db: (transfer full) (nullable)
+ *
+ * Like inf_db_close(), but returns at once. Closing syncs the file several times, which takes
+ * seconds on a busy disk. Call inf_db_wait_closed() before moving or deleting the file.
+ */
+void
+inf_db_close_in_background (InfDb *db)
+{
+  if (!db)
+    return;
+  g_mutex_lock (&paths.lock);
+  paths.closing = g_slist_prepend (paths.closing, db->path);
+  g_mutex_unlock (&paths.lock);
+  g_thread_unref (g_thread_new ("db-close", run_close, db));
+}
+
+/* Blocks until all databases passed to inf_db_close_in_background() are closed. */
+void
+inf_db_wait_closed (void)
+{
+  g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&paths.lock);
+
+  while (paths.closing)
+    g_cond_wait (&paths.changed, &paths.lock);
 }

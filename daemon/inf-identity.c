@@ -1,6 +1,7 @@
 #include "daemon/inf-identity-private.h"
 
 #include "common/inf-damaged-file.h"
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "daemon/inf-identity-export.h"
 #include "discovery/identity/inf-secret-file.h"
@@ -372,6 +373,7 @@ inf_identity_replace_cloned (InfIdentity *identity, InfKeypair *keypair, GError 
 
   if (!dir || !g_mkdtemp (backup))
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", backup);
+  inf_db_wait_closed ();
   for (guint i = 0; i < G_N_ELEMENTS (patterns); i++)
     for (g_dir_rewind (dir); (name = g_dir_read_name (dir));)
       {

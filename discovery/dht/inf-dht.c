@@ -559,7 +559,7 @@ open_database (GTask *task, gpointer source, gpointer path, GCancellable *cancel
       g_usleep (REOPEN_INTERVAL_US);
     }
   if (db)
-    g_task_return_pointer (task, db, (GDestroyNotify)inf_db_close);
+    g_task_return_pointer (task, db, (GDestroyNotify)inf_db_close_in_background);
   else
     g_task_return_error (task, error);
 }
@@ -619,7 +619,7 @@ inf_dht_stop (InfDht *dht)
   g_signal_handlers_disconnect_by_data (dht->gossip, dht);
   g_clear_handle_id (&dht->discovery_timer, g_source_remove);
   g_clear_pointer (&dht->core, inf_dht_core_free);
-  g_clear_pointer (&dht->db, inf_db_close);
+  g_clear_pointer (&dht->db, inf_db_close_in_background);
   while (!g_queue_is_empty (&dht->early_tasks))
     complete_later (g_queue_pop_head (&dht->early_tasks), NULL, NULL, error);
   while (!g_queue_is_empty (&dht->early_calls))

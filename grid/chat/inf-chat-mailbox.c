@@ -57,10 +57,11 @@ inf_chat_mailbox_open (const char *path, GError **error)
   return mailbox.db ? g_memdup2 (&mailbox, sizeof mailbox) : NULL;
 }
 
+/* Frees @mailbox. Its file is closed in the background; see inf_db_wait_closed(). */
 void
 inf_chat_mailbox_close (InfChatMailbox *mailbox)
 {
-  inf_db_close (mailbox->db);
+  inf_db_close_in_background (mailbox->db);
   g_free (mailbox);
 }
 

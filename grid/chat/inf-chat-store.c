@@ -277,7 +277,8 @@ inf_chat_store_open (const char *path, InfGrid *grid, GError **error)
 /**
  * inf_chat_store_close:
  *
- * Waits for pending writes and frees @store, which may be %NULL.
+ * Waits for pending writes and frees @store, which may be %NULL. Its file is closed in the
+ * background; see inf_db_wait_closed().
  */
 void
 inf_chat_store_close (InfChatStore *store)
@@ -285,7 +286,7 @@ inf_chat_store_close (InfChatStore *store)
   if (!store)
     return;
   g_thread_pool_free (store->thread, FALSE, TRUE);
-  inf_db_close (store->db);
+  inf_db_close_in_background (store->db);
   g_ptr_array_unref (store->rooms);
   inf_record_unref (store->grid);
   g_free (store);

@@ -264,6 +264,27 @@ test_commits_do_not_wait_for_the_disk (Fixture *fixture, gconstpointer unused)
 }
 
 static void
+test_closing_does_not_wait_for_the_disk (Fixture *fixture, gconstpointer unused)
+{
+  InfDb *db = inf_db_open (fixture->path, &of_first, NULL);
+
+  g_assert_true (add_word (db, NULL));
+  fake_disk_set (&fake_disk.is_stopped, TRUE);
+  inf_db_close_in_background (db);
+  fake_disk_set (&fake_disk.is_stopped, FALSE);
+  db = inf_db_open (fixture->path, &of_first, NULL);
+  g_assert_nonnull (db);
+  g_assert_true (add_word (db, NULL));
+
+  inf_db_close_in_background (db);
+  inf_db_wait_closed ();
+  g_assert_cmpint (get_wal_size (fixture), ==, -1);
+  db = inf_db_open (fixture->path, &of_first, NULL);
+  g_assert_cmpuint (count_words (db), ==, 2);
+  inf_db_close (db);
+}
+
+static void
 test_a_busy_writers_wal_is_truncated (Fixture *fixture, gconstpointer unused)
 {
   g_autoptr (InfDb) db = inf_db_open (fixture->path, &of_first, NULL);
@@ -459,6 +480,7 @@ main (int argc, char **argv)
   ADD ("/db/crash/checkpoints", test_crashes_around_checkpoints);
   ADD ("/db/saved", test_saved_commits_are_on_disk);
   ADD ("/db/slow-disk", test_commits_do_not_wait_for_the_disk);
+  ADD ("/db/closing-on-slow-disk", test_closing_does_not_wait_for_the_disk);
   ADD ("/db/full-disk", test_a_full_disk_loses_nothing);
   ADD ("/db/broken-disk", test_nothing_is_saved_after_a_failed_sync);
   return g_test_run ();

@@ -14,7 +14,8 @@ foreach path : ['inf-connection', 'inf-machine', 'inf-settings', 'bus/inf-bus', 
     'session/inf-session', 'usage/inf-earnings', 'usage/inf-history', 'views/inf-peers-view']
   name = fs.name(path)
   test(name,
-    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: daemon_dep),
+    executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: daemon_dep,
+      link_with: name == 'inf-session' ? fake_disk : []),
     suite: ['unit', name == 'inf-machine-claim' ? 'root' : []], protocol: 'tap', env: test_env)
 endforeach
 

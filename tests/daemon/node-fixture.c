@@ -102,6 +102,7 @@ node_fixture_tear_down (NodeFixture *fixture, gconstpointer data)
 {
   stop (fixture);
   g_main_loop_unref (fixture->loop);
+  inf_db_wait_closed ();
   g_assert_true (inf_tree_remove (fixture->dir, NULL));
   g_free (fixture->dir);
 }

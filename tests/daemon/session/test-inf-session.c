@@ -4,6 +4,7 @@
 #include "daemon/inf-settings-file.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-voucher.h"
+#include "tests/common/fake-disk.h"
 #include "tests/grid/lease/inf-market-fixture.h"
 
 #include <fcntl.h>
@@ -96,6 +97,7 @@ tear_down (Fixture *fixture, gconstpointer data)
   fixture->machine.report = NULL;
   inf_machine_clear (&fixture->machine);
   g_free (fixture->report.open_mpi_version);
+  inf_db_wait_closed ();
   g_assert_true (inf_tree_remove (fixture->dir, NULL));
   g_free (fixture->dir);
 }
@@ -319,6 +321,27 @@ test_failed_start_releases_earlier_services (Fixture *fixture, gconstpointer dat
   g_assert_nonnull (fixture->session);
 }
 
+static gboolean
+is_dht_open (Fixture *fixture)
+{
+  g_autoptr (GArray) replicas = inf_dht_list_replicas (fixture->session->dht, "key");
+
+  return replicas->len > 0;
+}
+
+/* The test times out if closing the session waits for a database. */
+static void
+test_closes_while_the_disk_is_stalled (Fixture *fixture, gconstpointer data)
+{
+  while (!is_dht_open (fixture))
+    g_main_context_iteration (NULL, TRUE);
+  fake_disk_set (&fake_disk.is_stopped, TRUE);
+  g_clear_object (&fixture->session);
+  fake_disk_set (&fake_disk.is_stopped, FALSE);
+  fixture->session = inf_session_open (&fixture->parts, NULL);
+  g_assert_nonnull (fixture->session->chat);
+}
+
 #define ADD(name, function)                                                                        \
   g_test_add ("/session/" name, Fixture, NULL, set_up, function, tear_down)
 
@@ -326,6 +349,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
+  fake_disk_install ();
   ADD ("outputs-are-hashed-while-the-node-disconnects",
        test_outputs_are_hashed_while_the_node_disconnects);
   ADD ("stops-when-the-last-lease-is-closed", test_stops_when_the_last_lease_is_closed);
@@ -334,5 +358,6 @@ main (int argc, char **argv)
        test_stops_without_waiting_for_absent_submitters);
   ADD ("may-be-closed-while-it-stops", test_may_be_closed_while_it_stops);
   ADD ("failed-start-releases-earlier-services", test_failed_start_releases_earlier_services);
+  ADD ("closes-while-the-disk-is-stalled", test_closes_while_the_disk_is_stalled);
   return g_test_run ();
 }

@@ -1,3 +1,4 @@
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "discovery/dht/inf-dht.h"
@@ -71,6 +72,7 @@ clear_member (Member *member)
   g_object_unref (member->gossip);
   node_free (member->node);
   inf_membership_unref (member->membership);
+  inf_db_wait_closed ();
   g_assert_true (inf_tree_remove (member->dir, NULL));
   g_free (member->dir);
 }

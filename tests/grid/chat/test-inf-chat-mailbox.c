@@ -1,3 +1,4 @@
+#include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "grid/chat/inf-chat-frame.h"
@@ -32,6 +33,7 @@ static void
 tear_down (Fixture *f, gconstpointer data)
 {
   inf_chat_mailbox_close (f->mailbox);
+  inf_db_wait_closed ();
   g_assert_true (inf_tree_remove (f->dir, NULL));
   g_free (f->dir);
   chat_grid_free (f->grid);

@@ -34,6 +34,7 @@ static void
 tear_down (Fixture *f, gconstpointer data)
 {
   inf_chat_store_close (f->store);
+  inf_db_wait_closed ();
   g_assert_true (inf_tree_remove (f->dir, NULL));
   g_free (f->dir);
   chat_grid_free (f->grid);
