@@ -276,7 +276,7 @@ inf_autostart_set_wanted (const char *state_dir, gboolean is_wanted)
  * @connect: must report %INF_ERROR_NOT_FOUND while nothing is listening
  * @error: %INF_ERROR_UNREACHABLE; includes the end of the log if infinityd exited
  *
- * Starts infinityd in a new session, logging to `daemon.log` in the state directory. Waits up to a
+ * Starts infinityd in a new session, logging to `daemon.log` in the state directory. Waits about a
  * minute for it to accept a connection.
  *
  * Returns: (transfer full): the connection

@@ -176,8 +176,8 @@ run_node (const char *path, gboolean *ret_restarts, GError **error)
   guint sources[] = { g_unix_signal_add (SIGTERM, on_signal, &program),
                       inf_signal_add_unless_ignored (SIGINT, on_signal, &program) };
   g_main_loop_run (loop);
-  /* Wait while clients are still connected. Once `infinity daemon stop` returns, the state
-   * directory may be copied. */
+  /* Finish closing the databases before disconnecting clients, because the state directory may be
+   * copied as soon as `infinity daemon stop` returns. */
   inf_db_wait_closed ();
   *ret_restarts
       = program.restarts && program.n_signals == 0 && g_file_test (path, G_FILE_TEST_EXISTS);

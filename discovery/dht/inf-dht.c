@@ -531,13 +531,15 @@ on_database_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfDht *self = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfDb) db = g_task_propagate_pointer (G_TASK (result), &error);
+  InfDb *db = g_task_propagate_pointer (G_TASK (result), &error);
 
-  if (!g_cancellable_is_cancelled (self->cancellable))
+  if (g_cancellable_is_cancelled (self->cancellable))
+    inf_db_close_in_background (db);
+  else
     {
       if (!db)
         g_warning ("this node cannot store DHT keys: %s", error->message);
-      self->db = g_steal_pointer (&db);
+      self->db = db;
       start_core (self);
     }
   dht_unref (self);
@@ -607,7 +609,8 @@ inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *membership,
  * inf_dht_stop:
  * @dht: (transfer full)
  *
- * Fails the running operations with #INF_ERROR_UNREACHABLE, and closes the database.
+ * Fails the running operations with #INF_ERROR_UNREACHABLE, and closes the database in the
+ * background; see inf_db_wait_closed().
  */
 void
 inf_dht_stop (InfDht *dht)

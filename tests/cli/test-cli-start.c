@@ -227,7 +227,8 @@ find_daemon (Fixture *fixture)
   return pid;
 }
 
-/* Completion gives up on a stalled daemon, but a command that started earlier keeps waiting. */
+/* Completion gives up on a stalled daemon, but a command keeps waiting. The stall lasts for two
+ * completion timeouts. */
 static void
 test_stalled_daemon (Fixture *fixture, gconstpointer data)
 {
@@ -239,9 +240,11 @@ test_stalled_daemon (Fixture *fixture, gconstpointer data)
   pid_t pid = find_daemon (fixture);
   kill (pid, SIGSTOP);
   stop = inf_cli_run_start (fixture->dir, (const char *const[]){ "daemon", "stop", NULL });
+  gint64 start_us = g_get_monotonic_time ();
   for (guint i = 0; i < 2; i++)
     inf_cli_run_free (inf_cli_run (fixture->dir, "complete", "peers", "show", "", NULL));
   kill (pid, SIGCONT);
+  g_assert_cmpint (g_get_monotonic_time () - start_us, >=, 10 * G_TIME_SPAN_SECOND);
   inf_cli_run_wait (stop);
   g_assert_cmpstr (stop->err->str, ==, "");
   g_assert_cmpint (stop->status, ==, 0);
