@@ -301,8 +301,8 @@ record_lease (InfUsageMonitor *self, InfHostLease *lease)
     .submitter = submitter_id,
     .submitter_name = (char *)inf_host_lease_get_submitter_name (lease),
     .program = (char *)inf_host_lease_get_program (lease),
-    .end_reason = (char *)(is_running ? "this node stopped unexpectedly"
-                                      : inf_host_lease_get_end_reason (lease)),
+    .end_reason
+    = (char *)(is_running ? INF_HOST_LEASE_WENT_DOWN : inf_host_lease_get_end_reason (lease)),
     .slots = terms->slots,
     .since_unix_us = inf_host_lease_get_since_unix_us (lease),
     .ended_unix_us = is_running ? g_get_real_time () : inf_host_lease_get_ended_unix_us (lease),

@@ -354,7 +354,7 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
   if (saved->is_interrupted)
     inf_host_lease_set_end_reason (
         self, saved->ended_unix_us ? "the host went down before the output files were on disk"
-                                   : "the host went down while the job was running");
+                                   : INF_HOST_LEASE_WENT_DOWN);
   stop_heartbeat (self);
   if (!saved->is_synced)
     save (self);

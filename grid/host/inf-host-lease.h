@@ -8,6 +8,9 @@
 #include "grid/host/pay/inf-host-payments.h"
 #include "grid/lease/inf-lease-protocol.h"
 
+/* The end reason of a lease whose host crashed or lost power. */
+#define INF_HOST_LEASE_WENT_DOWN "the host went down while the job was running"
+
 #define INF_TYPE_HOST_LEASE (inf_host_lease_get_type ())
 G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
 

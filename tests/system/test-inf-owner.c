@@ -108,7 +108,7 @@ test_history_survives_a_crash (void)
   g_autoptr (JsonNode) after = grid_json (grid, "elm", "host", "history", NULL);
   JsonObject *lease = grid_find (after, "job", job);
   g_assert_nonnull (lease);
-  g_assert_nonnull (strstr (json_object_get_string_member (lease, "end-reason"), "unexpectedly"));
+  g_assert_nonnull (strstr (json_object_get_string_member (lease, "end-reason"), "went down"));
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, JOB_FAILED);
 }
 
