@@ -11,6 +11,8 @@ test_env = environment({
   'UBSAN_OPTIONS': 'print_stacktrace=1:abort_on_error=1',
 })
 
+# Tests start in the order of their priority: 2 if they take half a minute, 1 for ten seconds.
+subdir('pch')
 subdir('common')
 subdir('discovery')
 subdir('grid')

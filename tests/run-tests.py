@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Runs the Meson tests in groups, each with suitable parallelism, and prints one summary.
+"""Builds and runs the selected Meson tests, and prints one summary.
 
-`./dev test` and `./dev sanitize` call this script after building."""
+`./dev test` and `./dev sanitize` call this script with a configured build tree."""
 
 import argparse
 import json
@@ -30,27 +30,40 @@ def parse_options():
     return parser, parser.parse_args()
 
 
+def introspect(options, subject):
+    with open(os.path.join(options.build_dir, "meson-info", f"intro-{subject}.json"), encoding="utf-8") as file:
+        return json.load(file)
+
+
 def select_tests(parser, options):
-    """Returns the suites of each test to run, by the test's name."""
-    with open(os.path.join(options.build_dir, "meson-info", "intro-tests.json"), encoding="utf-8") as file:
-        tests = {test["name"]: {suite.split(":")[-1] for suite in test["suite"]} for test in json.load(file)}
-    known = set().union(*tests.values())
+    """Returns Meson's description of each test to run, longest first."""
+    tests = sorted(introspect(options, "tests"), key=lambda test: -test["priority"])
+    for test in tests:
+        test["suite"] = {suite.split(":")[-1] for suite in test["suite"]}
+    known = set().union(*(test["suite"] for test in tests))
     for suite in options.suites:
         if suite not in known:
             parser.error(f"unknown suite '{suite}'; the suites are: {', '.join(sorted(known))}")
     if options.suites:
-        return {name: suites for name, suites in tests.items() if suites & set(options.suites)}
-    return {name: suites for name, suites in tests.items() if options.all or not suites & NOT_BY_DEFAULT}
+        return [test for test in tests if test["suite"] & set(options.suites)]
+    return [test for test in tests if options.all or not test["suite"] & NOT_BY_DEFAULT]
+
+
+def build(options, tests):
+    """Builds the programs that the tests need, or exits."""
+    needed = {target for test in tests for target in test["depends"]}
+    files = [os.path.relpath(path, os.path.realpath(options.build_dir))
+             for target in introspect(options, "targets") if target["id"] in needed for path in target["filename"]]
+    if files and subprocess.run(["ninja", "-C", options.build_dir, "--quiet", *files], check=False).returncode:
+        sys.exit(1)
 
 
 def group_of(suites, has_namespaces):
     if not has_namespaces and "namespaces" in suites:
         return "vm"
-    if not suites & {"lab", "slow", "vm"}:
-        return "local"
-    if not has_namespaces:
+    if not has_namespaces and suites & {"lab", "slow", "vm"}:
         return "unavailable"
-    return "timed" if "timed" in suites else "apps" if "gui" in suites else "labs"
+    return "timed" if "timed" in suites else "main"
 
 
 class Run:
@@ -118,17 +131,20 @@ class Run:
 def main():
     parser, options = parse_options()
     groups = {}
-    for name, suites in select_tests(parser, options).items():
-        groups.setdefault(group_of(suites, not options.no_namespaces), []).append(name)
+    tests = select_tests(parser, options)
+    for test in tests:
+        groups.setdefault(group_of(test["suite"], not options.no_namespaces), []).append(test["name"])
     unavailable = groups.pop("unavailable", [])
     if not groups:
         sys.exit("./dev test: none of these tests can run without namespaces")
+    build(options, tests)
     start = time.monotonic()
     run = Run(options, sum(map(len, groups.values())))
     run.results += [{"name": name, "result": "SKIP", "stdout": "# SKIP needs namespaces"} for name in unavailable]
 
-    # Labs mostly wait, so more of them run at once than there are cores. Tests that check a deadline get a quiet machine.
-    for group, n_processes in {"local": N_CORES + 1, "timed": N_CORES + 1, "apps": N_CORES, "labs": N_CORES + 2}.items():
+    # Most tests wait much of the time, so more run at once than there are cores. Tests that check a
+    # deadline get a quiet machine.
+    for group, n_processes in {"main": N_CORES + 4, "timed": N_CORES + 2}.items():
         if group in groups:
             run.run_group(group, groups[group], n_processes)
     if "vm" in groups:

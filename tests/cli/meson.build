@@ -21,7 +21,7 @@ foreach name : ['cli-chat', 'cli-commands', 'cli-files', 'cli-identity', 'cli-li
   test(name,
     executable('test-' + name, 'test-' + name + '.c', dependencies: cli_test_dep),
     suite: 'dbus', protocol: 'tap', env: cli_env, depends: [infinity_exe, fake_infinityd],
-    timeout: name == 'cli-start' ? 120 : 60)
+    timeout: name == 'cli-start' ? 120 : 60, priority: name == 'cli-start' ? 2 : 0)
 endforeach
 
 test('cli-help', executable('test-cli-help', 'test-cli-help.c', dependencies: cli_test_dep),

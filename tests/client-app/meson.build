@@ -35,7 +35,7 @@ if xvfb_run.found()
       args: [gui_command,
         executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: client_test_dep)],
       suite: ['gui', name in client_long ? 'long' : []], protocol: 'tap', env: client_gui_env,
-      depends: app_schemas, timeout: 180)
+      depends: app_schemas, timeout: 180, priority: name == 'inf-client-submit' ? 2 : 1)
   endforeach
 endif
 

@@ -34,7 +34,7 @@ test('bus-methods', find_program('bus/test-methods.py'), suite: 'unit')
 http_suites = { 'dht': 'dbus', 'http': 'dbus', 'web-page': 'gui' }
 foreach name, suite : http_suites
   test(name, find_program('python3'), args: [files('test-' + name + '.py'), infinity_exe],
-    suite: suite, protocol: 'tap', env: test_env, timeout: 240, depends: infinityd)
+    suite: suite, protocol: 'tap', env: test_env, timeout: 240, depends: infinityd, priority: 2)
 endforeach
 
 # Runs a node inside the test process and calls it over its D-Bus socket.

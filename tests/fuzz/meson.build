@@ -71,7 +71,7 @@ foreach name, dep : fuzz_targets
   test('fuzz-' + name,
     executable('replay-' + name, 'fuzz-' + name + '.c', 'replay.c', dependencies: [glib_dep, dep]),
     args: meson.current_source_dir() / 'corpus' / name,
-    suite: 'fuzz', env: test_env, timeout: 120)
+    suite: 'fuzz', env: test_env, timeout: 120, priority: name in ['folder-server', 'gossip'] ? 1 : 0)
 
   if get_option('fuzzers')
     executable('fuzz-' + name, 'fuzz-' + name + '.c', dependencies: [glib_dep, dep],

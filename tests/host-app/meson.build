@@ -25,7 +25,7 @@ if xvfb_run.found()
       args: [gui_command,
         executable('test-' + name, 'test-' + name + '.c', dependencies: host_test_dep)],
       suite: ['gui', name == 'inf-host-window' ? 'long' : []], protocol: 'tap', env: host_gui_env,
-      depends: app_schemas, timeout: 180)
+      depends: app_schemas, timeout: 180, priority: 1)
   endforeach
 endif
 

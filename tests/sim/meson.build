@@ -19,7 +19,6 @@ sim_lib = static_library('inf-sim',
   'inf-sim-table.c',
   'inf-sim-wire.c',
   'inf-sim.c',
-  c_pch: gio_pch,
   dependencies: [gossip_dep, math_dep])
 
 sim_dep = declare_dependency(

@@ -8,7 +8,6 @@ grid_fixture = static_library('grid-fixture',
   'fixture/grid-reference.c',
   'fixture/grid-chatter.c',
   'fixture/grid-views.c',
-  c_pch: gio_pch,
   dependencies: [lab_fixture_dep, json_dep])
 grid_fixture_dep = declare_dependency(link_with: grid_fixture,
   dependencies: [lab_fixture_dep, json_dep])
@@ -101,7 +100,11 @@ system_depends = [grid_programs, grid_app, grid_clock, grid_guest, grid_liar, gr
 # limits and file ownership all change.
 as_root_too = ['inf-cancel', 'inf-containment', 'inf-dbus-api', 'inf-run']
 # Tests that check a deadline. ./dev test runs no CPU-heavy test at the same time.
-timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-partition', 'inf-suspend', 'inf-udp-blocked']
+timed = ['inf-cancel', 'inf-discovery', 'inf-http', 'inf-impostor', 'inf-node-loss', 'inf-partition', 'inf-search',
+  'inf-suspend', 'inf-udp-blocked']
+timed_case = '/usage/checkpoint-is-retrieved'
+longest = ['inf-accounts', 'inf-batch-steps', 'inf-chat', 'inf-cluster', 'inf-credits', 'inf-detached', 'inf-internet',
+  'inf-killed', 'inf-run', 'inf-search', 'inf-usage']
 # Tests that a plain ./dev test skips.
 long = ['inf-accounts', 'inf-extend', 'inf-administrators', 'inf-chat-faults', 'inf-chat-offline',
   'inf-queue', 'inf-discovery', 'inf-every-state', 'inf-impostor', 'inf-join',
@@ -121,13 +124,16 @@ foreach name, deps : system_tests
     dependencies: [grid_fixture_dep, deps])
   system_programs += {name: program}
   test_name = name.replace('inf-', 'grid-')
-  test(test_name, program,
+  test(test_name, program, args: name == 'inf-usage' ? ['-s', timed_case] : [],
     suite: ['lab', name in as_root_too ? 'root' : [], name == 'inf-files' ? 'namespaces' : [],
       name in timed ? 'timed' : [], name in long ? 'long' : [], name in sanitized ? 'sanitized' : [],
       name in batch ? 'batch' : [], name in fuse ? 'fuse' : []],
     protocol: 'tap', env: test_env, timeout: name in ['inf-accounts', 'inf-address-change', 'inf-administrators', 'inf-chat-offline', 'inf-usage', 'inf-internet', 'inf-large-files', 'inf-retention'] ? 240 : 120,
-    depends: system_depends, priority: 1)
+    depends: system_depends, priority: name in longest ? 2 : 1)
 endforeach
+
+test('grid-usage-timed', system_programs['inf-usage'], args: ['-p', timed_case],
+  suite: ['lab', 'timed'], protocol: 'tap', env: test_env, timeout: 120, depends: system_depends)
 
 # The part of grid-retention that a plain ./dev test runs.
 test('grid-retention-crash', system_programs['inf-retention'],
@@ -163,7 +169,7 @@ subdir('lying')
 
 test('grid-disk-limit',
   executable('test-inf-disk-limit', 'test-inf-disk-limit.c', dependencies: grid_fixture_dep),
-  suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, disk_hog])
+  suite: ['lab', 'root', 'timed'], protocol: 'tap', env: test_env, timeout: 240, depends: [grid_programs, disk_hog])
 
 # A grid that mixes two Debian releases.
 test('grid-mixed-releases',
@@ -175,7 +181,7 @@ mpi_features = executable('mpi-features', 'mpi-features.c', dependencies: [mpi_d
 mpi_features_test = executable('test-inf-mpi-features', 'test-inf-mpi-features.c', dependencies: grid_fixture_dep)
 foreach name, args : {'grid-mpi-features': [], 'grid-mpi-features-trixie': ['trixie']}
   test(name, mpi_features_test, args: args, suite: ['lab', 'fuse', args == [] ? 'root' : []],
-    protocol: 'tap', env: test_env, timeout: 300, depends: [grid_programs, mpi_features])
+    protocol: 'tap', env: test_env, timeout: 300, depends: [grid_programs, mpi_features], priority: 1)
 endforeach
 
 test('grid-checkpoint-lammps', system_programs['inf-checkpoint-copies'], args: ['-m', 'slow'], suite: 'slow',
@@ -190,14 +196,14 @@ software_test = find_program('test-software.py')
 test('grid-software', software_test,
   args: [meson.project_build_root(), 'hosts_are_bare', 'libraries', 'shell_script', 'venv', 'retries',
     'named_package', 'wrong_architecture', 'paths', 'https', 'cache'],
-  suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs)
+  suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 2)
 test('grid-software-large', software_test,
   args: [meson.project_build_root(), 'lammps', 'fortran_with_lapack', 'python_with_numpy', 'python_user_site',
     'r_user_library', 'r_with_rmpi', 'conda', 'images'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)
 
 test('grid-software-transfer', find_program('test-software-transfer.py'), args: meson.project_build_root(),
-  suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs)
+  suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 1)
 
 # LAMMPS, HPCC, MrBayes and other real programs, if they are installed.
 test('grid-programs', find_program('test-programs.py'), args: meson.project_build_root(), suite: 'slow',
@@ -213,9 +219,9 @@ shared_folder_test = find_program('folder/test-shared-folder.py')
 mpi_io = executable('mpi-io', 'folder/mpi-io.c', dependencies: mpi_dep)
 test('grid-shared-folder', shared_folder_test,
   args: [meson.project_build_root(), 'cases_between_two_mounts', 'hostile_client'],
-  suite: ['lab', 'fuse'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs)
+  suite: ['lab', 'fuse'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 1)
 test('grid-shared-folder-slow', shared_folder_test, args: meson.project_build_root(),
-  suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, mpi_io])
+  suite: ['slow', 'timed'], protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, mpi_io])
 
 # Waits for a host's first one-minute sample.
 test('grid-credits-minute', system_programs['inf-credits'], args: ['-m', 'slow'], suite: 'slow',
@@ -254,13 +260,13 @@ if has_apps and host_lab_test
     depends: [grid_programs, infinity_host, app_schemas])
   # The client app on a real grid.
   test('grid-client-app', python_gi, args: client_lab_command,
-    suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
+    suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240, priority: 1,
     depends: [system_depends, infinity_client, app_schemas])
   # Both apps together, as in `./dev demo --apps`.
   test('demo-apps', python_gi, args: [demo_apps_test, meson.project_build_root()],
     suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,
     depends: [system_depends, infinity_client, infinity_host, app_schemas],
-    priority: 1) # the longest test
+    priority: 2)
   # Sharing and sending files between the two apps.
   test('grid-files-apps', python_gi, args: files_apps_command,
     suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,

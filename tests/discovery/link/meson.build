@@ -6,7 +6,8 @@ foreach path : ['inf-links-call', 'inf-links-channel', 'inf-links-handshake', 'i
   name = fs.name(path)
   program = executable('test-' + name, fs.parent(path) / 'test-' + name + '.c',
     link_with: link_fixture, dependencies: [link_dep, ssh_dep])
-  test(name, program, suite: 'unit', protocol: 'tap', env: test_env, timeout: 60)
+  test(name, program, suite: ['unit', name == 'inf-links-handshake' ? 'timed' : []],
+    protocol: 'tap', env: test_env, timeout: 60)
   if name == 'inf-links-call'
     test('inf-links-stall', program,
       args: ['-m', 'slow', '-p', '/links/call/survives-stalled-main-loop'],
