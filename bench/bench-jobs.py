@@ -10,7 +10,7 @@ import time
 
 import rows
 import slurm
-from lab_grid import SUBMITTER, LabGrid, run
+from lab_grid import SUBMITTER, LabGrid, preload, run
 
 N_JOBS = 40
 N_CONCURRENT = 20
@@ -79,7 +79,7 @@ def under_load(options):
     probe = os.path.join(os.path.abspath(options.build_dir), "bench", "stall-probe.so")
     with LabGrid(options.build_dir, N_CONCURRENT + 1) as lab:
         lab.on(SUBMITTER, lab.infinity, "daemon", "stop")
-        lab.on(SUBMITTER, "env", f"LD_PRELOAD={probe}", lab.infinity, "daemon", "start")
+        lab.on(SUBMITTER, "env", *preload(probe), lab.infinity, "daemon", "start")
         for host in lab.hosts[2:]:
             on_submitter(lab, lab.infinity, "submit", "--host", host, "/usr/bin/sleep", "600")
         wait_until(lambda: set(list_states(lab)) == {"running"})

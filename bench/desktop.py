@@ -163,7 +163,7 @@ def shown(build_dir, name, environment, prefix=(), bus_prefix=()):
     with Display(bus_prefix) as display:
         app = App(name, display)
         variables = {**environment, "HOME": display.directory, "TIMER_PROBE_FILE": app.wakeups,
-                     "LD_PRELOAD": os.path.join(build_dir, "bench", "timer-probe.so")}
+                     "LD_LIBRARY_PATH": os.path.join(build_dir, "bench"), "LD_PRELOAD": "timer-probe.so"}
         command = [*prefix, "env", *(f"{key}={value}" for key, value in variables.items()), program]
         with running(command, display.environment) as process:
             deadline = time.monotonic() + START_TIMEOUT_S

@@ -23,6 +23,12 @@ def run(command, text_input="", **options):
     return done.stdout
 
 
+def preload(library):
+    """Returns the arguments of `env` that preload a library. LD_PRELOAD cannot hold a path with a
+    space."""
+    return [f"LD_LIBRARY_PATH={os.path.dirname(library)}", f"LD_PRELOAD={os.path.basename(library)}"]
+
+
 def core_seconds(pid):
     """Returns the user and system CPU time of a process, including threads that have exited. Uses
     its CPU clock, because /proc/PID/stat has only 10 ms resolution."""

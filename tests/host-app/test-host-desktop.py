@@ -40,7 +40,7 @@ def make_home(home, infinity_host, desktop_file):
             open(f"{applications}/{APP}.desktop", "w", encoding="utf-8") as target:
         target.write(source.read())
     with open(f"{services}/{APP}.service", "w", encoding="utf-8") as target:
-        target.write(f"[D-BUS Service]\nName={APP}\nExec={infinity_host} --gapplication-service\n")
+        target.write(f"[D-BUS Service]\nName={APP}\nExec='{infinity_host}' --gapplication-service\n")
     subprocess.run(["update-desktop-database", applications], check=True)
     return environment
 

@@ -11,7 +11,7 @@ import threading
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
-from lab_grid import HOME, Lab, run
+from lab_grid import HOME, Lab, preload, run
 
 TIMEOUT_S = 90
 N_COPIES = 5
@@ -57,7 +57,7 @@ class DhtGrid(Lab):
     def _prepare(self):
         clock = pathlib.Path(self.infinity).parents[1] / "tests/system/grid-clock.so"
         for host in self._ahead:
-            self.on(host, "env", "ASAN_OPTIONS=verify_asan_link_order=0", f"LD_PRELOAD={clock}",
+            self.on(host, "env", "ASAN_OPTIONS=verify_asan_link_order=0", *preload(clock),
                     "GRID_CLOCK_AHEAD_S=7200", self.infinity, "daemon", "start")
         self.must("oak", "grid", "create", "test", "--node-name", "oak")
         for host in self.hosts[1:]:

@@ -32,7 +32,8 @@ class Case:
             path.chmod(0o755)
 
     def type(self, line, folder=None):
-        return self.lab.on(SUBMITTER, "sh", "-ec", f"cd {folder or self.folder}; {line}")
+        return self.lab.on(SUBMITTER, "sh", "-ec", f'PATH=$PATH:${{0%/*}}; cd {folder or self.folder}; {line}',
+                           self.lab.infinity)
 
     def compare(self, command, pattern, options="", first="true", then="true", threads=1):
         """Runs `first`, the command and `then` both ways. `pattern` must find the same, non-empty

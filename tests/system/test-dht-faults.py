@@ -180,7 +180,7 @@ def power_failure():
         assert len(unreadable) <= 0.05 * len(KEYS), unreadable
         for key, result in unreadable.items():
             assert set(replicas[key]) == set(victims) and "replicas are offline" in result.err, (key, result)
-        curl = f'curl -s -o /dev/null -w %{{http_code}} -H "Authorization: Bearer $({grid.infinity} web token)"'
+        curl = f'curl -s -o /dev/null -w %{{http_code}} -H "Authorization: Bearer $("{grid.infinity}" web token)"'
         url = grid.must(survivors[1], "web", "address").strip().rstrip("/")
         for key in list(unreadable)[:1]:
             assert grid.shell(survivors[1], f"{curl} {url}/api/dht/{key}") == "502"

@@ -19,7 +19,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "bench"))
-from lab_grid import HOME, Lab
+from lab_grid import HOME, Lab, preload
 
 TIMEOUT_S = 60
 MEMBERS = ("oak", "elm", "ash")
@@ -271,8 +271,8 @@ def test_a_lying_member_cannot_serve_a_guest(grid):
     content = os.urandom(SIZES[-1])
     module = Path(grid.infinity).parents[1] / "tests/system/grid-corrupt.so"
     grid.run("ash", "daemon", "stop")
-    grid.on("ash", "sh", "-c", f'touch /tmp/send-zeros; ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD="{module}" '
-            f'"{grid.infinity}" daemon start')
+    grid.on("ash", "touch", "/tmp/send-zeros")
+    grid.on("ash", "env", "ASAN_OPTIONS=verify_asan_link_order=0", *preload(module), grid.infinity, "daemon", "start")
     grid.run("ash", "files", "add", write(grid.folder / "disputed", content))
     grid.await_file("elm", "disputed")
     before = grid.list_objects("elm")

@@ -82,7 +82,8 @@ expect_done (const char *out, const char *const *done)
   g_assert_cmpuint (n_done, ==, g_strv_length ((char **)done));
 }
 
-/* The job has a home directory of its own, at the same path as the owner's. */
+/* The job has a home directory of its own, at the same path as the owner's. Of the source tree, it
+ * sees only the empty parents of its program. */
 static void
 test_file_isolation (void)
 {
@@ -91,6 +92,7 @@ test_file_isolation (void)
   g_autofree char *home = inf_lab_dup_home (grid->lab, "elm");
   g_autofree char *path = g_build_filename (home, "secret", NULL);
   g_autofree char *tmp = grid_path (grid, "elm", "of-the-owner");
+  g_autofree char *source = g_test_build_filename (G_TEST_DIST, "README.md", NULL);
   g_autoptr (GError) error = NULL;
   g_autoptr (GridResult) run = NULL;
   g_autofree char *after = NULL;
@@ -99,7 +101,7 @@ test_file_isolation (void)
   g_assert_true (g_file_set_contents (tmp, "owner's", -1, &error));
   run = RUN_BESIDE (payload, "try", "read", "/home/owner/secret", "write", "/home/owner/secret",
                     "read", "/home/owner/infinity", "read", "/home/owner/infinity/identity", "read",
-                    "/home/owner/infinity/settings.ini", "read", "/root", "read", "/etc/shadow",
+                    "/home/owner/infinity/settings.ini", "read", source, "read", "/etc/shadow",
                     "read", "/tmp/of-the-owner", "read", "/run", "read", "/var", "read",
                     "/proc/1/root/home/owner/infinity", "write", "/x", "write", "/usr/x", "write",
                     "/etc/x", "write", "/app/x", "write", "/dev/x", "write",

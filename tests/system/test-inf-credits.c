@@ -341,7 +341,8 @@ test_income_is_sampled_once (void)
   g_autoptr (Grid) grid = start_expensive (2, NULL);
   g_autofree char *payload = grid_payload ();
 
-  grid_assert_prints_on (grid, "elm", "$root/tests/system/grid-app sample >/dev/null 2>&1 &", "");
+  grid_assert_prints_on (grid, "elm", "\"$root\"/tests/system/grid-app sample >/dev/null 2>&1 &",
+                         "");
   g_autofree char *job = grid_submit (grid, "oak", payload, "wait", NULL);
   grid_poll (has_earned_for_5_s, grid, GRID_TIMEOUT_MS, "elm has earned credits");
   grid_signal_node (grid, "oak", SIGSTOP);

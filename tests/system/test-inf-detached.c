@@ -265,18 +265,13 @@ static void
 test_host_never_returns (void)
 {
   g_autofree char *job = start_job ("1h");
-  g_autofree char *clock = grid_built ("tests/system/grid-clock.so");
-  g_autofree char *infinity = grid_built ("cli/infinity");
-  g_autofree char *start_next_week
-      = g_strdup_printf ("ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD=%s "
-                         "GRID_CLOCK_AHEAD_S=%d %s daemon start",
-                         clock, 8 * 24 * 3600, infinity);
+  g_autofree char *next_week = g_strdup_printf ("GRID_CLOCK_AHEAD_S=%d", 8 * 24 * 3600);
 
   kill_node ("elm");
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, EXIT_INFINITY_FAILED);
   g_assert_false (has_no_reserved_credits ((gpointer) "oak"));
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", start_next_week, NULL), ==, 0);
+  grid_start_node_with (grid, "oak", "grid-clock.so", next_week);
   grid_poll (has_no_reserved_credits, (gpointer) "oak", GRID_TIMEOUT_MS, "oak gets its refund");
   g_assert_cmpint (grid_credits (grid, "oak", "paid") - paid_before, <=,
                    2 * PRICE_UCREDITS_PER_US * (g_get_monotonic_time () - submitted_us));

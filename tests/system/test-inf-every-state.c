@@ -16,13 +16,7 @@ static InfLabProcess *submitting;
 static void
 start_nodes (void)
 {
-  g_autofree char *module = grid_built ("tests/system/grid-halt.so");
-  g_autofree char *infinity = grid_built ("cli/infinity");
-  g_autofree char *script = g_strdup_printf (
-      "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD='%s' '%s' daemon start",
-      module, infinity);
-
-  g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", script, NULL), ==, 0);
+  grid_start_node_with (grid, "oak", "grid-halt.so", "");
   grid_must (grid, "elm", "daemon", "start", NULL);
 }
 

@@ -188,8 +188,7 @@ has_residuals (gpointer data)
 static void
 check_escaped (Grid *grid, const char *arguments)
 {
-  g_autofree char *infinity = grid_built ("cli/infinity");
-  g_autofree char *script = g_strdup_printf ("script -qec '%s %s' /dev/null", infinity, arguments);
+  g_autofree char *script = g_strdup_printf ("script -qec 'infinity %s' /dev/null", arguments);
   g_auto (GStrv) argv = g_strsplit (arguments, " ", -1);
   g_autoptr (GridResult) piped = grid_call_strv (grid, "oak", (const char *const *)argv);
   g_autofree char *shown = NULL;

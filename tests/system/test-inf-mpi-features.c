@@ -78,7 +78,7 @@ static void
 test_session_files_are_not_reported (void)
 {
   grid_write (grid, "oak", "abort.sh",
-              "[ $OMPI_COMM_WORLD_RANK = 3 ] || exec $1 threads\n"
+              "[ $OMPI_COMM_WORLD_RANK = 3 ] || exec \"$1\" threads\n"
               "until ls /dev/shm | grep -q segment; do sleep 0.05; done\n"
               "for file in /dev/shm/*; do touch $file.left; done\n"
               "touch /tmp/own; exit 7\n");

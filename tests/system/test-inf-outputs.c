@@ -42,7 +42,7 @@ static void
 test_session_files_are_not_reported (void)
 {
   grid_assert_prints (grid,
-                      "infinity run -q -n 4 --slots 2 --host elm,ash $mpi signal 9 >log 2>&1\n"
+                      "infinity run -q -n 4 --slots 2 --host elm,ash \"$mpi\" signal 9 >log 2>&1\n"
                       "echo $?; grep -c discarded log",
                       "137\n0\n");
 }

@@ -95,9 +95,8 @@ test_environment (void)
 static void
 assert_script_passes (Grid *grid, const char *script)
 {
-  g_autofree char *infinity = grid_built ("cli/infinity");
   g_autofree char *whole
-      = g_strdup_printf ("cd /tmp; run='%s run -q --wait --nodes 2'; %s", infinity, script);
+      = g_strdup_printf ("cd /tmp; run='infinity run -q --wait --nodes 2'; %s", script);
 
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", whole, NULL), ==, 0);
 }

@@ -284,15 +284,9 @@ test_hosts_stage_each_other (void)
 static void
 make_corrupting_node (Grid *grid)
 {
-  g_autofree char *module = grid_built ("tests/system/grid-corrupt.so");
-  g_autofree char *infinity = grid_built ("cli/infinity");
-  g_autofree char *script = g_strdup_printf (
-      "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD='%s' '%s' daemon start",
-      module, infinity);
-
   grid_must (grid, "oak", "daemon", "stop", NULL);
   grid_await_node_gone (grid, "oak");
-  shell (grid, "oak", script);
+  grid_start_node_with (grid, "oak", "grid-corrupt.so", "");
   grid_await_peers (grid);
 }
 

@@ -28,14 +28,8 @@ set_clock_ahead (const char *host, int ahead_s)
 static void
 restart_with_settable_clock (const char *host)
 {
-  g_autofree char *clock = grid_built ("tests/system/grid-clock.so");
-  g_autofree char *infinity = grid_built ("cli/infinity");
-
   grid_must (grid, host, "daemon", "stop", NULL);
-  must_sh (host,
-           "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD=%s "
-           "GRID_CLOCK_FILE=/tmp/clock %s daemon start",
-           clock, infinity);
+  grid_start_node_with (grid, host, "grid-clock.so", "GRID_CLOCK_FILE=/tmp/clock");
 }
 
 /* The job outlasts a payment interval, so the host checks its lease after the step. */
@@ -102,8 +96,6 @@ test_damaged_job_store (void)
 static void
 test_restarted_on_a_full_disk (void)
 {
-  g_autofree char *infinity = grid_built ("cli/infinity");
-
   grid_shrink_disk (grid, "oak");
   for (guint i = 0; i < 10; i++)
     g_free (grid_submit (grid, "oak", "--nodes", "9", "taskadd", "--generate", "5", NULL));
@@ -120,8 +112,8 @@ test_restarted_on_a_full_disk (void)
    * because the running node can free space at any time. */
   must_sh ("oak", "mkdir /tmp/full && mount -t tmpfs -o size=1m,mode=700 none /tmp/full && "
                   "! head -c 2M /dev/zero >/tmp/full/fill");
-  must_sh ("oak", "INFINITY_HOME=/tmp/full/new %s daemon start 2>&1 | grep -q 'disk.*is full'",
-           infinity);
+  must_sh ("oak",
+           "INFINITY_HOME=/tmp/full/new infinity daemon start 2>&1 | grep -q 'disk.*is full'");
   grid_set_disk_full (grid, "oak", FALSE);
   grid_await_peers (grid);
 }

@@ -59,7 +59,7 @@ test_several_programs (void)
 static void
 test_free_slots_are_for_spawning (void)
 {
-  grid_assert_prints (grid, "yes | infinity run -q -n 1 -N 2 --slots 2 $mpi spawn 2>errors",
+  grid_assert_prints (grid, "yes | infinity run -q -n 1 -N 2 --slots 2 \"$mpi\" spawn 2>errors",
                       "3 replied\n");
 }
 
@@ -120,15 +120,15 @@ test_connection_refused (void)
 static void
 test_failures_are_explained (void)
 {
-  grid_assert_prints (
-      grid,
-      "infinity run -q -n 2 --slots 2 --host elm,ash $mpi signal 4 2>errors; echo $?; cat errors",
-      "132\n*rank 1 on ash hit an illegal instruction*newer processor*");
+  grid_assert_prints (grid,
+                      "infinity run -q -n 2 --slots 2 --host elm,ash \"$mpi\" signal 4 2>errors; "
+                      "echo $?; cat errors",
+                      "132\n*rank 1 on ash hit an illegal instruction*newer processor*");
   grid_assert_prints (
       grid,
       "infinity run /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' >errors 2>&1 || echo failed",
       "failed\n");
-  grid_assert_prints (grid, "infinity run --host elm,fir $mpi abort 0",
+  grid_assert_prints (grid, "infinity run --host elm,fir \"$mpi\" abort 0",
                       "* finished *Warning: rank 1 on fir called MPI_Abort*");
 }
 

@@ -32,7 +32,7 @@ def checksum(directory):
 
 
 def type_on(lab, host, line):
-    return lab.on(host, "sh", "-ec", f"cd; infinity() {{ {lab.infinity} \"$@\"; }}; {line}")
+    return lab.on(host, "sh", "-ec", f'cd; infinity() {{ "$0" "$@"; }}; {line}', lab.infinity)
 
 
 def count_bytes(lab, host, column):

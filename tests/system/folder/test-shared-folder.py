@@ -409,7 +409,7 @@ def first_host_killed_in_mid_write(trial):
 def host_without_fuse(trial):
     with trial.mounted("ash", "--bind /dev/null", "/dev/fuse"):
         trial.restart("ash")
-        status = trial.lab.on("ash", "sh", "-c", f"{trial.lab.infinity} status 2>&1")
+        status = trial.lab.on("ash", "sh", "-c", '"$0" status 2>&1', trial.lab.infinity)
         assert re.search(r"shared-folder is missing .* with --separate-folders\b", status), status
         trial.infinity("run", "--wait", "--host", "ash", trial.script("true"))
         trial.run(2, "--separate-folders", "./script")

@@ -79,7 +79,7 @@ class LyingGrid(Lab):
 
     def shell(self, host, script):
         """Runs `script` in a new directory. It may fail, but on an honest node it must not crash or hang."""
-        setup = f"PATH={os.path.dirname(self.infinity)}:$PATH; cd $(mktemp -d)\n"
+        setup = f"PATH='{os.path.dirname(self.infinity)}':$PATH; cd $(mktemp -d)\n"
         done = subprocess.run(self.command(host, "sh", "-c", setup + script), stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, errors="replace", check=False,
                               timeout=HANG_TIMEOUT_S if host in HONEST else None)
