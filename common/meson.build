@@ -10,6 +10,7 @@ common_lib = static_library('inf-common',
   'inf-batch-script.c',
   'inf-cause.c',
   'inf-clock.c',
+  'inf-confined.c',
   'inf-copy.c',
   'inf-credits.c',
   'inf-damaged-file.c',
@@ -76,12 +77,12 @@ common_lib = static_library('inf-common',
   'views/inf-node-view.c',
   include_directories: root_inc,
   c_pch: gio_pch,
-  dependencies: [gio_dep, crypto_dep, json_dep])
+  dependencies: [gio_dep, crypto_dep, json_dep, seccomp_dep])
 
 common_dep = declare_dependency(
   link_with: common_lib,
   include_directories: root_inc,
-  dependencies: [gio_dep, crypto_dep, json_dep])
+  dependencies: [gio_dep, crypto_dep, json_dep, seccomp_dep])
 
 # A separate library, so that clients do not link SQLite.
 db_lib = static_library('inf-db',

@@ -1,0 +1,11 @@
+#pragma once
+
+#include <glib.h>
+
+#define INF_BUBBLEWRAP_PROGRAM "bwrap"
+
+/* The only writable directory of a confined program, and its TMPDIR. It starts empty. */
+#define INF_CONFINED_TMPDIR "/run/tmp"
+
+GBytes *inf_confined_run (const char *const *argv, const char *const *environment,
+                          const char *working_dir, guint timeout_ms, GError **error);
