@@ -33,10 +33,7 @@ inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const 
   g_autoptr (GPtrArray) programs = g_ptr_array_new ();
   g_autofree char *task
       = spec->kind == INF_PROGRAM_BUILTIN ? inf_paths_helper (spec->program) : NULL;
-  g_auto (GStrv) extra = inf_learned_software_resolve (spec, added, finder, copy, error);
 
-  if (!extra)
-    return NULL;
   if (spec->kind != INF_PROGRAM_INSTALLED)
     g_ptr_array_add (programs, task ? task : spec->program);
   for (guint i = 0; i < spec->commands->len; i++)
@@ -47,8 +44,8 @@ inf_job_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec, const 
         g_ptr_array_add (programs, command->program);
     }
   g_ptr_array_add (programs, NULL);
-  InfSoftware *software = inf_software_finder_find (
-      finder, spec, (const char *const *)programs->pdata, (const char *const *)extra, copy, error);
+  InfSoftware *software = inf_learned_software_find (
+      finder, spec, (const char *const *)programs->pdata, added, copy, error);
   if (software && spec->kind == INF_PROGRAM_OWN && !spec->image)
     mark_program_package (finder, software, spec->program);
   return software;

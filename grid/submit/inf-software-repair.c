@@ -6,6 +6,8 @@
 #include "grid/submit/inf-job-snapshot.h"
 #include "grid/submit/inf-job-software.h"
 
+#include <string.h>
+
 /* Limits what a lying host can make this node upload in one retry. */
 #define MAX_ADDED_BYTES ((guint64)1000 * 1000 * 1000)
 
@@ -94,13 +96,14 @@ search (const Query *query, const InfManifest *sent, GArray *list, InfSoftwareRe
           g_array_append_val (list, found);
           continue;
         }
-      /* The last message is the most likely cause of the failure. */
+      /* The last message is the most likely cause of the failure. A script can change its search
+       * paths in ways that no scan sees, so the advice must not claim that something is absent. */
       g_free (repair->advice);
       repair->advice
           = path
                 ? g_strdup_printf ("the %s was sent; if it needs more, add that with --with", label)
-                : g_strdup_printf ("the %s was not found on this machine either; install it, or "
-                                   "add it with --with",
+                : g_strdup_printf ("the %s was not sent, and Infinity cannot locate it; if it is "
+                                   "installed, add it with --with",
                                    label);
     }
   return TRUE;
@@ -114,6 +117,8 @@ advise (InfSoftwareRepair *repair, const Query *query, const Found *found, const
   gboolean is_own = !found->package && query->spec->working_dir
                     && inf_path_is_within (found->path, query->spec->working_dir);
 
+  if (g_str_has_suffix (path, "/__init__.py"))
+    *strrchr (path, '/') = '\0';
   g_free (repair->advice);
   repair->advice = g_strdup_printf ("the %s was not sent, and %s; run the job again with '%s %s'",
                                     found->label, reason, is_own ? "--input" : "--with",
@@ -186,7 +191,8 @@ repair_software (const Query *query, InfSoftwareRepair *repair, GError **error)
   if (!software)
     return FALSE;
   if (!describe_added (repair, list, software->manifest))
-    advise (repair, query, last, "only installed software is added automatically");
+    advise (repair, query, last,
+            "only unmodified packages and the active environment are added automatically");
   else if (software->manifest->content_bytes
            > snapshot->software->manifest->content_bytes + MAX_ADDED_BYTES)
     advise (repair, query, last, "at most 1 GB is added automatically");

@@ -88,12 +88,13 @@ def venv(case):
 
 def retries(case):
     """No scan can find a module or a command whose name is computed."""
-    site = "$(python3 -m site --user-site)"
-    case.type(f"mkdir -p {site} ~/bin; echo 'VALUE = 5' >{site}/plugin_a.py; cp /bin/true ~/bin/private-tool")
+    site = "~/python/site-packages"  # beside os.py, like pyenv's, of which only the imported part is sent
+    case.type(f"mkdir -p {site} ~/bin ~/project/model; echo 'VALUE = 5' >{site}/plugin_a.py; "
+              "touch ~/python/os.py ~/project/model/__init__.py; cp /bin/true ~/bin/private-tool")
     case.write("load.py", "import importlib, os\nprint('start', flush=True)\n"
                "print('value', importlib.import_module('plugin_' + 'a').VALUE, flush=True)\n"
                "os.system('nin' + 'ja --version | wc -l')\n")
-    start = f"{case.lab.infinity} run -q -n 1 --input ."
+    start = f"PYTHONPATH={site}:~/project {case.lab.infinity} run -q -n 1 --input . --with ~/python/os.py"
     assert case.type(f"{start} python3 load.py 2>../errors || {{ cat ../errors >&2; false; }}") == "start\nvalue 5\n0\nstart\nvalue 5\n1\n"
     errors = case.type("cat ../errors")
     assert re.findall(r"retrying with the missing (.*?) \(", errors) == ["Python module 'plugin_a'", "command 'ninja'"], errors
@@ -101,7 +102,9 @@ def retries(case):
     assert case.type(f"{start} python3 load.py 2>&1") == "start\nvalue 5\n1\n"
 
     printed = case.type(f"{start} python3 -c 'import plugin_b' 2>&1 || echo status $?")
-    assert re.search(r"'plugin_b' was not found on this machine.*status 1\n", printed, re.S), printed
+    assert re.search(r"'plugin_b' was not sent, and Infinity cannot locate it.*status 1\n", printed, re.S), printed
+    printed = case.type(f"{start} python3 -c '__import__(\"mod\" + \"el\")' 2>&1 || echo status $?")
+    assert "'--with /home/owner/project/model'" in printed and "retrying" not in printed, printed
     printed = case.type(f"PATH=$PATH:~/bin {start} sh -c '$(echo private-tool); true' 2>&1 || echo status $?")
     assert re.search(r"--with /home/owner/bin/private-tool.*status 125\n", printed, re.S), printed
     case.type(f"mkdir {site}/plugin_c; cd {site}/plugin_c; touch __init__.py; truncate -s 1001MB data")

@@ -87,6 +87,12 @@ static void G_GNUC_PRINTF (2, 3) warn (InfClosure *self, const char *format, ...
   (*warnings)[n + 1] = NULL;
 }
 
+void
+inf_closure_warn (InfClosure *self, const char *text)
+{
+  warn (self, "%s", text);
+}
+
 static gboolean
 is_started (InfUse use)
 {

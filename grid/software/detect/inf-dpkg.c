@@ -1,8 +1,12 @@
 #include "grid/software/detect/inf-dpkg.h"
 
+#include "common/inf-fd.h"
+
+#include <fcntl.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include <wchar.h>
 
 /* Reads the database directly, because each `dpkg-query --search` takes longer than a whole
@@ -102,6 +106,18 @@ store_field (InfDpkg *self, const char *paragraph, const char *key)
   return g_string_chunk_insert (self->strings, value);
 }
 
+/* Returns: the field's lines, which are like " /etc/x MD5" or " /etc/x MD5 obsolete" */
+static const char *
+store_conffiles (InfDpkg *self, const char *paragraph)
+{
+  const char *field = strstr (paragraph, "\nConffiles:\n");
+  const char *start = field ? field + strlen ("\nConffiles:") : "", *end = start;
+
+  while (g_str_has_prefix (end, "\n "))
+    end += 1 + strcspn (end + 1, "\n");
+  return g_string_chunk_insert_len (self->strings, start, end - start);
+}
+
 static void
 parse_package (InfDpkg *self, const char *paragraph)
 {
@@ -125,6 +141,8 @@ parse_package (InfDpkg *self, const char *paragraph)
   package->arch = store_field (self, paragraph, "\nArchitecture: ");
   package->multi_arch = store_field (self, paragraph, "\nMulti-Arch: ");
   package->recommends = store_field (self, paragraph, "\nRecommends: ");
+  package->suggests = store_field (self, paragraph, "\nSuggests: ");
+  package->conffiles = store_conffiles (self, paragraph);
   package->depends = g_string_chunk_insert (self->strings, depends);
   package->source = *source ? source : package->name;
   g_ptr_array_add (self->packages, package);
@@ -474,16 +492,86 @@ inf_dpkg_list_add_ons (const InfDpkg *self, const InfPackage *package)
   return related;
 }
 
+static char *
+read_info_file (const InfDpkg *self, const InfPackage *package, const char *extension)
+{
+  gboolean has_arch = g_str_equal (package->multi_arch, "same");
+  g_autofree char *name = g_strconcat ("info/", package->name, has_arch ? ":" : "",
+                                       has_arch ? package->arch : "", extension, NULL);
+  char *text = read_admin_file (self, name);
+
+  return text ? text : g_strdup ("");
+}
+
 /* Returns: (transfer full): the paths of the package's files and directories, one per line */
 char *
 inf_dpkg_read_file_list (const InfDpkg *self, const InfPackage *package)
 {
-  gboolean has_arch = g_str_equal (package->multi_arch, "same");
-  g_autofree char *name = g_strconcat ("info/", package->name, has_arch ? ":" : "",
-                                       has_arch ? package->arch : "", ".list", NULL);
-  char *list = read_admin_file (self, name);
+  return read_info_file (self, package, ".list");
+}
 
-  return list ? list : g_strdup ("");
+/* Adds "KEY" for each file of @package to @known, and "KEY MD5" for each that has a checksum. */
+static void
+read_checksums (const InfDpkg *self, const InfPackage *package, GHashTable *known)
+{
+  const gsize n_digits = 32;
+  g_autofree char *list = inf_dpkg_read_file_list (self, package);
+  g_autofree char *sums = read_info_file (self, package, ".md5sums");
+  g_autofree char *conffiles = g_strdup (package->conffiles);
+
+  for (char *rest = list, *line; (line = strsep (&rest, "\n"));)
+    g_hash_table_add (known, g_strdup (get_key (line)));
+  for (char *rest = conffiles, *line; (line = strsep (&rest, "\n"));)
+    g_hash_table_add (known, g_strdup (get_key (g_strchug (line))));
+  /* These lines are like "MD5  usr/bin/x". */
+  for (char *rest = sums, *line; (line = strsep (&rest, "\n"));)
+    if (strlen (line) > n_digits + 2)
+      {
+        line[n_digits] = '\0';
+        line[n_digits + 1] = '/';
+        g_hash_table_add (known, g_strconcat (get_key (line + n_digits + 1), " ", line, NULL));
+      }
+}
+
+static gboolean
+has_known_checksum (GHashTable *known, const char *path)
+{
+  g_autoptr (GChecksum) checksum = g_checksum_new (G_CHECKSUM_MD5);
+  inf_autofd int fd = open (path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
+  guint8 buffer[65536];
+  gssize n_read;
+
+  while ((n_read = read (fd, buffer, sizeof buffer)) > 0)
+    g_checksum_update (checksum, buffer, n_read);
+
+  g_autofree char *entry
+      = g_strconcat (get_key (path), " ", g_checksum_get_string (checksum), NULL);
+  return n_read == 0 && g_hash_table_contains (known, entry);
+}
+
+/**
+ * inf_dpkg_verify:
+ * @package_names: a set
+ * @paths: (element-type filename): regular files
+ * @unlisted: (element-type filename): receives those of @paths that none of the packages has
+ *
+ * Returns: whether the other files have the checksums that they were installed with
+ */
+gboolean
+inf_dpkg_verify (const InfDpkg *self, GHashTable *package_names, const GPtrArray *paths,
+                 GPtrArray *unlisted)
+{
+  g_autoptr (GHashTable) known = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
+  for (guint i = 0; i < self->packages->len; i++)
+    if (g_hash_table_contains (package_names, ((InfPackage *)self->packages->pdata[i])->name))
+      read_checksums (self, self->packages->pdata[i], known);
+  for (guint i = 0; i < paths->len; i++)
+    if (!g_hash_table_contains (known, get_key (paths->pdata[i])))
+      g_ptr_array_add (unlisted, paths->pdata[i]);
+    else if (!has_known_checksum (known, paths->pdata[i]))
+      return FALSE;
+  return TRUE;
 }
 
 /* Returns: (transfer none) (element-type filename): the links that update-alternatives manages */

@@ -18,8 +18,10 @@ typedef struct
   const char *source;
   const char *depends;
   const char *recommends;
+  const char *suggests;
 
   /*< private >*/
+  const char *conffiles;
   guint end_of_hashes;
 } InfPackage;
 
@@ -43,6 +45,8 @@ GPtrArray *inf_dpkg_list_related (const InfDpkg *self, const InfPackage *package
                                   const char *relations);
 GPtrArray *inf_dpkg_list_add_ons (const InfDpkg *self, const InfPackage *package);
 char *inf_dpkg_read_file_list (const InfDpkg *self, const InfPackage *package);
+gboolean inf_dpkg_verify (const InfDpkg *self, GHashTable *package_names, const GPtrArray *paths,
+                          GPtrArray *unlisted);
 const GPtrArray *inf_dpkg_get_alternatives (const InfDpkg *self);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDpkg, inf_dpkg_unref)

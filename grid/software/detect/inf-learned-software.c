@@ -3,12 +3,14 @@
 #include "grid/software/detect/inf-script-scan-private.h"
 
 #include <glib/gstdio.h>
+#include <string.h>
 
 /* Remembers the software that retries have added for a program, so that its next job needs no
  * retry. Each program has one file, with one item such as "python scipy" per line. Items are names
  * and not paths, so they are searched for again in each job's own environment.
  *
- * A host can cause an item to be learned by lying. Therefore the lists are short, and expire. */
+ * A host can cause an item to be learned by lying. Therefore the lists are short and expire, and
+ * each job checks again that the items add nothing of the user's own. */
 
 #define DIR_NAME "learned-software"
 #define MAX_AGE_S (30 * 24 * 3600)
@@ -135,39 +137,148 @@ inf_learned_software_clear (const char *cache_dir)
     }
 }
 
-/**
- * inf_learned_software_resolve:
- * @added: (nullable): more items, which the job's own retries have added
- * @error: #INF_ERROR_CANCELLED
- *
- * Searches for the items that were learned for the program of @spec. Blocks.
- *
- * Returns: (transfer full) (nullable): the `extra` argument for inf_software_finder_find()
- */
-char **
-inf_learned_software_resolve (const InfJobSpec *spec, const char *const *added,
-                              InfSoftwareFinder *finder, InfCopy *copy, GError **error)
+/* A Python that is in no package or prefix, such as pyenv's, is sent with only the imported part of
+ * its site-packages. Other active environments are sent whole, so there is nothing to add. */
+static gboolean
+is_in_active_environment (const InfManifest *base, const char *path)
 {
-  g_autofree char *list_path = dup_path (inf_software_finder_get_cache_dir (finder), spec);
-  g_autoptr (GPtrArray) items = read_list (list_path);
-  g_autoptr (GStrvBuilder) extra = g_strv_builder_new ();
-  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (finder);
+  const char *site = strstr (path, "/site-packages/");
+  g_autofree char *landmark = g_strdup_printf ("%.*s/os.py", site ? (int)(site - path) : 0, path);
 
-  for (; added && *added; added++)
-    add_item (items, *added);
-  for (guint i = 0; i < items->len; i++)
+  return site && inf_manifest_lookup (base, landmark);
+}
+
+/* Returns: whether @path, which no package lists, was sent with one, as byte code is. Such a file
+ *   in /etc does not count, because the administrator may have written it */
+static gboolean
+is_generated (const InfSoftware *software, const char *path)
+{
+  g_autofree char *name = g_filename_display_name (path);
+
+  for (guint i = 0; i < software->parts->len; i++)
+    {
+      const InfSoftwarePart *part = software->parts->pdata[i];
+
+      if (part->kind != INF_SOFTWARE_PART_PACKAGE && inf_scan_is_below (name, part->name))
+        return FALSE;
+    }
+  return inf_scan_is_in_system (path) || inf_scan_is_below (path, "/var");
+}
+
+/* Decides what a host can obtain by lying. It checks the result of a search and not the items,
+ * because packages, links and imports can lead anywhere.
+ *
+ * Returns: whether @software adds only unmodified packages and the active environment to @base */
+static gboolean
+may_add (const InfDpkg *dpkg, const InfManifest *base, const InfSoftware *software)
+{
+  g_autoptr (GHashTable) packages = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (GPtrArray) paths = g_ptr_array_new ();
+  g_autoptr (GPtrArray) unlisted = g_ptr_array_new ();
+
+  for (guint i = 0; i < software->parts->len; i++)
+    {
+      const InfSoftwarePart *part = software->parts->pdata[i];
+
+      if (part->kind == INF_SOFTWARE_PART_PACKAGE)
+        g_hash_table_add (packages, part->name);
+    }
+  for (guint i = 0; i < software->manifest->entries->len; i++)
+    {
+      const InfManifestEntry *entry
+          = &g_array_index (software->manifest->entries, InfManifestEntry, i);
+
+      if (entry->kind == INF_MANIFEST_FILE && !inf_manifest_lookup (base, entry->path)
+          && !is_in_active_environment (base, entry->path))
+        g_ptr_array_add (paths, (char *)entry->path);
+    }
+  if (!inf_dpkg_verify (dpkg, packages, paths, unlisted))
+    return FALSE;
+  for (guint i = 0; i < unlisted->len; i++)
+    if (!is_generated (software, unlisted->pdata[i]))
+      return FALSE;
+  return TRUE;
+}
+
+typedef struct
+{
+  InfSoftwareFinder *finder;
+  const InfJobSpec *spec;
+  const char *const *programs;
+  InfCopy *copy;
+  InfSoftware *software; /* the result so far */
+  GPtrArray *extra;      /* the paths that it was found with */
+  InfManifest *base;     /* the result without any */
+} Search;
+
+/* Adds all of @items to the result, or else as many as may be added. */
+static gboolean
+add_items (Search *search, char **items, guint n_items, GError **error)
+{
+  g_autoptr (InfDpkg) dpkg = inf_software_finder_ref_dpkg (search->finder);
+  guint n_accepted = search->extra->len;
+
+  for (guint i = 0; i < n_items; i++)
     {
       g_autofree char *path = NULL;
       InfMissing missing;
 
-      if (!inf_missing_from_text (items->pdata[i], &missing))
+      if (!inf_missing_from_text (items[i], &missing))
         continue;
       g_autoptr (GPtrArray) paths
-          = inf_script_scan_missing (spec, dpkg, &missing, &path, copy, error);
+          = inf_script_scan_missing (search->spec, dpkg, &missing, &path, search->copy, error);
       if (!paths)
-        return NULL;
+        return FALSE;
       for (guint j = 0; path && j < paths->len; j++)
-        g_strv_builder_add (extra, paths->pdata[j]);
+        g_ptr_array_add (search->extra, g_strdup (paths->pdata[j]));
     }
-  return g_strv_builder_end (extra);
+  if (search->extra->len == n_accepted)
+    return TRUE;
+
+  g_autoptr (InfSoftware) software
+      = inf_software_finder_find (search->finder, search->spec, search->programs,
+                                  (const char *const *)search->extra->pdata, search->copy, error);
+  if (!software)
+    return FALSE;
+  if (may_add (dpkg, search->base, software))
+    {
+      inf_record_unref (search->software);
+      search->software = g_steal_pointer (&software);
+      return TRUE;
+    }
+  g_ptr_array_set_size (search->extra, (int)n_accepted);
+  return n_items == 1
+         || (add_items (search, items, n_items / 2, error)
+             && add_items (search, items + n_items / 2, n_items - n_items / 2, error));
+}
+
+/**
+ * inf_learned_software_find:
+ * @added: (nullable): more items, which the job's own retries have added
+ *
+ * Calls inf_software_finder_find() with the items that were learned for the program of @spec. Skips
+ * those that would add anything but unmodified packages and the active environment. Blocks.
+ *
+ * Returns: (transfer full) (nullable): the job's software environment
+ */
+InfSoftware *
+inf_learned_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec,
+                           const char *const *programs, const char *const *added, InfCopy *copy,
+                           GError **error)
+{
+  g_autofree char *list_path = dup_path (inf_software_finder_get_cache_dir (finder), spec);
+  g_autoptr (GPtrArray) items = read_list (list_path);
+  g_autoptr (GPtrArray) extra = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+  g_autoptr (InfSoftware) base
+      = inf_software_finder_find (finder, spec, programs, NULL, copy, error);
+
+  if (!base || spec->image)
+    return g_steal_pointer (&base);
+  for (; added && *added; added++)
+    add_item (items, *added);
+
+  Search search = { finder, spec, programs, copy, inf_record_ref (base), extra, base->manifest };
+  if (!add_items (&search, (char **)items->pdata, items->len, error))
+    g_clear_pointer (&search.software, inf_record_unref);
+  return search.software;
 }

@@ -9,5 +9,6 @@ char **inf_learned_software_load (const char *cache_dir, const InfJobSpec *spec)
 gboolean inf_learned_software_add (const char *cache_dir, const InfJobSpec *spec,
                                    const char *const *items, GError **error);
 void inf_learned_software_clear (const char *cache_dir);
-char **inf_learned_software_resolve (const InfJobSpec *spec, const char *const *added,
-                                     InfSoftwareFinder *finder, InfCopy *copy, GError **error);
+InfSoftware *inf_learned_software_find (InfSoftwareFinder *finder, const InfJobSpec *spec,
+                                        const char *const *programs, const char *const *added,
+                                        InfCopy *copy, GError **error);

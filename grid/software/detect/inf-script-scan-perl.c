@@ -10,8 +10,7 @@ typedef struct
 {
   InfScan *scan;
   GPtrArray *dirs;
-  guint n_own_dirs;     /* the first ones, whose modules are inputs */
-  guint n_private_dirs; /* those, and the ones from PERL5LIB */
+  guint n_own_dirs; /* the first ones, whose modules are inputs */
   guint depth;
 } Perl;
 
@@ -64,7 +63,6 @@ add_installed_dirs (Perl *perl, const InfScanContext *context, const char *inter
       inf_scan_add_matches (perl->dirs, compiled);
       g_ptr_array_add (perl->dirs, g_strdup (listed->pdata[i]));
     }
-  perl->n_private_dirs = perl->dirs->len;
   for (gsize i = 0; i < G_N_ELEMENTS (default_dirs); i++)
     {
       g_autofree char *pattern = g_build_filename (prefix, default_dirs[i], NULL);
@@ -116,11 +114,9 @@ scan_module (Perl *perl, const char *name)
   if (inf_scan_is_packaged (perl->scan, path))
     {
       inf_scan_add (perl->scan, path);
+      inf_scan_add_optional_packages (perl->scan, path);
       return;
     }
-  /* PERL5LIB often names the user's own code. CPAN clients install into PREFIX/lib/perl5. */
-  if (perl->scan->is_untrusted && index < perl->n_private_dirs && !strstr (path, "/lib/perl5/"))
-    return;
   if (index >= perl->n_own_dirs && !inf_script_is_input (perl->scan->spec, path))
     {
       const char *dir = perl->dirs->pdata[index];

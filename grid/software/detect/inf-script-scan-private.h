@@ -10,6 +10,8 @@
  * @visited: keys of the work that is done, which also ends cycles
  * @ownership: caches inf_scan_is_packaged()
  * @interpreters: (element-type InfScanInterpreter): each interpreter that the command starts
+ * @replies: caches the interpreters' replies, as string arrays
+ * @is_optional: whether the job may not use what is being added
  * @is_untrusted: whether a host, and not the user, has requested what is being scanned
  * @depth: how many commands enclose the current one
  */
@@ -23,6 +25,8 @@ typedef struct
   GHashTable *visited;
   GHashTable *ownership;
   GPtrArray *interpreters;
+  GHashTable *replies;
+  gboolean is_optional;
   gboolean is_untrusted;
   guint depth;
   guint n_steps;
@@ -44,14 +48,15 @@ typedef struct
 
 typedef void (*InfScanLanguageFunc) (InfScan *scan, const InfScanContext *context,
                                      const char *interpreter, const char *const *args);
-/* Scans an installed module. Returns: (transfer full) (nullable): its path, also if the module
- * isn't installed software and was therefore left out */
+/* Scans an installed module. Returns: (transfer full) (nullable): its path */
 typedef char *(*InfScanModuleFunc) (InfScan *scan, const InfScanContext *context,
                                     const char *interpreter, const char *name);
 
 gboolean inf_scan_step (InfScan *scan);
 gboolean inf_scan_visit (InfScan *scan, const char *scope, const char *key);
 void inf_scan_add (InfScan *scan, const char *path);
+void inf_scan_add_optional_packages (InfScan *scan, const char *path);
+void inf_scan_warn (InfScan *scan, const char *format, ...) G_GNUC_PRINTF (2, 3);
 void inf_scan_add_own_file (InfScan *scan, const char *path);
 char *inf_scan_add_script (InfScan *scan, const InfScanContext *context, const char *name);
 char **inf_scan_parse (InfScan *scan, const char *path, InfSourceParser parser);

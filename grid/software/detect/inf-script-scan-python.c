@@ -1,31 +1,36 @@
 #include "grid/software/detect/inf-python-imports.h"
-#include "grid/software/detect/inf-script-scan-private.h"
+#include "grid/software/detect/inf-python-path.h"
 
 #include <string.h>
 
-/* Computes sys.path like Python's `site` module, and follows imports through it.
+/* Follows imports through sys.path.
  *
  * In the user's code, every import counts. In installed code, only the imports that run when the
- * module is loaded count. The others are either declared dependencies, which come with the package
- * or distribution, or optional features such as plotting and testing. */
+ * module is loaded count. The others are declared dependencies, which come with the package or
+ * distribution. A second pass adds the plugins and optional dependencies of all that the first has
+ * found, but not theirs. */
 
 #define MAX_SEARCH_DIRS 512
+#define MAX_LINES 4096
+#define OPTIONAL_MARKER '?'
 
 typedef enum
 {
   DIR_OWN,      /* the script's directory, whose modules are inputs */
-  DIR_SOURCE,   /* from PYTHONPATH, a .pth file or an editable installation */
+  DIR_SOURCE,   /* from PYTHONPATH */
+  DIR_LINKED,   /* from a .pth file or an editable installation */
   DIR_STANDARD, /* the standard library */
   DIR_SITE,     /* installed distributions */
-  DIR_PREFIX,   /* installed distributions in a venv or conda environment, which is sent whole */
+  DIR_VENV,     /* installed distributions in a venv, which is sent whole */
+  DIR_CONDA,    /* likewise in a conda environment, which also has all their dependencies */
 } DirKind;
 
 typedef struct
 {
   DirKind kind;
   char *path;
-  char *only_module; /* nullable: the one module that an editable installation maps to @path */
-  char *origin;      /* nullable: the file in a site directory that adds @path */
+  char *only_module; /* nullable: the one module that a finder has located in @path */
+  char *module_file; /* the file of @only_module */
 } SearchDir;
 
 typedef struct
@@ -37,12 +42,21 @@ typedef struct
 typedef struct
 {
   InfScan *scan;
-  char *scope; /* distinguishes this sys.path in InfScan.visited */
-  gboolean is_conda;
-  GPtrArray *dirs;      /* SearchDir */
-  GHashTable *listings; /* directory -> (module name -> file name) */
-  GQueue modules;       /* Module; the files whose imports are still to be followed */
-  GQueue distributions; /* Module; likewise for metadata directories */
+  const InfScanContext *context;
+  const char *interpreter;
+  InfPythonPath path;
+  char *scope;           /* distinguishes this sys.path and pass in InfScan.visited */
+  GPtrArray *dirs;       /* SearchDir */
+  GHashTable *listings;  /* directory -> (module name -> file name) */
+  GArray *installed;     /* Module; the metadata directory of each distribution */
+  GHashTable *owners;    /* nullable: see index_owners() */
+  GQueue modules;        /* Module; the files whose imports are still to be followed */
+  GQueue distributions;  /* Module; likewise for metadata directories */
+  GPtrArray *unresolved; /* the imported names that are in none of @dirs */
+  GPtrArray *used;       /* the normalized names of top-level modules and distributions */
+  GPtrArray *extras;     /* the names of their optional dependencies */
+  GPtrArray *loaders;    /* the text of the modules that may load entry points */
+  gboolean has_linked_module;
 } Python;
 
 static void
@@ -52,8 +66,14 @@ search_dir_free (gpointer data)
 
   g_free (dir->path);
   g_free (dir->only_module);
-  g_free (dir->origin);
+  g_free (dir->module_file);
   g_free (dir);
+}
+
+static void
+module_clear (gpointer data)
+{
+  g_free (((Module *)data)->path);
 }
 
 static void
@@ -64,14 +84,17 @@ enqueue (GQueue *queue, const char *path, const SearchDir *dir)
   g_queue_push_tail (queue, g_memdup2 (&module, sizeof module));
 }
 
-static void
-add_dir (Python *python, DirKind kind, const char *path, const char *origin, const char *module)
+/* Returns: (transfer none) (nullable): the new entry of sys.path */
+static SearchDir *
+add_dir (Python *python, DirKind kind, const char *path)
 {
-  if (python->dirs->len >= MAX_SEARCH_DIRS || !g_file_test (path, G_FILE_TEST_IS_DIR))
-    return;
+  if (python->dirs->len >= MAX_SEARCH_DIRS || !g_path_is_absolute (path)
+      || !g_file_test (path, G_FILE_TEST_IS_DIR))
+    return NULL;
 
-  SearchDir dir = { kind, g_strdup (path), g_strdup (module), g_strdup (origin) };
-  g_ptr_array_add (python->dirs, g_memdup2 (&dir, sizeof dir));
+  SearchDir *dir = g_memdup2 (&(SearchDir){ kind, g_strdup (path) }, sizeof *dir);
+  g_ptr_array_add (python->dirs, dir);
+  return dir;
 }
 
 /* Returns: (transfer none): the entries of @path. A module's key is its name, and any other file's
@@ -105,137 +128,61 @@ list_dir (Python *python, const char *path)
 static void
 parse_lines (const char *text, GPtrArray *items)
 {
-  g_auto (GStrv) lines = g_strsplit (text, "\n", MAX_SEARCH_DIRS);
+  g_auto (GStrv) lines = g_strsplit (text, "\n", MAX_LINES);
 
   for (char **line = lines; *line; line++)
     if (*g_strstrip (*line) && **line != '#')
       g_ptr_array_add (items, g_strdup (*line));
 }
 
-/* Lists the names and paths in setuptools' line MAPPING = {'name': '/path', ...}. */
-static void
-parse_editable_mapping (const char *text, GPtrArray *items)
+static char **
+parse_file (Python *python, const char *dir, const char *name, InfSourceParser parser)
 {
-  const char *start = strstr (text, "\nMAPPING");
-  g_autofree char *line = start ? g_strndup (start + 1, strcspn (start + 1, "\n")) : g_strdup ("");
-  g_auto (GStrv) parts = g_strsplit (line, "'", MAX_SEARCH_DIRS);
+  g_autofree char *path = g_build_filename (dir, name, NULL);
 
-  for (guint i = 0; parts[i]; i++)
-    if (i % 2 == 1)
-      g_ptr_array_add (items, g_strdup (parts[i]));
+  return inf_scan_parse (python->scan, path, parser);
+}
+
+static gboolean
+has_entry (const char *dir, const char *relative)
+{
+  g_autofree char *path = g_canonicalize_filename (relative, dir);
+
+  return g_file_test (path, G_FILE_TEST_EXISTS);
+}
+
+/* @sources: the directories in PYTHONPATH */
+static DirKind
+classify (Python *python, const char *path, GPtrArray *sources)
+{
+  if (g_ptr_array_find_with_equal_func (sources, path, g_str_equal, NULL))
+    return g_str_equal (path, python->context->dir) ? DIR_OWN : DIR_SOURCE;
+  if (g_str_has_suffix (path, "/lib-dynload")
+      || (has_entry (path, "os.py")
+          && g_regex_match_simple ("/python[^/]*$", path, G_REGEX_RAW, 0)))
+    return DIR_STANDARD;
+  if (!g_str_has_suffix (path, "/site-packages") && !g_str_has_suffix (path, "/dist-packages"))
+    return DIR_LINKED;
+  if (has_entry (path, "../../../pyvenv.cfg"))
+    return DIR_VENV;
+  return has_entry (path, "../../../conda-meta") ? DIR_CONDA : DIR_SITE;
 }
 
 static void
-add_site (Python *python, DirKind kind, const char *site)
+list_installed (Python *python, const SearchDir *dir)
 {
-  g_autoptr (GList) names = g_hash_table_get_values (list_dir (python, site));
+  g_autoptr (GList) names = g_hash_table_get_values (list_dir (python, dir->path));
 
-  add_dir (python, kind, site, NULL, NULL);
-  names = g_list_sort (names, (GCompareFunc)strcmp);
-  for (const GList *link = names; link; link = link->next)
-    {
-      const char *name = link->data;
-      gboolean is_pth = g_str_has_suffix (name, ".pth");
+  for (const GList *name = names; name; name = name->next)
+    if (g_str_has_suffix (name->data, ".dist-info") || g_str_has_suffix (name->data, ".egg-info"))
+      {
+        Module distribution = { g_build_filename (dir->path, name->data, NULL), dir };
 
-      if (!is_pth
-          && !(g_str_has_prefix (name, "__editable__") && g_str_has_suffix (name, "_finder.py")))
-        continue;
-      g_autofree char *file = g_build_filename (site, name, NULL);
-      g_auto (GStrv) items
-          = inf_scan_parse (python->scan, file, is_pth ? parse_lines : parse_editable_mapping);
-
-      for (char **item = items; *item && (is_pth || item[1]); item += is_pth ? 1 : 2)
-        {
-          g_autofree char *target = g_canonicalize_filename (is_pth ? item[0] : item[1], site);
-          g_autofree char *parent = g_path_get_dirname (target);
-
-          add_dir (python, DIR_SOURCE, is_pth ? target : parent, file, is_pth ? NULL : item[0]);
-        }
-    }
+        g_array_append_val (python->installed, distribution);
+      }
 }
 
-/* Returns: (transfer full) (nullable): the value of @key in the lines of a pyvenv.cfg */
-static char *
-dup_setting (char **lines, const char *key)
-{
-  for (; *lines; lines++)
-    {
-      g_auto (GStrv) parts = g_strsplit (*lines, "=", 2);
-
-      if (parts[1] && g_str_equal (g_strstrip (parts[0]), key))
-        return g_strdup (g_strstrip (parts[1]));
-    }
-  return NULL;
-}
-
-/* Returns: (transfer full): the name of the library directory, such as "python3.11" */
-static char *
-dup_versioned_name (Python *python, const char *real_path, const char *prefix)
-{
-  g_autofree char *name = g_path_get_basename (real_path);
-  g_autofree char *lib = g_build_filename (prefix, "lib", NULL);
-  g_autoptr (GList) names
-      = strchr (name, '.') ? NULL : g_hash_table_get_values (list_dir (python, lib));
-
-  for (const GList *link = names; link; link = link->next)
-    if (g_str_has_prefix (link->data, "python3."))
-      return g_strdup (link->data);
-  return g_steal_pointer (&name);
-}
-
-static void
-add_installed_dirs (Python *python, const InfScanContext *context, const char *interpreter)
-{
-  g_autofree char *real_path = inf_scan_dup_real_path (interpreter);
-  g_autofree char *venv = inf_scan_dup_prefix (interpreter);
-  g_autofree char *config_path = g_build_filename (venv, "pyvenv.cfg", NULL);
-  g_auto (GStrv) config = inf_scan_parse (python->scan, config_path, parse_lines);
-  g_autofree char *base_bin = dup_setting (config, "home");
-  g_autofree char *uses_system = dup_setting (config, "include-system-site-packages");
-  g_autofree char *prefix = base_bin && inf_scan_is_below (real_path, venv)
-                                ? g_path_get_dirname (base_bin)
-                                : inf_scan_dup_prefix (real_path);
-  g_autofree char *name = dup_versioned_name (python, real_path, base_bin ? venv : prefix);
-  g_autofree char *standard = g_build_filename (prefix, "lib", name, NULL);
-  g_autofree char *extensions = g_build_filename (standard, "lib-dynload", NULL);
-  g_autofree char *landmark = g_build_filename (standard, "os.py", NULL);
-
-  python->is_conda = inf_scan_is_conda (prefix);
-  add_dir (python, DIR_STANDARD, standard, NULL, NULL);
-  add_dir (python, DIR_STANDARD, extensions, NULL, NULL);
-  if (inf_scan_is_packaged (python->scan, standard) || python->is_conda)
-    inf_scan_add (python->scan, landmark);
-  else if (g_file_test (landmark, G_FILE_TEST_EXISTS))
-    inf_scan_add (python->scan, standard);
-  if (base_bin)
-    {
-      g_autofree char *site = g_build_filename (venv, "lib", name, "site-packages", NULL);
-
-      add_site (python, DIR_PREFIX, site);
-      if (!uses_system || g_ascii_strcasecmp (uses_system, "true") != 0)
-        return;
-    }
-
-  const char *home = g_environ_getenv (context->env, "HOME");
-  const char *user_base = g_environ_getenv (context->env, "PYTHONUSERBASE");
-  if ((home || user_base) && !g_environ_getenv (context->env, "PYTHONNOUSERSITE"))
-    {
-      g_autofree char *base = user_base ? g_canonicalize_filename (user_base, context->dir)
-                                        : g_build_filename (home, ".local", NULL);
-      g_autofree char *site = g_build_filename (base, "lib", name, "site-packages", NULL);
-
-      add_site (python, DIR_SITE, site);
-    }
-
-  g_autofree char *local = g_build_filename (prefix, "local/lib", name, "dist-packages", NULL);
-  g_autofree char *debian = g_build_filename (prefix, "lib/python3/dist-packages", NULL);
-  g_autofree char *upstream = g_build_filename (standard, "site-packages", NULL);
-  add_site (python, DIR_SITE, local);
-  add_site (python, DIR_SITE, debian);
-  add_site (python, python->is_conda ? DIR_PREFIX : DIR_SITE, upstream);
-}
-
-/* @own_dir: (nullable): sys.path[0] */
+/* @own_dir: sys.path[0] */
 static void
 python_init (Python *python, InfScan *scan, const InfScanContext *context, const char *interpreter,
              const char *own_dir)
@@ -245,21 +192,49 @@ python_init (Python *python, InfScan *scan, const InfScanContext *context, const
 
   *python = (Python){
     .scan = scan,
+    .context = context,
+    .interpreter = interpreter,
     .dirs = g_ptr_array_new_with_free_func (search_dir_free),
     .listings
     = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_hash_table_unref),
+    .installed = g_array_new (FALSE, FALSE, sizeof (Module)),
+    .unresolved = g_ptr_array_new_with_free_func (g_free),
+    .used = g_ptr_array_new_with_free_func (g_free),
+    .extras = g_ptr_array_new_with_free_func (g_free),
+    .loaders = g_ptr_array_new_with_free_func (g_free),
   };
-  if (own_dir)
-    add_dir (python, inf_scan_is_in_system (own_dir) ? DIR_SOURCE : DIR_OWN, own_dir, NULL, NULL);
+  g_array_set_clear_func (python->installed, module_clear);
+  inf_python_path_init (&python->path, scan, context, interpreter);
   inf_scan_context_list_dirs (context, "PYTHONPATH", sources);
-  for (guint i = 0; i < sources->len; i++)
-    add_dir (python, g_str_equal (sources->pdata[i], context->dir) ? DIR_OWN : DIR_SOURCE,
-             sources->pdata[i], NULL, NULL);
-  add_installed_dirs (python, context, interpreter);
+  add_dir (python, inf_scan_is_in_system (own_dir) ? DIR_SOURCE : DIR_OWN, own_dir);
+  for (char **path = python->path.dirs; *path; path++)
+    if (g_path_is_absolute (*path))
+      add_dir (python, classify (python, *path, sources), *path);
 
   for (guint i = 0; i < python->dirs->len; i++)
-    g_string_append_printf (scope, ":%s", ((SearchDir *)python->dirs->pdata[i])->path);
+    {
+      const SearchDir *dir = python->dirs->pdata[i];
+
+      g_string_append_printf (scope, ":%s", dir->path);
+      if (dir->kind != DIR_OWN && dir->kind != DIR_STANDARD)
+        list_installed (python, dir);
+    }
   python->scope = g_strdup_printf ("python %x", g_string_hash (scope));
+}
+
+static void
+python_clear (Python *python)
+{
+  inf_python_path_clear (&python->path);
+  g_ptr_array_unref (python->dirs);
+  g_hash_table_unref (python->listings);
+  g_array_unref (python->installed);
+  g_clear_pointer (&python->owners, g_hash_table_unref);
+  g_ptr_array_unref (python->unresolved);
+  g_ptr_array_unref (python->used);
+  g_ptr_array_unref (python->extras);
+  g_ptr_array_unref (python->loaders);
+  g_free (python->scope);
 }
 
 /* Lists the top-level files and directories in a distribution's RECORD. */
@@ -286,7 +261,31 @@ normalize (const char *name, gsize length)
   return g_strdelimit (g_ascii_strdown (name, (gssize)length), "-.", '_');
 }
 
-/* Lists the distributions that a METADATA file requires, without those of optional features. */
+/* @metadata_dir: such as SITE/PyYAML-6.0.dist-info */
+static char *
+dup_distribution_name (const char *metadata_dir)
+{
+  const char *name = strrchr (metadata_dir, '/') + 1;
+
+  return normalize (name, MIN (strcspn (name, "-"), (gsize)(strrchr (name, '.') - name)));
+}
+
+/* @extra: (nullable): starts with the name of the optional feature that has @requirement */
+static void
+add_requirement_item (GPtrArray *items, const char *requirement, const char *extra)
+{
+  g_autofree char *name = normalize (requirement, strcspn (requirement, " ;([<>=!~@\r"));
+
+  if (!extra)
+    g_ptr_array_add (items, g_steal_pointer (&name));
+  /* These features are for the distribution's developers. */
+  else if (!g_regex_match_simple ("^\\W*(dev(el(op(ment)?)?)?|test(s|ing)?|doc(s|umentation)?|lint"
+                                  "|typing)(?![a-z])",
+                                  extra, G_REGEX_RAW, 0))
+    g_ptr_array_add (items, g_strdup_printf ("%c%s", OPTIONAL_MARKER, name));
+}
+
+/* Lists the distributions that a METADATA file requires. Optional ones have a marker. */
 static void
 parse_requirements (const char *text, GPtrArray *items)
 {
@@ -295,133 +294,199 @@ parse_requirements (const char *text, GPtrArray *items)
   for (const char *at = text; *at && *at != '\n'; at += *at != '\0')
     {
       g_autofree char *line = g_strndup (at, strcspn (at, "\n"));
+      const char *extra = strstr (line, "extra ==");
 
-      if (g_str_has_prefix (line, field) && !strstr (line, "extra =="))
-        {
-          const char *name = line + strlen (field);
-
-          g_ptr_array_add (items, normalize (name, strcspn (name, " ;([<>=!~\r")));
-        }
+      if (g_str_has_prefix (line, field))
+        add_requirement_item (items, line + strlen (field),
+                              extra ? extra + strlen ("extra ==") : NULL);
       at += strlen (line);
     }
 }
 
-static char **
-list_distribution (Python *python, const char *metadata_dir)
+/* Likewise for an egg's requires.txt, which has sections such as [EXTRA] and [:CONDITION]. */
+static void
+parse_egg_requirements (const char *text, GPtrArray *items)
 {
-  g_autofree char *record = g_build_filename (metadata_dir, "RECORD", NULL);
+  g_auto (GStrv) lines = inf_source_parse_text (text, parse_lines);
+  const char *extra = NULL;
 
-  return inf_scan_parse (python->scan, record, parse_record);
+  for (char **line = lines; *line; line++)
+    if (**line == '[')
+      extra = (*line)[1] == ':' ? NULL : *line;
+    else
+      add_requirement_item (items, *line, extra);
 }
 
-/* Adds the distributions that have the top-level entry @name in @site, with their other entries:
- * metadata, and bundled libraries such as numpy.libs.
- *
- * Returns: whether there is one */
-static gboolean
-add_owners (Python *python, const char *site, const char *name)
+/* Lists the project directory in the direct_url.json of an editable installation. */
+static void
+parse_editable_project (const char *text, GPtrArray *items)
 {
-  g_autoptr (GList) entries = g_hash_table_get_values (list_dir (python, site));
-  gboolean has_owner = FALSE;
+  const char *start = strstr (text, "\"editable\"") ? strstr (text, "file://") : NULL;
+  g_autofree char *uri = start ? g_strndup (start, strcspn (start, "\"")) : NULL;
+  char *path = uri ? g_filename_from_uri (uri, NULL, NULL) : NULL;
 
-  for (const GList *link = entries; link; link = link->next)
-    if (g_str_has_suffix (link->data, ".dist-info"))
-      {
-        g_autofree char *metadata_dir = g_build_filename (site, link->data, NULL);
-        g_auto (GStrv) names = list_distribution (python, metadata_dir);
-
-        if (g_strv_contains ((const char *const *)names, name))
-          {
-            has_owner = TRUE;
-            enqueue (&python->distributions, metadata_dir, NULL);
-          }
-      }
-  return has_owner;
+  if (path)
+    g_ptr_array_add (items, path);
 }
 
 static void
+add_owner (Python *python, const char *dir, const char *name, Module *distribution)
+{
+  g_autofree char *stem = g_strndup (name, dir ? strcspn (name, ".") : strlen (name));
+  g_autofree char *key = g_canonicalize_filename (stem, dir ?: "/");
+  GPtrArray *owners = g_hash_table_lookup (python->owners, key);
+
+  if (!owners)
+    g_hash_table_insert (python->owners, g_steal_pointer (&key), owners = g_ptr_array_new ());
+  g_ptr_array_add (owners, distribution);
+}
+
+/* Maps each editable project, and each top-level module's path without its extension, to the
+ * distributions that have it. */
+static void
+index_owners (Python *python)
+{
+  python->owners
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_ptr_array_unref);
+  for (guint i = 0; i < python->installed->len; i++)
+    {
+      Module *each = &g_array_index (python->installed, Module, i);
+
+      if (each->dir->kind == DIR_CONDA)
+        continue;
+      g_auto (GStrv) recorded = parse_file (python, each->path, "RECORD", parse_record);
+      g_auto (GStrv) names = *recorded
+                                 ? g_steal_pointer (&recorded)
+                                 : parse_file (python, each->path, "top_level.txt", parse_lines);
+      g_auto (GStrv) project
+          = parse_file (python, each->path, "direct_url.json", parse_editable_project);
+      for (char **name = names; *name; name++)
+        add_owner (python, each->dir->path, *name, each);
+      if (*project)
+        add_owner (python, NULL, *project, each);
+    }
+}
+
+/* Returns: (nullable) (element-type Module): the distributions that have the entry @name of @dir */
+static const GPtrArray *
+find_owners (Python *python, const SearchDir *dir, const char *name)
+{
+  g_autofree char *key = g_strdup_printf ("%s/%.*s", dir->path, (int)strcspn (name, "."), name);
+
+  if (!python->owners)
+    index_owners (python);
+
+  const GPtrArray *owners = g_hash_table_lookup (python->owners, key);
+  while (!owners && dir->kind < DIR_STANDARD && strchr (key, '/'))
+    {
+      *strrchr (key, '/') = '\0';
+      owners = g_hash_table_lookup (python->owners, key);
+    }
+  return owners;
+}
+
+static void
+add_owners (Python *python, const SearchDir *dir, const char *name)
+{
+  const GPtrArray *owners = find_owners (python, dir, name);
+
+  for (guint i = 0; owners && i < owners->len; i++)
+    {
+      const Module *owner = owners->pdata[i];
+
+      enqueue (&python->distributions, owner->path, owner->dir);
+    }
+}
+
+/* Returns: (nullable): the metadata directory of the distribution, which is now queued */
+static const char *
 add_requirement (Python *python, const char *required)
 {
-  for (guint i = 0; i < python->dirs->len; i++)
+  for (guint i = 0; i < python->installed->len; i++)
     {
-      const SearchDir *dir = python->dirs->pdata[i];
-      g_autoptr (GList) entries = g_hash_table_get_values (list_dir (python, dir->path));
+      const Module *each = &g_array_index (python->installed, Module, i);
+      g_autofree char *name = dup_distribution_name (each->path);
 
-      for (const GList *link = entries; link && dir->kind != DIR_OWN; link = link->next)
+      if (g_str_equal (name, required))
         {
-          const char *entry = link->data;
-
-          if (!g_str_has_suffix (entry, "-info"))
-            continue;
-          g_autofree char *name
-              = normalize (entry, MIN (strcspn (entry, "-"), strlen (entry) - strlen ("-info")));
-          if (!g_str_equal (name, required))
-            continue;
-
-          g_autofree char *metadata_dir = g_build_filename (dir->path, entry, NULL);
-          if (dir->kind != DIR_PREFIX)
-            enqueue (&python->distributions, metadata_dir, NULL);
-          return;
+          enqueue (&python->distributions, each->path, each->dir);
+          return each->path;
         }
     }
+  return NULL;
 }
 
+/* Adds a distribution's metadata and its other entries, such as the libraries in numpy.libs. */
 static void
-scan_distribution (Python *python, const char *metadata_dir)
+add_distribution_files (Python *python, const Module *distribution, gboolean is_packaged)
 {
-  g_autofree char *site = g_path_get_dirname (metadata_dir);
-  g_autofree char *metadata = g_build_filename (metadata_dir, "METADATA", NULL);
+  g_auto (GStrv) names = is_packaged
+                             ? g_strsplit ("METADATA PKG-INFO", " ", -1)
+                             : parse_file (python, distribution->path, "RECORD", parse_record);
 
-  if (!inf_scan_visit (python->scan, python->scope, metadata_dir))
-    return;
-  if (inf_scan_is_packaged (python->scan, metadata_dir))
-    {
-      g_autofree char *egg_metadata = g_build_filename (metadata_dir, "PKG-INFO", NULL);
-
-      inf_scan_add (python->scan, metadata);
-      inf_scan_add (python->scan, egg_metadata);
-      return;
-    }
-
-  g_auto (GStrv) names = list_distribution (python, metadata_dir);
+  if (!is_packaged)
+    inf_scan_add (python->scan, distribution->path);
   for (char **name = names; *name; name++)
     {
-      g_autofree char *path = g_build_filename (site, *name, NULL);
+      g_autofree char *path = g_build_filename (
+          is_packaged ? distribution->path : distribution->dir->path, *name, NULL);
 
       inf_scan_add (python->scan, path);
     }
-
-  g_auto (GStrv) requirements = inf_scan_parse (python->scan, metadata, parse_requirements);
-  for (char **required = requirements; *required && inf_scan_step (python->scan); required++)
-    add_requirement (python, *required);
 }
 
-/* Adds the top-level module or package that contains @file, and whatever makes Python find it. */
 static void
-add_top_level (Python *python, const SearchDir *dir, const char *file)
+scan_distribution (Python *python, const Module *distribution)
+{
+  const char *path = distribution->path;
+
+  if (distribution->dir->kind == DIR_CONDA || !inf_scan_visit (python->scan, python->scope, path))
+    return;
+
+  gboolean is_packaged = inf_scan_is_packaged (python->scan, path);
+  g_auto (GStrv) requirements
+      = g_str_has_suffix (path, ".egg-info")
+            ? parse_file (python, path, "requires.txt", parse_egg_requirements)
+            : parse_file (python, path, "METADATA", parse_requirements);
+  if (distribution->dir->kind != DIR_VENV && !inf_script_is_input (python->scan->spec, path))
+    add_distribution_files (python, distribution, is_packaged);
+  g_ptr_array_add (python->used, dup_distribution_name (path));
+  for (char **required = requirements; *required && inf_scan_step (python->scan); required++)
+    if (**required == OPTIONAL_MARKER)
+      g_ptr_array_add (python->extras, g_strdup (*required + 1));
+    else if (!is_packaged)
+      add_requirement (python, *required);
+}
+
+/* Returns: (transfer full): the path of the top-level module or package that contains @file */
+static char *
+dup_top_level (const SearchDir *dir, const char *file)
 {
   const char *relative = file + strlen (dir->path) + 1;
-  g_autofree char *name = g_strndup (relative, strcspn (relative, "/"));
-  g_autofree char *path = g_build_filename (dir->path, name, NULL);
 
-  if (!inf_scan_visit (python->scan, "top level", path))
+  return g_strndup (file, (gsize)(relative - file) + strcspn (relative, "/"));
+}
+
+/* Adds the top-level module or package that contains @file, with its distribution. */
+static void
+add_top_level (Python *python, const SearchDir *dir, const char *file, gboolean is_packaged)
+{
+  g_autofree char *path = dup_top_level (dir, file);
+  g_autofree char *key = g_strconcat (path, is_packaged ? "\npackaged" : "\n", NULL);
+  const char *entry = strrchr (path, '/') + 1;
+  g_autofree char *name = g_strndup (entry, strcspn (entry, "."));
+
+  if (!inf_scan_visit (python->scan, python->scope, key))
     return;
-  /* PYTHONPATH often names the user's own code, and a .pth file a whole project. `pip install
-   * --target` leaves a RECORD. */
-  gboolean is_installed
-      = add_owners (python, dir->path, name) || dir->kind == DIR_SITE || dir->only_module;
-  if (python->scan->is_untrusted && !is_installed)
-    return;
-  if (dir->kind == DIR_SITE || !inf_script_is_input (python->scan->spec, path))
+  g_ptr_array_add (python->used, normalize (dir->only_module ?: name, (gsize)-1));
+  python->has_linked_module |= dir->kind == DIR_LINKED;
+  if (dir->kind != DIR_CONDA)
+    add_owners (python, dir, name);
+  if (is_packaged)
+    inf_scan_add_optional_packages (python->scan, file);
+  else if (dir->kind == DIR_SITE
+           || (dir->kind < DIR_STANDARD && !inf_script_is_input (python->scan->spec, path)))
     inf_scan_add (python->scan, path);
-  if (dir->origin)
-    {
-      g_autofree char *site = g_path_get_dirname (dir->origin);
-      g_autofree char *origin_name = g_path_get_basename (dir->origin);
-
-      inf_scan_add (python->scan, dir->origin);
-      add_owners (python, site, origin_name);
-    }
 }
 
 static void
@@ -434,20 +499,17 @@ add_module (Python *python, const SearchDir *dir, const char *file)
   /* Looking up the owner of each module in a package would take too long. */
   g_autofree char *parent = g_path_get_dirname (file);
   gboolean is_top_level = dir->kind != DIR_STANDARD && g_str_equal (parent, dir->path);
-  if (inf_scan_is_in_system (file)
-      && inf_scan_is_packaged (python->scan, is_top_level ? file : parent))
-    inf_scan_add (python->scan, file);
-  else if (dir->kind == DIR_SITE || dir->kind == DIR_SOURCE)
-    add_top_level (python, dir, file);
-  else if (dir->kind == DIR_OWN)
-    inf_scan_add_own_file (python->scan, file);
+  gboolean is_packaged = inf_scan_is_in_system (file)
+                         && inf_scan_is_packaged (python->scan, is_top_level ? file : parent);
   /* The libraries of an extension module are software, even if the module is an input. */
-  gboolean is_sent = dir->kind >= DIR_STANDARD || inf_script_is_input (python->scan->spec, file)
-                     || (dir->kind == DIR_SOURCE && !python->scan->is_untrusted);
-  if (is_extension && is_sent)
+  if (is_packaged
+      || (is_extension && (dir->kind != DIR_OWN || inf_script_is_input (python->scan->spec, file))))
     inf_scan_add (python->scan, file);
-
-  if (!is_extension && dir->kind != DIR_STANDARD && !(dir->kind == DIR_PREFIX && python->is_conda))
+  if (dir->kind == DIR_OWN && !python->scan->is_optional)
+    inf_scan_add_own_file (python->scan, file);
+  else if (dir->kind != DIR_OWN && dir->kind != DIR_STANDARD)
+    add_top_level (python, dir, file, is_packaged);
+  if (!is_extension && dir->kind != DIR_STANDARD && dir->kind != DIR_CONDA)
     enqueue (&python->modules, file, dir);
 }
 
@@ -514,13 +576,57 @@ resolve (Python *python, const char *name, GPtrArray *files, gboolean *ret_is_co
     {
       const SearchDir *dir = python->dirs->pdata[i];
 
-      if (dir->only_module && !is_in_package (name, dir->only_module))
-        continue;
-      *ret_is_complete = list_module_files (python, dir->path, name, files);
+      if (!dir->only_module)
+        *ret_is_complete = list_module_files (python, dir->path, name, files);
+      else if (is_in_package (name, dir->only_module))
+        {
+          const char *rest = name + strlen (dir->only_module);
+          g_autofree char *top = dup_top_level (dir, dir->module_file);
+
+          g_ptr_array_add (files, g_strdup (dir->module_file));
+          *ret_is_complete = !*rest || list_module_files (python, top, rest + 1, files);
+        }
       if (files->len > 0)
         return dir;
     }
   return NULL;
+}
+
+/* Adds the places where the interpreter's finders have @names to sys.path. */
+static void
+locate (Python *python, const char *const *names)
+{
+  char **found = python->path.has_finders
+                     ? inf_python_locate (python->scan, python->context, python->interpreter, names)
+                     : NULL;
+
+  for (guint i = 0; found && found[i] && found[i + 1]; i += 2)
+    {
+      g_autofree char *file = g_canonicalize_filename (found[i + 1], "/");
+      gboolean is_package = g_str_has_prefix (strrchr (file, '/'), "/__init__.");
+      g_autofree char *parent = g_canonicalize_filename (is_package ? "../.." : "..", file);
+      gboolean is_new = i == 0 || !g_str_equal (found[i], found[i - 2]);
+      SearchDir *dir = is_new && parent[1] ? add_dir (python, DIR_LINKED, parent) : NULL;
+
+      if (dir)
+        {
+          dir->only_module = g_strdup (found[i]);
+          dir->module_file = g_steal_pointer (&file);
+        }
+    }
+}
+
+/* Returns: whether the absolute @name was found */
+static gboolean
+import_absolute (Python *python, const char *name)
+{
+  g_autoptr (GPtrArray) files = g_ptr_array_new_with_free_func (g_free);
+  gboolean is_complete;
+  const SearchDir *dir = resolve (python, name, files, &is_complete);
+
+  for (guint i = 0; i < files->len; i++)
+    add_module (python, dir, files->pdata[i]);
+  return dir != NULL;
 }
 
 /* @importer: (nullable): the module that a relative import starts from */
@@ -529,23 +635,21 @@ import (Python *python, const Module *importer, const char *name)
 {
   g_autoptr (GPtrArray) files = g_ptr_array_new_with_free_func (g_free);
   gsize level = strspn (name, ".");
-  const SearchDir *dir = NULL;
-  gboolean is_complete;
 
-  if (level == 0 && inf_scan_visit (python->scan, python->scope, name))
-    dir = resolve (python, name, files, &is_complete);
+  if (level == 0 && inf_scan_visit (python->scan, python->scope, name)
+      && !import_absolute (python, name))
+    g_ptr_array_add (python->unresolved, g_strdup (name));
   else if (level > 0 && importer && importer->dir)
     {
       g_autofree char *parent = g_strdup (importer->path);
 
       for (gsize i = 0; i < level && strrchr (parent, '/'); i++)
         *strrchr (parent, '/') = '\0';
-      dir = importer->dir;
-      if (inf_scan_is_below (parent, dir->path))
+      if (inf_scan_is_below (parent, importer->dir->path))
         list_module_files (python, parent, name + level, files);
+      for (guint i = 0; i < files->len; i++)
+        add_module (python, importer->dir, files->pdata[i]);
     }
-  for (guint i = 0; i < files->len; i++)
-    add_module (python, dir, files->pdata[i]);
 }
 
 static void
@@ -581,26 +685,205 @@ note_overrides (Python *python, guint index)
     }
 }
 
-/* Follows the queued modules and distributions, and frees @python. */
+/* Returns: whether code with these @imports can read entry points */
+static gboolean
+is_loader (char **imports)
+{
+  for (; *imports; imports++)
+    if (strstr (*imports, "metadata") || strstr (*imports, "pkg_resources")
+        || strstr (*imports, "entry") || strstr (*imports, "stevedore")
+        || strstr (*imports, "pluggy"))
+      return TRUE;
+  return FALSE;
+}
+
+static void
+scan_module (Python *python, const Module *module)
+{
+  g_auto (GStrv) imports = inf_scan_parse (python->scan, module->path, inf_python_list_imports);
+  gboolean is_installed = module->dir && module->dir->kind >= DIR_STANDARD;
+  char *text = !python->scan->is_optional && is_loader (imports)
+                   ? inf_source_read (module->path, INF_SOURCE_MAX_SIZE_BYTES)
+                   : NULL;
+
+  if (text)
+    {
+      python->scan->read_bytes += strlen (text);
+      g_ptr_array_add (python->loaders, text);
+    }
+  import_all (python, module, imports, !is_installed && !inf_scan_is_in_system (module->path));
+}
+
+static void
+import_unresolved (Python *python)
+{
+  g_ptr_array_add (python->unresolved, NULL);
+  g_auto (GStrv) names = (char **)g_ptr_array_steal (python->unresolved, NULL);
+
+  locate (python, (const char *const *)names);
+  for (char **name = names; *name && python->path.has_finders; name++)
+    import_absolute (python, *name);
+}
+
+/* Follows the queued modules and distributions. */
+static void
+follow_queues (Python *python)
+{
+  for (Module *module;; g_free (module))
+    {
+      if (g_queue_is_empty (&python->modules) && python->unresolved->len > 0)
+        import_unresolved (python);
+      if ((module = g_queue_pop_head (&python->modules)))
+        scan_module (python, module);
+      else if ((module = g_queue_pop_head (&python->distributions)))
+        scan_distribution (python, module);
+      else
+        return;
+      g_free (module->path);
+    }
+}
+
+/* By convention, a group of entry points is named after the package that loads it, as in "pytest11"
+ * and "xarray.backends". Otherwise that package's code must contain the name. */
+static gboolean
+is_group_used (Python *python, const char *group)
+{
+  g_autofree char *name = normalize (group, (gsize)-1);
+  g_autofree char *single = g_strdup_printf ("'%s'", group);
+  g_autofree char *twice = g_strdup_printf ("\"%s\"", group);
+
+  if (g_str_equal (group, "console_scripts") || g_str_equal (group, "gui_scripts"))
+    return FALSE;
+  for (guint i = 0; i < python->used->len; i++)
+    if (g_str_has_prefix (name, python->used->pdata[i])
+        && !g_ascii_isalpha (name[strlen (python->used->pdata[i])]))
+      return TRUE;
+  for (guint i = 0; i < python->loaders->len; i++)
+    if (strstr (python->loaders->pdata[i], single) || strstr (python->loaders->pdata[i], twice))
+      return TRUE;
+  return FALSE;
+}
+
+/* Queues @distribution if it is a plugin, and appends the modules that will be loaded to @names.
+ * Its entry_points.txt has lines "[GROUP]" and "NAME = MODULE:OBJECT". */
+static void
+add_if_plugin (Python *python, const Module *distribution, GPtrArray *names)
+{
+  g_auto (GStrv) lines = parse_file (python, distribution->path, "entry_points.txt", parse_lines);
+  gboolean is_used = FALSE;
+
+  for (char **line = lines; *line; line++)
+    {
+      const char *value = strchr (*line, '=');
+
+      if (**line == '[')
+        is_used = is_group_used (python, g_strstrip (g_strdelimit (*line, "[]", ' ')));
+      else if (is_used && value)
+        {
+          g_ptr_array_add (names, g_strstrip (g_strndup (value + 1, strcspn (value + 1, ":["))));
+          enqueue (&python->distributions, distribution->path, distribution->dir);
+        }
+    }
+}
+
+/* Adds a .pth file and the modules that it imports. The projects that it points to, and their
+ * requirements, are sent only if the job imports them. */
+static void
+add_path_file (Python *python, const char *path)
+{
+  g_auto (GStrv) imports = inf_scan_parse (python->scan, path, inf_python_list_imports);
+
+  inf_scan_add (python->scan, path);
+  for (char **name = imports; *name; name++)
+    {
+      g_autoptr (GPtrArray) files = g_ptr_array_new_with_free_func (g_free);
+      gboolean is_complete;
+      const SearchDir *dir = resolve (python, *name, files, &is_complete);
+
+      if (dir && dir->kind != DIR_OWN && dir->kind != DIR_STANDARD)
+        {
+          g_autofree char *top = dup_top_level (dir, files->pdata[0]);
+
+          inf_scan_add (python->scan, top);
+        }
+    }
+}
+
+/* Python skips missing .pth files, so no error would reveal their absence. One that was written by
+ * hand for all users often describes this machine, so it is sent only if an import may need it. */
+static void
+add_path_files (Python *python, const SearchDir *dir)
+{
+  g_autoptr (GList) names = g_hash_table_get_values (list_dir (python, dir->path));
+  gboolean is_whole = dir->kind != DIR_SITE || g_strcmp0 (dir->path, python->path.user_site) == 0;
+
+  for (const GList *name = names; name; name = name->next)
+    {
+      g_autofree char *path = g_str_has_suffix (name->data, ".pth")
+                                  ? g_build_filename (dir->path, name->data, NULL)
+                                  : NULL;
+
+      if (!path || inf_scan_is_packaged (python->scan, path))
+        continue;
+      if (python->path.error)
+        inf_scan_warn (
+            python->scan,
+            "cannot ask '%s' where its modules are: %s; if the job lacks one, add it with --with",
+            python->interpreter, python->path.error->message);
+      if (is_whole || python->has_linked_module || find_owners (python, dir, name->data))
+        add_path_file (python, path);
+    }
+}
+
+/* Follows what is queued, adds its plugins and optional dependencies, and frees @python. */
 static void
 python_finish (Python *python)
 {
-  for (Module *module; (module = g_queue_pop_head (&python->modules)); g_free (module))
-    {
-      g_autofree char *path = module->path;
-      g_auto (GStrv) imports = inf_scan_parse (python->scan, path, inf_python_list_imports);
-      gboolean is_installed = module->dir && module->dir->kind >= DIR_STANDARD;
+  g_autoptr (GPtrArray) names = g_ptr_array_new_with_free_func (g_free);
 
-      import_all (python, module, imports, !is_installed && !inf_scan_is_in_system (path));
-    }
-  for (Module *module; (module = g_queue_pop_head (&python->distributions)); g_free (module))
+  follow_queues (python);
+  for (guint i = 0; i < python->installed->len && python->used->len + python->loaders->len > 0; i++)
+    add_if_plugin (python, &g_array_index (python->installed, Module, i), names);
+  for (guint i = 0; i < python->extras->len; i++)
     {
-      scan_distribution (python, module->path);
-      g_free (module->path);
+      const char *path = add_requirement (python, python->extras->pdata[i]);
+
+      /* Only an import finds the source of an editable installation. */
+      if (path)
+        g_ptr_array_add (names, dup_distribution_name (path));
     }
-  g_ptr_array_unref (python->dirs);
-  g_hash_table_unref (python->listings);
-  g_free (python->scope);
+
+  /* A later command may use what is only optional for this one. */
+  g_autofree char *first_scope = python->scope;
+  python->scope = g_strconcat (first_scope, " optional", NULL);
+  python->scan->is_optional = TRUE;
+  for (guint i = 0; i < names->len; i++)
+    import (python, NULL, names->pdata[i]);
+  follow_queues (python);
+  for (guint i = 0; python->scan->notes && i < python->dirs->len; i++)
+    if (((SearchDir *)python->dirs->pdata[i])->kind >= DIR_SITE)
+      add_path_files (python, python->dirs->pdata[i]);
+  python->scan->is_optional = FALSE;
+  python_clear (python);
+}
+
+/* Adds @dir if it is the standard library or the user's site-packages, which are sent whole. */
+static void
+add_whole_dir (Python *python, const SearchDir *dir)
+{
+  InfScan *scan = python->scan;
+  g_autofree char *landmark = g_build_filename (dir->path, "os.py", NULL);
+
+  if (dir->kind == DIR_STANDARD && g_file_test (landmark, G_FILE_TEST_EXISTS))
+    inf_scan_add (scan, inf_scan_is_packaged (scan, dir->path)
+                                || has_entry (dir->path, "../../conda-meta")
+                            ? landmark
+                            : dir->path);
+  scan->is_optional = TRUE;
+  /* A retry must not add all of it to a job that is not known to use Python. */
+  if (scan->notes && g_strcmp0 (dir->path, python->path.user_site) == 0)
+    inf_scan_add (scan, dir->path);
+  scan->is_optional = FALSE;
 }
 
 /* Skips the interpreter's options.
@@ -643,21 +926,25 @@ inf_scan_python (InfScan *scan, const InfScanContext *context, const char *inter
   Python python;
 
   python_init (&python, scan, context, interpreter, own_dir);
-  for (guint i = 0; scan->notes && i < python.dirs->len; i++)
+  for (guint i = 0; i < python.dirs->len; i++)
     {
       const SearchDir *dir = python.dirs->pdata[i];
 
-      if (dir->kind == DIR_SITE && !inf_scan_is_in_system (dir->path)
-          && inf_scan_visit (scan, python.scope, dir->path))
+      if (dir->kind < DIR_STANDARD || !inf_scan_visit (scan, python.scope, dir->path))
+        continue;
+      add_whole_dir (&python, dir);
+      if (scan->notes && dir->kind == DIR_SITE && !inf_scan_is_in_system (dir->path))
         note_overrides (&python, i);
     }
   /* Python imports these at startup if they exist, so no error would reveal their absence. */
-  import (&python, NULL, "sitecustomize");
-  import (&python, NULL, "usercustomize");
+  import_absolute (&python, "sitecustomize");
+  import_absolute (&python, "usercustomize");
   if (mode == 'c' && value)
     {
       g_auto (GStrv) imports = inf_source_parse_text (value, inf_python_list_imports);
 
+      if (is_loader (imports))
+        g_ptr_array_add (python.loaders, g_strdup (value));
       import_all (&python, NULL, imports, TRUE);
     }
   else if (mode == 'm' && value)
@@ -690,9 +977,13 @@ inf_scan_python_module (InfScan *scan, const InfScanContext *context, const char
   Python python;
 
   python_init (&python, scan, context, interpreter, context->dir);
-  g_ptr_array_set_size (scan->paths, 0);
 
   const SearchDir *dir = resolve (&python, name, files, &is_complete);
+  if (!dir)
+    {
+      locate (&python, (const char *const[]){ name, NULL });
+      dir = resolve (&python, name, files, &is_complete);
+    }
   if (dir && is_complete)
     {
       path = g_strdup (files->pdata[files->len - 1]);

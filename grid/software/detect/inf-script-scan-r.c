@@ -156,6 +156,7 @@ scan_package (R *r, const char *name)
 
   inf_scan_add (r->scan, inf_scan_is_packaged (r->scan, dir) ? description : dir);
   inf_scan_add (r->scan, library);
+  inf_scan_add_optional_packages (r->scan, description);
   /* Rmpi opens this link, which belongs to a package that it doesn't depend on. */
   g_autofree char *mpi
       = g_str_equal (name, "Rmpi") ? inf_scan_find_system_library ("libmpi.so") : NULL;

@@ -5,9 +5,10 @@
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-/* Finds the software that a command uses by reading its scripts. It never runs anything, so it
+/* Finds the software that a command uses by reading its scripts. It never runs them, so it
  * misses names that a script computes. The job then fails on the host, and is retried with the
  * missing software. The same happens when a scan reaches one of its limits. */
 
@@ -80,8 +81,60 @@ inf_scan_visit (InfScan *scan, const char *scope, const char *key)
 void
 inf_scan_add (InfScan *scan, const char *path)
 {
-  if (inf_scan_visit (scan, "result", path) && g_file_test (path, G_FILE_TEST_EXISTS))
-    g_ptr_array_add (scan->paths, g_strdup (path));
+  gboolean is_note = scan->is_optional && scan->notes;
+
+  if (inf_scan_visit (scan, is_note ? "optional" : "result", path)
+      && g_file_test (path, G_FILE_TEST_EXISTS))
+    g_ptr_array_add (is_note ? scan->notes->optional : scan->paths, g_strdup (path));
+}
+
+/* Adds a package by way of one of its data files. */
+static void
+add_package (InfScan *scan, const InfPackage *package)
+{
+  g_autofree char *list = inf_dpkg_read_file_list (scan->dpkg, package);
+  struct stat info;
+
+  for (char *rest = list, *path; (path = strsep (&rest, "\n"));)
+    if (!inf_scan_is_below (path, "/etc") && lstat (path, &info) == 0 && S_ISREG (info.st_mode)
+        && !(info.st_mode & 0111))
+      {
+        inf_scan_add (scan, path);
+        return;
+      }
+}
+
+/* Adds the installed modules that the package of the module @path recommends or suggests. It may
+ * also suggest compilers, editors and TeX, which are left out. */
+void
+inf_scan_add_optional_packages (InfScan *scan, const char *path)
+{
+  static const char modules[] = "^(python3-|r-(cran|bioc)-|lib.*-perl$)(?!(.*-)?(dev|doc|dbg)$)";
+  g_autofree char *real_path = inf_scan_dup_real_path (path);
+  const InfPackage *owner = scan->is_optional ? NULL : inf_dpkg_find_owner (scan->dpkg, real_path);
+
+  if (!owner || !g_regex_match_simple (modules, owner->name, G_REGEX_RAW, 0)
+      || !inf_scan_visit (scan, "optional packages", owner->name))
+    return;
+
+  g_autofree char *relations = g_strconcat (owner->recommends, ",", owner->suggests, NULL);
+  g_autoptr (GPtrArray) others = inf_dpkg_list_related (scan->dpkg, owner, relations);
+  scan->is_optional = TRUE;
+  for (guint i = 0; i < others->len; i++)
+    if (g_regex_match_simple (modules, ((InfPackage *)others->pdata[i])->name, G_REGEX_RAW, 0))
+      add_package (scan, others->pdata[i]);
+  scan->is_optional = FALSE;
+}
+
+void
+inf_scan_warn (InfScan *scan, const char *format, ...)
+{
+  va_list args;
+
+  va_start (args, format);
+  if (scan->notes)
+    g_ptr_array_add (scan->notes->warnings, g_strdup_vprintf (format, args));
+  va_end (args);
 }
 
 /* Records a script or module of the user's, unless it is an input. */
@@ -518,6 +571,7 @@ scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec, const
     .visited = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
     .ownership = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
     .interpreters = g_ptr_array_new_with_free_func (interpreter_free),
+    .replies = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_strfreev),
   };
   context->dir = g_strdup (inf_job_spec_get_working_dir (spec));
   context->env = g_environ_setenv (NULL, "PATH", DEFAULT_PATH, TRUE);
@@ -537,6 +591,7 @@ scan_finish (InfScan *scan, GError **error)
   g_hash_table_unref (scan->visited);
   g_hash_table_unref (scan->ownership);
   g_ptr_array_unref (scan->interpreters);
+  g_hash_table_unref (scan->replies);
   return inf_copy_advance (scan->copy, 0, error) ? g_steal_pointer (&paths) : NULL;
 }
 
@@ -607,16 +662,15 @@ scan_missing_library (InfScan *scan, const InfScanContext *context, const char *
       g_autofree char *path = g_build_filename (dirs->pdata[i], name, NULL);
       g_autofree char *magic = inf_source_read (path, 4);
 
-      if (g_strcmp0 (magic, "\177ELF") != 0)
-        continue;
-      /* An empty entry in LD_LIBRARY_PATH is usually an accident, and not an environment. */
-      if (!g_str_equal (dirs->pdata[i], context->dir))
-        inf_scan_add (scan, path);
-      return g_steal_pointer (&path);
+      if (g_strcmp0 (magic, "\177ELF") == 0)
+        {
+          inf_scan_add (scan, path);
+          return g_steal_pointer (&path);
+        }
     }
 
   char *path = inf_scan_find_system_library (name);
-  if (path && inf_scan_is_packaged (scan, path))
+  if (path)
     inf_scan_add (scan, path);
   return path;
 }
@@ -653,14 +707,13 @@ scan_missing_module (InfScan *scan, const InfScanContext *context, const InfMiss
 /**
  * inf_script_scan_missing:
  * @missing: untrusted
- * @ret_path: (out) (nullable): where this machine has @missing, or %NULL if it doesn't
+ * @ret_path: (out) (nullable): where this machine has @missing, or %NULL if it was not found
  * @error: #INF_ERROR_CANCELLED
  *
  * Searches for @missing the way the job would on this machine. Blocks, and is thread-safe.
  *
  * Returns: (transfer full) (element-type filename): like inf_script_scan(), for @missing and what
- * it uses. Empty unless it is in a package's directory, an installed module, or a library in
- *   `LD_LIBRARY_PATH`: a host must not be able to request the user's own files
+ *   it uses. This may include the user's own files; see inf_learned_software_find()
  */
 GPtrArray *
 inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg, const InfMissing *missing,

@@ -11,13 +11,18 @@
  *   that are neither inputs nor arguments
  * @overrides: (element-type filename utf8): maps the file of an installed Python module to its name
  *   if the user has installed another version that takes precedence
+ * @optional: (element-type filename): software that is sent although the job may not use it, and
+ *   that therefore must not decide which MPI the job gets
+ * @warnings: (element-type utf8): messages for the user
  *
- * Findings that matter only if other files are sent, or are not. Both own their strings.
+ * Findings besides the software that a command is known to use. All own their strings.
  */
 typedef struct
 {
   GPtrArray *own_files;
   GHashTable *overrides;
+  GPtrArray *optional;
+  GPtrArray *warnings;
 } InfScanNotes;
 
 GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const char *program,

@@ -250,6 +250,9 @@ add_script (Search *search, const char *program, char **args, GError **error)
       = inf_script_scan (search->spec, search->dpkg, program, (const char *const *)args,
                          &search->notes, search->progress, error);
 
+  for (guint i = 0; i < search->notes.optional->len; i++)
+    inf_closure_add_path (search->closure, search->notes.optional->pdata[i], INF_USE_SUPPORT);
+  g_ptr_array_set_size (search->notes.optional, 0);
   for (guint i = 0; paths && i < paths->len; i++)
     inf_closure_add_path (search->closure, paths->pdata[i], INF_USE_COMMAND);
   return paths != NULL;
@@ -463,8 +466,14 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
   g_autoptr (GPtrArray) own_files = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GHashTable) overrides
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-  Search search
-      = { spec, env, tree, loader, .progress = progress, .notes = { own_files, overrides } };
+  g_autoptr (GPtrArray) optional = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) warnings = g_ptr_array_new_with_free_func (g_free);
+  Search search = { spec,
+                    env,
+                    tree,
+                    loader,
+                    .progress = progress,
+                    .notes = { own_files, overrides, optional, warnings } };
   struct utsname machine;
 
   if (!check_programs (&search, programs, error))
@@ -487,6 +496,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
     return NULL;
   for (guint i = 0; i < own_files->len; i++)
     inf_closure_warn_if_unsent (closure, own_files->pdata[i]);
+  for (guint i = 0; i < warnings->len; i++)
+    inf_closure_warn (closure, warnings->pdata[i]);
   inf_job_places_fill_manifest (places, tree, manifest);
   if (!inf_manifest_finish (manifest, error))
     return NULL;
@@ -509,8 +520,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
  * @error: #INF_ERROR_NOT_FOUND if a program, a library, Open MPI or an entry of `spec->with` is
  *   missing; #INF_ERROR_UNSUPPORTED; #INF_ERROR_TOO_LARGE; #INF_ERROR_CANCELLED
  *
- * Never runs the job's programs. A program that is in no package or prefix is not in the manifest,
- * and neither are loose files inside the job's inputs.
+ * Runs only interpreters, in a sandbox. A program that is in no package or prefix is not in the
+ * manifest, and neither are loose files inside the job's inputs.
  *
  * Returns: (transfer full) (nullable): the job's software environment
  */

@@ -206,7 +206,7 @@ put_user_site (void)
   put (SITE "num-1.dist-info/RECORD",
        "num/core.py,,\nnum.libs/libblas.so,,\nnum-1.dist-info/RECORD,,\n../../../bin/num,,\n");
   put (SITE "num-1.dist-info/METADATA",
-       "Requires-Dist: Re.Quired (>=1)\nRequires-Dist: optional; extra == 'plot'\n");
+       "Requires-Dist: Re.Quired (>=1)\nRequires-Dist: optional; extra == 'test'\n");
   put (SITE "re_quired-2.dist-info/RECORD", "required.py,,\n");
   put (SITE "optional-2.dist-info/RECORD", "optional.py,,\n");
   put (SITE "required.py", "");
@@ -218,7 +218,8 @@ static void
 test_python_user_site (void)
 {
   static const char expected[]
-      = "site/num site/num-1.dist-info site/num.libs site/required.py site/undeclared.py";
+      = "site/num site/num-1.dist-info site/num.libs site/re_quired-2.dist-info "
+        "site/required.py site/undeclared.py";
 
   put_user_site ();
   put ("work/sim.py", "def main():\n  import model\n");
@@ -229,7 +230,7 @@ test_python_user_site (void)
   assert_scan ("opt/bin/python3.9 -c 'import os; import num'", NULL, expected);
 
   put ("work/model.py", "import optional\n");
-  assert_scan ("opt/bin/python3.9 sim.py", NULL, "site/optional.py");
+  assert_scan ("opt/bin/python3.9 sim.py", NULL, "site/optional-2.dist-info site/optional.py");
 }
 
 static void
@@ -238,15 +239,40 @@ test_python_search_path (void)
   put ("lib/a.py", "");
   put ("lib/unused.py", "");
   put (SITE "a.py", "");
-  put (SITE "b.pth", "@HOME@/project\n");
-  put ("project/b/__init__.py", "");
-  put (SITE "__editable___c_finder.py", "\nMAPPING: dict[str, str] = {'c': '@HOME@/source/c'}\n");
-  put ("source/c/__init__.py", "");
-  put ("source/d.py", "");
-  assert_scan ("opt/bin/python3.9 -c 'import a, b, c, d'", "PYTHONPATH=@HOME@/lib",
-               "site/__editable___c_finder.py site/b.pth lib/a.py project/b source/c");
+  assert_scan ("opt/bin/python3.9 -c 'import a'", "PYTHONPATH=@HOME@/lib", "lib/a.py");
   put (SITE "usercustomize.py", "");
   assert_scan ("opt/bin/python3.9 -c pass", NULL, "site/usercustomize.py");
+}
+
+static void
+put_distribution (const char *name, const char *requirements, const char *group)
+{
+  g_autofree char *module = g_strdup_printf (SITE "%s.py", name);
+  g_autofree char *record = g_strdup_printf (SITE "%s-1.dist-info/RECORD", name);
+  g_autofree char *metadata = g_strdup_printf (SITE "%s-1.dist-info/METADATA", name);
+  g_autofree char *points = g_strdup_printf (SITE "%s-1.dist-info/entry_points.txt", name);
+  g_autofree char *points_text = g_strdup_printf ("[%s]\nx = %s:main [y]\n", group, name);
+
+  put (module, "");
+  put (record, module + strlen (SITE));
+  put (metadata, requirements);
+  put (points, points_text);
+}
+
+static void
+test_python_plugins_and_extras (void)
+{
+  put_distribution ("a", "Requires-Dist: b; extra == \"fast\"\n", "console_scripts");
+  put_distribution ("b", "Requires-Dist: c\nRequires-Dist: no; extra == 'x'\n", "console_scripts");
+  put_distribution ("c", "", "console_scripts");
+  put_distribution ("d", "Requires-Dist: no; extra == 'x'\n", "a11");
+  put_distribution ("e", "", "formats");
+  put_distribution ("no", "", "b.backends");
+  put_distribution ("nor", "", "apples");
+  put (SITE "a.py", "import importlib.metadata\nimportlib.metadata.entry_points(group='formats')");
+  assert_scan ("opt/bin/python3.9 -m a", NULL,
+               "site/a-1.dist-info site/a.py site/b-1.dist-info site/b.py site/c-1.dist-info "
+               "site/c.py site/d-1.dist-info site/d.py site/e-1.dist-info site/e.py");
 }
 
 static void
@@ -320,33 +346,20 @@ assert_missing (const char *item, gboolean is_found, const char *expected)
 }
 
 static void
-test_hosts_cannot_request_private_files (void)
+test_finds_missing_software (void)
 {
   put_user_site ();
-  put ("lib/secret.py", "");
-  put ("lib/Secret.pm", "");
+  put ("lib/Model.pm", "");
   put ("lib/notes.so", "text");
   put ("lib/libplugin.so", ELF);
   put ("work/settings.py", "");
-  put ("work/libown.so", ELF);
-  assert_missing ("python optional", TRUE, "site/optional.py");
+  assert_missing ("python optional", TRUE, "site/optional-2.dist-info site/optional.py");
   assert_missing ("library libplugin.so", TRUE, "lib/libplugin.so");
   assert_missing ("python num.absent", FALSE, "");
-  assert_missing ("python secret", TRUE, "");
   assert_missing ("python settings", TRUE, "");
-  assert_missing ("perl Secret", TRUE, "");
+  assert_missing ("perl Model", TRUE, "lib/Model.pm");
   assert_missing ("library notes.so", FALSE, "");
-  assert_missing ("library libown.so", TRUE, "");
   assert_missing ("command jq", TRUE, "");
-
-  put (SITE "project.pth", "@HOME@/project\n");
-  put ("project/passwords.py", "");
-  put (SITE "__editable___c_finder.py", "\nMAPPING = {'c': '@HOME@/source/c'}\n");
-  put ("source/c/__init__.py", "");
-  put ("source/credentials.py", "");
-  assert_missing ("python passwords", TRUE, "");
-  assert_missing ("python credentials", FALSE, "");
-  assert_missing ("python c", TRUE, "site/__editable___c_finder.py source/c");
 }
 
 static void
@@ -376,7 +389,7 @@ test_cancel (void)
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
 }
 
-/* numpy's test suite and build tools import many other packages. */
+/* numpy's test suite and build tools import many other packages. Debian suggests only pytest. */
 static void
 test_debian_numpy (void)
 {
@@ -395,7 +408,7 @@ test_debian_numpy (void)
       const char *path = paths->pdata[i];
 
       has_extension |= strstr (path, "/_multiarray_umath.") != NULL;
-      if (strstr (path, "-packages/"))
+      if (strstr (path, "-packages/") && g_str_has_suffix (path, ".py") && !strstr (path, "pytest"))
         g_assert_nonnull (strstr (path, "-packages/numpy/"));
     }
   g_assert_true (has_extension);
@@ -436,11 +449,11 @@ main (int argc, char **argv)
   g_test_add_func ("/script-scan/python-imports", test_python_imports);
   g_test_add_func ("/script-scan/python-user-site", test_python_user_site);
   g_test_add_func ("/script-scan/python-search-path", test_python_search_path);
+  g_test_add_func ("/script-scan/python-plugins-and-extras", test_python_plugins_and_extras);
   g_test_add_func ("/script-scan/venv", test_venv);
   g_test_add_func ("/script-scan/r", test_r);
   g_test_add_func ("/script-scan/perl", test_perl);
-  g_test_add_func ("/script-scan/hosts-cannot-request-private-files",
-                   test_hosts_cannot_request_private_files);
+  g_test_add_func ("/script-scan/finds-missing-software", test_finds_missing_software);
   g_test_add_func ("/script-scan/hostile-scripts-end", test_hostile_scripts_end);
   g_test_add_func ("/script-scan/cancel", test_cancel);
   g_test_add_func ("/script-scan/debian-numpy", test_debian_numpy);

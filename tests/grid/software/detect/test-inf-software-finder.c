@@ -1,6 +1,7 @@
 #include "grid/software/detect/inf-software-finder.h"
 
 #include "common/inf-error.h"
+#include "grid/software/detect/inf-learned-software.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -358,19 +359,59 @@ test_warns_about_overriding_commands (Fixture *f, gconstpointer data)
   g_assert_null (f->software->warnings[0]);
 }
 
-/* pip install --user overrides a conda environment, whose own imports are not scanned. */
+/* The imports of a conda environment's own modules are not scanned. */
 static void
 test_sends_overriding_modules (Fixture *f, gconstpointer data)
 {
   shell (f, "cd home; site=lib/python3.9/site-packages; "
             "mkdir -p env/conda-meta env/bin env/$site .local/$site; "
             "cp /bin/sh env/bin/python3.9; echo 'import num' >env/$site/sci.py; "
-            "touch env/$site/num.py .local/$site/num.py .local/$site/other.py");
+            "touch env/$site/num.py .local/$site/num.py .local/$site/other.py .local/$site/a.pth");
   g_strfreev (f->spec->args);
   f->spec->args = g_strsplit ("-m sci", " ", -1);
   find (f, "@/home/env/bin/python3.9");
   assert_sent (f, "@/home/.local/lib/python3.9/site-packages/num.py "
-                  "!@/home/.local/lib/python3.9/site-packages/other.py");
+                  "@/home/.local/lib/python3.9/site-packages/other.py");
+  g_assert_true (g_str_has_prefix (f->software->warnings[0], "cannot ask"));
+}
+
+/* @items: what a host reports as missing, separated by commas */
+static void
+retry (Fixture *f, const char *items)
+{
+  g_autoptr (InfSoftwareFinder) finder = inf_software_finder_new (cache_dir);
+  g_auto (GStrv) added = g_strsplit (items, ",", -1);
+  g_autoptr (GError) error = NULL;
+
+  inf_record_unref (f->software);
+  f->software
+      = inf_learned_software_find (finder, f->spec, (const char *[]){ f->spec->program, NULL },
+                                   (const char *const *)added, NULL, &error);
+  g_assert_no_error (error);
+}
+
+static void
+test_asks_python (Fixture *f, gconstpointer data)
+{
+  shell (f,
+         "cd home; site=$(HOME=$PWD PYTHONUSERBASE=$PWD/.local /usr/bin/python3 -c "
+         "'import site; print(site.getusersitepackages())');"
+         "mkdir -p $site coded source/other; ln -s $site site; cd site;"
+         "touch @/home/coded/a.py @/home/coded/private.py @/home/source/other/__init__.py;"
+         "echo 'import sys; print(1); sys.path.append(\"@/home/\" + \"coded\")' >a.pth;"
+         "echo 'import hook, sys; sys.meta_path.append(hook.Finder)' >b.pth;"
+         "printf 'from importlib.util import spec_from_file_location as spec\\nclass Finder:\\n"
+         " def find_spec(name, *rest):\\n"
+         "  if name == \"b\": return spec(name, \"@/home/source/other/__init__.py\")\\n' >hook.py;"
+         "echo 'raise SystemExit' >@/home/work/os.py");
+  g_strfreev (f->spec->args);
+  f->spec->args = g_strsplit ("-c;import a, b", ";", -1);
+  find (f, "/usr/bin/python3");
+  assert_sent (f, "@/home/coded/a.py @/home/source/other/__init__.py !@/home/coded/private.py");
+
+  f->spec->args[1][0] = '#';
+  retry (f, "python private,python b");
+  assert_sent (f, "!@/home/coded !@/home/source");
 }
 
 static void
@@ -453,6 +494,46 @@ test_adds_generated_files (Fixture *f, gconstpointer data)
 }
 
 static void
+test_sends_optional_modules (Fixture *f, gconstpointer data)
+{
+  install (f, "liba-perl", "installed",
+           "Recommends: libb-perl\\nSuggests: libc-perl, gcc, libx-perl");
+  install (f, "libb-perl", "installed", "Recommends: libd-perl");
+  install (f, "libc-perl", "installed", "Section: x");
+  install (f, "libd-perl", "installed", "Section: x");
+  install (f, "gcc", "installed", "Section: x");
+  shell (f, "cp /bin/sh p/perl; touch p/A.pm; echo @/p/A.pm >>db/info/liba-perl.list");
+  set_variable (f, "PERL5LIB", "@/p");
+  g_strfreev (f->spec->args);
+  f->spec->args = g_strsplit ("-MA", " ", -1);
+  find (f, "@/p/perl");
+  assert_sent (f, "@/p/liba-perl @/p/libb-perl @/p/libc-perl !@/p/libd-perl !@/p/gcc");
+}
+
+static void
+test_retries_add_only_unmodified_packages (Fixture *f, gconstpointer data)
+{
+  static const char items[] = "library liba.so,library libown.so,library libb.so";
+
+  install (f, "a", "installed", "Depends: settings");
+  install (f, "b", "installed", "Section: x");
+  install (f, "settings", "installed",
+           "Conffiles:\\n @/p/settings d41d8cd98f00b204e9800998ecf8427e");
+  shell (f, LIBRARY "-o p/libown.so; for n in a b; do cp p/libown.so p/lib$n.so;"
+                    "echo @/p/lib$n.so >>db/info/$n.list;"
+                    "md5sum @/p/$n @/p/lib$n.so | sed 's, /, ,' >db/info/$n.md5sums; done");
+  set_variable (f, "LD_LIBRARY_PATH", "@/p");
+  retry (f, items);
+  assert_sent (f, "@/p/liba.so @/p/settings @/p/libb.so !@/p/libown.so");
+  shell (f, "echo password >p/settings");
+  retry (f, items);
+  assert_sent (f, "!@/p/liba.so !@/p/settings @/p/libb.so");
+  shell (f, "echo password >p/b");
+  retry (f, items);
+  assert_sent (f, "!@/p");
+}
+
+static void
 assert_owner (Fixture *f, InfSoftwareFinder *finder, const char *path, const char *expected)
 {
   g_autofree char *owner = inf_software_finder_dup_owner (finder, expand (f, path));
@@ -516,6 +597,10 @@ main (int argc, char **argv)
     { "/software-finder/never-sends-system-secrets", test_never_sends_system_secrets },
     { "/software-finder/follows-dependencies", test_follows_dependencies },
     { "/software-finder/adds-generated-files", test_adds_generated_files },
+    { "/software-finder/asks-python", test_asks_python },
+    { "/software-finder/sends-optional-modules", test_sends_optional_modules },
+    { "/software-finder/retries-add-only-unmodified-packages",
+      test_retries_add_only_unmodified_packages },
     { "/software-finder/finds-owners", test_finds_owners },
     { "/software-finder/can-be-cancelled", test_can_be_cancelled },
   };
