@@ -10,13 +10,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The environment variables that activate the user's software. They are the only ones that a job
- * gets without being named. */
+/* Activates the user's software, and selects the variables that a job gets without their being
+ * named. */
 
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
 #define MAX_SCRIPT_BYTES (1 << 20)
 
-/* LD_PRELOAD is left out on purpose: desktops and debuggers set it for every process. */
 static const char *const known_names[] = {
   "PATH",
   "LD_LIBRARY_PATH",
@@ -83,110 +82,28 @@ inf_activation_is_known_variable (const char *entry)
   return g_strv_contains (known_names, name);
 }
 
-static gboolean
-looks_like_credential (const char *entry)
-{
-  return g_regex_match_simple ("^[^=]*(TOKEN|SECRET|PASS(W|PHRASE|FILE|_|=)|KEY|CRED|AUTH|COOKIE"
-                               "|LICEN[CS]E|PRIVATE)|://[^/]*@",
-                               entry, G_REGEX_CASELESS | G_REGEX_RAW, 0);
-}
-
-/* Lists the roots of the active software: a conda environment, a venv, and the trees that Lmod or
- * Spack added to the search paths. A tree in the home directory doesn't count just because it is
- * in PATH, as ~/.local and ~/.cargo also hold settings and keys. */
-static GPtrArray *
-list_prefixes (char **environment)
-{
-  static const char *const roots[] = { "CONDA_PREFIX", "VIRTUAL_ENV" };
-  static const char *const search_paths[] = { "PATH", "LD_LIBRARY_PATH" };
-  GPtrArray *prefixes = g_ptr_array_new_with_free_func (g_free);
-  const char *home = g_environ_getenv (environment, "HOME") ?: g_get_home_dir ();
-
-  /* Packaged programs have variables for their plugins and data too. */
-  g_ptr_array_add (prefixes, g_strdup ("/usr/lib"));
-  g_ptr_array_add (prefixes, g_strdup ("/usr/share"));
-  for (guint i = 0; i < G_N_ELEMENTS (roots); i++)
-    {
-      const char *root = g_environ_getenv (environment, roots[i]);
-
-      if (root && g_path_is_absolute (root) && !inf_path_is_within (home, root))
-        g_ptr_array_add (prefixes, g_canonicalize_filename (root, NULL));
-    }
-  for (guint i = 0; i < G_N_ELEMENTS (search_paths); i++)
-    {
-      g_auto (GStrv) dirs
-          = g_strsplit (g_environ_getenv (environment, search_paths[i]) ?: "", ":", -1);
-
-      for (char **dir = dirs; *dir; dir++)
-        {
-          g_autofree char *parent = g_canonicalize_filename ("..", **dir == '/' ? *dir : "/");
-
-          if (parent[1] && !inf_path_is_within ("/usr/local", parent)
-              && !inf_path_is_within (parent, home) && !inf_path_is_within (home, parent))
-            g_ptr_array_add (prefixes, g_steal_pointer (&parent));
-        }
-    }
-  return prefixes;
-}
-
-/* Checks whether @value is a list of absolute paths, of which one is in one of @prefixes. */
-static gboolean
-points_into (const char *value, GPtrArray *prefixes)
-{
-  g_auto (GStrv) paths = g_strsplit (value, ":", -1);
-  gboolean is_inside = FALSE;
-
-  for (char **path = paths; *path; path++)
-    {
-      if (!**path)
-        continue;
-      if (**path != '/' || strpbrk (*path, " \n"))
-        return FALSE;
-      g_autofree char *canonical = g_canonicalize_filename (*path, NULL);
-      for (guint i = 0; i < prefixes->len; i++)
-        is_inside = is_inside || inf_path_is_within (canonical, prefixes->pdata[i]);
-    }
-  return is_inside;
-}
-
-/* These describe the shell or the desktop session, even if they point into a prefix. */
-static gboolean
-is_session_variable (const char *entry)
-{
-  return g_regex_match_simple ("^(_|HOME|PWD|OLDPWD|SHELL|TMP|TEMP|TMPDIR|EDITOR|VISUAL|PAGER"
-                               "|BROWSER|ENV|BASH_ENV|MANPATH|INFOPATH|LD_PRELOAD|LD_AUDIT"
-                               "|(_|XDG_|SSH_|GIT_|INFINITY_|OMPI_|LMOD_|MODULE|CONDA_|MAMBA_)\\w*"
-                               "|\\w*_BACKUP)=",
-                               entry, G_REGEX_RAW, 0);
-}
-
 /**
  * inf_activation_select:
  * @environment: (array zero-terminated=1): NAME=VALUE entries, as from g_get_environ()
  * @error: %INF_ERROR_INVALID if a selected value is not valid UTF-8
  *
- * Selects the well-known search paths, and the variables that point into an active prefix, as
- * conda's activate.d scripts and module files set them. Never selects a variable that looks like a
- * credential.
+ * Selects the variables that activate software, the user's settings and the locale; see
+ * #InfVariableKind. Does no I/O.
  *
  * Returns: (transfer full) (nullable): the entries for a job's `software-env`
  */
 char **
 inf_activation_select (const char *const *environment, GError **error)
 {
-  g_autoptr (GPtrArray) prefixes = list_prefixes ((char **)environment);
   g_autoptr (GStrvBuilder) selected = g_strv_builder_new ();
 
   for (; *environment; environment++)
     {
       const char *entry = *environment;
+      InfVariableKind kind = inf_environment_classify (entry);
 
-      if (!inf_environment_is_variable (entry))
-        continue;
-      if (!inf_activation_is_known_variable (entry)
-          && (!points_into (strchr (entry, '=') + 1, prefixes) || is_session_variable (entry)))
-        continue;
-      if (looks_like_credential (entry))
+      if (kind == INF_VARIABLE_SECRET || kind == INF_VARIABLE_LOCAL
+          || (kind == INF_VARIABLE_TEXT && !inf_activation_is_known_variable (entry)))
         continue;
       if (!g_utf8_validate (entry, -1, NULL))
         {
@@ -401,10 +318,60 @@ inf_activation_is_image_path (const char *program)
              || !g_file_test (program, G_FILE_TEST_EXISTS));
 }
 
+static gboolean
+is_wanted (const InfJobSpec *spec, const char *entry)
+{
+  const char *const *exported = (const char *const *)spec->exported;
+  g_autofree char *name = g_strndup (entry, strcspn (entry, "="));
+
+  /* Even with --export=NONE, Slurm has the search paths of a login shell. */
+  if (inf_activation_is_known_variable (entry))
+    return inf_activation_is_used (spec);
+  if (!inf_activation_is_used (spec) && inf_environment_classify (entry) == INF_VARIABLE_LOCALE)
+    return FALSE;
+  return !exported[0] || g_strv_contains (exported, "ALL") || g_strv_contains (exported, name);
+}
+
+/**
+ * inf_activation_pass_variables:
+ * @spec: a job specification whose program is not a built-in task
+ * @error: %INF_ERROR_DENIED if `export` names a variable that may be a secret and that `env`
+ *   lacks; %INF_ERROR_INVALID
+ *
+ * Sets `software-env` to the variables from @environment that `export` allows. A job with an image
+ * or the hosts' software gets neither this machine's search paths nor its locale.
+ */
+gboolean
+inf_activation_pass_variables (InfJobSpec *spec, const char *const *environment, GError **error)
+{
+  g_auto (GStrv) selected = inf_activation_select (environment, error);
+  g_autoptr (GStrvBuilder) passed = g_strv_builder_new ();
+
+  if (!selected)
+    return FALSE;
+  for (const char *const *entry = environment; *entry; entry++)
+    {
+      g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+
+      if (g_strv_contains ((const char *const *)spec->exported, name)
+          && !g_environ_getenv (selected, name) && !g_environ_getenv (spec->env, name)
+          && inf_environment_classify (*entry) != INF_VARIABLE_LOCAL)
+        return inf_error_set (error, INF_ERROR_DENIED,
+                              "a script cannot send your variable %s to the hosts; write %s=VALUE, "
+                              "or submit it with '--env %s'",
+                              name, name, name);
+    }
+  for (char **entry = selected; *entry; entry++)
+    if (is_wanted (spec, *entry))
+      g_strv_builder_add (passed, *entry);
+  inf_set_strv (&spec->software_env, g_strv_builder_end (passed));
+  return TRUE;
+}
+
 /**
  * inf_activation_put:
  * @spec: a job specification for which inf_activation_is_used()
- * @error: %INF_ERROR_INVALID
+ * @error: as for inf_activation_pass_variables()
  *
  * Sets `software-env` from @environment. Consumes the key `activate` of a job file, which replaces
  * the active prefix.
@@ -421,11 +388,9 @@ inf_activation_put (InfJobSpec *spec, const char *const *environment, GError **e
       = spec->working_dir ? g_strdup (spec->working_dir) : g_get_current_dir ();
   switched = inf_pyenv_replace_shims (switched, working_dir);
   switched = read_r_libraries (switched, working_dir);
-  char **selected = inf_activation_select ((const char *const *)switched, error);
-  if (!selected)
+  if (!inf_activation_pass_variables (spec, (const char *const *)switched, error))
     return FALSE;
   g_clear_pointer (&spec->activate, g_free);
-  inf_set_strv (&spec->software_env, selected);
   return TRUE;
 }
 

@@ -1,5 +1,6 @@
 #include "common/inf-batch-directives.h"
 
+#include "common/inf-environment.h"
 #include "common/inf-error.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-job-name.h"
@@ -11,11 +12,10 @@
 
 /* Reads the #SBATCH and #INFINITY lines of a job script. The syntax is that of sbatch(1), Slurm
  * 24.05. A script may come from someone else, so its lines can name no file outside the working
- * directory, and no value from the user's environment. */
+ * directory, and no variable that the job would not get anyway. */
 
 #define MAX_LINE_BYTES 8192
 #define MAX_IGNORED 32
-#define REQUEUE_RETRIES 3
 
 typedef struct
 {
@@ -155,16 +155,26 @@ find_inside (const Reader *reader, const char *path)
   return inf_job_path_is_outside (job_path) ? NULL : g_steal_pointer (&job_path);
 }
 
+/* A log in another directory goes to the working directory instead. Its name there contains the
+ * job's id, so that it replaces none of the user's files. */
 static gboolean
 read_file_pattern (Reader *reader, const char *value, char **pattern, GError **error)
 {
   g_autofree char *inside
       = g_str_equal (value, "/dev/null") ? g_strdup (value) : find_inside (reader, value);
+  g_autofree char *name = g_path_get_basename (value);
 
-  if (!inside || g_str_equal (inside, "."))
-    return inf_error_set (error, INF_ERROR_INVALID,
-                          "'%s' would not be copied back; name a file in the current directory",
-                          value);
+  if (g_strcmp0 (inside, ".") == 0 || (!inside && !name[strspn (name, "./")]))
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is a directory; name a file", value);
+  if (!inside)
+    {
+      gboolean has_id = g_regex_match_simple ("^(?!\\.)([^%]|%.)*%\\d*[jJA]", name, G_REGEX_RAW, 0);
+
+      inside = g_strconcat (has_id ? "" : "slurm-%j-", name, NULL);
+      g_autofree char *what
+          = g_strdup_printf ("the directory of %s (writing to %s)", value, inside);
+      ignore (reader, what);
+    }
   inf_set_string (pattern, g_steal_pointer (&inside));
   return TRUE;
 }
@@ -224,17 +234,21 @@ add_variable (Reader *reader, const char *entry, GError **error)
   return TRUE;
 }
 
+/* As in Slurm, the user's --export replaces the script's. The client checks the names against the
+ * user's environment, in inf_activation_pass_variables(). */
 static gboolean
 read_export (Reader *reader, const char *value, GError **error)
 {
-  g_auto (GStrv) entries = g_strsplit (value, ",", -1);
+  g_auto (GStrv) assignments = NULL;
 
-  for (char **entry = entries; *entry; entry++)
-    if (g_ascii_strcasecmp (*entry, "ALL") == 0)
-      ignore (reader, "--export=ALL");
-    else if (g_ascii_strcasecmp (*entry, "NONE") != 0 && g_ascii_strcasecmp (*entry, "NIL") != 0
-             && !add_variable (reader, *entry, error))
-      return FALSE;
+  if (reader->given->exported[0])
+    return TRUE;
+  char **names = inf_environment_parse_export (value, &assignments, error);
+  if (!names)
+    return FALSE;
+  inf_set_strv (&reader->wanted->exported, names);
+  for (char **entry = assignments; *entry; entry++)
+    add_variable (reader, *entry, NULL);
   return TRUE;
 }
 
@@ -264,7 +278,7 @@ read_excluded (Reader *reader, const char *value, GError **error)
 static gboolean
 read_requeue (Reader *reader, const char *value, GError **error)
 {
-  reader->wanted->retries = reader->wanted->retries ?: REQUEUE_RETRIES;
+  reader->wanted->retries = reader->wanted->retries ?: INF_JOB_SPEC_REQUEUE_RETRIES;
   reader->wanted->has_retries = TRUE;
   return TRUE;
 }

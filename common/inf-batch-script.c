@@ -380,7 +380,7 @@ char **
 inf_batch_script_list_unsent_variables (const InfJobSpec *spec, char **env)
 {
   /* The job or its shell has its own values for these. */
-  static const char own[] = "^(HOME|HOSTNAME|LANG|LOGNAME|(OLD)?PWD|SHELL|SHLVL|TMPDIR|USER|_|"
+  static const char own[] = "^(HOME|HOSTNAME|LOGNAME|(OLD)?PWD|SHELL|SHLVL|TMPDIR|USER|_|"
                             "OMP_NUM_THREADS|\\w*PATH|(SLURM|INFINITY)\\w*)$|\\W";
   g_autofree char *text = read_start (spec->program);
   g_autoptr (GStrvBuilder) unsent = g_strv_builder_new ();

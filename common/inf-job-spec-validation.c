@@ -299,8 +299,6 @@ find_software_conflict (const InfJobSpec *spec)
     return "--with cannot add to an image; send the files with --input, or rebuild the image";
   if (spec->image && spec->kind == INF_PROGRAM_BUILTIN)
     return "a built-in task cannot run in an image; remove --image";
-  if ((spec->no_software || spec->image) && spec->software_env[0])
-    return "software-env cannot be combined with no-software or image; use env instead";
   return NULL;
 }
 
@@ -338,7 +336,7 @@ validate_software (const InfJobSpec *spec, GError **error)
     if (!validate_with (*item, error))
       return FALSE;
   return validate_env (spec->software_env, error)
-         && validate_number ("the size in bytes of PATH and similar variables", strlen (variables),
+         && validate_number ("the size in bytes of your environment variables", strlen (variables),
                              0, INF_JOB_SPEC_MAX_ARGS_BYTES, error);
 }
 

@@ -87,7 +87,7 @@ const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NU
 
 /* The rows that only the job store has come first, then those that a new job cannot have. */
 #define N_STORED_ONLY 4
-#define N_INTERNAL (N_STORED_ONLY + 3)
+#define N_INTERNAL (N_STORED_ONLY + 4)
 
 static const InfField fields[] = {
   { "sha256", INF_FIXED_BYTES (InfJobSpec, object.sha256) },
@@ -99,6 +99,8 @@ static const InfField fields[] = {
   { "attached", INF_BOOLEAN (InfJobSpec, is_attached), .flags = INF_FIELD_OPTIONAL },
   { "activate", INF_STRING (InfJobSpec, activate), .flags = UNSET | INF_FIELD_PATH,
     .key = "Activate" },
+  { "export", INF_STRV (InfJobSpec, exported), .max = INF_JOB_SPEC_MAX_ENV,
+    .flags = INF_FIELD_OPTIONAL, .key = "Export" },
 
   { "program", INF_STRING (InfJobSpec, program), .flags = INF_FIELD_REQUIRED | INF_FIELD_PATH,
     .key = "Program", .help = "A path, a built-in task, or a name in `PATH`" },
@@ -192,7 +194,8 @@ static const InfField fields[] = {
   { "home-dir", INF_STRING (InfJobSpec, home_dir), .flags = UNSET, .help = "The job's `HOME`",
     .default_help = "the working directory" },
   { "software-env", INF_STRV (InfJobSpec, software_env), .max = INF_JOB_SPEC_MAX_ENV,
-    .flags = INF_FIELD_OPTIONAL, .help = "`PATH` and the other variables that activate software" },
+    .flags = INF_FIELD_OPTIONAL,
+    .help = "`PATH` and the other variables from the user's environment" },
   { "with", INF_STRV (InfJobSpec, with), .max = MAX_WITH,
     .flags = INF_FIELD_OPTIONAL | INF_FIELD_PATH, .key = "With", .option = "with",
     .placeholder = "PACKAGE|DIR",

@@ -5,7 +5,7 @@
 
 #define INF_JOB_SPEC_MAX_ARGS 256
 #define INF_JOB_SPEC_MAX_ARGS_BYTES 65536 /* arguments and environment together */
-#define INF_JOB_SPEC_MAX_ENV 256
+#define INF_JOB_SPEC_MAX_ENV 1024
 #define INF_JOB_SPEC_MAX_INPUTS 1000
 /* The input name that places a directory's contents in the working directory. */
 #define INF_JOB_INPUT_TOP "."
@@ -15,6 +15,7 @@
 #define INF_JOB_SPEC_MAX_RANKS (INF_JOB_SPEC_MAX_NODES * INF_JOB_SPEC_MAX_SLOTS)
 #define INF_JOB_SPEC_MAX_COMMANDS 16
 #define INF_JOB_SPEC_MAX_RETRIES 10
+#define INF_JOB_SPEC_REQUEUE_RETRIES 3
 #define INF_JOB_SPEC_DEFAULT_CHECKPOINT_INTERVAL_US (15 * G_TIME_SPAN_MINUTE)
 #define INF_JOB_SPEC_MAX_TIME_US ((guint64)30 * 24 * 3600 * G_USEC_PER_SEC)
 #define INF_JOB_SPEC_MAX_SIZE_BYTES (256 * 1024)
@@ -107,6 +108,7 @@ typedef struct
   char *working_dir;
   char *home_dir;
   char **software_env;
+  char **exported; /* narrows what inf_activation_pass_variables() passes; empty for ALL */
   char **with;
   char *image;
   gboolean no_software;

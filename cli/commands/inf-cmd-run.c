@@ -377,6 +377,8 @@ run_run (char **arguments, GError **error)
   return job ? report_job (watch, job) : INF_EXIT_FAILURE;
 }
 
+static gboolean is_parsable;
+
 static int
 run_submit (char **arguments, GError **error)
 {
@@ -389,6 +391,7 @@ run_submit (char **arguments, GError **error)
 
   /* A submitted job always waits for hosts, because no user is watching to retry it. */
   inf_job_options.is_waiting = TRUE;
+  inf_list_options.is_quiet |= is_parsable;
   spec = build_spec (arguments, &task, error);
   if (!spec || !inf_connection_open (error))
     return INF_EXIT_FAILURE;
@@ -414,9 +417,11 @@ run_submit (char **arguments, GError **error)
                         job && job->has_software ? &job->software : NULL, INF_JOB_START_SUBMIT);
   if (job && !inf_list_options.is_quiet)
     inf_job_report_submitted (job);
-  if (!inf_list_options.is_json)
+  if (!inf_list_options.is_json || is_parsable)
     {
-      line = g_strconcat (id, "\n", NULL);
+      /* Callers of sbatch use the number to find files such as slurm-%j.out. */
+      line = g_strconcat (is_parsable && job && *job->slurm_job_id ? job->slurm_job_id : id, "\n",
+                          NULL);
       inf_terminal_print (line);
       return INF_EXIT_SUCCESS;
     }
@@ -438,6 +443,8 @@ static const GOptionEntry run_options[] = {
 static const GOptionEntry submit_options[] = {
   INF_JSON_ENTRY,
   { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet, "Print only the job id", NULL },
+  { "parsable", 0, 0, G_OPTION_ARG_NONE, &is_parsable,
+    "Print only the job id, which for a job script is its SLURM_JOB_ID", NULL },
   G_OPTION_ENTRY_NULL,
 };
 
@@ -448,7 +455,7 @@ static const GOptionEntry submit_options[] = {
   "built-in task names a local file, which is sent with the job.\n"                                \
   "\n"                                                                                             \
   "Ranks are placed on as few hosts as possible. Without -n, there is one rank per slot. "         \
-  "'--slots all' leases every free slot. -np, --ntasks, -host and --cpus-per-task work as in "     \
+  "'--slots all' leases every free slot. -np, --ntasks, -host, -J and --cpus-per-task work as in " \
   "mpirun and Slurm. "                                                                             \
   "To run two programs in one job, write '-n 1 ./master : -n 7 ./worker'.\n"                       \
   "\n"                                                                                             \

@@ -5,6 +5,8 @@
 #include "cli/job/inf-host-list.h"
 #include "cli/job/inf-local-path.h"
 #include "cli/job/inf-software-request.h"
+#include "common/inf-activation.h"
+#include "common/inf-environment.h"
 #include "common/inf-quantity.h"
 
 #include <string.h>
@@ -24,6 +26,12 @@ const GOptionEntry inf_job_option_entries[] = {
   { "mem", 0, 0, G_OPTION_ARG_STRING, &inf_job_options.slurm_memory,
     "Set the memory per host as in Slurm: MiB, or a size with a unit (default: see --memory)",
     "SIZE" },
+  { "export", 0, 0, G_OPTION_ARG_FILENAME, &inf_job_options.export_list,
+    "Choose your variables as in Slurm: ALL, NONE, or NAME[=VALUE],… (default: ALL)", "LIST" },
+  { "requeue", 0, 0, G_OPTION_ARG_NONE, &inf_job_options.requeues,
+    "Retry up to 3 times after a host or network failure", NULL },
+  { "partition", 'p', 0, G_OPTION_ARG_FILENAME, &inf_job_options.partition,
+    "Accept Slurm's partition and ignore it (default: none)", "NAME" },
   { "mca", 0, 0, G_OPTION_ARG_STRING_ARRAY, &inf_job_options.mca,
     "Set an Open MPI parameter in all ranks; may be repeated (default: none)", INF_OPTION_PAIR },
   { "dry-run", 0, 0, G_OPTION_ARG_NONE, &inf_job_options.is_dry_run,
@@ -164,6 +172,28 @@ set_variables (InfJobSpec *spec, char **settings, char *(*parse) (const char *, 
   return TRUE;
 }
 
+/* Unlike a script, the user may name any variable. As in Slurm, an unset one is left out. */
+static gboolean
+apply_export (const char *list, InfJobSpec *spec, GError **error)
+{
+  g_auto (GStrv) assignments = NULL;
+  char **names = inf_environment_parse_export (list, &assignments, error);
+
+  if (!names)
+    {
+      g_prefix_error (error, "--export: ");
+      return FALSE;
+    }
+  inf_set_strv (&spec->exported, names);
+  /* infinityd removes the directories that the job cannot see from search paths. */
+  for (; *names; names++)
+    if (g_getenv (*names)
+        && !(inf_activation_is_used (spec) && inf_activation_is_known_variable (*names))
+        && !set_variables (spec, (char *[]){ *names, NULL }, complete_variable, error))
+      return FALSE;
+  return set_variables (spec, assignments, complete_variable, error);
+}
+
 static gboolean
 apply_hosts (const InfJobOptions *options, InfJobSpec *spec, GError **error)
 {
@@ -226,7 +256,10 @@ inf_job_options_apply (const InfJobOptions *options, InfJobSpec *spec, GError **
       spec->has_internet = TRUE;
     }
   spec->wait_for_hosts |= options->is_waiting;
+  if (options->partition)
+    inf_terminal_message ("Ignored --partition, because the grid has one queue.");
   return apply_limits (options, spec, error)
+         && (!options->export_list || apply_export (options->export_list, spec, error))
          && set_variables (spec, inf_record_options_get (&options->fields, "env"),
                            complete_variable, error)
          && set_variables (spec, options->mca, inf_cluster_parse_mca, error)

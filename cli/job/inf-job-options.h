@@ -13,6 +13,9 @@ typedef struct
   char *slurm_time;
   char *slurm_memory;
   char **mca;
+  char *export_list;
+  char *partition; /* ignored */
+  gboolean requeues;
   gboolean internet;
   gboolean is_waiting;
 

@@ -8,6 +8,9 @@
 #include "cli/job/inf-job-report.h"
 #include "common/record/inf-record-json.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 /* --dry-run: lists everything that a job would send to its hosts. */
 
 static const InfColumn part_columns[] = {
@@ -48,6 +51,26 @@ append_list (GString *text, const char *title, char **lines)
     }
 }
 
+static int
+compare_names (gconstpointer a, gconstpointer b)
+{
+  return strcmp (*(char *const *)a, *(char *const *)b);
+}
+
+/* infinityd never sees these variables. */
+static char **
+list_withheld (char **passed)
+{
+  g_auto (GStrv) names = g_listenv ();
+  g_autoptr (GStrvBuilder) withheld = g_strv_builder_new ();
+
+  qsort (names, g_strv_length (names), sizeof *names, compare_names);
+  for (char **name = names; *name; name++)
+    if (g_utf8_validate (*name, -1, NULL) && !g_environ_getenv (passed, *name))
+      g_strv_builder_add (withheld, *name);
+  return g_strv_builder_end (withheld);
+}
+
 /* Returns: (transfer full) (nullable): the reply of Jobs1.Preview. Shows a progress bar. */
 InfPreviewView *
 inf_job_preview_fetch (const InfJobSpec *spec, GError **error)
@@ -73,6 +96,8 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
 
   if (!preview)
     return FALSE;
+  inf_set_strv (&preview->withheld, list_withheld (preview->variables));
+  g_autofree char *withheld = g_strjoinv (" ", preview->withheld);
   g_autoptr (GString) text = g_string_new (NULL);
   if (inf_list_options.is_json)
     {
@@ -84,6 +109,7 @@ inf_job_preview_print (const InfJobSpec *spec, const InfPlanView *plan, GError *
     }
   append_table (text, part_columns, preview->parts);
   append_list (text, "VARIABLES", preview->variables);
+  append_list (text, "WITHHELD VARIABLES", (char *[]){ *withheld ? withheld : NULL, NULL });
   append_table (text, input_columns, preview->inputs);
   append_list (text, "SKIPPED", preview->skipped);
   inf_terminal_print (text->str);

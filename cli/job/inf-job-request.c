@@ -162,6 +162,13 @@ inf_job_request_override (const InfJobOptions *options, InfJobSpec *spec, gboole
     return FALSE;
   if (!is_task)
     set_working_dir (spec, working_dir);
+  /* This keeps a number from the script or the job file. */
+  if (options->requeues && spec->retries == 0
+      && !inf_record_options_get (&options->fields, "retries"))
+    {
+      spec->retries = INF_JOB_SPEC_REQUEUE_RETRIES;
+      spec->has_retries = TRUE;
+    }
   return TRUE;
 }
 

@@ -191,5 +191,8 @@ inf_software_request_complete (InfJobSpec *spec, gboolean is_task, GError **erro
   if (!is_task && inf_activation_is_used (spec)
       && !inf_activation_put (spec, (const char *const *)environment, error))
     return FALSE;
+  if (!is_task && !inf_activation_is_used (spec)
+      && !inf_activation_pass_variables (spec, (const char *const *)environment, error))
+    return FALSE;
   return inf_job_spec_resolve_programs (spec, resolve_program, &is_task, error);
 }

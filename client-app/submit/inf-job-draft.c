@@ -3,6 +3,7 @@
 #include "client-app/submit/inf-job-field.h"
 #include "common/inf-activation.h"
 #include "common/inf-batch-script.h"
+#include "common/inf-error.h"
 #include "common/inf-host-slots.h"
 #include "common/inf-job-folder.h"
 #include "widgets/inf-ui-format.h"
@@ -27,7 +28,7 @@ static const char *const not_settings[]
 static const char *const own_settings[] = { "with", "image", "no-software", NULL };
 /* The settings that only a job script makes. They have no rows, and end with that script. */
 static const char *const script_settings[]
-    = { "batch", "output-file", "error-file", "memory-per-slot-bytes", NULL };
+    = { "batch", "output-file", "error-file", "memory-per-slot-bytes", "export", NULL };
 /* The summary names these settings or leaves them out, and counts the others. */
 static const char *const basic_settings[] = { "args",
                                               "nodes",
@@ -254,6 +255,8 @@ write_software (InfJobDraft *self, InfJobSpec *spec)
       if (!strchr (program, '/')
           || (*inf_job_draft_get (self, "image") && inf_activation_is_image_path (program)))
         spec->kind = INF_PROGRAM_INSTALLED;
+      if (!inf_activation_pass_variables (spec, (const char *const *)self->environment, &error))
+        add_error (self, "env", g_strdup (error->message));
       return;
     }
   if (!*prefix)
@@ -261,7 +264,8 @@ write_software (InfJobDraft *self, InfJobSpec *spec)
   else if (!write_field (self, "activate", spec))
     return;
   if (!inf_activation_put (spec, (const char *const *)self->environment, &error))
-    add_error (self, "activate", g_strdup (error->message));
+    add_error (self, error->code == INF_ERROR_DENIED ? "env" : "activate",
+               g_strdup (error->message));
   else if (*program && !inf_activation_resolve_programs (spec, NULL))
     {
       g_autofree char *first = strchr (program, '/')
@@ -727,6 +731,9 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
   self->id = read_id (self, spec);
   inf_set_strv (&self->environment,
                 spec->software_env[0] ? g_strdupv (spec->software_env) : g_get_environ ());
+  /* The user may switch such a job to this machine's software. */
+  if (!inf_activation_is_used (spec) && g_getenv ("PATH"))
+    self->environment = g_environ_setenv (self->environment, "PATH", g_getenv ("PATH"), FALSE);
   if (spec->activate)
     set_value (self, "activate", spec->activate);
   if (spec->working_dir)

@@ -50,6 +50,8 @@ static const InfField preview_fields[] = {
     .help = "The origins of the software" },
   { "variables", INF_STRV (InfPreviewView, variables),
     .help = "The NAME=VALUE entries that the job gets from the submitter" },
+  { "withheld-variables", INF_STRV (InfPreviewView, withheld),
+    .help = "The names of the user's other variables; only `--dry-run` fills this in" },
   { "inputs", INF_LIST (InfPreviewView, inputs, inf_input_view_type),
     .help = "The inputs, and programs outside them that are not part of the software" },
   { "skipped", INF_STRV (InfPreviewView, skipped),

@@ -40,6 +40,7 @@ typedef struct
   gboolean has_software;
   GPtrArray *parts; /* of InfSoftwarePartView */
   char **variables;
+  char **withheld;
   GPtrArray *inputs; /* of InfInputView */
   char **skipped;
   char **unsent;

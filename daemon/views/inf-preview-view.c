@@ -45,12 +45,13 @@ list_variables (const InfJobSpec *spec, const InfSoftware *software)
 {
   GPtrArray *variables = g_ptr_array_new ();
 
-  /* An image's variables come from the image, not from the submitter. */
-  for (char **entry = software && !spec->image ? software->env : NULL; entry && *entry; entry++)
+  for (char **entry = software ? software->env : spec->software_env; entry && *entry; entry++)
     {
       g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
 
-      if (!g_environ_getenv (spec->env, name))
+      /* An image also has variables of its own. */
+      if (!g_environ_getenv (spec->env, name)
+          && (!spec->image || g_strv_contains ((const char *const *)spec->software_env, *entry)))
         g_ptr_array_add (variables, g_utf8_make_valid (*entry, -1));
     }
   for (char **entry = spec->env; *entry; entry++)
@@ -161,9 +162,12 @@ inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec, In
   g_autoptr (GPtrArray) parts = list_parts (software), inputs = list_inputs (spec, scan);
   g_auto (GStrv) variables = list_variables (spec, software), unsent = list_unsent (spec, software);
   g_autofree char **skipped = inf_view_list_skipped (scan->skipped);
-  const InfPreviewView view = {
-    .parts = parts, .variables = variables, .inputs = inputs, .skipped = skipped, .unsent = unsent
-  };
+  const InfPreviewView view = { .parts = parts,
+                                .variables = variables,
+                                .withheld = (char *[]){ NULL },
+                                .inputs = inputs,
+                                .skipped = skipped,
+                                .unsent = unsent };
   InfPreviewView *preview = inf_record_copy (&inf_preview_view_type, &view);
 
   preview->has_software = software

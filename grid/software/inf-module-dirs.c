@@ -26,6 +26,8 @@ static const char *const patterns[] = {
   "/usr/share/tcltk",
   "/usr/share/guile/site",
   "/usr/share/nodejs",
+  /* Translations are not sent. With the host's, a job's messages would depend on where it runs. */
+  "/usr/share/locale",
 };
 
 /**

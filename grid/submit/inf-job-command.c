@@ -74,7 +74,9 @@ make_rank_env (InfJob *job, gboolean has_stdin)
   env = g_environ_setenv (env, "OMP_NUM_THREADS", n_threads, FALSE);
   /* glibc gives threads only 2 MiB of stack instead of the usual 8 MiB when the stack size limit
    * is unlimited. */
-  if (!g_environ_getenv (env, "GOMP_STACKSIZE"))
+  if (!g_environ_getenv (env, "GOMP_STACKSIZE")
+      && !g_environ_getenv (spec->software_env, "GOMP_STACKSIZE")
+      && !g_environ_getenv (spec->software_env, "OMP_STACKSIZE"))
     env = g_environ_setenv (env, "OMP_STACKSIZE", "8M", FALSE);
   if (spec->is_batch)
     env = add_slurm_env (env, job);
@@ -176,7 +178,7 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
     .commands = commands,
     .n_commands = spec->commands->len + 1,
     .working_dir = inf_job_spec_get_working_dir (spec),
-    .software_env = software ? (const char *const *)software->env : NULL,
+    .software_env = (const char *const *)(software ? software->env : spec->software_env),
     .rank_env = (const char *const *)rank_env,
     .launcher = launcher,
     .mpi = mpi,

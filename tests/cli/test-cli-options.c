@@ -90,6 +90,11 @@ test_accepted (Fixture *fixture, gconstpointer command)
     { "-t 90s", "time-limit-us", "uint64 90000000" },
     { "--mem=2000", "memory-bytes", "uint64 2097152000" },
     { "--mem 2G", "memory-bytes", "uint64 2147483648" },
+    { "-J melt -p short", "name", "'melt'" },
+    { "--requeue", "retries", "uint32 3" },
+    { "--requeue --retries 0", "retries", "uint32 0" },
+    { "--export=TERM,UNSET,A=b -x A=c", "env", "['TERM=xterm', 'A=c']" },
+    { "--export NONE", "export", "['NONE']" },
     { "--name -host", "name", "'-host'" },
   };
 
@@ -137,7 +142,6 @@ test_refused (Fixture *fixture, gconstpointer command)
     { "--name ''", "--name cannot be empty" },
     { "-N 251", "--nodes must be at most 250" },
     { "-n 1 a : -n 999999", "the number of ranks must be at most" },
-    { "-J melt", "--name" },
     { "--force=no", "takes no value" },
   };
 

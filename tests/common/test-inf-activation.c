@@ -51,29 +51,53 @@ make_file (Fixture *fixture, const char *name, const char *content, int mode)
 }
 
 static void
-test_selects_only_software_variables (void)
+test_selects_variables (void)
 {
-  static const char *const passed[]
-      = { "PATH=/home/u/env/bin:/home/u/.cargo/bin:/opt/fft/bin:/usr/bin",
-          "CONDA_PREFIX=/home/u/env",
-          "PYTHONPATH=lib",
-          "ESMFMKFILE=/home/u/env/lib/esmf.mk",
-          "EBROOTFFTW=/opt/fft",
-          "FF_LOADPATH=/usr/lib/freefem++",
-          NULL };
-  static const char *const withheld[] = { "HOME=/home/u",
-                                          "LANG=C",
-                                          "AWS_SECRET_ACCESS_KEY=abc",
-                                          "API_TOKEN_FILE=/home/u/env/token",
-                                          "PGPASSFILE=/home/u/env/pgpass",
-                                          "CLASSPATH=https://me:secret@example.org/a.jar",
-                                          "CARGO_HOME=/home/u/.cargo",
-                                          "NOTES=/home/u/env/../notes",
-                                          "SIBLING=/home/u/env2",
+  static const char *const passed[] = { "PATH=/home/u/env/bin:/usr/bin",
+                                        "CONDA_PREFIX=/home/u/env",
+                                        "PYTHONPATH=my modules:other modules",
+                                        "SEED=7",
+                                        "TOL=-1.00000000000000000e-12",
+                                        "METHOD=sixteen-letters!",
+                                        "EMPTY=",
+                                        "TEMP=300",
+                                        "DATA_PATH=/data/my project/T=300::./more",
+                                        "INPUT=Equilibration_300K.in",
+                                        "OUT=results/production_run",
+                                        "LANG=de_DE.ISO-8859-15@euro",
+                                        "TZ=America/Argentina/Cordoba",
+                                        NULL };
+  static const char *const withheld[] = { "NOTE=seventeen letters",
+                                          "BLOB=wJalrXUtnFEMI/K7MDENG/bPxRfiCY",
                                           "MIXED=/home/u/env:hunter2",
-                                          "TOOL=/usr/bin/tool",
-                                          "OLDPWD=/home/u/env",
-                                          "LD_PRELOAD=/home/u/env/lib/a.so",
+                                          "HOOK=https://example.org/a/b",
+                                          "RUN=/usr/bin/mysql -phunter2",
+                                          "LATIN=caf\xe9",
+                                          "AWS_SECRET_ACCESS_KEY=abc",
+                                          "API_TOKEN_FILE=/home/u/token",
+                                          "MYSQL_PWD=a",
+                                          "GH_PAT=a",
+                                          "db_pw=1",
+                                          "DB=pg://me:a@db",
+                                          "LOGIN=me:a@db",
+                                          "CONN=u=me;pwd=a",
+                                          "CLASSPATH=https://me:secret@example.org/a.jar",
+                                          "HOME=/home/u",
+                                          "TMPDIR=/tmp",
+                                          "TEMP=/tmp",
+                                          "https_proxy=proxy:80",
+                                          "SLURM_NTASKS=2",
+                                          "DISPLAY=:0",
+                                          "XDG_RUNTIME_DIR=/run/user/1",
+                                          "SHLVL=1",
+                                          "BASH_ENV=/a",
+                                          "BASH_FUNC_f%%=() { :; }",
+                                          "f=() { :; }",
+                                          "OMPI_COMM_WORLD_RANK=0",
+                                          "PMI_FD=3",
+                                          "OMP_NUM_THREADS=64",
+                                          "CONDA_SHLVL=1",
+                                          "LD_PRELOAD=/a.so",
                                           "no variable",
                                           NULL };
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
@@ -83,6 +107,35 @@ test_selects_only_software_variables (void)
   g_auto (GStrv) environment = g_strv_builder_end (builder);
   g_auto (GStrv) selected = inf_activation_select ((const char *const *)environment, NULL);
   g_assert_cmpstrv (selected, passed);
+}
+
+static void
+test_export_only_narrows (void)
+{
+  static const char *const environment[]
+      = { "PATH=/bin", "A=1", "B=2", "LANG=C", "USER=u", "TOKEN=t", "LONG=this may be a secret",
+          NULL };
+  static const char *const cases[][2] = {
+    { "'export': <['ALL']>", "PATH=/bin A=1 B=2 LANG=C" },
+    { "'export': <['NONE']>", "PATH=/bin" },
+    { "'export': <['B', 'USER', 'UNSET']>", "PATH=/bin B=2" },
+    { "'export': <['TOKEN']>, 'env': <['TOKEN=t']>", "PATH=/bin" },
+    { "'export': <['ALL', 'TOKEN']>", NULL },
+    { "'export': <['LONG']>", NULL },
+    { "'no-software': <true>", "A=1 B=2" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *text = g_strdup_printf ("{'program': <'a'>, %s}", cases[i][0]);
+      g_autoptr (InfJobSpec) spec
+          = inf_job_spec_from_dictionary (g_variant_new_parsed (text), NULL);
+      g_autofree char *passed = inf_activation_pass_variables (spec, environment, NULL)
+                                    ? g_strjoinv (" ", spec->software_env)
+                                    : NULL;
+
+      g_assert_cmpstr (passed, ==, cases[i][1]);
+    }
 }
 
 static void
@@ -210,8 +263,8 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/activation/selects-only-software-variables",
-                   test_selects_only_software_variables);
+  g_test_add_func ("/activation/selects-variables", test_selects_variables);
+  g_test_add_func ("/activation/export-only-narrows", test_export_only_narrows);
   g_test_add_func ("/activation/rejects-invalid-encoding", test_rejects_invalid_encoding);
   ADD ("switches-prefix", test_switches_prefix);
   ADD ("chooses-the-version-of-pyenv", test_chooses_the_version_of_pyenv);

@@ -108,6 +108,10 @@ test_syntax (void)
     { "#INFINITY --retries 5\n#SBATCH --requeue", "", "*retries: <5>*" },
     { "#SBATCH --export=NONE,A=b -w elm,ash -x yew --no-requeue", "",
       "*hosts: <[elm, ash]>, exclude: <[yew]>*retries: <0>*env: <[A=b]>*}" },
+    { "#SBATCH --export=A=\\'b,c\\'", "", "{export: <[NONE]>*env: <[A=b,c]>*" },
+    { "#SBATCH --export=all,A", "", "{export: <[ALL, A]>*" },
+    { "#SBATCH -o /scratch/%x-%j.out -e ../.profile", "",
+      "*output-file: <%x-%j.out>, error-file: <slurm-%j-.profile>}Ignored*/scratch/*" },
   };
 
   assert_cases (cases, G_N_ELEMENTS (cases));
@@ -145,6 +149,7 @@ test_user_overrides (void)
       "*nodes: <3>, slots: <2>, cpus-per-rank: <1>*" },
     { "#SBATCH --mem-per-cpu=1G", "'memory-bytes': <@t 5>", "*memory-bytes: <5>, max-price*" },
     { "#SBATCH --export=A=1,B=2,C", "'env': <['A=0', 'C=3']>", "*env: <[A=0, C=3, B=2]>*" },
+    { "#SBATCH --export=ALL,A=1", "'export': <['NONE']>", "{export: <[NONE]>*env: <@as []>*" },
     { "#INFINITY --input /etc/passwd --to /tmp",
       "'inputs': <[('/etc/passwd', '/etc/passwd')]>, 'to': <'/out'>",
       "*inputs: <[(., DIR), (/etc/passwd, /etc/passwd)]>*to: </out>*" },
@@ -184,7 +189,8 @@ test_refusals (void)
     { "#SBATCH -t UNLIMITED", "", "job.sh:2: --time: the time limit must be*" },
     { "#SBATCH -J 'a", "", "job.sh:2: a quote is not closed" },
     { "#SBATCH -n 1\r", "", "job.sh:2: *Windows line endings*" },
-    { "#SBATCH -o /scratch/%j.out", "", "job.sh:2: --output: *" },
+    { "#SBATCH -o /", "", "job.sh:2: --output: *" },
+    { "#SBATCH --export=A=1,2", "", "job.sh:2: --export: *not '2'" },
     { "#SBATCH -D /scratch", "", "job.sh:2: --chdir: *" },
     { "#SBATCH -N 2 -n 9 --ntasks-per-node 4", "", "job.sh: 9 tasks need 3 nodes*" },
     { "#INFINITY --frob", "", "job.sh:2: *--frob*" },
@@ -202,7 +208,7 @@ test_script_is_not_trusted (void)
     "#INFINITY --input ../x",  "#INFINITY --input .env",   "#INFINITY -i link/passwd=x",
     "#INFINITY --with /opt",   "#INFINITY --image link/x", "#INFINITY --to link/new",
     "#INFINITY --to new/.git", "#INFINITY --force",        "#INFINITY -o .git/hooks/pre-commit",
-    "#INFINITY --env TOKEN",   "#SBATCH --export=TOKEN",
+    "#INFINITY --env TOKEN",
   };
   g_autofree char *link = g_build_filename (dir, "link", NULL);
 

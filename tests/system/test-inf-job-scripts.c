@@ -83,10 +83,21 @@ test_run_and_options (void)
 static void
 test_unsent_variables (void)
 {
-  assert_prints ("job 'A=${A:-1}; B=2; srun echo $A $B $C $HOME # $D'\n"
-                 "A=a B=b C=c D=d infinity run -q -x C ./job",
-                 "Warning: the script uses $A, which is not sent to the hosts. Send it with "
-                 "'-x A'.\n1 2 c /*\n");
+  assert_prints ("job 'A_PW=${A_PW:-1}; B=2; srun echo $A_PW $B $C_PW $SEED $HOME # $D_PW'\n"
+                 "export A_PW=a B=b C_PW=c D_PW=d SEED=7; infinity run -q -x C_PW ./job\n"
+                 "infinity run --dry-run ./job 2>&1 | grep -o 'SEED=7\\|D_PW..'\n"
+                 "infinity run -q --no-software /usr/bin/printenv SEED",
+                 "Warning: the script uses $A_PW, which is not sent to the hosts. Send it with "
+                 "'-x A_PW'.\n1 2 c 7 /*\nSEED=7\nD_PW ?\n7\n");
+}
+
+static void
+test_options_of_sbatch (void)
+{
+  assert_prints ("job '#SBATCH -o /var/log/%x-%j.out\nprintenv A B SEED; true'\n"
+                 "id=$(A=a SEED=7 infinity submit --parsable -J sb -p short --export=A,B=b ./job)\n"
+                 "wait_for $id; cat sb-$id.out",
+                 "Ignored --partition*\nIgnored in job: the directory of *\na\nb\n");
 }
 
 static void
@@ -151,6 +162,7 @@ add_tests (void)
   g_test_add_func ("/job-scripts/side-by-side", test_side_by_side);
   g_test_add_func ("/job-scripts/run-and-options", test_run_and_options);
   g_test_add_func ("/job-scripts/unsent-variables", test_unsent_variables);
+  g_test_add_func ("/job-scripts/options-of-sbatch", test_options_of_sbatch);
   g_test_add_func ("/job-scripts/deleted-inputs", test_deleted_inputs_are_reported);
   g_test_add_func ("/job-scripts/scratch-files", test_scratch_files_are_not_missing);
   g_test_add_func ("/job-scripts/refusals-cost-nothing", test_refusals_cost_nothing);

@@ -614,25 +614,30 @@ include_prefix (InfClosure *self, const Pending *pending, GPtrArray *links)
     inf_closure_add_path (self, interpreter, INF_USE_COMMAND);
 }
 
+/* Returns: whether the job has @dir, with some of its files or as one of its own */
+static gboolean
+has_dir (InfClosure *self, const InfFile *dir)
+{
+  GPtrArray *files = inf_file_tree_get_included (self->tree);
+  gboolean exists = dir->part || inf_job_places_has_dir (self->places, dir);
+
+  for (guint i = 0; !exists && i < files->len; i++)
+    exists = inf_file_is_inside (files->pdata[i], dir);
+  return exists;
+}
+
 /* A path such as "bin/../lib" works only if "bin" exists, even if nothing in it is sent. */
 static void
 include_passed_dirs (InfClosure *self)
 {
-  GPtrArray *files = inf_file_tree_get_included (self->tree);
   g_autoptr (GPtrArray) empty = g_ptr_array_new ();
   GHashTableIter iter;
   gpointer dir;
 
   g_hash_table_iter_init (&iter, self->passed_dirs);
   while (g_hash_table_iter_next (&iter, &dir, NULL))
-    {
-      gboolean exists = ((InfFile *)dir)->part || inf_job_places_has_dir (self->places, dir);
-
-      for (guint i = 0; !exists && i < files->len; i++)
-        exists = inf_file_is_inside (files->pdata[i], dir);
-      if (!exists)
-        g_ptr_array_add (empty, dir);
-    }
+    if (!has_dir (self, dir))
+      g_ptr_array_add (empty, dir);
   for (guint i = 0; i < empty->len; i++)
     inf_file_tree_include (self->tree, empty->pdata[i],
                            add_part (self, INF_SOFTWARE_PART_DIRECTORY, empty->pdata[i]));
@@ -677,6 +682,32 @@ inf_closure_finish (InfClosure *self, GError **error)
   return FALSE;
 }
 
+/* Call this after inf_closure_finish(). Adds a file that the C library reads, and the links to it,
+ * but not its package, which may hold every locale. */
+void
+inf_closure_add_libc_data (InfClosure *self, const char *path)
+{
+  g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+  InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, steps);
+  const InfPackage *libc = inf_dpkg_lookup (self->dpkg, "libc-bin");
+
+  if (!file || !S_ISREG (file->mode) || !may_send (self, file))
+    return;
+  g_ptr_array_add (steps, file);
+  for (guint i = 0; i < steps->len; i++)
+    {
+      InfFile *step = steps->pdata[i];
+      gboolean is_in_system
+          = inf_file_is_below_path (step, "/usr") || inf_file_is_below_path (step, "/etc");
+
+      if (!step->part && !S_ISDIR (step->mode) && !inf_job_places_is_input (self->places, step))
+        inf_file_tree_include (self->tree, step,
+                               libc && is_in_system
+                                   ? inf_package_set_add (self->packages, libc)
+                                   : add_part (self, INF_SOFTWARE_PART_FILE, step));
+    }
+}
+
 /* Call this after inf_closure_finish(), for a file that a script uses. Without the file, a shell
  * continues and Python may find another module, so the job could succeed with a wrong result. */
 void
@@ -684,8 +715,13 @@ inf_closure_warn_if_unsent (InfClosure *self, const char *path)
 {
   const InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, NULL);
 
-  if (file && !file->part && !inf_job_places_is_input (self->places, file)
-      && !inf_file_is_below_path (file, "/etc"))
+  if (!file || inf_file_is_virtual (file) || inf_file_is_below_path (file, "/etc"))
+    return;
+  /* Scripts write to these directories, and don't expect files there. */
+  if (S_ISDIR (file->mode)
+          ? !has_dir (self, file)
+                && !g_regex_match_simple ("^/(tmp|var/tmp|scratch)$", file->path, G_REGEX_RAW, 0)
+          : !file->part && !inf_job_places_is_input (self->places, file))
     warn (self, "a script uses '%s', which is not sent; if the job needs it, add it with --input",
           path);
 }

@@ -65,5 +65,12 @@ inf_image_find_for_job (const InfJobSpec *spec, const char *const *programs, con
                    spec->image);
       return NULL;
     }
+  /* The image's own variables describe its software, so they take precedence. */
+  for (char **entry = spec->software_env; entry && *entry; entry++)
+    {
+      g_auto (GStrv) pair = g_strsplit (*entry, "=", 2);
+
+      software->env = g_environ_setenv (software->env, pair[0], pair[1], FALSE);
+    }
   return g_steal_pointer (&software);
 }

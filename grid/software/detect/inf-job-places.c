@@ -1,7 +1,5 @@
 #include "grid/software/detect/inf-job-places.h"
 
-#include "common/inf-activation.h"
-
 #include <string.h>
 
 static InfFile *
@@ -137,23 +135,10 @@ find_visible_path (const InfJobPlaces *self, InfFileTree *tree, const InfManifes
   return inf_manifest_lookup (manifest, dir->path) ? dir->path : NULL;
 }
 
-/* Checks whether one of the directories or files in the list @value is part of the job. */
-static gboolean
-has_visible_path (const InfJobPlaces *self, InfFileTree *tree, const InfManifest *manifest,
-                  const char *value)
-{
-  g_auto (GStrv) paths = g_strsplit (value, ":", -1);
-
-  for (char **path = paths; *path; path++)
-    if (**path && find_visible_path (self, tree, manifest, *path))
-      return TRUE;
-  return FALSE;
-}
-
 /**
  * inf_job_places_filter_env:
  * @manifest: the finished manifest
- * @env: the variables that activate the user's software
+ * @env: the variables from the user's environment
  *
  * Removes the directories that the job cannot see from the search paths, so that hosts neither
  * learn their names nor supply their own files there.
@@ -165,14 +150,8 @@ inf_job_places_filter_env (const InfJobPlaces *self, InfFileTree *tree, const In
                            char **env)
 {
   static const char *const names[] = { "PATH", "LD_LIBRARY_PATH", "CONDA_PREFIX", "VIRTUAL_ENV" };
-  g_autoptr (GStrvBuilder) used = g_strv_builder_new ();
 
-  /* The other variables were selected for pointing into a prefix, which may not be sent. */
-  for (char **entry = env; *entry; entry++)
-    if (inf_activation_is_known_variable (*entry)
-        || has_visible_path (self, tree, manifest, strchr (*entry, '=') + 1))
-      g_strv_builder_add (used, *entry);
-  env = g_strv_builder_end (used);
+  env = g_strdupv (env);
   for (guint i = 0; i < G_N_ELEMENTS (names); i++)
     {
       const char *value = g_environ_getenv (env, names[i]);

@@ -244,6 +244,26 @@ scan_simple_command (Shell *shell, char **assignments, char **argv, const char *
     }
 }
 
+/* A job script expects a shared file system, but only its own directory is sent.
+ *
+ * @word: a path, or a word of the form OPTION=PATH */
+static void
+note_named_path (Shell *shell, const char *word)
+{
+  const InfJobSpec *spec = shell->scan->spec;
+  const char *name = strchr (word, '=') && !strchr ("./", *word) ? strchr (word, '=') + 1 : word;
+
+  /* The client checks the job's arguments itself. */
+  if (!spec->is_batch || (*name != '/' && !strstr (name, "../"))
+      || (shell->path && inf_scan_is_in_system (shell->path)
+          && !g_str_equal (shell->path, spec->program))
+      || g_strv_contains ((const char *const *)spec->args, word))
+    return;
+  g_autofree char *path = g_canonicalize_filename (name, shell->context.dir);
+  if (!inf_scan_is_in_system (path))
+    inf_scan_add_own_file (shell->scan, path);
+}
+
 static void
 on_command (const InfShellWord *words, guint n_words, gpointer user_data)
 {
@@ -264,6 +284,11 @@ on_command (const InfShellWord *words, guint n_words, gpointer user_data)
   while (*argv && inf_environment_is_variable (*argv))
     argv++;
 
+  if (g_strcmp0 (*argv, ".") != 0 && g_strcmp0 (*argv, "source") != 0)
+    for (char **word = first; *word; word++)
+      note_named_path (shell, *word);
+  if (stdin_path)
+    note_named_path (shell, stdin_path);
   if (!*argv || g_strv_contains (declarations, *argv))
     {
       for (; *first; first++)

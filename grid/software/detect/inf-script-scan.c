@@ -1,5 +1,6 @@
 #include "common/inf-environment.h"
 #include "common/inf-job-folder.h"
+#include "grid/software/detect/inf-locale-files.h"
 #include "grid/software/detect/inf-script-scan-private.h"
 
 #include <glob.h>
@@ -16,7 +17,7 @@
 #define MAX_STEPS 200000
 #define MAX_READ_BYTES (256 * 1024 * 1024)
 #define MAX_INTERPRETERS 16
-#define MAX_VARIABLES 512
+#define MAX_VARIABLES (2 * INF_JOB_SPEC_MAX_ENV + 256)
 #define MAX_SEARCH_DIRS 128
 #define DEFAULT_PATH "/usr/local/bin:/usr/bin:/bin"
 
@@ -137,12 +138,13 @@ inf_scan_warn (InfScan *scan, const char *format, ...)
   va_end (args);
 }
 
-/* Records a script or module of the user's, unless it is an input. */
+/* Records a script, module, file or folder of the user's, unless it is an input. */
 void
 inf_scan_add_own_file (InfScan *scan, const char *path)
 {
   if (scan->notes && !inf_script_is_input (scan->spec, path)
-      && g_file_test (path, G_FILE_TEST_IS_REGULAR) && inf_scan_visit (scan, "own file", path))
+      && g_file_test (path, G_FILE_TEST_IS_REGULAR | G_FILE_TEST_IS_DIR)
+      && inf_scan_visit (scan, "own file", path))
     g_ptr_array_add (scan->notes->own_files, g_strdup (path));
 }
 
@@ -530,11 +532,27 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
     }
 }
 
+/* A script can choose another locale or time zone for any command. */
+static void
+note_locale (InfScan *scan, const InfScanContext *context)
+{
+  g_autoptr (GString) key = g_string_new (NULL);
+
+  if (!scan->notes || !scan->notes->locale_files)
+    return;
+  for (char **entry = context->env; *entry; entry++)
+    if (**entry == 'L' || g_str_has_prefix (*entry, "TZ"))
+      g_string_append (key, *entry);
+  if (inf_scan_visit (scan, "locale", key->str))
+    inf_locale_files_list (context->env, scan->notes->locale_files);
+}
+
 void
 inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv)
 {
   if (!argv[0] || scan->depth >= MAX_DEPTH || !inf_scan_step (scan))
     return;
+  note_locale (scan, context);
   g_autofree char *name = g_path_get_basename (argv[0]);
   if (scan->spec->is_batch && g_strv_contains (batch_launchers, name))
     {

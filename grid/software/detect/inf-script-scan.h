@@ -7,13 +7,14 @@
 
 /**
  * InfScanNotes:
- * @own_files: (element-type filename): the user's own scripts and modules that a command uses, and
+ * @own_files: (element-type filename): the user's own files and folders that a command uses, and
  *   that are neither inputs nor arguments
  * @overrides: (element-type filename utf8): maps the file of an installed Python module to its name
  *   if the user has installed another version that takes precedence
  * @optional: (element-type filename): software that is sent although the job may not use it, and
  *   that therefore must not decide which MPI the job gets
  * @warnings: (element-type utf8): messages for the user
+ * @locale_files: (nullable): the set of paths from inf_locale_files_list(), for every command
  *
  * Findings besides the software that a command is known to use. All own their strings.
  */
@@ -23,6 +24,7 @@ typedef struct
   GHashTable *overrides;
   GPtrArray *optional;
   GPtrArray *warnings;
+  GHashTable *locale_files;
 } InfScanNotes;
 
 GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const char *program,

@@ -5,6 +5,7 @@
 #include "grid/software/detect/inf-hash-cache.h"
 #include "grid/software/detect/inf-mpi-installation.h"
 #include "grid/software/detect/inf-job-image.h"
+#include "grid/software/detect/inf-locale-files.h"
 #include "grid/software/detect/inf-script-scan.h"
 #include "grid/software/detect/inf-source-cache.h"
 #include "grid/software/detect/inf-source-cache.h"
@@ -383,6 +384,18 @@ add_launcher (Search *search, GError **error)
   return TRUE;
 }
 
+static void
+add_locale_files (Search *search)
+{
+  GHashTableIter iter;
+  gpointer path;
+
+  inf_locale_files_list (search->env, search->notes.locale_files);
+  g_hash_table_iter_init (&iter, search->notes.locale_files);
+  while (g_hash_table_iter_next (&iter, &path, NULL))
+    inf_closure_add_libc_data (search->closure, path);
+}
+
 static gboolean
 add_all (Search *search, const char *const *programs, const char *const *extra, GError **error)
 {
@@ -425,6 +438,8 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
     add_library_overrides (search);
   if (!inf_closure_finish (search->closure, error))
     return FALSE;
+  if (spec->kind != INF_PROGRAM_BUILTIN)
+    add_locale_files (search);
   if (runs_other_code && spec->kind != INF_PROGRAM_BUILTIN)
     inf_closure_warn_if_commands_differ (search->closure, g_environ_getenv (search->env, "PATH"));
   return TRUE;
@@ -466,6 +481,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
   g_autoptr (GPtrArray) own_files = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GHashTable) overrides
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  g_autoptr (GHashTable) locale_files
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GPtrArray) optional = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GPtrArray) warnings = g_ptr_array_new_with_free_func (g_free);
   Search search = { spec,
@@ -473,7 +490,7 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
                     tree,
                     loader,
                     .progress = progress,
-                    .notes = { own_files, overrides, optional, warnings } };
+                    .notes = { own_files, overrides, optional, warnings, locale_files } };
   struct utsname machine;
 
   if (!check_programs (&search, programs, error))

@@ -149,6 +149,7 @@ test_copies_environment_variables (Fixture *fixture, gconstpointer data)
   g_setenv ("INF_TEST_HERE", "a; b", TRUE);
   g_autoptr (GVariant) spec = build (options, NULL, "true", NULL);
   assert_key (spec, "env", "['INF_TEST_HERE=a; b', 'B=x=y z', 'C=']");
+  g_unsetenv ("INF_TEST_HERE");
   options = "-x INF_TEST_NOWHERE";
   g_assert_null (build (options, &error, "true", NULL));
   g_assert_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE);

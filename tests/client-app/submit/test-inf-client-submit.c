@@ -384,7 +384,7 @@ test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
   expand (fixture);
   type (fixture, "Use the Nodes’ Software", "true");
   INF_GUI_WAIT (has_planned (fixture, "'program': <'true'>"));
-  g_assert_false (has_planned (fixture, "software-env"));
+  g_assert_false (has_planned (fixture, "'PATH="));
 }
 
 static void

@@ -236,7 +236,7 @@ test_preview_lists_what_is_sent (NodeFixture *fixture, gconstpointer data)
   g_autofree char *text = g_variant_print (reply, FALSE);
 
   g_assert_nonnull (strstr (text, "'kind': <'package'>, 'name': <'coreutils'>"));
-  g_assert_nonnull (strstr (text, "'variables': <['PATH=/usr/bin', 'A=b']>"));
+  g_assert_nonnull (strstr (text, "'variables': <['PATH=/usr/bin', 'TOOL=/opt/none', 'A=b']>"));
   g_assert_nonnull (strstr (text, "'inputs': <[{'path': <'/etc/hosts'>, 'files': <uint32 1>"));
   assert_listed (fixture, "", 0, 10, "of 0");
   node_fixture_must_fail (

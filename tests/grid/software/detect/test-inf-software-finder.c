@@ -339,6 +339,38 @@ test_warns_about_unsent_scripts (Fixture *f, gconstpointer data)
 }
 
 static void
+test_warns_about_unsent_data (Fixture *f, gconstpointer data)
+{
+  shell (f,
+         "cd home; mkdir data; touch mesh; printf '#!/bin/sh\\n"
+         "cat ../data ../absent ../work /tmp /dev/null / >../secret; dd if=@/home/mesh' >work/job");
+  f->spec->is_batch = TRUE;
+  find (f, "@/home/work/job");
+  assert_sent (f, "!@/home/data !@/home/mesh");
+  g_assert_cmpuint (g_strv_length (f->software->warnings), ==, 2);
+  g_assert_nonnull (strstr (f->software->warnings[0], "/home/data', which is not sent"));
+  g_assert_nonnull (strstr (f->software->warnings[1], "/home/mesh', which is not sent"));
+}
+
+static void
+test_sends_locale_and_zone (Fixture *f, gconstpointer data)
+{
+  shell (f,
+         "cd home; mkdir -p l/xx_YY.utf8 l/xx_ZZ z; echo TZif >z/Own; echo TZif >z/Other; "
+         "printf '\\024\\021\\003\\040' | tee l/xx_ZZ/LC_NUMERIC >l/xx_YY.utf8/LC_NUMERIC; "
+         "ln -s ../../secret l/xx_YY.utf8/LC_TIME; "
+         "printf '#!/bin/sh\\nTZ=Own date; TZ=:@/home/secret date' >work/job; chmod +x work/job");
+  set_variable (f, "LOCPATH", "@/home/l");
+  set_variable (f, "TZDIR", "@/home/z");
+  set_variable (f, "LANG", "xx_YY.UTF-8");
+  find (f, "@/home/work/job");
+  assert_sent (f, "@/home/l/xx_YY.utf8/LC_NUMERIC @/home/z/Own !@/home/l/xx_ZZ !@/home/z/Other "
+                  "!@/home/secret");
+  if (g_file_test ("/etc/localtime", G_FILE_TEST_EXISTS))
+    assert_sent (f, "/etc/localtime");
+}
+
+static void
 test_warns_about_overriding_commands (Fixture *f, gconstpointer data)
 {
   shell (f, "mkdir home/bin; cd home/bin; cp /bin/true seq; cp seq private; touch sort; "
@@ -593,6 +625,8 @@ main (int argc, char **argv)
     { "/software-finder/sends-overriding-libraries", test_sends_overriding_libraries },
     { "/software-finder/sends-overriding-modules", test_sends_overriding_modules },
     { "/software-finder/warns-about-unsent-scripts", test_warns_about_unsent_scripts },
+    { "/software-finder/warns-about-unsent-data", test_warns_about_unsent_data },
+    { "/software-finder/sends-locale-and-zone", test_sends_locale_and_zone },
     { "/software-finder/warns-about-overriding-commands", test_warns_about_overriding_commands },
     { "/software-finder/never-sends-system-secrets", test_never_sends_system_secrets },
     { "/software-finder/follows-dependencies", test_follows_dependencies },
