@@ -9,6 +9,8 @@ test_env = environment({
   'G_SLICE': 'always-malloc', # GLib's own allocator would hide errors from AddressSanitizer
   'ASAN_OPTIONS': 'detect_leaks=1:abort_on_error=1',
   'UBSAN_OPTIONS': 'print_stacktrace=1:abort_on_error=1',
+  'PYTHONUNBUFFERED': '', # jobs would inherit it, and mix the words of several ranks
+  'PYTHONDONTWRITEBYTECODE': '',
 })
 
 # Tests start in the order of their priority: 2 if they take half a minute, 1 for ten seconds.
