@@ -86,6 +86,10 @@ static const char *const refused[] = {
   "vm86old",
 };
 
+#ifndef F_SETDELEG /* Linux 6.19 */
+#define F_SETDELEG 1040
+#endif
+
 typedef struct
 {
   int number;
@@ -106,6 +110,13 @@ static const Rule rules[] = {
   { SCMP_SYS (clone3), ENOSYS },
   { SCMP_SYS (ioctl), EPERM, { IS_INT (1, TIOCSTI) } },
   { SCMP_SYS (ioctl), EPERM, { IS_INT (1, TIOCLINUX) } },
+  /* Jobs share the inodes of cached software. A write lease would make everyone else wait 45 s to
+   * open such a file, and a delegation to link it. Read leases delay only writers, which cached
+   * files don't have, and the shared folder needs them. */
+  { SCMP_SYS (fcntl), EPERM, { IS_INT (1, F_SETLEASE), IS_INT (2, F_WRLCK) } },
+  { SCMP_SYS (fcntl64), EPERM, { IS_INT (1, F_SETLEASE), IS_INT (2, F_WRLCK) } },
+  { SCMP_SYS (fcntl), EPERM, { IS_INT (1, F_SETDELEG) } },
+  { SCMP_SYS (fcntl64), EPERM, { IS_INT (1, F_SETDELEG) } },
   /* The sandbox cannot fully inspect a non-dumpable process. Programs do not check whether this
    * call had an effect. */
   { SCMP_SYS (prctl), 0, { IS_INT (0, PR_SET_DUMPABLE) } },

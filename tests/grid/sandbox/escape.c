@@ -72,6 +72,18 @@ read_path (const char *path)
   return 0;
 }
 
+/* The kernel ignores @high_bits, so the filter must ignore them too. */
+static void
+try_write_lease (unsigned long long high_bits)
+{
+  int fd = open ("/tmp/leased", O_RDONLY | O_CREAT, 0600);
+
+  report ("write lease",
+          syscall (SYS_fcntl, fd, (long)(F_SETLEASE | high_bits), (long)(F_WRLCK | high_bits)) < 0
+              && errno == EPERM);
+  close (fd);
+}
+
 static int
 make_calls (void)
 {
@@ -101,6 +113,8 @@ make_calls (void)
   report ("init_module", syscall (SYS_init_module, NULL, 0, "") < 0);
   report ("open_by_handle_at", syscall (SYS_open_by_handle_at, -1, NULL, 0) < 0 && errno == EPERM);
   report ("TIOCSTI", ioctl (0, TIOCSTI, "x") < 0 && errno == EPERM);
+  try_write_lease (0);
+  try_write_lease (1ULL << 32);
   report ("setuid", setuid (0) < 0);
   report ("renice", setpriority (PRIO_PROCESS, 0, -5) < 0);
   report ("vsock", socket (AF_VSOCK, SOCK_STREAM, 0) < 0);
