@@ -3,9 +3,9 @@
 #include "common/inf-error.h"
 #include "common/inf-rate-limiter.h"
 #include "common/record/inf-message.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "grid/chat/inf-chat-rank.h"
 
-#include <sodium.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -186,7 +186,7 @@ inf_chat_pair_new (InfChatPairs *pairs, const InfPeerId *server,
 {
   InfChatPairRequest request;
 
-  randombytes_buf (request.job_id, sizeof request.job_id);
+  inf_owned_id_generate (inf_keypair_get_peer_id (pairs->context->keypair), request.job_id);
   memcpy (request.room, room_id, sizeof request.room);
   InfChatPair *pair = start_pair (pairs, INF_CHAT_ROLE_GUEST, server, &request, error);
   if (!pair)

@@ -179,8 +179,8 @@ add_participant (GPtrArray *participants, InfChatRole role, const InfPeerInfo *i
  * inf_chat_rank_new:
  * @peer: the node that runs the other rank
  * @func: called when the ranks are connected, and when this one ends
- * @error: #INF_ERROR_UNSUPPORTED without a common Open MPI, #INF_ERROR_EXISTS if @job_id is in use,
- *   #INF_ERROR_FAILED
+ * @error: #INF_ERROR_UNSUPPORTED without a common Open MPI, #INF_ERROR_DENIED if @job_id is not
+ *   the guest's, #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): a rank that is starting
  */

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-quantity.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-price.h"
 
 #include <string.h>
@@ -60,6 +61,16 @@ check_submitter (const InfHostPolicy *policy, const InfHostState *state,
   if (inf_host_policy_admits (policy, state, submitter))
     return NULL;
   return g_strdup ("the host accepts jobs only from listed submitters; ask its owner to add you");
+}
+
+/* A job's hosts name it only by its id when they call each other. */
+static char *
+check_job_id (const InfHostPolicy *policy, const InfHostState *state,
+              const InfLeaseRequest *request, const InfPeerId *submitter)
+{
+  if (inf_owned_id_belongs_to (request->job_id, submitter))
+    return NULL;
+  return g_strdup ("the job's id belongs to another node; submit the job again");
 }
 
 static char *
@@ -182,8 +193,8 @@ check_memory (const InfHostPolicy *policy, const InfHostState *state,
 /* The checks run in this order, so that a permanent reason for refusing is reported before one
  * that may soon go away. */
 static const Check checks[] = {
-  check_hosting,  check_containment, check_paused,   check_submitter, check_machine, check_program,
-  check_internet, check_price,       check_duration, check_slots,     check_memory,
+  check_hosting, check_containment, check_paused, check_submitter, check_job_id, check_machine,
+  check_program, check_internet,    check_price,  check_duration,  check_slots,  check_memory,
 };
 
 /**
@@ -264,7 +275,7 @@ inf_host_policy_price_for (const InfHostPolicy *policy, const InfHostState *stat
 /**
  * inf_host_policy_make_terms:
  * @request: already accepted by inf_host_policy_decide()
- * @lease_id: 16 random bytes
+ * @lease_id: a new id that belongs to the host
  * @ret_terms: (out): the terms to sign with inf_lease_sign()
  */
 void

@@ -2,12 +2,12 @@
 
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "grid/host/inf-disk-watch.h"
 #include "grid/host/inf-lease-calls.h"
 #include "grid/host/inf-libraries.h"
 #include "grid/host/inf-host-reservations.h"
 
-#include <sodium.h>
 #include <string.h>
 
 /* Limits the number of leases, so that a dead or malicious submitter cannot exhaust the host. */
@@ -257,7 +257,7 @@ sign_lease (InfHostService *self, const InfLeaseRequest *request, const InfHostS
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   InfLeaseTerms terms;
 
-  randombytes_buf (lease_id, sizeof lease_id);
+  inf_owned_id_generate (&state->peer_id, lease_id);
   inf_host_policy_make_terms (&self->policy, state, request,
                               inf_keypair_get_public_key (self->context->keypair), submitter,
                               lease_id, g_get_real_time (), &terms);

@@ -1,6 +1,7 @@
 #include "grid/net/inf-job-net.h"
 
 #include "common/inf-error.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/net/inf-stream-limit.h"
 #include "grid/net/inf-unavailable.h"
@@ -508,22 +509,12 @@ inf_job_net_unref (InfJobNet *net)
   g_free (net);
 }
 
-static gboolean
-is_submitted_by (InfJobNetMember *member, const InfPeerId *peer_id)
-{
-  const Participant *submitter
-      = g_hash_table_lookup (member->participants, GUINT_TO_POINTER (INF_SANDBOX_SUBMITTER_INDEX));
-
-  return submitter && inf_peer_id_equal (&submitter->peer_id, peer_id);
-}
-
 /**
  * inf_job_net_join:
  * @participants: (element-type InfLeaseParticipant): all participants of the job
  * @sandbox: (transfer none) (nullable): this participant's sandbox, whose connect function is
  *   replaced
- * @error: #INF_ERROR_EXISTS if another submitter's job has the same id and index; submitters choose
- *   job ids, so they can collide
+ * @error: #INF_ERROR_DENIED if @job_id does not belong to the first participant
  *
  * Returns: (transfer full) (nullable): the membership; free it with inf_job_net_member_leave()
  */
@@ -534,10 +525,10 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
   const InfLeaseParticipant *submitter = participants->pdata[0];
   InfJobNetMember *taken = find_member (net, job_id, own_index);
 
-  if (taken && !is_submitted_by (taken, &submitter->peer_id))
+  if (!inf_owned_id_belongs_to (job_id, &submitter->peer_id))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_EXISTS,
-                           "another submitter's job with the same id is running on this node");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
+                           "the job's id belongs to another node");
       return NULL;
     }
   /* Replace an earlier attempt of the same job whose end has not been reported yet. */

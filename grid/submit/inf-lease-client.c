@@ -1,6 +1,7 @@
 #include "grid/submit/inf-lease-client-private.h"
 
 #include "common/inf-error.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-price.h"
 
 #include <string.h>
@@ -278,15 +279,19 @@ inf_lease_client_send_keepalive (InfLeaseClient *client)
   poll_progress (client);
 }
 
-/* With another id, the vouchers could be redeemed by another host or in another grid. */
+/* With another id, the vouchers could be redeemed by another host or in another grid, and a free
+ * lease could be mistaken for another host's lease in the ledger. */
 static gboolean
 check_lease_id (InfLeaseClient *self, const InfLeaseTerms *terms, GError **error)
 {
   const InfPair pair = inf_pair_of_lease (&self->context->grid_id, terms);
   guint8 id[INF_LEASE_ID_SIZE_BYTES];
 
+  if (terms->price_ucredits == 0)
+    return inf_owned_id_belongs_to (terms->lease_id, inf_lease_client_get_host_id (self))
+           || inf_error_set (error, INF_ERROR_INVALID, "the lease's id belongs to another node");
   inf_pair_make_lease_id (&pair, terms->number, id);
-  return terms->price_ucredits == 0 || memcmp (id, terms->lease_id, sizeof id) == 0
+  return memcmp (id, terms->lease_id, sizeof id) == 0
          || inf_error_set (error, INF_ERROR_INVALID, "the lease's id does not match its number");
 }
 

@@ -92,6 +92,16 @@ test_inflated_term_is_refused (gconstpointer term)
 }
 
 static void
+test_foreign_lease_id_is_refused (void)
+{
+  g_autoptr (Grid) grid = start_grid ();
+
+  grid_set (grid, "elm", "--price", "0", "price", 0);
+  set_cheats (grid, "elm", "id");
+  assert_oak_is_refused (grid, "id belongs to another node");
+}
+
+static void
 test_nothing_outlasts_the_meter (void)
 {
   g_autoptr (Grid) grid = start_grid ();
@@ -199,6 +209,7 @@ add_tests (void)
   g_test_add_data_func ("/lease-cheats/grace", "grace", test_inflated_term_is_refused);
   g_test_add_data_func ("/lease-cheats/duration", "duration", test_inflated_term_is_refused);
   g_test_add_data_func ("/lease-cheats/price", "price", test_inflated_term_is_refused);
+  g_test_add_func ("/lease-cheats/id", test_foreign_lease_id_is_refused);
   g_test_add_func ("/lease-cheats/stopped-meter", test_nothing_outlasts_the_meter);
   g_test_add_func ("/lease-cheats/unpaid-running", test_unpaid_running_is_remembered);
   g_test_add_func ("/lease-cheats/unused-slots", test_unused_slots_are_preempted);

@@ -2,6 +2,7 @@
 
 #include "common/inf-tree.h"
 #include "daemon/inf-settings-file.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-lease-protocol.h"
 #include "grid/lease/inf-voucher.h"
 #include "tests/common/fake-disk.h"
@@ -143,7 +144,7 @@ call (Fixture *fixture, const InfRpcMethod *method, gconstpointer request)
 static InfLease *
 take_lease (Fixture *fixture)
 {
-  const InfLeaseRequest request = {
+  InfLeaseRequest request = {
     .step_us = INF_LEASE_STEP_US,
     .slots = 1,
     .memory_bytes = 1 << 20,
@@ -152,6 +153,8 @@ take_lease (Fixture *fixture)
     .open_mpi_series = (char *)"4.1",
     .arch = (char *)fixture->machine.arch,
   };
+
+  inf_owned_id_generate (inf_endpoint_get_peer_id (fixture->self), request.job_id);
   g_autoptr (InfLeaseData) reply = call (fixture, &inf_method_lease_request, &request);
   InfLease *lease = inf_lease_from_bytes (reply->data, NULL);
 

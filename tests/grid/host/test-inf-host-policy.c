@@ -1,6 +1,7 @@
 #include "grid/host/inf-host-policy.h"
 
 #include "common/inf-error.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "tests/grid/lease/inf-market-fixture.h"
 
 /* A host with 4 slots and 1 GiB of memory, and a request that it accepts. */
@@ -32,6 +33,7 @@ acceptable (void)
 
   memset (c.state.peer_id.bytes, 1, sizeof c.state.peer_id.bytes);
   memset (c.submitter.bytes, 2, sizeof c.submitter.bytes);
+  inf_owned_id_generate (&c.submitter, c.request.job_id);
   return c;
 }
 
@@ -70,6 +72,15 @@ test_refuses_when_not_hosting (void)
 
   c.policy.hosting = FALSE;
   assert_refused (&c, "infinity host start");
+}
+
+static void
+test_refuses_the_job_id_of_another_node (void)
+{
+  Case c = acceptable ();
+
+  c.submitter.bytes[0]++;
+  assert_refused (&c, "belongs to another node");
 }
 
 static void
@@ -275,6 +286,7 @@ test_own_jobs_are_free (void)
 
   c.policy.allowed_submitters = allowed;
   c.submitter = c.state.peer_id;
+  inf_owned_id_generate (&c.submitter, c.request.job_id);
   c.request.max_price_ucredits = 1;
   g_assert_true (decide (&c, NULL));
   g_assert_cmpuint (inf_host_policy_price_for (&c.policy, &c.state, &c.submitter), ==, 0);
@@ -312,6 +324,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("accepts-valid-request", test_accepts_valid_request);
   ADD ("refuses-when-not-hosting", test_refuses_when_not_hosting);
+  ADD ("refuses-the-job-id-of-another-node", test_refuses_the_job_id_of_another_node);
   ADD ("refuses-when-paused", test_refuses_when_paused);
   ADD ("refuses-when-draining", test_refuses_when_draining);
   ADD ("refuses-without-sandbox", test_refuses_without_sandbox);

@@ -1,6 +1,7 @@
 #include "grid/net/inf-job-net.h"
 
 #include "common/inf-error.h"
+#include "discovery/identity/inf-owned-id.h"
 #include "grid/lease/inf-lease-protocol.h"
 
 #include <errno.h>
@@ -113,12 +114,12 @@ typedef struct
 } Fixture;
 
 static void
-join (Fixture *fixture, Job *job, guint8 id)
+join (Fixture *fixture, Job *job)
 {
   static const char *const addresses[] = { "127.0.0.1:1", NULL };
   g_autoptr (GPtrArray) participants = inf_record_list_new ();
 
-  memset (job->id, id, sizeof job->id);
+  inf_owned_id_generate (inf_keypair_get_peer_id (fixture->keypair), job->id);
   for (guint i = 1; i <= 2; i++)
     g_ptr_array_add (
         participants,
@@ -150,8 +151,8 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->self = inf_endpoint_new (inf_keypair_get_peer_id (fixture->keypair), NULL);
   fixture->net = inf_job_net_new (fixture->links);
   inf_job_net_set_max_streams (fixture->net, MAX_STREAMS);
-  join (fixture, &fixture->jobs[0], 0xa1);
-  join (fixture, &fixture->jobs[1], 0xb2);
+  join (fixture, &fixture->jobs[0]);
+  join (fixture, &fixture->jobs[1]);
 }
 
 static void
@@ -449,8 +450,8 @@ test_ends_streams_when_a_participant_leaves (Fixture *fixture, gconstpointer dat
   g_assert_false (is_open (far));
 }
 
-/* Submitters choose job ids, so a second submitter that reuses an id must not receive the
- * streams. */
+/* Submitters choose job ids, so a second submitter that reuses an id must not take the job's
+ * place, even if it comes first. */
 static void
 test_rejects_job_id_of_another_submitter (Fixture *fixture, gconstpointer data)
 {
@@ -465,9 +466,10 @@ test_rejects_job_id_of_another_submitter (Fixture *fixture, gconstpointer data)
   g_ptr_array_add (
       participants,
       inf_lease_participant_new (2, inf_keypair_get_public_key (fixture->keypair), addresses, 1));
+  g_clear_pointer (&fixture->jobs[0].members[1], inf_job_net_member_leave);
   g_assert_null (
       inf_job_net_join (fixture->net, fixture->jobs[0].id, 2, participants, sandbox, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_EXISTS);
+  g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
 }
 
 int
