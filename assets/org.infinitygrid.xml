@@ -522,6 +522,15 @@
         <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
       </arg>
     </method>
+    <!-- Atomically creates or replaces FILE in a running job, on all of its hosts. DATA can have
+         up to 1 MiB. The file is an output only if the job changes it. -->
+    <method name="PutFile">
+      <arg name="job" type="s" direction="in"/>
+      <arg name="file" type="s" direction="in"/>
+      <arg name="data" type="ay" direction="in">
+        <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
+      </arg>
+    </method>
     <!-- Deletes a finished job and its log, but not its result. -->
     <method name="Remove">
       <arg name="job" type="s" direction="in"/>

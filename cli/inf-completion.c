@@ -150,6 +150,10 @@ add_words (GPtrArray *candidates, const InfCommand *command, char **arguments, g
       add_commands (candidates, arguments, n_arguments, prefix);
       break;
     default:
+      /* The job's name may be followed by a file, which the shell completes. */
+      if (command->words == INF_WORDS_JOBS && n_arguments > 0
+          && command->max_arguments != INF_ANY_NUMBER)
+        break;
       rows = query_node (command->words);
       if (rows)
         add_rows (candidates, prefix, rows);

@@ -4,13 +4,17 @@
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-watch.h"
 #include "cli/inf-list.h"
+#include "cli/job/inf-local-path.h"
 #include "cli/job/inf-log-output.h"
 #include "cli/job/inf-log-reader.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "common/inf-job-folder.h"
 #include "common/inf-quantity.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -347,6 +351,59 @@ run_get (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
+/* Reads one byte more than a job can receive, so that infinityd refuses a larger file. */
+static GVariant *
+read_local_file (const char *path, GError **error)
+{
+  g_autofree char *data = g_malloc (INF_JOB_FOLDER_MAX_PUT_BYTES + 1);
+  FILE *file = fopen (path, "re");
+  gsize size_bytes = file ? fread (data, 1, INF_JOB_FOLDER_MAX_PUT_BYTES + 1, file) : 0;
+  gboolean is_read
+      = (file && !ferror (file))
+        || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot read '%s'", path);
+
+  if (file)
+    fclose (file);
+  return is_read ? g_variant_ref_sink (
+             g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, data, size_bytes, 1))
+                 : NULL;
+}
+
+/* Returns: (transfer full): the path in the job for the local @file. A file in the job's working
+ *   directory keeps its place there, unless the user has given a @destination */
+static char *
+choose_destination (GVariant *spec, const char *file, const char *destination)
+{
+  g_autofree char *dir = g_path_get_dirname (file), *name = g_path_get_basename (file);
+  g_autofree char *real_dir = realpath (dir, NULL);
+  const char *working_dir, *below = NULL;
+
+  if (destination)
+    return g_strconcat (destination, g_str_has_suffix (destination, "/") ? name : "", NULL);
+  if (real_dir && g_variant_lookup (spec, "working-dir", "&s", &working_dir))
+    below = inf_path_get_below (real_dir, working_dir);
+  return g_build_filename (below ?: "", name, NULL);
+}
+
+static int
+run_put (char **arguments, GError **error)
+{
+  g_autoptr (GVariant) data = read_local_file (arguments[1], error);
+  InfDBusJobs1 *jobs = data ? inf_client_get_jobs (inf_connection_open (error), error) : NULL;
+  g_autoptr (GVariant) spec = NULL;
+
+  if (!jobs || !inf_dbus_jobs1_call_get_spec_sync (jobs, arguments[0], &spec, NULL, error))
+    return INF_EXIT_FAILURE;
+  g_autofree char *path = choose_destination (spec, arguments[1], arguments[2]);
+  /* infinityd has its own timeout for the hosts. */
+  g_dbus_proxy_set_default_timeout (G_DBUS_PROXY (jobs), G_MAXINT);
+  if (!inf_local_path_check_encoding (path, error)
+      || !inf_dbus_jobs1_call_put_file_sync (jobs, arguments[0], path, data, NULL, error))
+    return INF_EXIT_FAILURE;
+  inf_terminal_message ("Placed '%s' in job %s.", path, arguments[0]);
+  return INF_EXIT_SUCCESS;
+}
+
 static int
 run_rm (char **arguments, GError **error)
 {
@@ -484,6 +541,18 @@ const InfCommand inf_commands_jobs[] = {
     .max_arguments = 2,
     .words = INF_WORDS_JOBS,
     .run = run_get },
+  { .name = "job put",
+    .arguments = "JOB FILE [PATH]",
+    .summary = "Copy a file of up to 1 MiB into a running job",
+    .details = "FILE atomically replaces the job's file at PATH. By default, a file below the "
+               "job's working directory keeps its path, and any other file goes into that "
+               "directory. The file is copied back only if the job changes it.",
+    .examples = "infinity job put melt-1 system/controlDict\n"
+                "infinity job put melt-1 /dev/null STOP",
+    .min_arguments = 2,
+    .max_arguments = 3,
+    .words = INF_WORDS_JOBS,
+    .run = run_put },
   { .name = "job rm",
     .arguments = "JOB…",
     .summary = "Remove finished jobs and their logs, but keep their results",

@@ -111,6 +111,7 @@ static const InfBusMethod methods[] = {
   { "OpenLog", G_CALLBACK (handle_open_log), INF_BUS_OP },
   { "ListFiles", G_CALLBACK (inf_ops_list_job_files), INF_BUS_OP },
   { "ReadFile", G_CALLBACK (inf_ops_read_job_file), INF_BUS_OP },
+  { "PutFile", G_CALLBACK (inf_ops_put_job_file), INF_BUS_OP },
   { "Remove", G_CALLBACK (handle_remove), INF_BUS_OP },
   { NULL },
 };

@@ -80,6 +80,8 @@ char *inf_ops_find_job_log (InfNode *node, const char *text, GError **error);
 void inf_ops_list_job_files (InfOp *op, const char *text, GError **error);
 void inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const char *file,
                             guint64 offset, GError **error);
+void inf_ops_put_job_file (InfOp *op, const char *text, const char *file, GVariant *data,
+                           GError **error);
 
 void inf_ops_verify_result (InfOp *op, const char *name, GError **error);
 void inf_ops_export_result (InfOp *op, const char *name, const char *const *outputs,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "grid/host/inf-host-disk.h"
 #include "grid/host/inf-host-lease.h"
 
 /* The handlers of a submitter's requests about one of its leases; see inf-lease-protocol.c. Each
@@ -12,6 +13,7 @@ void inf_lease_serve_check (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_pay (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_follow (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_browse (InfHostLease *lease, InfRpcCall *call);
+void inf_lease_serve_put (InfHostLease *lease, InfRpcCall *call, InfHostDisk *disk);
 void inf_lease_serve_terminate (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_stop (InfHostLease *lease, InfRpcCall *call);
 void inf_lease_serve_outputs (InfHostLease *lease, InfRpcCall *call);

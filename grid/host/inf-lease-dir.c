@@ -17,6 +17,7 @@
 #include <glib/gstdio.h>
 #include <limits.h>
 #include <linux/openat2.h>
+#include <stdint.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -28,6 +29,7 @@
  *   PATH/program/NAME  a built-in task, mounted read-only at /app/NAME
  *   PATH/log           a FIFO for the job's output, see inf-lease-log.c
  *   PATH/inputs        the files that were staged, to tell them from outputs after a restart
+ *   PATH/put/HASH      an empty marker for each file that inf_lease_dir_put() has placed
  *   PATH/started, …    the lease's state, see inf-saved-lease.c
  *
  * The files that a job leaves are untrusted. Collection checks their names, depth, number and
@@ -38,6 +40,8 @@
  * COPIED_BYTES_PER_US would take. The job cannot start without those hosts anyway. */
 #define COPIED_BYTES_PER_US 100
 #define MAX_MOVE_WAIT_US (5 * G_USEC_PER_SEC)
+/* Limits the markers in PATH/put, which disk scans don't count. */
+#define MAX_PUTS 10000
 
 typedef struct
 {
@@ -66,6 +70,7 @@ struct _InfLeaseDir
   GHashTable *staged;   /* path → Staged, for the inputs and the program */
   gboolean is_restored; /* the lists of staged files are only on disk */
   gboolean is_kept;
+  int n_puts; /* atomic */
 };
 
 /* The content of PATH/inputs. The lists are encoded, and have the times that are on disk. */
@@ -344,11 +349,11 @@ make_directory (InfLeaseDir *dir, const char *place, GError **error)
   return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", place);
 }
 
-/* Returns whether HOME is one of the links among the inputs, or is outside the job folder. */
+/* Returns whether @place is in one of the links among the inputs, or is outside the job folder. */
 static gboolean
-is_home_elsewhere (const InfLeaseDir *dir, const char *home_dir)
+is_elsewhere (const InfLeaseDir *dir, const char *place)
 {
-  g_autofree char *job_path = inf_job_path_from_absolute (dir->working_dir, home_dir);
+  g_autofree char *job_path = inf_job_path_from_absolute (dir->working_dir, place);
 
   for (guint i = 0; i < dir->files->files->len; i++)
     {
@@ -357,7 +362,7 @@ is_home_elsewhere (const InfLeaseDir *dir, const char *home_dir)
       if (file->kind == INF_LISTED_LINK && inf_path_get_below (job_path, file->path))
         return TRUE;
     }
-  return !is_shared (dir, home_dir);
+  return !is_shared (dir, place);
 }
 
 /* Runs before the links are created, so that no shared path can be a link or lead through one. */
@@ -367,7 +372,10 @@ make_shared_paths (InfLeaseDir *dir, const char *home_dir, GError **error)
   for (char **path = dir->shared_paths; *path; path++)
     if (!make_directory (dir, *path, error))
       return FALSE;
-  return !home_dir || is_home_elsewhere (dir, home_dir) || make_directory (dir, home_dir, error);
+  /* This fails if an input file is at /scratch. */
+  if (!is_elsewhere (dir, INF_JOB_FOLDER_USER_SCRATCH))
+    make_directory (dir, INF_JOB_FOLDER_USER_SCRATCH, NULL);
+  return !home_dir || is_elsewhere (dir, home_dir) || make_directory (dir, home_dir, error);
 }
 
 static GBytes *
@@ -471,6 +479,26 @@ inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *pr
     return FALSE;
   set_parent_times (dir);
   return save_inputs (dir, error);
+}
+
+/* Returns: (transfer full): the path of the marker for this version of the file at @job_path */
+static char *
+locate_put_marker (const InfLeaseDir *dir, const char *job_path, const struct stat *info)
+{
+  g_autofree char *version
+      = g_strdup_printf ("%jd %jd.%ld %s", (intmax_t)info->st_size, (intmax_t)info->st_mtim.tv_sec,
+                         info->st_mtim.tv_nsec, job_path);
+  g_autofree char *hash = g_compute_checksum_for_string (G_CHECKSUM_SHA256, version, -1);
+
+  return g_build_filename (dir->path, "put", hash, NULL);
+}
+
+static gboolean
+is_as_put (const InfLeaseDir *dir, const char *job_path, const struct stat *info)
+{
+  g_autofree char *marker = locate_put_marker (dir, job_path, info);
+
+  return access (marker, F_OK) == 0;
 }
 
 /* The state of a traversal of the job directory. */
@@ -643,7 +671,8 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
     reason = INF_MISSING_MANY;
   else if (!examine_entry (walk, dir_fd, name, path, &info))
     reason = INF_MISSING_UNREADABLE;
-  else if (!S_ISDIR (info.st_mode) && inf_is_placeholder (&info))
+  else if (!S_ISDIR (info.st_mode)
+           && (inf_is_placeholder (&info) || is_as_put (walk->dir, path, &info)))
     return TRUE;
   else if (S_ISREG (info.st_mode) && walk->patterns)
     {
@@ -801,4 +830,74 @@ inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path)
   close (top_fd);
   errno = code;
   return fd;
+}
+
+/* Fills the new file @fd, and marks it as no output. Sets errno on failure. */
+static gboolean
+write_put_file (InfLeaseDir *dir, int fd, const char *job_path, GBytes *data, mode_t mode)
+{
+  struct timespec times[2] = { { .tv_nsec = UTIME_OMIT } };
+  struct stat top, info;
+
+  /* The kernel's own timestamps are so coarse that a change by the job could get the same one. */
+  clock_gettime (CLOCK_REALTIME, &times[1]);
+  /* If this node runs as root, the job's files belong to another user. */
+  if (!inf_fd_write_all (fd, g_bytes_get_data (data, NULL), g_bytes_get_size (data))
+      || fchmod (fd, mode) != 0 || futimens (fd, times) != 0 || stat (dir->job_path, &top) != 0
+      || (top.st_uid != geteuid () && fchown (fd, top.st_uid, top.st_gid) != 0)
+      || fstat (fd, &info) != 0)
+    return FALSE;
+  g_autofree char *marker = locate_put_marker (dir, job_path, &info);
+  inf_autofd int marker_fd = open (marker, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  return marker_fd >= 0;
+}
+
+/**
+ * inf_lease_dir_put:
+ * @dir: the job may be running in it
+ * @job_path: a safe path in a directory that exists
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_FAILED
+ *
+ * Atomically creates or replaces a file, without following any link. It becomes an output or a
+ * checkpoint file only if the job changes or renames it. Blocks.
+ */
+gboolean
+inf_lease_dir_put (InfLeaseDir *dir, const char *job_path, GBytes *data, GError **error)
+{
+  g_autofree char *place = inf_job_path_to_absolute (dir->working_dir, job_path);
+  g_autofree char *parent = g_path_get_dirname (place), *name = g_path_get_basename (place);
+  g_autofree char *parent_path = inf_job_path_from_absolute (dir->working_dir, parent);
+  g_autofree char *canonical = inf_job_path_from_absolute (dir->working_dir, place);
+  g_autofree char *put_dir = g_build_filename (dir->path, "put", NULL);
+  g_autofree char *temporary = g_build_filename (put_dir, "XXXXXX", NULL);
+  struct stat parent_info, old;
+
+  if (!is_shared (dir, parent))
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is not in the job's folder", parent);
+  inf_autofd int parent_fd = inf_lease_dir_open_file (dir, parent_path);
+  if (parent_fd < 0 && errno == ELOOP)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "'%s' leads through a symbolic link; use its real path", parent);
+  if (parent_fd < 0 || fstat (parent_fd, &parent_info) != 0)
+    return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot open directory '%s'", parent);
+  gboolean exists = fstatat (parent_fd, name, &old, AT_SYMLINK_NOFOLLOW) == 0;
+  if (inf_is_placeholder (&parent_info) || (exists && inf_is_placeholder (&old)))
+    return inf_error_set (error, INF_ERROR_INVALID, "'%s' is in the job's read-only software",
+                          place);
+  if (g_atomic_int_add (&dir->n_puts, 1) >= MAX_PUTS)
+    return inf_error_set (error, INF_ERROR_TOO_LARGE, "a job can receive at most %d files",
+                          MAX_PUTS);
+
+  /* The job cannot reach the file until it is complete. */
+  g_mkdir (put_dir, 0700);
+  inf_autofd int fd = g_mkstemp_full (temporary, O_WRONLY | O_CLOEXEC, 0600);
+  mode_t mode = exists && S_ISREG (old.st_mode) ? old.st_mode & 0777 : 0644;
+  gboolean is_written = fd >= 0 && write_put_file (dir, fd, canonical, data, mode);
+  /* A script cannot be started while it is open for writing. */
+  if (is_written && close (g_steal_fd (&fd)) == 0
+      && renameat (AT_FDCWD, temporary, parent_fd, name) == 0)
+    return TRUE;
+  inf_error_set_errno (error, INF_ERROR_FAILED, "cannot write '%s'", place);
+  unlink (temporary);
+  return FALSE;
 }

@@ -23,5 +23,6 @@ gboolean inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins 
                                 InfCopy *copy, InfLeaseOutputs *outputs, GError **error);
 InfFileList *inf_lease_dir_list (InfLeaseDir *dir, char **patterns, GError **error);
 int inf_lease_dir_open_file (InfLeaseDir *dir, const char *job_path);
+gboolean inf_lease_dir_put (InfLeaseDir *dir, const char *job_path, GBytes *data, GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeaseDir, inf_lease_dir_free)

@@ -289,7 +289,8 @@ mirror_links (Walk *walk, const char *path)
   return g_steal_pointer (&place);
 }
 
-/* Shares the working and home directories. The shell's name for either may be a symbolic link. */
+/* Shares the working and home directories, and /scratch. The shell's name for the first two may be
+ * a symbolic link. */
 static void
 add_directories (Walk *walk)
 {
@@ -309,6 +310,7 @@ add_directories (Walk *walk)
     }
   if (g_strcmp0 (real_shell_dir, walk->working_dir) == 0 && inf_job_folder_can_hold (shell_dir))
     g_free (mirror_links (walk, shell_dir));
+  inf_job_layout_share_scratch (walk->layout, walk->working_dir);
 }
 
 static gboolean

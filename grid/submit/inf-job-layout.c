@@ -183,6 +183,30 @@ inf_job_layout_share_parent (InfJobLayout *layout, const char *path)
   return inf_job_layout_is_shared (layout, parent);
 }
 
+/* Shares /scratch, or the directory that the software's link there leads to. Software with a mount
+ * point stays visible in it. An image's files would not, so they take precedence. */
+void
+inf_job_layout_share_scratch (InfJobLayout *layout, const char *working_dir)
+{
+  g_autofree char *dir = inf_job_layout_resolve (layout, INF_JOB_FOLDER_SCRATCH);
+
+  if (g_str_equal (dir, "/tmp") || !inf_job_folder_can_cover (dir))
+    return;
+  for (guint i = 0; layout->manifest && i < layout->manifest->entries->len; i++)
+    {
+      const InfManifestEntry *entry
+          = &g_array_index (layout->manifest->entries, InfManifestEntry, i);
+
+      if (entry->size_bytes > 0 && inf_path_is_within (entry->path, dir)
+          && find_layer (layout, entry->path) == LAYER_ROOT)
+        return;
+    }
+  /* The working directory keeps its path in the job folder, even below an image's link. */
+  inf_job_layout_share (layout, inf_path_is_within (working_dir, INF_JOB_FOLDER_SCRATCH)
+                                    ? INF_JOB_FOLDER_SCRATCH
+                                    : dir);
+}
+
 /**
  * inf_job_layout_list_shared:
  *

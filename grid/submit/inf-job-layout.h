@@ -24,6 +24,7 @@ gboolean inf_job_layout_is_mounted_software (const InfJobLayout *layout, const c
 
 void inf_job_layout_share (InfJobLayout *layout, const char *path);
 gboolean inf_job_layout_share_parent (InfJobLayout *layout, const char *path);
+void inf_job_layout_share_scratch (InfJobLayout *layout, const char *working_dir);
 char **inf_job_layout_list_shared (const InfJobLayout *layout);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobLayout, inf_job_layout_free)

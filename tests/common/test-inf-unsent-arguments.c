@@ -48,6 +48,7 @@ test_outputs_and_system_paths_are_left_out (void)
   assert_unsent ("'args': <['-o', 'old', '--output-file=old', '-log', 'old', 'of=old']>", "");
   assert_unsent ("'args': <['old', '--layout', 'in']>, 'outputs': <['old']>", "in");
   assert_unsent ("'args': <['', '.', '..', '/', '/dev/null', '/tmp', '/proc/cpuinfo']>", "");
+  assert_unsent ("'args': <['--tmp=/scratch', '/scratch/']>", "");
   assert_unsent ("'args': <['/usr/bin/env']>, 'no-software': <true>", "");
 }
 

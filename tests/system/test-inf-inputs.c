@@ -61,6 +61,7 @@ test_cancelling_releases_the_copies (void)
   grid_assert_prints (grid, "echo 1 >in; infinity submit -q --name stuck -N 9 --input in /bin/cat",
                       "*");
   g_assert_false (has_no_objects (NULL));
+  grid_assert_prints (grid, "infinity job put stuck-1 /dev/null STOP", "*has not started yet*");
   grid_must (grid, "oak", "job", "cancel", "stuck-1", NULL);
   grid_poll (has_no_objects, NULL, GRID_TIMEOUT_MS, "the copies to be released");
 }
@@ -209,6 +210,37 @@ test_outside_outputs_stay_in_the_result (void)
 }
 
 static void
+test_scratch_is_writable (void)
+{
+  grid_write_script (grid, "scratch",
+                     "cd /scratch/$USER && mkdir -p 7 && echo 1 >7/$INFINITY_HOST");
+  grid_assert_prints (grid, "infinity run -q -N 2 ./scratch",
+                      "*outside the working directory*outside-workdir/scratch/job/7/ash, "
+                      "outside-workdir/scratch/job/7/elm.*");
+}
+
+/* @option: chooses between the shared folder and separate ones */
+static void
+test_a_put_file_reaches_all_hosts (gconstpointer option)
+{
+  g_autofree char *script = g_strdup_printf (
+      "mkdir sub; echo old >sub/in; n=put-$$\n"
+      "infinity run -q -N 2 %s --name $n -i sub --to . ./wait | {\n"
+      "  read a; read b; echo new >sub/in; infinity job put $n sub/in; echo newer >sub/in\n"
+      "  head -c 1048577 /dev/zero | infinity job put $n /dev/stdin large\n"
+      "  infinity job put $n /dev/null STOP 2>/dev/null; cat; }\n"
+      "cat sub/in; ls; infinity job put $n wait",
+      (const char *)option);
+
+  grid_write_script (
+      grid, "wait",
+      "cat sub/in; until [ -e STOP ]; do sleep 0.1; done; test -w STOP && cat sub/in");
+  grid_assert_prints (grid, script,
+                      "Placed 'sub/in' in job put-*too large*\nnew\nnew\nnewer\nsub\nwait\n"
+                      "*has finished*");
+}
+
+static void
 test_a_checkpoint_may_be_outside (void)
 {
   grid_write_script (
@@ -247,6 +279,10 @@ add_tests (void)
   g_test_add_func ("/inputs/paths", test_paths_are_the_submitters);
   g_test_add_func ("/inputs/unsent", test_unsent_arguments_are_reported);
   g_test_add_func ("/inputs/outside-outputs", test_outside_outputs_stay_in_the_result);
+  g_test_add_func ("/inputs/scratch", test_scratch_is_writable);
+  g_test_add_data_func ("/inputs/put", "", test_a_put_file_reaches_all_hosts);
+  g_test_add_data_func ("/inputs/put-separate", "--separate-folders",
+                        test_a_put_file_reaches_all_hosts);
   g_test_add_func ("/inputs/outside-checkpoint", test_a_checkpoint_may_be_outside);
   g_test_add_func ("/inputs/retry", test_a_retry_has_the_same_inputs_and_checkpoint_times);
 }

@@ -340,7 +340,7 @@ set_program (Fixture *fixture, const char *relative)
 }
 
 /* @expected: "PROGRAM | FILE… | SHARED PATH…". "@" stands for the fixture's directory, and "+" for
- *   its job path */
+ *   its job path. /scratch is left out */
 static void
 assert_layout (Fixture *fixture, const char *expected)
 {
@@ -362,7 +362,8 @@ assert_layout (Fixture *fixture, const char *expected)
     }
   g_string_append (text, " |");
   for (char **path = snapshot->shared_paths; *path; path++)
-    g_string_append_printf (text, " %s", *path);
+    if (!g_str_equal (*path, INF_JOB_FOLDER_SCRATCH))
+      g_string_append_printf (text, " %s", *path);
   g_string_replace (text, outside, "+", 0);
   g_string_replace (text, fixture->dir, "@", 0);
   g_assert_cmpstr (text->str, ==, expected);
@@ -435,6 +436,29 @@ test_software_is_not_sent_twice (Fixture *fixture, gconstpointer data)
   add_in_place (fixture, "case");
   add_in_place (fixture, "case/venv");
   assert_layout (fixture, " | solve | @/case @/home");
+}
+
+/* @file: the only file of the software, below a mount point if @is_mounted */
+static gboolean
+shares_scratch (Fixture *fixture, const char *file, gboolean is_mounted)
+{
+  g_clear_pointer (&fixture->manifest, inf_manifest_unref);
+  fixture->manifest = inf_manifest_new ("x86_64", "");
+  inf_manifest_add (fixture->manifest, &(InfManifestEntry){ .path = file, .size_bytes = 1 });
+  if (is_mounted)
+    inf_manifest_add_mount_point (fixture->manifest, file);
+  g_assert_true (inf_manifest_finish (fixture->manifest, NULL));
+  g_autoptr (GBytes) bytes = take (fixture, NULL);
+  g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (bytes, NULL);
+  return g_strv_contains ((const char *const *)snapshot->shared_paths, INF_JOB_FOLDER_SCRATCH);
+}
+
+static void
+test_scratch_hides_no_software (Fixture *fixture, gconstpointer data)
+{
+  g_assert_true (shares_scratch (fixture, "/usr/bin/solver", FALSE));
+  g_assert_true (shares_scratch (fixture, "/scratch/me/solver", TRUE));
+  g_assert_false (shares_scratch (fixture, "/scratch/me/solver", FALSE));
 }
 
 static void
@@ -515,6 +539,7 @@ main (int argc, char **argv)
   ADD ("linked-program", test_a_linked_program_is_at_its_real_path);
   ADD ("linked-directories", test_linked_directories_have_both_names);
   ADD ("software", test_software_is_not_sent_twice);
+  ADD ("scratch", test_scratch_hides_no_software);
   ADD ("saved-software", test_software_is_saved);
   ADD ("input-and-program", test_an_input_cannot_replace_the_program);
   ADD ("cancel", test_copying_can_be_cancelled);
