@@ -98,6 +98,11 @@ check_arguments (Search *search, char **args)
       check_value (search, i > 0 ? args[i - 1] : "", args[i]);
       if (option && !strchr (option, ' '))
         check_value (search, option, equals + 1);
+
+      g_auto (GStrv) list = g_strsplit (equals ? equals + 1 : args[i], ":", -1);
+      for (char **item = list; list[0] && list[1] && *item; item++)
+        if (!strchr (args[i], ' '))
+          check_value (search, "", *item);
     }
 }
 
@@ -117,8 +122,8 @@ read_places (Search *search, const InfJobSpec *spec)
  * inf_unsent_arguments_list:
  * @local_dir: the real path of the directory that relative arguments refer to on this machine
  *
- * Checks each argument, and the value of each NAME=VALUE argument. The caller must still check
- * whether a file is part of the job's software. Blocks.
+ * Checks each argument, the value of each NAME=VALUE argument, and each item of a list such as
+ * "a:b". The caller must still check whether a file is part of the job's software. Blocks.
  *
  * Returns: (transfer full): the names of local files and directories that are not among the inputs
  */

@@ -28,6 +28,7 @@ test_local_files_are_found (void)
 {
   assert_unsent ("'args': <['in', '--mesh=../data/x', 'if=@/case/sent', 'dir', 'absent', 'in']>",
                  "in ../data/x @/case/sent dir");
+  assert_unsent ("'args': <['-cp', 'absent:in', '--path=dir:old']>", "in dir old");
   assert_unsent ("'commands': <[(uint32 1, '/bin/true', ['in'])]>", "in");
   assert_unsent ("'args': <['in']>, 'inputs': <[('other', '@/case/in')]>", "in");
 }

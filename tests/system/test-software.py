@@ -61,12 +61,39 @@ def libraries(case):
     # A retry could add the library too, so check that it is found before the job runs.
     listed = case.type(f"LD_LIBRARY_PATH=~/opt/lib {case.lab.infinity} run --dry-run -n 4 ./solver")
     assert "libscale.so.1.0" in listed, listed
-    seen = case.type(f"{case.lab.infinity} run -q -n 1 --with ~/opt/bin/solver ls ~/opt/lib")
+    seen = case.type(f"LD_LIBRARY_PATH=~/opt/lib {case.lab.infinity} run -q -n 1 --with ./solver ls ~/opt/lib")
     assert seen.split() == ["libscale.so.1", "libscale.so.1.0"], seen
     expected = ["42"] * 4
     assert case.compare("-n 4 ./solver", r"sum (\d+)", first="export LD_LIBRARY_PATH=~/opt/lib") == expected
     assert case.compare("-n 4 ./linked", r"sum (\d+)") == expected
     assert case.compare("-n 4 solver", r"sum (\d+)", first="PATH=~/opt/bin:$PATH") == expected
+
+
+def home_prefix(case):
+    """The program finds its data relative to the path that it was started by."""
+    case.write("solver", '#!/bin/sh\ncat "${0%/*}/../share/table"; ls "${0%/*}/.."\n')
+    case.type("mkdir -p ~/sw/1.0/bin ~/sw/1.0/share ~/sw/1.0/src; mv solver ~/sw/1.0/bin; ln -s 1.0 ~/sw/current; "
+              "echo 17 >~/sw/1.0/share/table")
+    for command in ("~/sw/current/bin/solver", "sh -c '$HOME/sw/1.0/bin/solver'"):
+        assert case.type(f"{case.lab.infinity} run -q -n 1 {command}").split() == ["17", "bin", "share"]
+
+
+def toolchain(case):
+    """Each script builds a program on the host. The last one needs MPICH's launcher."""
+    case.write("solver.c", SOLVER + "#include <gmp.h>\nint scale (int value) { return mp_bits_per_limb * value; }\n")
+    case.write("Makefile", "CC = mpicc\nLDLIBS = $(shell pkg-config --libs gmp)\nsolver:\n")
+    case.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.13)\nproject(solver)\nfind_package(MPI REQUIRED)\n"
+               "add_executable(solver solver.c)\ntarget_link_libraries(solver MPI::MPI_C gmp)\n")
+    for build in ("make", "cmake .; cmake --build .", "make CC=mpicc.mpich"):
+        case.write("job.sh", f"#!/bin/sh -e\n#SBATCH -n 2\n{build}\nsrun ./solver\n")
+        printed = case.type(f"{case.lab.infinity} run --to $(mktemp -d) job.sh 2>&1")
+        assert printed.count("sum 64") == 2 and "retrying" not in printed, printed
+
+
+def graphviz(case):
+    """No package owns the list of plugins, or the links that configure the fonts."""
+    case.write("graph.dot", "digraph { mesh -> solution }\n")
+    assert case.compare("-n 1 dot -Tsvg graph.dot", r"^<.*")
 
 
 def shell_script(case):
@@ -288,6 +315,9 @@ SHELL = ("/bin/sh", "dash")
 NEEDS = {
     hosts_are_bare: SHELL,
     libraries: MPICC,
+    home_prefix: SHELL,
+    toolchain: ("/usr/bin/cmake", "cmake"),
+    graphviz: ("/usr/bin/dot", "graphviz"),
     shell_script: PYTHON,
     venv: PYTHON,
     retries: ("/usr/bin/ninja", "ninja-build"),

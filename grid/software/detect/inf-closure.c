@@ -6,6 +6,7 @@
 #include "grid/software/detect/inf-package-set.h"
 #include "grid/software/detect/inf-prefix.h"
 
+#include <glob.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -31,6 +32,7 @@ struct _InfClosure
   GHashTable *claimed; /* each InfFile whose origin has been decided */
   GHashTable *queued;  /* the top of each Pending -> its InfSoftwarePart */
   GArray *pending;
+  GPtrArray *links;               /* each InfFile in a prefix whose target may be needed */
   GHashTable *passed_dirs;        /* each InfFile that a path leaves through ".." */
   GHashTable *standard_libraries; /* each queued InfFile such as PREFIX/lib/python3.12 */
   InfFile *open_mpi;
@@ -52,6 +54,7 @@ inf_closure_new (const InfDpkg *dpkg, InfFileTree *tree, InfLoader *loader, InfJ
   self->passed_dirs = g_hash_table_new (NULL, NULL);
   self->standard_libraries = g_hash_table_new (NULL, NULL);
   self->pending = g_array_new (FALSE, FALSE, sizeof (Pending));
+  self->links = g_ptr_array_new ();
   return self;
 }
 
@@ -64,6 +67,7 @@ inf_closure_free (InfClosure *self)
   g_hash_table_unref (self->claimed);
   g_hash_table_unref (self->queued);
   g_array_unref (self->pending);
+  g_ptr_array_unref (self->links);
   g_hash_table_unref (self->passed_dirs);
   g_hash_table_unref (self->standard_libraries);
   g_clear_error (&self->error);
@@ -260,6 +264,53 @@ claim_for_opt (InfClosure *self, InfFile *file)
   return TRUE;
 }
 
+static gboolean
+is_standard_library (InfClosure *self, InfFile *dir)
+{
+  return g_str_has_prefix (dir->name, "python")
+         && inf_file_tree_get_child (self->tree, dir, "os.py");
+}
+
+static gboolean
+has_home_prefix (InfClosure *self, const InfFile *file)
+{
+  return S_ISREG (file->mode) && (file->mode & 0111) && g_str_equal (file->parent->name, "bin")
+         && self->places->home
+         && inf_program_has_home_prefix (file->path, self->places->home->path);
+}
+
+/* Adds the directories that `make install` fills for the programs in @top/bin. The rest of @top may
+ * be a project with private files. */
+static void
+add_home_prefix (InfClosure *self, InfFile *top)
+{
+  g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, top);
+
+  for (guint i = 0; i < children->len; i++)
+    {
+      InfFile *child = children->pdata[i];
+      InfFile *dir = inf_file_tree_resolve (self->tree, top, child->name, NULL);
+
+      if (!(g_str_has_prefix (child->name, "lib") || g_str_equal (child->name, "share")
+            || g_str_equal (child->name, "include"))
+          || !dir || !S_ISDIR (dir->mode) || child == self->places->working_dir
+          || inf_job_places_is_input (self->places, child) || is_queued (self, child))
+        continue;
+      if (child->target)
+        {
+          inf_file_tree_include (self->tree, child, add_part (self, INF_SOFTWARE_PART_FILE, child));
+          g_ptr_array_add (self->links, child);
+          continue;
+        }
+      g_autoptr (GPtrArray) entries = inf_file_tree_list (self->tree, dir);
+      for (guint j = 0; j < entries->len; j++)
+        if (is_standard_library (self, entries->pdata[j]) && !is_queued (self, entries->pdata[j]))
+          g_hash_table_add (self->standard_libraries, entries->pdata[j]);
+      queue_prefix (self,
+                    &(InfPrefix){ dir, INF_SOFTWARE_PART_DIRECTORY, .omits_job_folder = TRUE });
+    }
+}
+
 /* The job's folder cannot add files to /usr, where a system without dpkg has all its programs. */
 static gboolean
 is_installed_program (InfClosure *self, const InfFile *file, InfUse use)
@@ -277,6 +328,8 @@ claim (InfClosure *self, InfFile *file, InfUse use)
   if ((!is_new && use == INF_USE_SUPPORT) || claim_for_package (self, file, use) || file->part
       || claim_for_prefix (self, file))
     return;
+  if (use != INF_USE_SUPPORT && use != INF_USE_TASK && has_home_prefix (self, file))
+    add_home_prefix (self, file->parent->parent);
   if (!inf_job_places_is_input (self->places, file))
     {
       if (!file->target && (use == INF_USE_PROGRAM || use == INF_USE_COMMAND)
@@ -296,8 +349,9 @@ static void
 claim_steps (InfClosure *self, GPtrArray *steps, InfFile *file, InfUse use)
 {
   gboolean is_packaged = file->part && file->part->kind == INF_SOFTWARE_PART_PACKAGE;
-  /* The links to a loose program travel with it. */
-  gboolean is_input = is_started (use) && inf_job_places_is_input (self->places, file);
+  /* The links to a loose program travel with it, unless they may also lead to its prefix. */
+  gboolean is_input = is_started (use) && inf_job_places_is_input (self->places, file)
+                      && !has_home_prefix (self, file);
 
   for (guint i = 0; i < steps->len; i++)
     {
@@ -346,6 +400,16 @@ is_gpu_toolkit (const InfFile *library)
              || g_str_has_prefix (library->name, "libnvidia-"));
 }
 
+/* @name: the name under which the job loads @library */
+static void
+note_mpi_library (InfClosure *self, InfFile *library, const char *name)
+{
+  if (!self->open_mpi && inf_library_is_open_mpi (name))
+    self->open_mpi = library;
+  if (!self->mpich && inf_library_is_mpich (name))
+    self->mpich = library;
+}
+
 static void
 add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
 {
@@ -354,6 +418,8 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
 
   if (!elf)
     return;
+  if (use == INF_USE_COMMAND && strstr (strrchr (path, '/'), ".so."))
+    note_mpi_library (self, file, strrchr (path, '/') + 1);
   g_autoptr (GPtrArray) missing = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GPtrArray) paths
       = inf_loader_list_libraries (self->loader, file, path, is_used && elf->interpreter, missing);
@@ -368,10 +434,8 @@ add_libraries (InfClosure *self, InfFile *file, const char *path, InfUse use)
         continue;
       claim (self, library, INF_USE_SUPPORT);
       claim_steps (self, steps, library, INF_USE_SUPPORT);
-      if (is_used && !self->open_mpi && inf_library_is_open_mpi (name))
-        self->open_mpi = library;
-      if (is_used && !self->mpich && inf_library_is_mpich (name))
-        self->mpich = library;
+      if (is_used)
+        note_mpi_library (self, library, name);
     }
   /* A module may rely on libraries that its interpreter has loaded. */
   if (missing->len > 0 && (is_started (use) || (is_used && elf->interpreter)))
@@ -422,13 +486,6 @@ add_package_dir (InfClosure *self, InfFile *dir, InfUse use)
       else
         claim (self, child, INF_USE_SUPPORT);
     }
-}
-
-static gboolean
-is_standard_library (InfClosure *self, InfFile *dir)
-{
-  return g_str_has_prefix (dir->name, "python")
-         && inf_file_tree_get_child (self->tree, dir, "os.py");
 }
 
 static void
@@ -514,6 +571,73 @@ inf_closure_add_package (InfClosure *self, const char *name, InfUse use)
   return package != NULL;
 }
 
+/* Adds the package that owns @path, unless one of the user's own links leads there. */
+static void
+add_owner (InfClosure *self, const char *path, gboolean with_dirs)
+{
+  g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+  InfFile *file = inf_file_tree_resolve (self->tree, NULL, path, steps);
+
+  if (!file || !inf_system_file_is_shareable (file))
+    return;
+  for (guint i = 0; i < steps->len; i++)
+    {
+      const InfFile *step = steps->pdata[i];
+
+      if (!inf_file_is_below_path (step, "/usr") && !inf_file_is_below_path (step, "/etc")
+          && step->parent->parent && !inf_dpkg_find_owner (self->dpkg, step->path))
+        return;
+    }
+  if (S_ISREG (file->mode)
+      && (file->part ? file->part->kind == INF_SOFTWARE_PART_PACKAGE
+                     : inf_dpkg_find_owner (self->dpkg, file->path) != NULL))
+    inf_closure_add_path (self, path, INF_USE_SUPPORT);
+  else if (with_dirs && inf_system_dir_can_be_owned (file))
+    {
+      g_autoptr (GPtrArray) owners = inf_dpkg_list_dir_owners (self->dpkg, file->path);
+
+      for (guint i = 0; i < owners->len; i++)
+        inf_package_set_add (self->packages, owners->pdata[i]);
+      if (owners->len > 0)
+        claim_steps (self, steps, file, INF_USE_SUPPORT);
+    }
+}
+
+/**
+ * inf_closure_add_mentioned:
+ * @text: an argument or a variable
+ * @with_dirs: whether a package's own directory counts too, unless it is in a search path
+ *
+ * Adds the packages that own the files whose absolute paths are in @text, as in "--in=/a:/b",
+ * "-I/a" and "/usr/share/a/[bc]". Adds no other files.
+ */
+void
+inf_closure_add_mentioned (InfClosure *self, const char *text, gboolean with_dirs)
+{
+  g_auto (GStrv) pieces = g_strsplit_set (text, ":=,;@ \t\n\"'()", -1);
+
+  with_dirs = with_dirs && !strchr (text, ':');
+  if (*text == '/')
+    add_owner (self, text, with_dirs);
+  for (char **piece = pieces; *piece && !should_stop (self); piece++)
+    {
+      const char *path = **piece == '-' ? strchr (*piece, '/') : *piece;
+      glob_t matches = { 0 };
+
+      if (!path || *path != '/')
+        continue;
+      add_owner (self, path, with_dirs);
+      /* A pattern in a directory such as /usr/bin would select every package. */
+      g_autofree char *parent = g_path_get_dirname (path);
+      InfFile *dir = inf_file_tree_resolve (self->tree, NULL, parent, NULL);
+      if (strpbrk (path, "*?[") && dir && inf_system_dir_can_be_owned (dir)
+          && glob (path, 0, NULL, &matches) == 0)
+        for (gsize i = 0; i < matches.gl_pathc; i++)
+          add_owner (self, matches.gl_pathv[i], FALSE);
+      globfree (&matches);
+    }
+}
+
 /* Adds a file that a package's scripts write. It counts as part of that package, if installed. */
 void
 inf_closure_add_generated_file (InfClosure *self, const char *path, const char *package_name)
@@ -550,7 +674,7 @@ inf_closure_has_path (InfClosure *self, const char *path)
 }
 
 static void
-include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *links)
+include_dir (InfClosure *self, const Pending *pending, InfFile *dir)
 {
   g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, dir);
 
@@ -564,11 +688,14 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
         continue;
       if (pending->prefix.kind == INF_SOFTWARE_PART_DIRECTORY && is_private_within (child, dir))
         continue;
+      if (pending->prefix.omits_job_folder
+          && (child == self->places->working_dir || inf_job_places_is_input (self->places, child)))
+        continue;
       if (S_ISDIR (child->mode))
         {
           if (should_stop (self))
             return;
-          include_dir (self, pending, child, links);
+          include_dir (self, pending, child);
           continue;
         }
       /* It may have been included by itself before its directory was. */
@@ -576,7 +703,7 @@ include_dir (InfClosure *self, const Pending *pending, InfFile *dir, GPtrArray *
         child->part = pending->part;
       inf_file_tree_include (self->tree, child, pending->part);
       if (child->target)
-        g_ptr_array_add (links, child);
+        g_ptr_array_add (self->links, child);
       else if (may_be_elf (child))
         add_libraries (self, child, child->path, INF_USE_SUPPORT);
     }
@@ -604,12 +731,12 @@ follow_link (InfClosure *self, InfFile *link)
 }
 
 static void
-include_prefix (InfClosure *self, const Pending *pending, GPtrArray *links)
+include_prefix (InfClosure *self, const Pending *pending)
 {
   g_autofree char *interpreter = inf_prefix_dup_base_interpreter (&pending->prefix);
 
   if (may_send (self, pending->prefix.top))
-    include_dir (self, pending, pending->prefix.top, links);
+    include_dir (self, pending, pending->prefix.top);
   if (interpreter)
     inf_closure_add_path (self, interpreter, INF_USE_COMMAND);
 }
@@ -652,19 +779,17 @@ include_passed_dirs (InfClosure *self)
 gboolean
 inf_closure_finish (InfClosure *self, GError **error)
 {
-  g_autoptr (GPtrArray) links = g_ptr_array_new ();
-
   /* Each of the two kinds of work can add more of the other. */
   for (guint n_prefixes = 0, n_links = 0; !should_stop (self);)
     if (n_prefixes < self->pending->len)
       {
         Pending pending = g_array_index (self->pending, Pending, n_prefixes++);
 
-        include_prefix (self, &pending, links);
+        include_prefix (self, &pending);
       }
-    else if (n_links < links->len)
+    else if (n_links < self->links->len)
       {
-        InfFile *link = links->pdata[n_links++];
+        InfFile *link = self->links->pdata[n_links++];
 
         if (!follow_link (self, link))
           warn (self,

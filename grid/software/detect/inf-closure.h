@@ -38,6 +38,7 @@ void inf_closure_free (InfClosure *self);
 
 gboolean inf_closure_add_package (InfClosure *self, const char *name, InfUse use);
 InfFile *inf_closure_add_path (InfClosure *self, const char *path, InfUse use);
+void inf_closure_add_mentioned (InfClosure *self, const char *text, gboolean with_dirs);
 void inf_closure_add_generated_file (InfClosure *self, const char *path, const char *package_name);
 void inf_closure_add_environment (InfClosure *self, const char *path);
 gboolean inf_closure_has_path (InfClosure *self, const char *path);

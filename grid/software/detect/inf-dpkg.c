@@ -30,6 +30,7 @@ struct _InfDpkg
   GPtrArray *packages;
   GHashTable *providers;  /* a real or virtual name -> GPtrArray of InfPackage */
   GHashTable *diversions; /* the original path -> Diversion */
+  GHashTable *watchers;   /* a directory -> the InfPackage that indexes its contents */
   GPtrArray *alternatives;
   GArray *hashes; /* of wchar_t, so that wmemchr() can search them; grouped by package */
 };
@@ -228,6 +229,25 @@ read_alternatives (InfDpkg *self)
     }
 }
 
+/* Each line has a directory and the package whose trigger runs when its contents change. The
+ * trigger writes its index into that directory or into the parent. */
+static void
+read_triggers (InfDpkg *self)
+{
+  g_autofree char *text = read_admin_file (self, "triggers/File");
+
+  for (char *rest = text, *line; (line = strsep (&rest, "\n"));)
+    {
+      const char *dir = strsep (&line, " ");
+      const InfPackage *package = line ? inf_dpkg_lookup (self, strsep (&line, "/")) : NULL;
+
+      if (!package)
+        continue;
+      g_hash_table_insert (self->watchers, g_strdup (dir), (gpointer)package);
+      g_hash_table_insert (self->watchers, g_path_get_dirname (dir), (gpointer)package);
+    }
+}
+
 /**
  * inf_dpkg_read:
  * @admin_dir: usually /var/lib/dpkg
@@ -247,6 +267,7 @@ inf_dpkg_read (const char *admin_dir)
   self->providers
       = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, (GDestroyNotify)g_ptr_array_unref);
   self->diversions = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, g_free);
+  self->watchers = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   self->alternatives = g_ptr_array_new ();
   self->hashes = g_array_new (FALSE, FALSE, sizeof (wchar_t));
 
@@ -261,6 +282,7 @@ inf_dpkg_read (const char *admin_dir)
     index_files (self, self->packages->pdata[i]);
   read_diversions (self);
   read_alternatives (self);
+  read_triggers (self);
   return self;
 }
 
@@ -281,6 +303,7 @@ clear (gpointer data)
   g_ptr_array_unref (self->packages);
   g_hash_table_unref (self->providers);
   g_hash_table_unref (self->diversions);
+  g_hash_table_unref (self->watchers);
   g_ptr_array_unref (self->alternatives);
   g_array_unref (self->hashes);
 }
@@ -360,17 +383,18 @@ installs (const InfDpkg *self, const InfPackage *package, const char *key, const
   return FALSE;
 }
 
+/* @index: (inout): the first package to check; afterwards, the one after the result */
 static const InfPackage *
-search (const InfDpkg *self, const char *listed_path, const char *path)
+search (const InfDpkg *self, const char *listed_path, const char *path, guint *index)
 {
   const char *key = get_key (listed_path);
   const wchar_t *hashes = (const wchar_t *)self->hashes->data;
   wchar_t hash = hash_key (key, strlen (key));
-  guint start = 0;
+  guint start = *index > 0 ? ((InfPackage *)self->packages->pdata[*index - 1])->end_of_hashes : 0;
 
-  for (guint i = 0; i < self->packages->len; i++)
+  while (*index < self->packages->len)
     {
-      const InfPackage *package = self->packages->pdata[i];
+      const InfPackage *package = self->packages->pdata[(*index)++];
       guint end = package->end_of_hashes;
 
       if (end > start && wmemchr (hashes + start, hash, end - start)
@@ -391,15 +415,45 @@ search (const InfDpkg *self, const char *listed_path, const char *path)
 const InfPackage *
 inf_dpkg_find_owner (const InfDpkg *self, const char *path)
 {
-  const InfPackage *owner = search (self, path, path);
+  const InfPackage *owner = search (self, path, path, &(guint){ 0 });
   GHashTableIter iter;
   gpointer original, diversion;
 
   g_hash_table_iter_init (&iter, self->diversions);
   while (!owner && g_hash_table_iter_next (&iter, &original, &diversion))
     if (g_str_equal (get_key (((Diversion *)diversion)->moved_to), get_key (path)))
-      owner = search (self, original, path);
+      owner = search (self, original, path, &(guint){ 0 });
   return owner;
+}
+
+/**
+ * inf_dpkg_list_dir_owners:
+ * @path: a directory, as for inf_dpkg_find_owner()
+ *
+ * A directory is a package's own if only packages of the same source have it. One that others add
+ * plugins to, such as /usr/share/glib-2.0/schemas, belongs to the source that indexes them.
+ *
+ * Returns: (transfer container) (element-type InfPackage): the packages whose own directory it is
+ */
+GPtrArray *
+inf_dpkg_list_dir_owners (const InfDpkg *self, const char *path)
+{
+  const InfPackage *watcher = g_hash_table_lookup (self->watchers, path), *first = watcher;
+  GPtrArray *owners = g_ptr_array_new ();
+  guint index = 0;
+
+  for (const InfPackage *package; (package = search (self, path, path, &index));)
+    {
+      first = first ? first : package;
+      if (g_str_equal (package->source, first->source))
+        g_ptr_array_add (owners, (gpointer)package);
+      else if (!watcher)
+        {
+          g_ptr_array_set_size (owners, 0);
+          break;
+        }
+    }
+  return owners;
 }
 
 /**

@@ -39,6 +39,7 @@ gboolean inf_dpkg_is_current (const InfDpkg *self);
 
 const InfPackage *inf_dpkg_lookup (const InfDpkg *self, const char *name);
 const InfPackage *inf_dpkg_find_owner (const InfDpkg *self, const char *path);
+GPtrArray *inf_dpkg_list_dir_owners (const InfDpkg *self, const char *path);
 const InfPackage *inf_dpkg_find_diverter (const InfDpkg *self, const char *path,
                                           const char **ret_moved_to);
 GPtrArray *inf_dpkg_list_related (const InfDpkg *self, const InfPackage *package,

@@ -86,7 +86,7 @@ inf_loader_new (InfFileTree *tree, InfFile *working_dir, const char *library_pat
 
   self->tree = tree;
   self->working_dir = working_dir;
-  self->library_path = library_path ? g_strdelimit (g_strdup (library_path), ";", ':') : NULL;
+  inf_loader_set_library_path (self, library_path);
   self->preload = g_strsplit_set (preload ? preload : "", ": ", -1);
   self->cache
       = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, (GDestroyNotify)g_ptr_array_unref);
@@ -108,6 +108,14 @@ inf_loader_free (InfLoader *self)
   g_hash_table_unref (self->elfs);
   g_hash_table_unref (self->expanded);
   g_free (self);
+}
+
+/* Replaces the nullable `LD_LIBRARY_PATH` for the following searches. */
+void
+inf_loader_set_library_path (InfLoader *self, const char *library_path)
+{
+  g_free (self->library_path);
+  self->library_path = library_path ? g_strdelimit (g_strdup (library_path), ";", ':') : NULL;
 }
 
 /* Returns: (transfer none) (nullable): as inf_executable_read_links(), for a nullable @file */
@@ -198,6 +206,17 @@ search (InfLoader *self, const Object *object, const char *name)
   return search_dirs (
       self, object,
       "/lib/" INF_MULTIARCH ":/usr/lib/" INF_MULTIARCH ":/lib64:/usr/lib64:/lib:/usr/lib", name);
+}
+
+/* Returns: (transfer full) (nullable): the file that dlopen() in the nullable @program would load
+ */
+char *
+inf_loader_find_library (InfLoader *self, InfFile *program, const char *name)
+{
+  const InfExecutable *elf = inf_loader_read (self, program);
+  g_autofree char *origin = elf ? g_path_get_dirname (program->path) : NULL;
+
+  return elf ? search (self, &(Object){ NULL, elf, origin }, name) : NULL;
 }
 
 static void

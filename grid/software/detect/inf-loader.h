@@ -14,6 +14,9 @@ InfLoader *inf_loader_new (InfFileTree *tree, InfFile *working_dir, const char *
                            const char *preload);
 void inf_loader_free (InfLoader *self);
 
+void inf_loader_set_library_path (InfLoader *self, const char *library_path);
+
+char *inf_loader_find_library (InfLoader *self, InfFile *program, const char *name);
 const InfExecutable *inf_loader_read (InfLoader *self, InfFile *file);
 GPtrArray *inf_loader_list_libraries (InfLoader *self, InfFile *file, const char *path,
                                       gboolean is_complete, GPtrArray *missing);

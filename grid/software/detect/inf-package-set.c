@@ -1,5 +1,7 @@
 #include "grid/software/detect/inf-package-set.h"
 
+#include "grid/job/inf-private-files.h"
+
 #include <string.h>
 
 struct _InfPackageSet
@@ -8,6 +10,7 @@ struct _InfPackageSet
   InfFileTree *tree;
   InfSoftware *software;
   GHashTable *parts; /* InfPackage -> InfSoftwarePart */
+  GHashTable *dirs;  /* each InfFile that a package lists, and that may be its own directory */
 };
 
 /* Dependencies that no job uses. Most serve only to install a package. Open MPI reaches other hosts
@@ -49,6 +52,29 @@ static const char *const private_names[] = {
   NULL,
 };
 
+/* The generated files outside /usr that are sent. Other settings may hold passwords. */
+static const struct
+{
+  const char *package;
+  const char *dir;
+} generated_settings[] = {
+  { "fontconfig-config", "/etc/fonts" },
+  { "tex-common", "/etc/texmf" },
+  { "tex-common", "/var/lib/texmf" },
+};
+
+/* Returns: whether @dir is below /usr, and is not one of the directories that all software shares.
+ *   The locales are generated for all users, and a job needs only its own */
+gboolean
+inf_system_dir_can_be_owned (const InfFile *dir)
+{
+  return S_ISDIR (dir->mode) && g_str_has_prefix (dir->path, "/usr/")
+         && !g_str_equal (dir->parent->path, "/usr") && !inf_file_is_below_path (dir, "/usr/local")
+         && !g_str_equal (dir->path, "/usr/lib/" INF_MULTIARCH)
+         && !g_str_equal (dir->path, "/usr/include/" INF_MULTIARCH)
+         && !g_str_equal (dir->path, "/usr/lib/locale");
+}
+
 /* Returns: whether a file that belongs to the system, and not to the user, may be sent */
 gboolean
 inf_system_file_is_shareable (const InfFile *file)
@@ -83,6 +109,7 @@ inf_package_set_new (const InfDpkg *dpkg, InfFileTree *tree, InfSoftware *softwa
   InfPackageSet *self = g_new (InfPackageSet, 1);
 
   *self = (InfPackageSet){ dpkg, tree, software, g_hash_table_new (NULL, NULL) };
+  self->dirs = g_hash_table_new (NULL, NULL);
   return self;
 }
 
@@ -92,6 +119,7 @@ inf_package_set_free (InfPackageSet *self)
   if (!self)
     return;
   g_hash_table_unref (self->parts);
+  g_hash_table_unref (self->dirs);
   g_free (self);
 }
 
@@ -120,6 +148,13 @@ add_listed_path (InfPackageSet *self, const char *path, GPtrArray *steps, InfSof
       && (S_ISREG (file->mode) || inf_file_is_below_path (file, "/usr")
           || (file->target && !inf_file_is_below_path (file, "/var"))))
     include (self, file, steps, part);
+  if (file && inf_system_dir_can_be_owned (file))
+    {
+      g_autofree char *contents = g_strconcat (file->path, "/", NULL);
+
+      if (!is_unused_path (contents))
+        g_hash_table_add (self->dirs, file);
+    }
 }
 
 static gboolean
@@ -180,7 +215,8 @@ inf_package_set_add (InfPackageSet *self, const InfPackage *package)
 }
 
 /* Adds the installed packages that usually go with the package of a program: its data and
- * plugins, and what it recommends, apart from documentation and development files. */
+ * plugins, and what it recommends, apart from documentation and development files. A compiler
+ * only recommends those of the C library, but links nothing without them. */
 void
 inf_package_set_add_companions (InfPackageSet *self, const InfPackage *package)
 {
@@ -191,7 +227,8 @@ inf_package_set_add_companions (InfPackageSet *self, const InfPackage *package)
     {
       const InfPackage *other = others->pdata[i];
 
-      if (!strstr (other->name, "-doc") && !g_str_has_suffix (other->name, "-dev")
+      if (!strstr (other->name, "-doc")
+          && (!g_str_has_suffix (other->name, "-dev") || g_str_equal (other->name, "libc6-dev"))
           && !g_str_equal (other->name, "bash-completion") && is_used_dependency (package, other))
         inf_package_set_add (self, other);
     }
@@ -258,6 +295,71 @@ add_byte_code (InfPackageSet *self, InfFile *dir)
     }
 }
 
+/* Returns: (nullable): the part of an included package whose own directory is @dir */
+static InfSoftwarePart *
+find_dir_owner (InfPackageSet *self, const InfFile *dir)
+{
+  g_autoptr (GPtrArray) owners = inf_dpkg_list_dir_owners (self->dpkg, dir->path);
+  InfSoftwarePart *part = NULL;
+
+  for (guint i = 0; !part && i < owners->len; i++)
+    part = g_hash_table_lookup (self->parts, owners->pdata[i]);
+  return part;
+}
+
+/* Includes the public files below @dir that no package owns.
+ *
+ * @part: (nullable): %NULL to do so only if @dir is the own directory of an included package
+ * @links: receives the links instead, because their targets may be included later */
+static void
+add_unowned (InfPackageSet *self, InfFile *dir, InfSoftwarePart *part, GPtrArray *links)
+{
+  g_autoptr (GPtrArray) children = inf_file_tree_list (self->tree, dir);
+  gboolean is_listed = g_hash_table_contains (self->dirs, dir);
+
+  for (guint i = 0; i < children->len; i++)
+    {
+      InfFile *child = children->pdata[i];
+
+      if ((child->part && (is_listed || !S_ISDIR (child->mode)))
+          || !inf_system_file_is_shareable (child) || inf_file_name_is_private (child->name)
+          || g_str_equal (child->name, "__pycache__"))
+        continue;
+      if (!part && !(part = find_dir_owner (self, dir)))
+        return;
+      if ((is_listed || !S_ISDIR (child->mode)) && inf_dpkg_find_owner (self->dpkg, child->path))
+        continue;
+      if (child->target)
+        g_ptr_array_add (links, child);
+      else
+        inf_file_tree_include (self->tree, child, part);
+      if (S_ISDIR (child->mode))
+        add_unowned (self, child, part, links);
+    }
+}
+
+static void
+add_all_unowned (InfPackageSet *self)
+{
+  g_autoptr (GPtrArray) links = g_ptr_array_new ();
+  GHashTableIter iter;
+  gpointer dir;
+
+  for (g_hash_table_iter_init (&iter, self->dirs); g_hash_table_iter_next (&iter, &dir, NULL);)
+    add_unowned (self, dir, NULL, links);
+  for (guint i = 0; i < G_N_ELEMENTS (generated_settings); i++)
+    {
+      InfSoftwarePart *part = g_hash_table_lookup (
+          self->parts, inf_dpkg_lookup (self->dpkg, generated_settings[i].package));
+
+      if (part && (dir = inf_file_tree_lookup (self->tree, NULL, generated_settings[i].dir, NULL))
+          && S_ISDIR (((InfFile *)dir)->mode))
+        add_unowned (self, dir, part, links);
+    }
+  for (guint i = 0; i < links->len; i++)
+    add_alias (self, NULL, ((InfFile *)links->pdata[i])->path);
+}
+
 /* Includes the files that belong with the packages but are in no package's list. Call it last. */
 void
 inf_package_set_add_generated_files (InfPackageSet *self)
@@ -266,6 +368,7 @@ inf_package_set_add_generated_files (InfPackageSet *self)
   GPtrArray *files = inf_file_tree_get_included (self->tree);
   g_autoptr (GHashTable) python_dirs = g_hash_table_new (NULL, NULL);
 
+  add_all_unowned (self);
   for (guint i = 0; i < alternatives->len; i++)
     if (!is_unused_path (alternatives->pdata[i]))
       add_alias (self, NULL, alternatives->pdata[i]);

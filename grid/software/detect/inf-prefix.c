@@ -1,5 +1,8 @@
 #include "grid/software/detect/inf-prefix.h"
 
+#include "common/inf-job-folder.h"
+
+#include <stdlib.h>
 #include <string.h>
 
 /* The entries of a prefix that are software, even if it shares its directory with a project. */
@@ -135,6 +138,29 @@ inf_prefix_dup_base_interpreter (const InfPrefix *prefix)
         }
     }
   return home && major > 0 ? g_strdup_printf ("%s/python%u.%u", home, major, minor) : NULL;
+}
+
+/**
+ * inf_program_has_home_prefix:
+ * @path: a program. Links are followed
+ * @home: (nullable): the user's home directory
+ *
+ * The home directory itself and ~/.local are not prefixes, because they also hold the user's data.
+ *
+ * Returns: whether the program is in PREFIX/bin for a PREFIX below @home
+ */
+gboolean
+inf_program_has_home_prefix (const char *path, const char *home)
+{
+  g_autofree char *real = realpath (path, NULL), *real_home = home ? realpath (home, NULL) : NULL;
+
+  if (!real || !real_home || !real_home[1])
+    return FALSE;
+  g_autofree char *bin = g_path_get_dirname (real), *top = g_path_get_dirname (bin);
+  g_autofree char *local = g_build_filename (real_home, ".local", NULL);
+  g_autofree char *real_local = realpath (local, NULL);
+  return g_str_has_suffix (bin, "/bin") && inf_path_is_within (top, real_home)
+         && !g_str_equal (top, real_home) && g_strcmp0 (top, real_local) != 0;
 }
 
 static void

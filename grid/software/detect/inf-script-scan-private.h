@@ -3,6 +3,8 @@
 #include "grid/software/detect/inf-script-scan.h"
 #include "grid/software/detect/inf-source-cache.h"
 
+typedef struct _InfScanBuild InfScanBuild;
+
 /**
  * InfScan:
  * @paths: (element-type filename): the result so far
@@ -12,6 +14,9 @@
  * @interpreters: (element-type InfScanInterpreter): each interpreter that the command starts
  * @replies: caches the interpreters' replies, as string arrays
  * @is_optional: whether the job may not use what is being added
+ * @build: (nullable): what the compilers and build tools have been called with
+ * @sought: (nullable): a command or library to search for wherever the job would
+ * @sought_path: (nullable): where it was found first
  * @is_untrusted: whether a host, and not the user, has requested what is being scanned
  * @depth: how many commands enclose the current one
  */
@@ -27,6 +32,9 @@ typedef struct
   GPtrArray *interpreters;
   GHashTable *replies;
   gboolean is_optional;
+  InfScanBuild *build;
+  const InfMissing *sought;
+  char *sought_path;
   gboolean is_untrusted;
   guint depth;
   guint n_steps;
@@ -85,6 +93,10 @@ void inf_scan_r (InfScan *scan, const InfScanContext *context, const char *inter
                  const char *const *args);
 void inf_scan_perl (InfScan *scan, const InfScanContext *context, const char *interpreter,
                     const char *const *args);
+
+gboolean inf_scan_build_command (InfScan *scan, const InfScanContext *context, const char *path,
+                                 const char *const *args);
+void inf_scan_build_finish (InfScan *scan);
 
 char *inf_scan_python_module (InfScan *scan, const InfScanContext *context, const char *interpreter,
                               const char *name);

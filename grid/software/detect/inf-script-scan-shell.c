@@ -246,7 +246,7 @@ scan_simple_command (Shell *shell, char **assignments, char **argv, const char *
 
 /* A job script expects a shared file system, but only its own directory is sent.
  *
- * @word: a path, or a word of the form OPTION=PATH */
+ * @word: a path or a list of paths, or a word of the form OPTION=PATH */
 static void
 note_named_path (Shell *shell, const char *word)
 {
@@ -254,14 +254,28 @@ note_named_path (Shell *shell, const char *word)
   const char *name = strchr (word, '=') && !strchr ("./", *word) ? strchr (word, '=') + 1 : word;
 
   /* The client checks the job's arguments itself. */
-  if (!spec->is_batch || (*name != '/' && !strstr (name, "../"))
+  if (!spec->is_batch || !strchr (name, '/')
       || (shell->path && inf_scan_is_in_system (shell->path)
           && !g_str_equal (shell->path, spec->program))
       || g_strv_contains ((const char *const *)spec->args, word))
     return;
-  g_autofree char *path = g_canonicalize_filename (name, shell->context.dir);
-  if (!inf_scan_is_in_system (path))
-    inf_scan_add_own_file (shell->scan, path);
+  g_auto (GStrv) items = g_strsplit (name, ":", MAX_WORDS);
+  for (char **item = items; *item; item++)
+    {
+      g_autofree char *path = g_canonicalize_filename (*item, shell->context.dir);
+
+      /* A search path has many directories that the job doesn't need. */
+      if ((**item == '/' || strstr (*item, "../")) && !inf_scan_is_in_system (path)
+          && (!items[1] || g_file_test (path, G_FILE_TEST_IS_REGULAR)))
+        inf_scan_add_own_file (shell->scan, path);
+    }
+}
+
+static void
+note_word (InfScan *scan, const char *word)
+{
+  if (scan->notes && word && strchr (word, '/'))
+    g_hash_table_add (scan->notes->words, g_strdup (word));
 }
 
 static void
@@ -276,6 +290,9 @@ on_command (const InfShellWord *words, guint n_words, gpointer user_data)
   char **first = expanded;
   gboolean skips_functions = FALSE;
 
+  for (char **word = expanded; *word; word++)
+    note_word (shell->scan, *word);
+  note_word (shell->scan, stdin_path);
   if (*first && first[1] && g_str_equal (*first, "function"))
     first += 2;
   for (; *first && (g_strv_contains (prefixes, *first) || **first == '-'); first++)

@@ -1,6 +1,8 @@
 #include "common/inf-environment.h"
 #include "common/inf-job-folder.h"
 #include "grid/software/detect/inf-locale-files.h"
+#include "grid/software/detect/inf-loader.h"
+#include "grid/software/detect/inf-prefix.h"
 #include "grid/software/detect/inf-script-scan-private.h"
 
 #include <glob.h>
@@ -488,9 +490,29 @@ is_users_script (const InfScan *scan, const char *name, const char *path)
     return FALSE;
   if (inf_script_is_input (scan->spec, path))
     return TRUE;
-  return strchr (name, '/')
+  return strchr (name, '/') && !inf_program_has_home_prefix (path, scan->spec->home_dir)
          && (inf_scan_is_below (path, scan->spec->working_dir)
              || inf_scan_is_below (path, scan->spec->home_dir));
+}
+
+/* Records where the ELF file @program finds its libraries. */
+static void
+note_library_path (InfScan *scan, const InfScanContext *context, const char *program)
+{
+  g_autoptr (GPtrArray) dirs = g_ptr_array_new_null_terminated (1, g_free, TRUE);
+
+  inf_scan_context_list_dirs (context, "LD_LIBRARY_PATH", dirs);
+  g_autofree char *value = dirs->len > 0 ? g_strjoinv (":", (char **)dirs->pdata) : NULL;
+  if (scan->sought && scan->sought->kind == INF_MISSING_LIBRARY && !scan->sought_path)
+    {
+      g_autoptr (InfFileTree) tree = inf_file_tree_new ();
+      g_autoptr (InfLoader) loader = inf_loader_new (tree, NULL, value, NULL);
+
+      scan->sought_path = inf_loader_find_library (
+          loader, inf_file_tree_resolve (tree, NULL, program, NULL), scan->sought->name);
+    }
+  if (scan->notes && value)
+    g_hash_table_insert (scan->notes->library_paths, g_strdup (program), g_steal_pointer (&value));
 }
 
 static void
@@ -504,6 +526,10 @@ scan_executable (InfScan *scan, const InfScanContext *context, const char *path,
 
   if (is_binary || !is_users_script (scan, argv[0], path))
     inf_scan_add (scan, path);
+  if (is_binary)
+    note_library_path (scan, context, path);
+  if (inf_scan_build_command (scan, context, path, argv + 1) && is_binary)
+    return;
   if (g_str_has_suffix (name, ".openmpi"))
     *strrchr (name, '.') = '\0';
 
@@ -553,6 +579,8 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
   if (!argv[0] || scan->depth >= MAX_DEPTH || !inf_scan_step (scan))
     return;
   note_locale (scan, context);
+  if (scan->sought && scan->sought->kind == INF_MISSING_COMMAND && !scan->sought_path)
+    scan->sought_path = inf_scan_context_find_command (context, scan->sought->name);
   g_autofree char *name = g_path_get_basename (argv[0]);
   if (scan->spec->is_batch && g_strv_contains (batch_launchers, name))
     {
@@ -610,6 +638,7 @@ scan_finish (InfScan *scan, GError **error)
   g_hash_table_unref (scan->ownership);
   g_ptr_array_unref (scan->interpreters);
   g_hash_table_unref (scan->replies);
+  g_free (scan->sought_path);
   return inf_copy_advance (scan->copy, 0, error) ? g_steal_pointer (&paths) : NULL;
 }
 
@@ -627,6 +656,7 @@ scan_program (InfScan *scan, const InfScanContext *context, const char *program,
   /* The caller knows about the program itself. */
   inf_scan_visit (scan, "result", program);
   inf_scan_command (scan, context, (const char *const *)argv);
+  inf_scan_build_finish (scan);
 }
 
 /**
@@ -657,15 +687,37 @@ inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const char *progra
   return scan_finish (&scan, error);
 }
 
+/* Scans the job only to find out which interpreters it starts, and with which search paths. */
+static void
+rehearse (InfScan *scan, const InfScanContext *context, const InfMissing *missing)
+{
+  const InfJobSpec *spec = scan->spec;
+
+  scan->sought = missing;
+  for (guint i = 0; i <= spec->commands->len; i++)
+    scan_program (scan, context, inf_job_spec_get_program (spec, i),
+                  (const char *const *)inf_job_spec_get_args (spec, i));
+  scan->sought = NULL;
+  g_ptr_array_set_size (scan->paths, 0);
+  g_hash_table_remove_all (scan->visited);
+  scan->n_steps = 0;
+  scan->read_bytes = 0;
+}
+
 static char *
 scan_missing_command (InfScan *scan, InfScanContext *context, const char *name)
 {
-  char *path = inf_scan_context_find_command (context, name);
+  char *path = scan->sought_path ? g_strdup (scan->sought_path)
+                                 : inf_scan_context_find_command (context, name);
 
-  inf_scan_context_assign (context, "PATH=/usr/bin:/bin");
+  /* A report leaves out these directories if the job has named them. */
+  inf_scan_context_assign (context, "PATH=/usr/bin:/bin:/usr/sbin:/sbin");
+  if (!path)
+    path = inf_scan_context_find_command (context, name);
   scan->is_untrusted = TRUE;
   if (path)
     inf_scan_command (scan, context, (const char *const[]){ path, NULL });
+  inf_scan_build_finish (scan);
   return path;
 }
 
@@ -687,7 +739,8 @@ scan_missing_library (InfScan *scan, const InfScanContext *context, const char *
         }
     }
 
-  char *path = inf_scan_find_system_library (name);
+  char *path
+      = scan->sought_path ? g_strdup (scan->sought_path) : inf_scan_find_system_library (name);
   if (path)
     inf_scan_add (scan, path);
   return path;
@@ -742,25 +795,14 @@ inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg, const InfM
   InfScan scan;
 
   scan_init (&scan, &context, spec, dpkg, copy);
+  rehearse (&scan, &context, missing);
   if (missing->kind == INF_MISSING_COMMAND)
     path = scan_missing_command (&scan, &context, missing->name);
   else if (missing->kind == INF_MISSING_LIBRARY)
     path = scan_missing_library (&scan, &context, missing->name);
   else
     {
-      /* Only to find out which interpreters the job starts, and with which variables. */
-      scan_program (&scan, &context, spec->program, (const char *const *)spec->args);
-      for (guint i = 0; i < spec->commands->len; i++)
-        {
-          const InfJobCommand *command = spec->commands->pdata[i];
-
-          scan_program (&scan, &context, command->program, (const char *const *)command->args);
-        }
-      g_ptr_array_set_size (scan.paths, 0);
-      g_hash_table_remove_all (scan.visited);
       scan.is_untrusted = TRUE;
-      scan.n_steps = 0;
-      scan.read_bytes = 0;
       path = scan_missing_module (&scan, &context, missing);
     }
 

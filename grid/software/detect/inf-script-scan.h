@@ -11,6 +11,9 @@
  *   that are neither inputs nor arguments
  * @overrides: (element-type filename utf8): maps the file of an installed Python module to its name
  *   if the user has installed another version that takes precedence
+ * @words: (element-type filename): the arguments and assignments in scripts that contain a "/"
+ * @library_paths: (element-type filename filename): maps a program to the `LD_LIBRARY_PATH` that a
+ *   script starts it with
  * @optional: (element-type filename): software that is sent although the job may not use it, and
  *   that therefore must not decide which MPI the job gets
  * @warnings: (element-type utf8): messages for the user
@@ -25,6 +28,8 @@ typedef struct
   GPtrArray *optional;
   GPtrArray *warnings;
   GHashTable *locale_files;
+  GHashTable *words;
+  GHashTable *library_paths;
 } InfScanNotes;
 
 GPtrArray *inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const char *program,

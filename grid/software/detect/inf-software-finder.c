@@ -250,12 +250,19 @@ add_script (Search *search, const char *program, char **args, GError **error)
   g_autoptr (GPtrArray) paths
       = inf_script_scan (search->spec, search->dpkg, program, (const char *const *)args,
                          &search->notes, search->progress, error);
+  const char *library_path = g_environ_getenv (search->env, "LD_LIBRARY_PATH");
 
   for (guint i = 0; i < search->notes.optional->len; i++)
     inf_closure_add_path (search->closure, search->notes.optional->pdata[i], INF_USE_SUPPORT);
   g_ptr_array_set_size (search->notes.optional, 0);
   for (guint i = 0; paths && i < paths->len; i++)
-    inf_closure_add_path (search->closure, paths->pdata[i], INF_USE_COMMAND);
+    {
+      const char *own = g_hash_table_lookup (search->notes.library_paths, paths->pdata[i]);
+
+      inf_loader_set_library_path (search->loader, own ? own : library_path);
+      inf_closure_add_path (search->closure, paths->pdata[i], INF_USE_COMMAND);
+    }
+  inf_loader_set_library_path (search->loader, library_path);
   return paths != NULL;
 }
 
@@ -276,6 +283,23 @@ add_scripts (Search *search, const char *first_program, GError **error)
         return FALSE;
     }
   return TRUE;
+}
+
+/* Directories in variables don't count: JAVA_HOME would add Java to every job. */
+static void
+add_mentioned (Search *search)
+{
+  GHashTableIter iter;
+  gpointer word;
+
+  for (char **entry = search->env; *entry; entry++)
+    inf_closure_add_mentioned (search->closure, *entry, FALSE);
+  for (guint i = 0; i <= search->spec->commands->len; i++)
+    for (char **arg = inf_job_spec_get_args (search->spec, i); *arg; arg++)
+      inf_closure_add_mentioned (search->closure, *arg, TRUE);
+  g_hash_table_iter_init (&iter, search->notes.words);
+  while (g_hash_table_iter_next (&iter, &word, NULL))
+    inf_closure_add_mentioned (search->closure, word, TRUE);
 }
 
 static gboolean
@@ -425,6 +449,8 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
       inf_closure_add_environment (search->closure, g_environ_getenv (search->env, "VIRTUAL_ENV"));
       inf_closure_add_environment (search->closure, g_environ_getenv (search->env, "CONDA_PREFIX"));
     }
+  if (spec->kind != INF_PROGRAM_BUILTIN)
+    add_mentioned (search);
   if (!add_overrides (search, error))
     return FALSE;
   if (spec->internet)
@@ -491,6 +517,10 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
                     loader,
                     .progress = progress,
                     .notes = { own_files, overrides, optional, warnings, locale_files } };
+  g_autoptr (GHashTable) words = search.notes.words
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) library_paths = search.notes.library_paths
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   struct utsname machine;
 
   if (!check_programs (&search, programs, error))

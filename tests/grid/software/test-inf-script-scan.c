@@ -363,6 +363,28 @@ test_finds_missing_software (void)
 }
 
 static void
+test_missing_software_is_sought_as_the_job_would (void)
+{
+  static const char *const items[][2]
+      = { { "command tool", "own/tool" }, { "library libtool.so", "own/libtool.so" } };
+  g_autoptr (InfJobSpec) spec
+      = make_spec ("/bin/sh -c 'export PATH=~/own:/bin LD_LIBRARY_PATH=~/own; sleep $(x)'", NULL);
+  g_autofree char *library = in_home ("own/libtool.so");
+
+  put ("own/tool", ELF);
+  g_assert_no_errno (symlink ("/bin/sh", library));
+  for (gsize i = 0; i < G_N_ELEMENTS (items); i++)
+    {
+      g_autofree char *path = NULL, *expected = in_home (items[i][1]);
+      InfMissing missing;
+
+      g_assert_true (inf_missing_from_text (items[i][0], &missing));
+      g_ptr_array_unref (inf_script_scan_missing (spec, dpkg, &missing, &path, NULL, NULL));
+      g_assert_cmpstr (path, ==, expected);
+    }
+}
+
+static void
 test_hostile_scripts_end (void)
 {
   g_autofree char *fifo = in_home ("work/fifo.py");
@@ -454,6 +476,8 @@ main (int argc, char **argv)
   g_test_add_func ("/script-scan/r", test_r);
   g_test_add_func ("/script-scan/perl", test_perl);
   g_test_add_func ("/script-scan/finds-missing-software", test_finds_missing_software);
+  g_test_add_func ("/script-scan/missing-software-is-sought-as-the-job-would",
+                   test_missing_software_is_sought_as_the_job_would);
   g_test_add_func ("/script-scan/hostile-scripts-end", test_hostile_scripts_end);
   g_test_add_func ("/script-scan/cancel", test_cancel);
   g_test_add_func ("/script-scan/debian-numpy", test_debian_numpy);

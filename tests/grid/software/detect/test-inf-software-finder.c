@@ -171,11 +171,11 @@ static void
 test_origin_is_the_real_directory (Fixture *f, gconstpointer data)
 {
   shell (f,
-         "mkdir -p home/x/bin home/x/lib; cd home/x; touch lib/notes bin/other;" LIBRARY
+         "mkdir -p home/x/out home/x/lib; cd home/x; touch lib/notes out/other;" LIBRARY
          "-o lib/libf.so.1.0 -Wl,-soname,libf.so.1; ln -s libf.so.1.0 lib/libf.so.1;" PROGRAM (
-             "f") "-o bin/a lib/libf.so.1 '-Wl,-rpath,$ORIGIN/../lib'; ln -s ../x/bin/a ../work");
+             "f") "-o out/a lib/libf.so.1 '-Wl,-rpath,$ORIGIN/../lib'; ln -s ../x/out/a ../work");
   find (f, "@/home/work/a");
-  assert_sent (f, "!@/home/x/bin !@/home/x/lib/notes !@/home/secret !@/home/work");
+  assert_sent (f, "!@/home/x/out !@/home/x/lib/notes !@/home/secret !@/home/work");
   assert_mount_points (f, "@/home/x/lib/libf.so.1 @/home/x/lib/libf.so.1.0");
 
   inf_job_spec_add_input (f->spec, "x", expand (f, "@/home/x"));
@@ -525,6 +525,114 @@ test_adds_generated_files (Fixture *f, gconstpointer data)
                   "!@/p/unrelated");
 }
 
+/* The fake packages own only one file of a real directory. */
+static void
+test_adds_unowned_files_of_own_directories (Fixture *f, gconstpointer data)
+{
+  install (f, "app", "installed", "Section: x");
+  install (f, "app-extra", "installed", "Source: app");
+  install (f, "plugin", "installed", "Section: x");
+  shell (f, "cd db/info; d=/usr/share/common-licenses; printf '%s\\n' $d $d/GPL-2 >>app-extra.list;"
+            "printf '%s\\n' /usr /usr/bin /usr/share /usr/lib/locale /etc $d >>app.list");
+  set_with (f, "app");
+  find (f, "/bin/true");
+  assert_sent (f, "/usr/share/common-licenses/GPL-3 /usr/share/common-licenses/GPL "
+                  "!/usr/share/common-licenses/GPL-2 !/usr/bin/du !/etc/debian_version");
+
+  shell (f, "echo /usr/share/common-licenses >>db/info/plugin.list");
+  find (f, "/bin/true");
+  assert_sent (f, "!/usr/share/common-licenses/GPL-3");
+
+  shell (f, "mkdir db/triggers; echo /usr/share/common-licenses app/noawait >db/triggers/File");
+  find (f, "/bin/true");
+  assert_sent (f, "/usr/share/common-licenses/GPL-3");
+}
+
+static void
+test_named_files_bring_their_packages (Fixture *f, gconstpointer data)
+{
+  for (const char *name = "abcdef"; *name; name++)
+    install (f, (char[]){ *name, '\0' }, "installed", "Section: x");
+  shell (f, "touch p/a2 p/unowned; echo @/p/a2 >>db/info/a.list; ln -s @/p/f home/link;"
+            "printf '#!/bin/sh\\nD=@/p; cat -I$D/d <$D/e $D/b:~/secret' >job; chmod +x job");
+  inf_set_strv (&f->spec->args,
+                g_strsplit (expand (f, "@/p/unowned:@/p/a --in=@/p/b @/home/link"), " ", -1));
+  set_variable (f, "CLASSPATH", "@/home/secret:@/p/c");
+  f->spec->is_batch = TRUE;
+  find (f, "@/job");
+  assert_sent (f, "@/p/a2 @/p/b @/p/c @/p/d @/p/e !@/p/f !@/p/unowned !@/home");
+  g_assert_cmpuint (g_strv_length (f->software->warnings), ==, 1);
+  g_assert_nonnull (strstr (f->software->warnings[0], "/home/secret', which is not sent"));
+  f->spec->is_batch = FALSE;
+  find (f, "/bin/true");
+  assert_sent (f, "@/p/a2 @/p/c !@/p/d");
+}
+
+static void
+test_home_prefix (Fixture *f, gconstpointer data)
+{
+  static const char *const commands[]
+      = { "-c ~/sw/1/bin/a", "-c $HOME/sw/now/bin/script", "-c script" };
+  const char *expected = "@/home/sw/1/share/x @/home/sw/1/lib64/x @/home/sw/1/libexec/x "
+                         "@/home/sw/1/include/x !@/home/sw/1/src !@/home/sw/1/bin/x "
+                         "!@/home/sw/1/library.txt !@/home/sw/1/share/.env !@/home/secret";
+
+  shell (f,
+         "for top in sw/1 .local .; do mkdir -p home/$top; cd home/$top; touch library.txt;"
+         "for d in bin lib libexec share include src; do mkdir $d; touch $d/x $d/.env; done;"
+         "ln -s lib lib64; cp /bin/true bin/a; echo '#!/bin/sh' >bin/script; chmod +x bin/script;"
+         "cd @; done; ln -s 1 home/sw/now");
+  set_variable (f, "PATH", "@/home/sw/now/bin");
+  for (guint i = 0; i < G_N_ELEMENTS (commands); i++)
+    {
+      inf_set_strv (&f->spec->args, g_strsplit (commands[i], " ", -1));
+      find (f, "/bin/sh");
+      assert_sent (f, expected);
+    }
+  find (f, "@/home/sw/now/bin/a");
+  assert_sent (f, expected);
+  assert_sent (f, "@/home/sw/now/share/x !@/home/sw/1/bin/a");
+  find (f, "@/home/.local/bin/a");
+  assert_sent (f, "!@/home");
+  find (f, "@/home/bin/a");
+  assert_sent (f, "!@/home");
+}
+
+static void
+test_compilers_get_headers_and_libraries (Fixture *f, gconstpointer data)
+{
+  if (!g_file_test ("/usr/bin/make", G_FILE_TEST_EXISTS))
+    {
+      g_test_skip ("make is not installed");
+      return;
+    }
+  shell (f, "mkdir -p home/x/include home/x/lib; cd home; touch x/notes x/lib/libx.a x/lib/liby.a;"
+            "touch x/include/x.h; cd work; mkdir src;"
+            "printf '#include <%s>\\n' x.h zstd.h secret ../../secret >src/a.c;"
+            "printf 'X = @/home/x\\nCFLAGS = -I$(X)/include -I@/home `pkg-config --cflags zlib`\\n"
+            "a: src/a.c\\n\\t$(CC) $< -L$(X)/lib -lx\\n' >Makefile");
+  shell (f,
+         "cd home; mkdir -p y/include; touch y/include/zstd.h; echo -I@/home/y/include >work/a.mk");
+  inf_job_spec_add_input (f->spec, ".", f->spec->working_dir);
+  find (f, "/usr/bin/make");
+  assert_sent (f, "!@/home/y");
+  assert_sent (f, "/usr/bin/cc /usr/bin/ld /usr/include/stdio.h /usr/include/zstd.h "
+                  "/usr/include/zlib.h @/home/x/include/x.h @/home/x/lib/libx.a "
+                  "!/usr/include/sqlite3.h !@/home/x/lib/liby.a !@/home/x/notes !@/home/secret");
+}
+
+static void
+test_script_sets_the_library_path (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir home/x;" LIBRARY "-o home/x/libf.so;" PROGRAM ("f") "-o a -Lhome/x -lf");
+  shell (
+      f,
+      "printf '#!/bin/sh\\nexport LD_LIBRARY_PATH=~/x:$LD_LIBRARY_PATH; @/a' >job; chmod +x job");
+  find (f, "@/job");
+  assert_sent (f, "@/home/x/libf.so");
+  g_assert_null (f->software->warnings[0]);
+}
+
 static void
 test_sends_optional_modules (Fixture *f, gconstpointer data)
 {
@@ -635,6 +743,13 @@ main (int argc, char **argv)
     { "/software-finder/sends-optional-modules", test_sends_optional_modules },
     { "/software-finder/retries-add-only-unmodified-packages",
       test_retries_add_only_unmodified_packages },
+    { "/software-finder/adds-unowned-files-of-own-directories",
+      test_adds_unowned_files_of_own_directories },
+    { "/software-finder/named-files-bring-their-packages", test_named_files_bring_their_packages },
+    { "/software-finder/home-prefix", test_home_prefix },
+    { "/software-finder/compilers-get-headers-and-libraries",
+      test_compilers_get_headers_and_libraries },
+    { "/software-finder/script-sets-the-library-path", test_script_sets_the_library_path },
     { "/software-finder/finds-owners", test_finds_owners },
     { "/software-finder/can-be-cancelled", test_can_be_cancelled },
   };
