@@ -23,6 +23,7 @@ typedef struct
   InfJobSpec *wanted;      /* the script's */
   guint tasks_per_node;
   guint max_nodes;
+  gboolean is_exclusive;
   GPtrArray *ignored; /* the names of options */
 } Reader;
 
@@ -291,6 +292,14 @@ read_no_requeue (Reader *reader, const char *value, GError **error)
   return TRUE;
 }
 
+/* With a value such as "user", the job would share its hosts with some other jobs. */
+static gboolean
+read_exclusive (Reader *reader, const char *value, GError **error)
+{
+  reader->is_exclusive = !value;
+  return !value || ignore (reader, "--exclusive with a value");
+}
+
 static const Option options[] = {
   { "nodes", "N", VALUE, read_nodes },
   { "ntasks", "n", VALUE, read_tasks },
@@ -307,6 +316,7 @@ static const Option options[] = {
   { "export", "", VALUE, read_export },
   { "nodelist", "w", VALUE, read_hosts },
   { "exclude", "x", VALUE, read_excluded },
+  { "exclusive", "", OPTIONAL_VALUE, read_exclusive },
   { "requeue", "", FLAG, read_requeue },
   { "no-requeue", "", FLAG, read_no_requeue },
 
@@ -316,7 +326,7 @@ static const Option options[] = {
     "hint threads-per-core cores-per-socket sockets-per-node ntasks-per-core ntasks-per-socket "
     "mincpus mem-bind cpu-freq profile acctg-freq kill-on-invalid-dep wait-all-nodes",
     "pAqCMLmBS", VALUE },
-  { "no-kill exclusive nice get-user-env propagate", "k", OPTIONAL_VALUE },
+  { "no-kill nice get-user-env propagate", "k", OPTIONAL_VALUE },
   { "oversubscribe overcommit quiet verbose contiguous spread-job use-min-nodes parsable "
     "ignore-pbs",
     "sOQv", FLAG },
@@ -631,8 +641,14 @@ place_tasks (const Reader *reader, InfJobSpec *spec, gboolean owns_nodes, GError
   /* Slurm leaves out the nodes that would get no task. */
   if (owns_nodes && spec->ranks > 0)
     spec->nodes = MIN (spec->nodes, spec->ranks);
-  if (per_node == 0 || spec->has_slots || spec->all_slots || inf_job_spec_fit_listed_ranks (spec))
+  if (spec->has_slots || spec->all_slots || inf_job_spec_fit_listed_ranks (spec))
     return TRUE;
+  spec->is_exclusive |= reader->is_exclusive;
+  if (per_node == 0)
+    {
+      spec->all_slots = spec->is_exclusive && spec->ranks == 0;
+      return TRUE;
+    }
   if (spec->ranks > 0)
     {
       guint needed = (spec->ranks - 1) / per_node + 1;

@@ -19,6 +19,14 @@
 #define MAX_SCRIPT_BYTES (1 << 20)
 #define MAX_SCRIPTS 32
 
+/* Patterns for the options of srun and mpirun. */
+#define OVERSUBSCRIBES "(?i)(?<!no)oversubscribe|overcommit"
+#define NAMES_SLOTS "^--?(H|hosts?|hostfile|machinefile|use-hwthread-cpus)(=|$)"
+#define HAS_TWO_VALUES "^--?([go]?mca|pmixmca|prtemca|g?env)$"
+#define HAS_VALUE                                                                                  \
+  HAS_TWO_VALUES "|^-[ADJNceimopwx]$|^--?(bind-to|map-by|rank-by|wdir|chdir|cpu.bind|"             \
+                 "cpus-per-task|distribution|error|export|hint|job-name|mem|mpi|nodes|output)$"
+
 static const char *const launchers[] = { "mpirun", "mpiexec", "srun", NULL };
 /* These work in no job. */
 static const char *const foreign_launchers[] = { "sbatch", "salloc", "ibrun", "aprun", NULL };
@@ -50,6 +58,10 @@ typedef struct
   Use foreign_directive;
   Use launcher;
   Use foreign_launcher;
+
+  guint cpus_per_task;     /* of a launcher call that names none */
+  guint64 step_slots;      /* that the largest call needs */
+  gboolean oversubscribes; /* whether a variable may permit oversubscription */
 } Scan;
 
 static void scan_command (const InfShellWord *words, guint n_words, gpointer user_data);
@@ -110,6 +122,50 @@ is_launcher (const char *path, const char *const *names)
              || g_strv_contains ((const char *[]){ "openmpi", "mpich", "hydra", NULL }, parts[1]));
 }
 
+static gboolean
+matches (const char *pattern, const char *word)
+{
+  return g_regex_match_simple (pattern, word, G_REGEX_RAW, 0);
+}
+
+/* Returns the number that follows an option whose name matches @names, or 0 if @words does not
+ * start with both. */
+static guint64
+read_number (const char *names, const InfShellWord *words, guint n_words)
+{
+  g_autofree char *pattern = g_strdup_printf ("^(%s)[= ]?[0-9]{1,9}( |$)", names);
+  g_autofree char *text = g_strjoin (" ", words[0].text, n_words > 1 ? words[1].text : NULL, NULL);
+
+  return matches (pattern, text) ? g_ascii_strtoull (strpbrk (text, G_CSET_DIGITS), NULL, 10) : 0;
+}
+
+/* Returns the slots that a launcher call needs at least, going by its literal numbers. Any word
+ * that may be the program ends the options, because the program can have a -n too. */
+static guint64
+count_step_slots (const Scan *scan, const InfShellWord *words, guint n_words)
+{
+  gboolean is_srun = g_str_equal (get_base_name (words[0].text), "srun"), is_option = TRUE;
+  guint64 n_tasks = 0, n_cpus = scan->cpus_per_task;
+
+  for (guint i = 1; i < n_words; i++)
+    {
+      const char *word = words[i].text;
+
+      if (matches (OVERSUBSCRIBES, word) || matches (is_srun ? "^-[Os]$" : NAMES_SLOTS, word))
+        return 0;
+      is_option = g_str_equal (word, ":")
+                  || (is_option
+                      && (matches ("^(-|[0-9]+$)", word) || matches (HAS_VALUE, words[i - 1].text)
+                          || (i > 1 && matches (HAS_TWO_VALUES, words[i - 2].text))));
+      if (is_option)
+        n_tasks += read_number (is_srun ? "-n|--ntasks" : "--?(n|np|c)", words + i, n_words - i);
+      if (is_srun && matches ("^(-c|--cpus-per-task)", word))
+        n_cpus
+            = is_option ? MAX (read_number ("-c|--cpus-per-task", words + i, n_words - i), 1) : 1;
+    }
+  return MIN (n_tasks, INF_JOB_SPEC_MAX_RANKS) * n_cpus;
+}
+
 static void
 scan_launch (Scan *scan, Use *use, const InfShellWord *words, guint n_words)
 {
@@ -123,6 +179,8 @@ scan_launch (Scan *scan, Use *use, const InfShellWord *words, guint n_words)
     if (g_str_equal (words[i].text, "$0") || g_str_equal (words[i].text, "${0}"))
       return;
   note (scan, use, name, strlen (name));
+  guint64 n_slots = count_step_slots (scan, words, n_words);
+  scan->step_slots = MAX (scan->step_slots, n_slots);
 }
 
 /* Returns: (transfer full) (nullable): the first MAX_SCRIPT_BYTES of a regular file, unless it is
@@ -239,12 +297,24 @@ find_name (const InfShellWord *words, guint n_words)
   return i;
 }
 
+/* @entry: NAME=VALUE */
+static void
+scan_variable (Scan *scan, const char *entry)
+{
+  scan->oversubscribes |= matches (OVERSUBSCRIBES, entry);
+  if (matches ("^(SRUN|SLURM)_CPUS_PER_TASK=(?!\\$\\{?SLURM_CPUS_PER_TASK)", entry))
+    scan->cpus_per_task = 1;
+}
+
 static void
 scan_command (const InfShellWord *words, guint n_words, gpointer user_data)
 {
   Scan *scan = user_data;
   guint i = find_name (words, n_words);
 
+  for (guint k = 0; k < n_words; k++)
+    if (strchr (words[k].text, '=') && matches ("^\\w+=", words[k].text))
+      scan_variable (scan, words[k].text);
   if (i == n_words)
     return;
   if (is_launcher (words[i].text, launchers))
@@ -334,6 +404,19 @@ add_working_dir (InfJobSpec *spec, gboolean has_inputs, GError **error)
   return TRUE;
 }
 
+static guint
+find_step_slots (const InfJobSpec *spec, const char *path)
+{
+  g_auto (Scan) scan = { .inputs = spec->inputs,
+                         .working_dir = inf_job_spec_get_working_dir (spec),
+                         .cpus_per_task = MAX (spec->cpus_per_rank, 1) };
+
+  for (char **entry = spec->env; *entry; entry++)
+    scan_variable (&scan, *entry);
+  scan_file (&scan, path);
+  return scan.oversubscribes ? 0 : (guint)MIN (scan.step_slots, INF_JOB_SPEC_MAX_RANKS);
+}
+
 /**
  * inf_batch_script_apply:
  * @spec: what the user chose, which overrides the script. Without a working directory, the job
@@ -363,6 +446,7 @@ inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, G
       || (spec->working_dir && !add_working_dir (spec, has_inputs, error)))
     return FALSE;
   spec->is_batch = TRUE;
+  spec->step_slots = find_step_slots (spec, path);
   *ret_notice = g_steal_pointer (&notice);
   return TRUE;
 }

@@ -271,6 +271,17 @@ validate_batch (const InfJobSpec *spec, GError **error)
   if (spec->is_batch && (spec->commands->len > 0 || spec->kind == INF_PROGRAM_BUILTIN))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "a job script must be the job's only program, and not a built-in task");
+  if (spec->is_exclusive && !spec->is_batch)
+    return inf_error_set (error, INF_ERROR_INVALID, "only a job script can lease whole hosts");
+  guint n_slots = spec->slots > 0 ? spec->nodes * spec->slots
+                                  : MAX (inf_host_slots_count ((const char *const *)spec->hosts),
+                                         spec->ranks * MAX (spec->cpus_per_rank, 1));
+  /* The size of whole hosts is known only to the planner. */
+  if (spec->step_slots > n_slots && !spec->all_slots && !spec->is_exclusive)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "the script calls srun or mpirun with tasks for %u slots, but the job "
+                          "has %u; raise --ntasks, or lower the -n of that call",
+                          spec->step_slots, n_slots);
   for (guint i = 0; i < G_N_ELEMENTS (files); i++)
     if (files[i] && !spec->is_batch)
       return inf_error_set (error, INF_ERROR_INVALID,

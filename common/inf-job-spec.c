@@ -222,6 +222,11 @@ static const InfField fields[] = {
     .help = "The file for a job script's standard output", .default_help = "`slurm-%j.out`" },
   { "error-file", INF_STRING (InfJobSpec, error_file), .flags = UNSET, .key = "ErrorFile",
     .help = "The file for a job script's standard error", .default_help = "the output file" },
+  { "exclusive", INF_BOOLEAN (InfJobSpec, is_exclusive), .flags = INF_FIELD_OPTIONAL,
+    .key = "Exclusive", .help = "Lease whole hosts for a job script" },
+  { "step-slots", INF_UINT32 (InfJobSpec, step_slots), .max = INF_JOB_SPEC_MAX_RANKS,
+    .flags = INF_FIELD_OPTIONAL, .key = "StepSlots",
+    .help = "The slots that a job script's largest `srun` or `mpirun` needs" },
 };
 
 /* infinityd sets these in a spec that it has received. */
@@ -383,7 +388,9 @@ inf_job_spec_count_ranks (const InfJobSpec *spec)
 guint64
 inf_job_spec_get_memory_bytes (const InfJobSpec *spec, guint slots)
 {
-  return spec->memory_bytes > 0 ? spec->memory_bytes : spec->memory_per_slot_bytes * slots;
+  /* The default share of a whole host is all of its memory. */
+  return spec->memory_bytes > 0 || spec->is_exclusive ? spec->memory_bytes
+                                                      : spec->memory_per_slot_bytes * slots;
 }
 
 gboolean

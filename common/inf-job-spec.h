@@ -113,10 +113,12 @@ typedef struct
   char *image;
   gboolean no_software;
   gboolean separate_folders;
-  char *internet;    /* see inf-name-list.c */
-  gboolean is_batch; /* @program runs once, on the first host, and starts the ranks itself */
-  char *output_file; /* of a batch script, with Slurm's %j and so on; NULL for slurm-%j.out */
-  char *error_file;  /* likewise; NULL for the output file */
+  char *internet;        /* see inf-name-list.c */
+  gboolean is_batch;     /* @program runs once, on the first host, and starts the ranks itself */
+  char *output_file;     /* of a batch script, with Slurm's %j and so on; NULL for slurm-%j.out */
+  char *error_file;      /* likewise; NULL for the output file */
+  gboolean is_exclusive; /* leases whole hosts; the counts above only place the script's tasks */
+  guint step_slots;      /* that the script's largest call of a launcher needs; 0 if unknown */
 
   gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
   gboolean has_time_limit; /* not a field, so a copy loses it */

@@ -39,7 +39,7 @@ const InfForeignOption inf_cluster_options[] = {
   { "stdin pty", .advice = "rank 0 reads the standard input of 'infinity run'; remove the option" },
   { "A account qos C constraint reservation",
     .advice = "there is one queue; choose hosts with --host, --exclude or --max-price" },
-  { "exclusive", .advice = "use --slots with the number of slots that a host has" },
+  { "exclusive", .advice = "use --slots all, or '#SBATCH --exclusive' in a job script" },
   { "G gpus gres gpus-per-node gpus-per-task", .advice = "jobs cannot use GPUs" },
   { "a array", .advice = "call 'infinity submit' in a loop" },
   { "d dependency", .advice = "run 'infinity job wait JOB' before you submit the next job" },

@@ -28,7 +28,8 @@ static const char *const not_settings[]
 static const char *const own_settings[] = { "with", "image", "no-software", NULL };
 /* The settings that only a job script makes. They have no rows, and end with that script. */
 static const char *const script_settings[]
-    = { "batch", "output-file", "error-file", "memory-per-slot-bytes", "export", NULL };
+    = { "batch",  "output-file", "error-file", "memory-per-slot-bytes",
+        "export", "exclusive",   "step-slots", NULL };
 /* The summary names these settings or leaves them out, and counts the others. */
 static const char *const basic_settings[] = { "args",
                                               "nodes",

@@ -102,8 +102,8 @@ test_syntax (void)
     { "#SBATCH -n 2\n#SBATCH -vn3\n##SBATCH -n 4\n #SBATCH -n 5", "", "*ranks: <3>*" },
     { "#SBATCH -n 2\ntrue\n#SBATCH -n 3 --array=1-2", "",
       "*ranks: <2>*}Ignored in job.sh: directives after the first command." },
-    { "#SBATCH -p gpu --account=a --exclusive -A b\n#SBATCH --mail-type END --mem=0 -D .", "",
-      "*}Ignored in job.sh: --partition, --account, --exclusive, --mail-type, --mem=0." },
+    { "#SBATCH -p gpu --account=a --nice -A b\n#SBATCH --mail-type END --mem=0 -D .", "",
+      "*}Ignored in job.sh: --partition, --account, --nice, --mail-type, --mem=0." },
     { "#SBATCH --requeue --open-mode=append", "", "*retries: <3>*SLURM_OPEN_MODE=a*" },
     { "#INFINITY --retries 5\n#SBATCH --requeue", "", "*retries: <5>*" },
     { "#SBATCH --export=NONE,A=b -w elm,ash -x yew --no-requeue", "",
@@ -134,6 +134,27 @@ test_units_and_counts (void)
     { "#SBATCH -N 2-4", "", "*nodes: <2>*" },
     { "#SBATCH -N 2-4 -n 6 --ntasks-per-node=2", "", "*nodes: <3>, slots: <2>*" },
     { "#SBATCH -N 4 -n 2", "", "*ranks: <2>, nodes: <2>*" },
+    { "#SBATCH -N 2 --exclusive", "", "*all-slots: <true>*exclusive: <true>}" },
+    { "#SBATCH --exclusive --ntasks-per-node=2", "", "*slots: <2>, inputs*exclusive: <true>}" },
+    { "#SBATCH --exclusive", "'slots': <@u 2>", "*batch: <true>}" },
+    { "#SBATCH --exclusive=user", "", "*batch: <true>}Ignored*" },
+  };
+
+  assert_cases (cases, G_N_ELEMENTS (cases));
+}
+
+static void
+test_step_slots (void)
+{
+  static const char *const cases[][3] = {
+    { "srun -J a -N 2 -n 8 ./a -n 99; time mpirun -np 4 ./b", "", "*step-slots: <8>}" },
+    { "#SBATCH -c 4\nsrun --ntasks=3 a; srun -n9 -c1 a", "", "*step-slots: <12>}" },
+    { "#SBATCH -c 4\nexport SRUN_CPUS_PER_TASK=$N; srun -n 3 a", "", "*step-slots: <3>}" },
+    { "mpirun --mca a b -x C -n 2 a -n 9 : -np 3 b", "", "*step-slots: <5>}" },
+    { "srun -n $N a; srun -n 2$N a; srun -l a -n 9; srun -O -n 9 a", "", "*batch: <true>}" },
+    { "mpirun -n 9 --oversubscribe a; mpirun --map-by :OVERSUBSCRIBE -n 9 a", "",
+      "*batch: <true>}" },
+    { "export OMPI_MCA_rmaps_base_oversubscribe=1; mpirun -n 9 a", "", "*batch: <true>}" },
   };
 
   assert_cases (cases, G_N_ELEMENTS (cases));
@@ -338,6 +359,7 @@ main (int argc, char **argv)
   dir = g_dir_make_tmp ("inf-batch-XXXXXX", NULL);
   g_test_add_func ("/batch-script/syntax", test_syntax);
   g_test_add_func ("/batch-script/units-and-counts", test_units_and_counts);
+  g_test_add_func ("/batch-script/step-slots", test_step_slots);
   g_test_add_func ("/batch-script/user-overrides", test_user_overrides);
   g_test_add_func ("/batch-script/own-options", test_own_options);
   g_test_add_func ("/batch-script/refusals", test_refusals);

@@ -105,11 +105,16 @@ get_required_arch (const InfJobSpec *spec, const InfPeerInfo *self)
 InfPlanRequest
 inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec)
 {
+  guint n_step_ranks = spec->is_exclusive && spec->step_slots > 0
+                           ? inf_job_spec_fit_ranks (spec, spec->step_slots - 1) + 1
+                           : 0;
+
   return (InfPlanRequest){
     .nodes = spec->nodes,
     .slots_per_node = spec->slots,
     .all_slots = spec->all_slots,
-    .ranks = inf_job_spec_count_ranks (spec),
+    .is_exclusive = spec->is_exclusive,
+    .ranks = MAX (inf_job_spec_count_ranks (spec), n_step_ranks),
     .cpus_per_rank = spec->cpus_per_rank,
     .membership = inf_gossip_get_membership (planner->context->gossip),
     .hosts = (const char *const *)spec->hosts,

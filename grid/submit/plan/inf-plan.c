@@ -136,6 +136,8 @@ find_capacity_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
   if (request->max_price_ucredits > 0 && price_of (candidate) > request->max_price_ucredits)
     return (InfCause){ INF_CAUSE_TOO_EXPENSIVE, .price_ucredits = price_of (candidate),
                        .max_price_ucredits = request->max_price_ucredits };
+  if (request->is_exclusive)
+    slots = MAX (slots, candidate->slots_total);
   if (candidate->slots_free < slots)
     return (InfCause){ INF_CAUSE_TOO_FEW_SLOTS, .free_slots = candidate->slots_free,
                        .total_slots = candidate->slots_total, .requested = slots };
@@ -553,6 +555,9 @@ spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandida
       host->slots += slots_per_rank (request);
       n_placed++;
     }
+  for (guint i = 0; request->is_exclusive && i < nodes; i++)
+    ((InfPlanHost *)plan->hosts->pdata[i])->slots
+        = MIN (((InfPlanCandidate *)chosen->pdata[i])->slots_total, INF_JOB_SPEC_MAX_SLOTS);
 }
 
 static guint64
@@ -627,7 +632,7 @@ make_plan (const InfPlanRequest *request, const InfPlanCandidate *candidates, gu
   g_autoptr (GPtrArray) usable = filter_usable (request, candidates, n_candidates);
   if (usable->len < MAX (request->nodes, 1))
     explain_missing_hosts (plan, request, candidates, n_candidates, usable->len);
-  else if (get_wanted_slots (request, usable->pdata[0]) == 0)
+  else if (request->is_exclusive || get_wanted_slots (request, usable->pdata[0]) == 0)
     spread_ranks (plan, request, candidates, n_candidates, usable);
   else
     for (guint i = 0; i < request->nodes; i++)
@@ -736,8 +741,9 @@ gboolean
 inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
 {
   return one->nodes == other->nodes && one->slots_per_node == other->slots_per_node
-         && one->all_slots == other->all_slots && one->ranks == other->ranks
-         && one->cpus_per_rank == other->cpus_per_rank && one->memory_bytes == other->memory_bytes
+         && one->all_slots == other->all_slots && one->is_exclusive == other->is_exclusive
+         && one->ranks == other->ranks && one->cpus_per_rank == other->cpus_per_rank
+         && one->memory_bytes == other->memory_bytes
          && one->memory_per_slot_bytes == other->memory_per_slot_bytes
          && one->time_limit_us == other->time_limit_us
          && one->max_price_ucredits == other->max_price_ucredits

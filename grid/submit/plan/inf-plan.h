@@ -70,7 +70,8 @@ typedef struct
  * @nodes: the number of hosts; 0 (only if @slots_per_node is 0) for as few as can hold @ranks
  * @slots_per_node: 0 to spread @ranks over the hosts as evenly as possible
  * @all_slots: whether to take every free slot of each host; @slots_per_node and @ranks are then 0
- * @ranks: the number of ranks; used only if @slots_per_node is 0
+ * @is_exclusive: whether to take only idle hosts, and all of their slots
+ * @ranks: the number of ranks; used only if @slots_per_node is 0, or with @is_exclusive
  * @cpus_per_rank: the slots that each rank takes; 0 means 1
  * @hosts: (nullable) (array zero-terminated=1): the names or full ids of the allowed hosts in order
  * of preference, or empty for any. It may instead have NAME:SLOTS for each of @nodes hosts
@@ -96,6 +97,7 @@ typedef struct
   guint nodes;
   guint slots_per_node;
   gboolean all_slots;
+  gboolean is_exclusive;
   guint ranks;
   guint cpus_per_rank;
   const char *const *hosts;

@@ -191,7 +191,7 @@ count_free_slots (const Host *host, const InfScheduleJob *job, Booking taken)
     }
   guint slots = host->share - MIN (host->share, taken.slots);
   guint64 free_bytes = total_bytes - MIN (total_bytes, taken.memory_bytes);
-  if (slot_bytes == 0)
+  if (slot_bytes == 0 || job->request.is_exclusive)
     return slots;
   if (job->request.memory_bytes > 0)
     return job->request.memory_bytes <= free_bytes ? slots : 0;

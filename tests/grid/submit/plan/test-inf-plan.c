@@ -168,6 +168,21 @@ test_all_slots_takes_the_free_slots (void)
 }
 
 static void
+test_exclusive_takes_idle_hosts (void)
+{
+  InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2) };
+  InfPlanRequest request = request_for (1);
+
+  request.is_exclusive = TRUE;
+  peers[0].slots_total = peers[0].slots_free + 1;
+  peers[1].slots_total = peers[1].slots_free = 3;
+  g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
+  g_autofree char *names = names_of (plan);
+  g_assert_cmpstr (names, ==, "oak");
+  g_assert_cmpuint (((InfPlanHost *)plan->hosts->pdata[0])->slots, ==, 3);
+}
+
+static void
 test_host_without_shared_folder_works_alone (void)
 {
   InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2) };
@@ -570,6 +585,7 @@ main (int argc, char **argv)
   ADD ("order-of-candidates-does-not-matter", test_order_of_candidates_does_not_matter);
   ADD ("ranks-go-to-few-and-cheap-hosts", test_ranks_go_to_few_and_cheap_hosts);
   ADD ("all-slots-takes-the-free-slots", test_all_slots_takes_the_free_slots);
+  ADD ("exclusive-takes-idle-hosts", test_exclusive_takes_idle_hosts);
   ADD ("job-gets-the-hosts-of-its-plan", test_job_gets_the_hosts_of_its_plan);
   ADD ("hosts-are-chosen-by-name", test_hosts_are_chosen_by_name);
   ADD ("own-machine-is-free-and-first", test_own_machine_is_free_and_first);
