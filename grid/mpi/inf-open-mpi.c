@@ -56,6 +56,8 @@ const InfOpenMpi inf_open_mpi_4 = {
     "OMPI_MCA_plm=rsh",
     "OMPI_MCA_plm_rsh_no_tree_spawn=1",
     "OMPI_MCA_plm_rsh_num_concurrent=512",
+    /* A daemon that starts 32 or more ranks would use threads, and then end the job too early. */
+    "OMPI_MCA_odls_base_cutoff=100000",
     /* A daemon that detached itself would be killed when its remote shell exits. */
     "OMPI_MCA_orte_leave_session_attached=1",
     /* Each sandbox sees all cores, so two jobs on one host would be bound to the same ones. */
@@ -93,6 +95,7 @@ const InfOpenMpi inf_open_mpi_5 = {
     "PRTE_MCA_plm=ssh",
     "PRTE_MCA_plm_ssh_no_tree_spawn=1",
     "PRTE_MCA_plm_ssh_num_concurrent=512",
+    "PRTE_MCA_odls_base_cutoff=100000",
     "PRTE_MCA_prte_leave_session_attached=1",
     "PRTE_MCA_hwloc_default_binding_policy=none",
     NULL,

@@ -29,8 +29,16 @@
 #define INF_STEP_RUN_VARIABLE "INFINITY_RUN"
 /* ADDRESS:PORT of the srun that collects a task's output. */
 #define INF_STEP_OUTPUT_VARIABLE "INFINITY_OUTPUT"
-/* ADDRESS:PORT of Hydra's supervisor. A rank that fails before MPI_Finalize() connects to it. */
+/* ADDRESS:PORT of the launcher's supervisor, to which a failed rank connects. */
 #define INF_STEP_SUPERVISOR_VARIABLE "INFINITY_SUPERVISOR"
+/* If set, a failed rank then waits. It hides its failure from the launcher if it receives a byte.
+ */
+#define INF_STEP_INDEPENDENT_VARIABLE "INFINITY_INDEPENDENT"
+/* The ranks' OMP_NUM_THREADS in a job script, unless the user has chosen one. It replaces the
+ * script's default, which ends with a space to tell it from a value that the script sets. */
+#define INF_STEP_THREADS_VARIABLE "INFINITY_RANK_THREADS"
+/* If set, a job script's mpirun may use more slots than the job has tasks, even without -n. */
+#define INF_STEP_ALL_SLOTS_VARIABLE "INFINITY_ALL_SLOTS"
 /* The real mpiexec, for a job script's commands. */
 #define INF_STEP_LAUNCHER_VARIABLE "INFINITY_LAUNCHER"
 /* Holds OMPI_MCA_schizo while a job script runs. */
@@ -76,10 +84,15 @@ typedef struct
   uint32_t size_bytes;
 } InfStepFrameHeader;
 
-/* @value: the rank's exit status if it @has_exited, otherwise the number of ranks in its run */
+/* Added to the exit status, 128 + N, of a rank that signal N has killed. */
+#define INF_STEP_SIGNALED 256
+
+/* @value: the rank's exit status if it @has_exited, otherwise the number of ranks in its run
+ * @pmix_port: the port of Open MPI's daemon, to which MPI_Init() connects; or 0 */
 typedef struct
 {
   uint32_t run;
   uint32_t has_exited;
   uint32_t value;
+  uint32_t pmix_port;
 } InfStepRankRecord;

@@ -11,6 +11,7 @@
  *
  *   The wrapper exits as PROGRAM does, except after SIGURG, which marks the start of the
  *   grace period. mpiexec would otherwise kill the ranks that are still writing a checkpoint.
+ *   Likewise, a failed task of srun exits only when the supervisor allows it.
  *
  * infinity-tee --alone PROGRAM ARGUMENT…
  *   Runs a single process without Open MPI, and exits with its status as a shell would.
@@ -25,6 +26,7 @@
  *
  * It is linked statically, because the sandbox may contain any C library, or none. */
 
+#include "grid/mpi/inf-step-exec.h"
 #include "grid/mpi/inf-step-protocol.h"
 
 #include <arpa/inet.h>
@@ -66,6 +68,8 @@ typedef struct
 
 static char marker_path[sizeof INF_STEP_MARKER_FILE + 16];
 static int srun_fd = -1;
+/* For messages that are not part of the output of a task of srun. */
+static int launcher_error_fd = -1;
 /* On a script's host, the ranks' output reaches the log as part of the script's. */
 static int is_script_logged;
 
@@ -87,11 +91,24 @@ get_run (void)
   return text ? (uint32_t)atol (text) : UINT32_MAX;
 }
 
+/* PMIx has a variable for each version of its protocol, with a value such as
+ * "NAME;tcp4://127.0.0.1:PORT". */
+static uint32_t
+get_pmix_port (void)
+{
+  unsigned short port = 0;
+
+  for (char **entry = environ; *entry && port == 0; entry++)
+    sscanf (*entry, "PMIX_SERVER_URI%*[^;];tcp4://%*[0-9.]:%hu", &port);
+  return port;
+}
+
 /* A lost record can only make the supervisor report a failure. */
 static void
 add_record (int fd, int has_exited, long value)
 {
-  const InfStepRankRecord record = { get_run (), (uint32_t)has_exited, (uint32_t)value };
+  const InfStepRankRecord record
+      = { get_run (), (uint32_t)has_exited, (uint32_t)value, get_pmix_port () };
 
   if (fd >= 0 && write (fd, &record, sizeof record) != sizeof record)
     perror ("infinity-tee: cannot record the rank's state");
@@ -474,9 +491,14 @@ open_input (void)
 static int
 exec_program (char **argv)
 {
-  char interpreter[256];
+  char interpreter[256], path[PATH_MAX];
 
-  execvp (argv[0], argv);
+  /* Open MPI 4 leaves the directories of "mpirun --path" to its wrapper. */
+  for (const char *dir = strchr (argv[0], '/') ? NULL : getenv ("OMPI_exec_path"); dir && *dir;
+       dir += strcspn (dir, ":"), dir += *dir == ':')
+    if (snprintf (path, sizeof path, "%.*s/%s", (int)strcspn (dir, ":"), dir, argv[0]) < PATH_MAX)
+      execv (path, argv);
+  inf_step_exec (argv);
   int saved = errno;
   /* ENOENT may also mean that a script's interpreter is missing. */
   FILE *script = saved == ENOENT ? fopen (argv[0], "r") : NULL;
@@ -538,6 +560,15 @@ disable_other_mpi (void)
     setenv ("OMPI_MCA_pml", "this-job-uses-MPICH", 1);
   else
     setenv ("PMI_PORT", "this-job-uses-Open-MPI:1", 1);
+}
+
+static void
+restore_rank_threads (void)
+{
+  const char *threads = getenv ("OMP_NUM_THREADS"), *own = getenv (INF_STEP_THREADS_VARIABLE);
+
+  if (own && threads && *threads && threads[strlen (threads) - 1] == ' ')
+    setenv ("OMP_NUM_THREADS", own, 1);
 }
 
 static void
@@ -615,14 +646,33 @@ drain_output (int copier_fd)
 }
 
 /* Other ranks may wait forever for one that has failed, unless it has called MPI_Finalize(). That
- * shuts down the connection to Hydra, which this process shares. */
-static void
+ * shuts down the connection to Hydra, which this process shares. Returns whether to hide the
+ * failure from the launcher. */
+static int
 report_failure (void)
 {
   const char *place = getenv (INF_STEP_SUPERVISOR_VARIABLE), *hydra_fd = getenv ("PMI_FD");
+  int is_independent = getenv (INF_STEP_INDEPENDENT_VARIABLE) != NULL;
 
-  if (place && hydra_fd && poll (&(struct pollfd){ .fd = atoi (hydra_fd) }, 1, 0) != 1)
-    close (connect_to (place));
+  if (hydra_fd && poll (&(struct pollfd){ .fd = atoi (hydra_fd) }, 1, 0) == 1)
+    return is_independent;
+  int fd = place ? connect_to (place) : -1;
+  return is_independent && read (fd, &(char){ 0 }, 1) == 1;
+}
+
+/* @exit_status: -1 after a signal */
+static void
+print_failure (int exit_status, int signal_number)
+{
+  long task = get_rank_variable ("OMPI_COMM_WORLD_RANK", "PMI_RANK", 0);
+  char host[HOST_NAME_MAX + 1] = "";
+
+  gethostname (host, sizeof host - 1);
+  if (exit_status >= 0)
+    dprintf (STDERR_FILENO, "srun: task %ld on %s exited with status %d\n", task, host,
+             exit_status);
+  else
+    dprintf (STDERR_FILENO, "srun: task %ld on %s: %s\n", task, host, strsignal (signal_number));
 }
 
 static int
@@ -637,9 +687,14 @@ run_rank (char **argv, int copier_fd, int ranks_fd)
     prctl (PR_SET_PDEATHSIG, SIGKILL);
   if (pid <= 0)
     return exec_program (argv);
+  sigset_t termination;
+  sigemptyset (&termination);
+  sigaddset (&termination, SIGTERM);
   ignore_signals ();
+  sigprocmask (SIG_BLOCK, &termination, NULL);
   close (STDIN_FILENO);
   close (STDOUT_FILENO);
+  dup2 (launcher_error_fd, STDERR_FILENO);
   /* Move these below the descriptors that are closed next. */
   copier_fd = dup (copier_fd);
   ranks_fd = dup (ranks_fd);
@@ -651,12 +706,20 @@ run_rank (char **argv, int copier_fd, int ranks_fd)
   while (is_in_grace)
     pause ();
   int exit_status = WIFEXITED (status) ? check_launcher_calls (WEXITSTATUS (status)) : -1;
-  add_record (ranks_fd, 1, exit_status >= 0 ? exit_status : 128 + WTERMSIG (status));
-  if (exit_status != 0)
+  /* A rank that its launcher has stopped did not finish, whatever its status. */
+  siginfo_t sender;
+  if (sigtimedwait (&termination, &sender, &(struct timespec){ 0 }) < 0
+      || sender.si_pid != getppid ())
+    add_record (ranks_fd, 1,
+                exit_status >= 0 ? exit_status : INF_STEP_SIGNALED + 128 + WTERMSIG (status));
+  sigprocmask (SIG_UNBLOCK, &termination, NULL);
+  if (exit_status != 0 && report_failure ())
     {
-      report_failure ();
-      drain_output (copier_fd);
+      print_failure (exit_status, WTERMSIG (status));
+      return 0;
     }
+  if (exit_status != 0)
+    drain_output (copier_fd);
   if (exit_status >= 0)
     return exit_status;
   signal (WTERMSIG (status), SIG_DFL);
@@ -718,6 +781,7 @@ main (int argc, char **argv)
   if (argc > 2 && strcmp (argv[1], "--script") == 0)
     return run_alone (argv + 2);
   intercept_launchers ();
+  restore_rank_threads ();
   if (!open_output ())
     return EXIT_NOT_RUN;
   if (argc > 2 && strcmp (argv[1], "--alone") == 0)
@@ -726,6 +790,8 @@ main (int argc, char **argv)
   if (getenv ("PMI_FD"))
     preload_ucx_fix ();
   int ranks_fd = record_start ();
+  if (getenv (INF_STEP_INDEPENDENT_VARIABLE))
+    launcher_error_fd = fcntl (STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
   int copier_fd = begin_copying ();
   if (copier_fd < 0 && srun_fd >= 0)
     {

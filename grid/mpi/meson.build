@@ -18,6 +18,7 @@ step_sources = files(
   'step/inf-step-launcher.c',
   'step/inf-step-mpirun.c',
   'step/inf-step-output.c',
+  'step/inf-step-ranks.c',
   'step/inf-step-script.c',
   'step/inf-step-server.c',
   'step/inf-step-shell.c',

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "grid/mpi/inf-launch.h"
+#include "grid/mpi/inf-step-protocol.h"
 #include "grid/mpi/inf-thread-count.h"
 #include "grid/net/inf-job-net.h"
 
@@ -31,6 +32,14 @@ set_number (char **env, const char *name, guint64 number)
   return g_environ_setenv (env, name, text, TRUE);
 }
 
+/* As in Slurm, a script that has whole hosts but no number of tasks gets one task on each host, and
+ * its mpirun gets all slots. */
+static gboolean
+has_uncounted_tasks (const InfJobSpec *spec)
+{
+  return spec->is_exclusive && spec->all_slots;
+}
+
 /* Adds the variables of Slurm that do not depend on the hosts; see inf-step-script.c. */
 static char **
 add_slurm_env (char **env, InfJob *job)
@@ -45,6 +54,8 @@ add_slurm_env (char **env, InfJob *job)
     env = set_number (env, "SLURM_RESTART_COUNT", job->attempt - job->n_software_retries - 1);
   if (spec->cpus_per_rank > 0)
     env = set_number (env, "SLURM_CPUS_PER_TASK", spec->cpus_per_rank);
+  if (has_uncounted_tasks (spec))
+    env = g_environ_setenv (env, INF_STEP_ALL_SLOTS_VARIABLE, "1", TRUE);
   if (spec->memory_bytes > 0)
     env = set_number (env, "SLURM_MEM_PER_NODE", spec->memory_bytes >> 20);
   if (spec->memory_per_slot_bytes > 0)
@@ -71,6 +82,9 @@ make_rank_env (InfJob *job, gboolean has_stdin)
 
   env = g_environ_setenv (env, "INFINITY_JOB", job->id_text, FALSE);
   env = g_environ_setenv (env, "INFINITY_DHT", dht_url, FALSE);
+  if (spec->is_batch && !g_environ_getenv (env, "OMP_NUM_THREADS")
+      && inf_thread_count_find ((const char *const *)spec->args) == 0)
+    env = g_environ_setenv (env, INF_STEP_THREADS_VARIABLE, n_threads, TRUE);
   env = g_environ_setenv (env, "OMP_NUM_THREADS", n_threads, FALSE);
   /* glibc gives threads only 2 MiB of stack instead of the usual 8 MiB when the stack size limit
    * is unlimited. */
@@ -145,8 +159,10 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
   for (guint i = 0; i < job_hosts->len; i++)
     {
       const InfJobHost *host = job_hosts->pdata[i];
-      hosts[i]
-          = (InfLaunchHost){ host->index, inf_job_spec_fit_ranks (spec, host->slots), host->slots };
+      guint task_slots = spec->is_exclusive && spec->slots > 0 ? spec->slots : host->slots;
+      guint n_ranks = has_uncounted_tasks (spec) ? 1 : inf_job_spec_fit_ranks (spec, task_slots);
+
+      hosts[i] = (InfLaunchHost){ host->index, n_ranks, host->slots };
       capacity += hosts[i].n_ranks;
     }
   const InfJobCommand first = { spec->ranks ? spec->ranks : capacity, spec->program, spec->args };

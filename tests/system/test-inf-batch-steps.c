@@ -1,6 +1,7 @@
 #include "tests/system/fixture/grid-checks.h"
 
-/* The commands inside a job script. Scripts are submitted on oak; elm and ash have two slots. */
+/* The commands inside a job script. Scripts are submitted on oak; elm and ash have two slots.
+ * The tests also run without a shared folder, so tasks cannot use files to reach each other. */
 
 static Grid *grid;
 
@@ -30,13 +31,11 @@ assert_script (const char *lines, const char *after, const char *pattern)
 static void
 test_mpirun (void)
 {
-  if (grid_skip_without_shared_folder ())
-    return;
-  grid_assert_prints (grid, BUILD_RANKS ("mpicc"), "");
+  grid_assert_prints (grid, BUILD_RANKS ("mpicc") "; mkdir sub; seq 50000 >sub/in", "");
   assert_script ("#SBATCH -o logs/%x-%j.out\n"
                  "module purge; ml load gcc\n"
                  "mpirun ./ranks\n"
-                 "mkdir sub; cd sub; export A='a b'; seq 50000 >in\n"
+                 "cd sub; export A='a b'\n"
                  "mpiexec sh -c 'echo $(hostname) ${PWD##*/} $A $(wc -l)' <in | sort\n"
                  "srun -n 3 ../ranks; srun -n 1 ../ranks; sacct 2>/dev/null && exit 7",
                  "cat logs/steps-[0-9]*.out | sed -n '1s/,.*//p; $p'; grep -c module ../errors",
@@ -47,8 +46,6 @@ test_mpirun (void)
 static void
 test_srun (void)
 {
-  if (grid_skip_without_shared_folder ())
-    return;
   assert_script (
       "echo $SLURM_JOB_NAME $SLURM_NTASKS $SLURM_TASKS_PER_NODE $(scontrol show hostnames)\n"
       "seq 50000 | srun -l --mpi=pmix --cpu-bind=cores \\\n"
@@ -57,12 +54,95 @@ test_srun (void)
       "A=a B=b srun -w ash -n1 --export=A,C=c sh -c \"echo \\$A\\$B\\$C 'x  y'; cat\" <<<in\n"
       "srun -n1 sh -c 'exit 3'; echo $?\n"
       "srun -n1 sh -c 'mpirun true; true'; echo $?\n"
-      "srun --gres=gpu:1 true 2>&1; srun -n5 true 2>&1; srun -n1 true",
+      "srun --gres=gpu:1 true 2>&1; srun -n$((2 + 3)) true 2>&1; srun -n1 true",
       "ls slurm-[0-9]*.out | wc -l",
       "steps 4 2(x2) elm ash\n"
       "0: 0 0 0 elm 50000\n1: 1 0 1 elm 50000\n2: 2 1 0 ash 50000\n3: 3 1 1 ash 50000\n"
       "elm\nash\nac x  y\nin\n3\n126\n"
       "srun: '--gres=gpu:1' is *not supported*\nsrun: cannot place 5 tasks*\nstatus 0\n1\n");
+}
+
+/* PATH comes first. Only the program's name leads to its library. */
+static void
+test_working_directory_is_searched (void)
+{
+  grid_write_script (grid, "hostname", "echo local");
+  grid_assert_prints (grid,
+                      "mkdir -p ../solver-lib; echo 'int value (void) { return 7; }' >lib.c\n"
+                      "echo 'int value (void); int main (void) { return value () - 7; }' >main.c\n"
+                      "cc -shared -fPIC -o ../solver-lib/libvalue.so lib.c\n"
+                      "cc -o solver main.c -L../solver-lib -lvalue -Wl,-rpath,${PWD%/*}/solver-lib",
+                      "");
+  assert_script ("srun solver && srun -n1 solver && mpirun solver && srun -n1 hostname\n"
+                 "mpirun -n 1 --path $PWD hostname",
+                 "", "elm\nlocal\nstatus 0\n");
+}
+
+/* Task 0 outlasts the failures by more than a launcher takes to end a step. In the last step, the
+ * other tasks would wait in MPI_Init() forever. */
+static void
+assert_failing_tasks (void)
+{
+  assert_script ("srun sh -c '[ $SLURM_PROCID = 0 ] || exit $SLURM_PROCID; sleep 3; echo saved' &\n"
+                 "srun -O sh -c '[ $SLURM_PROCID = 1 ] && kill -SEGV $$; exit 200'; a=$?\n"
+                 "srun -O -K sh -c '[ $SLURM_PROCID = 3 ] && exit 4; sleep 600' >/dev/null & b=$!\n"
+                 "srun -O ./ranks 5 >/dev/null & c=$!\n"
+                 "srun -O sh -c '[ $SLURM_PROCID = 3 ] && exit 6; ./ranks' >/dev/null; d=$?\n"
+                 "wait $b; b=$?; wait $c; c=$?; wait %1; echo $? $a $b $((c > 0)) $d",
+                 "grep -c '^srun: task 3 on ash exited with status 3$' ../errors",
+                 "saved\n3 139 4 1 6\nstatus 0\n1\n");
+}
+
+static void
+test_failing_task (void)
+{
+  grid_assert_prints (grid, BUILD_RANKS ("mpicc"), "");
+  assert_failing_tasks ();
+}
+
+/* nproc prints the value of OMP_NUM_THREADS. */
+static void
+test_threads (void)
+{
+  assert_script ("show () { echo $(nproc; srun -n2 nproc; srun -n1 nproc; mpirun -n 1 nproc); }\n"
+                 "show; export OMP_NUM_THREADS=2; show",
+                 "job '#SBATCH -n 2\nnproc; srun -n1 nproc'\n"
+                 "infinity run -q -x OMP_NUM_THREADS=5 ./job",
+                 "2 1 1 1 1\n2 2 2 2 2\nstatus 0\n5\n5\n");
+}
+
+static void
+test_exclusive (void)
+{
+  grid_assert_prints (
+      grid,
+      "job '#SBATCH -N 2 --exclusive\n"
+      "echo $SLURM_JOB_CPUS_PER_NODE $(nproc) $(srun echo 1) $(mpirun echo 2)'\n"
+      "infinity run -q --wait ./job\n"
+      "job '#SBATCH -n 1 --exclusive\necho $SLURM_NTASKS $(srun -n 2 echo 1; mpirun -n 2 echo 2)'\n"
+      "infinity run -q --wait ./job\n"
+      "job '#SBATCH -N 2 --exclusive\nsrun -n 5 true'; infinity run -q ./job",
+      "2(x2) 2 1 1 2 2 2 2\n1 1 1 2 2\n*not enough free slots: 4 of 5*");
+}
+
+/* The replaced launcher exits with status 0 after it has lost a rank, started too few, or stopped
+ * one. */
+static void
+test_lost_ranks (void)
+{
+  grid_write_script (grid, "launcher",
+                     "/infinity/tee \"$@\" &\n"
+                     "if [ \"$4\" = stop ]; then\n"
+                     "  until grep -q '^SigBlk.*4000$' /proc/$!/status; do sleep 0.05; done; kill "
+                     "$!; touch stopped\n"
+                     "fi; wait");
+  assert_script ("fake () { INFINITY_LAUNCHER=./launcher mpirun \"$@\"; echo $?; }\n"
+                 "fake true; fake sh -c 'kill -9 $PPID'; OMPI_COMM_WORLD_SIZE=2 fake true\n"
+                 "fake sh -c 'until [ -e stopped ]; do sleep 0.05; done' stop\n"
+                 "mpirun sh -c 'setsid sleep 600 <&- >&- 2>&- & exec true'; echo $?\n"
+                 "name=absent; mpirun $name >/dev/null",
+                 "grep -c 'before all ranks had finished' ../errors; grep -c assertion ../errors",
+                 "0\n1\n1\n1\n0\nstatus 1\n3\n0\n");
 }
 
 static void
@@ -100,13 +180,11 @@ test_append (void)
 static void
 test_side_by_side (void)
 {
-  if (grid_skip_without_shared_folder ())
-    return;
   assert_script (
-      "meet='mktemp $0.XXXX >/dev/null; hostname\n"
-      "  until [ $(ls $0.* | wc -l) -ge 4 ]; do sleep 0.05; done'\n"
-      "{ for i in 1 2 3 4; do srun -n1 --exclusive sh -c \"$meet\" a & done; wait; } | sort\n"
-      "{ for i in 1 2; do mpirun -np 2 sh -c \"$meet\" b -f & done; wait; } | sort\n"
+      "meet () { until [ $(wc -l <$1) -ge 4 ]; do sleep 0.05; done; }; touch a b\n"
+      "for i in 1 2 3 4; do meet a | srun -n1 --exclusive sh -c 'hostname; cat' >>a & done; wait\n"
+      "for i in 1 2; do meet b | mpirun -np 2 sh -c 'hostname; cat' -f >>b & done; wait\n"
+      "sort a; sort b\n"
       "{ for i in 1 2 3 4 5; do srun -n1 -c2 echo queued & done; wait; } | wc -l",
       "", "ash\nash\nelm\nelm\nash\nash\nelm\nelm\n5\nstatus 0\n");
 }
@@ -116,17 +194,15 @@ test_side_by_side (void)
 static void
 test_broken_launcher (void)
 {
-  if (grid_skip_without_shared_folder ())
-    return;
   assert_script ("by_path=${INFINITY_SCHIZO:+mpirun.openmpi} real=$INFINITY_LAUNCHER\n"
                  "INFINITY_LAUNCHER=/bin/true ${by_path:-$real} hostname 2>&1; echo $?\n"
-                 "mpirun sh -c 'r=$OMPI_COMM_WORLD_RANK; touch up.$r\n"
-                 "  until [ -e go ]; do sleep 0.05; done; exit $((r == 3 ? 5 : 0))' 2>&1 &\n"
-                 "until [ $(ls up.* 2>/dev/null | wc -l) = 4 ]; do sleep 0.05; done\n"
+                 "mpirun sh -c 'r=$OMPI_COMM_WORLD_RANK; echo up\n"
+                 "  until [ -e go ]; do sleep 0.05; done; exit $((r == 3 ? 5 : 0))' 2>&1 >up &\n"
+                 "until [ $(cat up 2>/dev/null | wc -l) = 4 ]; do sleep 0.05; done\n"
                  "kill -STOP $(grep -Elxz '(.*/)?(mpiexec|prterun)' /proc/[0-9]*/cmdline | cut -d/ "
                  "-f3 | xargs -I@ "
                  "grep -l \"^PPid:.$!$\" /proc/@/status | cut -d/ -f3)\n"
-                 "touch go; wait $!",
+                 "srun --ntasks-per-node=1 touch go; wait $!",
                  "", "*without starting the program\n1\n*did not exit*\nstatus 5\n");
 }
 
@@ -164,23 +240,31 @@ test_mpich (void)
   if (!build_with_mpich ())
     return;
   grid_assert_prints (grid, "infinity run -q -n 4 ./ranks; echo $?", "together: 4\n0\n");
-  assert_script ("mpirun -genv A b -np 4 ./ranks; srun -n 2 ./ranks\n"
+  assert_script ("mpirun -genv A b -np 4 ./ranks; srun -n 2 ranks\n"
                  "export A=a; echo in | srun sh -c 'echo $SLURM_PROCID $INFINITY_HOST $A $(cat)' | "
-                 "sort\n"
-                 "mpirun sh -c '[ $PMI_RANK = 3 ] && exit 3; sleep 600' >/dev/null",
+                 "sort",
                  "",
                  "together: 4\ntogether: 2\n0 elm a in\n1 elm a in\n2 ash a in\n3 ash a in\n"
-                 "status 3\n");
+                 "status 0\n");
 }
 
-/* The other ranks outlast the supervisor's timeout. */
+static void
+test_mpich_failing_task (void)
+{
+  if (build_with_mpich ())
+    assert_failing_tasks ();
+}
+
+/* The other ranks outlast the supervisor's timeout, unless the failed one has not used MPI. */
 static void
 test_mpich_fails_after_finalize (void)
 {
   if (build_with_mpich ())
     assert_script ("srun -n1 ./ranks\n"
-                   "mpirun sh -c './ranks; [ $PMI_RANK = 3 ] && exit 3; sleep 9; echo saved'",
-                   "", "together: 1\ntogether: 4\nsaved\nsaved\nsaved\nstatus 3\n");
+                   "mpirun sh -c '[ $PMI_RANK = 3 ] && exit 4; sleep 600' >/dev/null &\n"
+                   "mpirun sh -c './ranks; [ $PMI_RANK = 3 ] && exit 3; sleep 9; echo saved'\n"
+                   "echo $?; wait $!",
+                   "", "together: 1\ntogether: 4\nsaved\nsaved\nsaved\n3\nstatus 4\n");
 }
 
 /* Counts the connections that ash accepts. The supervisor needs at most one. */
@@ -204,6 +288,11 @@ add_tests (void)
   grid_set (grid, "ash", "--slots", "2", "slots-total", 2);
   g_test_add_func ("/batch-steps/mpirun", test_mpirun);
   g_test_add_func ("/batch-steps/srun", test_srun);
+  g_test_add_func ("/batch-steps/working-directory", test_working_directory_is_searched);
+  g_test_add_func ("/batch-steps/failing-task", test_failing_task);
+  g_test_add_func ("/batch-steps/threads", test_threads);
+  g_test_add_func ("/batch-steps/exclusive", test_exclusive);
+  g_test_add_func ("/batch-steps/lost-ranks", test_lost_ranks);
   g_test_add_func ("/batch-steps/whole-lines", test_whole_lines);
   g_test_add_func ("/batch-steps/left-behind", test_step_ends_with_its_tasks);
   g_test_add_func ("/batch-steps/append", test_append);
@@ -211,6 +300,7 @@ add_tests (void)
   g_test_add_func ("/batch-steps/broken-launcher", test_broken_launcher);
   g_test_add_func ("/batch-steps/ranks-get-sigterm", test_ranks_get_sigterm);
   g_test_add_func ("/batch-steps/mpich", test_mpich);
+  g_test_add_func ("/batch-steps/mpich-failing-task", test_mpich_failing_task);
   g_test_add_func ("/batch-steps/mpich-fails-after-finalize", test_mpich_fails_after_finalize);
   g_test_add_func ("/batch-steps/mpich-is-not-polled", test_mpich_is_not_polled);
 }

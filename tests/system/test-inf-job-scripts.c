@@ -11,8 +11,8 @@ static Grid *grid;
 static void
 assert_prints (const char *commands, const char *pattern)
 {
-  g_autofree char *script
-      = g_strdup_printf ("cp %s/* $root/tests/system/ranks .\n" WAIT "%s", SCRIPTS_DIR, commands);
+  g_autofree char *script = g_strdup_printf ("cp '%s'/* \"$root/tests/system/ranks\" .\n" WAIT "%s",
+                                             SCRIPTS_DIR, commands);
 
   grid_assert_prints (grid, script, pattern);
 }
@@ -44,26 +44,28 @@ test_hybrid (void)
 static void
 test_python (void)
 {
-  if (grid_skip_without_shared_folder ())
-    return;
   if (!g_file_test ("/usr/lib/python3/dist-packages/mpi4py", G_FILE_TEST_IS_DIR))
     {
       g_test_skip ("needs python3-mpi4py");
       return;
     }
-  assert_prints ("PATH=$root/cli:/usr/bin infinity submit -q python.sh 1000", "Ignored in *");
+  /* The script copies its program to a directory that only a shared folder shows to all hosts. */
+  if (!grid_has_shared_folder ())
+    assert_prints ("sed 's/ntasks=3/ntasks=2/' python.sh >pi.sh", "");
+  else
+    assert_prints ("cp python.sh pi.sh", "");
+  assert_prints ("PATH=\"$root/cli:/usr/bin\" infinity submit -q pi.sh 1000", "Ignored in *");
   grid_await_state (grid, "oak", "pi-1", "done");
   grid_assert_prints (grid, "cat pi.*.out pi.txt; grep -c ^Started pi.*.err",
-                      "1000 steps on 3 ranks\n3.1416\n1\n");
+                      grid_has_shared_folder () ? "1000 steps on 3 ranks\n3.1416\n1\n"
+                                                : "1000 steps on 2 ranks\n3.1416\n1\n");
 }
 
 static void
 test_side_by_side (void)
 {
-  if (grid_skip_without_shared_folder ())
-    return;
   assert_prints ("wait_for $(infinity submit -q side-by-side.sh); cat logs/side-by-side.sh-*.log",
-                 "Ignored in *.\n* 2 ash\n* 2 elm\n");
+                 "* 2 ash\n* 2 elm\n");
 }
 
 /* Without directives, a call to a launcher makes a job script. */
@@ -126,6 +128,9 @@ test_refusals_cost_nothing (void)
                  "  HOME=$PWD infinity submit job.sh || infinity jobs --all -q | cmp - before",
                  "*array.sh:3: --array is not supported*'infinity submit job.sh'\n"
                  "*whole home directory*--input\n");
+  assert_prints ("job '#SBATCH -n 2\nsrun -n 3 ./ranks'\n"
+                 "infinity submit ./job || infinity jobs --all -q | cmp - before",
+                 "*tasks for 3 slots, but the job has 2;*\n");
   assert_prints ("HOME=$PWD infinity submit --dry-run --input ranks job.sh >sent 2>&1; echo $?\n"
                  "grep -c hybrid.sh sent",
                  "0\n0\n");

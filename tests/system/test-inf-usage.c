@@ -129,7 +129,9 @@ test_failures_are_explained (void)
       "infinity run /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' >errors 2>&1 || echo failed",
       "failed\n");
   grid_assert_prints (grid, "infinity run --host elm,fir \"$mpi\" abort 0",
-                      "* finished *Warning: rank 1 on fir called MPI_Abort*");
+                      "* failed *rank 1 on fir called MPI_Abort*");
+  grid_assert_prints (grid, "infinity run --host fir \"$mpi\" abort 0",
+                      "* finished *Warning: rank 0 on fir called MPI_Abort*");
 }
 
 static void

@@ -70,9 +70,22 @@ inf_step_uses_hydra (void)
   return getenv ("HYDRA_LAUNCHER_EXEC") != NULL;
 }
 
+/* Returns how many ranks mpirun may start on @host. @is_beyond_tasks: whether it was asked for more
+ * ranks than the job has tasks */
+unsigned
+inf_step_hosts_count_slots (const InfStepHost *host, bool is_beyond_tasks)
+{
+  const char *text = getenv ("SLURM_CPUS_PER_TASK");
+  unsigned n_fitting = host->n_cpus / (text && atoi (text) > 0 ? (unsigned)atoi (text) : 1);
+
+  return (is_beyond_tasks || getenv (INF_STEP_ALL_SLOTS_VARIABLE)) && n_fitting > host->n_tasks
+             ? n_fitting
+             : host->n_tasks;
+}
+
 /**
  * inf_step_hosts_select:
- * @n_tasks: (nullable): the slots to offer on each host; %NULL for the job's tasks
+ * @n_tasks: (nullable): the slots to offer on each host; %NULL for mpirun's default
  * @may_spawn: whether the ranks may start more ranks; see %INF_STEP_FIRST_HOST_ALIAS
  * @dir: where to write the host file
  *
@@ -91,7 +104,7 @@ inf_step_hosts_select (const InfStepHosts *hosts, const unsigned *n_tasks, bool 
     return false;
   for (unsigned i = 0; i < hosts->n; i++)
     {
-      unsigned count = n_tasks ? n_tasks[i] : hosts->items[i].n_tasks;
+      unsigned count = n_tasks ? n_tasks[i] : inf_step_hosts_count_slots (&hosts->items[i], false);
       bool needs_alias = i == 0 && may_spawn && hosts->n > 1 && !is_hydra;
 
       if (count > 0)

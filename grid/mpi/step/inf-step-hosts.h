@@ -21,6 +21,7 @@ typedef struct
 
 bool inf_step_hosts_read (InfStepHosts *hosts);
 const char *inf_step_hosts_resolve (const InfStepHosts *hosts, const char *name);
+unsigned inf_step_hosts_count_slots (const InfStepHost *host, bool is_beyond_tasks);
 bool inf_step_hosts_select (const InfStepHosts *hosts, const unsigned *n_tasks, bool may_spawn,
                             const char *dir);
 char *inf_step_hosts_format_names (const InfStepHosts *hosts, const unsigned *counts);

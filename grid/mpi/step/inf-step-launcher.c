@@ -1,8 +1,8 @@
 #include "grid/mpi/step/inf-step-launcher.h"
 
-#include "grid/mpi/step/inf-step-client.h"
 #include "grid/mpi/step/inf-step-frame.h"
 #include "grid/mpi/step/inf-step-hosts.h"
+#include "grid/mpi/step/inf-step-ranks.h"
 #include "grid/mpi/step/inf-step-server.h"
 
 #include <errno.h>
@@ -13,12 +13,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 /* Supervises an MPI launcher, which may hang after its ranks have exited, or exit with status 0
- * without having started any. The ranks' own records in INF_STEP_RANKS_FILE decide. */
+ * before they have. The ranks' own records in INF_STEP_RANKS_FILE decide. */
 
 #define RUN_COUNTER_FILE INF_STEP_DIR "/runs"
 /* Launchers that share a session directory race to create and remove it. Reusing directories after
@@ -32,101 +33,6 @@
 /* A launcher that writes less than this during the timeout is not relaying output. */
 #define IDLE_BYTES 256
 #define EXIT_NOT_FOUND 127
-
-/* @exit_status: the lowest that is not 0, because ranks that a launcher kills have high ones */
-typedef struct
-{
-  unsigned n_started;
-  unsigned n_exited;
-  unsigned n_expected;
-  unsigned exit_status;
-} Ranks;
-
-static InfStepHosts hosts;
-
-static void
-add_ranks (Ranks *sum, const Ranks *more)
-{
-  sum->n_started += more->n_started;
-  sum->n_exited += more->n_exited;
-  if (more->n_expected > sum->n_expected)
-    sum->n_expected = more->n_expected;
-  if (more->exit_status > 0 && (sum->exit_status == 0 || more->exit_status < sum->exit_status))
-    sum->exit_status = more->exit_status & 0xff;
-}
-
-/* Adds this host's ranks to @sum. If @waits, first waits until none of them is running. */
-static bool
-read_local_ranks (unsigned number, bool waits, Ranks *sum)
-{
-  struct flock lock = { .l_type = F_WRLCK, .l_start = number, .l_len = 1 };
-  FILE *file = fopen (INF_STEP_RANKS_FILE, "r+e");
-  bool is_valid = file && (!waits || fcntl (fileno (file), F_OFD_SETLKW, &lock) == 0);
-
-  for (InfStepRankRecord record; is_valid && fread (&record, sizeof record, 1, file) == 1;)
-    if (record.run == number)
-      add_ranks (sum, record.has_exited ? &(Ranks){ .n_exited = 1, .exit_status = record.value }
-                                        : &(Ranks){ .n_started = 1, .n_expected = record.value });
-  if (file)
-    fclose (file);
-  return is_valid;
-}
-
-/* The other end of read_remote_ranks(). */
-int
-inf_step_launcher_print_ranks (unsigned number, bool waits)
-{
-  Ranks ranks = { 0 };
-
-  if (!read_local_ranks (number, waits, &ranks))
-    return INF_STEP_EXIT_FAILED;
-  printf ("%u %u %u %u\n", ranks.n_started, ranks.n_exited, ranks.n_expected, ranks.exit_status);
-  return 0;
-}
-
-static bool
-read_remote_ranks (const char *address, unsigned number, bool waits, Ranks *sum)
-{
-  char command[64], reply[64] = "";
-  Ranks ranks;
-  int fds[2];
-
-  snprintf (command, sizeof command, INF_STEP_PATH " --%s-ranks %u", waits ? "await" : "count",
-            number);
-  if (pipe (fds) != 0)
-    return false;
-  pid_t pid = fork ();
-  if (pid == 0)
-    {
-      int null = open ("/dev/null", O_RDWR);
-
-      _exit (dup2 (null, STDIN_FILENO) < 0 || dup2 (fds[1], STDOUT_FILENO) < 0
-             || dup2 (null, STDERR_FILENO) < 0
-             || inf_step_client_run (address, (char *[]){ command, NULL }, false));
-    }
-  close (fds[1]);
-  bool is_valid = read (fds[0], reply, sizeof reply - 1) > 0
-                  && sscanf (reply, "%u %u %u %u", &ranks.n_started, &ranks.n_exited,
-                             &ranks.n_expected, &ranks.exit_status)
-                         == 4;
-  close (fds[0]);
-  if (pid > 0)
-    waitpid (pid, NULL, 0);
-  if (is_valid)
-    add_ranks (sum, &ranks);
-  return is_valid;
-}
-
-static bool
-read_ranks (unsigned number, bool waits, Ranks *ranks)
-{
-  *ranks = (Ranks){ 0 };
-  bool is_valid = inf_step_hosts_read (&hosts) && read_local_ranks (number, waits, ranks);
-
-  for (unsigned i = 1; is_valid && i < hosts.n; i++)
-    is_valid = read_remote_ranks (hosts.items[i].address, number, waits, ranks);
-  return is_valid;
-}
 
 static unsigned long long
 count_written_bytes (pid_t pid)
@@ -160,27 +66,65 @@ stays_idle (pid_t launcher)
   return !is_blocked && count_written_bytes (launcher) - before_bytes < IDLE_BYTES;
 }
 
+static bool
+are_independent (void)
+{
+  return getenv (INF_STEP_INDEPENDENT_VARIABLE) != NULL;
+}
+
+static bool
+have_all_exited (const InfStepRanks *ranks)
+{
+  return ranks->n_started > 0 && ranks->n_exited >= ranks->n_started
+         && ranks->n_started >= ranks->n_expected;
+}
+
 /* Returns the ranks' exit status once @launcher hangs. Unless it @waits for all ranks, one failed
  * rank counts as the end of all. */
 static int
 await_hang (unsigned number, pid_t launcher, bool waits)
 {
-  for (Ranks before, after;;)
-    {
-      bool is_known = read_ranks (number, waits, &before);
-      bool lacks_status = before.n_exited < before.n_started;
-      /* An ended rank that left no exit status was killed together with its wrapper. */
-      int status = before.exit_status > 0  ? (int)before.exit_status
-                   : waits && lacks_status ? 128 + SIGKILL
-                                           : 0;
+  InfStepRanksQuery query = waits ? INF_STEP_RANKS_AWAIT : INF_STEP_RANKS_COUNT;
 
-      if (!is_known || before.n_started == 0
-          || (status == 0 && (!waits || lacks_status || before.n_started < before.n_expected)))
+  for (InfStepRanks before, after;;)
+    {
+      bool is_known = inf_step_ranks_read (number, query, &before);
+      /* An ended rank that left no exit status was killed together with its wrapper. */
+      int status = before.lowest_status > 0                      ? (int)before.lowest_status
+                   : waits && before.n_exited < before.n_started ? 128 + SIGKILL
+                                                                 : 0;
+
+      if (!is_known || (status == 0 && !(waits && have_all_exited (&before))))
         sleep (WATCH_DELAY_S);
-      else if (stays_idle (launcher) && read_ranks (number, waits, &after)
+      else if (stays_idle (launcher) && inf_step_ranks_read (number, query, &after)
                && memcmp (&before, &after, sizeof after) == 0)
         return status;
     }
+}
+
+/* Keeps the failed tasks that have connected to @failures_fd waiting, because the launcher would
+ * kill the others. Returns as soon as a task uses MPI, which may then wait for a failed one. */
+static void
+hold_failures (unsigned number, int failures_fd)
+{
+  useconds_t delay_us = SAMPLE_MS * 1000;
+
+  for (bool is_first = true;; is_first = false)
+    {
+      InfStepRanks ranks;
+      bool is_known = inf_step_ranks_read (number, INF_STEP_RANKS_INSPECT, &ranks);
+
+      /* After an ordinary exit, the other tasks may be about to leave MPI_Finalize(). */
+      if (ranks.uses_mpi && (!is_first || ranks.highest_status > INF_STEP_SIGNALED))
+        return;
+      if (is_known && have_all_exited (&ranks))
+        break;
+      usleep (delay_us);
+      if (delay_us < WATCH_DELAY_S * 1000000)
+        delay_us += delay_us / 4;
+    }
+  for (int fd; (fd = accept (failures_fd, NULL, NULL)) >= 0 || errno == ECONNABORTED; close (fd))
+    send (fd, "", 1, MSG_NOSIGNAL);
 }
 
 /* Starts a process that exits with the ranks' status once @launcher hangs.
@@ -196,23 +140,53 @@ start_watcher (unsigned number, pid_t launcher, int failures_fd)
   prctl (PR_SET_PDEATHSIG, SIGKILL);
   if (failures_fd >= 0)
     poll (&(struct pollfd){ .fd = failures_fd, .events = POLLIN }, 1, -1);
+  if (failures_fd >= 0 && are_independent ())
+    hold_failures (number, failures_fd);
+  /* This resets the connections of the tasks that are waiting. */
+  shutdown (failures_fd, SHUT_RDWR);
   _exit (await_hang (number, launcher, failures_fd < 0));
 }
 
+/* @status: the launcher's, which is not 0
+ * @failures_fd: the socket for reports of failed ranks, or -1 */
 static int
-check_status (unsigned number, int wait_status)
+check_failure (unsigned number, int status, int failures_fd)
 {
-  int status = inf_step_exit_status (wait_status);
-  Ranks ranks = { 0 };
+  /* Some of Open MPI's own error codes look like signals, such as 134 for a missing program. */
+  bool is_like_signal = status > 128 && status <= 128 + SIGSYS;
+  bool has_failed_task
+      = are_independent () && poll (&(struct pollfd){ failures_fd, POLLIN }, 1, 0) == 1;
+  InfStepRanks ranks;
 
-  /* Hydra combines the statuses of all ranks, including those that it killed. */
-  if (status != 0 && inf_step_uses_hydra () && read_ranks (number, false, &ranks)
-      && ranks.exit_status > 0)
-    return (int)ranks.exit_status;
-  if (status != 0 || (read_local_ranks (number, false, &ranks) && ranks.n_started > 0)
-      || (read_ranks (number, false, &ranks) && ranks.n_started > 0))
+  /* After other failures, a host may be unreachable. */
+  if (!(is_like_signal || has_failed_task || inf_step_uses_hydra ())
+      || !inf_step_ranks_read (number, INF_STEP_RANKS_COUNT, &ranks))
     return status;
-  fprintf (stderr, "mpiexec exited without starting the program\n");
+  if (has_failed_task && ranks.highest_status > 0)
+    return (int)(ranks.highest_status & 0xff);
+  /* Hydra combines the statuses of all ranks, including those that it killed. */
+  if (inf_step_uses_hydra () && ranks.lowest_status > 0)
+    return (int)ranks.lowest_status;
+  if (!is_like_signal || (ranks.n_started > 0 && ranks.n_started >= ranks.n_expected)
+      || ranks.lowest_status == (unsigned)status)
+    return status;
+  fprintf (stderr, "mpiexec could not start the program\n");
+  return 1;
+}
+
+static int
+check_success (unsigned number)
+{
+  InfStepRanks ranks;
+
+  if (!inf_step_ranks_read (number, INF_STEP_RANKS_COUNT, &ranks))
+    fprintf (stderr, "mpiexec exited, but a host did not confirm that its ranks had finished\n");
+  else if (ranks.n_started == 0)
+    fprintf (stderr, "mpiexec exited without starting the program\n");
+  else if (!have_all_exited (&ranks))
+    fprintf (stderr, "mpiexec exited before all ranks had finished\n");
+  else
+    return are_independent () ? (int)(ranks.highest_status & 0xff) : 0;
   return 1;
 }
 
@@ -240,7 +214,7 @@ inf_step_run_begin (InfStepRun *run)
  *
  * Runs @launcher, passes signals on to it, and kills all descendants of this process afterwards.
  *
- * Returns: the launcher's exit status, or that of the ranks if it hangs
+ * Returns: the launcher's exit status, unless the ranks' records contradict it or it hangs
  */
 int
 inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
@@ -251,7 +225,8 @@ inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
   int status = -1, failures_fd = -1;
 
   /* Hydra can leave ranks waiting forever for one that has failed. */
-  if (inf_step_uses_hydra () && (failures_fd = inf_step_listen (INF_STEP_SUPERVISOR_VARIABLE)) < 0)
+  if ((inf_step_uses_hydra () || are_independent ())
+      && (failures_fd = inf_step_listen (INF_STEP_SUPERVISOR_VARIABLE)) < 0)
     return inf_step_fail ("cannot prepare the launch");
   sigemptyset (&signals);
   for (size_t i = 0; i < sizeof handled / sizeof *handled; i++)
@@ -272,18 +247,21 @@ inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv)
     }
   while (status < 0)
     {
+      if (failure_watcher <= 0 && failures_fd >= 0)
+        failure_watcher = start_watcher (run->number, pid, failures_fd);
       int number = sigtimedwait (&signals, NULL, &(struct timespec){ .tv_sec = WATCH_DELAY_S });
       int wait_status;
 
       if (number < 0 && watcher <= 0)
         watcher = start_watcher (run->number, pid, -1);
-      if (number < 0 && failure_watcher <= 0 && failures_fd >= 0)
-        failure_watcher = start_watcher (run->number, pid, failures_fd);
       if (number > 0 && number != SIGCHLD)
         kill (pid, number);
       for (pid_t child; status < 0 && (child = waitpid (-1, &wait_status, WNOHANG)) > 0;)
         if (child == pid)
-          status = check_status (run->number, wait_status);
+          status
+              = wait_status == 0
+                    ? check_success (run->number)
+                    : check_failure (run->number, inf_step_exit_status (wait_status), failures_fd);
         else if ((child == watcher || child == failure_watcher) && WIFEXITED (wait_status))
           {
             fprintf (stderr, "mpiexec did not exit after its ranks had %s, so Infinity ended it\n",

@@ -11,4 +11,3 @@ typedef struct
 
 bool inf_step_run_begin (InfStepRun *run);
 int inf_step_launcher_run (const InfStepRun *run, const char *launcher, char **argv);
-int inf_step_launcher_print_ranks (unsigned number, bool waits);

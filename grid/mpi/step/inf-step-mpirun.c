@@ -137,13 +137,16 @@ static bool
 select_free_slots (const InfStepRun *run, unsigned n_ranks)
 {
   static InfStepHosts hosts;
-  unsigned n_free[INF_STEP_MAX_HOSTS], n_all_free = 0, n_left = n_ranks;
+  unsigned n_free[INF_STEP_MAX_HOSTS], n_all_free = 0, n_left = n_ranks, n_tasks = 0;
   int fd = inf_step_slots_open (INF_STEP_SLOTS_MPIRUN);
 
   if (fd < 0 || !inf_step_hosts_read (&hosts))
     return false;
   for (unsigned i = 0; i < hosts.n; i++)
-    n_all_free += n_free[i] = inf_step_slots_count_free (fd, i, hosts.items[i].n_tasks);
+    n_tasks += hosts.items[i].n_tasks;
+  for (unsigned i = 0; i < hosts.n; i++)
+    n_all_free += n_free[i] = inf_step_slots_count_free (
+        fd, i, inf_step_hosts_count_slots (&hosts.items[i], n_ranks > n_tasks));
   for (unsigned i = 0; n_ranks <= n_all_free && i < hosts.n; i++)
     {
       unsigned n_taken = n_left < n_free[i] ? n_left : n_free[i];

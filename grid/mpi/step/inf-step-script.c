@@ -57,6 +57,12 @@ set_variables (void)
     setenv ("OMPI_PRTERUN", INF_STEP_COMMAND_DIR "/mpirun", 1);
   setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, tasks), 1);
   setenv ("SLURM_JOB_CPUS_PER_NODE", inf_step_hosts_format_counts (&hosts, cpus), 1);
+  const char *rank_threads = getenv (INF_STEP_THREADS_VARIABLE);
+  char threads[16];
+  /* OpenMP allows white space around a value. */
+  snprintf (threads, sizeof threads, "%u ", cpus[0]);
+  if (rank_threads && (unsigned)atoi (rank_threads) != cpus[0])
+    setenv ("OMP_NUM_THREADS", threads, 1);
   inf_step_set_number ("SLURM_JOB_UID", getuid ());
   inf_step_set_number ("SLURM_JOB_GID", getgid ());
   inf_step_task_set_place (0, 0, 0, hosts.items[0].name);

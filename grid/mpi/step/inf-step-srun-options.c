@@ -142,7 +142,8 @@ apply (InfSrunOptions *options, int option, char *value)
     case 'm': /* The part after a colon only binds tasks to cores. */
       return strncmp (value, "block", strlen ("block")) == 0 || *value == '*';
     case 'K':
-      return !value || strcmp (value + (*value == '='), "0") != 0;
+      options->kills_on_failure = !value || strcmp (value + (*value == '='), "0") != 0;
+      return true;
     case GRES:
       return strcmp (value, "none") == 0;
     default:
@@ -155,6 +156,8 @@ bool
 inf_srun_options_parse (InfSrunOptions *options, int argc, char **argv)
 {
   *options = (InfSrunOptions){ .appends = inf_step_task_appends_by_default () };
+  if (getenv ("SLURM_KILL_BAD_EXIT"))
+    apply (options, 'K', getenv ("SLURM_KILL_BAD_EXIT"));
   for (int start = optind, option;
        (option = getopt_long (argc, argv, SHORT_OPTIONS, long_options, NULL)) != -1; start = optind)
     if (!apply (options, option, optarg))

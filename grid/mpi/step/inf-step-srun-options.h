@@ -13,7 +13,7 @@ typedef struct
   const char *input, *output, *error;
   const char *dir;
   char *exported;
-  bool has_labels, is_unbuffered, overlaps, overcommits, appends;
+  bool has_labels, is_unbuffered, overlaps, overcommits, appends, kills_on_failure;
   char **command;
 } InfSrunOptions;
 

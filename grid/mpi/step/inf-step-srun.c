@@ -269,6 +269,8 @@ run_tasks (const InfSrunOptions *options, const InfStepRun *run, char **words,
       || !inf_step_input_serve (!options->input || strcmp (options->input, "0") != 0))
     return inf_step_fail ("cannot prepare the launch");
   snprintf (n_tasks, sizeof n_tasks, "%u", options->n_tasks);
+  if (!options->kills_on_failure)
+    setenv (INF_STEP_INDEPENDENT_VARIABLE, "1", 1);
   words[0] = (char *)"-n";
   words[1] = n_tasks;
   return inf_step_mpirun_launch (run, launcher, words);
@@ -281,7 +283,7 @@ open_input (const char *name)
          || freopen (strcmp (name, "none") == 0 ? "/dev/null" : name, "r", stdin);
 }
 
-/* Returns the exit status of the first task that failed, or 0. */
+/* Returns the tasks' highest exit status, without those of tasks that the launcher has stopped. */
 int
 inf_step_srun (int argc, char **argv)
 {

@@ -1,5 +1,6 @@
 #include "grid/mpi/step/inf-step-task.h"
 
+#include "grid/mpi/inf-step-exec.h"
 #include "grid/mpi/step/inf-step-frame.h"
 #include "grid/mpi/step/inf-step-hosts.h"
 
@@ -137,7 +138,7 @@ inf_step_task_run (char **args)
       inf_step_set_number ("SLURM_CPUS_ON_NODE", hosts.items[i].n_cpus);
   if (chdir (args[INF_STEP_TASK_DIR]) != 0)
     return inf_step_fail ("cannot change to '%s' on %s", args[INF_STEP_TASK_DIR], host);
-  execvp (args[INF_STEP_TASK_PROGRAM], args + INF_STEP_TASK_PROGRAM);
+  inf_step_exec (args + INF_STEP_TASK_PROGRAM);
   inf_step_fail ("cannot run '%s'", args[INF_STEP_TASK_PROGRAM]);
   return EXIT_NOT_FOUND;
 }

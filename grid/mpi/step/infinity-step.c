@@ -8,7 +8,7 @@
  * infinity-step --script OUTPUT ERROR SCRIPT ARGUMENT…
  *   Runs a job script. OUTPUT and ERROR are the patterns for its output files.
  *
- * infinity-step --task|--count-ranks|--await-ranks …
+ * infinity-step --task|--ranks …
  *   What srun and a launcher's supervisor run on the other hosts.
  *
  * Called as mpirun, srun and so on, it is that command of a job script.
@@ -19,6 +19,7 @@
 #include "grid/mpi/step/inf-step-frame.h"
 #include "grid/mpi/step/inf-step-hosts.h"
 #include "grid/mpi/step/inf-step-mpirun.h"
+#include "grid/mpi/step/inf-step-ranks.h"
 #include "grid/mpi/step/inf-step-script.h"
 #include "grid/mpi/step/inf-step-server.h"
 #include "grid/mpi/step/inf-step-srun.h"
@@ -174,8 +175,8 @@ main (int argc, char **argv)
     return inf_step_script_run (argv[2], argv[3], argv + 4);
   if (argc > 2 && strcmp (argv[1], "--task") == 0)
     return inf_step_task_run (argv + 2);
-  if (argc == 3 && (!strcmp (argv[1], "--count-ranks") || !strcmp (argv[1], "--await-ranks")))
-    return inf_step_launcher_print_ranks ((unsigned)atoi (argv[2]), argv[1][2] == 'a');
+  if (argc == 4 && strcmp (argv[1], "--ranks") == 0)
+    return inf_step_ranks_print ((unsigned)atoi (argv[2]), (InfStepRanksQuery)atoi (argv[3]));
   if (argc > 2)
     return inf_step_client_run (argv[1], argv + 2, false);
   fprintf (stderr, "usage: infinity-step HOST COMMAND…\n");

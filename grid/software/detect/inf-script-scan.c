@@ -428,24 +428,54 @@ scan_wrapper (InfScan *scan, const InfScanContext *outer, const char *name, cons
     }
 }
 
+/* Scans the program that a launcher would run for @args: from PATH, or else from the working
+ * directory. Returns whether there is one. */
+static gboolean
+scan_launched (InfScan *scan, const InfScanContext *context, const char *const *args)
+{
+  g_autofree char *path = find_job_command (scan, context, *args);
+  g_auto (GStrv) argv = g_strdupv ((char **)args);
+
+  if (!path && !strchr (*args, '/'))
+    {
+      inf_set_string (&argv[0], g_strconcat ("./", *args, NULL));
+      path = find_job_command (scan, context, argv[0]);
+    }
+  if (path)
+    inf_scan_command (scan, context, (const char *const *)argv);
+  return path != NULL;
+}
+
 /* A word after an option may be its value and still name an executable, as in "srun -J test ./a".
  * The search therefore continues after such a word, and after the ":" between two programs. */
 static void
-scan_launcher (InfScan *scan, const InfScanContext *context, const char *const *argv)
+scan_launcher (InfScan *scan, const InfScanContext *outer, const char *const *argv)
 {
+  static const char *const dir_options[]
+      = { "-D", "--chdir", "-wd", "--wd", "-wdir", "--wdir", NULL };
+  g_auto (InfScanContext) context = { 0 };
   gboolean is_found = FALSE;
 
+  inf_scan_context_copy (&context, outer);
   for (const char *const *arg = argv + 1; *arg && inf_scan_step (scan); arg++)
     {
-      g_autofree char *path = NULL;
+      const char *dir = g_str_has_prefix (*arg, "--chdir=")      ? strchr (*arg, '=') + 1
+                        : g_strv_contains (dir_options, arg[-1]) ? *arg
+                                                                 : NULL;
 
       if (g_str_equal (*arg, ":"))
         is_found = FALSE;
-      else if (!is_found && **arg != '-' && (path = find_job_command (scan, context, *arg)))
+      else if (!is_found && (g_str_equal (arg[-1], "--path") || g_str_equal (arg[-1], "-path")))
         {
-          inf_scan_command (scan, context, arg);
-          is_found = arg[-1][0] != '-' || strchr (arg[-1], '=');
+          g_autofree char *path
+              = g_strjoin (":", *arg, g_environ_getenv (outer->env, "PATH"), NULL);
+
+          context.env = g_environ_setenv (context.env, "PATH", path, TRUE);
         }
+      else if (!is_found && dir)
+        inf_set_string (&context.dir, g_canonicalize_filename (dir, outer->dir));
+      else if (!is_found && **arg != '-' && scan_launched (scan, &context, arg))
+        is_found = arg[-1][0] != '-' || strchr (arg[-1], '=');
     }
 }
 

@@ -135,16 +135,21 @@ test_job_script (void)
 
   put ("work/job.sh", "#!@HOME@/opt/bin/sh -l\nmodule load x; scontrol show hostnames\n"
                       "time srun -J awk --mpi=pmix bc dc\nRUN='mpirun -np 4'\n"
+                      "srun c; srun --chdir=.. d; srun awk; mpirun --path .. e\n"
                       "cd /; $RUN ./a : -np 1 $SLURM_SUBMIT_DIR/b\n");
   put ("work/a", ELF);
   put ("work/b", ELF);
+  put ("work/c", ELF);
+  put ("work/awk", ELF);
+  put ("d", ELF);
+  put ("e", ELF);
   put ("opt/bin/module", ELF);
   put ("opt/bin/scontrol", ELF);
   put ("opt/bin/mpirun", ELF);
   g_assert_no_errno (chmod (spec->program, 0600));
   spec->is_batch = TRUE;
   g_autoptr (GPtrArray) paths = inf_script_scan (spec, dpkg, spec->program, NULL, NULL, NULL, NULL);
-  assert_paths (paths, "awk bc sh work/a work/b");
+  assert_paths (paths, "d e awk bc sh work/a work/b work/c");
 }
 
 static void

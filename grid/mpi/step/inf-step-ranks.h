@@ -1,0 +1,31 @@
+#pragma once
+
+#include <stdbool.h>
+
+/**
+ * InfStepRanks:
+ * @lowest_status: of the failed ranks. Those that a launcher has killed have high ones
+ * @highest_status: likewise, but any signal counts as higher; see %INF_STEP_SIGNALED
+ * @uses_mpi: only for %INF_STEP_RANKS_INSPECT
+ *
+ * What the ranks of one run have recorded on all hosts.
+ */
+typedef struct
+{
+  unsigned n_started;
+  unsigned n_exited;
+  unsigned n_expected;
+  unsigned lowest_status;
+  unsigned highest_status;
+  unsigned uses_mpi;
+} InfStepRanks;
+
+typedef enum
+{
+  INF_STEP_RANKS_COUNT,
+  INF_STEP_RANKS_AWAIT,   /* first waits until no rank is running */
+  INF_STEP_RANKS_INSPECT, /* also checks whether a running rank uses MPI */
+} InfStepRanksQuery;
+
+bool inf_step_ranks_read (unsigned run, InfStepRanksQuery query, InfStepRanks *ranks);
+int inf_step_ranks_print (unsigned run, InfStepRanksQuery query);
