@@ -79,14 +79,6 @@ inf_exit_avoid_program_range (InfExit status)
     }
 }
 
-/* Checks whether output files were lost or not copied to --to. A script that uses them next must
- * see a failure. */
-static gboolean
-lacks_outputs (const InfJobView *job)
-{
-  return job->has_lost_outputs || (*job->to && !*job->copied_to);
-}
-
 /**
  * inf_exit_from_job:
  *
@@ -97,7 +89,7 @@ int
 inf_exit_from_job (const InfJobView *job)
 {
   if (job->state == INF_JOB_DONE)
-    return lacks_outputs (job) ? INF_EXIT_INFINITY_FAILED : INF_EXIT_SUCCESS;
+    return job->delivery == INF_DELIVERY_INCOMPLETE ? INF_EXIT_INFINITY_FAILED : INF_EXIT_SUCCESS;
   switch (job->cause ? job->cause->code : INF_CAUSE_NONE)
     {
     case INF_CAUSE_EXITED:

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #define FILE_NAME_MAX_BYTES 255
-#define OWN_PREFIX ".infinity-"
 
 static gboolean
 is_printable (const char *name, gsize length)
@@ -27,7 +26,7 @@ is_safe_component (const char *name, gsize length)
 }
 
 /* Returns whether @name is allowed as one component of an input or output path. Hidden files are
- * allowed because programs create them as outputs. OWN_PREFIX is reserved for temporary copies.
+ * allowed because programs create them as outputs.
  * "..\" would escape the directory when a result archive is unpacked on Windows. */
 static gboolean
 is_file_name (const char *name, gsize length)
@@ -35,8 +34,8 @@ is_file_name (const char *name, gsize length)
   gboolean is_dots = length > 0 && length <= 2 && strncmp (name, "..", length) == 0;
 
   return length > 0 && length <= FILE_NAME_MAX_BYTES && !is_dots
-         && !g_str_has_prefix (name, OWN_PREFIX) && !g_strstr_len (name, (gssize)length, "..\\")
-         && is_printable (name, length);
+         && !g_str_has_prefix (name, INF_JOB_PATH_OWN_PREFIX)
+         && !g_strstr_len (name, (gssize)length, "..\\") && is_printable (name, length);
 }
 
 /**

@@ -3,6 +3,8 @@
 #include <glib.h>
 
 #define INF_JOB_NAME_MAX_BYTES 200
+/* Names with this prefix are reserved for Infinity's own files. */
+#define INF_JOB_PATH_OWN_PREFIX ".infinity-"
 #define INF_JOB_PATH_MAX_BYTES 3000
 #define INF_JOB_PATH_MAX_DEPTH 60
 

@@ -196,11 +196,11 @@ inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path)
   return inf_job_patterns_match (spec->checkpoint_files, path);
 }
 
-/* Returns: whether Slurm's file name @pattern, such as "%x-%4j.out", can expand to @path */
-static gboolean
-matches_script_file (const char *pattern, const char *path)
+/* Returns: (transfer full): a glob for Slurm's file name @pattern, such as "%x-%4j.out" */
+static char *
+to_glob (const char *pattern)
 {
-  g_autoptr (GString) glob = g_string_new (NULL);
+  GString *glob = g_string_new (NULL);
 
   for (const char *at = pattern; *at; at++)
     {
@@ -210,7 +210,28 @@ matches_script_file (const char *pattern, const char *path)
       if (is_symbol)
         at += 1 + strspn (at + 1, G_CSET_DIGITS);
     }
-  return g_pattern_match_simple (glob->str, path);
+  return g_string_free (glob, FALSE);
+}
+
+static gboolean
+matches_script_file (const char *pattern, const char *path)
+{
+  g_autofree char *glob = to_glob (pattern);
+
+  return g_pattern_match_simple (glob, path);
+}
+
+/* Returns: (transfer full): patterns for the output and error files that a job script names */
+char **
+inf_job_spec_list_log_patterns (const InfJobSpec *spec)
+{
+  char **patterns = g_new0 (char *, 3), **next = patterns;
+
+  if (spec->output_file)
+    *next++ = to_glob (spec->output_file);
+  if (spec->error_file)
+    *next = to_glob (spec->error_file);
+  return patterns;
 }
 
 /**

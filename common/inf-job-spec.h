@@ -170,6 +170,7 @@ gboolean inf_job_pattern_matches (const char *pattern, const char *path);
 gboolean inf_job_patterns_match (char **patterns, const char *path);
 gboolean inf_job_patterns_may_match_below (char **patterns, const char *dir);
 gboolean inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path);
+char **inf_job_spec_list_log_patterns (const InfJobSpec *spec);
 gboolean inf_job_spec_wants_output (const InfJobSpec *spec, const char *path);
 
 /* inf-job-spec-validation.c */

@@ -1,17 +1,19 @@
 #pragma once
 
-#include <glib.h>
+#include "grid/job/inf-job.h"
 
 /**
  * InfExportNote:
  * @INF_EXPORT_REPLACED: the output replaced the input file of the same name, which the user had not
  *   changed; the old version is saved in the result
+ * @INF_EXPORT_APPENDED: the lines that the job added to an input were appended to the local file
  * @INF_EXPORT_NOT_EXECUTABLE: the output was copied without its execute permission
- * @INF_EXPORT_WITHHELD: the output was not copied, because it is hidden, a symbolic link or named
- *   like a command-line option
+ * @INF_EXPORT_REBUILT: the output was not copied, because it would replace a compiled program
  * @INF_EXPORT_OUTSIDE: the output was not copied, because it is outside the working directory
- * @INF_EXPORT_CONFLICT: the output was not copied, because a different file exists
- * @INF_EXPORT_PROTECTED: the output was not copied, because a different program or script exists
+ * @INF_EXPORT_WITHHELD: the output is not copied unless the user names it
+ * @INF_EXPORT_REFUSED: the output is never copied
+ * @INF_EXPORT_CONFLICT: the output was written under another name, because a different file exists
+ * @INF_EXPORT_PROTECTED: the output was not copied, because a different script exists
  * @INF_EXPORT_BLOCKED: the output was not copied, because a link, directory or file is in its path
  * @INF_EXPORT_FAILED: the output could not be written
  *
@@ -20,10 +22,14 @@
  */
 typedef enum
 {
+  INF_EXPORT_NO_NOTE,
   INF_EXPORT_REPLACED,
+  INF_EXPORT_APPENDED,
   INF_EXPORT_NOT_EXECUTABLE,
-  INF_EXPORT_WITHHELD,
+  INF_EXPORT_REBUILT,
   INF_EXPORT_OUTSIDE,
+  INF_EXPORT_WITHHELD,
+  INF_EXPORT_REFUSED,
   INF_EXPORT_CONFLICT,
   INF_EXPORT_PROTECTED,
   INF_EXPORT_BLOCKED,
@@ -38,15 +44,18 @@ typedef enum
  * @backup_directory: the directory that holds the old versions of replaced inputs
  * @is_partial: whether only some outputs were requested
  * @paths: (element-type utf8): for each #InfExportNote, the outputs that it applies to
+ * @first_beside: (nullable): the name that the first %INF_EXPORT_CONFLICT output got
  * @error: (nullable): why the first %INF_EXPORT_FAILED output could not be written
  */
 typedef struct
 {
   char *name;
+  char *job_id;
   char *directory;
   char *backup_directory;
   gboolean is_partial;
   GPtrArray *paths[INF_EXPORT_N_NOTES];
+  char *first_beside;
   GError *error;
 } InfExportReport;
 
@@ -55,6 +64,8 @@ InfExportReport *inf_export_report_new (const char *name, const char *directory,
 void inf_export_report_free (InfExportReport *report);
 
 gboolean inf_export_report_is_complete (const InfExportReport *report);
+gboolean inf_export_report_update_job (const InfExportReport *report, InfJob *job,
+                                       gboolean is_first);
 GVariant *inf_export_report_to_variant (const InfExportReport *report);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfExportReport, inf_export_report_free)

@@ -4,6 +4,7 @@
 #include "common/inf-fd.h"
 #include "common/inf-sparse.h"
 #include "common/inf-job-name.h"
+#include "common/inf-quantity.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -12,10 +13,13 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define MAX_TREE_DEPTH 64
 #define MAX_SYNCED_ALONE 16
+#define BLOCK_BYTES 4096
+#define BUFFER_BYTES 65536
 
 /* Opens the parent directory of @path. Creates missing directories if @make is set. */
 static int
@@ -172,8 +176,8 @@ inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir
       inf_file_time_set (parent, ".", output->mtime_unix_ns);
       return TRUE;
     }
-  g_autofree char *temporary
-      = g_strdup_printf (".infinity-%d-%d", (int)getpid (), g_atomic_int_add (&counter, 1));
+  g_autofree char *temporary = g_strdup_printf (INF_JOB_PATH_OWN_PREFIX "%d-%d", (int)getpid (),
+                                                g_atomic_int_add (&counter, 1));
   gboolean ok
       = output->kind == INF_LISTED_FILE
             ? put_file (output, from_fd, parent, temporary, copy, error)
@@ -189,6 +193,85 @@ inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir
   if (!ok)
     unlinkat (parent, temporary, 0);
   return ok;
+}
+
+/* Replaces the file @path under @dir_fd, not atomically, with the content of @first_fd followed by
+ * that of @second_fd from @offset on. */
+gboolean
+inf_result_file_concatenate (int first_fd, int second_fd, guint64 offset, int dir_fd,
+                             const char *path, GError **error)
+{
+  const char *base;
+  inf_autofd int parent = open_parent (dir_fd, path, FALSE, &base);
+  inf_autofd int fd = parent >= 0 && unlinkat (parent, base, 0) == 0
+                          ? openat (parent, base, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666)
+                          : -1;
+  char buffer[BUFFER_BYTES];
+  guint64 end = 0;
+  gssize n = -1;
+
+  if (fd >= 0 && !inf_sparse_copy (first_fd, fd, G_MAXUINT64, NULL, NULL, &end, error))
+    return FALSE;
+  while (fd >= 0 && (n = pread (second_fd, buffer, sizeof buffer, (off_t)offset)) > 0
+         && inf_fd_pwrite_all (fd, buffer, (gsize)n, end))
+    offset += (guint64)n, end += (guint64)n;
+  return n == 0
+         || inf_error_set_errno (error, inf_error_code_for_write (errno), "cannot write '%s'",
+                                 path);
+}
+
+/* Returns: whether @fd starts with the non-empty content that has @sha256 and @size_bytes, and
+ *   both that start and the whole file are text that ends in a newline */
+gboolean
+inf_result_file_extends (int fd, const guint8 *sha256, guint64 size_bytes)
+{
+  g_autoptr (InfSha256) hash = inf_sha256_new ();
+  guint8 buffer[BUFFER_BYTES], found[INF_SHA256_SIZE_BYTES], last = 0;
+  guint64 offset = 0;
+  gssize n = -1;
+
+  while (size_bytes > 0)
+    {
+      gboolean is_start = offset < size_bytes;
+
+      n = pread (fd, buffer, is_start ? MIN (size_bytes - offset, sizeof buffer) : sizeof buffer,
+                 (off_t)offset);
+      if (n <= 0 || memchr (buffer, '\0', (gsize)n))
+        break;
+      offset += (guint64)n;
+      last = buffer[n - 1];
+      if (is_start)
+        inf_sha256_update (hash, buffer, (gsize)n);
+      if (offset != size_bytes)
+        continue;
+      inf_sha256_finish (hash, found);
+      if (last != '\n' || memcmp (found, sha256, sizeof found) != 0)
+        break;
+    }
+  return n == 0 && offset >= size_bytes && last == '\n';
+}
+
+/* Returns: the disk space for a copy of the file @fd; 0 if @fd is -1 */
+guint64
+inf_result_file_count_space (int fd)
+{
+  return fd < 0 ? 0 : (inf_sparse_count_data (fd) + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES;
+}
+
+/* Fails with #INF_ERROR_TOO_LARGE if the file system of @directory is known to lack space. */
+gboolean
+inf_result_file_check_space (const char *directory, guint64 needed_bytes, GError **error)
+{
+  struct statvfs disk;
+
+  if (statvfs (directory, &disk) != 0 || disk.f_blocks == 0
+      || needed_bytes <= (guint64)disk.f_bavail * disk.f_frsize)
+    return TRUE;
+  g_autofree char *needed = inf_quantity_format_size (needed_bytes);
+  g_autofree char *available = inf_quantity_format_size ((guint64)disk.f_bavail * disk.f_frsize);
+  return inf_error_set (error, INF_ERROR_TOO_LARGE,
+                        "not enough disk space: the files need %s, but only %s is free", needed,
+                        available);
 }
 
 /* Sets the modification time of the directory @path. Does nothing if @path is not a directory,
@@ -276,17 +359,18 @@ keep_permissions (int from, int to, const char *base)
   return mode == (after.st_mode & 0777) || fchmodat (from, base, mode, 0) == 0;
 }
 
-/* Moves @path from under @from_fd to under @to_fd, which must be on the same file system.
+/* Moves @from_path under @from_fd to @path under @to_fd, which must be on the same file system.
  * Replaces any existing file. */
 gboolean
-inf_result_file_move (int from_fd, int to_fd, const char *path, GError **error)
+inf_result_file_move (int from_fd, const char *from_path, int to_fd, const char *path,
+                      GError **error)
 {
-  const char *base;
-  inf_autofd int from = open_parent (from_fd, path, FALSE, &base);
+  const char *from_base, *base;
+  inf_autofd int from = open_parent (from_fd, from_path, FALSE, &from_base);
   inf_autofd int to = open_parent (to_fd, path, TRUE, &base);
 
   return (from >= 0 && to >= 0 && keep_permissions (from, to, base)
-          && renameat (from, base, to, base) == 0)
+          && renameat (from, from_base, to, base) == 0)
          || inf_error_set_errno (error, inf_error_code_for_read (errno), "cannot write '%s'", path);
 }
 

@@ -16,5 +16,11 @@ gboolean inf_result_file_put (const InfResultManifestOutput *output, int from_fd
 void inf_result_file_set_directory_time (int dir_fd, const char *path, gint64 mtime_unix_ns);
 InfResultCheck inf_result_file_check_special (const InfResultManifestOutput *output, int dir_fd);
 gboolean inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error);
-gboolean inf_result_file_move (int from_fd, int to_fd, const char *path, GError **error);
+gboolean inf_result_file_concatenate (int first_fd, int second_fd, guint64 offset, int dir_fd,
+                                      const char *path, GError **error);
+gboolean inf_result_file_extends (int fd, const guint8 *sha256, guint64 size_bytes);
+guint64 inf_result_file_count_space (int fd);
+gboolean inf_result_file_check_space (const char *directory, guint64 needed_bytes, GError **error);
+gboolean inf_result_file_move (int from_fd, const char *from_path, int to_fd, const char *path,
+                               GError **error);
 gboolean inf_result_file_remove_tree (int dir_fd, const char *name, GError **error);

@@ -101,6 +101,7 @@ static const InfField input_fields[] = {
   { "path", INF_STRING (Input, path), .is_valid = inf_job_path_is_safe },
   { "size-bytes", INF_UINT64 (Input, size_bytes) },
   { "sha256", INF_MEMBER (Input, sha256, sha256_field, TRUE) },
+  { "link", INF_STRING (Input, target), .flags = INF_FIELD_OPTIONAL | INF_FIELD_NULLABLE },
 };
 static const InfRecordType input_type = { "input file", INF_FIELDS (Input, input_fields) };
 
@@ -210,6 +211,11 @@ static const InfField manifest_fields[] = {
   { "program-path", INF_STRING (Manifest, program_path), .flags = INF_FIELD_NULLABLE },
   { "args", INF_STRV (Manifest, args), .max = MAX_ARGS },
   { "output-patterns", INF_STRV (Manifest, output_patterns), .max = MAX_ARGS },
+  { "checkpoint-patterns", INF_STRV (Manifest, checkpoint_patterns), .flags = INF_FIELD_OPTIONAL },
+  { "log-patterns", INF_STRV (Manifest, log_patterns), .flags = INF_FIELD_OPTIONAL },
+  { "hidden-names", INF_STRV (Manifest, hidden_names), .flags = INF_FIELD_OPTIONAL },
+  { "skipped-folders", INF_STRV (Manifest, skipped_folders), .flags = INF_FIELD_OPTIONAL },
+  { "search-path", INF_STRV (Manifest, search_path), .flags = INF_FIELD_OPTIONAL },
   { "nodes", INF_UINT32 (Manifest, nodes), .max = G_MAXINT },
   { "slots", INF_UINT32 (Manifest, slots), .max = G_MAXINT },
   { "submitted-unix-us", INF_INT64 (Manifest, submitted_unix_us), .max = G_MAXINT64 },
@@ -295,8 +301,10 @@ find_index (const GPtrArray *files, const char *path, gboolean *ret_exists)
  * @path: relative to the job's folder
  *
  * Keeps the inputs sorted. An input with the same path is replaced.
+ *
+ * Returns: (transfer none): the new entry
  */
-void
+InfResultManifestInput *
 inf_result_manifest_add_input (InfResultManifest *manifest, const char *path,
                                const guint8 sha256[32], guint64 size_bytes)
 {
@@ -310,6 +318,7 @@ inf_result_manifest_add_input (InfResultManifest *manifest, const char *path,
   if (exists)
     g_ptr_array_remove_index (manifest->inputs, index);
   g_ptr_array_insert (manifest->inputs, (int)index, input);
+  return input;
 }
 
 /**

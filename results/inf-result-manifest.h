@@ -29,14 +29,16 @@ typedef struct
  * InfResultManifestInput:
  * @path: relative to the job's folder
  * @sha256: the hash of the submitted content
+ * @target: (nullable): the target of a symbolic link, whose hash and size are zero
  *
- * A regular file that was in the job's folder before the first attempt started.
+ * A regular file or link that was in the job's folder before the first attempt started.
  */
 typedef struct
 {
   char *path;
   guint8 sha256[INF_SHA256_SIZE_BYTES];
   guint64 size_bytes;
+  char *target;
 } InfResultManifestInput;
 
 /**
@@ -89,6 +91,11 @@ typedef struct
  * @program_path: (nullable): the path in the job's folder, if the submitter uploaded the program
  * @args: (array zero-terminated=1)
  * @output_patterns: (array zero-terminated=1): the requested outputs; empty for all
+ * @checkpoint_patterns: (array zero-terminated=1)
+ * @log_patterns: (array zero-terminated=1): match a job script's output and error files
+ * @hidden_names: (array zero-terminated=1): the hidden names that the job's script mentions
+ * @skipped_folders: (array zero-terminated=1): the folders that were left out of the inputs
+ * @search_path: (array zero-terminated=1): the entries of the submitter's PATH
  * @nodes: the number of hosts
  * @slots: slots per host
  * @started_unix_us: 0 if the program never started
@@ -116,6 +123,11 @@ typedef struct
   char *program_path;
   char **args;
   char **output_patterns;
+  char **checkpoint_patterns;
+  char **log_patterns;
+  char **hidden_names;
+  char **skipped_folders;
+  char **search_path;
   guint nodes;
   guint slots;
   gint64 submitted_unix_us;
@@ -138,8 +150,9 @@ InfResultManifest *inf_result_manifest_new (const char *job_id, const char *job_
 
 InfResultManifestHost *inf_result_manifest_add_host (InfResultManifest *manifest,
                                                      const InfPeerId *peer_id, const char *name);
-void inf_result_manifest_add_input (InfResultManifest *manifest, const char *path,
-                                    const guint8 sha256[32], guint64 size_bytes);
+InfResultManifestInput *inf_result_manifest_add_input (InfResultManifest *manifest,
+                                                       const char *path, const guint8 sha256[32],
+                                                       guint64 size_bytes);
 const InfResultManifestInput *inf_result_manifest_find_input (const InfResultManifest *manifest,
                                                               const char *path);
 InfResultManifestOutput *inf_result_manifest_add_output (InfResultManifest *manifest,

@@ -209,6 +209,12 @@ append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
     case INF_EXPORT_REPLACED:
       g_string_append_printf (text, "The old versions are in %s", report->backup_directory);
       break;
+    case INF_EXPORT_APPENDED:
+      g_string_append (text, "They had changed since the job was submitted.");
+      break;
+    case INF_EXPORT_REFUSED:
+      g_string_append (text, "They remain in the result.");
+      break;
     case INF_EXPORT_NOT_EXECUTABLE:
       g_string_append (text, "To restore it for a file that you trust, run: ");
       append_command (text, report, FALSE, NULL);
@@ -220,9 +226,12 @@ append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
       g_string_append (text, needs_separator (paths) ? " -- FILE" : " FILE");
       break;
     case INF_EXPORT_CONFLICT:
+      g_string_append_printf (text, "The job's versions are beside them, as in %s. ",
+                              report->first_beside);
       g_string_append (text, "To overwrite them, run: ");
       append_command (text, report, TRUE, report->is_partial ? paths : NULL);
       break;
+    case INF_EXPORT_REBUILT:
     case INF_EXPORT_PROTECTED:
       g_string_append (text, "Check the new versions first. To overwrite them, run: ");
       append_command (text, report, TRUE, paths);
@@ -238,21 +247,30 @@ append_remedy (GString *text, const InfExportReport *report, InfExportNote note)
     }
 }
 
-/* Reports what an export replaced or left out, with the command that resolves a conflict. */
-void
-inf_result_notice_add_export (GString *notice, const InfExportReport *report)
+/* Returns: (transfer full): the messages about the outputs with a note from @first to @last, with
+ * the command that resolves a conflict */
+char *
+inf_result_notice_format_export (const InfExportReport *report, InfExportNote first,
+                                 InfExportNote last)
 {
   static const char *const headings[INF_EXPORT_N_NOTES] = {
     [INF_EXPORT_REPLACED] = "Inputs that the job changed were replaced in",
     [INF_EXPORT_NOT_EXECUTABLE] = "Warning: files were copied without execute permission to",
-    [INF_EXPORT_WITHHELD] = "Warning: hidden files, links and option-like names were not copied to",
+    [INF_EXPORT_APPENDED] = "The job's new lines were appended to files in",
+    [INF_EXPORT_REBUILT]
+    = "Programs that the job rebuilt stay in the result, and were not replaced in",
+    [INF_EXPORT_WITHHELD] = "Warning: new scripts, hidden files, option-like names and files in "
+                            "skipped folders were not copied to",
+    [INF_EXPORT_REFUSED] = "Warning: version control files, and links that lead to no new file or "
+                           "folder, were not copied to",
     [INF_EXPORT_CONFLICT] = "Error: existing files differ and were not overwritten in",
     [INF_EXPORT_PROTECTED] = "Error: programs or scripts differ and were not overwritten in",
     [INF_EXPORT_BLOCKED] = "Error: a symbolic link, directory or file blocks these outputs in",
     [INF_EXPORT_FAILED] = "Error: cannot write these outputs to",
   };
+  GString *notice = g_string_new (NULL);
 
-  for (InfExportNote note = 0; note < INF_EXPORT_N_NOTES; note++)
+  for (InfExportNote note = first; note <= last; note++)
     {
       const GPtrArray *paths = report->paths[note];
 
@@ -267,4 +285,19 @@ inf_result_notice_add_export (GString *notice, const InfExportReport *report)
       g_string_append (notice, ". ");
       append_remedy (notice, report, note);
     }
+  return g_string_free (notice, FALSE);
+}
+
+/* Returns: (transfer full): the message about an export that copied nothing */
+char *
+inf_result_notice_format_failure (const char *name, const char *directory, const GError *error)
+{
+  GString *text = g_string_new (NULL);
+
+  g_string_printf (text,
+                   "Error: cannot copy the output files to %s: %s. To retry, run: ", directory,
+                   error->message);
+  append_command (text, &(InfExportReport){ .name = (char *)name, .directory = (char *)directory },
+                  FALSE, NULL);
+  return g_string_free (text, FALSE);
 }

@@ -12,4 +12,7 @@ void inf_result_notice_add_missing (GString *notice, const InfResultManifest *ma
 void inf_result_notice_add_outside (GString *notice, const InfResultManifest *manifest);
 void inf_result_notice_add_removed (GString *notice, const char *directory, const GPtrArray *paths);
 void inf_result_notice_add_patterns (GString *notice, const InfResultManifest *manifest);
-void inf_result_notice_add_export (GString *notice, const InfExportReport *report);
+char *inf_result_notice_format_export (const InfExportReport *report, InfExportNote first,
+                                       InfExportNote last);
+char *inf_result_notice_format_failure (const char *name, const char *directory,
+                                        const GError *error);

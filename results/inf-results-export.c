@@ -3,21 +3,29 @@
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-job-folder.h"
+#include "common/inf-job-name.h"
 #include "common/inf-sparse.h"
-#include "grid/job/inf-output-filter.h"
+#include "results/inf-append-journal.h"
+#include "results/inf-export-rules.h"
 #include "results/inf-result-file.h"
 #include "results/inf-result-path.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <glib/gstdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Copies a result to a directory that the user chose. The names and content come from an
- * untrusted host, so no change to an existing directory may cause the host's code to run without
- * the user's consent. decide() implements the rules. */
+/* Copies a result to a directory that the user chose. This file gathers the facts about each
+ * output, and does what inf_export_decide() says. */
+
+/* The kernel does not follow longer chains of links. */
+#define MAX_LINK_DEPTH 40
+#define DESTINATION_LOCK_TIMEOUT_US (10 * G_TIME_SPAN_SECOND)
+#define RESULT_LOCK_TIMEOUT_US G_TIME_SPAN_HOUR
 
 /* An output to export. output.path is its path in the destination directory. The paths belong
  * to the manifest. */
@@ -25,12 +33,10 @@ typedef struct
 {
   InfResultManifestOutput output;
   const char *result_path;
-  gboolean is_selected;                   /* the user named it or its directory */
-  gboolean is_requested;                  /* the user named this very file */
-  struct stat existing;                   /* file at the destination; st_mode is 0 if none */
-  const InfResultManifestInput *replaced; /* input file that this output replaces, or NULL */
-  gboolean loses_execute;
-  gboolean needs_time; /* the content is identical, so only the mtime is updated */
+  const InfResultManifestInput *input; /* with the same path, or NULL */
+  struct stat existing;                /* file at the destination; st_mode is 0 if none */
+  InfExportFacts facts;
+  InfExportDecision decision;
 } Item;
 
 typedef struct
@@ -42,164 +48,163 @@ typedef struct
   gboolean force;
   InfCopy *copy;
   InfExportReport *report;
+  char **names;
+  char *real_directory;
+  char *staging_name;
+  GPtrArray *search_path; /* the folders in PATH, relative to the destination */
+  GHashTable *created;    /* each new file, folder or link → the path that it resolves to */
+  InfAppendJournal *journal;
 } Export;
 
 /* Held while outputs are renamed into the destination. Otherwise two concurrent exports could
- * both find the same name unused, and one would overwrite the other. */
+ * both read or replace the same file, and one would overwrite the other. */
 G_LOCK_DEFINE_STATIC (moving);
 
-static void
-note (Export *export, const Item *item, InfExportNote kind)
+/* Returns: %FALSE if the lock is still taken after the timeout, or @copy was cancelled */
+static gboolean
+lock_directory (int fd, gint64 timeout_us, InfCopy *copy)
 {
-  g_ptr_array_add (export->report->paths[kind], g_strdup (item->output.path));
+  gint64 deadline_us = g_get_monotonic_time () + timeout_us;
+
+  while (flock (fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    {
+      if (g_get_monotonic_time () > deadline_us || !inf_copy_advance (copy, 0, NULL))
+        return FALSE;
+      g_usleep (10 * G_TIME_SPAN_MILLISECOND);
+    }
+  return TRUE;
 }
 
 static gboolean
-has_content (Export *export, const Item *item, const guint8 *sha256, guint64 size_bytes)
+has_content (int fd, const guint8 *sha256, guint64 size_bytes, InfCopy *copy)
 {
   guint8 found[INF_SHA256_SIZE_BYTES];
   guint64 found_bytes;
 
-  if (!S_ISREG (item->existing.st_mode) || (guint64)item->existing.st_size != size_bytes)
+  if (fd < 0 || (guint64)lseek (fd, 0, SEEK_END) != size_bytes)
     return FALSE;
-  int fd = inf_result_file_open (export->to_fd, item->output.path, NULL);
-  if (fd < 0)
+  inf_copy_expect (copy, size_bytes);
+  return inf_sparse_copy (fd, -1, size_bytes, copy, found, &found_bytes, NULL)
+         && found_bytes == size_bytes && memcmp (found, sha256, sizeof found) == 0;
+}
+
+/* Returns: whether the destination has @output, under the name @path */
+static gboolean
+is_identical (Export *export, InfResultManifestOutput output, const char *path, InfCopy *copy)
+{
+  output.path = (char *)path;
+  if (output.kind != INF_LISTED_FILE)
+    return inf_result_file_check_special (&output, export->to_fd) == INF_RESULT_VERIFIED;
+  inf_autofd int fd = inf_result_file_open (export->to_fd, path, NULL);
+  return has_content (fd, output.sha256, output.size_bytes, copy);
+}
+
+/* @fd: the local file, or -1 */
+static gboolean
+is_as_sent (Export *export, const Item *item, int fd, InfCopy *copy)
+{
+  const InfResultManifestInput *input = item->input;
+
+  if (!input || item->output.kind != (input->target ? INF_LISTED_LINK : INF_LISTED_FILE))
     return FALSE;
-  inf_copy_expect (export->copy, size_bytes);
-  gboolean is_read = inf_sparse_copy (fd, -1, size_bytes, export->copy, found, &found_bytes, NULL);
-  close (fd);
-  return is_read && found_bytes == size_bytes && memcmp (found, sha256, sizeof found) == 0;
+  if (!input->target)
+    return has_content (fd, input->sha256, input->size_bytes, copy);
+  return is_identical (
+      export, (InfResultManifestOutput){ .kind = INF_LISTED_LINK, .target = input->target },
+      input->path, copy);
+}
+
+static void
+read_magic (int fd, char magic[4])
+{
+  if (fd < 0 || pread (fd, magic, 4, 0) != 4)
+    memset (magic, 0, 4);
+}
+
+/* Examines the destination of @item, and decides what to do. */
+static void
+decide (Export *export, Item *item, InfCopy *copy)
+{
+  InfExportFacts *facts = &item->facts;
+  const InfResultManifestInput *input = item->input;
+  gboolean is_reachable = inf_result_file_stat (export->to_fd, facts->path, &item->existing);
+  mode_t mode = item->existing.st_mode;
+  inf_autofd int fd = S_ISREG (mode) ? inf_result_file_open (export->to_fd, facts->path, NULL) : -1;
+
+  if (mode == 0)
+    facts->local = is_reachable ? INF_LOCAL_NOTHING : INF_LOCAL_BLOCKED;
+  else if (is_identical (export, item->output, facts->path, copy))
+    facts->local = INF_LOCAL_SAME;
+  else if (facts->kind == INF_LISTED_DIRECTORY || !(S_ISREG (mode) || S_ISLNK (mode)))
+    facts->local = INF_LOCAL_BLOCKED;
+  else
+    facts->local = is_as_sent (export, item, fd, copy) ? INF_LOCAL_SENT : INF_LOCAL_DIFFERENT;
+  read_magic (fd, facts->local_magic);
+  facts->local_is_executable = S_ISREG (mode) && (mode & 0111);
+  facts->local_extends_input = facts->extends_input && fd >= 0
+                               && inf_result_file_extends (fd, input->sha256, input->size_bytes);
+  facts->was_appended
+      = facts->local_extends_input
+        && inf_append_journal_has (export->journal, export->real_directory, facts->path, fd);
+  item->decision = inf_export_decide (facts);
+  item->output.is_executable = item->decision.is_executable;
 }
 
 static gboolean
-is_identical (Export *export, const Item *item)
+is_in_search_path (Export *export, const char *path)
+{
+  for (guint i = 0; i < export->search_path->len; i++)
+    {
+      const char *folder = export->search_path->pdata[i];
+      const char *name = *folder ? inf_path_get_below (path, folder) : path;
+
+      if ((name && !strchr (name, '/')) || inf_path_is_within (folder, path))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Gathers the facts that don't depend on the destination's files.
+ * Returns: the disk space that a copy of the output needs */
+static guint64
+examine_output (Export *export, Item *item)
 {
   const InfResultManifestOutput *output = &item->output;
+  const InfResultManifestInput *input = item->input
+      = inf_result_manifest_find_input (export->manifest, output->path);
+  InfExportFacts *facts = &item->facts;
+  inf_autofd int fd = inf_result_file_open (export->from_fd, item->result_path, NULL);
 
-  return output->kind == INF_LISTED_FILE
-             ? has_content (export, item, output->sha256, output->size_bytes)
-             : inf_result_file_check_special (output, export->to_fd) == INF_RESULT_VERIFIED;
+  facts->manifest = export->manifest;
+  facts->names = export->names;
+  facts->force = export->force;
+  facts->is_new_directory = export->is_new;
+  facts->path = output->path;
+  facts->job_path = inf_result_path_get_job_path (item->result_path);
+  facts->kind = output->kind;
+  facts->size_bytes = output->size_bytes;
+  facts->is_executable = output->is_executable;
+  facts->is_in_search_path = is_in_search_path (export, output->path);
+  facts->extends_input = input && fd >= 0 && output->size_bytes >= input->size_bytes
+                         && inf_result_file_extends (fd, input->sha256, input->size_bytes);
+  read_magic (fd, facts->magic);
+  return inf_result_file_count_space (fd);
 }
 
-/* Recognizes a script by its file name, because a script that is passed to an interpreter needs
- * neither "#!" nor execute permission. */
-static gboolean
-has_script_name (const char *path)
+static void
+fail (Export *export, Item *item, GError *error)
 {
-  return g_regex_match_simple ("(\\.(awk|bash|csh|jl|js|ksh|lua|m|mk|php|pl|pm|py|r|rb|sbatch|sh|"
-                               "slurm|tcl|zsh)|(^|/)(gnu)?makefile)$",
-                               path, G_REGEX_CASELESS, 0);
-}
-
-/* Whether the job was a command such as "bash PATH" or "python3 -u PATH". */
-static gboolean
-is_interpreted (const InfResultManifest *manifest, const char *path)
-{
-  char **argument = manifest->args;
-
-  while (*argument && **argument == '-')
-    argument++;
-  if (!*argument || !strstr (*argument, path)
-      || !g_regex_match_simple ("(^|/)((ba|da|k|t?c|tcl|z)?sh|gnuplot|julia|lua|node|octave|perl|"
-                                "php|python|Rscript|ruby)[\\d.]*$",
-                                manifest->program, 0, 0))
-    return FALSE;
-  /* The argument may be absolute, and the manifest has only job paths. */
-  g_autofree char *script = g_canonicalize_filename (*argument, "/");
-  g_autofree char *suffix = g_strconcat ("/", path, NULL);
-  return **argument == '/' || g_str_has_prefix (*argument, "../")
-             ? g_str_has_suffix (script, suffix)
-             : g_str_equal (script, suffix);
+  item->decision = (InfExportDecision){ INF_EXPORT_ACTION_NONE, INF_EXPORT_FAILED };
+  if (export->report->error)
+    g_error_free (error);
+  else
+    export->report->error = error;
 }
 
 static gboolean
-is_program (Export *export, const Item *item)
+is_to_be_written (const Item *item)
 {
-  const char *path = item->output.path;
-  char magic[4] = { 0 };
-
-  if (g_strcmp0 (path, export->manifest->program_path) == 0 || has_script_name (path)
-      || is_interpreted (export->manifest, path))
-    return TRUE;
-  if (!S_ISREG (item->existing.st_mode))
-    return FALSE;
-  if (item->existing.st_mode & 0111)
-    return TRUE;
-  int fd = inf_result_file_open (export->to_fd, path, NULL);
-  if (fd < 0)
-    return FALSE;
-  gboolean is_read = read (fd, magic, sizeof magic) > 0;
-  close (fd);
-  return is_read && (memcmp (magic, "#!", 2) == 0 || memcmp (magic, "\177ELF", 4) == 0);
-}
-
-/* Returns: whether the output @item may overwrite the file or link at its destination, whose
- *   content is different */
-static gboolean
-may_overwrite (Export *export, Item *item, gboolean is_named)
-{
-  const InfResultManifestInput *input
-      = inf_result_manifest_find_input (export->manifest, item->output.path);
-  gboolean is_forced_by_name = export->force && is_named;
-
-  /* Keep an existing .pyc file without reporting a conflict, because Python recreates stale
-   * bytecode. */
-  if (g_str_has_suffix (item->output.path, ".pyc") && !is_forced_by_name)
-    return FALSE;
-  if (is_program (export, item) && !is_forced_by_name)
-    {
-      note (export, item, INF_EXPORT_PROTECTED);
-      return FALSE;
-    }
-  if (input && has_content (export, item, input->sha256, input->size_bytes))
-    item->replaced = input;
-  else if (!export->force)
-    note (export, item, INF_EXPORT_CONFLICT);
-  return item->replaced || export->force;
-}
-
-/* Returns: whether to write @item. If not, adds a note to the report where one is needed. */
-static gboolean
-decide (Export *export, Item *item)
-{
-  InfResultManifestOutput *output = &item->output;
-  char **patterns = export->manifest->output_patterns;
-  const char *job_path = inf_result_path_get_job_path (item->result_path);
-  gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
-  gboolean is_named = item->is_requested || inf_output_filter_names_exactly (patterns, job_path);
-  gboolean is_trusted = export->is_new || is_named;
-
-  if (inf_job_path_is_outside (job_path) && !item->is_selected)
-    {
-      if (!is_directory)
-        note (export, item, INF_EXPORT_OUTSIDE);
-      return FALSE;
-    }
-  gboolean is_reachable = inf_result_file_stat (export->to_fd, output->path, &item->existing);
-  mode_t mode = item->existing.st_mode;
-
-  if (mode != 0 && is_identical (export, item))
-    {
-      item->needs_time = S_ISREG (mode) && !is_program (export, item)
-                         && (is_trusted || inf_output_filter_names_risky (patterns, job_path));
-      return is_trusted && output->is_executable && !(mode & S_IXUSR);
-    }
-  if (!is_trusted
-      && (output->kind == INF_LISTED_LINK || !inf_output_filter_names_risky (patterns, job_path)))
-    {
-      /* Don't warn about a withheld directory: many programs create an empty ~/.config/NAME. */
-      if (!is_directory)
-        note (export, item, INF_EXPORT_WITHHELD);
-      return FALSE;
-    }
-  if (!is_reachable || (mode != 0 && (is_directory || !(S_ISREG (mode) || S_ISLNK (mode)))))
-    {
-      note (export, item, INF_EXPORT_BLOCKED);
-      return FALSE;
-    }
-  item->loses_execute = output->is_executable && !is_trusted;
-  output->is_executable = output->is_executable && is_trusted;
-  return mode == 0 || may_overwrite (export, item, is_named);
+  return item->decision.action >= INF_EXPORT_ACTION_WRITE;
 }
 
 static gboolean
@@ -227,38 +232,6 @@ copy_to_staging (Export *export, GPtrArray *items, int staging_fd, GError **erro
   return inf_result_file_sync (staging_fd, items, error);
 }
 
-/* Before outputs overwrite the user's input files, copies those inputs into the result's folder
- * as a backup. */
-static gboolean
-back_up_inputs (Export *export, GPtrArray *items, GError **error)
-{
-  g_autoptr (GPtrArray) paths = g_ptr_array_new_with_free_func (g_free);
-  g_autoptr (GPtrArray) backups = g_ptr_array_new_with_free_func (g_free);
-
-  for (guint i = 0; i < items->len; i++)
-    {
-      const Item *item = items->pdata[i];
-
-      if (!item->replaced)
-        continue;
-      InfResultManifestOutput *backup = g_new0 (InfResultManifestOutput, 1);
-      backup->path = g_build_filename (INF_RESULTS_BACKUP, item->output.path, NULL);
-      backup->size_bytes = item->replaced->size_bytes;
-      backup->mtime_unix_ns = inf_file_time_from_timespec (&item->existing.st_mtim);
-      memcpy (backup->sha256, item->replaced->sha256, sizeof backup->sha256);
-      g_ptr_array_add (paths, backup->path);
-      g_ptr_array_add (backups, backup);
-      inf_copy_expect (export->copy, backup->size_bytes);
-      if (!copy_file (backup, export->to_fd, item->output.path, export->from_fd, export->copy,
-                      error))
-        {
-          g_prefix_error (error, "cannot save the old version of an input: ");
-          return FALSE;
-        }
-    }
-  return inf_result_file_sync (export->from_fd, backups, error);
-}
-
 /* Returns whether the destination file has changed since decide() examined it. Copying may have
  * taken minutes, during which the user or another job may have written the file. */
 static gboolean
@@ -273,32 +246,179 @@ has_changed (Export *export, const Item *item)
          || now.st_mtim.tv_nsec != before->st_mtim.tv_nsec;
 }
 
+/* Before outputs overwrite the user's input files, copies those inputs into the result's folder
+ * as a backup. */
+static gboolean
+back_up_inputs (Export *export, GPtrArray *items, GError **error)
+{
+  g_autoptr (GPtrArray) paths = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) backups = g_ptr_array_new_with_free_func (g_free);
+
+  for (guint i = 0; i < items->len; i++)
+    {
+      Item *item = items->pdata[i];
+      g_autoptr (GError) local = NULL;
+
+      if (item->decision.note != INF_EXPORT_REPLACED)
+        continue;
+      InfResultManifestOutput *backup = g_new0 (InfResultManifestOutput, 1);
+      backup->path = g_build_filename (INF_RESULTS_BACKUP, item->output.path, NULL);
+      backup->size_bytes = item->input->size_bytes;
+      backup->mtime_unix_ns = inf_file_time_from_timespec (&item->existing.st_mtim);
+      memcpy (backup->sha256, item->input->sha256, sizeof backup->sha256);
+      g_ptr_array_add (paths, backup->path);
+      g_ptr_array_add (backups, backup);
+      inf_copy_expect (export->copy, backup->size_bytes);
+      if (copy_file (backup, export->to_fd, item->output.path, export->from_fd, export->copy,
+                     &local))
+        continue;
+      if (!has_changed (export, item))
+        {
+          g_propagate_prefixed_error (error, g_steal_pointer (&local),
+                                      "cannot save the old version of an input: ");
+          return FALSE;
+        }
+      /* Another export was faster. prepare_move() decides again. */
+      item->decision.note = INF_EXPORT_NO_NOTE;
+      g_ptr_array_remove (backups, backup);
+    }
+  return inf_result_file_sync (export->from_fd, backups, error);
+}
+
+/* Replaces the staged output with the local file, followed by the part that the job added. */
+static gboolean
+stage_appended (Export *export, const Item *item, int staging_fd, GError **error)
+{
+  const char *path = item->output.path;
+  inf_autofd int output_fd = inf_result_file_open (staging_fd, path, error);
+  inf_autofd int local_fd = output_fd >= 0 ? inf_result_file_open (export->to_fd, path, error) : -1;
+
+  return local_fd >= 0
+         && inf_result_file_concatenate (local_fd, output_fd, item->input->size_bytes, staging_fd,
+                                         path, error);
+}
+
+/* Brings the decision and the staged file up to date. Returns whether @item is in the journal. */
+static gboolean
+prepare_move (Export *export, Item *item, int staging_fd)
+{
+  InfExportDecision before = item->decision;
+  GError *error = NULL;
+
+  if (has_changed (export, item))
+    decide (export, item, NULL);
+  /* The backup and the staged file's mode follow the first decision. */
+  if ((item->decision.note == INF_EXPORT_REPLACED && before.note != INF_EXPORT_REPLACED)
+      || (is_to_be_written (item) && before.is_executable != item->decision.is_executable
+          && item->decision.action != INF_EXPORT_ACTION_WRITE_BESIDE))
+    item->decision = (InfExportDecision){ INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT };
+
+  gboolean appends = item->decision.action == INF_EXPORT_ACTION_APPEND;
+  if (!appends && !(item->facts.extends_input && item->decision.action == INF_EXPORT_ACTION_WRITE))
+    return FALSE;
+  inf_autofd int fd = !appends || stage_appended (export, item, staging_fd, &error)
+                          ? inf_result_file_open (staging_fd, item->output.path, &error)
+                          : -1;
+  if (fd >= 0
+      && inf_append_journal_add (export->journal, export->real_directory, item->output.path, fd,
+                                 &error))
+    return TRUE;
+  fail (export, item, error);
+  return FALSE;
+}
+
+/* Returns: (transfer full): a name such as "table.JOB.csv" for a conflicting output. It is unused,
+ *   or an earlier export has written the same output there */
+static char *
+choose_path_beside (Export *export, const Item *item)
+{
+  const char *path = item->output.path, *slash = strrchr (path, '/');
+  const char *suffix = strrchr ((slash ? slash + 1 : path) + 1, '.') ?: path + strlen (path);
+  struct stat info;
+
+  for (guint n = 1;; n++)
+    {
+      g_autofree char *number = n > 1 ? g_strdup_printf (".%u", n) : g_strdup ("");
+      g_autofree char *beside = g_strdup_printf ("%.*s.%s%s%s", (int)(suffix - path), path,
+                                                 export->report->name, number, suffix);
+
+      inf_result_file_stat (export->to_fd, beside, &info);
+      if (!inf_result_manifest_find_output (export->manifest, beside)
+          && (info.st_mode == 0 || is_identical (export, item->output, beside, NULL)))
+        return g_steal_pointer (&beside);
+    }
+}
+
+/* @staging_fd: has the output, if that is a regular file */
 static void
 move_into_place (Export *export, Item *item, int staging_fd)
 {
-  const InfResultManifestOutput *output = &item->output;
-  gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
-  g_autoptr (GError) error = NULL;
+  InfResultManifestOutput output = item->output;
+  InfExportAction action = item->decision.action;
+  g_autofree char *beside
+      = action == INF_EXPORT_ACTION_WRITE_BESIDE ? choose_path_beside (export, item) : NULL;
+  GError *error = NULL;
 
-  if (!is_directory && !export->force && has_changed (export, item))
-    {
-      inf_result_file_stat (export->to_fd, output->path, &item->existing);
-      if (!is_identical (export, item))
-        note (export, item, INF_EXPORT_CONFLICT);
-    }
-  else if (is_directory ? inf_result_file_put (output, -1, export->to_fd, NULL, &error)
-                        : inf_result_file_move (staging_fd, export->to_fd, output->path, &error))
-    {
-      if (item->replaced)
-        note (export, item, INF_EXPORT_REPLACED);
-      if (item->loses_execute)
-        note (export, item, INF_EXPORT_NOT_EXECUTABLE);
-    }
+  if (!is_to_be_written (item))
+    return;
+  output.path = beside ?: output.path;
+  if (output.kind != INF_LISTED_FILE)
+    inf_result_file_put (&output, -1, export->to_fd, NULL, &error);
+  else if (!beside && has_changed (export, item))
+    inf_error_set (&error, INF_ERROR_FAILED, "'%s' is being changed", output.path);
   else
+    inf_result_file_move (staging_fd, item->output.path, export->to_fd, output.path, &error);
+  if (error)
+    fail (export, item, error);
+  else if (action == INF_EXPORT_ACTION_WRITE && output.kind != INF_LISTED_LINK)
+    g_hash_table_insert (export->created, g_strdup (output.path), g_strdup (output.path));
+  else if (beside && !export->report->first_beside)
+    export->report->first_beside = g_steal_pointer (&beside);
+}
+
+/* Returns: (transfer full) (nullable): the path that @link resolves to, if this export created it
+ */
+static char *
+resolve_link (Export *export, const InfResultManifestOutput *link)
+{
+  g_autofree char *destination = inf_link_get_destination (link->path, link->target);
+  g_auto (GStrv) names = g_strsplit (destination + 1, "/", -1);
+  g_autofree char *path = g_strdup ("");
+
+  for (char **name = names; *name; name++)
     {
-      note (export, item, INF_EXPORT_FAILED);
-      if (!export->report->error)
-        export->report->error = g_steal_pointer (&error);
+      g_autofree char *next = g_build_filename (path, *name, NULL);
+
+      g_free (path);
+      path = g_strdup (g_hash_table_lookup (export->created, next) ?: next);
+    }
+  return g_hash_table_contains (export->created, path) ? g_steal_pointer (&path) : NULL;
+}
+
+/* Creates the links whose targets are now known to be new. A target may be another such link. */
+static void
+write_links (Export *export, GPtrArray *items)
+{
+  gboolean has_new = TRUE;
+
+  for (guint depth = 0; has_new && depth < MAX_LINK_DEPTH; depth++)
+    {
+      has_new = FALSE;
+      for (guint i = 0; i < items->len; i++)
+        {
+          Item *item = items->pdata[i];
+          g_autofree char *target = NULL;
+
+          if (item->output.kind != INF_LISTED_LINK || item->facts.has_new_target
+              || !(target = resolve_link (export, &item->output)))
+            continue;
+          has_new = item->facts.has_new_target = TRUE;
+          decide (export, item, NULL);
+          move_into_place (export, item, -1);
+          if (item->decision.action == INF_EXPORT_ACTION_WRITE)
+            g_hash_table_insert (export->created, g_strdup (item->output.path),
+                                 g_steal_pointer (&target));
+        }
     }
 }
 
@@ -336,7 +456,7 @@ set_remaining_times (Export *export, GPtrArray *items, GHashTable *new_directori
   for (guint i = 0; i < items->len; i++)
     {
       const Item *item = items->pdata[i];
-      if (item->needs_time && !has_changed (export, item))
+      if (item->decision.action == INF_EXPORT_ACTION_SET_TIME && !has_changed (export, item))
         inf_file_time_set (export->to_fd, item->output.path, item->output.mtime_unix_ns);
     }
   g_hash_table_iter_init (&iter, new_directories);
@@ -346,15 +466,32 @@ set_remaining_times (Export *export, GPtrArray *items, GHashTable *new_directori
                                           inf_file_time_from_timespec (&info.st_mtim));
 }
 
+/* Moves the staged @items into the destination, with no other export running. */
+static gboolean
+commit (Export *export, GPtrArray *items, int staging_fd, GError **error)
+{
+  g_autoptr (GPtrArray) journaled = g_ptr_array_new ();
+
+  for (guint i = 0; i < items->len; i++)
+    if (prepare_move (export, items->pdata[i], staging_fd))
+      g_ptr_array_add (journaled, items->pdata[i]);
+  if (!inf_result_file_sync (staging_fd, journaled, error)
+      || !inf_append_journal_save (export->journal, error))
+    return FALSE;
+  for (guint i = 0; i < items->len; i++)
+    move_into_place (export, items->pdata[i], staging_fd);
+  /* The renames must reach the disk before the journal confirms them. */
+  inf_result_file_sync (export->to_fd, journaled, NULL);
+  return TRUE;
+}
+
 /* Copies the outputs into a temporary directory inside the destination, and then renames them
  * into place. No file appears before all are verified and on disk. */
 static gboolean
 write_items (Export *export, GPtrArray *items, GError **error)
 {
-  static gint counter = 0;
-  g_autofree char *staging
-      = g_strdup_printf (".infinity-%d-%d", (int)getpid (), g_atomic_int_add (&counter, 1));
-  int staging_fd
+  const char *staging = export->staging_name;
+  inf_autofd int staging_fd
       = mkdirat (export->to_fd, staging, 0700) == 0
             ? openat (export->to_fd, staging, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
             : -1;
@@ -364,12 +501,15 @@ write_items (Export *export, GPtrArray *items, GError **error)
                                 export->report->directory);
   gboolean ok
       = copy_to_staging (export, items, staging_fd, error) && back_up_inputs (export, items, error);
+  /* Another node may export to the same directory. Any program can hold this lock, and then
+   * has_changed() must do. */
+  lock_directory (export->to_fd, ok ? DESTINATION_LOCK_TIMEOUT_US : 0, NULL);
   G_LOCK (moving);
-  for (guint i = 0; ok && i < items->len; i++)
-    move_into_place (export, items->pdata[i], staging_fd);
+  ok = ok && commit (export, items, staging_fd, error);
   G_UNLOCK (moving);
-  close (staging_fd);
-  inf_result_file_remove_tree (export->to_fd, staging, NULL);
+  flock (export->to_fd, LOCK_UN);
+  if (inf_append_journal_settle (export->journal, NULL) || !ok)
+    inf_result_file_remove_tree (export->to_fd, staging, NULL);
   return ok;
 }
 
@@ -415,7 +555,7 @@ select_directory (GPtrArray *items, const char *directory)
 
       if (g_str_has_prefix (item->output.path, prefix)
           || g_str_has_prefix (item->result_path, prefix))
-        is_found = item->is_selected = TRUE;
+        is_found = item->facts.is_selected = TRUE;
     }
   return is_found;
 }
@@ -448,7 +588,7 @@ mark_requested (GPtrArray *items, const char *result, const char *const *names, 
       Item *item = g_hash_table_lookup (by_path, name);
 
       if (item)
-        item->is_selected = item->is_requested = TRUE;
+        item->facts.is_selected = item->facts.is_requested = TRUE;
       else if (!select_directory (items, name))
         return inf_error_set (error, INF_ERROR_NOT_FOUND, "result '%s' has no output '%s'", result,
                               *names);
@@ -468,41 +608,99 @@ open_destination (Export *export, const char *to_dir, GError **error)
       if (export->is_new || errno == EEXIST)
         export->to_fd = open (path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     }
-  if (export->to_fd >= 0)
+  if (export->to_fd >= 0 && (export->real_directory = realpath (path, NULL)))
     return TRUE;
   return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot use directory '%s'", to_dir);
 }
 
-static gboolean
-run_export (Export *export, const char *const *outputs, GError **error)
+/* Finds the folders in the user's PATH that are in the destination. They need not exist yet. */
+static void
+list_search_path (Export *export)
 {
-  InfExportReport *report = export->report;
-  g_autoptr (GPtrArray) items = list_items (export->manifest);
-  g_autoptr (GPtrArray) to_write = g_ptr_array_new ();
+  g_autofree char *directory = g_canonicalize_filename (export->report->directory, NULL);
 
-  report->is_partial = outputs && outputs[0];
-  if ((report->is_partial && !mark_requested (items, report->name, outputs, error))
-      || !open_destination (export, report->directory, error))
-    return FALSE;
+  for (char **entry = export->manifest->search_path; *entry; entry++)
+    {
+      g_autofree char *folder = g_canonicalize_filename (*entry, directory);
+      g_autofree char *real = realpath (folder, NULL);
+      const char *below = inf_path_get_below (real ?: folder, export->real_directory)
+                              ?: inf_path_get_below (folder, directory);
+
+      if (below)
+        g_ptr_array_add (export->search_path, g_strdup (below));
+    }
+}
+
+static gboolean
+export_items (Export *export, GPtrArray *items, GError **error)
+{
+  g_autoptr (GPtrArray) to_write = g_ptr_array_new ();
+  guint64 needed_bytes = 0;
+  GHashTableIter iter;
+  gpointer path;
+  struct stat info;
+
+  /* An export that was killed leaves its staging folder behind. */
+  inf_result_file_remove_tree (export->to_fd, export->staging_name, NULL);
+  list_search_path (export);
   for (guint i = 0; i < items->len; i++)
     {
       Item *item = items->pdata[i];
-      if ((report->is_partial && !item->is_selected) || !decide (export, item))
+      guint64 space_bytes = examine_output (export, item);
+
+      decide (export, item, export->copy);
+      if (!is_to_be_written (item))
         continue;
       g_ptr_array_add (to_write, item);
       inf_copy_expect (export->copy, item->output.size_bytes);
+      needed_bytes += space_bytes;
+      if (item->decision.action == INF_EXPORT_ACTION_APPEND)
+        needed_bytes += (guint64)item->existing.st_size + space_bytes;
     }
   g_autoptr (GHashTable) new_directories = list_new_directories (export, to_write);
   /* Check for cancellation first. If decide() was cancelled while it compared two files, it has
-   * wrongly recorded a conflict. */
-  gboolean ok = inf_copy_advance (export->copy, 0, error)
-                && (to_write->len == 0 || write_items (export, to_write, error));
-  if (ok)
-    set_remaining_times (export, items, new_directories);
-  close (export->to_fd);
-  if (!ok && export->is_new)
-    g_rmdir (report->directory);
-  return ok;
+   * wrongly found a conflict. */
+  if (!inf_copy_advance (export->copy, 0, error)
+      || !inf_result_file_check_space (export->real_directory, needed_bytes, error)
+      || (to_write->len > 0 && !write_items (export, to_write, error)))
+    return FALSE;
+  g_hash_table_iter_init (&iter, new_directories);
+  while (g_hash_table_iter_next (&iter, &path, NULL))
+    if (inf_result_file_stat (export->to_fd, path, &info) && S_ISDIR (info.st_mode))
+      g_hash_table_insert (export->created, g_strdup (path), g_strdup (path));
+  G_LOCK (moving);
+  write_links (export, items);
+  G_UNLOCK (moving);
+  set_remaining_times (export, items, new_directories);
+  return TRUE;
+}
+
+static gboolean
+run_export (Export *export, GError **error)
+{
+  InfExportReport *report = export->report;
+  g_autoptr (GPtrArray) all = list_items (export->manifest);
+  g_autoptr (GPtrArray) items = g_ptr_array_new ();
+
+  report->is_partial = export->names[0] != NULL;
+  if (!mark_requested (all, report->name, (const char *const *)export->names, error)
+      || !open_destination (export, report->directory, error))
+    return FALSE;
+  for (guint i = 0; i < all->len; i++)
+    if (!report->is_partial || ((Item *)all->pdata[i])->facts.is_selected)
+      g_ptr_array_add (items, all->pdata[i]);
+  if (!export_items (export, items, error))
+    {
+      if (export->is_new)
+        g_rmdir (report->directory);
+      return FALSE;
+    }
+  for (guint i = 0; i < items->len; i++)
+    {
+      const Item *item = items->pdata[i];
+      g_ptr_array_add (report->paths[item->decision.note], g_strdup (item->output.path));
+    }
+  return TRUE;
 }
 
 static InfExportReport *
@@ -510,22 +708,40 @@ export_result (InfResults *results, const char *name, const InfResultManifest *m
                const char *const *outputs, const char *to_dir, gboolean force, InfCopy *copy,
                GError **error)
 {
-  int from_fd = inf_results_open_folder (results, name, error);
+  inf_autofd int from_fd = inf_results_open_folder (results, name, error);
 
   if (from_fd < 0)
     return NULL;
+  if (!lock_directory (from_fd, RESULT_LOCK_TIMEOUT_US, copy))
+    {
+      if (inf_copy_advance (copy, 0, error))
+        inf_error_set (error, INF_ERROR_FAILED, "another copy of '%s' is in progress", name);
+      return NULL;
+    }
   g_autofree char *folder = inf_results_get_path (results, name);
   g_autofree char *backup = g_build_filename (folder, INF_RESULTS_BACKUP, NULL);
+  g_autofree char *staging_name
+      = g_strdelimit (g_strconcat (INF_JOB_PATH_OWN_PREFIX, manifest->job_id, NULL), "/", '-');
   g_autoptr (InfExportReport) report = inf_export_report_new (name, to_dir, backup);
+  g_autoptr (InfAppendJournal) journal = inf_append_journal_open (folder, staging_name, error);
+  g_autoptr (GPtrArray) search_path = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GHashTable) created = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   Export export = { .manifest = manifest,
                     .from_fd = from_fd,
                     .to_fd = -1,
                     .force = force,
                     .copy = copy,
-                    .report = report };
-  gboolean ok = run_export (&export, outputs, error);
+                    .report = report,
+                    .names = outputs ? (char **)outputs : (char *[]){ NULL },
+                    .staging_name = staging_name,
+                    .search_path = search_path,
+                    .created = created,
+                    .journal = journal };
+  gboolean ok = journal && run_export (&export, error);
 
-  close (from_fd);
+  report->job_id = g_strdup (manifest->job_id);
+  inf_fd_clear (&export.to_fd);
+  free (export.real_directory);
   return ok ? g_steal_pointer (&report) : NULL;
 }
 
@@ -533,17 +749,17 @@ export_result (InfResults *results, const char *name, const InfResultManifest *m
  * inf_results_export:
  * @name: a job's name
  * @outputs: (nullable) (array zero-terminated=1): the relative paths to copy; %NULL or empty for
- *   all. An output that is named here may be hidden, a symbolic link or executable. Naming a
- *   directory selects its files without allowing that.
+ *   all. Naming an output consents to it, as inf_export_decide() describes
  * @to_dir: the destination directory, created if it does not exist
  * @force: whether to overwrite files that differ. A program or script is overwritten only if it is
  *   also named explicitly.
  * @copy: (nullable): receives the progress
  * @error: #INF_ERROR_NOT_FOUND for an unknown output; #INF_ERROR_CORRUPT if an output has changed
- *   since the job; #INF_ERROR_CANCELLED by @copy; #INF_ERROR_FAILED; or as for inf_results_load()
+ *   since the job; #INF_ERROR_CANCELLED by @copy; #INF_ERROR_TOO_LARGE if the disk is full;
+ *   #INF_ERROR_FAILED; or as for inf_results_load()
  *
- * Copies and verifies all outputs that don't conflict with existing files. Follows no symbolic link
- * below @to_dir. Blocks. On error, no output was written.
+ * Copies and verifies outputs. Follows no symbolic link below @to_dir. Blocks. On error, no output
+ * was written.
  *
  * Returns: (transfer full) (nullable): a report of what was replaced or left out
  */

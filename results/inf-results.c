@@ -106,7 +106,7 @@ inf_results_open_folder (InfResults *results, const char *name, GError **error)
  * @error: #INF_ERROR_INVALID, #INF_ERROR_EXISTS if the result is already complete,
  *   #INF_ERROR_FAILED
  *
- * Creates the result's folder. It may already exist from before a restart.
+ * Creates the result's folder, without the files of an interrupted attempt.
  *
  * Returns: (transfer full) (nullable): the folder's path
  */
@@ -117,14 +117,15 @@ inf_results_prepare (InfResults *results, const char *name, GError **error)
     return NULL;
   g_autofree char *path = inf_results_get_path (results, name);
   g_autofree char *manifest = g_build_filename (path, INF_RESULTS_MANIFEST, NULL);
-  if (g_mkdir_with_parents (path, 0700) != 0)
-    {
-      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
-      return NULL;
-    }
   if (g_file_test (manifest, G_FILE_TEST_EXISTS))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "a result named '%s' already exists", name);
+      return NULL;
+    }
+  inf_results_remove (results, name, NULL);
+  if (g_mkdir_with_parents (path, 0700) != 0)
+    {
+      inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
       return NULL;
     }
   return g_steal_pointer (&path);
@@ -535,6 +536,8 @@ inf_results_open_output (InfResults *results, const char *name, const char *path
 /**
  * inf_results_remove:
  * @error: #INF_ERROR_INVALID, #INF_ERROR_NOT_FOUND or #INF_ERROR_FAILED
+ *
+ * Removes a result, or the folder of one that was never finished.
  */
 gboolean
 inf_results_remove (InfResults *results, const char *name, GError **error)
@@ -545,7 +548,7 @@ inf_results_remove (InfResults *results, const char *name, GError **error)
   if (!check_name (name, error))
     return FALSE;
   /* Remove the manifest first, so that an interrupted removal does not leave a partial result. */
-  if (g_unlink (manifest) != 0)
+  if (g_unlink (manifest) != 0 && !g_file_test (path, G_FILE_TEST_IS_DIR))
     return inf_error_set (error, INF_ERROR_NOT_FOUND, "no result named '%s'", name);
   return inf_tree_remove (path, error);
 }

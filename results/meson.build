@@ -1,5 +1,7 @@
 results_lib = static_library('inf-results',
+  'inf-append-journal.c',
   'inf-export-report.c',
+  'inf-export-rules.c',
   'inf-result-manifest.c',
   'inf-result-manifest-json.c',
   'inf-result-notice.c',

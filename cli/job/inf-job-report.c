@@ -61,6 +61,19 @@ format_answer (gconstpointer record)
   return g_strconcat (job->answer_label, *job->answer_label ? ": " : "", job->answer, NULL);
 }
 
+/* Adds to the job's reason that outputs have not reached the user. */
+static char *
+format_reason (gconstpointer record)
+{
+  const InfJobView *job = record;
+
+  if (job->delivery == INF_DELIVERY_COMPLETE)
+    return g_strdup (job->reason);
+  return g_strconcat (job->delivery == INF_DELIVERY_WITHHELD ? "outputs withheld"
+                                                             : "outputs not delivered",
+                      *job->reason ? "; " : "", job->reason, NULL);
+}
+
 /* Returns "163 packages (431 MiB)". */
 static char *
 describe_software (const InfSoftwareView *software)
@@ -105,7 +118,7 @@ const InfColumn inf_job_columns[] = {
   { "elapsed", "ELAPSED", INF_CELL_NUMBER, .format_record = format_elapsed },
   { "hosts", "HOSTS", INF_CELL_TEXT },
   { "spent", "SPENT", INF_CELL_CREDITS },
-  { "reason", "REASON", INF_CELL_TEXT },
+  { "reason", "REASON", INF_CELL_TEXT, .format_record = format_reason },
   { "nodes", "NODES", INF_CELL_NUMBER, .is_extra = TRUE },
   { "attempt", "ATTEMPT", INF_CELL_NUMBER, .is_extra = TRUE },
   { "exit-status", "EXIT", INF_CELL_NUMBER, .is_extra = TRUE },
@@ -123,7 +136,7 @@ const InfColumn inf_job_record_columns[] = {
   { "program", "Program", INF_CELL_TEXT },
   { "software", "Software", INF_CELL_TEXT, .format_record = format_software },
   { "state", "State", INF_CELL_TEXT },
-  { "reason", "Reason", INF_CELL_TEXT },
+  { "reason", "Reason", INF_CELL_TEXT, .format_record = format_reason },
   { "progress", "Progress", INF_CELL_PERCENT },
   { "progress-text", "Activity", INF_CELL_TEXT },
   { "summary", "Summary", INF_CELL_TEXT },

@@ -66,13 +66,19 @@ format_report (const InfExportView *report)
     char **paths;
     const char *heading;
   } lists[] = {
-    { report->conflicts, N_ ("Different files with these names already exist:") },
+    { report->conflicts, N_ ("The new versions of these files have the job’s name in their names, "
+                             "because different files already exist:") },
     { report->protected, N_ ("These programs or scripts already exist and were not replaced:") },
     { report->blocked, N_ ("These files conflict with an existing link, folder, or file:") },
     { report->failed, N_ ("These files could not be written:") },
     { report->withheld,
-      N_ ("For safety, hidden files, links, and names such as “-rf” are not saved to "
-          "an existing folder. These files remain in the result:") },
+      N_ ("For safety, new scripts, hidden files, names such as “-rf”, and files in skipped "
+          "folders are not saved to an existing folder. These files remain in the result:") },
+    { report->refused, N_ ("Version control files, and links that lead to no new file or folder, "
+                           "are never saved:") },
+    { report->rebuilt,
+      N_ ("The job rebuilt these programs. The new versions remain in the result:") },
+    { report->appended, N_ ("The job’s new lines were appended to these files:") },
     { report->outside, N_ ("These files were written outside the working folder, and remain in the "
                            "result:") },
     { report->not_executable, N_ ("These files were saved without execute permission:") },

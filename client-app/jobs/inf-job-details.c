@@ -118,7 +118,7 @@ format_subtitle (const InfJobView *job, const char *state)
   gint64 took_us = job->finished_unix - job->submitted_unix - inf_job_view_get_absence_us (job);
   g_autofree char *took = inf_ui_format_run_time (took_us);
 
-  if (job->state == INF_JOB_DONE && took_us > 0)
+  if (job->state == INF_JOB_DONE && job->delivery == INF_DELIVERY_COMPLETE && took_us > 0)
     /* Translators: %s is a duration */
     return g_strdup_printf (_ ("Finished in %s"), took);
   if (n_nodes == 0)

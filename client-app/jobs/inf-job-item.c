@@ -31,6 +31,11 @@ static const State states[INF_JOB_N_STATES] = {
 };
 
 static const State incomplete = { N_ ("Incomplete"), "dialog-warning-symbolic", "warning" };
+static const State deliveries[] = {
+  [INF_DELIVERY_WITHHELD] = { N_ ("Outputs Withheld"), "dialog-warning-symbolic", "warning" },
+  [INF_DELIVERY_INCOMPLETE]
+  = { N_ ("Outputs Not Delivered"), "dialog-warning-symbolic", "warning" },
+};
 static const State awaiting_approval
     = { N_ ("Waiting for Approval"), "infinity-paused-symbolic", "warning" };
 
@@ -39,6 +44,8 @@ find_state (InfJobItem *self)
 {
   if (self->is_incomplete)
     return &incomplete;
+  if (self->view.state == INF_JOB_DONE && self->view.delivery != INF_DELIVERY_COMPLETE)
+    return &deliveries[self->view.delivery];
   if (self->view.state < INF_JOB_DONE && self->view.is_blocked
       && inf_cause_is (self->view.cause, INF_CAUSE_AWAITING_APPROVAL))
     return &awaiting_approval;
@@ -74,7 +81,8 @@ static char *
 format_status (InfJobItem *self)
 {
   const char *label = self->view.answer_label;
-  gboolean is_done = self->view.state == INF_JOB_DONE;
+  gboolean is_done
+      = self->view.state == INF_JOB_DONE && self->view.delivery == INF_DELIVERY_COMPLETE;
   g_autofree char *answer = inf_ui_format_integer (self->view.answer);
   g_autofree char *reason = inf_job_item_format_reason (self);
   g_autofree char *percent
@@ -88,6 +96,8 @@ format_status (InfJobItem *self)
   else
     g_string_printf (text, "%s%s%s%s%s", inf_job_item_get_state_label (self), percent ? " · " : "",
                      percent ? percent : "", *reason ? " · " : "", reason);
+  if (self->view.state != INF_JOB_DONE && self->view.delivery != INF_DELIVERY_COMPLETE)
+    g_string_append_printf (text, " · %s", _ (deliveries[self->view.delivery].label));
   return g_strdelimit (g_string_free (text, FALSE), "\r\n\t", ' ');
 }
 

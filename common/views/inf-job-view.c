@@ -36,6 +36,8 @@ static const InfField step_fields[] = {
 };
 const InfRecordType inf_step_view_type = { "job step", INF_FIELDS (InfStepView, step_fields) };
 
+static const char *const delivery_names[] = { "complete", "withheld", "incomplete", NULL };
+
 static const InfField job_fields[] = {
   { "id", INF_STRING (InfJobView, id), .help = "The full job id" },
   { "name", INF_STRING (InfJobView, name), .help = "The name of the job and of its result" },
@@ -115,8 +117,9 @@ static const InfField job_fields[] = {
     .help = "The ignored directives of a job script that the node has read" },
   { "notice", INF_STRING (InfJobView, notice),
     .help = "Warnings about missing, replaced or unwritable files, one per line" },
-  { "lost-outputs", INF_BOOLEAN (InfJobView, has_lost_outputs),
-    .help = "Whether the result lacks output data that the job wrote" },
+  { "delivery", INF_ENUM (InfJobView, delivery, delivery_names),
+    .help = "Whether outputs were withheld from 'to' for safety, or were lost or could not be "
+            "copied there" },
   { "log-bytes", INF_UINT64 (InfJobView, log_bytes), .unit = INF_UNIT_BYTES,
     .help = "The size of the log" },
   { "skipped", INF_STRV (InfJobView, skipped), INF_PRESENCE (InfJobView, has_skipped),

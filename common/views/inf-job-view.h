@@ -32,6 +32,14 @@ typedef struct
   gint64 end_unix;
 } InfStepView;
 
+/* Whether a job's outputs have reached the user. */
+typedef enum
+{
+  INF_DELIVERY_COMPLETE,
+  INF_DELIVERY_WITHHELD,
+  INF_DELIVERY_INCOMPLETE,
+} InfDelivery;
+
 /* A job that this node has submitted. */
 typedef struct
 {
@@ -77,7 +85,7 @@ typedef struct
   const char *notice;
   const char *script_notice;
   const char *slurm_job_id;
-  gboolean has_lost_outputs;
+  InfDelivery delivery;
   guint64 log_bytes;
   char **skipped;
   gboolean has_skipped;

@@ -59,6 +59,9 @@ typedef struct
   gboolean is_complete;
   const char *notice;
   char **replaced;
+  char **appended;
+  char **rebuilt;
+  char **refused;
   char **not_executable;
   char **withheld;
   char **outside;

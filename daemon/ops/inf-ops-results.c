@@ -8,6 +8,7 @@ typedef struct
   const char *to;             /* the target folder or archive */
   const char *const *outputs; /* the output files to copy */
   gboolean force;
+  InfExportReport *report;
 } Request;
 
 static gboolean
@@ -37,12 +38,32 @@ inf_ops_verify_result (InfOp *op, const char *name, GError **error)
 static gboolean
 export_in_thread (InfOp *op, GError **error)
 {
-  const Request *request = op->data;
-  g_autoptr (InfExportReport) report
+  Request *request = op->data;
+
+  request->report
       = inf_results_export (inf_node_get_storage (op->node)->results, request->name,
                             request->outputs, request->to, request->force, op->copy, error);
+  return request->report && inf_op_set_value (op, inf_export_report_to_variant (request->report));
+}
 
-  return report && inf_op_set_value (op, inf_export_report_to_variant (report));
+/* Records in the result's job, if that still exists, which outputs have now been delivered. */
+static gboolean
+update_job (InfOp *op, GError **error)
+{
+  g_autoptr (InfExportReport) report = ((Request *)op->data)->report;
+  InfJobStore *store = inf_node_get_storage (op->node)->job_store;
+  InfJobQueue *jobs = inf_node_get_jobs (op->node);
+  g_autoptr (InfJob) job = inf_job_store_get (store, report->job_id, NULL);
+
+  if (job && inf_export_report_update_job (report, job, FALSE))
+    {
+      if (!inf_job_store_put (store, job, error))
+        return FALSE;
+      if (jobs)
+        g_signal_emit_by_name (jobs, "job-changed", job);
+    }
+  inf_op_return (op, NULL, NULL);
+  return TRUE;
 }
 
 void
@@ -51,7 +72,7 @@ inf_ops_export_result (InfOp *op, const char *name, const char *const *outputs,
 {
   inf_op_set_data (op, &(Request){ name, directory, outputs, force }, sizeof (Request));
   if (inf_op_begin_copy (op, copy_id, error))
-    inf_op_run_in_thread (op, export_in_thread, NULL);
+    inf_op_run_in_thread (op, export_in_thread, update_job);
 }
 
 static gboolean

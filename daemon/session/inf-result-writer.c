@@ -8,6 +8,7 @@
 #include "grid/job/inf-output-filter.h"
 #include "grid/lease/inf-lease-outputs.h"
 #include "grid/submit/inf-job-snapshot.h"
+#include "results/inf-result-file.h"
 #include "results/inf-result-notice.h"
 #include "results/inf-result-path.h"
 
@@ -287,6 +288,20 @@ set_checkpoint (InfResultWriter *self, InfJob *job, InfFileList *files, GBytes *
   return put_part (self, job, job->hosts->pdata[0], INF_JOB_PART_COPY, files, statement, error);
 }
 
+/* The job lacks the user's PATH if it brings no software, so that of infinityd counts too. */
+static char **
+list_search_path (const InfJobSpec *spec)
+{
+  const char *paths[] = { g_environ_getenv (spec->env, "PATH"),
+                          g_environ_getenv (spec->software_env, "PATH"), g_getenv ("PATH") };
+  g_autoptr (GString) all = g_string_new (NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
+    if (paths[i] && g_utf8_validate (paths[i], -1, NULL))
+      g_string_append_printf (all, "%s%s", all->len > 0 ? ":" : "", paths[i]);
+  return g_strsplit (all->str, ":", -1);
+}
+
 static InfResultManifest *
 describe_job (InfJob *job)
 {
@@ -303,6 +318,9 @@ describe_job (InfJob *job)
   manifest->args = g_strdupv (spec->args);
   g_strfreev (manifest->output_patterns);
   manifest->output_patterns = g_strdupv (spec->outputs);
+  inf_set_strv (&manifest->checkpoint_patterns, g_strdupv (spec->checkpoint_files));
+  inf_set_strv (&manifest->log_patterns, inf_job_spec_list_log_patterns (spec));
+  inf_set_strv (&manifest->search_path, list_search_path (spec));
   manifest->nodes = job->hosts->len;
   manifest->slots = spec->slots;
   manifest->submitted_unix_us = job->submitted_unix_us;
@@ -325,8 +343,9 @@ typedef struct
   char *log;          /* the path of the log; NULL if the program never ran */
   char *to;           /* the folder to copy the outputs to, or NULL */
   InfJobSpec *spec;
-  gboolean has_match; /* an output pattern matches a file of the last attempt */
-  gboolean is_copied; /* all outputs were copied */
+  gboolean has_match;      /* an output pattern matches a file of the last attempt */
+  InfExportReport *report; /* of the copy to @to */
+  GError *export_error;
   gboolean has_lost_data;
   GString *notice;
   char **puts;        /* KEY=OUTPUT pairs for the DHT; NULL unless job succeeded */
@@ -347,6 +366,8 @@ writing_free (gpointer data)
   inf_results_unref (writing->results);
   g_free (writing->log);
   g_free (writing->to);
+  inf_export_report_free (writing->report);
+  g_clear_error (&writing->export_error);
   g_strfreev (writing->puts);
   g_hash_table_unref (writing->values);
   inf_record_unref (writing->spec);
@@ -433,17 +454,22 @@ add_inputs (Writing *writing)
 {
   g_autoptr (InfJobSnapshot) snapshot
       = writing->inputs ? inf_job_snapshot_decode (writing->inputs, NULL) : NULL;
-  const InfFileList *inputs = snapshot ? snapshot->files : NULL;
 
-  if (snapshot && *snapshot->program_path)
+  if (!snapshot)
+    return;
+  inf_set_strv (&writing->manifest->hidden_names, g_strdupv (snapshot->hidden_names));
+  inf_set_strv (&writing->manifest->skipped_folders, g_strdupv (snapshot->skipped_folders));
+  if (*snapshot->program_path)
     writing->manifest->program_path = g_strdup (snapshot->program_path);
-  for (guint i = 0; inputs && i < inputs->files->len; i++)
+  for (guint i = 0; i < snapshot->files->files->len; i++)
     {
-      const InfListedFile *file = inputs->files->pdata[i];
+      const InfListedFile *file = snapshot->files->files->pdata[i];
 
-      if (file->kind == INF_LISTED_FILE)
+      if (file->kind != INF_LISTED_DIRECTORY)
         inf_result_manifest_add_input (writing->manifest, file->path, file->object.sha256,
-                                       file->object.size_bytes);
+                                       file->object.size_bytes)
+            ->target
+            = g_strdup (file->target);
     }
 }
 
@@ -496,11 +522,52 @@ has_lost_data (const Writing *writing)
                             + count_harmless (writing, writing->earlier);
 }
 
+/* Returns: (nullable): the outputs of the host at @index in the manifest */
+static const InfJobPart *
+get_part (const Writing *writing, guint index)
+{
+  const GPtrArray *hosts = writing->manifest->hosts;
+  guint n_last = hosts->len - writing->earlier->len;
+
+  return index < n_last
+             ? part_of (writing->parts, &((InfResultManifestHost *)hosts->pdata[index])->peer_id)
+             : writing->earlier->pdata[index - n_last];
+}
+
+/* The store has equal files, such as hard links, only once. The result has a copy for each name. */
+static guint64
+count_space (const Writing *writing)
+{
+  g_autoptr (GHashTable) seen = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  guint64 total_bytes = 0, size_bytes;
+
+  for (guint i = 0; i < writing->manifest->hosts->len; i++)
+    {
+      const InfJobPart *part = get_part (writing, i);
+      g_autoptr (InfFileList) all = part ? inf_job_part_decode (part, writing->spec, NULL) : NULL;
+      g_autoptr (InfFileList) wanted
+          = all ? inf_output_filter_apply (writing->spec, all, writing->has_match) : NULL;
+
+      for (guint k = 0; wanted && k < wanted->files->len; k++)
+        {
+          const InfListedFile *file = wanted->files->pdata[k];
+          g_autofree char *hash = inf_sha256_to_hex (file->object.sha256);
+
+          if (file->kind != INF_LISTED_FILE
+              || !g_hash_table_add (seen, g_strconcat (hash, file->path, NULL)))
+            continue;
+          inf_autofd int fd = inf_store_open_object (
+              writing->store, (const InfObjectId *)file->object.sha256, &size_bytes, NULL);
+          total_bytes += inf_result_file_count_space (fd);
+        }
+    }
+  return total_bytes;
+}
+
 static gboolean
 fill_result (Writing *writing, GError **error)
 {
   InfResultManifest *manifest = writing->manifest;
-  guint n_last = manifest->hosts->len - writing->earlier->len;
   g_autoptr (GPtrArray) lists
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_file_list_unref);
 
@@ -508,8 +575,7 @@ fill_result (Writing *writing, GError **error)
   for (guint i = 0; i < manifest->hosts->len; i++)
     {
       const InfResultManifestHost *host = manifest->hosts->pdata[i];
-      const InfJobPart *part = i < n_last ? part_of (writing->parts, &host->peer_id)
-                                          : writing->earlier->pdata[i - n_last];
+      const InfJobPart *part = get_part (writing, i);
       if (part && !add_outputs (writing, host, part, lists, error))
         return FALSE;
     }
@@ -532,7 +598,8 @@ write_result (Writing *writing, GError **error)
   g_autofree char *path = inf_results_prepare (writing->results, name, error);
   if (!path)
     return FALSE;
-  if (fill_result (writing, error))
+  if (inf_result_file_check_space (path, count_space (writing), error)
+      && fill_result (writing, error))
     return TRUE;
   /* Remove the partial result, which is useless and takes up disk space. */
   inf_results_remove (writing->results, name, NULL);
@@ -606,16 +673,8 @@ report_removed_inputs (Writing *writing)
 static void
 copy_outputs (Writing *writing)
 {
-  g_autoptr (GError) error = NULL;
-  g_autoptr (InfExportReport) report = inf_results_export_new (
-      writing->results, writing->manifest, writing->to, writing->spec->replaces, &error);
-
-  writing->is_copied = report && inf_export_report_is_complete (report);
-  if (report)
-    inf_result_notice_add_export (writing->notice, report);
-  else
-    inf_result_notice_add (writing->notice, "Error: cannot copy the output files to %s: %s",
-                           writing->to, error->message);
+  writing->report = inf_results_export_new (writing->results, writing->manifest, writing->to,
+                                            writing->spec->replaces, &writing->export_error);
   report_removed_inputs (writing);
 }
 
@@ -697,6 +756,19 @@ put_value (gpointer key, gpointer value, gpointer user_data)
 }
 
 static void
+set_delivery (InfJob *job, const Writing *writing)
+{
+  if (writing->report)
+    inf_export_report_update_job (writing->report, job, TRUE);
+  else if (writing->export_error)
+    {
+      inf_set_strv (&job->undelivered, g_strsplit (INF_JOB_ALL_OUTPUTS, " ", 1));
+      inf_set_string (&job->export_errors, inf_result_notice_format_failure (
+                                               job->name, writing->to, writing->export_error));
+    }
+}
+
+static void
 on_written (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   const Writing *writing = g_task_get_task_data (G_TASK (result));
@@ -710,9 +782,9 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
             writing->notice,
             "Error: some of the program's printed output was lost, because the "
             "log reached 256 MiB or could not be written. Write large output to a file.");
-      inf_job_set_result (saving->job, writing->is_copied ? writing->to : NULL,
-                          writing->has_lost_data || is_log_truncated,
+      inf_job_set_result (saving->job, writing->has_lost_data || is_log_truncated,
                           writing->notice->len > 0 ? writing->notice->str : NULL);
+      set_delivery (saving->job, writing);
       if (saving->writer->dht)
         g_hash_table_foreach (writing->values, put_value, saving);
       else if (g_hash_table_size (writing->values) > 0)

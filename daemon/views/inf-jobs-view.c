@@ -123,6 +123,18 @@ inf_view_list_skipped (GPtrArray *skipped)
   return paths;
 }
 
+static char *
+join_notices (const InfJob *job)
+{
+  const char *parts[] = { job->notice, job->export_notice, job->export_errors };
+  GString *text = g_string_new (NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
+    if (parts[i] && *parts[i])
+      g_string_append_printf (text, "%s%s", text->len > 0 ? "\n" : "", parts[i]);
+  return g_string_free (text, FALSE);
+}
+
 /* @skipped: (nullable): as for inf_view_list_skipped(), if the job has just been submitted */
 GVariant *
 inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
@@ -143,6 +155,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
   g_autoptr (InfSoftwareView) software
       = spec->software ? inf_record_from_variant (&inf_software_view_type, spec->software, NULL)
                        : NULL;
+  g_autofree char *notice = join_notices (job);
   const InfJobView view = {
     .id = job->id_text,
     .name = job->name,
@@ -184,10 +197,12 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .save_error = job->save_error,
     .to = spec->to,
     .copied_to = job->copied_to,
-    .notice = job->notice,
+    .notice = notice,
     .script_notice = spec->script_notice,
     .slurm_job_id = slurm_id,
-    .has_lost_outputs = job->has_lost_outputs,
+    .delivery = job->has_lost_outputs || job->undelivered[0] ? INF_DELIVERY_INCOMPLETE
+                : job->withheld[0]                           ? INF_DELIVERY_WITHHELD
+                                                             : INF_DELIVERY_COMPLETE,
     .log_bytes = jobs ? inf_job_queue_get_log_size_bytes (jobs, job) : 0,
     .skipped = skipped_paths,
     .has_skipped = skipped != NULL,

@@ -379,7 +379,7 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
       if (event->flag)
         {
           g_autofree char *notice = g_strconcat ("Warning: ", event->text, NULL);
-          inf_job_set_result (job, NULL, FALSE, notice);
+          inf_job_set_result (job, FALSE, notice);
         }
     }
   else if (host)

@@ -90,6 +90,10 @@ static const InfField fields[] = {
   { "copied-to", INF_STRING (InfJob, copied_to), .flags = UNSET },
   { "lost-outputs", INF_BOOLEAN (InfJob, has_lost_outputs) },
   { "notice", INF_STRING (InfJob, notice), .flags = UNSET },
+  { "export-notice", INF_STRING (InfJob, export_notice), .flags = UNSET },
+  { "export-errors", INF_STRING (InfJob, export_errors), .flags = UNSET },
+  { "undelivered", INF_STRV (InfJob, undelivered) },
+  { "withheld", INF_STRV (InfJob, withheld) },
 };
 
 static gboolean

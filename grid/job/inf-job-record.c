@@ -214,15 +214,12 @@ inf_job_mark_log_truncated (InfJob *job)
   job->is_log_truncated = TRUE;
 }
 
-/* Records where the output files were copied, whether any were lost, and messages about them for
- * the user. @copied_to and @notice may be NULL. */
+/* Records whether any output files were lost, and messages about them for the user. @notice may be
+ * NULL. */
 void
-inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_outputs,
-                    const char *notice)
+inf_job_set_result (InfJob *job, gboolean has_lost_outputs, const char *notice)
 {
-  g_free (job->copied_to);
   g_free (job->notice);
-  job->copied_to = g_strdup (copied_to);
   job->has_lost_outputs = has_lost_outputs;
   job->notice = g_strdup (notice);
 }

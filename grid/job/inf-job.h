@@ -9,6 +9,9 @@
 
 #include <glib.h>
 
+/* In a list of undelivered or withheld outputs, stands for all those that are not listed. */
+#define INF_JOB_ALL_OUTPUTS "."
+
 /* Retries that add missing software. They are independent of the retries in the spec. */
 #define INF_JOB_MAX_SOFTWARE_RETRIES 3
 #define INF_JOB_MAX_SOFTWARE_RUN_US G_TIME_SPAN_MINUTE /* of an attempt that is retried */
@@ -90,6 +93,10 @@ typedef struct _InfJob
   char *copied_to;           /* a directory besides the result folder */
   gboolean has_lost_outputs; /* the job wrote data that is missing from its result */
   char *notice;              /* messages about the result, one per line */
+  char *export_notice;       /* likewise, about the copy to the job's destination */
+  char *export_errors;       /* likewise, about @undelivered */
+  char **undelivered;        /* the outputs that the copy failed to deliver */
+  char **withheld;           /* those that it left out for safety */
 
   /*< private >*/
   guint refusals;
@@ -156,8 +163,7 @@ void inf_job_set_log_path (InfJob *job, const char *path);
 void inf_job_set_checkpoint_time (InfJob *job, gint64 unix_us);
 void inf_job_set_checkpoint_warning (InfJob *job, const char *text);
 void inf_job_mark_log_truncated (InfJob *job);
-void inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_outputs,
-                         const char *notice);
+void inf_job_set_result (InfJob *job, gboolean has_lost_outputs, const char *notice);
 
 /* The stored form. It omits the spec, and the members that are not needed after a restart. */
 extern const InfRecordType inf_job_type;

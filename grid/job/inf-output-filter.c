@@ -7,13 +7,11 @@
 /* Cache directories that programs create in their home directory. */
 static const char *const home_caches[] = { ".cache", ".ccache", ".nv", NULL };
 
-typedef gboolean (*NeedsNaming) (const char *component, gboolean may_be_in_home);
-
 /* Returns whether a path component is hidden or looks like a command-line option: "rm *" would
  * treat a file named "-rf" as an option. Negative numbers such as "-1.5.dat" or "-1e-05" are
  * allowed, because simulations use such names and no program accepts them as options. */
 static gboolean
-is_risky (const char *component, gboolean may_be_in_home)
+is_risky (const char *component)
 {
   if (component[0] != '-')
     return component[0] == '.';
@@ -41,37 +39,59 @@ names_component (const char *pattern, const char *component)
   return FALSE;
 }
 
+/* @component: one of the components of @path */
 static gboolean
-names_components (char **patterns, const char *path, NeedsNaming needs_naming)
+any_names_component (char **patterns, const char *path, const char *component)
+{
+  for (; *patterns; patterns++)
+    if (names_component (*patterns, component) && inf_job_pattern_matches (*patterns, path))
+      return TRUE;
+  return FALSE;
+}
+
+static gboolean
+names_caches (char **patterns, const char *path)
 {
   g_auto (GStrv) components = g_strsplit (path, "/", -1);
 
   for (guint i = 0; components[i]; i++)
-    {
-      gboolean is_named = !needs_naming (components[i], i == 0 || inf_job_path_is_outside (path));
-
-      for (char **pattern = patterns; *pattern && !is_named; pattern++)
-        is_named
-            = names_component (*pattern, components[i]) && inf_job_pattern_matches (*pattern, path);
-      if (!is_named)
-        return FALSE;
-    }
+    if (is_cache (components[i], i == 0 || inf_job_path_is_outside (path))
+        && !any_names_component (patterns, path, components[i]))
+      return FALSE;
   return TRUE;
 }
 
 /**
- * inf_output_filter_names_risky:
+ * inf_output_filter_allows:
+ * @component: one of the components of @path
  *
- * Checks that the user explicitly asked for each component of @path that is hidden or looks like an
- * option. A pattern that matches @path must spell out the component's first character. For example,
- * `.git` asks for `.git/config`, but `*` does not.
+ * The user must ask explicitly for a component that is hidden or looks like an option. A pattern
+ * that matches @path must spell out the component's first character. For example, `.state` asks for
+ * `.state/step`, but `*` does not.
  *
- * Returns: whether every such component was asked for; %TRUE if there is none
+ * Returns: whether @component is harmless or was asked for
  */
 gboolean
-inf_output_filter_names_risky (char **patterns, const char *path)
+inf_output_filter_allows (char **patterns, const char *path, const char *component)
 {
-  return names_components (patterns, path, is_risky);
+  return !is_risky (component) || any_names_component (patterns, path, component);
+}
+
+/* Adds the hidden names that the script @text mentions to the set @names. Comments and paths in the
+ * home directory don't count. */
+void
+inf_output_filter_find_hidden_names (const char *text, GHashTable *names)
+{
+  g_autoptr (GRegex) regex
+      = g_regex_new ("(?:^|\\s)#(?!SBATCH).*|(?:~|HOME[}\"]*)/[^\\s:;]*|(?:^|(?<=[\\s\"'=/"
+                     ">(]|:-))(\\.[A-Za-z_][-.A-Za-z0-9_]*)",
+                     G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL);
+  g_autoptr (GMatchInfo) match = NULL;
+
+  for (g_regex_match (regex, text, 0, &match); g_match_info_matches (match);
+       g_match_info_next (match, NULL))
+    if (g_match_info_get_match_count (match) > 1)
+      g_hash_table_add (names, g_match_info_fetch (match, 1));
 }
 
 /**
@@ -95,8 +115,7 @@ inf_output_filter_names_exactly (char **patterns, const char *path)
 static gboolean
 is_unwanted_cache (const InfJobSpec *spec, const char *path)
 {
-  return !names_components (spec->outputs, path, is_cache)
-         && !names_components (spec->checkpoint_files, path, is_cache);
+  return !names_caches (spec->outputs, path) && !names_caches (spec->checkpoint_files, path);
 }
 
 /**

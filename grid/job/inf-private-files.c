@@ -1,14 +1,22 @@
 #include "grid/job/inf-private-files.h"
 
+gboolean
+inf_file_name_is_version_control (const char *name)
+{
+  static const char *const names[]
+      = { ".git", ".hg", ".svn", ".bzr", ".jj", "CVS", "_darcs", NULL };
+
+  return g_strv_contains (names, name);
+}
+
 /* Returns whether files or directories called @name hold credentials or a project's history. */
 gboolean
 inf_file_name_is_private (const char *name)
 {
-  static const char *const names[] = {
-    ".git", ".hg", ".svn", ".bzr", ".jj", "CVS", "_darcs", ".env", ".ssh", ".gnupg", NULL,
-  };
+  static const char *const names[] = { ".env", ".ssh", ".gnupg", NULL };
 
-  return g_strv_contains (names, name) || g_str_has_prefix (name, ".env.");
+  return inf_file_name_is_version_control (name) || g_strv_contains (names, name)
+         || g_str_has_prefix (name, ".env.");
 }
 
 /* Returns whether @path is the state directory of any Infinity node, which contains a private

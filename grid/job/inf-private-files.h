@@ -4,5 +4,6 @@
 
 /* Files that are left out when a directory is sent to hosts, as an input or as software. */
 
+gboolean inf_file_name_is_version_control (const char *name);
 gboolean inf_file_name_is_private (const char *name);
 gboolean inf_dir_is_node_state (const char *path);

@@ -40,6 +40,7 @@ inf_input_scan_free (InfInputScan *scan)
   g_ptr_array_unref (scan->program_paths);
   g_strfreev (scan->shared_paths);
   g_ptr_array_unref (scan->skipped);
+  g_ptr_array_unref (scan->skipped_folders);
   inf_file_list_unref (scan->files);
   g_free (scan);
 }
@@ -98,6 +99,13 @@ put_link (Walk *walk, const char *place, const char *target, const struct stat *
   return TRUE;
 }
 
+static void
+add_skipped_folder (Walk *walk, const char *place)
+{
+  if (is_valid_place (walk, place))
+    g_ptr_array_add (walk->scan->skipped_folders, to_job_path (walk, place));
+}
+
 static gboolean add_path (Walk *walk, const char *source, const char *place, const char *below,
                           const struct stat *info, GError **error);
 
@@ -110,8 +118,14 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
 {
   struct stat own, info;
 
-  if (inf_job_layout_is_mount_point (walk->layout, place)
-      || g_hash_table_contains (walk->aliases, place))
+  if (inf_job_layout_is_mount_point (walk->layout, place))
+    {
+      add_skipped_folder (walk, place);
+      return TRUE;
+    }
+  /* A job's outputs may be arriving in a temporary folder. */
+  if (g_hash_table_contains (walk->aliases, place)
+      || g_str_has_prefix (strrchr (place, '/') + 1, INF_JOB_PATH_OWN_PREFIX))
     return TRUE;
   if (lstat (source, &own) != 0)
     return errno == ENOENT
@@ -488,6 +502,8 @@ list_skipped (Walk *walk)
         g_autofree char *job_path = to_job_path (walk, place);
         g_autofree char *clean = inf_sanitize_line (job_path, -1, MAX_SKIPPED_PATH_BYTES);
         g_ptr_array_add (walk->scan->skipped, g_strconcat (clean, is_directory ? "/" : "", NULL));
+        if (is_directory)
+          add_skipped_folder (walk, place);
       }
   g_ptr_array_sort (walk->scan->skipped, compare_skipped);
 }
@@ -520,6 +536,7 @@ inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest, InfCopy
   scan->sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   scan->program_paths = g_ptr_array_new_with_free_func (g_free);
   scan->skipped = g_ptr_array_new_with_free_func (g_free);
+  scan->skipped_folders = g_ptr_array_new_null_terminated (0, g_free, TRUE);
   if (!add_all (&walk, error) || !check_parents (&walk, error) || !list_shared_paths (&walk, error))
     return NULL;
   list_skipped (&walk);

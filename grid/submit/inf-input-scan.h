@@ -14,6 +14,8 @@
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
  * @skipped: (element-type utf8): the job paths of filtered entries and dangling links, those
  *   nearest to the top first. A directory ends with "/"
+ * @skipped_folders: (element-type utf8): the exact job paths of the skipped directories, and of
+ *   those that are sent as software
  *
  * The result of walking a job's inputs.
  */
@@ -24,6 +26,7 @@ typedef struct
   GPtrArray *program_paths;
   char **shared_paths;
   GPtrArray *skipped;
+  GPtrArray *skipped_folders;
 } InfInputScan;
 
 InfInputScan *inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest,

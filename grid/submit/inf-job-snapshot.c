@@ -5,6 +5,7 @@
 #include "common/inf-sparse.h"
 #include "common/record/inf-field-filename.h"
 #include "common/record/inf-message.h"
+#include "grid/job/inf-output-filter.h"
 #include "grid/lease/inf-stored-list.h"
 #include "grid/submit/inf-input-scan.h"
 
@@ -13,6 +14,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define MAX_SCRIPT_BYTES (256 * 1024)
 
 typedef struct
 {
@@ -40,6 +43,8 @@ static const InfField snapshot_fields[] = {
   { "program-mtime-unix-ns", INF_INT64 (InfJobSnapshot, program_mtime_unix_ns) },
   { "program-path", INF_STRING (InfJobSnapshot, program_path) },
   { "shared-paths", INF_STRV (InfJobSnapshot, shared_paths) },
+  { "skipped-folders", INF_STRV (InfJobSnapshot, skipped_folders) },
+  { "hidden-names", INF_STRV (InfJobSnapshot, hidden_names) },
   { "large-files", INF_LIST (InfJobSnapshot, large_files, large_file_type) },
   { "manifest", INF_RECORD (InfJobSnapshot, manifest, inf_job_object_type) },
   { "software", INF_BYTES (InfJobSnapshot, software_fields), .flags = INF_FIELD_NULLABLE },
@@ -137,6 +142,30 @@ expect_bytes (const InfInputScan *scan, InfCopy *copy)
     }
 }
 
+/* Searches the arguments, and the program or else the script that it interprets. */
+static char **
+list_hidden_names (const InfJobSpec *spec, const InfInputScan *scan)
+{
+  g_autoptr (GHashTable) names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  const char *script = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[0]);
+  g_autofree char *text = g_malloc0 (MAX_SCRIPT_BYTES + 1);
+
+  for (char **argument = spec->args; *argument; argument++)
+    {
+      g_autofree char *path = inf_job_spec_to_job_path (
+          spec, *argument + (g_str_has_prefix (*argument, "./") ? 2 : 0));
+
+      inf_output_filter_find_hidden_names (*argument, names);
+      script = script ?: g_hash_table_lookup (scan->sources, path);
+    }
+  /* The text of a compiled program ends within its header. */
+  inf_autofd int fd = script ? open (script, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+  if (fd >= 0 && read (fd, text, MAX_SCRIPT_BYTES) > 0)
+    inf_output_filter_find_hidden_names (text, names);
+  g_autofree gpointer *keys = g_hash_table_get_keys_as_array (names, NULL);
+  return g_strdupv ((char **)keys);
+}
+
 /**
  * inf_job_snapshot_take:
  * @spec: a valid job description
@@ -168,6 +197,9 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest, InfS
   snapshot->files = inf_file_list_ref (scan->files);
   snapshot->program_path = g_strdup (scan->program_paths->pdata[0]);
   snapshot->shared_paths = g_strdupv (scan->shared_paths);
+  inf_set_strv (&snapshot->hidden_names, list_hidden_names (spec, scan));
+  if (scan->skipped_folders->len > 0)
+    inf_set_strv (&snapshot->skipped_folders, g_strdupv ((char **)scan->skipped_folders->pdata));
   expect_bytes (scan, copy);
   for (guint i = 0; i < scan->files->files->len; i++)
     {

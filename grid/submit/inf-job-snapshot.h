@@ -17,6 +17,8 @@
  * @program_mtime_unix_ns: the modification time of the first program, if it is the user's own
  * @program_path: the job path of the first program, or "" if it is not in the job folder
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
+ * @skipped_folders: (array zero-terminated=1): as in #InfInputScan
+ * @hidden_names: (array zero-terminated=1): the hidden names in the command line and its scripts
  * @manifest: the encoded manifest of the job's software environment; all zero if it has none
  * @software: (nullable): the environment. A decoded snapshot has it only after
  *   inf_job_snapshot_load_software(). Its files are not copied to the store
@@ -31,6 +33,8 @@ typedef struct
   gint64 program_mtime_unix_ns;
   char *program_path;
   char **shared_paths;
+  char **skipped_folders;
+  char **hidden_names;
   InfJobObject manifest;
   InfSoftware *software;
 

@@ -27,7 +27,8 @@ NOW_US = 1_790_000_000 * 1000 * 1000
 
 def make_job(name, state, **more):
     job = {"id": name, "name": name, "program": "taskadd", "state": state, "reason": "", "progress": -1.0, "nodes": 3,
-           "exit-status": 0, "hosts": ["elm", "ash"], "spent": 1_250_000, "result": "", "summary": "", "progress-text": ""}
+           "exit-status": 0, "hosts": ["elm", "ash"], "spent": 1_250_000, "result": "", "summary": "", "progress-text": "",
+           "delivery": "complete"}
     return {**job, **more}
 
 
@@ -45,6 +46,7 @@ FULL = {
         make_job("primes-4", "running", progress=0.42, **{"progress-text": "step 42 of 100"}),
         make_job("primes-3", "queued", hosts=[], reason="waits for 3 hosts, and 2 are alive"),
         make_job("primes-2", "failed", summary="elm lost its connection", **{"exit-status": 1}),
+        make_job("primes-1", "done", result="/", delivery="incomplete"),
         make_job("a-name-that-is-rather-long-for-the-screen-of-a-phone-1", "done", answer="5050", result="/",
                  **{"answer-label": "Sum of 100 integers"})],
     "/api/leases": [{"id": "1", "submitter-name": "elm", "program": "taskmult", "slots": 2, "state": "running", "earned": 70_000}],
@@ -263,6 +265,7 @@ def test_layout(node, window):
             show(window, base, {**answers, "/api/tasks": node.get("/api/tasks")})
             assert window.run("return document.documentElement.scrollWidth <= window.innerWidth"), (state, look)
             window.save_picture(f"{ROOT}/screenshots/web-{state}-{look}.png")
+        assert state == "empty" or "Finished, outputs not delivered" in window.run("return document.body.textContent")
         for part in window.command("Accessibility.getFullAXTree")["nodes"]:
             if part.get("role", {}).get("value") in ("region", "link", "progressbar", "heading", "button", "textbox"):
                 assert part["name"]["value"], part

@@ -1,8 +1,10 @@
 #include "common/inf-tree.h"
 #include "grid/job/inf-output-filter.h"
+#include "results/inf-append-journal.h"
 #include "results/inf-result-notice.h"
 #include "results/inf-results.h"
 
+#include <fcntl.h>
 #include <glib/gstdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -44,17 +46,23 @@ tear_down (Fixture *f, gconstpointer data)
   g_free (f->dir);
 }
 
-/* Adds an output with the content "new". */
+static void
+add_text (Fixture *f, const char *path, guint mode, const char *text)
+{
+  InfListedFile file = { .path = (char *)path, .mode = mode, .object.size_bytes = strlen (text) };
+  int fd = memfd_create ("content", MFD_CLOEXEC);
+
+  g_assert_cmpint (pwrite (fd, text, strlen (text), 0), ==, strlen (text));
+  inf_sha256_of_data (text, strlen (text), file.object.sha256);
+  g_assert_true (inf_results_add (f->results, f->manifest->job_name, f->manifest, f->host, &file,
+                                  fd, FALSE, NULL));
+  close (fd);
+}
+
 static void
 add_output (Fixture *f, const char *path, guint mode)
 {
-  InfListedFile file = { .path = (char *)path, .mode = mode, .object.size_bytes = 3 };
-  int fd = memfd_create ("content", MFD_CLOEXEC);
-
-  g_assert_cmpint (pwrite (fd, "new", 3, 0), ==, 3);
-  inf_sha256_of_data ("new", 3, file.object.sha256);
-  g_assert_true (inf_results_add (f->results, "job", f->manifest, f->host, &file, fd, FALSE, NULL));
-  close (fd);
+  add_text (f, path, mode, "new");
 }
 
 static void
@@ -146,6 +154,7 @@ test_unchanged_inputs_are_replaced (Fixture *f, gconstpointer data)
   assert_noted (f, INF_EXPORT_CONFLICT, "edited");
   assert_content ("to/state", "new");
   assert_content ("to/edited", "own");
+  assert_content ("to/edited.job", "new");
   assert_content ("job/replaced-inputs/state", "old");
   assert_content ("job/from-oak/replaced-inputs/state", "new");
 }
@@ -205,7 +214,7 @@ test_first_host_gets_a_reserved_name (Fixture *f, gconstpointer data)
   add_output (f, "x", 0644);
   add_output (f, "log.txt", 0644);
   export(f, NULL, FALSE);
-  assert_noted (f, INF_EXPORT_WITHHELD, "from-oak/from-ash/x log.txt x");
+  assert_noted (f, INF_EXPORT_REFUSED, "from-oak/from-ash/x log.txt x");
   assert_content ("to/from-ash/x", "new");
   assert_content ("to/from-ash/log.txt", "new");
 }
@@ -224,7 +233,8 @@ test_programs_are_not_replaced (Fixture *f, gconstpointer data)
   for (gboolean force = FALSE; force <= TRUE; force++)
     {
       export(f, NULL, force);
-      assert_noted (f, INF_EXPORT_PROTECTED, "Makefile library model.py script solver tool");
+      assert_noted (f, INF_EXPORT_PROTECTED, "Makefile model.py script solver tool");
+      assert_noted (f, INF_EXPORT_REBUILT, "library");
       assert_content ("to/model.py", "old");
       g_assert_false (inf_export_report_is_complete (f->report));
     }
@@ -285,7 +295,7 @@ test_a_directory_selects_its_outputs (Fixture *f, gconstpointer data)
   add_output (f, "outer", 0644);
   export(f, "./out/", FALSE);
   assert_content ("to/out/tool", "new");
-  g_assert_false (is_executable ("to/out/tool"));
+  g_assert_true (is_executable ("to/out/tool"));
   assert_content ("to/out/.envrc", NULL);
   assert_content ("to/outer", NULL);
   export(f, "./outer", FALSE);
@@ -298,11 +308,13 @@ test_wildcards_name_nothing_dangerous (Fixture *f, gconstpointer data)
   static const char *const patterns[] = { "", "*", ".", "./", "out", "?git out/*", "*/hooks/*" };
 
   add_dangerous_outputs (f);
+  inf_set_strv (&f->manifest->search_path, g_strsplit ("/bin:out", ":", -1));
   for (guint i = 0; i < G_N_ELEMENTS (patterns); i++)
     {
       set_patterns (f, patterns[i]);
       export(f, NULL, TRUE);
-      assert_noted (f, INF_EXPORT_WITHHELD, ".git/hooks/pre-commit out/.envrc out/link");
+      assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc");
+      assert_noted (f, INF_EXPORT_REFUSED, ".git/hooks/pre-commit out/link");
       assert_noted (f, INF_EXPORT_NOT_EXECUTABLE, "out/tool");
       g_assert_true (inf_export_report_is_complete (f->report));
       g_assert_false (g_file_test ("to/.git", G_FILE_TEST_EXISTS));
@@ -320,24 +332,22 @@ test_named_outputs_are_written (Fixture *f, gconstpointer data)
   export(f, NULL, FALSE);
   assert_noted (f, INF_EXPORT_WITHHELD, "out/.envrc");
   g_assert_true (is_executable ("to/out/tool"));
-  g_assert_true (g_file_test ("to/out/link", G_FILE_TEST_IS_SYMLINK));
-  g_assert_false (is_executable ("to/.git/hooks/pre-commit"));
-  export(f, ".git/hooks/pre-commit", FALSE);
-  g_assert_true (is_executable ("to/.git/hooks/pre-commit"));
+  assert_noted (f, INF_EXPORT_REFUSED, ".git/hooks/pre-commit out/link");
+  export(f, "out/.envrc", FALSE);
+  assert_content ("to/out/.envrc", "new");
 }
 
 static void
-test_a_new_directory_gets_everything (Fixture *f, gconstpointer data)
+test_a_new_directory_gets_hidden_files (Fixture *f, gconstpointer data)
 {
   add_dangerous_outputs (f);
   g_assert_no_errno (g_rmdir ("to"));
   for (guint run = 0; run < 2; run++)
     {
       export(f, NULL, FALSE);
-      for (InfExportNote note = 0; note < INF_EXPORT_N_NOTES; note++)
-        assert_noted (f, note, "");
+      assert_noted (f, INF_EXPORT_NO_NOTE, "out/.envrc out/tool");
     }
-  g_assert_true (is_executable ("to/.git/hooks/pre-commit"));
+  g_assert_true (is_executable ("to/out/tool"));
 }
 
 static void
@@ -364,13 +374,139 @@ test_local_links_are_not_followed (Fixture *f, gconstpointer data)
 static void
 test_commands_are_quoted (Fixture *f, gconstpointer data)
 {
-  g_autoptr (GString) notice = g_string_new (NULL);
-
   add_changed_input (f, "$(evil).sh", "old", 0644);
   export(f, NULL, FALSE);
-  inf_result_notice_add_export (notice, f->report);
+  g_autofree char *notice
+      = inf_result_notice_format_export (f->report, INF_EXPORT_REPLACED, INF_EXPORT_FAILED);
   g_assert_true (
-      g_str_has_suffix (notice->str, "run: infinity results job --to to --force '$(evil).sh'"));
+      g_str_has_suffix (notice, "run: infinity results job --to to --force '$(evil).sh'"));
+}
+
+static void
+test_links_need_new_targets (Fixture *f, gconstpointer data)
+{
+  write_local (".env", "new", 0600);
+  add_output (f, ".env", 0600);
+  add_output (f, "2/step", 0644);
+  add_link (f, "a", "latest/step");
+  add_link (f, "latest", "2");
+  add_link (f, "loop", "loop");
+  add_link (f, "state", ".env");
+  add_link (f, "top", ".");
+  export(f, NULL, FALSE);
+  assert_content ("to/a", "new");
+  assert_noted (f, INF_EXPORT_REFUSED, "loop state top");
+}
+
+static void
+test_conflict_is_written_once (Fixture *f, gconstpointer data)
+{
+  add_output (f, "a.csv", 0644);
+  write_local ("a.csv", "own", 0644);
+  write_local ("a.job.csv", "own", 0644);
+  export(f, NULL, FALSE);
+  export(f, NULL, FALSE);
+  assert_content ("to/a.job.csv", "own");
+  assert_content ("to/a.job.2.csv", "new");
+  assert_content ("to/a.job.3.csv", NULL);
+}
+
+static void
+add_extended (Fixture *f, const char *path, const char *sent, const char *returned)
+{
+  guint8 sha256[INF_SHA256_SIZE_BYTES];
+
+  inf_sha256_of_data (sent, strlen (sent), sha256);
+  inf_result_manifest_add_input (f->manifest, path, sha256, strlen (sent));
+  add_text (f, path, 0644, returned);
+}
+
+static void
+test_only_lines_are_appended (Fixture *f, gconstpointer data)
+{
+  static const char *const files[][4] = {
+    { "empty", "", "1\n", "2\n" },        { "job", "n\n", "n\n1", "n\n2\n" },
+    { "local", "n\n", "n\n1\n", "n\n2" }, { "other", "n\n", "n\n1\n", "m\n2\n" },
+    { "sent", "n", "n1\n", "n2\n" },      { "table", "n\n", "n\n1\n", "n\n2\n" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (files); i++)
+    {
+      add_extended (f, files[i][0], files[i][1], files[i][2]);
+      write_local (files[i][0], files[i][3], 0644);
+    }
+  add_extended (f, "zero", "n\n", "n\n1\n");
+  g_assert_true (g_file_set_contents ("to/zero", "n\n\0\n", 4, NULL));
+  export(f, NULL, FALSE);
+  assert_noted (f, INF_EXPORT_CONFLICT, "empty job local other sent zero");
+  assert_content ("to/table", "n\n2\n1\n");
+  /* Neither moving the directory nor sorting the file makes the row arrive again. */
+  g_assert_no_errno (g_rename ("to", "moved"));
+  inf_export_report_free (inf_results_export (f->results, "job", NULL, "moved", FALSE, NULL, NULL));
+  g_assert_no_errno (g_rename ("moved", "to"));
+  assert_content ("to/table", "n\n2\n1\n");
+  write_local ("table", "n\n1\n2\n", 0644);
+  export(f, NULL, TRUE);
+  assert_content ("to/table", "n\n1\n2\n");
+}
+
+static gpointer
+export_in_thread (gpointer name)
+{
+  g_autoptr (InfResults) results = inf_results_new (".");
+  g_autoptr (GError) error = NULL;
+  g_autoptr (InfExportReport) report
+      = inf_results_export (results, name, NULL, "to", FALSE, NULL, &error);
+
+  g_assert_no_error (error);
+  g_assert_true (inf_export_report_is_complete (report));
+  return NULL;
+}
+
+static void
+test_equal_rows_arrive_once_each (Fixture *f, gconstpointer data)
+{
+  static const char *const names[] = { "a", "b", "c", "d" };
+  GThread *threads[2 * G_N_ELEMENTS (names)];
+
+  write_local ("table", "n\n", 0644);
+  for (guint i = 0; i < G_N_ELEMENTS (names); i++)
+    {
+      inf_record_unref (f->manifest);
+      f->manifest = inf_result_manifest_new (names[i], names[i], "done", "solver");
+      f->host = inf_result_manifest_add_host (f->manifest, &(InfPeerId){ { 1 } }, "oak");
+      g_free (inf_results_prepare (f->results, names[i], NULL));
+      add_extended (f, "table", "n\n", "n\n1\n");
+      g_assert_true (inf_results_finish (f->results, names[i], f->manifest, NULL));
+    }
+  for (guint i = 0; i < G_N_ELEMENTS (threads); i++)
+    threads[i] = g_thread_new ("export", export_in_thread, (gpointer)names[i / 2]);
+  for (guint i = 0; i < G_N_ELEMENTS (threads); i++)
+    g_thread_join (threads[i]);
+  assert_content ("to/table", "n\n1\n1\n1\n1\n");
+}
+
+/* An export was killed before or after its rename. In both cases, the table then has one row. */
+static void
+test_append_survives_a_crash (Fixture *f, gconstpointer was_renamed)
+{
+  g_autoptr (InfAppendJournal) journal
+      = inf_append_journal_open ("job", ".infinity-abcdefgh", NULL);
+  g_autofree char *directory = realpath ("to", NULL);
+
+  add_extended (f, "table", "n\n", "n\n1\n");
+  g_assert_no_errno (g_mkdir ("to/.infinity-abcdefgh", 0700));
+  write_local ("table", "n\n1\n", 0644);
+  if (!was_renamed)
+    write_local (".infinity-abcdefgh/table", "n\n1\n", 0644);
+  int fd = open ("to/table", O_RDONLY);
+  g_assert_true (inf_append_journal_add (journal, directory, "table", fd, NULL));
+  g_assert_true (inf_append_journal_save (journal, NULL));
+  close (fd);
+  export(f, NULL, FALSE);
+  export(f, NULL, FALSE);
+  assert_content ("to/table", was_renamed ? "n\n1\n" : "n\n1\n1\n");
+  g_assert_false (g_file_test ("to/.infinity-abcdefgh", G_FILE_TEST_EXISTS));
 }
 
 static void
@@ -409,8 +545,15 @@ main (int argc, char **argv)
   ADD ("wildcards", test_wildcards_name_nothing_dangerous);
   ADD ("named", test_named_outputs_are_written);
   ADD ("directory", test_a_directory_selects_its_outputs);
-  ADD ("new-directory", test_a_new_directory_gets_everything);
+  ADD ("new-directory", test_a_new_directory_gets_hidden_files);
   ADD ("local-links", test_local_links_are_not_followed);
+  ADD ("link-targets", test_links_need_new_targets);
+  ADD ("beside", test_conflict_is_written_once);
+  ADD ("append", test_only_lines_are_appended);
+  ADD ("append-concurrently", test_equal_rows_arrive_once_each);
+  ADD ("crash-before-rename", test_append_survives_a_crash);
+  g_test_add ("/export/crash-after-rename", Fixture, "", set_up, test_append_survives_a_crash,
+              tear_down);
   ADD ("quoting", test_commands_are_quoted);
   g_test_add_func ("/export/caches", test_caches_must_be_named);
   return g_test_run ();

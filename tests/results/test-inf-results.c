@@ -469,6 +469,8 @@ test_is_a_result_only_once_finished (Fixture *f, gconstpointer data)
   g_assert_cmpuint (g_strv_length (before), ==, 0);
   g_autofree char *again = inf_results_prepare (f->results, "job-1", &error);
   g_assert_no_error (error);
+  assert_content (f, "job-1/a", NULL);
+  g_ptr_array_set_size (f->manifest->outputs, 0);
   finish (f);
   g_auto (GStrv) after = inf_results_list (f->results, NULL);
   g_assert_cmpuint (g_strv_length (after), ==, 1);

@@ -105,10 +105,10 @@ test_options_of_sbatch (void)
 static void
 test_deleted_inputs_are_reported (void)
 {
-  assert_prints ("job '#SBATCH -N 2\nrm pi.py; mv job.sh old.sh'\n"
-                 "infinity job wait -q $(infinity submit -q ./job); ls job.sh old.sh pi.py",
+  assert_prints ("job '#SBATCH -N 2\nrm pi.py; mv job.sh old.txt'\n"
+                 "infinity job wait -q $(infinity submit -q ./job); ls job.sh old.txt pi.py",
                  "*Inputs that the job deleted or renamed were left in place in /tmp/*: job.sh, "
-                 "pi.py.\njob.sh\nold.sh\npi.py\n");
+                 "pi.py.\njob.sh\nold.txt\npi.py\n");
 }
 
 static void

@@ -67,11 +67,82 @@ test_conflicts (void)
       grid,
       "job 'echo new | tee \"my sum\" >more'; echo mine >'my sum'\n"
       "infinity submit -q --name sums --to . ./job >/dev/null\n"
-      "infinity job wait sums 2>log; echo $?; cat 'my sum' more\n"
+      "infinity job wait sums 2>log; echo $?; cat 'my sum' 'my sum.sums-1' more\n"
+      "infinity jobs --all | grep -c 'sums-1 .* done .*outputs not delivered'\n"
       "infinity results sums --to . 2>/dev/null; echo $?\n"
-      "eval \"$(sed -n 's/.*: my sum. To overwrite them, run: //p' log)\" 2>/dev/null\n"
-      "echo $?; cat 'my sum'",
-      "125\nmine\nnew\n125\n0\nnew\n");
+      "eval \"$(sed -n 's/.*: my sum. .* To overwrite them, run: //p' log)\" 2>/dev/null\n"
+      "echo $?; cat 'my sum'; infinity job show sums | grep -c 'not delivered\\|Error'\n"
+      "infinity job wait -q sums; echo $?",
+      "125\nmine\nnew\nnew\n1\n125\n0\nnew\n0\n0\n");
+}
+
+/* The hosts are stopped until all jobs have their inputs. */
+static void
+test_rows_are_appended (void)
+{
+  grid_write_script (grid, "row.sh", "#SBATCH --time=5\necho \"$1,$(($1 * $1))\" >>table.csv");
+  grid_set_hosting (grid, "elm", FALSE);
+  grid_assert_prints (
+      grid,
+      "echo n,square >table.csv\n"
+      "for n in 1 2 3 3; do infinity submit -q --host elm row.sh $n; done >/tmp/ids",
+      "");
+  grid_set_hosting (grid, "elm", TRUE);
+  grid_assert_prints (
+      grid,
+      "for id in $(cat /tmp/ids); do infinity job wait -q $id 2>/dev/null || echo $?\n"
+      "infinity results -q $id --to . 2>/dev/null || echo $?; done; sort table.csv",
+      "1,1\n2,4\n3,9\n3,9\nn,square\n");
+}
+
+static void
+test_next_job_continues (void)
+{
+  grid_write_script (grid, "continue.sh",
+                     "#SBATCH --time=5\n"
+                     "step=$(cat ckpt/latest/step 2>/dev/null || echo 0)\n"
+                     "echo begins at $step $(cat .state/last 2>/dev/null); step=$((step + 1))\n"
+                     "mkdir -p ckpt/$step .state; echo $step | tee .state/last >ckpt/$step/step\n"
+                     "ln -sfn $step ckpt/latest");
+  grid_assert_prints (grid,
+                      "for n in 1 2 3; do infinity run -q continue.sh 2>/dev/null || echo $?; done",
+                      "begins at 0\nbegins at 1 1\nbegins at 2 2\n");
+}
+
+static void
+test_host_cannot_plant_code (void)
+{
+  grid_assert_prints (
+      grid,
+      "job 'mkdir venv bin; touch json.py GNUmakefile venv/cfg; cp job bin/ls; ln -sf .env state'\n"
+      "mkdir venv; echo venv >.infinityignore; echo 1 | tee state >.env\n"
+      "PATH=$PATH:$PWD/bin infinity run -q --name code -i . -o '*' -o state --to . ./job; echo $?\n"
+      "find * -type l -o -perm -100 -type f; infinity jobs --all | grep -c 'code-1 .*outputs "
+      "withheld'",
+      "*permission*: bin/ls. *not copied*: GNUmakefile, json.py, venv/cfg. *not copied*: state. *\n"
+      "0\njob\n1\n");
+  grid_assert_prints (grid,
+                      "infinity results code --to . venv json.py 2>/dev/null; ls *.py venv/*\n"
+                      "infinity job show code | grep -c 'outputs withheld\\|not copied'",
+                      "json.py\nvenv/cfg\n3\n");
+}
+
+/* The store has the content once, but the result needs it for every name. */
+static void
+test_full_disks (void)
+{
+  grid_assert_prints (
+      grid,
+      "job 'head -c 300K /dev/urandom >a; for n in 1 2 3; do ln a $n; done'\n"
+      "results=$INFINITY_HOME/results; mkdir -p to $results\n"
+      "for dir in to $results; do mount -t tmpfs -o size=1M small $dir; done\n"
+      "infinity run -q --name full --to to ./job; echo $?; ls -A $results\n"
+      "umount $results; infinity job save full >/dev/null 2>&1; infinity job wait -q full; ls -A "
+      "to\n"
+      "infinity jobs --all | grep -c 'full-1 .*not delivered'; umount to\n"
+      "infinity results full --to to 2>/dev/null; infinity jobs --all | grep -c 'full-1 .*not "
+      "delivered'",
+      "*cannot save*not enough disk space*\n125\nError: *not enough disk space*--to */to\n1\n0\n");
 }
 
 static void
@@ -114,8 +185,8 @@ test_host_cannot_plant_a_hook (void)
       "job 'mkdir -p .git/hooks; cp job .git/hooks/pre-commit; cp job tool; ln -s job l'\n"
       "mkdir -p .git/hooks; infinity run -q --name hook -o '*' --to . ./job; echo $?\n"
       "ls -A .git/hooks; ls -F; cd $INFINITY_HOME/results/hook-1; ls -F .git/hooks",
-      "*without execute permission*: tool. *not copied*: .git/hooks/pre-commit, l. *\n"
-      "0\njob*\ntool\npre-commit*\n");
+      "*not copied*: .git/hooks/pre-commit, l. *\n"
+      "0\njob*\ntool*\npre-commit*\n");
 }
 
 static void
@@ -191,6 +262,10 @@ add_tests (void)
   g_test_add_func ("/outputs/session-files", test_session_files_are_not_reported);
   g_test_add_func ("/outputs/second-run", test_second_run);
   g_test_add_func ("/outputs/conflicts", test_conflicts);
+  g_test_add_func ("/outputs/rows", test_rows_are_appended);
+  g_test_add_func ("/outputs/continue", test_next_job_continues);
+  g_test_add_func ("/outputs/code", test_host_cannot_plant_code);
+  g_test_add_func ("/outputs/full-disks", test_full_disks);
   g_test_add_func ("/outputs/unmatched-patterns", test_unmatched_patterns);
   g_test_add_func ("/outputs/unwanted-files", test_unwanted_files_are_not_downloaded);
   g_test_add_func ("/outputs/hook", test_host_cannot_plant_a_hook);

@@ -12,6 +12,8 @@ const jobStates = {
   done: ["Finished", "good"], failed: ["Failed", "bad"], cancelled: ["Cancelled", "waiting"],
 };
 
+const deliveries = { withheld: "outputs withheld", incomplete: "outputs not delivered" };
+
 let tasks = null, logJob = null;
 
 const isActive = (job) => !["done", "failed", "cancelled"].includes(job.state);
@@ -175,7 +177,9 @@ function addControls(row, job) {
 }
 
 function showJob(row, job) {
-  const [state, style] = jobStates[job.state] || [job.state, ""];
+  let [state, style] = jobStates[job.state] || [job.state, ""];
+  if (deliveries[job.delivery])
+    [state, style] = [`${state}, ${deliveries[job.delivery]}`, style === "good" ? "waiting" : style];
   const hasProgress = job.state === "running" && job.progress >= 0;
   const message = job.reason || (isActive(job) ? job["progress-text"] : job["answer-label"] || job.summary);
   const place = job.hosts.length ? `on ${job.hosts.join(", ")}` : count(job.nodes, "node", "nodes");

@@ -179,6 +179,7 @@ test_changed_object_is_not_saved (Fixture *f, gconstpointer data)
   g_assert_true (inf_file_time_set (AT_FDCWD, path, 1));
   g_assert_false (keep (f, j.job, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CORRUPT);
+  g_assert_false (f->result_store.has_result (f->result_store.writer, j.job->name));
 }
 
 /* A file blocks the results directory, like a full disk. The outputs must survive until it is

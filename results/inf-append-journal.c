@@ -1,0 +1,148 @@
+#include "results/inf-append-journal.h"
+
+#include "common/inf-job-name.h"
+#include "common/inf-sparse.h"
+#include "common/record/inf-field-filename.h"
+#include "common/record/inf-message.h"
+#include "results/inf-result-file.h"
+
+#include <string.h>
+
+/* An export builds the extended file in its staging folder, saves a pending entry, and renames the
+ * file into place. The rename is the commit: after a crash, a pending entry counts only if its
+ * staged file is gone. */
+
+typedef struct
+{
+  char *directory; /* the destination, without symbolic links */
+  char *path;
+  InfJobObject content; /* the whole file, including the job's part */
+  gboolean is_pending;
+} Entry;
+
+struct _InfAppendJournal
+{
+  GPtrArray *entries;
+  char *file;
+  char *staging_name;
+  gboolean has_changed;
+};
+
+static const InfField entry_fields[] = {
+  { "directory", INF_FILENAME (Entry, directory) },
+  { "path", INF_STRING (Entry, path) },
+  { "content", INF_RECORD (Entry, content, inf_job_object_type) },
+  { "pending", INF_BOOLEAN (Entry, is_pending) },
+};
+static const InfRecordType entry_type = { "appended file", INF_FIELDS (Entry, entry_fields) };
+
+static void
+clear_journal (gpointer record)
+{
+  g_free (((InfAppendJournal *)record)->file);
+  g_free (((InfAppendJournal *)record)->staging_name);
+}
+
+static const InfField journal_fields[] = {
+  { "entries", INF_LIST (InfAppendJournal, entries, entry_type) },
+};
+static const InfRecordType journal_type
+    = { "append journal", INF_FIELDS (InfAppendJournal, journal_fields),
+        .max_size_bytes = G_MAXINT32, .clear = clear_journal };
+
+/**
+ * inf_append_journal_open:
+ * @result_dir: the result's folder, which the caller has locked
+ * @staging_name: the name of the result's staging folder in any destination
+ *
+ * Returns: (transfer full) (nullable): the settled journal
+ */
+InfAppendJournal *
+inf_append_journal_open (const char *result_dir, const char *staging_name, GError **error)
+{
+  g_autofree char *file = g_build_filename (result_dir, INF_JOB_PATH_OWN_PREFIX "appended", NULL);
+  g_autoptr (InfAppendJournal) journal = NULL;
+  char *data;
+  gsize size_bytes;
+
+  if (!g_file_test (file, G_FILE_TEST_EXISTS))
+    journal = inf_record_new (&journal_type);
+  else if (g_file_get_contents (file, &data, &size_bytes, error))
+    {
+      g_autoptr (GBytes) bytes = g_bytes_new_take (data, size_bytes);
+      journal = inf_message_decode (&journal_type, bytes, error);
+    }
+  if (!journal)
+    return NULL;
+  journal->file = g_steal_pointer (&file);
+  journal->staging_name = g_strdup (staging_name);
+  return inf_append_journal_settle (journal, error) ? g_steal_pointer (&journal) : NULL;
+}
+
+/* Returns: whether the file @fd, at @path in @directory, has received the job's part. A file in
+ *   a directory that was moved or copied since is recognized by its content */
+gboolean
+inf_append_journal_has (const InfAppendJournal *journal, const char *directory, const char *path,
+                        int fd)
+{
+  for (guint i = 0; i < journal->entries->len; i++)
+    {
+      const Entry *entry = journal->entries->pdata[i];
+
+      if (g_str_equal (entry->path, path)
+          && (g_str_equal (entry->directory, directory)
+              || inf_result_file_extends (fd, entry->content.sha256, entry->content.size_bytes)))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Adds a pending entry. Call inf_append_journal_save() before renaming the file @staged_fd. */
+gboolean
+inf_append_journal_add (InfAppendJournal *journal, const char *directory, const char *path,
+                        int staged_fd, GError **error)
+{
+  Entry entry = { (char *)directory, (char *)path, .is_pending = TRUE };
+
+  if (!inf_sparse_copy (staged_fd, -1, G_MAXUINT64, NULL, entry.content.sha256,
+                        &entry.content.size_bytes, error))
+    return FALSE;
+  inf_record_list_add (journal->entries, &entry_type, &entry);
+  journal->has_changed = TRUE;
+  return TRUE;
+}
+
+gboolean
+inf_append_journal_save (InfAppendJournal *journal, GError **error)
+{
+  if (!journal->has_changed)
+    return TRUE;
+  g_autoptr (GBytes) bytes = inf_message_encode (&journal_type, journal);
+  journal->has_changed = !g_file_set_contents_full (
+      journal->file, g_bytes_get_data (bytes, NULL), (gssize)g_bytes_get_size (bytes),
+      G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600, error);
+  return !journal->has_changed;
+}
+
+/* Confirms or drops the pending entries. The staging folder may be removed only after that. */
+gboolean
+inf_append_journal_settle (InfAppendJournal *journal, GError **error)
+{
+  for (guint i = journal->entries->len; i-- > 0;)
+    {
+      Entry *entry = journal->entries->pdata[i];
+
+      if (!entry->is_pending)
+        continue;
+      g_autofree char *staging = g_build_filename (entry->directory, journal->staging_name, NULL);
+      g_autofree char *staged = g_build_filename (staging, entry->path, NULL);
+      entry->is_pending = FALSE;
+      journal->has_changed = TRUE;
+      if (g_file_test (staged, G_FILE_TEST_EXISTS))
+        g_ptr_array_remove_index (journal->entries, i);
+      /* If the user has removed the staging folder, only the content can tell. */
+      else if (!g_file_test (staging, G_FILE_TEST_EXISTS))
+        *entry->directory = '\0';
+    }
+  return inf_append_journal_save (journal, error);
+}

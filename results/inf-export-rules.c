@@ -1,0 +1,199 @@
+#include "results/inf-export-rules.h"
+
+#include "common/inf-job-folder.h"
+#include "grid/job/inf-output-filter.h"
+#include "grid/job/inf-private-files.h"
+
+#include <string.h>
+
+/* The rules for copying outputs to a user's directory. Their names and content come from an
+ * untrusted host, so no change to an existing directory may run the host's code or disclose a file
+ * without the user's consent. Nothing here performs I/O. */
+
+/* Scripts, modules and build files. They need neither "#!" nor execute permission, and many tools
+ * load them from the working directory without being asked. */
+static gboolean
+has_code_name (const char *path)
+{
+  static GRegex *regex;
+
+  if (g_once_init_enter (&regex))
+    g_once_init_leave (
+        &regex,
+        g_regex_new ("(\\.(awk|bash|[cm]?js|class|cmake|csh|egg-link|jar|jl|ksh|lua|m|mex\\w*|mk|"
+                     "nf|ninja|oct|php|pl|pm|pyc?|r|rb|sbatch|sh|slurm|smk|so(\\.\\d+)*|tcl|zsh)|"
+                     "(^|/)((gnumake|make|snake|rake|just)file|cmakelists\\.txt|meson\\.build|"
+                     "sconstruct|nextflow\\.config|package\\.json|pyproject\\.toml|setup\\.cfg|"
+                     "(pytest|tox)\\.ini|entry_points\\.txt|pkg_add))$",
+                     G_REGEX_CASELESS, 0, NULL));
+  return g_regex_match (regex, path, 0, NULL);
+}
+
+/* Python runs the .pth files in its package folders. PyTorch saves models as ZIP archives with the
+ * same suffix. */
+static gboolean
+is_path_file (const InfExportFacts *facts)
+{
+  return g_str_has_suffix (facts->path, ".pth")
+         && (memcmp (facts->magic, "PK\3\4", 4) != 0 || strstr (facts->path, "-packages/"));
+}
+
+/* Whether the job was a command such as "bash PATH" or "python3 -u PATH". */
+static gboolean
+is_interpreted (const InfResultManifest *manifest, const char *path)
+{
+  char **argument = manifest->args;
+
+  while (*argument && **argument == '-')
+    argument++;
+  if (!*argument || !strstr (*argument, path)
+      || !g_regex_match_simple ("(^|/)((ba|da|k|t?c|tcl|z)?sh|gnuplot|julia|lua|node|octave|perl|"
+                                "php|python|Rscript|ruby)[\\d.]*$",
+                                manifest->program, 0, 0))
+    return FALSE;
+  /* The argument may be absolute, and the manifest has only job paths. */
+  g_autofree char *script = g_canonicalize_filename (*argument, "/");
+  g_autofree char *suffix = g_strconcat ("/", path, NULL);
+  return **argument == '/' || g_str_has_prefix (*argument, "../")
+             ? g_str_has_suffix (script, suffix)
+             : g_str_equal (script, suffix);
+}
+
+static gboolean
+is_in_version_control (const char *path)
+{
+  g_auto (GStrv) components = g_strsplit (path, "/", -1);
+
+  for (char **name = components; *name; name++)
+    if (inf_file_name_is_version_control (*name))
+      return TRUE;
+  return FALSE;
+}
+
+/* Whether a hidden or option-like component of the path lacks the user's consent. */
+static gboolean
+is_hidden (const InfExportFacts *facts)
+{
+  static const char *const workflow_folders[] = { ".snakemake", ".nextflow", NULL };
+  g_auto (GStrv) components = g_strsplit (facts->job_path, "/", -1);
+
+  for (char **name = components; *name; name++)
+    {
+      gboolean is_folder = name[1] || facts->kind == INF_LISTED_DIRECTORY;
+
+      if (!inf_output_filter_allows (facts->manifest->output_patterns, facts->job_path, *name)
+          && !inf_output_filter_allows (facts->names, facts->job_path, *name)
+          && !(is_folder && !inf_file_name_is_private (*name)
+               && (g_strv_contains (workflow_folders, *name)
+                   || g_strv_contains ((const char **)facts->manifest->hidden_names, *name))))
+        return TRUE;
+    }
+  return FALSE;
+}
+
+/* Whether one of @patterns matches @path, and starts with @folder. */
+static gboolean
+names_folder (char **patterns, const char *folder, const char *path)
+{
+  for (; *patterns; patterns++)
+    if (inf_path_is_within (*patterns + (g_str_has_prefix (*patterns, "./") ? 2 : 0), folder)
+        && inf_job_pattern_matches (*patterns, path))
+      return TRUE;
+  return FALSE;
+}
+
+/* Whether the output is in a folder that was not sent, and that the user has not asked for. */
+static gboolean
+is_in_skipped_folder (const InfExportFacts *facts)
+{
+  const InfResultManifest *manifest = facts->manifest;
+
+  for (char **folder = manifest->skipped_folders; *folder; folder++)
+    if (inf_path_is_within (facts->path, *folder)
+        && !names_folder (facts->names, *folder, facts->path)
+        && !names_folder (manifest->output_patterns, *folder, facts->path)
+        && !names_folder (manifest->checkpoint_patterns, *folder, facts->path)
+        && !names_folder (manifest->log_patterns, *folder, facts->path))
+      return TRUE;
+  return FALSE;
+}
+
+static InfExportDecision
+leave (InfExportNote note)
+{
+  return (InfExportDecision){ INF_EXPORT_ACTION_NONE, note };
+}
+
+/* Returns: what to do with an output, and what to tell the user. The first matching rule applies.
+ */
+InfExportDecision
+inf_export_decide (const InfExportFacts *facts)
+{
+  const InfResultManifest *manifest = facts->manifest;
+  const char *path = facts->path;
+  const InfResultManifestInput *input = inf_result_manifest_find_input (manifest, path);
+  gboolean is_link = facts->kind == INF_LISTED_LINK;
+  gboolean is_directory = facts->kind == INF_LISTED_DIRECTORY;
+  gboolean is_named
+      = facts->is_requested
+        || inf_output_filter_names_exactly (manifest->output_patterns, facts->job_path);
+  gboolean is_trusted = is_named || facts->is_new_directory;
+  gboolean is_code = !is_directory && (has_code_name (path) || is_path_file (facts));
+  gboolean is_compiled = memcmp (facts->local_magic, "\177ELF", 4) == 0;
+  gboolean is_program = is_code || is_compiled || facts->local_is_executable
+                        || memcmp (facts->local_magic, "#!", 2) == 0
+                        || g_strcmp0 (path, manifest->program_path) == 0
+                        || is_interpreted (manifest, path);
+  gboolean is_refused = is_in_version_control (path) || (is_link && !facts->has_new_target);
+  gboolean is_withheld = !is_trusted
+                         && (is_hidden (facts) || (!input && is_in_skipped_folder (facts))
+                             || (is_code && facts->local == INF_LOCAL_NOTHING)
+                             || (is_link && facts->is_in_search_path));
+  gboolean is_appendable = facts->extends_input && facts->local_extends_input && !is_program
+                           && !facts->is_executable && facts->local != INF_LOCAL_SENT
+                           && !inf_job_patterns_match (manifest->checkpoint_patterns, path);
+  gboolean has_new_part
+      = is_appendable && !facts->was_appended && facts->size_bytes > input->size_bytes;
+  gboolean may_execute
+      = is_named || (facts->local == INF_LOCAL_NOTHING && !facts->is_in_search_path);
+  InfExportDecision write = {
+    INF_EXPORT_ACTION_WRITE,
+    facts->is_executable && !may_execute ? INF_EXPORT_NOT_EXECUTABLE : INF_EXPORT_NO_NOTE,
+    facts->is_executable && may_execute,
+  };
+
+  /* Empty folders are left out silently: many programs create ~/.config/NAME. */
+  if (inf_job_path_is_outside (facts->job_path) && !facts->is_selected)
+    return leave (is_directory ? INF_EXPORT_NO_NOTE : INF_EXPORT_OUTSIDE);
+  /* An identical file proves nothing about a new part: another job may have added the same. */
+  if (facts->local == INF_LOCAL_SAME && !has_new_part)
+    {
+      if (is_refused || is_withheld || facts->kind != INF_LISTED_FILE)
+        return leave (INF_EXPORT_NO_NOTE);
+      if (write.is_executable && !facts->local_is_executable)
+        return write;
+      return (InfExportDecision){ is_program ? INF_EXPORT_ACTION_NONE
+                                             : INF_EXPORT_ACTION_SET_TIME };
+    }
+  if (is_refused || is_withheld)
+    return leave (is_directory ? INF_EXPORT_NO_NOTE
+                  : is_refused ? INF_EXPORT_REFUSED
+                               : INF_EXPORT_WITHHELD);
+  if (facts->local == INF_LOCAL_BLOCKED)
+    return leave (INF_EXPORT_BLOCKED);
+  if (facts->local == INF_LOCAL_NOTHING)
+    return write;
+  if (is_appendable)
+    return has_new_part ? (InfExportDecision){ INF_EXPORT_ACTION_APPEND, INF_EXPORT_APPENDED }
+                        : leave (INF_EXPORT_NO_NOTE);
+  /* Python recreates stale bytecode. */
+  if (is_program && !(facts->force && is_named))
+    return leave (g_str_has_suffix (path, ".pyc") ? INF_EXPORT_NO_NOTE
+                  : is_compiled                   ? INF_EXPORT_REBUILT
+                                                  : INF_EXPORT_PROTECTED);
+  if (facts->local == INF_LOCAL_SENT && !is_link)
+    write.note = INF_EXPORT_REPLACED;
+  if (facts->local == INF_LOCAL_SENT || facts->force)
+    return write;
+  return (InfExportDecision){ INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT };
+}

@@ -1,0 +1,71 @@
+#pragma once
+
+#include "results/inf-export-report.h"
+#include "results/inf-result-manifest.h"
+
+/* What the destination has at an output's path. */
+typedef enum
+{
+  INF_LOCAL_NOTHING,
+  INF_LOCAL_SAME,      /* the output itself */
+  INF_LOCAL_SENT,      /* the job's input, unchanged */
+  INF_LOCAL_DIFFERENT, /* any other file or link */
+  INF_LOCAL_BLOCKED,   /* something that the output can never replace, or a parent is no folder */
+} InfLocalState;
+
+/**
+ * InfExportFacts:
+ * @names: (array zero-terminated=1): the files and folders that the user asked to export
+ * @path: relative to the destination
+ * @job_path: the path in the job
+ * @magic: the first bytes of the output
+ * @local_magic: the first bytes of the local file
+ * @extends_input: the input is non-empty, the output starts with it, and both are complete lines
+ *   of text
+ * @local_extends_input: likewise, for the local file
+ *
+ * Everything that decides what happens to one output.
+ */
+typedef struct
+{
+  const InfResultManifest *manifest;
+  char **names;
+  gboolean force;
+  gboolean is_new_directory; /* this export created the destination */
+
+  const char *path;
+  const char *job_path;
+  InfListedKind kind;
+  guint64 size_bytes;
+  char magic[4];
+  gboolean is_executable;
+  gboolean is_selected;       /* @names has the output or a parent */
+  gboolean is_requested;      /* @names has the output itself */
+  gboolean is_in_search_path; /* its parent is in PATH, or it is or contains a folder in PATH */
+  gboolean has_new_target;    /* a link to a file or folder that this export created */
+  gboolean extends_input;
+  gboolean was_appended; /* an earlier export put the job's part into the local file */
+
+  InfLocalState local;
+  char local_magic[4];
+  gboolean local_is_executable;
+  gboolean local_extends_input;
+} InfExportFacts;
+
+typedef enum
+{
+  INF_EXPORT_ACTION_NONE,
+  INF_EXPORT_ACTION_SET_TIME,
+  INF_EXPORT_ACTION_WRITE,
+  INF_EXPORT_ACTION_WRITE_BESIDE, /* under a name that includes the job's */
+  INF_EXPORT_ACTION_APPEND,       /* the part that the job added to its input */
+} InfExportAction;
+
+typedef struct
+{
+  InfExportAction action;
+  InfExportNote note;
+  gboolean is_executable;
+} InfExportDecision;
+
+InfExportDecision inf_export_decide (const InfExportFacts *facts);

@@ -1,0 +1,140 @@
+#include "grid/job/inf-output-filter.h"
+#include "results/inf-export-rules.h"
+
+#define NONE INF_EXPORT_ACTION_NONE
+#define WRITE INF_EXPORT_ACTION_WRITE
+#define APPEND INF_EXPORT_ACTION_APPEND, INF_EXPORT_APPENDED
+#define CONFLICT INF_EXPORT_ACTION_WRITE_BESIDE, INF_EXPORT_CONFLICT
+#define WITHHELD NONE, INF_EXPORT_WITHHELD
+#define REFUSED NONE, INF_EXPORT_REFUSED
+#define PROTECTED NONE, INF_EXPORT_PROTECTED
+
+#define EXTENDED .extends_input = TRUE, .local_extends_input = TRUE, .size_bytes = 8
+#define DIFFERENT .local = INF_LOCAL_DIFFERENT
+#define SAME .local = INF_LOCAL_SAME
+#define SENT .local = INF_LOCAL_SENT
+#define NAMED .is_selected = TRUE, .is_requested = TRUE
+#define LINK .kind = INF_LISTED_LINK
+#define NEW_LINK LINK, .has_new_target = TRUE
+
+static const struct
+{
+  const char *path;
+  InfExportDecision expected;
+  InfExportFacts facts;
+} cases[] = {
+  { "new", { WRITE } },
+  { "table", { INF_EXPORT_ACTION_SET_TIME }, { SAME } },
+  { "table", { WRITE, INF_EXPORT_REPLACED }, { SENT } },
+  { "table", { CONFLICT }, { DIFFERENT } },
+  { "table", { WRITE }, { DIFFERENT, .force = TRUE } },
+  { "table", { NONE, INF_EXPORT_BLOCKED }, { .local = INF_LOCAL_BLOCKED, .force = TRUE } },
+  { "outside-workdir/x", { NONE, INF_EXPORT_OUTSIDE } },
+
+  { "table", { APPEND }, { DIFFERENT, EXTENDED } },
+  { "table", { APPEND }, { DIFFERENT, EXTENDED, .force = TRUE } },
+  { "table", { APPEND }, { SAME, EXTENDED } },
+  { "table", { NONE }, { DIFFERENT, EXTENDED, .was_appended = TRUE } },
+  { "table", { INF_EXPORT_ACTION_SET_TIME }, { SAME, EXTENDED, .was_appended = TRUE } },
+  { "table", { WRITE, INF_EXPORT_REPLACED }, { SENT, EXTENDED, .was_appended = TRUE } },
+  { "table", { CONFLICT }, { DIFFERENT, .extends_input = TRUE } },
+  { "table", { CONFLICT }, { DIFFERENT, .local_extends_input = TRUE } },
+  { "table", { PROTECTED }, { DIFFERENT, EXTENDED, .local_magic = "#!" } },
+  { "job.sh", { PROTECTED }, { DIFFERENT, EXTENDED } },
+  { "restart", { CONFLICT }, { DIFFERENT, EXTENDED } },
+
+  { "latest", { WRITE }, { NEW_LINK } },
+  { "latest", { WRITE }, { NEW_LINK, SENT } },
+  { "latest", { CONFLICT }, { NEW_LINK, DIFFERENT } },
+  { "json.py", { WITHHELD }, { NEW_LINK } },
+  { "bin/ls", { WITHHELD }, { NEW_LINK, .is_in_search_path = TRUE } },
+  { "state", { REFUSED }, { LINK, NAMED, .force = TRUE, .is_new_directory = TRUE } },
+
+  { ".envrc", { WITHHELD } },
+  { "-rf", { WITHHELD } },
+  { ".other/x", { WITHHELD } },
+  { ".asked/x", { WRITE } },
+  { "a/.state/x", { WRITE } },
+  { ".state", { WITHHELD } },
+  { ".state/.envrc", { WITHHELD } },
+  { ".ssh/config", { WITHHELD } },
+  { ".snakemake/metadata/x", { WRITE } },
+  { ".nextflow/history", { WRITE } },
+  { ".git/config", { REFUSED }, { NAMED, .is_new_directory = TRUE } },
+  { "a/CVS/Root", { REFUSED } },
+
+  { "tool", { WRITE, .is_executable = TRUE }, { .is_executable = TRUE } },
+  { "bin/ls",
+    { WRITE, INF_EXPORT_NOT_EXECUTABLE },
+    { .is_executable = TRUE, .is_in_search_path = TRUE } },
+  { "bin/ls",
+    { WRITE, .is_executable = TRUE },
+    { SAME, NAMED, .is_executable = TRUE, .is_in_search_path = TRUE } },
+  { "tool", { NONE, INF_EXPORT_REBUILT }, { SENT, .local_magic = { 127, 'E', 'L', 'F' } } },
+  { "job.sh", { PROTECTED }, { SENT, .force = TRUE } },
+  { "job.sh", { WRITE }, { DIFFERENT, NAMED, .force = TRUE } },
+
+  { "json.py", { WITHHELD }, { .force = TRUE } },
+  { "json.py", { WRITE }, { NAMED } },
+  { "json.py", { WRITE }, { .is_new_directory = TRUE } },
+  { "json.cpython-311-x86_64-linux-gnu.so", { WITHHELD } },
+  { "GNUmakefile", { WITHHELD } },
+  { "x.pth", { WITHHELD } },
+  { "model.pth", { WRITE }, { .magic = { 'P', 'K', 3, 4 } } },
+  { "site-packages/x.pth", { WITHHELD }, { .magic = { 'P', 'K', 3, 4 } } },
+  { "venv/pyvenv.cfg", { WITHHELD } },
+  { "venv2/x", { WRITE } },
+  { "out/x", { WRITE } },
+  { "out/x.py", { WITHHELD } },
+  { "logs/7.out", { WRITE } },
+  { "logs/x", { WITHHELD } },
+};
+
+static void
+test_rules (void)
+{
+  static const char *const inputs[] = { "table", "job.sh", "restart" };
+  g_autoptr (InfResultManifest) manifest = inf_result_manifest_new ("id", "job", "done", "solver");
+
+  for (guint i = 0; i < G_N_ELEMENTS (inputs); i++)
+    inf_result_manifest_add_input (manifest, inputs[i], (guint8[32]){ 0 }, 4);
+  inf_set_strv (&manifest->output_patterns, g_strsplit ("* .asked ./out .git", " ", -1));
+  inf_set_strv (&manifest->checkpoint_patterns, g_strsplit ("restart", " ", -1));
+  inf_set_strv (&manifest->log_patterns, g_strsplit ("logs/*.out", " ", -1));
+  inf_set_strv (&manifest->hidden_names, g_strsplit (".state .ssh .git", " ", -1));
+  inf_set_strv (&manifest->skipped_folders, g_strsplit ("venv out logs", " ", -1));
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      InfExportFacts facts = cases[i].facts;
+
+      facts.manifest = manifest;
+      facts.names = (char *[]){ NULL };
+      facts.path = facts.job_path = cases[i].path;
+      InfExportDecision decision = inf_export_decide (&facts);
+      g_test_message ("case %u: %s", i, facts.path);
+      g_assert_cmpint (decision.action, ==, cases[i].expected.action);
+      g_assert_cmpint (decision.note, ==, cases[i].expected.note);
+      g_assert_cmpint (decision.is_executable, ==, cases[i].expected.is_executable);
+    }
+}
+
+static void
+test_hidden_names (void)
+{
+  g_autoptr (GHashTable) names = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+
+  inf_output_filter_find_hidden_names ("# .no\n#SBATCH -o .a/%j\nmkdir \"$PWD/.b\" ${D:-.c} # .no\n"
+                                       ". ~/.no \"$HOME\"/.no ../x.no *.no f().no",
+                                       names);
+  g_assert_cmpuint (g_hash_table_size (names), ==, 3);
+  g_assert_false (g_hash_table_contains (names, ".no"));
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/export-rules/table", test_rules);
+  g_test_add_func ("/export-rules/hidden-names", test_hidden_names);
+  return g_test_run ();
+}
