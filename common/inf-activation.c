@@ -303,6 +303,22 @@ read_r_libraries (char **environment, const char *working_dir)
   return environment;
 }
 
+/* Selects what conda, Lmod and Environment Modules need to evaluate a script's commands. */
+static char **
+select_tool_variables (char **environment)
+{
+  g_autoptr (GStrvBuilder) selected = g_strv_builder_new ();
+
+  for (char **entry = environment; *entry; entry++)
+    if (g_regex_match_simple ("^(CONDA_(EXE|SHLVL|ENVS_\\w+|(PREFIX|STACKED)_\\d+)|CONDARC|MAMBARC"
+                              "|MAMBA_(EXE|ROOT_PREFIX)|LOADEDMODULES|_LMFILES_|_ModuleTable\\w+"
+                              "|(__)?(LMOD_|MODULE)\\w+)=",
+                              *entry, G_REGEX_RAW, 0)
+        && g_utf8_validate (*entry, -1, NULL))
+      g_strv_builder_add (selected, *entry);
+  return g_strv_builder_end (selected);
+}
+
 /**
  * inf_activation_is_image_path:
  * @program: the program of a job that has an image
@@ -391,6 +407,7 @@ inf_activation_put (InfJobSpec *spec, const char *const *environment, GError **e
   if (!inf_activation_pass_variables (spec, (const char *const *)switched, error))
     return FALSE;
   g_clear_pointer (&spec->activate, g_free);
+  inf_set_strv (&spec->tool_env, select_tool_variables (switched));
   return TRUE;
 }
 

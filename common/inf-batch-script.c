@@ -474,7 +474,8 @@ inf_batch_script_list_unsent_variables (const InfJobSpec *spec, char **env)
       g_autofree char *name = g_strndup (*env, strcspn (*env, "="));
 
       if (!*name || !strstr (text, name) || g_regex_match_simple (own, name, G_REGEX_RAW, 0)
-          || g_environ_getenv (spec->env, name) || g_environ_getenv (spec->software_env, name))
+          || g_environ_getenv (spec->env, name) || g_environ_getenv (spec->software_env, name)
+          || g_environ_getenv (spec->tool_env, name))
         continue;
       g_autofree char *use = g_strdup_printf ("^[^#\\n]*\\$\\{?%s\\b", name);
       /* "N=${N:-1}" is not an assignment that hides the user's value. */

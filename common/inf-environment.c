@@ -54,6 +54,7 @@ static const char number_pattern[] = "^\\w+=[-+]?(\\d+\\.?\\d*|\\.\\d+)([eEdD][-
 static const char path_pattern[] = "^((~|\\.\\.?)?(/(?!.* -).*)?|[\\w./+-]+\\.[A-Za-z]\\w{0,4}"
                                    "|[a-z0-9_-]+/[a-z0-9_./-]*)\\z";
 
+static GOnce once = G_ONCE_INIT;
 static GRegex *secret, *local, *locale, *number, *path;
 
 static gpointer
@@ -91,6 +92,14 @@ is_path_list (const char *value)
   return TRUE;
 }
 
+/* Returns: whether NAME=VALUE looks like a secret, even if it also describes this machine */
+gboolean
+inf_environment_is_secret (const char *entry)
+{
+  g_once (&once, compile_patterns, NULL);
+  return g_regex_match (secret, entry, 0, NULL);
+}
+
 /**
  * inf_environment_classify:
  * @entry: NAME=VALUE, as from g_get_environ()
@@ -100,12 +109,10 @@ is_path_list (const char *value)
 InfVariableKind
 inf_environment_classify (const char *entry)
 {
-  static GOnce once = G_ONCE_INIT;
-
   g_once (&once, compile_patterns, NULL);
   if (!inf_environment_is_variable (entry) || g_regex_match (local, entry, 0, NULL))
     return INF_VARIABLE_LOCAL;
-  if (g_regex_match (secret, entry, 0, NULL))
+  if (inf_environment_is_secret (entry))
     return INF_VARIABLE_SECRET;
   if (!g_utf8_validate (entry, -1, NULL))
     return INF_VARIABLE_TEXT;

@@ -20,5 +20,6 @@ typedef enum
 } InfVariableKind;
 
 gboolean inf_environment_is_variable (const char *text);
+gboolean inf_environment_is_secret (const char *entry);
 InfVariableKind inf_environment_classify (const char *entry);
 char **inf_environment_parse_export (const char *list, char ***ret_assignments, GError **error);

@@ -346,7 +346,7 @@ validate_software (const InfJobSpec *spec, GError **error)
   for (char **item = spec->with; *item; item++)
     if (!validate_with (*item, error))
       return FALSE;
-  return validate_env (spec->software_env, error)
+  return validate_env (spec->software_env, error) && validate_env (spec->tool_env, error)
          && validate_number ("the size in bytes of your environment variables", strlen (variables),
                              0, INF_JOB_SPEC_MAX_ARGS_BYTES, error);
 }

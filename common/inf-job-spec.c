@@ -196,6 +196,8 @@ static const InfField fields[] = {
   { "software-env", INF_STRV (InfJobSpec, software_env), .max = INF_JOB_SPEC_MAX_ENV,
     .flags = INF_FIELD_OPTIONAL,
     .help = "`PATH` and the other variables from the user's environment" },
+  { "tool-env", INF_STRV (InfJobSpec, tool_env), .max = INF_JOB_SPEC_MAX_ENV,
+    .flags = INF_FIELD_OPTIONAL, .help = "The settings of conda and the module system" },
   { "with", INF_STRV (InfJobSpec, with), .max = MAX_WITH,
     .flags = INF_FIELD_OPTIONAL | INF_FIELD_PATH, .key = "With", .option = "with",
     .placeholder = "PACKAGE|DIR",

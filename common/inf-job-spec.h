@@ -109,6 +109,7 @@ typedef struct
   char *home_dir;
   char **software_env;
   char **exported; /* narrows what inf_activation_pass_variables() passes; empty for ALL */
+  char **tool_env; /* for detection only */
   char **with;
   char *image;
   gboolean no_software;

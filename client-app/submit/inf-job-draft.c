@@ -22,8 +22,9 @@ static guint script_chosen_signal;
 /* Every field of the job spec is a setting, whose text is converted by inf-job-field.c, except
  * these. */
 static const char *const not_settings[]
-    = { "program",  "kind",     "inputs",       "all-slots",   "replace",  "working-dir",
-        "home-dir", "activate", "software-env", "needs-stdin", "attached", NULL };
+    = { "program",     "kind",     "inputs",   "all-slots",    "replace",
+        "working-dir", "home-dir", "activate", "software-env", "tool-env",
+        "needs-stdin", "attached", NULL };
 /* The settings that are left out for programs other than the user's own. */
 static const char *const own_settings[] = { "with", "image", "no-software", NULL };
 /* The settings that only a job script makes. They have no rows, and end with that script. */

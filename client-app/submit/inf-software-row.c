@@ -242,6 +242,7 @@ select_fields (const InfJobSpec *spec)
   selected.image = spec->image;
   selected.no_software = spec->no_software;
   selected.software_env = spec->software_env;
+  selected.tool_env = spec->tool_env;
   selected.working_dir = spec->working_dir;
   selected.home_dir = spec->home_dir;
   return g_variant_ref_sink (inf_job_spec_to_dictionary (&selected));

@@ -56,6 +56,13 @@ list_variables (const InfJobSpec *spec, const InfSoftware *software)
     }
   for (char **entry = spec->env; *entry; entry++)
     g_ptr_array_add (variables, g_utf8_make_valid (*entry, -1));
+  for (char **entry = software ? software->activated_env : NULL; entry && *entry; entry++)
+    {
+      g_autofree char *name = g_strndup (*entry, strcspn (*entry, "="));
+
+      if (!g_environ_getenv (software->env, name))
+        g_ptr_array_add (variables, g_utf8_make_valid (*entry, -1));
+    }
   g_ptr_array_add (variables, NULL);
   return (char **)g_ptr_array_free (variables, FALSE);
 }

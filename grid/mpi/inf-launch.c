@@ -316,6 +316,8 @@ inf_launch_open_setup (const InfLaunch *launch, guint position, GError **error)
   add_host_file (setup, launch);
   add_word (setup, launch->working_dir);
   add_words (setup, launch->software_env);
+  if (launch->functions)
+    add_word (g_string_append (setup, INF_STEP_FUNCTIONS_VARIABLE "="), launch->functions);
   if (launch->launcher && launch->mpi)
     add_mpi_env (setup, launch);
   else if (launch->launcher)

@@ -35,6 +35,7 @@ typedef struct
  * @commands: (array length=n_commands): the programs, in the order of their ranks
  * @working_dir: an absolute path in the sandbox
  * @software_env: (nullable) (array zero-terminated=1): NAME=VALUE entries for all processes
+ * @functions: (nullable): the shell functions that activate software; see #InfReplay
  * @rank_env: (nullable) (array zero-terminated=1): entries for the ranks only; they take precedence
  * @launcher: (nullable): the path or name of mpiexec; %NULL to start a single process directly
  * @mpi: (nullable): the series of @launcher; %NULL if that is MPICH's Hydra
@@ -52,6 +53,7 @@ typedef struct
   guint n_commands;
   const char *working_dir;
   const char *const *software_env;
+  const char *functions;
   const char *const *rank_env;
   const char *launcher;
   const InfOpenMpi *mpi;

@@ -17,6 +17,10 @@
 #define INF_STEP_STUB_DIR INF_STEP_DIR "/bin"
 /* Comes first in a job script's PATH. Its mpirun, srun and so on are links to infinity-step. */
 #define INF_STEP_COMMAND_DIR INF_STEP_DIR "/commands"
+/* Comes last in PATH if the job activates software. Its files stand in for conda's. */
+#define INF_STEP_ACTIVATION_DIR INF_STEP_DIR "/activation"
+/* Defines the shell functions conda and module. */
+#define INF_STEP_FUNCTIONS_FILE INF_STEP_ACTIVATION_DIR "/functions"
 /* Followed by the number of a run, exists once one of its ranks has called a launcher. */
 #define INF_STEP_MARKER_FILE INF_STEP_DIR "/launcher-called"
 /* Exists on the host that runs a job script. */
@@ -41,6 +45,8 @@
 #define INF_STEP_ALL_SLOTS_VARIABLE "INFINITY_ALL_SLOTS"
 /* The real mpiexec, for a job script's commands. */
 #define INF_STEP_LAUNCHER_VARIABLE "INFINITY_LAUNCHER"
+/* Only in INF_STEP_SETUP: the text of INF_STEP_FUNCTIONS_FILE. */
+#define INF_STEP_FUNCTIONS_VARIABLE "INFINITY_FUNCTIONS"
 /* Holds OMPI_MCA_schizo while a job script runs. */
 #define INF_STEP_SCHIZO_VARIABLE "INFINITY_SCHIZO"
 /* The name of the processes that run launchers. They and their helpers get no SIGTERM. */

@@ -27,6 +27,8 @@ static const InfField software_fields[] = {
   { "parts", INF_LIST (InfSoftware, parts, part_type) },
   { "content-dir", INF_FILENAME (InfSoftware, content_dir), .flags = INF_FIELD_NULLABLE },
   { "environment", INF_FILENAMES (InfSoftware, env) },
+  { "functions", INF_FILENAME (InfSoftware, functions), .flags = INF_FIELD_NULLABLE },
+  { "activated-environment", INF_FILENAMES (InfSoftware, activated_env) },
   { "launcher", INF_FILENAME (InfSoftware, launcher), .flags = INF_FIELD_NULLABLE },
   { "warnings", INF_FILENAMES (InfSoftware, warnings) },
 };

@@ -30,6 +30,8 @@ typedef struct
  * @content_dir: (nullable): for an image, the directory that holds each file under its SHA-256 in
  *   hexadecimal. %NULL if each file is at its own path
  * @env: (array zero-terminated=1): NAME=VALUE entries that activate the environment in the job
+ * @functions: (nullable): a shell script that defines the job's `conda` and `module`
+ * @activated_env: (array zero-terminated=1): the NAME=VALUE entries that those functions set
  * @launcher: (nullable): the absolute path of Open MPI's `mpiexec` or MPICH's `mpiexec.hydra`
  * @warnings: (array zero-terminated=1): one-line warnings for the user
  *
@@ -42,6 +44,8 @@ typedef struct
   GPtrArray *parts;
   char *content_dir;
   char **env;
+  char *functions;
+  char **activated_env;
   char *launcher;
   char **warnings;
 

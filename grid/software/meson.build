@@ -4,11 +4,16 @@ grid_software_deps = [grid_job_dep, files_dep, archive_dep, json_dep, zstd_dep]
 multiarch = run_command(meson.get_compiler('c').cmd_array(), '-print-multiarch',
   check: false).stdout().strip()
 
-grid_software_lib = static_library('inf-grid-software',
+detect_resources = gnome.compile_resources('inf-detect-resources',
+  'detect/detect.gresource.xml', source_dir: 'detect', c_name: 'inf_detect')
+
+grid_software_lib = static_library('inf-grid-software', detect_resources,
   'detect/inf-learned-software.c',
   'detect/inf-python-imports.c',
   'detect/inf-python-path.c',
+  'detect/inf-replay.c',
   'detect/inf-script-scan.c',
+  'detect/inf-script-scan-activation.c',
   'detect/inf-script-scan-build.c',
   'detect/inf-script-scan-perl.c',
   'detect/inf-script-scan-python.c',

@@ -4,6 +4,7 @@
 #include "common/inf-job-folder.h"
 #include "common/inf-job-name.h"
 #include "common/inf-sanitize.h"
+#include "grid/mpi/inf-step-protocol.h"
 #include "grid/submit/inf-input-filter.h"
 #include "grid/submit/inf-job-layout.h"
 
@@ -354,6 +355,9 @@ add_program (Walk *walk, const char *program, GError **error)
     return g_strdup ("");
   g_autofree char *started = inf_job_spec_dup_sandbox_path (walk->spec, program);
   g_autofree char *place = inf_job_layout_resolve (walk->layout, started);
+  /* The job has its own conda. */
+  if (g_str_has_prefix (place, INF_STEP_ACTIVATION_DIR "/"))
+    return g_strdup ("");
   if (!is_software_file (walk, place) && g_str_equal (started, program))
     {
       g_free (place);

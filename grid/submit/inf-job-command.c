@@ -195,6 +195,7 @@ inf_job_command_open_setups (InfJob *job, const InfJobCommandOptions *options, G
     .n_commands = spec->commands->len + 1,
     .working_dir = inf_job_spec_get_working_dir (spec),
     .software_env = (const char *const *)(software ? software->env : spec->software_env),
+    .functions = software ? software->functions : NULL,
     .rank_env = (const char *const *)rank_env,
     .launcher = launcher,
     .mpi = mpi,

@@ -47,6 +47,29 @@ print("listening", flush=True)
 server.serve_forever()
 """
 
+# Prints what `conda shell.posix activate NAME` does, for environments beside it.
+FAKE_CONDA = """#!/bin/sh -e
+prefix=$(cd "${0%/*}/../envs/${3:-..}" && pwd)
+[ "$2" != hook ] || exit 0
+echo "export PATH='$prefix/bin:${PATH#"$CONDA_PREFIX/bin:"}' CONDA_PREFIX='$prefix' CONDA_SHLVL=1"
+[ ! -e "$prefix/etc/conda/activate.d/a.sh" ] || echo ". '$prefix/etc/conda/activate.d/a.sh'"
+"""
+
+MODULE_FILE = """#%Module
+prepend-path PATH $env(HOME)/sw/1.0/bin
+prepend-path LD_LIBRARY_PATH $env(HOME)/sw/1.0/lib
+setenv SOLVER_FLAGS "--a --long --list --of --flags"
+setenv SOLVER_TOKEN hunter2
+setenv SOLVER_SEES [file exists $env(HOME)/private]
+catch {close [open $env(HOME)/written w]}
+"""
+
+
+def run_script(case, text, first="true", shell="bash"):
+    """Returns the output and errors of a job script, and its status if that is not 0."""
+    case.write("job.sh", f"#!/bin/{shell}\n#SBATCH -n 1\n{text}\n")
+    return case.type(f"{first}; {case.lab.infinity} run -q job.sh 2>&1 || echo status $?")
+
 
 def libraries(case):
     """A library in the home directory, found in each of the loader's ways."""
@@ -111,6 +134,45 @@ def venv(case):
     case.write("main.py", "import model, sys\nprint('version', model.VERSION, sys.prefix)\n")
     found = case.compare("-n 4 python3 main.py", r"version .*", first=f". {case.folder}/env/bin/activate")
     assert found == [f"version 17 {case.folder}/env"] * 4
+
+
+def conda_activate(case):
+    """The script is submitted from the base environment."""
+    case.write("conda", FAKE_CONDA)
+    case.type("""mkdir -p ~/mini/bin ~/mini/etc/profile.d; mv conda ~/mini/bin; cd ~/mini
+              echo false | tee bin/activate etc/profile.d/conda.sh >~/.bashrc
+              for env in . envs/a envs/b; do
+                mkdir -p $env/bin $env/conda-meta $env/etc/conda/activate.d
+                printf '#!/bin/sh\\necho %s $MODE\\n' $env >$env/bin/tool; chmod +x $env/bin/tool
+              done
+              echo 'export MODE=$SLURM_NTASKS' >envs/b/etc/conda/activate.d/a.sh""")
+    base = "export CONDA_PREFIX=~/mini PATH=~/mini/bin:$PATH"
+    printed = run_script(case, """set -eu; source ~/.bashrc; tool; eval "$(conda shell.bash hook)"
+                         source "$HOME/mini/etc/profile.d/conda.sh"; conda activate a; srun tool
+                         srun conda run -n b tool; tool; source ~/mini/bin/activate b; tool
+                         conda deactivate; tool""", base)
+    assert printed == ".\nenvs/a\nenvs/b 1\nenvs/a\nenvs/b 1\n. 1\n", printed
+    printed = run_script(case, "conda activate a; tool; eval 'conda activate b'; tool", "PATH=~/mini/bin:$PATH", "sh")
+    assert re.fullmatch(r"(?=.*envs/a\n)(?=.*cannot run 'conda activate b').*status 1\n", printed, re.S), printed
+    for line, reason in (("conda activate c", "cannot find"), ("source activate $(cat name)", "literally")):
+        printed = run_script(case, f"{line}; tool", base)
+        assert re.fullmatch(f"infinity: cannot send the software for .*{reason}.*\nstatus 125\n", printed), printed
+
+
+def modules(case):
+    case.write("solver.c", 'int scale (int); int main (void) { return scale (1); }\n')
+    case.write("mods/solver/1.0", MODULE_FILE)
+    case.type("""mkdir -p ~/sw/1.0/bin ~/sw/1.0/lib; cp -r mods ~/modulefiles; touch ~/private
+              echo 'int scale (int a) { return 7 * a; }' | cc -xc -shared -fPIC -o ~/sw/1.0/lib/libscale.so -
+              cc -o ~/sw/1.0/bin/solver solver.c -L ~/sw/1.0/lib -lscale""")
+    show = 'echo "$SOLVER_FLAGS/$SOLVER_TOKEN/$SOLVER_SEES"'
+    printed = run_script(case, f"""source /etc/profile.d/lmod.sh; module use ~/modulefiles; {show}
+                         module load cluster/2 solver 2>&1; solver; echo $?; {show}; ml purge; {show}""")
+    assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\n//\nmodule: ignored.*\n7\n--a .* --flags//1\n//\n", printed), printed
+    # A module file of the job's own could be someone else's.
+    printed = run_script(case, f"module use mods; module load solver; solver; echo $?; {show}")
+    assert printed.endswith("\n7\n--a --long --list --of --flags//0\n"), printed
+    case.type("test ! -e ~/written")
 
 
 def retries(case):
@@ -277,6 +339,18 @@ def conda(case):
                         first=f"export CONDA_PREFIX={prefix} PATH={prefix}/bin:$PATH") == ["app 0"] + ["app 1"] * 3
 
 
+def real_conda_activate(case):
+    """The named environment has MPICH, which the script imports by a computed name."""
+    root = case.folder.parent / "miniforge"
+    create_conda_environment(root, "conda")
+    create_conda_environment(root / "envs/sim", "python=3.12", "mpich", "mpi4py")
+    case.write("sim.py", "import importlib, sys\nMPI = importlib.import_module('mpi4' + 'py.MPI')\n"
+               "sys.stdout.write(f'{MPI.COMM_WORLD.size} {sys.prefix}\\n')\n")
+    printed = run_script(case, "#SBATCH -n 2\nsource $(conda info --base)/etc/profile.d/conda.sh\n"
+                         "conda activate sim\nmpirun python sim.py", f". {root}/etc/profile.d/conda.sh; conda activate")
+    assert printed == f"2 {root}/envs/sim\n" * 2, printed
+
+
 def images(case):
     """An image of this release with Open MPI, as a root file system and as podman saves it."""
     images_dir = case.folder.parent / "image-files"
@@ -320,6 +394,8 @@ NEEDS = {
     graphviz: ("/usr/bin/dot", "graphviz"),
     shell_script: PYTHON,
     venv: PYTHON,
+    conda_activate: SHELL,
+    modules: ("/etc/profile.d/lmod.sh", "lmod"),
     retries: ("/usr/bin/ninja", "ninja-build"),
     named_package: ("/usr/bin/ninja", "ninja-build"),
     wrong_architecture: SHELL,
@@ -332,6 +408,7 @@ NEEDS = {
     r_user_library: ("/usr/bin/Rscript", "r-base-core"),
     r_with_rmpi: ("/usr/lib/R/site-library/Rmpi", "r-cran-rmpi"),
     conda: (MICROMAMBA, "micromamba"),
+    real_conda_activate: (MICROMAMBA, "micromamba"),
     images: ("/usr/bin/podman", "podman"),
     cache: SHELL,
 }

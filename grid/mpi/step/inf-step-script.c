@@ -88,7 +88,7 @@ add_commands (void)
 }
 
 /* Calls the interpreter itself, because a job script needs no execute permission or "#!" line.
- * @argv must have two writable elements before it. */
+ * @argv must have four writable elements before it. */
 static int
 exec_script (char **argv)
 {
@@ -108,6 +108,14 @@ exec_script (char **argv)
   if (option && strstr (interpreter, "sh")
       && (!strcmp (option, "-l") || !strcmp (option, "--login")))
     option = NULL;
+  /* Only bash reads BASH_ENV. */
+  const char *name = strrchr (interpreter, '/');
+  if (name && (!strcmp (name, "/sh") || !strcmp (name, "/dash") || !strcmp (name, "/zsh"))
+      && access (INF_STEP_FUNCTIONS_FILE, F_OK) == 0)
+    {
+      *--argv = (char *)". " INF_STEP_FUNCTIONS_FILE "; . \"$0\"";
+      *--argv = (char *)"-c";
+    }
   if (option)
     *--argv = option;
   *--argv = interpreter;
@@ -211,7 +219,7 @@ relay (pid_t pid, struct pollfd fds[3], const int files[2])
  * inf_step_script_run:
  * @output: the pattern for the output file
  * @error: the pattern for the error file
- * @argv: the script and its arguments, as a part of this process's own, from the third on
+ * @argv: the script and its arguments, as a part of this process's own, from the fifth on
  *
  * Like `infinity-tee`, this does not return during the grace period, because ending the job would
  * kill the ranks that are writing a checkpoint.

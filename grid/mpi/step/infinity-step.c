@@ -86,6 +86,41 @@ create_links (const char *dir, const char *const *names, const char *target)
 }
 
 static bool
+write_file (const char *path, const char *text, mode_t mode)
+{
+  int fd = open (path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+
+  return fd >= 0 && inf_step_write_all (fd, text, strlen (text)) && close (fd) == 0;
+}
+
+/* Gives every bash the functions that replace conda and the module system. */
+static bool
+create_functions (void)
+{
+  static const char *const programs[] = { "mamba", "micromamba", NULL };
+  const char *functions = getenv (INF_STEP_FUNCTIONS_VARIABLE);
+  char *path;
+
+#define LOAD ". " INF_STEP_FUNCTIONS_FILE "\n"
+  return !functions
+         || (create_links (INF_STEP_ACTIVATION_DIR, programs, "conda")
+             && write_file (INF_STEP_FUNCTIONS_FILE, functions, 0600)
+             && write_file (INF_STEP_ACTIVATION_DIR "/conda",
+                            "#!/bin/sh\n" LOAD "_infinity_is_program=1\n_infinity_conda \"$@\"\n",
+                            0700)
+             && write_file (INF_STEP_ACTIVATION_DIR "/activate",
+                            LOAD "_infinity_conda activate \"$@\"\n", 0600)
+             && write_file (INF_STEP_ACTIVATION_DIR "/deactivate",
+                            LOAD "_infinity_conda deactivate\n", 0600)
+             && unsetenv (INF_STEP_FUNCTIONS_VARIABLE) == 0
+             && setenv ("BASH_ENV", INF_STEP_FUNCTIONS_FILE, 1) == 0
+             && asprintf (&path, "PATH=%s:" INF_STEP_ACTIVATION_DIR,
+                          getenv ("PATH") ? getenv ("PATH") : "/usr/bin:/bin")
+                    > 0
+             && putenv (path) == 0);
+}
+
+static bool
 create_files (const char *host_file)
 {
   if (!make_dir (INF_STEP_DIR) || !make_dir (INF_STEP_SESSION_DIR)
@@ -93,8 +128,7 @@ create_files (const char *host_file)
       || !create_links (INF_STEP_COMMAND_DIR, commands, INF_STEP_PATH)
       || (!inf_step_is_first_time (INF_STEP_RANKS_FILE) && errno != EEXIST))
     return false;
-  int fd = open (INF_STEP_HOST_FILE, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  return fd >= 0 && inf_step_write_all (fd, host_file, strlen (host_file)) && close (fd) == 0;
+  return write_file (INF_STEP_HOST_FILE, host_file, 0600) && create_functions ();
 }
 
 static int

@@ -84,20 +84,32 @@ inf_find_hydra_of_library (InfFileTree *tree, InfFile *library)
   return NULL;
 }
 
+/* The system's MPICH is not the user's choice, but one in an environment or a module is. */
+static char *
+find_own_hydra (InfFileTree *tree, const char *dir)
+{
+  g_autofree char *path = g_build_filename (dir, "mpiexec.hydra", NULL);
+  InfFile *file = inf_file_tree_resolve (tree, NULL, path, NULL);
+
+  return file && !inf_file_is_below_path (file, "/usr/bin") ? g_steal_pointer (&path) : NULL;
+}
+
 /**
  * inf_find_launcher_in_path:
  * @search_path: (nullable): the job's `PATH`
+ * @allows_hydra: whether the result may be MPICH's `mpiexec.hydra`
  *
- * Returns: (transfer full) (nullable): Open MPI's first `mpiexec` in @search_path or /usr/bin
+ * Returns: (transfer full) (nullable): the first launcher in @search_path or /usr/bin
  */
 char *
-inf_find_launcher_in_path (InfFileTree *tree, InfLoader *loader, const char *search_path)
+inf_find_launcher_in_path (InfFileTree *tree, InfLoader *loader, const char *search_path,
+                           gboolean allows_hydra)
 {
   g_auto (GStrv) dirs = g_strsplit (search_path ? search_path : "", ":", -1);
   char *path = NULL;
 
   for (char **dir = dirs; !path && *dir; dir++)
     if (g_path_is_absolute (*dir))
-      path = find_in_dir (tree, loader, *dir);
+      path = find_in_dir (tree, loader, *dir) ?: allows_hydra ? find_own_hydra (tree, *dir) : NULL;
   return path ? path : find_in_dir (tree, loader, "/usr/bin");
 }

@@ -17,6 +17,10 @@ typedef struct _InfScanBuild InfScanBuild;
  * @build: (nullable): what the compilers and build tools have been called with
  * @sought: (nullable): a command or library to search for wherever the job would
  * @sought_path: (nullable): where it was found first
+ * @replay: that of @notes, or else the scan's own
+ * @trusted: NAME=ENTRY for each entry of a variable that no script has set
+ * @has_foreign_modules: whether module files from the job's directory are in use
+ * @is_in_installed_script: whether the current shell script is not one of the job's own
  * @is_untrusted: whether a host, and not the user, has requested what is being scanned
  * @depth: how many commands enclose the current one
  */
@@ -35,6 +39,11 @@ typedef struct
   InfScanBuild *build;
   const InfMissing *sought;
   char *sought_path;
+  InfReplay *replay;
+  GHashTable *trusted;
+  guint n_evaluations;
+  gboolean has_foreign_modules;
+  gboolean is_in_installed_script;
   gboolean is_untrusted;
   guint depth;
   guint n_steps;
@@ -84,6 +93,13 @@ void inf_scan_context_assign (InfScanContext *context, const char *assignment);
 void inf_scan_context_list_dirs (const InfScanContext *context, const char *variable,
                                  GPtrArray *dirs);
 char *inf_scan_context_find_command (const InfScanContext *context, const char *name);
+
+void inf_scan_trust_variables (InfScan *scan, char **env);
+gboolean inf_scan_activation (InfScan *scan, InfScanContext *context, const char *const *argv,
+                              GPtrArray *sourced);
+gboolean inf_scan_activation_file (InfScan *scan, InfScanContext *context, const char *const *argv,
+                                   const char *const *script_args, GPtrArray *sourced);
+char *inf_scan_dup_conda_base (InfScan *scan, const InfScanContext *context);
 
 void inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interpreter,
                      const char *const *args);

@@ -71,14 +71,16 @@ evaluate (const Shell *shell, const char *expression)
   return *rest == '-' || *rest == '=' ? g_strdup (value ? value : rest + 1) : NULL;
 }
 
-/* Returns: (transfer full) (nullable): the output of `$(pwd)`, and of the many spellings of "the
- *   script's directory" */
+/* Returns: (transfer full) (nullable): the output of `$(pwd)`, `$(conda info --base)`, and the many
+ *   spellings of "the script's directory" */
 static char *
 substitute (const Shell *shell, const char *command)
 {
   if (shell->path && strstr (command, "dirname")
       && (strstr (command, "$0") || strstr (command, "BASH_SOURCE")))
     return g_path_get_dirname (shell->path);
+  if (g_regex_match_simple ("^\\S*(conda|CONDA_EXE\\S*) info --base\\b", command, G_REGEX_RAW, 0))
+    return inf_scan_dup_conda_base (shell->scan, &shell->context);
   return g_str_equal (command, "pwd") ? g_strdup (shell->context.dir) : NULL;
 }
 
@@ -222,6 +224,23 @@ source_file (Shell *shell, const char *name)
     }
 }
 
+/* Returns: whether the command activates software, and has been scanned */
+static gboolean
+scan_activation (Shell *shell, const char *const *argv)
+{
+  g_autoptr (GPtrArray) sourced = g_ptr_array_new_with_free_func (g_free);
+  gboolean is_source = (g_str_equal (*argv, ".") || g_str_equal (*argv, "source")) && argv[1];
+  gboolean is_handled
+      = is_source ? inf_scan_activation_file (shell->scan, &shell->context, argv + 1, shell->args,
+                                              sourced)
+                  : !g_hash_table_contains (shell->functions, *argv)
+                        && inf_scan_activation (shell->scan, &shell->context, argv, sourced);
+
+  for (guint i = 0; i < sourced->len; i++)
+    source_file (shell, sourced->pdata[i]);
+  return is_handled;
+}
+
 static void
 scan_simple_command (Shell *shell, char **assignments, char **argv, const char *stdin_path)
 {
@@ -301,9 +320,11 @@ on_command (const InfShellWord *words, guint n_words, gpointer user_data)
   while (*argv && inf_environment_is_variable (*argv))
     argv++;
 
-  if (g_strcmp0 (*argv, ".") != 0 && g_strcmp0 (*argv, "source") != 0)
+  /* The job doesn't need module files. */
+  if (!*argv || !g_strv_contains ((const char *[]){ ".", "source", "module", "ml", NULL }, *argv))
     for (char **word = first; *word; word++)
-      note_named_path (shell, *word);
+      if (!g_str_has_prefix (*word, "MODULEPATH="))
+        note_named_path (shell, *word);
   if (stdin_path)
     note_named_path (shell, stdin_path);
   if (!*argv || g_strv_contains (declarations, *argv))
@@ -312,6 +333,8 @@ on_command (const InfShellWord *words, guint n_words, gpointer user_data)
         if (inf_environment_is_variable (*first))
           inf_scan_context_assign (&shell->context, *first);
     }
+  else if (scan_activation (shell, (const char *const *)argv))
+    return;
   else if (g_str_equal (*argv, "cd") && argv[1])
     change_directory (shell, argv[1]);
   else if ((g_str_equal (*argv, ".") || g_str_equal (*argv, "source")) && argv[1])
@@ -351,6 +374,11 @@ scan_text (Shell *shell, const char *text)
 
   inf_shell_lex (text, &definitions, shell);
   inf_shell_lex (text, &commands, shell);
+  /* In a here-document or a string, the command must fail the job, and not be skipped. */
+  if (!shell->scan->is_in_installed_script
+      && g_regex_match_simple ("^[^#\\n]*\\b(conda|mamba|source) +activate\\b", text,
+                               G_REGEX_RAW | G_REGEX_MULTILINE, 0))
+    inf_scan_command (shell->scan, &shell->context, (const char *const[]){ "conda", NULL });
 }
 
 static void
@@ -365,7 +393,11 @@ scan_file (Shell *shell, const char *path)
   if (!text)
     return;
   shell->scan->read_bytes += strlen (text);
+  gboolean was_installed = shell->scan->is_in_installed_script;
+  shell->scan->is_in_installed_script = !inf_script_is_input (shell->scan->spec, path)
+                                        && !g_str_equal (path, shell->scan->spec->program);
   scan_text (shell, text);
+  shell->scan->is_in_installed_script = was_installed;
 }
 
 void

@@ -603,6 +603,20 @@ note_locale (InfScan *scan, const InfScanContext *context)
     inf_locale_files_list (context->env, scan->notes->locale_files);
 }
 
+/* Another program can start conda, but its own variables stay as they are. */
+static gboolean
+scan_conda_program (InfScan *scan, const InfScanContext *outer, const char *const *argv)
+{
+  g_autoptr (GPtrArray) sourced = g_ptr_array_new_with_free_func (g_free);
+  g_auto (InfScanContext) context = { 0 };
+
+  inf_scan_context_copy (&context, outer);
+  scan->depth++;
+  gboolean is_handled = inf_scan_activation (scan, &context, argv, sourced);
+  scan->depth--;
+  return is_handled;
+}
+
 void
 inf_scan_command (InfScan *scan, const InfScanContext *context, const char *const *argv)
 {
@@ -619,7 +633,8 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
       scan->depth--;
       return;
     }
-  if (scan->spec->is_batch && g_strv_contains (batch_commands, argv[0]))
+  if ((scan->spec->is_batch && g_strv_contains (batch_commands, argv[0]))
+      || scan_conda_program (scan, context, argv))
     return;
   /* A job script needs no execute permission. */
   gboolean is_job_script = scan->spec->is_batch && g_str_equal (argv[0], scan->spec->program);
@@ -637,12 +652,15 @@ inf_scan_command (InfScan *scan, const InfScanContext *context, const char *cons
 
 static void
 scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec, const InfDpkg *dpkg,
-           InfCopy *copy)
+           InfScanNotes *notes, InfCopy *copy)
 {
   *scan = (InfScan){
     .spec = spec,
     .dpkg = dpkg,
     .copy = copy,
+    .notes = notes,
+    .replay = notes && notes->replay ? notes->replay : inf_replay_new (),
+    .trusted = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
     .paths = g_ptr_array_new_with_free_func (g_free),
     .visited = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
     .ownership = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
@@ -655,6 +673,9 @@ scan_init (InfScan *scan, InfScanContext *context, const InfJobSpec *spec, const
     context->env = g_environ_setenv (context->env, "HOME", spec->home_dir, TRUE);
   for (char **entry = spec->software_env; entry && *entry; entry++)
     inf_scan_context_assign (context, *entry);
+  for (char **entry = spec->tool_env; entry && *entry; entry++)
+    inf_scan_context_assign (context, *entry);
+  inf_scan_trust_variables (scan, context->env);
   for (char **entry = spec->env; entry && *entry; entry++)
     inf_scan_context_assign (context, *entry);
 }
@@ -664,6 +685,9 @@ scan_finish (InfScan *scan, GError **error)
 {
   g_autoptr (GPtrArray) paths = scan->paths;
 
+  if (!scan->notes || !scan->notes->replay)
+    inf_replay_free (scan->replay);
+  g_hash_table_unref (scan->trusted);
   g_hash_table_unref (scan->visited);
   g_hash_table_unref (scan->ownership);
   g_ptr_array_unref (scan->interpreters);
@@ -711,8 +735,7 @@ inf_script_scan (const InfJobSpec *spec, const InfDpkg *dpkg, const char *progra
   g_auto (InfScanContext) context = { 0 };
   InfScan scan;
 
-  scan_init (&scan, &context, spec, dpkg, copy);
-  scan.notes = notes;
+  scan_init (&scan, &context, spec, dpkg, notes, copy);
   scan_program (&scan, &context, program, args);
   return scan_finish (&scan, error);
 }
@@ -824,7 +847,7 @@ inf_script_scan_missing (const InfJobSpec *spec, const InfDpkg *dpkg, const InfM
   g_autofree char *path = NULL;
   InfScan scan;
 
-  scan_init (&scan, &context, spec, dpkg, copy);
+  scan_init (&scan, &context, spec, dpkg, NULL, copy);
   rehearse (&scan, &context, missing);
   if (missing->kind == INF_MISSING_COMMAND)
     path = scan_missing_command (&scan, &context, missing->name);

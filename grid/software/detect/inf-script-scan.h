@@ -4,9 +4,11 @@
 #include "common/inf-job-spec.h"
 #include "grid/job/inf-missing.h"
 #include "grid/software/detect/inf-dpkg.h"
+#include "grid/software/detect/inf-replay.h"
 
 /**
  * InfScanNotes:
+ * @replay: (nullable): the commands that activate software
  * @own_files: (element-type filename): the user's own files and folders that a command uses, and
  *   that are neither inputs nor arguments
  * @overrides: (element-type filename utf8): maps the file of an installed Python module to its name
@@ -28,6 +30,7 @@ typedef struct
   GPtrArray *optional;
   GPtrArray *warnings;
   GHashTable *locale_files;
+  InfReplay *replay;
   GHashTable *words;
   GHashTable *library_paths;
 } InfScanNotes;

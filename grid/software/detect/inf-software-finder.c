@@ -244,6 +244,25 @@ add_named (Search *search, const char *name, GError **error)
   return TRUE;
 }
 
+/* Adds the software that a script activates, or refuses the job. */
+static gboolean
+add_activated (Search *search, GError **error)
+{
+  InfReplay *replay = search->notes.replay;
+
+  if (replay->error)
+    {
+      g_propagate_error (error, g_steal_pointer (&replay->error));
+      return FALSE;
+    }
+  for (guint i = 0; i < replay->paths->len; i++)
+    {
+      inf_closure_add_environment (search->closure, replay->paths->pdata[i]);
+      inf_closure_add_path (search->closure, replay->paths->pdata[i], INF_USE_SUPPORT);
+    }
+  return TRUE;
+}
+
 static gboolean
 add_script (Search *search, const char *program, char **args, GError **error)
 {
@@ -252,6 +271,8 @@ add_script (Search *search, const char *program, char **args, GError **error)
                          &search->notes, search->progress, error);
   const char *library_path = g_environ_getenv (search->env, "LD_LIBRARY_PATH");
 
+  if (paths && !add_activated (search, error))
+    return FALSE;
   for (guint i = 0; i < search->notes.optional->len; i++)
     inf_closure_add_path (search->closure, search->notes.optional->pdata[i], INF_USE_SUPPORT);
   g_ptr_array_set_size (search->notes.optional, 0);
@@ -362,49 +383,62 @@ add_library_overrides (Search *search)
     }
 }
 
+/* @launcher: (transfer full) (nullable) */
+static void
+use_launcher (Search *search, char *launcher)
+{
+  search->software->launcher = launcher;
+  if (launcher)
+    inf_closure_add_path (search->closure, launcher, INF_USE_SUPPORT);
+  if (inf_software_has_hydra (search->software))
+    {
+      g_autofree char *proxy = g_canonicalize_filename ("../hydra_pmi_proxy", launcher);
+
+      inf_closure_add_path (search->closure, proxy, INF_USE_SUPPORT);
+    }
+}
+
 static gboolean
 add_hydra (Search *search, InfFile *mpich, GError **error)
 {
-  char *launcher = search->software->launcher = inf_find_hydra_of_library (search->tree, mpich);
-
-  if (!launcher)
-    return inf_error_set (error, INF_ERROR_NOT_FOUND,
-                          "cannot find the mpiexec.hydra that belongs to '%s'; install the package "
-                          "mpich",
-                          mpich->path);
-  g_autofree char *proxy = g_canonicalize_filename ("../hydra_pmi_proxy", launcher);
-  inf_closure_add_path (search->closure, launcher, INF_USE_SUPPORT);
-  inf_closure_add_path (search->closure, proxy, INF_USE_SUPPORT);
-  return TRUE;
+  use_launcher (search, inf_find_hydra_of_library (search->tree, mpich));
+  return search->software->launcher
+         || inf_error_set (error, INF_ERROR_NOT_FOUND,
+                           "cannot find the mpiexec.hydra that belongs to '%s'; install the "
+                           "package mpich",
+                           mpich->path);
 }
 
 /* A launcher starts only its own library's ranks as one job. With any other, each process would
  * silently run as rank 0 of 1. */
 static gboolean
-add_launcher (Search *search, GError **error)
+add_launcher (Search *search, gboolean runs_other_code, GError **error)
 {
   InfFile *library = inf_closure_get_open_mpi (search->closure);
   InfFile *mpich = inf_closure_get_mpich (search->closure);
   gboolean is_batch = search->spec->is_batch;
+  gboolean starts_ranks = is_batch || !inf_job_spec_is_one_process (search->spec);
+  g_autofree char *activated = g_strjoinv (":", (char **)search->notes.replay->command_dirs->pdata);
+  g_autofree char *path
+      = g_strconcat (activated, ":", g_environ_getenv (search->env, "PATH"), NULL);
 
   if (mpich && library && is_batch)
     return inf_error_set (error, INF_ERROR_UNSUPPORTED,
                           "the script's programs use both '%s' and '%s'; build them with one MPI",
                           library->path, mpich->path);
-  if (mpich && !library && (is_batch || !inf_job_spec_is_one_process (search->spec)))
+  if (mpich && !library && starts_ranks)
     return add_hydra (search, mpich, error);
   char *launcher
       = library ? inf_find_launcher_of_library (search->tree, search->loader, library) : NULL;
+  /* If no library is known, code that the scan has not seen uses that of the active software. */
   if (!launcher)
-    launcher = inf_find_launcher_in_path (search->tree, search->loader,
-                                          g_environ_getenv (search->env, "PATH"));
+    launcher = inf_find_launcher_in_path (search->tree, search->loader, path,
+                                          !library && runs_other_code && starts_ranks);
   if (!launcher && (library || !(is_batch || inf_job_spec_is_one_process (search->spec))))
     return inf_error_set (error, INF_ERROR_NOT_FOUND,
                           "cannot find Open MPI's mpiexec on this machine; install the package "
                           "openmpi-bin, or use the hosts' software with --no-software");
-  if (launcher)
-    inf_closure_add_path (search->closure, launcher, INF_USE_SUPPORT);
-  search->software->launcher = launcher;
+  use_launcher (search, launcher);
   return TRUE;
 }
 
@@ -458,7 +492,7 @@ add_all (Search *search, const char *const *programs, const char *const *extra, 
   /* A host starts no launcher for a single process that cannot use MPI. */
   gboolean needs_launcher = runs_other_code || !inf_job_spec_is_one_process (spec)
                             || g_environ_getenv (spec->env, "LD_LIBRARY_PATH");
-  if (needs_launcher && !add_launcher (search, error))
+  if (needs_launcher && !add_launcher (search, runs_other_code, error))
     return FALSE;
   if (runs_other_code)
     add_library_overrides (search);
@@ -486,6 +520,45 @@ dup_job_env (const InfJobSpec *spec)
   return env;
 }
 
+/* Replaces the files of conda and the module system with links to the job's own. Call this after
+ * hashing. @part: for the links, which the user is not shown */
+static void
+add_stand_ins (Search *search, const InfJobPlaces *places, InfSoftwarePart *part)
+{
+  GHashTableIter iter;
+  gpointer path, target;
+
+  g_hash_table_iter_init (&iter, search->notes.replay->stand_ins);
+  while (g_hash_table_iter_next (&iter, &path, &target))
+    {
+      g_autoptr (GPtrArray) steps = g_ptr_array_new ();
+      InfFile *file = inf_file_tree_lookup (search->tree, NULL, path, steps);
+
+      if (!file || inf_file_is_virtual (file) || inf_job_places_is_input (places, file))
+        continue;
+      for (guint i = 0; i < steps->len; i++)
+        if (((InfFile *)steps->pdata[i])->target)
+          inf_file_tree_include (search->tree, steps->pdata[i], part);
+      file->target = target;
+      file->mode = S_IFLNK | 0777;
+      inf_file_tree_include (search->tree, file, part);
+    }
+}
+
+/* Scripts use these to find the tools, and the job's functions to tell what is active. */
+static void
+add_tool_variables (InfSoftware *software, char **tool_env)
+{
+  static const char *const names[]
+      = { "CONDA_EXE",   "CONDA_SHLVL",   "MAMBA_EXE", "MAMBA_ROOT_PREFIX",
+          "MODULESHOME", "LOADEDMODULES", "MODULEPATH" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (names); i++)
+    if (g_environ_getenv (tool_env, names[i]))
+      software->env
+          = g_environ_setenv (software->env, names[i], g_environ_getenv (tool_env, names[i]), TRUE);
+}
+
 static void
 remove_empty_parts (InfSoftware *software)
 {
@@ -507,6 +580,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
   g_autoptr (GPtrArray) own_files = g_ptr_array_new_with_free_func (g_free);
   g_autoptr (GHashTable) overrides
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  g_autoptr (InfReplay) replay = inf_replay_new ();
+  InfSoftwarePart stand_ins = { INF_SOFTWARE_PART_FILE };
   g_autoptr (GHashTable) locale_files
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GPtrArray) optional = g_ptr_array_new_with_free_func (g_free);
@@ -516,7 +591,7 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
                     tree,
                     loader,
                     .progress = progress,
-                    .notes = { own_files, overrides, optional, warnings, locale_files } };
+                    .notes = { own_files, overrides, optional, warnings, locale_files, replay } };
   g_autoptr (GHashTable) words = search.notes.words
       = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GHashTable) library_paths = search.notes.library_paths
@@ -541,6 +616,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
       || !inf_hash_cache_hash (hashes_path, inf_file_tree_get_included (tree), g_get_real_time (),
                                progress, error))
     return NULL;
+  if ((software->functions = inf_replay_generate (replay)))
+    add_stand_ins (&search, places, &stand_ins);
   for (guint i = 0; i < own_files->len; i++)
     inf_closure_warn_if_unsent (closure, own_files->pdata[i]);
   for (guint i = 0; i < warnings->len; i++)
@@ -554,6 +631,9 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
       inf_set_strv (&software->env,
                     inf_job_places_filter_env (places, tree, manifest, spec->software_env));
     }
+  if (software->functions)
+    add_tool_variables (software, spec->tool_env);
+  inf_set_strv (&software->activated_env, g_strdupv (replay->env));
   return g_steal_pointer (&software);
 }
 

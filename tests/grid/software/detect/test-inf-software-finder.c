@@ -242,6 +242,11 @@ test_hydra_launches_only_mpich (Fixture *f, gconstpointer data)
   find (f, "/bin/true");
   g_assert_true (g_str_has_prefix (f->software->launcher, "/usr/bin/"));
   shell (f, "cp /bin/true bin/hydra_pmi_proxy; echo 'srun -n 2 @/a' >job.sh");
+  /* A shell can start programs that no scan finds. They use the MPI that is active. */
+  find (f, "/bin/sh");
+  g_assert_cmpstr (f->software->launcher, ==, expand (f, "@/bin/mpiexec.hydra"));
+  assert_sent (f, "@/bin/hydra_pmi_proxy");
+  set_variable (f, "PATH", "/usr/bin");
   f->spec->is_batch = TRUE;
   inf_set_string (&f->spec->program, g_strdup (expand (f, "@/job.sh")));
   find (f, "@/job.sh");
