@@ -169,7 +169,12 @@ start_job (void)
     return inf_step_fail ("did not receive the job's command");
   bool is_script = strcmp (strings[3], "--script") == 0;
   if ((is_script || strstr (host_file, INF_STEP_FIRST_HOST_ALIAS)) && fork () == 0)
-    _exit (inf_step_server_run (host_file));
+    {
+      /* Only the script may fetch the job's input, and not the tasks that it starts. */
+      if (is_script)
+        unsetenv ("INFINITY_STDIN");
+      _exit (inf_step_server_run (host_file));
+    }
   if (strcmp (strings[1], INF_TEE_PATH) != 0)
     return run_launcher (strings[1], strings + 3);
   execvp (strings[1], strings + 2);
