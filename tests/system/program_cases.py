@@ -42,7 +42,7 @@ class Case:
                                     dirs_exist_ok=True)
         expected = self.type(f"{first}; ulimit -s $(ulimit -Hs); OMP_NUM_THREADS={threads} mpirun --allow-run-as-root --oversubscribe "
                              f"{command}; {then}", reference)
-        printed = self.type(f"{first}; {self.lab.infinity} run --input . --to . {options} {command}; {then}")
+        printed = self.type(f"{first}; infinity run --input . --to . {options} {command}; {then}")
         found = sorted(re.findall(pattern, printed, re.MULTILINE))
         if not found or found != sorted(re.findall(pattern, expected, re.MULTILINE)):
             sys.exit(f"mpirun:\n{expected}\ninfinity run:\n{printed}")

@@ -156,17 +156,16 @@ if MPI.COMM_WORLD.rank == 0:
     print(state, file=open("restart", "w"), flush=True)
 os._exit(0)
 """)
-    infinity = case.lab.infinity
-    saved = case.type(f"job=$({infinity} submit -n 4 --input . --to . python3 main.py); "
-                      f"until {infinity} job log $job | grep -q up; do sleep 0.1; done; "
-                      f"{infinity} job cancel $job >&2; cat restart")
+    saved = case.type("job=$(infinity submit -n 4 --input . --to . python3 main.py); "
+                      "until infinity job log $job | grep -q up; do sleep 0.1; done; "
+                      "infinity job cancel $job >&2; cat restart")
     assert saved == "[0, 1, 2, 3]\n", saved
 
 
 def foreign_scripts(case):
     for first_line, cause in (("#!/opt/none/python -u", "needs the interpreter '/opt/none/python'"), ("#!/bin/sh\r", "Windows line endings")):
         case.write("script", first_line + "\n")
-        assert cause in case.type(f"! {case.lab.infinity} run ./script 2>&1")
+        assert cause in case.type("! infinity run ./script 2>&1")
 
 
 def fortran(case):
@@ -195,7 +194,7 @@ def openmp(case):
     """Puts 4 MB on each thread's stack."""
     case.write("threads.c", '#include <stdio.h>\nint main (void) {\n#pragma omp parallel\n{ volatile char a[4000000]; a[0] = 1; puts ("deep"); } }\n')
     case.type("cc -fopenmp -fstack-clash-protection -o threads threads.c")
-    assert case.type(f"{case.lab.infinity} run -n 1 --slots 2 --env OMP_NUM_THREADS=2 ./threads").count("deep") == 2
+    assert case.type("infinity run -n 1 --slots 2 --env OMP_NUM_THREADS=2 ./threads").count("deep") == 2
 
 
 def java(case):
@@ -213,7 +212,7 @@ def r(case):
     case.write("mean.R", 'set.seed(1); cat(paste("mean", mean(rnorm(100)), "\\n"))\n')
     case.compare("-n 1 Rscript mean.R", r"mean \S+")
     assert os.path.getsize("/etc/R/Renviron.site") > 0, "this check needs a non-empty Renviron.site"
-    assert case.type(f"{case.lab.infinity} run Rscript -e 'cat(file.size(\"/etc/R/Renviron.site\"))'") == "NA"
+    assert case.type("infinity run Rscript -e 'cat(file.size(\"/etc/R/Renviron.site\"))'") == "NA"
 
 
 # The file that each test needs, and the Debian package that provides it.

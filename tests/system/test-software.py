@@ -68,7 +68,7 @@ catch {close [open $env(HOME)/written w]}
 def run_script(case, text, first="true", shell="bash"):
     """Returns the output and errors of a job script, and its status if that is not 0."""
     case.write("job.sh", f"#!/bin/{shell}\n#SBATCH -n 1\n{text}\n")
-    return case.type(f"{first}; {case.lab.infinity} run -q job.sh 2>&1 || echo status $?")
+    return case.type(f"{first}; infinity run -q job.sh 2>&1 || echo status $?")
 
 
 def libraries(case):
@@ -82,9 +82,9 @@ def libraries(case):
               "mpicc -o ~/opt/bin/solver solver.c ~/opt/lib/libscale.so.1 -Wl,-rpath,'$ORIGIN/../lib'; "
               "ln -s ~/opt/bin/solver linked")
     # A retry could add the library too, so check that it is found before the job runs.
-    listed = case.type(f"LD_LIBRARY_PATH=~/opt/lib {case.lab.infinity} run --dry-run -n 4 ./solver")
+    listed = case.type("LD_LIBRARY_PATH=~/opt/lib infinity run --dry-run -n 4 ./solver")
     assert "libscale.so.1.0" in listed, listed
-    seen = case.type(f"LD_LIBRARY_PATH=~/opt/lib {case.lab.infinity} run -q -n 1 --with ./solver ls ~/opt/lib")
+    seen = case.type("LD_LIBRARY_PATH=~/opt/lib infinity run -q -n 1 --with ./solver ls ~/opt/lib")
     assert seen.split() == ["libscale.so.1", "libscale.so.1.0"], seen
     expected = ["42"] * 4
     assert case.compare("-n 4 ./solver", r"sum (\d+)", first="export LD_LIBRARY_PATH=~/opt/lib") == expected
@@ -98,7 +98,7 @@ def home_prefix(case):
     case.type("mkdir -p ~/sw/1.0/bin ~/sw/1.0/share ~/sw/1.0/src; mv solver ~/sw/1.0/bin; ln -s 1.0 ~/sw/current; "
               "echo 17 >~/sw/1.0/share/table")
     for command in ("~/sw/current/bin/solver", "sh -c '$HOME/sw/1.0/bin/solver'"):
-        assert case.type(f"{case.lab.infinity} run -q -n 1 {command}").split() == ["17", "bin", "share"]
+        assert case.type(f"infinity run -q -n 1 {command}").split() == ["17", "bin", "share"]
 
 
 def toolchain(case):
@@ -109,7 +109,7 @@ def toolchain(case):
                "add_executable(solver solver.c)\ntarget_link_libraries(solver MPI::MPI_C gmp)\n")
     for build in ("make", "cmake .; cmake --build .", "make CC=mpicc.mpich"):
         case.write("job.sh", f"#!/bin/sh -e\n#SBATCH -n 2\n{build}\nsrun ./solver\n")
-        printed = case.type(f"{case.lab.infinity} run --to $(mktemp -d) job.sh 2>&1")
+        printed = case.type("infinity run --to $(mktemp -d) job.sh 2>&1")
         assert printed.count("sum 64") == 2 and "retrying" not in printed, printed
 
 
@@ -123,7 +123,7 @@ def shell_script(case):
     case.write("count.sh", "#!/bin/sh -e\necho $OMPI_COMM_WORLD_RANK | awk '{print $1 * 3}' |\n"
                "  python3 -c 'import decimal; print(\"value\", decimal.Decimal(input()) + 1)'\n")
     # A retry could add Python too, so check that it is found before the job runs.
-    listed = case.type(f"{case.lab.infinity} run --dry-run -n 4 ./count.sh")
+    listed = case.type("infinity run --dry-run -n 4 ./count.sh")
     assert re.search(r"^libpython3\S*-stdlib ", listed, re.MULTILINE), listed
     assert case.compare("-n 4 ./count.sh", r"value (\d+)") == ["1", "10", "4", "7"]
 
@@ -183,7 +183,7 @@ def retries(case):
     case.write("load.py", "import importlib, os\nprint('start', flush=True)\n"
                "print('value', importlib.import_module('plugin_' + 'a').VALUE, flush=True)\n"
                "os.system('nin' + 'ja --version | wc -l')\n")
-    start = f"PYTHONPATH={site}:~/project {case.lab.infinity} run -q -n 1 --input . --with ~/python/os.py"
+    start = f"PYTHONPATH={site}:~/project infinity run -q -n 1 --input . --with ~/python/os.py"
     assert case.type(f"{start} python3 load.py 2>../errors || {{ cat ../errors >&2; false; }}") == "start\nvalue 5\n0\nstart\nvalue 5\n1\n"
     errors = case.type("cat ../errors")
     assert re.findall(r"retrying with the missing (.*?) \(", errors) == ["Python module 'plugin_a'", "command 'ninja'"], errors
@@ -203,7 +203,7 @@ def retries(case):
 
 
 def named_package(case):
-    start, command = f"{case.lab.infinity} run -q -n 1", "sh -c 'ls /usr/bin | grep -c ^ninja$ || true'"
+    start, command = "infinity run -q -n 1", "sh -c 'ls /usr/bin | grep -c ^ninja$ || true'"
     assert case.type(f"{start} {command}; {start} --with ninja-build {command}") == "0\n1\n"
 
 
@@ -213,9 +213,9 @@ def wrong_architecture(case):
     header[18:20] = (22).to_bytes(2, sys.byteorder)  # e_machine
     case.write("root/bin/sh", "#!")
     (case.folder / "root/bin/sh").write_bytes(header)
-    printed = case.type(f"tar -C root -cf root.tar .; ! {case.lab.infinity} run -n 1 --image root.tar sh -c true 2>&1")
+    printed = case.type("tar -C root -cf root.tar .; ! infinity run -n 1 --image root.tar sh -c true 2>&1")
     assert "Running" not in printed and "s390x needed" in printed, printed
-    printed = case.type(f"{case.lab.infinity} run --dry-run -n 1 --image root.tar sh -c true 2>&1")
+    printed = case.type("infinity run --dry-run -n 1 --image root.tar sh -c true 2>&1")
     assert "Would run" not in printed and "s390x needed" in printed, printed
 
 
@@ -225,7 +225,7 @@ def paths(case):
     data.mkdir()
     (data / "x").write_text("outside\n", encoding="utf-8")
     case.write("in.txt", "inside\n")
-    printed = case.type(f"echo private >~/private; API_TOKEN=private {case.lab.infinity} run -n 1 --input . --input ../data "
+    printed = case.type("echo private >~/private; API_TOKEN=private infinity run -n 1 --input . --input ../data "
                         "sh -c 'pwd; echo $HOME $API_TOKEN; cat $PWD/in.txt ../data/x; ls -A ~'")
     assert printed.split() == [str(case.folder), "/home/owner", "inside", "outside"], printed
 
@@ -233,7 +233,7 @@ def paths(case):
 def hosts_are_bare(case):
     for host in case.lab.hosts[1:-1]:
         assert case.lab.on(host, "sh", "-c", "ls /usr/bin/mpiexec /usr/bin/python3 /usr/bin/cc /usr/lib/*/libmpi* || true") == ""
-    assert "Open MPI" in case.type(f"! {case.lab.infinity} run --no-software -n 4 /bin/sh -c true 2>&1")
+    assert "Open MPI" in case.type("! infinity run --no-software -n 4 /bin/sh -c true 2>&1")
 
 
 def https(case):
@@ -241,7 +241,7 @@ def https(case):
     lab = case.lab
     case.type("openssl req -x509 -newkey ed25519 -nodes -subj /CN=example.org -keyout key.pem -out server.pem")
     lab.on(lab.hosts[1], lab.infinity, "host", "set", "--internet=yes")
-    fetch = f"{lab.infinity} run --wait --force --to . taskfetch --ignore-robots --retries 0 https://example.org/"
+    fetch = "infinity run --wait --force --to . taskfetch --ignore-robots --retries 0 https://example.org/"
     bundle = "/etc/ssl/certs/ca-certificates.crt"
     with subprocess.Popen([*lab.enter(lab.hosts[-1], "--net"), "python3", "-c", HTTPS_SERVER], cwd=case.folder,
                           stdout=subprocess.PIPE) as server:
@@ -366,16 +366,16 @@ def images(case):
     for name in ("root", "docker-archive", "oci-archive"):
         option = f"--image {images_dir}/{name}.tar"
         assert case.compare("-n 4 ./solver", r"sum (\d+)", options=option) == ["42"] * 4
-        printed = case.type(f"{case.lab.infinity} run {option} -n 1 sh -c 'command -v apt-get; echo $GREETING'")
+        printed = case.type(f"infinity run {option} -n 1 sh -c 'command -v apt-get; echo $GREETING'")
         assert printed.split() == ["/usr/bin/apt-get"] + (["hello"] if name != "root" else []), printed
-    assert "Debian" in case.type(f"{case.lab.infinity} run {option} -n 2 /usr/bin/cat /etc/os-release")
-    refused = case.type(f"{case.lab.infinity} run {option} /usr/bin/lmp 2>&1 || echo status $?")
+    assert "Debian" in case.type(f"infinity run {option} -n 2 /usr/bin/cat /etc/os-release")
+    refused = case.type(f"infinity run {option} /usr/bin/lmp 2>&1 || echo status $?")
     assert refused.startswith("infinity: cannot find the program") and "status 127" in refused, refused
 
 
 def cache(case):
     """Hosts list what the earlier cases left in their caches, and can clear it."""
-    case.type(f"{case.lab.infinity} run -N 2 sh -c true")
+    case.type("infinity run -N 2 sh -c true")
     for host in case.lab.hosts[1:-1]:
         assert json.loads(case.lab.on(host, case.lab.infinity, "cache", "--json"))
         case.lab.on(host, case.lab.infinity, "cache", "clear")
