@@ -16,6 +16,8 @@ typedef struct
   gpointer user_data;
   GPtrArray *delimiters; /* end markers of pending here-documents */
   guint nesting;
+  guint n_branches;       /* the `if` and `case` commands that have not ended */
+  gboolean is_after_test; /* whether the last command was `[` or `test`, followed by && or || */
 } Lexer;
 
 static void read_list (Lexer *lexer, char end, gboolean is_data);
@@ -166,6 +168,21 @@ is_word_at (GArray *words, guint from_end, const char *source)
          && g_str_equal (g_array_index (words, InfShellWord, words->len - from_end).source, source);
 }
 
+/* Call this after adding a word to @words. */
+static void
+note_branches (Lexer *lexer, GArray *words)
+{
+  g_array_index (words, InfShellWord, words->len - 1).is_conditional
+      = lexer->n_branches > 0 || lexer->is_after_test;
+  if (words->len > 1 && !is_word_at (words, 2, "then") && !is_word_at (words, 2, "else")
+      && !is_word_at (words, 2, "do") && !is_word_at (words, 2, "{"))
+    return;
+  if (is_word_at (words, 1, "if") || is_word_at (words, 1, "case"))
+    lexer->n_branches++;
+  else if (is_word_at (words, 1, "fi") || is_word_at (words, 1, "esac"))
+    lexer->n_branches -= lexer->n_branches > 0;
+}
+
 static void
 end_command (Lexer *lexer, GArray *words, gboolean is_data)
 {
@@ -217,6 +234,10 @@ read_list (Lexer *lexer, char end, gboolean is_data)
         {
           char separator = *lexer->at++;
 
+          if (words->len > 0)
+            lexer->is_after_test = strchr ("&|", separator)
+                                   && (is_word_at (words, 1, "]") || is_word_at (words, 1, "]]")
+                                       || is_word_at (words, words->len, "test"));
           end_command (lexer, words, is_data || is_pattern);
           if (separator == '\n')
             skip_here_documents (lexer);
@@ -227,6 +248,7 @@ read_list (Lexer *lexer, char end, gboolean is_data)
           InfShellWord word = read_word (lexer, is_pattern ? '\0' : end);
 
           g_array_append_val (words, word);
+          note_branches (lexer, words);
           if (is_word_at (words, 1, "esac"))
             is_pattern = FALSE;
           else if (is_word_at (words, 3, "case") && is_word_at (words, 1, "in"))

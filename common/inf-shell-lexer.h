@@ -6,11 +6,13 @@
  * InfShellWord:
  * @text: the word with its quotes removed; expansions such as $HOME are left as they are
  * @source: the word exactly as written in the script
+ * @is_conditional: whether it is in a branch of `if` or `case`, or follows `[ … ] &&`
  */
 typedef struct
 {
   char *text;
   char *source;
+  gboolean is_conditional;
 } InfShellWord;
 
 /**

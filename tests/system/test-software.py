@@ -49,6 +49,7 @@ server.serve_forever()
 
 # Prints what `conda shell.posix activate NAME` does, for environments beside it.
 FAKE_CONDA = """#!/bin/sh -e
+[ "$1" != info ] || exec echo https://me:secret@example.org/t/token/x
 prefix=$(cd "${0%/*}/../envs/${3:-..}" && pwd)
 [ "$2" != hook ] || exit 0
 echo "export PATH='$prefix/bin:${PATH#"$CONDA_PREFIX/bin:"}' CONDA_PREFIX='$prefix' CONDA_SHLVL=1"
@@ -119,6 +120,12 @@ def graphviz(case):
     assert case.compare("-n 1 dot -Tsvg graph.dot", r"^<.*")
 
 
+def tex(case):
+    """No package owns TeX's formats, font maps and file indexes."""
+    case.write("a.tex", r"\documentclass{article}\begin{document}$x^2$\end{document}")
+    assert case.compare("-n 1 pdflatex -halt-on-error ./a.tex", r"Output written on (.*page)")
+
+
 def shell_script(case):
     case.write("count.sh", "#!/bin/sh -e\necho $OMPI_COMM_WORLD_RANK | awk '{print $1 * 3}' |\n"
                "  python3 -c 'import decimal; print(\"value\", decimal.Decimal(input()) + 1)'\n")
@@ -154,9 +161,14 @@ def conda_activate(case):
     assert printed == ".\nenvs/a\nenvs/b 1\nenvs/a\nenvs/b 1\n. 1\n", printed
     printed = run_script(case, "conda activate a; tool; eval 'conda activate b'; tool", "PATH=~/mini/bin:$PATH", "sh")
     assert re.fullmatch(r"(?=.*envs/a\n)(?=.*cannot run 'conda activate b').*status 1\n", printed, re.S), printed
-    for line, reason in (("conda activate c", "cannot find"), ("source activate $(cat name)", "literally")):
-        printed = run_script(case, f"{line}; tool", base)
-        assert re.fullmatch(f"infinity: cannot send the software for .*{reason}.*\nstatus 125\n", printed), printed
+    printed = run_script(case, "if true; then :; fi; case a in a) ;; esac; conda activate c; tool", base)
+    assert re.fullmatch("infinity: cannot send the software for .*cannot find.*\nstatus 125\n", printed), printed
+    printed = run_script(case, """if false; then conda activate c; fi; case a in b) conda activate d ;; esac
+                         [ -e /cluster ] && conda activate e; source ~/mini/etc/profile.d/conda.sh; conda info
+                         for name in a b; do conda activate $name; tool; done
+                         source activate $(echo f); tool""", base)
+    assert printed.count("will fail if") == 4 and "https://example.org/x\nenvs/a\nenvs/b 1\n" in printed, printed
+    assert re.search(r"cannot run 'conda activate f'.*status 1\n", printed, re.S), printed
 
 
 def modules(case):
@@ -170,8 +182,8 @@ def modules(case):
                          module load cluster/2 solver 2>&1; solver; echo $?; {show}; ml purge; {show}""")
     assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\n//\nmodule: ignored.*\n7\n--a .* --flags//1\n//\n", printed), printed
     # A module file of the job's own could be someone else's.
-    printed = run_script(case, f"module use mods; module load solver; solver; echo $?; {show}")
-    assert printed.endswith("\n7\n--a --long --list --of --flags//0\n"), printed
+    printed = run_script(case, f"module use mods; for m in cluster solver; do module load $m; done; solver; echo $?; {show}")
+    assert "\n7\n--a --long --list --of --flags//0\n" in printed, printed
     case.type("test ! -e ~/written")
 
 
@@ -392,6 +404,7 @@ NEEDS = {
     home_prefix: SHELL,
     toolchain: ("/usr/bin/cmake", "cmake"),
     graphviz: ("/usr/bin/dot", "graphviz"),
+    tex: ("/usr/bin/pdflatex", "texlive-latex-base"),
     shell_script: PYTHON,
     venv: PYTHON,
     conda_activate: SHELL,

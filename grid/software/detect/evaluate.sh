@@ -31,6 +31,8 @@ evaluate_conda () {
   [ "$CONDA_PREFIX" ] || unset CONDA_SHLVL
   if [[ $2 != hook && $2 != *activate ]]; then
     _code=$("$@") || return
+    # The address of a channel can hold a login or a token.
+    _code=$(/bin/sed -E 's,://[^/]*@,://,g; s,(://[^/]+)/t/[^/]+,\1,g' <<<"$_code")
     printf 'O%s\n\0' "$_code" >&3
     return
   fi

@@ -43,16 +43,20 @@ get (const InfScanContext *context, const char *name)
   return g_environ_getenv (context->env, name);
 }
 
+/* The job fails if it reaches @command. It is refused only if that is certain. */
 static void
-refuse (InfScan *scan, const char *command, const char *reason)
+report_failure (InfScan *scan, const char *command, const char *reason)
 {
-  g_autofree char *shown = g_utf8_make_valid (command, -1);
+  g_autofree char *shown = g_strdelimit (g_utf8_make_valid (command, -1), "\n\r\033", '?');
 
-  /* Users cannot change an installed script, and the line may never run. If it does, it fails. */
-  if (!scan->is_in_installed_script && !scan->replay->error)
+  /* Users cannot change an installed script. */
+  if (scan->is_in_installed_script)
+    return;
+  if (scan->is_conditional || strpbrk (command, "$`"))
+    inf_scan_warn (scan, "'%s' will fail if the job reaches it: %s", shown, reason);
+  else if (!scan->replay->error)
     g_set_error (&scan->replay->error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                 "cannot send the software for '%s': %s", g_strdelimit (shown, "\n\r\033", '?'),
-                 reason);
+                 "cannot send the software for '%s': %s", shown, reason);
 }
 
 static void
@@ -225,8 +229,7 @@ add_software (InfScan *scan, const char *item, gboolean is_foreign)
   if (is_foreign
       && (strstr (below_home, "/.") || !matches ("/(bin|lib\\w*|share|include)(/|$)", path)))
     {
-      if (scan->notes)
-        g_ptr_array_add (scan->notes->own_files, g_strdup (item));
+      inf_scan_add_own_file (scan, item);
       return;
     }
   g_ptr_array_add (scan->replay->paths, g_strdup (item));
@@ -263,14 +266,14 @@ record_change (InfScan *scan, Command *command, const char *name, const char *be
     return;
   if (after && *after && inf_environment_is_secret (entry))
     {
-      if (scan->notes && !g_environ_getenv (scan->spec->env, name))
-        g_ptr_array_add (scan->notes->warnings,
-                         g_strdup_printf ("'%s' sets %s, which looks like a secret and is not "
-                                          "sent; if the job needs it, set it with -x",
-                                          command->text, name));
+      if (!g_environ_getenv (scan->spec->env, name))
+        inf_scan_warn (scan,
+                       "'%s' sets %s, which looks like a secret and is not sent; if the job needs "
+                       "it, set it with -x",
+                       command->text, name);
       return;
     }
-  /* The job's state must equal the scan's. */
+  /* The job selects a record by these two variables, so they are replaced and not edited. */
   inf_replay_append_change (command->code, name,
                             matches ("^(MODULEPATH|LOADEDMODULES)$", name) ? NULL : before, after);
   if (after)
@@ -370,7 +373,7 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   g_autoptr (GBytes) output = run (scan, context, (const char *const *)argv, visible, &error);
   if (!output)
     {
-      refuse (scan, text, error->message);
+      report_failure (scan, text, error->message);
       return FALSE;
     }
   g_auto (GStrv) status = list_items (output, 'X'), scripts = list_items (output, 'S');
@@ -406,7 +409,7 @@ is_computed (InfScan *scan, const char *tool, const char *const *args)
   g_autofree char *text = g_strconcat (tool, " ", words, NULL);
 
   if (strpbrk (words, "$`"))
-    refuse (scan, text, "the name is only known when the job runs; write it literally");
+    report_failure (scan, text, "the name is only known when the job runs; write it literally");
   return strpbrk (words, "$`") != NULL;
 }
 
@@ -510,9 +513,10 @@ activate (InfScan *scan, InfScanContext *context, const char *program, const cha
   if (is_computed (scan, "conda", args))
     return;
   if (!program)
-    refuse (scan, text, "conda is not installed on this machine, or is not in PATH");
+    report_failure (scan, text, "conda is not installed on this machine, or is not in PATH");
   else if (!evaluate (scan, context, "conda", program, args, sourced))
-    refuse (scan, text, "conda cannot find that environment on this machine; see 'conda env list'");
+    report_failure (scan, text,
+                    "conda cannot find that environment on this machine; see 'conda env list'");
   else if (get (context, "CONDA_PREFIX"))
     g_ptr_array_add (scan->replay->paths, g_strdup (get (context, "CONDA_PREFIX")));
 }
@@ -641,16 +645,16 @@ scan_activate_file (InfScan *scan, InfScanContext *context, const char *path,
   gboolean is_activate = !g_str_has_suffix (argv[0], "deactivate");
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
-  if (path ? !choose_conda (scan, context, path, "../conda") : strchr (argv[0], '/') != NULL)
+  /* A computed path with an argument probably leads to the usual conda. */
+  if (path ? !choose_conda (scan, context, path, "../conda")
+           : strchr (argv[0], '/') && !(argv[1] && strpbrk (argv[0], "$`")))
     {
       /* Without an argument, it may belong to a venv that the job creates. */
       if (!path && argv[1])
-        refuse (scan, argv[0], "there is no such file on this machine");
-      else if (!path && !strpbrk (argv[0], "$`") && !scan->is_in_installed_script && scan->notes)
-        g_ptr_array_add (scan->notes->warnings,
-                         g_strdup_printf ("the script sources '%s', which does not exist on this "
-                                          "machine",
-                                          argv[0]));
+        report_failure (scan, argv[0], "there is no such file on this machine");
+      else if (!path && !strpbrk (argv[0], "$`") && !scan->is_in_installed_script)
+        inf_scan_warn (scan, "the script sources '%s', which does not exist on this machine",
+                       argv[0]);
       return FALSE;
     }
   if (path)

@@ -21,6 +21,7 @@ typedef struct _InfScanBuild InfScanBuild;
  * @trusted: NAME=ENTRY for each entry of a variable that no script has set
  * @has_foreign_modules: whether module files from the job's directory are in use
  * @is_in_installed_script: whether the current shell script is not one of the job's own
+ * @is_conditional: whether the job may never reach the current command
  * @is_untrusted: whether a host, and not the user, has requested what is being scanned
  * @depth: how many commands enclose the current one
  */
@@ -44,6 +45,7 @@ typedef struct
   guint n_evaluations;
   gboolean has_foreign_modules;
   gboolean is_in_installed_script;
+  gboolean is_conditional;
   gboolean is_untrusted;
   guint depth;
   guint n_steps;

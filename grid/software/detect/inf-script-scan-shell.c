@@ -19,6 +19,7 @@ typedef struct
   const char *path;        /* $0; NULL for `sh -c` */
   const char *const *args; /* $@ */
   GHashTable *functions;   /* their names, which hide commands */
+  GHashTable *loops;       /* NAME -> the words of `for NAME in …`, until NAME is assigned */
   guint source_depth;
 } Shell;
 
@@ -160,7 +161,7 @@ expand_words (const Shell *shell, const InfShellWord *words, guint n_words, char
       else if (g_str_equal (text, "$@") || g_str_equal (text, "${@}") || g_str_equal (text, "$*"))
         for (const char *const *arg = shell->args; *arg; arg++)
           g_ptr_array_add (argv, g_strdup (*arg));
-      else if (*source == '$' && strchr (text, ' '))
+      else if (*source == '$' && source[1] != '(' && strchr (text, ' '))
         {
           g_auto (GStrv) fields = g_strsplit (text, " ", MAX_WORDS);
 
@@ -298,9 +299,8 @@ note_word (InfScan *scan, const char *word)
 }
 
 static void
-on_command (const InfShellWord *words, guint n_words, gpointer user_data)
+scan_words (Shell *shell, const InfShellWord *words, guint n_words)
 {
-  Shell *shell = user_data;
   g_autofree char *stdin_path = NULL;
 
   if (!inf_scan_step (shell->scan))
@@ -331,10 +331,17 @@ on_command (const InfShellWord *words, guint n_words, gpointer user_data)
     {
       for (; *first; first++)
         if (inf_environment_is_variable (*first))
-          inf_scan_context_assign (&shell->context, *first);
+          {
+            g_autofree char *name = g_strndup (*first, strcspn (*first, "="));
+
+            g_hash_table_remove (shell->loops, name);
+            inf_scan_context_assign (&shell->context, *first);
+          }
     }
   else if (scan_activation (shell, (const char *const *)argv))
     return;
+  else if (g_str_equal (*argv, "for") && argv[1] && g_strcmp0 (argv[2], "in") == 0)
+    g_hash_table_insert (shell->loops, g_strdup (argv[1]), g_strdupv (argv));
   else if (g_str_equal (*argv, "cd") && argv[1])
     change_directory (shell, argv[1]);
   else if ((g_str_equal (*argv, ".") || g_str_equal (*argv, "source")) && argv[1])
@@ -342,6 +349,51 @@ on_command (const InfShellWord *words, guint n_words, gpointer user_data)
   else if (!g_strv_contains (builtins, *argv)
            && (skips_functions || !g_hash_table_contains (shell->functions, *argv)))
     scan_simple_command (shell, first, argv, stdin_path);
+}
+
+/* Returns: (transfer full) (nullable): the words of a `for` loop, if the command activates software
+ *   whose name depends on the loop's variable */
+static char **
+find_activation_loop (const Shell *shell, const InfShellWord *words, guint n_words)
+{
+  g_autoptr (GString) line = g_string_new (NULL);
+  char **loop = NULL;
+
+  for (guint i = 0; i < n_words && g_hash_table_size (shell->loops) > 0; i++)
+    g_string_append_printf (line, "%s ", words[i].text);
+  if (!strchr (line->str, '$')
+      || !g_regex_match_simple ("\\b(module|ml|activate|(conda|mamba) run) ", line->str,
+                                G_REGEX_RAW, 0))
+    return NULL;
+  for (const char *at = line->str; !loop && (at = strchr (at, '$'));)
+    {
+      at += strspn (at, "${");
+      g_autofree char *name
+          = g_strndup (at, strspn (at, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "_"));
+
+      loop = g_hash_table_lookup (shell->loops, name);
+    }
+  return g_strdupv (loop);
+}
+
+static void
+on_command (const InfShellWord *words, guint n_words, gpointer user_data)
+{
+  Shell *shell = user_data;
+  g_auto (GStrv) loop = find_activation_loop (shell, words, n_words);
+  gboolean was_conditional = shell->scan->is_conditional;
+
+  shell->scan->is_conditional |= words->is_conditional;
+  if (!loop)
+    scan_words (shell, words, n_words);
+  for (guint i = 3; loop && loop[i]; i++)
+    {
+      g_autofree char *assignment = g_strconcat (loop[1], "=", loop[i], NULL);
+
+      inf_scan_context_assign (&shell->context, assignment);
+      scan_words (shell, words, n_words);
+    }
+  shell->scan->is_conditional = was_conditional;
 }
 
 static void
@@ -406,7 +458,9 @@ inf_scan_shell (InfScan *scan, const InfScanContext *context, const char *interp
 {
   gboolean has_command = FALSE;
   g_autoptr (GHashTable) functions = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  Shell shell = { .scan = scan, .functions = functions };
+  g_autoptr (GHashTable) loops
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_strfreev);
+  Shell shell = { .scan = scan, .functions = functions, .loops = loops };
 
   for (; *args && (**args == '-' || **args == '+'); args++)
     if ((*args)[1] != '-')

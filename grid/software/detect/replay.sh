@@ -39,7 +39,8 @@ _infinity_warn () {
 
 # Continuing would run the rest of the script with the wrong software.
 _infinity_fail () {
-  echo "infinity: cannot run '$1' in this job; write the name literally in a bash script" >&2
+  echo "infinity: cannot run '$1', because its software was not sent; check the name, and" \
+    "write it literally in a bash script" >&2
   [ -z "${_infinity_is_program-}" ] || kill "$PPID"
   exit 1
 }
