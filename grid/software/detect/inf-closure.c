@@ -272,11 +272,14 @@ is_standard_library (InfClosure *self, InfFile *dir)
 }
 
 static gboolean
-has_home_prefix (InfClosure *self, const InfFile *file)
+has_home_prefix (InfClosure *self, InfFile *file, const char *path)
 {
+  InfPrefix prefix;
+
   return S_ISREG (file->mode) && (file->mode & 0111) && g_str_equal (file->parent->name, "bin")
-         && self->places->home
-         && inf_program_has_home_prefix (file->path, self->places->home->path);
+         && inf_program_has_home_prefix (path, self->places->home_path)
+         && !inf_prefix_find (self->tree, file, self->places->user_dirs, &prefix)
+         && !is_queued (self, file) && !inf_dpkg_find_owner (self->dpkg, file->path);
 }
 
 /* Adds the directories that `make install` fills for the programs in @top/bin. The rest of @top may
@@ -328,8 +331,6 @@ claim (InfClosure *self, InfFile *file, InfUse use)
   if ((!is_new && use == INF_USE_SUPPORT) || claim_for_package (self, file, use) || file->part
       || claim_for_prefix (self, file))
     return;
-  if (use != INF_USE_SUPPORT && use != INF_USE_TASK && has_home_prefix (self, file))
-    add_home_prefix (self, file->parent->parent);
   if (!inf_job_places_is_input (self->places, file))
     {
       if (!file->target && (use == INF_USE_PROGRAM || use == INF_USE_COMMAND)
@@ -349,9 +350,8 @@ static void
 claim_steps (InfClosure *self, GPtrArray *steps, InfFile *file, InfUse use)
 {
   gboolean is_packaged = file->part && file->part->kind == INF_SOFTWARE_PART_PACKAGE;
-  /* The links to a loose program travel with it, unless they may also lead to its prefix. */
-  gboolean is_input = is_started (use) && inf_job_places_is_input (self->places, file)
-                      && !has_home_prefix (self, file);
+  /* The links to a loose program travel with it. */
+  gboolean is_input = is_started (use) && inf_job_places_is_input (self->places, file);
 
   for (guint i = 0; i < steps->len; i++)
     {
@@ -554,7 +554,12 @@ inf_closure_add_path (InfClosure *self, const char *path, InfUse use)
       claim (self, file, is_linked ? INF_USE_COMMAND : use);
       add_libraries (self, file, path, use);
     }
-  claim_steps (self, steps, file, use);
+  gboolean has_prefix
+      = use != INF_USE_SUPPORT && use != INF_USE_TASK && has_home_prefix (self, file, path);
+  if (has_prefix)
+    add_home_prefix (self, file->parent->parent);
+  /* Links that lead to a prefix are software, even if the program is an input. */
+  claim_steps (self, steps, file, has_prefix ? INF_USE_SUPPORT : use);
   return file;
 }
 

@@ -13,7 +13,8 @@ inf_job_places_new (InfFileTree *tree, const InfJobSpec *spec)
 {
   InfJobPlaces *self = g_new (InfJobPlaces, 1);
 
-  self->home = resolve (tree, spec->home_dir ? spec->home_dir : g_get_home_dir ());
+  self->home_path = spec->home_dir ? spec->home_dir : g_get_home_dir ();
+  self->home = resolve (tree, self->home_path);
   self->working_dir = resolve (tree, spec->working_dir);
   self->user_dirs = g_ptr_array_new ();
   if (self->home)

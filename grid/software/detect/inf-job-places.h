@@ -5,6 +5,7 @@
 
 /**
  * InfJobPlaces:
+ * @home_path: the user's home directory, whose links are not resolved
  * @home: (nullable): the user's home directory
  * @working_dir: (nullable): the job's working directory
  * @user_dirs: (element-type InfFile): those of the two that exist
@@ -14,6 +15,7 @@
  */
 typedef struct
 {
+  const char *home_path;
   InfFile *home;
   InfFile *working_dir;
   GPtrArray *user_dirs;

@@ -142,12 +142,13 @@ inf_prefix_dup_base_interpreter (const InfPrefix *prefix)
 
 /**
  * inf_program_has_home_prefix:
- * @path: a program. Links are followed
+ * @path: the absolute path by which the job reaches a program. Links are followed
  * @home: (nullable): the user's home directory
  *
  * The home directory itself and ~/.local are not prefixes, because they also hold the user's data.
  *
- * Returns: whether the program is in PREFIX/bin for a PREFIX below @home
+ * Returns: whether the program is in PREFIX/bin for a PREFIX below @home. A link such as ~/sw may
+ *   lead from there to another disk
  */
 gboolean
 inf_program_has_home_prefix (const char *path, const char *home)
@@ -159,7 +160,10 @@ inf_program_has_home_prefix (const char *path, const char *home)
   g_autofree char *bin = g_path_get_dirname (real), *top = g_path_get_dirname (bin);
   g_autofree char *local = g_build_filename (real_home, ".local", NULL);
   g_autofree char *real_local = realpath (local, NULL);
-  return g_str_has_suffix (bin, "/bin") && inf_path_is_within (top, real_home)
+  g_autofree char *named_top = g_canonicalize_filename ("../..", path);
+  g_autofree char *real_named_top = realpath (named_top, NULL);
+  gboolean is_linked = inf_path_is_within (named_top, home) && g_strcmp0 (real_named_top, top) == 0;
+  return g_str_has_suffix (bin, "/bin") && (is_linked || inf_path_is_within (top, real_home))
          && !g_str_equal (top, real_home) && g_strcmp0 (top, real_local) != 0;
 }
 

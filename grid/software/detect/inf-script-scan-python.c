@@ -606,7 +606,11 @@ locate (Python *python, const char *const *names)
       gboolean is_package = g_str_has_prefix (strrchr (file, '/'), "/__init__.");
       g_autofree char *parent = g_canonicalize_filename (is_package ? "../.." : "..", file);
       gboolean is_new = i == 0 || !g_str_equal (found[i], found[i - 2]);
-      SearchDir *dir = is_new && parent[1] ? add_dir (python, DIR_LINKED, parent) : NULL;
+      /* The reply can come from code in the job's directory, and must not select other files. */
+      gboolean is_module = g_regex_match_simple ("\\.(pyc?|so|zip|egg|whl)$", file, G_REGEX_RAW, 0)
+                           && g_file_test (file, G_FILE_TEST_IS_REGULAR);
+      SearchDir *dir
+          = is_new && is_module && parent[1] ? add_dir (python, DIR_LINKED, parent) : NULL;
 
       if (dir)
         {
@@ -749,8 +753,8 @@ static gboolean
 is_group_used (Python *python, const char *group)
 {
   g_autofree char *name = normalize (group, (gsize)-1);
-  g_autofree char *single = g_strdup_printf ("'%s'", group);
-  g_autofree char *twice = g_strdup_printf ("\"%s\"", group);
+  g_autofree char *single_quoted = g_strdup_printf ("'%s'", group);
+  g_autofree char *double_quoted = g_strdup_printf ("\"%s\"", group);
 
   if (g_str_equal (group, "console_scripts") || g_str_equal (group, "gui_scripts"))
     return FALSE;
@@ -759,7 +763,8 @@ is_group_used (Python *python, const char *group)
         && !g_ascii_isalpha (name[strlen (python->used->pdata[i])]))
       return TRUE;
   for (guint i = 0; i < python->loaders->len; i++)
-    if (strstr (python->loaders->pdata[i], single) || strstr (python->loaders->pdata[i], twice))
+    if (strstr (python->loaders->pdata[i], single_quoted)
+        || strstr (python->loaders->pdata[i], double_quoted))
       return TRUE;
   return FALSE;
 }

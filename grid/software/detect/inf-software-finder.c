@@ -631,6 +631,10 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
       inf_set_strv (&software->env,
                     inf_job_places_filter_env (places, tree, manifest, spec->software_env));
     }
+  /* Retries recognize only English messages, and some programs, such as R, bring translations. */
+  if (g_environ_getenv (env, "LANG") || g_environ_getenv (env, "LC_ALL")
+      || g_environ_getenv (env, "LC_MESSAGES"))
+    software->env = g_environ_setenv (software->env, "LANGUAGE", "C", TRUE);
   if (software->functions)
     add_tool_variables (software, spec->tool_env);
   inf_set_strv (&software->activated_env, g_strdupv (replay->env));
@@ -647,8 +651,8 @@ find_installed (InfSoftwareFinder *self, const InfJobSpec *spec, const char *con
  * @error: #INF_ERROR_NOT_FOUND if a program, a library, Open MPI or an entry of `spec->with` is
  *   missing; #INF_ERROR_UNSUPPORTED; #INF_ERROR_TOO_LARGE; #INF_ERROR_CANCELLED
  *
- * Runs only interpreters, in a sandbox. A program that is in no package or prefix is not in the
- * manifest, and neither are loose files inside the job's inputs.
+ * Runs only Python, conda and module files, in a sandbox. A program that is in no package or prefix
+ * is not in the manifest, and neither are loose files inside the job's inputs.
  *
  * Returns: (transfer full) (nullable): the job's software environment
  */

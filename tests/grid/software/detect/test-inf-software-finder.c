@@ -371,6 +371,7 @@ test_sends_locale_and_zone (Fixture *f, gconstpointer data)
   find (f, "@/home/work/job");
   assert_sent (f, "@/home/l/xx_YY.utf8/LC_NUMERIC @/home/z/Own !@/home/l/xx_ZZ !@/home/z/Other "
                   "!@/home/secret");
+  g_assert_cmpstr (g_environ_getenv (f->software->env, "LANGUAGE"), ==, "C");
   if (g_file_test ("/etc/localtime", G_FILE_TEST_EXISTS))
     assert_sent (f, "/etc/localtime");
 }
@@ -433,18 +434,20 @@ test_asks_python (Fixture *f, gconstpointer data)
   shell (f,
          "cd home; site=$(HOME=$PWD PYTHONUSERBASE=$PWD/.local /usr/bin/python3 -c "
          "'import site; print(site.getusersitepackages())');"
-         "mkdir -p $site coded source/other; ln -s $site site; cd site;"
+         "mkdir -p $site coded keys source/other; ln -s $site site; cd site;"
          "touch @/home/coded/a.py @/home/coded/private.py @/home/source/other/__init__.py;"
          "echo 'import sys; print(1); sys.path.append(\"@/home/\" + \"coded\")' >a.pth;"
          "echo 'import hook, sys; sys.meta_path.append(hook.Finder)' >b.pth;"
          "printf 'from importlib.util import spec_from_file_location as spec\\nclass Finder:\\n"
          " def find_spec(name, *rest):\\n"
+         "  if name == \"c\": return spec(name, \"@/home/keys/__init__.py\")\\n"
          "  if name == \"b\": return spec(name, \"@/home/source/other/__init__.py\")\\n' >hook.py;"
          "echo 'raise SystemExit' >@/home/work/os.py");
   g_strfreev (f->spec->args);
-  f->spec->args = g_strsplit ("-c;import a, b", ";", -1);
+  f->spec->args = g_strsplit ("-c;import a, b, c", ";", -1);
   find (f, "/usr/bin/python3");
   assert_sent (f, "@/home/coded/a.py @/home/source/other/__init__.py !@/home/coded/private.py");
+  assert_sent (f, "!@/home/keys");
 
   f->spec->args[1][0] = '#';
   retry (f, "python private,python b");
@@ -601,6 +604,13 @@ test_home_prefix (Fixture *f, gconstpointer data)
   assert_sent (f, "!@/home");
   find (f, "@/home/bin/a");
   assert_sent (f, "!@/home");
+
+  shell (f, "mv home/sw disk; ln -s @/disk home/sw");
+  find (f, "@/home/sw/now/bin/a");
+  assert_sent (f, expected);
+  inf_set_strv (&f->spec->args, g_strsplit (commands[1], " ", -1));
+  find (f, "/bin/sh");
+  assert_sent (f, expected);
 }
 
 static void
@@ -624,6 +634,20 @@ test_compilers_get_headers_and_libraries (Fixture *f, gconstpointer data)
   assert_sent (f, "/usr/bin/cc /usr/bin/ld /usr/include/stdio.h /usr/include/zstd.h "
                   "/usr/include/zlib.h @/home/x/include/x.h @/home/x/lib/libx.a "
                   "!/usr/include/sqlite3.h !@/home/x/lib/liby.a !@/home/x/notes !@/home/secret");
+}
+
+static void
+test_make_gets_only_the_commands_of_its_goals (Fixture *f, gconstpointer data)
+{
+  shell (f, "mkdir p; for c in make a b c d; do cp /bin/sh p/$c; done;"
+            "printf '%b\\n' '.PHONY: doc' 'OUT = x.dat' 'all: $(OUT)' '\\ta' '%.dat: %.in' '\\tb' "
+            "'docs doc: x.pdf' '\\tc' 'x.pdf:' '\\td' >home/work/Makefile");
+  set_variable (f, "PATH", "@/p");
+  find (f, "@/p/make");
+  assert_sent (f, "@/p/a @/p/b !@/p/c !@/p/d");
+  inf_set_strv (&f->spec->args, g_strsplit ("-c;make\nmake doc", ";", -1));
+  find (f, "/bin/sh");
+  assert_sent (f, "@/p/c @/p/d");
 }
 
 static void
@@ -744,6 +768,8 @@ main (int argc, char **argv)
     { "/software-finder/never-sends-system-secrets", test_never_sends_system_secrets },
     { "/software-finder/follows-dependencies", test_follows_dependencies },
     { "/software-finder/adds-generated-files", test_adds_generated_files },
+    { "/software-finder/make-gets-only-the-commands-of-its-goals",
+      test_make_gets_only_the_commands_of_its_goals },
     { "/software-finder/asks-python", test_asks_python },
     { "/software-finder/sends-optional-modules", test_sends_optional_modules },
     { "/software-finder/retries-add-only-unmodified-packages",
