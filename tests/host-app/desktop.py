@@ -40,7 +40,7 @@ def wait_for(what, condition):
         result = condition()
         if result:
             return result
-        time.sleep(0.05)
+        time.sleep(0.1)
     raise AssertionError(f"never came: {what}")
 
 
@@ -126,7 +126,7 @@ def _wait_for_display():
         with socket.socket(socket.AF_UNIX) as display:
             if display.connect_ex(f"/tmp/.X11-unix/X{number}") == 0:
                 return
-        time.sleep(0.05)
+        time.sleep(0.1)
     raise AssertionError("there is no display")
 
 
@@ -193,7 +193,7 @@ class App:
                 return result
             if self.process.poll() is not None:
                 raise AssertionError(f"the app ended with {self.process.returncode}")
-            time.sleep(0.05)
+            time.sleep(0.1)
         seen = "\n".join(self.describe())
         raise AssertionError(f"never came: {what}; there is\n{seen}")
 
@@ -355,7 +355,7 @@ class App:
         while time.monotonic() < deadline:
             if self.focused() != before:
                 return True
-            time.sleep(0.05)
+            time.sleep(0.1)
         return False
 
     def set_number(self, name, value):

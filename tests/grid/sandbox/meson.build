@@ -17,11 +17,13 @@ endforeach
 # AddressSanitizer would add its own memory to what this program holds.
 hold_memory = executable('hold-memory', 'hold-memory.c', dependencies: threads_dep,
   c_args: '-fno-sanitize=all', link_args: '-fno-sanitize=all')
-test('sandbox-memory',
-  executable('test-sandbox-memory', 'test-sandbox-memory.c',
-    link_with: test_job_lib, dependencies: grid_mpi_dep),
-  depends: [sandbox_test_programs, hold_memory],
-  suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
+memory_test = executable('test-sandbox-memory', 'test-sandbox-memory.c',
+  link_with: test_job_lib, dependencies: grid_mpi_dep)
+test('sandbox-memory', memory_test, args: ['-s', '/memory/busy'], depends: [sandbox_test_programs, hold_memory],
+  suite: ['mpi', 'root', 'namespaces'], protocol: 'tap', env: sandbox_test_env, timeout: 180, priority: 1)
+# These cases occupy four cores for ten seconds.
+test('sandbox-memory-busy', memory_test, args: ['-p', '/memory/busy'], depends: sandbox_test_programs,
+  suite: ['mpi', 'root', 'long'], protocol: 'tap', env: sandbox_test_env, timeout: 180)
 
 test('sandbox-root',
   executable('test-sandbox-root', 'test-sandbox-root.c',

@@ -151,7 +151,8 @@ main (int argc, char **argv)
       g_test_add_data_func (path, &kinds[i], test_limit_holds);
     }
   g_test_add_func ("/memory/python-is-not-overcounted", test_python_is_not_overcounted);
-  g_test_add_func ("/memory/short-forks-are-not-overcounted", test_short_forks_are_not_overcounted);
-  g_test_add_func ("/memory/shell-loops-are-not-paused", test_shell_loops_are_not_paused);
+  g_test_add_func ("/memory/busy/short-forks-are-not-overcounted",
+                   test_short_forks_are_not_overcounted);
+  g_test_add_func ("/memory/busy/shell-loops-are-not-paused", test_shell_loops_are_not_paused);
   return g_test_run ();
 }

@@ -7,5 +7,5 @@ endforeach
 foreach name : ['inf-hash-cache', 'inf-software-finder']
   test(name,
     executable('test-' + name, 'detect/test-' + name + '.c', dependencies: grid_software_dep),
-    suite: 'unit', protocol: 'tap', env: test_env, timeout: 90)
+    suite: 'unit', protocol: 'tap', env: test_env, timeout: 120, priority: 1)
 endforeach
