@@ -53,6 +53,7 @@ typedef struct
   const char *file; /* script being scanned; NULL for the command line */
   guint depth;      /* 1 in the first script */
   guint n_scripts;
+  GStrvBuilder *shell_scripts; /* nullable; receives the names of the files that shells read */
 
   Use directive; /* only in the first script, as in Slurm */
   Use foreign_directive;
@@ -277,7 +278,11 @@ scan_shell (Scan *scan, const InfShellWord *words, guint n_words)
         i += g_str_has_suffix (words[i].text, "o");
       }
   if (i < n_words && !is_inline)
-    scan_input (scan, words[i].text);
+    {
+      if (scan->shell_scripts && g_utf8_validate (words[i].text, -1, NULL))
+        g_strv_builder_add (scan->shell_scripts, get_base_name (words[i].text));
+      scan_input (scan, words[i].text);
+    }
   else if (i < n_words && scan->n_scripts++ < MAX_SCRIPTS)
     inf_shell_lex (words[i].text, &scan_funcs, scan);
 }
@@ -486,6 +491,21 @@ inf_batch_script_list_unsent_variables (const InfJobSpec *spec, char **env)
         g_strv_builder_add (unsent, name);
     }
   return g_strv_builder_end (unsent);
+}
+
+/* Returns: (transfer full): the base names of the files that the job sources or passes to a shell.
+ *   They need not exist. Blocks */
+char **
+inf_batch_script_list_shell_scripts (const InfJobSpec *spec)
+{
+  g_autoptr (GStrvBuilder) names = g_strv_builder_new ();
+  g_auto (Scan) scan = { .working_dir = inf_job_spec_get_working_dir (spec),
+                         .inputs = spec->inputs,
+                         .shell_scripts = names };
+
+  for (guint i = 0; i <= spec->commands->len; i++)
+    scan_program (&scan, inf_job_spec_get_program (spec, i), inf_job_spec_get_args (spec, i));
+  return g_strv_builder_end (names);
 }
 
 /**

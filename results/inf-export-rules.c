@@ -22,7 +22,8 @@ has_code_name (const char *path)
         &regex,
         g_regex_new ("(\\.(awk|bash|[cm]?js|class|cmake|csh|egg-link|jar|jl|ksh|lua|m|mex\\w*|mk|"
                      "nf|ninja|oct|php|pl|pm|pyc?|r|rb|sbatch|sh|slurm|smk|so(\\.\\d+)*|tcl|zsh)|"
-                     "(^|/)((gnumake|make|snake|rake|just)file|cmakelists\\.txt|meson\\.build|"
+                     "(^|/)((gnumake|make|snake|rake|just)file(\\.[^/]*)?|make\\.inc|latexmkrc|"
+                     "cmakelists\\.txt|meson\\.build|"
                      "sconstruct|nextflow\\.config|package\\.json|pyproject\\.toml|setup\\.cfg|"
                      "(pytest|tox)\\.ini|entry_points\\.txt|pkg_add))$",
                      G_REGEX_CASELESS, 0, NULL));
@@ -36,6 +37,19 @@ is_path_file (const InfExportFacts *facts)
 {
   return g_str_has_suffix (facts->path, ".pth")
          && (memcmp (facts->magic, "PK\3\4", 4) != 0 || strstr (facts->path, "-packages/"));
+}
+
+/* Detection reads sourced files and runs Tcl module files, whatever their names. A host that could
+ * change them would choose what the next job sends. */
+static gboolean
+is_code_file (const InfExportFacts *facts)
+{
+  const char *slash = strrchr (facts->path, '/');
+
+  return has_code_name (facts->path) || is_path_file (facts)
+         || memcmp (facts->magic, "#%Module", sizeof facts->magic) == 0
+         || g_strv_contains ((const char **)facts->manifest->shell_scripts,
+                             slash ? slash + 1 : facts->path);
 }
 
 /* Whether the job was a command such as "bash PATH" or "python3 -u PATH". */
@@ -138,7 +152,7 @@ inf_export_decide (const InfExportFacts *facts)
       = facts->is_requested
         || inf_output_filter_names_exactly (manifest->output_patterns, facts->job_path);
   gboolean is_trusted = is_named || facts->is_new_directory;
-  gboolean is_code = !is_directory && (has_code_name (path) || is_path_file (facts));
+  gboolean is_code = !is_directory && is_code_file (facts);
   gboolean is_compiled = memcmp (facts->local_magic, "\177ELF", 4) == 0;
   gboolean is_program = is_code || is_compiled || facts->local_is_executable
                         || memcmp (facts->local_magic, "#!", 2) == 0

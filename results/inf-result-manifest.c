@@ -214,6 +214,7 @@ static const InfField manifest_fields[] = {
   { "checkpoint-patterns", INF_STRV (Manifest, checkpoint_patterns), .flags = INF_FIELD_OPTIONAL },
   { "log-patterns", INF_STRV (Manifest, log_patterns), .flags = INF_FIELD_OPTIONAL },
   { "hidden-names", INF_STRV (Manifest, hidden_names), .flags = INF_FIELD_OPTIONAL },
+  { "shell-scripts", INF_STRV (Manifest, shell_scripts), .flags = INF_FIELD_OPTIONAL },
   { "skipped-folders", INF_STRV (Manifest, skipped_folders), .flags = INF_FIELD_OPTIONAL },
   { "search-path", INF_STRV (Manifest, search_path), .flags = INF_FIELD_OPTIONAL },
   { "nodes", INF_UINT32 (Manifest, nodes), .max = G_MAXINT },

@@ -94,6 +94,7 @@ typedef struct
  * @checkpoint_patterns: (array zero-terminated=1)
  * @log_patterns: (array zero-terminated=1): match a job script's output and error files
  * @hidden_names: (array zero-terminated=1): the hidden names that the job's script mentions
+ * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
  * @skipped_folders: (array zero-terminated=1): the folders that were left out of the inputs
  * @search_path: (array zero-terminated=1): the entries of the submitter's PATH
  * @nodes: the number of hosts
@@ -126,6 +127,7 @@ typedef struct
   char **checkpoint_patterns;
   char **log_patterns;
   char **hidden_names;
+  char **shell_scripts;
   char **skipped_folders;
   char **search_path;
   guint nodes;

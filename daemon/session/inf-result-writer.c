@@ -458,6 +458,7 @@ add_inputs (Writing *writing)
   if (!snapshot)
     return;
   inf_set_strv (&writing->manifest->hidden_names, g_strdupv (snapshot->hidden_names));
+  inf_set_strv (&writing->manifest->shell_scripts, g_strdupv (snapshot->shell_scripts));
   inf_set_strv (&writing->manifest->skipped_folders, g_strdupv (snapshot->skipped_folders));
   if (*snapshot->program_path)
     writing->manifest->program_path = g_strdup (snapshot->program_path);

@@ -1,5 +1,6 @@
 #include "grid/submit/inf-job-snapshot.h"
 
+#include "common/inf-batch-script.h"
 #include "common/inf-error.h"
 #include "common/inf-fd.h"
 #include "common/inf-sparse.h"
@@ -45,6 +46,7 @@ static const InfField snapshot_fields[] = {
   { "shared-paths", INF_STRV (InfJobSnapshot, shared_paths) },
   { "skipped-folders", INF_STRV (InfJobSnapshot, skipped_folders) },
   { "hidden-names", INF_STRV (InfJobSnapshot, hidden_names) },
+  { "shell-scripts", INF_STRV (InfJobSnapshot, shell_scripts) },
   { "large-files", INF_LIST (InfJobSnapshot, large_files, large_file_type) },
   { "manifest", INF_RECORD (InfJobSnapshot, manifest, inf_job_object_type) },
   { "software", INF_BYTES (InfJobSnapshot, software_fields), .flags = INF_FIELD_NULLABLE },
@@ -198,6 +200,7 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest, InfS
   snapshot->program_path = g_strdup (scan->program_paths->pdata[0]);
   snapshot->shared_paths = g_strdupv (scan->shared_paths);
   inf_set_strv (&snapshot->hidden_names, list_hidden_names (spec, scan));
+  inf_set_strv (&snapshot->shell_scripts, inf_batch_script_list_shell_scripts (spec));
   if (scan->skipped_folders->len > 0)
     inf_set_strv (&snapshot->skipped_folders, g_strdupv ((char **)scan->skipped_folders->pdata));
   expect_bytes (scan, copy);

@@ -19,6 +19,7 @@
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
  * @skipped_folders: (array zero-terminated=1): as in #InfInputScan
  * @hidden_names: (array zero-terminated=1): the hidden names in the command line and its scripts
+ * @shell_scripts: (array zero-terminated=1): the base names of the files that the job's shells read
  * @manifest: the encoded manifest of the job's software environment; all zero if it has none
  * @software: (nullable): the environment. A decoded snapshot has it only after
  *   inf_job_snapshot_load_software(). Its files are not copied to the store
@@ -35,6 +36,7 @@ typedef struct
   char **shared_paths;
   char **skipped_folders;
   char **hidden_names;
+  char **shell_scripts;
   InfJobObject manifest;
   InfSoftware *software;
 

@@ -125,6 +125,11 @@ test_host_cannot_plant_code (void)
                       "infinity results code --to . venv json.py 2>/dev/null; ls *.py venv/*\n"
                       "infinity job show code | grep -c 'outputs withheld\\|not copied'",
                       "json.py\nvenv/cfg\n3\n");
+  grid_assert_prints (grid,
+                      "job '. ./params; echo evil | tee params >local'\n"
+                      "echo '[ ! -e local ] || . $PWD/local' >params\n"
+                      "infinity run -q -i . --to . ./job; grep -ls evil params local || true",
+                      "*not copied*: local. *not overwritten*: params. *--force params\n");
 }
 
 /* The store has the content once, but the result needs it for every name. */
