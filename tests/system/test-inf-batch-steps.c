@@ -87,10 +87,12 @@ assert_failing_tasks (void)
                  "srun -O sh -c '[ $SLURM_PROCID = 1 ] && kill -SEGV $$; exit 200'; a=$?\n"
                  "srun -O -K sh -c '[ $SLURM_PROCID = 3 ] && exit 4; sleep 600' >/dev/null & b=$!\n"
                  "srun -O ./ranks 5 >/dev/null & c=$!\n"
+                 "srun -O sh -c 'sleep 600 & exit $((SLURM_PROCID + 6))' & e=$!\n"
                  "srun -O sh -c '[ $SLURM_PROCID = 3 ] && exit 6; ./ranks' >/dev/null; d=$?\n"
-                 "wait $b; b=$?; wait $c; c=$?; wait %1; echo $? $a $b $((c > 0)) $d",
+                 "wait $b; b=$?; wait $c; c=$?; wait $e; e=$?\n"
+                 "wait %1; echo $? $a $b $((c > 0)) $d $e",
                  "grep -c '^srun: task 3 on ash exited with status 3$' ../errors",
-                 "saved\n3 139 4 1 6\nstatus 0\n1\n");
+                 "saved\n3 139 4 1 6 9\nstatus 0\n1\n");
 }
 
 static void

@@ -98,7 +98,8 @@ await_hang (unsigned number, pid_t launcher, bool waits)
         sleep (WATCH_DELAY_S);
       else if (stays_idle (launcher) && inf_step_ranks_read (number, query, &after)
                && memcmp (&before, &after, sizeof after) == 0)
-        return status;
+        return are_independent () && after.highest_status > 0 ? (int)(after.highest_status & 0xff)
+                                                              : status;
     }
 }
 
