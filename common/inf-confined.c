@@ -204,7 +204,8 @@ GBytes *
 inf_confined_run (const char *const *argv, const char *const *environment, const char *working_dir,
                   guint timeout_ms, GError **error)
 {
-  return inf_confined_run_hiding (argv, environment, working_dir, NULL, NULL, timeout_ms, error);
+  return inf_confined_run_hiding (argv, environment, working_dir, NULL, NULL, NULL, timeout_ms,
+                                  error);
 }
 
 /* Bubblewrap cannot mount on a path that has an absolute link in it. */
@@ -234,13 +235,29 @@ list_mounts (const char *hidden_dir, const char *const *visible_paths)
   return mounts;
 }
 
-/* Like inf_confined_run(), but the nullable @hidden_dir contains only the @visible_paths. */
+static void
+add_mask (GString *mounts, const char *path)
+{
+  gboolean is_dir = g_file_test (path, G_FILE_TEST_IS_DIR);
+
+  add_option (mounts, is_dir ? "--tmpfs" : "--ro-bind");
+  add_option (mounts, is_dir ? path : "/dev/null");
+  if (is_dir)
+    add_option (mounts, "--remount-ro");
+  add_option (mounts, path);
+}
+
+/* Like inf_confined_run(), but the nullable @hidden_dir contains only the @visible_paths.
+ * The nullable @masked_paths, which have no links in them, lose their content. */
 GBytes *
 inf_confined_run_hiding (const char *const *argv, const char *const *environment,
                          const char *working_dir, const char *hidden_dir,
-                         const char *const *visible_paths, guint timeout_ms, GError **error)
+                         const char *const *visible_paths, const char *const *masked_paths,
+                         guint timeout_ms, GError **error)
 {
   g_autoptr (GString) mounts = list_mounts (hidden_dir, visible_paths);
+  for (; masked_paths && *masked_paths; masked_paths++)
+    add_mask (mounts, *masked_paths);
   inf_autofd int status_fd = memfd_create ("status", MFD_CLOEXEC);
   g_autoptr (GError) spawn_error = NULL;
   g_autoptr (GSubprocess) process

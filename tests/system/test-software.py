@@ -61,7 +61,7 @@ prepend-path PATH $env(HOME)/sw/1.0/bin
 prepend-path LD_LIBRARY_PATH $env(HOME)/sw/1.0/lib
 setenv SOLVER_FLAGS "--a --long --list --of --flags"
 setenv SOLVER_TOKEN hunter2
-setenv SOLVER_SEES [file exists $env(HOME)/private]
+setenv SOLVER_SEES [expr {[file exists $env(HOME)/private] || [file isfile mods/.env] || [file exists .git/config]}]
 catch {close [open $env(HOME)/written w]}
 """
 
@@ -175,6 +175,7 @@ def modules(case):
     case.write("solver.c", 'int scale (int); int main (void) { return scale (1); }\n')
     case.write("mods/solver/1.0", MODULE_FILE)
     case.type("""mkdir -p ~/sw/1.0/bin ~/sw/1.0/lib; cp -r mods ~/modulefiles; touch ~/private
+              mkdir .git; touch .git/config mods/.env
               echo 'int scale (int a) { return 7 * a; }' | cc -xc -shared -fPIC -o ~/sw/1.0/lib/libscale.so -
               cc -o ~/sw/1.0/bin/solver solver.c -L ~/sw/1.0/lib -lscale""")
     show = 'echo "$SOLVER_FLAGS/$SOLVER_TOKEN/$SOLVER_SEES"'

@@ -1,6 +1,7 @@
 #include "common/inf-confined.h"
 #include "common/inf-environment.h"
 #include "common/inf-error.h"
+#include "grid/job/inf-private-files.h"
 #include "grid/mpi/inf-step-protocol.h"
 #include "grid/software/detect/inf-script-scan-private.h"
 
@@ -329,6 +330,25 @@ record_scripts (Command *command, char **scripts, gboolean is_before, GPtrArray 
       }
 }
 
+/* Finds the files below @path that are never sent, such as .env. Follows no link. */
+static void
+list_private_files (const char *path, GStrvBuilder *files)
+{
+  g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
+
+  for (const char *name; dir && (name = g_dir_read_name (dir));)
+    {
+      g_autofree char *child = g_build_filename (path, name, NULL);
+
+      if (g_file_test (child, G_FILE_TEST_IS_SYMLINK))
+        continue;
+      if (inf_file_name_is_private (name))
+        g_strv_builder_add (files, child);
+      else
+        list_private_files (child, files);
+    }
+}
+
 static GBytes *
 run (InfScan *scan, const InfScanContext *context, const char *const *argv, char **visible,
      GError **error)
@@ -346,10 +366,21 @@ run (InfScan *scan, const InfScanContext *context, const char *const *argv, char
   g_strv_builder_addv (builder, (const char **)argv);
   g_auto (GStrv) command = g_strv_builder_end (builder);
   env = g_environ_setenv (env, "HOME", get_home (scan), TRUE);
-  return inf_confined_run_hiding (
-      (const char *const *)command, (const char *const *)env,
-      g_file_test (context->dir, G_FILE_TEST_IS_DIR) ? context->dir : "/",
-      visible ? get_home (scan) : NULL, (const char *const *)visible, TIMEOUT_MS, error);
+  g_autoptr (GStrvBuilder) private_files = g_strv_builder_new ();
+  for (char **path = visible; path && *path; path++)
+    {
+      g_autofree char *real = inf_scan_dup_real_path (*path);
+
+      /* Nothing is visible in the home directory unless it has its own entry. */
+      if (!inf_scan_is_below (get_home (scan), real))
+        list_private_files (real, private_files);
+    }
+  g_auto (GStrv) masked = g_strv_builder_end (private_files);
+  return inf_confined_run_hiding ((const char *const *)command, (const char *const *)env,
+                                  g_file_test (context->dir, G_FILE_TEST_IS_DIR) ? context->dir
+                                                                                 : "/",
+                                  visible ? get_home (scan) : NULL, (const char *const *)visible,
+                                  (const char *const *)masked, TIMEOUT_MS, error);
 }
 
 /* @tool: "conda", "module" or "ml"
