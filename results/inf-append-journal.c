@@ -7,6 +7,7 @@
 #include "results/inf-result-file.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 /* An export builds the extended file in its staging folder, saves a pending entry, and renames the
  * file into place. The rename is the commit: after a crash, a pending entry counts only if its
@@ -15,6 +16,7 @@
 typedef struct
 {
   char *directory; /* the destination, without symbolic links */
+  guint64 inode;   /* of that directory */
   char *path;
   InfJobObject content; /* the whole file, including the job's part */
   gboolean is_pending;
@@ -30,6 +32,7 @@ struct _InfAppendJournal
 
 static const InfField entry_fields[] = {
   { "directory", INF_FILENAME (Entry, directory) },
+  { "inode", INF_UINT64 (Entry, inode) },
   { "path", INF_STRING (Entry, path) },
   { "content", INF_RECORD (Entry, content, inf_job_object_type) },
   { "pending", INF_BOOLEAN (Entry, is_pending) },
@@ -79,8 +82,16 @@ inf_append_journal_open (const char *result_dir, const char *staging_name, GErro
   return inf_append_journal_settle (journal, error) ? g_steal_pointer (&journal) : NULL;
 }
 
-/* Returns: whether the file @fd, at @path in @directory, has received the job's part. A file in
- *   a directory that was moved or copied since is recognized by its content */
+static guint64
+read_inode (const char *directory)
+{
+  struct stat info;
+
+  return stat (directory, &info) == 0 ? info.st_ino : 0;
+}
+
+/* Returns: whether the file @fd, at @path in @directory, has received the job's part. A directory
+ *   that was moved since is recognized by its inode and the file's content */
 gboolean
 inf_append_journal_has (const InfAppendJournal *journal, const char *directory, const char *path,
                         int fd)
@@ -91,7 +102,9 @@ inf_append_journal_has (const InfAppendJournal *journal, const char *directory, 
 
       if (g_str_equal (entry->path, path)
           && (g_str_equal (entry->directory, directory)
-              || inf_result_file_extends (fd, entry->content.sha256, entry->content.size_bytes)))
+              || (entry->inode == read_inode (directory)
+                  && inf_result_file_extends (fd, entry->content.sha256,
+                                              entry->content.size_bytes))))
         return TRUE;
     }
   return FALSE;
@@ -102,7 +115,7 @@ gboolean
 inf_append_journal_add (InfAppendJournal *journal, const char *directory, const char *path,
                         int staged_fd, GError **error)
 {
-  Entry entry = { (char *)directory, (char *)path, .is_pending = TRUE };
+  Entry entry = { (char *)directory, read_inode (directory), (char *)path, .is_pending = TRUE };
 
   if (!inf_sparse_copy (staged_fd, -1, G_MAXUINT64, NULL, entry.content.sha256,
                         &entry.content.size_bytes, error))

@@ -450,6 +450,19 @@ test_only_lines_are_appended (Fixture *f, gconstpointer data)
   assert_content ("to/table", "n\n1\n2\n");
 }
 
+/* The local row is another job's. */
+static void
+test_other_directories_do_not_count (Fixture *f, gconstpointer data)
+{
+  add_extended (f, "table", "n\n", "n\n1\n");
+  g_assert_true (inf_results_finish (f->results, "job", f->manifest, NULL));
+  inf_export_report_free (inf_results_export (f->results, "job", NULL, "other", FALSE, NULL, NULL));
+  assert_content ("other/table", "n\n1\n");
+  write_local ("table", "n\n1\n", 0644);
+  inf_export_report_free (inf_results_export (f->results, "job", NULL, "to", FALSE, NULL, NULL));
+  assert_content ("to/table", "n\n1\n1\n");
+}
+
 static gpointer
 export_in_thread (gpointer name)
 {
@@ -550,6 +563,7 @@ main (int argc, char **argv)
   ADD ("link-targets", test_links_need_new_targets);
   ADD ("beside", test_conflict_is_written_once);
   ADD ("append", test_only_lines_are_appended);
+  ADD ("append-elsewhere", test_other_directories_do_not_count);
   ADD ("append-concurrently", test_equal_rows_arrive_once_each);
   ADD ("crash-before-rename", test_append_survives_a_crash);
   g_test_add ("/export/crash-after-rename", Fixture, "", set_up, test_append_survives_a_crash,
