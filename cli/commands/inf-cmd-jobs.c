@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #define JOBS_PER_PAGE 1000
+#define MAX_NAMED_UNDELIVERED 3
 #define EXPLAIN_AFTER_S 3 /* delay before explaining a slow request */
 
 static gboolean opt_all;
@@ -78,6 +79,31 @@ list_jobs (InfDBusJobs1 *jobs, const char *filter, GError **error)
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
 
+/* A job leaves the list of active jobs when it ends, so this could otherwise go unnoticed. */
+static gboolean
+warn_of_undelivered (InfDBusJobs1 *jobs, GError **error)
+{
+  g_autoptr (GVariant) rows = NULL;
+  g_autoptr (GPtrArray) newest = NULL;
+  g_autoptr (GString) names = g_string_new (NULL);
+  guint32 total;
+
+  if (!inf_dbus_jobs1_call_list_range_sync (jobs, "undelivered", 0, MAX_NAMED_UNDELIVERED, &total,
+                                            &rows, NULL, error)
+      || !(newest = inf_record_list_from_variant (&inf_job_view_type, rows, error)))
+    return FALSE;
+  for (guint i = 0; i < newest->len; i++)
+    g_string_append_printf (names, "%s%s", i > 0 ? ", " : "",
+                            ((InfJobView *)newest->pdata[i])->name);
+  if (total > newest->len)
+    g_string_append_printf (names, " and %u more", total - newest->len);
+  if (total > 0)
+    inf_terminal_message ("Warning: some outputs of %s were not delivered. Run 'infinity job show "
+                          "JOB' for details, or 'infinity job rm JOB' to dismiss this.",
+                          names->str);
+  return TRUE;
+}
+
 static int
 run_jobs (char **arguments, GError **error)
 {
@@ -94,11 +120,15 @@ run_jobs (char **arguments, GError **error)
   list = jobs ? list_jobs (jobs, filter, error) : NULL;
   if (!list)
     return INF_EXIT_FAILURE;
-  return inf_list_print (inf_job_columns, "id", list,
-                         opt_all     ? "No jobs have been submitted from this node."
-                         : opt_state ? "No jobs are in that state."
-                                     : "No active jobs. Use --all to include finished jobs.",
-                         error);
+  status = inf_list_print (inf_job_columns, "id", list,
+                           opt_all     ? "No jobs have been submitted from this node."
+                           : opt_state ? "No jobs are in that state."
+                                       : "No active jobs. Use --all to include finished jobs.",
+                           error);
+  if (status != INF_EXIT_SUCCESS || opt_all || opt_state || inf_list_options.is_quiet
+      || inf_list_options.is_json)
+    return status;
+  return warn_of_undelivered (jobs, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
 static int

@@ -446,6 +446,7 @@ list_jobs (InfOp *op, const char *filter, guint offset, guint limit, gboolean ha
   Listing *listing = inf_op_set_data (op, &(Listing){ has_total }, sizeof *listing);
 
   if (!g_str_equal (filter, INF_JOB_FILTER_ALL) && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
+      && !g_str_equal (filter, INF_JOB_FILTER_UNDELIVERED)
       && !g_strv_contains (inf_job_state_names, filter))
     {
       inf_error_set (error, INF_ERROR_INVALID, "unknown job state '%s'", filter);

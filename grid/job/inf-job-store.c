@@ -26,12 +26,13 @@ static const char tables[]
       "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
       "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
       /* `save_error` is why the result was not saved. */
-      "  save_error TEXT);"
+      "  save_error TEXT, undelivered INTEGER NOT NULL);"
       /* Each kind of job listing has an index, so that no listing reads jobs that it does not
        * show. */
       "CREATE INDEX jobs_by_time ON jobs (submitted_unix_us);"
       "CREATE INDEX jobs_by_end ON jobs (finished, submitted_unix_us);"
       "CREATE INDEX jobs_by_state ON jobs (state, submitted_unix_us);"
+      "CREATE INDEX jobs_by_delivery ON jobs (undelivered, submitted_unix_us);"
       "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
       "CREATE TABLE names (base TEXT PRIMARY KEY NOT NULL, last INTEGER NOT NULL);"
       /* Each row lists the output files from one host in one attempt, until the result is saved. */
@@ -147,17 +148,20 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
 {
   g_autoptr (GBytes) spec = inf_message_encode (&inf_job_spec_stored_type, job->spec);
   g_autoptr (GBytes) record = inf_message_encode (&inf_job_type, job);
+  gboolean is_undelivered
+      = job->save_error || job->has_lost_outputs || job->undelivered[0] || job->withheld[0];
 
-  return inf_db_execute (store->db, error,
-                         "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) "
-                         "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, reason = ?5, "
-                         "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10",
-                         INF_DB_TEXT (job->id_text), INF_DB_TEXT (job->name),
-                         INF_DB_TEXT (inf_job_state_to_text (job->state)),
-                         INF_DB_INT (inf_job_is_finished (job)), INF_DB_TEXT (job->reason),
-                         INF_DB_INT (job->submitted_unix_us),
-                         INF_DB_INT ((gint64)inf_job_get_spent_ucredits (job)), INF_DB_BYTES (spec),
-                         INF_DB_BYTES (record), INF_DB_TEXT (job->save_error))
+  return inf_db_execute (
+             store->db, error,
+             "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11) "
+             "ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, reason = ?5, "
+             "spent_ucredits = ?7, spec = ?8, record = ?9, save_error = ?10, undelivered = ?11",
+             INF_DB_TEXT (job->id_text), INF_DB_TEXT (job->name),
+             INF_DB_TEXT (inf_job_state_to_text (job->state)),
+             INF_DB_INT (inf_job_is_finished (job)), INF_DB_TEXT (job->reason),
+             INF_DB_INT (job->submitted_unix_us),
+             INF_DB_INT ((gint64)inf_job_get_spent_ucredits (job)), INF_DB_BYTES (spec),
+             INF_DB_BYTES (record), INF_DB_TEXT (job->save_error), INF_DB_INT (is_undelivered))
          && (!inf_job_is_finished (job) || job->save_error || delete_parts (store, job, error));
 }
 
@@ -348,7 +352,8 @@ count_jobs (InfJobStore *store, const char *where, const char *filter, guint *re
 
 /**
  * inf_job_store_select:
- * @filter: %INF_JOB_FILTER_ALL, %INF_JOB_FILTER_ACTIVE for unfinished jobs, or a state name
+ * @filter: %INF_JOB_FILTER_ALL, %INF_JOB_FILTER_ACTIVE for unfinished jobs,
+ *   %INF_JOB_FILTER_UNDELIVERED for jobs with outputs that the user lacks, or a state name
  * @offset: the number of rows to skip
  * @limit: the maximum number of rows
  * @ret_total: (out) (optional): the number of jobs that match @filter
@@ -360,9 +365,10 @@ InfJobRows *
 inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guint limit,
                       guint *ret_total, GError **error)
 {
-  gboolean is_state
-      = !g_str_equal (filter, INF_JOB_FILTER_ALL) && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE);
-  const char *where = is_state ? "WHERE state = ?1" : *filter ? "WHERE finished = 0" : "";
+  const char *where = g_str_equal (filter, INF_JOB_FILTER_ALL)           ? ""
+                      : g_str_equal (filter, INF_JOB_FILTER_ACTIVE)      ? "WHERE finished = 0"
+                      : g_str_equal (filter, INF_JOB_FILTER_UNDELIVERED) ? "WHERE undelivered = 1"
+                                                                         : "WHERE state = ?1";
   g_autofree char *sql
       = g_strconcat ("SELECT " COLUMNS " FROM jobs ", where,
                      " ORDER BY submitted_unix_us DESC, rowid DESC LIMIT ?2 OFFSET ?3", NULL);

@@ -7,6 +7,7 @@
 
 #define INF_JOB_FILTER_ALL ""
 #define INF_JOB_FILTER_ACTIVE "active"
+#define INF_JOB_FILTER_UNDELIVERED "undelivered"
 
 typedef struct _InfJobStore InfJobStore;
 

@@ -69,11 +69,12 @@ test_conflicts (void)
       "infinity submit -q --name sums --to . ./job >/dev/null\n"
       "infinity job wait sums 2>log; echo $?; cat 'my sum' 'my sum.sums-1' more\n"
       "infinity jobs --all | grep -c 'sums-1 .* done .*outputs not delivered'\n"
-      "infinity results sums --to . 2>/dev/null; echo $?\n"
+      "warnings () { infinity jobs 2>&1 | grep -c 'outputs of sums-1.* not delivered'; }\n"
+      "warnings; infinity results sums --to . 2>/dev/null; echo $?\n"
       "eval \"$(sed -n 's/.*: my sum. .* To overwrite them, run: //p' log)\" 2>/dev/null\n"
       "echo $?; cat 'my sum'; infinity job show sums | grep -c 'not delivered\\|Error'\n"
-      "infinity job wait -q sums; echo $?",
-      "125\nmine\nnew\nnew\n1\n125\n0\nnew\n0\n0\n");
+      "infinity job wait -q sums; echo $?; warnings",
+      "125\nmine\nnew\nnew\n1\n1\n125\n0\nnew\n0\n0\n0\n");
 }
 
 /* The hosts are stopped until all jobs have their inputs. */
