@@ -282,6 +282,17 @@ check_plan (const InfJobSpec *spec, GError **error)
 
   if (!plan || !warn_of_unknown_excluded (spec, error))
     return NULL;
+  /* With whole hosts, only the plan shows that the job is too small for its script. */
+  if (!plan->is_possible && inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS)
+      && plan->cause->requested > inf_job_spec_count_ranks (spec) * MAX (spec->cpus_per_rank, 1)
+      && spec->step_slots > plan->cause->found && spec->is_exclusive)
+    {
+      inf_error_set (error, INF_ERROR_INVALID,
+                     "the script calls srun or mpirun with tasks for %u slots, but the job's hosts "
+                     "have at most %u; raise --nodes, or lower the -n of that call",
+                     spec->step_slots, (guint)plan->cause->found);
+      return NULL;
+    }
   if (!plan->is_possible && !spec->wait_for_hosts)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, inf_job_report_get_reason (plan));

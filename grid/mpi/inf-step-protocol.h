@@ -38,9 +38,10 @@
 /* If set, a failed rank then waits. It hides its failure from the launcher if it receives a byte.
  */
 #define INF_STEP_INDEPENDENT_VARIABLE "INFINITY_INDEPENDENT"
-/* The ranks' OMP_NUM_THREADS in a job script, unless the user has chosen one. It replaces the
- * script's default, which ends with a space to tell it from a value that the script sets. */
+/* The ranks' OMP_NUM_THREADS in a job script, unless the user has chosen one. */
 #define INF_STEP_THREADS_VARIABLE "INFINITY_RANK_THREADS"
+/* The script's own initial OMP_NUM_THREADS. A rank that inherits it gets the above instead. */
+#define INF_STEP_SCRIPT_THREADS_VARIABLE "INFINITY_SCRIPT_THREADS"
 /* If set, a job script's mpirun may use more slots than the job has tasks, even without -n. */
 #define INF_STEP_ALL_SLOTS_VARIABLE "INFINITY_ALL_SLOTS"
 /* The real mpiexec, for a job script's commands. */

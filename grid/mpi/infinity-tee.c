@@ -566,8 +566,9 @@ static void
 restore_rank_threads (void)
 {
   const char *threads = getenv ("OMP_NUM_THREADS"), *own = getenv (INF_STEP_THREADS_VARIABLE);
+  const char *initial = getenv (INF_STEP_SCRIPT_THREADS_VARIABLE);
 
-  if (own && threads && *threads && threads[strlen (threads) - 1] == ' ')
+  if (own && threads && initial && strcmp (threads, initial) == 0)
     setenv ("OMP_NUM_THREADS", own, 1);
 }
 

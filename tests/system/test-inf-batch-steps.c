@@ -111,6 +111,20 @@ test_threads (void)
                  "job '#SBATCH -n 2\nnproc; srun -n1 nproc'\n"
                  "infinity run -q -x OMP_NUM_THREADS=5 ./job",
                  "2 1 1 1 1\n2 2 2 2 2\nstatus 0\n5\n5\n");
+  assert_script ("export OMP_NUM_THREADS=${OMP_NUM_THREADS:-1}\n"
+                 "echo run-$OMP_NUM_THREADS.log $(srun -n1 nproc)",
+                 "", "run-2.log 1\nstatus 0\n");
+}
+
+/* The submitter would refuse a task's connection, and the task would then be killed. */
+static void
+test_only_the_script_fetches_input (void)
+{
+  grid_assert_prints (grid,
+                      "job '#SBATCH -N 2\ncat; for host in elm ash; do srun -n1 -w $host \\\n"
+                      "  sh -c \"sleep 0.5; echo \\$INFINITY_HOST\"; done'\n"
+                      "echo in | infinity run -q ./job",
+                      "in\nelm\nash\n");
 }
 
 static void
@@ -123,8 +137,8 @@ test_exclusive (void)
       "infinity run -q --wait ./job\n"
       "job '#SBATCH -n 1 --exclusive\necho $SLURM_NTASKS $(srun -n 2 echo 1; mpirun -n 2 echo 2)'\n"
       "infinity run -q --wait ./job\n"
-      "job '#SBATCH -N 2 --exclusive\nsrun -n 5 true'; infinity run -q ./job",
-      "2(x2) 2 1 1 2 2 2 2\n1 1 1 2 2\n*not enough free slots: 4 of 5*");
+      "job '#SBATCH -N 2 --exclusive\nsrun -n 5 true'; infinity submit -q ./job",
+      "2(x2) 2 1 1 2 2 2 2\n1 1 1 2 2\n*tasks for 5 slots, but*at most 4;*");
 }
 
 /* The replaced launcher exits with status 0 after it has lost a rank, started too few, or stopped
@@ -293,6 +307,7 @@ add_tests (void)
   g_test_add_func ("/batch-steps/working-directory", test_working_directory_is_searched);
   g_test_add_func ("/batch-steps/failing-task", test_failing_task);
   g_test_add_func ("/batch-steps/threads", test_threads);
+  g_test_add_func ("/batch-steps/input", test_only_the_script_fetches_input);
   g_test_add_func ("/batch-steps/exclusive", test_exclusive);
   g_test_add_func ("/batch-steps/lost-ranks", test_lost_ranks);
   g_test_add_func ("/batch-steps/whole-lines", test_whole_lines);

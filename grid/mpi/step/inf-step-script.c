@@ -57,15 +57,42 @@ set_variables (void)
     setenv ("OMPI_PRTERUN", INF_STEP_COMMAND_DIR "/mpirun", 1);
   setenv ("SLURM_TASKS_PER_NODE", inf_step_hosts_format_counts (&hosts, tasks), 1);
   setenv ("SLURM_JOB_CPUS_PER_NODE", inf_step_hosts_format_counts (&hosts, cpus), 1);
-  const char *rank_threads = getenv (INF_STEP_THREADS_VARIABLE);
-  char threads[16];
-  /* OpenMP allows white space around a value. */
-  snprintf (threads, sizeof threads, "%u ", cpus[0]);
-  if (rank_threads && (unsigned)atoi (rank_threads) != cpus[0])
-    setenv ("OMP_NUM_THREADS", threads, 1);
   inf_step_set_number ("SLURM_JOB_UID", getuid ());
   inf_step_set_number ("SLURM_JOB_GID", getgid ());
   inf_step_task_set_place (0, 0, 0, hosts.items[0].name);
+}
+
+/* Returns whether a line of @script sets OMP_NUM_THREADS without using its old value. */
+static bool
+replaces_threads (const char *script)
+{
+  FILE *file = fopen (script, "re");
+  bool is_found = false;
+
+  for (char line[4096]; file && !is_found && fgets (line, sizeof line, file);)
+    {
+      const char *name = strstr (line, "OMP_NUM_THREADS=");
+
+      is_found = name && line[strspn (line, " \t")] != '#' && !strstr (name + 1, "OMP_NUM_THREADS");
+    }
+  if (file)
+    fclose (file);
+  return is_found;
+}
+
+/* If @script may set the same number itself, a space tells the two apart. OpenMP allows that. */
+static void
+set_threads (const char *script)
+{
+  const char *rank_threads = getenv (INF_STEP_THREADS_VARIABLE);
+  char threads[16];
+
+  if (!rank_threads || (unsigned)atoi (rank_threads) == hosts.items[0].n_cpus)
+    return;
+  snprintf (threads, sizeof threads, replaces_threads (script) ? "%u " : "%u",
+            hosts.items[0].n_cpus);
+  setenv ("OMP_NUM_THREADS", threads, 1);
+  setenv (INF_STEP_SCRIPT_THREADS_VARIABLE, threads, 1);
 }
 
 /* Puts Infinity's commands first in PATH. A launcher that is only a name is looked up before. */
@@ -236,6 +263,7 @@ inf_step_script_run (const char *output, const char *error, char **argv)
       || !add_commands () || !inf_step_is_first_time (INF_STEP_SCRIPT_FILE))
     return inf_step_fail ("cannot create files in %s", INF_STEP_DIR);
   set_variables ();
+  set_threads (argv[0]);
   int flags = inf_step_task_appends_by_default () ? 0 : O_TRUNC;
   if ((files[0] = inf_step_task_open_output (output, flags)) < 0
       || (files[1] = inf_step_task_open_output (error, flags)) < 0)
