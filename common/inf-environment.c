@@ -12,7 +12,7 @@
 
 static const char secret_pattern[]
     = "(?i)^[^=]*(TOKEN|SECRET|PASS(W|PHRASE|FILE|CODE|\\d*[_=])|KEY|CRED|AUTH|COOKIE|LICEN[CS]E"
-      "|PRIVATE|\\wPWD)|^(\\w*_)?(PWD|PAT|PW|PIN|OTP|PSK|JWT)\\d*[_=]"
+      "|PRIVATE|BEARER|PSWD|\\wPWD|\\wPW=)|^(\\w*_)?(PWD|PAT|PW|PIN|OTP|PSK|JWT)\\d*[_=]"
       /* A value can hold a login, as in a URL or a connection string. */
       "|://[^/]*@|=[^/:]+:[^/]+@|=.*(token|secret|passw(or)?d|pwd|key)=";
 

@@ -76,6 +76,7 @@ test_selects_variables (void)
                                           "AWS_SECRET_ACCESS_KEY=abc",
                                           "API_TOKEN_FILE=/home/u/token",
                                           "MYSQL_PWD=a",
+                                          "DBPW=a",
                                           "GH_PAT=a",
                                           "db_pw=1",
                                           "DB=pg://me:a@db",
