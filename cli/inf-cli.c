@@ -262,6 +262,8 @@ inf_cli_main (int argc, char **argv)
       return INF_EXIT_FAILURE;
     }
   setlocale (LC_ALL, "");
+  /* Messages are in English, where a comma separates thousands: "1,560 credits". */
+  setlocale (LC_NUMERIC, "C");
   g_set_prgname ("infinity");
   inf_cli_register_commands ();
   command = inf_command_find (argv + 1, &n_words);

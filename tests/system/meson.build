@@ -201,7 +201,7 @@ test('grid-software', software_test,
   suite: ['lab', 'root'], protocol: 'tap', env: test_env, timeout: 240, depends: grid_programs, priority: 2)
 test('grid-software-large', software_test,
   args: [meson.project_build_root(), 'lammps', 'fortran_with_lapack', 'python_with_numpy', 'python_user_site',
-    'toolchain', 'graphviz', 'tex',
+    'toolchain', 'graphviz', 'locale', 'tex',
     'real_conda_activate',
     'r_user_library', 'r_with_rmpi', 'conda', 'images'],
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 1800, depends: grid_programs)

@@ -152,6 +152,7 @@ def conda_activate(case):
                 mkdir -p $env/bin $env/conda-meta $env/etc/conda/activate.d
                 printf '#!/bin/sh\\necho %s $MODE\\n' $env >$env/bin/tool; chmod +x $env/bin/tool
               done
+              echo : >etc/conda/activate.d/a.sh
               echo 'export MODE=$SLURM_NTASKS' >envs/b/etc/conda/activate.d/a.sh""")
     base = "export CONDA_PREFIX=~/mini PATH=~/mini/bin:$PATH"
     printed = run_script(case, """set -eu; source ~/.bashrc; tool; eval "$(conda shell.bash hook)"
@@ -159,6 +160,8 @@ def conda_activate(case):
                          srun conda run -n b tool; tool; source ~/mini/bin/activate b; tool
                          conda deactivate; tool""", base)
     assert printed == ".\nenvs/a\nenvs/b 1\nenvs/a\nenvs/b 1\n. 1\n", printed
+    printed = run_script(case, 'eval "$(conda shell.bash hook)"; conda activate a; tool; conda deactivate', "PATH=~/mini/bin:$PATH")
+    assert printed == "envs/a\n", printed
     printed = run_script(case, "conda activate a; tool; eval 'conda activate b'; tool", "PATH=~/mini/bin:$PATH", "sh")
     assert re.fullmatch(r"(?=.*envs/a\n)(?=.*cannot run 'conda activate b').*status 1\n", printed, re.S), printed
     printed = run_script(case, "if true; then :; fi; case a in a) ;; esac; conda activate c; tool", base)
@@ -181,11 +184,18 @@ def modules(case):
     show = 'echo "$SOLVER_FLAGS/$SOLVER_TOKEN/$SOLVER_SEES"'
     printed = run_script(case, f"""source /etc/profile.d/lmod.sh; module use ~/modulefiles; {show}
                          module load cluster/2 solver 2>&1; solver; echo $?; {show}; ml purge; {show}""")
-    assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\n//\nmodule: ignored.*\n7\n--a .* --flags//1\n//\n", printed), printed
+    assert re.fullmatch("Warning: .* SOLVER_TOKEN.*\n//\n.*'module load cluster/2 solver' fails.*\n7\n--a .* --flags//1\n//\n", printed), printed
     # A module file of the job's own could be someone else's.
     printed = run_script(case, f"module use mods; for m in cluster solver; do module load $m; done; solver; echo $?; {show}")
     assert "\n7\n--a --long --list --of --flags//0\n" in printed, printed
     case.type("test ! -e ~/written")
+
+
+def locale(case):
+    """The job writes a decimal comma, but Infinity's English messages don't."""
+    case.type("mkdir ~/locales; localedef -i de_DE -f ISO-8859-1 ~/locales/de_DE")
+    printed = case.type("LOCPATH=~/locales LC_ALL=de_DE infinity run -n 1 printf '%.1f\\n' 1 2>&1")
+    assert "\n1,0\n" in printed and re.search(r"\(\d+\.\d.MiB\)", printed), printed
 
 
 def retries(case):
@@ -410,6 +420,7 @@ NEEDS = {
     venv: PYTHON,
     conda_activate: SHELL,
     modules: ("/etc/profile.d/lmod.sh", "lmod"),
+    locale: ("/usr/share/i18n/locales/de_DE", "locales"),
     retries: ("/usr/bin/ninja", "ninja-build"),
     named_package: ("/usr/bin/ninja", "ninja-build"),
     wrong_architecture: SHELL,

@@ -426,9 +426,11 @@ evaluate (InfScan *scan, InfScanContext *context, const char *tool, const char *
   g_autofree char *quoted = *printed ? g_shell_quote (*printed) : NULL;
   if (quoted)
     g_string_append_printf (code, "printf %%s %s\n", quoted);
-  if (!is_done)
-    g_string_append (code,
-                     matches ("(^| )is-", words) ? "return 1\n" : INF_STEP_COMMAND_DIR "/module\n");
+  g_autofree char *quoted_text = g_shell_quote (text);
+  if (!is_done && matches ("(^| )is-", words))
+    g_string_append (code, "return 1\n");
+  else if (!is_done)
+    g_string_append_printf (code, "_infinity_skip %s\n", quoted_text);
   inf_replay_add (scan->replay, state, text, code->str);
   return is_done;
 }
@@ -598,10 +600,13 @@ scan_conda (InfScan *scan, InfScanContext *context, const char *name, const char
     {
       context->env = g_environ_setenv (context->env, CONDA_CHOICE, program, TRUE);
       evaluate (scan, context, "conda", program, (const char *const[]){ "hook", NULL }, sourced);
-      g_ptr_array_set_size (sourced, 0);
     }
   else if (program && (is_query || g_str_equal (words, "deactivate")))
     evaluate (scan, context, "conda", program, args, sourced);
+  /* The hook and `deactivate` can activate the base environment. It is sent only if the script uses
+   * it, and the job skips its missing scripts. */
+  if (!matches ("^activate( |$)", words))
+    g_ptr_array_set_size (sourced, 0);
   return TRUE;
 }
 

@@ -37,6 +37,10 @@ _infinity_warn () {
     "software is active than expected" >&2
 }
 
+_infinity_skip () {
+  echo "infinity: '$1' fails on the submitting node; continuing without the missing modules" >&2
+}
+
 # Continuing would run the rest of the script with the wrong software.
 _infinity_fail () {
   echo "infinity: cannot run '$1', because its software was not sent; check the name, and" \
