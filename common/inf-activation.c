@@ -340,7 +340,9 @@ is_wanted (const InfJobSpec *spec, const char *entry)
   const char *const *exported = (const char *const *)spec->exported;
   g_autofree char *name = g_strndup (entry, strcspn (entry, "="));
 
-  /* Even with --export=NONE, Slurm has the search paths of a login shell. */
+  /* Even with --export=NONE, Slurm has the user name and the search paths of a login shell. */
+  if (g_str_equal (name, "USER"))
+    return TRUE;
   if (inf_activation_is_known_variable (entry))
     return inf_activation_is_used (spec);
   if (!inf_activation_is_used (spec) && inf_environment_classify (entry) == INF_VARIABLE_LOCALE)

@@ -30,7 +30,7 @@ static const char local_pattern[]
       "|(XDG|DBUS|WAYLAND|DESKTOP|GNOME|KDE|GTK\\d?|GDK|GSK|GIO|GJS|CLUTTER|IM_CONFIG|XCURSOR|VTE"
       "|KONSOLE|KITTY|ALACRITTY|VSCODE|SSH|SUDO|GPG|GIT|SYSTEMD|MEMORY_PRESSURE|WSL)_\\w+"
       /* This machine, its accounts and its network */
-      "|HOME|USER(NAME)?|LOGNAME|HOST(NAME|TYPE)?|MACHTYPE|OSTYPE|\\w*TMPDIR|KRB5\\w+|(?i:\\w+_"
+      "|HOME|USERNAME|LOGNAME|HOST(NAME|TYPE)?|MACHTYPE|OSTYPE|\\w*TMPDIR|KRB5\\w+|(?i:\\w+_"
       "proxy)"
       "|\\w*(_CERT|_CERT_FILE|_CERT_DIR|CA_BUNDLE|CA_CERTS\\w*)|\\w+_VISIBLE_DEVICES"
       /* Schedulers and launchers. The job has its own cores, interconnect and file system. */
@@ -121,7 +121,8 @@ inf_environment_classify (const char *entry)
 
   const char *value = strchr (entry, '=') + 1;
   if (g_utf8_strlen (value, -1) <= MAX_SHORT_CHARACTERS || g_regex_match (number, entry, 0, NULL)
-      || g_str_has_prefix (entry, "TZ=") || is_path_list (value))
+      || g_str_has_prefix (entry, "TZ=") || g_str_has_prefix (entry, "USER=")
+      || is_path_list (value))
     return INF_VARIABLE_SETTING;
   return INF_VARIABLE_TEXT;
 }

@@ -16,8 +16,6 @@
 #define INF_JOB_FOLDER_DEFAULT_DIR "/job"
 #define INF_JOB_FOLDER_OUTSIDE "outside-workdir"
 #define INF_JOB_FOLDER_SCRATCH "/scratch"
-/* /scratch/$USER, which scripts expect to exist. */
-#define INF_JOB_FOLDER_USER_SCRATCH INF_JOB_FOLDER_SCRATCH "/job"
 #define INF_JOB_FOLDER_MAX_SHARED_PATHS 128
 /* The size limit of a file that is placed in a running job's folder. */
 #define INF_JOB_FOLDER_MAX_PUT_BYTES (1024 * 1024)

@@ -51,7 +51,7 @@ is_present (const Search *search, const char *place)
       && g_regex_match_simple ("^/(usr|s?bin|lib\\w*)/", place, G_REGEX_RAW, 0))
     return TRUE;
   return inf_path_get_below (search->working_dir, place)
-         || inf_path_is_within (INF_JOB_FOLDER_USER_SCRATCH, place)
+         || inf_path_is_within (INF_JOB_FOLDER_SCRATCH, place)
          || g_regex_match_simple ("^/(proc|sys|dev(?!/shm/))/|^/(tmp|var/tmp|usr|etc|dev|proc|sys)$"
                                   "|^/etc/(passwd|group|hosts)$",
                                   place, G_REGEX_RAW, 0);

@@ -367,14 +367,17 @@ is_elsewhere (const InfLeaseDir *dir, const char *place)
 
 /* Runs before the links are created, so that no shared path can be a link or lead through one. */
 static gboolean
-make_shared_paths (InfLeaseDir *dir, const char *home_dir, GError **error)
+make_shared_paths (InfLeaseDir *dir, const InfLeasePrepare *prepare, GError **error)
 {
+  g_autofree char *scratch = g_build_filename (INF_JOB_FOLDER_SCRATCH, prepare->user, NULL);
+  const char *home_dir = prepare->home_dir;
+
   for (char **path = dir->shared_paths; *path; path++)
     if (!make_directory (dir, *path, error))
       return FALSE;
-  /* This fails if an input file is at /scratch. */
-  if (!is_elsewhere (dir, INF_JOB_FOLDER_USER_SCRATCH))
-    make_directory (dir, INF_JOB_FOLDER_USER_SCRATCH, NULL);
+  /* Scripts expect /scratch/$USER to exist. This fails if an input file is at /scratch. */
+  if (!is_elsewhere (dir, scratch))
+    make_directory (dir, scratch, NULL);
   return !home_dir || is_elsewhere (dir, home_dir) || make_directory (dir, home_dir, error);
 }
 
@@ -473,8 +476,7 @@ inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *pr
   if (!make_directory (dir, dir->working_dir, error)
       || (inf_job_object_is_known (&prepare->program)
           && !place_program (dir, store, prepare, copy, error))
-      || !place_files (dir, store, FALSE, copy, error)
-      || !make_shared_paths (dir, prepare->home_dir, error)
+      || !place_files (dir, store, FALSE, copy, error) || !make_shared_paths (dir, prepare, error)
       || !place_files (dir, store, TRUE, copy, error))
     return FALSE;
   set_parent_times (dir);

@@ -124,6 +124,8 @@ make_sandbox (InfLeaseSandbox *self)
   for (char **path = prepare->shared_paths; *path; path++)
     inf_sandbox_config_add_shared_path (config, *path);
   inf_sandbox_config_set_home (config, prepare->home_dir);
+  inf_sandbox_config_set_env (config, "USER", prepare->user);
+  inf_sandbox_config_set_env (config, "LOGNAME", prepare->user);
   if (prepare->program_kind == INF_PROGRAM_BUILTIN)
     {
       g_autofree char *inside = g_build_filename ("/app", prepare->program_name, NULL);

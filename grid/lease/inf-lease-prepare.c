@@ -9,6 +9,13 @@
 #define MAX_ADDRESSES 16
 #define MAX_ADDRESS_BYTES 64
 
+/* Returns: whether @text is safe as a file name and in /etc/passwd */
+gboolean
+inf_lease_prepare_is_user_name (const char *text)
+{
+  return g_regex_match_simple ("^\\w[\\w.@-]{0,63}\\z", text, G_REGEX_RAW, 0);
+}
+
 /* Accepts "ip:port" or "[ip]:port". Host names are rejected, because resolving one would let the
  * sender make this node contact an arbitrary DNS server. */
 static gboolean
@@ -89,6 +96,8 @@ check_prepare (gpointer record, GError **error)
   prepare->program_mtime_unix_ns = inf_file_time_clamp (prepare->program_mtime_unix_ns);
   if (!prepare->home_dir)
     prepare->home_dir = g_strdup (prepare->working_dir);
+  if (!prepare->user)
+    prepare->user = g_strdup ("job");
   for (guint i = 0; i < prepare->participants->len; i++)
     if (((InfLeaseParticipant *)prepare->participants->pdata[i])->index != i + 1)
       return inf_field_reject (error, "the participants are not numbered from 1");
@@ -120,6 +129,8 @@ static const InfField prepare_fields[] = {
   { "working-dir", INF_STRING (InfLeasePrepare, working_dir),
     .is_valid = inf_job_folder_can_cover },
   { "home-dir", INF_STRING (InfLeasePrepare, home_dir), .is_valid = inf_job_folder_can_cover,
+    .flags = INF_FIELD_NULLABLE },
+  { "user", INF_STRING (InfLeasePrepare, user), .is_valid = inf_lease_prepare_is_user_name,
     .flags = INF_FIELD_NULLABLE },
   { "shared-paths", INF_STRV (InfLeasePrepare, shared_paths),
     .max = INF_JOB_FOLDER_MAX_SHARED_PATHS, .is_valid = inf_job_folder_can_hold },

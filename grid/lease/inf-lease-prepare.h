@@ -41,6 +41,7 @@ typedef struct
  * @program_mtime_unix_ns: the modification time of a user's program
  * @working_dir: the absolute path of the directory that the job starts in
  * @home_dir: (nullable): the job's `HOME`. Decoding sets it to @working_dir if there is none
+ * @user: (nullable): the job's `USER`. Decoding sets it to "job" if there is none
  * @shared_paths: (array zero-terminated=1): the absolute paths at which the job folder is mounted
  * @files: the input files to put in the job folder; empty if @list is set
  * @list: the stored object that holds the file list if it is too large for the message; otherwise
@@ -68,6 +69,7 @@ typedef struct
   gint64 program_mtime_unix_ns;
   char *working_dir;
   char *home_dir;
+  char *user;
   char **shared_paths;
   InfFileList *files;
   InfJobObject list;
@@ -88,3 +90,5 @@ InfLeaseParticipant *inf_lease_participant_new (guint index, const InfPublicKey 
                                                 const char *const *addresses, guint slots);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLeasePrepare, inf_record_unref)
+
+gboolean inf_lease_prepare_is_user_name (const char *text);

@@ -110,6 +110,8 @@ stage_one (InfStaging *self, GPtrArray *participants, const InfJobHost *host)
 {
   InfLeaseClient *client = inf_job_hosts_get_client (self->hosts, host);
   InfJobSpec *spec = self->driver->job->spec;
+  const char *user
+      = g_environ_getenv (spec->env, "USER") ?: g_environ_getenv (spec->software_env, "USER");
   InfLeasePrepare prepare;
 
   inf_store_pins_grant (self->staged->pins, &host->peer_id);
@@ -127,6 +129,7 @@ stage_one (InfStaging *self, GPtrArray *participants, const InfJobHost *host)
   prepare.program_path = self->staged->program_path;
   prepare.working_dir = (char *)inf_job_spec_get_working_dir (spec);
   prepare.home_dir = spec->home_dir;
+  prepare.user = user && inf_lease_prepare_is_user_name (user) ? (char *)user : NULL;
   prepare.shared_paths = self->staged->shared_paths;
   prepare.program = spec->object;
   prepare.program_mtime_unix_ns = self->staged->program_mtime_unix_ns;

@@ -114,12 +114,12 @@ static void
 test_export_only_narrows (void)
 {
   static const char *const environment[]
-      = { "PATH=/bin", "A=1", "B=2", "LANG=C", "USER=u", "TOKEN=t", "LONG=this may be a secret",
+      = { "PATH=/bin", "A=1", "B=2", "LANG=C", "HOME=/h", "TOKEN=t", "LONG=this may be a secret",
           NULL };
   static const char *const cases[][2] = {
     { "'export': <['ALL']>", "PATH=/bin A=1 B=2 LANG=C" },
     { "'export': <['NONE']>", "PATH=/bin" },
-    { "'export': <['B', 'USER', 'UNSET']>", "PATH=/bin B=2" },
+    { "'export': <['B', 'HOME', 'UNSET']>", "PATH=/bin B=2" },
     { "'export': <['TOKEN']>, 'env': <['TOKEN=t']>", "PATH=/bin" },
     { "'export': <['ALL', 'TOKEN']>", NULL },
     { "'export': <['LONG']>", NULL },

@@ -213,10 +213,11 @@ static void
 test_scratch_is_writable (void)
 {
   grid_write_script (grid, "scratch",
-                     "cd /scratch/$USER && mkdir -p 7 && echo 1 >7/$INFINITY_HOST");
-  grid_assert_prints (grid, "infinity run -q -N 2 ./scratch",
-                      "*outside the working directory*outside-workdir/scratch/job/7/ash, "
-                      "outside-workdir/scratch/job/7/elm.*");
+                     "test $USER-$LOGNAME = ada-$(whoami) && cd /scratch/$USER &&\n"
+                     "mkdir -p 7 && echo 1 >7/$INFINITY_HOST");
+  grid_assert_prints (grid, "USER=ada infinity run -q -N 2 --export=NONE ./scratch",
+                      "*outside the working directory*outside-workdir/scratch/ada/7/ash, "
+                      "outside-workdir/scratch/ada/7/elm.*");
 }
 
 /* @option: chooses between the shared folder and separate ones */

@@ -142,13 +142,27 @@ hosts_text (InfSandboxConfig *config)
   return g_string_free (text, FALSE);
 }
 
+static const char *
+get_user_name (const InfSandboxConfig *config)
+{
+  for (guint i = 0; i < config->env->len; i++)
+    {
+      const InfSandboxVariable *variable = config->env->pdata[i];
+
+      if (g_str_equal (variable->name, "USER"))
+        return variable->value;
+    }
+  return "job";
+}
+
 static gboolean
 write_files (Sources *staging, GError **error)
 {
   g_autofree char *hosts = hosts_text (staging->config);
   /* The file's format cannot represent these characters. */
   const char *home = strpbrk (staging->config->home, ":\n") ? "/" : staging->config->home;
-  g_autofree char *passwd = g_strdup_printf ("job:x:1000:1000:job:%s:/bin/bash\n", home);
+  g_autofree char *passwd = g_strdup_printf ("%s:x:1000:1000:job:%s:/bin/bash\n",
+                                             get_user_name (staging->config), home);
 
   if (mkdir (INF_STAGING_DIR "/etc", 0755) < 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'",

@@ -70,6 +70,7 @@ test_prepare_round_trip (void)
 
   g_assert_null (sent->home_dir);
   sent->home_dir = g_strdup (sent->working_dir); /* the default, which decoding fills in */
+  sent->user = g_strdup ("job");
   g_autoptr (GBytes) expected = inf_message_encode (&inf_lease_prepare_type, sent);
   g_assert_true (g_bytes_equal (expected, reencoded));
   const InfLeaseParticipant *third = got->participants->pdata[2];
@@ -118,6 +119,12 @@ static void
 damage_order (InfLeasePrepare *prepare)
 {
   ((InfLeaseParticipant *)prepare->participants->pdata[1])->index = 3;
+}
+
+static void
+damage_user (InfLeasePrepare *prepare)
+{
+  prepare->user = g_strdup ("../a:x:0");
 }
 
 static void
@@ -183,9 +190,9 @@ static void
 test_prepare_rejects_inconsistent_fields (void)
 {
   static const Damage damages[]
-      = { damage_index,   damage_far_index,     damage_order,       damage_slots,
-          damage_program, damage_content,       damage_input,       damage_clash,
-          damage_limit,   damage_launcher_only, damage_working_dir, damage_shared_path };
+      = { damage_index,         damage_far_index,   damage_order,      damage_user,  damage_slots,
+          damage_program,       damage_content,     damage_input,      damage_clash, damage_limit,
+          damage_launcher_only, damage_working_dir, damage_shared_path };
 
   for (guint i = 0; i < G_N_ELEMENTS (damages); i++)
     {
