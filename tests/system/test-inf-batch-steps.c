@@ -32,15 +32,16 @@ static void
 test_mpirun (void)
 {
   grid_assert_prints (grid, BUILD_RANKS ("mpicc") "; mkdir sub; seq 50000 >sub/in", "");
-  assert_script ("#SBATCH -o logs/%x-%j.out\n"
-                 "module purge; ml load gcc\n"
-                 "mpirun ./ranks\n"
-                 "cd sub; export A='a b'\n"
-                 "mpiexec sh -c 'echo $(hostname) ${PWD##*/} $A $(wc -l)' <in | sort\n"
-                 "srun -n 3 ../ranks; srun -n 1 ../ranks; sacct 2>/dev/null && exit 7",
-                 "cat logs/steps-[0-9]*.out | sed -n '1s/,.*//p; $p'; grep -c module ../errors",
-                 "together: 4\nash sub a b 0\nash sub a b 0\nelm sub a b 0\nelm sub a b 50000\n"
-                 "together: 3\ntogether: 1\nstatus 7\nmodule: ignored\ntogether: 1\n1\n");
+  assert_script (
+      "#SBATCH -o logs/%x-%j.out\n"
+      "module purge; ml load gcc\n"
+      "mpirun ./ranks\n"
+      "cd sub; export A='a b'\n"
+      "mpiexec sh -c 'echo $(hostname) ${PWD##*/} $A $(wc -l)' <in | sort\n"
+      "srun -n 3 ../ranks; srun -n 1 ../ranks; sacct 2>/dev/null && exit 7",
+      "cat logs/steps-[0-9]*.out | sed -n '1s/ignored.*/ignored/p; $p'; grep -c module ../errors",
+      "together: 4\nash sub a b 0\nash sub a b 0\nelm sub a b 0\nelm sub a b 50000\n"
+      "together: 3\ntogether: 1\nstatus 7\nmodule: ignored\ntogether: 1\n1\n");
 }
 
 static void

@@ -38,7 +38,7 @@ _infinity_warn () {
 }
 
 _infinity_skip () {
-  echo "infinity: '$1' fails on the submitting node; continuing without the missing modules" >&2
+  echo "module: ignored the missing modules, because '$1' fails on the submitting node" >&2
 }
 
 # Continuing would run the rest of the script with the wrong software.
