@@ -17,7 +17,8 @@ NOT_BY_DEFAULT = {"long", "slow"}
 PASSED = {"OK", "EXPECTEDFAIL"}
 PROGRESS_LINE = re.compile(r" *\d+/\d+ \S+(?: / | - )(?:infinity:)?(\S+) +(.*)")
 MESON_SUMMARY = re.compile(r"Summary of Failures:$|Ok: +\d+ *$")
-SKIPPED_CASE = re.compile(r"^ok \d+ (?:- )?(.*?) *# SKIP *(.*)", re.MULTILINE)
+# A case that is skipped by request runs in another test.
+SKIPPED_CASE = re.compile(r"^ok \d+ (?:- )?(.*?) *# SKIP(?! by request) *(.*)", re.MULTILINE)
 
 
 def parse_options():
