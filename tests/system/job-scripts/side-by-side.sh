@@ -7,7 +7,7 @@
 
 # Run four independent serial tasks at once. Each ends with its input, when all have started.
 for i in $(seq 1 $SLURM_NTASKS); do
-  until [ -s host.1 -a -s host.2 -a -s host.3 -a -s host.4 ]; do sleep 0.1; done |
+  until [ -s host.1 ] && [ -s host.2 ] && [ -s host.3 ] && [ -s host.4 ]; do sleep 0.1; done |
     srun --exclusive -N1 -n1 sh -c 'hostname; cat' >host.$i &
 done
 wait
