@@ -8,13 +8,14 @@ static Grid *grid;
 static void
 test_home_is_in_the_result (void)
 {
-  grid_assert_prints (grid,
-                      "job 'mkdir -p ~/results ~/.cache ~job/passwd; echo 1 >~/.cache/a\n"
-                      "echo 2 | tee ~/results/$INFINITY_HOST >~job/passwd/$INFINITY_HOST'\n"
-                      "infinity run -q --name one --host elm --to one ./job >/dev/null 2>&1\n"
-                      "ls -A one; infinity results one-1 --to one outside-workdir >/dev/null 2>&1\n"
-                      "cd one/outside-workdir$HOME; find * .cache -type f 2>&- | sort",
-                      "passwd/elm\nresults/elm\n");
+  grid_assert_prints (
+      grid,
+      "job 'mkdir -p ~/results ~/.cache ~ada/passwd; echo 1 >~/.cache/a\n"
+      "echo 2 | tee ~/results/$INFINITY_HOST >~ada/passwd/$INFINITY_HOST'\n"
+      "USER=ada infinity run -q --name one --host elm --to one ./job >/dev/null 2>&1\n"
+      "ls -A one; infinity results one-1 --to one outside-workdir >/dev/null 2>&1\n"
+      "cd one/outside-workdir$HOME; find * .cache -type f 2>&- | sort",
+      "passwd/elm\nresults/elm\n");
   grid_assert_prints (
       grid,
       "for o in '' --separate-folders; do infinity run -q --host elm,ash $o ./job; done\n"
