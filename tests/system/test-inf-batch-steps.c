@@ -157,7 +157,7 @@ test_lost_ranks (void)
                  "fake true; fake sh -c 'kill -9 $PPID'; OMPI_COMM_WORLD_SIZE=2 fake true\n"
                  "fake sh -c 'until [ -e stopped ]; do sleep 0.05; done' stop\n"
                  "mpirun sh -c 'setsid sleep 600 <&- >&- 2>&- & exec true'; echo $?\n"
-                 "name=absent; mpirun $name >/dev/null",
+                 "name=absent; mpirun $name >/dev/null || exit $(($? < 128))",
                  "grep -c 'before all ranks had finished' ../errors; grep -c assertion ../errors",
                  "0\n1\n1\n1\n0\nstatus 1\n3\n0\n");
 }
