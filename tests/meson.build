@@ -6,6 +6,7 @@ test_env = environment({
   'G_TEST_SRCDIR': meson.current_source_dir(),
   'G_TEST_BUILDDIR': meson.current_build_dir(),
   'INFINITY_TEST_ROOT': meson.project_build_root(),
+  'INFINITY_NORMAL_PRIORITY': '1',
   'G_SLICE': 'always-malloc', # GLib's own allocator would hide errors from AddressSanitizer
   'ASAN_OPTIONS': 'detect_leaks=1:abort_on_error=1',
   'UBSAN_OPTIONS': 'print_stacktrace=1:abort_on_error=1',

@@ -29,7 +29,8 @@ has_nice (int fd, int nice)
  * @nice: 0 to 19
  *
  * Sets the nice value of the process's autogroup, which is the scheduler's group for its session.
- * Does nothing if the kernel has no autogroups.
+ * Does nothing if the kernel has no autogroups, or if `INFINITY_NORMAL_PRIORITY` is set. Tests set
+ * it, because their jobs would hardly run on a busy machine.
  *
  * Returns: %FALSE if the caller must retry after %INF_AUTOGROUP_RETRY_MS
  */
@@ -38,7 +39,7 @@ inf_autogroup_set_nice (const char *pid, int nice)
 {
   g_autofree char *path = g_strconcat ("/proc/", pid, "/autogroup", NULL);
   g_autofree char *text = g_strdup_printf ("%d", nice);
-  int fd = open (path, O_RDWR | O_CLOEXEC);
+  int fd = g_getenv ("INFINITY_NORMAL_PRIORITY") ? -1 : open (path, O_RDWR | O_CLOEXEC);
   gboolean done;
 
   if (fd < 0)

@@ -16,7 +16,7 @@ import gi
 gi.require_version("Atspi", "2.0")
 from gi.repository import Atspi  # noqa: E402  (the version comes first)
 
-TIMEOUT_S = 90  # jobs run at a low priority, so they are slow on a busy machine
+TIMEOUT_S = 90
 KEY_RETURN = 0xff0d
 KEY_TAB = 0xff09
 KEY_DOWN = 0xff54

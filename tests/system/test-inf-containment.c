@@ -176,30 +176,18 @@ test_default_memory_limit (void)
   g_assert_nonnull (strstr (run->err, " 256 MiB"));
 }
 
-/* Returns TRUE if infinityd's autogroup on elm has a low priority, or the kernel has no
- * autogroups. */
-static gboolean
-has_low_priority (gpointer data)
-{
-  const char *argv[] = {
-    "sh", "-c",
-    "cd /proc/$(pidof infinityd) && if [ -e autogroup ]; then cat autogroup; else echo none; fi",
-    NULL
-  };
-  g_autofree char *out = NULL;
-  g_autoptr (GError) error = NULL;
-  int status;
-
-  inf_lab_run (grid->lab, "elm", argv, GRID_TIMEOUT_MS, &out, NULL, &status, &error);
-  g_assert_no_error (error);
-  return g_str_has_suffix (out, " nice 10\n") || g_str_equal (out, "none\n");
-}
-
-/* The work that infinityd does for jobs must not slow down the owner either. */
+/* The work that infinityd does for jobs must not slow down the owner either. The test starts a
+ * node that yields, unlike the others. */
 static void
 test_daemon_has_low_priority (void)
 {
-  grid_poll (has_low_priority, NULL, GRID_TIMEOUT_MS, "infinityd's session has a low priority");
+  grid_assert_prints (
+      grid,
+      "unset INFINITY_NORMAL_PRIORITY; export INFINITY_HOME=$PWD/node\n"
+      "infinity daemon start >/dev/null 2>&1; file=/proc/$(pgrep -nx infinityd)/autogroup\n"
+      "await '[ ! -e $file ] || grep -q \" nice 10$\" $file'\n"
+      "infinity daemon stop >/dev/null 2>&1; echo $?",
+      "0\n");
 }
 
 static void

@@ -312,6 +312,7 @@ test_scratch_space_counts_as_memory (void)
 int
 main (int argc, char **argv)
 {
+  g_unsetenv ("INFINITY_NORMAL_PRIORITY");
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/containment/writes-only-below-job", test_writes_only_below_job);
   g_test_add_func ("/containment/cannot-read-owner-files", test_cannot_read_owner_files);
