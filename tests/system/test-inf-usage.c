@@ -128,10 +128,13 @@ test_failures_are_explained (void)
       grid,
       "infinity run /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' >errors 2>&1 || echo failed",
       "failed\n");
-  grid_assert_prints (grid, "infinity run --host elm,fir \"$mpi\" abort 0",
-                      "* failed *rank 1 on fir called MPI_Abort*");
-  grid_assert_prints (grid, "infinity run --host fir \"$mpi\" abort 0",
-                      "* finished *Warning: rank 0 on fir called MPI_Abort*");
+  /* Open MPI 4.1 sometimes loses its report of the abort, and logs an error in show_help.c. */
+  grid_assert_prints (
+      grid,
+      "abort () { infinity run --host $1 \"$mpi\" abort 0 >log 2>&1; echo $?\n"
+      "  grep -q -e \"$2 on fir called MPI_Abort\" -e show_help.c log || cat log; }\n"
+      "abort elm,fir ' failed .*rank 1' | tr 1-9 x; abort fir 'Warning: rank 0'",
+      "x\n0\n");
 }
 
 static void
