@@ -164,6 +164,7 @@ gboolean inf_job_object_is_known (const InfJobObject *object);
 char *inf_job_spec_base_name (const InfJobSpec *spec);
 const char *inf_job_spec_get_working_dir (const InfJobSpec *spec);
 void inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir);
+gboolean inf_job_spec_has_input (const InfJobSpec *spec, const char *path);
 gboolean inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text);
