@@ -10,11 +10,13 @@ const InfRecordType inf_plan_host_view_type
     = { "planned host", INF_FIELDS (InfPlanHostView, plan_host_fields) };
 
 static const InfField plan_fields[] = {
-  { "possible", INF_BOOLEAN (InfPlanView, is_possible), .help = "Whether the job could start now" },
-  { "reason", INF_STRING (InfPlanView, reason), .help = "Why it could not, or empty" },
+  { "possible", INF_BOOLEAN (InfPlanView, is_possible),
+    .help = "Whether the job could start, now or once other jobs end" },
+  { "busy", INF_BOOLEAN (InfPlanView, is_busy),
+    .help = "Whether a possible job would wait for other jobs; hosts and price are estimates" },
+  { "reason", INF_STRING (InfPlanView, reason), .help = "Why the job is impossible, or empty" },
   { "cause", INF_CAUSE (InfPlanView, cause),
-    .help = "As for a job. A possible plan has a cause if its hosts were last seen busy, so that "
-            "the job may wait or be refused" },
+    .help = "Why the job is impossible or would wait, as for a job" },
   { "hosts", INF_LIST (InfPlanView, hosts, inf_plan_host_view_type) },
   { "price", INF_UINT64 (InfPlanView, price), .unit = INF_UNIT_MICROCREDITS,
     .help = "The price per second of all hosts" },

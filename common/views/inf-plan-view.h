@@ -10,10 +10,11 @@ typedef struct
   guint64 price;
 } InfPlanHostView;
 
-/* Where a job would run now, and at what cost. */
+/* Where a job would run, and at what cost. */
 typedef struct
 {
   gboolean is_possible;
+  gboolean is_busy; /* possible, with hosts and a price, but only once other jobs end */
   const char *reason;
   InfCause *cause;  /* NULL if there is none, or if it is unknown */
   GPtrArray *hosts; /* of InfPlanHostView */

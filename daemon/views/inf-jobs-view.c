@@ -222,6 +222,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
   gboolean may_span_hosts = inf_plan_is_possible (plan) ? plan->hosts->len > 1 : spec->nodes != 1;
   const InfPlanView view = {
     .is_possible = inf_plan_is_possible (plan),
+    .is_busy = inf_plan_is_possible (plan) && plan->cause,
     .reason = plan->reason,
     .cause = plan->cause,
     .hosts = hosts,
