@@ -1,22 +1,32 @@
 #pragma once
 
-/* Include this in a test program that passes G_TEST_OPTION_ISOLATE_DIRS. With that option GLib
- * leaks the previous directory names on purpose. LeakSanitizer can tell those leaks from ours only
- * by a full stack trace, which is too slow to record in every test. */
+#include <glib.h>
 
 #ifdef __SANITIZE_ADDRESS__
-#include <sanitizer/asan_interface.h>
 #include <sanitizer/lsan_interface.h>
-
-const char *
-__asan_default_options (void)
-{
-  return "fast_unwind_on_malloc=0";
-}
-
-const char *
-__lsan_default_suppressions (void)
-{
-  return "leak:g_set_user_dirs\n";
-}
 #endif
+
+/* With G_TEST_OPTION_ISOLATE_DIRS, GLib leaks the directory names of each test on purpose. This
+ * setup function hides them from LeakSanitizer. A suppression would need a full stack trace of
+ * every allocation, which makes a test many times slower. */
+static inline void
+isolated_dirs_set_up (gpointer fixture, gconstpointer data)
+{
+#ifdef __SANITIZE_ADDRESS__
+  gconstpointer names[] = {
+    g_get_home_dir (),           g_get_user_cache_dir (),   g_get_user_config_dir (),
+    g_get_user_data_dir (),      g_get_user_state_dir (),   g_get_user_runtime_dir (),
+    g_get_system_config_dirs (), g_get_system_data_dirs (),
+  };
+
+  for (gsize i = 0; i < G_N_ELEMENTS (names); i++)
+    __lsan_ignore_object (names[i]);
+#endif
+}
+
+/* Like g_test_add_func(), for a program that isolates directories. */
+static inline void
+isolated_dirs_add_test (const char *path, GTestFunc func)
+{
+  g_test_add_vtable (path, 0, NULL, isolated_dirs_set_up, (GTestFixtureFunc)func, NULL);
+}

@@ -71,8 +71,8 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
-  g_test_add_func ("/confined/only-reads", test_only_reads);
-  g_test_add_func ("/confined/limits", test_limits);
-  g_test_add_func ("/confined/never-runs-unconfined", test_never_runs_unconfined);
+  isolated_dirs_add_test ("/confined/only-reads", test_only_reads);
+  isolated_dirs_add_test ("/confined/limits", test_limits);
+  isolated_dirs_add_test ("/confined/never-runs-unconfined", test_never_runs_unconfined);
   return g_test_run ();
 }

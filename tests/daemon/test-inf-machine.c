@@ -59,10 +59,10 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
-  g_test_add_func ("/machine/a-container-has-its-limits", test_a_container_has_its_limits);
-  g_test_add_func ("/machine/has-cores-memory-and-names",
-                   test_a_machine_has_cores_memory_and_names);
-  g_test_add_func ("/machine/only-installed-programs-are-offered",
-                   test_only_installed_programs_are_offered);
+  isolated_dirs_add_test ("/machine/a-container-has-its-limits", test_a_container_has_its_limits);
+  isolated_dirs_add_test ("/machine/has-cores-memory-and-names",
+                          test_a_machine_has_cores_memory_and_names);
+  isolated_dirs_add_test ("/machine/only-installed-programs-are-offered",
+                          test_only_installed_programs_are_offered);
   return g_test_run ();
 }

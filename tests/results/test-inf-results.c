@@ -23,6 +23,7 @@ set_up (Fixture *f, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
 
+  isolated_dirs_set_up (f, data);
   f->dir = g_dir_make_tmp ("inf-results-XXXXXX", NULL);
   f->results = inf_results_new (f->dir);
   f->manifest = inf_result_manifest_new ("abcdefgh", "job-1", "done", "taskadd");

@@ -88,7 +88,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
-  g_test_add_func ("/learned-software/belongs-to-script", test_belongs_to_script);
-  g_test_add_func ("/learned-software/is-bounded", test_is_bounded);
+  isolated_dirs_add_test ("/learned-software/belongs-to-script", test_belongs_to_script);
+  isolated_dirs_add_test ("/learned-software/is-bounded", test_is_bounded);
   return g_test_run ();
 }

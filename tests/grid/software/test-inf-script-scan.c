@@ -467,26 +467,27 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
   dpkg = inf_dpkg_read ("/var/lib/dpkg");
-  g_test_add_func ("/script-scan/shebangs-and-wrappers", test_shebangs_and_wrappers);
-  g_test_add_func ("/script-scan/shell", test_shell);
-  g_test_add_func ("/script-scan/job-script", test_job_script);
-  g_test_add_func ("/script-scan/functions-hide-commands", test_functions_hide_commands);
-  g_test_add_func ("/script-scan/system-calls", test_system_calls);
-  g_test_add_func ("/script-scan/own-scripts-are-not-software", test_own_scripts_are_not_software);
-  g_test_add_func ("/script-scan/python-imports", test_python_imports);
-  g_test_add_func ("/script-scan/python-user-site", test_python_user_site);
-  g_test_add_func ("/script-scan/python-search-path", test_python_search_path);
-  g_test_add_func ("/script-scan/python-plugins-and-extras", test_python_plugins_and_extras);
-  g_test_add_func ("/script-scan/venv", test_venv);
-  g_test_add_func ("/script-scan/r", test_r);
-  g_test_add_func ("/script-scan/perl", test_perl);
-  g_test_add_func ("/script-scan/finds-missing-software", test_finds_missing_software);
-  g_test_add_func ("/script-scan/missing-software-is-sought-as-the-job-would",
-                   test_missing_software_is_sought_as_the_job_would);
-  g_test_add_func ("/script-scan/hostile-scripts-end", test_hostile_scripts_end);
-  g_test_add_func ("/script-scan/cancel", test_cancel);
-  g_test_add_func ("/script-scan/debian-numpy", test_debian_numpy);
-  g_test_add_func ("/script-scan/unowned-module-in-usr", test_unowned_module_in_usr);
+  isolated_dirs_add_test ("/script-scan/shebangs-and-wrappers", test_shebangs_and_wrappers);
+  isolated_dirs_add_test ("/script-scan/shell", test_shell);
+  isolated_dirs_add_test ("/script-scan/job-script", test_job_script);
+  isolated_dirs_add_test ("/script-scan/functions-hide-commands", test_functions_hide_commands);
+  isolated_dirs_add_test ("/script-scan/system-calls", test_system_calls);
+  isolated_dirs_add_test ("/script-scan/own-scripts-are-not-software",
+                          test_own_scripts_are_not_software);
+  isolated_dirs_add_test ("/script-scan/python-imports", test_python_imports);
+  isolated_dirs_add_test ("/script-scan/python-user-site", test_python_user_site);
+  isolated_dirs_add_test ("/script-scan/python-search-path", test_python_search_path);
+  isolated_dirs_add_test ("/script-scan/python-plugins-and-extras", test_python_plugins_and_extras);
+  isolated_dirs_add_test ("/script-scan/venv", test_venv);
+  isolated_dirs_add_test ("/script-scan/r", test_r);
+  isolated_dirs_add_test ("/script-scan/perl", test_perl);
+  isolated_dirs_add_test ("/script-scan/finds-missing-software", test_finds_missing_software);
+  isolated_dirs_add_test ("/script-scan/missing-software-is-sought-as-the-job-would",
+                          test_missing_software_is_sought_as_the_job_would);
+  isolated_dirs_add_test ("/script-scan/hostile-scripts-end", test_hostile_scripts_end);
+  isolated_dirs_add_test ("/script-scan/cancel", test_cancel);
+  isolated_dirs_add_test ("/script-scan/debian-numpy", test_debian_numpy);
+  isolated_dirs_add_test ("/script-scan/unowned-module-in-usr", test_unowned_module_in_usr);
   int status = g_test_run ();
   inf_dpkg_unref (dpkg);
   return status;

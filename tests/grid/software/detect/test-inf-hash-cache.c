@@ -134,12 +134,12 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
-  g_test_add_func ("/hash-cache/reads-a-file-once", test_reads_a_file_once);
-  g_test_add_func ("/hash-cache/distrusts-a-recent-change", test_distrusts_a_recent_change);
-  g_test_add_func ("/hash-cache/notices-an-edit-with-the-same-size-and-mtime",
-                   test_notices_an_edit_with_the_same_size_and_mtime);
-  g_test_add_func ("/hash-cache/notices-an-edit-during-the-search",
-                   test_notices_an_edit_during_the_search);
-  g_test_add_func ("/hash-cache/survives-damage", test_survives_damage);
+  isolated_dirs_add_test ("/hash-cache/reads-a-file-once", test_reads_a_file_once);
+  isolated_dirs_add_test ("/hash-cache/distrusts-a-recent-change", test_distrusts_a_recent_change);
+  isolated_dirs_add_test ("/hash-cache/notices-an-edit-with-the-same-size-and-mtime",
+                          test_notices_an_edit_with_the_same_size_and_mtime);
+  isolated_dirs_add_test ("/hash-cache/notices-an-edit-during-the-search",
+                          test_notices_an_edit_during_the_search);
+  isolated_dirs_add_test ("/hash-cache/survives-damage", test_survives_damage);
   return g_test_run ();
 }
