@@ -3,7 +3,6 @@
 #include "tests/lab/lab-fixture.h"
 
 #include <glib/gstdio.h>
-#include <signal.h>
 #include <string.h>
 
 /* Adding files and downloading them by hash, between the nodes of a lab. */
@@ -109,15 +108,15 @@ test_corrupt_copy_is_rejected (void)
 }
 
 static gboolean
-is_searching (gpointer data)
+is_fetching (gpointer data)
 {
   g_autoptr (JsonNode) list = grid_json (data, "elm", "files", "transfers", NULL);
-  JsonObject *transfer = grid_find (list, "state", "searching");
+  JsonObject *transfer = grid_find (list, "state", "fetching");
 
   return transfer != NULL;
 }
 
-/* A transfer waits for a peer that does not respond, but the user can cancel it. */
+/* At this rate, the transfer would take minutes. */
 static void
 test_cancel_transfer (void)
 {
@@ -125,12 +124,11 @@ test_cancel_transfer (void)
   g_autofree char *sha256 = share (grid);
   g_autoptr (InfLabProcess) get = NULL;
 
-  grid_signal_node (grid, "oak", SIGSTOP);
+  grid_must (grid, "oak", "host", "set", "--upload-rate", "8K", NULL);
   get = grid_spawn (grid, "elm", "get", "files", "get", sha256, NULL);
-  grid_poll (is_searching, grid, 4000, "a transfer is searching for sources");
+  grid_poll (is_fetching, grid, GRID_TIMEOUT_MS, "the transfer has started");
   grid_must (grid, "elm", "files", "cancel", "1", NULL);
   g_assert_cmpint (grid_await_exit (get), ==, 1);
-  grid_signal_node (grid, "oak", SIGCONT);
   g_autoptr (JsonNode) list = grid_json (grid, "elm", "files", "transfers", NULL);
   g_assert_nonnull (grid_find (list, "state", "cancelled"));
   assert_listed (grid, "elm", sha256, FALSE);
