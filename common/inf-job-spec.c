@@ -167,7 +167,7 @@ static const InfField fields[] = {
     .unit = INF_UNIT_MICROCREDITS, .max = G_MAXINT64, .key = "MaxPrice", .option = "max-price",
     .help = "Use only hosts that charge at most CREDITS per second", .default_help = "any price" },
   { "wait-for-hosts", INF_BOOLEAN (InfJobSpec, wait_for_hosts), .key = "WaitForHosts",
-    .help = "Queue the job if hosts are missing" },
+    .help = "Queue the job even if the grid has too few suitable hosts" },
   { "retries", INF_UINT32 (InfJobSpec, retries), INF_PRESENCE (InfJobSpec, has_retries),
     .max = INF_JOB_SPEC_MAX_RETRIES, .key = "Retries", .option = "retries",
     .help = "Retry up to N times after a host or network failure",
@@ -229,6 +229,8 @@ static const InfField fields[] = {
   { "step-slots", INF_UINT32 (InfJobSpec, step_slots), .max = INF_JOB_SPEC_MAX_RANKS,
     .flags = INF_FIELD_OPTIONAL, .key = "StepSlots",
     .help = "The slots that a job script's largest `srun` or `mpirun` needs" },
+  { "no-wait", INF_BOOLEAN (InfJobSpec, no_wait), .flags = INF_FIELD_OPTIONAL, .key = "NoWait",
+    .option = "no-wait", .help = "Fail if the job cannot start now, instead of waiting" },
 };
 
 /* infinityd sets these in a spec that it has received. */

@@ -100,6 +100,7 @@ typedef struct
   guint64 memory_per_slot_bytes; /* replaces that share */
   guint64 max_price_ucredits;    /* 0 for no limit */
   gboolean wait_for_hosts;
+  gboolean no_wait;
   guint retries;
   char **puts;
   char **checkpoint_files;

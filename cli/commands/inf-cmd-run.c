@@ -214,7 +214,8 @@ confirm_low_balance (const InfPlanView *plan, GError **error)
   if (!has_max_price && !inf_list_options.is_quiet)
     inf_job_report_start (plan, NULL, INF_JOB_START_DRY_RUN);
   if (!has_max_price || !inf_list_options.is_quiet)
-    inf_terminal_message ("Your credits cover only %s, which is less than the time limit.", last);
+    inf_terminal_message ("Your credits %s only %s, which is less than the time limit.",
+                          plan->is_busy ? "may cover" : "cover", last);
   if (has_max_price || inf_terminal_confirm ("Run the job anyway?"))
     return TRUE;
   return inf_error_set (error, INF_ERROR_NO_CREDITS,
@@ -274,7 +275,7 @@ fetch_plan (const InfJobSpec *spec, GError **error)
   return inf_record_from_variant (&inf_plan_view_type, plan, error);
 }
 
-/* Returns the job's plan. Fails if the job cannot run now and is not allowed to wait for hosts. */
+/* Returns the job's plan. Fails if the job can never fit and may not wait for more hosts. */
 static InfPlanView *
 check_plan (const InfJobSpec *spec, GError **error)
 {
@@ -293,9 +294,10 @@ check_plan (const InfJobSpec *spec, GError **error)
                      spec->step_slots, (guint)plan->cause->found);
       return NULL;
     }
-  if (!plan->is_possible && !spec->wait_for_hosts)
+  if (!plan->is_possible && (!spec->wait_for_hosts || spec->no_wait))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, inf_job_report_get_reason (plan));
+      g_autofree char *reason = inf_job_report_explain_plan (plan);
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, reason);
       return NULL;
     }
   return confirm_low_balance (plan, error) ? g_steal_pointer (&plan) : NULL;
@@ -325,7 +327,7 @@ run_dry (const InfJobSpec *spec, GError **error)
 }
 
 static InfJobWatchFlags
-choose_flags (gboolean is_task, gboolean must_wait)
+choose_flags (gboolean is_task)
 {
   InfJobWatchFlags flags = INF_JOB_WATCH_STREAMS | INF_JOB_WATCH_CANCEL;
 
@@ -335,13 +337,11 @@ choose_flags (gboolean is_task, gboolean must_wait)
     flags |= INF_JOB_WATCH_PROGRESS;
   if (!is_task)
     flags |= INF_JOB_WATCH_SOFTWARE;
-  if (must_wait)
-    flags |= INF_JOB_WATCH_QUEUE_REPORTED;
   return flags;
 }
 
 static int
-report_job (InfJobWatch *watch, const InfJobView *job)
+report_job (InfJobWatch *watch, const InfJobView *job, gboolean is_task)
 {
   int number = inf_job_watch_get_signal (watch);
 
@@ -349,7 +349,12 @@ report_job (InfJobWatch *watch, const InfJobView *job)
     inf_job_report_json (job);
   if (!inf_list_options.is_quiet || job->state != INF_JOB_DONE)
     {
-      g_autofree char *text = inf_job_report_end (job, inf_job_watch_get_errors (watch));
+      InfJobView shown = *job;
+
+      /* A built-in task prints its summary itself. */
+      if (is_task)
+        shown.summary = "";
+      g_autofree char *text = inf_job_report_end (&shown, inf_job_watch_get_errors (watch));
       inf_terminal_message ("%s", text);
     }
   else if (*job->notice)
@@ -379,13 +384,13 @@ run_run (char **arguments, GError **error)
   if ((task && !connect_task_input (task, spec, &reads_input, error))
       || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
-  watch = inf_job_watch_new (choose_flags (task != NULL, !plan->is_possible), error);
+  watch = inf_job_watch_new (choose_flags (task != NULL), error);
   input = reads_input ? inf_run_input_new () : NULL;
   if (!watch
       || !inf_job_watch_submit (watch, spec, inf_list_options.is_quiet ? NULL : plan, input, error))
     return fail_submission (spec, error);
   job = inf_job_watch_wait (watch, error);
-  return job ? report_job (watch, job) : INF_EXIT_FAILURE;
+  return job ? report_job (watch, job, task != NULL) : INF_EXIT_FAILURE;
 }
 
 static gboolean is_parsable;
@@ -400,7 +405,7 @@ run_submit (char **arguments, GError **error)
   g_autofree char *id = NULL, *line = NULL;
   InfDBusJobs1 *jobs;
 
-  /* A submitted job always waits for hosts, because no user is watching to retry it. */
+  /* A submitted job waits for hosts, because no user is watching to retry it. */
   inf_job_options.is_waiting = TRUE;
   inf_list_options.is_quiet |= is_parsable;
   spec = build_spec (arguments, &task, error);
@@ -422,10 +427,10 @@ run_submit (char **arguments, GError **error)
   if (!inf_list_options.is_quiet)
     inf_job_report_skipped (reply);
   /* The job exists, so its id must be printed even if this call fails. */
-  if (!task)
-    job = inf_client_fetch_job (jobs, id, NULL);
+  job = inf_client_fetch_job (jobs, id, NULL);
   inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,
-                        job && job->has_software ? &job->software : NULL, INF_JOB_START_SUBMIT);
+                        !task && job && job->has_software ? &job->software : NULL,
+                        INF_JOB_START_SUBMIT);
   if (job && !inf_list_options.is_quiet)
     inf_job_report_submitted (job);
   if (!inf_list_options.is_json || is_parsable)
@@ -445,7 +450,7 @@ run_submit (char **arguments, GError **error)
 static const GOptionEntry run_options[] = {
   INF_JSON_ENTRY,
   { "wait", 0, 0, G_OPTION_ARG_NONE, &inf_job_options.is_waiting,
-    "Wait until enough hosts are available, instead of failing", NULL },
+    "Also wait if the grid has too few suitable hosts", NULL },
   { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet,
     "Print only the program's output, warnings and errors", NULL },
   G_OPTION_ENTRY_NULL,
@@ -488,6 +493,8 @@ const InfCommand inf_commands_run[] = {
     .summary = "Run a program on the grid and wait for it to finish",
     .details = PROGRAM_DETAILS
     "\n"
+    "\n"
+    "If other jobs are using the hosts, the job waits for them to end.\n"
     "\n"
     "Rank 0 reads standard input. The program's output goes to standard output. With --json, it "
     "goes to standard error, and the finished job is printed on standard output. Ctrl+C cancels "

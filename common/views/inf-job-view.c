@@ -45,6 +45,8 @@ static const InfField job_fields[] = {
   { "state", INF_ENUM (InfJobView, state, inf_job_state_names) },
   { "reason", INF_STRING (InfJobView, reason),
     .help = "Why it is waiting or has failed, or empty" },
+  { "unusable-hosts", INF_STRING (InfJobView, unusable_hosts),
+    .help = "The details of `reason`: a line for each of the first hosts that the job cannot use" },
   { "cause", INF_CAUSE (InfJobView, cause),
     .help = "The machine-readable reason: 'code', and keys that depend on it; may be empty" },
   { "failure", INF_STRING (InfJobView, failure),

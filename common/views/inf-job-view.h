@@ -48,6 +48,7 @@ typedef struct
   const char *program;
   InfJobState state;
   const char *reason;
+  const char *unusable_hosts;
   InfCause *cause; /* NULL if there is none, or if it is unknown */
   const char *failure;
   double progress;

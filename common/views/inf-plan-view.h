@@ -16,6 +16,7 @@ typedef struct
   gboolean is_possible;
   gboolean is_busy; /* possible, with hosts and a price, but only once other jobs end */
   const char *reason;
+  const char *unusable_hosts;
   InfCause *cause;  /* NULL if there is none, or if it is unknown */
   GPtrArray *hosts; /* of InfPlanHostView */
   guint64 price;

@@ -156,6 +156,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
       = spec->software ? inf_record_from_variant (&inf_software_view_type, spec->software, NULL)
                        : NULL;
   g_autofree char *notice = join_notices (job);
+  g_autofree char *unusable = inf_cause_list_unusable (job->cause, "\n");
   const InfJobView view = {
     .id = job->id_text,
     .name = job->name,
@@ -168,6 +169,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .progress_text = inf_job_get_progress_text (job),
     .transfer_progress = inf_job_get_transfer_progress (job),
     .is_blocked = inf_job_is_blocked (job),
+    .unusable_hosts = unusable,
     .summary = job->summary,
     .answer = job->answer,
     .answer_label = job->answer_label,
@@ -218,12 +220,15 @@ GVariant *
 inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
 {
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
-  /* If the job cannot start now, the plan has no hosts, but the job may later run on several. */
-  gboolean may_span_hosts = inf_plan_is_possible (plan) ? plan->hosts->len > 1 : spec->nodes != 1;
+  /* If the job cannot start now, it may later run on several hosts. */
+  gboolean may_span_hosts = plan->cause ? spec->nodes != 1 : plan->hosts->len > 1;
+  g_autofree char *reason = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_MESSAGE);
+  g_autofree char *unusable = inf_cause_list_unusable (plan->cause, "\n");
   const InfPlanView view = {
     .is_possible = inf_plan_is_possible (plan),
     .is_busy = inf_plan_is_possible (plan) && plan->cause,
-    .reason = plan->reason,
+    .reason = reason,
+    .unusable_hosts = unusable,
     .cause = plan->cause,
     .hosts = hosts,
     .price = plan->price_per_second_ucredits,

@@ -83,7 +83,7 @@ typedef struct
  * @INF_JOB_EVENT_HOSTS_MISSING: code, cause: the current reason why a queued job is waiting
  * @INF_JOB_EVENT_TICK: the time from #InfJob.deadline_us has passed
  * @INF_JOB_EVENT_PLANNED: hosts; ucredits: the worst-case cost; duration_us: the time to prepay
- * @INF_JOB_EVENT_PLAN_IMPOSSIBLE: code, cause; flag: whether waiting can help
+ * @INF_JOB_EVENT_PLAN_IMPOSSIBLE: code, cause
  * @INF_JOB_EVENT_PROGRAM_INCOMPATIBLE: no host can run the program, so no lease was requested;
  *   code, text
  * @INF_JOB_EVENT_APPROVAL_NEEDED: host: its lease request waits for its owner's decision

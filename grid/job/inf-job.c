@@ -277,7 +277,7 @@ in_queued (InfJobTransition *transition, const InfJobEvent *event)
         inf_job_transition_begin_round (transition);
       return;
     case INF_JOB_EVENT_HOSTS_MISSING:
-      inf_job_set_wait_cause (job, event->code, event->cause);
+      inf_job_transition_lack_hosts (transition, event->code, event->cause);
       return;
     case INF_JOB_EVENT_TICK:
       inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS,

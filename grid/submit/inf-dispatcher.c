@@ -19,11 +19,11 @@
 #define DEFAULT_DURATION_US (10 * G_TIME_SPAN_MINUTE)
 #define N_HISTORY_JOBS 50
 #define UNREACHABLE_EXPIRY_US G_TIME_SPAN_HOUR
-/* The delay before asking a host again after it refused a job. It doubles each time. The first
- * few refusals most likely mean that another submitter just took the slots. */
+/* The delay before asking a host again after it refused a job. It doubles each time. */
 static const InfBackoff refusal_backoff
     = { .first_us = 250 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = MAX_PAUSE_US };
-#define MAX_RACE_REFUSALS 3
+/* How long a new job waits for hosts to say how many slots they have, before gossip is trusted. */
+#define OFFER_TIMEOUT_US (5 * G_TIME_SPAN_SECOND)
 
 typedef struct
 {
@@ -201,12 +201,12 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
 static void
 track_refusers (InfDispatcher *self, Entry *entry)
 {
-  GPtrArray *excluded = entry->job->excluded;
+  GPtrArray *excluded = entry->job->excluded, *busy = entry->job->busy_hosts;
   GHashTable **refusers = &entry->scheduled.refusers;
 
   if (self->last_pass_us >= entry->refused_until_us)
     g_clear_pointer (refusers, g_hash_table_unref);
-  if (excluded->len > 0 && !*refusers)
+  if (excluded->len + busy->len > 0 && !*refusers)
     {
       *refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
       entry->refused_until_us
@@ -214,9 +214,12 @@ track_refusers (InfDispatcher *self, Entry *entry)
     }
   for (guint i = 0; i < excluded->len; i++)
     g_hash_table_insert (*refusers, inf_peer_id_copy (excluded->pdata[i]),
-                         GINT_TO_POINTER (inf_job_is_declined_by (entry->job, excluded->pdata[i])));
-  entry->scheduled.waits_for_refusers
-      = entry->scheduled.can_wait && entry->n_refusals <= MAX_RACE_REFUSALS;
+                         GINT_TO_POINTER (inf_job_is_declined_by (entry->job, excluded->pdata[i])
+                                              ? INF_ERROR_DECLINED
+                                              : INF_ERROR_REFUSED));
+  for (guint i = 0; i < busy->len; i++)
+    g_hash_table_insert (*refusers, inf_peer_id_copy (busy->pdata[i]),
+                         GINT_TO_POINTER (INF_ERROR_BUSY));
   if (*refusers)
     schedule_pass (self, entry->refused_until_us);
 }
@@ -273,9 +276,15 @@ place_jobs (InfDispatcher *self)
       if (!inf_job_driver_wants_hosts (entry->runner->driver))
         continue;
       track_refusers (self, entry);
+      entry->scheduled.can_defer
+          = entry->job->state == INF_JOB_PLANNING
+            && inf_job_driver_get_time_in_state_us (entry->runner->driver) < OFFER_TIMEOUT_US;
       g_autoptr (InfPlan) plan
           = place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec);
-      inf_job_leaser_follow_plan (entry->runner->leaser, plan);
+      if (plan)
+        inf_job_leaser_follow_plan (entry->runner->leaser, plan);
+      else
+        schedule_pass (self, self->last_pass_us + GOSSIP_PAUSE_US);
     }
   update_waitlists (self, &planner, schedule);
 }
@@ -335,7 +344,7 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
   entry->dispatcher = dispatcher;
   entry->runner = g_object_ref (runner);
   entry->job = runner->driver->job;
-  entry->scheduled.can_wait = entry->job->spec->wait_for_hosts;
+  entry->scheduled.waits_for_hosts = entry->job->spec->wait_for_hosts;
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
@@ -344,10 +353,10 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
 
 /* Places @spec at the end of the queue, without starting any job. */
 static InfPlan *
-plan_next_job (InfDispatcher *self, const InfJobSpec *spec, gboolean can_wait)
+plan_next_job (InfDispatcher *self, const InfJobSpec *spec)
 {
   g_auto (InfJobPlanner) planner = { 0 };
-  InfScheduleJob job = { .can_wait = can_wait };
+  InfScheduleJob job = { .waits_for_hosts = spec->wait_for_hosts };
 
   inf_job_planner_init (&planner, self->context);
   g_autoptr (InfSchedule) schedule = begin_schedule (self, &planner);
@@ -367,20 +376,18 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec, gboolean can_wait)
  * Chooses hosts for @spec without reserving them. A job that is added next gets the same hosts,
  * unless hosts come or go, or their prices or free slots change.
  *
- * Returns: (transfer full): the plan. If other jobs are in the way, it ignores them, because gossip
- *   may be out of date. It is then possible, but has a cause that says why the job would wait
+ * Returns: (transfer full): the plan. If other jobs are in the way, it is an estimate that
+ *   ignores them. It is then possible, but has a cause that says why the job would wait
  */
 InfPlan *
 inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec)
 {
   inf_host_metrics_freeze (dispatcher->metrics, g_get_monotonic_time ());
-  g_autoptr (InfPlan) strict = plan_next_job (dispatcher, spec, TRUE);
-  if (inf_plan_is_possible (strict))
+  g_autoptr (InfPlan) strict = plan_next_job (dispatcher, spec);
+  if (strict->code != INF_ERROR_BUSY)
     return g_steal_pointer (&strict);
 
-  g_autoptr (InfPlan) hopeful = plan_next_job (dispatcher, spec, FALSE);
-  InfPlan *plan = inf_plan_is_possible (hopeful) ? g_steal_pointer (&hopeful)
-                                                 : inf_job_planner_plan (dispatcher->context, spec);
+  InfPlan *plan = inf_job_planner_plan (dispatcher->context, spec);
   if (inf_plan_is_possible (plan))
     plan->cause = inf_record_ref (strict->cause);
   return plan;

@@ -1,7 +1,5 @@
 #include "grid/submit/plan/inf-job-planner.h"
 
-#include "grid/submit/plan/inf-schedule.h"
-
 #include <string.h>
 
 static char *
@@ -138,7 +136,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
  * inf_job_planner_plan:
  *
  * Returns: (transfer full): the hosts that @spec would get among the currently known nodes,
- *   ignoring other queued jobs
+ *   if they were idle
  */
 InfPlan *
 inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
@@ -146,9 +144,10 @@ inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
   g_auto (InfJobPlanner) planner = { 0 };
 
   inf_job_planner_init (&planner, context);
-  InfScheduleJob job = { .request = inf_job_planner_make_request (&planner, spec) };
-  g_autoptr (InfSchedule) schedule = inf_schedule_new (planner.candidates, planner.n_candidates);
-  return inf_schedule_place (schedule, &job);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
+  for (guint i = 0; i < planner.n_candidates; i++)
+    planner.candidates[i].slots_free = planner.candidates[i].slots_total;
+  return inf_plan_new_estimate (&request, planner.candidates, planner.n_candidates);
 }
 
 /* Returns: the number of nodes that could host @spec now. Nodes that are suspected to have failed

@@ -262,7 +262,7 @@ test_every_rejected_peer_has_its_reason (void)
     "Open MPI is not installed",
     "has Open MPI 3.1.2, 4.1 needed",
     "does not offer 'povray'",
-    "costs 0.001001 credits/s, your limit is 0.001",
+    "costs 0.001001 per second, your limit is 0.001",
     "1 of 4 slots free, 2 needed",
     "1024 MiB of memory, 2048 needed",
     "not accepting jobs",
@@ -410,7 +410,7 @@ test_low_price_suggests_max_price (void)
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (
       plan->reason, ==,
-      "not enough hosts: 1 of 2 available (oak: costs 0.003 credits/s, your limit is 0.002); "
+      "not enough hosts: 1 of 2 available (oak: costs 0.003 per second, your limit is 0.002); "
       "try --max-price 0.003");
 }
 
