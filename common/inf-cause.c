@@ -127,6 +127,9 @@ static const Code codes[INF_N_CAUSES] = {
   = { "awaiting-approval", HOSTS, N_ ("the owner of {hosts} has not accepted the job yet"),
       N_ ("the owners of {hosts} have not accepted the job yet") },
   [INF_CAUSE_CANNOT_LAUNCH] = { "cannot-launch", DETAIL, N_ ("this node cannot launch jobs") },
+  [INF_CAUSE_UNSUITABLE_INPUT]
+  = { "unsuitable-input", OTHER | DETAIL,
+      N_ ("input '{other}' is not a text file in this task's format") },
   /* Translators: this and the next texts follow the name of a node and a colon */
   [INF_CAUSE_OFFLINE] = { "offline", 0, N_ ("offline") },
   [INF_CAUSE_NOT_HOSTING] = { "not-hosting", 0, N_ ("not accepting jobs") },

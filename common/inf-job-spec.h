@@ -123,7 +123,8 @@ typedef struct
   guint step_slots;      /* that the script's largest call of a launcher needs; 0 if unknown */
 
   gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
-  gboolean has_time_limit; /* not a field, so a copy loses it */
+  gboolean has_time_limit;    /* not a field, so a copy loses it */
+  gboolean is_folder_implied; /* likewise; the working directory is sent without --input */
 
   char *script_notice;  /* from inf_batch_script_apply(), if infinityd called it */
   char *activate;       /* consumed by inf_activation_put() */

@@ -19,6 +19,7 @@
 #include "common/inf-error.h"
 #include "common/inf-job-file.h"
 #include "common/inf-job-paths.h"
+#include "common/inf-project-folder.h"
 #include "common/inf-task.h"
 #include "common/views/inf-peer-view.h"
 
@@ -153,7 +154,7 @@ check_unread_input (const char *reason, GError **error)
 static InfTaskSource
 find_task_source (const InfTask *task, const InfJobSpec *spec)
 {
-  InfTaskSource source = inf_task_find_source (task, spec->args);
+  InfTaskSource source = inf_task_find_source (task, spec->args, NULL);
 
   /* If the task's arguments name no input, infinityd uses the --input file. */
   for (guint i = 0; source == INF_TASK_SOURCE_MISSING && i < spec->inputs->len; i++)
@@ -223,6 +224,29 @@ confirm_low_balance (const InfPlanView *plan, GError **error)
                         "--max-price to accept the risk");
 }
 
+/* Refuses a task's unsuitable input, warns about its large result, and asks before a large
+ * directory is sent that the user did not name. */
+static gboolean
+check_inputs (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
+{
+  g_autofree char *result_size = inf_quantity_format_size (plan->large_result_bytes);
+
+  if (inf_cause_is (plan->cause, INF_CAUSE_UNSUITABLE_INPUT))
+    return inf_error_set (error, INF_ERROR_INVALID, "%s", plan->reason);
+  if (plan->large_result_bytes > 0)
+    inf_terminal_message ("Warning: the result will need about %s of disk space.", result_size);
+  if (inf_job_options.is_dry_run || !spec->is_folder_implied
+      || !inf_project_folder_is_large (plan->n_input_files, plan->input_bytes))
+    return TRUE;
+  g_autofree char *amount = inf_job_report_describe_inputs (plan);
+  g_autofree char *question = g_strdup_printf ("Send the current directory, with %s?", amount);
+  return inf_terminal_confirm (question)
+         || inf_error_set (error, INF_ERROR_DENIED,
+                           "the current directory has %s; to send it and copy the outputs back, "
+                           "add '--input . --to .', or exclude files in .infinityignore",
+                           amount);
+}
+
 static gboolean
 has_peer (const GPtrArray *peers, const char *name)
 {
@@ -281,7 +305,7 @@ check_plan (const InfJobSpec *spec, GError **error)
 {
   g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
 
-  if (!plan || !warn_of_unknown_excluded (spec, error))
+  if (!plan || !check_inputs (spec, plan, error) || !warn_of_unknown_excluded (spec, error))
     return NULL;
   /* With whole hosts, only the plan shows that the job is too small for its script. */
   if (!plan->is_possible && inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS)
@@ -322,8 +346,9 @@ run_dry (const InfJobSpec *spec, GError **error)
 {
   g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
 
-  return plan && inf_job_preview_print (spec, plan, error) ? INF_EXIT_SUCCESS
-                                                           : fail_submission (spec, error);
+  return plan && check_inputs (spec, plan, error) && inf_job_preview_print (spec, plan, error)
+             ? INF_EXIT_SUCCESS
+             : fail_submission (spec, error);
 }
 
 static InfJobWatchFlags
@@ -475,7 +500,10 @@ static const GOptionEntry submit_options[] = {
   "mpirun and Slurm. "                                                                             \
   "To run two programs in one job, write '-n 1 ./master : -n 7 ./worker'.\n"                       \
   "\n"                                                                                             \
-  "'--input . --to .' runs the program on a copy of this directory and copies its outputs back. "  \
+  "If PROGRAM or an argument is a file in or below this directory, the job runs in a copy of "     \
+  "the directory, and its outputs are copied back. From your home directory, /tmp or a folder "    \
+  "such as Downloads, only the named files are sent. With --input, only those inputs are sent, "   \
+  "and only --to copies outputs back. "                                                            \
   "Inputs that the job changed are replaced; their old versions are saved in the result. Input "   \
   "folders are sent without .git, .env, .ssh and similar, or paths listed in .infinityignore.\n"   \
   "\n"                                                                                             \
@@ -504,7 +532,7 @@ const InfCommand inf_commands_run[] = {
     "conflict with existing files, 126 if the program cannot be run, and 127 if it is not found.",
     .examples = "infinity run -n 4 ./hello\n"
                 "infinity run -N 2 --slots 4 --input mesh.dat --to out ./solver mesh.dat\n"
-                "infinity run -n 4 --input . --to . python3 sim.py\n"
+                "infinity run -n 4 python3 sim.py\n"
                 "infinity run --nodes 4 taskadd --generate 1000000\n"
                 "infinity run --time-limit 10m solver.infinity-job",
     .record_options = &inf_job_options.fields,

@@ -1,6 +1,7 @@
 #include "cli/job/inf-job-report.h"
 
 #include "cli/inf-list.h"
+#include "common/inf-project-folder.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
@@ -409,6 +410,18 @@ inf_job_report_details (const InfJobView *job)
   inf_list_print_section (host_columns, hosts);
 }
 
+/* Returns: (transfer full): a text such as "3 files (1.2 KiB)" */
+char *
+inf_job_report_describe_inputs (const InfPlanView *plan)
+{
+  g_autofree char *size = inf_quantity_format_size (plan->input_bytes);
+  guint n = plan->n_input_files;
+
+  if (inf_project_folder_is_large (n, 0))
+    return g_strdup_printf ("more than %u files (at least %s)", n - 1, size);
+  return g_strdup_printf ("%u file%s (%s)", n, n == 1 ? "" : "s", size);
+}
+
 static void
 print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStart start)
 {
@@ -425,8 +438,10 @@ print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStar
                                             : g_strconcat (is_dry_run ? "The job cannot start now"
                                                                       : "Waiting for hosts",
                                                            ": ", reason, NULL);
+  g_autofree char *inputs = plan->n_input_files ? inf_job_report_describe_inputs (plan) : NULL;
 
-  inf_terminal_message ("%s. Time limit: %s.", text, limit);
+  inf_terminal_message ("%s. Time limit: %s%s%s.", text, limit, inputs ? ". Sends " : "",
+                        inputs ?: "");
   if (!plan->is_possible && software)
     inf_terminal_message ("Software: %s.", safe);
   if (plan->is_busy)

@@ -17,6 +17,7 @@ extern const InfColumn inf_job_record_columns[];
 char *inf_job_report_explain_plan (const InfPlanView *plan);
 char *inf_job_report_end (const InfJobView *job, const char *printed);
 
+char *inf_job_report_describe_inputs (const InfPlanView *plan);
 void inf_job_report_start (const InfPlanView *plan, const InfSoftwareView *software,
                            InfJobStart start);
 void inf_job_report_running (const InfPlanView *plan, const InfJobView *job,

@@ -108,6 +108,13 @@ describe_warnings (const InfPlanView *plan)
   if (plan->is_on_submitter)
     g_string_append_printf (text, "%s%s", text->len ? " " : "",
                             _ ("This node is one of the hosts. Keep it on until the job ends."));
+  if (plan->large_result_bytes > 0)
+    {
+      g_autofree char *size = inf_ui_format_size (plan->large_result_bytes);
+
+      g_string_append (text, text->len ? " " : "");
+      g_string_append_printf (text, _ ("The result will need about %s of disk space."), size);
+    }
   return g_string_free (text, FALSE);
 }
 
@@ -189,6 +196,13 @@ inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, const 
   g_autofree char *warning = describe_warnings (plan);
   InfPlanText text = { .warning = warning, .available = self->text.available };
 
+  if (inf_cause_is (plan->cause, INF_CAUSE_UNSUITABLE_INPUT))
+    {
+      g_autofree char *reason = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_SUMMARY);
+
+      inf_plan_summary_set_message (self, _ ("The job cannot run"), reason, "");
+      return;
+    }
   if (!plan->is_possible || plan->cause || plan->hosts->len == 0)
     {
       show_impossible (self, plan, spec, &text);

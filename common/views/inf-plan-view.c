@@ -32,6 +32,12 @@ static const InfField plan_fields[] = {
     .help = "Whether several hosts would each have their own folder; false for tasks" },
   { "on-submitter", INF_BOOLEAN (InfPlanView, is_on_submitter),
     .help = "Whether this node would be a host of a prepaid job, and so must stay on" },
+  { "input-files", INF_UINT32 (InfPlanView, n_input_files),
+    .help = "The number of input files, counted up to 10,001; 0 for a built-in task" },
+  { "input-bytes", INF_UINT64 (InfPlanView, input_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The size of those files" },
+  { "large-result-bytes", INF_UINT64 (InfPlanView, large_result_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The estimated output of a built-in task if it exceeds 2 GiB, or 0" },
 };
 const InfRecordType inf_plan_view_type
     = { "plan", INF_FIELDS (InfPlanView, plan_fields), INF_RECORD_DICTIONARY };

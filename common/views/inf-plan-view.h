@@ -26,6 +26,9 @@ typedef struct
   gboolean is_underfunded;
   gboolean has_separate_folders;
   gboolean is_on_submitter;
+  guint n_input_files;
+  guint64 input_bytes;
+  guint64 large_result_bytes;
 } InfPlanView;
 
 typedef struct

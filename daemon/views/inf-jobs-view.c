@@ -217,7 +217,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
 }
 
 GVariant *
-inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
+inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfInputCheck *inputs)
 {
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
   /* If the job cannot start now, it may later run on several hosts. */
@@ -239,8 +239,16 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
     .has_separate_folders
     = spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN && may_span_hosts,
     .is_on_submitter = inf_plan_is_possible (plan) && plan->uses_submitter && !spec->is_attached,
+    .n_input_files = inputs->n_files,
+    .input_bytes = inputs->size_bytes,
+    .large_result_bytes = inputs->large_result_bytes,
   };
+  g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);
 
+  if (refusal)
+    return inf_record_to_variant (
+        &inf_plan_view_type,
+        &(InfPlanView){ .reason = refusal, .cause = inputs->refusal, .hosts = hosts });
   for (guint i = 0; i < plan->hosts->len; i++)
     {
       const InfPlanHost *host = plan->hosts->pdata[i];

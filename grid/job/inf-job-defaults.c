@@ -122,7 +122,7 @@ connect_task_inputs (InfJobSpec *spec, const InfTask *task, GError **error)
   for (guint i = 0; i < spec->inputs->len; i++)
     {
       const InfJobInput *input = spec->inputs->pdata[i];
-      InfTaskSource source = inf_task_find_source (task, spec->args);
+      InfTaskSource source = inf_task_find_source (task, spec->args, NULL);
       gboolean is_top = g_str_equal (input->name, INF_JOB_INPUT_TOP);
 
       /* If a folder's contents are placed in the working directory, the argument may name any

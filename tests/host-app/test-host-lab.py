@@ -26,7 +26,7 @@ def earned(app):
 
 
 def submit(lab, payload, name):
-    lab.infinity_on("elm", "submit", "--name", name, "--nodes", "1", payload, "wait")
+    lab.infinity_on("elm", "submit", "--name", name, "--nodes", "1", "--input", payload, payload, "wait")
 
 
 def await_request(app, notices):

@@ -52,7 +52,6 @@ test_several_programs (void)
   grid_assert_prints (grid, "infinity run -q -- ./master --x : '$b  c'", "0 master --x : $b  c\n");
   grid_assert_prints (grid, "infinity run -q -np 1 ./master -np : -np 1 echo 1 | sort",
                       "0 master -np\n1\n");
-  grid_assert_prints (grid, "infinity run ./master worker", "*'worker' is not sent*");
   grid_assert_prints (grid, "infinity run ./master a : b", "*write '--' before the program*");
 }
 

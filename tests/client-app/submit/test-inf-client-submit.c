@@ -262,6 +262,21 @@ test_plan_error (InfClientFixture *fixture, gconstpointer data)
   type (fixture, "Number of Nodes", "2");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "a job needs luck"));
   g_assert_false (can_run (fixture));
+
+  inf_desktop_node_fail (fixture->node, "Jobs1.Plan", NULL);
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Plan",
+      g_variant_new_parsed ("({'possible': <true>, 'hosts': <[('oak', @u 1, @t 0)]>, "
+                            "'large-result-bytes': <@t 19000000000>},)"));
+  type (fixture, "Number of Nodes", "1");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The result will need about"));
+  g_assert_true (can_run (fixture));
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Plan",
+      g_variant_new_parsed ("({'cause': <{'code': <'unsuitable-input'>, 'other': <'job.sh'>}>},)"));
+  type (fixture, "Number of Nodes", "2");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Input 'job.sh' is not a text file"));
+  g_assert_false (can_run (fixture) || inf_gui_test_shows (fixture->root, "Queue Job"));
 }
 
 static void
