@@ -123,13 +123,14 @@ function showNode(node) {
   const [state, more, style] = describeNode(node);
   const name = node.name || "Infinity";
   setText($("name"), name);
-  setText($("grid"), node.grid ? `in ${node.grid}` : "not in a grid");
+  const isLocked = !("grid" in node);
+  setText($("grid"), isLocked ? "" : node.grid ? `in ${node.grid}` : "not in a grid");
   setText($("state"), state, style);
   setText($("more"), more);
   setText($("peers-alive"), number.format(node["peers-alive"]));
-  setText($("jobs-active"), number.format(node["jobs-active"]));
+  setText($("jobs-active"), isLocked ? "–" : number.format(node["jobs-active"]));
   setText($("leases-here"), number.format(node.leases));
-  setText($("balance"), credits(node.balance));
+  setText($("balance"), isLocked ? "–" : credits(node.balance));
   setText($("rate"), node.rate ? `${node.rate < 0 ? "−" : "+"}${exactCredits(Math.abs(node.rate))}/s` : "",
           node.rate < 0 ? "bad" : "good");
   document.title = `${name}: ${state}`;
