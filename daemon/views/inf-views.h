@@ -55,7 +55,7 @@ GVariant *inf_view_list_transactions (InfNode *node, guint offset, guint limit, 
 GVariant *inf_view_describe_lease (InfNode *node, InfHostLease *lease);
 GVariant *inf_view_list_leases (InfNode *node);
 GVariant *inf_view_list_past_leases (InfNode *node, guint offset, guint limit, GError **error);
-GVariant *inf_view_describe_request (const InfRequest *request);
+GVariant *inf_view_describe_request (InfNode *node, const InfRequest *request);
 GVariant *inf_view_list_requests (InfNode *node);
 char *inf_view_get_lease_id (InfHostLease *lease);
 

@@ -3,6 +3,7 @@
 #include "host-app/jobs/inf-active-jobs.h"
 #include "host-app/jobs/inf-lease-window.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-list-view.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-relative-time.h"
 
@@ -179,6 +180,8 @@ inf_host_jobs_init (InfHostJobs *self)
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   for (guint i = 0; i < G_N_ELEMENTS (columns); i++)
     add_column (self, &columns[i]);
+  /* A column view consists of a header and a list view. */
+  inf_list_view_show_new_rows (GTK_LIST_VIEW (gtk_widget_get_last_child (GTK_WIDGET (self->past))));
 }
 
 /* Call this once, before the page is mapped. */

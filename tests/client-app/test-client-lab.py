@@ -46,9 +46,7 @@ def create_grid(app, lab):
     """Creates the grid in the app. The other nodes join with the CLI."""
     app.wait_shows("Welcome to Infinity")
     app.register(PASSPHRASE)
-    app.create_grid()
-    app.press("Don’t Share")
-    app.press("I Saved the Key")
+    app.create_grid("Don’t Share")
     app.wait_shows("Add Integers")
     assert not json.loads(lab.infinity_on("oak", "status", "--json"))["hosting"]
     for host in HOSTS[1:]:

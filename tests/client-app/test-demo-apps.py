@@ -86,6 +86,7 @@ def watch_a_running_job(lab, client, host, steps):
         host.wait_shows("Running 1 Job")
     with steps.step("the owner stops the job, and the client names the owner"):
         host.press("Stop")
+        host.press("Stop Job")
         client.wait_shows("elm stopped the job")
         client.wait_shows("the owner stopped it")
     with steps.step("a job that costs more than the balance cannot run"):

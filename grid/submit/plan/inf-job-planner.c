@@ -188,6 +188,7 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
   request->step_us = INF_LEASE_STEP_US;
   request->is_prepaid = !spec->is_attached;
   request->program = g_strdup (get_required_program (spec));
+  request->task = g_strdup (spec->kind == INF_PROGRAM_BUILTIN ? spec->program : NULL);
   request->arch = g_strdup (get_required_arch (spec, self));
   if (inf_job_spec_uses_host_software (spec))
     request->open_mpi_series = open_mpi_series (self->open_mpi_version);
