@@ -115,14 +115,14 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_TOO_FEW_HOSTS]
   = { "too-few-hosts", SHORTAGE, N_ ("not enough hosts: {found} of {requested} available") },
   [INF_CAUSE_TOO_MANY_RANKS]
-  = { "too-many-ranks", SHORTAGE, N_ ("not enough free slots: {found} of {requested} available") },
+  = { "too-many-ranks", SHORTAGE, N_ ("not enough free cores: {found} of {requested} available") },
   [INF_CAUSE_TOO_FEW_CREDITS]
   = { "too-few-credits", FREE_CREDITS | NEEDED_CREDITS | PRICE,
       N_ ("not enough credits: {free} available, {needed} needed to start ({price} per second)") },
   [INF_CAUSE_HOSTS_BUSY]
   = { "hosts-busy", SHORTAGE, N_ ("other jobs are using the cores or memory that this job needs") },
   [INF_CAUSE_BEHIND_EARLIER_JOBS]
-  = { "behind-earlier-jobs", 0, N_ ("earlier jobs get the next free slots") },
+  = { "behind-earlier-jobs", 0, N_ ("earlier jobs get the next free cores") },
   [INF_CAUSE_AWAITING_APPROVAL]
   = { "awaiting-approval", HOSTS, N_ ("the owner of {hosts} has not accepted the job yet"),
       N_ ("the owners of {hosts} have not accepted the job yet") },
@@ -155,7 +155,7 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_TOO_EXPENSIVE] = { "too-expensive", PRICE | MAX_PRICE,
                                 N_ ("costs {price} per second, your limit is {max-price}") },
   [INF_CAUSE_TOO_FEW_SLOTS] = { "too-few-slots", FREE_SLOTS | TOTAL_SLOTS | REQUESTED,
-                                N_ ("{free} of {total} slots free, {requested} needed") },
+                                N_ ("{free} of {total} cores free, {requested} needed") },
   [INF_CAUSE_TOO_LITTLE_MEMORY] = { "too-little-memory", MEMORY | REQUESTED_MEMORY,
                                     N_ ("{bytes} MiB of memory, {requested} needed") },
   [INF_CAUSE_EXITED]
@@ -178,7 +178,7 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_LINK_LOST] = { "link-lost", LOSS, N_ ("lost the connection to host {host} {phase}") },
   [INF_CAUSE_HOST_STOPPED] = { "host-stopped", LOSS, N_ ("host {host} stopped the job {phase}"),
                                N_ ("host {host} stopped the job") },
-  [INF_CAUSE_HOST_REFUSED] = { "host-refused", HOST | DETAIL, N_ ("cannot get slots from {host}") },
+  [INF_CAUSE_HOST_REFUSED] = { "host-refused", HOST | DETAIL, N_ ("cannot get cores from {host}") },
   [INF_CAUSE_HOST_ABORTED]
   = { "host-aborted", HOST | DETAIL, N_ ("the program was aborted on {host}") },
   [INF_CAUSE_APPROVAL_DECLINED]

@@ -33,7 +33,7 @@ test_hosts (void)
       "('elm', {'code': <'not-hosting'>}), ('fir', {'code': <'too-few-slots'>, 'free': <@u 1>,"
       " 'total': <@u 8>, 'requested': <@u 2>})]>, 'unusable-more': <@u 2>}",
       INF_CAUSE_STYLE_DETAILED,
-      "not enough hosts: 1 of 4 available (elm: not accepting jobs; fir: 1 of 8 slots free,"
+      "not enough hosts: 1 of 4 available (elm: not accepting jobs; fir: 1 of 8 cores free,"
       " 2 needed; and 2 more); run 'infinity host start' on more nodes");
   check_style (
       "{'code': <'too-few-hosts'>, 'found': <@u 0>, 'requested': <@u 1>,"
@@ -73,7 +73,7 @@ test_losses (void)
   check ("{'code': <'approval-expired'>, 'host': <'elm'>}",
          "The owner of elm did not accept the job in time.");
   check ("{'code': <'host-refused'>, 'host': <'{detail}'>, 'detail': <'too\\nbusy'>}",
-         "Cannot get slots from {detail}: too busy.");
+         "Cannot get cores from {detail}: too busy.");
   check ("{'code': <'launching-timeout'>}", "Timed out starting the program.");
   check ("{'code': <'staging-failed'>, 'host': <''>}", "Cannot send the job's files.");
 }

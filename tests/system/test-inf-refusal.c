@@ -112,7 +112,7 @@ test_all_slots_after_another_job (void)
 static void
 test_too_many_slots (void)
 {
-  EXPECT_REFUSAL (OPTIONS ("--slots", "3"), "elm: 2 of 2 slots free, 3 needed", "try --slots 2");
+  EXPECT_REFUSAL (OPTIONS ("--slots", "3"), "elm: 2 of 2 cores free, 3 needed", "try --slots 2");
 }
 
 static void

@@ -27,7 +27,7 @@ test_ranks_and_hosts (void)
 {
   grid_write_script (grid, "where", "echo $OMPI_COMM_WORLD_RANK $(hostname)");
   grid_assert_prints (grid, "infinity run -n 7 ./where; echo $?",
-                      "*not enough free slots: * of 7 available*125\n");
+                      "*not enough free cores: * of 7 available*125\n");
   grid_assert_prints (grid, "infinity run -q -n 3 --exclude ash ./where | cut -c3- | sort -u",
                       "elm\nfir\n");
   grid_assert_prints (grid, "infinity run -q -n 2 --slots 2 --host fir,ash ./where | sort",

@@ -65,7 +65,7 @@ test_refused_lease_releases_the_others_and_replans (void)
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_LEASING);
   job_fixture_emit_text (&f, INF_JOB_EVENT_LEASE_REFUSED, "oak", INF_ERROR_REFUSED,
-                         "1 of 4 slots free, 2 asked");
+                         "1 of 4 cores free, 2 asked");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "ash"), "release ash");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
   g_assert_true (inf_job_is_excluded (f.job, &oak));
@@ -73,7 +73,7 @@ test_refused_lease_releases_the_others_and_replans (void)
   g_assert_cmpuint (f.job->attempt, ==, 1);
   assert_actions (impossible (&f), "finished");
   assert_reason (&f,
-                 "cannot get slots from oak: 1 of 4 slots free, 2 asked; cannot use other hosts: "
+                 "cannot get cores from oak: 1 of 4 cores free, 2 asked; cannot use other hosts: "
                  "not enough hosts: 1 of 2 available; try --nodes 1");
   g_assert_cmpint (f.job->error_code, ==, INF_ERROR_REFUSED);
 }
@@ -98,13 +98,13 @@ test_queued_job_reports_the_refusal (void)
     {
       job_fixture_send (&f, event);
       assert_state (&f, "queued");
-      assert_reason (&f, "cannot get slots from oak: disk full; cannot use other hosts: not "
-                         "enough free slots: 0 of 1 available");
+      assert_reason (&f, "cannot get cores from oak: disk full; cannot use other hosts: not "
+                         "enough free cores: 0 of 1 available");
       event.type = INF_JOB_EVENT_HOSTS_MISSING;
     }
   mismatch.code = INF_CAUSE_OFFLINE;
   job_fixture_send (&f, event);
-  assert_reason (&f, "not enough free slots: 0 of 1 available");
+  assert_reason (&f, "not enough free cores: 0 of 1 available");
 }
 
 static void
@@ -124,7 +124,7 @@ test_gives_up_after_a_few_refusals (void)
     }
   job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
   assert_state (&f, "failed");
-  assert_reason (&f, "cannot get slots from d: not hosting");
+  assert_reason (&f, "cannot get cores from d: not hosting");
 }
 
 static void
