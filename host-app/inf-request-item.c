@@ -20,7 +20,7 @@ derive (gpointer item)
   g_autofree char *cores
       = g_strdup_printf (ngettext ("%u core", "%u cores", view->slots), view->slots);
   g_autofree char *duration = inf_ui_format_duration (view->duration_s * G_TIME_SPAN_SECOND);
-  g_autofree char *amount = inf_ui_format_credits (MIN (view->max_earnings_ucredits, G_MAXINT64));
+  g_autofree char *amount = inf_ui_format_cost (MIN (view->max_earnings_ucredits, G_MAXINT64));
 
   if (view->is_extension)
     /* Translators: submitter name, program name */
@@ -32,7 +32,7 @@ derive (gpointer item)
     self->heading = g_strdup_printf (_ ("%s wants to run a custom program"), view->submitter_name);
   /* Translators: number of cores ("2 cores"), duration, amount of credits */
   g_autofree char *terms
-      = g_strdup_printf (_ ("%s for up to %s, earning up to %s credits"), cores, duration, amount);
+      = g_strdup_printf (_ ("%s for up to %s, earning up to %s"), cores, duration, amount);
   /* The submitter supplies the executable and the commands, even those of a built-in task. */
   self->terms = g_strjoin (
       "\n", terms,

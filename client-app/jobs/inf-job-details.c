@@ -167,14 +167,13 @@ static char *
 format_prepayment (const InfJobView *job)
 {
   double ucredits = (double)job->price * (double)job->prepaid_us / G_USEC_PER_SEC;
-  g_autofree char *amount = inf_ui_format_credits ((gint64)MIN (ucredits, G_MAXINT64 / 2));
+  g_autofree char *amount = inf_ui_format_cost ((gint64)MIN (ucredits, G_MAXINT64 / 2));
   g_autofree char *duration = inf_ui_format_duration ((gint64)MIN (job->prepaid_us, G_MAXINT64));
 
   if (job->prepaid_us == 0 || job->price == 0 || job->state != INF_JOB_RUNNING)
     return g_strdup ("");
   /* Translators: an amount of credits, and a duration */
-  return g_strdup_printf (_ ("%s credits reserved for %s. Unused credits are refunded."), amount,
-                          duration);
+  return g_strdup_printf (_ ("%s reserved for %s. Unused credits are refunded."), amount, duration);
 }
 
 /* "1 hour · 12 minutes left" */
@@ -224,7 +223,7 @@ format_footer (const InfJobView *job)
   g_autoptr (GDateTime) time
       = g_date_time_new_from_unix_local (job->submitted_unix / G_USEC_PER_SEC);
   g_autofree char *date = time ? g_date_time_format (time, "%c") : g_strdup ("");
-  g_autofree char *amount = inf_ui_format_credits (MIN (job->worst_case, G_MAXINT64));
+  g_autofree char *amount = inf_ui_format_cost (MIN (job->worst_case, G_MAXINT64));
   GString *text = g_string_new (NULL);
 
   /* Translators: a program, a date and an ID */
@@ -232,7 +231,7 @@ format_footer (const InfJobView *job)
   if (job->attempt > 1)
     g_string_append_printf (g_string_append (text, " · "), _ ("Attempt %u"), job->attempt);
   if (job->worst_case > 0 && job->state < INF_JOB_DONE)
-    g_string_append_printf (g_string_append (text, " · "), _ ("Costs at most %s credits"), amount);
+    g_string_append_printf (g_string_append (text, " · "), _ ("Costs at most %s"), amount);
   return g_string_free (text, FALSE);
 }
 

@@ -18,8 +18,8 @@ const pauses = {
 };
 
 const connections = {
-  unregistered: ["No identity yet", "waiting"], locked: ["Signed out", "waiting"],
-  moved: ["This identity was moved to another node", "waiting"], "no-grid": ["Not in a grid", "waiting"],
+  unregistered: ["No Identity Yet", "waiting"], locked: ["Signed Out", "waiting"],
+  moved: ["Identity Moved", "waiting"], "no-grid": ["Not in a Grid", "waiting"],
   offline: ["Disconnected", "bad"], connecting: ["Connecting", "waiting"], disconnecting: ["Disconnecting", "waiting"],
 };
 
@@ -115,7 +115,7 @@ function describeNode(node) {
   if (state === "paused")
     return [reason === "snoozed" ? "Paused by You" : `Paused: ${pauses[reason] || reason}`, "", "waiting"];
   if (state === "unable")
-    return ["Cannot Run Jobs", node["blocked-reason"], "waiting"];
+    return ["Not Sharing", node["blocked-reason"], "waiting"];
   return state === "off" ? ["Sharing Is Off", "", "good"] : ["Ready for Jobs", "", "good"];
 }
 

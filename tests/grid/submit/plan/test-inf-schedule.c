@@ -136,6 +136,20 @@ test_a_refused_job_keeps_its_turn (void)
 }
 
 static void
+test_all_slots_waits_for_an_offer (void)
+{
+  inf_schedule_free (new_schedule ());
+  hosts[0].slots_free = 1;
+  g_autoptr (InfSchedule) stale = inf_schedule_new (hosts, 1), fresh = inf_schedule_new (hosts, 1);
+  InfScheduleJob *job = job_of (1, 0, 1);
+
+  job->request.all_slots = job->can_defer = TRUE;
+  g_assert_null (inf_schedule_place (stale, job));
+  inf_schedule_set_share (fresh, ELM, 1);
+  expect (fresh, job, "elm");
+}
+
+static void
 test_memory_is_not_given_twice (void)
 {
   g_autoptr (InfSchedule) schedule = new_schedule ();
@@ -186,5 +200,6 @@ main (int argc, char **argv)
   g_test_add_func ("/schedule/unreachable-hosts-are-not-combined",
                    test_unreachable_hosts_are_not_combined);
   g_test_add_func ("/schedule/a-refused-job-keeps-its-turn", test_a_refused_job_keeps_its_turn);
+  g_test_add_func ("/schedule/all-slots-waits-for-an-offer", test_all_slots_waits_for_an_offer);
   return g_test_run ();
 }
