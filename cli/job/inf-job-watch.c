@@ -10,6 +10,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
+#include "common/inf-report-filter.h"
 #include "common/inf-time-limit.h"
 
 #include <gio/gunixfdlist.h>
@@ -50,6 +51,7 @@ struct _InfJobWatch
   guint redraw_source;
   InfLogOutput *output;
   InfLogOutput *errors; /* for the job's stderr; NULL if that goes to @output */
+  GString *banners;     /* Open MPI's, which --quiet has left out */
   GString *error_tail;
   InfLogReader *reader; /* NULL without @output, or until the job is known */
   guint read_source;
@@ -231,6 +233,10 @@ write_log (InfJobWatch *watch, GBytes *bytes, gboolean is_error, GError **error)
       = watch->plan ? inf_client_fetch_job (watch->jobs, watch->id, NULL) : NULL;
   if (job)
     report_start (watch, job);
+  g_autoptr (GBytes) shown = is_error && watch->errors && !(watch->flags & INF_JOB_WATCH_PROGRESS)
+                                 ? inf_report_filter_take_banners (bytes, watch->banners)
+                                 : g_bytes_ref (bytes);
+
   if (is_error)
     g_string_append_len (watch->error_tail, g_bytes_get_data (bytes, NULL),
                          (gssize)g_bytes_get_size (bytes));
@@ -238,7 +244,7 @@ write_log (InfJobWatch *watch, GBytes *bytes, gboolean is_error, GError **error)
     g_string_erase (watch->error_tail, 0, (gssize)(watch->error_tail->len - ERROR_TAIL_BYTES));
   if (watch->progress)
     inf_progress_hide (watch->progress);
-  return inf_log_output_write (is_error && watch->errors ? watch->errors : watch->output, bytes,
+  return inf_log_output_write (is_error && watch->errors ? watch->errors : watch->output, shown,
                                error);
 }
 
@@ -375,6 +381,7 @@ inf_job_watch_new (InfJobWatchFlags flags, GError **error)
   watch->jobs = g_object_ref (jobs);
   watch->flags = flags;
   watch->error_tail = g_string_new ("\n");
+  watch->banners = g_string_new (NULL);
   watch->cancellable = g_cancellable_new ();
   if (flags & INF_JOB_WATCH_PROGRESS)
     watch->status = inf_job_status_new ();
@@ -425,6 +432,7 @@ inf_job_watch_free (InfJobWatch *watch)
   g_clear_pointer (&watch->output, inf_log_output_free);
   g_clear_pointer (&watch->errors, inf_log_output_free);
   g_clear_pointer (&watch->plan, inf_record_unref);
+  g_string_free (watch->banners, TRUE);
   g_clear_pointer (&watch->job, inf_record_unref);
   g_clear_object (&watch->cancellable);
   g_clear_object (&watch->jobs);
@@ -489,7 +497,7 @@ report_error (InfJobWatch *watch, GError **error)
 {
   /* With --quiet and no error, no message follows, so do not add a newline to the program's
    * output. */
-  if (watch->status || watch->error)
+  if (watch->status || watch->error || watch->banners->len > 0)
     prepare_message (watch);
   if (!watch->error)
     return TRUE;
@@ -591,6 +599,13 @@ inf_job_watch_wait (InfJobWatch *watch, GError **error)
     g_main_context_iteration (NULL, TRUE);
   if (watch->progress)
     inf_progress_hide (watch->progress);
+  /* A job script can continue after a failed step. Then only the banners report that failure. */
+  if (watch->banners->len > 0 && !watch->error && watch->job->state == INF_JOB_DONE)
+    {
+      g_autoptr (GBytes) banners = g_bytes_new (watch->banners->str, watch->banners->len);
+
+      inf_log_output_write (watch->errors, banners, &watch->error);
+    }
   if (watch->output && watch->is_drained && !watch->error)
     inf_log_output_finish (watch->output, &watch->error);
   if (watch->errors && watch->is_drained && !watch->error)

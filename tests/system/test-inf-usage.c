@@ -121,8 +121,8 @@ test_failures_are_explained (void)
 {
   grid_assert_prints (grid,
                       "infinity run -q -n 2 --slots 2 --host elm,ash \"$mpi\" signal 4 2>errors; "
-                      "echo $?; cat errors",
-                      "132\n*rank 1 on ash hit an illegal instruction*newer processor*");
+                      "echo $?; grep -c 'noticed that' errors; cat errors",
+                      "132\n0\n*rank 1 on ash hit an illegal instruction*newer processor*");
   grid_assert_prints (
       grid,
       "infinity run /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' >errors 2>&1 || echo failed",
