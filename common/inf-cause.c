@@ -57,11 +57,12 @@ enum
   VALUE = 1 << 27,
   FIRST = 1 << 28,
   THEN = 1 << 29,
+  ERROR_LINE = 1 << 30,
 
   SHORTAGE = FOUND | REQUESTED | UNUSABLE | MORE_UNUSABLE,
   LOSS = HOST | PHASE | DETAIL,
   /* Any code may have these fields. They are omitted if they are unset. */
-  OPTIONAL = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | REMEDY | VALUE | THEN,
+  OPTIONAL = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | REMEDY | VALUE | THEN | ERROR_LINE,
 };
 
 static const InfField fields[] = {
@@ -95,9 +96,10 @@ static const InfField fields[] = {
   { "value", INF_UINT64 (InfCause, value) },
   { "first", INF_CAUSE (InfCause, first), .min = 1, .flags = INF_FIELD_NULLABLE },
   { "then", INF_CAUSE (InfCause, then), .min = 1, .flags = INF_FIELD_NULLABLE },
+  { "error-line", INF_STRING (InfCause, error_line), .max = 300, .flags = INF_FIELD_SANITIZED },
 };
 
-G_STATIC_ASSERT (THEN == 1 << (G_N_ELEMENTS (fields) - 1));
+G_STATIC_ASSERT (ERROR_LINE == 1 << (G_N_ELEMENTS (fields) - 1));
 
 static const InfRecordType cause_type = { "cause", INF_FIELDS (InfCause, fields) };
 
@@ -363,7 +365,7 @@ wants_alternative (const InfCause *cause)
     case INF_CAUSE_HOST_STOPPED: /* such a host still provides its output files */
       return !describe_phase (cause);
     case INF_CAUSE_CANCELLED:
-      return *cause->phase;
+      return *cause->phase != '\0';
     default:
       return codes[cause->code].alternative && !*cause->host;
     }

@@ -95,6 +95,7 @@ typedef struct _InfCause InfCause;
  * @host: the name of the host at fault
  * @phase: the name of the job's state at the time
  * @detail: an untrusted message from a host, the program or this node, in English
+ * @error_line: untrusted; the program's last error line, or the name of the signal that ended it
  * @advice: what to do about missing software, in English
  * @missing: the software that the program reported as missing
  * @unusable: (element-type InfUnusableHost): the first few hosts that were rejected
@@ -111,6 +112,7 @@ struct _InfCause
   const char *host;
   const char *phase;
   const char *detail;
+  const char *error_line;
   const char *advice;
   gint32 status;
   gint32 signal;

@@ -12,6 +12,8 @@ static const InfField usage_fields[] = {
     .help = "Its cost over all attempts" },
   { "cpu-milli", INF_INT64 (InfUsageView, cpu_milli), .initial = -1,
     .help = "The cores that the job uses there, times 1000; -1 if unknown or not running" },
+  { "idle", INF_BOOLEAN (InfUsageView, is_idle),
+    .help = "Whether the running job has had almost no processor time there for a minute" },
   { "memory-used", INF_INT64 (InfUsageView, memory_used_bytes), .initial = -1,
     .unit = INF_UNIT_BYTES,
     .help = "The memory that the job uses there; -1 if unknown or not running" },

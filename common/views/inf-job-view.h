@@ -15,6 +15,7 @@ typedef struct
   guint64 price;
   guint64 spent;
   gint64 cpu_milli;
+  gboolean is_idle;
   gint64 memory_used_bytes;
   gint64 run_us;
 } InfUsageView;

@@ -73,6 +73,7 @@ list_usage (InfJob *job)
         .price = host->price_ucredits,
         .spent = inf_job_get_spent_on_ucredits (job, &host->peer_id),
         .cpu_milli = host->cpu_milli,
+        .is_idle = is_running && host->is_idle,
         .memory_used_bytes = host->memory_used_bytes,
         .run_us = is_running ? MAX (running_us, 0) : host->run_us,
       };

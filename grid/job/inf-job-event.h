@@ -192,6 +192,7 @@ typedef enum
  * @lease_id: (nullable): 16 bytes
  * @code: the error code; 0 is %INF_ERROR_FAILED
  * @text: (nullable): a one-line message for the user
+ * @error_line: (nullable): for the #InfCause of a program that has exited
  * @cause: (nullable): why no hosts were found
  * @missing: (nullable) (array zero-terminated=1): items for inf_missing_from_text()
  * @status: a wait status, as from waitpid()
@@ -214,6 +215,7 @@ typedef struct
   gint64 duration_us;
   InfError code;
   const char *text;
+  const char *error_line;
   const InfCause *cause;
   const char *const *missing;
   guint64 ucredits;

@@ -38,7 +38,7 @@ static const Column columns[] = {
   { N_ ("Submitter"), "submitter-name", "submitter-name", TRUE },
   { N_ ("Ended"), "ended-unix", "ended-unix" },
   { N_ ("Duration"), "duration-text", .css_class = "numeric" },
-  { N_ ("End Reason"), "end-reason", .css_class = "dim-label" },
+  { N_ ("End Reason"), "end-text", .css_class = "dim-label" },
   { N_ ("Earned"), "earned-text", "earned", TRUE, "numeric success" },
 };
 
@@ -64,7 +64,7 @@ set_up_cell (GtkListItemFactory *factory, GtkListItem *item, const Column *colum
   if (!is_time)
     g_object_set (cell, "xalign", gtk_widget_has_css_class (cell, "numeric") ? 1.0 : 0.0,
                   "ellipsize", PANGO_ELLIPSIZE_END, NULL);
-  if (g_str_equal (column->text, "end-reason"))
+  if (g_str_equal (column->text, "end-text"))
     gtk_label_set_max_width_chars (GTK_LABEL (cell), 16);
   gtk_expression_bind (value, cell, is_time ? "time-unix" : "label", item);
   gtk_list_item_set_child (item, cell);

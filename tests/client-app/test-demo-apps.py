@@ -68,6 +68,13 @@ def add_numbers(lab, client, host, steps):
 
 
 def watch_a_running_job(lab, client, host, steps):
+    with steps.step("a failed program's page leads with its last error line"):
+        lab.on("oak", "submit", "--host", "ash,fir", "--name", "broken", "sh", "-c", "echo no mesh >&2; exit 3")
+        show_job(lab.json_on("oak", "job", "show", "broken-1")["id"])
+        wait_for("the failure", lambda: lab.json_on("oak", "job", "show", "broken-1")["state"] == "failed")
+        client.wait_shows("exited with status 3")
+        assert not any("last output" in text for text in client.texts())
+        client.wait_shows("Open MPI Messages")
     with steps.step("a job waits for the owner's approval, and says so"):
         lab.on("elm", "host", "set", "--submitters", "ask")
         script = pathlib.Path(get_folder(), "wait.sh")

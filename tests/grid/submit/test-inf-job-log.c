@@ -173,6 +173,7 @@ test_last_output_is_from_the_program (Fixture *fixture, gconstpointer data)
   add_error (fixture, "\nPrimary job terminated\n  Process name: [[7,1],3]\n");
   add_error (fixture, frame);
   add_error (fixture, "\n[job-1:00002] 1 more process has sent help message\n");
+  add_error (fixture, "srun: task 3 on ash exited with status 1\n");
   g_autofree char *text = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash");
   g_assert_cmpstr (text, ==, "rank 3 on ash failed; last output: line 3 is no number");
 }
