@@ -158,7 +158,7 @@ test_libraries (void)
   grid_assert_prints (
       grid, "infinity run --no-software --host ash ./plain",
       "*before it started*ash: the program needs libfoo.so.3, which this host lacks*");
-  grid_assert_prints (grid, "infinity run --no-software --host ash ./origin; echo $?",
+  grid_assert_prints (grid, "infinity run --no-software --host ash -i origin ./origin; echo $?",
                       "*libfoo.so.3: cannot open shared object*127\n");
   grid_assert_prints (grid, "infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");
   grid_assert_prints (
