@@ -137,6 +137,8 @@ def test_runs_a_task(node, window):
     numbers = pathlib.Path(node.home, '-my "numbers".txt')
     numbers.write_text("".join(f"{number}\n" for number in range(1, 1_000_001)))
     window.wait_for("return document.getElementById('parameter-input')")
+    window.run("$('parameter-generate').value = 1e9; $('parameter-write-input').value = 'all.txt'")
+    window.wait_for("return $('plan').innerText.includes('The result will need about 20')")
     choose_file(window, "#parameter-input", str(numbers))
     node.run("host", "set", "--slots", "2")
     blocker = node.run("submit", "-q", "--slots", "2", "/bin/sleep", "600")

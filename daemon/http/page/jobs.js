@@ -20,8 +20,6 @@ const isActive = (job) => !["done", "failed", "cancelled"].includes(job.state);
 const selectedTask = () => tasks[$("task").selectedIndex];
 const fieldOf = (parameter) => $(`parameter-${parameter.name}`);
 const toJsonBody = (value) => new Blob([JSON.stringify(value)], { type: "application/json" });
-/* As in the client app, a job has a process for each free core of its nodes. */
-const readSpec = () => ({ program: selectedTask().name, kind: "builtin", nodes: $("nodes").valueAsNumber, "all-slots": true });
 
 function create(tag, properties, ...children) {
   const element = Object.assign(document.createElement(tag), properties);
@@ -61,9 +59,9 @@ function disableExcluded() {
     fieldOf(parameter).disabled = hasValue(fieldOf({ name: parameter.excludes }));
 }
 
-/* Returns the body for /api/uploads. */
-function readForm() {
-  const task = selectedTask(), body = new FormData(), args = [];
+/* Returns the form's job, and adds its files to the body of an upload, if there is one. */
+function readSpec(body) {
+  const task = selectedTask(), args = [];
   for (const parameter of task.parameters) {
     const field = fieldOf(parameter), file = field.files?.[0];
     if (!hasValue(field))
@@ -73,14 +71,21 @@ function readForm() {
     if (file) {
       // Browsers escape quotes in file names, and a leading "-" would be read as an option.
       const name = file.name.replace(/^-|["\\\r\n]/g, "_");
-      body.append("input", file, name);
+      body?.append("input", file, name);
       args.push(name);
     } else if (parameter.type !== "boolean")
       args.push(field.value);
   }
+  // As in the client app, a job has a process for each free core of its nodes.
+  return { program: task.name, kind: "builtin", nodes: $("nodes").valueAsNumber, "all-slots": true, args };
+}
+
+/* Returns the body for /api/uploads. */
+function readForm() {
+  const body = new FormData(), spec = readSpec(body);
   if (body.getAll("input").reduce((sum, file) => sum + file.size, 0) > MAX_UPLOAD_BYTES)
     throw new Error(`This page can upload at most ${size(MAX_UPLOAD_BYTES)}. Use the client app or “infinity run”.`);
-  body.append("spec", JSON.stringify({ ...readSpec(), args }));
+  body.append("spec", JSON.stringify(spec));
   return body;
 }
 
@@ -99,6 +104,7 @@ function describePlan(plan) {
     plan.busy ? "The job will wait for other jobs to end. Estimated price:" : `${processes} on ${count(plan.hosts.length, "node", "nodes")}`,
     plan.price ? `${withUnit(exactCredits(plan.price))} per second, at most ${credits(plan["worst-case"])}` : "Free",
     "funded-us" in plan && "Your credits may run out before the time limit.",
+    plan["large-result-bytes"] && `The result will need about ${size(plan["large-result-bytes"])} of disk space.`,
   ].filter(Boolean).join("\n");
 }
 
