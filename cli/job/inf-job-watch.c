@@ -531,6 +531,7 @@ inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanV
 
   if (!copies || !send_submission (watch, spec, input, error))
     return FALSE;
+  watch->plan = plan ? inf_record_copy (&inf_plan_view_type, plan) : NULL;
   gulong handler = g_signal_connect (copies, "progress", G_CALLBACK (on_copy_progress), watch);
   while (!watch->id && !watch->is_over)
     {
@@ -547,7 +548,6 @@ inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanV
                                             "interrupted before infinityd accepted the job");
       return report_error (watch, error);
     }
-  watch->plan = plan ? inf_record_copy (&inf_plan_view_type, plan) : NULL;
   return inf_job_watch_attach (watch, watch->id, error);
 }
 
