@@ -42,6 +42,7 @@ struct _InfJobDetails
   char *answer;
   char *answer_label;
   char **answer_classes;
+  char *unusable;
   char *advice;
   char *action;
   char *action_label;
@@ -291,6 +292,8 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
   Remedy remedy = find_remedy (job);
 
   self->advice = format_advice (cause, remedy.advice);
+  self->unusable
+      = inf_cause_list_unusable (job->view.state == INF_JOB_QUEUED ? job->view.cause : cause, "\n");
   /* An answer takes the place of the summary. */
   self->message = failure ? failure : has_answer ? g_strdup ("") : inf_job_item_format_reason (job);
   self->answer = has_answer ? inf_ui_format_integer (job->view.answer) : g_strdup ("");
@@ -359,6 +362,7 @@ static const InfField derived[] = {
   { "answer", INF_STRING (InfJobDetails, answer) },
   { "answer-label", INF_STRING (InfJobDetails, answer_label) },
   { "answer-classes", INF_STRV (InfJobDetails, answer_classes) },
+  { "unusable", INF_STRING (InfJobDetails, unusable) },
   { "advice", INF_STRING (InfJobDetails, advice) },
   { "action", INF_STRING (InfJobDetails, action), .initial_text = "job.run-again" },
   { "action-label", INF_STRING (InfJobDetails, action_label) },

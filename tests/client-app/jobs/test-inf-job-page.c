@@ -126,6 +126,13 @@ test_queued_job_shows_reason (InfClientFixture *fixture, gconstpointer data)
   open_job (fixture, "job7waiting23456723456723456");
   g_assert_true (inf_gui_test_shows (fixture->root, "4 of 12 hosts are free; fir and oak"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Output"));
+  inf_jobs_scenario_tell (fixture->node, "job7waiting23456723456723456",
+                          "{'cause': <{'code': <'hosts-busy'>,"
+                          " 'unusable': <[('fir', {'code': <'offline'>})]>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Other jobs are using"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "fir: offline"));
+  gtk_widget_activate (inf_gui_test_find (fixture->root, GTK_TYPE_EXPANDER, NULL));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "fir: offline"));
   inf_client_fixture_shoot (fixture, "job-waiting");
 }
 
