@@ -7,6 +7,11 @@
 
 #define LOST_DAEMON_TEXT "has lost communication with a remote daemon"
 #define MPI_ERROR_TEXT "*** MPI_ERR_"
+/* The start of the lines that follow a program's error message: a backtrace, and the closing
+ * remarks of the Fortran and R runtimes. */
+#define TRAILER_PATTERN                                                                            \
+  "#\\d+ +0x|at .*:\\d+\\)?$|(.*\\. )?Backtrace( for this error)?:$|Could not print backtrace"     \
+  "|(ERROR )?STOP[ \\d-]*$|Note: The following floating-point|Execution halted$"
 
 /* mpiexec frames its messages with lines of this many dashes. */
 #define N_DASHES 74
@@ -60,8 +65,19 @@ read_mpiexec (InfEpilogue *self, const char *line)
     take_rank (self, strrchr (process, ',') + 1);
 }
 
-/* Returns FALSE for a row of punctuation, and for Open MPI's own "[host:pid] …" lines unless they
- * name the error of an MPI call. */
+static gboolean
+is_trailer (const char *line)
+{
+  static GRegex *regex;
+
+  if (g_once_init_enter (&regex))
+    g_once_init_leave (&regex,
+                       g_regex_new (TRAILER_PATTERN, G_REGEX_RAW | G_REGEX_ANCHORED, 0, NULL));
+  return g_regex_match (regex, line, 0, NULL);
+}
+
+/* Returns FALSE for a row of punctuation, a backtrace, and Open MPI's own "[host:pid] …" lines
+ * unless they name the error of an MPI call. */
 gboolean
 inf_epilogue_is_informative (const char *line)
 {
@@ -71,9 +87,9 @@ inf_epilogue_is_informative (const char *line)
     return strstr (line, MPI_ERROR_TEXT) != NULL;
   if (g_str_equal (line, INF_STEP_MODULE_NOTICE) || g_str_has_prefix (line, INF_STEP_TASK_NOTICE))
     return FALSE;
-  for (; *line; line = g_utf8_next_char (line))
-    if (g_unichar_isalnum (g_utf8_get_char (line)))
-      return TRUE;
+  for (const char *c = line; *c; c = g_utf8_next_char (c))
+    if (g_unichar_isalnum (g_utf8_get_char (c)))
+      return !is_trailer (line);
   return FALSE;
 }
 
