@@ -27,11 +27,12 @@ contains_home (const char *folder)
   return inf_path_is_within (home, real);
 }
 
-/* Returns: whether @folder is a place where unrelated files collect, such as Downloads */
+/* Returns: whether @folder is a place where unrelated files collect, such as Downloads, or is in a
+ *   hidden folder of the home directory, such as ~/.ssh */
 gboolean
 inf_project_folder_is_general (const char *folder)
 {
-  g_autofree char *real = resolve (folder);
+  g_autofree char *real = resolve (folder), *home = resolve (g_get_home_dir ());
   g_autofree char *downloads = g_build_filename (g_get_home_dir (), "Downloads", NULL);
   const char *others[G_USER_N_DIRECTORIES + 3] = { downloads, "/tmp", g_get_tmp_dir () };
 
@@ -44,7 +45,7 @@ inf_project_folder_is_general (const char *folder)
       if (g_strcmp0 (other, real) == 0)
         return TRUE;
     }
-  return contains_home (folder);
+  return inf_path_is_within (home, real) || *(inf_path_get_below (real, home) ?: "") == '.';
 }
 
 /* Returns: whether a program or an argument of @spec, which has no inputs yet, is in its working

@@ -205,6 +205,8 @@ test_the_project_folder_is_implied (void)
                       "cd; mkdir dir; echo 3 | tee named other >.key;"
                       "infinity run -q sh -c 'ls -A; cp named made' if=named .key dir; cat made",
                       "Warning: '.key', 'dir' are not sent*--input.\nnamed\n3\n");
+  grid_assert_prints (
+      grid, "mkdir ~/.aws; cd ~/.aws; touch named key; infinity run -q sh -c ls named", "named\n");
 }
 
 static void
