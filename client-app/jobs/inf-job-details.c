@@ -78,8 +78,7 @@ typedef struct
 
 static const Remedy remedies[] = {
   { INF_ERROR_NO_HOSTS, "job.edit",
-    N_ ("Request fewer nodes or cores, raise the maximum price, or let the job wait for free "
-        "nodes.") },
+    N_ ("Request fewer nodes or cores, or raise the maximum price.") },
   { INF_ERROR_NO_CREDITS, "job.edit",
     N_ ("Request fewer nodes or a shorter time limit, or earn credits by sharing this node.") },
   { INF_ERROR_BAD_DATA, "job.edit", N_ ("Correct the input file, or choose another one.") },

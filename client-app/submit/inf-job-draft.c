@@ -616,14 +616,15 @@ set_program (InfJobDraft *self, const char *text)
 {
   g_autofree char *folder = g_strdup (inf_job_draft_get (self, "folder"));
 
-  if (self->form->is_loaded)
+  if (is_script (self))
     clear_form (self->form);
+  g_clear_pointer (&self->form->loaded_program, g_free);
   g_clear_pointer (&self->form->script_problem, g_free);
   set_value (self, "folder", folder);
   set_value (self, "program", text);
 }
 
-/* Another project folder starts a new job, and so does another program for a loaded job. */
+/* Another project folder starts a new job, and so does another program after a job script. */
 void
 inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
 {

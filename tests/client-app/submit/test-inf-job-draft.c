@@ -331,6 +331,15 @@ test_program_must_be_executable (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_correcting_the_program_keeps_the_job (Fixture *fixture, gconstpointer data)
+{
+  g_variant_unref (load (fixture, "{'program': <'/old'>, 'args': <['-v']>}"));
+  inf_job_draft_set (fixture->draft, "program", "/new");
+  assert_key (fixture, "program", "'/new'");
+  assert_key (fixture, "args", "['-v']");
+}
+
+static void
 test_home_folder_is_expanded_but_not_sent (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *path = g_canonicalize_filename ("no-such-file", g_get_home_dir ());
@@ -377,6 +386,7 @@ main (int argc, char **argv)
   ADD ("program-must-be-executable", test_program_must_be_executable);
   ADD ("program-is-found-in-the-environment", test_program_is_found_in_the_environment);
   ADD ("editing-keeps-the-variables-of-a-job", test_editing_keeps_the_variables_of_a_job);
+  ADD ("correcting-the-program-keeps-the-job", test_correcting_the_program_keeps_the_job);
   ADD ("home-folder-is-expanded-but-not-sent", test_home_folder_is_expanded_but_not_sent);
   return g_test_run ();
 }
