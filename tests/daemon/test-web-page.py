@@ -44,7 +44,8 @@ FULL = {
         "peers-alive": 3, "jobs-active": 2, "leases": 1, "balance": 998_750_000_000, "rate": -3_000_000, "version": "1", "blocked-reason": ""},
     "/api/jobs": [
         make_job("primes-4", "running", progress=0.42, **{"progress-text": "step 42 of 100"}),
-        make_job("primes-3", "queued", hosts=[], reason="waits for 3 hosts, and 2 are alive"),
+        make_job("primes-3", "queued", hosts=[], reason="try --nodes 2",
+                 cause={"code": "too-few-hosts", "found": 2, "requested": 3}),
         make_job("primes-2", "failed", summary="elm lost its connection", **{"exit-status": 1}),
         make_job("primes-1", "done", result="/", delivery="incomplete"),
         make_job("a-name-that-is-rather-long-for-the-screen-of-a-phone-1", "done", answer="5050", result="/",
@@ -279,6 +280,7 @@ def test_layout(node, window):
             window.save_picture(f"{ROOT}/screenshots/web-{state}-{look}.png")
         text = window.run("return document.body.textContent")
         assert state == "empty" or "Finished, outputs not delivered" in text and "Offline" in text
+        assert state == "empty" or "Not enough nodes: 2 of 3" in text and "--nodes" not in text
         assert "1 credit per second" in text and "Replicated" not in text
         for part in window.command("Accessibility.getFullAXTree")["nodes"]:
             if part.get("role", {}).get("value") in ("region", "link", "progressbar", "heading", "button", "textbox"):

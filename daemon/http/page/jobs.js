@@ -94,11 +94,17 @@ function showUnusable(details, text) {
   setText(details.lastChild, text || "");
 }
 
+/* The node's own text for a shortage has advice for the command line. */
+function explain({ cause, reason }) {
+  const unit = { "too-few-hosts": "nodes", "too-many-ranks": "cores" }[cause?.code];
+  if (cause?.code === "too-few-credits")
+    return `Not enough credits: ${exactCredits(cause.free)} of ${exactCredits(cause.needed)} available`;
+  return unit ? `Not enough ${unit}: ${cause.found} of ${cause.requested} available` : reason;
+}
+
 function describePlan(plan) {
-  if (plan.cause?.code === "too-few-hosts")
-    return `Not enough nodes: ${plan.cause.found} of ${plan.cause.requested} available.`;
   if (!plan.possible)
-    return plan.reason;
+    return explain(plan);
   const processes = count(plan.hosts.reduce((sum, host) => sum + host.slots, 0), "process", "processes");
   return [
     plan.busy ? "The job will wait for other jobs to end. Estimated price:" : `${processes} on ${count(plan.hosts.length, "node", "nodes")}`,
@@ -234,7 +240,7 @@ function showJob(row, job) {
   if (deliveries[job.delivery])
     [state, style] = [`${state}, ${deliveries[job.delivery]}`, style === "good" ? "waiting" : style];
   const hasProgress = job.state === "running" && job.progress >= 0;
-  const message = job.reason || (isActive(job) ? job["progress-text"] : job["answer-label"] || job.summary);
+  const message = explain(job) || (isActive(job) ? job["progress-text"] : job["answer-label"] || job.summary);
   const place = job.hosts.length ? `on ${job.hosts.join(", ")}` : count(job.nodes, "node", "nodes");
   const answer = job.state === "done" && job.answer || "";
   const limit = job["can-extend"] && `time limit ${count(Math.ceil(job["time-limit-us"] / 60e6), "minute", "minutes")}`;
