@@ -418,6 +418,25 @@ run_run (char **arguments, GError **error)
   return job ? report_job (watch, job, task != NULL) : INF_EXIT_FAILURE;
 }
 
+/* Waits until a job has hosts, and fails if it gets none. A plan can be out of date. */
+static gboolean
+await_hosts (InfDBusJobs1 *jobs, const char *id, GError **error)
+{
+  while (TRUE)
+    {
+      g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, id, error);
+
+      if (!job)
+        return FALSE;
+      if (job->started_unix != 0 || (job->state >= INF_JOB_STAGING && job->state <= INF_JOB_RUNNING)
+          || job->state == INF_JOB_DONE)
+        return TRUE;
+      if (*job->failure)
+        return inf_error_set (error, INF_ERROR_NO_HOSTS, "%s", job->reason);
+      g_usleep (100 * G_TIME_SPAN_MILLISECOND);
+    }
+}
+
 static gboolean is_parsable;
 
 static int
@@ -449,6 +468,9 @@ run_submit (char **arguments, GError **error)
   if (!reply)
     return fail_submission (spec, error);
   g_variant_get_child (reply, 0, "s", &id);
+  if (spec->no_wait && !await_hosts (jobs, id, error))
+    return INF_EXIT_FAILURE;
+  plan->is_busy &= !spec->no_wait;
   if (!inf_list_options.is_quiet)
     inf_job_report_skipped (reply);
   /* The job exists, so its id must be printed even if this call fails. */

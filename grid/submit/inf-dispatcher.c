@@ -77,6 +77,24 @@ pass_soon (gpointer dispatcher)
   schedule_pass (dispatcher, 0);
 }
 
+/* A larger offer means that a job has ended on @host, which also frees its memory. */
+static void
+on_offer_changed (const InfPeerId *host, gboolean has_grown, gpointer dispatcher)
+{
+  InfDispatcher *self = dispatcher;
+  gint64 soon_us = g_get_monotonic_time () + GOSSIP_PAUSE_US;
+
+  for (guint i = 0; has_grown && i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+      GHashTable *refusers = entry->scheduled.refusers;
+
+      if (refusers && GPOINTER_TO_INT (g_hash_table_lookup (refusers, host)) == INF_ERROR_BUSY)
+        entry->refused_until_us = MIN (entry->refused_until_us, soon_us);
+    }
+  pass_soon (self);
+}
+
 static void
 entry_free (gpointer data)
 {
@@ -121,7 +139,7 @@ inf_dispatcher_new (InfJobContext *context)
       = inf_job_store_select (context->job_store, "done", 0, N_HISTORY_JOBS, NULL, NULL);
 
   self->context = inf_job_context_ref (context);
-  self->offers = inf_host_offers_new (context, pass_soon, self);
+  self->offers = inf_host_offers_new (context, on_offer_changed, self);
   self->metrics = inf_host_metrics_new ();
   self->entries = g_ptr_array_new_with_free_func (entry_free);
   self->durations = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
@@ -262,6 +280,19 @@ place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sched
   return inf_schedule_place (schedule, job);
 }
 
+/* An outage of a few seconds marks a host as offline. That must not fail a job that has been
+ * waiting for it to become free. */
+static void
+follow_plan (Entry *entry, const InfJobPlanner *planner, InfPlan *plan)
+{
+  gboolean is_outage = plan->code == INF_ERROR_NO_HOSTS && entry->job->state == INF_JOB_QUEUED
+                       && !entry->scheduled.waits_for_hosts && entry->job->excluded->len == 0
+                       && inf_job_planner_fits_if_online (planner, &entry->scheduled.request);
+  g_autoptr (InfPlan) waiting = is_outage ? inf_plan_new_busy (plan->cause) : NULL;
+
+  inf_job_leaser_follow_plan (entry->runner->leaser, waiting ?: plan);
+}
+
 static void
 place_jobs (InfDispatcher *self)
 {
@@ -282,7 +313,7 @@ place_jobs (InfDispatcher *self)
       g_autoptr (InfPlan) plan
           = place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec);
       if (plan)
-        inf_job_leaser_follow_plan (entry->runner->leaser, plan);
+        follow_plan (entry, &planner, plan);
       else
         schedule_pass (self, self->last_pass_us + GOSSIP_PAUSE_US);
     }

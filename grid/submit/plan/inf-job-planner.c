@@ -132,6 +132,22 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
   };
 }
 
+/* Returns: whether @request would fit if every known node were online and idle */
+gboolean
+inf_job_planner_fits_if_online (const InfJobPlanner *planner, const InfPlanRequest *request)
+{
+  g_autofree InfPlanCandidate *nodes
+      = g_memdup2 (planner->candidates, planner->n_candidates * sizeof *nodes);
+
+  for (guint i = 0; i < planner->n_candidates; i++)
+    {
+      nodes[i].is_alive = TRUE;
+      nodes[i].slots_free = nodes[i].slots_total;
+    }
+  g_autoptr (InfPlan) plan = inf_plan_new (request, nodes, planner->n_candidates);
+  return inf_plan_is_possible (plan);
+}
+
 /**
  * inf_job_planner_plan:
  *
