@@ -79,6 +79,9 @@ check_value (Search *search, const char *option, const char *value)
   g_autofree char *home = search->aliases[1] ? locate (search, search->aliases[1]) : NULL;
   struct stat info;
 
+  /* The job always has its working directory, but not the files in it. */
+  if (search->is_inside_only && g_str_equal (place, search->working_dir) && *value == '.')
+    g_ptr_array_add (search->unsent, g_strdup ("."));
   if (!*value || stat (local, &info) != 0 || is_present (search, place)
       || g_strcmp0 (place, home) == 0 || !(S_ISDIR (info.st_mode) || S_ISREG (info.st_mode)))
     return;
@@ -90,6 +93,17 @@ check_value (Search *search, const char *option, const char *value)
     g_ptr_array_add (search->unsent, g_strdup (value));
 }
 
+/* "python3 -m a.b" runs the package a/b or the file a/b.py. */
+static void
+check_module (Search *search, const char *name)
+{
+  g_autofree char *package = g_strdelimit (g_strdup (name), ".", '/');
+  g_autofree char *file = g_strconcat (package, ".py", NULL);
+
+  check_value (search, "", package);
+  check_value (search, "", file);
+}
+
 static void
 check_arguments (Search *search, char **args)
 {
@@ -99,6 +113,8 @@ check_arguments (Search *search, char **args)
       g_autofree char *option = equals ? g_strndup (args[i], (gsize)(equals + 1 - args[i])) : NULL;
 
       check_value (search, i > 0 ? args[i - 1] : "", args[i]);
+      if (search->is_inside_only && i > 0 && g_str_equal (args[i - 1], "-m"))
+        check_module (search, args[i]);
       if (option && !strchr (option, ' '))
         check_value (search, option, equals + 1);
 

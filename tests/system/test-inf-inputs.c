@@ -202,6 +202,14 @@ test_the_project_folder_is_implied (void)
   grid_assert_prints (grid, "infinity run -q ls; infinity run -q -i in sh -c 'ls; : >x' in; ls",
                       "in\nbuild\nin\nlog\nout\n");
   grid_assert_prints (grid,
+                      "touch .netrc build/a.py; infinity run -q ls -1A .;"
+                      "infinity run -q sh -c 'ls -1 build' -m build.a",
+                      "build\nin\nlog\nout\na.py\nsim\n");
+  grid_assert_prints (grid,
+                      "cd; echo 'mkdir bin; cp /bin/true bin/x' >plant; infinity run -q sh plant;"
+                      "stat -c %A bin/x; rm -r bin",
+                      "*\n-rw-*");
+  grid_assert_prints (grid,
                       "cd; mkdir dir; echo 3 | tee named other >.key;"
                       "infinity run -q sh -c 'ls -A; cp named made' if=named .key dir; cat made",
                       "Warning: '.key', 'dir' are not sent*--input.\nnamed\n3\n");
