@@ -61,6 +61,7 @@ derive (gpointer item)
   /* A host has a reason only if it ended the job. It does not learn the job's outcome. */
   self->end_text
       = g_strdup (*lease->end_reason || self->can_stop ? lease->end_reason : _ ("Job ended"));
+  self->end_text[0] = g_ascii_toupper (self->end_text[0]);
   self->duration_text = inf_ui_format_duration (end_unix - lease->since_unix);
   self->time_limit_text = lease->time_limit_us
                               ? inf_ui_format_duration (MIN (lease->time_limit_us, G_MAXINT64))

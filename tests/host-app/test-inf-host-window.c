@@ -165,6 +165,7 @@ test_jobs_are_listed (InfHostFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
   INF_GUI_WAIT (g_list_model_get_n_items (inf_host_model_get_past_leases (fixture->model)) == 2000);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Job ended"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The owner stopped it"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "47 minutes ago"));
   inf_host_fixture_shoot (fixture, "jobs");
 
