@@ -79,9 +79,27 @@ update_software (InfClientSubmit *self)
 }
 
 static void
+set_runs_when_planned (InfClientSubmit *self, gboolean runs)
+{
+  const char *action = self->plan->text.queues ? _ ("_Queue Job") : _ ("_Run");
+
+  self->runs_when_planned = runs;
+  gtk_button_set_label (self->run_button, runs ? _ ("Starting…") : action);
+}
+
+static void
+cancel_pending_run (InfClientSubmit *self)
+{
+  if (!self->runs_when_planned || !self->model)
+    return;
+  set_runs_when_planned (self, FALSE);
+  inf_client_model_show_toast (self->model, _ ("The job was not started"));
+}
+
+static void
 update_planner (InfClientSubmit *self)
 {
-  self->runs_when_planned = FALSE;
+  cancel_pending_run (self);
   update_software (self);
   if (self->planner)
     inf_planner_set_active (self->planner,
@@ -91,13 +109,12 @@ update_planner (InfClientSubmit *self)
 static void
 on_plan_changed (InfClientSubmit *self)
 {
-  gtk_button_set_label (self->run_button, self->plan->text.queues ? _ ("_Queue Job") : _ ("_Run"));
+  gboolean runs_now = self->runs_when_planned && !self->plan->text.is_outdated;
+
+  set_runs_when_planned (self, self->runs_when_planned && !runs_now);
   g_signal_emit_by_name (self, "changed");
-  if (self->runs_when_planned && !self->plan->text.is_outdated)
-    {
-      self->runs_when_planned = FALSE;
-      inf_client_submit_run (self);
-    }
+  if (runs_now)
+    inf_client_submit_run (self);
 }
 
 static void
@@ -152,7 +169,7 @@ on_draft_edited (InfClientSubmit *self)
 
   if (!self->planner)
     return;
-  self->runs_when_planned = FALSE;
+  cancel_pending_run (self);
   inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft),
                            inf_job_draft_get_task (self->draft));
   update_software (self);
@@ -628,7 +645,7 @@ inf_client_submit_run (InfClientSubmit *self)
   if (!inf_client_submit_can_run (self))
     return;
   if (self->plan->text.is_outdated || inf_software_row_is_pending (self->software_row))
-    self->runs_when_planned = TRUE;
+    set_runs_when_planned (self, TRUE);
   else if (self->sends_large_folder)
     confirm_large_folder (self);
   else

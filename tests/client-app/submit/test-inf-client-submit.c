@@ -415,6 +415,16 @@ test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
   expand (fixture, "Software to Send");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "bash, libc6"));
   inf_client_fixture_shoot (fixture, "submit-software");
+
+  /* Run waits for the software. An edit during that time cancels it. */
+  inf_desktop_node_hold (fixture->node, "Jobs1.Preview");
+  type (fixture, "Arguments", "other.py");
+  INF_GUI_WAIT (can_run (fixture));
+  inf_gui_test_click (fixture->root, "_Run");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Starting…"));
+  type (fixture, "Arguments", "third.py");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job was not started"));
+  INF_GUI_WAIT (can_run (fixture));
 }
 
 static void
