@@ -62,8 +62,11 @@ sync_control (InfFormRow *self, const char *text)
     gtk_widget_set_visible (self->remove_button, *text != '\0');
   else if (GTK_IS_ENTRY (self->control)
            && !g_str_equal (gtk_editable_get_text (GTK_EDITABLE (self->control)), text))
-    gtk_editable_set_text (GTK_EDITABLE (self->control),
-                           g_utf8_validate (text, -1, NULL) ? text : "");
+    {
+      gtk_editable_set_text (GTK_EDITABLE (self->control),
+                             g_utf8_validate (text, -1, NULL) ? text : "");
+      gtk_editable_set_position (GTK_EDITABLE (self->control), -1);
+    }
 }
 
 static void

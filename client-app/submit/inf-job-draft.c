@@ -6,6 +6,7 @@
 #include "common/inf-error.h"
 #include "common/inf-host-slots.h"
 #include "common/inf-job-folder.h"
+#include "common/inf-job-name.h"
 #include "common/inf-project-folder.h"
 #include "widgets/inf-ui-format.h"
 
@@ -842,6 +843,30 @@ has_project_folder (const InfJobSpec *spec)
          && !inf_project_folder_is_general (spec->to);
 }
 
+/* Reverses write_interpreter() for a file in the project folder, so that selecting another
+ * environment also selects its interpreter. Returns %NULL if that would change the job. */
+static InfJobSpec *
+strip_interpreter (const InfJobSpec *spec)
+{
+  const char *file = spec->args[0];
+  const char *interpreter = file ? inf_job_draft_find_interpreter (file) : NULL;
+
+  if (!interpreter || spec->is_batch || !inf_job_path_is_safe (file)
+      || !inf_activation_is_used (spec))
+    return NULL;
+  g_autofree char *path = g_build_filename (spec->working_dir, file, NULL);
+  g_autoptr (InfJobSpec) copy = inf_record_copy (&inf_job_spec_type, spec);
+
+  inf_set_string (&copy->program, g_strdup (interpreter));
+  if (!g_file_test (path, G_FILE_TEST_IS_REGULAR) || g_file_test (path, G_FILE_TEST_IS_EXECUTABLE)
+      || !inf_activation_resolve_programs (copy, NULL)
+      || !g_str_equal (copy->program, spec->program))
+    return NULL;
+  inf_set_string (&copy->program, g_steal_pointer (&path));
+  inf_set_strv (&copy->args, g_strdupv (spec->args + 1));
+  return g_steal_pointer (&copy);
+}
+
 /* Selects the form for the untrusted @spec, and replaces its contents. The tasks must be set. */
 void
 inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
@@ -850,7 +875,9 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
   g_autoptr (InfJobSpec) defaults = inf_record_new (&inf_job_spec_type);
   const InfTask *task = inf_job_draft_get_task (self);
   gboolean has_folder = !task && has_project_folder (spec);
+  g_autoptr (InfJobSpec) stripped = has_folder ? strip_interpreter (spec) : NULL;
 
+  spec = stripped ?: spec;
   clear_form (self->form);
   self->form->is_loaded = TRUE;
   self->form->loaded_program = g_strdup (spec->program);

@@ -382,6 +382,20 @@ test_large_project_needs_confirmation (InfClientFixture *fixture, gconstpointer 
   drop (fixture, fixture->dir);
   drop (fixture, program);
   INF_GUI_WAIT (can_run (fixture) && has_planned (fixture, "'args': <['sim.sh']>"));
+  GtkWidget *row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Program");
+  GtkEditable *entry = GTK_EDITABLE (inf_gui_test_find (row, GTK_TYPE_ENTRY, NULL));
+  g_assert_cmpint (gtk_editable_get_position (entry), >, 0);
+
+  /* Edit Job shows the file again, not its interpreter. */
+  InfJobDraft *draft = INF_JOB_DRAFT (gtk_widget_get_template_child (
+      GTK_WIDGET (get_page (fixture)), INF_TYPE_CLIENT_SUBMIT, "draft"));
+  g_autoptr (InfJobSpec) spec = inf_record_ref (inf_job_draft_get_spec (draft));
+  inf_client_submit_load_spec (get_page (fixture), spec);
+  g_assert_cmpstr (gtk_editable_get_text (entry), ==, "sim.sh");
+  g_assert_cmpstr (inf_job_draft_get_spec (draft)->program, ==, spec->program);
+  g_assert_cmpstrv (inf_job_draft_get_spec (draft)->args, spec->args);
+
+  INF_GUI_WAIT (can_run (fixture));
   inf_gui_test_click (fixture->root, "_Run");
   INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()));
   g_assert_true (inf_gui_test_shows (dialog, "Sends 20,000 files (4"));
