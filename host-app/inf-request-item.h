@@ -13,7 +13,7 @@ struct _InfRequestItem
   InfItem parent_instance;
 
   InfRequestView view;
-  char *heading;
+  char *title;
   char *terms;
 };
 

@@ -359,8 +359,7 @@ describe_exit (const InfJobEvent *event)
   if (WIFSIGNALED (event->status))
     return (InfCause){ INF_CAUSE_KILLED, .signal = WTERMSIG (event->status),
                        .detail = event->text };
-  return (InfCause){ code, .status = status, .detail = event->text,
-                     .error_line = event->error_line };
+  return (InfCause){ code, .status = status, .detail = event->text };
 }
 
 /* Handles a program that exited without being asked to. */

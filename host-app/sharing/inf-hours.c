@@ -2,8 +2,7 @@
 
 #define N_DAYS 7
 
-/* Every night and all weekend. */
-static const InfHours suggestion = { INF_HOURS_ALL_DAYS, 18 * 60, 8 * 60, FALSE, TRUE, 0x60 };
+static const InfHours suggestion = { 0x1f, 18 * 60, 8 * 60, FALSE, TRUE };
 
 static guint
 next_day (guint day)
@@ -31,31 +30,40 @@ is_same (GVariant *rule, const InfHours *hours)
   return n_found == n_spans;
 }
 
-/* With @is_overnight, a range that starts at midnight continues the previous day's range. */
+/* Reads ranges that continue past midnight. */
 static void
-read_ranges (InfHours *hours, GVariant *rule, gboolean is_overnight)
+read_nights (InfHours *hours, GVariant *rule)
 {
   GVariantIter iter;
-  guint day, from, to;
+  guint day;
+  guint from;
+  guint to;
 
-  hours->days = hours->whole_days = 0;
+  hours->days = 0;
   g_variant_iter_init (&iter, rule);
   while (g_variant_iter_next (&iter, "(uuu)", &day, &from, &to))
     {
-      guint bit = day >= 1 && day <= N_DAYS ? 1u << (day - 1) : 0;
-
-      if (from == 0 && to == INF_HOURS_DAY_END)
-        hours->whole_days |= bit;
-      else if (from == 0 && is_overnight)
+      if (from == 0 && to < INF_HOURS_DAY_END)
         hours->to = to;
-      else
+      else if (day >= 1 && day <= N_DAYS)
         {
-          hours->days |= bit;
+          hours->days |= 1u << (day - 1);
           hours->from = from;
-          if (!is_overnight)
-            hours->to = to;
         }
     }
+}
+
+static void
+read_days (InfHours *hours, GVariant *rule)
+{
+  GVariantIter iter;
+  guint day;
+
+  hours->days = 0;
+  g_variant_iter_init (&iter, rule);
+  while (g_variant_iter_next (&iter, "(uuu)", &day, &hours->from, &hours->to))
+    if (day >= 1 && day <= N_DAYS)
+      hours->days |= 1u << (day - 1);
 }
 
 /**
@@ -70,11 +78,11 @@ inf_hours_read (InfHours *hours, GVariant *rule)
   if (!rule || g_variant_n_children (rule) == 0)
     return;
   hours->is_limited = TRUE;
-  read_ranges (hours, rule, FALSE);
+  read_days (hours, rule);
   hours->is_exact = is_same (rule, hours);
   if (hours->is_exact)
     return;
-  read_ranges (hours, rule, TRUE);
+  read_nights (hours, rule);
   hours->is_exact = is_same (rule, hours);
 }
 
@@ -92,11 +100,7 @@ inf_hours_write (const InfHours *hours)
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(uuu)"));
   for (guint day = 0; hours->is_limited && day < N_DAYS; day++)
     {
-      gboolean is_whole = (hours->whole_days & (1u << day)) != 0;
-
-      if (is_whole)
-        g_variant_builder_add (&builder, "(uuu)", day + 1, 0, INF_HOURS_DAY_END);
-      if (!(hours->days & (1u << day)) || (is_whole && hours->from == 0 && hours->to == 0))
+      if (!(hours->days & (1u << day)))
         continue;
       g_variant_builder_add (&builder, "(uuu)", day + 1, hours->from,
                              is_night ? INF_HOURS_DAY_END : hours->to);

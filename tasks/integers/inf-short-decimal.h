@@ -4,8 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* With a sign, this is the longest value of an "@infinity answer" line. */
-#define INF_SHORT_DECIMAL_MAX_DIGITS 63
+#define INF_SHORT_DECIMAL_MAX_DIGITS 24
 #define INF_SHORT_DECIMAL_END_DIGITS 6
 #define INF_SHORT_DECIMAL_TEXT_SIZE (INF_SHORT_DECIMAL_MAX_DIGITS + 2)
 

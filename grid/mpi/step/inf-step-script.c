@@ -336,6 +336,6 @@ int
 inf_step_module (void)
 {
   if (inf_step_is_first_time (INF_STEP_DIR "/module-called"))
-    fprintf (stderr, INF_STEP_MODULE_NOTICE "\n");
+    fprintf (stderr, "module: ignored, because the job uses the software of the submitting node\n");
   return 0;
 }
