@@ -99,7 +99,7 @@
     <property name="Version" type="s" access="read"/>
     <property name="PeerId" type="s" access="read"/>
     <property name="Name" type="s" access="read"/>
-    <!-- "" while this node is not in a grid. -->
+    <!-- "" while this node is not in a grid, or its identity is locked. -->
     <property name="GridName" type="s" access="read"/>
     <property name="GridId" type="s" access="read"/>
     <!-- Whether this node created its grid and was not dismissed. -->

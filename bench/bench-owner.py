@@ -46,7 +46,8 @@ def share(programs):
 
 @contextlib.contextmanager
 def job(lab, program, kind):
-    process = subprocess.Popen(lab.command(SUBMITTER, lab.infinity, "run", "--quiet", "--nodes", "2", program, kind),
+    process = subprocess.Popen(lab.command(SUBMITTER, lab.infinity, "run", "--quiet", "--nodes", "2",
+                                           "--input", program, program, kind),
                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
     try:
         if process.stdout.readline().strip() != "busy":

@@ -181,7 +181,8 @@ def measure_short_jobs(options):
         for lab in full, bare, baseline:
             shutil.copy(os.path.join(options.build_dir, "bench", "trivial-mpi"), lab.directory)
         for what, nodes, command in (("taskadd", [], ["taskadd", "--generate", "1000"]),
-                                     ("trivial MPI program, 4 nodes", ["--nodes", "4"], ["./trivial-mpi"])):
+                                     ("trivial MPI program, 4 nodes", ["--nodes", "4"],
+                                      ["--input", "trivial-mpi", "./trivial-mpi"])):
             sides = [functools.partial(time_job, lab, *nodes, *command) for lab in (full, bare, baseline)]
             # Fill every host's cache, because the planner may choose any.
             for lab in full, bare, baseline:

@@ -46,7 +46,10 @@ get_value (const Row *row, const char *key)
 {
   if (!row->type)
     return g_variant_lookup_value (row->value, key, NULL);
-  return row->record ? inf_field_get (inf_record_find_field (row->type, key), row->record) : NULL;
+  const InfField *field = inf_record_find_field (row->type, key);
+  if (!row->record || (field->presence && inf_field_is_omitted (field, row->record)))
+    return NULL;
+  return inf_field_get (field, row->record);
 }
 
 static gboolean

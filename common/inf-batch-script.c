@@ -3,6 +3,7 @@
 #include "common/inf-batch-directives.h"
 #include "common/inf-error.h"
 #include "common/inf-job-folder.h"
+#include "common/inf-project-folder.h"
 #include "common/inf-shell-lexer.h"
 
 #include <fcntl.h>
@@ -371,44 +372,6 @@ inf_batch_script_is_script (const char *path)
   return scan.directive.name || scan.launcher.name;
 }
 
-static gboolean
-has_input (const InfJobSpec *spec, const char *path)
-{
-  for (guint i = 0; i < spec->inputs->len; i++)
-    if (g_strcmp0 (((InfJobInput *)spec->inputs->pdata[i])->path, path) == 0)
-      return TRUE;
-  return FALSE;
-}
-
-/* A job script expects the files of the directory that it was submitted from.
- *
- * @has_inputs: whether the user named any */
-static gboolean
-add_working_dir (InfJobSpec *spec, gboolean has_inputs, GError **error)
-{
-  const char *dir = spec->working_dir;
-  g_autofree char *real = realpath (dir, NULL), *home = realpath (g_get_home_dir (), NULL);
-  gboolean has_home = inf_path_is_within (home ?: g_get_home_dir (), real ?: dir);
-
-  if (!has_home && inf_job_folder_can_cover (dir))
-    {
-      InfJobInput top = { (char *)INF_JOB_INPUT_TOP, spec->working_dir };
-
-      /* It comes first, because a later input replaces the files of an earlier one. */
-      if (!has_input (spec, dir))
-        g_ptr_array_insert (spec->inputs, 0, inf_record_copy (&inf_job_input_type, &top));
-    }
-  else if (!has_inputs)
-    return inf_error_set (
-        error, INF_ERROR_INVALID,
-        "a job script is sent with the current directory, but '%s' %s; submit it "
-        "from a directory of its own, or name its files with --input",
-        dir, has_home ? "contains your whole home directory" : "is a system directory");
-  if (!spec->to && inf_job_folder_can_cover (dir))
-    spec->to = g_strdup (dir);
-  return TRUE;
-}
-
 static guint
 find_step_slots (const InfJobSpec *spec, const char *path)
 {
@@ -442,15 +405,20 @@ inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, G
 
   if (!text)
     return inf_error_set (error, INF_ERROR_INVALID, "cannot read job script '%s'", name);
-  if (!spec->working_dir && !has_input (spec, path))
+  if (!spec->working_dir && !inf_job_spec_has_input (spec, path))
     spec->working_dir = g_path_get_dirname (path);
   if (spec->working_dir && !g_path_is_absolute (spec->working_dir))
     return inf_error_set (error, INF_ERROR_INVALID,
                           "working directory '%s' is not an absolute path", spec->working_dir);
-  if (!inf_batch_directives_apply (spec, text, name, &notice, error)
-      || (spec->working_dir && !add_working_dir (spec, has_inputs, error)))
+  if (!inf_batch_directives_apply (spec, text, name, &notice, error))
     return FALSE;
   spec->is_batch = TRUE;
+  if (spec->working_dir && !inf_project_folder_add (spec) && !has_inputs)
+    return inf_error_set (error, INF_ERROR_INVALID,
+                          "a job script is sent with the current directory, but '%s' is a system "
+                          "directory or contains your whole home directory; submit it from a "
+                          "directory of its own, or name its files with --input",
+                          spec->working_dir);
   spec->step_slots = find_step_slots (spec, path);
   *ret_notice = g_steal_pointer (&notice);
   return TRUE;

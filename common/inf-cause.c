@@ -57,11 +57,12 @@ enum
   VALUE = 1 << 27,
   FIRST = 1 << 28,
   THEN = 1 << 29,
+  ERROR_LINE = 1 << 30,
 
   SHORTAGE = FOUND | REQUESTED | UNUSABLE | MORE_UNUSABLE,
   LOSS = HOST | PHASE | DETAIL,
   /* Any code may have these fields. They are omitted if they are unset. */
-  OPTIONAL = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | REMEDY | VALUE | THEN,
+  OPTIONAL = PHASE | DETAIL | ADVICE | MISSING | PROGRAM | REMEDY | VALUE | THEN | ERROR_LINE,
 };
 
 static const InfField fields[] = {
@@ -95,9 +96,10 @@ static const InfField fields[] = {
   { "value", INF_UINT64 (InfCause, value) },
   { "first", INF_CAUSE (InfCause, first), .min = 1, .flags = INF_FIELD_NULLABLE },
   { "then", INF_CAUSE (InfCause, then), .min = 1, .flags = INF_FIELD_NULLABLE },
+  { "error-line", INF_STRING (InfCause, error_line), .max = 300, .flags = INF_FIELD_SANITIZED },
 };
 
-G_STATIC_ASSERT (THEN == 1 << (G_N_ELEMENTS (fields) - 1));
+G_STATIC_ASSERT (ERROR_LINE == 1 << (G_N_ELEMENTS (fields) - 1));
 
 static const InfRecordType cause_type = { "cause", INF_FIELDS (InfCause, fields) };
 
@@ -115,16 +117,21 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_TOO_FEW_HOSTS]
   = { "too-few-hosts", SHORTAGE, N_ ("not enough hosts: {found} of {requested} available") },
   [INF_CAUSE_TOO_MANY_RANKS]
-  = { "too-many-ranks", SHORTAGE, N_ ("not enough free slots: {found} of {requested} available") },
+  = { "too-many-ranks", SHORTAGE, N_ ("not enough free cores: {found} of {requested} available") },
   [INF_CAUSE_TOO_FEW_CREDITS]
   = { "too-few-credits", FREE_CREDITS | NEEDED_CREDITS | PRICE,
       N_ ("not enough credits: {free} available, {needed} needed to start ({price} per second)") },
+  [INF_CAUSE_HOSTS_BUSY]
+  = { "hosts-busy", SHORTAGE, N_ ("other jobs are using the cores or memory that this job needs") },
   [INF_CAUSE_BEHIND_EARLIER_JOBS]
-  = { "behind-earlier-jobs", 0, N_ ("earlier jobs get the next free slots") },
+  = { "behind-earlier-jobs", 0, N_ ("earlier jobs get the next free cores") },
   [INF_CAUSE_AWAITING_APPROVAL]
   = { "awaiting-approval", HOSTS, N_ ("the owner of {hosts} has not accepted the job yet"),
       N_ ("the owners of {hosts} have not accepted the job yet") },
   [INF_CAUSE_CANNOT_LAUNCH] = { "cannot-launch", DETAIL, N_ ("this node cannot launch jobs") },
+  [INF_CAUSE_UNSUITABLE_INPUT]
+  = { "unsuitable-input", OTHER | DETAIL,
+      N_ ("input '{other}' is not a text file in this task's format") },
   /* Translators: this and the next texts follow the name of a node and a colon */
   [INF_CAUSE_OFFLINE] = { "offline", 0, N_ ("offline") },
   [INF_CAUSE_NOT_HOSTING] = { "not-hosting", 0, N_ ("not accepting jobs") },
@@ -148,9 +155,9 @@ static const Code codes[INF_N_CAUSES] = {
   = { "restricted-internet", 0, N_ ("allows access to only some internet hosts") },
   [INF_CAUSE_NO_SHARED_FOLDER] = { "no-shared-folder", 0, N_ ("does not support a shared folder") },
   [INF_CAUSE_TOO_EXPENSIVE] = { "too-expensive", PRICE | MAX_PRICE,
-                                N_ ("costs {price} credits/s, your limit is {max-price}") },
+                                N_ ("costs {price} per second, your limit is {max-price}") },
   [INF_CAUSE_TOO_FEW_SLOTS] = { "too-few-slots", FREE_SLOTS | TOTAL_SLOTS | REQUESTED,
-                                N_ ("{free} of {total} slots free, {requested} needed") },
+                                N_ ("{free} of {total} cores free, {requested} needed") },
   [INF_CAUSE_TOO_LITTLE_MEMORY] = { "too-little-memory", MEMORY | REQUESTED_MEMORY,
                                     N_ ("{bytes} MiB of memory, {requested} needed") },
   [INF_CAUSE_EXITED]
@@ -173,7 +180,7 @@ static const Code codes[INF_N_CAUSES] = {
   [INF_CAUSE_LINK_LOST] = { "link-lost", LOSS, N_ ("lost the connection to host {host} {phase}") },
   [INF_CAUSE_HOST_STOPPED] = { "host-stopped", LOSS, N_ ("host {host} stopped the job {phase}"),
                                N_ ("host {host} stopped the job") },
-  [INF_CAUSE_HOST_REFUSED] = { "host-refused", HOST | DETAIL, N_ ("cannot get slots from {host}") },
+  [INF_CAUSE_HOST_REFUSED] = { "host-refused", HOST | DETAIL, N_ ("cannot get cores from {host}") },
   [INF_CAUSE_HOST_ABORTED]
   = { "host-aborted", HOST | DETAIL, N_ ("the program was aborted on {host}") },
   [INF_CAUSE_APPROVAL_DECLINED]
@@ -358,7 +365,7 @@ wants_alternative (const InfCause *cause)
     case INF_CAUSE_HOST_STOPPED: /* such a host still provides its output files */
       return !describe_phase (cause);
     case INF_CAUSE_CANCELLED:
-      return *cause->phase;
+      return *cause->phase != '\0';
     default:
       return codes[cause->code].alternative && !*cause->host;
     }
@@ -456,22 +463,33 @@ append_text (GString *text, const InfCause *cause, InfCauseStyle style)
     }
 }
 
-static void
-append_unusable (GString *text, const InfCause *cause, InfCauseStyle style)
+/* Returns: (transfer full): "NAME: reason" for each host that @cause (nullable) rejects, or "" */
+char *
+inf_cause_list_unusable (const InfCause *cause, const char *separator)
 {
+  if (!cause)
+    return g_strdup ("");
   if (cause->unusable->len == 0)
-    return;
+    return inf_cause_list_unusable (cause->then ?: cause->first, separator);
+
+  GString *text = g_string_new (NULL);
   for (guint i = 0; i < cause->unusable->len; i++)
     {
       const InfUnusableHost *host = cause->unusable->pdata[i];
-      g_autofree char *reason = describe (host->cause, style);
+      g_autofree char *reason = describe (host->cause, INF_CAUSE_STYLE_SENTENCE);
 
-      g_string_append_printf (text, "%s%s: %s", i == 0 ? " (" : "; ", host->name, reason);
+      g_string_append_printf (text, "%s%s: %s", i == 0 ? "" : separator, host->name, reason);
     }
   g_autofree char *more = format_more (cause->n_more_unusable);
   if (cause->n_more_unusable > 0)
-    g_string_append_printf (text, "; %s", more);
-  g_string_append_c (text, ')');
+    g_string_append_printf (text, "%s%s", separator, more);
+  return g_string_free (text, FALSE);
+}
+
+static gboolean
+is_message (InfCauseStyle style)
+{
+  return style == INF_CAUSE_STYLE_MESSAGE || style == INF_CAUSE_STYLE_DETAILED;
 }
 
 /* Returns: (transfer full) (nullable): what to do on the command line. The apps offer a button */
@@ -525,7 +543,7 @@ describe (const InfCause *cause, InfCauseStyle style)
   if (!cause)
     return g_strdup (_ ("unknown"));
   /* These details are complete English messages, which the code's text would only repeat. */
-  if (style == INF_CAUSE_STYLE_MESSAGE && *cause->detail
+  if (is_message (style) && *cause->detail
       && (cause->code == INF_CAUSE_SAVING_FAILED || cause->code == INF_CAUSE_NODE_FAILED
           || cause->code == INF_CAUSE_INCOMPATIBLE_PROGRAM))
     return g_strdup (cause->detail);
@@ -533,10 +551,14 @@ describe (const InfCause *cause, InfCauseStyle style)
   GString *text = g_string_new (NULL);
   guint used = codes[cause->code].fields;
   g_autofree char *then = cause->then && !(used & THEN) ? describe (cause->then, style) : NULL;
-  g_autofree char *remedy = style == INF_CAUSE_STYLE_MESSAGE ? describe_remedy (cause) : NULL;
+  g_autofree char *remedy = is_message (style) ? describe_remedy (cause) : NULL;
 
   append_text (text, cause, style);
-  append_unusable (text, cause, style);
+  if (style == INF_CAUSE_STYLE_DETAILED && cause->unusable->len > 0)
+    {
+      g_autofree char *unusable = inf_cause_list_unusable (cause, "; ");
+      g_string_append_printf (text, " (%s)", unusable);
+    }
   if (*cause->detail && style != INF_CAUSE_STYLE_SUMMARY)
     g_string_append_printf (text, used == LOSS ? " (%s)" : ": %s", cause->detail);
   if (then)
@@ -560,7 +582,7 @@ inf_cause_explain (const InfCause *cause, InfCauseStyle style)
 {
   g_autofree char *text = cause ? describe (cause, style) : NULL;
 
-  if (!text || style == INF_CAUSE_STYLE_MESSAGE)
+  if (!text || is_message (style))
     return g_steal_pointer (&text);
   g_autofree char *initial = g_utf8_strup (text, g_utf8_next_char (text) - text);
   gboolean has_end = strchr (".!?", text[strlen (text) - 1]) != NULL;

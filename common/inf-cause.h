@@ -11,9 +11,11 @@ typedef enum
   INF_CAUSE_TOO_FEW_HOSTS,
   INF_CAUSE_TOO_MANY_RANKS,
   INF_CAUSE_TOO_FEW_CREDITS,
+  INF_CAUSE_HOSTS_BUSY,
   INF_CAUSE_BEHIND_EARLIER_JOBS,
   INF_CAUSE_AWAITING_APPROVAL,
   INF_CAUSE_CANNOT_LAUNCH,
+  INF_CAUSE_UNSUITABLE_INPUT,
 
   /* A host is unsuitable. */
   INF_CAUSE_OFFLINE,
@@ -93,6 +95,7 @@ typedef struct _InfCause InfCause;
  * @host: the name of the host at fault
  * @phase: the name of the job's state at the time
  * @detail: an untrusted message from a host, the program or this node, in English
+ * @error_line: untrusted; the program's last error line, or the name of the signal that ended it
  * @advice: what to do about missing software, in English
  * @missing: the software that the program reported as missing
  * @unusable: (element-type InfUnusableHost): the first few hosts that were rejected
@@ -109,6 +112,7 @@ struct _InfCause
   const char *host;
   const char *phase;
   const char *detail;
+  const char *error_line;
   const char *advice;
   gint32 status;
   gint32 signal;
@@ -149,12 +153,14 @@ typedef struct
 /**
  * InfCauseStyle:
  * @INF_CAUSE_STYLE_MESSAGE: like an error message, followed by advice for the command line
+ * @INF_CAUSE_STYLE_DETAILED: a message that also lists the unusable hosts
  * @INF_CAUSE_STYLE_SENTENCE: a full sentence, for the apps
  * @INF_CAUSE_STYLE_SUMMARY: a full sentence without the untranslated details
  */
 typedef enum
 {
   INF_CAUSE_STYLE_MESSAGE,
+  INF_CAUSE_STYLE_DETAILED,
   INF_CAUSE_STYLE_SENTENCE,
   INF_CAUSE_STYLE_SUMMARY,
 } InfCauseStyle;
@@ -168,5 +174,6 @@ InfCause *inf_cause_from_variant (GVariant *value);
 InfCause *inf_cause_copy (const InfCause *cause);
 gboolean inf_cause_is (const InfCause *cause, InfCauseCode code);
 char *inf_cause_explain (const InfCause *cause, InfCauseStyle style);
+char *inf_cause_list_unusable (const InfCause *cause, const char *separator);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfCause, inf_record_unref)

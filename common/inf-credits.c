@@ -56,6 +56,13 @@ inf_credits_format_exact (gint64 ucredits)
   return format (ucredits, 1);
 }
 
+/* Returns: the English word that follows the formatted @amount */
+const char *
+inf_credits_get_unit (const char *amount)
+{
+  return g_str_equal (amount, "1") ? "credit" : "credits";
+}
+
 /**
  * inf_ucredits_to_text:
  *

@@ -24,6 +24,7 @@ static const GDBusErrorEntry error_entries[] = {
   { INF_ERROR_JOB_FAILED, "org.infinitygrid.Error.JobFailed" },
   { INF_ERROR_NEEDS_APPROVAL, "org.infinitygrid.Error.NeedsApproval" },
   { INF_ERROR_DECLINED, "org.infinitygrid.Error.Declined" },
+  { INF_ERROR_BUSY, "org.infinitygrid.Error.Busy" },
 };
 
 G_STATIC_ASSERT (G_N_ELEMENTS (error_entries) == INF_N_ERRORS);

@@ -23,6 +23,7 @@
  * @INF_ERROR_JOB_FAILED: the job ran and failed
  * @INF_ERROR_NEEDS_APPROVAL: the host's owner must accept the request first
  * @INF_ERROR_DECLINED: the host's owner declined the job, or the host has ended its lease
+ * @INF_ERROR_BUSY: the request could be granted once other jobs end
  *
  * The project's only error domain. A code distinguishes cases that a caller can act on. Details
  * belong in the message, which says what failed, why, and what to do.
@@ -48,9 +49,10 @@ typedef enum
   INF_ERROR_JOB_FAILED,
   INF_ERROR_NEEDS_APPROVAL,
   INF_ERROR_DECLINED,
+  INF_ERROR_BUSY,
 } InfError;
 
-#define INF_N_ERRORS (INF_ERROR_DECLINED + 1)
+#define INF_N_ERRORS (INF_ERROR_BUSY + 1)
 #define INF_ERROR (inf_error_quark ())
 
 GQuark inf_error_quark (void);

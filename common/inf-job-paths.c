@@ -4,6 +4,7 @@
 #include "common/inf-error.h"
 #include "common/inf-job-file.h"
 #include "common/inf-job-folder.h"
+#include "common/inf-project-folder.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -78,26 +79,6 @@ resolve (const char *path)
   return resolved;
 }
 
-/* Checks whether @folder is a place where unrelated files collect, such as Downloads. */
-static gboolean
-is_general_folder (const char *folder)
-{
-  g_autofree char *home = resolve (g_get_home_dir ());
-  g_autofree char *downloads = g_build_filename (home, "Downloads", NULL);
-  const char *others[G_USER_N_DIRECTORIES + 3] = { downloads, "/tmp", g_get_tmp_dir () };
-
-  for (GUserDirectory i = 0; i < G_USER_N_DIRECTORIES; i++)
-    others[3 + i] = g_get_user_special_dir (i);
-  for (guint i = 0; i < G_N_ELEMENTS (others); i++)
-    {
-      g_autofree char *other = others[i] ? resolve (others[i]) : NULL;
-
-      if (g_strcmp0 (other, folder) == 0)
-        return TRUE;
-    }
-  return inf_path_is_within (home, folder);
-}
-
 /* The kernel follows links even if the resolved path is too long for realpath(). */
 static gboolean
 can_resolve (const char *path)
@@ -115,7 +96,7 @@ find_risk (const Review *review, const char *path)
     return INF_JOB_PATH_UNRESOLVED;
   if (!inf_path_is_within (path, review->folder))
     return INF_JOB_PATH_OUTSIDE;
-  if (is_general_folder (review->folder))
+  if (inf_project_folder_is_general (review->folder))
     return INF_JOB_PATH_IN_GENERAL_FOLDER;
   return strstr (path + strlen (review->folder), "/.") ? INF_JOB_PATH_HIDDEN : INF_JOB_PATH_SAFE;
 }

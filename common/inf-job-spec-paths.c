@@ -59,6 +59,16 @@ inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir)
     inf_set_string (&spec->home_dir, g_steal_pointer (&home_dir));
 }
 
+/* Returns: whether the local @path itself is one of the inputs */
+gboolean
+inf_job_spec_has_input (const InfJobSpec *spec, const char *path)
+{
+  for (guint i = 0; i < spec->inputs->len; i++)
+    if (g_strcmp0 (((InfJobInput *)spec->inputs->pdata[i])->path, path) == 0)
+      return TRUE;
+  return FALSE;
+}
+
 /* Returns: whether @program, one of the job's programs, is a file on the submitter */
 gboolean
 inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program)

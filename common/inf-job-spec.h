@@ -100,6 +100,7 @@ typedef struct
   guint64 memory_per_slot_bytes; /* replaces that share */
   guint64 max_price_ucredits;    /* 0 for no limit */
   gboolean wait_for_hosts;
+  gboolean no_wait;
   guint retries;
   char **puts;
   char **checkpoint_files;
@@ -122,7 +123,8 @@ typedef struct
   guint step_slots;      /* that the script's largest call of a launcher needs; 0 if unknown */
 
   gboolean has_kind, has_nodes, has_slots, has_retries, has_separate_folders, has_internet;
-  gboolean has_time_limit; /* not a field, so a copy loses it */
+  gboolean has_time_limit;    /* not a field, so a copy loses it */
+  gboolean is_folder_implied; /* likewise; the working directory is sent without --input */
 
   char *script_notice;  /* from inf_batch_script_apply(), if infinityd called it */
   char *activate;       /* consumed by inf_activation_put() */
@@ -164,6 +166,7 @@ gboolean inf_job_object_is_known (const InfJobObject *object);
 char *inf_job_spec_base_name (const InfJobSpec *spec);
 const char *inf_job_spec_get_working_dir (const InfJobSpec *spec);
 void inf_job_spec_set_dirs (InfJobSpec *spec, const char *working_dir);
+gboolean inf_job_spec_has_input (const InfJobSpec *spec, const char *path);
 gboolean inf_job_spec_is_local_program (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_dup_sandbox_path (const InfJobSpec *spec, const char *program);
 char *inf_job_spec_to_job_path (const InfJobSpec *spec, const char *text);

@@ -6,6 +6,23 @@
 #define RAW_LINE INF_REPORT_RAW "\n"
 #define RAW_BYTES (sizeof RAW_LINE - 1)
 
+#define MAX_BANNERS_BYTES 16384
+
+/* The messages with which Open MPI 4.1 and 5 report that a rank has ended the program. Its other
+ * messages may be the only explanation of a failure. A space stands for any white space, because
+ * Open MPI 5 wraps the lines. */
+#define BANNER_PATTERN                                                                             \
+  "-{55,74}\\n(?:"                                                                                 \
+  "Primary job terminated normally, .{0,99}\\n.{0,99}the job has been aborted\\."                  \
+  "|\\S+ detected that one or more processes exited [^:]{1,200}:"                                  \
+  " Process name:.{0,99} Exit code: \\d+"                                                          \
+  "|\\S+ noticed that process rank \\d+ with PID \\d+ on node \\S+ exited on signal [^.]{1,60}\\." \
+  "|\\S+ has exited due to process rank [^\"]{1,200}\"abort\"[^(]{1,200}\\(as reported here\\)\\." \
+  "|MPI_ABORT was invoked on rank (?:.{0,99}\\n){5,6}exactly when Open MPI kills them\\."          \
+  ") -{55,74}\\n"                                                                                  \
+  "|^\\[\\S+\\] (?:\\d+ more process.{0,99}/ mpi-abort"                                            \
+  "|Set MCA parameter \"\\w+_help_aggregate\".{0,99})\\n"
+
 /* Returns: the size of @data up to and including the first occurrence of @end, or all of it */
 static gsize
 count_through (const guint8 *data, gsize size_bytes, char end)
@@ -81,4 +98,53 @@ inf_report_filter_finish (InfReportFilter *self, GByteArray *out)
   if (!self->is_text && !self->is_report)
     g_byte_array_append (out, (const guint8 *)INF_REPORT_PREFIX, (guint)self->n_matched);
   *self = (InfReportFilter){ 0 };
+}
+
+static GRegex *
+get_banner_regex (void)
+{
+  static GRegex *regex;
+
+  if (g_once_init_enter (&regex))
+    {
+      g_autoptr (GString) pattern = g_string_new (BANNER_PATTERN);
+
+      g_string_replace (pattern, " ", "\\s{1,9}+", 0);
+      g_once_init_leave (&regex,
+                         g_regex_new (pattern->str, G_REGEX_RAW | G_REGEX_MULTILINE, 0, NULL));
+    }
+  return regex;
+}
+
+/**
+ * inf_report_filter_take_banners:
+ * @log: the next piece of a log
+ * @banners: collects Open MPI's notices about failed ranks, up to a limit
+ *
+ * Open MPI writes each banner at once. One that spans two pieces stays in the log, so that a
+ * program's own line of dashes is never held back.
+ *
+ * Returns: (transfer full): @log without the text that was appended to @banners
+ */
+GBytes *
+inf_report_filter_take_banners (GBytes *log, GString *banners)
+{
+  gsize size_bytes;
+  const char *text = g_bytes_get_data (log, &size_bytes);
+  g_autoptr (GMatchInfo) match = NULL;
+  int at = 0, start, end;
+
+  if (size_bytes == 0
+      || !g_regex_match_full (get_banner_regex (), text, (gssize)size_bytes, 0, 0, &match, NULL))
+    return g_bytes_ref (log);
+  GString *rest = g_string_new (NULL);
+  for (; g_match_info_matches (match) && banners->len < MAX_BANNERS_BYTES;
+       g_match_info_next (match, NULL))
+    {
+      g_match_info_fetch_pos (match, 0, &start, &end);
+      g_string_append_len (rest, text + at, start - at);
+      g_string_append_len (banners, text + start, end - start);
+      at = end;
+    }
+  return g_string_free_to_bytes (g_string_append_len (rest, text + at, (gssize)size_bytes - at));
 }

@@ -26,3 +26,5 @@ typedef struct
 void inf_report_filter_feed (InfReportFilter *self, const guint8 *data, gsize size_bytes,
                              GByteArray *out);
 void inf_report_filter_finish (InfReportFilter *self, GByteArray *out);
+
+GBytes *inf_report_filter_take_banners (GBytes *log, GString *banners);

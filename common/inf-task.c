@@ -43,6 +43,10 @@ static const InfField parameter_fields[] = {
     .help = "whether it turns default retries off" },
   { "excludes", INF_STRING (InfTaskParameter, excludes), .key = "Excludes",
     .help = "a parameter that cannot be combined with this one, or \"\"" },
+  { "pattern", INF_STRING (InfTaskParameter, pattern), .key = "Pattern",
+    .help = "a regular expression for the start of the main input, or \"\"" },
+  { "output-bytes", INF_UINT32 (InfTaskParameter, output_bytes), .key = "OutputBytes",
+    .help = "the output that it causes per byte of the main input, or per generated item" },
 };
 
 static void
@@ -227,18 +231,38 @@ inf_task_names_file (const InfTask *task, char **args, const char *name)
   return FALSE;
 }
 
-static InfTaskSource
-get_source_of_file (const char *name)
+/* Returns: roughly how many bytes @task writes, given @args and the size of its main input */
+guint64
+inf_task_estimate_output (const InfTask *task, char **args, guint64 input_bytes)
 {
+  guint64 n_items = input_bytes, item_bytes = input_bytes ? task->input->output_bytes : 0, total;
+  const char *value;
+
+  for (const InfTaskParameter *parameter; (parameter = next_option (task, &args, &value));)
+    {
+      if (parameter == task->generator && value)
+        g_ascii_string_to_unsigned (value, 10, 0, G_MAXUINT64, &n_items, NULL);
+      if (parameter != task->input)
+        item_bytes += parameter->output_bytes;
+    }
+  return g_uint64_checked_mul (&total, n_items, item_bytes) ? total : G_MAXUINT64;
+}
+
+static InfTaskSource
+get_source_of_file (const char *name, const char **ret_file)
+{
+  if (ret_file)
+    *ret_file = name;
   return g_strcmp0 (name, "-") == 0 ? INF_TASK_SOURCE_STDIN : INF_TASK_SOURCE_FILE;
 }
 
 /**
  * inf_task_find_source:
  * @args: (array zero-terminated=1): its arguments
+ * @ret_file: (out) (optional) (nullable): the name for %INF_TASK_SOURCE_FILE
  */
 InfTaskSource
-inf_task_find_source (const InfTask *task, char **args)
+inf_task_find_source (const InfTask *task, char **args, const char **ret_file)
 {
   const InfTaskParameter *input = task->input;
   InfTaskSource source = input ? INF_TASK_SOURCE_MISSING : INF_TASK_SOURCE_OTHER;
@@ -269,11 +293,11 @@ inf_task_find_source (const InfTask *task, char **args)
       if (has_next && parameter->type != INF_TASK_BOOLEAN)
         value = *++args;
       if (parameter == input)
-        return get_source_of_file (value);
+        return get_source_of_file (value, ret_file);
       if (!operand && *parameter->excludes && g_str_equal (parameter->excludes, input->name))
         return INF_TASK_SOURCE_OTHER;
     }
-  return operand ? get_source_of_file (operand) : source;
+  return operand ? get_source_of_file (operand, ret_file) : source;
 }
 
 /**

@@ -37,6 +37,8 @@ typedef struct
   char *file_prefix;
   char *excludes;
   gboolean has_side_effects;
+  char *pattern;
+  guint output_bytes;
 
   /* Set when the task is decoded. */
   char *id; /* "parameter:NAME" */
@@ -89,7 +91,8 @@ gboolean inf_task_parameter_has_option (const InfTaskParameter *parameter, const
 const char *inf_task_parameter_get_file (const InfTaskParameter *parameter, const char *value);
 gboolean inf_task_has_side_effects (const InfTask *task, char **args);
 gboolean inf_task_names_file (const InfTask *task, char **args, const char *name);
-InfTaskSource inf_task_find_source (const InfTask *task, char **args);
+InfTaskSource inf_task_find_source (const InfTask *task, char **args, const char **ret_file);
+guint64 inf_task_estimate_output (const InfTask *task, char **args, guint64 input_bytes);
 char **inf_task_add_input (const InfTask *task, char **args, const char *name);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTask, inf_record_unref)

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 /* Finds the arguments that name a local file that the job won't have. Cluster users expect a shared
- * file system, but files are sent only on request. */
+ * file system, but a job has only its inputs. */
 
 typedef struct
 {
@@ -15,8 +15,9 @@ typedef struct
   const char *working_dir;
   const char *aliases[2]; /* $PWD and $HOME, whose links the job has too; either may be NULL */
   gboolean uses_host_software;
-  GPtrArray *present; /* the absolute paths of the inputs and programs in the job */
-  GPtrArray *outputs; /* those of the output patterns */
+  gboolean is_inside_only; /* see inf_unsent_arguments_list_inside() */
+  GPtrArray *present;      /* the absolute paths of the inputs and programs in the job */
+  GPtrArray *outputs;      /* those of the output patterns */
   GPtrArray *unsent;
 } Search;
 
@@ -78,13 +79,29 @@ check_value (Search *search, const char *option, const char *value)
   g_autofree char *home = search->aliases[1] ? locate (search, search->aliases[1]) : NULL;
   struct stat info;
 
+  /* The job always has its working directory, but not the files in it. */
+  if (search->is_inside_only && g_str_equal (place, search->working_dir) && *value == '.')
+    g_ptr_array_add (search->unsent, g_strdup ("."));
   if (!*value || stat (local, &info) != 0 || is_present (search, place)
-      || g_strcmp0 (place, home) == 0
-      || !(S_ISDIR (info.st_mode)
-           || (S_ISREG (info.st_mode) && !is_output (search, option, place))))
+      || g_strcmp0 (place, home) == 0 || !(S_ISDIR (info.st_mode) || S_ISREG (info.st_mode)))
     return;
-  if (!g_ptr_array_find_with_equal_func (search->unsent, value, g_str_equal, NULL))
+  if (search->is_inside_only)
+    value = inf_path_get_below (place, search->working_dir);
+  else if (S_ISREG (info.st_mode) && is_output (search, option, place))
+    return;
+  if (value && !g_ptr_array_find_with_equal_func (search->unsent, value, g_str_equal, NULL))
     g_ptr_array_add (search->unsent, g_strdup (value));
+}
+
+/* "python3 -m a.b" runs the package a/b or the file a/b.py. */
+static void
+check_module (Search *search, const char *name)
+{
+  g_autofree char *package = g_strdelimit (g_strdup (name), ".", '/');
+  g_autofree char *file = g_strconcat (package, ".py", NULL);
+
+  check_value (search, "", package);
+  check_value (search, "", file);
 }
 
 static void
@@ -96,6 +113,8 @@ check_arguments (Search *search, char **args)
       g_autofree char *option = equals ? g_strndup (args[i], (gsize)(equals + 1 - args[i])) : NULL;
 
       check_value (search, i > 0 ? args[i - 1] : "", args[i]);
+      if (search->is_inside_only && i > 0 && g_str_equal (args[i - 1], "-m"))
+        check_module (search, args[i]);
       if (option && !strchr (option, ' '))
         check_value (search, option, equals + 1);
 
@@ -118,6 +137,27 @@ read_places (Search *search, const InfJobSpec *spec)
     g_ptr_array_add (search->outputs, locate (search, *pattern));
 }
 
+static char **
+list_unsent (const InfJobSpec *spec, const char *local_dir, gboolean is_inside_only)
+{
+  g_autoptr (GPtrArray) present = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GPtrArray) outputs = g_ptr_array_new_with_free_func (g_free);
+  Search search = { .local_dir = local_dir,
+                    .working_dir = inf_job_spec_get_working_dir (spec),
+                    .aliases = { g_environ_getenv (spec->env, "PWD"), spec->home_dir },
+                    .uses_host_software = spec->no_software,
+                    .is_inside_only = is_inside_only,
+                    .present = present,
+                    .outputs = outputs,
+                    .unsent = g_ptr_array_new () };
+
+  read_places (&search, spec);
+  for (guint i = 0; i <= spec->commands->len; i++)
+    check_arguments (&search, inf_job_spec_get_args (spec, i));
+  g_ptr_array_add (search.unsent, NULL);
+  return (char **)g_ptr_array_free (search.unsent, FALSE);
+}
+
 /**
  * inf_unsent_arguments_list:
  * @local_dir: the real path of the directory that relative arguments refer to on this machine
@@ -130,19 +170,13 @@ read_places (Search *search, const InfJobSpec *spec)
 char **
 inf_unsent_arguments_list (const InfJobSpec *spec, const char *local_dir)
 {
-  g_autoptr (GPtrArray) present = g_ptr_array_new_with_free_func (g_free);
-  g_autoptr (GPtrArray) outputs = g_ptr_array_new_with_free_func (g_free);
-  Search search = { .local_dir = local_dir,
-                    .working_dir = inf_job_spec_get_working_dir (spec),
-                    .aliases = { g_environ_getenv (spec->env, "PWD"), spec->home_dir },
-                    .uses_host_software = spec->no_software,
-                    .present = present,
-                    .outputs = outputs,
-                    .unsent = g_ptr_array_new () };
+  return list_unsent (spec, local_dir, FALSE);
+}
 
-  read_places (&search, spec);
-  for (guint i = 0; i <= spec->commands->len; i++)
-    check_arguments (&search, inf_job_spec_get_args (spec, i));
-  g_ptr_array_add (search.unsent, NULL);
-  return (char **)g_ptr_array_free (search.unsent, FALSE);
+/* Like inf_unsent_arguments_list(), but returns only the paths in the working directory, relative
+ * to it. They include earlier outputs, because a job can replace only the files that it gets. */
+char **
+inf_unsent_arguments_list_inside (const InfJobSpec *spec)
+{
+  return list_unsent (spec, spec->working_dir, TRUE);
 }

@@ -17,7 +17,7 @@ static void
 on_request_added (InfHostModel *model, InfRequestItem *request, gpointer application)
 {
   g_autofree char *notification_id = make_notification_id (request);
-  g_autoptr (GNotification) notification = g_notification_new (request->title);
+  g_autoptr (GNotification) notification = g_notification_new (request->heading);
   const char *id = request->view.id;
 
   if (!g_settings_get_boolean (inf_application_get_settings (application), "notify-requests"))

@@ -26,7 +26,7 @@ static const StatusText pauses[] = {
   { "busy", N_ ("Paused: High Processor Load"),
     N_ ("Sharing will resume when your own programs use less processor time.") },
   { "shared-by-other-node", N_ ("Paused: Shared by Another User"),
-    N_ ("Sharing will resume when the other user stops sharing this machine.") },
+    N_ ("Sharing will resume when the other user stops sharing.") },
   { "traffic-limit", N_ ("Paused: Monthly Data Limit Reached"),
     N_ ("Sharing will resume next month, or when you raise the limit.") },
   { NULL, N_ ("Paused"), "" },
@@ -36,7 +36,7 @@ static const StatusText blocked_reasons[] = {
   { "no-sandbox", N_ ("Not Sharing: Sandbox Unavailable"), "" },
   { "unregistered", N_ ("Not Sharing: Not Registered"), "" },
   { "locked", N_ ("Not Sharing: Signed Out"), "" },
-  { "moved", N_ ("Not Sharing: Identity Moved to Another Machine"), "" },
+  { "moved", N_ ("Not Sharing: Identity Moved to Another Node"), "" },
   { "cloned", N_ ("Not Sharing: Copy of Another Node"), "" },
   { "no-grid", N_ ("Not Sharing: Not in a Grid"), "" },
   { NULL, N_ ("Not Sharing"), "" },
@@ -223,8 +223,8 @@ char *
 inf_host_status_format_cores (guint slots, guint cores)
 {
   if (slots > cores)
-    return g_strdup_printf (ngettext ("%u slots on %u core", "%u slots on %u cores", cores), slots,
-                            cores);
+    return g_strdup_printf (ngettext ("%u processes on %u core", "%u processes on %u cores", cores),
+                            slots, cores);
   return g_strdup_printf (ngettext ("%u of %u core", "%u of %u cores", cores), slots, cores);
 }
 

@@ -2,11 +2,13 @@
 
 #include "host-app/earnings/inf-host-earnings.h"
 #include "host-app/jobs/inf-host-jobs.h"
+#include "host-app/jobs/inf-lease-item.h"
 #include "host-app/overview/inf-host-overview.h"
 #include "host-app/sharing/inf-host-sharing.h"
 #include "widgets/app/inf-leave-dialog.h"
 #include "widgets/chat/inf-chat-page.h"
 #include "widgets/files/inf-files-page.h"
+#include "widgets/inf-message-dialog.h"
 #include "widgets/peers/inf-peers-page.h"
 
 #include <glib/gi18n.h>
@@ -93,10 +95,33 @@ do_resume (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 }
 
 static void
+on_stop_confirmed (GObject *dialog, const char *response, InfHostWindow *self)
+{
+  inf_host_model_stop_lease (self->model, g_object_get_data (dialog, "lease"));
+}
+
+static void
 do_stop_lease (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  inf_host_model_stop_lease (INF_HOST_WINDOW (user_data)->model,
-                             g_variant_get_string (parameter, NULL));
+  InfHostWindow *self = user_data;
+  InfLeaseItem *lease
+      = inf_keyed_list_find (self->model->leases, g_variant_get_string (parameter, NULL));
+
+  if (!lease)
+    return;
+  /* Translators: %s is the name of a program */
+  g_autofree char *heading = g_strdup_printf (_ ("Stop %s?"), lease->name);
+  g_autofree char *body = g_strdup_printf (
+      /* Translators: submitter name, duration */
+      _ ("The job will stop on all of its nodes, and %s will lose up to %s of work. You keep the "
+         "credits earned so far."),
+      lease->view.submitter_name, lease->duration_text);
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
+      GTK_WINDOW (self), heading, body, _ ("_Stop Job"), ADW_RESPONSE_DESTRUCTIVE);
+
+  g_object_set_data_full (G_OBJECT (dialog), "lease", g_strdup (lease->view.id), g_free);
+  g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (on_stop_confirmed), self, 0);
+  gtk_window_present (GTK_WINDOW (dialog));
 }
 
 static void

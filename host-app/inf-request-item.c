@@ -7,7 +7,7 @@
 G_DEFINE_FINAL_TYPE (InfRequestItem, inf_request_item, INF_TYPE_ITEM)
 
 static const InfField derived[] = {
-  { "title", INF_STRING (InfRequestItem, title) },
+  { "heading", INF_STRING (InfRequestItem, heading) },
   { "terms", INF_STRING (InfRequestItem, terms) },
 };
 
@@ -16,23 +16,29 @@ derive (gpointer item)
 {
   InfRequestItem *self = item;
   const InfRequestView *view = &self->view;
-  g_autofree char *slots
-      = g_strdup_printf (ngettext ("%u slot", "%u slots", view->slots), view->slots);
+  const char *name = *view->title ? _ (view->title) : view->program;
+  g_autofree char *cores
+      = g_strdup_printf (ngettext ("%u core", "%u cores", view->slots), view->slots);
   g_autofree char *duration = inf_ui_format_duration (view->duration_s * G_TIME_SPAN_SECOND);
-  g_autofree char *amount = inf_ui_format_credits (MIN (view->max_earnings_ucredits, G_MAXINT64));
+  g_autofree char *amount = inf_ui_format_cost (MIN (view->max_earnings_ucredits, G_MAXINT64));
 
   if (view->is_extension)
     /* Translators: submitter name, program name */
-    self->title
-        = g_strdup_printf (_ ("%s wants more time for %s"), view->submitter_name, view->program);
-  else if (*view->program)
+    self->heading = g_strdup_printf (_ ("%s wants more time for %s"), view->submitter_name, name);
+  else if (*name)
     /* Translators: submitter name, program name */
-    self->title = g_strdup_printf (_ ("%s wants to run %s"), view->submitter_name, view->program);
+    self->heading = g_strdup_printf (_ ("%s wants to run %s"), view->submitter_name, name);
   else
-    self->title = g_strdup_printf (_ ("%s wants to run a custom program"), view->submitter_name);
-  /* Translators: number of slots ("2 slots"), duration, amount of credits */
-  self->terms
-      = g_strdup_printf (_ ("%s for up to %s, earning up to %s credits"), slots, duration, amount);
+    self->heading = g_strdup_printf (_ ("%s wants to run a custom program"), view->submitter_name);
+  /* Translators: number of cores ("2 cores"), duration, amount of credits */
+  g_autofree char *terms
+      = g_strdup_printf (_ ("%s for up to %s, earning up to %s"), cores, duration, amount);
+  /* The submitter supplies the executable and the commands, even those of a built-in task. */
+  self->terms = g_strjoin (
+      "\n", terms,
+      *name ? _ ("The name is not verified: an accepted job can run any program in its sandbox")
+            : NULL,
+      NULL);
 }
 
 static void

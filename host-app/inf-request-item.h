@@ -13,7 +13,7 @@ struct _InfRequestItem
   InfItem parent_instance;
 
   InfRequestView view;
-  char *title;
+  char *heading;
   char *terms;
 };
 

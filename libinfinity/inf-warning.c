@@ -116,8 +116,8 @@ inf_warning_list (InfDBusNode1 *node)
   add_missing_capabilities (warnings, node);
   if (port && configured_port && port != configured_port)
     g_ptr_array_add (warnings, warning_new (FALSE, _ ("Using a different port"), "",
-                                            _ ("Port %u is in use, probably by another node on "
-                                               "this machine. This node uses port %u instead."),
+                                            _ ("Port %u is in use, probably by another local "
+                                               "node. This node uses port %u instead."),
                                             configured_port, port));
   return warnings;
 }
@@ -146,10 +146,9 @@ guess_remedy (guint port)
       || g_file_test ("/run/.containerenv", G_FILE_TEST_EXISTS))
     return g_strdup_printf (_ ("start the container with -p %u:%u -p %u:%u/udp"), port, port, port,
                             port);
-  return g_strdup_printf (
-      _ ("forward the port in your router, or open it on this machine: for p in "
-         "tcp udp; do sudo iptables -I INPUT -p $p --dport %u -j ACCEPT; done"),
-      port);
+  return g_strdup_printf (_ ("forward the port in your router, or open it on this node: for p in "
+                             "tcp udp; do sudo iptables -I INPUT -p $p --dport %u -j ACCEPT; done"),
+                          port);
 }
 
 /**

@@ -618,7 +618,12 @@ static void
 list_search_path (Export *export)
 {
   g_autofree char *directory = g_canonicalize_filename (export->report->directory, NULL);
+  g_autofree char *home = realpath (g_get_home_dir (), NULL);
+  const char *home_below = home ? inf_path_get_below (home, export->real_directory) : NULL;
 
+  /* A login shell adds ~/bin to PATH as soon as it exists. */
+  if (home_below)
+    g_ptr_array_add (export->search_path, g_build_filename (home_below, "bin", NULL));
   for (char **entry = export->manifest->search_path; *entry; entry++)
     {
       g_autofree char *folder = g_canonicalize_filename (*entry, directory);

@@ -89,6 +89,14 @@ inf_file_prompt_new (gpointer owner, GtkWidget *parent, const char *title,
                                    action == GTK_FILE_CHOOSER_ACTION_OPEN);
 }
 
+/* Makes the next dialog that opens files start in @path. */
+void
+inf_file_prompt_set_last_folder (const char *path)
+{
+  g_clear_object (&last_folder);
+  last_folder = g_file_new_for_path (path);
+}
+
 void
 inf_file_prompt_close (gpointer owner)
 {

@@ -10,5 +10,6 @@ GtkFileChooser *inf_file_prompt_new (gpointer owner, GtkWidget *parent, const ch
 GtkFileChooser *inf_file_prompt_new_full (gpointer owner, GtkWidget *parent, const char *title,
                                           GtkFileChooserAction action, const char *accept_label,
                                           InfFilePromptFunc chosen, gboolean uses_last_folder);
+void inf_file_prompt_set_last_folder (const char *path);
 void inf_file_prompt_close (gpointer owner);
 const char *inf_file_prompt_get_downloads (void);

@@ -48,3 +48,13 @@ inf_message_dialog_new_question (GtkWindow *parent, const char *heading, const c
   adw_message_dialog_set_close_response (dialog, "cancel");
   return dialog;
 }
+
+/* Shows a dialog whose only response is Close. */
+void
+inf_message_dialog_show (GtkWindow *parent, const char *heading, const char *body)
+{
+  AdwMessageDialog *dialog = inf_message_dialog_new (parent, heading, body);
+
+  adw_message_dialog_add_response (dialog, "close", _ ("_Close"));
+  gtk_window_present (GTK_WINDOW (dialog));
+}

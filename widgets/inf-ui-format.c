@@ -42,6 +42,15 @@ inf_ui_format_credits (gint64 ucredits)
   return inf_localize_number (inf_credits_format (ucredits));
 }
 
+/* Returns (transfer full) an amount with its unit, such as "1 credit" or "3,600 credits". */
+char *
+inf_ui_format_cost (gint64 ucredits)
+{
+  g_autofree char *amount = inf_ui_format_credits (ucredits);
+
+  return g_strdup_printf (g_str_equal (amount, "1") ? _ ("%s credit") : _ ("%s credits"), amount);
+}
+
 /**
  * inf_ui_format_balance:
  *

@@ -5,6 +5,7 @@
 char *inf_ui_format_integer (const char *text);
 char *inf_ui_format_count (guint64 count);
 char *inf_ui_format_credits (gint64 ucredits);
+char *inf_ui_format_cost (gint64 ucredits);
 char *inf_ui_format_balance (gint64 ucredits);
 char *inf_ui_format_change (gint64 ucredits);
 char *inf_ui_format_rate (gint64 ucredits_per_second);

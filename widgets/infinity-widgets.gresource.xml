@@ -29,6 +29,7 @@
     <file preprocess="xml-stripblanks" alias="infinity-neighbors-symbolic.svg">../assets/icons/infinity-neighbors-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-offline-symbolic.svg">../assets/icons/infinity-offline-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-paused-symbolic.svg">../assets/icons/infinity-paused-symbolic.svg</file>
+    <file preprocess="xml-stripblanks" alias="infinity-credits-symbolic.svg">../assets/icons/infinity-credits-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-plot-symbolic.svg">../assets/icons/infinity-plot-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-program-symbolic.svg">../assets/icons/infinity-program-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-ready-symbolic.svg">../assets/icons/infinity-ready-symbolic.svg</file>

@@ -17,9 +17,5 @@
       <default>true</default>
       <summary>Notify when a job ends</summary>
     </key>
-    <key name="last-job" type="s">
-      <default>''</default>
-      <summary>The job that was run last, in job file format</summary>
-    </key>
   </schema>
 </schemalist>

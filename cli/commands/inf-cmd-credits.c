@@ -5,6 +5,7 @@
 #include "cli/inf-terminal.h"
 #include "common/inf-credits.h"
 #include "common/inf-error.h"
+#include "common/views/inf-node-view.h"
 
 #define PAGE_ENTRIES 1000
 
@@ -21,9 +22,16 @@ static int
 run_credits (char **arguments, GError **error)
 {
   InfDBusCredits1 *credits = inf_client_get_credits (inf_connection_open (error), error);
+  InfDBusNode1 *node = credits ? inf_client_get_node (inf_connection_open (error), error) : NULL;
 
-  if (!credits)
+  if (!node)
     return INF_EXIT_FAILURE;
+  if (inf_node_state_is_locked (inf_dbus_node1_get_state (node)))
+    {
+      inf_error_set (error, INF_ERROR_DENIED,
+                     "the balance is unknown until you sign in; run 'infinity identity unlock'");
+      return INF_EXIT_FAILURE;
+    }
   InfCreditsView view = inf_client_read_credits (credits);
   g_autoptr (GVariant) row
       = g_variant_ref_sink (inf_record_to_variant (&inf_credits_view_type, &view));

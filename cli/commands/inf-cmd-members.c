@@ -197,7 +197,8 @@ run_grant (char **arguments, GError **error)
                                                   key ? key : "", NULL, error))
     return INF_EXIT_FAILURE;
   g_autofree char *amount = inf_credits_format_exact ((gint64)amount_ucredits);
-  inf_terminal_message ("Granted %s credits to %s.", amount, arguments[0]);
+  inf_terminal_message ("Granted %s %s to %s.", amount, inf_credits_get_unit (amount),
+                        arguments[0]);
   return finish_change (node);
 }
 

@@ -19,6 +19,7 @@
 #include "common/inf-error.h"
 #include "common/inf-job-file.h"
 #include "common/inf-job-paths.h"
+#include "common/inf-project-folder.h"
 #include "common/inf-task.h"
 #include "common/views/inf-peer-view.h"
 
@@ -153,7 +154,7 @@ check_unread_input (const char *reason, GError **error)
 static InfTaskSource
 find_task_source (const InfTask *task, const InfJobSpec *spec)
 {
-  InfTaskSource source = inf_task_find_source (task, spec->args);
+  InfTaskSource source = inf_task_find_source (task, spec->args, NULL);
 
   /* If the task's arguments name no input, infinityd uses the --input file. */
   for (guint i = 0; source == INF_TASK_SOURCE_MISSING && i < spec->inputs->len; i++)
@@ -214,12 +215,36 @@ confirm_low_balance (const InfPlanView *plan, GError **error)
   if (!has_max_price && !inf_list_options.is_quiet)
     inf_job_report_start (plan, NULL, INF_JOB_START_DRY_RUN);
   if (!has_max_price || !inf_list_options.is_quiet)
-    inf_terminal_message ("Your credits cover only %s, which is less than the time limit.", last);
+    inf_terminal_message ("Your credits %s only %s, which is less than the time limit.",
+                          plan->is_busy ? "may cover" : "cover", last);
   if (has_max_price || inf_terminal_confirm ("Run the job anyway?"))
     return TRUE;
   return inf_error_set (error, INF_ERROR_NO_CREDITS,
                         "the job could use up all your credits; set a shorter --time-limit, or set "
                         "--max-price to accept the risk");
+}
+
+/* Refuses a task's unsuitable input, warns about its large result, and asks before a large
+ * directory is sent that the user did not name. */
+static gboolean
+check_inputs (const InfJobSpec *spec, const InfPlanView *plan, GError **error)
+{
+  g_autofree char *result_size = inf_quantity_format_size (plan->large_result_bytes);
+
+  if (inf_cause_is (plan->cause, INF_CAUSE_UNSUITABLE_INPUT))
+    return inf_error_set (error, INF_ERROR_INVALID, "%s", plan->reason);
+  if (plan->large_result_bytes > 0)
+    inf_terminal_message ("Warning: the result will need about %s of disk space.", result_size);
+  if (inf_job_options.is_dry_run || !spec->is_folder_implied
+      || !inf_project_folder_is_large (plan->n_input_files, plan->input_bytes))
+    return TRUE;
+  g_autofree char *amount = inf_job_report_describe_inputs (plan);
+  g_autofree char *question = g_strdup_printf ("Send the current directory, with %s?", amount);
+  return inf_terminal_confirm (question)
+         || inf_error_set (error, INF_ERROR_DENIED,
+                           "the current directory has %s; to send it and copy the outputs back, "
+                           "add '--input . --to .', or exclude files in .infinityignore",
+                           amount);
 }
 
 static gboolean
@@ -274,13 +299,13 @@ fetch_plan (const InfJobSpec *spec, GError **error)
   return inf_record_from_variant (&inf_plan_view_type, plan, error);
 }
 
-/* Returns the job's plan. Fails if the job cannot run now and is not allowed to wait for hosts. */
+/* Returns the job's plan. Fails if the job can never fit and may not wait for more hosts. */
 static InfPlanView *
 check_plan (const InfJobSpec *spec, GError **error)
 {
   g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
 
-  if (!plan || !warn_of_unknown_excluded (spec, error))
+  if (!plan || !check_inputs (spec, plan, error) || !warn_of_unknown_excluded (spec, error))
     return NULL;
   /* With whole hosts, only the plan shows that the job is too small for its script. */
   if (!plan->is_possible && inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS)
@@ -293,9 +318,10 @@ check_plan (const InfJobSpec *spec, GError **error)
                      spec->step_slots, (guint)plan->cause->found);
       return NULL;
     }
-  if (!plan->is_possible && !spec->wait_for_hosts)
+  if (!plan->is_possible && (!spec->wait_for_hosts || spec->no_wait))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, inf_job_report_get_reason (plan));
+      g_autofree char *reason = inf_job_report_explain_plan (plan);
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, reason);
       return NULL;
     }
   return confirm_low_balance (plan, error) ? g_steal_pointer (&plan) : NULL;
@@ -320,12 +346,13 @@ run_dry (const InfJobSpec *spec, GError **error)
 {
   g_autoptr (InfPlanView) plan = fetch_plan (spec, error);
 
-  return plan && inf_job_preview_print (spec, plan, error) ? INF_EXIT_SUCCESS
-                                                           : fail_submission (spec, error);
+  return plan && check_inputs (spec, plan, error) && inf_job_preview_print (spec, plan, error)
+             ? INF_EXIT_SUCCESS
+             : fail_submission (spec, error);
 }
 
 static InfJobWatchFlags
-choose_flags (gboolean is_task, gboolean must_wait)
+choose_flags (gboolean is_task)
 {
   InfJobWatchFlags flags = INF_JOB_WATCH_STREAMS | INF_JOB_WATCH_CANCEL;
 
@@ -335,13 +362,11 @@ choose_flags (gboolean is_task, gboolean must_wait)
     flags |= INF_JOB_WATCH_PROGRESS;
   if (!is_task)
     flags |= INF_JOB_WATCH_SOFTWARE;
-  if (must_wait)
-    flags |= INF_JOB_WATCH_QUEUE_REPORTED;
   return flags;
 }
 
 static int
-report_job (InfJobWatch *watch, const InfJobView *job)
+report_job (InfJobWatch *watch, const InfJobView *job, gboolean is_task)
 {
   int number = inf_job_watch_get_signal (watch);
 
@@ -349,7 +374,12 @@ report_job (InfJobWatch *watch, const InfJobView *job)
     inf_job_report_json (job);
   if (!inf_list_options.is_quiet || job->state != INF_JOB_DONE)
     {
-      g_autofree char *text = inf_job_report_end (job, inf_job_watch_get_errors (watch));
+      InfJobView shown = *job;
+
+      /* A built-in task prints its summary itself. */
+      if (is_task)
+        shown.summary = "";
+      g_autofree char *text = inf_job_report_end (&shown, inf_job_watch_get_errors (watch));
       inf_terminal_message ("%s", text);
     }
   else if (*job->notice)
@@ -379,13 +409,32 @@ run_run (char **arguments, GError **error)
   if ((task && !connect_task_input (task, spec, &reads_input, error))
       || !(plan = check_plan (spec, error)))
     return fail_submission (spec, error);
-  watch = inf_job_watch_new (choose_flags (task != NULL, !plan->is_possible), error);
+  watch = inf_job_watch_new (choose_flags (task != NULL), error);
   input = reads_input ? inf_run_input_new () : NULL;
   if (!watch
       || !inf_job_watch_submit (watch, spec, inf_list_options.is_quiet ? NULL : plan, input, error))
     return fail_submission (spec, error);
   job = inf_job_watch_wait (watch, error);
-  return job ? report_job (watch, job) : INF_EXIT_FAILURE;
+  return job ? report_job (watch, job, task != NULL) : INF_EXIT_FAILURE;
+}
+
+/* Waits until a job has hosts, and fails if it gets none. A plan can be out of date. */
+static gboolean
+await_hosts (InfDBusJobs1 *jobs, const char *id, GError **error)
+{
+  while (TRUE)
+    {
+      g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, id, error);
+
+      if (!job)
+        return FALSE;
+      if (job->started_unix != 0 || (job->state >= INF_JOB_STAGING && job->state <= INF_JOB_RUNNING)
+          || job->state == INF_JOB_DONE)
+        return TRUE;
+      if (*job->failure)
+        return inf_error_set (error, INF_ERROR_NO_HOSTS, "%s", job->reason);
+      g_usleep (100 * G_TIME_SPAN_MILLISECOND);
+    }
 }
 
 static gboolean is_parsable;
@@ -400,7 +449,7 @@ run_submit (char **arguments, GError **error)
   g_autofree char *id = NULL, *line = NULL;
   InfDBusJobs1 *jobs;
 
-  /* A submitted job always waits for hosts, because no user is watching to retry it. */
+  /* A submitted job waits for hosts, because no user is watching to retry it. */
   inf_job_options.is_waiting = TRUE;
   inf_list_options.is_quiet |= is_parsable;
   spec = build_spec (arguments, &task, error);
@@ -419,13 +468,16 @@ run_submit (char **arguments, GError **error)
   if (!reply)
     return fail_submission (spec, error);
   g_variant_get_child (reply, 0, "s", &id);
+  if (spec->no_wait && !await_hosts (jobs, id, error))
+    return INF_EXIT_FAILURE;
+  plan->is_busy &= !spec->no_wait;
   if (!inf_list_options.is_quiet)
     inf_job_report_skipped (reply);
   /* The job exists, so its id must be printed even if this call fails. */
-  if (!task)
-    job = inf_client_fetch_job (jobs, id, NULL);
+  job = inf_client_fetch_job (jobs, id, NULL);
   inf_job_report_start (inf_list_options.is_quiet ? NULL : plan,
-                        job && job->has_software ? &job->software : NULL, INF_JOB_START_SUBMIT);
+                        !task && job && job->has_software ? &job->software : NULL,
+                        INF_JOB_START_SUBMIT);
   if (job && !inf_list_options.is_quiet)
     inf_job_report_submitted (job);
   if (!inf_list_options.is_json || is_parsable)
@@ -445,7 +497,7 @@ run_submit (char **arguments, GError **error)
 static const GOptionEntry run_options[] = {
   INF_JSON_ENTRY,
   { "wait", 0, 0, G_OPTION_ARG_NONE, &inf_job_options.is_waiting,
-    "Wait until enough hosts are available, instead of failing", NULL },
+    "Also wait if the grid has too few suitable hosts", NULL },
   { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet,
     "Print only the program's output, warnings and errors", NULL },
   G_OPTION_ENTRY_NULL,
@@ -470,7 +522,10 @@ static const GOptionEntry submit_options[] = {
   "mpirun and Slurm. "                                                                             \
   "To run two programs in one job, write '-n 1 ./master : -n 7 ./worker'.\n"                       \
   "\n"                                                                                             \
-  "'--input . --to .' runs the program on a copy of this directory and copies its outputs back. "  \
+  "If PROGRAM or an argument is a file in or below this directory, the job runs in a copy of "     \
+  "the directory, and its outputs are copied back. From your home directory, /tmp or a folder "    \
+  "such as Downloads, only the named files are sent. With --input, only those inputs are sent, "   \
+  "and only --to copies outputs back. "                                                            \
   "Inputs that the job changed are replaced; their old versions are saved in the result. Input "   \
   "folders are sent without .git, .env, .ssh and similar, or paths listed in .infinityignore.\n"   \
   "\n"                                                                                             \
@@ -489,6 +544,8 @@ const InfCommand inf_commands_run[] = {
     .details = PROGRAM_DETAILS
     "\n"
     "\n"
+    "If other jobs are using the hosts, the job waits for them to end.\n"
+    "\n"
     "Rank 0 reads standard input. The program's output goes to standard output. With --json, it "
     "goes to standard error, and the finished job is printed on standard output. Ctrl+C cancels "
     "the job.\n"
@@ -497,7 +554,7 @@ const InfCommand inf_commands_run[] = {
     "conflict with existing files, 126 if the program cannot be run, and 127 if it is not found.",
     .examples = "infinity run -n 4 ./hello\n"
                 "infinity run -N 2 --slots 4 --input mesh.dat --to out ./solver mesh.dat\n"
-                "infinity run -n 4 --input . --to . python3 sim.py\n"
+                "infinity run -n 4 python3 sim.py\n"
                 "infinity run --nodes 4 taskadd --generate 1000000\n"
                 "infinity run --time-limit 10m solver.infinity-job",
     .record_options = &inf_job_options.fields,

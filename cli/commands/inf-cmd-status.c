@@ -29,6 +29,8 @@ format_hosting (gconstpointer record)
     return g_strdup_printf ("no: %s", node->blocked_reason);
   if (!node->is_hosting)
     return g_strdup ("no; run 'infinity host start' to enable hosting");
+  if (!node->has_account || g_str_equal (node->connection, "offline"))
+    return g_strdup ("no: not connected");
   if (!g_str_equal (node->sharing.state, "paused"))
     return g_strdup ("yes");
   g_autofree char *until = until_unix_us > 0 ? inf_quantity_format_time (until_unix_us) : NULL;
@@ -41,6 +43,8 @@ format_grid (gconstpointer record)
 {
   const InfNodeView *node = record;
 
+  if (!node->has_account)
+    return g_strdup ("unknown until you sign in");
   if (!*node->grid)
     return g_strdup ("none; run 'infinity grid create' or 'infinity grid join'");
   if (node->detail.is_removed)
@@ -175,6 +179,7 @@ collect_status (InfClient *client, GError **error)
     .n_under_replicated_keys = count_under_replicated_keys (client),
     .balance = inf_dbus_credits1_get_balance (credits),
     .rate = inf_dbus_credits1_get_rate (credits),
+    .has_account = !inf_node_state_is_locked (inf_dbus_node1_get_state (node)),
   };
 
   inf_record_clear (&inf_settings_type, &policy);

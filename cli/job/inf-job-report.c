@@ -1,6 +1,7 @@
 #include "cli/job/inf-job-report.h"
 
 #include "cli/inf-list.h"
+#include "common/inf-project-folder.h"
 #include "common/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
@@ -74,6 +75,12 @@ format_reason (gconstpointer record)
                       *job->reason ? "; " : "", job->reason, NULL);
 }
 
+static char *
+format_unusable (gconstpointer record)
+{
+  return inf_cause_list_unusable (((const InfJobView *)record)->cause, "; ");
+}
+
 /* Returns "163 packages (431 MiB)". */
 static char *
 describe_software (const InfSoftwareView *software)
@@ -137,6 +144,7 @@ const InfColumn inf_job_record_columns[] = {
   { "software", "Software", INF_CELL_TEXT, .format_record = format_software },
   { "state", "State", INF_CELL_TEXT },
   { "reason", "Reason", INF_CELL_TEXT, .format_record = format_reason },
+  { "unusable-hosts", "Unavailable", INF_CELL_TEXT, .format_record = format_unusable },
   { "progress", "Progress", INF_CELL_PERCENT },
   { "progress-text", "Activity", INF_CELL_TEXT },
   { "summary", "Summary", INF_CELL_TEXT },
@@ -201,18 +209,20 @@ format_plan (const InfPlanView *plan, const char *software, const char *verb)
   g_autofree char *per_second
       = inf_credits_format_exact ((gint64)MIN (total_price, (guint64)G_MAXINT64));
   g_autofree char *cost
-      = g_strdup_printf ("%s credit%s per second, at most %s in total", per_second,
-                         g_str_equal (per_second, "1") ? "" : "s", worst_case);
+      = total_price == 0 ? g_strdup ("free")
+                         : g_strdup_printf ("%s %s per second, at most %s in total", per_second,
+                                            inf_credits_get_unit (per_second), worst_case);
   if (!software)
     return g_strdup_printf ("%s on %s for %s", verb, names->str, cost);
   return g_strdup_printf ("%s on %s with %s.\nPrice: %s", verb, names->str, software, cost);
 }
 
-/* Returns: (transfer none): why the job of an impossible @plan cannot run */
-const char *
-inf_job_report_get_reason (const InfPlanView *plan)
+/* Returns: (transfer full): why @plan is impossible. It names the hosts, because there is no job
+ *   for `job show` */
+char *
+inf_job_report_explain_plan (const InfPlanView *plan)
 {
-  return *plan->reason ? plan->reason : "no hosts match";
+  return inf_cause_explain (plan->cause, INF_CAUSE_STYLE_DETAILED) ?: g_strdup (plan->reason);
 }
 
 static void
@@ -332,7 +342,10 @@ inf_job_report_end (const InfJobView *job, const char *printed)
     g_string_append_printf (text, " after %s", elapsed);
   else
     g_string_append (text, " before it started");
-  g_string_append_printf (text, " and cost %s credits", spent);
+  if (job->spent > 0)
+    g_string_append_printf (text, " and cost %s %s", spent, inf_credits_get_unit (spent));
+  else
+    g_string_append (text, " and cost nothing");
   if (*reason)
     g_string_append_printf (text, ": %s", reason);
   end_sentence (text);
@@ -351,10 +364,12 @@ inf_job_report_extension (const InfJobView *job, guint64 extra_us)
   g_autofree char *extra = inf_quantity_format_limit (extra_us);
   g_autofree char *limit = inf_quantity_format_limit (job->time_limit_us);
   g_autofree char *worst_case = format_credits (job->worst_case);
-  g_autofree char *cost
-      = job->state <= INF_JOB_PLANNING
-            ? g_strdup ("Its maximum cost depends on the hosts that it gets")
-            : g_strdup_printf ("It costs at most %s credits in total", worst_case);
+  g_autofree char *cost = job->state <= INF_JOB_PLANNING
+                              ? g_strdup ("Its maximum cost depends on the hosts that it gets")
+                          : job->worst_case == 0
+                              ? g_strdup ("It is free")
+                              : g_strdup_printf ("It costs at most %s %s in total", worst_case,
+                                                 inf_credits_get_unit (worst_case));
 
   inf_terminal_message ("Extended job %s by %s. Its time limit is now %s. %s.", name, extra, limit,
                         cost);
@@ -395,26 +410,43 @@ inf_job_report_details (const InfJobView *job)
   inf_list_print_section (host_columns, hosts);
 }
 
+/* Returns: (transfer full): a text such as "3 files (1.2 KiB)" */
+char *
+inf_job_report_describe_inputs (const InfPlanView *plan)
+{
+  g_autofree char *size = inf_quantity_format_size (plan->input_bytes);
+  guint n = plan->n_input_files;
+
+  if (inf_project_folder_is_large (n, 0))
+    return g_strdup_printf ("more than %u files (at least %s)", n - 1, size);
+  return g_strdup_printf ("%u file%s (%s)", n, n == 1 ? "" : "s", size);
+}
+
 static void
 print_plan (const InfPlanView *plan, const InfSoftwareView *software, InfJobStart start)
 {
   gboolean is_dry_run = start == INF_JOB_START_DRY_RUN;
-  gboolean is_queued = start == INF_JOB_START_SUBMIT && plan->is_possible && plan->cause;
-  const char *verb = is_dry_run ? "Would run" : is_queued ? "Queued to run" : "Running";
+  const char *verb = is_dry_run                   ? "Would run"
+                     : start == INF_JOB_START_RUN ? "Running"
+                                                  : "Queued to run";
+  g_autofree char *reason
+      = is_dry_run ? inf_job_report_explain_plan (plan) : g_strdup (plan->reason);
   g_autofree char *description = software ? describe_software (software) : NULL;
   g_autofree char *safe = software ? inf_text_make_safe (description) : NULL;
   g_autofree char *limit = inf_quantity_format_limit (plan->time_limit_us);
-  g_autofree char *text
-      = plan->is_possible
-            ? format_plan (plan, safe, verb)
-            : g_strconcat (is_dry_run ? "The job cannot start now" : "Waiting for hosts", ": ",
-                           inf_job_report_get_reason (plan), NULL);
+  g_autofree char *text = plan->is_possible ? format_plan (plan, safe, verb)
+                                            : g_strconcat (is_dry_run ? "The job cannot start now"
+                                                                      : "Waiting for hosts",
+                                                           ": ", reason, NULL);
+  g_autofree char *inputs = plan->n_input_files ? inf_job_report_describe_inputs (plan) : NULL;
 
-  inf_terminal_message ("%s. Time limit: %s.", text, limit);
+  inf_terminal_message ("%s. Time limit: %s%s%s.", text, limit, inputs ? ". Sends " : "",
+                        inputs ?: "");
   if (!plan->is_possible && software)
     inf_terminal_message ("Software: %s.", safe);
-  if (is_queued)
-    inf_terminal_message ("These hosts are busy, so the job may get others, including this node.");
+  if (plan->is_busy)
+    inf_terminal_message (
+        "These hosts are busy, so the job waits and may get others, including this node.");
   if (plan->has_separate_folders)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
                           "other hosts or share a file with MPI-IO.");
@@ -441,6 +473,28 @@ inf_job_report_start (const InfPlanView *plan, const InfSoftwareView *software, 
     }
 }
 
+/* Prints @plan with the hosts that @job actually got. */
+void
+inf_job_report_running (const InfPlanView *plan, const InfJobView *job, gboolean shows_software)
+{
+  g_autoptr (GPtrArray) hosts = inf_record_list_new ();
+  InfPlanView actual = *plan;
+
+  for (guint i = 0; i < job->usage->len; i++)
+    {
+      const InfUsageView *host = job->usage->pdata[i];
+      inf_record_list_add (hosts, &inf_plan_host_view_type,
+                           &(InfPlanHostView){ host->name, host->slots, host->price });
+    }
+  actual.hosts = hosts;
+  actual.worst_case = job->worst_case;
+  actual.is_possible = TRUE;
+  actual.is_busy = FALSE;
+  actual.has_separate_folders &= hosts->len > 1;
+  print_plan (&actual, shows_software && job->has_software ? &job->software : NULL,
+              INF_JOB_START_RUN);
+}
+
 /* Prints the names by which commands find a job that was just submitted. */
 void
 inf_job_report_submitted (const InfJobView *job)
@@ -448,9 +502,10 @@ inf_job_report_submitted (const InfJobView *job)
   g_autofree char *name = inf_text_make_safe (job->name);
 
   if (*job->slurm_job_id)
-    inf_terminal_message ("Submitted job %s, with SLURM_JOB_ID %s.", name, job->slurm_job_id);
+    inf_terminal_message ("Submitted job %s with id %s and SLURM_JOB_ID %s.", name, job->id,
+                          job->slurm_job_id);
   else
-    inf_terminal_message ("Submitted job %s.", name);
+    inf_terminal_message ("Submitted job %s with id %s.", name, job->id);
 }
 
 /* Prints @job as JSON. */

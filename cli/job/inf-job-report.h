@@ -14,11 +14,14 @@ typedef enum
 extern const InfColumn inf_job_columns[];
 extern const InfColumn inf_job_record_columns[];
 
-const char *inf_job_report_get_reason (const InfPlanView *plan);
+char *inf_job_report_explain_plan (const InfPlanView *plan);
 char *inf_job_report_end (const InfJobView *job, const char *printed);
 
+char *inf_job_report_describe_inputs (const InfPlanView *plan);
 void inf_job_report_start (const InfPlanView *plan, const InfSoftwareView *software,
                            InfJobStart start);
+void inf_job_report_running (const InfPlanView *plan, const InfJobView *job,
+                             gboolean shows_software);
 void inf_job_report_submitted (const InfJobView *job);
 void inf_job_report_extension (const InfJobView *job, guint64 extra_us);
 void inf_job_report_details (const InfJobView *job);

@@ -9,6 +9,7 @@
 #include "common/inf-batch-script.h"
 #include "common/inf-error.h"
 #include "common/inf-job-folder.h"
+#include "common/inf-project-folder.h"
 
 /* Converts a command line into a job spec for Jobs1.Submit. Arguments after PROGRAM pass through
  * unchanged, with one exception: a file given to a built-in task is sent to the hosts, and the
@@ -197,6 +198,8 @@ inf_job_request_build (const InfJobOptions *options, const InfTask *task, char *
       || !inf_job_request_override (options, spec, task != NULL, error)
       || (task && !inf_job_inputs_add_task_files (spec, task, error)))
     return NULL;
+  if (!task && spec->inputs->len == 0 && inf_project_folder_is_used (spec))
+    spec->is_folder_implied = inf_project_folder_add (spec);
   /* A relative path is a local file, even if its absolute form looks like the image's. */
   if (spec->image && !g_str_equal (spec->program, arguments[0]))
     {

@@ -12,7 +12,6 @@
 
 struct _InfJobStatus
 {
-  gboolean is_queue_reported;
   char *end_reason;  /* why the attempt is ending, or NULL */
   char *wait_reason; /* why the job waits, as last printed; NULL if it doesn't */
   gint64 wait_reported_us;
@@ -26,14 +25,10 @@ static const char *const labels[INF_JOB_N_STEPS] = {
   [INF_JOB_SETTLING] = "Finishing",       [INF_JOB_SAVING] = "Finishing",
 };
 
-/* @is_queue_reported: whether the caller has already printed why the job will be queued */
 InfJobStatus *
-inf_job_status_new (gboolean is_queue_reported)
+inf_job_status_new (void)
 {
-  InfJobStatus *status = g_new0 (InfJobStatus, 1);
-
-  status->is_queue_reported = is_queue_reported;
-  return status;
+  return g_new0 (InfJobStatus, 1);
 }
 
 void
@@ -92,13 +87,10 @@ describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
           || (now_us - status->wait_reported_us < WAIT_INTERVAL_US
               && !inf_cause_is (job->cause, INF_CAUSE_AWAITING_APPROVAL))))
     return NULL;
-  gboolean is_known = is_queued && status->is_queue_reported;
   g_free (status->wait_reason);
   status->wait_reason = g_strdup (reason);
   status->wait_reported_us = now_us;
-  status->is_queue_reported = FALSE;
-  return is_known ? NULL
-                  : g_strdup_printf ("Waiting%s: %s.", is_queued ? " for hosts" : "", reason);
+  return g_strdup_printf ("Waiting%s: %s.", is_queued ? " for hosts" : "", reason);
 }
 
 /**
@@ -112,6 +104,9 @@ describe_wait (InfJobStatus *status, const InfJobView *job, gint64 now_us)
 char *
 inf_job_status_update (InfJobStatus *status, const InfJobView *job, gint64 now_us)
 {
+  /* Releasing leases because another host was busy is part of waiting. */
+  if (job->state != INF_JOB_QUEUED && inf_cause_is (job->cause, INF_CAUSE_HOSTS_BUSY))
+    return NULL;
   g_autofree char *retry = describe_retry (status, job);
   g_autofree char *wait = describe_wait (status, job, now_us);
 
@@ -142,9 +137,9 @@ inf_job_status_draw (const InfJobView *job, InfProgress *progress)
     }
   gint64 elapsed_s = MAX (g_get_real_time () - job->started_unix, 0) / G_USEC_PER_SEC;
   g_autofree char *spent = inf_credits_format ((gint64)MIN (job->spent, (guint64)G_MAXINT64));
-  g_autofree char *detail = g_strdup_printf ("%" G_GINT64_FORMAT ":%02d:%02d  %s credits  %s",
-                                             elapsed_s / 3600, (int)(elapsed_s / 60 % 60),
-                                             (int)(elapsed_s % 60), spent, job->progress_text);
+  g_autofree char *detail = g_strdup_printf (
+      "%" G_GINT64_FORMAT ":%02d:%02d  %s %s  %s", elapsed_s / 3600, (int)(elapsed_s / 60 % 60),
+      (int)(elapsed_s % 60), spent, inf_credits_get_unit (spent), job->progress_text);
   /* Most programs never report progress, so an empty bar would be misleading. */
   inf_progress_update (progress, labels[job->state], fraction > 0 ? fraction : INF_PROGRESS_UNKNOWN,
                        g_strchomp (detail));

@@ -5,7 +5,7 @@
 
 typedef struct _InfJobStatus InfJobStatus;
 
-InfJobStatus *inf_job_status_new (gboolean is_queue_reported);
+InfJobStatus *inf_job_status_new (void);
 void inf_job_status_free (InfJobStatus *status);
 
 char *inf_job_status_update (InfJobStatus *status, const InfJobView *job, gint64 now_us);

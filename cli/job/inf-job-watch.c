@@ -10,6 +10,7 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
+#include "common/inf-report-filter.h"
 #include "common/inf-time-limit.h"
 
 #include <gio/gunixfdlist.h>
@@ -39,7 +40,7 @@ struct _InfJobWatch
   guint n_pending;
 
   char *id;
-  const InfPlanView *plan; /* not owned; set during inf_job_watch_submit() */
+  InfPlanView *plan; /* NULL once it has been printed */
   InfJobView *job;
   gboolean is_final;
   gboolean is_over;
@@ -50,6 +51,7 @@ struct _InfJobWatch
   guint redraw_source;
   InfLogOutput *output;
   InfLogOutput *errors; /* for the job's stderr; NULL if that goes to @output */
+  GString *banners;     /* Open MPI's, which --quiet has left out */
   GString *error_tail;
   InfLogReader *reader; /* NULL without @output, or until the job is known */
   guint read_source;
@@ -150,6 +152,16 @@ warn_of_time_limit (InfJobWatch *watch)
 }
 
 static void
+report_start (InfJobWatch *watch, const InfJobView *job)
+{
+  if (!watch->plan || (job->state != INF_JOB_LAUNCHING && job->started_unix == 0))
+    return;
+  prepare_message (watch);
+  inf_job_report_running (watch->plan, job, (watch->flags & INF_JOB_WATCH_SOFTWARE) != 0);
+  g_clear_pointer (&watch->plan, inf_record_unref);
+}
+
+static void
 take_job (InfJobWatch *watch, InfJobView *job)
 {
   /* An update that arrives after the final state is stale. */
@@ -158,6 +170,7 @@ take_job (InfJobWatch *watch, InfJobView *job)
   gboolean was_warned = watch->job && watch->job->is_near_time_limit;
   inf_record_unref (watch->job);
   watch->job = inf_record_ref (job);
+  report_start (watch, job);
   /* The log has the same warning. */
   if (job->is_near_time_limit && !was_warned && watch->status && !watch->output)
     warn_of_time_limit (watch);
@@ -215,6 +228,15 @@ static void send_cancel (InfJobWatch *watch);
 static gboolean
 write_log (InfJobWatch *watch, GBytes *bytes, gboolean is_error, GError **error)
 {
+  /* The first output can be read before the signal that the job has started. */
+  g_autoptr (InfJobView) job
+      = watch->plan ? inf_client_fetch_job (watch->jobs, watch->id, NULL) : NULL;
+  if (job)
+    report_start (watch, job);
+  g_autoptr (GBytes) shown = is_error && watch->errors && !(watch->flags & INF_JOB_WATCH_PROGRESS)
+                                 ? inf_report_filter_take_banners (bytes, watch->banners)
+                                 : g_bytes_ref (bytes);
+
   if (is_error)
     g_string_append_len (watch->error_tail, g_bytes_get_data (bytes, NULL),
                          (gssize)g_bytes_get_size (bytes));
@@ -222,7 +244,7 @@ write_log (InfJobWatch *watch, GBytes *bytes, gboolean is_error, GError **error)
     g_string_erase (watch->error_tail, 0, (gssize)(watch->error_tail->len - ERROR_TAIL_BYTES));
   if (watch->progress)
     inf_progress_hide (watch->progress);
-  return inf_log_output_write (is_error && watch->errors ? watch->errors : watch->output, bytes,
+  return inf_log_output_write (is_error && watch->errors ? watch->errors : watch->output, shown,
                                error);
 }
 
@@ -359,9 +381,10 @@ inf_job_watch_new (InfJobWatchFlags flags, GError **error)
   watch->jobs = g_object_ref (jobs);
   watch->flags = flags;
   watch->error_tail = g_string_new ("\n");
+  watch->banners = g_string_new (NULL);
   watch->cancellable = g_cancellable_new ();
   if (flags & INF_JOB_WATCH_PROGRESS)
-    watch->status = inf_job_status_new ((flags & INF_JOB_WATCH_QUEUE_REPORTED) != 0);
+    watch->status = inf_job_status_new ();
   if (watch->status && inf_terminal_is_stderr ())
     {
       watch->progress = inf_progress_new ();
@@ -408,6 +431,8 @@ inf_job_watch_free (InfJobWatch *watch)
   g_clear_pointer (&watch->reader, inf_log_reader_free);
   g_clear_pointer (&watch->output, inf_log_output_free);
   g_clear_pointer (&watch->errors, inf_log_output_free);
+  g_clear_pointer (&watch->plan, inf_record_unref);
+  g_string_free (watch->banners, TRUE);
   g_clear_pointer (&watch->job, inf_record_unref);
   g_clear_object (&watch->cancellable);
   g_clear_object (&watch->jobs);
@@ -472,7 +497,7 @@ report_error (InfJobWatch *watch, GError **error)
 {
   /* With --quiet and no error, no message follows, so do not add a newline to the program's
    * output. */
-  if (watch->status || watch->error)
+  if (watch->status || watch->error || watch->banners->len > 0)
     prepare_message (watch);
   if (!watch->error)
     return TRUE;
@@ -491,7 +516,7 @@ report_error (InfJobWatch *watch, GError **error)
  * inf_job_watch_submit:
  * @watch: a watch without a job
  * @spec: the specification for Jobs1.Submit
- * @plan: (nullable): the plan to print once infinityd has accepted the job
+ * @plan: (nullable): the plan to print when the program starts
  * @input: (nullable): the program's standard input
  *
  * Submits a job and starts watching it. A signal during the call cancels the copying of the inputs,
@@ -506,6 +531,7 @@ inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanV
 
   if (!copies || !send_submission (watch, spec, input, error))
     return FALSE;
+  watch->plan = plan ? inf_record_copy (&inf_plan_view_type, plan) : NULL;
   gulong handler = g_signal_connect (copies, "progress", G_CALLBACK (on_copy_progress), watch);
   while (!watch->id && !watch->is_over)
     {
@@ -522,10 +548,7 @@ inf_job_watch_submit (InfJobWatch *watch, const InfJobSpec *spec, const InfPlanV
                                             "interrupted before infinityd accepted the job");
       return report_error (watch, error);
     }
-  watch->plan = plan;
-  gboolean is_attached = inf_job_watch_attach (watch, watch->id, error);
-  watch->plan = NULL;
-  return is_attached;
+  return inf_job_watch_attach (watch, watch->id, error);
 }
 
 /**
@@ -546,13 +569,10 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
   watch->id = g_strdup (info->id);
   if (watch->signal)
     send_cancel (watch);
-  if (watch->plan || (watch->flags & INF_JOB_WATCH_SOFTWARE))
+  if (watch->flags & INF_JOB_WATCH_SOFTWARE && info->has_software)
     {
       prepare_message (watch);
-      inf_job_report_start (
-          watch->plan,
-          watch->flags & INF_JOB_WATCH_SOFTWARE && info->has_software ? &info->software : NULL,
-          INF_JOB_START_RUN);
+      inf_job_report_start (NULL, &info->software, INF_JOB_START_RUN);
     }
   if (watch->output)
     watch->reader = inf_log_reader_new (watch->jobs, watch->id);
@@ -579,6 +599,13 @@ inf_job_watch_wait (InfJobWatch *watch, GError **error)
     g_main_context_iteration (NULL, TRUE);
   if (watch->progress)
     inf_progress_hide (watch->progress);
+  /* A job script can continue after a failed step. Then only the banners report that failure. */
+  if (watch->banners->len > 0 && !watch->error && watch->job->state == INF_JOB_DONE)
+    {
+      g_autoptr (GBytes) banners = g_bytes_new (watch->banners->str, watch->banners->len);
+
+      inf_log_output_write (watch->errors, banners, &watch->error);
+    }
   if (watch->output && watch->is_drained && !watch->error)
     inf_log_output_finish (watch->output, &watch->error);
   if (watch->errors && watch->is_drained && !watch->error)

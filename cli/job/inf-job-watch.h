@@ -15,7 +15,6 @@
  * @INF_JOB_WATCH_LOG_TO_MESSAGES: print the program's standard output on standard error
  * @INF_JOB_WATCH_PROGRESS: report retries and waiting on standard error, and show a status line if
  *   that is a terminal
- * @INF_JOB_WATCH_QUEUE_REPORTED: the plan already says why the job will be queued
  * @INF_JOB_WATCH_SOFTWARE: name the job's software in its plan, and print the warnings about it
  * @INF_JOB_WATCH_CANCEL: cancel the job when this process receives a termination signal
  */
@@ -26,8 +25,7 @@ typedef enum
   INF_JOB_WATCH_PROGRESS = 1 << 2,
   INF_JOB_WATCH_CANCEL = 1 << 3,
   INF_JOB_WATCH_STREAMS = 1 << 4,
-  INF_JOB_WATCH_QUEUE_REPORTED = 1 << 5,
-  INF_JOB_WATCH_SOFTWARE = 1 << 6,
+  INF_JOB_WATCH_SOFTWARE = 1 << 5,
 } InfJobWatchFlags;
 
 typedef struct _InfJobWatch InfJobWatch;

@@ -27,6 +27,8 @@ struct _InfClientLog
   gboolean has_grown; /* whether output was announced since the current read started */
   InfReportFilter filter;
   GByteArray *text;
+  GString *banners;
+  GtkLabel *banner_label; /* not owned */
 };
 
 static void read_more (InfClientLog *self);
@@ -59,7 +61,14 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   g_byte_array_set_size (self->text, 0);
   if (size_bytes > 0)
-    inf_report_filter_feed (&self->filter, g_bytes_get_data (bytes, NULL), size_bytes, self->text);
+    {
+      g_autoptr (GBytes) shown = inf_report_filter_take_banners (bytes, self->banners);
+      g_autofree char *banners = g_utf8_make_valid (self->banners->str, (gssize)self->banners->len);
+
+      gtk_label_set_label (self->banner_label, g_strchomp (banners));
+      inf_report_filter_feed (&self->filter, g_bytes_get_data (shown, NULL),
+                              g_bytes_get_size (shown), self->text);
+    }
   if (self->text->len)
     inf_log_view_append (self->view, self->text->data, self->text->len);
   end_read (self, error, size_bytes > 0);
@@ -115,9 +124,11 @@ on_log_appended (InfDBusJobs1 *jobs, const char *id, guint64 size_bytes, gpointe
  * @job: a full job ID
  * @size_bytes: the log's current size; the start of a log that exceeds the view's limit is skipped
  * @view: is cleared first, and must outlive the reader
+ * @banner_label: gets Open MPI's banners instead of @view, and must outlive the reader too
  */
 InfClientLog *
-inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, InfLogView *view)
+inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, InfLogView *view,
+                    GtkLabel *banner_label)
 {
   InfClientLog *self = g_new0 (InfClientLog, 1);
 
@@ -126,6 +137,8 @@ inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, In
   self->job = g_strdup (job);
   self->text = g_byte_array_new ();
   self->view = view;
+  self->banners = g_string_new (NULL);
+  self->banner_label = banner_label;
   self->skipped_bytes = size_bytes > INF_LOG_MAX_BYTES ? size_bytes - INF_LOG_MAX_BYTES : 0;
   inf_log_view_clear (view);
   inf_log_view_set_error (view, NULL);
@@ -147,6 +160,7 @@ inf_client_log_free (InfClientLog *self)
   g_object_unref (self->jobs);
   g_clear_object (&self->file);
   g_byte_array_unref (self->text);
+  g_string_free (self->banners, TRUE);
   g_free (self->job);
   g_free (self);
 }

@@ -39,13 +39,13 @@ static char *
 describe_limit (guint64 limit_us, double most_ucredits)
 {
   g_autofree char *limit = inf_ui_format_duration ((gint64)MIN (limit_us, G_MAXINT64));
-  g_autofree char *most = inf_ui_format_credits ((gint64)MIN (most_ucredits, G_MAXINT64 / 2));
+  g_autofree char *most = inf_ui_format_cost ((gint64)MIN (most_ucredits, G_MAXINT64 / 2));
 
   if (most_ucredits < 1)
     /* Translators: %s is a duration */
     return g_strdup_printf (_ ("New time limit: %s"), limit);
   /* Translators: a duration, and an amount of credits */
-  return g_strdup_printf (_ ("New time limit: %s · at most %s credits"), limit, most);
+  return g_strdup_printf (_ ("New time limit: %s · at most %s"), limit, most);
 }
 
 static guint64

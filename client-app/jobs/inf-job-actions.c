@@ -125,7 +125,7 @@ static void
 activate_remove (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   InfJobActions *self = user_data;
-  gboolean has_result = *self->job->view.result;
+  gboolean has_result = *self->job->view.result != '\0';
   g_autofree char *heading = g_strdup_printf (_ ("Remove “%s”?"), self->job->view.name);
   const char *body = has_result ? _ ("The job and its output files will be permanently deleted. "
                                      "Files that you downloaded are not affected.")

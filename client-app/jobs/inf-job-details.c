@@ -30,6 +30,7 @@ struct _InfJobDetails
   char *state_label;
   char *headline;
   char *message;
+  char *warning;
   char *spent;
   char *prepayment;
   char *past_steps;
@@ -41,11 +42,14 @@ struct _InfJobDetails
   char *answer;
   char *answer_label;
   char **answer_classes;
+  char *unusable;
   char *advice;
   char *action;
   char *action_label;
   char **action_classes;
+  char *delivery;
   gboolean offers_download;
+  gboolean offers_folder;
   char *nodes_heading;
   gboolean has_log;
   char *footer;
@@ -74,8 +78,7 @@ typedef struct
 
 static const Remedy remedies[] = {
   { INF_ERROR_NO_HOSTS, "job.edit",
-    N_ ("Request fewer nodes or slots, raise the maximum price, or let the job wait for free "
-        "nodes.") },
+    N_ ("Request fewer nodes or cores, or raise the maximum price.") },
   { INF_ERROR_NO_CREDITS, "job.edit",
     N_ ("Request fewer nodes or a shorter time limit, or earn credits by sharing this node.") },
   { INF_ERROR_BAD_DATA, "job.edit", N_ ("Correct the input file, or choose another one.") },
@@ -100,10 +103,12 @@ find_remedy (InfJobItem *job)
       failure, "job.retry-save",
       N_ ("The output files are not lost. Free some disk space, then press Save Result.")
     };
-  if (job->view.state == INF_JOB_FAILED && inf_cause_is (job->view.cause, INF_CAUSE_HOST_STOPPED))
+  if (inf_job_item_get_lost_host (job))
     return (Remedy){ failure, "job.run-again", NULL };
   if (job->view.state == INF_JOB_FAILED)
     inf_error_code_parse (job->view.failure, &failure);
+  if (failure == INF_ERROR_JOB_FAILED && job->view.cause && *job->view.cause->error_line)
+    return (Remedy){ failure, "job.edit", NULL };
   for (guint i = 0; i < G_N_ELEMENTS (remedies); i++)
     if (remedies[i].failure == failure)
       return remedies[i];
@@ -167,14 +172,13 @@ static char *
 format_prepayment (const InfJobView *job)
 {
   double ucredits = (double)job->price * (double)job->prepaid_us / G_USEC_PER_SEC;
-  g_autofree char *amount = inf_ui_format_credits ((gint64)MIN (ucredits, G_MAXINT64 / 2));
+  g_autofree char *amount = inf_ui_format_cost ((gint64)MIN (ucredits, G_MAXINT64 / 2));
   g_autofree char *duration = inf_ui_format_duration ((gint64)MIN (job->prepaid_us, G_MAXINT64));
 
   if (job->prepaid_us == 0 || job->price == 0 || job->state != INF_JOB_RUNNING)
     return g_strdup ("");
   /* Translators: an amount of credits, and a duration */
-  return g_strdup_printf (_ ("%s credits reserved for %s. Unused credits are refunded."), amount,
-                          duration);
+  return g_strdup_printf (_ ("%s reserved for %s. Unused credits are refunded."), amount, duration);
 }
 
 /* "1 hour · 12 minutes left" */
@@ -204,15 +208,54 @@ format_checkpoint (const InfJobView *job, gint64 now_unix)
   return g_strconcat (age, *job->checkpoint_warning ? " · " : "", job->checkpoint_warning, NULL);
 }
 
-/* The details of a failure, and what to do about it. */
+/* Returns "" unless a running job needs attention. */
 static char *
-format_advice (const char *detail, const char *advice)
+format_warning (const InfJobView *job)
 {
-  GString *text = g_string_new (NULL);
+  g_autoptr (GString) idle = g_string_new (NULL);
+  GString *text
+      = g_string_new (job->is_near_time_limit ? _ ("The job is near its time limit.") : "");
 
-  if (*detail)
+  for (guint i = 0; i < job->usage->len; i++)
+    {
+      const InfUsageView *usage = job->usage->pdata[i];
+
+      if (usage->is_idle)
+        g_string_append_printf (idle, "%s%s", idle->len ? ", " : "", usage->name);
+    }
+  if (idle->len > 0)
+    g_string_append_printf (g_string_append_c (text, ' '),
+                            /* Translators: %s is a list of node names */
+                            _ ("Almost no processor time on %s for over a minute. A node may be "
+                               "busy, or the program may be waiting."),
+                            idle->str);
+  return g_strchug (g_string_free (text, FALSE));
+}
+
+/* Returns "" unless the job's output files belong in a folder of the user. */
+static char *
+format_delivery (const InfJobView *job)
+{
+  if (*job->to && job->delivery != INF_DELIVERY_COMPLETE)
+    return g_strdup_printf (_ ("Some output files were not copied to %s"), job->to);
+  return *job->copied_to
+             ? g_strdup_printf (_ ("The output files were copied to %s"), job->copied_to)
+             : g_strdup ("");
+}
+
+/* The details of a failure that its headline leaves out, and what to do about it. */
+static char *
+format_advice (const InfCause *cause, const char *advice)
+{
+  const char *detail = !cause ? "" : *cause->advice ? cause->advice : cause->detail;
+  gboolean has_line = cause && *cause->error_line;
+  g_autofree char *summary = has_line ? inf_cause_explain (cause, INF_CAUSE_STYLE_SUMMARY) : NULL;
+  GString *text = g_string_new (summary);
+
+  if (*detail && !(has_line && g_str_has_suffix (detail, cause->error_line)))
     /* Translators: %s is the error from a host or program */
-    g_string_printf (text, _ ("Details: %s"), detail);
+    g_string_append_printf (g_string_append (text, has_line ? "\n" : ""), _ ("Details: %s"),
+                            detail);
   if (advice)
     g_string_append_printf (text, "%s%s", text->len ? "\n" : "", _ (advice));
   return g_string_free (text, FALSE);
@@ -224,7 +267,7 @@ format_footer (const InfJobView *job)
   g_autoptr (GDateTime) time
       = g_date_time_new_from_unix_local (job->submitted_unix / G_USEC_PER_SEC);
   g_autofree char *date = time ? g_date_time_format (time, "%c") : g_strdup ("");
-  g_autofree char *amount = inf_ui_format_credits (MIN (job->worst_case, G_MAXINT64));
+  g_autofree char *amount = inf_ui_format_cost (MIN (job->worst_case, G_MAXINT64));
   GString *text = g_string_new (NULL);
 
   /* Translators: a program, a date and an ID */
@@ -232,7 +275,7 @@ format_footer (const InfJobView *job)
   if (job->attempt > 1)
     g_string_append_printf (g_string_append (text, " · "), _ ("Attempt %u"), job->attempt);
   if (job->worst_case > 0 && job->state < INF_JOB_DONE)
-    g_string_append_printf (g_string_append (text, " · "), _ ("Costs at most %s credits"), amount);
+    g_string_append_printf (g_string_append (text, " · "), _ ("Costs at most %s"), amount);
   return g_string_free (text, FALSE);
 }
 
@@ -243,13 +286,13 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
   gboolean has_failed = job->view.state == INF_JOB_FAILED && !job->is_incomplete;
   gboolean has_answer = job->view.state == INF_JOB_DONE && *job->view.answer;
   const InfCause *cause = has_failed ? job->view.cause : NULL;
-  char *failure = inf_cause_explain (cause, INF_CAUSE_STYLE_SUMMARY);
+  char *failure = cause && *cause->error_line ? g_strdup (cause->error_line)
+                                              : inf_cause_explain (cause, INF_CAUSE_STYLE_SUMMARY);
   Remedy remedy = find_remedy (job);
 
-  self->advice = format_advice (!cause           ? ""
-                                : *cause->advice ? cause->advice
-                                                 : cause->detail,
-                                remedy.advice);
+  self->advice = format_advice (cause, remedy.advice);
+  self->unusable
+      = inf_cause_list_unusable (job->view.state == INF_JOB_QUEUED ? job->view.cause : cause, "\n");
   /* An answer takes the place of the summary. */
   self->message = failure ? failure : has_answer ? g_strdup ("") : inf_job_item_format_reason (job);
   self->answer = has_answer ? inf_ui_format_integer (job->view.answer) : g_strdup ("");
@@ -261,9 +304,13 @@ derive_outcome (InfJobDetails *self, InfJobItem *job)
   self->action_label = g_strdup (g_str_equal (remedy.action, "job.retry-save") ? _ ("Sa_ve Result")
                                  : g_str_equal (remedy.action, "job.edit")     ? _ ("_Edit Job")
                                                                                : _ ("_Run Again"));
-  /* Download is the suggested action of a job that succeeded. */
+  /* Open Folder or Download is the suggested action of a job that succeeded. */
   self->action_classes = g_strsplit (has_failed ? "pill suggested-action" : "pill", " ", -1);
-  self->offers_download = job->view.state == INF_JOB_DONE || job->is_removed;
+  gboolean offers_files = job->view.state == INF_JOB_DONE || job->is_removed;
+  self->offers_folder
+      = offers_files && *job->view.copied_to && job->view.delivery == INF_DELIVERY_COMPLETE;
+  self->offers_download = offers_files && !self->offers_folder;
+  self->delivery = format_delivery (&job->view);
 }
 
 static void
@@ -278,6 +325,7 @@ derive (gpointer item)
   self->state_label = g_strdup (state);
   self->headline
       = job->fraction < 0 ? g_strdup (state) : inf_ui_format_percent (job->fraction * 100);
+  self->warning = format_warning (&job->view);
   self->spent = inf_ui_format_balance (MIN (job->view.spent, G_MAXINT64));
   self->prepayment = format_prepayment (&job->view);
   self->past_steps = list_steps (job->view.state, -1, "✓");
@@ -301,6 +349,7 @@ static const InfField derived[] = {
   { "state-label", INF_STRING (InfJobDetails, state_label) },
   { "headline", INF_STRING (InfJobDetails, headline) },
   { "message", INF_STRING (InfJobDetails, message) },
+  { "warning", INF_STRING (InfJobDetails, warning) },
   { "spent", INF_STRING (InfJobDetails, spent) },
   { "prepayment", INF_STRING (InfJobDetails, prepayment) },
   { "past-steps", INF_STRING (InfJobDetails, past_steps) },
@@ -312,11 +361,14 @@ static const InfField derived[] = {
   { "answer", INF_STRING (InfJobDetails, answer) },
   { "answer-label", INF_STRING (InfJobDetails, answer_label) },
   { "answer-classes", INF_STRV (InfJobDetails, answer_classes) },
+  { "unusable", INF_STRING (InfJobDetails, unusable) },
   { "advice", INF_STRING (InfJobDetails, advice) },
   { "action", INF_STRING (InfJobDetails, action), .initial_text = "job.run-again" },
   { "action-label", INF_STRING (InfJobDetails, action_label) },
   { "action-classes", INF_STRV (InfJobDetails, action_classes) },
   { "offers-download", INF_BOOLEAN (InfJobDetails, offers_download) },
+  { "offers-folder", INF_BOOLEAN (InfJobDetails, offers_folder) },
+  { "delivery", INF_STRING (InfJobDetails, delivery) },
   { "nodes-heading", INF_STRING (InfJobDetails, nodes_heading) },
   { "has-log", INF_BOOLEAN (InfJobDetails, has_log) },
   { "footer", INF_STRING (InfJobDetails, footer) },

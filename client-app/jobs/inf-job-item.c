@@ -36,6 +36,7 @@ static const State deliveries[] = {
   [INF_DELIVERY_INCOMPLETE]
   = { N_ ("Outputs Not Delivered"), "dialog-warning-symbolic", "warning" },
 };
+static const State cancelling = { N_ ("Cancelling…"), "process-stop-symbolic", "accent" };
 static const State awaiting_approval
     = { N_ ("Waiting for Approval"), "infinity-paused-symbolic", "warning" };
 
@@ -46,6 +47,8 @@ find_state (InfJobItem *self)
     return &incomplete;
   if (self->view.state == INF_JOB_DONE && self->view.delivery != INF_DELIVERY_COMPLETE)
     return &deliveries[self->view.delivery];
+  if (self->view.state < INF_JOB_DONE && inf_cause_is (self->view.cause, INF_CAUSE_CANCELLED))
+    return &cancelling;
   if (self->view.state < INF_JOB_DONE && self->view.is_blocked
       && inf_cause_is (self->view.cause, INF_CAUSE_AWAITING_APPROVAL))
     return &awaiting_approval;
@@ -70,10 +73,28 @@ inf_job_item_format_reason (InfJobItem *self)
 
   if (job->state == INF_JOB_DONE)
     return g_strdup (job->summary);
+  if (job->state == INF_JOB_FAILED && job->cause && *job->cause->error_line)
+    return g_strdup (job->cause->error_line);
   if (has_cause && (text = inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE)))
     return text;
   return g_strdup (self->is_active && !(is_queued && *job->reason) ? job->progress_text
                                                                    : job->reason);
+}
+
+/* Returns: (nullable): the name of the host that made the job fail by leaving it */
+const char *
+inf_job_item_get_lost_host (InfJobItem *self)
+{
+  const InfCause *cause = self->view.state == INF_JOB_FAILED ? self->view.cause : NULL;
+
+  while (cause && cause->first)
+    cause = cause->first;
+  gboolean is_lost = inf_cause_is (cause, INF_CAUSE_HOST_DIED)
+                     || inf_cause_is (cause, INF_CAUSE_LINK_LOST)
+                     || inf_cause_is (cause, INF_CAUSE_HOST_STOPPED)
+                     /* The loss was noticed only after it had made the program fail. */
+                     || (inf_cause_is (cause, INF_CAUSE_COLLECTING_FAILED) && cause->then);
+  return is_lost ? cause->host : NULL;
 }
 
 /* One line, such as "Running · 42 % · step 4,200" or "6 · Sum of 3 integers". */
@@ -115,7 +136,7 @@ derive (gpointer item)
   self->is_working = g_str_equal (state->css_class, "accent");
   self->title = g_strdup (is_task ? self->task_title : job->name);
   self->tag = g_strdup (is_task ? job->name : "");
-  self->fraction = progress >= 0 ? MIN (progress, 1) : -1;
+  self->fraction = progress >= 0 && state != &cancelling ? MIN (progress, 1) : -1;
   self->status = format_status (self);
   self->cost = job->spent ? g_strdup_printf (_ ("%s credits"), amount) : g_strdup ("");
   self->icon = g_strdup (state->icon);
@@ -199,6 +220,7 @@ update_nodes (InfJobItem *self)
       g_autoptr (InfNodeUsage) node = g_list_model_get_item (G_LIST_MODEL (self->nodes), i);
 
       node->is_active = self->is_active;
+      node->is_lost = g_strcmp0 (node->view.name, inf_job_item_get_lost_host (self)) == 0;
       inf_item_update (node, NULL);
     }
 }

@@ -44,3 +44,4 @@ GListModel *inf_job_item_get_nodes (InfJobItem *self);
 
 const char *inf_job_item_get_state_label (InfJobItem *self);
 char *inf_job_item_format_reason (InfJobItem *self);
+const char *inf_job_item_get_lost_host (InfJobItem *self);

@@ -44,6 +44,7 @@ struct _InfJobPage
   GtkWidget *all_nodes;
   AdwBin *report;
   InfLogView *log;
+  GtkLabel *banners;
   InfLiveFileGroup *live_files;
 };
 
@@ -74,7 +75,7 @@ update_details (gpointer user_data)
 static void
 load_result (InfJobPage *self)
 {
-  gboolean has_result = *self->job->view.result;
+  gboolean has_result = *self->job->view.result != '\0';
 
   inf_job_result_load (self->result, self->model, has_result ? self->job->view.name : NULL);
 }
@@ -88,8 +89,8 @@ on_service_state (InfJobPage *self)
   if (inf_service_get_state (service) != INF_SERVICE_UP)
     return;
   if (!self->job->is_removed)
-    self->log_reader
-        = inf_client_log_new (service, self->job->view.id, self->job->view.log_bytes, self->log);
+    self->log_reader = inf_client_log_new (service, self->job->view.id, self->job->view.log_bytes,
+                                           self->log, self->banners);
   load_result (self);
 }
 
@@ -97,7 +98,7 @@ static void
 on_result_changed (InfJobPage *self)
 {
   GtkWidget *widget = GTK_WIDGET (self);
-  gboolean exists = *self->result->view.name;
+  gboolean exists = *self->result->view.name != '\0';
   gboolean has_files = self->result->has_files;
 
   gtk_widget_action_set_enabled (widget, "result.download", has_files);
@@ -124,12 +125,20 @@ static void
 on_nodes_changed (InfJobPage *self)
 {
   guint n_nodes = g_list_model_get_n_items (inf_job_item_get_nodes (self->job));
+  GtkWidget *nodes = gtk_widget_get_parent (GTK_WIDGET (self->cards));
+  GtkWidget *output = gtk_widget_get_parent (GTK_WIDGET (self->log));
+  GtkBox *page = GTK_BOX (gtk_widget_get_parent (output));
   g_autofree char *label
       = g_strdup_printf (ngettext ("Show %u _Node", "Show All %u _Nodes", n_nodes), n_nodes);
 
   gtk_button_set_label (GTK_BUTTON (self->all_nodes), label);
   gtk_widget_set_visible (self->all_nodes, n_nodes > gtk_slice_list_model_get_size (self->nodes));
-  gtk_widget_set_visible (gtk_widget_get_parent (GTK_WIDGET (self->cards)), n_nodes > 0);
+  gtk_widget_set_visible (nodes, n_nodes > 0);
+  /* A second row of cards would push the output out of the window. */
+  if (n_nodes > gtk_flow_box_get_max_children_per_line (self->cards))
+    gtk_box_reorder_child_after (page, nodes, output);
+  else
+    gtk_box_reorder_child_after (page, output, nodes);
 }
 
 static void
@@ -222,7 +231,8 @@ static void
 activate_open_folder (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfJobPage *self = INF_JOB_PAGE (widget);
-  g_autoptr (GFile) folder = g_file_new_for_path (self->result->view.directory);
+  const char *copy = self->job->view.copied_to;
+  g_autoptr (GFile) folder = g_file_new_for_path (*copy ? copy : self->result->view.directory);
   g_autofree char *uri = g_file_get_uri (folder);
 
   g_app_info_launch_default_for_uri_async (uri, NULL, NULL, on_folder_opened,
@@ -282,6 +292,7 @@ inf_job_page_class_init (InfJobPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, all_nodes);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, report);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, log);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, banners);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, live_files);
   inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, choose_notice);

@@ -39,15 +39,20 @@ derive (gpointer item)
   self->memory_label
       = self->is_active && usage->memory_used_bytes >= 0
             ? inf_ui_format_size (usage->memory_used_bytes)
-            : g_strdup_printf (ngettext ("%u rank", "%u ranks", usage->slots), usage->slots);
+            : g_strdup_printf (ngettext ("%u process", "%u processes", usage->slots), usage->slots);
   self->price_label = inf_ui_format_price (usage->price);
   self->cost_label = inf_ui_format_balance (MIN (usage->spent, G_MAXINT64));
   /* The node's dot is green while the node reports measurements. */
-  self->css_classes = g_strsplit (is_live ? "success" : "dim-label", " ", -1);
+  self->css_classes = g_strsplit (self->is_lost    ? "error"
+                                  : usage->is_idle ? "warning"
+                                  : is_live        ? "success"
+                                                   : "dim-label",
+                                  " ", -1);
 }
 
 static const InfField derived[] = {
   { "active", INF_BOOLEAN (InfNodeUsage, is_active) },
+  { "lost", INF_BOOLEAN (InfNodeUsage, is_lost) },
   { "capacity", INF_DOUBLE (InfNodeUsage, capacity) },
   { "processor-label", INF_STRING (InfNodeUsage, processor_label) },
   { "memory-label", INF_STRING (InfNodeUsage, memory_label) },

@@ -22,6 +22,7 @@ struct _InfNodeUsage
   gint64 sampled_us;
 
   gboolean is_active; /* copied from the job */
+  gboolean is_lost;   /* likewise */
   double capacity;
   char *processor_label;
   char *memory_label;

@@ -8,15 +8,16 @@
 #include "client-app/submit/inf-task-tiles.h"
 #include "common/inf-batch-script.h"
 #include "common/inf-job-file.h"
+#include "common/inf-job-folder.h"
+#include "common/inf-project-folder.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-file-prompt.h"
+#include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
-
-#define LAST_JOB "last-job"
 
 /**
  * InfClientSubmit:
@@ -41,15 +42,21 @@ struct _InfClientSubmit
   GtkListBox *generator_list;
   GtkWidget *choose_button;
   AdwExpanderRow *advanced;
-  GtkListBox *advanced_parameter_list;
+  InfFormRow *hosts_row;
+  GtkWidget *options;
+  GtkListBox *option_list;
+  GtkLabel *files_label;
+  GtkLabel *unsent_label;
+  GtkButton *run_button;
 
   InfClientModel *model;
-  GSettings *settings;
   InfPlanner *planner;
   GCancellable *loading;      /* NULL while infinityd is not running */
   InfJobSpec *pending;        /* a specification to load once the tasks are known */
   InfCopyOp *submitting;      /* NULL unless a job is being submitted */
-  gboolean runs_when_planned; /* Run was pressed while the plan was outdated */
+  InfJobForm *submitted_form; /* the form of that job */
+  gboolean runs_when_planned; /* Run was pressed before the plan or the preview arrived */
+  gboolean sends_large_folder;
 };
 
 G_DEFINE_FINAL_TYPE (InfClientSubmit, inf_client_submit, ADW_TYPE_BIN)
@@ -64,7 +71,7 @@ static void
 update_software (InfClientSubmit *self)
 {
   gboolean is_shown = gtk_widget_get_mapped (GTK_WIDGET (self)) && self->model
-                      && inf_client_model_is_up (self->model) && self->draft->is_own;
+                      && inf_client_model_is_up (self->model) && self->draft->is_program;
 
   if (self->model)
     inf_software_row_set_request (self->software_row, inf_client_model_get_service (self->model),
@@ -72,10 +79,28 @@ update_software (InfClientSubmit *self)
 }
 
 static void
+set_runs_when_planned (InfClientSubmit *self, gboolean runs)
+{
+  const char *action = self->plan->text.queues ? _ ("_Queue Job") : _ ("_Run");
+
+  self->runs_when_planned = runs;
+  gtk_button_set_label (self->run_button, runs ? _ ("Starting…") : action);
+}
+
+static void
+cancel_pending_run (InfClientSubmit *self)
+{
+  if (!self->runs_when_planned || !self->model)
+    return;
+  set_runs_when_planned (self, FALSE);
+  inf_client_model_show_toast (self->model, _ ("The job was not started"));
+}
+
+static void
 update_planner (InfClientSubmit *self)
 {
+  cancel_pending_run (self);
   update_software (self);
-  self->runs_when_planned = FALSE;
   if (self->planner)
     inf_planner_set_active (self->planner,
                             gtk_widget_get_mapped (GTK_WIDGET (self)) && !self->submitting);
@@ -84,12 +109,44 @@ update_planner (InfClientSubmit *self)
 static void
 on_plan_changed (InfClientSubmit *self)
 {
+  gboolean runs_now = self->runs_when_planned && !self->plan->text.is_outdated;
+
+  set_runs_when_planned (self, self->runs_when_planned && !runs_now);
   g_signal_emit_by_name (self, "changed");
-  if (self->runs_when_planned && !self->plan->text.is_outdated)
+  if (runs_now)
+    inf_client_submit_run (self);
+}
+
+static void
+on_preview_changed (InfClientSubmit *self)
+{
+  const InfPreviewView *preview = inf_software_row_get_preview (self->software_row);
+  gboolean is_pending = inf_software_row_is_pending (self->software_row);
+  const char *unsent = preview ? preview->unsent[0] : NULL;
+  guint64 size_bytes = 0;
+  guint n_files = 0;
+
+  for (guint i = 0; preview && i < preview->inputs->len; i++)
     {
-      self->runs_when_planned = FALSE;
-      inf_client_submit_run (self);
+      n_files += ((const InfInputView *)preview->inputs->pdata[i])->n_files;
+      size_bytes += ((const InfInputView *)preview->inputs->pdata[i])->size_bytes;
     }
+  self->sends_large_folder = *inf_job_draft_get (self->draft, "folder")
+                             && inf_project_folder_is_large (n_files, size_bytes);
+  g_autofree char *count = inf_ui_format_count (n_files), *size = inf_ui_format_size (size_bytes);
+  /* Translators: number of files, their size */
+  g_autofree char *files = g_strdup_printf (
+      ngettext ("Sends %s file (%s)", "Sends %s files (%s)", n_files), count, size);
+  g_autofree char *warning
+      /* Translators: %s is a file name */
+      = g_strdup_printf (_ ("“%s” is not sent. Add it if the program reads it."), unsent ?: "");
+
+  g_object_set (self->files_label, "label", is_pending ? _ ("Checking files…") : files, "visible",
+                is_pending || n_files > 0, NULL);
+  g_object_set (self->unsent_label, "label", warning, "visible", unsent != NULL, NULL);
+  /* The user must see the warning before the job runs. */
+  self->runs_when_planned &= !unsent;
+  on_plan_changed (self);
 }
 
 static GtkWidget *
@@ -112,7 +169,7 @@ on_draft_edited (InfClientSubmit *self)
 
   if (!self->planner)
     return;
-  self->runs_when_planned = FALSE;
+  cancel_pending_run (self);
   inf_planner_set_request (self->planner, inf_job_draft_get_spec (self->draft),
                            inf_job_draft_get_task (self->draft));
   update_software (self);
@@ -126,37 +183,9 @@ on_draft_edited (InfClientSubmit *self)
                                adw_action_row_get_subtitle (ADW_ACTION_ROW (row)))
             : g_strdup (problem);
   inf_plan_summary_set_message (self->plan, _ ("The job is not ready"), detail, "");
-  if (row && gtk_widget_is_ancestor (row, GTK_WIDGET (self->advanced)))
-    adw_expander_row_set_expanded (self->advanced, TRUE);
-}
-
-/* The parameters that a task needs are in view. The others are under Advanced. */
-static void
-create_parameter_rows (InfClientSubmit *self)
-{
-  const InfTask *task = inf_job_draft_get_task (self->draft);
-  GtkListBox *lists[]
-      = { self->parameter_list, self->generator_list, self->advanced_parameter_list };
-  GtkListBoxRow *row;
-
-  for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
-    {
-      while ((row = gtk_list_box_get_row_at_index (lists[i], 0)))
-        gtk_list_box_remove (lists[i], GTK_WIDGET (row));
-    }
-  for (guint i = 0; task && i < task->parameters->len; i++)
-    {
-      const InfTaskParameter *parameter = task->parameters->pdata[i];
-      GtkListBox *list = parameter == task->generator ? self->generator_list
-                         : parameter->is_required || !*parameter->option
-                             ? self->parameter_list
-                             : self->advanced_parameter_list;
-
-      if (parameter != task->input)
-        gtk_list_box_append (list, inf_form_row_new_for_parameter (self->draft, parameter));
-    }
-  gtk_widget_set_visible (GTK_WIDGET (self->parameter_list),
-                          gtk_list_box_get_row_at_index (self->parameter_list, 0) != NULL);
+  GtkWidget *expander = row ? gtk_widget_get_ancestor (row, ADW_TYPE_EXPANDER_ROW) : NULL;
+  if (expander)
+    adw_expander_row_set_expanded (ADW_EXPANDER_ROW (expander), TRUE);
 }
 
 static void
@@ -190,13 +219,35 @@ create_input_row (gpointer input, gpointer self)
   return row;
 }
 
-/* Returns (transfer full) the job that was run last, or %NULL. */
-static InfJobSpec *
-load_last_job (InfClientSubmit *self)
+/* The parameters that a task needs are in view. The others are under Task Options. */
+static void
+create_rows (InfClientSubmit *self)
 {
-  g_autofree char *text = g_settings_get_string (self->settings, LAST_JOB);
+  const InfTask *task = inf_job_draft_get_task (self->draft);
+  GtkListBox *lists[] = { self->parameter_list, self->generator_list, self->option_list };
+  GtkListBoxRow *row;
 
-  return inf_job_file_parse (text, strlen (text), "/", NULL);
+  for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
+    {
+      while ((row = gtk_list_box_get_row_at_index (lists[i], 0)))
+        gtk_list_box_remove (lists[i], GTK_WIDGET (row));
+    }
+  for (guint i = 0; task && i < task->parameters->len; i++)
+    {
+      const InfTaskParameter *parameter = task->parameters->pdata[i];
+      GtkListBox *list = parameter == task->generator                    ? self->generator_list
+                         : parameter->is_required || !*parameter->option ? self->parameter_list
+                                                                         : self->option_list;
+
+      if (parameter != task->input)
+        gtk_list_box_append (list, inf_form_row_new_for_parameter (self->draft, parameter));
+    }
+  gtk_widget_set_visible (GTK_WIDGET (self->parameter_list),
+                          gtk_list_box_get_row_at_index (self->parameter_list, 0) != NULL);
+  gtk_widget_set_visible (self->options,
+                          gtk_list_box_get_row_at_index (self->option_list, 0) != NULL);
+  gtk_list_box_bind_model (self->input_list, inf_job_draft_get_inputs (self->draft),
+                           create_input_row, self, NULL);
 }
 
 static void
@@ -221,12 +272,10 @@ on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfJobSpec) spec = g_steal_pointer (&self->pending);
   gboolean is_reload = has_tasks (self);
 
-  if (!spec && !is_reload)
-    spec = load_last_job (self);
   inf_job_draft_set_tasks (self->draft, tasks);
   inf_task_tiles_set_tasks (self->tiles, tasks);
   if (is_reload)
-    create_parameter_rows (self);
+    create_rows (self);
   if (spec)
     inf_job_draft_load (self->draft, spec);
   gtk_stack_set_visible_child_name (self->stack, "form");
@@ -283,6 +332,8 @@ on_plan_button_clicked (InfClientSubmit *self)
     inf_copy_op_cancel (self->submitting);
   else if (*field)
     inf_job_draft_set (self->draft, field, self->plan->text.button_value);
+  else if (self->plan->text.invites)
+    gtk_widget_activate_action (GTK_WIDGET (self), "win.invite", NULL);
   else
     inf_client_model_connect (self->model);
 }
@@ -300,6 +351,9 @@ add_input (gpointer page, GFile *file)
                                  _ ("This file name is not allowed in a job. Rename the file."));
   else if (!self->draft->takes_files)
     inf_client_model_show_toast (self->model, _ ("This task takes no input file"));
+  else if (self->draft->is_program && !self->draft->form->is_loaded
+           && !*inf_job_draft_get (self->draft, "folder") && g_file_test (path, G_FILE_TEST_IS_DIR))
+    inf_job_draft_set (self->draft, "folder", path);
   else
     inf_job_draft_add_input (self->draft, path);
 }
@@ -349,27 +403,33 @@ on_script_read (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_job_draft_hold_script (self->draft, path, error->message);
 }
 
-/* Fills in the form from the directives of the job script at @path. */
+/* Fills in the form from the directives of the job script at @path. A script from outside the
+ * project folder brings its own folder. */
 static void
 open_script (InfClientSubmit *self, const char *path)
 {
-  char *copy = g_strdup (path);
+  g_autofree char *folder = g_strdup (inf_job_draft_get (self->draft, "folder"));
+  gboolean is_in_project = *folder && inf_path_is_within (path, folder);
 
-  inf_job_draft_hold_script (self->draft, copy, _ ("Reading the job script…"));
-  inf_job_file_open_async (GTK_WIDGET (self), copy, on_script_read, copy);
+  inf_job_draft_hold_script (self->draft, path, _ ("Reading the job script…"));
+  inf_job_file_open_async (GTK_WIDGET (self), path, is_in_project ? folder : NULL, on_script_read,
+                           g_strdup (path));
 }
 
 static void
 on_script_chosen (InfClientSubmit *self)
 {
-  open_script (self, inf_job_draft_get (self->draft, "program"));
+  g_autofree char *path = inf_job_draft_dup_program (self->draft);
+
+  open_script (self, path);
 }
 
-/* A script that is dropped on another program is an input of that program. */
+/* A script that is dropped on a program is an input of that program, but replaces a script. */
 static gboolean
 is_wanted_script (InfClientSubmit *self, const char *path)
 {
-  return !(self->draft->is_own && *inf_job_draft_get (self->draft, "program"))
+  return !(self->draft->is_own && *inf_job_draft_get (self->draft, "program")
+           && !*inf_job_draft_get (self->draft, "batch"))
          && g_utf8_validate (path, -1, NULL) && inf_batch_script_is_script (path);
 }
 
@@ -378,7 +438,8 @@ is_wanted_program (InfClientSubmit *self, const char *path)
 {
   return self->draft->is_own && !*inf_job_draft_get (self->draft, "program")
          && g_file_test (path, G_FILE_TEST_IS_REGULAR)
-         && g_file_test (path, G_FILE_TEST_IS_EXECUTABLE);
+         && (g_file_test (path, G_FILE_TEST_IS_EXECUTABLE)
+             || inf_job_draft_find_interpreter (path));
 }
 
 static gboolean
@@ -419,7 +480,6 @@ inf_client_submit_dispose (GObject *object)
   cancel_loading (self);
   g_clear_object (&self->planner);
   g_clear_object (&self->model);
-  g_clear_object (&self->settings);
   g_clear_pointer (&self->pending, inf_record_unref);
   G_OBJECT_CLASS (inf_client_submit_parent_class)->dispose (object);
 }
@@ -451,9 +511,16 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, generator_list);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, choose_button);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, advanced);
-  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, advanced_parameter_list);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, option_list);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, hosts_row);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, options);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, files_label);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, unsent_label);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, run_button);
   inf_closures_bind (widget_class);
-  gtk_widget_class_bind_template_callback (widget_class, create_parameter_rows);
+  gtk_widget_class_bind_template_callback (widget_class, inf_job_draft_reset_advanced);
+  gtk_widget_class_bind_template_callback (widget_class, on_preview_changed);
+  gtk_widget_class_bind_template_callback (widget_class, create_rows);
   gtk_widget_class_bind_template_callback (widget_class, on_choose_file_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_choose_folder_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_draft_edited);
@@ -472,23 +539,23 @@ inf_client_submit_init (InfClientSubmit *self)
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_plan_summary_set_message (self->plan, _ ("Looking for nodes…"), "", "");
   inf_task_tiles_set_draft (self->tiles, self->draft);
-  gtk_list_box_bind_model (self->input_list, inf_job_draft_get_inputs (self->draft),
-                           create_input_row, self, NULL);
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   inf_accessible_name_inner (GTK_WIDGET (self->advanced), GTK_TYPE_SWITCH, _ ("Advanced"));
+  inf_accessible_name_inner (self->options, GTK_TYPE_SWITCH, _ ("Task Options"));
 }
 
-/* Must be called once. The last job is stored in @settings. */
+/* Must be called once. */
 void
-inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model, GSettings *settings)
+inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model)
 {
   g_return_if_fail (!self->model);
 
   self->model = g_object_ref (model);
-  self->settings = g_object_ref (settings);
   self->planner = inf_planner_new (model, self->plan);
   g_signal_connect_object (self->planner, "hosts-changed", G_CALLBACK (inf_task_tiles_set_hosts),
                            self->tiles, G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->planner, "hosts-changed", G_CALLBACK (inf_form_row_set_hosts),
+                           self->hosts_row, G_CONNECT_SWAPPED);
   g_signal_connect_swapped (model, "changed", G_CALLBACK (on_model_changed), self);
   on_model_changed (self);
   update_planner (self);
@@ -523,12 +590,10 @@ on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_dat
   inf_plan_summary_set_message (self->plan, _ ("Looking for nodes…"), "", "");
   on_draft_edited (self);
   const char *id = inf_submit_call_report (self->model, reply, error);
+  if (id && self->submitted_form->is_loaded)
+    inf_job_draft_clear (self->draft, self->submitted_form);
   if (id)
-    {
-      self->draft->lacks_stdin = FALSE;
-      inf_item_update (self->draft, NULL);
-      gtk_widget_activate_action (GTK_WIDGET (self), "win.show-job", "s", id);
-    }
+    gtk_widget_activate_action (GTK_WIDGET (self), "win.show-job", "s", id);
   update_planner (self);
 }
 
@@ -543,22 +608,48 @@ on_copy_progress (InfCopyOp *copy, InfClientSubmit *self)
     inf_plan_summary_set_message (self->plan, _ ("Preparing files"), amount, _ ("Cancel"));
 }
 
+static void
+submit (InfClientSubmit *self)
+{
+  /* The plan may have changed while a dialog was open. */
+  if (!self->model || !inf_client_submit_can_run (self) || !inf_client_model_is_up (self->model))
+    return;
+  g_autoptr (InfJobSpec) spec
+      = inf_record_copy (&inf_job_spec_type, inf_planner_get_spec (self->planner));
+
+  spec->wait_for_hosts |= self->plan->text.queues;
+  spec->no_wait &= !self->plan->text.queues;
+  self->submitted_form = self->draft->form;
+  self->submitting = inf_submit_call_begin (self->model, spec, on_submitted, g_object_ref (self));
+  g_signal_connect (self->submitting, "changed", G_CALLBACK (on_copy_progress), self);
+  update_planner (self);
+  inf_plan_summary_set_message (self->plan, _ ("Submitting the job…"), "", _ ("Cancel"));
+}
+
+static void
+confirm_large_folder (InfClientSubmit *self)
+{
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
+      GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self))), _ ("Send This Large Project?"),
+      gtk_label_get_text (self->files_label), _ ("_Send"), ADW_RESPONSE_SUGGESTED);
+
+  g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (submit), self,
+                           G_CONNECT_SWAPPED);
+  gtk_window_present (GTK_WINDOW (dialog));
+}
+
 /* Submits the job if it can run, and then opens its page. After an edit, waits for the new plan. */
 void
 inf_client_submit_run (InfClientSubmit *self)
 {
-  if (!inf_client_submit_can_run (self) || !inf_client_model_is_up (self->model))
+  if (!inf_client_submit_can_run (self))
     return;
-  self->runs_when_planned = self->plan->text.is_outdated;
-  if (self->runs_when_planned)
-    return;
-  g_autofree char *text = inf_job_file_format (inf_job_draft_get_spec (self->draft), "/");
-  g_settings_set_string (self->settings, LAST_JOB, text);
-  self->submitting = inf_submit_call_begin (self->model, inf_planner_get_spec (self->planner),
-                                            on_submitted, g_object_ref (self));
-  g_signal_connect (self->submitting, "changed", G_CALLBACK (on_copy_progress), self);
-  update_planner (self);
-  inf_plan_summary_set_message (self->plan, _ ("Submitting the job…"), "", _ ("Cancel"));
+  if (self->plan->text.is_outdated || inf_software_row_is_pending (self->software_row))
+    set_runs_when_planned (self, TRUE);
+  else if (self->sends_large_folder)
+    confirm_large_folder (self);
+  else
+    submit (self);
 }
 
 static void
@@ -589,7 +680,7 @@ inf_client_submit_open_job_file (InfClientSubmit *self, GFile *file)
   const char *path = g_file_peek_path (file);
 
   if (path && g_utf8_validate (path, -1, NULL))
-    inf_job_file_open_async (GTK_WIDGET (self), path, on_job_file_opened,
+    inf_job_file_open_async (GTK_WIDGET (self), path, NULL, on_job_file_opened,
                              g_path_get_basename (path));
   else
     inf_client_model_show_toast (self->model, _ ("Copy the job file to a local folder first"));

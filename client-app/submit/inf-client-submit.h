@@ -9,8 +9,7 @@
 
 G_DECLARE_FINAL_TYPE (InfClientSubmit, inf_client_submit, INF, CLIENT_SUBMIT, AdwBin)
 
-void inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model,
-                                  GSettings *settings);
+void inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model);
 
 gboolean inf_client_submit_can_run (InfClientSubmit *self);
 void inf_client_submit_run (InfClientSubmit *self);

@@ -1,6 +1,8 @@
 #include "client-app/submit/inf-form-row.h"
 
 #include "client-app/submit/inf-job-field.h"
+#include "common/inf-job-folder.h"
+#include "common/views/inf-peer-view.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-file-prompt.h"
 #include "widgets/inf-property.h"
@@ -11,7 +13,7 @@
  * InfFormRow:
  *
  * Edits one field of an #InfJobDraft, and shows its error. The "kind" is number, boolean, choice,
- * file or folder; any other kind gets a text entry, and "program" a file button too.
+ * nodes, file or folder; any other kind gets a text entry, and "program" a file button too.
  * An empty number field shows "placeholder".
  */
 struct _InfFormRow
@@ -29,7 +31,7 @@ struct _InfFormRow
   GtkWidget *control;
   GtkWidget *remove_button; /* of a file or a folder */
   GtkWidget *select_button; /* of a program */
-  GPtrArray *choices;       /* the value of each item of a choice */
+  GPtrArray *choices;       /* the value of each item of a choice, or the names of the nodes */
   gboolean is_syncing;
 };
 
@@ -58,9 +60,13 @@ sync_control (InfFormRow *self, const char *text)
     }
   else if (self->remove_button)
     gtk_widget_set_visible (self->remove_button, *text != '\0');
-  else if (!g_str_equal (gtk_editable_get_text (GTK_EDITABLE (self->control)), text))
-    gtk_editable_set_text (GTK_EDITABLE (self->control),
-                           g_utf8_validate (text, -1, NULL) ? text : "");
+  else if (GTK_IS_ENTRY (self->control)
+           && !g_str_equal (gtk_editable_get_text (GTK_EDITABLE (self->control)), text))
+    {
+      gtk_editable_set_text (GTK_EDITABLE (self->control),
+                             g_utf8_validate (text, -1, NULL) ? text : "");
+      gtk_editable_set_position (GTK_EDITABLE (self->control), -1);
+    }
 }
 
 static void
@@ -72,15 +78,17 @@ sync_row (gpointer row)
     return;
   const char *text = inf_job_draft_get (self->draft, self->field);
   const char *error = inf_job_draft_get_error (self->draft, self->field);
-  gboolean is_path = self->remove_button ? *text != '\0' : self->select_button && *text == '/';
-  g_autofree char *path = is_path ? g_filename_display_name (text) : NULL;
+  gboolean shows_value = self->remove_button || GTK_IS_MENU_BUTTON (self->control)
+                             ? *text != '\0'
+                             : self->select_button && *text == '/';
+  g_autofree char *value = shows_value ? g_filename_display_name (text) : NULL;
 
   self->is_syncing = TRUE;
   sync_control (self, text);
   self->is_syncing = FALSE;
-  adw_action_row_set_subtitle (ADW_ACTION_ROW (self), error  ? error
-                                                      : path ? path
-                                                             : self->description);
+  adw_action_row_set_subtitle (ADW_ACTION_ROW (self), error   ? error
+                                                      : value ? value
+                                                              : self->description);
   (error ? gtk_widget_add_css_class : gtk_widget_remove_css_class) (GTK_WIDGET (self), "error");
   gtk_accessible_update_state (GTK_ACCESSIBLE (self->control), GTK_ACCESSIBLE_STATE_INVALID,
                                error ? GTK_ACCESSIBLE_INVALID_TRUE : GTK_ACCESSIBLE_INVALID_FALSE,
@@ -124,10 +132,60 @@ on_selected (InfFormRow *self)
 }
 
 static void
-on_file_chosen (gpointer self, GFile *file)
+on_node_toggled (GtkWidget *toggled, InfFormRow *self)
 {
-  if (g_file_peek_path (file))
-    store (self, g_file_peek_path (file));
+  GVariantBuilder names = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE_STRING_ARRAY);
+
+  for (GtkWidget *check = gtk_widget_get_first_child (gtk_widget_get_parent (toggled)); check;
+       check = gtk_widget_get_next_sibling (check))
+    if (gtk_check_button_get_active (GTK_CHECK_BUTTON (check)))
+      g_variant_builder_add (&names, "s", gtk_check_button_get_label (GTK_CHECK_BUTTON (check)));
+  g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_builder_end (&names));
+  g_autofree char *text
+      = inf_job_field_format (inf_record_find_field (&inf_job_spec_type, self->field), value);
+  store (self, text);
+}
+
+static void
+append_node (InfFormRow *self, GtkBox *list, const char *name, gboolean is_chosen)
+{
+  GtkWidget *check = g_object_new (GTK_TYPE_CHECK_BUTTON, "label", name, "active", is_chosen, NULL);
+
+  g_signal_connect (check, "toggled", G_CALLBACK (on_node_toggled), self);
+  gtk_box_append (list, check);
+}
+
+/* The chosen nodes come first, even those that don't accept jobs now. */
+static void
+create_node_list (GtkMenuButton *button, gpointer row)
+{
+  InfFormRow *self = row;
+  GtkBox *list = GTK_BOX (gtk_box_new (GTK_ORIENTATION_VERTICAL, 0));
+  g_auto (GStrv) chosen = NULL;
+
+  g_shell_parse_argv (inf_job_draft_get (self->draft, self->field), NULL, &chosen, NULL);
+  for (guint i = 0; chosen && chosen[i]; i++)
+    append_node (self, list, chosen[i], TRUE);
+  for (guint i = 0; i < self->choices->len; i++)
+    if (!chosen || !g_strv_contains ((const char *const *)chosen, self->choices->pdata[i]))
+      append_node (self, list, self->choices->pdata[i], FALSE);
+  if (!chosen && self->choices->len == 0)
+    gtk_box_append (list, gtk_label_new (_ ("None available")));
+  GtkWidget *window = g_object_new (GTK_TYPE_SCROLLED_WINDOW, "child", list, "hscrollbar-policy",
+                                    GTK_POLICY_NEVER, "propagate-natural-height", TRUE,
+                                    "max-content-height", 300, NULL);
+  gtk_menu_button_set_popover (button, g_object_new (GTK_TYPE_POPOVER, "child", window, NULL));
+}
+
+static void
+on_file_chosen (gpointer row, GFile *file)
+{
+  InfFormRow *self = row;
+  const char *path = g_file_peek_path (file), *folder = inf_job_draft_get (self->draft, "folder");
+
+  if (path)
+    store (self,
+           (self->select_button && *folder ? inf_path_get_below (path, folder) : NULL) ?: path);
 }
 
 static void
@@ -137,7 +195,10 @@ on_select_clicked (InfFormRow *self)
                                     ? GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER
                                     : GTK_FILE_CHOOSER_ACTION_OPEN;
   const char *title = adw_preferences_row_get_title (ADW_PREFERENCES_ROW (self));
+  const char *folder = inf_job_draft_get (self->draft, "folder");
 
+  if (*folder)
+    inf_file_prompt_set_last_folder (folder);
   gtk_native_dialog_show (GTK_NATIVE_DIALOG (
       inf_file_prompt_new (self, GTK_WIDGET (self), title, action, _ ("_Select"), on_file_chosen)));
 }
@@ -186,6 +247,12 @@ create_control (InfFormRow *self)
       control = gtk_drop_down_new (G_LIST_MODEL (gtk_string_list_new (NULL)), NULL);
       g_signal_connect_swapped (control, "notify::selected", G_CALLBACK (on_selected), self);
     }
+  else if (g_str_equal (self->kind, "nodes"))
+    {
+      control = g_object_new (GTK_TYPE_MENU_BUTTON, "label", _ ("Select…"), NULL);
+      gtk_menu_button_set_create_popup_func (GTK_MENU_BUTTON (control), create_node_list, self,
+                                             NULL);
+    }
   else if (g_str_equal (self->kind, "file") || g_str_equal (self->kind, "folder"))
     {
       self->remove_button
@@ -218,7 +285,7 @@ name_control (InfFormRow *self)
                                  GTK_ACCESSIBLE_RELATION_LABELLED_BY);
   gtk_accessible_update_property (GTK_ACCESSIBLE (self->control), GTK_ACCESSIBLE_PROPERTY_LABEL,
                                   self->remove_button ? select : title, -1);
-  if (GTK_IS_DROP_DOWN (self->control))
+  if (GTK_IS_DROP_DOWN (self->control) || GTK_IS_MENU_BUTTON (self->control))
     inf_accessible_name_inner (self->control, GTK_TYPE_TOGGLE_BUTTON, title);
   if (self->select_button)
     gtk_accessible_update_property (GTK_ACCESSIBLE (self->select_button),
@@ -330,4 +397,13 @@ inf_form_row_new_for_parameter (InfJobDraft *draft, const InfTaskParameter *para
     }
   g_object_set (self, "draft", draft, NULL);
   return GTK_WIDGET (self);
+}
+
+/* Offers @hosts, an array of #InfPeerView, in a row of the kind "nodes". */
+void
+inf_form_row_set_hosts (InfFormRow *self, const GPtrArray *hosts)
+{
+  g_ptr_array_set_size (self->choices, 0);
+  for (guint i = 0; i < hosts->len; i++)
+    g_ptr_array_add (self->choices, g_strdup (((const InfPeerView *)hosts->pdata[i])->name));
 }

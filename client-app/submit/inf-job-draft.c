@@ -6,13 +6,14 @@
 #include "common/inf-error.h"
 #include "common/inf-host-slots.h"
 #include "common/inf-job-folder.h"
+#include "common/inf-job-name.h"
+#include "common/inf-project-folder.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
 
 #define DEFAULT_MINUTES "60"
-#define DEFAULT_CHECKPOINT_MINUTES "15"
 
 G_DEFINE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF_TYPE_ITEM)
 
@@ -25,22 +26,17 @@ static const char *const not_settings[]
     = { "program",     "kind",     "inputs",   "all-slots",    "replace",
         "working-dir", "home-dir", "activate", "software-env", "tool-env",
         "needs-stdin", "attached", NULL };
-/* The settings that are left out for programs other than the user's own. */
-static const char *const own_settings[] = { "with", "image", "no-software", NULL };
-/* The settings that only a job script makes. They have no rows, and end with that script. */
-static const char *const script_settings[]
-    = { "batch",  "output-file", "error-file", "memory-per-slot-bytes",
-        "export", "exclusive",   "step-slots", NULL };
-/* The summary names these settings or leaves them out, and counts the others. */
-static const char *const basic_settings[] = { "args",
-                                              "nodes",
-                                              "slots",
-                                              "ranks",
-                                              "time-limit-us",
-                                              "retries",
-                                              "internet",
-                                              "checkpoint-interval-us",
-                                              NULL };
+/* The settings that are not advanced. */
+static const char *const basic_settings[] = { "args", "nodes", "batch", "step-slots", NULL };
+/* The advanced settings that have a row: for every job, for programs, and for built-in tasks. */
+static const char *const common_rows[]
+    = { "slots",   "memory-bytes", "hosts", "time-limit-us", "max-price-ucredits",
+        "retries", "name",         NULL };
+static const char *const program_rows[] = { "ranks", "env", "internet", NULL };
+static const char *const task_rows[] = { "to", NULL };
+/* The summary gives the values of these rows, and counts the others. */
+static const char *const summarized_rows[]
+    = { "slots", "ranks", "time-limit-us", "retries", "internet", NULL };
 
 static const InfField derived[] = {
   { "task", INF_STRING (InfJobDraft, task) },
@@ -48,7 +44,8 @@ static const InfField derived[] = {
   { "activates", INF_BOOLEAN (InfJobDraft, activates) },
   { "has-arguments", INF_BOOLEAN (InfJobDraft, has_arguments) },
   { "takes-files", INF_BOOLEAN (InfJobDraft, takes_files) },
-  { "takes-folders", INF_BOOLEAN (InfJobDraft, takes_folders) },
+  { "is-program", INF_BOOLEAN (InfJobDraft, is_program) },
+  { "can-reset", INF_BOOLEAN (InfJobDraft, can_reset) },
   { "has-inputs", INF_BOOLEAN (InfJobDraft, has_inputs) },
   { "generates-input", INF_BOOLEAN (InfJobDraft, generates_input) },
   { "use-generator", INF_STRING (InfJobDraft, use_generator) },
@@ -60,7 +57,7 @@ static const InfField derived[] = {
 static void
 set_value (InfJobDraft *self, const char *field, const char *text)
 {
-  g_hash_table_insert (self->values, g_strdup (field), g_strdup (text));
+  g_hash_table_insert (self->form->values, g_strdup (field), g_strdup (text));
 }
 
 static guint
@@ -70,25 +67,16 @@ get_number (InfJobDraft *self, const char *field)
 }
 
 static gboolean
-has_setting (InfJobDraft *self, const char *field)
+has_advanced_setting (InfJobDraft *self, const char *field)
 {
-  return *inf_job_draft_get (self, field) && !g_strv_contains (not_settings, field)
-         && (!g_strv_contains (own_settings, field) || g_str_equal (self->id, "own"));
+  return g_hash_table_contains (self->form->values, field) && !g_strv_contains (not_settings, field)
+         && !g_strv_contains (basic_settings, field);
 }
 
 static gboolean
 is_script (InfJobDraft *self)
 {
   return inf_job_field_is_on (inf_job_draft_get (self, "batch"));
-}
-
-static void
-forget_script (InfJobDraft *self)
-{
-  for (guint i = 0; script_settings[i]; i++)
-    g_hash_table_remove (self->values, script_settings[i]);
-  g_clear_pointer (&self->script_problem, g_free);
-  g_clear_pointer (&self->script_notice, g_free);
 }
 
 static gboolean
@@ -101,14 +89,14 @@ activates_software (InfJobDraft *self)
 static guint
 count_inputs (InfJobDraft *self)
 {
-  return g_list_model_get_n_items (G_LIST_MODEL (self->inputs));
+  return g_list_model_get_n_items (G_LIST_MODEL (self->form->inputs));
 }
 
 /* Returns (transfer none) the input at @index, or %NULL. */
 static InfInputFile *
 get_input (InfJobDraft *self, guint index)
 {
-  g_autoptr (InfInputFile) input = g_list_model_get_item (G_LIST_MODEL (self->inputs), index);
+  g_autoptr (InfInputFile) input = g_list_model_get_item (G_LIST_MODEL (self->form->inputs), index);
 
   return input;
 }
@@ -202,6 +190,8 @@ write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GStrvBuil
 static gboolean
 write_inputs (InfJobDraft *self, InfJobSpec *spec)
 {
+  const char *folder = inf_job_draft_get (self, "folder");
+
   for (guint i = 0; i < count_inputs (self); i++)
     {
       InfInputFile *input = get_input (self, i);
@@ -210,54 +200,78 @@ write_inputs (InfJobDraft *self, InfJobSpec *spec)
         return FALSE;
       if (input->error)
         add_error (self, NULL, g_strdup (input->error));
-      inf_job_spec_add_input (spec, input->name, input->path);
+      /* The project folder may have been selected after the input. */
+      g_autofree char *name = *folder && !self->form->is_loaded
+                                  ? inf_job_folder_name_input (folder, input->path)
+                                  : NULL;
+      inf_job_spec_add_input (spec, name ?: input->name, input->path);
     }
   return TRUE;
 }
 
+/* Returns the program that runs @path if it has no execute permission, or %NULL. */
+const char *
+inf_job_draft_find_interpreter (const char *path)
+{
+  if (g_str_has_suffix (path, ".py"))
+    return "python3";
+  return g_str_has_suffix (path, ".sh") || g_str_has_suffix (path, ".bash") ? "bash" : NULL;
+}
+
 static void
-write_program (InfJobDraft *self, InfJobSpec *spec)
+write_interpreter (InfJobDraft *self, const char *path, GStrvBuilder *args, InfJobSpec *spec)
+{
+  const char *folder = inf_job_draft_get (self, "folder");
+  g_autofree char *name = inf_job_folder_name_input (inf_job_spec_get_working_dir (spec), path);
+  const char *interpreter = inf_job_draft_find_interpreter (path);
+
+  /* The path of a program in an image has not been reviewed as a local file. */
+  if (interpreter && !*inf_job_draft_get (self, "image"))
+    inf_set_string (&spec->program, g_strdup (interpreter));
+  else
+    add_error (self, "program", g_strdup (_ ("This file is not executable.")));
+  g_strv_builder_add (args, name);
+  if (!(*folder && inf_path_is_within (path, folder)) && !find_input (self, path, NULL))
+    inf_job_spec_add_input (spec, name, path);
+}
+
+/* infinityd reports a missing program when it looks for the job's software. */
+static void
+write_program (InfJobDraft *self, GStrvBuilder *args, InfJobSpec *spec)
 {
   g_auto (GStrv) parts = g_strsplit (self->id, ":", 2);
+  g_autofree char *path = inf_job_draft_dup_program (self);
 
   spec->has_kind = inf_enum_from_name (inf_program_kind_names, parts[0], &spec->kind);
-  if (parts[1])
-    inf_set_string (&spec->program, g_strdup (parts[1]));
-  else if (!write_field (self, "program", spec))
+  inf_set_string (&spec->program, g_utf8_make_valid (parts[1] ?: path, -1));
+  if (!*spec->program)
     add_error (self, NULL, g_strdup (_ ("Select a program to run.")));
-
-  /* infinityd reports a missing program when the job is submitted. */
-  const char *path = parts[1] ? "" : inf_job_draft_get (self, "program");
-  if (self->script_problem)
-    add_error (self, "program", g_strdup (self->script_problem));
+  else if (!g_utf8_validate (path, -1, NULL))
+    add_error (self, "program",
+               g_strdup (_ ("This file name is not allowed in a job. Rename the file.")));
+  else if (self->form->script_problem)
+    add_error (self, "program", g_strdup (self->form->script_problem));
   else if (*path != '/' && strchr (path, '/'))
-    add_error (self, "program", g_strdup (_ ("Enter a name or a full path.")));
+    add_error (self, "program", g_strdup (_ ("Select a project folder, or enter a full path.")));
   else if (*path == '/' && !is_script (self) && g_file_test (path, G_FILE_TEST_EXISTS)
            && !g_file_test (path, G_FILE_TEST_IS_EXECUTABLE))
-    add_error (self, "program", g_strdup (_ ("This file is not executable.")));
+    write_interpreter (self, path, args, spec);
 }
 
 /* Completes the @spec of the user's own program: activates its environment and finds it there. */
 static void
 write_software (InfJobDraft *self, InfJobSpec *spec)
 {
-  const char *program = inf_job_draft_get (self, "program");
+  const char *program = spec->program;
   const char *prefix = inf_job_draft_get (self, "activate");
   g_autoptr (GError) error = NULL;
 
-  if (inf_job_field_is_on (inf_job_draft_get (self, "no-software"))
-      && *inf_job_draft_get (self, "image"))
-    add_error (self, "image", g_strdup (_ ("Remove the image to use the nodes’ software.")));
   if (!activates_software (self))
     {
-      if (*inf_job_draft_get (self, "with"))
-        add_error (
-            self, "with",
-            g_strdup (_ ("Software cannot be added to an image or to the nodes’ software.")));
-      if (!strchr (program, '/')
-          || (*inf_job_draft_get (self, "image") && inf_activation_is_image_path (program)))
+      if (!strchr (program, '/') || (spec->image && inf_activation_is_image_path (program)))
         spec->kind = INF_PROGRAM_INSTALLED;
-      if (!inf_activation_pass_variables (spec, (const char *const *)self->environment, &error))
+      if (!inf_activation_pass_variables (spec, (const char *const *)self->form->environment,
+                                          &error))
         add_error (self, "env", g_strdup (error->message));
       return;
     }
@@ -265,18 +279,12 @@ write_software (InfJobDraft *self, InfJobSpec *spec)
     spec->activate = g_strdup (""); /* none, not even the one that is active */
   else if (!write_field (self, "activate", spec))
     return;
-  if (!inf_activation_put (spec, (const char *const *)self->environment, &error))
+  if (!inf_activation_put (spec, (const char *const *)self->form->environment, &error))
     add_error (self, error->code == INF_ERROR_DENIED ? "env" : "activate",
                g_strdup (error->message));
   else if (*program && !inf_activation_resolve_programs (spec, NULL))
-    {
-      g_autofree char *first = strchr (program, '/')
-                                   ? g_strdup (program)
-                                   : inf_activation_find_program (spec, program, NULL);
-
-      add_error (self, first ? "commands" : "program",
-                 g_strdup (_ ("Program not found. Check its name and the environment.")));
-    }
+    add_error (self, strchr (spec->program, '/') ? NULL : "program",
+               g_strdup (_ ("Program not found. Check its name and the environment.")));
 }
 
 static InfJobSpec *
@@ -286,18 +294,21 @@ build_spec (InfJobDraft *self)
   g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
   g_autoptr (GStrvBuilder) args = g_strv_builder_new ();
   g_autoptr (GError) error = NULL;
+  const char *folder = inf_job_draft_get (self, "folder");
 
-  write_program (self, spec);
+  if (!task)
+    inf_job_spec_set_dirs (spec, *folder ? folder : inf_job_draft_get (self, "working-dir"));
+  if (*folder && !spec->working_dir)
+    add_error (self, "folder", g_strdup (_ ("A job cannot run in this folder.")));
+  write_program (self, args, spec);
   gboolean is_checked = (task && !task->input) || write_inputs (self, spec);
   for (guint i = 0; task && i < task->parameters->len; i++)
     write_parameter (self, task->parameters->pdata[i], args, spec);
   /* infinityd has other defaults for these fields than the form shows. */
   spec->has_nodes = spec->has_retries = spec->has_internet = TRUE;
   for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
-    if (has_setting (self, inf_job_spec_type.fields[i].name))
+    if (!g_strv_contains (not_settings, inf_job_spec_type.fields[i].name))
       write_field (self, inf_job_spec_type.fields[i].name, spec);
-  if (!task)
-    inf_job_spec_set_dirs (spec, inf_job_draft_get (self, "working-dir"));
   if (g_str_equal (self->id, "own"))
     write_software (self, spec);
   if (*inf_job_draft_get (self, "commands") && spec->ranks == 0)
@@ -306,6 +317,8 @@ build_spec (InfJobDraft *self)
                     && inf_host_slots_count ((const char *const *)spec->hosts) == 0;
   g_strv_builder_addv (args, (const char **)spec->args);
   inf_set_strv (&spec->args, g_strv_builder_end (args));
+  if (*folder)
+    inf_project_folder_add (spec);
   if (!self->problem && !inf_record_validate (&inf_job_spec_type, spec, &error))
     add_error (self, NULL, g_strdup (error->message));
   return is_checked && !self->problem ? g_steal_pointer (&spec) : NULL;
@@ -333,21 +346,34 @@ summarize (InfJobDraft *self)
   guint retries = get_number (self, "retries"), slots = get_number (self, "slots");
   guint ranks = get_number (self, "ranks"), n_others = 0;
   GString *text = g_string_new (NULL);
+  g_autoptr (GString) hidden = g_string_new (NULL);
 
   for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
-    n_others += has_setting (self, inf_job_spec_type.fields[i].name)
-                && !g_strv_contains (basic_settings, inf_job_spec_type.fields[i].name)
-                && !g_strv_contains (script_settings, inf_job_spec_type.fields[i].name);
+    {
+      const InfField *field = &inf_job_spec_type.fields[i];
+
+      if (!has_advanced_setting (self, field->name) || !*inf_job_draft_get (self, field->name))
+        continue;
+      if (g_strv_contains (common_rows, field->name)
+          || g_strv_contains (self->is_program ? program_rows : task_rows, field->name))
+        n_others += !g_strv_contains (summarized_rows, field->name);
+      else
+        g_string_append_printf (hidden, "%s%s", hidden->len ? ", " : "", field->key ?: field->name);
+    }
   /* Translators: %s is a duration */
   g_string_printf (text, _ ("Time limit %s"), limit);
   if (retries == 0)
     g_string_append_printf (text, " · %s", _ ("no retries"));
   append_count (text, ngettext ("%u retry", "%u retries", retries), retries);
-  append_count (text, ngettext ("%u slot per node", "%u slots per node", slots), slots);
+  append_count (text, ngettext ("%u core per node", "%u cores per node", slots), slots);
   append_count (text, ngettext ("%u process", "%u processes", ranks), ranks);
   if (inf_job_field_is_on (inf_job_draft_get (self, "internet")))
     g_string_append_printf (text, " · %s", _ ("internet access"));
   append_count (text, ngettext ("%u other setting", "%u other settings", n_others), n_others);
+  if (hidden->len > 0)
+    /* Translators: %s is a list of keys of a job file */
+    g_string_append_printf (g_string_append_c (text, '\n'), _ ("Also set for this job: %s"),
+                            hidden->str);
   return g_string_free (text, FALSE);
 }
 
@@ -361,9 +387,13 @@ derive (gpointer item)
   self->is_own = g_str_equal (self->id, "own");
   self->activates = activates_software (self);
   /* Once shown, the row for a task's extra arguments stays while the user edits it. */
-  self->has_arguments = !task || g_hash_table_contains (self->values, "args");
+  self->has_arguments = !task || g_hash_table_contains (self->form->values, "args");
   self->takes_files = !task || task->input;
-  self->takes_folders = !task;
+  self->is_program = !task;
+  self->lacks_stdin = g_hash_table_contains (self->form->values, "needs-stdin");
+  self->can_reset = FALSE;
+  for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
+    self->can_reset |= has_advanced_setting (self, inf_job_spec_type.fields[i].name);
   self->has_inputs = count_inputs (self) > 0;
   if (task && task->generator && inf_job_draft_is_excluded (self, task->generator->id))
     /* Translators: a button; %s is a field name, such as “Random Integers” */
@@ -375,7 +405,7 @@ derive (gpointer item)
         = g_strjoin ("\n",
                      _ ("This job script runs once, on the first node. Its directives have been "
                         "copied to the settings below."),
-                     self->script_notice, NULL);
+                     self->form->script_notice, NULL);
 }
 
 static void
@@ -407,7 +437,7 @@ append_input (InfJobDraft *self, const char *name, const char *path)
 
   g_signal_connect_object (input, "notify::checked", G_CALLBACK (on_input_checked), self,
                            G_CONNECT_SWAPPED);
-  g_list_store_append (self->inputs, input);
+  g_list_store_append (self->form->inputs, input);
 }
 
 static void
@@ -416,16 +446,56 @@ remove_input (InfJobDraft *self, InfInputFile *input)
   guint index;
 
   inf_input_file_cancel (input);
-  if (g_list_store_find (self->inputs, input, &index))
-    g_list_store_remove (self->inputs, index);
+  if (g_list_store_find (self->form->inputs, input, &index))
+    g_list_store_remove (self->form->inputs, index);
 }
 
 static void
-remove_all_inputs (InfJobDraft *self)
+remove_all_inputs (InfJobForm *form)
 {
-  for (guint i = 0; i < count_inputs (self); i++)
-    inf_input_file_cancel (get_input (self, i));
-  g_list_store_remove_all (self->inputs);
+  for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (form->inputs)); i++)
+    {
+      g_autoptr (InfInputFile) input = g_list_model_get_item (G_LIST_MODEL (form->inputs), i);
+
+      inf_input_file_cancel (input);
+    }
+  g_list_store_remove_all (form->inputs);
+}
+
+static void
+clear_form (InfJobForm *form)
+{
+  g_hash_table_remove_all (form->values);
+  remove_all_inputs (form);
+  inf_set_strv (&form->environment, g_get_environ ());
+  g_clear_pointer (&form->script_problem, g_free);
+  g_clear_pointer (&form->script_notice, g_free);
+  g_clear_pointer (&form->loaded_program, g_free);
+  form->is_loaded = FALSE;
+}
+
+static void
+free_form (InfJobForm *form)
+{
+  clear_form (form);
+  g_hash_table_unref (form->values);
+  g_object_unref (form->inputs);
+  g_strfreev (form->environment);
+  g_free (form);
+}
+
+/* Takes @id. */
+static void
+select_form (InfJobDraft *self, char *id)
+{
+  inf_set_string (&self->id, id);
+  self->form = g_hash_table_lookup (self->forms, id);
+  if (self->form)
+    return;
+  self->form = g_new (InfJobForm, 1);
+  *self->form = (InfJobForm){ g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free),
+                              g_list_store_new (INF_TYPE_INPUT_FILE), g_get_environ () };
+  g_hash_table_insert (self->forms, g_strdup (id), self->form);
 }
 
 /* Makes the first input the main input of the task. */
@@ -444,13 +514,8 @@ inf_job_draft_finalize (GObject *object)
 {
   InfJobDraft *self = INF_JOB_DRAFT (object);
 
-  remove_all_inputs (self);
-  g_object_unref (self->inputs);
-  g_strfreev (self->environment);
-  g_free (self->script_problem);
-  g_free (self->script_notice);
   g_ptr_array_unref (self->tasks);
-  g_hash_table_unref (self->values);
+  g_hash_table_unref (self->forms);
   g_hash_table_unref (self->errors);
   g_clear_pointer (&self->spec, inf_record_unref);
   g_free (self->problem);
@@ -473,11 +538,9 @@ static void
 inf_job_draft_init (InfJobDraft *self)
 {
   self->tasks = g_ptr_array_new ();
-  self->id = g_strdup ("");
-  self->values = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  self->forms = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)free_form);
   self->errors = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-  self->inputs = g_list_store_new (INF_TYPE_INPUT_FILE);
-  self->environment = g_get_environ ();
+  select_form (self, g_strdup (""));
 }
 
 /* @tasks is an array of #InfTask. The first call selects the first task. */
@@ -492,23 +555,16 @@ inf_job_draft_set_tasks (InfJobDraft *self, GPtrArray *tasks)
     inf_job_draft_select (self, tasks->len ? ((InfTask *)tasks->pdata[0])->id : "own");
 }
 
-/* @id is "builtin:NAME", "installed:NAME" or "own". Inputs and general settings stay. */
+/* @id is "builtin:NAME", "installed:NAME" or "own". Each has its own form. */
 void
 inf_job_draft_select (InfJobDraft *self, const char *id)
 {
   if (g_str_equal (self->id, id))
     return;
-  g_free (self->id);
-  self->id = g_strdup (id);
-  const InfTask *task = inf_job_draft_get_task (self);
-  /* The script's directives must be read again if it is to run after all. */
-  if (is_script (self) || self->script_problem)
-    g_hash_table_remove (self->values, "program");
-  forget_script (self);
-  g_hash_table_remove (self->values, "args");
-  g_hash_table_remove (self->values, "commands");
-  set_value (self, "internet", task && task->uses_internet ? "true" : "");
-  connect_input (self);
+  /* A script that is still being read would never be loaded. */
+  if (self->form->script_problem)
+    clear_form (self->form);
+  select_form (self, g_strdup (id));
   update (self);
 }
 
@@ -525,32 +581,86 @@ inf_job_draft_get_task (InfJobDraft *self)
 const char *
 inf_job_draft_get (InfJobDraft *self, const char *field)
 {
-  const char *text = g_hash_table_lookup (self->values, field);
+  const char *text = g_hash_table_lookup (self->form->values, field);
   const InfTaskParameter *parameter = find_parameter (self, field);
+  const InfTask *task = inf_job_draft_get_task (self);
 
   if (text)
     return text;
   if (parameter)
     return parameter->initial;
   if (g_str_equal (field, "activate"))
-    return inf_activation_get_prefix ((const char *const *)self->environment) ?: "";
-  if (g_str_equal (field, "checkpoint-interval-us"))
-    return DEFAULT_CHECKPOINT_MINUTES;
+    return inf_activation_get_prefix ((const char *const *)self->form->environment) ?: "";
+  if (g_str_equal (field, "internet") && task && task->uses_internet)
+    return "*";
   return g_str_equal (field, "time-limit-us") ? DEFAULT_MINUTES : "";
 }
 
+/* Returns (transfer full) the path that "program" refers to, or else its text. */
+char *
+inf_job_draft_dup_program (InfJobDraft *self)
+{
+  const char *text = inf_job_draft_get (self, "program");
+  const char *folder = inf_job_draft_get (self, "folder");
+
+  if (*text && self->form->loaded_program)
+    return g_strdup (self->form->loaded_program);
+  if (g_str_has_prefix (text, "~/"))
+    return g_canonicalize_filename (text + 2, g_get_home_dir ());
+  g_autofree char *path = *folder ? g_canonicalize_filename (text, folder) : NULL;
+  return g_strdup (
+      path && (strchr (text, '/') || g_file_test (path, G_FILE_TEST_IS_REGULAR)) ? path : text);
+}
+
+static void
+set_program (InfJobDraft *self, const char *text)
+{
+  g_autofree char *folder = g_strdup (inf_job_draft_get (self, "folder"));
+
+  if (is_script (self))
+    clear_form (self->form);
+  g_clear_pointer (&self->form->loaded_program, g_free);
+  g_clear_pointer (&self->form->script_problem, g_free);
+  set_value (self, "folder", folder);
+  set_value (self, "program", text);
+}
+
+/* Another project folder starts a new job, and so does another program after a job script. */
 void
 inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
 {
   if (g_str_equal (inf_job_draft_get (self, field), text))
     return;
-  gboolean is_program = g_str_equal (field, "program");
-  set_value (self, field, text);
+  gboolean is_folder = g_str_equal (field, "folder"), is_program = g_str_equal (field, "program");
+
+  if (is_folder && (self->form->is_loaded || *inf_job_draft_get (self, field)))
+    clear_form (self->form);
   if (is_program)
-    forget_script (self);
+    set_program (self, text);
+  else
+    set_value (self, field, text);
   update (self);
-  if (is_program && *text == '/' && inf_batch_script_is_script (text))
+  g_autofree char *program = inf_job_draft_dup_program (self);
+  if ((is_folder || is_program) && *program == '/' && inf_batch_script_is_script (program))
     g_signal_emit (self, script_chosen_signal, 0);
+}
+
+/* Restores the defaults of the advanced settings, including those that have no row. */
+void
+inf_job_draft_reset_advanced (InfJobDraft *self)
+{
+  for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
+    if (has_advanced_setting (self, inf_job_spec_type.fields[i].name))
+      g_hash_table_remove (self->form->values, inf_job_spec_type.fields[i].name);
+  update (self);
+}
+
+/* Empties @form, which need not be the selected one. */
+void
+inf_job_draft_clear (InfJobDraft *self, InfJobForm *form)
+{
+  clear_form (form);
+  update (self);
 }
 
 /* Makes the job script at @path the program, but blocks the job with @problem until the script is
@@ -559,9 +669,8 @@ void
 inf_job_draft_hold_script (InfJobDraft *self, const char *path, const char *problem)
 {
   inf_job_draft_select (self, "own");
-  set_value (self, "program", path);
-  forget_script (self);
-  self->script_problem = g_strdup (problem);
+  set_program (self, path);
+  self->form->script_problem = g_strdup (problem);
   update (self);
 }
 
@@ -589,20 +698,21 @@ inf_job_draft_is_excluded (InfJobDraft *self, const char *field)
 GListModel *
 inf_job_draft_get_inputs (InfJobDraft *self)
 {
-  return G_LIST_MODEL (self->inputs);
+  return G_LIST_MODEL (self->form->inputs);
 }
 
-/* @path is absolute, and in UTF-8. A built-in task reads one file, so @path replaces it. The job
- * starts in the folder that contains the first input. */
+/* @path is absolute, and in UTF-8. A built-in task reads one file, so @path replaces it. Without
+ * a project folder, the job starts in the folder that contains the first input. */
 void
 inf_job_draft_add_input (InfJobDraft *self, const char *path)
 {
   g_autofree char *folder = g_path_get_dirname (path);
+  const char *project = inf_job_draft_get (self, "folder");
 
   if (inf_job_draft_get_task (self))
-    remove_all_inputs (self);
-  if (count_inputs (self) == 0)
-    set_value (self, "working-dir", folder);
+    remove_all_inputs (self->form);
+  if (*project || count_inputs (self) == 0)
+    set_value (self, "working-dir", *project ? project : folder);
   const char *working_dir = inf_job_draft_get (self, "working-dir");
   g_autofree char *name = inf_job_folder_name_input (*working_dir ? working_dir : folder, path);
   if (!find_input (self, path, NULL))
@@ -622,7 +732,7 @@ inf_job_draft_remove_input (InfJobDraft *self, InfInputFile *input)
 void
 inf_job_draft_clear_inputs (InfJobDraft *self)
 {
-  remove_all_inputs (self);
+  remove_all_inputs (self->form);
   connect_input (self);
   update (self);
 }
@@ -635,7 +745,6 @@ read_id (InfJobDraft *self, const InfJobSpec *spec)
     return g_strconcat ("builtin:", spec->program, NULL);
   if (spec->kind == INF_PROGRAM_INSTALLED && !spec->image)
     return g_strconcat ("installed:", spec->program, NULL);
-  set_value (self, "program", spec->program);
   return g_strdup ("own");
 }
 
@@ -668,7 +777,7 @@ read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, const char
 {
   const char *file = inf_task_parameter_get_file (parameter, value);
 
-  if (g_hash_table_contains (self->values, parameter->id)
+  if (g_hash_table_contains (self->form->values, parameter->id)
       || (parameter->type == INF_TASK_FILE) != (file != NULL))
     return FALSE;
   if (!file || parameter == inf_job_draft_get_task (self)->input)
@@ -712,53 +821,100 @@ read_task_arguments (InfJobDraft *self, const InfTask *task, const InfJobSpec *s
   g_autoptr (GVariant) others = g_variant_ref_sink (g_variant_builder_end (&builder));
   g_autofree char *text
       = inf_job_field_format (inf_record_find_field (&inf_job_spec_type, "args"), others);
-  g_hash_table_remove (self->values, "args");
+  g_hash_table_remove (self->form->values, "args");
   if (*text)
     set_value (self, "args", text);
   /* As in infinityd, an input that no argument names is the main input. */
-  else if (task->input && !g_hash_table_contains (self->values, task->input->id)
-           && !(task->generator && g_hash_table_contains (self->values, task->generator->id)))
+  else if (task->input && !g_hash_table_contains (self->form->values, task->input->id)
+           && !(task->generator && g_hash_table_contains (self->form->values, task->generator->id)))
     connect_input (self);
 }
 
-/* Replaces the contents with @spec, an untrusted job specification. The tasks must be set. */
+/* Returns whether selecting the working directory of @spec as the project folder has the same
+ * effect. A working directory alone must never be sent; only inputs are reviewed. */
+static gboolean
+has_project_folder (const InfJobSpec *spec)
+{
+  const InfJobInput *first = spec->inputs->len > 0 ? spec->inputs->pdata[0] : NULL;
+
+  return first && spec->to && g_path_is_absolute (spec->to)
+         && g_strcmp0 (spec->working_dir, spec->to) == 0 && g_strcmp0 (first->path, spec->to) == 0
+         && g_strcmp0 (first->name, INF_JOB_INPUT_TOP) == 0
+         && !inf_project_folder_is_general (spec->to);
+}
+
+/* Reverses write_interpreter() for a file in the project folder, so that selecting another
+ * environment also selects its interpreter. Returns %NULL if that would change the job. */
+static InfJobSpec *
+strip_interpreter (const InfJobSpec *spec)
+{
+  const char *file = spec->args[0];
+  const char *interpreter = file ? inf_job_draft_find_interpreter (file) : NULL;
+
+  if (!interpreter || spec->is_batch || !inf_job_path_is_safe (file)
+      || !inf_activation_is_used (spec))
+    return NULL;
+  g_autofree char *path = g_build_filename (spec->working_dir, file, NULL);
+  g_autoptr (InfJobSpec) copy = inf_record_copy (&inf_job_spec_type, spec);
+
+  inf_set_string (&copy->program, g_strdup (interpreter));
+  if (!g_file_test (path, G_FILE_TEST_IS_REGULAR) || g_file_test (path, G_FILE_TEST_IS_EXECUTABLE)
+      || !inf_activation_resolve_programs (copy, NULL)
+      || !g_str_equal (copy->program, spec->program))
+    return NULL;
+  inf_set_string (&copy->program, g_steal_pointer (&path));
+  inf_set_strv (&copy->args, g_strdupv (spec->args + 1));
+  return g_steal_pointer (&copy);
+}
+
+/* Selects the form for the untrusted @spec, and replaces its contents. The tasks must be set. */
 void
 inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
 {
-  g_hash_table_remove_all (self->values);
-  forget_script (self);
-  self->script_notice = g_strdup (spec->script_notice);
-  remove_all_inputs (self);
-  g_free (self->id);
-  self->id = read_id (self, spec);
-  inf_set_strv (&self->environment,
-                spec->software_env[0] ? g_strdupv (spec->software_env) : g_get_environ ());
+  select_form (self, read_id (self, spec));
+  g_autoptr (InfJobSpec) defaults = inf_record_new (&inf_job_spec_type);
+  const InfTask *task = inf_job_draft_get_task (self);
+  gboolean has_folder = !task && has_project_folder (spec);
+  g_autoptr (InfJobSpec) stripped = has_folder ? strip_interpreter (spec) : NULL;
+
+  spec = stripped ?: spec;
+  clear_form (self->form);
+  self->form->is_loaded = TRUE;
+  self->form->loaded_program = g_strdup (spec->program);
+  self->form->script_notice = g_strdup (spec->script_notice);
+  if (g_str_equal (self->id, "own"))
+    set_value (self, "program",
+               (has_folder ? inf_path_get_below (spec->program, spec->to) : NULL) ?: spec->program);
+  if (spec->software_env[0])
+    inf_set_strv (&self->form->environment, g_strdupv (spec->software_env));
   /* The user may switch such a job to this machine's software. */
   if (!inf_activation_is_used (spec) && g_getenv ("PATH"))
-    self->environment = g_environ_setenv (self->environment, "PATH", g_getenv ("PATH"), FALSE);
+    self->form->environment
+        = g_environ_setenv (self->form->environment, "PATH", g_getenv ("PATH"), FALSE);
   if (spec->activate)
     set_value (self, "activate", spec->activate);
   if (spec->working_dir)
-    set_value (self, "working-dir", spec->working_dir);
+    set_value (self, has_folder ? "folder" : "working-dir", spec->working_dir);
   for (guint i = 0; i < inf_job_spec_type.n_fields; i++)
     {
       const InfField *field = &inf_job_spec_type.fields[i];
 
-      if (g_strv_contains (not_settings, field->name))
+      if (g_strv_contains (not_settings, field->name)
+          || (has_folder && g_str_equal (field->name, "to")))
         continue;
       g_autoptr (GVariant) value = inf_field_get (field, spec);
+      g_autoptr (GVariant) initial = inf_field_get (field, defaults);
       g_autofree char *text = inf_job_field_format (field, value);
-      if (*text)
+      if (!g_variant_equal (value, initial))
         set_value (self, field->name, text);
     }
-  for (guint i = 0; i < spec->inputs->len; i++)
+  for (guint i = has_folder ? 1 : 0; i < spec->inputs->len; i++)
     {
       const InfJobInput *input = spec->inputs->pdata[i];
 
       append_input (self, input->name ?: "", input->path ?: "");
     }
 
-  const InfTask *task = inf_job_draft_get_task (self);
   /* Without a number of processes, omitted counts mean 1, as on the command line. */
   if (spec->ranks == 0 && inf_host_slots_count ((const char *const *)spec->hosts) == 0)
     {
@@ -767,18 +923,16 @@ inf_job_draft_load (InfJobDraft *self, const InfJobSpec *spec)
       if (!spec->has_nodes && !spec->hosts[0] && !(task && task->uses_all_nodes))
         set_value (self, "nodes", "1");
     }
-  /* The form shows this only for the user's own program, which must not inherit it. */
-  if (!g_str_equal (self->id, "own"))
-    g_hash_table_remove (self->values, "no-software");
   if (task)
     {
       read_task_arguments (self, task, spec);
-      /* Tasks always have separate folders; a program selected later must not inherit that. */
-      g_hash_table_remove (self->values, "separate-folders");
-      if (task->uses_internet && !spec->has_internet)
-        set_value (self, "internet", "true");
+      /* This is the default for tasks, so it needs no mention. */
+      g_hash_table_remove (self->form->values, "separate-folders");
+      if (task->uses_internet && spec->has_internet)
+        set_value (self, "internet", spec->internet ?: "");
     }
-  self->lacks_stdin = spec->needs_stdin;
+  if (spec->needs_stdin)
+    set_value (self, "needs-stdin", "true");
   update (self);
 }
 

@@ -9,13 +9,25 @@
 #define INF_TYPE_JOB_DRAFT (inf_job_draft_get_type ())
 G_DECLARE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF, JOB_DRAFT, InfItem)
 
+/* The contents of the form for one kind of job. */
+typedef struct
+{
+  GHashTable *values;   /* field to text */
+  GListStore *inputs;   /* InfInputFile */
+  char **environment;   /* of this app, or of the job that is being edited */
+  char *loaded_program; /* as it was reviewed, whatever its text would mean; or NULL */
+  char *script_problem; /* why the program, a job script, cannot run; or NULL */
+  char *script_notice;  /* its ignored directives, or NULL */
+  gboolean is_loaded;   /* from a job file, a job script or another job, and only for that job */
+} InfJobForm;
+
 /**
  * InfJobDraft:
  *
  * The contents of the New Job form, as typed, and the job specification that results from them.
  *
- * A field is a field of the job spec, or "parameter:NAME". "program" is the name or path of the
- * user's own program, and "activate" is its conda environment or venv.
+ * A field is a field of the job spec, "parameter:NAME", or "folder", the project folder. "program"
+ * is the name or path of the user's own program, and "activate" is its conda environment or venv.
  * The value of a task's main input is the name of one of the inputs; other file
  * parameters hold a local path.
  *
@@ -25,13 +37,10 @@ struct _InfJobDraft
 {
   InfItem parent_instance;
 
-  GPtrArray *tasks;   /* InfTask */
-  char *id;           /* "builtin:NAME", "installed:NAME", "own", or "" before the tasks are set */
-  GHashTable *values; /* field to text */
-  GListStore *inputs; /* InfInputFile */
-  char **environment; /* of this app, or of the job that is being edited */
-  char *script_problem; /* why the program, a job script, cannot run; or NULL */
-  char *script_notice;  /* its ignored directives, or NULL */
+  GPtrArray *tasks;  /* InfTask */
+  char *id;          /* "builtin:NAME", "installed:NAME", "own", or "" before the tasks are set */
+  GHashTable *forms; /* id to InfJobForm */
+  InfJobForm *form;  /* the selected one */
 
   /* Set by update(). */
   GHashTable *errors; /* field to message */
@@ -39,17 +48,18 @@ struct _InfJobDraft
   InfJobSpec *spec;
 
   char *task;             /* a copy of the id */
+  gboolean is_program;    /* whether it runs anything but a built-in task */
   gboolean is_own;        /* whether it runs the user's own program */
   gboolean activates;     /* whether it runs the user's software, not the hosts' or an image */
   gboolean has_arguments; /* whether the arguments need a row */
   gboolean takes_files;
-  gboolean takes_folders;
   gboolean has_inputs;
   gboolean generates_input;
   char *use_generator;  /* the label of the button that drops the file, or NULL */
   gboolean lacks_stdin; /* whether it is a copy of a job that read standard input */
   char *summary;        /* of the advanced settings */
-  char *script_status;  /* what the form took from a job script; empty for other programs */
+  gboolean can_reset;
+  char *script_status; /* what the form took from a job script; empty for other programs */
 };
 
 void inf_job_draft_set_tasks (InfJobDraft *self, GPtrArray *tasks);
@@ -58,6 +68,10 @@ const InfTask *inf_job_draft_get_task (InfJobDraft *self);
 
 const char *inf_job_draft_get (InfJobDraft *self, const char *field);
 void inf_job_draft_set (InfJobDraft *self, const char *field, const char *text);
+char *inf_job_draft_dup_program (InfJobDraft *self);
+const char *inf_job_draft_find_interpreter (const char *path);
+void inf_job_draft_reset_advanced (InfJobDraft *self);
+void inf_job_draft_clear (InfJobDraft *self, InfJobForm *form);
 const char *inf_job_draft_get_error (InfJobDraft *self, const char *field);
 gboolean inf_job_draft_is_excluded (InfJobDraft *self, const char *field);
 

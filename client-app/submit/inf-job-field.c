@@ -11,7 +11,8 @@
  * type and unit. Only syntax is checked here. infinityd validates the job when it plans it. */
 
 #define MINUTE_US (G_GUINT64_CONSTANT (60) * G_USEC_PER_SEC)
-#define SEPARATOR " : "
+/* Matches a "~" that stands for the home folder, skipping quoted text. */
+#define TILDE "('[^']*'|\"(\\\\.|[^\"\\\\])*\"|\\\\.)(*SKIP)(*FAIL)|(?<![^\\s=])~(?=/)"
 
 static gpointer
 fail (char **ret_error, const char *message)
@@ -32,58 +33,25 @@ static char **
 split_arguments (const char *text)
 {
   g_autoptr (GError) error = NULL;
+  g_autoptr (GRegex) tilde = g_regex_new (TILDE, 0, 0, NULL);
+  g_autofree char *home = g_shell_quote (g_get_home_dir ());
+  g_autofree char *expanded = g_regex_replace_literal (tilde, text, -1, 0, home, 0, NULL);
   char **arguments;
 
-  if (g_shell_parse_argv (text, NULL, &arguments, &error))
+  if (g_shell_parse_argv (expanded ?: text, NULL, &arguments, &error))
     return arguments;
   return error->code == G_SHELL_ERROR_EMPTY_STRING ? g_new0 (char *, 1) : NULL;
 }
 
-/* A lone ":" is quoted. Otherwise the arguments in a job file could add a program, and so send a
- * file that the user was not asked about. */
 static void
 append_argument (GString *text, const char *argument)
 {
   gboolean is_plain
-      = *argument && !g_str_equal (argument, ":")
+      = *argument
         && !argument[strspn (argument, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-_=+./:,@%*")];
   g_autofree char *quoted = is_plain ? g_strdup (argument) : g_shell_quote (argument);
 
   g_string_append_printf (text, "%s%s", text->len ? " " : "", quoted);
-}
-
-static void
-append_arguments (GString *text, GVariant *list)
-{
-  g_autofree const char **arguments = g_variant_get_strv (list, NULL);
-
-  for (const char **argument = arguments; *argument; argument++)
-    append_argument (text, *argument);
-}
-
-static GVariant *
-parse_commands (const char *text)
-{
-  g_auto (GVariantBuilder) commands = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
-  const char *start = text, *end = text;
-
-  while (end)
-    {
-      end = strstr (end + 1, SEPARATOR);
-      g_autofree char *command = end ? g_strndup (start, end - start) : g_strdup (start);
-      g_auto (GStrv) argv = split_arguments (command);
-      guint64 ranks;
-
-      if (!argv && end) /* the separator is inside quotation marks */
-        continue;
-      if (!argv || g_strv_length (argv) < 3 || !g_str_equal (argv[0], "-n")
-          || !g_ascii_string_to_unsigned (argv[1], 10, 1, G_MAXINT32, &ranks, NULL))
-        return NULL;
-      g_variant_builder_add (&commands, "(us^as)", (guint32)ranks, argv[2], argv + 3);
-      if (end)
-        start = end = end + strlen (SEPARATOR) - 1;
-    }
-  return g_variant_builder_end (&commands);
 }
 
 static GVariant *
@@ -103,7 +71,7 @@ parse_price (const char *text)
  * @text: not empty
  * @ret_error: (out): on failure, a translated sentence
  *
- * Returns: (transfer floating) (nullable): the value for the job specification
+ * Returns: (nullable): the value for the job specification; pass it to g_variant_take_ref()
  */
 GVariant *
 inf_job_field_parse (const InfField *field, const char *text, char **ret_error)
@@ -117,10 +85,9 @@ inf_job_field_parse (const InfField *field, const char *text, char **ret_error)
     return (arguments = split_arguments (text))
                ? g_variant_new ("^as", arguments)
                : fail (ret_error, _ ("A closing quotation mark is missing."));
+  /* No row edits such a field, so the text is from inf_job_field_format(). */
   if (field->record)
-    return parse_commands (text)
-               ?: fail (ret_error,
-                        _ ("Start each entry with -n, the number of processes, and a program."));
+    return g_variant_parse (NULL, text, NULL, NULL, NULL);
   if (field->type == &inf_field_boolean)
     return g_variant_new_boolean (inf_job_field_is_on (text));
   /* This switch can also hold a list of domains. */
@@ -134,7 +101,7 @@ inf_job_field_parse (const InfField *field, const char *text, char **ret_error)
     return parse_price (text)
                ?: fail (ret_error,
                         _ ("Enter a price greater than zero, or leave empty for no limit."));
-  if (field->unit == INF_UNIT_MICROSECONDS)
+  if (field->offset == offsetof (InfJobSpec, time_limit_us))
     return g_variant_new_uint64 (g_ascii_strtoull (text, NULL, 10) * MINUTE_US);
   if (field->unit == INF_UNIT_BYTES)
     return inf_size_text_parse (text, &size_bytes)
@@ -145,27 +112,11 @@ inf_job_field_parse (const InfField *field, const char *text, char **ret_error)
   return inf_field_parse_integer (field, text, &error) ?: fail (ret_error, error->message);
 }
 
-static void
-append_commands (GString *text, GVariant *commands)
-{
-  for (gsize i = 0; i < g_variant_n_children (commands); i++)
-    {
-      g_autoptr (GVariant) arguments = NULL;
-      const char *program;
-      guint32 ranks;
-
-      g_variant_get_child (commands, i, "(u&s@as)", &ranks, &program, &arguments);
-      g_string_append_printf (text, "%s-n %u", i > 0 ? SEPARATOR : "", ranks);
-      append_argument (text, program);
-      append_arguments (text, arguments);
-    }
-}
-
 /**
  * inf_job_field_format:
  * @value: of the type of @field
  *
- * The inverse of inf_job_field_parse(), except that a time is rounded up to whole minutes.
+ * The inverse of inf_job_field_parse(), except that the time limit is rounded up to minutes.
  *
  * Returns: (transfer full): "" if @value is zero
  */
@@ -175,16 +126,20 @@ inf_job_field_format (const InfField *field, GVariant *value)
   guint64 number = field->type == &inf_field_uint64 ? g_variant_get_uint64 (value) : 0;
   char buffer[G_ASCII_DTOSTR_BUF_SIZE];
 
-  if (g_variant_is_container (value))
+  if (field->record)
+    return g_variant_print (value, TRUE);
+  if (field->type == &inf_field_strv)
     {
+      g_autofree const char **arguments = g_variant_get_strv (value, NULL);
       GString *text = g_string_new (NULL);
 
-      (field->record ? append_commands : append_arguments) (text, value);
+      for (const char **argument = arguments; *argument; argument++)
+        append_argument (text, *argument);
       return g_string_free (text, FALSE);
     }
   if (*field->type->signature == 's')
     return g_variant_dup_string (value, NULL);
-  if (number > 0 && field->unit == INF_UNIT_MICROSECONDS)
+  if (number > 0 && field->offset == offsetof (InfJobSpec, time_limit_us))
     return g_strdup_printf ("%" G_GUINT64_FORMAT, (number - 1) / MINUTE_US + 1);
   if (number > 0 && field->unit == INF_UNIT_BYTES)
     return inf_size_text_format (number);

@@ -12,6 +12,7 @@
 typedef struct
 {
   char *path;
+  char *folder;
   InfJobSpec *spec;
   GString *risks; /* one line for each path that needs confirmation */
 } Opening;
@@ -22,18 +23,20 @@ opening_free (gpointer data)
   Opening *opening = data;
 
   g_free (opening->path);
+  g_free (opening->folder);
   inf_record_unref (opening->spec);
   g_string_free (opening->risks, TRUE);
   g_free (opening);
 }
 
 static InfJobSpec *
-read_job (const char *path, GError **error)
+read_job (const char *path, const char *folder, GError **error)
 {
   if (g_str_has_suffix (path, INF_JOB_FILE_SUFFIX) || !inf_batch_script_is_script (path))
     return inf_job_paths_read_file (path, error);
   g_autoptr (InfJobSpec) spec = inf_record_new (&inf_job_spec_type);
   inf_set_string (&spec->program, g_strdup (path));
+  spec->working_dir = g_strdup (folder);
   return inf_batch_script_apply (spec, path, &spec->script_notice, error) ? g_steal_pointer (&spec)
                                                                           : NULL;
 }
@@ -45,13 +48,16 @@ read_and_review (GTask *task, gpointer source, gpointer data, GCancellable *canc
   GError *error = NULL;
   guint n_risks = 0;
 
-  opening->spec = read_job (opening->path, &error);
+  opening->spec = read_job (opening->path, opening->folder, &error);
   if (!opening->spec)
     {
       g_task_return_error (task, error);
       return;
     }
-  g_autoptr (GPtrArray) paths = inf_job_paths_list (opening->path, opening->spec, NULL);
+  /* A script in a subfolder may use the whole project, like one at the top. */
+  g_autofree char *top
+      = opening->folder ? g_build_filename (opening->folder, "script", NULL) : NULL;
+  g_autoptr (GPtrArray) paths = inf_job_paths_list (top ?: opening->path, opening->spec, NULL);
   for (guint i = 0; i < paths->len; i++)
     {
       const InfJobPath *path = paths->pdata[i];
@@ -121,19 +127,20 @@ on_reviewed (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_job_file_open_async:
+ * @folder: (nullable): where a job script starts, instead of in its own folder
  *
  * Reads an untrusted job file or job script. If it uses paths that may be private, asks the user
  * first.
  */
 void
-inf_job_file_open_async (GtkWidget *parent, const char *path, GAsyncReadyCallback callback,
-                         gpointer user_data)
+inf_job_file_open_async (GtkWidget *parent, const char *path, const char *folder,
+                         GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (parent, NULL, callback, user_data);
   g_autoptr (GTask) review = g_task_new (NULL, NULL, on_reviewed, task);
   Opening *opening = g_new (Opening, 1);
 
-  *opening = (Opening){ g_strdup (path), NULL, g_string_new (NULL) };
+  *opening = (Opening){ g_strdup (path), g_strdup (folder), NULL, g_string_new (NULL) };
   g_task_set_task_data (task, opening, opening_free);
   g_task_set_task_data (review, opening, NULL);
   g_task_run_in_thread (review, read_and_review);

@@ -4,6 +4,6 @@
 
 #include <gtk/gtk.h>
 
-void inf_job_file_open_async (GtkWidget *parent, const char *path, GAsyncReadyCallback callback,
-                              gpointer user_data);
+void inf_job_file_open_async (GtkWidget *parent, const char *path, const char *folder,
+                              GAsyncReadyCallback callback, gpointer user_data);
 InfJobSpec *inf_job_file_open_finish (GAsyncResult *result, GError **error);

@@ -12,10 +12,13 @@ G_DEFINE_FINAL_TYPE (InfPlanSummary, inf_plan_summary, INF_TYPE_ITEM)
 static const InfField fields[] = {
   { "title", INF_STRING (InfPlanText, title) },
   { "detail", INF_STRING (InfPlanText, detail) },
+  { "unusable", INF_STRING (InfPlanText, unusable) },
   { "warning", INF_STRING (InfPlanText, warning) },
   { "button", INF_STRING (InfPlanText, button) },
   { "button-field", INF_STRING (InfPlanText, button_field) },
   { "button-value", INF_STRING (InfPlanText, button_value) },
+  { "invites", INF_BOOLEAN (InfPlanText, invites) },
+  { "queues", INF_BOOLEAN (InfPlanText, queues) },
   { "can-run", INF_BOOLEAN (InfPlanText, can_run) },
   { "nodes", INF_UINT32 (InfPlanText, n_nodes), .initial = 1 },
   { "is-outdated", INF_BOOLEAN (InfPlanText, is_outdated) },
@@ -81,10 +84,10 @@ describe_cost (const InfPlanView *plan)
     }
   g_autofree char *price = inf_ui_format_price (price_ucredits);
   g_autofree char *most = inf_ui_format_credits (MIN (plan->worst_case, G_MAXINT64));
-  g_autofree char *slots = g_strdup_printf (ngettext ("%u slot", "%u slots", n_slots), n_slots);
+  g_autofree char *slots = g_strdup_printf (ngettext ("%u core", "%u cores", n_slots), n_slots);
   if (price_ucredits == 0)
     return g_strdup_printf ("%s · %s", price, slots);
-  /* Translators: price per second, maximum cost in credits, number of slots */
+  /* Translators: price per second, maximum cost in credits, number of cores */
   return g_strdup_printf (_ ("%s · at most %s · %s"), price, most, slots);
 }
 
@@ -102,12 +105,20 @@ describe_warnings (const InfPlanView *plan)
                        duration);
     }
   if (plan->has_separate_folders)
-    g_string_append_printf (text, "%s%s", text->len ? " " : "",
-                            _ ("The hosts have separate folders: ranks cannot read files written"
-                               " on other hosts or share a file with MPI-IO."));
+    g_string_append_printf (
+        text, "%s%s", text->len ? " " : "",
+        _ ("The nodes have separate folders: processes cannot read files written"
+           " on other nodes or share a file with MPI-IO."));
   if (plan->is_on_submitter)
     g_string_append_printf (text, "%s%s", text->len ? " " : "",
                             _ ("This node is one of the hosts. Keep it on until the job ends."));
+  if (plan->large_result_bytes > 0)
+    {
+      g_autofree char *size = inf_ui_format_size (plan->large_result_bytes);
+
+      g_string_append (text, text->len ? " " : "");
+      g_string_append_printf (text, _ ("The result will need about %s of disk space."), size);
+    }
   return g_string_free (text, FALSE);
 }
 
@@ -140,7 +151,7 @@ suggest_change (Button *button, const InfCause *cause)
   if (value == 0)
     return;
   if (cause->remedy == INF_REMEDY_SLOTS)
-    set_button (button, g_strdup_printf (ngettext ("Use %u Slot", "Use %u Slots", count), count),
+    set_button (button, g_strdup_printf (ngettext ("Use %u Core", "Use %u Cores", count), count),
                 "slots", g_variant_new_uint32 (count));
   else if (cause->remedy == INF_REMEDY_NODES)
     set_button (button, g_strdup_printf (ngettext ("Use %u Node", "Use %u Nodes", count), count),
@@ -164,16 +175,19 @@ show_impossible (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec
 {
   g_autofree char *translated = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_SENTENCE);
   Button button = { 0 };
+  gboolean lacks_nodes = inf_cause_is (plan->cause, INF_CAUSE_TOO_FEW_HOSTS)
+                         || inf_cause_is (plan->cause, INF_CAUSE_TOO_MANY_RANKS);
 
-  text->can_run = spec->wait_for_hosts;
-  text->n_nodes = MAX (spec->nodes, 1);
-  text->title = text->can_run ? _ ("The job will be queued until it can run")
-                              : _ ("The job cannot run now");
-  text->detail = translated ? translated : plan->reason;
   suggest_change (&button, plan->cause);
-  if (!button.label && !text->can_run)
-    set_button (&button, g_strdup (_ ("Queue Job")), "wait-for-hosts",
-                g_variant_new_boolean (TRUE));
+  text->invites = lacks_nodes && !button.label && self->is_alone;
+  if (text->invites)
+    button.label = g_strdup (_ ("Invite"));
+  /* Nodes may come online later. */
+  text->can_run = text->queues = spec->wait_for_hosts || (lacks_nodes && !button.label);
+  text->n_nodes = MAX (spec->nodes, 1);
+  text->title
+      = text->invites ? _ ("This grid has no other nodes yet") : _ ("The job cannot run now");
+  text->detail = translated ? translated : plan->reason;
   text->button = button.label;
   text->button_field = button.field;
   text->button_value = button.value;
@@ -187,15 +201,25 @@ void
 inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan, const InfJobSpec *spec)
 {
   g_autofree char *warning = describe_warnings (plan);
-  InfPlanText text = { .warning = warning, .available = self->text.available };
+  g_autofree char *unusable = inf_cause_list_unusable (plan->cause, "\n");
+  InfPlanText text
+      = { .unusable = unusable, .warning = warning, .available = self->text.available };
 
-  if (!plan->is_possible || plan->cause || plan->hosts->len == 0)
+  if (inf_cause_is (plan->cause, INF_CAUSE_UNSUITABLE_INPUT))
+    {
+      g_autofree char *reason = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_SUMMARY);
+
+      inf_plan_summary_set_message (self, _ ("The job cannot run"), reason, "");
+      return;
+    }
+  if (!plan->is_possible || plan->hosts->len == 0)
     {
       show_impossible (self, plan, spec, &text);
       return;
     }
   g_autofree char *title = describe_hosts (plan->hosts), *cost = describe_cost (plan);
-  text.title = title;
+  text.title = plan->is_busy ? _ ("The job will start when other jobs end") : title;
+  text.queues = plan->is_busy;
   text.detail = cost;
   text.can_run = TRUE;
   text.n_nodes = plan->hosts->len;

@@ -11,11 +11,14 @@ typedef struct
 {
   const char *title;
   const char *detail;
+  const char *unusable; /* a line for each node that the job cannot use */
   const char *warning;
   const char *button;       /* the label of a button that helps, or empty */
   const char *button_field; /* the field of the draft that it sets, or empty */
   const char *button_value;
+  gboolean invites; /* whether that button invites nodes */
   gboolean can_run;
+  gboolean queues;       /* whether the job would wait for nodes */
   guint n_nodes;         /* how many the job asks for or gets */
   gboolean is_outdated;  /* the job was edited, and is being planned again */
   const char *available; /* what the grid has free */
@@ -31,7 +34,8 @@ struct _InfPlanSummary
 {
   InfItem parent_instance;
 
-  InfPlanText text; /* change it with inf_item_set_record() */
+  InfPlanText text;  /* change it with inf_item_set_record() */
+  gboolean is_alone; /* whether the grid has no other node; applies to the next plan */
 };
 
 void inf_plan_summary_set_plan (InfPlanSummary *self, const InfPlanView *plan,

@@ -186,6 +186,7 @@ set_peers (InfPlanner *self, GVariant *peers)
   /* Translators: number of nodes, number of their free processor cores */
   g_autofree char *available = g_strdup_printf (
       ngettext ("%u available · %u core", "%u available · %u cores", n_slots), n_hosts, n_slots);
+  self->summary->is_alone = all && all->len <= 1;
   InfPlanText text = self->summary->text;
   text.available = n_hosts == 0 ? _ ("None available") : available;
   inf_item_set_record (self->summary, &text);

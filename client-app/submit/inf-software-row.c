@@ -1,6 +1,5 @@
 #include "client-app/submit/inf-software-row.h"
 
-#include "common/views/inf-plan-view.h"
 #include "libinfinity/inf-copy-op.h"
 #include "libinfinity/inf-reply.h"
 #include "widgets/inf-accessible.h"
@@ -18,6 +17,8 @@
  *
  * Shows what software a job would send and how large it is, from Jobs1.Preview. It expands to the
  * parts of the software and the variables that are passed on.
+ *
+ * Emits "changed" when a preview is requested, and when the reply arrives.
  */
 struct _InfSoftwareRow
 {
@@ -26,7 +27,8 @@ struct _InfSoftwareRow
   InfService *service;
   GVariant *request; /* the keys of the job that affect its software, or NULL */
   guint timeout_id;
-  InfCopyOp *preview; /* NULL unless the reply for `request` is pending */
+  InfCopyOp *preview;   /* NULL unless the reply for `request` is pending */
+  InfPreviewView *view; /* that reply, or NULL */
   GPtrArray *rows;
 };
 
@@ -113,13 +115,6 @@ show_preview (InfSoftwareRow *self, const InfPreviewView *preview)
   g_string_append (summary, size);
   for (char **warning = preview->software.warnings; *warning; warning++)
     g_string_append_printf (summary, "\n%s", *warning);
-  if (preview->unsent[0])
-    {
-      g_string_append_c (summary, '\n');
-      /* Translators: %s is a file name */
-      g_string_append_printf (summary, _ ("“%s” is not sent. Add it if the program reads it."),
-                              preview->unsent[0]);
-    }
   show_status (self, summary->str, FALSE);
   adw_expander_row_set_enable_expansion (ADW_EXPANDER_ROW (self), TRUE);
   /* Enabling the expansion also expands the row. */
@@ -146,15 +141,12 @@ on_previewed (InfCopyOp *preview, GVariant *reply, GError *error, gpointer user_
   if (preview != self->preview)
     return;
   g_clear_object (&self->preview);
+  g_autoptr (GVariant) dict = reply ? g_variant_get_child_value (reply, 0) : NULL;
   if (!reply)
-    {
-      show_status (self, error->message, TRUE);
-      return;
-    }
-  g_autoptr (GVariant) dict = g_variant_get_child_value (reply, 0);
-  g_autoptr (InfPreviewView) view = inf_reply_decode (&inf_preview_view_type, dict);
-  if (view)
-    show_preview (self, view);
+    show_status (self, error->message, TRUE);
+  else if ((self->view = inf_reply_decode (&inf_preview_view_type, dict)))
+    show_preview (self, self->view);
+  g_signal_emit_by_name (self, "changed");
 }
 
 static gboolean
@@ -180,6 +172,7 @@ cancel_preview (InfSoftwareRow *self)
   if (self->preview)
     inf_copy_op_cancel (self->preview);
   g_clear_object (&self->preview);
+  g_clear_pointer (&self->view, inf_record_unref);
   g_clear_pointer (&self->request, g_variant_unref);
 }
 
@@ -198,6 +191,8 @@ static void
 inf_software_row_class_init (InfSoftwareRowClass *klass)
 {
   G_OBJECT_CLASS (klass)->dispose = inf_software_row_dispose;
+  g_signal_new ("changed", INF_TYPE_SOFTWARE_ROW, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
 }
 
 static void
@@ -263,4 +258,18 @@ inf_software_row_set_request (InfSoftwareRow *self, InfService *service, const I
   clear (self);
   if (self->request)
     self->timeout_id = g_timeout_add (EDIT_DELAY_MS, start_preview, self);
+  g_signal_emit_by_name (self, "changed");
+}
+
+gboolean
+inf_software_row_is_pending (InfSoftwareRow *self)
+{
+  return self->timeout_id || self->preview;
+}
+
+/* Returns (transfer none) what the job would send, or %NULL if that is not known. */
+const InfPreviewView *
+inf_software_row_get_preview (InfSoftwareRow *self)
+{
+  return self->view;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "common/inf-job-spec.h"
+#include "common/views/inf-plan-view.h"
 #include "libinfinity/inf-service.h"
 
 #include <adwaita.h>
@@ -10,3 +11,5 @@ G_DECLARE_FINAL_TYPE (InfSoftwareRow, inf_software_row, INF, SOFTWARE_ROW, AdwEx
 
 void inf_software_row_set_request (InfSoftwareRow *self, InfService *service,
                                    const InfJobSpec *spec);
+gboolean inf_software_row_is_pending (InfSoftwareRow *self);
+const InfPreviewView *inf_software_row_get_preview (InfSoftwareRow *self);

@@ -40,6 +40,7 @@ typedef struct
   const char *submitter;
   const char *submitter_name;
   const char *program;
+  const char *title;
   guint slots;
   guint64 memory_bytes;
   guint duration_s;

@@ -15,6 +15,7 @@ typedef struct
   guint64 price;
   guint64 spent;
   gint64 cpu_milli;
+  gboolean is_idle;
   gint64 memory_used_bytes;
   gint64 run_us;
 } InfUsageView;
@@ -48,6 +49,7 @@ typedef struct
   const char *program;
   InfJobState state;
   const char *reason;
+  const char *unusable_hosts;
   InfCause *cause; /* NULL if there is none, or if it is unknown */
   const char *failure;
   double progress;

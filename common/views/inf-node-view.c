@@ -33,19 +33,23 @@ static const InfField capability_fields[] = {
 const InfRecordType inf_capability_view_type
     = { "capability", INF_FIELDS (InfCapabilityView, capability_fields) };
 
+#define UNLESS_LOCKED INF_PRESENCE (InfNodeView, has_account)
+
 static const InfField node_fields[] = {
   { "name", INF_STRING (InfNodeView, name) },
   { "id", INF_STRING (InfNodeView, id), .help = "Its peer id" },
   { "connection", INF_STRING (InfNodeView, connection),
-    .help = "The connection state, as in Node1.State" },
+    .help = "The connection state, as in Node1.State. If it is locked or moved, the keys about the "
+            "grid, jobs and credits are absent" },
   { "connection-detail", INF_RECORD (InfNodeView, detail, inf_connection_view_type) },
-  { "grid", INF_STRING (InfNodeView, grid), .help = "The name of its grid, or empty" },
-  { "grid-id", INF_STRING (InfNodeView, grid_id) },
+  { "grid", INF_STRING (InfNodeView, grid), UNLESS_LOCKED,
+    .help = "The name of its grid, or empty" },
+  { "grid-id", INF_STRING (InfNodeView, grid_id), UNLESS_LOCKED },
   { "version", INF_STRING (InfNodeView, version), .help = "The Infinity version" },
   { "state-directory", INF_STRING (InfNodeView, state_dir) },
   { "warnings", INF_STRV (InfNodeView, warnings),
     .help = "Messages about damaged files in that directory" },
-  { "is-founder", INF_BOOLEAN (InfNodeView, is_founder),
+  { "is-founder", INF_BOOLEAN (InfNodeView, is_founder), UNLESS_LOCKED,
     .help = "Whether this node created its grid" },
   { "peers-alive", INF_UINT32 (InfNodeView, n_peers_alive),
     .help = "The number of live peers, not counting this node" },
@@ -60,12 +64,20 @@ static const InfField node_fields[] = {
     .help = "As in Host1.State" },
   { "leases", INF_UINT32 (InfNodeView, n_leases), .help = "The number of active leases" },
   { "chat-relays", INF_STRV (InfNodeView, chat_relays), .help = "As from Chat1.ListRelays" },
-  { "jobs-active", INF_UINT32 (InfNodeView, n_jobs_active), .help = "The number of active jobs" },
-  { "dht-under-replicated-keys", INF_UINT32 (InfNodeView, n_under_replicated_keys),
+  { "jobs-active", INF_UINT32 (InfNodeView, n_jobs_active), UNLESS_LOCKED,
+    .help = "The number of active jobs" },
+  { "dht-under-replicated-keys", INF_UINT32 (InfNodeView, n_under_replicated_keys), UNLESS_LOCKED,
     .help = "The DHT keys on this node that have too few copies online" },
-  { "balance", INF_INT64 (InfNodeView, balance), .unit = INF_UNIT_MICROCREDITS },
-  { "rate", INF_INT64 (InfNodeView, rate), .unit = INF_UNIT_MICROCREDITS,
+  { "balance", INF_INT64 (InfNodeView, balance), UNLESS_LOCKED, .unit = INF_UNIT_MICROCREDITS },
+  { "rate", INF_INT64 (InfNodeView, rate), UNLESS_LOCKED, .unit = INF_UNIT_MICROCREDITS,
     .help = "The change of the balance per second" },
 };
 const InfRecordType inf_node_view_type
     = { "node", INF_FIELDS (InfNodeView, node_fields), INF_RECORD_DICTIONARY };
+
+/* @state: (nullable): the value of Node1.State */
+gboolean
+inf_node_state_is_locked (const char *state)
+{
+  return g_strcmp0 (state, "locked") == 0 || g_strcmp0 (state, "moved") == 0;
+}

@@ -49,8 +49,11 @@ typedef struct
   guint n_under_replicated_keys;
   gint64 balance;
   gint64 rate;
+  gboolean has_account; /* FALSE if a locked identity hides the grid, the jobs and the credits */
 } InfNodeView;
 
 extern const InfRecordType inf_connection_view_type, inf_capability_view_type, inf_node_view_type;
+
+gboolean inf_node_state_is_locked (const char *state);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfConnectionView, inf_record_unref)

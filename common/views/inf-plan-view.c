@@ -10,11 +10,14 @@ const InfRecordType inf_plan_host_view_type
     = { "planned host", INF_FIELDS (InfPlanHostView, plan_host_fields) };
 
 static const InfField plan_fields[] = {
-  { "possible", INF_BOOLEAN (InfPlanView, is_possible), .help = "Whether the job could start now" },
-  { "reason", INF_STRING (InfPlanView, reason), .help = "Why it could not, or empty" },
-  { "cause", INF_CAUSE (InfPlanView, cause),
-    .help = "As for a job. A possible plan has a cause if its hosts were last seen busy, so that "
-            "the job may wait or be refused" },
+  { "possible", INF_BOOLEAN (InfPlanView, is_possible),
+    .help = "Whether the job could start, now or once other jobs end" },
+  { "busy", INF_BOOLEAN (InfPlanView, is_busy),
+    .help = "Whether a possible job would wait for other jobs; hosts and price are estimates" },
+  { "reason", INF_STRING (InfPlanView, reason), .help = "Why the job cannot start now, or empty" },
+  { "unusable-hosts", INF_STRING (InfPlanView, unusable_hosts),
+    .help = "The details of `reason`: a line for each of the first hosts that the job cannot use" },
+  { "cause", INF_CAUSE (InfPlanView, cause), .help = "As for a job" },
   { "hosts", INF_LIST (InfPlanView, hosts, inf_plan_host_view_type) },
   { "price", INF_UINT64 (InfPlanView, price), .unit = INF_UNIT_MICROCREDITS,
     .help = "The price per second of all hosts" },
@@ -29,6 +32,12 @@ static const InfField plan_fields[] = {
     .help = "Whether several hosts would each have their own folder; false for tasks" },
   { "on-submitter", INF_BOOLEAN (InfPlanView, is_on_submitter),
     .help = "Whether this node would be a host of a prepaid job, and so must stay on" },
+  { "input-files", INF_UINT32 (InfPlanView, n_input_files),
+    .help = "The number of input files, counted up to 10,001; 0 for a built-in task" },
+  { "input-bytes", INF_UINT64 (InfPlanView, input_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The size of those files" },
+  { "large-result-bytes", INF_UINT64 (InfPlanView, large_result_bytes), .unit = INF_UNIT_BYTES,
+    .help = "The estimated output of a built-in task if it exceeds 2 GiB, or 0" },
 };
 const InfRecordType inf_plan_view_type
     = { "plan", INF_FIELDS (InfPlanView, plan_fields), INF_RECORD_DICTIONARY };

@@ -10,11 +10,13 @@ typedef struct
   guint64 price;
 } InfPlanHostView;
 
-/* Where a job would run now, and at what cost. */
+/* Where a job would run, and at what cost. */
 typedef struct
 {
   gboolean is_possible;
+  gboolean is_busy; /* possible, with hosts and a price, but only once other jobs end */
   const char *reason;
+  const char *unusable_hosts;
   InfCause *cause;  /* NULL if there is none, or if it is unknown */
   GPtrArray *hosts; /* of InfPlanHostView */
   guint64 price;
@@ -24,6 +26,9 @@ typedef struct
   gboolean is_underfunded;
   gboolean has_separate_folders;
   gboolean is_on_submitter;
+  guint n_input_files;
+  guint64 input_bytes;
+  guint64 large_result_bytes;
 } InfPlanView;
 
 typedef struct

@@ -45,7 +45,8 @@ on_grid_changed (InfNode *node, gpointer user_data)
 static void
 on_request_added (const InfRequest *request, gpointer user_data)
 {
-  inf_dbus_host1_emit_request_added (user_data, inf_view_describe_request (request));
+  inf_dbus_host1_emit_request_added (
+      user_data, inf_view_describe_request (g_object_get_data (user_data, "node"), request));
 }
 
 static void

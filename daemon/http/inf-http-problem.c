@@ -33,6 +33,7 @@ inf_http_problem_get_status (const GError *error)
     [INF_ERROR_JOB_FAILED] = MHD_HTTP_INTERNAL_SERVER_ERROR,
     [INF_ERROR_NEEDS_APPROVAL] = MHD_HTTP_FORBIDDEN,
     [INF_ERROR_DECLINED] = MHD_HTTP_FORBIDDEN,
+    [INF_ERROR_BUSY] = MHD_HTTP_SERVICE_UNAVAILABLE,
   };
 
   return error->domain == INF_ERROR && error->code >= 0 && error->code < INF_N_ERRORS

@@ -132,6 +132,7 @@ static const struct
   gboolean is_request;
 } schemas[] = {
   { "Job", &inf_job_view_type },
+  { "Plan", &inf_plan_view_type },
   { "Peer", &inf_peer_view_type },
   { "SearchResult", &inf_finding_view_type },
   { "Resource", &inf_resource_view_type },

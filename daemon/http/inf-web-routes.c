@@ -167,6 +167,24 @@ handle_submit (InfHttpCall *call, InfWeb *web, GError **error)
     submit (inf_http_call_begin_op (call, web->node, send_new_job), spec, error);
 }
 
+static void
+send_plan (InfOp *op, GVariant *plan)
+{
+  respond (op->call, &inf_plan_view_type, plan);
+}
+
+static void
+handle_plan (InfHttpCall *call, InfWeb *web, GError **error)
+{
+  g_autoptr (InfJobSpec) spec = inf_http_body_read_job (inf_http_call_get_object (call), error);
+
+  /* Unlike a submission, a query must not create a grid. */
+  if (!spec || !inf_view_require_grid (web->node, error) || !find_programs (web->node, spec, error))
+    return;
+  g_autoptr (GVariant) dictionary = g_variant_ref_sink (inf_job_spec_to_dictionary (spec));
+  inf_ops_plan (inf_http_call_begin_op (call, web->node, send_plan), dictionary, error);
+}
+
 static gboolean
 read_upload (InfOp *op, GError **error)
 {
@@ -295,6 +313,7 @@ const InfHttpRoute inf_web_routes[] = {
   { "GET", "/api/peers/{peer}", INF_WEB_CALLER_OWNER, NULL, handle_peer },
   { "GET", "/api/leases", INF_WEB_CALLER_OWNER, NULL, handle_leases },
   { "GET", "/api/tasks", INF_WEB_CALLER_OWNER, NULL, handle_tasks },
+  { "POST", "/api/plan", INF_WEB_CALLER_OWNER, NULL, handle_plan },
   { "POST", "/api/uploads", INF_WEB_CALLER_OWNER, INF_WEB_UPLOAD_TYPE, handle_upload, 0,
     INF_WEB_UPLOAD_MAX_BYTES },
   { "GET", "/api/jobs", INF_WEB_CALLER_OWNER, NULL, handle_jobs },

@@ -10,6 +10,7 @@
 #include "daemon/inf-node-grid.h"
 #include "discovery/identity/inf-node-name.h"
 #include "grid/job/inf-job-defaults.h"
+#include "grid/submit/inf-input-scan.h"
 #include "grid/submit/inf-job-files.h"
 
 #define MAX_LISTED 1000
@@ -86,6 +87,8 @@ typedef struct
   gboolean needs_stdin;
   InfDescribeJobFunc describe;
   InfPreviewView *view;
+  InfTask *task; /* NULL for another program */
+  InfInputCheck inputs;
 } Request;
 
 static void
@@ -96,6 +99,8 @@ request_free (gpointer data)
   inf_record_unref (request->spec);
   g_clear_pointer (&request->in, inf_job_stdin_free);
   inf_record_unref (request->view);
+  inf_record_unref (request->task);
+  inf_record_unref (request->inputs.refusal);
   g_free (request);
 }
 
@@ -113,13 +118,40 @@ read_script (InfOp *op, GError **error)
 }
 
 static gboolean
+check_inputs (InfOp *op, GError **error)
+{
+  Request *request = op->data;
+  InfInputCheck *inputs = &request->inputs;
+  gboolean is_submission = request->describe != NULL;
+
+  if (request->task)
+    inf_input_check_task (inputs, request->spec, request->task);
+  else if (!is_submission)
+    inputs->n_files = inf_input_scan_count (request->spec, &inputs->size_bytes);
+  g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);
+  return !is_submission || !refusal || inf_error_set (error, INF_ERROR_INVALID, "%s", refusal);
+}
+
+static gboolean
+answer_request (InfOp *op, GError **error)
+{
+  return inf_view_require_grid (op->node, error) && ((Request *)op->data)->then (op, error);
+}
+
+static gboolean
 continue_request (InfOp *op, GError **error)
 {
-  const Request *request = op->data;
+  Request *request = op->data;
+  InfJobSpec *spec = request->spec;
 
   /* The node may have disconnected in the meantime. */
-  return inf_view_require_grid (op->node, error) && complete_spec (op->node, request->spec, error)
-         && request->then (op, error);
+  if (!inf_view_require_grid (op->node, error) || !complete_spec (op->node, spec, error))
+    return FALSE;
+  if (spec->kind == INF_PROGRAM_BUILTIN)
+    request->task = inf_record_ref (
+        (InfTask *)inf_task_catalog_find (inf_node_get_tasks (op->node), spec->program));
+  inf_op_run_in_thread (op, check_inputs, answer_request);
+  return TRUE;
 }
 
 /* @request: its members are consumed */
@@ -132,10 +164,11 @@ set_request (InfOp *op, Request request)
 static gboolean
 return_plan (InfOp *op, GError **error)
 {
-  const InfJobSpec *spec = ((Request *)op->data)->spec;
+  const Request *request = op->data;
+  const InfJobSpec *spec = request->spec;
   g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (op->node), spec);
 
-  inf_op_return (op, inf_view_describe_plan (plan, spec), NULL);
+  inf_op_return (op, inf_view_describe_plan (plan, spec, &request->inputs), NULL);
   return TRUE;
 }
 
@@ -186,8 +219,8 @@ return_preview (InfOp *op, GError **error)
     spec->software
         = g_variant_ref_sink (inf_record_to_variant (&inf_software_view_type, &view->software));
   g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (op->node), spec);
-  if (!inf_record_update (&inf_plan_view_type, &view->plan, inf_view_describe_plan (plan, spec),
-                          error))
+  if (!inf_record_update (&inf_plan_view_type, &view->plan,
+                          inf_view_describe_plan (plan, spec, &preview->inputs), error))
     return FALSE;
   inf_op_return (op, inf_record_to_variant (&inf_preview_view_type, view), NULL);
   return TRUE;

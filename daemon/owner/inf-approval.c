@@ -155,7 +155,7 @@ on_lease_requested (InfRpcCall *call, const InfLeaseRequest *lease, const char *
   InfRequest incoming = {
     .submitter = *submitter,
     .submitter_name = (char *)submitter_name,
-    .program = lease->program ? lease->program : (char *)"",
+    .program = lease->program ?: lease->task ?: (char *)"",
     .slots = lease->slots,
     .memory_bytes = lease->memory_bytes,
     .duration_us = lease->duration_us,

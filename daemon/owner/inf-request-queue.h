@@ -13,7 +13,7 @@
  * InfRequest:
  * @submitter: the submitter's peer id
  * @job_id: the job that the lease is for
- * @program: the installed program to run; "" if the submitter sends its own
+ * @program: the installed program or built-in task; "" if the submitter sends its own
  * @slots: the number of ranks
  * @memory_bytes: the memory for all ranks together
  * @duration_us: the maximum duration

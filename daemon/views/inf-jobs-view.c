@@ -73,6 +73,7 @@ list_usage (InfJob *job)
         .price = host->price_ucredits,
         .spent = inf_job_get_spent_on_ucredits (job, &host->peer_id),
         .cpu_milli = host->cpu_milli,
+        .is_idle = is_running && host->is_idle,
         .memory_used_bytes = host->memory_used_bytes,
         .run_us = is_running ? MAX (running_us, 0) : host->run_us,
       };
@@ -156,6 +157,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
       = spec->software ? inf_record_from_variant (&inf_software_view_type, spec->software, NULL)
                        : NULL;
   g_autofree char *notice = join_notices (job);
+  g_autofree char *unusable = inf_cause_list_unusable (job->cause, "\n");
   const InfJobView view = {
     .id = job->id_text,
     .name = job->name,
@@ -168,6 +170,7 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
     .progress_text = inf_job_get_progress_text (job),
     .transfer_progress = inf_job_get_transfer_progress (job),
     .is_blocked = inf_job_is_blocked (job),
+    .unusable_hosts = unusable,
     .summary = job->summary,
     .answer = job->answer,
     .answer_label = job->answer_label,
@@ -215,14 +218,18 @@ inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped)
 }
 
 GVariant *
-inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
+inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec, const InfInputCheck *inputs)
 {
   g_autoptr (GPtrArray) hosts = inf_record_list_new ();
-  /* If the job cannot start now, the plan has no hosts, but the job may later run on several. */
-  gboolean may_span_hosts = inf_plan_is_possible (plan) ? plan->hosts->len > 1 : spec->nodes != 1;
+  /* If the job cannot start now, it may later run on several hosts. */
+  gboolean may_span_hosts = plan->cause ? spec->nodes != 1 : plan->hosts->len > 1;
+  g_autofree char *reason = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_MESSAGE);
+  g_autofree char *unusable = inf_cause_list_unusable (plan->cause, "\n");
   const InfPlanView view = {
     .is_possible = inf_plan_is_possible (plan),
-    .reason = plan->reason,
+    .is_busy = inf_plan_is_possible (plan) && plan->cause,
+    .reason = reason,
+    .unusable_hosts = unusable,
     .cause = plan->cause,
     .hosts = hosts,
     .price = plan->price_per_second_ucredits,
@@ -233,8 +240,16 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
     .has_separate_folders
     = spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN && may_span_hosts,
     .is_on_submitter = inf_plan_is_possible (plan) && plan->uses_submitter && !spec->is_attached,
+    .n_input_files = inputs->n_files,
+    .input_bytes = inputs->size_bytes,
+    .large_result_bytes = inputs->large_result_bytes,
   };
+  g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);
 
+  if (refusal)
+    return inf_record_to_variant (
+        &inf_plan_view_type,
+        &(InfPlanView){ .reason = refusal, .cause = inputs->refusal, .hosts = hosts });
   for (guint i = 0; i < plan->hosts->len; i++)
     {
       const InfPlanHost *host = plan->hosts->pdata[i];

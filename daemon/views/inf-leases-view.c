@@ -130,10 +130,11 @@ inf_view_list_past_leases (InfNode *node, guint offset, guint limit, GError **er
 }
 
 GVariant *
-inf_view_describe_request (const InfRequest *request)
+inf_view_describe_request (InfNode *node, const InfRequest *request)
 {
   g_autofree char *id = g_strdup_printf ("%" G_GUINT64_FORMAT, request->id);
   g_autofree char *submitter = inf_peer_id_to_text (&request->submitter);
+  g_autofree char *title = inf_task_catalog_dup_title (inf_node_get_tasks (node), request->program);
   guint64 seconds = (guint64)((request->duration_us + G_USEC_PER_SEC - 1) / G_USEC_PER_SEC);
   gint64 boot_unix_us = inf_clock_get_boot_unix_us ();
   const InfRequestView view = {
@@ -141,6 +142,7 @@ inf_view_describe_request (const InfRequest *request)
     .submitter = submitter,
     .submitter_name = request->submitter_name,
     .program = request->program,
+    .title = title,
     .slots = request->slots,
     .memory_bytes = request->memory_bytes,
     .duration_s = MIN (seconds, G_MAXUINT32),
@@ -161,6 +163,6 @@ inf_view_list_requests (InfNode *node)
   GVariantBuilder builder = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
 
   for (guint i = 0; i < requests->len; i++)
-    g_variant_builder_add_value (&builder, inf_view_describe_request (requests->pdata[i]));
+    g_variant_builder_add_value (&builder, inf_view_describe_request (node, requests->pdata[i]));
   return g_variant_builder_end (&builder);
 }

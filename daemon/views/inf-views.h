@@ -10,6 +10,7 @@
 #include "daemon/inf-node.h"
 
 #include <gio/gio.h>
+#include "grid/submit/inf-input-check.h"
 
 /* Builds the `a{sv}` dictionaries that D-Bus and HTTP clients receive. They are declared in
  * common/views. Every returned GVariant is floating; lists are `aa{sv}`. */
@@ -26,7 +27,8 @@ GVariant *inf_view_list_peers (InfNode *node, GError **error);
 char *inf_view_get_peer_name (InfNode *node, const InfPeerId *id);
 
 GVariant *inf_view_describe_job (InfNode *node, InfJob *job, GPtrArray *skipped);
-GVariant *inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec);
+GVariant *inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec,
+                                  const InfInputCheck *inputs);
 InfPreviewView *inf_view_describe_preview (InfSoftwareFinder *finder, const InfJobSpec *spec,
                                            InfCopy *copy, GError **error);
 char **inf_view_list_skipped (GPtrArray *skipped);
@@ -53,7 +55,7 @@ GVariant *inf_view_list_transactions (InfNode *node, guint offset, guint limit, 
 GVariant *inf_view_describe_lease (InfNode *node, InfHostLease *lease);
 GVariant *inf_view_list_leases (InfNode *node);
 GVariant *inf_view_list_past_leases (InfNode *node, guint offset, guint limit, GError **error);
-GVariant *inf_view_describe_request (const InfRequest *request);
+GVariant *inf_view_describe_request (InfNode *node, const InfRequest *request);
 GVariant *inf_view_list_requests (InfNode *node);
 char *inf_view_get_lease_id (InfHostLease *lease);
 

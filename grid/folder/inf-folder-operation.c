@@ -107,8 +107,10 @@ set_attributes (InfFolderOperation *self, int fd)
 {
   const struct fuse_setattr_in *in = &self->request->in.setattr;
   const struct timespec times[] = {
-    time_to_set (in->valid & FATTR_ATIME, in->valid & FATTR_ATIME_NOW, in->atime, in->atimensec),
-    time_to_set (in->valid & FATTR_MTIME, in->valid & FATTR_MTIME_NOW, in->mtime, in->mtimensec),
+    time_to_set ((in->valid & FATTR_ATIME) != 0, (in->valid & FATTR_ATIME_NOW) != 0, in->atime,
+                 in->atimensec),
+    time_to_set ((in->valid & FATTR_MTIME) != 0, (in->valid & FATTR_MTIME_NOW) != 0, in->mtime,
+                 in->mtimensec),
   };
 
   if (((in->valid & FATTR_UID) && in->uid != getuid ())

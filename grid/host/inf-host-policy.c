@@ -133,9 +133,8 @@ check_price (const InfHostPolicy *policy, const InfHostState *state, const InfLe
     return NULL;
   g_autofree char *price = inf_ucredits_to_text ((gint64)price_ucredits);
   g_autofree char *most = inf_ucredits_to_text ((gint64)request->max_price_ucredits);
-  return g_strdup_printf (
-      "the price is %s credits per second, above your limit of %s; try --max-price %s", price, most,
-      price);
+  return g_strdup_printf ("the price is %s per second, above your limit of %s; try --max-price %s",
+                          price, most, price);
 }
 
 static char *
@@ -154,44 +153,26 @@ static char *
 check_slots (const InfHostPolicy *policy, const InfHostState *state, const InfLeaseRequest *request,
              const InfPeerId *submitter)
 {
-  guint free = policy->slots > state->slots_used ? policy->slots - state->slots_used : 0;
-
-  if (request->slots + state->slots_reserved <= free)
-    return NULL;
-  if (request->slots <= free)
-    return g_strdup ("the free slots are reserved for a job that has waited longer; try --wait");
   if (request->slots <= policy->slots)
-    return g_strdup_printf ("%u of %u slots free, %u requested; try %s or wait", free,
-                            policy->slots, request->slots,
-                            free > 0 ? "fewer --slots" : "other hosts");
-  return g_strdup_printf ("%u of %u slots free, %u requested; try --slots %u", free, policy->slots,
-                          request->slots, MAX (policy->slots, 1));
+    return NULL;
+  return g_strdup_printf ("%u slots requested, but the host shares %u; try --slots %u",
+                          request->slots, policy->slots, MAX (policy->slots, 1));
 }
 
 static char *
 check_memory (const InfHostPolicy *policy, const InfHostState *state,
               const InfLeaseRequest *request, const InfPeerId *submitter)
 {
-  guint64 free = policy->memory_bytes > state->memory_used_bytes
-                     ? policy->memory_bytes - state->memory_used_bytes
-                     : 0;
-
   if (request->memory_bytes == 0)
     return g_strdup ("the host has no memory available for jobs; try other hosts");
-  if (request->memory_bytes <= free)
+  if (request->memory_bytes <= policy->memory_bytes)
     return NULL;
-  g_autofree char *less = free >> 20 > 0 ? g_strdup_printf ("--memory %" G_GUINT64_FORMAT "M or "
-                                                            "other hosts",
-                                                            free >> 20)
-                                         : g_strdup ("other hosts, or wait");
-  return g_strdup_printf ("%" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
-                          " MiB of memory free, %" G_GUINT64_FORMAT " MiB needed; try %s",
-                          free >> 20, policy->memory_bytes >> 20, request->memory_bytes >> 20,
-                          less);
+  return g_strdup_printf ("%" G_GUINT64_FORMAT
+                          " MiB of memory requested, but the host shares %" G_GUINT64_FORMAT
+                          "; try a smaller --memory",
+                          request->memory_bytes >> 20, policy->memory_bytes >> 20);
 }
 
-/* The checks run in this order, so that a permanent reason for refusing is reported before one
- * that may soon go away. */
 static const Check checks[] = {
   check_hosting, check_containment, check_paused, check_submitter, check_job_id, check_machine,
   check_program, check_internet,    check_price,  check_duration,  check_slots,  check_memory,
@@ -214,7 +195,7 @@ inf_host_policy_complete_request (const InfHostPolicy *policy, InfLeaseRequest *
  * inf_host_policy_decide:
  * @request: already completed by inf_host_policy_complete_request()
  * @submitter: the sender, as authenticated by the link
- * @error: #INF_ERROR_REFUSED, with the first reason that applies
+ * @error: #INF_ERROR_REFUSED, with the first reason that applies, or else #INF_ERROR_BUSY
  *
  * Returns: whether to grant the lease
  */
@@ -228,6 +209,9 @@ inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
       if (reason)
         return inf_error_set (error, INF_ERROR_REFUSED, "lease refused: %s", reason);
     }
+  if (state->slots_used + state->slots_reserved + request->slots > policy->slots
+      || state->memory_used_bytes > policy->memory_bytes - request->memory_bytes)
+    return inf_error_set (error, INF_ERROR_BUSY, "lease refused: the host is busy with other jobs");
   return TRUE;
 }
 

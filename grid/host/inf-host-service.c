@@ -448,7 +448,7 @@ serve_request (InfHostService *self, InfRpcCall *call, gboolean can_wait)
       || !make_room (self))
     {
       inf_rpc_return_new_error (
-          call, INF_ERROR_REFUSED,
+          call, INF_ERROR_BUSY,
           "lease refused: too many open leases; wait for other jobs to finish");
       return;
     }

@@ -122,7 +122,7 @@ connect_task_inputs (InfJobSpec *spec, const InfTask *task, GError **error)
   for (guint i = 0; i < spec->inputs->len; i++)
     {
       const InfJobInput *input = spec->inputs->pdata[i];
-      InfTaskSource source = inf_task_find_source (task, spec->args);
+      InfTaskSource source = inf_task_find_source (task, spec->args, NULL);
       gboolean is_top = g_str_equal (input->name, INF_JOB_INPUT_TOP);
 
       /* If a folder's contents are placed in the working directory, the argument may name any
@@ -203,6 +203,8 @@ inf_job_spec_complete (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **e
   if (!spec->has_separate_folders)
     spec->separate_folders = has_separate_folders_by_default (spec->kind, spec->program);
   complete_nodes_and_slots (spec);
+  if (spec->no_wait)
+    spec->wait_for_hosts = FALSE;
   if (!spec->checkpoint_files[0] && task && task->checkpoint_files)
     inf_set_strv (&spec->checkpoint_files, g_strsplit (task->checkpoint_files, ";", 1));
   if (!spec->has_retries && spec->checkpoint_files[0]

@@ -359,7 +359,8 @@ describe_exit (const InfJobEvent *event)
   if (WIFSIGNALED (event->status))
     return (InfCause){ INF_CAUSE_KILLED, .signal = WTERMSIG (event->status),
                        .detail = event->text };
-  return (InfCause){ code, .status = status, .detail = event->text };
+  return (InfCause){ code, .status = status, .detail = event->text,
+                     .error_line = event->error_line };
 }
 
 /* Handles a program that exited without being asked to. */

@@ -83,7 +83,7 @@ typedef struct
  * @INF_JOB_EVENT_HOSTS_MISSING: code, cause: the current reason why a queued job is waiting
  * @INF_JOB_EVENT_TICK: the time from #InfJob.deadline_us has passed
  * @INF_JOB_EVENT_PLANNED: hosts; ucredits: the worst-case cost; duration_us: the time to prepay
- * @INF_JOB_EVENT_PLAN_IMPOSSIBLE: code, cause; flag: whether waiting can help
+ * @INF_JOB_EVENT_PLAN_IMPOSSIBLE: code, cause
  * @INF_JOB_EVENT_PROGRAM_INCOMPATIBLE: no host can run the program, so no lease was requested;
  *   code, text
  * @INF_JOB_EVENT_APPROVAL_NEEDED: host: its lease request waits for its owner's decision
@@ -192,6 +192,7 @@ typedef enum
  * @lease_id: (nullable): 16 bytes
  * @code: the error code; 0 is %INF_ERROR_FAILED
  * @text: (nullable): a one-line message for the user
+ * @error_line: (nullable): for the #InfCause of a program that has exited
  * @cause: (nullable): why no hosts were found
  * @missing: (nullable) (array zero-terminated=1): items for inf_missing_from_text()
  * @status: a wait status, as from waitpid()
@@ -214,6 +215,7 @@ typedef struct
   gint64 duration_us;
   InfError code;
   const char *text;
+  const char *error_line;
   const InfCause *cause;
   const char *const *missing;
   guint64 ucredits;

@@ -111,6 +111,7 @@ init_unsaved (InfJob *job, InfJobSpec *spec)
   job->id_text = inf_base32_encode (job->id, sizeof job->id);
   job->spec = inf_record_ref (spec);
   job->deadline_us = G_MAXINT64;
+  job->busy_hosts = g_ptr_array_new_with_free_func (g_free);
   job->decliners = g_ptr_array_new_with_free_func (g_free);
 }
 
@@ -121,6 +122,7 @@ clear_unsaved (gpointer record)
 
   g_free (job->id_text);
   inf_record_unref (job->spec);
+  g_clear_pointer (&job->busy_hosts, g_ptr_array_unref);
   g_clear_pointer (&job->decliners, g_ptr_array_unref);
   g_free (job->step_status);
 }

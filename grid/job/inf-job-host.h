@@ -46,6 +46,8 @@ typedef enum
  * @served_us: the running time that the host of a prepaid lease has reported; not saved
  * @cpu_milli: the number of cores that the job uses, times 1000; -1 if unknown; not saved
  * @memory_used_bytes: the memory that the job uses; -1 if unknown; not saved
+ * @busy_us: the time of the last report of processor use, or of the first report; not saved
+ * @is_idle: whether the job has had almost no processor time for a minute; not saved
  * @needs_approval: whether the lease request was passed to the host's owner; not saved
  * @is_ready: whether the host has replied in the job's current state; not saved
  *
@@ -72,6 +74,8 @@ typedef struct
   gint64 served_us;
   gint64 cpu_milli;
   gint64 memory_used_bytes;
+  gint64 busy_us;
+  gboolean is_idle;
   gboolean needs_approval;
   gboolean is_ready;
 } InfJobHost;

@@ -8,13 +8,16 @@
 #define LEASE_TIMEOUT_US (20 * G_USEC_PER_SEC)
 #define MAX_REFUSED_ROUNDS 3
 
-static void
-plan_impossible (InfJobTransition *transition, InfError code, const InfCause *cause,
-                 gboolean can_wait)
+/* Lets a job that gets no hosts wait in the queue, or fails it. */
+void
+inf_job_transition_lack_hosts (InfJobTransition *transition, InfError code, const InfCause *cause)
 {
   InfJob *job = transition->job;
+  gboolean can_wait = code == INF_ERROR_BUSY ? !job->spec->no_wait : job->spec->wait_for_hosts;
 
-  if (can_wait && job->spec->wait_for_hosts)
+  if (can_wait && job->state == INF_JOB_QUEUED)
+    inf_job_set_wait_cause (job, code, cause);
+  else if (can_wait)
     inf_job_transition_queue (transition, code, cause);
   else if (job->problem)
     inf_job_transition_end (
@@ -53,9 +56,9 @@ planned (InfJobTransition *transition, const InfJobEvent *event)
   if (job->hosts->len == 0 || (job->spec->nodes > 0 && job->hosts->len != job->spec->nodes))
     {
       g_ptr_array_set_size (job->hosts, 0);
-      plan_impossible (transition, INF_ERROR_NO_HOSTS,
-                       &(InfCause){ INF_CAUSE_PLANNING_FAILED, .detail = "wrong number of hosts" },
-                       TRUE);
+      inf_job_transition_lack_hosts (
+          transition, INF_ERROR_NO_HOSTS,
+          &(InfCause){ INF_CAUSE_PLANNING_FAILED, .detail = "wrong number of hosts" });
       return;
     }
   job->worst_case_ucredits = event->ucredits;
@@ -74,11 +77,12 @@ inf_job_transition_in_planning (InfJobTransition *transition, const InfJobEvent 
       planned (transition, event);
       return;
     case INF_JOB_EVENT_PLAN_IMPOSSIBLE:
-      plan_impossible (transition, event->code, event->cause, event->flag);
+      inf_job_transition_lack_hosts (transition, event->code, event->cause);
       return;
     case INF_JOB_EVENT_TICK:
-      plan_impossible (transition, INF_ERROR_TIMED_OUT,
-                       &(InfCause){ INF_CAUSE_PLANNING_FAILED, .detail = "timed out" }, TRUE);
+      inf_job_transition_lack_hosts (
+          transition, INF_ERROR_TIMED_OUT,
+          &(InfCause){ INF_CAUSE_PLANNING_FAILED, .detail = "timed out" });
       return;
     default:
       return;
@@ -91,18 +95,23 @@ static void
 finish_leasing (InfJobTransition *transition)
 {
   InfJob *job = transition->job;
-  gboolean all_held = TRUE;
+  gboolean all_held = TRUE, has_problem = FALSE;
 
   for (guint i = 0; i < job->hosts->len; i++)
     {
       const InfJobHost *host = job->hosts->pdata[i];
       all_held = all_held && host->lease == INF_JOB_LEASE_HELD && !host->is_lost;
+      has_problem = has_problem || inf_job_is_excluded (job, &host->peer_id);
     }
   if (all_held)
     {
+      g_ptr_array_set_size (job->busy_hosts, 0);
       inf_job_transition_enter (transition, INF_JOB_STAGING, INF_JOB_STAGE_IDLE_TIMEOUT_US);
       inf_job_transition_act_on_held (transition, INF_JOB_ACTION_STAGE);
     }
+  else if (!has_problem)
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, INF_ERROR_BUSY,
+                            &(InfCause){ INF_CAUSE_HOSTS_BUSY });
   else if (job->refusals++ < MAX_REFUSED_ROUNDS)
     inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, job->problem_code, job->problem);
   else if (job->spec->wait_for_hosts)
@@ -139,16 +148,21 @@ refused (InfJobTransition *transition, InfJobHost *host, InfError code, const ch
   const InfCause cause = describe_refusal (host, code, text);
   gboolean is_first = TRUE;
 
-  for (guint i = 0; i < job->hosts->len; i++)
-    is_first
-        = is_first && !inf_job_is_excluded (job, &((InfJobHost *)job->hosts->pdata[i])->peer_id);
-  if (is_first || !job->problem)
-    inf_job_set_problem (job, code, &cause);
   if (is_clear_refusal (code))
     host->lease = INF_JOB_LEASE_NONE;
   else
     host->is_lost = TRUE;
   host->is_ready = TRUE;
+  if (code == INF_ERROR_BUSY)
+    {
+      g_ptr_array_add (job->busy_hosts, inf_peer_id_copy (&host->peer_id));
+      return;
+    }
+  for (guint i = 0; i < job->hosts->len; i++)
+    is_first
+        = is_first && !inf_job_is_excluded (job, &((InfJobHost *)job->hosts->pdata[i])->peer_id);
+  if (is_first || !job->problem)
+    inf_job_set_problem (job, code, &cause);
   inf_job_exclude (job, &host->peer_id);
   if (code == INF_ERROR_DECLINED)
     g_ptr_array_add (job->decliners, inf_peer_id_copy (&host->peer_id));

@@ -39,6 +39,8 @@ void inf_job_transition_late_reply (InfJobTransition *transition, const InfJobEv
 void inf_job_transition_extend (InfJobTransition *transition, guint64 limit_us);
 
 /* Defined in inf-job-leasing.c. */
+void inf_job_transition_lack_hosts (InfJobTransition *transition, InfError code,
+                                    const InfCause *cause);
 void inf_job_transition_in_planning (InfJobTransition *transition, const InfJobEvent *event);
 void inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
                                     const InfJobEvent *event);

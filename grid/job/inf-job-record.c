@@ -241,10 +241,10 @@ inf_job_add_missing_bill (InfJob *job, const InfJobHost *host, guint64 reserved_
   g_autofree char *amount = inf_credits_format_exact ((gint64)reserved_ucredits);
 
   inf_set_string (&job->notice,
-                  g_strdup_printf ("%s%s" MISSING_BILL_FORMAT "%s credits stay reserved until it "
+                  g_strdup_printf ("%s%s" MISSING_BILL_FORMAT "%s %s will stay reserved until it "
                                    "does, or for a week after the time limit.",
                                    job->notice ? job->notice : "", job->notice ? "\n" : "",
-                                   host->name, amount));
+                                   host->name, amount, inf_credits_get_unit (amount)));
 }
 
 /* Undoes inf_job_add_missing_bill(). */

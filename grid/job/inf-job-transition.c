@@ -203,7 +203,7 @@ hides_problem (const InfJob *job, const InfCause *cause)
     {
       InfCauseCode code = ((InfUnusableHost *)cause->unusable->pdata[i])->cause->code;
 
-      if (code == INF_CAUSE_FAILED_BEFORE || (code == INF_CAUSE_DECLINED && *job->problem->detail))
+      if (code == INF_CAUSE_FAILED_BEFORE || code == INF_CAUSE_DECLINED)
         return TRUE;
     }
   return FALSE;
@@ -219,15 +219,20 @@ inf_job_set_wait_cause (InfJob *job, InfError code, const InfCause *cause)
   inf_job_set_cause (job, code, hides_problem (job, cause) ? &both : cause);
 }
 
-/* Queues the job until hosts are available. Excluded hosts become eligible again. */
+/* Queues the job until hosts are available. Busy hosts become eligible again, and so do excluded
+ * ones if the job waits for the grid to change. */
 void
 inf_job_transition_queue (InfJobTransition *transition, InfError code, const InfCause *cause)
 {
   InfJob *job = transition->job;
 
   archive_hosts (job);
-  g_ptr_array_set_size (job->excluded, 0);
-  g_ptr_array_set_size (job->decliners, 0);
+  g_ptr_array_set_size (job->busy_hosts, 0);
+  if (job->spec->wait_for_hosts)
+    {
+      g_ptr_array_set_size (job->excluded, 0);
+      g_ptr_array_set_size (job->decliners, 0);
+    }
   job->refusals = 0;
   job->outcome = INF_JOB_OUTCOME_NONE;
   inf_job_set_wait_cause (job, code, cause);

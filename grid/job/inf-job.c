@@ -47,6 +47,10 @@
 #define MAX_FREE_ROUNDS 8
 #define MAX_PROGRESS_BYTES 256
 
+/* Less processor use counts as idle. One busy process is enough on any number of slots. */
+#define IDLE_MILLI_PER_SLOT 50
+#define MAX_IDLE_MILLI 500
+
 /**
  * inf_job_new:
  * @name: unique on this node
@@ -277,7 +281,7 @@ in_queued (InfJobTransition *transition, const InfJobEvent *event)
         inf_job_transition_begin_round (transition);
       return;
     case INF_JOB_EVENT_HOSTS_MISSING:
-      inf_job_set_wait_cause (job, event->code, event->cause);
+      inf_job_transition_lack_hosts (transition, event->code, event->cause);
       return;
     case INF_JOB_EVENT_TICK:
       inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS,
@@ -436,7 +440,7 @@ record_answer (InfJob *job, const char *text)
 }
 
 static void
-record_status (InfJob *job, const InfJobEvent *event)
+record_status (InfJob *job, const InfJobEvent *event, gint64 now_us)
 {
   InfJobHost *host = event->host ? inf_job_get_host (job, event->host) : NULL;
 
@@ -447,6 +451,10 @@ record_status (InfJob *job, const InfJobEvent *event)
     }
   if (event->type == INF_JOB_EVENT_USAGE && host && job->state == INF_JOB_RUNNING)
     {
+      if (host->cpu_milli < 0 || event->cpu_milli < 0
+          || event->cpu_milli >= MIN (host->slots * IDLE_MILLI_PER_SLOT, MAX_IDLE_MILLI))
+        host->busy_us = now_us;
+      host->is_idle = now_us - host->busy_us >= G_TIME_SPAN_MINUTE;
       host->cpu_milli = event->cpu_milli;
       host->memory_used_bytes = event->memory_bytes;
     }
@@ -595,7 +603,7 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
       node_failed (transition, event->text);
       return;
     default:
-      record_status (job, event);
+      record_status (job, event, transition->now_us);
       handle_in_state (transition, event);
       return;
     }

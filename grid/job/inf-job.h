@@ -100,7 +100,8 @@ typedef struct _InfJob
 
   /*< private >*/
   guint refusals;
-  GPtrArray *decliners; /* the excluded hosts whose owners declined the job; not saved */
+  GPtrArray *decliners;  /* the excluded hosts whose owners declined the job; not saved */
+  GPtrArray *busy_hosts; /* of InfPeerId: refused for now, but not excluded; not saved */
   InfJobOutcome outcome;
   /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
   InfError problem_code;

@@ -13,7 +13,7 @@ inf_file_name_is_version_control (const char *name)
 gboolean
 inf_file_name_is_private (const char *name)
 {
-  static const char *const names[] = { ".env", ".ssh", ".gnupg", NULL };
+  static const char *const names[] = { ".env", ".ssh", ".gnupg", ".aws", ".netrc", NULL };
 
   return inf_file_name_is_version_control (name) || g_strv_contains (names, name)
          || g_str_has_prefix (name, ".env.");

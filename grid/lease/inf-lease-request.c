@@ -36,6 +36,8 @@ static const InfField request_fields[] = {
   { "internet", INF_STRING (InfLeaseRequest, internet), .is_valid = inf_name_list_is_valid,
     .flags = INF_FIELD_NULLABLE },
   { "libraries", INF_STRV (InfLeaseRequest, libraries), .is_valid = inf_library_name_is_plain },
+  { "task", INF_STRING (InfLeaseRequest, task), .max = MAX_WORD_BYTES, .is_valid = is_plain_word,
+    .flags = INF_FIELD_NULLABLE | INF_FIELD_OPTIONAL },
 };
 const InfRecordType inf_lease_request_type
     = { "lease request", INF_FIELDS (InfLeaseRequest, request_fields), .max_size_bytes = 3072 };

@@ -28,6 +28,7 @@
  * @open_mpi_series: (nullable): the required Open MPI series, such as "4.1"
  * @internet: (nullable): the internet hosts that the job needs, see common/inf-name-list.c
  * @libraries: (array zero-terminated=1): required shared libraries
+ * @task: (nullable): the built-in task that the submitter claims to run, for the owner's approval
  * @is_extension: whether the host made this request from an #InfLeaseExtension; not sent
  *
  * A submitter's request for a lease. It is not signed, because the link authenticates the sender.
@@ -46,6 +47,7 @@ typedef struct
   char *open_mpi_series;
   char *internet;
   char **libraries;
+  char *task;
   gboolean is_extension;
 } InfLeaseRequest;
 

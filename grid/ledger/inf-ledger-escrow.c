@@ -71,8 +71,8 @@ check_available (InfLedger *ledger, guint64 ucredits, GError **error)
     return TRUE;
   g_autofree char *needed = inf_credits_format_exact ((gint64)MIN (ucredits, INF_UCREDITS_MAX));
   g_autofree char *available = inf_credits_format_exact ((gint64)available_ucredits);
-  return inf_error_set (error, INF_ERROR_NO_CREDITS, "%s credits needed, but only %s are available",
-                        needed, available);
+  return inf_error_set (error, INF_ERROR_NO_CREDITS,
+                        "not enough credits: %s needed, but only %s available", needed, available);
 }
 
 static gboolean

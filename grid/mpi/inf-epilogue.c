@@ -1,9 +1,17 @@
 #include "grid/mpi/inf-epilogue.h"
 
+#include "grid/mpi/inf-step-protocol.h"
+
 #include <signal.h>
 #include <string.h>
 
 #define LOST_DAEMON_TEXT "has lost communication with a remote daemon"
+#define MPI_ERROR_TEXT "*** MPI_ERR_"
+/* The start of the lines that follow a program's error message: a backtrace, and the closing
+ * remarks of the Fortran and R runtimes. */
+#define TRAILER_PATTERN                                                                            \
+  "#\\d+ +0x|at .*:\\d+\\)?$|(.*\\. )?Backtrace( for this error)?:$|Could not print backtrace"     \
+  "|(ERROR )?STOP[ \\d-]*$|Note: The following floating-point|Execution halted$"
 
 /* mpiexec frames its messages with lines of this many dashes. */
 #define N_DASHES 74
@@ -57,17 +65,31 @@ read_mpiexec (InfEpilogue *self, const char *line)
     take_rank (self, strrchr (process, ',') + 1);
 }
 
-/* Returns FALSE for a row of punctuation, and for Open MPI's own "[host:pid] …" lines. */
+static gboolean
+is_trailer (const char *line)
+{
+  static GRegex *regex;
+
+  if (g_once_init_enter (&regex))
+    g_once_init_leave (&regex,
+                       g_regex_new (TRAILER_PATTERN, G_REGEX_RAW | G_REGEX_ANCHORED, 0, NULL));
+  return g_regex_match (regex, line, 0, NULL);
+}
+
+/* Returns FALSE for a row of punctuation, a backtrace, and Open MPI's own "[host:pid] …" lines
+ * unless they name the error of an MPI call. */
 gboolean
 inf_epilogue_is_informative (const char *line)
 {
   const char *colon = line + strcspn (line, " :");
 
   if (*line == '[' && *colon == ':' && colon[1 + strspn (colon + 1, G_CSET_DIGITS)] == ']')
+    return strstr (line, MPI_ERROR_TEXT) != NULL;
+  if (g_str_equal (line, INF_STEP_MODULE_NOTICE) || g_str_has_prefix (line, INF_STEP_TASK_NOTICE))
     return FALSE;
-  for (; *line; line = g_utf8_next_char (line))
-    if (g_unichar_isalnum (g_utf8_get_char (line)))
-      return TRUE;
+  for (const char *c = line; *c; c = g_utf8_next_char (c))
+    if (g_unichar_isalnum (g_utf8_get_char (c)))
+      return !is_trailer (line);
   return FALSE;
 }
 
@@ -79,7 +101,7 @@ read_program (InfEpilogue *self, const char *line, gboolean is_error)
   if (!inf_epilogue_is_informative (line))
     return;
   g_free (*last_output);
-  *last_output = g_strdup (line);
+  *last_output = g_strdup (strstr (line, MPI_ERROR_TEXT) ? find_after (line, "*** ") : line);
 }
 
 /* Returns: (nullable): where mpiexec's dashes begin. They may follow a rank's partial line. */
@@ -147,6 +169,23 @@ explain_status (guint exit_status)
     }
 }
 
+/* After these signals, the last output is only the end of a backtrace. */
+static gboolean
+has_crashed (const InfEpilogue *self, guint exit_status)
+{
+  return !self->is_aborted && explain_status (exit_status) && exit_status != SIGNAL_BASE + SIGABRT;
+}
+
+/* Returns: (nullable): the program's last error line, or the name of the signal that ended it */
+const char *
+inf_epilogue_get_error_line (const InfEpilogue *self, guint exit_status)
+{
+  if (self->has_lost_daemon && !self->has_rank)
+    return NULL;
+  return has_crashed (self, exit_status) ? g_strsignal ((int)exit_status - SIGNAL_BASE)
+                                         : self->last_output[1];
+}
+
 /**
  * inf_epilogue_explain:
  * @exit_status: the exit status of mpiexec
@@ -172,8 +211,7 @@ inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *ho
   if (host)
     g_string_append_printf (text, " on %s", host);
   g_string_append_printf (text, " %s", what ? what : "failed");
-  /* After other signals, the last output is only the end of a backtrace. */
-  if (words && (self->is_aborted || !what || exit_status == SIGNAL_BASE + SIGABRT))
+  if (words && !has_crashed (self, exit_status))
     g_string_append_printf (text, "; last output: %s", words);
   return g_string_free (text, FALSE);
 }

@@ -33,6 +33,7 @@ gboolean inf_epilogue_is_informative (const char *line);
 gboolean inf_epilogue_may_be_from_mpiexec (const InfEpilogue *self, const char *text,
                                            gsize size_bytes);
 void inf_epilogue_add_line (InfEpilogue *self, const char *line, gboolean is_error);
+const char *inf_epilogue_get_error_line (const InfEpilogue *self, guint exit_status);
 char *inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfEpilogue, inf_epilogue_clear)

@@ -33,6 +33,11 @@
 #define INF_STEP_RUN_VARIABLE "INFINITY_RUN"
 /* ADDRESS:PORT of the srun that collects a task's output. */
 #define INF_STEP_OUTPUT_VARIABLE "INFINITY_OUTPUT"
+
+/* Notices on a job script's standard error, which must not be taken for the program's error. */
+#define INF_STEP_TASK_NOTICE "srun: task "
+#define INF_STEP_MODULE_NOTICE                                                                     \
+  "module: ignored, because the job uses the software of the submitting node"
 /* ADDRESS:PORT of the launcher's supervisor, to which a failed rank connects. */
 #define INF_STEP_SUPERVISOR_VARIABLE "INFINITY_SUPERVISOR"
 /* If set, a failed rank then waits. It hides its failure from the launcher if it receives a byte.

@@ -670,10 +670,11 @@ print_failure (int exit_status, int signal_number)
 
   gethostname (host, sizeof host - 1);
   if (exit_status >= 0)
-    dprintf (STDERR_FILENO, "srun: task %ld on %s exited with status %d\n", task, host,
+    dprintf (STDERR_FILENO, INF_STEP_TASK_NOTICE "%ld on %s exited with status %d\n", task, host,
              exit_status);
   else
-    dprintf (STDERR_FILENO, "srun: task %ld on %s: %s\n", task, host, strsignal (signal_number));
+    dprintf (STDERR_FILENO, INF_STEP_TASK_NOTICE "%ld on %s: %s\n", task, host,
+             strsignal (signal_number));
 }
 
 static int

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 /* The apps translate these. */
-#define PURPOSE_NAMESPACES N_ ("required to isolate jobs from this machine")
+#define PURPOSE_NAMESPACES N_ ("required to isolate jobs from this node")
 #define PURPOSE_NETWORK N_ ("required to confine a job's processes to a private network")
 #define PURPOSE_BUBBLEWRAP N_ ("required to hide your files from jobs")
 #define PURPOSE_CGROUPS                                                                            \

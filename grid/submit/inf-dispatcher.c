@@ -19,11 +19,11 @@
 #define DEFAULT_DURATION_US (10 * G_TIME_SPAN_MINUTE)
 #define N_HISTORY_JOBS 50
 #define UNREACHABLE_EXPIRY_US G_TIME_SPAN_HOUR
-/* The delay before asking a host again after it refused a job. It doubles each time. The first
- * few refusals most likely mean that another submitter just took the slots. */
+/* The delay before asking a host again after it refused a job. It doubles each time. */
 static const InfBackoff refusal_backoff
     = { .first_us = 250 * G_TIME_SPAN_MILLISECOND, .factor = 2, .max_us = MAX_PAUSE_US };
-#define MAX_RACE_REFUSALS 3
+/* How long a new job waits for hosts to say how many slots they have, before gossip is trusted. */
+#define OFFER_TIMEOUT_US (5 * G_TIME_SPAN_SECOND)
 
 typedef struct
 {
@@ -77,6 +77,24 @@ pass_soon (gpointer dispatcher)
   schedule_pass (dispatcher, 0);
 }
 
+/* A larger offer means that a job has ended on @host, which also frees its memory. */
+static void
+on_offer_changed (const InfPeerId *host, gboolean has_grown, gpointer dispatcher)
+{
+  InfDispatcher *self = dispatcher;
+  gint64 soon_us = g_get_monotonic_time () + GOSSIP_PAUSE_US;
+
+  for (guint i = 0; has_grown && i < self->entries->len; i++)
+    {
+      Entry *entry = self->entries->pdata[i];
+      GHashTable *refusers = entry->scheduled.refusers;
+
+      if (refusers && GPOINTER_TO_INT (g_hash_table_lookup (refusers, host)) == INF_ERROR_BUSY)
+        entry->refused_until_us = MIN (entry->refused_until_us, soon_us);
+    }
+  pass_soon (self);
+}
+
 static void
 entry_free (gpointer data)
 {
@@ -121,7 +139,7 @@ inf_dispatcher_new (InfJobContext *context)
       = inf_job_store_select (context->job_store, "done", 0, N_HISTORY_JOBS, NULL, NULL);
 
   self->context = inf_job_context_ref (context);
-  self->offers = inf_host_offers_new (context, pass_soon, self);
+  self->offers = inf_host_offers_new (context, on_offer_changed, self);
   self->metrics = inf_host_metrics_new ();
   self->entries = g_ptr_array_new_with_free_func (entry_free);
   self->durations = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
@@ -201,12 +219,12 @@ begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
 static void
 track_refusers (InfDispatcher *self, Entry *entry)
 {
-  GPtrArray *excluded = entry->job->excluded;
+  GPtrArray *excluded = entry->job->excluded, *busy = entry->job->busy_hosts;
   GHashTable **refusers = &entry->scheduled.refusers;
 
   if (self->last_pass_us >= entry->refused_until_us)
     g_clear_pointer (refusers, g_hash_table_unref);
-  if (excluded->len > 0 && !*refusers)
+  if (excluded->len + busy->len > 0 && !*refusers)
     {
       *refusers = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
       entry->refused_until_us
@@ -214,9 +232,12 @@ track_refusers (InfDispatcher *self, Entry *entry)
     }
   for (guint i = 0; i < excluded->len; i++)
     g_hash_table_insert (*refusers, inf_peer_id_copy (excluded->pdata[i]),
-                         GINT_TO_POINTER (inf_job_is_declined_by (entry->job, excluded->pdata[i])));
-  entry->scheduled.waits_for_refusers
-      = entry->scheduled.can_wait && entry->n_refusals <= MAX_RACE_REFUSALS;
+                         GINT_TO_POINTER (inf_job_is_declined_by (entry->job, excluded->pdata[i])
+                                              ? INF_ERROR_DECLINED
+                                              : INF_ERROR_REFUSED));
+  for (guint i = 0; i < busy->len; i++)
+    g_hash_table_insert (*refusers, inf_peer_id_copy (busy->pdata[i]),
+                         GINT_TO_POINTER (INF_ERROR_BUSY));
   if (*refusers)
     schedule_pass (self, entry->refused_until_us);
 }
@@ -259,6 +280,19 @@ place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sched
   return inf_schedule_place (schedule, job);
 }
 
+/* An outage of a few seconds marks a host as offline. That must not fail a job that has been
+ * waiting for it to become free. */
+static void
+follow_plan (Entry *entry, const InfJobPlanner *planner, InfPlan *plan)
+{
+  gboolean is_outage = plan->code == INF_ERROR_NO_HOSTS && entry->job->state == INF_JOB_QUEUED
+                       && !entry->scheduled.waits_for_hosts && entry->job->excluded->len == 0
+                       && inf_job_planner_fits_if_online (planner, &entry->scheduled.request);
+  g_autoptr (InfPlan) waiting = is_outage ? inf_plan_new_busy (plan->cause) : NULL;
+
+  inf_job_leaser_follow_plan (entry->runner->leaser, waiting ?: plan);
+}
+
 static void
 place_jobs (InfDispatcher *self)
 {
@@ -273,9 +307,15 @@ place_jobs (InfDispatcher *self)
       if (!inf_job_driver_wants_hosts (entry->runner->driver))
         continue;
       track_refusers (self, entry);
+      entry->scheduled.can_defer
+          = entry->job->state == INF_JOB_PLANNING
+            && inf_job_driver_get_time_in_state_us (entry->runner->driver) < OFFER_TIMEOUT_US;
       g_autoptr (InfPlan) plan
           = place_job (self, &planner, schedule, &entry->scheduled, entry->job->spec);
-      inf_job_leaser_follow_plan (entry->runner->leaser, plan);
+      if (plan)
+        follow_plan (entry, &planner, plan);
+      else
+        schedule_pass (self, self->last_pass_us + GOSSIP_PAUSE_US);
     }
   update_waitlists (self, &planner, schedule);
 }
@@ -335,7 +375,7 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
   entry->dispatcher = dispatcher;
   entry->runner = g_object_ref (runner);
   entry->job = runner->driver->job;
-  entry->scheduled.can_wait = entry->job->spec->wait_for_hosts;
+  entry->scheduled.waits_for_hosts = entry->job->spec->wait_for_hosts;
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner->driver, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
@@ -344,10 +384,10 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
 
 /* Places @spec at the end of the queue, without starting any job. */
 static InfPlan *
-plan_next_job (InfDispatcher *self, const InfJobSpec *spec, gboolean can_wait)
+plan_next_job (InfDispatcher *self, const InfJobSpec *spec)
 {
   g_auto (InfJobPlanner) planner = { 0 };
-  InfScheduleJob job = { .can_wait = can_wait };
+  InfScheduleJob job = { .waits_for_hosts = spec->wait_for_hosts };
 
   inf_job_planner_init (&planner, self->context);
   g_autoptr (InfSchedule) schedule = begin_schedule (self, &planner);
@@ -367,20 +407,18 @@ plan_next_job (InfDispatcher *self, const InfJobSpec *spec, gboolean can_wait)
  * Chooses hosts for @spec without reserving them. A job that is added next gets the same hosts,
  * unless hosts come or go, or their prices or free slots change.
  *
- * Returns: (transfer full): the plan. If other jobs are in the way, it ignores them, because gossip
- *   may be out of date. It is then possible, but has a cause that says why the job would wait
+ * Returns: (transfer full): the plan. If other jobs are in the way, it is an estimate that
+ *   ignores them. It is then possible, but has a cause that says why the job would wait
  */
 InfPlan *
 inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec)
 {
   inf_host_metrics_freeze (dispatcher->metrics, g_get_monotonic_time ());
-  g_autoptr (InfPlan) strict = plan_next_job (dispatcher, spec, TRUE);
-  if (inf_plan_is_possible (strict))
+  g_autoptr (InfPlan) strict = plan_next_job (dispatcher, spec);
+  if (strict->code != INF_ERROR_BUSY)
     return g_steal_pointer (&strict);
 
-  g_autoptr (InfPlan) hopeful = plan_next_job (dispatcher, spec, FALSE);
-  InfPlan *plan = inf_plan_is_possible (hopeful) ? g_steal_pointer (&hopeful)
-                                                 : inf_job_planner_plan (dispatcher->context, spec);
+  InfPlan *plan = inf_job_planner_plan (dispatcher->context, spec);
   if (inf_plan_is_possible (plan))
     plan->cause = inf_record_ref (strict->cause);
   return plan;

@@ -1,8 +1,10 @@
 #include "grid/submit/inf-input-scan.h"
 
+#include "common/inf-activation.h"
 #include "common/inf-error.h"
 #include "common/inf-job-folder.h"
 #include "common/inf-job-name.h"
+#include "common/inf-project-folder.h"
 #include "common/inf-sanitize.h"
 #include "grid/mpi/inf-step-protocol.h"
 #include "grid/submit/inf-input-filter.h"
@@ -30,6 +32,7 @@ typedef struct
   GHashTable *skipped;    /* a place → whether it is a directory */
   GHashTable *aliases;    /* the places of the links to the working and home directories */
   InfInputFilter *filter; /* for the input directory being scanned, or NULL */
+  gboolean is_counting;   /* see inf_input_scan_count() */
 } Walk;
 
 void
@@ -107,6 +110,20 @@ add_skipped_folder (Walk *walk, const char *place)
     g_ptr_array_add (walk->scan->skipped_folders, to_job_path (walk, place));
 }
 
+/* Returns: whether @dir is a venv or conda environment that detection will send as software */
+static gboolean
+is_environment (const InfJobSpec *spec, const char *dir)
+{
+  const char *active = inf_activation_get_prefix ((const char *const *)spec->software_env);
+
+  if (!inf_activation_is_used (spec)
+      || (g_strcmp0 (active, dir) != 0 && !inf_path_is_within (spec->program, dir)))
+    return FALSE;
+  g_autofree char *venv = g_build_filename (dir, "pyvenv.cfg", NULL);
+  g_autofree char *conda = g_build_filename (dir, "conda-meta", NULL);
+  return g_file_test (venv, G_FILE_TEST_EXISTS) || g_file_test (conda, G_FILE_TEST_EXISTS);
+}
+
 static gboolean add_path (Walk *walk, const char *source, const char *place, const char *below,
                           const struct stat *info, GError **error);
 
@@ -119,7 +136,8 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
 {
   struct stat own, info;
 
-  if (inf_job_layout_is_mount_point (walk->layout, place))
+  if (inf_job_layout_is_mount_point (walk->layout, place)
+      || (walk->is_counting && is_environment (walk->spec, source)))
     {
       add_skipped_folder (walk, place);
       return TRUE;
@@ -136,7 +154,8 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
   int stat_errno = is_link && stat (source, &info) != 0 ? errno : 0;
   if (!is_link || stat_errno != 0)
     info = own;
-  if (inf_input_filter_skips (walk->filter, source, &info, is_link))
+  if (inf_input_filter_skips (walk->filter, source, &info, is_link)
+      || g_strcmp0 (source, walk->spec->image) == 0)
     {
       g_hash_table_insert (walk->skipped, g_strdup (place),
                            GINT_TO_POINTER (S_ISDIR (info.st_mode)));
@@ -202,7 +221,9 @@ static gboolean
 add_path (Walk *walk, const char *source, const char *place, const char *below,
           const struct stat *info, GError **error)
 {
-  if (!inf_copy_advance (walk->copy, 0, error))
+  if (!inf_copy_advance (walk->copy, 0, error)
+      || (walk->is_counting
+          && inf_project_folder_is_large (g_hash_table_size (walk->scan->sources), 0)))
     return FALSE;
   if (!is_valid_place (walk, place))
     {
@@ -395,8 +416,12 @@ add_all (Walk *walk, GError **error)
       return FALSE;
   for (guint i = 0; i <= spec->commands->len; i++)
     {
-      char *job_path = add_program (walk, inf_job_spec_get_program (spec, i), error);
+      const char *program = inf_job_spec_get_program (spec, i);
 
+      /* Only detection can tell whether a program from another directory is software. */
+      if (walk->is_counting && strchr (inf_path_get_below (program, walk->working_dir) ?: "/", '/'))
+        continue;
+      char *job_path = add_program (walk, program, error);
       if (!job_path)
         return FALSE;
       g_ptr_array_add (walk->scan->program_paths, job_path);
@@ -512,6 +537,34 @@ list_skipped (Walk *walk)
   g_ptr_array_sort (walk->scan->skipped, compare_skipped);
 }
 
+static InfInputScan *
+run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfCopy *copy, gboolean is_counting,
+          GError **error)
+{
+  g_autoptr (InfInputScan) scan = g_new0 (InfInputScan, 1);
+  g_autoptr (InfJobLayout) layout = inf_job_layout_new (manifest);
+  g_autoptr (GHashTable) entries = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) skipped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GHashTable) aliases = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  Walk walk
+      = { scan,    spec, copy,       inf_job_spec_get_working_dir (spec), layout, entries, skipped,
+          aliases, NULL, is_counting };
+
+  scan->files = inf_file_list_new ();
+  scan->sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  scan->program_paths = g_ptr_array_new_with_free_func (g_free);
+  scan->skipped = g_ptr_array_new_with_free_func (g_free);
+  scan->skipped_folders = g_ptr_array_new_null_terminated (0, g_free, TRUE);
+  gboolean is_added = add_all (&walk, error);
+  if (is_counting)
+    return g_steal_pointer (&scan);
+  if (!is_added || !check_parents (&walk, error) || !list_shared_paths (&walk, error))
+    return NULL;
+  list_skipped (&walk);
+  remove_first_program (&walk);
+  return g_steal_pointer (&scan);
+}
+
 /**
  * inf_input_scan_run:
  * @spec: a valid job description
@@ -528,22 +581,17 @@ InfInputScan *
 inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest, InfCopy *copy,
                     GError **error)
 {
-  g_autoptr (InfInputScan) scan = g_new0 (InfInputScan, 1);
-  g_autoptr (InfJobLayout) layout = inf_job_layout_new (manifest);
-  g_autoptr (GHashTable) entries = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (GHashTable) skipped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  g_autoptr (GHashTable) aliases = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  Walk walk = { scan,    spec,    copy, inf_job_spec_get_working_dir (spec), layout, entries,
-                skipped, aliases, NULL };
+  return run_scan (spec, manifest, copy, FALSE, error);
+}
 
-  scan->files = inf_file_list_new ();
-  scan->sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-  scan->program_paths = g_ptr_array_new_with_free_func (g_free);
-  scan->skipped = g_ptr_array_new_with_free_func (g_free);
-  scan->skipped_folders = g_ptr_array_new_null_terminated (0, g_free, TRUE);
-  if (!add_all (&walk, error) || !check_parents (&walk, error) || !list_shared_paths (&walk, error))
-    return NULL;
-  list_skipped (&walk);
-  remove_first_program (&walk);
-  return g_steal_pointer (&scan);
+/* Counts the input files for a plan, without the cost of detecting the software. Stops as soon as
+ * their number is large for a project folder, or at an error, which the submission will report.
+ * Blocks. */
+guint
+inf_input_scan_count (const InfJobSpec *spec, guint64 *ret_size_bytes)
+{
+  g_autoptr (InfInputScan) scan = run_scan (spec, NULL, NULL, TRUE, NULL);
+
+  *ret_size_bytes = inf_file_list_count_bytes (scan->files);
+  return g_hash_table_size (scan->sources);
 }

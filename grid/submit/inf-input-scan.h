@@ -31,6 +31,7 @@ typedef struct
 
 InfInputScan *inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest,
                                   InfCopy *copy, GError **error);
+guint inf_input_scan_count (const InfJobSpec *spec, guint64 *ret_size_bytes);
 void inf_input_scan_free (InfInputScan *scan);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInputScan, inf_input_scan_free)

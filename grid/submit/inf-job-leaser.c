@@ -19,6 +19,7 @@ inf_job_leaser_finalize (GObject *object)
 
   inf_record_unref (self->software);
   inf_plan_unref (self->plan);
+  g_free (self->wait_reason);
   g_object_unref (self->hosts);
   g_object_unref (self->driver);
   G_OBJECT_CLASS (inf_job_leaser_parent_class)->finalize (object);
@@ -107,7 +108,9 @@ void
 inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
 {
   gboolean is_queued = self->driver->job->state == INF_JOB_QUEUED;
+  gboolean has_new_reason = g_strcmp0 (plan->reason, self->wait_reason) != 0;
 
+  inf_set_string (&self->wait_reason, g_strdup (plan->reason));
   if (!inf_plan_is_possible (plan))
     {
       InfJobEvent event = {
@@ -115,10 +118,9 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
         .round = self->driver->job->round,
         .code = plan->code,
         .cause = plan->cause,
-        .flag = TRUE,
       };
 
-      if (!is_queued || g_strcmp0 (plan->reason, self->driver->job->reason) != 0)
+      if (!is_queued || has_new_reason)
         inf_job_driver_handle (self->driver, &event);
       return;
     }

@@ -27,6 +27,7 @@ struct _InfJobLeaser
   /*< private >*/
   InfJobDriver *driver;
   InfJobHosts *hosts;
+  char *wait_reason; /* why the last plan was impossible, or NULL */
   InfPlan *plan;
 };
 

@@ -298,6 +298,7 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
     .round = round,
     .status = wait_status,
     .text = text,
+    .error_line = inf_epilogue_get_error_line (epilogue, WEXITSTATUS (wait_status)),
     .missing = (const char *const *)missing,
     .flag = epilogue->is_aborted,
   };

@@ -3,6 +3,7 @@
 #include "host-app/jobs/inf-active-jobs.h"
 #include "host-app/jobs/inf-lease-window.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-list-view.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-relative-time.h"
 
@@ -37,7 +38,7 @@ static const Column columns[] = {
   { N_ ("Submitter"), "submitter-name", "submitter-name", TRUE },
   { N_ ("Ended"), "ended-unix", "ended-unix" },
   { N_ ("Duration"), "duration-text", .css_class = "numeric" },
-  { N_ ("End Reason"), "end-reason", .css_class = "dim-label" },
+  { N_ ("End Reason"), "end-text", .css_class = "dim-label" },
   { N_ ("Earned"), "earned-text", "earned", TRUE, "numeric success" },
 };
 
@@ -63,7 +64,7 @@ set_up_cell (GtkListItemFactory *factory, GtkListItem *item, const Column *colum
   if (!is_time)
     g_object_set (cell, "xalign", gtk_widget_has_css_class (cell, "numeric") ? 1.0 : 0.0,
                   "ellipsize", PANGO_ELLIPSIZE_END, NULL);
-  if (g_str_equal (column->text, "end-reason"))
+  if (g_str_equal (column->text, "end-text"))
     gtk_label_set_max_width_chars (GTK_LABEL (cell), 16);
   gtk_expression_bind (value, cell, is_time ? "time-unix" : "label", item);
   gtk_list_item_set_child (item, cell);
@@ -179,6 +180,8 @@ inf_host_jobs_init (InfHostJobs *self)
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   for (guint i = 0; i < G_N_ELEMENTS (columns); i++)
     add_column (self, &columns[i]);
+  /* A column view consists of a header and a list view. */
+  inf_list_view_show_new_rows (GTK_LIST_VIEW (gtk_widget_get_last_child (GTK_WIDGET (self->past))));
 }
 
 /* Call this once, before the page is mapped. */

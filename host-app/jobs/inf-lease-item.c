@@ -58,6 +58,10 @@ derive (gpointer item)
   self->name = g_strdup (*name ? name : _ ("Unnamed program"));
   self->search_text = g_strjoin (" ", self->name, lease->program, lease->submitter_name, NULL);
   self->status = format_status (lease);
+  /* A host has a reason only if it ended the job. It does not learn the job's outcome. */
+  self->end_text
+      = g_strdup (*lease->end_reason || self->can_stop ? lease->end_reason : _ ("Job ended"));
+  self->end_text[0] = g_ascii_toupper (self->end_text[0]);
   self->duration_text = inf_ui_format_duration (end_unix - lease->since_unix);
   self->time_limit_text = lease->time_limit_us
                               ? inf_ui_format_duration (MIN (lease->time_limit_us, G_MAXINT64))
@@ -71,6 +75,7 @@ static const InfField derived[] = {
   { "name", INF_STRING (InfLeaseItem, name) },
   { "search-text", INF_STRING (InfLeaseItem, search_text) },
   { "status", INF_STRING (InfLeaseItem, status) },
+  { "end-text", INF_STRING (InfLeaseItem, end_text) },
   { "duration-text", INF_STRING (InfLeaseItem, duration_text) },
   { "time-limit-text", INF_STRING (InfLeaseItem, time_limit_text) },
   { "earned-text", INF_STRING (InfLeaseItem, earned_text) },

@@ -19,6 +19,7 @@ struct _InfLeaseItem
   char *name;
   char *search_text;
   char *status;
+  char *end_text; /* empty until the program has ended */
   char *duration_text;
   char *time_limit_text; /* empty in the history */
   char *earned_text;

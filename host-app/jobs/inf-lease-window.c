@@ -42,6 +42,7 @@ on_stop_clicked (InfLeaseWindow *self)
 {
   gtk_widget_activate_action (GTK_WIDGET (gtk_window_get_transient_for (GTK_WINDOW (self))),
                               "win.stop-lease", "s", self->item->view.id);
+  gtk_window_close (GTK_WINDOW (self));
 }
 
 static void

@@ -3,6 +3,7 @@
 #include "host-app/inf-host-status.h"
 #include "host-app/inf-usage.h"
 #include "host-app/jobs/inf-active-jobs.h"
+#include "widgets/app/inf-login-start.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-closures.h"
 #include "widgets/inf-property.h"
@@ -59,6 +60,7 @@ static void
 on_start_sharing (InfHostOverview *self)
 {
   inf_host_model_start_sharing (self->model);
+  inf_login_start_offer (GTK_WIDGET (self));
 }
 
 static void

@@ -4,6 +4,7 @@
 #include "host-app/sharing/inf-hours.h"
 #include "host-app/sharing/inf-policy-editor.h"
 #include "libinfinity/inf-reply.h"
+#include "widgets/app/inf-sharing-switch.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-property.h"
 #include "widgets/inf-ui-format.h"
@@ -30,12 +31,15 @@ struct _InfHostSharing
   gboolean is_syncing; /* between controls and the editor, in either direction */
 
   InfPolicyEditor *editor;
+  GtkSwitch *hosting;
   GtkAdjustment *slots;
   GtkAdjustment *memory_bytes;
   GtkAdjustment *disk_bytes;
   AdwExpanderRow *hours;
   GtkBox *days;
+  GtkBox *whole_days;
   GtkToggleButton *day[7];
+  GtkToggleButton *whole_day[7];
   GtkDropDown *from;
   GtkDropDown *to;
   GtkListBox *allowed;
@@ -145,7 +149,10 @@ show_hours (InfHostSharing *self)
   self->is_syncing = TRUE;
   adw_expander_row_set_enable_expansion (self->hours, hours.is_limited);
   for (guint i = 0; i < G_N_ELEMENTS (self->day); i++)
-    gtk_toggle_button_set_active (self->day[i], (hours.days & (1u << i)) != 0);
+    {
+      gtk_toggle_button_set_active (self->day[i], (hours.days & (1u << i)) != 0);
+      gtk_toggle_button_set_active (self->whole_day[i], (hours.whole_days & (1u << i)) != 0);
+    }
   gtk_drop_down_set_selected (self->from, hours.from / TIME_STEP_MINUTES);
   gtk_drop_down_set_selected (self->to, hours.to % INF_HOURS_DAY_END / TIME_STEP_MINUTES);
   self->is_syncing = FALSE;
@@ -160,13 +167,15 @@ on_hours_edited (InfHostSharing *self)
     return;
   hours.is_limited = adw_expander_row_get_enable_expansion (self->hours);
   for (guint i = 0; i < G_N_ELEMENTS (self->day); i++)
-    if (gtk_toggle_button_get_active (self->day[i]))
-      hours.days |= 1u << i;
+    {
+      hours.days |= (guint)gtk_toggle_button_get_active (self->day[i]) << i;
+      hours.whole_days |= (guint)gtk_toggle_button_get_active (self->whole_day[i]) << i;
+    }
   hours.from = gtk_drop_down_get_selected (self->from) * TIME_STEP_MINUTES;
   hours.to = gtk_drop_down_get_selected (self->to) * TIME_STEP_MINUTES;
   edit (self, "hours", inf_hours_write (&hours));
   /* A schedule without days means "always", so turn the switch off. */
-  if (!hours.days)
+  if (!hours.days && !hours.whole_days)
     show_hours (self);
 }
 
@@ -334,11 +343,13 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Host/inf-host-sharing.ui");
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, editor);
+  gtk_widget_class_bind_template_child (widget_class, InfHostSharing, hosting);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, slots);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, memory_bytes);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, disk_bytes);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, hours);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, days);
+  gtk_widget_class_bind_template_child (widget_class, InfHostSharing, whole_days);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, from);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, to);
   gtk_widget_class_bind_template_child (widget_class, InfHostSharing, allowed);
@@ -356,6 +367,18 @@ inf_host_sharing_class_init (InfHostSharingClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_internet_names_applied);
 }
 
+static GtkToggleButton *
+add_day (InfHostSharing *self, GtkBox *box, const char *letter, const char *name)
+{
+  GtkWidget *button
+      = g_object_new (GTK_TYPE_TOGGLE_BUTTON, "label", letter, "tooltip-text", name, NULL);
+
+  gtk_accessible_update_property (GTK_ACCESSIBLE (button), GTK_ACCESSIBLE_PROPERTY_LABEL, name, -1);
+  gtk_box_append (box, button);
+  g_signal_connect_swapped (button, "toggled", G_CALLBACK (on_hours_edited), self);
+  return GTK_TOGGLE_BUTTON (button);
+}
+
 static void
 add_schedule_choices (InfHostSharing *self)
 {
@@ -367,13 +390,11 @@ add_schedule_choices (InfHostSharing *self)
       g_autoptr (GDateTime) date = g_date_time_new_utc (1970, 1, 5 + (int)i, 12, 0, 0);
       g_autofree char *name = g_date_time_format (date, "%A");
       g_autofree char *letter = g_utf8_substring (name, 0, 1);
+      /* Translators: %s is a day of the week */
+      g_autofree char *whole = g_strdup_printf (_ ("All Day on %s"), name);
 
-      self->day[i]
-          = g_object_new (GTK_TYPE_TOGGLE_BUTTON, "label", letter, "tooltip-text", name, NULL);
-      gtk_accessible_update_property (GTK_ACCESSIBLE (self->day[i]), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                      name, -1);
-      gtk_box_append (self->days, GTK_WIDGET (self->day[i]));
-      g_signal_connect_swapped (self->day[i], "toggled", G_CALLBACK (on_hours_edited), self);
+      self->day[i] = add_day (self, self->days, letter, name);
+      self->whole_day[i] = add_day (self, self->whole_days, letter, whole);
     }
   for (guint minutes = 0; minutes < INF_HOURS_DAY_END; minutes += TIME_STEP_MINUTES)
     gtk_string_list_take (times, inf_ui_format_minutes (minutes));
@@ -448,6 +469,7 @@ inf_host_sharing_set_model (InfHostSharing *self, InfHostModel *model)
 {
   g_object_set (self, "model", model, NULL);
   inf_policy_editor_set_model (self->editor, model);
+  inf_sharing_switch_bind (self->hosting, inf_host_model_get_service (model));
   g_signal_connect_object (model, "changed", G_CALLBACK (fit_sliders), self, G_CONNECT_SWAPPED);
   fit_sliders (self);
 }

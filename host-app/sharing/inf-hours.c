@@ -2,7 +2,8 @@
 
 #define N_DAYS 7
 
-static const InfHours suggestion = { 0x1f, 18 * 60, 8 * 60, FALSE, TRUE };
+/* Every night and all weekend. */
+static const InfHours suggestion = { INF_HOURS_ALL_DAYS, 18 * 60, 8 * 60, FALSE, TRUE, 0x60 };
 
 static guint
 next_day (guint day)
@@ -30,40 +31,31 @@ is_same (GVariant *rule, const InfHours *hours)
   return n_found == n_spans;
 }
 
-/* Reads ranges that continue past midnight. */
+/* With @is_overnight, a range that starts at midnight continues the previous day's range. */
 static void
-read_nights (InfHours *hours, GVariant *rule)
+read_ranges (InfHours *hours, GVariant *rule, gboolean is_overnight)
 {
   GVariantIter iter;
-  guint day;
-  guint from;
-  guint to;
+  guint day, from, to;
 
-  hours->days = 0;
+  hours->days = hours->whole_days = 0;
   g_variant_iter_init (&iter, rule);
   while (g_variant_iter_next (&iter, "(uuu)", &day, &from, &to))
     {
-      if (from == 0 && to < INF_HOURS_DAY_END)
+      guint bit = day >= 1 && day <= N_DAYS ? 1u << (day - 1) : 0;
+
+      if (from == 0 && to == INF_HOURS_DAY_END)
+        hours->whole_days |= bit;
+      else if (from == 0 && is_overnight)
         hours->to = to;
-      else if (day >= 1 && day <= N_DAYS)
+      else
         {
-          hours->days |= 1u << (day - 1);
+          hours->days |= bit;
           hours->from = from;
+          if (!is_overnight)
+            hours->to = to;
         }
     }
-}
-
-static void
-read_days (InfHours *hours, GVariant *rule)
-{
-  GVariantIter iter;
-  guint day;
-
-  hours->days = 0;
-  g_variant_iter_init (&iter, rule);
-  while (g_variant_iter_next (&iter, "(uuu)", &day, &hours->from, &hours->to))
-    if (day >= 1 && day <= N_DAYS)
-      hours->days |= 1u << (day - 1);
 }
 
 /**
@@ -78,11 +70,11 @@ inf_hours_read (InfHours *hours, GVariant *rule)
   if (!rule || g_variant_n_children (rule) == 0)
     return;
   hours->is_limited = TRUE;
-  read_days (hours, rule);
+  read_ranges (hours, rule, FALSE);
   hours->is_exact = is_same (rule, hours);
   if (hours->is_exact)
     return;
-  read_nights (hours, rule);
+  read_ranges (hours, rule, TRUE);
   hours->is_exact = is_same (rule, hours);
 }
 
@@ -100,7 +92,11 @@ inf_hours_write (const InfHours *hours)
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(uuu)"));
   for (guint day = 0; hours->is_limited && day < N_DAYS; day++)
     {
-      if (!(hours->days & (1u << day)))
+      gboolean is_whole = (hours->whole_days & (1u << day)) != 0;
+
+      if (is_whole)
+        g_variant_builder_add (&builder, "(uuu)", day + 1, 0, INF_HOURS_DAY_END);
+      if (!(hours->days & (1u << day)) || (is_whole && hours->from == 0 && hours->to == 0))
         continue;
       g_variant_builder_add (&builder, "(uuu)", day + 1, hours->from,
                              is_night ? INF_HOURS_DAY_END : hours->to);

@@ -12,8 +12,9 @@
  * @to: the end, in minutes since midnight; on the next day unless it is after @from
  * @is_limited: %FALSE to share at all times
  * @is_exact: %FALSE if this only approximates a more complex schedule
+ * @whole_days: the days that are shared from midnight to midnight, with the bits of @days
  *
- * The schedule as the Sharing page shows it: one time range on some days.
+ * The schedule as the Sharing page shows it: one time range on some days, and some whole days.
  */
 typedef struct
 {
@@ -22,6 +23,7 @@ typedef struct
   guint to;
   gboolean is_limited;
   gboolean is_exact;
+  guint whole_days;
 } InfHours;
 
 void inf_hours_read (InfHours *hours, GVariant *rule);

@@ -4,7 +4,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define INF_SHORT_DECIMAL_MAX_DIGITS 24
+/* With a sign, this is the longest value of an "@infinity answer" line. */
+#define INF_SHORT_DECIMAL_MAX_DIGITS 63
 #define INF_SHORT_DECIMAL_END_DIGITS 6
 #define INF_SHORT_DECIMAL_TEXT_SIZE (INF_SHORT_DECIMAL_MAX_DIGITS + 2)
 

@@ -200,7 +200,9 @@ inf_fake_node_set_state (InfFakeNode *fake, const char *state, const char *more)
       " 'submitted-unix': <@x 1700000000000000>, 'started-unix': <@x 1700000001000000>,"
       " 'finished-unix': <@x 1700000003000000>,"
       " 'steps': <[('running', @x 1700000001000000, @x 1700000002500000)]>,"
-      " 'log-bytes': <@t %u>%s%s}",
+      " 'usage': <[{'name': <'oak'>, 'slots': <@u 2>, 'price': <@t 2000>, 'spent': <@t 1000000>},"
+      " {'name': <'elm'>, 'slots': <@u 1>, 'price': <@t 2000>, 'spent': <@t 500000>}]>,"
+      " 'worst-case': <@t 14400000>, 'log-bytes': <@t %u>%s%s}",
       state, fake->log->len, *more ? ", " : "", more);
 
   inf_fake_node_take (&fake->job, g_variant_new_parsed (text));

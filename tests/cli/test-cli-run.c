@@ -94,7 +94,8 @@ test_reports_software (Fixture *fixture, gconstpointer data)
   inf_cli_assert_contains (
       run->err->str,
       "(1 slot) with lammps (2.0 KiB).\nPrice: 0.004 credits per second, at most 14.4 in "
-      "total. Time limit: 1 hour.\nWarning: no libx.so\n");
+      "total. Time limit: 1 hour.\n");
+  inf_cli_assert_contains (run->err->str, "Warning: no libx.so\n");
   g_autoptr (InfCliRun) quiet = inf_cli_run (fixture->dir, "submit", "-q", "true", NULL);
   g_assert_cmpstr (quiet->err->str, ==, "Warning: no libx.so\n");
   g_autoptr (InfCliRun) task = inf_cli_run (fixture->dir, "run", "taskadd", NULL);
@@ -306,8 +307,7 @@ test_impossible_plan (Fixture *fixture, gconstpointer data)
   fixture->fake->on_submitted = run_to_the_end;
   waiting = inf_cli_run (fixture->dir, "run", "--wait", "true", NULL);
   g_assert_cmpint (waiting->status, ==, 0);
-  inf_cli_assert_contains (waiting->err->str,
-                           "Waiting for hosts: 4 hosts wanted, 2 there. Time limit: 1 hour.\n");
+  inf_cli_assert_contains (waiting->err->str, "Running on oak (2 slots), elm");
 }
 
 static void

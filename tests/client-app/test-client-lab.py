@@ -46,11 +46,11 @@ def create_grid(app, lab):
     """Creates the grid in the app. The other nodes join with the CLI."""
     app.wait_shows("Welcome to Infinity")
     app.register(PASSPHRASE)
-    app.create_grid()
-    app.press("Don’t Share")
-    app.press("I Saved the Key")
+    app.create_grid("Don’t Share")
     app.wait_shows("Add Integers")
     assert not json.loads(lab.infinity_on("oak", "status", "--json"))["hosting"]
+    app.wait_shows("This grid has no other nodes yet")
+    assert app.find("Invite") and not app.find("Queue Job")
     for host in HOSTS[1:]:
         lab.infinity_on(host, "grid", "join", lab.infinity_on("oak", "grid", "invite").split()[0])
 
@@ -85,7 +85,7 @@ def drive(infinity_client, infinity):
                 # The second instance passes the file to the first and exits.
                 subprocess.run([infinity_client, write_job(folder)], check=True, timeout=30)
                 app.wait_shows("Opened sum.infinity-job")
-                app.wait_shows("3 slots")
+                app.wait_shows("· 3 cores")
             with steps.step("runs the job and notifies when it is done"):
                 app.press("Run")
                 wait_for("a notification", lambda: notices.find("my-sum"))

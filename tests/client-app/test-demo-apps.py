@@ -15,6 +15,22 @@ GRANT = 1_000_000
 ROUNDING = 0.051  # the header bar shows one decimal
 ADDRESSES = {"elm": "10.99.0.2", "ash": "10.99.0.3", "fir": "10.99.0.4"}
 
+# Each of these programs copies data.txt to out.txt.
+COPY_PY = "open('out.txt', 'w').write(open('data.txt').read())\n"
+COPY_SH = "#!/bin/sh\n#SBATCH --job-name=melt --time=7 --output=out.txt\nsrun cat data.txt\n"
+COPY_C = """#include <mpi.h>
+#include <stdio.h>
+int main (int argc, char **argv) {
+  char text[9];
+  int rank;
+  MPI_Init (&argc, &argv);
+  MPI_Comm_rank (MPI_COMM_WORLD, &rank);
+  if (rank == 0 && argc == 1)
+    fputs (fgets (text, sizeof text, fopen ("data.txt", "r")), fopen ("out.txt", "w"));
+  return MPI_Finalize ();
+}
+"""
+
 
 def show_job(job_id):
     """Opens a job's page in the client app, as a click on its notification does."""
@@ -67,7 +83,76 @@ def add_numbers(lab, client, host, steps):
         wait_for("the sum", lambda: [path.read_text() for path in saved.rglob("sum.txt")] == ["500000500000\n"])
 
 
+def choose_project(client, name, program, files):
+    """Writes a project, and selects its folder and its program in the file choosers."""
+    folder = pathlib.Path(get_folder(), name)
+    for file, text in {"data.txt": name, **files}.items():
+        (folder / file).parent.mkdir(parents=True, exist_ok=True)
+        (folder / file).write_text(text)
+    if program not in files:
+        run("mpicc", "-o", folder / program, folder / f"{program}.c")
+    client.select("Pages", "New Job")
+    client.press("My Program")
+    for title, path in (("Project Folder", folder), ("Program", folder / program)):
+        client.bring_to_front()
+        client.press(f"Select {title}")
+        client.type_location(title, str(path))
+        client.press("Select")
+        client.wait(f"the {title}", lambda: not client.find("Select"))
+    return folder
+
+
+def submit(lab, client, button="Run"):
+    """Returns the name of the new job, once its page is open."""
+    def list_names():
+        return {job["name"] for job in lab.json_on("oak", "jobs", "--all")}
+    before = list_names()
+    client.press(button)
+    name, = client.wait("a new job", lambda: list_names() - before)
+    client.wait("the job's page", lambda: not client.shows("Number of Nodes"))
+    return name
+
+
+def run_projects(lab, client, steps):
+    with steps.step("a Python project runs in its folder, after a warning about a file outside it"):
+        folder = choose_project(client, "python", "sim.py", {"sim.py": "import model\n", "model.py": COPY_PY})
+        client.type("Arguments", "../numbers.txt")
+        client.wait_shows("“../numbers.txt” is not sent")
+        client.set_number("Number of Nodes", 1)
+        lab.on("oak", "job", "wait", submit(lab, client))
+        assert (folder / "out.txt").read_text() == "python"
+    with steps.step("an MPI project runs in its folder, without the previous arguments"):
+        folder = choose_project(client, "mpi", "solver", {"solver.c": COPY_C})
+        client.wait_shows("Sends 3 files (")
+        lab.on("oak", "job", "wait", submit(lab, client))
+        assert (folder / "out.txt").read_text() == "mpi"
+    with steps.step("a Slurm script in a subfolder runs in the project folder"):
+        folder = choose_project(client, "slurm", "jobs/melt.sh", {"jobs/melt.sh": COPY_SH})
+        client.wait_shows("Time limit 7 min")
+        lab.on("oak", "job", "wait", submit(lab, client))
+        assert (folder / "out.txt").read_text() == "slurm"
+    with steps.step("Multiply Integers inherits nothing, and is queued on a full grid with one click"):
+        lab.on("oak", "submit", "--nodes", "4", "--slots", "all", "--name", "filler", "sleep", "600")
+        client.select("Pages", "New Job")
+        client.wait_shows("Select a program to run.")
+        client.press("Multiply Integers")
+        client.type("Random Integers", "100")
+        for text in ("Time limit 1 hour", "The job will start when other jobs end", "per second · at most"):
+            client.wait_shows(text)
+        assert submit(lab, client, "Queue Job") == "taskmult-1"
+        lab.on("oak", "job", "cancel", "filler-1")
+        lab.on("oak", "job", "wait", "taskmult-1")
+        assert not (folder / "product.txt").exists()
+
+
 def watch_a_running_job(lab, client, host, steps):
+    with steps.step("a failed program's page leads with its last error line"):
+        lab.on("oak", "submit", "--host", "ash,fir", "--name", "broken", "sh", "-c", "echo no mesh >&2; exit 3")
+        show_job(lab.json_on("oak", "job", "show", "broken-1")["id"])
+        wait_for("the failure", lambda: lab.json_on("oak", "job", "show", "broken-1")["state"] == "failed")
+        client.wait_shows("exited with status 3")
+        assert not any("last output" in text for text in client.texts())
+        client.wait_shows("Open MPI Messages")
     with steps.step("a job waits for the owner's approval, and says so"):
         lab.on("elm", "host", "set", "--submitters", "ask")
         script = pathlib.Path(get_folder(), "wait.sh")
@@ -86,6 +171,7 @@ def watch_a_running_job(lab, client, host, steps):
         host.wait_shows("Running 1 Job")
     with steps.step("the owner stops the job, and the client names the owner"):
         host.press("Stop")
+        host.press("Stop Job")
         client.wait_shows("elm stopped the job")
         client.wait_shows("the owner stopped it")
     with steps.step("a job that costs more than the balance cannot run"):
@@ -117,6 +203,7 @@ def main():
     build, steps = os.path.abspath(sys.argv[1]), Steps()
     with open_apps(build) as (lab, client, host):
         add_numbers(lab, client, host, steps)
+        run_projects(lab, client, steps)
         watch_a_running_job(lab, client, host, steps)
     with steps.step("the demo opens both apps without warnings, and ends when their windows are closed"):
         open_and_close_the_demo(build)

@@ -28,18 +28,23 @@ check (const char *text, const char *expected)
 static void
 test_hosts (void)
 {
-  check ("{'code': <'too-few-hosts'>, 'found': <@u 1>, 'requested': <@u 4>, 'unusable': <["
-         "('elm', {'code': <'not-hosting'>}), ('fir', {'code': <'too-few-slots'>, 'free': <@u 1>,"
-         " 'total': <@u 8>, 'requested': <@u 2>})]>, 'unusable-more': <@u 2>}",
-         "Not enough hosts: 1 of 4 available (elm: not accepting jobs; fir: 1 of 8 slots free,"
-         " 2 needed; and 2 more).");
-  check ("{'code': <'too-few-hosts'>, 'found': <@u 0>, 'requested': <@u 1>,"
-         " 'unusable': <[('elm', {'code': <'too-expensive'>, 'price': <@t 2000>,"
-         " 'max-price': <@t 1000>}), ('fir', {'code': <'too-little-memory'>,"
-         " 'bytes': <@t 1073741824>, 'requested': <@t 2147483648>}), ('yew',"
-         " {'code': <'wrong-architecture'>, 'arch': <''>, 'needed': <'x86_64'>})]>}",
-         "Not enough hosts: 0 of 1 available (elm: costs 0.002 credits/s, your limit is 0.001;"
-         " fir: 1024 MiB of memory, 2048 needed; yew: architecture is unknown, x86_64 needed).");
+  check_style (
+      "{'code': <'too-few-hosts'>, 'found': <@u 1>, 'requested': <@u 4>, 'unusable': <["
+      "('elm', {'code': <'not-hosting'>}), ('fir', {'code': <'too-few-slots'>, 'free': <@u 1>,"
+      " 'total': <@u 8>, 'requested': <@u 2>})]>, 'unusable-more': <@u 2>}",
+      INF_CAUSE_STYLE_DETAILED,
+      "not enough hosts: 1 of 4 available (elm: not accepting jobs; fir: 1 of 8 cores free,"
+      " 2 needed; and 2 more); run 'infinity host start' on more nodes");
+  check_style (
+      "{'code': <'too-few-hosts'>, 'found': <@u 0>, 'requested': <@u 1>,"
+      " 'unusable': <[('elm', {'code': <'too-expensive'>, 'price': <@t 2000>,"
+      " 'max-price': <@t 1000>}), ('fir', {'code': <'too-little-memory'>,"
+      " 'bytes': <@t 1073741824>, 'requested': <@t 2147483648>}), ('yew',"
+      " {'code': <'wrong-architecture'>, 'arch': <''>, 'needed': <'x86_64'>})]>}",
+      INF_CAUSE_STYLE_DETAILED,
+      "not enough hosts: 0 of 1 available (elm: costs 0.002 per second, your limit is 0.001;"
+      " fir: 1024 MiB of memory, 2048 needed; yew: architecture is unknown, x86_64 needed); run "
+      "'infinity host start' on more nodes");
   check ("{'code': <'too-few-credits'>, 'free': <@t 1000000>, 'needed': <@t 2500000>,"
          " 'price': <@t 250000>}",
          "Not enough credits: 1 available, 2.5 needed to start (0.25 per second).");
@@ -68,7 +73,7 @@ test_losses (void)
   check ("{'code': <'approval-expired'>, 'host': <'elm'>}",
          "The owner of elm did not accept the job in time.");
   check ("{'code': <'host-refused'>, 'host': <'{detail}'>, 'detail': <'too\\nbusy'>}",
-         "Cannot get slots from {detail}: too busy.");
+         "Cannot get cores from {detail}: too busy.");
   check ("{'code': <'launching-timeout'>}", "Timed out starting the program.");
   check ("{'code': <'staging-failed'>, 'host': <''>}", "Cannot send the job's files.");
 }

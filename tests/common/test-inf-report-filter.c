@@ -42,6 +42,33 @@ test_raw_output_is_kept (void)
   check ("@infinity ra\n@infinity rawer\n@infinity not raw\n@infinity summary b\n", "");
 }
 
+#define FRAME "--------------------------------------------------------------------------\n"
+
+static void
+test_only_banners_are_taken (void)
+{
+  const char *others
+      = FRAME "residuals\n" FRAME FRAME "mpiexec has exited due to process rank 0 with PID 0 "
+              "on\nnode elm exiting improperly.\n" FRAME;
+  const char *of_version_5 = FRAME
+      "MPI_ABORT was invoked on rank 1 in communicator MPI_COMM_WORLD\n"
+      "  Proc: [[3792,1],1]\n  Errorcode: 3\n\nNOTE: …\n…\nexactly when Open MPI kills "
+      "them.\n" FRAME FRAME
+      "prterun has exited due to process rank 1 with PID 0 on node elm calling\n"
+      "\"abort\". This may …\nterminated by signals sent by prterun (as reported here).\n" FRAME
+          FRAME "prterun noticed that process rank 1 with PID 16096 on node elm exited on\n"
+      "signal 11 (Segmentation fault).\n" FRAME FRAME
+      "prterun detected that one or more processes exited with non-zero status,\n"
+      "… to do so was:\n\n   Process name: [prterun-elm-7@1,0]\n   Exit code:    1\n" FRAME;
+  char *text = g_strconcat (others, of_version_5, NULL);
+  g_autoptr (GBytes) log = g_bytes_new_take (text, strlen (text));
+  g_autoptr (GString) banners = g_string_new (NULL);
+  g_autoptr (GBytes) rest = inf_report_filter_take_banners (log, banners);
+
+  g_assert_cmpstr (banners->str, ==, of_version_5);
+  g_assert_cmpmem (g_bytes_get_data (rest, NULL), g_bytes_get_size (rest), others, strlen (others));
+}
+
 int
 main (int argc, char **argv)
 {
@@ -49,5 +76,6 @@ main (int argc, char **argv)
   g_test_add_func ("/report-filter/reports-are-left-out", test_reports_are_left_out);
   g_test_add_func ("/report-filter/similar-lines-are-kept", test_similar_lines_are_kept);
   g_test_add_func ("/report-filter/raw-output-is-kept", test_raw_output_is_kept);
+  g_test_add_func ("/report-filter/only-banners-are-taken", test_only_banners_are_taken);
   return g_test_run ();
 }

@@ -44,7 +44,8 @@ FULL = {
         "peers-alive": 3, "jobs-active": 2, "leases": 1, "balance": 998_750_000_000, "rate": -3_000_000, "version": "1", "blocked-reason": ""},
     "/api/jobs": [
         make_job("primes-4", "running", progress=0.42, **{"progress-text": "step 42 of 100"}),
-        make_job("primes-3", "queued", hosts=[], reason="waits for 3 hosts, and 2 are alive"),
+        make_job("primes-3", "queued", hosts=[], reason="try --nodes 2",
+                 cause={"code": "too-few-hosts", "found": 2, "requested": 3}),
         make_job("primes-2", "failed", summary="elm lost its connection", **{"exit-status": 1}),
         make_job("primes-1", "done", result="/", delivery="incomplete"),
         make_job("a-name-that-is-rather-long-for-the-screen-of-a-phone-1", "done", answer="5050", result="/",
@@ -54,6 +55,8 @@ FULL = {
                    make_peer("fir", "dead", hosting=False, **{"rtt-us": 0})],
     "/api/node/resources": [{"sha256": "0" * 64, "size": 41_943_040, "name": "weather.csv", "added-unix": NOW_US}],
 }
+BUSY_PLAN = {"possible": True, "busy": True, "hosts": [], "price": 1_000_000, "worst-case": 3_600_000_000,
+             "unusable-hosts": "elm: not accepting jobs"}
 EMPTY = {path: [] for path in FULL} | {"/api/node": {
     **FULL["/api/node"], "grid": "", "connection": "no-grid", "peers-alive": 0, "jobs-active": 0, "leases": 0, "balance": 0,
     "connection-detail": {"message": "Create a grid, or join one with an invite."}}}
@@ -109,7 +112,7 @@ def test_live(node, window):
     window.wait_for(row("jobs", "first-1"))
     window.run("window.prompt = () => '30'; document.querySelector('#jobs .extend').click()")
     window.wait_for(row("jobs", "time limit 90 minutes"))
-    window.run("window.confirm = () => true; document.querySelector('#jobs .cancel').click()")
+    window.run("document.querySelector('#jobs .cancel').click(); document.querySelector('dialog[open] .bad').click()")
     window.wait_for(row("jobs", "Cancelled"))
     path = os.path.join(node.home, MARKUP.replace("/", "∕"))
     with open(path, "w", encoding="utf-8") as file:
@@ -135,12 +138,22 @@ def test_runs_a_task(node, window):
     numbers = pathlib.Path(node.home, '-my "numbers".txt')
     numbers.write_text("".join(f"{number}\n" for number in range(1, 1_000_001)))
     window.wait_for("return document.getElementById('parameter-input')")
+    window.run("$('parameter-generate').value = 1e9; $('parameter-write-input').value = 'all.txt'")
+    window.wait_for("return $('plan').innerText.includes('The result will need about 20')")
     choose_file(window, "#parameter-input", str(numbers))
+    node.run("host", "set", "--slots", "2")
+    blocker = node.run("submit", "-q", "--slots", "2", "/bin/sleep", "600")
+    window.wait_for("return $('run').innerText === 'Queue Job' && $('plan').innerText.endsWith('Free')")
     window.run("document.getElementById('run').click()")
+    window.wait_for(row("jobs", "Unavailable Nodes"))
+    node.run("job", "cancel", blocker)
     window.wait_for(row("jobs", "500,000,500,000"))
+    assert node.get("/api/jobs")[0]["usage"][0]["slots"] == 2
+    window.wait_for("return $('plan').innerText.startsWith('2 processes on 1 node')")
     window.run("document.querySelector('#jobs .show-log').click()")
     window.wait_for("return document.getElementById('log').textContent.includes('taskadd:')")
-    window.run("document.getElementById('log-close').click(); document.querySelector('#jobs summary').click()")
+    assert "@infinity" not in window.run("return $('log').textContent")
+    window.run("document.getElementById('log-close').click(); document.querySelector('#jobs .results summary').click()")
     window.wait_for("return document.querySelector('#jobs details a')?.textContent === 'sum.txt'")
     window.run("""fetch(document.querySelector("#jobs details a").href).then((response) => response.text())
                       .then((text) => { window.downloaded = text; })""")
@@ -262,10 +275,13 @@ def test_layout(node, window):
     for state, answers in (("full", FULL), ("empty", EMPTY)):
         for look, size in LOOKS.items():
             window.look(*size)
-            show(window, base, {**answers, "/api/tasks": node.get("/api/tasks")})
+            show(window, base, {**answers, "/api/tasks": node.get("/api/tasks"), "/api/plan": BUSY_PLAN})
             assert window.run("return document.documentElement.scrollWidth <= window.innerWidth"), (state, look)
             window.save_picture(f"{ROOT}/screenshots/web-{state}-{look}.png")
-        assert state == "empty" or "Finished, outputs not delivered" in window.run("return document.body.textContent")
+        text = window.run("return document.body.textContent")
+        assert state == "empty" or "Finished, outputs not delivered" in text and "Offline" in text
+        assert state == "empty" or "Not enough nodes: 2 of 3" in text and "--nodes" not in text
+        assert "1 credit per second" in text and "Replicated" not in text
         for part in window.command("Accessibility.getFullAXTree")["nodes"]:
             if part.get("role", {}).get("value") in ("region", "link", "progressbar", "heading", "button", "textbox"):
                 assert part["name"]["value"], part

@@ -2,9 +2,11 @@
 
 Programs that use this module must run under `session.sh`."""
 
+import configparser
 import contextlib
 import os
 import re
+import shlex
 import socket
 import subprocess
 import sys
@@ -42,6 +44,17 @@ def wait_for(what, condition):
             return result
         time.sleep(0.1)
     raise AssertionError(f"never came: {what}")
+
+
+def autostart_command(home):
+    """Returns the command in the autostart file."""
+    path = f"{home}/.config/autostart/org.infinitygrid.Host.desktop"
+    wait_for("an entry for autostart", lambda: os.path.exists(path))
+    subprocess.run(["desktop-file-validate", path], check=True)
+    entry = configparser.ConfigParser(interpolation=None)
+    entry.optionxform = str
+    entry.read(path, encoding="utf-8")
+    return shlex.split(entry["Desktop Entry"]["Exec"])
 
 
 class Steps:
@@ -286,16 +299,21 @@ class App:
 
     def register(self, passphrase, remember=False):
         """Registers an identity on the welcome page of either app."""
-        self.type("Passphrase", passphrase)
+        self.type("Passphrase (Optional)", passphrase)
         self.type("Confirm Passphrase", passphrase)
         if remember:
             self.press("Remember Passphrase")
         self.press("Register")
         self.wait_shows("Join a Grid")
 
-    def create_grid(self):
-        self.type("Grid Name", "wood")
+    def create_grid(self, sharing="Share"):
+        """Creates a grid with the default name, and closes the dialog that ends the setup."""
         self.press("Create Grid")
+        self.press(sharing)
+        self.press("I Saved the Key")
+        self.wait("the Invite dialog", lambda: name_of(self.focused()) == "Create Invite")
+        self.key(KEY_ESCAPE)
+        self.wait("no Invite dialog", lambda: not self.find("Create Invite"))
 
     def type_location(self, title, path):
         """Enters a path in the named file chooser. Typing "/" opens its location entry."""

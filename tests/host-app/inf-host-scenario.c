@@ -174,11 +174,11 @@ inf_host_scenario_add_past (InfDesktopNode *node, guint n_leases)
       gint64 ended_unix = g_get_real_time () - (i + 1) * 47 * (gint64)(60 * G_USEC_PER_SEC);
       gint64 length_s = 40 + i * 131 % 5000;
 
-      g_variant_builder_add_value (
-          &leases, make_lease (id, clients[i % 3], programs[i % 4], "closed",
-                               ended_unix - length_s * G_USEC_PER_SEC, ended_unix,
-                               (guint64)length_s * 1000000,
-                               i % 5 == 4 ? "the owner stopped it" : "the job has ended"));
+      g_variant_builder_add_value (&leases,
+                                   make_lease (id, clients[i % 3], programs[i % 4], "closed",
+                                               ended_unix - length_s * G_USEC_PER_SEC, ended_unix,
+                                               (guint64)length_s * 1000000,
+                                               i % 5 == 4 ? "the owner stopped it" : ""));
     }
   inf_desktop_node_answer_pages (node, "Host1.ListPastLeases", g_variant_builder_end (&leases));
 }

@@ -27,7 +27,7 @@ def main():
     infinity_host, host_node = sys.argv[1:]
     report = AccessibleReport()
     with tempfile.TemporaryDirectory(prefix="inf-a11y-") as home:
-        environment = {"INFINITY_HOME": home, "LC_ALL": "C.UTF-8"}
+        environment = {"INFINITY_HOME": home, "XDG_CONFIG_HOME": home, "LC_ALL": "C.UTF-8"}
         # This marker means that the user stopped infinityd, so the app does not start it.
         with open(os.path.join(home, "stopped"), "w", encoding="utf-8"):
             pass
@@ -40,7 +40,6 @@ def main():
                 app.register("correct horse")
                 report.check(app, "join")
                 app.create_grid()
-                app.press("I Saved the Key")
                 app.wait_shows("Running 2 Jobs")
                 report.check(app, "overview")
                 for screen, text in (("Jobs", "47 minutes ago"), ("Earnings", "Last 7 Days"),

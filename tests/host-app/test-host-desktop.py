@@ -5,16 +5,14 @@ usage: test-host-desktop.py INFINITY-HOST INFINITY DESKTOP-FILE
 
 The test uses a private home folder, session bus and display."""
 
-import configparser
 import json
 import os
-import shlex
 import stat
 import subprocess
 import sys
 import tempfile
 
-from desktop import App, Steps, wait_for
+from desktop import App, Steps, autostart_command, wait_for
 
 from gi.repository import Gio, GLib
 
@@ -90,17 +88,6 @@ def open_settings(app):
     app.press("Main Menu")
     app.press("Preferences")
     app.wait_shows("Start at Login")
-
-
-def autostart_command(home):
-    """Returns the command in the autostart file."""
-    path = f"{home}/.config/autostart/{APP}.desktop"
-    wait_for("an entry for autostart", lambda: os.path.exists(path))
-    subprocess.run(["desktop-file-validate", path], check=True)
-    entry = configparser.ConfigParser(interpolation=None)
-    entry.optionxform = str
-    entry.read(path, encoding="utf-8")
-    return shlex.split(entry["Desktop Entry"]["Exec"])
 
 
 def register(steps, app, infinity, keyring):
@@ -190,6 +177,7 @@ def import_elsewhere(steps, infinity_host, infinity, path, peer_id):
             app.wait_shows("Enter Passphrase")
             app.type("Passphrase", PASSPHRASE)
             app.press("Import")
+            app.press("Share")
             app.wait_shows("Join a Grid")
             assert infinity.identity()["id"] == peer_id
         with steps.step("fills in the invite from the command line"):

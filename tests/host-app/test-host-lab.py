@@ -1,16 +1,17 @@
 #!/usr/bin/env python3
 """Drives the host app through AT-SPI on a real node.
 
-Registers, creates a grid, accepts, hosts and stops a job, disconnects, and survives a daemon
-crash.
+Registers, creates a grid, reboots, accepts, hosts and stops a job, disconnects, and survives a
+daemon crash.
 
 usage: test-host-lab.py INFINITY-HOST INFINITY PAYLOAD"""
 
+import json
 import os
 import subprocess
 import sys
 
-from desktop import App, KEY_ESCAPE, Steps
+from desktop import App, KEY_ESCAPE, Steps, autostart_command
 from machines import Lab, Machines
 from notifications import Notifications
 
@@ -25,10 +26,6 @@ def earned(app):
     return 0.0
 
 
-def submit(lab, payload, name):
-    lab.infinity_on("elm", "submit", "--name", name, "--nodes", "1", payload, "wait")
-
-
 def await_request(app, notices):
     """Waits for a job request and returns the ID of its notification."""
     number = app.wait("a notification", lambda: notices.find("elm wants to run"))
@@ -38,27 +35,42 @@ def await_request(app, notices):
     return number
 
 
+def kill_service(lab):
+    lab.on("oak", "kill", "-9", lab.on("oak", "pgrep", "-x", "infinityd").strip())
+
+
 def drive(infinity_host, infinity, payload):
     """Runs the test on oak."""
     steps = Steps()
     lab = Machines(infinity, "oak")
-    with Notifications() as notices, App([infinity_host], {"LC_ALL": "C.UTF-8"}) as app:
+    with App([infinity_host], {"LC_ALL": "C.UTF-8"}) as app:
         with steps.step("starts the service"):
             app.wait_shows("Welcome to Infinity")
         with steps.step("registers"):
-            app.register(PASSPHRASE)
+            app.press("Register")
         with steps.step("creates a grid"):
             app.create_grid()
-            app.press("I Saved the Key")
             app.wait_shows("Ready for Jobs")
         with steps.step("shows another node joining"):
             token = lab.infinity_on("oak", "grid", "invite").split()[0]
             lab.infinity_on("elm", "grid", "join", token)
             lab.infinity_on("elm", "host", "stop")
-            app.wait_shows("wood · 2 nodes")
+            app.wait_shows("my-grid · 2 nodes")
+    kill_service(lab)
+    login = autostart_command(os.environ["HOME"])
+    with Notifications() as notices, App(login, {"LC_ALL": "C.UTF-8"}, is_hidden=True) as app:
+        with steps.step("hosts a job after a reboot, with nothing but Start at Login"):
+            # Unlike other commands, status does not start the service.
+            app.wait("the service", lambda: b'"connected"' in subprocess.run(
+                [infinity, "status", "--json"], capture_output=True, check=False).stdout)
+            lab.infinity_on("elm", "submit", "--name", "first", "--host", "oak", "true")
+            lab.infinity_on("elm", "job", "wait", "first")
+            lab.on("oak", infinity_host)
+            app.await_window()
         with steps.step("accepts a request from its notification"):
             lab.infinity_on("oak", "host", "set", "--submitters", "ask")
-            submit(lab, payload, "visit")
+            lab.infinity_on("elm", "submit", "--name", "visit", "--nodes", "1", "--input", payload,
+                            payload, "wait")
             notices.press(await_request(app, notices), "Accept")
         with steps.step("shows the job that arrives"):
             app.wait_shows("Running 1 Job")
@@ -72,9 +84,6 @@ def drive(infinity_host, infinity, payload):
                 text.endswith(("credit/s", "credits/s")) and not text.startswith("0 ")
                 for text in app.texts()))
         with steps.step("shows the job's output"):
-            # Without a window manager, the focus does not return from the recovery key's dialog.
-            subprocess.run(["xdotool", "search", "--onlyvisible", "--name", "^Infinity Host$",
-                            "windowfocus"], check=True, timeout=30)
             app.select("Pages", "Jobs")
             app.activate_row(app.wait("the job", lambda: next(
                 (text for text in app.texts() if text.endswith("for elm")), None)))
@@ -93,11 +102,15 @@ def drive(infinity_host, infinity, payload):
             app.wait_shows("Running 1 Job")
         with steps.step("stops the job"):
             app.press("Stop")
+            app.wait_shows("elm will lose up to")
+            app.press("Stop Job")
             app.wait_shows("No jobs are running")
             app.wait_shows("Ready for Jobs")
         with steps.step("declines a request, and withdraws its notification"):
-            submit(lab, payload, "unwanted")
+            lab.infinity_on("elm", "submit", "--name", "unwanted", "--nodes", "1", "taskping")
             await_request(app, notices)
+            app.wait_shows("elm wants to run Measure the Network")
+            app.wait_shows("The name is not verified")
             app.press("Decline")
             app.wait("no notification", lambda: not notices.find("elm wants to run"))
             lab.infinity_on("elm", "job", "cancel", "unwanted")
@@ -106,12 +119,26 @@ def drive(infinity_host, infinity, payload):
             app.wait_shows("not visible to the grid")
             app.press("Connect")
             app.wait_shows("Ready for Jobs")
+        with steps.step("shares on weeknights and all weekend"):
+            app.select("Pages", "Sharing")
+            app.press("Only During Set Hours")
+            app.wait("the schedule", lambda: "fri 18:00-24:00, sat 0:00-8:00, sat 0:00-24:00"
+                     in lab.infinity_on("oak", "host", "show"))
+            lab.infinity_on("oak", "host", "set", "--hours", "always")
+            app.select("Pages", "Overview")
         with steps.step("survives a crash of the service"):
-            pid = lab.on("oak", "pgrep", "-x", "infinityd").strip()
-            lab.on("oak", "kill", "-9", pid)
+            subprocess.run([infinity, "identity", "passphrase", "--passphrase-fd", "0"],
+                           input=PASSPHRASE, text=True, check=True)
+            kill_service(lab)
             app.wait_shows("Infinity Is Not Running")
             lab.infinity_on("oak", "daemon", "start")
             app.wait_shows("Enter your passphrase to sign in.")
+        with steps.step("status claims no grid, credits or hosting while locked"):
+            status = " ".join(lab.infinity_on("oak", "status").split())
+            assert "Grid: unknown" in status and "Accepts jobs: no" in status, status
+            assert "Credits" not in status, status
+            assert "unknown until" in lab.on("oak", "sh", "-c", '! "$0" credits 2>&1', lab.infinity)
+            assert not {"grid", "balance"} & set(json.loads(lab.infinity_on("oak", "status", "--json")))
         with steps.step("reports a wrong passphrase"):
             app.type("Passphrase", "wrong horse battery")
             app.press("Sign In")
@@ -120,6 +147,12 @@ def drive(infinity_host, infinity, payload):
             app.type("Passphrase", PASSPHRASE)
             app.press("Sign In")
             app.wait_shows("Ready for Jobs")
+        with steps.step("offers Start at Login when sharing is turned on later"):
+            os.remove(os.path.expanduser("~/.config/autostart/org.infinitygrid.Host.desktop"))
+            lab.infinity_on("oak", "host", "stop")
+            app.press("Start Sharing")
+            app.press("Start at Login")
+            assert autostart_command(os.environ["HOME"]) == login
     print(f"1..{steps.number}", flush=True)
     return 0
 

@@ -35,24 +35,23 @@ def leave(infinity_host, infinity):
             app.register(PASSPHRASE)
         with steps.step("creates a grid"):
             app.create_grid()
-            app.press("I Saved the Key")
             app.wait_shows("Ready for Jobs")
         with steps.step("shows another node joining"):
             lab.infinity_on(OTHER, "grid", "join", lab.infinity_on(OLD, "grid", "invite").split()[0])
-            app.wait_shows("wood · 2 nodes")
+            app.wait_shows("my-grid · 2 nodes")
         with steps.step("exports the identity to move it"):
             with open(ID_FILE, "w", encoding="utf-8") as file:
                 file.write(identity(lab, OLD)["id"])
             app.press("Main Menu")
             app.press("Preferences")
-            app.activate_row("Move to Another Machine…")
+            app.activate_row("Move Identity…")
             app.type("Passphrase", PASSPHRASE)
             app.press("Move")
             app.type("Name:", FILE)
             app.press("Save")
             app.wait("the file", lambda: os.path.exists(FILE) and os.path.getsize(FILE) > 0)
         with steps.step("reports that the identity has moved"):
-            app.wait_shows("This identity was moved to another machine.")
+            app.wait_shows("This identity was moved to another node.")
     assert steps.number == OLD_STEPS
     return 0
 
@@ -73,7 +72,7 @@ def arrive(infinity_host, infinity):
             with open(ID_FILE, encoding="utf-8") as file:
                 assert identity(lab, NEW)["id"] == file.read()
         with steps.step("reconnects to the other node from its new address"):
-            app.wait_shows("wood · 2 nodes")
+            app.wait_shows("my-grid · 2 nodes")
             peer = identity(lab, NEW)["id"]
             address = lab.on(NEW, "hostname", "-I").split()[0]
             app.wait("its new address", lambda: any(
@@ -90,6 +89,7 @@ def import_with(app, passphrase):
     app.wait_shows("Enter Passphrase")
     app.type("Passphrase", passphrase)
     app.press("Import")
+    app.press("Share")
 
 
 def main():

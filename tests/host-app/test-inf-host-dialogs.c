@@ -129,8 +129,11 @@ test_job_details (InfHostFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (dialog, "Submitter away"));
   shoot_dialog (dialog, "job");
   inf_gui_test_click (dialog, "_Stop Job");
+  dialog = await_dialog_of (fixture->root);
+  shoot_dialog (dialog, "stop-asks");
+  g_assert_false (inf_host_fixture_was_called (fixture, "Host1.StopLease"));
+  inf_gui_test_click (dialog, "_Stop Job");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.StopLease ('lease"));
-  gtk_window_destroy (GTK_WINDOW (dialog));
 }
 
 /* GTK holds a row while it handles an event. A binding that names the template as an object, as in
@@ -220,7 +223,7 @@ test_exporting_asks_for_the_passphrase (InfHostFixture *fixture, gconstpointer d
   inf_gui_test_click (dialog, "_Export");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Identity1.Export ('correct horse', {})"));
   INF_GUI_WAIT (inf_gui_test_shows (settings, "the passphrase is wrong"));
-  activate_row (settings, "Move to Another Machine");
+  activate_row (settings, "Move Identity");
   dialog = await_dialog_of (settings);
   shoot_dialog (dialog, "settings-move");
   inf_gui_test_type (dialog, "Passphrase", "correct horse");

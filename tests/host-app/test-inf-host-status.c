@@ -107,7 +107,7 @@ test_offer (void)
   host.node_state = "offline";
   host.slots = 8;
   host.price = 0;
-  check_offer (&host, "Set to share 8 slots on 4 cores and 1.0\u00a0GiB for free");
+  check_offer (&host, "Set to share 8 processes on 4 cores and 1.0\u00a0GiB for free");
 }
 
 int

@@ -36,8 +36,6 @@ test_overview_shows_running_jobs (InfHostFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (fixture->root, "431.0\u00a0MiB of 8.0\u00a0GiB"));
   g_assert_true (inf_gui_test_shows (fixture->root, "+3.8"));
   inf_host_fixture_shoot (fixture, "overview-hosting");
-  inf_gui_test_click (fixture->root, "Stop");
-  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.StopLease ('lease"));
 }
 
 static void
@@ -146,7 +144,7 @@ test_respond_to_request (InfHostFixture *fixture, gconstpointer data)
   inf_host_scenario_ask (fixture->node);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash wants to run lattice"));
   g_assert_true (
-      inf_gui_test_shows (fixture->root, "4 slots for up to 1 hour, earning up to 3,600 credits"));
+      inf_gui_test_shows (fixture->root, "4 cores for up to 1 hour, earning up to 3,600 credits"));
   g_assert_true (
       inf_gui_test_shows (inf_gui_test_find (fixture->root, INF_TYPE_SIDEBAR, NULL), "1"));
   inf_host_fixture_shoot (fixture, "request");
@@ -166,8 +164,21 @@ test_jobs_are_listed (InfHostFixture *fixture, gconstpointer data)
   inf_host_fixture_open_page (fixture, "jobs");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
   INF_GUI_WAIT (g_list_model_get_n_items (inf_host_model_get_past_leases (fixture->model)) == 2000);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Job ended"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The owner stopped it"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "47 minutes ago"));
   inf_host_fixture_shoot (fixture, "jobs");
+
+  /* A job that has just ended appears in view, not above it. */
+  GtkScrollable *past
+      = GTK_SCROLLABLE (inf_gui_test_find (fixture->root, GTK_TYPE_COLUMN_VIEW, NULL));
+  inf_desktop_node_emit (
+      fixture->node, "Host1.LeaseChanged",
+      g_variant_new_parsed ("({'id': <'lease2'>, 'state': <'closed'>, 'ended-unix': <%x>},)",
+                            g_get_real_time ()));
+  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "taskmult for elm"));
+  inf_gui_test_settle (fixture->root);
+  g_assert_cmpfloat (gtk_adjustment_get_value (gtk_scrollable_get_vadjustment (past)), ==, 0);
 }
 
 static void
@@ -400,7 +411,7 @@ test_rejected_rule_is_reverted (InfHostFixture *fixture, gconstpointer data)
   inf_host_fixture_open_page (fixture, "sharing");
   hosting = inf_gui_test_find (fixture->root, GTK_TYPE_SWITCH, NULL);
   gtk_switch_set_active (GTK_SWITCH (hosting), FALSE);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "this machine can't host"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "This machine can't host"));
   INF_GUI_WAIT (gtk_switch_get_active (GTK_SWITCH (hosting)));
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks that po/POTFILES lists every file with translatable text, and that all translations are
-complete.
+"""Checks that po/POTFILES lists every file with translatable text, that all translations are
+complete, and that the apps say node, core and process.
 
 usage: test-translations.py SOURCE-ROOT"""
 
@@ -15,6 +15,7 @@ KEYWORDS = ["-k_", "-kN_", "-kngettext:1,2", "-kC_:1c,2", "-kNC_:1c,2"]
 MARKED = re.compile(r"\b(N?C?_|ngettext) \(|translatable=\"yes\"")
 # Files of these types have translatable text without a marker.
 TEMPLATES = (".desktop.in", ".gschema.xml", ".metainfo.xml.in")
+AVOIDED = re.compile(r"\b(computer|machine|slot|rank)s?\b", re.IGNORECASE)
 
 
 def read(path):
@@ -38,6 +39,14 @@ def is_translatable(path):
     return path.endswith(TEMPLATES)
 
 
+def find_avoided_words(template):
+    """Skips the descriptions for software centers, whose readers don't know the word node yet."""
+    entries = read(template).replace('"\n"', "").split("\n\n")
+    return [f"say node, core or process: {text}" for entry in entries if ".metainfo." not in entry
+            for text in re.findall(r"^msgid\w* (.*)", entry, re.MULTILINE)
+            if AVOIDED.search(text.replace("_", ""))]
+
+
 def main():
     os.chdir(sys.argv[1])
     files = listed("po/POTFILES")
@@ -49,6 +58,7 @@ def main():
         template = os.path.join(directory, "infinity.pot")
         subprocess.run(["xgettext", "--from-code=UTF-8", "--files-from=po/POTFILES", *KEYWORDS,
                         "-o", template], check=True, stderr=subprocess.DEVNULL)
+        problems += find_avoided_words(template)
         for language in listed("po/LINGUAS"):
             done = subprocess.run(["msgcmp", f"po/{language}.po", template], check=False,
                                   stderr=subprocess.PIPE, text=True)

@@ -59,7 +59,7 @@ test_host_lists (void)
       "hosts ./where | sort",
       "0 elm\n1 elm\n");
   grid_assert_prints (grid, "infinity run -np 5 --hostfile hosts ./where", "*5 ranks do not fit*");
-  grid_assert_prints (grid, "infinity run -host elm:3 ./where", "*elm: * slots free, 3 needed*");
+  grid_assert_prints (grid, "infinity run -host elm:3 ./where", "*elm: * cores free, 3 needed*");
 }
 
 /* Infinity's own parameter file also sets this parameter, so the user's value must win. */

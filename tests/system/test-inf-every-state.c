@@ -163,7 +163,7 @@ has_hit_full_disk (gpointer unused)
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
 
   return strstr ("done failed", grid_text (shown, "state")) || grid_number (shown, "attempt") > 1
-         || strstr (grid_text (shown, "reason"), "elm: refused")
+         || strstr (grid_text (shown, "unusable-hosts"), "elm: refused")
          || strstr (grid_text (shown, "progress-text"), "disk");
 }
 

@@ -192,6 +192,65 @@ test_unsent_arguments_are_reported (void)
 }
 
 static void
+test_the_project_folder_is_implied (void)
+{
+  grid_assert_prints (grid,
+                      "mkdir build; job 'cat in >out'; mv job build/sim; echo 1 >in;"
+                      "infinity run build/sim >log; cat out",
+                      "*Sends 3 files (24 B).*\n1\n");
+  grid_assert_prints (grid, "echo 2 >in; infinity run -q sh build/sim; cat out", "*2\n");
+  grid_assert_prints (grid, "infinity run -q ls; infinity run -q -i in sh -c 'ls; : >x' in; ls",
+                      "in\nbuild\nin\nlog\nout\n");
+  grid_assert_prints (grid,
+                      "touch .netrc build/a.py; infinity run -q ls -1A .;"
+                      "infinity run -q sh -c 'ls -1 build' -m build.a",
+                      "build\nin\nlog\nout\na.py\nsim\n");
+  grid_assert_prints (grid,
+                      "cd; echo 'mkdir bin; cp /bin/true bin/x' >plant; infinity run -q sh plant;"
+                      "stat -c %A bin/x; rm -r bin",
+                      "*\n-rw-*");
+  grid_assert_prints (grid,
+                      "cd; mkdir dir; echo 3 | tee named other >.key;"
+                      "infinity run -q sh -c 'ls -A; cp named made' if=named .key dir; cat made",
+                      "Warning: '.key', 'dir' are not sent*--input.\nnamed\n3\n");
+  grid_assert_prints (
+      grid, "mkdir ~/.aws; cd ~/.aws; touch named key; infinity run -q sh -c ls named", "named\n");
+}
+
+static void
+test_a_large_folder_needs_consent (void)
+{
+  grid_assert_prints (grid, "job 'echo ran'; truncate -s 101M big; infinity submit ./job; echo $?",
+                      "*has 2 files (101.0 MiB); *--input .*\n1\n");
+  grid_assert_prints (grid, "echo y | script -qec 'infinity run -q ./job' /dev/null",
+                      "*Send the current directory*ran*");
+  grid_assert_prints (
+      grid,
+      "echo big >.infinityignore; mkdir env; (cd env; touch pyvenv.cfg $(seq 10000));"
+      "infinity run -q ./job; VIRTUAL_ENV=$PWD/env infinity run --dry-run ./job",
+      "*has more than 10000 files*Sends 2 files (23 B).*");
+}
+
+static void
+test_tasks_check_their_input (void)
+{
+  grid_assert_prints (grid,
+                      "mkdir dir; echo 'import os' >sim.py; infinity run -i dir taskadd;"
+                      "infinity submit taskmult sim.py; infinity run taskfetch -i /bin/sh",
+                      "*'dir' is not a text file*'sim.py' is not a text*'sh' is not a text*");
+  grid_assert_prints (
+      grid,
+      "infinity web listen --plain all >/dev/null 2>&1;"
+      "curl -sS -H \"Authorization: Bearer $(infinity web token)\" "
+      "--json '{\"program\": \"taskadd\", \"inputs\": [[\"sh\", \"/bin/sh\"]]}' "
+      "\"$(infinity web address | head -1)/api/jobs\"; infinity jobs --all | grep -c task",
+      "*'sh' is not a text file*0\n");
+  grid_assert_prints (
+      grid, "for t in add mult; do infinity run -q --dry-run task$t -g 1000000000; done >log",
+      "Warning: the result will need about 17.7 GiB of disk space.\n");
+}
+
+static void
 test_outside_outputs_stay_in_the_result (void)
 {
   grid_write_script (grid, "spread",
@@ -279,6 +338,9 @@ add_tests (void)
   g_test_add_func ("/inputs/skipped", test_skipped_inputs_are_reported);
   g_test_add_func ("/inputs/paths", test_paths_are_the_submitters);
   g_test_add_func ("/inputs/unsent", test_unsent_arguments_are_reported);
+  g_test_add_func ("/inputs/project", test_the_project_folder_is_implied);
+  g_test_add_func ("/inputs/large-project", test_a_large_folder_needs_consent);
+  g_test_add_func ("/inputs/task", test_tasks_check_their_input);
   g_test_add_func ("/inputs/outside-outputs", test_outside_outputs_stay_in_the_result);
   g_test_add_func ("/inputs/scratch", test_scratch_is_writable);
   g_test_add_data_func ("/inputs/put", "", test_a_put_file_reaches_all_hosts);

@@ -27,10 +27,11 @@ test_mpirun (void)
 static void
 test_job_is_found_by_slurm_id (void)
 {
-  assert_prints ("id=$(infinity submit --name id job.sh 2>&1 |\n"
-                 "  sed -n 's/^Submitted job id-1, with SLURM_JOB_ID \\([0-9]*\\).$/\\1/p')\n"
-                 "wait_for $id; grep together trial-$id.out; infinity job show $id | grep -c $id",
-                 "together: 4\n1\n");
+  assert_prints (
+      "id=$(infinity submit --name id job.sh 2>&1 |\n"
+      "  sed -n 's/^Submitted job id-1 with id .* and SLURM_JOB_ID \\([0-9]*\\).$/\\1/p')\n"
+      "wait_for $id; grep together trial-$id.out; infinity job show $id | grep -c $id",
+      "together: 4\n1\n");
 }
 
 static void

@@ -67,7 +67,7 @@ test_conflicts (void)
   grid_assert_prints (
       grid,
       "job 'echo new | tee \"my sum\" >more'; echo mine >'my sum'\n"
-      "infinity submit -q --name sums --to . ./job >/dev/null\n"
+      "infinity submit -q --name sums -i job --to . ./job >/dev/null\n"
       "infinity job wait sums 2>log; echo $?; cat 'my sum' 'my sum.sums-1' more\n"
       "infinity jobs --all | grep -c 'sums-1 .* done .*outputs not delivered'\n"
       "warnings () { infinity jobs 2>&1 | grep -c 'outputs of sums-1.* not delivered'; }\n"

@@ -196,7 +196,7 @@ test_the_owner_declines (void)
   g_autofree char *job = grid_submit (grid, "oak", payload, "try", NULL);
   grid_await_state (grid, "oak", job, "queued");
   g_autoptr (JsonNode) queued = grid_job (grid, "oak", job);
-  g_assert_nonnull (strstr (grid_text (queued, "reason"), "elm: the owner declined"));
+  g_assert_nonnull (strstr (grid_text (queued, "unusable-hosts"), "elm: the owner declined"));
   grid_must (grid, "oak", "job", "cancel", job, NULL);
   grid_must (grid, "elm", "host", "set", "--submitters=all", NULL);
   grid_await_clean (grid);

@@ -70,7 +70,7 @@ test_backfill (void)
   g_autofree char *quick = grid_submit (grid, "oak", "-t", "1m", payload, "sleep", "0", NULL);
 
   g_assert_cmpint (grid_wait (grid, "oak", quick), ==, 0);
-  grid_await_cause (grid, large, "too-few-hosts", "found", 3);
+  grid_await_cause (grid, large, "hosts-busy", "found", 3);
   grid_await_cause (grid, slow, "behind-earlier-jobs", NULL, 0);
   grid_must (grid, "oak", "job", "cancel", first, NULL);
   g_assert_cmpint (grid_wait (grid, "oak", slow), ==, 0);
@@ -142,7 +142,7 @@ test_large_job_is_not_starved (void)
       grid_await_state (grid, "elm", small[i], "running");
     }
   g_autofree char *large = grid_submit (grid, "oak", "--nodes", "4", payload, "sleep", "0", NULL);
-  grid_await_cause (grid, large, "too-few-hosts", "found", 0);
+  grid_await_cause (grid, large, "hosts-busy", "found", 0);
   for (guint i = 0; i < G_N_ELEMENTS (small); i++)
     {
       g_autofree char *ending = small[i];

@@ -46,47 +46,84 @@ test_not_hosting (void)
   grid_set_hosting (grid, "elm", TRUE);
 }
 
-/* The submitter does not rely on the gossiped number of free slots, so elm itself must refuse. */
-static void
-test_slots_taken (void)
-{
-  g_autofree char *job = grid_submit (grid, "oak", "--slots", "2", payload, "wait", NULL);
+#define BUSY "other jobs are using the cores or memory that this job needs"
 
-  grid_await_waiting (grid, job, 2);
-  {
-    g_autoptr (GridResult) second
-        = grid_call (grid, "oak", "run", "--slots", "1", payload, "try", NULL);
-    g_assert_cmpint (second->status, ==, JOB_REFUSED);
-    g_assert_nonnull (strstr (second->err, "elm: lease refused: 0 of 2 slots free"));
-  }
-  g_assert_cmpint (grid_count_job_processes (grid, "elm"), >, 0);
-  grid_must (grid, "oak", "job", "cancel", job, NULL);
+/* Runs a job on elm, and starts `run` on oak, which must wait. Both have @option. Returns the first
+ * job. */
+static char *
+start_waiting (const char *option)
+{
+  char *job = grid_submit (grid, "elm", option, payload, "wait", NULL);
+  g_autofree char *script
+      = g_strdup_printf ("infinity run --no-wait %s /bin/true; echo $?; rm -f /tmp/run\n"
+                         "(infinity run %s taskadd -g 5; echo status $?) >/tmp/run 2>&1 &\n"
+                         "await 'grep -qs ^Waiting /tmp/run'; cat /tmp/run",
+                         option, option);
+
+  grid_await_state (grid, "elm", job, "running");
+  grid_assert_prints (grid, script,
+                      "Job true-* cost nothing: " BUSY ".\n125\nWaiting for hosts: " BUSY ".\n");
+  return job;
+}
+
+/* Gossip has no free memory, so only elm's refusal shows that the memory is taken. */
+static void
+test_waits_while_busy (gconstpointer option)
+{
+  grid_set (grid, "elm", "--memory", "512M", "memory-bytes", 512 << 20);
+  g_autofree char *job = start_waiting (option);
+  grid_must (grid, "elm", "job", "cancel", job, NULL);
+  grid_assert_prints (grid,
+                      "await 'grep -q ^status /tmp/run'; cat /tmp/run; grep -c added /tmp/run",
+                      "Waiting for hosts: " BUSY ".\nRunning on elm *status 0\n1\n");
   grid_await_clean (grid);
+}
+
+static void
+test_stops_fitting (void)
+{
+  g_autofree char *job = start_waiting ("--slots=2");
+
+  grid_assert_prints (grid, "infinity submit --no-wait /bin/true || echo failed", "*failed\n");
+  g_assert_true (inf_lab_cut (grid->lab, "elm", NULL));
+  grid_assert_prints (grid, "await 'infinity jobs --json | grep -q offline'; infinity jobs",
+                      "*queued*");
+  g_assert_true (inf_lab_heal (grid->lab, "elm", NULL));
+  grid_set (grid, "elm", "--price", "1000", "price", 1000000000);
+  grid_refused (grid, JOB_REFUSED, "could use up all your credits", "oak", "run", "/bin/true",
+                NULL);
+  grid_set (grid, "elm", "--price", "1", "price", 1000000);
+  grid_set (grid, "elm", "--slots", "1", "slots-total", 1);
+  grid_assert_prints (grid,
+                      "await 'grep -q ^status /tmp/run'; cat /tmp/run\n"
+                      "infinity job show $(grep -o 'taskadd-[0-9]*' /tmp/run)",
+                      "*0 of 1 available; try --slots 1.\nstatus 125\n*Unavailable: *elm: *");
+  grid_must (grid, "elm", "job", "cancel", job, NULL);
+  grid_set (grid, "elm", "--slots", "2", "slots-total", 2);
+  grid_await_clean (grid);
+}
+
+static void
+test_all_slots_after_another_job (void)
+{
+  for (guint i = 1; i <= 2; i++)
+    {
+      grid_must (grid, grid_host (grid, i), "run", "/bin/sleep", "1", NULL);
+      grid_assert_prints (grid, "infinity run --no-wait --slots all /bin/echo rank",
+                          "Running on elm (2 slots)*\nrank\nrank\n*");
+    }
 }
 
 static void
 test_too_many_slots (void)
 {
-  EXPECT_REFUSAL (OPTIONS ("--slots", "3"), "elm: 2 of 2 slots free, 3 needed", "try --slots 2");
+  EXPECT_REFUSAL (OPTIONS ("--slots", "3"), "elm: 2 of 2 cores free, 3 needed", "try --slots 2");
 }
 
 static void
-test_memory_taken (void)
+test_too_much_memory (void)
 {
-  g_autofree char *job = NULL;
-
   grid_set (grid, "elm", "--memory", "512M", "memory-bytes", 512 << 20);
-  job = grid_submit (grid, "oak", "--memory", "300M", payload, "wait", NULL);
-  grid_await_waiting (grid, job, 1);
-  {
-    g_autoptr (GridResult) second
-        = grid_call (grid, "oak", "run", "--memory", "300M", payload, "try", NULL);
-    g_assert_cmpint (second->status, ==, JOB_REFUSED);
-    g_assert_nonnull (strstr (second->err, "elm: "));
-    g_assert_nonnull (strstr (second->err, "212 of 512 MiB of memory free, 300 MiB needed; try "
-                                           "--memory 212M or other hosts"));
-  }
-  grid_must (grid, "oak", "job", "cancel", job, NULL);
   EXPECT_REFUSAL (OPTIONS ("--memory", "600M"), "elm: 512 MiB of memory, 600 needed",
                   "try --memory 512M");
   grid_must (grid, "elm", "host", "set", "--memory", "0", NULL);
@@ -95,7 +132,7 @@ test_memory_taken (void)
 static void
 test_price_above_maximum (void)
 {
-  EXPECT_REFUSAL (OPTIONS ("--max-price", "0.9"), "elm: costs 1 credits/s, your limit is 0.9",
+  EXPECT_REFUSAL (OPTIONS ("--max-price", "0.9"), "elm: costs 1 per second, your limit is 0.9",
                   "try --max-price 1");
 }
 
@@ -160,9 +197,12 @@ add_tests (void)
   grid_set_hosting (grid, "oak", FALSE);
   grid_set (grid, "elm", "--slots", "2", "slots-total", 2);
   g_test_add_func ("/refusal/not-hosting", test_not_hosting);
-  g_test_add_func ("/refusal/slots-taken", test_slots_taken);
+  g_test_add_data_func ("/refusal/slots-taken", "--slots=2", test_waits_while_busy);
+  g_test_add_data_func ("/refusal/memory-taken", "--memory=300M", test_waits_while_busy);
+  g_test_add_func ("/refusal/stops-fitting", test_stops_fitting);
+  g_test_add_func ("/refusal/all-slots-after-another-job", test_all_slots_after_another_job);
   g_test_add_func ("/refusal/too-many-slots", test_too_many_slots);
-  g_test_add_func ("/refusal/memory-taken", test_memory_taken);
+  g_test_add_func ("/refusal/too-much-memory", test_too_much_memory);
   g_test_add_func ("/refusal/price-above-maximum", test_price_above_maximum);
   g_test_add_func ("/refusal/too-long", test_too_long);
   g_test_add_func ("/refusal/queued", test_queued_job_gives_the_reason);

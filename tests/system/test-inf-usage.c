@@ -27,7 +27,7 @@ test_ranks_and_hosts (void)
 {
   grid_write_script (grid, "where", "echo $OMPI_COMM_WORLD_RANK $(hostname)");
   grid_assert_prints (grid, "infinity run -n 7 ./where; echo $?",
-                      "*not enough free slots: * of 7 available*125\n");
+                      "*not enough free cores: * of 7 available*125\n");
   grid_assert_prints (grid, "infinity run -q -n 3 --exclude ash ./where | cut -c3- | sort -u",
                       "elm\nfir\n");
   grid_assert_prints (grid, "infinity run -q -n 2 --slots 2 --host fir,ash ./where | sort",
@@ -52,7 +52,6 @@ test_several_programs (void)
   grid_assert_prints (grid, "infinity run -q -- ./master --x : '$b  c'", "0 master --x : $b  c\n");
   grid_assert_prints (grid, "infinity run -q -np 1 ./master -np : -np 1 echo 1 | sort",
                       "0 master -np\n1\n");
-  grid_assert_prints (grid, "infinity run ./master worker", "*'worker' is not sent*");
   grid_assert_prints (grid, "infinity run ./master a : b", "*write '--' before the program*");
 }
 
@@ -122,8 +121,8 @@ test_failures_are_explained (void)
 {
   grid_assert_prints (grid,
                       "infinity run -q -n 2 --slots 2 --host elm,ash \"$mpi\" signal 4 2>errors; "
-                      "echo $?; cat errors",
-                      "132\n*rank 1 on ash hit an illegal instruction*newer processor*");
+                      "echo $?; grep -c 'noticed that' errors; cat errors",
+                      "132\n0\n*rank 1 on ash hit an illegal instruction*newer processor*");
   grid_assert_prints (
       grid,
       "infinity run /bin/sh -c 'kill -9 $(ps -o ppid= $PPID); true' >errors 2>&1 || echo failed",
@@ -159,7 +158,7 @@ test_libraries (void)
   grid_assert_prints (
       grid, "infinity run --no-software --host ash ./plain",
       "*before it started*ash: the program needs libfoo.so.3, which this host lacks*");
-  grid_assert_prints (grid, "infinity run --no-software --host ash ./origin; echo $?",
+  grid_assert_prints (grid, "infinity run --no-software --host ash -i origin ./origin; echo $?",
                       "*libfoo.so.3: cannot open shared object*127\n");
   grid_assert_prints (grid, "infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");
   grid_assert_prints (

@@ -119,7 +119,7 @@ def queued_jobs_survive_a_restart(lab):
     assert "inside" in type_on(lab, SUBMITTER, "infinity job wait image; infinity job log image")
     printed = type_on(lab, SUBMITTER, "! infinity job wait changed 2>&1")
     assert f"'{directories['changed']}/17' is part of the job's software, but it changed" in printed, printed
-    assert "cost 0 credits" in printed, printed
+    assert "cost nothing" in printed, printed
 
 
 def main():

@@ -132,7 +132,7 @@ class Protocol(TaskCase):
         self.assertLessEqual(fractions[-1], 1)
         value = self.read(output).strip()
         label = f"{output[:-4].capitalize()} of 6,000 random integers"
-        if n_digits > 24:
+        if n_digits > 63:
             value = f"{value[:6 + value.startswith('-')]}…{value[-6:]}"
             label += f" ({n_digits:,} digits)"
         self.assertEqual(answer, f"@infinity answer {value} {label}")
@@ -151,6 +151,10 @@ class Protocol(TaskCase):
 
     def test_taskadd(self):
         self.check("taskadd", "added", "sum.txt", len(str(abs(sum(generated(1, 6000))))))
+
+    def test_answer_that_fits_is_complete(self):
+        self.assertIn(f"@infinity answer {math.prod(generated(1, 3))} ",
+                      self.succeed(1, "taskmult", "--generate", "3", "--seed", "1"))
 
     def test_taskmult(self):
         self.check("taskmult", "multiplied", "product.txt",

@@ -38,7 +38,7 @@ has_control_groups() { ! infinity status 2>&1 | grep 'cgroups is missing'; }
 # The kernel must kill the job, not the memory monitor that is used without control groups.
 enforces_memory_limit() {
   local log
-  log=$(infinity run --memory 200M "$build/tests/system/grid-payload" allocate 2>&1)
+  log=$(cd / && infinity run --memory 200M "$build/tests/system/grid-payload" allocate 2>&1)
   [[ $log == *"over its memory limit"* ]] || {
     printf '%s\n' "$log" | sed 's/^/# /'
     return 1

@@ -20,6 +20,7 @@ test_credits (void)
   check (inf_ui_format_change (3800000), "+3.8");
   check (inf_ui_format_rate (999000), "1 credit/s");
   check (inf_ui_format_rate (3000000), "3 credits/s");
+  check (inf_ui_format_cost (999000), "1 credit");
   check (inf_ui_format_price (0), "Free");
   check (inf_ui_format_price (1000000), "1 credit per second");
   check (inf_ui_format_price (250000), "0.25 credits per second");

@@ -4,6 +4,7 @@
 #include "widgets/app/inf-service-page.h"
 #include "widgets/app/inf-sign-in.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>
 
@@ -71,10 +72,8 @@ warn_of_damaged_files (InfGate *self)
   for (guint i = 0; warnings[i]; i++)
     warnings[i][0] = g_ascii_toupper (warnings[i][0]);
   g_autofree char *body = g_strjoinv ("\n\n", warnings);
-  GtkWidget *dialog = adw_message_dialog_new (GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self))),
-                                              _ ("Damaged Files"), body);
-  adw_message_dialog_add_response (ADW_MESSAGE_DIALOG (dialog), "close", _ ("_Close"));
-  gtk_window_present (GTK_WINDOW (dialog));
+  inf_message_dialog_show (GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self))),
+                           _ ("Damaged Files"), body);
 }
 
 static void
@@ -181,13 +180,6 @@ inf_gate_set_service (InfGate *self, InfService *service)
   on_service_state (self);
   g_signal_connect_swapped (service, "node-changed", G_CALLBACK (update_gate), self);
   update_gate (self);
-}
-
-/* See inf_sign_in_ask_about_sharing(). */
-void
-inf_gate_ask_about_sharing (InfGate *self)
-{
-  inf_sign_in_ask_about_sharing (self->sign_in);
 }
 
 /**

@@ -11,5 +11,4 @@ G_DECLARE_FINAL_TYPE (InfGate, inf_gate, INF, GATE, AdwBin)
 const char *inf_gate_get_page (InfGate *self);
 
 void inf_gate_set_service (InfGate *self, InfService *service);
-void inf_gate_ask_about_sharing (InfGate *self);
 gboolean inf_gate_open_invite (InfGate *self, const char *text);

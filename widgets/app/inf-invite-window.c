@@ -1,7 +1,8 @@
 #include "widgets/app/inf-invite-window.h"
 
-#include "common/inf-error.h"
+#include "common/views/inf-member-view.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -75,10 +76,7 @@ on_invited (GObject *source, GAsyncResult *result, gpointer user_data)
         return;
       g_dbus_error_strip_remote_error (error);
       error->message[0] = g_ascii_toupper (error->message[0]);
-      gtk_label_set_text (self->error, g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)
-                                           ? _ ("Only the grid’s administrators can create "
-                                                "invites. Ask one of them for an invite.")
-                                           : error->message);
+      gtk_label_set_text (self->error, error->message);
       gtk_stack_set_visible_child_name (self->stack, "form");
       gtk_widget_grab_focus (self->create);
       return;
@@ -158,14 +156,61 @@ inf_invite_window_init (InfInviteWindow *self)
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
 }
 
-/* @service must be connected. */
-void
-inf_invite_window_show (GtkWindow *parent, InfService *service)
+/* Returns: (transfer full) (nullable): the administrators' names, if this node is not one of them
+ */
+static char *
+list_inviters (InfDBusNode1 *node, GVariant *reply)
 {
-  InfInviteWindow *self = g_object_new (INF_TYPE_INVITE_WINDOW, "transient-for", parent, NULL);
+  g_autoptr (GPtrArray) members = inf_record_list_from_variant (&inf_member_view_type, reply, NULL);
+  g_autoptr (GString) names = g_string_new (NULL);
+  gboolean is_denied = FALSE;
 
-  self->node = g_object_ref (inf_service_get_node (service));
+  for (guint i = 0; members && i < members->len; i++)
+    {
+      const InfMemberView *member = members->pdata[i];
+
+      if (member->role != INF_ROLE_MEMBER)
+        g_string_append_printf (names, "%s%s", names->len ? ", " : "", member->name);
+      else if (g_strcmp0 (member->id, inf_dbus_node1_get_peer_id (node)) == 0)
+        is_denied = TRUE;
+    }
+  return is_denied ? g_strdup (names->len ? names->str : _ ("None")) : NULL;
+}
+
+static void
+on_members_listed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfDBusNode1 *node = INF_DBUS_NODE1 (source);
+  g_autoptr (GtkWindow) parent = user_data;
+  g_autoptr (GVariant) reply = NULL;
+  g_autofree char *inviters = NULL;
+
+  /* After a failure, creating the invite reports what is wrong. */
+  if (inf_dbus_node1_call_list_members_finish (node, &reply, result, NULL))
+    inviters = list_inviters (node, reply);
+  if (!gtk_widget_get_visible (GTK_WIDGET (parent)))
+    return;
+  if (inviters)
+    {
+      /* Translators: %s is a list of node names */
+      g_autofree char *body
+          = g_strdup_printf (_ ("Only the grid’s administrators can invite nodes: %s"), inviters);
+
+      inf_message_dialog_show (parent, _ ("Ask an Administrator"), body);
+      return;
+    }
+  InfInviteWindow *self = g_object_new (INF_TYPE_INVITE_WINDOW, "transient-for", parent, NULL);
+  self->node = g_object_ref (node);
   self->cancellable = g_cancellable_new ();
   gtk_window_present (GTK_WINDOW (self));
   gtk_widget_grab_focus (self->create);
+}
+
+/* Shows the window, or names the nodes that can invite if this one cannot. @service must be
+ * connected. */
+void
+inf_invite_window_show (GtkWindow *parent, InfService *service)
+{
+  inf_dbus_node1_call_list_members (inf_service_get_node (service), NULL, on_members_listed,
+                                    g_object_ref (parent));
 }

@@ -570,14 +570,13 @@ inf_main_window_start (InfMainWindow *self, InfService *service, GSettings *sett
   update_sign_out (self);
 }
 
-/* For an app without pages about hosting: asks during setup whether to share this node, and adds a
- * sharing switch and a Connect button to the sidebar. Call it after inf_main_window_start(). */
+/* For an app without pages about hosting: adds a sharing switch and a Connect button to the
+ * sidebar. Call it after inf_main_window_start(). */
 void
 inf_main_window_add_node_controls (InfMainWindow *self)
 {
   InfMainWindowPrivate *private = get_private (self);
 
-  inf_gate_ask_about_sharing (private->gate);
   inf_sharing_switch_bind (private->sharing_switch, private->service);
   gtk_widget_set_visible (private->node_controls, TRUE);
 }

@@ -17,7 +17,14 @@ on_key_pressed (GtkEventControllerKey *controller, guint key)
   return key == GDK_KEY_Escape;
 }
 
-/* Shows the recovery key of a new grid. The app does not store it. */
+static void
+on_saved (GtkWidget *parent)
+{
+  gtk_widget_activate_action (parent, "win.invite", NULL);
+}
+
+/* Shows the recovery key of a new grid, which the app does not store, and then the Invite dialog.
+ */
 void
 inf_recovery_dialog_show (GtkWindow *parent, const char *recovery_key)
 {
@@ -38,6 +45,7 @@ inf_recovery_dialog_show (GtkWindow *parent, const char *recovery_key)
   gtk_box_append (GTK_BOX (box), copy);
   adw_message_dialog_set_extra_child (dialog, box);
   adw_message_dialog_add_response (dialog, "close", _ ("I _Saved the Key"));
+  g_signal_connect_object (dialog, "response", G_CALLBACK (on_saved), parent, G_CONNECT_SWAPPED);
   gtk_event_controller_set_propagation_phase (keys, GTK_PHASE_CAPTURE);
   g_signal_connect (keys, "key-pressed", G_CALLBACK (on_key_pressed), NULL);
   gtk_widget_add_controller (GTK_WIDGET (dialog), keys);

@@ -4,6 +4,7 @@
 #include "widgets/app/inf-identity-dialog.h"
 #include "widgets/app/inf-invite-window.h"
 #include "widgets/app/inf-keyring.h"
+#include "widgets/app/inf-login-start.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-toast.h"
@@ -27,6 +28,8 @@ struct _InfSettingsWindow
   InfService *service;
   AdwToastOverlay *toasts;
   AdwPreferencesPage *page;
+  AdwPreferencesGroup *startup_group;
+  GtkSwitch *login;
   AdwPreferencesGroup *identity_group;
   AdwPreferencesGroup *grid_group;
   AdwActionRow *node_row;
@@ -35,8 +38,6 @@ struct _InfSettingsWindow
   GtkWidget *export;
   GtkWidget *move;
   AdwActionRow *grid;
-  GtkWidget *invite;
-  GtkWidget *leave;
   gboolean is_moving; /* exporting to move the identity, not to back it up */
 };
 
@@ -128,7 +129,7 @@ on_passphrase_response (AdwMessageDialog *dialog, const char *response, gpointer
 
   if (!g_str_equal (new_passphrase, confirmation))
     show_toast (self, _ ("The passphrases do not match"));
-  else if (g_utf8_strlen (new_passphrase, -1) < MIN_PASSPHRASE_CHARS)
+  else if (*new_passphrase && g_utf8_strlen (new_passphrase, -1) < MIN_PASSPHRASE_CHARS)
     show_toast (self, _ ("The passphrase must be at least 8 characters long"));
   else
     call (self, get_identity (self), "ChangePassphrase",
@@ -142,7 +143,10 @@ on_passphrase_activated (InfSettingsWindow *self)
       = { _ ("Current Passphrase"), _ ("New Passphrase"), _ ("Confirm New Passphrase"), NULL };
   gboolean is_sealed = inf_dbus_identity1_get_sealed (get_identity (self));
   AdwMessageDialog *dialog = inf_message_dialog_new_question (
-      GTK_WINDOW (self), _ ("Change Passphrase"), NULL, _ ("C_hange"), ADW_RESPONSE_SUGGESTED);
+      GTK_WINDOW (self), _ ("Change Passphrase"),
+      _ ("With a passphrase, this node stays off the grid after a restart until you sign in. Leave "
+         "the new passphrase empty to use none."),
+      _ ("C_hange"), ADW_RESPONSE_SUGGESTED);
 
   add_entries (dialog, is_sealed ? titles : titles + 1);
   g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (on_passphrase_response), self,
@@ -228,7 +232,7 @@ prompt_for_export (InfSettingsWindow *self, gboolean is_moving)
                          ? _ ("Enter your passphrase. It will also protect the exported file.")
                          : _ ("Choose a passphrase to protect the exported file.");
   AdwMessageDialog *dialog = inf_message_dialog_new_question (
-      GTK_WINDOW (self), is_moving ? _ ("Move to Another Machine") : _ ("Export Identity"), body,
+      GTK_WINDOW (self), is_moving ? _ ("Move Identity") : _ ("Export Identity"), body,
       is_moving ? _ ("_Move") : _ ("_Export"),
       is_moving ? ADW_RESPONSE_DESTRUCTIVE : ADW_RESPONSE_SUGGESTED);
 
@@ -314,6 +318,15 @@ on_leave_activated (InfSettingsWindow *self)
 }
 
 static void
+on_login_switched (InfSettingsWindow *self)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_login_start_set (gtk_switch_get_active (self->login), &error))
+    show_toast (self, error->message);
+}
+
+static void
 show_settings (InfSettingsWindow *self)
 {
   InfDBusIdentity1 *identity = get_identity (self);
@@ -326,9 +339,9 @@ show_settings (InfSettingsWindow *self)
     gtk_widget_set_sensitive (identity_rows[i], identity != NULL);
   gtk_widget_set_visible (self->forget, identity && inf_keyring_is_supported ()
                                             && inf_dbus_identity1_get_sealed (identity));
-  gtk_widget_set_sensitive (self->leave, is_member);
-  gtk_widget_set_visible (self->invite, is_member);
-  adw_action_row_set_subtitle (self->grid, is_member ? grid : _ ("None"));
+  /* The grid is unknown while the identity is locked. */
+  gtk_widget_set_visible (GTK_WIDGET (self->grid_group), is_member);
+  adw_action_row_set_subtitle (self->grid, is_member ? grid : "");
   if (identity && inf_dbus_identity1_get_peer_id (identity))
     {
       g_autofree char *id = inf_ui_format_short_id (inf_dbus_identity1_get_peer_id (identity));
@@ -359,6 +372,8 @@ inf_settings_window_class_init (InfSettingsWindowClass *klass)
                                                "/org/infinitygrid/widgets/inf-settings-window.ui");
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, toasts);
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, page);
+  gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, startup_group);
+  gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, login);
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, identity_group);
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, grid_group);
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, node_row);
@@ -367,8 +382,6 @@ inf_settings_window_class_init (InfSettingsWindowClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, export);
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, move);
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, grid);
-  gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, invite);
-  gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, leave);
   gtk_widget_class_bind_template_callback (widget_class, on_passphrase_activated);
   gtk_widget_class_bind_template_callback (widget_class, on_forget_activated);
   gtk_widget_class_bind_template_callback (widget_class, on_export_activated);
@@ -384,6 +397,8 @@ static void
 inf_settings_window_init (InfSettingsWindow *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
+  gtk_switch_set_active (self->login, inf_login_start_is_enabled ());
+  g_signal_connect_swapped (self->login, "notify::active", G_CALLBACK (on_login_switched), self);
 }
 
 /**
@@ -409,17 +424,12 @@ inf_settings_window_add (InfSettingsWindow *self, AdwPreferencesGroup *group)
   adw_preferences_page_add (self->page, group);
 }
 
-/* Adds the identity and grid preferences, which both apps have, and presents the window. */
+/* Adds the preferences that both apps have, and presents the window. */
 void
 inf_settings_window_show (InfSettingsWindow *self)
 {
+  adw_preferences_page_add (self->page, self->startup_group);
   adw_preferences_page_add (self->page, self->identity_group);
   adw_preferences_page_add (self->page, self->grid_group);
   gtk_window_present (GTK_WINDOW (self));
-}
-
-void
-inf_settings_window_show_toast (InfSettingsWindow *self, const char *message)
-{
-  show_toast (self, message);
 }

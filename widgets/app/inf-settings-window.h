@@ -12,4 +12,3 @@ InfSettingsWindow *inf_settings_window_new (GtkWindow *parent, InfService *servi
 
 void inf_settings_window_add (InfSettingsWindow *self, AdwPreferencesGroup *group);
 void inf_settings_window_show (InfSettingsWindow *self);
-void inf_settings_window_show_toast (InfSettingsWindow *self, const char *message);

@@ -2,6 +2,7 @@
 
 #include "common/host/inf-settings.h"
 #include "libinfinity/inf-reply.h"
+#include "widgets/app/inf-login-start.h"
 #include "widgets/inf-toast.h"
 
 #include <adwaita.h>
@@ -37,7 +38,10 @@ on_policy_set (GObject *host, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
   GtkWidget *toasts = gtk_widget_get_ancestor (toggle, ADW_TYPE_TOAST_OVERLAY);
 
-  if (inf_dbus_host1_call_set_policy_finish (INF_DBUS_HOST1 (host), result, &error) || !toasts)
+  if (inf_dbus_host1_call_set_policy_finish (INF_DBUS_HOST1 (host), result, &error)
+      && gtk_switch_get_active (GTK_SWITCH (toggle)))
+    inf_login_start_offer (toggle);
+  if (!error || !toasts)
     return;
   show_policy (GTK_SWITCH (toggle));
   g_dbus_error_strip_remote_error (error);

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "widgets/app/inf-identity-dialog.h"
 #include "widgets/app/inf-keyring.h"
+#include "widgets/app/inf-login-start.h"
 #include "widgets/app/inf-recovery-dialog.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
@@ -12,6 +13,7 @@
 #include <string.h>
 
 #define MIN_PASSPHRASE_CHARS 8
+#define DEFAULT_GRID_NAME "my-grid"
 #define INVITE_PREFIX "infinity:"
 
 /* A D-Bus call that adds this node to a grid. */
@@ -34,7 +36,7 @@ typedef struct
  *   register ──┬──▶ grid ──▶ share ──▶ (signed in)
  *   unlock ────┘
  *
- * The "share" page is optional. It comes before the call that makes the node a member of a grid,
+ * The "share" page comes before the call that makes the node a member of a grid,
  * because a member accepts jobs by default.
  *
  * Each step shows the "busy" page during its D-Bus call and returns with an error if it fails.
@@ -48,7 +50,6 @@ struct _InfSignIn
   char *pending_page;        /* the page that started the pending call, or NULL */
   char *secret;              /* passphrase to save in the keyring if correct, or NULL */
   guint countdown_id;
-  gboolean asks_about_sharing;
   JoinCall *join_call; /* waits for the answer on the "share" page, or NULL */
 
   GtkStack *stack;
@@ -62,6 +63,7 @@ struct _InfSignIn
   AdwAvatar *avatar;
   GtkLabel *unlock_title;
   GtkLabel *unlock_text;
+  GtkWidget *unlock_group;
   GtkEditable *passphrase;
   GtkWidget *remember_row;
   GtkSwitch *remember;
@@ -76,6 +78,7 @@ struct _InfSignIn
   GtkEditable *grid_name;
   GtkWidget *create;
   GtkLabel *grid_problem;
+  GtkSwitch *login;
   GtkWidget *decline;
   GtkLabel *share_problem;
   GtkLabel *busy_text;
@@ -190,8 +193,7 @@ can_register (InfSignIn *self)
 {
   const char *passphrase = gtk_editable_get_text (self->new_passphrase);
 
-  return *gtk_editable_get_text (self->name)
-         && g_utf8_strlen (passphrase, -1) >= MIN_PASSPHRASE_CHARS
+  return *gtk_editable_get_text (self->name) && !validate_passphrase (self)
          && g_str_equal (passphrase, gtk_editable_get_text (self->confirmation));
 }
 
@@ -205,14 +207,20 @@ get_wait_s (InfSignIn *self)
   return left_us > 0 ? (left_us + G_USEC_PER_SEC - 1) / G_USEC_PER_SEC : 0;
 }
 
+static gboolean
+can_unlock (InfSignIn *self)
+{
+  return (*gtk_editable_get_text (self->passphrase) || !gtk_widget_get_visible (self->unlock_group))
+         && get_wait_s (self) == 0;
+}
+
 static void
 update_buttons (InfSignIn *self)
 {
   g_autofree char *invite = inf_sign_in_find_invite (gtk_editable_get_text (self->invite));
 
   gtk_widget_set_sensitive (self->register_, can_register (self));
-  gtk_widget_set_sensitive (GTK_WIDGET (self->unlock),
-                            *gtk_editable_get_text (self->passphrase) && get_wait_s (self) == 0);
+  gtk_widget_set_sensitive (GTK_WIDGET (self->unlock), can_unlock (self));
   gtk_widget_set_sensitive (self->join, invite != NULL);
   gtk_widget_set_sensitive (self->create, *gtk_editable_get_text (self->grid_name) != '\0');
 }
@@ -221,7 +229,11 @@ static void
 on_edited (InfSignIn *self)
 {
   const char *page = gtk_stack_get_visible_child_name (self->stack);
+  gboolean has_passphrase = *gtk_editable_get_text (self->new_passphrase)
+                            || *gtk_editable_get_text (self->confirmation);
 
+  gtk_widget_set_visible (GTK_WIDGET (self->confirmation), has_passphrase);
+  gtk_widget_set_visible (self->remember_new_row, has_passphrase && inf_keyring_is_supported ());
   show_problem (self, "register", validate_passphrase (self));
   if (g_strcmp0 (page, "grid") == 0)
     show_problem (self, page, NULL);
@@ -253,13 +265,15 @@ show_unlock (InfSignIn *self)
   gboolean is_moved = g_str_equal (get_identity_state (self->service), "moved");
   const char *name = identity ? inf_dbus_identity1_get_name (identity) : NULL;
 
+  gtk_widget_set_visible (self->unlock_group,
+                          !is_moved || inf_dbus_identity1_get_sealed (identity));
   adw_avatar_set_text (self->avatar, name);
   gtk_label_set_text (self->unlock_title, name && *name ? name : _ ("Welcome Back"));
   gtk_label_set_text (
       self->unlock_text,
       is_moved ? _ (
-          "This identity was moved to another machine. Stop using it there before you reclaim it.")
-               : _ ("Enter your passphrase to sign in."));
+          "This identity was moved to another node. Stop using it there before you reclaim it.")
+               : _ ("Enter your passphrase to sign in. Until then, this node is off the grid."));
   gtk_button_set_label (self->unlock, is_moved ? _ ("_Reclaim Identity") : _ ("_Sign In"));
   if (get_wait_s (self) && !self->countdown_id && gtk_widget_get_mapped (GTK_WIDGET (self)))
     {
@@ -299,9 +313,11 @@ inf_sign_in_grab_focus (GtkWidget *widget)
   const char *page = gtk_stack_get_visible_child_name (self->stack);
 
   if (g_str_equal (page, "unlock"))
-    return focus_entry (self->passphrase);
+    return gtk_widget_get_visible (self->unlock_group)
+               ? focus_entry (self->passphrase)
+               : gtk_widget_grab_focus (GTK_WIDGET (self->unlock));
   if (g_str_equal (page, "grid"))
-    return focus_entry (*gtk_editable_get_text (self->grid_name)
+    return focus_entry (!g_str_equal (gtk_editable_get_text (self->grid_name), DEFAULT_GRID_NAME)
                                 && !*gtk_editable_get_text (self->invite)
                             ? self->grid_name
                             : self->invite);
@@ -452,7 +468,7 @@ static void
 join_grid (InfSignIn *self, gpointer proxy, const char *method, GVariant *arguments,
            const char *page, const char *text)
 {
-  if (!self->asks_about_sharing || !proxy || self->cancellable)
+  if (!proxy || self->cancellable)
     {
       call_node (self, proxy, method, arguments, page, text);
       return;
@@ -468,9 +484,14 @@ join_grid (InfSignIn *self, gpointer proxy, const char *method, GVariant *argume
 static void
 on_sharing_chosen (InfSignIn *self, GtkWidget *button)
 {
-  if (self->join_call)
+  gboolean is_shared = button != self->decline;
+  g_autoptr (GError) error = NULL;
+
+  if (is_shared && !inf_login_start_set (gtk_switch_get_active (self->login), &error))
+    show_problem (self, "share", error->message);
+  else if (self->join_call)
     call_node (self, inf_service_get_host (self->service), "SetPolicy",
-               g_variant_new_parsed ("({'hosting': <%b>},)", button != self->decline), "share",
+               g_variant_new_parsed ("({'hosting': <%b>},)", is_shared), "share",
                self->join_call->busy_text);
 }
 
@@ -491,7 +512,7 @@ on_register_clicked (InfSignIn *self)
       gtk_widget_grab_focus (GTK_WIDGET (self));
       return;
     }
-  if (gtk_switch_get_active (self->remember_new))
+  if (*passphrase && gtk_switch_get_active (self->remember_new))
     self->secret = g_strdup (passphrase);
   call_node (self, inf_service_get_identity (self->service), "Register",
              g_variant_new ("(ss)", gtk_editable_get_text (self->name), passphrase), "register",
@@ -505,7 +526,7 @@ on_unlock_clicked (InfSignIn *self)
   gboolean is_moved = g_str_equal (get_identity_state (self->service), "moved");
   const InfUnlockOptions options = { is_moved };
 
-  if (!*passphrase || get_wait_s (self))
+  if (!can_unlock (self))
     return;
   if (gtk_switch_get_active (self->remember))
     self->secret = g_strdup (passphrase);
@@ -662,6 +683,7 @@ bind_children (GtkWidgetClass *widget_class)
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, avatar);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, unlock_title);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, unlock_text);
+  gtk_widget_class_bind_template_child (widget_class, InfSignIn, unlock_group);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, passphrase);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, remember_row);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, remember);
@@ -676,6 +698,7 @@ bind_children (GtkWidgetClass *widget_class)
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_name);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, create);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_problem);
+  gtk_widget_class_bind_template_child (widget_class, InfSignIn, login);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, decline);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, share_problem);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, busy_text);
@@ -719,8 +742,8 @@ inf_sign_in_init (InfSignIn *self)
   for (guint i = 0; i < G_N_ELEMENTS (passphrases); i++)
     inf_accessible_name_inner (passphrases[i], GTK_TYPE_BUTTON, _ ("Show Passphrase"));
   gtk_editable_set_text (self->name, g_get_host_name ());
+  gtk_editable_set_text (self->grid_name, DEFAULT_GRID_NAME);
   gtk_widget_set_visible (self->remember_row, inf_keyring_is_supported ());
-  gtk_widget_set_visible (self->remember_new_row, inf_keyring_is_supported ());
   g_signal_connect (target, "drop", G_CALLBACK (on_dropped), self);
   gtk_widget_add_controller (self->grid_box, GTK_EVENT_CONTROLLER (target));
 }
@@ -738,13 +761,6 @@ inf_sign_in_set_service (InfSignIn *self, InfService *service)
   self->service = g_object_ref (service);
   g_signal_connect_swapped (service, "node-changed", G_CALLBACK (on_node_changed), self);
   on_node_changed (self);
-}
-
-/* Makes the user choose whether to share this node before it creates or joins a grid. */
-void
-inf_sign_in_ask_about_sharing (InfSignIn *self)
-{
-  self->asks_about_sharing = TRUE;
 }
 
 /**

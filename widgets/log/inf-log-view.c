@@ -85,7 +85,7 @@ show_count (InfLogView *self)
     text = g_strdup_printf (ngettext ("%'u match", "%'u matches", n_matches), n_matches);
   if (g_strcmp0 (text, gtk_label_get_text (self->count)) != 0)
     gtk_label_set_text (self->count, text);
-  gtk_widget_set_visible (GTK_WIDGET (self->count), *text);
+  gtk_widget_set_visible (GTK_WIDGET (self->count), *text != '\0');
   gtk_widget_set_sensitive (self->previous, n_matches > 0);
   gtk_widget_set_sensitive (self->next, n_matches > 0);
   if (inf_log_search_is_set (self->matches) && is_done && !n_matches)

@@ -5,20 +5,21 @@
 const MAX_UPLOAD_BYTES = 63 * 1024 * 1024, LOG_BYTES = 256 * 1024;
 
 const jobStates = {
-  queued: ["Waiting", "waiting"], planning: ["Planning", "busy"], leasing: ["Reserving nodes", "busy"],
-  staging: ["Sending files", "busy"], checking: ["Checking nodes", "busy"], launching: ["Starting", "busy"],
-  running: ["Running", "busy"], collecting: ["Collecting results", "busy"], settling: ["Settling payment", "busy"],
-  saving: ["Saving the result", "busy"],
+  queued: ["Waiting", "waiting"], planning: ["Reserving Nodes", "busy"], leasing: ["Reserving Nodes", "busy"],
+  staging: ["Uploading", "busy"], checking: ["Starting", "busy"], launching: ["Starting", "busy"],
+  running: ["Running", "busy"], collecting: ["Downloading", "busy"], settling: ["Finishing", "busy"],
+  saving: ["Finishing", "busy"],
   done: ["Finished", "good"], failed: ["Failed", "bad"], cancelled: ["Cancelled", "waiting"],
 };
 
 const deliveries = { withheld: "outputs withheld", incomplete: "outputs not delivered" };
 
-let tasks = null, logJob = null;
+let tasks = null, logJob = null, isSubmitting = false;
 
 const isActive = (job) => !["done", "failed", "cancelled"].includes(job.state);
 const selectedTask = () => tasks[$("task").selectedIndex];
 const fieldOf = (parameter) => $(`parameter-${parameter.name}`);
+const toJsonBody = (value) => new Blob([JSON.stringify(value)], { type: "application/json" });
 
 function create(tag, properties, ...children) {
   const element = Object.assign(document.createElement(tag), properties);
@@ -58,9 +59,9 @@ function disableExcluded() {
     fieldOf(parameter).disabled = hasValue(fieldOf({ name: parameter.excludes }));
 }
 
-/* Returns the body for /api/uploads. */
-function readForm() {
-  const task = selectedTask(), body = new FormData(), args = [];
+/* Returns the form's job, and adds its files to the body of an upload, if there is one. */
+function readSpec(body) {
+  const task = selectedTask(), args = [];
   for (const parameter of task.parameters) {
     const field = fieldOf(parameter), file = field.files?.[0];
     if (!hasValue(field))
@@ -70,19 +71,66 @@ function readForm() {
     if (file) {
       // Browsers escape quotes in file names, and a leading "-" would be read as an option.
       const name = file.name.replace(/^-|["\\\r\n]/g, "_");
-      body.append("input", file, name);
+      body?.append("input", file, name);
       args.push(name);
     } else if (parameter.type !== "boolean")
       args.push(field.value);
   }
+  // As in the client app, a job has a process for each free core of its nodes.
+  return { program: task.name, kind: "builtin", nodes: $("nodes").valueAsNumber, "all-slots": true, args };
+}
+
+/* Returns the body for /api/uploads. */
+function readForm() {
+  const body = new FormData(), spec = readSpec(body);
   if (body.getAll("input").reduce((sum, file) => sum + file.size, 0) > MAX_UPLOAD_BYTES)
     throw new Error(`This page can upload at most ${size(MAX_UPLOAD_BYTES)}. Use the client app or “infinity run”.`);
-  body.append("spec", JSON.stringify({ program: task.name, kind: "builtin", args, nodes: $("nodes").valueAsNumber }));
+  body.append("spec", JSON.stringify(spec));
   return body;
+}
+
+function showUnusable(details, text) {
+  details.hidden = !text;
+  setText(details.lastChild, text || "");
+}
+
+/* The node's own text for a shortage has advice for the command line. */
+function explain({ cause, reason }) {
+  const unit = { "too-few-hosts": "nodes", "too-many-ranks": "cores" }[cause?.code];
+  if (cause?.code === "too-few-credits")
+    return `Not enough credits: ${exactCredits(cause.free)} of ${exactCredits(cause.needed)} available`;
+  return unit ? `Not enough ${unit}: ${cause.found} of ${cause.requested} available` : reason;
+}
+
+function describePlan(plan) {
+  if (!plan.possible)
+    return explain(plan);
+  const processes = count(plan.hosts.reduce((sum, host) => sum + host.slots, 0), "process", "processes");
+  return [
+    plan.busy ? "The job will wait for other jobs to end. Estimated price:" : `${processes} on ${count(plan.hosts.length, "node", "nodes")}`,
+    plan.price ? `${withUnit(exactCredits(plan.price))} per second, at most ${credits(plan["worst-case"])}` : "Free",
+    "funded-us" in plan && "Your credits may run out before the time limit.",
+    plan["large-result-bytes"] && `The result will need about ${size(plan["large-result-bytes"])} of disk space.`,
+  ].filter(Boolean).join("\n");
+}
+
+/* A failed request leaves Run enabled, because a node without a grid creates one for its first job. */
+async function updatePlan() {
+  const spec = readSpec();
+  const plan = !$("nodes").validity.valid ? { possible: false, reason: $("nodes").validationMessage }
+    : await request("/api/plan", { method: "POST", body: toJsonBody(spec) })
+      .then((response) => response.json(), (error) => ({ reason: error.message }));
+  if (isSubmitting || JSON.stringify(spec) !== JSON.stringify(readSpec()))
+    return;
+  setText($("plan"), describePlan(plan));
+  showUnusable($("plan-nodes"), plan["unusable-hosts"]);
+  setText($("run"), plan.busy ? "Queue Job" : "Run");
+  $("run").disabled = plan.possible === false;
 }
 
 async function submitJob(event) {
   event.preventDefault();
+  isSubmitting = true;
   Object.assign($("run"), { disabled: true, textContent: "Submitting…" });
   setText($("submit-error"), "");
   try {
@@ -91,13 +139,20 @@ async function submitJob(event) {
   } catch (error) {
     setText($("submit-error"), error.message);
   }
-  Object.assign($("run"), { disabled: false, textContent: "Run" });
+  isSubmitting = false;
+  await updatePlan();
+}
+
+function confirmCancel(job, row) {
+  const risk = row.isResultAtRisk ? " Its output files cannot be downloaded right now and can be lost." : "";
+  setText($("cancel-title"), `Cancel ${job.name}?`);
+  setText($("cancel-body"), `Credits that it has spent are not refunded.${risk}`);
+  $("cancel-confirm").onclick = () => cancelJob(job, row);
+  $("cancel-dialog").showModal();
 }
 
 async function cancelJob(job, row) {
-  const risk = row.isResultAtRisk ? " Its output files cannot be downloaded right now and can be lost." : "";
-  if (!confirm(`Cancel ${job.name}? Credits that it has spent are not refunded.${risk}`))
-    return;
+  $("cancel-dialog").close();
   try {
     await request(`/api/jobs/${job.id}`, { method: "DELETE" });
   } catch (error) {
@@ -115,7 +170,7 @@ async function extendJob(job, row) {
   try {
     if (!/^[1-9]\d{0,5}$/.test(minutes.trim()))
       throw new Error("Enter a whole number of minutes.");
-    const body = new Blob([JSON.stringify({ "extra-us": minutes * 60e6 })], { type: "application/json" });
+    const body = toJsonBody({ "extra-us": minutes * 60e6 });
     await request(`/api/jobs/${job.id}/extend`, { method: "POST", body });
     await updateJobs();
   } catch (error) {
@@ -124,11 +179,14 @@ async function extendJob(job, row) {
   Object.assign(button, { disabled: false, textContent: "Extend…" });
 }
 
+/* Removes the lines that are meant for Infinity. Everything after "@infinity raw" is the program's data. */
+const removeReports = (log) => log.replace(/^@infinity (?:raw\n([^]*)|.*\n?)/gm, "$1");
+
 /* Shows the end of the log, and follows it unless the user has scrolled up. */
 async function updateLog() {
   const job = logJob, log = $("log");
   const response = await request(`/api/jobs/${job.id}/log`, { headers: { Range: `bytes=-${LOG_BYTES}` } });
-  const text = response.ok ? await response.text() : "";
+  const text = response.ok ? removeReports(await response.text()) : "";
   const isTruncated = /^bytes [1-9]/.test(response.headers.get("Content-Range"));
   const isAtEnd = log.scrollTop + log.clientHeight >= log.scrollHeight - 1;
   if (job !== logJob)
@@ -168,12 +226,13 @@ function addControls(row, job) {
   row.append(
     create("div", { className: "answer" }),
     create("progress", { ariaLabel: `Progress of ${job.name}` }),
-    create("details", { ontoggle: () => showOutputs(job, files) }, create("summary", {}, "Download Results"), files),
+    create("details", { className: "nodes" }, create("summary", {}, "Unavailable Nodes"), create("p")),
+    create("details", { className: "results", ontoggle: () => showOutputs(job, files) }, create("summary", {}, "Download Results"), files),
     create("p", { className: "bad", role: "alert" }),
     create("div", { className: "actions" },
       create("button", { className: "show-log", ariaLabel: `Show Log of ${job.name}`, onclick: () => showLog(job) }, "Show Log"),
       create("button", { className: "extend", ariaLabel: `Extend ${job.name}`, onclick: () => extendJob(job, row) }, "Extend…"),
-      create("button", { className: "cancel", ariaLabel: `Cancel ${job.name}`, onclick: () => cancelJob(job, row) }, "Cancel")));
+      create("button", { className: "cancel", ariaLabel: `Cancel ${job.name}`, onclick: () => confirmCancel(job, row) }, "Cancel")));
 }
 
 function showJob(row, job) {
@@ -181,11 +240,11 @@ function showJob(row, job) {
   if (deliveries[job.delivery])
     [state, style] = [`${state}, ${deliveries[job.delivery]}`, style === "good" ? "waiting" : style];
   const hasProgress = job.state === "running" && job.progress >= 0;
-  const message = job.reason || (isActive(job) ? job["progress-text"] : job["answer-label"] || job.summary);
+  const message = explain(job) || (isActive(job) ? job["progress-text"] : job["answer-label"] || job.summary);
   const place = job.hosts.length ? `on ${job.hosts.join(", ")}` : count(job.nodes, "node", "nodes");
   const answer = job.state === "done" && job.answer || "";
   const limit = job["can-extend"] && `time limit ${count(Math.ceil(job["time-limit-us"] / 60e6), "minute", "minutes")}`;
-  describe(row, job.name, [message, place, limit, `${credits(job.spent)} credits`].filter(Boolean).join(" · "),
+  describe(row, job.name, [message, place, limit, job.spent && credits(job.spent)].filter(Boolean).join(" · "),
            hasProgress ? `${state}, ${Math.floor(job.progress * 100)} %` : state, style);
   if (!row.querySelector(".actions"))
     addControls(row, job);
@@ -198,18 +257,20 @@ function showJob(row, job) {
   bar.hidden = row.querySelector(".cancel").hidden = !isActive(job);
   row.isResultAtRisk = job.blocked && ["running", "collecting"].includes(job.state);
   row.querySelector(".extend").hidden = !job["can-extend"];
-  row.querySelector("details").hidden = !job.result;
+  showUnusable(row.querySelector(".nodes"), job["unusable-hosts"]);
+  row.querySelector(".results").hidden = !job.result;
 }
 
 async function updateJobs() {
   if (!tasks) {
     tasks = await fetchJson("/api/tasks");
     $("task").append(...tasks.map((task) => new Option(task.title, task.name)));
-    $("run").disabled = !tasks.length;
     if (tasks.length)
       showTask();
   }
   list("jobs", await fetchJson(`/api/jobs?limit=${SHOWN}`), (job) => job.id, showJob);
+  if (tasks.length)
+    await updatePlan();
   if ($("log-dialog").open)
     await updateLog();
 }
@@ -217,4 +278,9 @@ async function updateJobs() {
 $("task").addEventListener("change", showTask);
 $("new-job").addEventListener("change", disableExcluded);
 $("new-job").addEventListener("submit", submitJob);
+$("nodes").addEventListener("input", () => {
+  $("run").disabled = true;
+  updatePlan();
+});
+$("cancel-keep").addEventListener("click", () => $("cancel-dialog").close());
 $("log-close").addEventListener("click", () => $("log-dialog").close());

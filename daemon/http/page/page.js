@@ -7,21 +7,19 @@ const POLL_MS = 1000, SLOW_POLL_MS = 10000, SHOWN = 20;
 const CREDIT = 1e6;
 
 const peerStates = {
-  self: ["This node", ""], alive: ["Alive", "good"], reclaimed: ["Paused by its owner", "waiting"],
-  suspect: ["Not responding", "waiting"], away: ["Away", "waiting"], dead: ["Dead", "bad"], left: ["Left", ""],
+  alive: ["Connected", "good"], reclaimed: ["Sharing paused", "waiting"], suspect: ["Not responding", "waiting"],
+  away: ["Suspended", "waiting"], dead: ["Offline", "bad"], left: ["Disconnected", ""],
 };
 
 const pauses = {
-  snoozed: "you paused sharing", "outside-hours": "outside your sharing hours",
-  "on-battery": "on battery power", "power-unknown": "cannot detect the power source",
-  "in-use": "the machine is in use", "idle-unknown": "cannot detect whether the machine is in use",
-  busy: "other programs are using the processor", "shared-by-other-node": "another node shares this machine",
-  "traffic-limit": "the monthly traffic limit was reached",
+  "outside-hours": "Outside Scheduled Hours", "on-battery": "On Battery Power", "power-unknown": "Power Source Unknown",
+  "in-use": "Node in Use", "idle-unknown": "Cannot Detect Idle Time", busy: "High Processor Load",
+  "shared-by-other-node": "Shared by Another User", "traffic-limit": "Monthly Data Limit Reached",
 };
 
 const connections = {
-  unregistered: ["No identity yet", "waiting"], locked: ["Signed out", "waiting"],
-  moved: ["This identity was moved to another machine", "waiting"], "no-grid": ["Not in a grid", "waiting"],
+  unregistered: ["No Identity Yet", "waiting"], locked: ["Signed Out", "waiting"],
+  moved: ["Identity Moved", "waiting"], "no-grid": ["Not in a Grid", "waiting"],
   offline: ["Disconnected", "bad"], connecting: ["Connecting", "waiting"], disconnecting: ["Disconnecting", "waiting"],
 };
 
@@ -29,9 +27,10 @@ const number = new Intl.NumberFormat("en", { maximumFractionDigits: 2 });
 const time = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "short" });
 const $ = (id) => document.getElementById(id);
 const count = (n, one, many) => `${number.format(n)} ${n === 1 ? one : many}`;
+const withUnit = (text) => `${text} ${text === "1" ? "credit" : "credits"}`;
 /* As in the CLI, only zero is shown as zero, and rates are not rounded. */
-const credits = (amount) => (amount / CREDIT).toLocaleString(
-  "en", Math.abs(amount) < CREDIT / 10 ? { maximumSignificantDigits: 1 } : { maximumFractionDigits: 1 });
+const credits = (amount) => withUnit((amount / CREDIT).toLocaleString(
+  "en", Math.abs(amount) < CREDIT / 10 ? { maximumSignificantDigits: 1 } : { maximumFractionDigits: 1 }));
 const exactCredits = (amount) => (amount / CREDIT).toLocaleString("en", { maximumFractionDigits: 6 });
 const moment = (unixMicroseconds) => time.format(new Date(unixMicroseconds / 1000));
 
@@ -89,14 +88,14 @@ function describe(row, title, subtitle, value, style) {
 }
 
 function showLease(row, lease) {
-  describe(row, lease.program || "Unknown program", `for ${lease["submitter-name"]} · ${count(lease.slots, "slot", "slots")}`,
+  describe(row, lease.program || "Unknown program", `for ${lease["submitter-name"]} · ${count(lease.slots, "core", "cores")}`,
            `${credits(lease.earned)} earned`);
 }
 
 function showPeer(row, peer) {
   const [state, style] = peerStates[peer.state] || [peer.state, ""];
-  const offer = peer.hosting ? `${peer["slots-free"]} of ${count(peer["slots-total"], "slot", "slots")} free`
-                             : "not hosting";
+  const offer = peer.hosting ? `${peer["slots-free"]} of ${count(peer["slots-total"], "core", "cores")} free`
+                             : "Not sharing";
   const trip = peer["rtt-us"] > 0 ? ` · ${number.format(peer["rtt-us"] / 1000)} ms` : "";
   describe(row, peer.name, offer + trip, state, style);
 }
@@ -112,27 +111,26 @@ function describeNode(node) {
     return [labels, node["connection-detail"].message, style];
   }
   if (state === "hosting")
-    return ["Sharing: a job is running", "", "busy"];
+    return [`Running ${count(node.leases, "Job", "Jobs")}`, "", "busy"];
   if (state === "paused")
-    return [`Paused: ${pauses[reason] || reason}`, "", "waiting"];
+    return [reason === "snoozed" ? "Paused by You" : `Paused: ${pauses[reason] || reason}`, "", "waiting"];
   if (state === "unable")
-    return ["Connected, not sharing", node["blocked-reason"], "waiting"];
-  return state === "off" ? ["Connected, not sharing", "", "good"] : ["Ready for jobs", "", "good"];
+    return ["Not Sharing", node["blocked-reason"], "waiting"];
+  return state === "off" ? ["Sharing Is Off", "", "good"] : ["Ready for Jobs", "", "good"];
 }
 
 function showNode(node) {
   const [state, more, style] = describeNode(node);
   const name = node.name || "Infinity";
   setText($("name"), name);
-  setText($("grid"), node.grid ? `in ${node.grid}` : "not in a grid");
+  const isLocked = !("grid" in node);
+  setText($("grid"), isLocked ? "" : node.grid ? `in ${node.grid}` : "not in a grid");
   setText($("state"), state, style);
   setText($("more"), more);
   setText($("peers-alive"), number.format(node["peers-alive"]));
-  setText($("jobs-active"), number.format(node["jobs-active"]));
-  setText($("under-replicated"), number.format(node["dht-under-replicated-keys"]));
-  $("dht").hidden = node["dht-under-replicated-keys"] === 0;
+  setText($("jobs-active"), isLocked ? "–" : number.format(node["jobs-active"]));
   setText($("leases-here"), number.format(node.leases));
-  setText($("balance"), credits(node.balance));
+  setText($("balance"), isLocked ? "–" : credits(node.balance));
   setText($("rate"), node.rate ? `${node.rate < 0 ? "−" : "+"}${exactCredits(Math.abs(node.rate))}/s` : "",
           node.rate < 0 ? "bad" : "good");
   document.title = `${name}: ${state}`;

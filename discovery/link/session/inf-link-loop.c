@@ -220,7 +220,7 @@ lose_connection (InfLinkSession *session)
 static gboolean
 is_write_pending (InfLinkSession *session)
 {
-  return ssh_get_status (session->ssh) & SSH_WRITE_PENDING;
+  return (ssh_get_status (session->ssh) & SSH_WRITE_PENDING) != 0;
 }
 
 /* Runs one libssh poll, and returns whether another one could make progress. Several may be

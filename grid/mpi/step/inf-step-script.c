@@ -336,6 +336,6 @@ int
 inf_step_module (void)
 {
   if (inf_step_is_first_time (INF_STEP_DIR "/module-called"))
-    fprintf (stderr, "module: ignored, because the job uses the software of the submitting node\n");
+    fprintf (stderr, INF_STEP_MODULE_NOTICE "\n");
   return 0;
 }

@@ -14,7 +14,7 @@ struct _InfHostOffers
   InfJobContext *context;
   GHashTable *entries; /* InfPeerId → WaitlistEntry */
   guint64 last_ticket;
-  void (*changed) (gpointer user_data);
+  InfOfferChangedFunc changed;
   gpointer user_data;
 };
 
@@ -57,8 +57,7 @@ remove_entry (gpointer data)
  * Returns: (transfer full): an empty set of offers
  */
 InfHostOffers *
-inf_host_offers_new (InfJobContext *context, void (*changed) (gpointer user_data),
-                     gpointer user_data)
+inf_host_offers_new (InfJobContext *context, InfOfferChangedFunc changed, gpointer user_data)
 {
   InfHostOffers *self = g_new0 (InfHostOffers, 1);
 
@@ -137,13 +136,14 @@ on_offer (GObject *source, GAsyncResult *result, gpointer user_data)
   if (offer.last_ticket < (guint64)(g_get_real_time () + G_TIME_SPAN_DAY))
     self->last_ticket = MAX (self->last_ticket, offer.last_ticket);
   gboolean has_changed = offer.share != entry->wanted.known_share;
+  gboolean has_grown = !error && offer.share > entry->wanted.known_share;
   entry->wanted.known_share = offer.share;
   if (!error)
     send_request (entry);
   else if (!inf_error_is_not_found (error))
     entry->retry_timer = g_timeout_add_seconds (RETRY_S, send_request, entry);
   if (has_changed)
-    self->changed (self->user_data);
+    self->changed (&entry->host, has_grown, self->user_data);
 }
 
 static gboolean

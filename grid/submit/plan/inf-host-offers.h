@@ -3,8 +3,9 @@
 #include "grid/inf-job-context.h"
 
 typedef struct _InfHostOffers InfHostOffers;
+typedef void (*InfOfferChangedFunc) (const InfPeerId *host, gboolean has_grown, gpointer user_data);
 
-InfHostOffers *inf_host_offers_new (InfJobContext *context, void (*changed) (gpointer user_data),
+InfHostOffers *inf_host_offers_new (InfJobContext *context, InfOfferChangedFunc changed,
                                     gpointer user_data);
 void inf_host_offers_free (InfHostOffers *offers);
 

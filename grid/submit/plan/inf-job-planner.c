@@ -1,7 +1,5 @@
 #include "grid/submit/plan/inf-job-planner.h"
 
-#include "grid/submit/plan/inf-schedule.h"
-
 #include <string.h>
 
 static char *
@@ -134,11 +132,27 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
   };
 }
 
+/* Returns: whether @request would fit if every known node were online and idle */
+gboolean
+inf_job_planner_fits_if_online (const InfJobPlanner *planner, const InfPlanRequest *request)
+{
+  g_autofree InfPlanCandidate *nodes
+      = g_memdup2 (planner->candidates, planner->n_candidates * sizeof *nodes);
+
+  for (guint i = 0; i < planner->n_candidates; i++)
+    {
+      nodes[i].is_alive = TRUE;
+      nodes[i].slots_free = nodes[i].slots_total;
+    }
+  g_autoptr (InfPlan) plan = inf_plan_new (request, nodes, planner->n_candidates);
+  return inf_plan_is_possible (plan);
+}
+
 /**
  * inf_job_planner_plan:
  *
  * Returns: (transfer full): the hosts that @spec would get among the currently known nodes,
- *   ignoring other queued jobs
+ *   if they were idle
  */
 InfPlan *
 inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
@@ -146,9 +160,10 @@ inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
   g_auto (InfJobPlanner) planner = { 0 };
 
   inf_job_planner_init (&planner, context);
-  InfScheduleJob job = { .request = inf_job_planner_make_request (&planner, spec) };
-  g_autoptr (InfSchedule) schedule = inf_schedule_new (planner.candidates, planner.n_candidates);
-  return inf_schedule_place (schedule, &job);
+  InfPlanRequest request = inf_job_planner_make_request (&planner, spec);
+  for (guint i = 0; i < planner.n_candidates; i++)
+    planner.candidates[i].slots_free = planner.candidates[i].slots_total;
+  return inf_plan_new_estimate (&request, planner.candidates, planner.n_candidates);
 }
 
 /* Returns: the number of nodes that could host @spec now. Nodes that are suspected to have failed
@@ -189,6 +204,7 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
   request->step_us = INF_LEASE_STEP_US;
   request->is_prepaid = !spec->is_attached;
   request->program = g_strdup (get_required_program (spec));
+  request->task = g_strdup (spec->kind == INF_PROGRAM_BUILTIN ? spec->program : NULL);
   request->arch = g_strdup (get_required_arch (spec, self));
   if (inf_job_spec_uses_host_software (spec))
     request->open_mpi_series = open_mpi_series (self->open_mpi_version);

@@ -26,6 +26,8 @@ typedef struct
 void inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context);
 void inf_job_planner_clear (InfJobPlanner *planner);
 InfPlanRequest inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec);
+gboolean inf_job_planner_fits_if_online (const InfJobPlanner *planner,
+                                         const InfPlanRequest *request);
 
 InfPlan *inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec);
 guint inf_job_planner_count_hosts (const InfJobContext *context, const InfJobSpec *spec);

@@ -377,7 +377,7 @@ set_impossible (InfPlan *plan, InfError code, const InfCause *cause)
 {
   plan->code = code;
   plan->cause = inf_cause_copy (cause);
-  plan->reason = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_MESSAGE);
+  plan->reason = inf_cause_explain (plan->cause, INF_CAUSE_STYLE_DETAILED);
 }
 
 typedef struct
@@ -668,18 +668,34 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                                                                                 : cheapest);
 }
 
-/**
- * inf_plan_new_impossible:
- *
- * Returns: (transfer full): an impossible plan whose reason concerns no particular host
- */
+/* Returns: (transfer full): a plan that is impossible until other jobs end */
 InfPlan *
-inf_plan_new_impossible (InfCauseCode code)
+inf_plan_new_busy (const InfCause *cause)
 {
   InfPlan *plan = g_rc_box_new0 (InfPlan);
 
   plan->hosts = g_ptr_array_new ();
-  set_impossible (plan, INF_ERROR_NO_HOSTS, &(InfCause){ code });
+  set_impossible (plan, INF_ERROR_BUSY, cause);
+  return plan;
+}
+
+/* Like inf_plan_new(), for a job that will get whichever hosts become free first. The funded time
+ * is therefore that of the most expensive ones. */
+InfPlan *
+inf_plan_new_estimate (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                       guint n_candidates)
+{
+  InfPlan *plan = inf_plan_new (request, candidates, n_candidates);
+  g_autoptr (GPtrArray) usable = filter_usable (request, candidates, n_candidates);
+  g_autoptr (InfPlan) costliest = g_rc_box_new0 (InfPlan);
+
+  costliest->hosts = g_ptr_array_new_with_free_func (host_free);
+  g_ptr_array_sort (usable, compare_candidates);
+  for (guint i = 0; i < MIN (request->nodes ?: request->ranks, usable->len); i++)
+    add_host (costliest, usable->pdata[usable->len - 1 - i], 0);
+  fund (costliest, request);
+  plan->funded_us = costliest->funded_us;
+  plan->is_underfunded = costliest->is_underfunded;
   return plan;
 }
 

@@ -161,7 +161,9 @@ typedef struct
 
 InfPlan *inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                        guint n_candidates);
-InfPlan *inf_plan_new_impossible (InfCauseCode code);
+InfPlan *inf_plan_new_estimate (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                                guint n_candidates);
+InfPlan *inf_plan_new_busy (const InfCause *cause);
 InfPlan *inf_plan_ref (InfPlan *plan);
 void inf_plan_unref (InfPlan *plan);
 gboolean inf_plan_is_possible (const InfPlan *plan);

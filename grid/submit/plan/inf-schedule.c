@@ -8,7 +8,7 @@
  * 1995, "The ANL/IBM SP scheduling system"). All times are relative to now. */
 
 /* Limits the cost of one scheduler run. Once this many different jobs are waiting, the jobs
- * behind them are not considered. */
+ * behind them that wait for hosts are not considered. */
 #define MAX_WAITERS 16
 /* A job joins the waitlists of the hosts it needs, plus at most this many others. The limit
  * exists because each waitlist entry needs an open connection. */
@@ -48,6 +48,7 @@ struct _InfSchedule
   GArray *cached_plans; /* CachedPlan for each job that cannot start */
   InfPlan *behind_earlier_jobs;
   guint n_waiters;
+  gboolean awaits_offers;  /* whether a job waits for a host that may in fact be free */
   guint64 escrow_ucredits; /* credits to reserve for the jobs placed so far */
 };
 
@@ -66,7 +67,7 @@ inf_schedule_new (const InfPlanCandidate *candidates, guint n_candidates)
   self->n_hosts = n_candidates;
   self->by_id = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   self->cached_plans = g_array_new (FALSE, FALSE, sizeof (CachedPlan));
-  self->behind_earlier_jobs = inf_plan_new_impossible (INF_CAUSE_BEHIND_EARLIER_JOBS);
+  self->behind_earlier_jobs = inf_plan_new_busy (&(InfCause){ INF_CAUSE_BEHIND_EARLIER_JOBS });
   for (guint i = 0; i < n_candidates; i++)
     {
       self->hosts[i] = (Host){
@@ -220,12 +221,11 @@ view_host (const Host *host, const InfScheduleJob *job, Slots which, gint64 time
       if (reserved.time_us < job->expected_us)
         view.slots_free = MIN (view.slots_free, count_free_slots (host, job, reserved));
     }
-  if (job->refusers && g_hash_table_contains (job->refusers, &view.id)
-      && !(which == SLOTS_ALL && job->waits_for_refusers))
-    {
-      view.has_failed = TRUE;
-      view.has_declined = g_hash_table_lookup (job->refusers, &view.id) != NULL;
-    }
+  int refusal = job->refusers ? GPOINTER_TO_INT (g_hash_table_lookup (job->refusers, &view.id)) : 0;
+  view.has_declined = refusal == INF_ERROR_DECLINED;
+  view.has_failed = refusal == INF_ERROR_REFUSED || view.has_declined;
+  if (refusal == INF_ERROR_BUSY && which != SLOTS_ALL)
+    view.slots_free = 0;
   return view;
 }
 
@@ -240,6 +240,13 @@ count_planned_slots (const InfPlan *plan, const Host *host)
         return planned->slots;
     }
   return 0;
+}
+
+/* Gossip can be seconds out of date, so only a host's offer proves that its slots are taken. */
+static gboolean
+may_have_more_slots (const Host *host)
+{
+  return !host->has_offered && host->share < host->candidate->slots_total;
 }
 
 /* If some hosts of @plan cannot reach each other, excludes the one with the most unreachable
@@ -323,6 +330,12 @@ plan_earliest (InfSchedule *self, const InfScheduleJob *job, gint64 *ret_time_us
   return earliest;
 }
 
+static gboolean
+is_busy_refusal (gpointer host, gpointer code, gpointer user_data)
+{
+  return GPOINTER_TO_INT (code) == INF_ERROR_BUSY;
+}
+
 /* Reserves slots for a waiting job. @ideal is the choice of hosts that the job would get in an
  * idle grid. If other submitters occupy those hosts, this node cannot predict when they will be
  * free. In that case, the reservation starts immediately and covers every usable host. */
@@ -330,7 +343,8 @@ static void
 reserve (InfSchedule *self, const InfScheduleJob *job, const InfPlan *ideal)
 {
   gint64 time_us = 0;
-  gboolean has_lost_race = job->refusers && job->waits_for_refusers;
+  gboolean has_lost_race
+      = job->refusers && g_hash_table_find (job->refusers, is_busy_refusal, NULL);
   g_autoptr (InfPlan) earliest = has_lost_race ? NULL : plan_earliest (self, job, &time_us);
   guint usual_slots = ((InfPlanHost *)ideal->hosts->pdata[0])->slots, n_spare = 0;
 
@@ -349,6 +363,7 @@ reserve (InfSchedule *self, const InfScheduleJob *job, const InfPlan *ideal)
       if (!is_spare || !earliest)
         add_booking (host, host->reservations, wanted,
                      inf_plan_request_get_memory_bytes (&job->request, wanted), time_us);
+      self->awaits_offers |= may_have_more_slots (host);
       if (host->waiter)
         continue;
       host->waiter = job;
@@ -385,7 +400,46 @@ find_cached_plan (InfSchedule *self, const InfScheduleJob *job)
           && inf_plan_request_equal (&job->request, &cached->job->request))
         return cached->plan;
     }
-  return self->n_waiters >= MAX_WAITERS ? self->behind_earlier_jobs : NULL;
+  return job->waits_for_hosts && self->n_waiters >= MAX_WAITERS ? self->behind_earlier_jobs : NULL;
+}
+
+static gboolean
+lacks_offer (InfSchedule *self, const InfPlan *plan)
+{
+  for (guint i = 0; i < self->n_hosts; i++)
+    if (may_have_more_slots (&self->hosts[i]) && count_planned_slots (plan, &self->hosts[i]) > 0)
+      return TRUE;
+  return FALSE;
+}
+
+static InfPlan *
+place (InfSchedule *self, const InfScheduleJob *job)
+{
+  g_autoptr (InfPlan) plan = plan_with (self, job, SLOTS_UNRESERVED, 0);
+  if (inf_plan_is_possible (plan) && !(job->request.all_slots && job->can_defer))
+    return assign_hosts (self, job, plan);
+
+  g_autoptr (InfPlan) ideal = plan_with (self, job, SLOTS_ALL, 0);
+  if (inf_plan_is_possible (plan))
+    {
+      if (!lacks_offer (self, plan) && !lacks_offer (self, ideal))
+        return assign_hosts (self, job, plan);
+      reserve (self, job, plan);
+      return NULL;
+    }
+
+  gboolean is_busy = inf_plan_is_possible (ideal);
+  InfPlan *verdict = is_busy ? self->behind_earlier_jobs : ideal;
+  if (is_busy)
+    reserve (self, job, ideal);
+  if (!job->refusers)
+    g_array_append_vals (self->cached_plans, &(CachedPlan){ job, inf_plan_ref (verdict) }, 1);
+  if (!is_busy || self->n_waiters > 1)
+    return inf_plan_ref (verdict);
+  const InfCause *shortage = plan->cause;
+  return inf_plan_new_busy (
+      &(InfCause){ INF_CAUSE_HOSTS_BUSY, .found = shortage->found, .requested = shortage->requested,
+                   .unusable = shortage->unusable, .n_more_unusable = shortage->n_more_unusable });
 }
 
 /**
@@ -394,35 +448,18 @@ find_cached_plan (InfSchedule *self, const InfScheduleJob *job)
  *
  * Places one job. A job that could not run even in an idle grid does not block later ones.
  *
- * Returns: (transfer full): the hosts to lease now, or the reason why @job cannot start
+ * Returns: (transfer full) (nullable): the hosts to lease now, or the reason why @job cannot start,
+ *   with %INF_ERROR_BUSY if it could once other jobs end; %NULL if the decision is deferred
  */
 InfPlan *
 inf_schedule_place (InfSchedule *schedule, const InfScheduleJob *job)
 {
-  InfPlan *known = job->can_wait ? find_cached_plan (schedule, job) : NULL;
+  InfPlan *known = find_cached_plan (schedule, job);
+  g_autoptr (InfPlan) plan = known ? inf_plan_ref (known) : place (schedule, job);
 
-  if (known)
-    return inf_plan_ref (known);
-  g_autoptr (InfPlan) plan = plan_with (schedule, job, SLOTS_UNRESERVED, 0);
-  if (inf_plan_is_possible (plan))
-    return assign_hosts (schedule, job, plan);
-
-  g_autoptr (InfPlan) ideal = plan_with (schedule, job, SLOTS_ALL, 0);
-  gboolean lacks_slots = inf_plan_is_possible (ideal);
-  gboolean is_first = schedule->n_waiters == 0;
-  /* Gossip may be seconds out of date, so ask the hosts instead of failing the job. */
-  if (lacks_slots && is_first && !job->can_wait)
-    return assign_hosts (schedule, job, ideal);
-  if (lacks_slots && job->can_wait)
-    reserve (schedule, job, ideal);
-
-  InfPlan *verdict = lacks_slots ? schedule->behind_earlier_jobs : ideal;
-  if (job->can_wait && !job->refusers)
-    {
-      CachedPlan cached = { job, inf_plan_ref (verdict) };
-      g_array_append_val (schedule->cached_plans, cached);
-    }
-  return inf_plan_ref (lacks_slots && is_first ? plan : verdict);
+  if (plan && plan->code == INF_ERROR_BUSY && job->can_defer && schedule->awaits_offers)
+    return NULL;
+  return g_steal_pointer (&plan);
 }
 
 /**

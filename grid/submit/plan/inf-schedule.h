@@ -8,19 +8,18 @@ typedef struct _InfSchedule InfSchedule;
  * InfScheduleJob:
  * @request: the job's requirements, with the credit balance from before this scheduler run
  * @expected_us: the estimated running time
- * @can_wait: whether the job stays queued if it cannot start
- * @refusers: (nullable) (element-type InfPeerId gboolean): the hosts that recently refused the job
- *   and are avoided for now, each with whether its owner declined
- * @waits_for_refusers: whether those hosts were probably just full, so that the job keeps its
- *   position on their waitlists
+ * @waits_for_hosts: whether the job stays queued even if it could not run on an idle grid
+ * @can_defer: whether the decision may be put off until hosts have made their offers
+ * @refusers: (nullable) (element-type InfPeerId InfError): the hosts that recently refused the job
+ *   and are avoided for now, with %INF_ERROR_BUSY, %INF_ERROR_DECLINED or %INF_ERROR_REFUSED
  */
 typedef struct
 {
   InfPlanRequest request;
   gint64 expected_us;
-  gboolean can_wait;
+  gboolean waits_for_hosts;
+  gboolean can_defer;
   GHashTable *refusers;
-  gboolean waits_for_refusers;
   gpointer user_data;
 } InfScheduleJob;
 

@@ -9,9 +9,9 @@ typedef struct
 } Step;
 
 static void
-assert_messages (gboolean is_queue_reported, const Step *steps, const char *expected)
+assert_messages (const Step *steps, const char *expected)
 {
-  g_autoptr (InfJobStatus) status = inf_job_status_new (is_queue_reported);
+  g_autoptr (InfJobStatus) status = inf_job_status_new ();
   g_autoptr (GString) printed = g_string_new (NULL);
 
   for (; steps->state; steps++)
@@ -45,7 +45,7 @@ test_reason_is_printed_only_before_a_retry (void)
     { 0 },
   };
 
-  assert_messages (FALSE, steps, "Retrying: elm died.\n");
+  assert_messages (steps, "Retrying: elm died.\n");
 }
 
 static void
@@ -60,9 +60,7 @@ test_queue_reason_is_printed_once (void)
     { 0 },
   };
 
-  assert_messages (FALSE, steps,
-                   "Waiting for hosts: elm is busy.\nWaiting for hosts: elm is offline.\n");
-  assert_messages (TRUE, steps, "Waiting for hosts: elm is offline.\n");
+  assert_messages (steps, "Waiting for hosts: elm is busy.\nWaiting for hosts: elm is offline.\n");
 }
 
 static void
@@ -75,7 +73,7 @@ test_changing_reason_is_printed_once_a_minute (void)
     { 0 },
   };
 
-  assert_messages (TRUE, steps, "Waiting: 0 s.\nWaiting: 60 s.\n");
+  assert_messages (steps, "Waiting: 0 s.\nWaiting: 60 s.\n");
 }
 
 static void

@@ -4,6 +4,7 @@
 #include "client-app/jobs/inf-node-card.h"
 #include "widgets/inf-progress-bar.h"
 #include "widgets/app/inf-sidebar.h"
+#include "widgets/log/inf-log-view.h"
 
 #define RUNNING "job5running23456723456723456"
 
@@ -32,10 +33,24 @@ report_usage (InfClientFixture *fixture, guint n_nodes, guint cpu_milli)
 
   for (guint i = 0; i < n_nodes; i++)
     g_string_append_printf (
-        text, "%s{'id': <'%s%.0u'>, 'name': <'%s%.0u'>, 'cores': <@u 2>, 'cpu-milli': <@x %u>}",
-        i ? ", " : "", names[i % 3], i / 3, names[i % 3], i / 3, cpu_milli);
+        text,
+        "%s{'id': <'%s%.0u'>, 'name': <'%s%.0u'>, 'cores': <@u 2>, 'cpu-milli': <@x %u>,"
+        " 'idle': <%s>}",
+        i ? ", " : "", names[i % 3], i / 3, names[i % 3], i / 3, cpu_milli,
+        cpu_milli ? "false" : "true");
   g_string_append (text, "]>}");
   inf_jobs_scenario_tell (fixture->node, RUNNING, text->str);
+}
+
+static gboolean
+is_log_in_window (InfClientFixture *fixture)
+{
+  GtkWidget *log = inf_gui_test_find (fixture->root, INF_TYPE_LOG_VIEW, NULL);
+  graphene_rect_t bounds;
+
+  inf_gui_test_settle (fixture->root);
+  return gtk_widget_compute_bounds (log, fixture->root, &bounds)
+         && bounds.origin.y + bounds.size.height <= gtk_widget_get_height (fixture->root);
 }
 
 static void
@@ -55,7 +70,14 @@ test_running_job (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1.9 of 2 cores"));
   report_usage (fixture, 3, 700);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "0.7 of 2 cores"));
+  INF_GUI_WAIT (is_log_in_window (fixture));
   inf_client_fixture_shoot (fixture, "job-running");
+  report_usage (fixture, 7, 0);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Almost no processor time on ash, elm, oak"));
+  INF_GUI_WAIT (is_log_in_window (fixture));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-job-idle");
+  inf_jobs_scenario_tell (fixture->node, RUNNING, "{'cause': <{'code': <'cancelled'>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Cancelling…"));
 }
 
 static void
@@ -104,6 +126,13 @@ test_queued_job_shows_reason (InfClientFixture *fixture, gconstpointer data)
   open_job (fixture, "job7waiting23456723456723456");
   g_assert_true (inf_gui_test_shows (fixture->root, "4 of 12 hosts are free; fir and oak"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Output"));
+  inf_jobs_scenario_tell (fixture->node, "job7waiting23456723456723456",
+                          "{'cause': <{'code': <'hosts-busy'>,"
+                          " 'unusable': <[('fir', {'code': <'offline'>})]>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Other jobs are using"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "fir: offline"));
+  gtk_widget_activate (inf_gui_test_find (fixture->root, GTK_TYPE_EXPANDER, NULL));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "fir: offline"));
   inf_client_fixture_shoot (fixture, "job-waiting");
 }
 
@@ -133,6 +162,12 @@ test_job_stopped_by_owner (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Host elm stopped the job."));
   g_assert_true (inf_gui_test_shows (fixture->root, "Details: the owner stopped it"));
   g_assert_false (inf_gui_test_shows (fixture->root, "job. Details"));
+  inf_jobs_scenario_tell (fixture->node, RUNNING,
+                          "{'cause': <{'code': <'host-died'>, 'host': <'elm'>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Host elm died"));
+  GtkWidget *mark = inf_gui_test_find (fixture->root, GTK_TYPE_LABEL, "Left the job");
+  g_assert_true (inf_gui_test_shows (gtk_widget_get_parent (mark), "elm"));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-job-lost-host");
   g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Run Again"));
 }
 

@@ -330,6 +330,23 @@ test_open_folder (InfClientFixture *fixture, gconstpointer data)
   open_folder (fixture);
   INF_GUI_WAIT (g_file_get_contents (opened, &found, NULL, NULL));
   g_assert_cmpstr (found, ==, expected);
+
+  g_clear_pointer (&found, g_free);
+  g_unlink (opened);
+  inf_jobs_scenario_tell (fixture->node, "jobidjobid",
+                          "{'to': <'/usr'>, 'delivery': <'withheld'>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "were not copied to /usr"));
+  g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Download"));
+  inf_jobs_scenario_tell (fixture->node, "jobidjobid",
+                          "{'copied-to': <'/usr'>, 'delivery': <'complete'>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "were copied to /usr"));
+  inf_client_fixture_shoot (fixture, "job-copied");
+  /* The job's name starts with an even character code, which GTK would take for FALSE. */
+  g_assert_true (
+      gtk_widget_is_sensitive (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Open Folder")));
+  inf_gui_test_click (fixture->root, "_Open Folder");
+  INF_GUI_WAIT (g_file_get_contents (opened, &found, NULL, NULL));
+  g_assert_cmpstr (found, ==, "/usr\n");
 }
 
 static void

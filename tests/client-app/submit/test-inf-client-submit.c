@@ -43,9 +43,9 @@ type (InfClientFixture *fixture, const char *title, const char *text)
 }
 
 static void
-expand (InfClientFixture *fixture)
+expand (InfClientFixture *fixture, const char *title)
 {
-  GtkWidget *more = inf_gui_test_find (fixture->root, ADW_TYPE_EXPANDER_ROW, "Advanced");
+  GtkWidget *more = inf_gui_test_find (fixture->root, ADW_TYPE_EXPANDER_ROW, title);
 
   adw_expander_row_set_expanded (ADW_EXPANDER_ROW (more), TRUE);
   inf_gui_test_settle (fixture->root);
@@ -177,7 +177,7 @@ test_form_matches_task (InfClientFixture *fixture, gconstpointer data)
   g_assert_false (can_run (fixture));
   g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Random Integers"));
   type (fixture, "Label", "mine");
-  expand (fixture);
+  expand (fixture, "Task Options");
   type (fixture, "Random Numbers", "1");
   type (fixture, "Draw the Darts", "true");
   inf_desktop_node_forget_calls (fixture->node);
@@ -215,8 +215,10 @@ test_impossible_job_shows_reason (InfClientFixture *fixture, gconstpointer data)
   inf_client_scenario_lack (fixture->node);
   inf_client_fixture_open (fixture, "submit");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job cannot run now"));
-  g_assert_true (inf_gui_test_shows (
-      fixture->root, "Not enough hosts: 4 of 5 available (yew: not accepting jobs)."));
+  g_assert_true (inf_gui_test_shows (fixture->root, "4 of 5 available."));
+  g_assert_false (inf_gui_test_shows (fixture->root, "yew: not accepting jobs"));
+  gtk_widget_activate (inf_gui_test_find (fixture->root, GTK_TYPE_EXPANDER, NULL));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "yew: not accepting jobs"));
   g_assert_false (inf_gui_test_shows (fixture->root, "try --nodes"));
   g_assert_false (can_run (fixture));
   inf_client_fixture_shoot (fixture, "submit-refused");
@@ -226,18 +228,6 @@ test_impossible_job_shows_reason (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (can_run (fixture));
   g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
                             "'nodes': <uint32 4>"));
-}
-
-static void
-test_submit_job_that_must_wait (InfClientFixture *fixture, gconstpointer data)
-{
-  inf_client_scenario_ready (fixture->node);
-  inf_client_scenario_refuse (fixture->node, "no host is there");
-  inf_client_fixture_open (fixture, "submit");
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Queue Job"));
-  inf_gui_test_click (fixture->root, "Queue Job");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job will be queued until it can run"));
-  g_assert_true (can_run (fixture));
 }
 
 static void
@@ -262,6 +252,21 @@ test_plan_error (InfClientFixture *fixture, gconstpointer data)
   type (fixture, "Number of Nodes", "2");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "a job needs luck"));
   g_assert_false (can_run (fixture));
+
+  inf_desktop_node_fail (fixture->node, "Jobs1.Plan", NULL);
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Plan",
+      g_variant_new_parsed ("({'possible': <true>, 'hosts': <[('oak', @u 1, @t 0)]>, "
+                            "'large-result-bytes': <@t 19000000000>},)"));
+  type (fixture, "Number of Nodes", "1");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The result will need about"));
+  g_assert_true (can_run (fixture));
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Plan",
+      g_variant_new_parsed ("({'cause': <{'code': <'unsuitable-input'>, 'other': <'job.sh'>}>},)"));
+  type (fixture, "Number of Nodes", "2");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Input 'job.sh' is not a text file"));
+  g_assert_false (can_run (fixture) || inf_gui_test_shows (fixture->root, "Queue Job"));
 }
 
 static void
@@ -313,10 +318,20 @@ test_job_script_fills_the_form (InfClientFixture *fixture, gconstpointer data)
   g_assert_true (has_planned (fixture, input));
   inf_client_fixture_shoot (fixture, "submit-script");
 
+  select_task (fixture, "builtin:taskadd");
+  INF_GUI_WAIT (has_planned (fixture, "taskadd"));
+  g_assert_false (has_planned (fixture, "melt"));
+  select_task (fixture, "own");
+  g_assert_true (inf_gui_test_shows (fixture->root, "Also set for this job: OutputFile"));
+  g_autofree char *second = make_file (fixture, "melt/second.sh", "#!/bin/sh\n#SBATCH -t 5\n");
+  drop (fixture, second);
+  INF_GUI_WAIT (has_planned (fixture, "second.sh"));
+  g_assert_false (has_planned (fixture, "melt-%j.log"));
+
   type (fixture, "Program", "/bin/true");
   INF_GUI_WAIT (has_planned (fixture, "/bin/true"));
   g_assert_false (has_planned (fixture, "'batch': <true>"));
-  g_assert_false (has_planned (fixture, "melt-%j.log"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Time limit 1 hour"));
 }
 
 static void
@@ -354,6 +369,42 @@ test_custom_program (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
+test_large_project_needs_confirmation (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *program = make_file (fixture, "sim.sh", "echo\n");
+  GtkWidget *dialog;
+
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Preview",
+      g_variant_new_parsed ("({'inputs': <[{'files': <@u 20000>, 'size-bytes': <@t 4096>}]>},)"));
+  open_ready (fixture);
+  select_task (fixture, "own");
+  drop (fixture, fixture->dir);
+  drop (fixture, program);
+  INF_GUI_WAIT (can_run (fixture) && has_planned (fixture, "'args': <['sim.sh']>"));
+  GtkWidget *row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Program");
+  GtkEditable *entry = GTK_EDITABLE (inf_gui_test_find (row, GTK_TYPE_ENTRY, NULL));
+  g_assert_cmpint (gtk_editable_get_position (entry), >, 0);
+
+  /* Edit Job shows the file again, not its interpreter. */
+  InfJobDraft *draft = INF_JOB_DRAFT (gtk_widget_get_template_child (
+      GTK_WIDGET (get_page (fixture)), INF_TYPE_CLIENT_SUBMIT, "draft"));
+  g_autoptr (InfJobSpec) spec = inf_record_ref (inf_job_draft_get_spec (draft));
+  inf_client_submit_load_spec (get_page (fixture), spec);
+  g_assert_cmpstr (gtk_editable_get_text (entry), ==, "sim.sh");
+  g_assert_cmpstr (inf_job_draft_get_spec (draft)->program, ==, spec->program);
+  g_assert_cmpstrv (inf_job_draft_get_spec (draft)->args, spec->args);
+
+  INF_GUI_WAIT (can_run (fixture));
+  inf_gui_test_click (fixture->root, "_Run");
+  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()));
+  g_assert_true (inf_gui_test_shows (dialog, "Sends 20,000 files (4"));
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
+  inf_gui_test_click (dialog, "_Send");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
+}
+
+static void
 test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_fail (fixture->node, "Jobs1.Preview", "cannot find <libmesh.so>");
@@ -375,16 +426,19 @@ test_software_is_shown (InfClientFixture *fixture, gconstpointer data)
   type (fixture, "Arguments", "sim.py");
   g_assert_true (inf_gui_test_shows (fixture->root, "Looking for the program’s software…"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "sim · 2 packages · 1.2\u00a0GiB"));
-  adw_expander_row_set_expanded (ADW_EXPANDER_ROW (inf_gui_test_find (
-                                     fixture->root, ADW_TYPE_EXPANDER_ROW, "Software to Send")),
-                                 TRUE);
+  expand (fixture, "Software to Send");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "bash, libc6"));
   inf_client_fixture_shoot (fixture, "submit-software");
 
-  expand (fixture);
-  type (fixture, "Use the Nodes’ Software", "true");
-  INF_GUI_WAIT (has_planned (fixture, "'program': <'true'>"));
-  g_assert_false (has_planned (fixture, "'PATH="));
+  /* Run waits for the software. An edit during that time cancels it. */
+  inf_desktop_node_hold (fixture->node, "Jobs1.Preview");
+  type (fixture, "Arguments", "other.py");
+  INF_GUI_WAIT (can_run (fixture));
+  inf_gui_test_click (fixture->root, "_Run");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Starting…"));
+  type (fixture, "Arguments", "third.py");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job was not started"));
+  INF_GUI_WAIT (can_run (fixture));
 }
 
 static void
@@ -403,7 +457,7 @@ static void
 test_advanced_options (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
-  expand (fixture);
+  expand (fixture, "Advanced");
   type (fixture, "Memory per Node", "lots");
   g_assert_true (inf_gui_test_shows (fixture->root, "Memory per Node: Enter a size"));
   /* Focus the row to scroll it into view. */
@@ -418,6 +472,13 @@ test_advanced_options (InfClientFixture *fixture, gconstpointer data)
   g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
                             "'max-price-ucredits': <uint64 3600000>"));
   g_assert_true (inf_gui_test_shows (fixture->root, "no retries · 3 other settings"));
+
+  GtkWidget *row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Allowed Nodes");
+  gtk_menu_button_popup (GTK_MENU_BUTTON (inf_gui_test_find (row, GTK_TYPE_MENU_BUTTON, NULL)));
+  INF_GUI_WAIT (inf_gui_test_shows (row, "elm"));
+  gtk_widget_activate (gtk_widget_get_parent (inf_gui_test_find (row, GTK_TYPE_LABEL, "elm")));
+  INF_GUI_WAIT (has_planned (fixture, "'hosts': <['elm']>"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Environment Variables"));
 }
 
 static void
@@ -426,7 +487,8 @@ test_edit_copy_of_job (InfClientFixture *fixture, gconstpointer data)
   g_autofree char *numbers = make_file (fixture, "numbers.txt", "1 2 3\n");
   g_autoptr (GVariant) spec = g_variant_ref_sink (g_variant_new_parsed (
       "{'kind': <'builtin'>, 'program': <'taskadd'>, 'args': <['--input', 'numbers.txt']>,"
-      " 'inputs': <[('numbers.txt', %s)]>, 'nodes': <@u 3>, 'name': <'again'>}",
+      " 'inputs': <[('numbers.txt', %s)]>, 'nodes': <@u 3>, 'name': <'again'>,"
+      " 'exclude': <['yew']>}",
       numbers));
 
   open_ready (fixture);
@@ -437,6 +499,10 @@ test_edit_copy_of_job (InfClientFixture *fixture, gconstpointer data)
                             "'args': <['--input', 'numbers.txt']>"));
   g_assert_nonnull (
       strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"), "'name': <'again'>"));
+  g_assert_true (has_planned (fixture, "yew"));
+  inf_gui_test_click (fixture->root, "Reset");
+  INF_GUI_WAIT (!has_planned (fixture, "yew") && !has_planned (fixture, "again"));
+  g_assert_true (has_planned (fixture, numbers));
 }
 
 static void
@@ -453,24 +519,6 @@ test_open_job_file (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Opened my.infinity-job"));
   drop (fixture, wrong);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "version is not supported"));
-}
-
-static void
-test_form_is_saved (InfClientFixture *fixture, gconstpointer data)
-{
-  open_ready (fixture);
-  type (fixture, "Number of Nodes", "2");
-  INF_GUI_WAIT (can_run (fixture));
-  gtk_widget_activate_action (fixture->root, "win.run", NULL);
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
-  gtk_window_destroy (GTK_WINDOW (fixture->window));
-  inf_desktop_node_forget_calls (fixture->node);
-  fixture->window = inf_client_window_new (NULL, fixture->model, fixture->settings);
-  fixture->root = GTK_WIDGET (fixture->window);
-  gtk_window_present (GTK_WINDOW (fixture->window));
-  INF_GUI_WAIT (can_run (fixture));
-  g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
-                            "'nodes': <uint32 2>"));
 }
 
 static void
@@ -574,7 +622,6 @@ test_task_defaults_to_all_nodes (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   select_task (fixture, "builtin:pi");
-  expand (fixture);
   type (fixture, "Label", "a");
   INF_GUI_WAIT (has_planned (fixture, "'program': <'pi'>"));
   g_assert_true (has_planned (fixture, "'nodes': <uint32 4>"));
@@ -620,19 +667,18 @@ main (int argc, char **argv)
   ADD ("form-matches-task", test_form_matches_task);
   ADD ("invalid-fields-are-marked", test_invalid_fields_are_marked);
   ADD ("impossible-job-shows-reason", test_impossible_job_shows_reason);
-  ADD ("submit-job-that-must-wait", test_submit_job_that_must_wait);
   ADD ("stale-plan-is-dropped", test_stale_plan_is_dropped);
   ADD ("plan-error", test_plan_error);
   ADD ("dropped-file-becomes-task-input", test_dropped_file_becomes_task_input);
   ADD ("job-script-fills-the-form", test_job_script_fills_the_form);
   ADD ("job-script-is-refused", test_job_script_is_refused);
   ADD ("custom-program", test_custom_program);
+  ADD ("large-project-needs-confirmation", test_large_project_needs_confirmation);
   ADD ("software-is-shown", test_software_is_shown);
   ADD ("program-offered-by-hosts", test_program_offered_by_hosts);
   ADD ("advanced-options", test_advanced_options);
   ADD ("edit-copy-of-job", test_edit_copy_of_job);
   ADD ("open-job-file", test_open_job_file);
-  ADD ("form-is-saved", test_form_is_saved);
   ADD ("task-list-error", test_task_list_error);
   ADD ("slow-task-list", test_slow_task_list);
   ADD ("disconnected-node-connects", test_disconnected_node_connects);

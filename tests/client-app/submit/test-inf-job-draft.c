@@ -173,7 +173,6 @@ test_invalid_values_are_reported (Fixture *fixture, gconstpointer data)
                                           { "parameter:block", "12" },
                                           { "parameter:resume", "/\xff" },
                                           { "args", "'open" },
-                                          { "commands", "worker" },
                                           { "memory-bytes", "much" },
                                           { "max-price-ucredits", "0" },
                                           { "max-price-ucredits", "inf" },
@@ -228,6 +227,8 @@ test_arguments_send_no_files (Fixture *fixture, gconstpointer data)
       fixture, "{'program': <'taskadd'>, 'args': <['--input', 'DIR/key', '--resume=DIR/key']>}");
 
   assert_key (fixture, "inputs", "[]");
+  g_variant_unref (load (fixture, "{'program': <'/a'>, 'working-dir': <'DIR'>, 'to': <'DIR'>}"));
+  assert_key (fixture, "inputs", "[]");
   g_autoptr (GVariant) own
       = load (fixture, "{'program': <'/a'>, 'ranks': <@u 1>,"
                        " 'commands': <[(@u 1, '/b', [':', '-n', '1', '/key', 'x : -n 1 /key'])]>}");
@@ -244,14 +245,16 @@ test_specification_round_trip (Fixture *fixture, gconstpointer data)
           " 'to': <'/a/out'>, 'nodes': <@u 3>, 'slots': <@u 2>, 'memory-bytes': <@t 1000>,"
           " 'time-limit-us': <@t 60000000>, 'max-price-ucredits': <@t 777>, 'retries': <@u 1>,"
           " 'internet': <'example.org'>, 'wait-for-hosts': <true>}",
-          "{'kind': <'own'>, 'program': <'/a/solver'>, 'args': <['it\\'s', '', '$HOME', 'a\"b']>,"
+          "{'kind': <'own'>, 'program': <'/a/solver'>, 'args': <['it\\'s', '', '~/$HOME', 'a\"b']>,"
           " 'env': <['A=b c', 'D=']>, 'inputs': <[('.', 'DIR')]>, 'ranks': <@u 1>,"
           " 'commands': <[(@u 7, '/my worker', [':', 'a b']), (1, '/io', [])]>,"
           " 'hosts': <['elm', 'ash']>, 'exclude': <['yew']>, 'checkpoint-files': <['restart.*']>,"
           " 'put': <['user/a=b']>, 'separate-folders': <true>, 'nodes': <@u 0>,"
           " 'max-price-ucredits': <@t 10000000>}",
           "{'kind': <'own'>, 'program': <'/a/solver'>, 'with': <['libfftw3-dev', '/my lib']>,"
-          " 'cpus-per-rank': <@u 4>}",
+          " 'cpus-per-rank': <@u 4>, 'checkpoint-interval-us': <@t 5000000>}",
+          "{'program': <'DIR/~/key'>, 'working-dir': <'DIR'>, 'to': <'DIR'>,"
+          " 'inputs': <[('.', 'DIR')]>}",
           "{'kind': <'installed'>, 'program': <'python3'>, 'image': <'/a/image.tar'>}",
           "{'kind': <'own'>, 'program': <'/a/solver'>, 'no-software': <true>}",
           "{'kind': <'installed'>, 'program': <'lammps'>, 'nodes': <@u 0>, 'all-slots': <true>}" };
@@ -328,6 +331,29 @@ test_program_must_be_executable (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_correcting_the_program_keeps_the_job (Fixture *fixture, gconstpointer data)
+{
+  g_variant_unref (load (fixture, "{'program': <'/old'>, 'args': <['-v']>}"));
+  inf_job_draft_set (fixture->draft, "program", "/new");
+  assert_key (fixture, "program", "'/new'");
+  assert_key (fixture, "args", "['-v']");
+}
+
+static void
+test_home_folder_is_expanded_but_not_sent (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = g_canonicalize_filename ("no-such-file", g_get_home_dir ());
+
+  inf_job_draft_select (fixture->draft, "own");
+  inf_job_draft_set (fixture->draft, "program", "~/no-such-file");
+  inf_job_draft_set (fixture->draft, "args", "~/no-such-file 'a ~/b'");
+  inf_job_draft_set (fixture->draft, "folder", g_get_home_dir ());
+  g_assert_cmpstr (wait_for_spec (fixture)->program, ==, path);
+  g_assert_cmpstrv (wait_for_spec (fixture)->args, ((const char *[]){ path, "a ~/b", NULL }));
+  assert_key (fixture, "inputs", "[]");
+}
+
+static void
 test_repeated_and_short_options_are_kept (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *path = make_file (fixture, "h", "C: 3\n", -1);
@@ -360,5 +386,7 @@ main (int argc, char **argv)
   ADD ("program-must-be-executable", test_program_must_be_executable);
   ADD ("program-is-found-in-the-environment", test_program_is_found_in_the_environment);
   ADD ("editing-keeps-the-variables-of-a-job", test_editing_keeps_the_variables_of_a_job);
+  ADD ("correcting-the-program-keeps-the-job", test_correcting_the_program_keeps_the_job);
+  ADD ("home-folder-is-expanded-but-not-sent", test_home_folder_is_expanded_but_not_sent);
   return g_test_run ();
 }

@@ -26,22 +26,8 @@ test_hosts_and_cost (void)
 
   g_assert_true (summary->text.can_run);
   assert_text (summary, title, "Runs on elm, ash and fir");
-  assert_text (summary, detail, "3 credits per second · at most 180* · 5 slots");
+  assert_text (summary, detail, "3 credits per second · at most 180* · 5 cores");
   assert_text (summary, warning, "");
-}
-
-static void
-test_busy_hosts_are_not_named (void)
-{
-  const char *plan = "{'possible': <true>, 'hosts': <[('elm', @u 2, @t 0)]>,"
-                     " 'cause': <{'code': <'behind-earlier-jobs'>}>}";
-  g_autoptr (InfPlanSummary) refused = summarize (plan, FALSE);
-  g_autoptr (InfPlanSummary) queued = summarize (plan, TRUE);
-
-  assert_text (refused, title, "The job cannot run now");
-  assert_text (refused, button, "Queue Job");
-  assert_text (queued, title, "The job will be queued until it can run");
-  g_assert_true (queued->text.can_run);
 }
 
 static void
@@ -53,7 +39,7 @@ test_many_hosts_are_counted (void)
                    FALSE);
 
   assert_text (summary, title, "Runs on a, b, c, d and 2 more");
-  assert_text (summary, detail, "Free · 6 slots");
+  assert_text (summary, detail, "Free · 6 cores");
 }
 
 static void
@@ -73,10 +59,10 @@ test_advice_becomes_a_button (void)
 {
   static const char *const cases[][4] = {
     { "'nodes'>, 'value': <@t 2", "Use 2 Nodes", "nodes", "2" },
-    { "'slots'>, 'value': <@t 1", "Use 1 Slot", "slots", "1" },
+    { "'slots'>, 'value': <@t 1", "Use 1 Core", "slots", "1" },
     { "'max-price'>, 'value': <@t 1500000", "Allow 1.5* per second", "max-price-ucredits", "1.5" },
     { "'memory'>, 'value': <@t 536870912", "Request 512*", "memory-bytes", "512 MiB" },
-    { "'magic'>, 'value': <@t 3", "Queue Job", "wait-for-hosts", "true" },
+    { "'magic'>, 'value': <@t 3", "", "", "" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
@@ -87,7 +73,7 @@ test_advice_becomes_a_button (void)
                              cases[i][0]);
       g_autoptr (InfPlanSummary) summary = summarize (plan, FALSE);
 
-      g_assert_false (summary->text.can_run);
+      g_assert_cmpint (summary->text.queues, ==, !*cases[i][1]);
       assert_text (summary, detail, "Not enough hosts: 1 of 4 available.");
       assert_text (summary, button, cases[i][1]);
       assert_text (summary, button_field, cases[i][2]);
@@ -115,6 +101,5 @@ main (int argc, char **argv)
   g_test_add_func ("/plan-summary/warnings", test_warnings);
   g_test_add_func ("/plan-summary/advice-becomes-a-button", test_advice_becomes_a_button);
   g_test_add_func ("/plan-summary/waiting-job-can-be-submitted", test_waiting_job_can_be_submitted);
-  g_test_add_func ("/plan-summary/busy-hosts-are-not-named", test_busy_hosts_are_not_named);
   return g_test_run ();
 }

@@ -49,7 +49,8 @@ assert_refused (const Case *c, const char *fragment)
   g_autoptr (GError) error = NULL;
 
   g_assert_false (decide (c, &error));
-  g_assert_error (error, INF_ERROR, INF_ERROR_REFUSED);
+  g_assert_error (error, INF_ERROR,
+                  (g_str_equal (fragment, "busy") ? INF_ERROR_BUSY : INF_ERROR_REFUSED));
   g_assert_true (g_str_has_prefix (error->message, "lease refused: "));
   if (!strstr (error->message, fragment))
     g_error ("'%s' does not contain '%s'", error->message, fragment);
@@ -116,12 +117,12 @@ test_refuses_missing_slots (void)
   Case c = acceptable ();
 
   c.state.slots_used = 2;
-  assert_refused (&c, "2 of 4 slots free, 4 requested; try fewer --slots");
+  assert_refused (&c, "busy");
   c.state.slots_used = 4;
-  assert_refused (&c, "0 of 4 slots free, 4 requested; try other hosts");
+  assert_refused (&c, "busy");
   c.state.slots_used = 0;
   c.request.slots = 5;
-  assert_refused (&c, "5 requested; try --slots 4");
+  assert_refused (&c, "shares 4; try --slots 4");
 }
 
 static void
@@ -130,7 +131,7 @@ test_slots_lowered_below_use_count_as_none (void)
   Case c = acceptable ();
 
   c.state.slots_used = 7;
-  assert_refused (&c, "0 of 4 slots free");
+  assert_refused (&c, "busy");
 }
 
 static void
@@ -139,9 +140,9 @@ test_refuses_missing_memory (void)
   Case c = acceptable ();
 
   c.state.memory_used_bytes = 768 << 20;
-  assert_refused (&c, "256 of 1024 MiB of memory free, 512 MiB needed; try --memory 256M");
-  c.state.memory_used_bytes = 1 << 30;
-  assert_refused (&c, ": 0 of 1024 MiB of memory free, 512 MiB needed; try other hosts");
+  assert_refused (&c, "busy");
+  c.request.memory_bytes = 1025 << 20;
+  assert_refused (&c, "try a smaller --memory");
 }
 
 static void
@@ -196,7 +197,7 @@ test_refuses_a_share_that_is_taken (void)
   c.request.slots = 2;
   c.request.memory_bytes = 0;
   inf_host_policy_complete_request (&c.policy, &c.request);
-  assert_refused (&c, "512 MiB needed; try --memory 256M");
+  assert_refused (&c, "busy");
 }
 
 static void

@@ -3,7 +3,7 @@
 /* Tests jobs whose hosts are missing, refuse, die or time out, and jobs across a node restart. */
 
 static const char *
-impossible (JobFixture *f, gboolean can_wait)
+impossible (JobFixture *f)
 {
   const InfCause cause = { INF_CAUSE_TOO_FEW_HOSTS, .found = 1, .requested = 2,
                            .remedy = INF_REMEDY_NODES, .value = 1 };
@@ -11,8 +11,7 @@ impossible (JobFixture *f, gboolean can_wait)
   return job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_PLAN_IMPOSSIBLE,
                                              .round = f->job->round,
                                              .code = INF_ERROR_NO_HOSTS,
-                                             .cause = &cause,
-                                             .flag = can_wait });
+                                             .cause = &cause });
 }
 
 static void
@@ -22,7 +21,7 @@ test_fails_without_hosts (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_PLANNING);
-  assert_actions (impossible (&f, TRUE), "finished");
+  assert_actions (impossible (&f), "finished");
   assert_state (&f, "failed");
   assert_reason (&f, "not enough hosts: 1 of 2 available; try --nodes 1");
   g_assert_cmpint (f.job->error_code, ==, INF_ERROR_NO_HOSTS);
@@ -35,12 +34,11 @@ test_waits_for_hosts_when_asked_to (void)
 
   job_fixture_init (&f, 2, 0, TRUE);
   job_fixture_advance (&f, INF_JOB_PLANNING);
-  assert_actions (impossible (&f, TRUE), "");
+  assert_actions (impossible (&f), "");
   assert_state (&f, "queued");
   assert_reason (&f, "not enough hosts: 1 of 2 available; try --nodes 1");
   g_assert_cmpint (f.job->deadline_us, >, f.now_us + 6 * G_TIME_SPAN_DAY);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_HOSTS_FOUND, NULL), "plan");
-  assert_actions (impossible (&f, FALSE), "finished");
 }
 
 static void
@@ -50,7 +48,7 @@ test_gives_up_waiting_after_a_week (void)
 
   job_fixture_init (&f, 2, 0, TRUE);
   job_fixture_advance (&f, INF_JOB_PLANNING);
-  impossible (&f, TRUE);
+  impossible (&f);
   f.now_us += (gint64)8 * 24 * 3600 * G_USEC_PER_SEC;
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_TICK, NULL), "finished");
   assert_reason (
@@ -67,15 +65,15 @@ test_refused_lease_releases_the_others_and_replans (void)
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_LEASING);
   job_fixture_emit_text (&f, INF_JOB_EVENT_LEASE_REFUSED, "oak", INF_ERROR_REFUSED,
-                         "1 of 4 slots free, 2 asked");
+                         "1 of 4 cores free, 2 asked");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "ash"), "release ash");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
   g_assert_true (inf_job_is_excluded (f.job, &oak));
   g_assert_false (inf_job_is_excluded (f.job, &ash));
   g_assert_cmpuint (f.job->attempt, ==, 1);
-  assert_actions (impossible (&f, TRUE), "finished");
+  assert_actions (impossible (&f), "finished");
   assert_reason (&f,
-                 "cannot get slots from oak: 1 of 4 slots free, 2 asked; cannot use other hosts: "
+                 "cannot get cores from oak: 1 of 4 cores free, 2 asked; cannot use other hosts: "
                  "not enough hosts: 1 of 2 available; try --nodes 1");
   g_assert_cmpint (f.job->error_code, ==, INF_ERROR_REFUSED);
 }
@@ -88,7 +86,7 @@ test_queued_job_reports_the_refusal (void)
   InfUnusableHost oak = { "oak", &mismatch };
   g_autoptr (GPtrArray) unusable = g_ptr_array_new ();
   const InfCause cause = { INF_CAUSE_TOO_MANY_RANKS, .requested = 1, .unusable = unusable };
-  InfJobEvent event = { .type = INF_JOB_EVENT_PLAN_IMPOSSIBLE, .cause = &cause, .flag = TRUE };
+  InfJobEvent event = { .type = INF_JOB_EVENT_PLAN_IMPOSSIBLE, .cause = &cause };
 
   g_ptr_array_add (unusable, &oak);
   job_fixture_init (&f, 1, 0, TRUE);
@@ -100,14 +98,13 @@ test_queued_job_reports_the_refusal (void)
     {
       job_fixture_send (&f, event);
       assert_state (&f, "queued");
-      assert_reason (&f, "cannot get slots from oak: disk full; cannot use other hosts: not "
-                         "enough free slots: 0 of 1 available (oak: refused or failed this job "
-                         "earlier)");
+      assert_reason (&f, "cannot get cores from oak: disk full; cannot use other hosts: not "
+                         "enough free cores: 0 of 1 available");
       event.type = INF_JOB_EVENT_HOSTS_MISSING;
     }
   mismatch.code = INF_CAUSE_OFFLINE;
   job_fixture_send (&f, event);
-  assert_reason (&f, "not enough free slots: 0 of 1 available (oak: offline)");
+  assert_reason (&f, "not enough free cores: 0 of 1 available");
 }
 
 static void
@@ -127,7 +124,7 @@ test_gives_up_after_a_few_refusals (void)
     }
   job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
   assert_state (&f, "failed");
-  assert_reason (&f, "cannot get slots from d: not hosting");
+  assert_reason (&f, "cannot get cores from d: not hosting");
 }
 
 static void

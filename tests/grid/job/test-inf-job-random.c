@@ -101,8 +101,7 @@ plan (World *world, guint round)
     answer_later (world,
                   (InfJobEvent){ .type = INF_JOB_EVENT_PLAN_IMPOSSIBLE,
                                  .round = round,
-                                 .code = INF_ERROR_NO_HOSTS,
-                                 .flag = chance (world, 80) },
+                                 .code = chance (world, 80) ? INF_ERROR_NO_HOSTS : INF_ERROR_BUSY },
                   NULL);
 }
 

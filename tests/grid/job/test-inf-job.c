@@ -131,6 +131,12 @@ test_reports_answer_and_usage (void)
   job_fixture_send (&f,
                     (InfJobEvent){ .type = INF_JOB_EVENT_USAGE, .host = &oak, .cpu_milli = 1900 });
   g_assert_cmpint (inf_job_get_host (f.job, &oak)->cpu_milli, ==, 1900);
+  for (guint i = 1; i <= 2; i++)
+    {
+      f.now_us += G_TIME_SPAN_MINUTE / 2;
+      job_fixture_emit (&f, INF_JOB_EVENT_USAGE, "oak");
+      g_assert_cmpint (inf_job_get_host (f.job, &oak)->is_idle, ==, i == 2);
+    }
   job_fixture_emit_text (&f, INF_JOB_EVENT_ANSWER, NULL, 0, "5050 Sum of 100 integers");
   f.now_us += G_USEC_PER_SEC;
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);

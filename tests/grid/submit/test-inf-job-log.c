@@ -173,6 +173,7 @@ test_last_output_is_from_the_program (Fixture *fixture, gconstpointer data)
   add_error (fixture, "\nPrimary job terminated\n  Process name: [[7,1],3]\n");
   add_error (fixture, frame);
   add_error (fixture, "\n[job-1:00002] 1 more process has sent help message\n");
+  add_error (fixture, "srun: task 3 on ash exited with status 1\n");
   g_autofree char *text = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash");
   g_assert_cmpstr (text, ==, "rank 3 on ash failed; last output: line 3 is no number");
 }
@@ -234,7 +235,8 @@ test_messages_are_found_in_any_chunk (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *dashes = g_strnfill (74, '-');
   g_autofree char *text = g_strdup_printf (
-      "a\nb\n@infinity summary one\nc\nd\nsh: 1: bc: not found\ne\nf\nlast\n==\n[oak:1] x\n%s\n"
+      "a\nb\n@infinity summary one\nc\nd\nsh: 1: bc: not found\ne\nf\nlast\n==\nERROR STOP 1\n\n"
+      "Error termination. Backtrace:\n#0  0x7f08 in ???\n\tat /my sim/a.f90:4\n[oak:1] x\n%s\n"
       "g\nh\nmpiexec noticed that process rank 3 failed\ni\nj\n%s\n\n",
       dashes, dashes);
 
@@ -250,7 +252,7 @@ test_messages_are_found_in_any_chunk (Fixture *fixture, gconstpointer data)
       const InfEpilogue *epilogue = inf_job_log_get_epilogue (fixture->log);
       g_assert_cmpstr (fixture->received->str, ==, "summary:one;");
       g_assert_cmpuint (inf_job_log_get_missing (fixture->log)->n_items, ==, 1);
-      g_assert_cmpstr (epilogue->last_output[1], ==, "last");
+      g_assert_cmpstr (inf_epilogue_get_error_line (epilogue, 1), ==, "last");
       g_assert_cmpuint (epilogue->rank, ==, 3);
     }
 }

@@ -57,13 +57,14 @@ test_round_trip (void)
     for (guint from = 15; from < INF_HOURS_DAY_END; from += 165)
       for (guint to = 0; to < INF_HOURS_DAY_END; to += 165)
         {
-          InfHours hours = { days, from, to, TRUE, TRUE };
+          InfHours hours = { days, from, to, TRUE, TRUE, days / 2 };
           g_autoptr (GVariant) written = g_variant_ref_sink (inf_hours_write (&hours));
           InfHours read;
 
           inf_hours_read (&read, written);
           g_assert_true (read.is_exact);
           g_assert_cmphex (read.days, ==, days);
+          g_assert_cmphex (read.whole_days, ==, hours.whole_days);
           g_assert_cmpuint (read.from, ==, from);
           g_assert_cmpuint (read.to % INF_HOURS_DAY_END, ==, to);
         }

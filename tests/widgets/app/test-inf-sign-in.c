@@ -72,8 +72,9 @@ test_registers (Fixture *fixture, gconstpointer data)
   open_page (fixture, "unregistered");
   shoot (fixture, "register");
   inf_gui_test_type (fixture->page, "Node Name", "birch");
-  g_assert_false (is_possible (fixture, "_Register"));
+  g_assert_true (is_possible (fixture, "_Register"));
   inf_gui_test_type (fixture->page, "Passphrase", "correct horse");
+  g_assert_true (inf_gui_test_shows (fixture->page, "stays off the grid until you sign in"));
   g_assert_false (is_possible (fixture, "_Register"));
   inf_gui_test_type (fixture->page, "Confirm Passphrase", "correct horse");
   g_assert_true (is_possible (fixture, "_Register"));
@@ -127,6 +128,7 @@ test_lockout_after_repeated_failures (Fixture *fixture, gconstpointer data)
 static void
 test_reclaims_moved_identity (Fixture *fixture, gconstpointer data)
 {
+  inf_desktop_node_set (fixture->node, "Identity1.Sealed", "true");
   open_page (fixture, "moved");
   shoot (fixture, "moved");
   inf_gui_test_type (fixture->page, "Passphrase", "correct horse");
@@ -146,6 +148,7 @@ test_clone_joins_as_new_node (Fixture *fixture, gconstpointer data)
   g_assert_true (is_possible (fixture, "_Keep This Identity"));
   inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "infinity:abc234");
   inf_gui_test_click (fixture->page, "_Join as New Node");
+  inf_gui_test_click (fixture->page, "_Don’t Share");
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid ('infinity:abc234'"));
 }
 
@@ -159,6 +162,7 @@ test_creates_grid (Fixture *fixture, gconstpointer data)
   inf_desktop_node_answer (fixture->node, "Node1.CreateGrid", g_variant_new ("(s)", RECOVERY_KEY));
   inf_gui_test_type (fixture->page, "Grid Name", "wood");
   inf_gui_test_click (fixture->page, "Create _Grid");
+  inf_gui_test_click (fixture->page, "_Don’t Share");
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.CreateGrid ('wood', '', "));
 
   GListModel *windows = gtk_window_get_toplevels ();
@@ -173,7 +177,6 @@ static void
 test_asks_about_sharing_before_joining (Fixture *fixture, gconstpointer data)
 {
   open_page (fixture, "unlocked");
-  inf_sign_in_ask_about_sharing (INF_SIGN_IN (fixture->page));
   inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "infinity:abc234");
   inf_gui_test_click (fixture->page, "_Join");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "Share This Node?"));
@@ -188,10 +191,8 @@ test_asks_about_sharing_before_joining (Fixture *fixture, gconstpointer data)
   g_assert_null (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid"));
 
   inf_desktop_node_fail (fixture->node, "Host1.SetPolicy", NULL);
-  inf_gui_test_click (fixture->page, "_Share");
+  inf_gui_test_click (fixture->page, "_Don’t Share");
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid ('infinity:abc234'"));
-  g_assert_nonnull (
-      inf_desktop_node_find_call (fixture->node, "Host1.SetPolicy ({'hosting': <true>},)"));
 }
 
 static GtkDropTarget *
@@ -228,6 +229,7 @@ test_joins_with_dropped_invite (Fixture *fixture, gconstpointer data)
   g_signal_emit_by_name (target, "drop", &text, 0.0, 0.0, &is_taken);
   g_assert_true (is_taken);
   inf_gui_test_click (fixture->page, "_Join");
+  inf_gui_test_click (fixture->page, "_Don’t Share");
   INF_GUI_WAIT (
       inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid ('infinity:abc234', '', false)"));
 }
@@ -239,7 +241,9 @@ test_joining_can_be_cancelled (Fixture *fixture, gconstpointer data)
   open_page (fixture, "unlocked");
   inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "infinity:abc234");
   inf_gui_test_click (fixture->page, "_Join");
+  inf_gui_test_click (fixture->page, "_Don’t Share");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "Joining the grid…"));
+  INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid"));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->window), "joining");
   inf_gui_test_click (fixture->page, "_Cancel");
   INF_GUI_WAIT (inf_gui_test_find (fixture->page, GTK_TYPE_BUTTON, "_Join"));

@@ -154,7 +154,7 @@ static GtkWidget *
 open_dialog (GtkWidget *parent, const char *button)
 {
   inf_gui_test_click (parent, button);
-  g_assert_nonnull (find_dialog (parent));
+  INF_GUI_WAIT (find_dialog (parent));
   inf_gui_test_settle (find_dialog (parent));
   return find_dialog (parent);
 }
@@ -312,6 +312,14 @@ test_invite_many (Fixture *fixture, gconstpointer data)
   inf_gui_test_click (dialog, "C_reate Invite");
   INF_GUI_WAIT (inf_gui_test_shows (dialog, "It lets 30 nodes join"));
   g_assert_nonnull (inf_desktop_node_find_call (fixture->node, "Node1.Invite (604800, 30, false)"));
+  gtk_window_destroy (GTK_WINDOW (dialog));
+
+  inf_desktop_node_answer (
+      fixture->node, "Node1.ListMembers",
+      g_variant_new_parsed ("([{'id': <'id0'>}, {'name': <'elm'>, 'role': <'founder'>}],)"));
+  dialog = open_dialog (fixture->window, "_Invite Nodes");
+  g_assert_true (inf_gui_test_shows (dialog, "can invite nodes: elm"));
+  inf_gui_test_click (dialog, "_Close");
 }
 
 static void

@@ -262,8 +262,8 @@ test_every_rejected_peer_has_its_reason (void)
     "Open MPI is not installed",
     "has Open MPI 3.1.2, 4.1 needed",
     "does not offer 'povray'",
-    "costs 0.001001 credits/s, your limit is 0.001",
-    "1 of 4 slots free, 2 needed",
+    "costs 0.001001 per second, your limit is 0.001",
+    "1 of 4 cores free, 2 needed",
     "1024 MiB of memory, 2048 needed",
     "not accepting jobs",
     "runs an older release of Infinity, update that node",
@@ -393,8 +393,8 @@ test_too_many_slots_suggests_slots (void)
   peers[1].slots_free = 3;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (plan->reason, ==,
-                   "not enough hosts: 0 of 2 available (ash: 4 of 4 slots free, 5 needed; oak: 3 "
-                   "of 4 slots free, "
+                   "not enough hosts: 0 of 2 available (ash: 4 of 4 cores free, 5 needed; oak: 3 "
+                   "of 4 cores free, "
                    "5 needed); try --slots 3");
 }
 
@@ -410,7 +410,7 @@ test_low_price_suggests_max_price (void)
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (
       plan->reason, ==,
-      "not enough hosts: 1 of 2 available (oak: costs 0.003 credits/s, your limit is 0.002); "
+      "not enough hosts: 1 of 2 available (oak: costs 0.003 per second, your limit is 0.002); "
       "try --max-price 0.003");
 }
 
@@ -546,9 +546,9 @@ test_ranks_go_to_few_and_cheap_hosts (void)
   assert_planned ((InfPlanRequest){ .ranks = 11 }, "elm:4 oak:7");
   assert_planned ((InfPlanRequest){ .ranks = 8, .nodes = 3 }, "ash:2 elm:3 oak:3");
   assert_planned ((InfPlanRequest){ .ranks = 15 },
-                  "not enough free slots: 14 of 15 available; try -n 14");
+                  "not enough free cores: 14 of 15 available; try -n 14");
   assert_planned ((InfPlanRequest){ .ranks = 13, .nodes = 2 },
-                  "not enough free slots: 12 of 13 available; try -n 12");
+                  "not enough free cores: 12 of 13 available; try -n 12");
 }
 
 static void
@@ -559,7 +559,7 @@ test_ranks_take_several_slots (void)
   assert_planned ((InfPlanRequest){ .nodes = 2, .all_slots = TRUE, .cpus_per_rank = 3 },
                   "elm:3 oak:6");
   assert_planned ((InfPlanRequest){ .ranks = 8, .cpus_per_rank = 2 },
-                  "not enough free slots: 14 of 16 available; try -n 7");
+                  "not enough free cores: 14 of 16 available; try -n 7");
 }
 
 static void

@@ -40,7 +40,7 @@ job_of (guint nodes, guint slots, guint minutes)
                  .time_limit_us = 60 * MINUTE,
                  .balance_ucredits = G_MAXINT32 },
     .expected_us = minutes * MINUTE,
-    .can_wait = TRUE,
+    .waits_for_hosts = TRUE,
   };
   return &jobs[n_jobs++];
 }
@@ -69,7 +69,7 @@ test_no_slot_is_given_twice (void)
   expect (schedule, job_of (2, 2, 1), "elm ash");
   expect (schedule, job_of (1, 1, 1), "fir");
   expect (schedule, job_of (1, 1, 1), "fir");
-  expect (schedule, job_of (1, 1, 1), "too-few-hosts");
+  expect (schedule, job_of (1, 1, 1), "hosts-busy");
   expect (schedule, job_of (1, 1, 1), "behind-earlier-jobs");
 }
 
@@ -79,7 +79,7 @@ test_only_short_jobs_are_backfilled (void)
   g_autoptr (InfSchedule) schedule = new_schedule ();
 
   inf_schedule_add_lease (schedule, ELM, 2, 0, 5 * MINUTE);
-  expect (schedule, job_of (3, 2, 1), "too-few-hosts");
+  expect (schedule, job_of (3, 2, 1), "hosts-busy");
   expect (schedule, job_of (1, 1, 6), "behind-earlier-jobs");
   expect (schedule, job_of (1, 1, 5), "ash");
 }
@@ -90,7 +90,7 @@ test_a_long_job_gets_unreserved_slots (void)
   g_autoptr (InfSchedule) schedule = new_schedule ();
 
   inf_schedule_add_lease (schedule, ELM, 2, 0, 5 * MINUTE);
-  expect (schedule, job_of (3, 1, 1), "too-few-hosts");
+  expect (schedule, job_of (3, 1, 1), "hosts-busy");
   expect (schedule, job_of (1, 1, 50), "ash");
   expect (schedule, job_of (1, 1, 50), "fir");
   expect (schedule, job_of (1, 1, 50), "behind-earlier-jobs");
@@ -103,7 +103,7 @@ test_slots_of_others_may_be_free_any_moment (void)
   guint slots;
 
   inf_schedule_set_share (schedule, ELM, 1);
-  expect (schedule, job_of (3, 2, 1), "too-few-hosts");
+  expect (schedule, job_of (3, 2, 1), "hosts-busy");
   expect (schedule, job_of (1, 1, 1), "behind-earlier-jobs");
   g_assert_true (inf_schedule_get_waiter (schedule, FIR, &slots) == &jobs[0]);
   g_assert_cmpuint (slots, ==, 2);
@@ -127,13 +127,26 @@ test_a_refused_job_keeps_its_turn (void)
   g_autoptr (GHashTable) refusers = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   InfScheduleJob *job = job_of (1, 2, 1);
 
-  g_hash_table_insert (refusers, ELM, GINT_TO_POINTER (FALSE));
+  g_hash_table_insert (refusers, ELM, GINT_TO_POINTER (INF_ERROR_BUSY));
   job->refusers = refusers;
-  job->waits_for_refusers = TRUE;
   inf_schedule_add_lease (schedule, ASH, 2, 0, MINUTE);
   inf_schedule_add_lease (schedule, FIR, 2, 0, MINUTE);
-  expect (schedule, job, "too-few-hosts");
+  expect (schedule, job, "hosts-busy");
   expect (schedule, job_of (1, 2, 1), "behind-earlier-jobs");
+}
+
+static void
+test_all_slots_waits_for_an_offer (void)
+{
+  inf_schedule_free (new_schedule ());
+  hosts[0].slots_free = 1;
+  g_autoptr (InfSchedule) stale = inf_schedule_new (hosts, 1), fresh = inf_schedule_new (hosts, 1);
+  InfScheduleJob *job = job_of (1, 0, 1);
+
+  job->request.all_slots = job->can_defer = TRUE;
+  g_assert_null (inf_schedule_place (stale, job));
+  inf_schedule_set_share (fresh, ELM, 1);
+  expect (fresh, job, "elm");
 }
 
 static void
@@ -187,5 +200,6 @@ main (int argc, char **argv)
   g_test_add_func ("/schedule/unreachable-hosts-are-not-combined",
                    test_unreachable_hosts_are_not_combined);
   g_test_add_func ("/schedule/a-refused-job-keeps-its-turn", test_a_refused_job_keeps_its_turn);
+  g_test_add_func ("/schedule/all-slots-waits-for-an-offer", test_all_slots_waits_for_an_offer);
   return g_test_run ();
 }

@@ -1,7 +1,7 @@
-#include "host-app/inf-login-start.h"
+#include "widgets/app/inf-login-start.h"
 
 #include "common/inf-error.h"
-#include "host-app/inf-host-application.h"
+#include "widgets/inf-message-dialog.h"
 
 #include <errno.h>
 #include <gio/gio.h>
@@ -9,14 +9,15 @@
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* Starts the app, and with it infinityd, at login. The setting is a desktop file in the user's
+#define HOST_APP_ID "org.infinitygrid.Host"
+
+/* Starts the host app, and with it infinityd, at login. The setting is a desktop file in the user's
  * autostart folder, so the desktop's own settings can also show and remove it. */
 
 static char *
 get_path (void)
 {
-  return g_build_filename (g_get_user_config_dir (), "autostart",
-                           INF_HOST_APPLICATION_ID ".desktop", NULL);
+  return g_build_filename (g_get_user_config_dir (), "autostart", HOST_APP_ID ".desktop", NULL);
 }
 
 gboolean
@@ -50,13 +51,27 @@ quote_for_exec (const char *word)
   return g_string_free (quoted, FALSE);
 }
 
+/* Returns (transfer full) the host app's path. Only a build tree has a folder for each app. */
+static char *
+find_host_app (void)
+{
+  g_autofree char *self = g_file_read_link ("/proc/self/exe", NULL);
+
+  if (!self)
+    return g_strdup ("infinity-host");
+  g_autofree char *sibling = g_canonicalize_filename ("../infinity-host", self);
+  if (g_file_test (sibling, G_FILE_TEST_IS_EXECUTABLE))
+    return g_steal_pointer (&sibling);
+  return g_canonicalize_filename ("../../host-app/infinity-host", self);
+}
+
 static gboolean
 write_file (const char *path, GError **error)
 {
   g_autoptr (GKeyFile) file = g_key_file_new ();
   g_autofree char *dir = g_path_get_dirname (path);
-  g_autofree char *self = g_file_read_link ("/proc/self/exe", NULL);
-  g_autofree char *quoted = quote_for_exec (self ? self : "infinity-host");
+  g_autofree char *program = find_host_app ();
+  g_autofree char *quoted = quote_for_exec (program);
   g_autofree char *command = g_strconcat (quoted, " --background", NULL);
   const char *group = G_KEY_FILE_DESKTOP_GROUP;
 
@@ -64,7 +79,7 @@ write_file (const char *path, GError **error)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", dir);
   g_key_file_set_string (file, group, G_KEY_FILE_DESKTOP_KEY_TYPE, "Application");
   g_key_file_set_string (file, group, G_KEY_FILE_DESKTOP_KEY_NAME, _ ("Infinity Host"));
-  g_key_file_set_string (file, group, G_KEY_FILE_DESKTOP_KEY_ICON, INF_HOST_APPLICATION_ID);
+  g_key_file_set_string (file, group, G_KEY_FILE_DESKTOP_KEY_ICON, HOST_APP_ID);
   g_key_file_set_string (file, group, G_KEY_FILE_DESKTOP_KEY_EXEC, command);
   return g_key_file_save_to_file (file, path, error);
 }
@@ -84,4 +99,31 @@ inf_login_start_set (gboolean is_on, GError **error)
   if (g_remove (path) != 0 && errno != ENOENT)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "%s", path);
   return TRUE;
+}
+
+static void
+on_offer_accepted (GtkWindow *parent)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_login_start_set (TRUE, &error))
+    inf_message_dialog_show (parent, _ ("Could Not Turn On Start at Login"), error->message);
+}
+
+/* Asks an owner who has just turned on sharing whether to start at login, unless that is set. */
+void
+inf_login_start_offer (GtkWidget *parent)
+{
+  GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (parent));
+
+  if (!window || inf_login_start_is_enabled ())
+    return;
+  AdwMessageDialog *dialog = inf_message_dialog_new_question (
+      window, _ ("Start at Login?"),
+      _ ("Infinity can start in the background, so that sharing continues after a restart."),
+      _ ("_Start at Login"), ADW_RESPONSE_SUGGESTED);
+  adw_message_dialog_set_response_label (dialog, "cancel", _ ("_Not Now"));
+  g_signal_connect_object (dialog, "response::confirm", G_CALLBACK (on_offer_accepted), window,
+                           G_CONNECT_SWAPPED);
+  gtk_window_present (GTK_WINDOW (dialog));
 }

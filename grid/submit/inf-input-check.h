@@ -1,0 +1,16 @@
+#pragma once
+
+#include "common/inf-cause.h"
+#include "common/inf-job-spec.h"
+#include "common/inf-task.h"
+
+/* What a plan reports about a job's inputs. */
+typedef struct
+{
+  guint n_files;              /* of a program; see inf_input_scan_count() */
+  guint64 size_bytes;         /* of those files */
+  InfCause *refusal;          /* why a built-in task cannot use its input, or NULL */
+  guint64 large_result_bytes; /* that task's estimated output, or 0 if it needs no warning */
+} InfInputCheck;
+
+void inf_input_check_task (InfInputCheck *check, const InfJobSpec *spec, const InfTask *task);
