@@ -21,6 +21,7 @@ TUTORIAL = [ROOT / "docs" / "tutorial" / f"{name}.md"
             for name in ("first-job", "two-machines", "your-own-program", "desktop-apps")]
 TIMEOUT_S = 90
 AMOUNT = r"\d(?:[\d.]|,\d)*(?: (?:ms|s)\b)?"
+COST = rf"cost (?:nothing|{AMOUNT} credits?)"
 
 # These need root or a display, or run this test again. CI runs the demo, tests/vm installs the
 # packages, and the suite "gui" starts the apps.
@@ -39,9 +40,9 @@ def parse(page):
 
 
 def to_pattern(line, is_exact):
-    parts = re.split(f"(…|{AMOUNT})", " ".join(line.split()))
-    return "".join(".*" if part == "…" else AMOUNT if i % 2 and not is_exact else re.escape(part)
-                   for i, part in enumerate(parts))
+    parts = re.split(f"(…|{COST}|{AMOUNT})", " ".join(line.split()))
+    return "".join(".*" if part == "…" else re.escape(part) if is_exact or i % 2 == 0
+                   else COST if part.startswith("cost") else AMOUNT for i, part in enumerate(parts))
 
 
 class Reader:
