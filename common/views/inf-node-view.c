@@ -40,7 +40,7 @@ static const InfField node_fields[] = {
   { "id", INF_STRING (InfNodeView, id), .help = "Its peer id" },
   { "connection", INF_STRING (InfNodeView, connection),
     .help = "The connection state, as in Node1.State. If it is locked or moved, the keys about the "
-            "grid, jobs and credits are absent" },
+            "port, grid, jobs and credits are absent" },
   { "connection-detail", INF_RECORD (InfNodeView, detail, inf_connection_view_type) },
   { "grid", INF_STRING (InfNodeView, grid), UNLESS_LOCKED,
     .help = "The name of its grid, or empty" },
@@ -53,7 +53,7 @@ static const InfField node_fields[] = {
     .help = "Whether this node created its grid" },
   { "peers-alive", INF_UINT32 (InfNodeView, n_peers_alive),
     .help = "The number of live peers, not counting this node" },
-  { "port", INF_UINT32 (InfNodeView, port) },
+  { "port", INF_UINT32 (InfNodeView, port), UNLESS_LOCKED },
   { "capabilities", INF_LIST (InfNodeView, capabilities, inf_capability_view_type),
     .help = "The machine's capabilities" },
   { "hosting", INF_BOOLEAN (InfNodeView, is_hosting),

@@ -136,7 +136,7 @@ def drive(infinity_host, infinity, payload):
         with steps.step("status claims no grid, credits or hosting while locked"):
             status = " ".join(lab.infinity_on("oak", "status").split())
             assert "Grid: unknown" in status and "Accepts jobs: no" in status, status
-            assert "Credits" not in status, status
+            assert "Credits" not in status and "Port" not in status, status
             assert "unknown until" in lab.on("oak", "sh", "-c", '! "$0" credits 2>&1', lab.infinity)
             assert not {"grid", "balance"} & set(json.loads(lab.infinity_on("oak", "status", "--json")))
         with steps.step("reports a wrong passphrase"):
