@@ -25,6 +25,9 @@
 
 #include <string.h>
 
+/* Longer than a host's owner has to approve a job. */
+#define HOSTS_TIMEOUT_US (15 * G_TIME_SPAN_MINUTE)
+
 /* Looks up the built-in task named @program. If there is none, succeeds without setting
  * @ret_task. */
 static gboolean
@@ -422,7 +425,9 @@ run_run (char **arguments, GError **error)
 static gboolean
 await_hosts (InfDBusJobs1 *jobs, const char *id, GError **error)
 {
-  while (TRUE)
+  gint64 deadline_us = g_get_monotonic_time () + HOSTS_TIMEOUT_US;
+
+  while (g_get_monotonic_time () < deadline_us)
     {
       g_autoptr (InfJobView) job = inf_client_fetch_job (jobs, id, error);
 
@@ -435,6 +440,9 @@ await_hosts (InfDBusJobs1 *jobs, const char *id, GError **error)
         return inf_error_set (error, INF_ERROR_NO_HOSTS, "%s", job->reason);
       g_usleep (100 * G_TIME_SPAN_MILLISECOND);
     }
+  return inf_dbus_jobs1_call_cancel_sync (jobs, id, NULL, error)
+         && inf_error_set (error, INF_ERROR_NO_HOSTS,
+                           "no host accepted the job in time; omit --no-wait to queue it");
 }
 
 static gboolean is_parsable;
