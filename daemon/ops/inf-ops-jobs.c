@@ -117,6 +117,20 @@ read_script (InfOp *op, GError **error)
   return inf_batch_script_apply (spec, spec->program, &spec->script_notice, error);
 }
 
+/* A program's project folder must be counted, because its size may need consent. Other plans omit
+ * the count after an error: their inputs may not exist yet, and the submission checks them. */
+static gboolean
+count_inputs (const InfJobSpec *spec, InfInputCheck *inputs, GError **error)
+{
+  g_autoptr (GError) local = NULL;
+
+  if (inf_input_scan_count (spec, &inputs->n_files, &inputs->size_bytes, &local) || spec->is_batch
+      || !spec->working_dir || !inf_job_spec_has_input (spec, spec->working_dir))
+    return TRUE;
+  g_propagate_error (error, g_steal_pointer (&local));
+  return FALSE;
+}
+
 static gboolean
 check_inputs (InfOp *op, GError **error)
 {
@@ -127,7 +141,7 @@ check_inputs (InfOp *op, GError **error)
   if (request->task)
     inf_input_check_task (inputs, request->spec, request->task);
   else if (!is_submission)
-    inputs->n_files = inf_input_scan_count (request->spec, &inputs->size_bytes);
+    return count_inputs (request->spec, inputs, error);
   g_autofree char *refusal = inf_cause_explain (inputs->refusal, INF_CAUSE_STYLE_MESSAGE);
   return !is_submission || !refusal || inf_error_set (error, INF_ERROR_INVALID, "%s", refusal);
 }

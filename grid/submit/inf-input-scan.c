@@ -556,7 +556,7 @@ run_scan (const InfJobSpec *spec, const InfManifest *manifest, InfCopy *copy, gb
   scan->skipped = g_ptr_array_new_with_free_func (g_free);
   scan->skipped_folders = g_ptr_array_new_null_terminated (0, g_free, TRUE);
   gboolean is_added = add_all (&walk, error);
-  if (is_counting)
+  if (is_counting && !*error)
     return g_steal_pointer (&scan);
   if (!is_added || !check_parents (&walk, error) || !list_shared_paths (&walk, error))
     return NULL;
@@ -585,13 +585,16 @@ inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest, InfCopy
 }
 
 /* Counts the input files for a plan, without the cost of detecting the software. Stops as soon as
- * their number is large for a project folder, or at an error, which the submission will report.
- * Blocks. */
-guint
-inf_input_scan_count (const InfJobSpec *spec, guint64 *ret_size_bytes)
+ * their number is large for a project folder. @error must not be %NULL. Blocks. */
+gboolean
+inf_input_scan_count (const InfJobSpec *spec, guint *ret_n_files, guint64 *ret_size_bytes,
+                      GError **error)
 {
-  g_autoptr (InfInputScan) scan = run_scan (spec, NULL, NULL, TRUE, NULL);
+  g_autoptr (InfInputScan) scan = run_scan (spec, NULL, NULL, TRUE, error);
 
+  if (!scan)
+    return FALSE;
+  *ret_n_files = g_hash_table_size (scan->sources);
   *ret_size_bytes = inf_file_list_count_bytes (scan->files);
-  return g_hash_table_size (scan->sources);
+  return TRUE;
 }

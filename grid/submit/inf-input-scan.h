@@ -31,7 +31,8 @@ typedef struct
 
 InfInputScan *inf_input_scan_run (const InfJobSpec *spec, const InfManifest *manifest,
                                   InfCopy *copy, GError **error);
-guint inf_input_scan_count (const InfJobSpec *spec, guint64 *ret_size_bytes);
+gboolean inf_input_scan_count (const InfJobSpec *spec, guint *ret_n_files, guint64 *ret_size_bytes,
+                               GError **error);
 void inf_input_scan_free (InfInputScan *scan);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInputScan, inf_input_scan_free)
