@@ -416,8 +416,8 @@ inf_batch_script_apply (InfJobSpec *spec, const char *path, char **ret_notice, G
   if (spec->working_dir && !inf_project_folder_add (spec) && !has_inputs)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "a job script is sent with the current directory, but '%s' is a system "
-                          "directory or contains your whole home directory; submit it from a "
-                          "directory of its own, or name its files with --input",
+                          "directory, holds keys or contains your whole home directory; submit it "
+                          "from a directory of its own, or name its files with --input",
                           spec->working_dir);
   spec->step_slots = find_step_slots (spec, path);
   *ret_notice = g_steal_pointer (&notice);

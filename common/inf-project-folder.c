@@ -1,6 +1,7 @@
 #include "common/inf-project-folder.h"
 
 #include "common/inf-job-folder.h"
+#include "common/inf-private-files.h"
 #include "common/inf-unsent-arguments.h"
 
 #include <stdlib.h>
@@ -27,8 +28,23 @@ contains_home (const char *folder)
   return inf_path_is_within (home, real);
 }
 
+/* Returns: whether @path leads into a folder such as ~/.ssh, or into a node's state directory apart
+ *   from its job results */
+static gboolean
+is_private (const char *path)
+{
+  g_autofree char *real = resolve (path);
+  const char *child = "";
+
+  for (char *slash; (slash = strrchr (real, '/')); *slash = '\0', child = slash + 1)
+    if (inf_file_name_is_private (slash + 1)
+        || (inf_dir_is_node_state (real) && !g_str_equal (child, "results")))
+      return TRUE;
+  return FALSE;
+}
+
 /* Returns: whether @folder is a place where unrelated files collect, such as Downloads, or is in a
- *   hidden folder of the home directory, such as ~/.ssh */
+ *   hidden folder of the home directory, such as ~/.config */
 gboolean
 inf_project_folder_is_general (const char *folder)
 {
@@ -72,7 +88,8 @@ add_named_files (InfJobSpec *spec)
     {
       g_autofree char *path = g_build_filename (spec->working_dir, *name, NULL);
 
-      if (**name != '.' && !strstr (*name, "/.") && g_file_test (path, G_FILE_TEST_IS_REGULAR))
+      if (**name != '.' && !strstr (*name, "/.") && g_file_test (path, G_FILE_TEST_IS_REGULAR)
+          && !is_private (path))
         inf_job_spec_add_input (spec, *name, path);
     }
 }
@@ -85,6 +102,7 @@ add_named_files (InfJobSpec *spec)
  * script names its files itself, so it gets any folder that doesn't contain the home directory.
  *
  * Unless @spec has a destination, the outputs are copied to the folder, if that is writable.
+ * A private folder is neither sent nor written to.
  *
  * Returns: whether the whole folder is sent
  */
@@ -94,7 +112,7 @@ inf_project_folder_add (InfJobSpec *spec)
   const char *folder = spec->working_dir;
   InfJobInput top = { (char *)INF_JOB_INPUT_TOP, spec->working_dir };
 
-  if (!folder || !inf_job_folder_can_cover (folder))
+  if (!folder || !inf_job_folder_can_cover (folder) || is_private (folder))
     return FALSE;
   if (!spec->to && access (folder, W_OK) == 0)
     spec->to = g_strdup (folder);

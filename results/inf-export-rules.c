@@ -2,7 +2,7 @@
 
 #include "common/inf-job-folder.h"
 #include "grid/job/inf-output-filter.h"
-#include "grid/job/inf-private-files.h"
+#include "common/inf-private-files.h"
 
 #include <string.h>
 

@@ -213,8 +213,15 @@ test_the_project_folder_is_implied (void)
                       "cd; mkdir dir; echo 3 | tee named other >.key;"
                       "infinity run -q sh -c 'ls -A; cp named made' if=named .key dir; cat made",
                       "Warning: '.key', 'dir' are not sent*--input.\nnamed\n3\n");
+  grid_assert_prints (grid, "cd; infinity run -q sh -c 'echo 4 >made' named; cat made",
+                      "*To overwrite them, run: infinity results * --force\n*3\n");
   grid_assert_prints (
-      grid, "mkdir ~/.aws; cd ~/.aws; touch named key; infinity run -q sh -c ls named", "named\n");
+      grid, "mkdir ~/.app; cd ~/.app; touch named key; infinity run -q sh -c ls named", "named\n");
+  grid_assert_prints (grid,
+                      "cd; mkdir .aws; touch .aws/key; ln -s .aws/key link;"
+                      "list () { infinity run -q sh -c 'ls; echo end' $* 2>/dev/null; };"
+                      "list link infinity/identity; cd .aws; list key; cd ../infinity; list .",
+                      "end\nend\nend\n");
 }
 
 static void
@@ -222,6 +229,8 @@ test_a_large_folder_needs_consent (void)
 {
   grid_assert_prints (grid, "job 'echo ran'; truncate -s 101M big; infinity submit ./job; echo $?",
                       "*has 2 files (101.0 MiB); *--input .*\n1\n");
+  grid_assert_prints (grid, "ln -s $PWD/loop loop; infinity submit ./job; rm loop",
+                      "*cannot read input '*/loop'*");
   grid_assert_prints (grid, "echo y | script -qec 'infinity run -q ./job' /dev/null",
                       "*Send the current directory*ran*");
   grid_assert_prints (

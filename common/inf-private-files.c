@@ -1,4 +1,4 @@
-#include "grid/job/inf-private-files.h"
+#include "common/inf-private-files.h"
 
 gboolean
 inf_file_name_is_version_control (const char *name)
