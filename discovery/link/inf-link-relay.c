@@ -278,6 +278,9 @@ is_complete (const Relay *relay, gboolean is_exiting)
   const Direction *to_server = &relay->directions[0], *to_opener = &relay->directions[1],
                   *errors = &relay->directions[2];
 
+  if ((to_server->from->is_socket_closed && to_server->is_output_ended)
+      || (to_opener->from->is_socket_closed && to_opener->is_output_ended))
+    return TRUE;
   if (relay->is_program || is_exiting)
     return is_exiting && to_opener->is_output_ended && errors->is_output_ended;
   return to_server->is_output_ended && to_opener->is_output_ended;

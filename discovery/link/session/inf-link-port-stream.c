@@ -166,7 +166,7 @@ end_program (InfLinkSession *session, InfLinkPort *port)
 }
 
 /* Finishes a channel if no data remains to be transferred. The side that accepted the channel
- * starts the close. The side that opened it finishes only after the peer has closed it. */
+ * starts the close. The side that opened it does so only if its socket is closed. */
 void
 inf_link_port_check_finished (InfLinkSession *session, InfLinkPort *port)
 {
@@ -178,9 +178,13 @@ inf_link_port_check_finished (InfLinkSession *session, InfLinkPort *port)
         inf_link_port_finish (session, port, FALSE, NULL);
       return;
     }
-  if (!port->is_serving || !port->is_accepted || !port->end.stream)
+  if (!port->is_accepted || !port->end.stream)
     return;
-  if (port->is_program || port->is_exiting)
+  if (port->pump.is_socket_closed && port->is_input_ended[0])
+    close_cleanly (session, port);
+  else if (!port->is_serving)
+    return;
+  else if (port->is_program || port->is_exiting)
     end_program (session, port);
   else if (port->is_input_ended[0] && port->is_output_ended[0])
     close_cleanly (session, port);
@@ -283,6 +287,7 @@ inf_link_port_data (InfLinkSession *session, InfLinkPort *port, gboolean is_erro
     inf_link_port_abort (session, port, NULL);
   else if (consumed > 0)
     inf_link_mux_consumed (session->mux, port->end.stream, consumed);
+  inf_link_port_check_finished (session, port);
 }
 
 void

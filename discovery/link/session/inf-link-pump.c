@@ -234,16 +234,20 @@ write_some (InfLinkDescriptor *to, const guint8 *data, gsize size_bytes)
   return errno == EAGAIN ? 0 : -1;
 }
 
-/* Handles a write error by closing the output and discarding its data. Returns FALSE if the
- * output is a socket that is also the input, because the channel is then unusable. */
+/* Handles a write error by discarding the output's data. A socket that is also the input stays
+ * open after EPIPE, because it may hold unread data. Returns FALSE for its other errors: a reset is
+ * reported only once, so a later read would mistake it for end of file. */
 static gboolean
 discard_output (InfLinkPump *pump, gboolean is_error, gsize size_bytes, gsize *ret_consumed_bytes)
 {
   InfLinkDescriptor *to = is_error ? &pump->err : &pump->out;
 
-  if (!is_error && is_shared (pump))
+  if (is_error || !is_shared (pump))
+    close_descriptor (to);
+  else if (errno == EPIPE)
+    pump->is_socket_closed = TRUE;
+  else
     return FALSE;
-  close_descriptor (to);
   *ret_consumed_bytes = inf_byte_queue_get_size (&pump->pending[is_error]) + size_bytes;
   inf_byte_queue_clear (&pump->pending[is_error]);
   return TRUE;

@@ -39,6 +39,8 @@ typedef enum
 
 /**
  * InfLinkPump:
+ * @is_socket_closed: a write to the socket that is both @in and @out failed with EPIPE. The channel
+ *   must close after it has forwarded the remaining input.
  * @in: the source of the data to send; has the same fd as @out if both are one socket
  * @out: the destination of received data
  * @err: standard error; read on the side that accepted the channel, and written on the side that
@@ -51,6 +53,7 @@ typedef enum
 struct _InfLinkPump
 {
   gboolean is_serving;
+  gboolean is_socket_closed;
   int epoll_fd;
   InfLinkDescriptor in;
   InfLinkDescriptor out;

@@ -630,6 +630,44 @@ test_write_to_closed_end_gets_epipe (void)
   close (fds[0]);
 }
 
+/* One end fills all buffers and closes, so a write to it fails before its last data is read. */
+static void
+run_closed_end_is_drained (Node *client, Node *server, gboolean is_opener)
+{
+  g_auto (Service) service = { 0 };
+  int fds[2], other[2];
+
+  inf_links_add_service (server->links, "net", serve, &service, NULL);
+  g_autoptr (InfLinkChannel) other_channel = connect_pair (client, server, &service, other);
+  g_autoptr (InfLinkChannel) channel = connect_pair (client, server, &service, fds);
+  Stream in = { fds[is_opener], 0 };
+  gsize n_written = fill_socket (fds[!is_opener], other);
+  close (fds[!is_opener]);
+  write_text (in.fd, "more");
+  while (inf_link_channel_get_received_bytes (is_opener ? channel : service.channel) == 0)
+    assert_passes (other[0], other[1], "ping");
+  read_stream (&in);
+  g_assert_cmpuint (in.size_bytes, ==, n_written);
+  close (other[0]);
+  close (other[1]);
+  wait_until (service.n_closed == 2 && inf_link_channel_is_closed (channel)
+              && inf_link_channel_is_closed (other_channel));
+  close (in.fd);
+}
+
+static void
+test_closed_end_is_drained (void)
+{
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = node_new ();
+
+  for (int is_opener = 0; is_opener < 2; is_opener++)
+    {
+      run_closed_end_is_drained (client, server, is_opener);
+      run_closed_end_is_drained (client, client, is_opener);
+    }
+}
+
 /* A channel whose opening end gets its descriptors after the service has accepted. */
 static InfLinkChannel *
 open_bare (Node *client, Node *server, Service *service, int *ret_serving)
@@ -807,6 +845,7 @@ main (int argc, char **argv)
   g_test_add_func ("/links/channel/owner-closes", test_owner_closes);
   g_test_add_func ("/links/channel/write-to-closed-end-gets-epipe",
                    test_write_to_closed_end_gets_epipe);
+  g_test_add_func ("/links/channel/closed-end-is-drained", test_closed_end_is_drained);
   g_test_add_func ("/links/channel/opening-end-gets-descriptors-later",
                    test_opening_end_gets_descriptors_later);
   g_test_add_func ("/links/channel/channels-end-with-their-link",
