@@ -553,6 +553,9 @@ handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJob
       host->lease = INF_JOB_LEASE_CLOSED;
       if (transition->job->is_metered)
         host->spent_ucredits = event->ucredits;
+      /* The host's last report can be seconds old, but its bill covers the whole run. */
+      if (host->run_us > 0 && host->price_ucredits > 0 && event->ucredits > 0)
+        host->run_us = (gint64)((double)event->ucredits * G_USEC_PER_SEC / host->price_ucredits);
     }
   else if (event->type == INF_JOB_EVENT_SETTLE_FAILED)
     abandon (transition, host);

@@ -163,9 +163,20 @@ test_running (void)
   g_autofree char *job = grid_submit (grid, "oak", "--nodes", "2", payload, "wait", NULL);
 
   grid_await_waiting (grid, job, 2);
+  grid_await_state (grid, "oak", job, "running");
   g_assert_cmpint (cancel (job), <, GONE_WITHIN_US);
   expect_cancelled (job);
   grid_await_clean (grid);
+
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+  JsonArray *usage = json_object_get_array_member (json_node_get_object (shown), "usage");
+  for (guint i = 0; i < 2; i++)
+    {
+      JsonNode *host = json_array_get_element (usage, i);
+      double cost = grid_number (host, "run-us") / 1e6 * grid_number (host, "price");
+
+      g_assert_cmpfloat_with_epsilon (cost, grid_number (host, "spent"), 100);
+    }
 }
 
 /* A program that is cancelled or reaches its time limit can write a checkpoint, which is then
