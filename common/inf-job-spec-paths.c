@@ -19,17 +19,32 @@ make_safe (char *name, gsize max_bytes)
   return g_strdup (inf_job_name_is_safe (name) ? name : "job");
 }
 
+/* Returns "sim.py" for "python3 -u sim.py", and the program if it is not given a script. */
+static const char *
+find_script (const InfJobSpec *spec)
+{
+  const char *pattern = "(^|/)\\S+\\.(py|sh|bash|R|jl|pl)$";
+  char **arg = spec->args;
+
+  if (spec->is_batch || g_regex_match_simple (pattern, spec->program, 0, 0))
+    return spec->program;
+  while (*arg && **arg == '-')
+    arg++;
+  return *arg && g_regex_match_simple (pattern, *arg, 0, 0) ? *arg : spec->program;
+}
+
 /**
  * inf_job_spec_base_name:
  * @spec: a valid job description
  *
  * Returns: (transfer full): the job's name without its "-NUMBER" suffix: the chosen name or the
- *   program's name, made safe for use as a folder name
+ *   script's or program's name, made safe for use as a folder name
  */
 char *
 inf_job_spec_base_name (const InfJobSpec *spec)
 {
-  g_autofree char *base = spec->name ? g_strdup (spec->name) : g_path_get_basename (spec->program);
+  g_autofree char *base
+      = spec->name ? g_strdup (spec->name) : g_path_get_basename (find_script (spec));
 
   /* Leave space for the "-NUMBER" suffix. */
   return make_safe (base, INF_JOB_NAME_MAX_BYTES / 2);

@@ -119,7 +119,8 @@ def run_projects(lab, client, steps):
         client.type("Arguments", "../numbers.txt")
         client.wait_shows("“../numbers.txt” is not sent")
         client.set_number("Number of Nodes", 1)
-        lab.on("oak", "job", "wait", submit(lab, client))
+        assert submit(lab, client) == "sim.py-1"
+        lab.on("oak", "job", "wait", "sim.py-1")
         assert (folder / "out.txt").read_text() == "python"
     with steps.step("an MPI project runs in its folder, without the previous arguments"):
         folder = choose_project(client, "mpi", "solver", {"solver.c": COPY_C})

@@ -162,6 +162,10 @@ test_base_name_is_safe (void)
   g_autofree char *from_path = inf_job_spec_base_name (spec);
 
   g_assert_cmpstr (from_path, ==, "my-prog.bin");
+  g_strfreev (spec->args);
+  spec->args = g_strsplit ("-u src/sim.py other.py", " ", -1);
+  g_autofree char *from_script = inf_job_spec_base_name (spec);
+  g_assert_cmpstr (from_script, ==, "sim.py");
   spec->name = g_strdup ("é");
   g_autofree char *from_name = inf_job_spec_base_name (spec);
   g_assert_cmpstr (from_name, ==, "job");
