@@ -65,7 +65,8 @@ set_up_cell (GtkListItemFactory *factory, GtkListItem *item, const Column *colum
     g_object_set (cell, "xalign", gtk_widget_has_css_class (cell, "numeric") ? 1.0 : 0.0,
                   "ellipsize", PANGO_ELLIPSIZE_END, NULL);
   if (g_str_equal (column->text, "end-text"))
-    gtk_label_set_max_width_chars (GTK_LABEL (cell), 16);
+    g_object_set (cell, "ellipsize", PANGO_ELLIPSIZE_NONE, "wrap", TRUE, "wrap-mode",
+                  PANGO_WRAP_WORD_CHAR, "width-chars", 16, "max-width-chars", 16, NULL);
   gtk_expression_bind (value, cell, is_time ? "time-unix" : "label", item);
   gtk_list_item_set_child (item, cell);
 }
