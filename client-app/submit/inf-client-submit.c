@@ -123,13 +123,21 @@ on_preview_changed (InfClientSubmit *self)
   const InfPreviewView *preview = inf_software_row_get_preview (self->software_row);
   gboolean is_pending = inf_software_row_is_pending (self->software_row);
   const char *unsent = preview ? preview->unsent[0] : NULL;
+  const InfJobSpec *spec = inf_job_draft_get_spec (self->draft);
   guint64 size_bytes = 0;
   guint n_files = 0;
 
-  for (guint i = 0; preview && i < preview->inputs->len; i++)
+  for (guint i = 0; spec && preview && i < preview->inputs->len; i++)
     {
-      n_files += ((const InfInputView *)preview->inputs->pdata[i])->n_files;
-      size_bytes += ((const InfInputView *)preview->inputs->pdata[i])->size_bytes;
+      const InfInputView *input = preview->inputs->pdata[i];
+
+      /* A program from another folder, such as an interpreter, is not one of the project's files.
+       */
+      if (g_str_equal (input->path, spec->program)
+          && !inf_path_is_within (input->path, inf_job_spec_get_working_dir (spec)))
+        continue;
+      n_files += input->n_files;
+      size_bytes += input->size_bytes;
     }
   self->sends_large_folder = *inf_job_draft_get (self->draft, "folder")
                              && inf_project_folder_is_large (n_files, size_bytes);

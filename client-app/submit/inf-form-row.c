@@ -14,7 +14,7 @@
  *
  * Edits one field of an #InfJobDraft, and shows its error. The "kind" is number, boolean, choice,
  * nodes, file or folder; any other kind gets a text entry, and "program" a file button too.
- * An empty number field shows "placeholder".
+ * An empty number field shows "placeholder", and "zero-label" is shown instead of 0.
  */
 struct _InfFormRow
 {
@@ -24,6 +24,7 @@ struct _InfFormRow
   char *field;
   char *kind;
   char *description;
+  char *zero_label;
   guint minimum;
   guint maximum;
   guint placeholder;
@@ -111,8 +112,10 @@ on_text_changed (InfFormRow *self)
 {
   const char *text = gtk_editable_get_text (GTK_EDITABLE (self->control));
 
-  if (!GTK_IS_SPIN_BUTTON (self->control)
-      || g_ascii_string_to_unsigned (text, 10, self->minimum, self->maximum, NULL, NULL))
+  if (g_strcmp0 (text, self->zero_label) == 0)
+    store (self, "");
+  else if (!GTK_IS_SPIN_BUTTON (self->control)
+           || g_ascii_string_to_unsigned (text, 10, self->minimum, self->maximum, NULL, NULL))
     store (self, text);
 }
 
@@ -210,6 +213,17 @@ on_remove_clicked (InfFormRow *self)
   store (self, "");
 }
 
+/* The spin button reads the label back as 0, like any other text that is not a number. */
+static gboolean
+show_zero_label (GtkSpinButton *spin, InfFormRow *self)
+{
+  if (!self->zero_label || gtk_spin_button_get_value_as_int (spin) != 0)
+    return FALSE;
+  if (!g_str_equal (gtk_editable_get_text (GTK_EDITABLE (spin)), self->zero_label))
+    gtk_editable_set_text (GTK_EDITABLE (spin), self->zero_label);
+  return TRUE;
+}
+
 static GtkWidget *
 create_spin_button (InfFormRow *self)
 {
@@ -225,6 +239,9 @@ create_spin_button (InfFormRow *self)
         gtk_event_controller_set_propagation_phase (controller, GTK_PHASE_NONE);
     }
   gtk_editable_set_width_chars (GTK_EDITABLE (spin), 4);
+  gtk_spin_button_set_numeric (GTK_SPIN_BUTTON (spin), !self->zero_label);
+  g_signal_connect (spin, "output", G_CALLBACK (show_zero_label), self);
+  show_zero_label (GTK_SPIN_BUTTON (spin), self);
   g_signal_connect_swapped (spin, "changed", G_CALLBACK (on_text_changed), self);
   return spin;
 }
@@ -349,6 +366,8 @@ inf_form_row_class_init (InfFormRowClass *klass)
                         offsetof (InfFormRow, field), NULL);
   inf_property_install (klass, g_param_spec_string ("kind", NULL, NULL, "text", once),
                         offsetof (InfFormRow, kind), NULL);
+  inf_property_install (klass, g_param_spec_string ("zero-label", NULL, NULL, NULL, once),
+                        offsetof (InfFormRow, zero_label), NULL);
   inf_property_install (
       klass, g_param_spec_string ("description", NULL, NULL, "", flags | G_PARAM_CONSTRUCT),
       offsetof (InfFormRow, description), sync_row);

@@ -372,11 +372,14 @@ static void
 test_large_project_needs_confirmation (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *program = make_file (fixture, "sim.sh", "echo\n");
+  g_autofree char *bash = g_find_program_in_path ("bash");
   GtkWidget *dialog;
 
   inf_desktop_node_answer (
       fixture->node, "Jobs1.Preview",
-      g_variant_new_parsed ("({'inputs': <[{'files': <@u 20000>, 'size-bytes': <@t 4096>}]>},)"));
+      g_variant_new_parsed ("({'inputs': <[{'files': <@u 20000>, 'size-bytes': <@t 4096>},"
+                            " {'path': <%s>, 'files': <@u 1>}]>},)",
+                            bash));
   open_ready (fixture);
   select_task (fixture, "own");
   drop (fixture, fixture->dir);
@@ -458,6 +461,15 @@ test_advanced_options (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   expand (fixture, "Advanced");
+  GtkWidget *cores
+      = inf_gui_test_find (inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Cores per Node"),
+                           GTK_TYPE_SPIN_BUTTON, NULL);
+  type (fixture, "Cores per Node", "1");
+  INF_GUI_WAIT (!has_planned (fixture, "'all-slots': <true>"));
+  type (fixture, "Cores per Node", "0");
+  gtk_spin_button_update (GTK_SPIN_BUTTON (cores));
+  g_assert_cmpstr (gtk_editable_get_text (GTK_EDITABLE (cores)), ==, "All");
+  INF_GUI_WAIT (has_planned (fixture, "'all-slots': <true>"));
   type (fixture, "Memory per Node", "lots");
   g_assert_true (inf_gui_test_shows (fixture->root, "Memory per Node: Enter a size"));
   /* Focus the row to scroll it into view. */
@@ -474,10 +486,14 @@ test_advanced_options (InfClientFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (fixture->root, "no retries · 3 other settings"));
 
   GtkWidget *row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Allowed Nodes");
-  gtk_menu_button_popup (GTK_MENU_BUTTON (inf_gui_test_find (row, GTK_TYPE_MENU_BUTTON, NULL)));
+  GtkMenuButton *select = GTK_MENU_BUTTON (inf_gui_test_find (row, GTK_TYPE_MENU_BUTTON, NULL));
+  gtk_menu_button_popup (select);
   INF_GUI_WAIT (inf_gui_test_shows (row, "elm"));
   gtk_widget_activate (gtk_widget_get_parent (inf_gui_test_find (row, GTK_TYPE_LABEL, "elm")));
   INF_GUI_WAIT (has_planned (fixture, "'hosts': <['elm']>"));
+  /* If a window is destroyed with an open popover, GTK's tooltip timer uses a missing surface. */
+  gtk_menu_button_popdown (select);
+  inf_gui_test_settle (fixture->root);
   g_assert_false (inf_gui_test_shows (fixture->root, "Environment Variables"));
 }
 
