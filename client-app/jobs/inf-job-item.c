@@ -77,9 +77,6 @@ inf_job_item_format_reason (InfJobItem *self)
     return g_strdup (job->cause->error_line);
   if (has_cause && (text = inf_cause_explain (job->cause, INF_CAUSE_STYLE_SENTENCE)))
     return text;
-  /* The state and the fraction describe a transfer. Its text is meant for the command line. */
-  if (self->is_active && job->state != INF_JOB_RUNNING && !is_queued && !job->is_blocked)
-    return g_strdup ("");
   return g_strdup (self->is_active && !(is_queued && *job->reason) ? job->progress_text
                                                                    : job->reason);
 }

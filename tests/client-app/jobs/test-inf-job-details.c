@@ -63,7 +63,6 @@ test_progress_is_bounded (void)
   check ("{'state': <'running'>, 'progress': <@d nan>}", "headline", "Running");
   check ("{'state': <'staging'>, 'progress': <0.5>}", "headline", "Uploading");
   check ("{'state': <'staging'>, 'transfer-progress': <0.25>}", "headline", "25 %");
-  check ("{'state': <'staging'>, 'progress-text': <'files to elm: 1 MiB'>}", "message", "");
 }
 
 static void
