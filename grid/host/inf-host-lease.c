@@ -198,7 +198,7 @@ inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submit
   parts->meter = inf_host_payments_get_meter (parts->payments);
   parts->files = inf_lease_files_new (context, submitter, parts->meter);
   parts->sandbox = inf_lease_sandbox_new (context, lease, parts->files);
-  parts->spool = inf_lease_spool_new (parts->files);
+  parts->spool = inf_lease_spool_new ();
   g_signal_connect_object (parts->spool, "failed", G_CALLBACK (on_spool_failed), self,
                            G_CONNECT_SWAPPED);
   parts->checkpoints = inf_lease_checkpoints_new (context, parts->files);
@@ -349,6 +349,7 @@ inf_host_lease_restore (InfJobContext *context, const char *path, GError **error
   gint64 age_us = MAX (now_unix_us - self->ended_unix_us, 0);
   self->stopped_us = g_get_monotonic_time () - age_us;
   inf_lease_files_restore (self->parts.files, path, saved->prepare);
+  inf_lease_spool_restore (self->parts.spool, path);
   inf_lease_checkpoints_restore (self->parts.checkpoints, saved->is_interrupted);
   inf_host_payments_restore (self->parts.payments, saved->served_ms, age_us);
   if (saved->is_interrupted)
@@ -511,7 +512,7 @@ inf_host_lease_get_disk_bytes (InfHostLease *lease)
   if (lease->is_discarded || lease->state == INF_HOST_LEASE_CLOSED)
     return 0;
   return inf_lease_files_get_disk_bytes (lease->parts.files)
-         + inf_lease_spool_get_size_bytes (lease->parts.spool)
+         + inf_lease_spool_get_disk_bytes (lease->parts.spool)
          + inf_lease_checkpoints_get_disk_bytes (lease->parts.checkpoints);
 }
 
@@ -846,7 +847,6 @@ inf_host_lease_check_free_space (InfHostLease *lease)
 static void
 finish_stop (InfHostLease *self)
 {
-  inf_lease_spool_finish (self->parts.spool);
   g_autoptr (GPtrArray) waiters = g_steal_pointer (&self->stop_waiters);
   self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
   self->is_stopping = FALSE;
@@ -868,6 +868,14 @@ finish_stop (InfHostLease *self)
 }
 
 static void
+on_spool_finished (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfHostLease) self = user_data;
+
+  finish_stop (self);
+}
+
+static void
 on_sandbox_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfHostLease) self = user_data;
@@ -877,7 +885,7 @@ on_sandbox_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
     g_warning ("cannot stop the sandbox of a lease: %s", error->message);
   self->is_sandbox_stopping = FALSE;
   if (self->is_stopping)
-    finish_stop (self);
+    inf_lease_spool_finish_async (self->parts.spool, on_spool_finished, g_object_ref (self));
 }
 
 static void

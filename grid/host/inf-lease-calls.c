@@ -124,6 +124,8 @@ inf_lease_serve_prepare (InfHostLease *lease, InfRpcCall *call, const InfSoftwar
       inf_rpc_return_error (call, error);
       return;
     }
+  inf_lease_spool_prepare (parts->spool, inf_lease_dir_get_path (get_dir (lease)),
+                           prepare->streams_output);
   inf_host_payments_set_program (parts->payments, prepare->program_name);
   inf_host_lease_set_state (lease, INF_HOST_LEASE_STAGING);
   inf_lease_files_stage_async (parts->files, limits, leader, inf_rpc_get_cancellable (call),
@@ -291,34 +293,48 @@ typedef struct
   InfHostLease *lease;
   InfRpcCall *call;
   GSource *timer;
+  /* Both as of the start of the read, so that the end is never reported before the last output. */
+  guint64 size_bytes;
+  gboolean is_stopped;
 } Follow;
 
-static gboolean
-reply_to_follow (gpointer user_data)
+static void
+on_spool_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autofree Follow *follow = user_data;
   g_autoptr (InfHostLease) lease = follow->lease;
   const InfHostLeaseParts *parts = inf_host_lease_get_parts (lease);
   guint64 offset = ((InfLeaseFollow *)inf_rpc_get_request (follow->call))->offset;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) data = inf_lease_spool_read (parts->spool, offset, &error);
+  g_autoptr (GBytes) data = inf_lease_spool_read_finish (result, &error);
   gsize size_bytes = data ? g_bytes_get_size (data) : 0;
   const InfLeaseFollowed reply = {
     .data = data,
     /* After a power failure, the spool can end with an incomplete frame. */
-    .has_more
-    = size_bytes > 0 && offset + size_bytes < inf_lease_spool_get_size_bytes (parts->spool),
-    .is_stopped = !inf_host_lease_holds_slots (lease),
+    .has_more = size_bytes > 0 && offset + size_bytes < follow->size_bytes,
+    .is_stopped = follow->is_stopped,
     .reason = (char *)inf_host_lease_get_end_reason (lease),
     .fault = *inf_host_lease_get_fault (lease),
     .served_ms = inf_meter_host_get_served_ms (parts->meter, g_get_monotonic_time ()),
     .paid_ms = inf_meter_host_get_paid_ms (parts->meter),
   };
 
-  g_signal_handlers_disconnect_by_data (parts->spool, follow);
-  g_signal_handlers_disconnect_by_data (lease, follow);
-  g_source_unref (follow->timer);
   reply_or_fail (follow->call, &reply, error);
+}
+
+static gboolean
+reply_to_follow (gpointer user_data)
+{
+  Follow *follow = user_data;
+  InfLeaseSpool *spool = inf_host_lease_get_parts (follow->lease)->spool;
+  const InfLeaseFollow *request = inf_rpc_get_request (follow->call);
+
+  g_signal_handlers_disconnect_by_data (spool, follow);
+  g_signal_handlers_disconnect_by_data (follow->lease, follow);
+  g_source_unref (follow->timer);
+  follow->size_bytes = inf_lease_spool_get_size_bytes (spool);
+  follow->is_stopped = !inf_host_lease_holds_slots (follow->lease);
+  inf_lease_spool_read_async (spool, request->offset, on_spool_read, follow);
   return G_SOURCE_REMOVE;
 }
 
@@ -337,6 +353,7 @@ inf_lease_serve_follow (InfHostLease *lease, InfRpcCall *call)
                       || request->offset < inf_lease_spool_get_size_bytes (spool);
   Follow *follow = g_new (Follow, 1);
 
+  inf_lease_spool_acknowledge (spool, request->offset);
   *follow = (Follow){ g_object_ref (lease), call,
                       g_timeout_source_new (has_news ? 0 : INF_LEASE_FOLLOW_WAIT_MS) };
   g_signal_connect_swapped (spool, "grew", G_CALLBACK (wake_follow), follow);

@@ -279,7 +279,7 @@ inf_lease_sandbox_exec (InfLeaseSandbox *self, InfLinkIncoming *incoming, InfLea
   gboolean is_prepaid = inf_lease_get_terms (self->lease)->is_prepaid;
   int pipes[3][2];
 
-  if ((is_prepaid && !inf_lease_spool_start (spool, error)) || !make_pipes (pipes, error))
+  if (!make_pipes (pipes, error))
     return FALSE;
   const int fds[3] = { pipes[0][0], pipes[1][1], pipes[2][1] };
   InfSplice splice = { .in_fd = pipes[1][0], .out_fd = pipes[0][1], .err_fd = pipes[2][0] };

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "grid/host/inf-lease-files.h"
+#include <gio/gio.h>
 
 #define INF_TYPE_LEASE_SPOOL (inf_lease_spool_get_type ())
 G_DECLARE_FINAL_TYPE (InfLeaseSpool, inf_lease_spool, INF, LEASE_SPOOL, GObject)
@@ -16,13 +16,19 @@ G_DECLARE_FINAL_TYPE (InfLeaseSpool, inf_lease_spool, INF, LEASE_SPOOL, GObject)
  * `failed` (char *reason): output cannot be saved, so the lease must end
  */
 
-InfLeaseSpool *inf_lease_spool_new (InfLeaseFiles *files);
+InfLeaseSpool *inf_lease_spool_new (void);
+void inf_lease_spool_prepare (InfLeaseSpool *spool, const char *dir, gboolean is_streamed);
+void inf_lease_spool_restore (InfLeaseSpool *spool, const char *dir);
 
-gboolean inf_lease_spool_start (InfLeaseSpool *spool, GError **error);
 void inf_lease_spool_capture (InfLeaseSpool *spool, int out_fd, int err_fd);
 void inf_lease_spool_note_paid_time_over (InfLeaseSpool *spool);
 void inf_lease_spool_set_exit_status (InfLeaseSpool *spool, guint8 exit_status);
-void inf_lease_spool_finish (InfLeaseSpool *spool);
+void inf_lease_spool_finish_async (InfLeaseSpool *spool, GAsyncReadyCallback callback,
+                                   gpointer user_data);
 
 guint64 inf_lease_spool_get_size_bytes (InfLeaseSpool *spool);
-GBytes *inf_lease_spool_read (InfLeaseSpool *spool, guint64 offset, GError **error);
+guint64 inf_lease_spool_get_disk_bytes (InfLeaseSpool *spool);
+void inf_lease_spool_acknowledge (InfLeaseSpool *spool, guint64 offset);
+void inf_lease_spool_read_async (InfLeaseSpool *spool, guint64 offset, GAsyncReadyCallback callback,
+                                 gpointer user_data);
+GBytes *inf_lease_spool_read_finish (GAsyncResult *result, GError **error);

@@ -52,6 +52,8 @@ typedef struct
  * @memory_bytes: the limit for the whole lease; 0 uses the host's limit
  * @time_limit_us: how long the program may run
  * @shares_folder: whether all hosts share the first host's job folder
+ * @streams_output: whether each `lease.follow` discards the output before its offset. The program
+ *   then blocks while its submitter does not read
  * @checkpoint_files: (nullable): the patterns of the files to copy while the program runs
  *
  * The body of `lease.prepare`, which describes the job and makes the host download its files.
@@ -78,6 +80,7 @@ typedef struct
   guint64 memory_bytes;
   guint64 time_limit_us;
   gboolean shares_folder;
+  gboolean streams_output;
   char **checkpoint_files;
   guint64 checkpoint_interval_us;
 } InfLeasePrepare;
