@@ -81,9 +81,10 @@ save_failed (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJob *job = transition->job;
 
-  inf_job_set_save_error (job, event->text ? event->text : "cannot save the result");
+  inf_job_set_save_error (job, event->failure.message ? event->failure.message
+                                                      : "cannot save the result");
   if (job->outcome == INF_JOB_OUTCOME_DONE)
-    inf_job_set_cause (job, event->code,
+    inf_job_set_cause (job, event->failure.code,
                        &(InfCause){ INF_CAUSE_SAVING_FAILED, .detail = job->save_error });
   finish_job (transition);
 }
@@ -261,17 +262,15 @@ inf_job_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
   switch (event->type)
     {
     case INF_JOB_EVENT_PROGRAM_EXITED:
-      job->exit_status = event->status;
+      job->exit_status = event->exit.wait_status;
       stop_meter (transition);
       inf_job_transition_collect (transition);
       return;
-    case INF_JOB_EVENT_HOST_DEAD:
-    case INF_JOB_EVENT_LINK_LOST:
-    case INF_JOB_EVENT_HOST_STOPPED:
+    case INF_JOB_EVENT_HOST_LOST:
       if (!host)
         return;
-      host->is_lost = event->type != INF_JOB_EVENT_HOST_STOPPED;
-      host->is_dead = host->is_dead || event->type == INF_JOB_EVENT_HOST_DEAD;
+      host->is_lost = event->loss.kind != INF_JOB_LOSS_STOPPED;
+      host->is_dead = host->is_dead || event->loss.kind == INF_JOB_LOSS_DEAD;
       inf_job_transition_stop_program (transition);
       return;
     case INF_JOB_EVENT_TERMINATED:
@@ -347,20 +346,20 @@ inf_job_transition_interrupt (InfJobTransition *transition, const InfCause *caus
   job->deadline_us = MIN (job->deadline_us, transition->now_us + SHUTDOWN_GRACE_US);
 }
 
-/* Returns: the cause for a program that failed; it borrows from @event */
+/* Returns: the cause for a program that failed; it borrows from @exit */
 static InfCause
-describe_exit (const InfJobEvent *event)
+describe_exit (const InfJobExit *exit)
 {
-  int status = WEXITSTATUS (event->status);
+  int status = WEXITSTATUS (exit->wait_status);
   InfCauseCode code = status == EXIT_BAD_DATA ? INF_CAUSE_BAD_DATA
                       : status == EXIT_IO     ? INF_CAUSE_IO_ERROR
                                               : INF_CAUSE_EXITED;
 
-  if (WIFSIGNALED (event->status))
-    return (InfCause){ INF_CAUSE_KILLED, .signal = WTERMSIG (event->status),
-                       .detail = event->text };
-  return (InfCause){ code, .status = status, .detail = event->text,
-                     .error_line = event->error_line };
+  if (WIFSIGNALED (exit->wait_status))
+    return (InfCause){ INF_CAUSE_KILLED, .signal = WTERMSIG (exit->wait_status),
+                       .detail = exit->detail };
+  return (InfCause){ code, .status = status, .detail = exit->detail,
+                     .error_line = exit->error_line };
 }
 
 /* Handles a program that exited without being asked to. */
@@ -370,16 +369,16 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
   InfJob *job = transition->job;
   InfJobHost *host = event->host ? inf_job_get_host (job, event->host) : NULL;
 
-  job->exit_status = event->status;
-  if (event->missing && inf_job_spec_can_add_software (job->spec))
-    inf_job_set_missing (job, event->missing);
-  if (event->status == 0)
+  job->exit_status = event->exit.wait_status;
+  if (event->exit.missing && inf_job_spec_can_add_software (job->spec))
+    inf_job_set_missing (job, event->exit.missing);
+  if (event->exit.wait_status == 0)
     {
       job->outcome = INF_JOB_OUTCOME_DONE;
       job->progress = 1;
-      if (event->flag)
+      if (event->exit.is_aborted)
         {
-          g_autofree char *notice = g_strconcat ("Warning: ", event->text, NULL);
+          g_autofree char *notice = g_strconcat ("Warning: ", event->exit.detail, NULL);
           inf_job_set_result (job, FALSE, notice);
         }
     }
@@ -388,11 +387,11 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
       job->outcome = outcome_of_failure (job, host);
       inf_job_set_cause (job, INF_ERROR_JOB_FAILED,
                          &(InfCause){ INF_CAUSE_HOST_ABORTED, .host = host->name,
-                                      .detail = event->text, .missing = job->missing });
+                                      .detail = event->exit.detail, .missing = job->missing });
     }
   else
     {
-      InfCause cause = describe_exit (event);
+      InfCause cause = describe_exit (&event->exit);
 
       cause.missing = job->missing;
       job->outcome = INF_JOB_OUTCOME_FAILED;
@@ -458,17 +457,17 @@ collecting_deadline (InfJobTransition *transition)
 }
 
 static void
-lost_in_collecting (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
+lost_in_collecting (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *loss)
 {
   gboolean was_collected = is_collected (host);
 
   /* A host that stopped the job can still send the output files, so don't mark it as lost. */
-  host->is_lost = host->is_lost || event->type != INF_JOB_EVENT_HOST_STOPPED;
-  host->is_dead = host->is_dead || event->type == INF_JOB_EVENT_HOST_DEAD;
+  host->is_lost = host->is_lost || loss->kind != INF_JOB_LOSS_STOPPED;
+  host->is_dead = host->is_dead || loss->kind == INF_JOB_LOSS_DEAD;
   if (transition->job->is_stopping)
     return;
   if (!was_collected || transition->job->has_failed_exit)
-    blame (transition, host, inf_job_describe_loss (transition->job, host, event));
+    blame (transition, host, inf_job_describe_loss (transition->job, host, loss));
   settle_when_collected (transition);
 }
 
@@ -483,25 +482,25 @@ inf_job_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
     case INF_JOB_EVENT_PROGRAM_EXITED:
       if (!job->is_stopping)
         return;
-      job->exit_status = event->status;
+      job->exit_status = event->exit.wait_status;
       inf_job_transition_collect (transition);
       return;
     case INF_JOB_EVENT_COLLECTED:
+    case INF_JOB_EVENT_LISTING_FAILED:
     case INF_JOB_EVENT_COLLECT_FAILED:
       if (!host || job->is_stopping || is_collected (host))
         return;
       if (event->type == INF_JOB_EVENT_COLLECTED)
         host->is_ready = TRUE;
       else
-        collect_failed (transition, host, event->code, event->text, event->flag);
+        collect_failed (transition, host, event->failure.code, event->failure.message,
+                        event->type == INF_JOB_EVENT_LISTING_FAILED);
       job->deadline_us = transition->now_us + COLLECT_IDLE_TIMEOUT_US;
       settle_when_collected (transition);
       return;
-    case INF_JOB_EVENT_HOST_DEAD:
-    case INF_JOB_EVENT_LINK_LOST:
-    case INF_JOB_EVENT_HOST_STOPPED:
+    case INF_JOB_EVENT_HOST_LOST:
       if (host && !host->is_dead)
-        lost_in_collecting (transition, host, event);
+        lost_in_collecting (transition, host, &event->loss);
       return;
     case INF_JOB_EVENT_TRANSFER_PROGRESS:
       if (!job->is_stopping)
@@ -516,11 +515,11 @@ inf_job_transition_in_collecting (InfJobTransition *transition, InfJobHost *host
 }
 
 static void
-lost_in_settling (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
+lost_in_settling (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *loss)
 {
   host->is_lost = TRUE;
-  blame (transition, host, inf_job_describe_loss (transition->job, host, event));
-  if (event->type != INF_JOB_EVENT_HOST_DEAD)
+  blame (transition, host, inf_job_describe_loss (transition->job, host, loss));
+  if (loss->kind != INF_JOB_LOSS_DEAD)
     return;
   host->is_dead = TRUE;
   if (host->lease == INF_JOB_LEASE_CLOSING)
@@ -552,10 +551,11 @@ handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJob
     {
       host->lease = INF_JOB_LEASE_CLOSED;
       if (transition->job->is_metered)
-        host->spent_ucredits = event->ucredits;
+        host->spent_ucredits = event->paid_ucredits;
       /* The host's last report can be seconds old, but its bill covers the whole run. */
-      if (host->run_us > 0 && host->price_ucredits > 0 && event->ucredits > 0)
-        host->run_us = (gint64)((double)event->ucredits * G_USEC_PER_SEC / host->price_ucredits);
+      if (host->run_us > 0 && host->price_ucredits > 0 && event->paid_ucredits > 0)
+        host->run_us
+            = (gint64)((double)event->paid_ucredits * G_USEC_PER_SEC / host->price_ucredits);
     }
   else if (event->type == INF_JOB_EVENT_SETTLE_FAILED)
     abandon (transition, host);
@@ -579,10 +579,9 @@ inf_job_transition_in_settling (InfJobTransition *transition, InfJobHost *host,
       if (host)
         handle_lease_reply (transition, host, event);
       break;
-    case INF_JOB_EVENT_HOST_DEAD:
-    case INF_JOB_EVENT_LINK_LOST:
-      if (host && !host->is_dead)
-        lost_in_settling (transition, host, event);
+    case INF_JOB_EVENT_HOST_LOST:
+      if (host && !host->is_dead && event->loss.kind != INF_JOB_LOSS_STOPPED)
+        lost_in_settling (transition, host, &event->loss);
       break;
     case INF_JOB_EVENT_TICK:
       settling_deadline (transition);

@@ -40,6 +40,19 @@ inf_job_action_type_to_text (InfJobActionType type)
   return action_texts[type];
 }
 
+gboolean
+inf_job_event_is_reply (const InfJobEvent *event)
+{
+  return event->type >= INF_JOB_EVENT_PLANNED;
+}
+
+/* Returns whether #InfJobEvent.failure is set. */
+gboolean
+inf_job_event_is_failure (const InfJobEvent *event)
+{
+  return event->type >= INF_JOB_EVENT_PROGRAM_INCOMPATIBLE;
+}
+
 /**
  * inf_job_event_code_for:
  *

@@ -47,9 +47,9 @@ planned (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJob *job = transition->job;
 
-  for (guint i = 0; event->hosts && i < event->hosts->len; i++)
+  for (guint i = 0; event->plan.hosts && i < event->plan.hosts->len; i++)
     {
-      const InfJobHost *host = event->hosts->pdata[i];
+      const InfJobHost *host = event->plan.hosts->pdata[i];
       if (!inf_job_get_host (job, &host->peer_id))
         add_planned_host (job, host);
     }
@@ -61,8 +61,8 @@ planned (InfJobTransition *transition, const InfJobEvent *event)
           &(InfCause){ INF_CAUSE_PLANNING_FAILED, .detail = "wrong number of hosts" });
       return;
     }
-  job->worst_case_ucredits = event->ucredits;
-  job->prepaid_us = event->duration_us;
+  job->worst_case_ucredits = event->plan.worst_case_ucredits;
+  job->prepaid_us = event->plan.prepaid_us;
   inf_job_transition_enter (transition, INF_JOB_LEASING, LEASE_TIMEOUT_US);
   for (guint i = 0; i < job->hosts->len; i++)
     inf_job_transition_act_on (transition, INF_JOB_ACTION_LEASE, job->round, job->hosts->pdata[i]);
@@ -76,8 +76,8 @@ inf_job_transition_in_planning (InfJobTransition *transition, const InfJobEvent 
     case INF_JOB_EVENT_PLANNED:
       planned (transition, event);
       return;
-    case INF_JOB_EVENT_PLAN_IMPOSSIBLE:
-      inf_job_transition_lack_hosts (transition, event->code, event->cause);
+    case INF_JOB_EVENT_NO_HOSTS:
+      inf_job_transition_lack_hosts (transition, event->no_hosts.code, event->no_hosts.cause);
       return;
     case INF_JOB_EVENT_TICK:
       inf_job_transition_lack_hosts (
@@ -222,8 +222,9 @@ inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
     {
     case INF_JOB_EVENT_PROGRAM_INCOMPATIBLE:
       g_ptr_array_set_size (transition->job->hosts, 0);
-      inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, event->code,
-                              &(InfCause){ INF_CAUSE_INCOMPATIBLE_PROGRAM, .detail = event->text });
+      inf_job_transition_end (
+          transition, INF_JOB_OUTCOME_FAILED, event->failure.code,
+          &(InfCause){ INF_CAUSE_INCOMPATIBLE_PROGRAM, .detail = event->failure.message });
       return;
     case INF_JOB_EVENT_APPROVAL_NEEDED:
       if (!host || host->is_ready || host->needs_approval)
@@ -233,28 +234,27 @@ inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
           = transition->now_us + INF_JOB_APPROVAL_TIMEOUT_US + LEASE_TIMEOUT_US;
       break;
     case INF_JOB_EVENT_LEASED:
-      if (!host || host->is_ready || !event->lease_id)
+      if (!host || host->is_ready || !event->lease.id)
         return;
-      memcpy (host->lease_id, event->lease_id, sizeof host->lease_id);
-      host->signed_lease = event->signed_lease ? g_bytes_ref (event->signed_lease) : NULL;
+      memcpy (host->lease_id, event->lease.id, sizeof host->lease_id);
+      host->signed_lease
+          = event->lease.signed_lease ? g_bytes_ref (event->lease.signed_lease) : NULL;
       host->lease = INF_JOB_LEASE_HELD;
       host->is_ready = TRUE;
       break;
     case INF_JOB_EVENT_LEASE_REFUSED:
       if (!host || host->is_ready)
         return;
-      refused (transition, host, event->code, event->text);
+      refused (transition, host, event->failure.code, event->failure.message);
       break;
-    case INF_JOB_EVENT_HOST_DEAD:
-    case INF_JOB_EVENT_LINK_LOST:
-    case INF_JOB_EVENT_HOST_STOPPED:
+    case INF_JOB_EVENT_HOST_LOST:
       {
         if (!host || host->is_lost)
           return;
-        const InfCause loss = inf_job_describe_loss (transition->job, host, event);
+        const InfCause loss = inf_job_describe_loss (transition->job, host, &event->loss);
         g_autoptr (InfCause) copy = inf_cause_copy (&loss);
         g_autofree char *text = inf_cause_explain (copy, INF_CAUSE_STYLE_MESSAGE);
-        host->is_dead = event->type == INF_JOB_EVENT_HOST_DEAD;
+        host->is_dead = event->loss.kind == INF_JOB_LOSS_DEAD;
         host->is_lost = TRUE;
         refused (transition, host, INF_ERROR_UNREACHABLE, text);
         break;

@@ -49,14 +49,14 @@ software_added (InfJob *job, const InfJobEvent *event)
   g_autoptr (GStrvBuilder) added = g_strv_builder_new ();
 
   g_strv_builder_addv (added, (const char **)job->added);
-  if (event->missing)
-    g_strv_builder_addv (added, (const char **)event->missing);
+  if (event->added.items)
+    g_strv_builder_addv (added, (const char **)event->added.items);
   inf_set_strv (&job->added, g_strv_builder_end (added));
   job->n_software_retries++;
   job->outcome = INF_JOB_OUTCOME_RETRY;
-  inf_job_set_cause (
-      job, INF_ERROR_JOB_FAILED,
-      &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = event->text, .missing = job->missing });
+  inf_job_set_cause (job, INF_ERROR_JOB_FAILED,
+                     &(InfCause){ INF_CAUSE_MISSING_SOFTWARE, .detail = event->added.description,
+                                  .missing = job->missing });
 }
 
 /* @advice: (nullable)
@@ -91,7 +91,7 @@ inf_job_transition_in_finding_software (InfJobTransition *transition, const InfJ
       software_added (job, event);
       break;
     case INF_JOB_EVENT_SOFTWARE_NOT_ADDED:
-      software_not_added (job, event->text, event->flag);
+      software_not_added (job, event->not_added.advice, event->not_added.is_result_wrong);
       break;
     case INF_JOB_EVENT_TICK:
       software_not_added (job, "timed out searching for missing software; add it with --with",

@@ -21,8 +21,7 @@ void inf_job_exclude (InfJob *job, const InfPeerId *peer_id);
 void inf_job_set_cause (InfJob *job, InfError code, const InfCause *cause);
 void inf_job_set_wait_cause (InfJob *job, InfError code, const InfCause *cause);
 void inf_job_set_problem (InfJob *job, InfError code, const InfCause *cause);
-InfCause inf_job_describe_loss (const InfJob *job, const InfJobHost *host,
-                                const InfJobEvent *event);
+InfCause inf_job_describe_loss (const InfJob *job, const InfJobHost *host, const InfJobLoss *loss);
 void inf_job_transition_enter (InfJobTransition *transition, InfJobState state, gint64 timeout_us);
 void inf_job_transition_note_progress (InfJobTransition *transition, const InfJobEvent *event,
                                        gint64 timeout_us);

@@ -38,16 +38,16 @@ inf_job_set_problem (InfJob *job, InfError code, const InfCause *cause)
   job->problem_code = code;
 }
 
-/* Returns: the cause for HOST_DEAD, LINK_LOST or HOST_STOPPED; it borrows from the arguments */
+/* Returns: a cause that borrows from the arguments */
 InfCause
-inf_job_describe_loss (const InfJob *job, const InfJobHost *host, const InfJobEvent *event)
+inf_job_describe_loss (const InfJob *job, const InfJobHost *host, const InfJobLoss *loss)
 {
-  InfCauseCode code = event->type == INF_JOB_EVENT_HOST_DEAD   ? INF_CAUSE_HOST_DIED
-                      : event->type == INF_JOB_EVENT_LINK_LOST ? INF_CAUSE_LINK_LOST
+  InfCauseCode code = loss->kind == INF_JOB_LOSS_DEAD          ? INF_CAUSE_HOST_DIED
+                      : loss->kind == INF_JOB_LOSS_UNREACHABLE ? INF_CAUSE_LINK_LOST
                                                                : INF_CAUSE_HOST_STOPPED;
 
   return (InfCause){ code, .host = host->name, .phase = inf_job_state_to_text (job->state),
-                     .detail = event->text };
+                     .detail = loss->detail };
 }
 
 static void
@@ -95,9 +95,9 @@ inf_job_transition_note_progress (InfJobTransition *transition, const InfJobEven
 
   job->deadline_us = transition->now_us + timeout_us;
   g_free (job->step_status);
-  job->transferred = event->fraction;
-  job->step_status = inf_sanitize_line (event->text, -1, MAX_STEP_STATUS_BYTES);
-  job->is_blocked = event->flag;
+  job->transferred = event->transfer.fraction;
+  job->step_status = inf_sanitize_line (event->transfer.text, -1, MAX_STEP_STATUS_BYTES);
+  job->is_blocked = event->transfer.is_blocked;
 }
 
 /* Returns whether every host has replied to the request sent in the job's current state. */
@@ -259,8 +259,8 @@ release_late_lease (InfJobTransition *transition, InfJobHost *found, const InfJo
   g_autoptr (InfJobHost) host
       = found ? inf_record_ref (found) : inf_job_host_new (event->host, "", 0, 0);
 
-  if (event->lease_id)
-    memcpy (host->lease_id, event->lease_id, sizeof host->lease_id);
+  if (event->lease.id)
+    memcpy (host->lease_id, event->lease.id, sizeof host->lease_id);
   host->lease = INF_JOB_LEASE_CLOSING;
   inf_job_transition_act_on (transition, INF_JOB_ACTION_RELEASE, event->round, host);
 }

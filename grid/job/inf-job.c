@@ -119,7 +119,8 @@ host_ready (InfJobTransition *transition, InfJobHost *host)
 }
 
 static void
-step_failed (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
+step_failed (InfJobTransition *transition, InfJobHost *host, InfJobEventType type, InfError code,
+             const char *message)
 {
   static const InfCauseCode codes[INF_JOB_N_STEPS] = {
     [INF_JOB_STAGING] = INF_CAUSE_STAGING_FAILED,
@@ -127,25 +128,24 @@ step_failed (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *
     [INF_JOB_LAUNCHING] = INF_CAUSE_LAUNCHING_FAILED,
   };
   const InfCause cause
-      = { codes[transition->job->state], .host = host ? host->name : NULL, .detail = event->text };
+      = { codes[transition->job->state], .host = host ? host->name : NULL, .detail = message };
 
   /* Two hosts cannot reach each other. Nothing has run yet and neither host is at fault, so this
    * does not count as an attempt. */
-  if (event->type == INF_JOB_EVENT_CHECK_FAILED && event->flag
-      && transition->job->refusals++ < MAX_FREE_ROUNDS)
-    inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, event->code, &cause);
+  if (type == INF_JOB_EVENT_HOSTS_PARTITIONED && transition->job->refusals++ < MAX_FREE_ROUNDS)
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, code, &cause);
   /* Nor does a host that has no space for the job's software. */
-  else if (event->type == INF_JOB_EVENT_STAGE_FAILED && host && event->code == INF_ERROR_REFUSED
+  else if (type == INF_JOB_EVENT_STAGE_FAILED && host && code == INF_ERROR_REFUSED
            && transition->job->refusals++ < MAX_FREE_ROUNDS)
     {
       inf_job_exclude (transition->job, &host->peer_id);
-      inf_job_set_problem (transition->job, event->code, &cause);
-      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, event->code, &cause);
+      inf_job_set_problem (transition->job, code, &cause);
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, code, &cause);
     }
   else if (host)
-    inf_job_transition_fail (transition, host, event->code, &cause);
+    inf_job_transition_fail (transition, host, code, &cause);
   else
-    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, event->code, &cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, code, &cause);
 }
 
 static InfJobHost *
@@ -178,14 +178,14 @@ step_deadline (InfJobTransition *transition)
 }
 
 static void
-host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
+host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobLoss *loss)
 {
   if (!host || host->is_lost)
     return;
-  const InfCause cause = inf_job_describe_loss (transition->job, host, event);
+  const InfCause cause = inf_job_describe_loss (transition->job, host, loss);
   /* A host that stopped the job can still send the output files, so don't mark it as lost. */
-  host->is_lost = event->type != INF_JOB_EVENT_HOST_STOPPED;
-  host->is_dead = event->type == INF_JOB_EVENT_HOST_DEAD;
+  host->is_lost = loss->kind != INF_JOB_LOSS_STOPPED;
+  host->is_dead = loss->kind == INF_JOB_LOSS_DEAD;
   inf_job_transition_fail (transition, host, INF_ERROR_JOB_FAILED, &cause);
 }
 
@@ -198,7 +198,8 @@ is_reply_for_state (InfJobState state, InfJobEventType type)
     case INF_JOB_STAGING:
       return type == INF_JOB_EVENT_STAGED || type == INF_JOB_EVENT_STAGE_FAILED;
     case INF_JOB_CHECKING:
-      return type == INF_JOB_EVENT_CHECKED || type == INF_JOB_EVENT_CHECK_FAILED;
+      return type == INF_JOB_EVENT_CHECKED || type == INF_JOB_EVENT_CHECK_FAILED
+             || type == INF_JOB_EVENT_HOSTS_PARTITIONED;
     case INF_JOB_LAUNCHING:
       return type == INF_JOB_EVENT_LAUNCHED || type == INF_JOB_EVENT_LAUNCH_FAILED
              || type == INF_JOB_EVENT_PROGRAM_EXITED;
@@ -222,12 +223,14 @@ handle_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent 
     case INF_JOB_EVENT_PROGRAM_EXITED:
       inf_job_transition_exited (transition, event);
       return;
+    case INF_JOB_EVENT_HOSTS_PARTITIONED:
+      step_failed (transition, host, event->type, INF_ERROR_UNREACHABLE, event->partition.message);
+      return;
     default:
-      if (host && event->code == INF_ERROR_DECLINED)
-        host_lost (transition, host,
-                   &(InfJobEvent){ .type = INF_JOB_EVENT_HOST_STOPPED, .text = event->text });
+      if (host && event->failure.code == INF_ERROR_DECLINED)
+        host_lost (transition, host, &(InfJobLoss){ INF_JOB_LOSS_STOPPED, event->failure.message });
       else
-        step_failed (transition, host, event);
+        step_failed (transition, host, event->type, event->failure.code, event->failure.message);
       return;
     }
 }
@@ -246,10 +249,8 @@ in_step (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *even
     }
   switch (event->type)
     {
-    case INF_JOB_EVENT_HOST_DEAD:
-    case INF_JOB_EVENT_LINK_LOST:
-    case INF_JOB_EVENT_HOST_STOPPED:
-      host_lost (transition, host, event);
+    case INF_JOB_EVENT_HOST_LOST:
+      host_lost (transition, host, &event->loss);
       return;
     case INF_JOB_EVENT_TRANSFER_PROGRESS:
       if (job->state == INF_JOB_STAGING)
@@ -280,8 +281,8 @@ in_queued (InfJobTransition *transition, const InfJobEvent *event)
       if (job->round > 0)
         inf_job_transition_begin_round (transition);
       return;
-    case INF_JOB_EVENT_HOSTS_MISSING:
-      inf_job_transition_lack_hosts (transition, event->code, event->cause);
+    case INF_JOB_EVENT_NO_HOSTS:
+      inf_job_transition_lack_hosts (transition, event->no_hosts.code, event->no_hosts.cause);
       return;
     case INF_JOB_EVENT_TICK:
       inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS,
@@ -383,7 +384,7 @@ out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
   else if (job->state >= INF_JOB_PLANNING && job->state <= INF_JOB_RUNNING)
     inf_job_transition_end (
         transition, can_replan ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
-        INF_ERROR_NO_CREDITS, &(InfCause){ INF_CAUSE_OUT_OF_CREDITS, .detail = event->text });
+        INF_ERROR_NO_CREDITS, &(InfCause){ INF_CAUSE_OUT_OF_CREDITS, .detail = event->reason });
 }
 
 static void
@@ -446,63 +447,32 @@ record_status (InfJob *job, const InfJobEvent *event, gint64 now_us)
 
   if (event->type == INF_JOB_EVENT_SPENT && host && job->is_metered)
     {
-      host->spent_ucredits = MAX (host->spent_ucredits, event->ucredits);
-      host->served_us = MAX (host->served_us, event->duration_us);
+      host->spent_ucredits = MAX (host->spent_ucredits, event->spent.ucredits);
+      host->served_us = MAX (host->served_us, event->spent.served_us);
     }
   if (event->type == INF_JOB_EVENT_USAGE && host && job->state == INF_JOB_RUNNING)
     {
-      if (host->cpu_milli < 0 || event->cpu_milli < 0
-          || event->cpu_milli >= MIN (host->slots * IDLE_MILLI_PER_SLOT, MAX_IDLE_MILLI))
+      if (host->cpu_milli < 0 || event->usage.cpu_milli < 0
+          || event->usage.cpu_milli >= MIN (host->slots * IDLE_MILLI_PER_SLOT, MAX_IDLE_MILLI))
         host->busy_us = now_us;
       host->is_idle = now_us - host->busy_us >= G_TIME_SPAN_MINUTE;
-      host->cpu_milli = event->cpu_milli;
-      host->memory_used_bytes = event->memory_bytes;
+      host->cpu_milli = event->usage.cpu_milli;
+      host->memory_used_bytes = event->usage.memory_bytes;
     }
-  if (event->type == INF_JOB_EVENT_ANSWER && event->text)
-    record_answer (job, event->text);
-  if (event->type == INF_JOB_EVENT_SUMMARY && event->text)
-    {
-      g_free (job->summary);
-      job->summary = inf_sanitize_line (event->text, -1, MAX_PROGRESS_BYTES);
-    }
-  if (event->type != INF_JOB_EVENT_PROGRESS)
+  if (event->type != INF_JOB_EVENT_REPORTED)
     return;
-  if ((job->state == INF_JOB_LAUNCHING || job->state == INF_JOB_RUNNING) && event->fraction >= 0
-      && event->fraction <= 1)
-    job->progress = event->fraction;
-  g_free (job->progress_text);
-  job->progress_text = event->text ? inf_sanitize_line (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
-}
-
-static gboolean
-is_reply (InfJobEventType type)
-{
-  switch (type)
-    {
-    case INF_JOB_EVENT_PLANNED:
-    case INF_JOB_EVENT_PLAN_IMPOSSIBLE:
-    case INF_JOB_EVENT_LEASED:
-    case INF_JOB_EVENT_LEASE_REFUSED:
-    case INF_JOB_EVENT_STAGED:
-    case INF_JOB_EVENT_STAGE_FAILED:
-    case INF_JOB_EVENT_CHECKED:
-    case INF_JOB_EVENT_CHECK_FAILED:
-    case INF_JOB_EVENT_LAUNCHED:
-    case INF_JOB_EVENT_LAUNCH_FAILED:
-    case INF_JOB_EVENT_PROGRAM_EXITED:
-    case INF_JOB_EVENT_TERMINATED:
-    case INF_JOB_EVENT_COLLECTED:
-    case INF_JOB_EVENT_COLLECT_FAILED:
-    case INF_JOB_EVENT_SETTLED:
-    case INF_JOB_EVENT_SETTLE_FAILED:
-    case INF_JOB_EVENT_SOFTWARE_ADDED:
-    case INF_JOB_EVENT_SOFTWARE_NOT_ADDED:
-    case INF_JOB_EVENT_SAVED:
-    case INF_JOB_EVENT_SAVE_FAILED:
-      return TRUE;
-    default:
-      return FALSE;
-    }
+  if (event->report.answer)
+    record_answer (job, event->report.answer);
+  if (event->report.summary)
+    inf_set_string (&job->summary,
+                    inf_sanitize_line (event->report.summary, -1, MAX_PROGRESS_BYTES));
+  if (!event->report.step)
+    return;
+  if ((job->state == INF_JOB_LAUNCHING || job->state == INF_JOB_RUNNING)
+      && event->report.fraction >= 0 && event->report.fraction <= 1)
+    job->progress = event->report.fraction;
+  inf_set_string (&job->progress_text,
+                  inf_sanitize_line (event->report.step, -1, MAX_PROGRESS_BYTES));
 }
 
 /* Returns whether @event should be handled now. A tick counts only once the deadline has passed.
@@ -512,9 +482,9 @@ is_due (const InfJob *job, gint64 now_us, const InfJobEvent *event)
 {
   if (event->type == INF_JOB_EVENT_TICK)
     return now_us >= job->deadline_us;
-  if (job->state == INF_JOB_QUEUED && is_reply (event->type))
+  if (job->state == INF_JOB_QUEUED && inf_job_event_is_reply (event))
     return FALSE;
-  return event->round == job->round || (event->round == 0 && !is_reply (event->type));
+  return event->round == job->round || (event->round == 0 && !inf_job_event_is_reply (event));
 }
 
 static void
@@ -560,7 +530,7 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
     {
       g_free (job->step_status);
       job->step_status
-          = event->text ? inf_sanitize_line (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
+          = event->reason ? inf_sanitize_line (event->reason, -1, MAX_PROGRESS_BYTES) : NULL;
       job->is_blocked = TRUE;
       return;
     }
@@ -572,14 +542,14 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
     }
   if (inf_job_is_finished (job) || !is_due (job, transition->now_us, event))
     {
-      if (is_reply (event->type))
+      if (inf_job_event_is_reply (event))
         inf_job_transition_late_reply (transition, event);
       return;
     }
   switch (event->type)
     {
     case INF_JOB_EVENT_CANCEL_REQUESTED:
-      inf_job_transition_cancel (transition, event->text);
+      inf_job_transition_cancel (transition, event->reason);
       return;
     case INF_JOB_EVENT_EXTENDED:
       inf_job_transition_extend (transition, event->limit_us);
@@ -588,7 +558,7 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
       restarted (transition);
       return;
     case INF_JOB_EVENT_NODE_STOPPING:
-      node_stopping (transition, event->text ? event->text : "this node was stopped");
+      node_stopping (transition, event->reason ? event->reason : "this node was stopped");
       return;
     case INF_JOB_EVENT_CREDITS_LOW:
       credits_low (transition);
@@ -600,7 +570,7 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
       out_of_credits (transition, event);
       return;
     case INF_JOB_EVENT_NODE_FAILED:
-      node_failed (transition, event->text);
+      node_failed (transition, event->reason);
       return;
     default:
       record_status (job, event, transition->now_us);

@@ -355,9 +355,10 @@ on_pass_due (gpointer user_data)
 static void
 on_handled (InfJobDriver *driver, const InfJobEvent *event, InfDispatcher *self)
 {
-  if (event->type != INF_JOB_EVENT_CHECK_FAILED || !event->other)
+  if (event->type != INF_JOB_EVENT_HOSTS_PARTITIONED)
     return;
-  Pair pair = { *event->host, *event->other, g_get_monotonic_time () + UNREACHABLE_EXPIRY_US };
+  Pair pair
+      = { *event->host, *event->partition.other, g_get_monotonic_time () + UNREACHABLE_EXPIRY_US };
   g_array_append_val (self->unreachable_pairs, pair);
 }
 

@@ -218,8 +218,9 @@ on_progress (const InfFetchProgress *progress, gpointer task)
 
   /* Each report restarts the timeout for collecting. */
   if (progress->got_bytes != *got_bytes)
-    inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
-                                                         .text = "downloading the checkpoint" });
+    inf_job_driver_handle (self->driver,
+                           &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
+                                           .transfer.text = "downloading the checkpoint" });
   *got_bytes = progress->got_bytes;
 }
 

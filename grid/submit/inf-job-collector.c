@@ -41,9 +41,10 @@ static void collect (gpointer user_data);
 static void
 retry_later (Collector *self, char *text)
 {
-  InfJobEvent event = {
-    .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .round = self->round, .text = text, .flag = TRUE
-  };
+  InfJobEvent event = { .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
+                        .round = self->round,
+                        .transfer.text = text,
+                        .transfer.is_blocked = TRUE };
 
   inf_job_driver_handle (self->driver, &event);
   g_timeout_add_once (RETRY_MS, collect, self);
@@ -85,16 +86,15 @@ collect_failed (Collector *self, const GError *error)
 {
   InfError code = inf_job_event_code_for (error);
   InfJobEvent event = {
-    .type = INF_JOB_EVENT_COLLECT_FAILED,
+    .type = inf_lease_client_get_statement (self->client) ? INF_JOB_EVENT_COLLECT_FAILED
+                                                          : INF_JOB_EVENT_LISTING_FAILED,
     .round = self->round,
     .host = inf_lease_client_get_host_id (self->client),
-    .code = code == INF_ERROR_TIMED_OUT ? INF_ERROR_UNREACHABLE : code,
-    .text = error->message,
-    /* Blame the host only if its file list never arrived. */
-    .flag = !inf_lease_client_get_statement (self->client),
+    .failure.code = code == INF_ERROR_TIMED_OUT ? INF_ERROR_UNREACHABLE : code,
+    .failure.message = error->message,
   };
-  gboolean is_away
-      = event.code == INF_ERROR_UNREACHABLE && inf_job_waits_for_outputs (self->driver->job);
+  gboolean is_away = event.failure.code == INF_ERROR_UNREACHABLE
+                     && inf_job_waits_for_outputs (self->driver->job);
 
   if (is_away && is_result_complete (self))
     {
@@ -171,19 +171,18 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
                                      self);
 }
 
-/* Sends %INF_JOB_EVENT_HOST_STOPPED to the job if the host itself ended the program, for example
+/* Sends %INF_JOB_EVENT_HOST_LOST to the job if the host itself ended the program, for example
  * because the program exceeded its memory limit. */
 static void
 report_host_stop (Collector *self)
 {
   InfJobEvent event = {
-    .type = INF_JOB_EVENT_HOST_STOPPED,
+    .type = INF_JOB_EVENT_HOST_LOST,
     .host = inf_lease_client_get_host_id (self->client),
-    .code = INF_ERROR_REFUSED,
-    .text = inf_lease_client_get_end_reason (self->client),
+    .loss = { INF_JOB_LOSS_STOPPED, inf_lease_client_get_end_reason (self->client) },
   };
 
-  if (event.text && self->round == self->driver->job->round)
+  if (event.loss.detail && self->round == self->driver->job->round)
     inf_job_driver_handle (self->driver, &event);
 }
 

@@ -305,10 +305,9 @@ store_and_act (InfJobDriver *self)
 static gboolean
 is_worth_storing (InfJobEventType type)
 {
-  return type != INF_JOB_EVENT_PROGRESS && type != INF_JOB_EVENT_TRANSFER_PROGRESS
-         && type != INF_JOB_EVENT_SUMMARY && type != INF_JOB_EVENT_SPENT
-         && type != INF_JOB_EVENT_ANSWER && type != INF_JOB_EVENT_USAGE
-         && type != INF_JOB_EVENT_HOSTS_MISSING && type != INF_JOB_EVENT_BLOCKED;
+  return type != INF_JOB_EVENT_REPORTED && type != INF_JOB_EVENT_TRANSFER_PROGRESS
+         && type != INF_JOB_EVENT_SPENT && type != INF_JOB_EVENT_USAGE
+         && type != INF_JOB_EVENT_NO_HOSTS && type != INF_JOB_EVENT_BLOCKED;
 }
 
 /* Tells the job when the local disk is full, and when it has space again. A full disk blocks the
@@ -323,10 +322,10 @@ on_disk_timer (gpointer user_data)
   /* Report progress, so that the download of the outputs does not time out. Hosts keep output
    * files for a day. */
   if (text && self->job->state == INF_JOB_COLLECTING)
-    inf_job_driver_handle (self,
-                           &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = text });
+    inf_job_driver_handle (
+        self, &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .transfer.text = text });
   if (text || self->is_disk_full)
-    inf_job_driver_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_BLOCKED, .text = text });
+    inf_job_driver_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_BLOCKED, .reason = text });
   self->is_disk_full = text != NULL;
   return G_SOURCE_REMOVE;
 }
@@ -350,9 +349,9 @@ is_fault_of_own_disk (InfJobDriver *self, const InfJobEvent *event)
   if (state < INF_JOB_LEASING || state > INF_JOB_RUNNING || !inf_db_is_disk_full ())
     return FALSE;
   if (state < INF_JOB_RUNNING)
-    return event->code == INF_ERROR_TIMED_OUT || event->type == INF_JOB_EVENT_TICK;
-  return (event->type == INF_JOB_EVENT_LINK_LOST || event->type == INF_JOB_EVENT_HOST_STOPPED)
-         && event->flag;
+    return (inf_job_event_is_failure (event) && event->failure.code == INF_ERROR_TIMED_OUT)
+           || event->type == INF_JOB_EVENT_TICK;
+  return event->type == INF_JOB_EVENT_HOST_LOST && event->loss.is_past_grace;
 }
 
 /**
@@ -365,7 +364,7 @@ inf_job_driver_handle (InfJobDriver *self, const InfJobEvent *event)
 {
   static const InfJobEvent disk_full
       = { .type = INF_JOB_EVENT_NODE_FAILED,
-          .text
+          .reason
           = "this node's disk was full for too long; free some space and submit the job again" };
   g_autoptr (InfJobDriver) self_ref = g_object_ref (self);
 
@@ -379,7 +378,8 @@ inf_job_driver_handle (InfJobDriver *self, const InfJobEvent *event)
       = inf_job_handle (self->job, g_get_monotonic_time (), g_get_real_time (), event);
   g_ptr_array_extend_and_steal (self->waiting_actions, g_steal_pointer (&actions));
   arm_timer (self);
-  if (self->waiting_actions->len > 0 || is_worth_storing (event->type))
+  if (self->waiting_actions->len > 0 || self->job->state != before
+      || is_worth_storing (event->type))
     store_and_act (self);
   InfJobState after = self->job->state;
   if (after != INF_JOB_QUEUED)
@@ -405,10 +405,10 @@ inf_job_driver_reply (InfJobDriver *self, InfJobEventType type, guint round, con
 {
   InfJobEvent event = { .type = type, .round = round, .host = host };
 
-  if (error)
+  if (error && inf_job_event_is_failure (&event))
     {
-      event.code = inf_job_event_code_for (error);
-      event.text = error->message;
+      event.failure.code = inf_job_event_code_for (error);
+      event.failure.message = error->message;
     }
   inf_job_driver_handle (self, &event);
 }
@@ -515,7 +515,7 @@ inf_job_driver_begin (InfJobDriver *self, InfJobEventType type)
 void
 inf_job_driver_cancel (InfJobDriver *self, const char *reason)
 {
-  InfJobEvent event = { .type = INF_JOB_EVENT_CANCEL_REQUESTED, .text = reason };
+  InfJobEvent event = { .type = INF_JOB_EVENT_CANCEL_REQUESTED, .reason = reason };
 
   if (self->restart_timer > 0)
     begin_job (self, INF_JOB_EVENT_RESTARTED);

@@ -45,8 +45,8 @@ inf_job_hosts_report_spent (InfJobHosts *self, const InfJobHost *host)
                            &(InfJobEvent){
                                .type = INF_JOB_EVENT_SPENT,
                                .host = &host->peer_id,
-                               .ucredits = inf_lease_client_get_spent_ucredits (client),
-                               .duration_us = inf_lease_client_get_served_us (client),
+                               .spent.ucredits = inf_lease_client_get_spent_ucredits (client),
+                               .spent.served_us = inf_lease_client_get_served_us (client),
                            });
 }
 
@@ -118,9 +118,8 @@ inf_job_hosts_report (InfJobHosts *self, const InfJobEvent *event)
   InfLease *lease = client ? inf_lease_client_get_lease (client) : NULL;
   InfJobEvent extended = *event;
 
-  if (lease
-      && (event->type == INF_JOB_EVENT_LINK_LOST || event->type == INF_JOB_EVENT_HOST_STOPPED))
-    extended.flag
+  if (lease && event->type == INF_JOB_EVENT_HOST_LOST && event->loss.kind != INF_JOB_LOSS_DEAD)
+    extended.loss.is_past_grace
         = inf_lease_client_get_outage_us (client) >= inf_lease_get_terms (lease)->grace_us;
   inf_job_driver_handle (self->driver, &extended);
 }
@@ -136,9 +135,9 @@ inf_job_hosts_report_loss (InfJobHosts *self, const InfPeerId *peer_id, gboolean
                            const char *detail)
 {
   InfJobEvent event = {
-    .type = is_dead ? INF_JOB_EVENT_HOST_DEAD : INF_JOB_EVENT_LINK_LOST,
+    .type = INF_JOB_EVENT_HOST_LOST,
     .host = peer_id,
-    .text = detail,
+    .loss = { is_dead ? INF_JOB_LOSS_DEAD : INF_JOB_LOSS_UNREACHABLE, detail },
   };
 
   /* This node may be the one that is offline. The launcher or the collector decides. */
@@ -177,7 +176,7 @@ inf_job_hosts_check_outages (InfJobHosts *self)
         text = g_strdup_printf ("%s has not responded for %d s", host->name,
                                 (int)(outage_us / G_TIME_SPAN_SECOND));
     }
-  InfJobEvent event = { .type = INF_JOB_EVENT_BLOCKED, .text = text };
+  InfJobEvent event = { .type = INF_JOB_EVENT_BLOCKED, .reason = text };
   if (self->driver->job->state == INF_JOB_RUNNING && !inf_db_is_disk_full ())
     inf_job_driver_handle (self->driver, &event);
 }
@@ -185,8 +184,9 @@ inf_job_hosts_check_outages (InfJobHosts *self)
 static void
 report_progress (InfJobHosts *self, const char *text, double fraction)
 {
-  InfJobEvent event
-      = { .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = text, .fraction = fraction };
+  InfJobEvent event = { .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
+                        .transfer.text = text,
+                        .transfer.fraction = fraction };
   GHashTableIter iter;
   gpointer client;
 
@@ -255,10 +255,9 @@ static void
 on_ended (InfLeaseClient *client, int code, const char *reason, InfJobHosts *self)
 {
   InfJobEvent event = {
-    .type = INF_JOB_EVENT_LINK_LOST,
+    .type = INF_JOB_EVENT_HOST_LOST,
     .host = inf_lease_client_get_host_id (client),
-    .code = code,
-    .text = reason,
+    .loss = { INF_JOB_LOSS_UNREACHABLE, reason },
   };
 
   /* Ignore a payment (voucher) that the host refuses after the program has ended. A full local
@@ -266,11 +265,11 @@ on_ended (InfLeaseClient *client, int code, const char *reason, InfJobHosts *sel
   if (code == INF_ERROR_REFUSED && self->driver->job->state > INF_JOB_RUNNING)
     return;
   if (code == INF_ERROR_NO_CREDITS)
-    event.type = INF_JOB_EVENT_OUT_OF_CREDITS;
+    event = (InfJobEvent){ INF_JOB_EVENT_OUT_OF_CREDITS, .reason = reason };
   else if (code == INF_ERROR_FAILED)
-    event.type = INF_JOB_EVENT_NODE_FAILED;
+    event = (InfJobEvent){ INF_JOB_EVENT_NODE_FAILED, .reason = reason };
   else if (code != INF_ERROR_UNREACHABLE)
-    event.type = INF_JOB_EVENT_HOST_STOPPED;
+    event.loss.kind = INF_JOB_LOSS_STOPPED;
   inf_job_hosts_report (self, &event);
 }
 
@@ -280,7 +279,7 @@ on_spent (InfLeaseClient *client, guint64 ucredits, InfJobHosts *self)
   InfJobEvent event = {
     .type = INF_JOB_EVENT_SPENT,
     .host = inf_lease_client_get_host_id (client),
-    .ucredits = ucredits,
+    .spent.ucredits = ucredits,
   };
 
   inf_job_driver_handle (self->driver, &event);
@@ -304,8 +303,8 @@ on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, InfJobHosts *self)
   InfJobEvent event = {
     .type = INF_JOB_EVENT_USAGE,
     .host = inf_lease_client_get_host_id (client),
-    .cpu_milli = usage->cpu_milli,
-    .memory_bytes = usage->memory_bytes,
+    .usage.cpu_milli = usage->cpu_milli,
+    .usage.memory_bytes = usage->memory_bytes,
   };
 
   if (self->driver->job->state == INF_JOB_RUNNING)

@@ -230,8 +230,9 @@ static void
 blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
 {
   InfJobEvent event = {
-    .type = INF_JOB_EVENT_LINK_LOST,
+    .type = INF_JOB_EVENT_HOST_LOST,
     .host = inf_lease_client_get_host_id (follower->client),
+    .loss = { INF_JOB_LOSS_UNREACHABLE },
   };
   const InfHostFault *fault = &follower->fault;
   guint position = fault->host_index - INF_SANDBOX_FIRST_HOST_INDEX;
@@ -239,20 +240,20 @@ blame_host (InfJobLauncher *self, InfLeaseFollower *follower)
   if (follower->has_ended && follower == self->followers->pdata[0]
       && position < self->followers->len)
     {
-      event.type = fault->is_lost ? INF_JOB_EVENT_LINK_LOST : INF_JOB_EVENT_HOST_STOPPED;
+      event.loss.kind = fault->is_lost ? INF_JOB_LOSS_UNREACHABLE : INF_JOB_LOSS_STOPPED;
       event.host = inf_lease_client_get_host_id (
           INF_LEASE_FOLLOWER (self->followers->pdata[position])->client);
-      event.text = fault->is_lost ? NULL : fault->reason ? fault->reason : "no reason given";
+      event.loss.detail = fault->is_lost ? NULL : fault->reason ? fault->reason : "no reason given";
     }
   else if (follower->is_forgotten)
     {
-      event.type = INF_JOB_EVENT_HOST_DEAD;
-      event.text = "it no longer has the job";
+      event.loss.kind = INF_JOB_LOSS_DEAD;
+      event.loss.detail = "it no longer has the job";
     }
   else if (follower->has_ended)
     {
-      event.type = INF_JOB_EVENT_HOST_STOPPED;
-      event.text = follower->end_reason ? follower->end_reason : "no reason given";
+      event.loss.kind = INF_JOB_LOSS_STOPPED;
+      event.loss.detail = follower->end_reason ? follower->end_reason : "no reason given";
     }
   self->has_lost_host = TRUE;
   g_signal_emit (self, signals[SIGNAL_EVENT], 0, &event);
@@ -342,16 +343,10 @@ step_free (Step *step)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (Step, step_free)
 
 static void
-report_failure (Step *step, InfJobEventType type, InfError code, const char *text)
+report_failure (Step *step, InfJobEvent event)
 {
-  const InfJobEvent event = {
-    .type = type,
-    .round = type == INF_JOB_EVENT_HOST_STOPPED ? 0 : step->launcher->round,
-    .host = &step->host,
-    .code = code,
-    .text = text,
-  };
-
+  event.round = step->launcher->round;
+  event.host = &step->host;
   g_signal_emit (step->launcher, signals[SIGNAL_EVENT], 0, &event);
   end_run (step->launcher, LOST_HOST_WAIT_STATUS);
 }
@@ -364,12 +359,14 @@ on_end_explained (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!inf_lease_client_stop_finish (step->client, result, &error))
     {
-      report_failure (step, INF_JOB_EVENT_LINK_LOST, INF_ERROR_UNREACHABLE, error->message);
+      report_failure (step, (InfJobEvent){ INF_JOB_EVENT_HOST_LOST,
+                                           .loss = { INF_JOB_LOSS_UNREACHABLE, error->message } });
       return;
     }
   const char *reason = inf_lease_client_get_end_reason (step->client);
-  report_failure (step, INF_JOB_EVENT_HOST_STOPPED, INF_ERROR_REFUSED,
-                  reason ? reason : "no reason given");
+  report_failure (
+      step, (InfJobEvent){ INF_JOB_EVENT_HOST_LOST,
+                           .loss = { INF_JOB_LOSS_STOPPED, reason ? reason : "no reason given" } });
 }
 
 static void
@@ -405,8 +402,9 @@ on_step_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!channel)
     {
       if (!has_ended (self))
-        report_failure (step, INF_JOB_EVENT_LAUNCH_FAILED, inf_job_event_code_for (error),
-                        error->message);
+        report_failure (
+            step, (InfJobEvent){ INF_JOB_EVENT_LAUNCH_FAILED,
+                                 .failure = { inf_job_event_code_for (error), error->message } });
       step_free (step);
       return;
     }

@@ -114,10 +114,10 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
   if (!inf_plan_is_possible (plan))
     {
       InfJobEvent event = {
-        .type = is_queued ? INF_JOB_EVENT_HOSTS_MISSING : INF_JOB_EVENT_PLAN_IMPOSSIBLE,
+        .type = INF_JOB_EVENT_NO_HOSTS,
         .round = self->driver->job->round,
-        .code = plan->code,
-        .cause = plan->cause,
+        .no_hosts.code = plan->code,
+        .no_hosts.cause = plan->cause,
       };
 
       if (!is_queued || has_new_reason)
@@ -131,9 +131,9 @@ inf_job_leaser_follow_plan (InfJobLeaser *self, InfPlan *plan)
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PLANNED,
     .round = self->driver->job->round,
-    .hosts = hosts,
-    .ucredits = plan->worst_case_ucredits,
-    .duration_us = self->driver->job->spec->is_attached ? 0 : plan->funded_us,
+    .plan.hosts = hosts,
+    .plan.worst_case_ucredits = plan->worst_case_ucredits,
+    .plan.prepaid_us = self->driver->job->spec->is_attached ? 0 : plan->funded_us,
   };
   for (guint i = 0; i < plan->hosts->len; i++)
     g_ptr_array_add (hosts, make_job_host (self, plan->hosts->pdata[i]));
@@ -174,15 +174,16 @@ accept_grant (gpointer user_data)
   g_autoptr (GError) error = NULL;
   InfJobEvent event = { .type = INF_JOB_EVENT_LEASED,
                         .round = call->round,
-                        .host = inf_lease_client_get_host_id (call->client) };
+                        .host = inf_lease_client_get_host_id (call->client),
+                        .lease = { NULL } };
 
   if (call->round != self->driver->job->round || escrow (self, call->client, &error))
     {
       InfLease *lease = inf_lease_client_get_lease (call->client);
 
-      event.lease_id = inf_lease_get_terms (lease)->lease_id;
+      event.lease.id = inf_lease_get_terms (lease)->lease_id;
       if (inf_lease_get_terms (lease)->is_prepaid)
-        event.signed_lease = inf_lease_get_bytes (lease);
+        event.lease.signed_lease = inf_lease_get_bytes (lease);
       inf_job_driver_handle (self->driver, &event);
       return G_SOURCE_REMOVE;
     }
@@ -191,14 +192,14 @@ accept_grant (gpointer user_data)
       inf_job_driver_watch_disk (self->driver);
       return G_SOURCE_CONTINUE;
     }
-  InfJobEvent failed = { .type = INF_JOB_EVENT_NODE_FAILED, .text = error->message };
+  InfJobEvent failed = { .type = INF_JOB_EVENT_NODE_FAILED, .reason = error->message };
   inf_lease_client_decline (call->client);
   /* The host is not at fault if this node lacks the credits or cannot write its ledger. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_NO_CREDITS))
     inf_job_driver_handle (
         self->driver,
         &(InfJobEvent){ .type = INF_JOB_EVENT_OUT_OF_CREDITS,
-                        .text = "not enough credits: another job has reserved them" });
+                        .reason = "not enough credits: another job has reserved them" });
   else if (g_error_matches (error, INF_ERROR, INF_ERROR_FAILED)
            || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
     inf_job_driver_handle (self->driver, &failed);
@@ -314,7 +315,7 @@ start_meter (InfJobLeaser *self, const InfJobAction *action)
               inf_job_hosts_get_client (self->hosts, host), planned ? planned->escrow_ucredits : 0,
               (gint64)self->driver->job->spec->time_limit_us, now_us, &error))
         {
-          InfJobEvent event = { .type = INF_JOB_EVENT_OUT_OF_CREDITS, .text = error->message };
+          InfJobEvent event = { .type = INF_JOB_EVENT_OUT_OF_CREDITS, .reason = error->message };
           inf_job_driver_handle (self->driver, &event);
           return;
         }
@@ -343,7 +344,7 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
                         .round = call->round,
                         .host = inf_lease_client_get_host_id (call->client) };
 
-  if (inf_lease_client_close_finish (call->client, result, &event.ucredits, &error))
+  if (inf_lease_client_close_finish (call->client, result, &event.paid_ucredits, &error))
     inf_job_driver_handle (call->leaser->driver, &event);
   else
     call_fail (call, INF_JOB_EVENT_SETTLE_FAILED, error);

@@ -101,16 +101,10 @@ flush_lines (InfJobProgram *self)
   g_autofree char *answer = g_steal_pointer (&self->answer);
 
   g_clear_handle_id (&self->lines_timer, g_source_remove);
-  if (step)
-    inf_job_driver_handle (
-        self->driver,
-        &(InfJobEvent){ .type = INF_JOB_EVENT_PROGRESS, .text = step, .fraction = self->fraction });
-  if (summary)
+  if (step || summary || answer)
     inf_job_driver_handle (self->driver,
-                           &(InfJobEvent){ .type = INF_JOB_EVENT_SUMMARY, .text = summary });
-  if (answer)
-    inf_job_driver_handle (self->driver,
-                           &(InfJobEvent){ .type = INF_JOB_EVENT_ANSWER, .text = answer });
+                           &(InfJobEvent){ .type = INF_JOB_EVENT_REPORTED,
+                                           .report = { step, self->fraction, summary, answer } });
 }
 
 static void
@@ -296,18 +290,18 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
   InfJobEvent event = {
     .type = INF_JOB_EVENT_PROGRAM_EXITED,
     .round = round,
-    .status = wait_status,
-    .text = text,
-    .error_line = inf_epilogue_get_error_line (epilogue, WEXITSTATUS (wait_status)),
-    .missing = (const char *const *)missing,
-    .flag = epilogue->is_aborted,
+    .exit.wait_status = wait_status,
+    .exit.detail = text,
+    .exit.error_line = inf_epilogue_get_error_line (epilogue, WEXITSTATUS (wait_status)),
+    .exit.missing = (const char *const *)missing,
+    .exit.is_aborted = epilogue->is_aborted,
   };
 
   flush_lines (self);
   for (guint i = 0; self->job->prepaid_us > 0 && i < self->job->hosts->len; i++)
     inf_job_hosts_report_spent (self->hosts, self->job->hosts->pdata[i]);
   if (missing && round == self->job->round && self->job->state <= INF_JOB_RUNNING)
-    inf_software_repair_learn (self->driver->context, self->job, event.missing);
+    inf_software_repair_learn (self->driver->context, self->job, event.exit.missing);
   inf_job_driver_handle (self->driver, &event);
 }
 
@@ -453,9 +447,9 @@ inf_job_program_attach (InfJobProgram *self)
     g_ptr_array_add (clients, inf_job_hosts_need_client (self->hosts, hosts->pdata[i]));
   if (g_ptr_array_find (clients, NULL, NULL))
     {
-      inf_job_driver_handle (self->driver,
-                             &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_FAILED,
-                                             .text = "a lease was lost when this node restarted" });
+      inf_job_driver_handle (
+          self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_FAILED,
+                                        .reason = "a lease was lost when this node restarted" });
       return;
     }
   inf_job_program_prepare (self, NULL, FALSE);

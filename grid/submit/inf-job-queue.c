@@ -780,8 +780,8 @@ inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCall
       if (inf_job_driver_is_waiting (runner->driver) || can_be_left (jobs, runner->driver->job))
         suspend_runner (jobs, runner);
       else
-        inf_job_driver_handle (
-            runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_STOPPING, .text = reason });
+        inf_job_driver_handle (runner->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_NODE_STOPPING,
+                                                               .reason = reason });
     }
   if (g_hash_table_size (jobs->runners) > 0 && jobs->stop_timer == 0)
     jobs->stop_timer = g_timeout_add_seconds (STOP_TIMEOUT_S, on_stop_timeout, jobs);

@@ -47,10 +47,11 @@ inf_job_runner_init (InfJobRunner *self)
 static void
 report_not_added (InfJobRunner *self, const char *advice, gboolean is_result_wrong)
 {
-  inf_job_driver_handle (self->driver, &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
-                                                       .round = self->driver->job->round,
-                                                       .text = advice,
-                                                       .flag = is_result_wrong });
+  inf_job_driver_handle (self->driver,
+                         &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_NOT_ADDED,
+                                         .round = self->driver->job->round,
+                                         .not_added.advice = advice,
+                                         .not_added.is_result_wrong = is_result_wrong });
 }
 
 /* Makes the next attempt use the extended software, and none of this attempt's output files. */
@@ -73,8 +74,8 @@ retry (InfJobRunner *self, InfSoftwareRepair *repair, GError **error)
   inf_job_driver_handle (self->driver,
                          &(InfJobEvent){ .type = INF_JOB_EVENT_SOFTWARE_ADDED,
                                          .round = self->driver->job->round,
-                                         .text = repair->description,
-                                         .missing = (const char *const *)repair->added });
+                                         .added.description = repair->description,
+                                         .added.items = (const char *const *)repair->added });
   return TRUE;
 }
 

@@ -192,7 +192,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
       g_autofree char *text = g_strdup_printf ("this node's disk is full: %s", error->message);
 
       inf_job_driver_handle (self->driver,
-                             &(InfJobEvent){ .type = INF_JOB_EVENT_BLOCKED, .text = text });
+                             &(InfJobEvent){ .type = INF_JOB_EVENT_BLOCKED, .reason = text });
       g_timeout_add_once (RETRY_MS, retry_hashing, g_object_ref (self));
     }
   else
@@ -247,16 +247,12 @@ report_unreachable (InfStaging *self, const InfPeerId *host, const InfLeaseCheck
                                 : inf_job_get_host (self->driver->job, &checked->unreachable);
   g_autofree char *text = g_strdup_printf ("cannot reach %s: %s",
                                            other ? other->name : "the submitter", checked->reason);
-  InfJobEvent event = {
-    .type = INF_JOB_EVENT_CHECK_FAILED,
-    .round = self->round,
-    .host = host,
-    .other = other ? &checked->unreachable : NULL,
-    .code = INF_ERROR_UNREACHABLE,
-    .text = text,
-    .flag = other != NULL,
-  };
+  InfJobEvent event = { INF_JOB_EVENT_CHECK_FAILED, self->round, host,
+                        .failure = { INF_ERROR_UNREACHABLE, text } };
 
+  if (other)
+    event = (InfJobEvent){ INF_JOB_EVENT_HOSTS_PARTITIONED, self->round, host,
+                           .partition = { &checked->unreachable, text } };
   inf_job_driver_handle (self->driver, &event);
 }
 

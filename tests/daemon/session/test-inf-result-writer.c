@@ -238,7 +238,7 @@ test_an_earlier_attempt_does_not_count (Fixture *f, gconstpointer data)
   job_fixture_init (&j, 2, 1, FALSE);
   job_fixture_advance (&j, INF_JOB_COLLECTING);
   deliver_outputs (f, j.job, "oak", "41");
-  job_fixture_emit (&j, INF_JOB_EVENT_HOST_DEAD, "ash");
+  job_fixture_lose (&j, INF_JOB_LOSS_DEAD, "ash", NULL);
   job_fixture_emit (&j, INF_JOB_EVENT_SETTLED, "oak");
   assert_state (&j, "planning");
   job_fixture_plan (&j, "oak elm");

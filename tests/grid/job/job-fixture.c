@@ -66,13 +66,27 @@ job_fixture_emit_text (JobFixture *fixture, InfJobEventType type, const char *ho
                        const char *text)
 {
   InfPeerId id = job_fixture_peer (host ? host : "");
+  InfJobEvent event = { type, fixture->job->round, host ? &id : NULL, .exit = { 0 } };
 
-  return job_fixture_send (fixture, (InfJobEvent){ .type = type,
-                                                   .round = fixture->job->round,
-                                                   .host = host ? &id : NULL,
-                                                   .lease_id = (const guint8 *)"the lease of it.",
-                                                   .code = code,
-                                                   .text = text });
+  if (type == INF_JOB_EVENT_LEASED)
+    event.lease.id = (const guint8 *)"the lease of it.";
+  else if (inf_job_event_is_failure (&event))
+    {
+      event.failure.code = code;
+      event.failure.message = text;
+    }
+  else if (text)
+    event.reason = text;
+  return job_fixture_send (fixture, event);
+}
+
+const char *
+job_fixture_lose (JobFixture *fixture, InfJobLossKind kind, const char *host, const char *detail)
+{
+  InfPeerId id = job_fixture_peer (host);
+
+  return job_fixture_send (
+      fixture, (InfJobEvent){ INF_JOB_EVENT_HOST_LOST, .host = &id, .loss = { kind, detail } });
 }
 
 const char *
@@ -94,8 +108,8 @@ job_fixture_plan (JobFixture *fixture, const char *names)
     }
   return job_fixture_send (fixture, (InfJobEvent){ .type = INF_JOB_EVENT_PLANNED,
                                                    .round = fixture->job->round,
-                                                   .hosts = hosts,
-                                                   .ucredits = 1000 });
+                                                   .plan.hosts = hosts,
+                                                   .plan.worst_case_ucredits = 1000 });
 }
 
 /* Advances the clock to the current state's deadline. */

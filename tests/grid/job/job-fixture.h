@@ -19,6 +19,8 @@ const char *job_fixture_send (JobFixture *fixture, InfJobEvent event);
 const char *job_fixture_emit_text (JobFixture *fixture, InfJobEventType type, const char *host,
                                    InfError code, const char *text);
 const char *job_fixture_emit (JobFixture *fixture, InfJobEventType type, const char *host);
+const char *job_fixture_lose (JobFixture *fixture, InfJobLossKind kind, const char *host,
+                              const char *detail);
 const char *job_fixture_plan (JobFixture *fixture, const char *names);
 const char *job_fixture_expire (JobFixture *fixture);
 void job_fixture_advance (JobFixture *fixture, InfJobState state);

@@ -8,10 +8,10 @@ impossible (JobFixture *f)
   const InfCause cause = { INF_CAUSE_TOO_FEW_HOSTS, .found = 1, .requested = 2,
                            .remedy = INF_REMEDY_NODES, .value = 1 };
 
-  return job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_PLAN_IMPOSSIBLE,
+  return job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_NO_HOSTS,
                                              .round = f->job->round,
-                                             .code = INF_ERROR_NO_HOSTS,
-                                             .cause = &cause });
+                                             .no_hosts.code = INF_ERROR_NO_HOSTS,
+                                             .no_hosts.cause = &cause });
 }
 
 static void
@@ -86,7 +86,7 @@ test_queued_job_reports_the_refusal (void)
   InfUnusableHost oak = { "oak", &mismatch };
   g_autoptr (GPtrArray) unusable = g_ptr_array_new ();
   const InfCause cause = { INF_CAUSE_TOO_MANY_RANKS, .requested = 1, .unusable = unusable };
-  InfJobEvent event = { .type = INF_JOB_EVENT_PLAN_IMPOSSIBLE, .cause = &cause };
+  InfJobEvent event = { .type = INF_JOB_EVENT_NO_HOSTS, .no_hosts.cause = &cause };
 
   g_ptr_array_add (unusable, &oak);
   job_fixture_init (&f, 1, 0, TRUE);
@@ -100,7 +100,6 @@ test_queued_job_reports_the_refusal (void)
       assert_state (&f, "queued");
       assert_reason (&f, "cannot get cores from oak: disk full; cannot use other hosts: not "
                          "enough free cores: 0 of 1 available");
-      event.type = INF_JOB_EVENT_HOSTS_MISSING;
     }
   mismatch.code = INF_CAUSE_OFFLINE;
   job_fixture_send (&f, event);
@@ -147,7 +146,7 @@ test_late_lease_is_released (void)
   InfPeerId oak = job_fixture_peer ("oak");
   const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES] = "late lease";
   InfJobEvent late
-      = { .type = INF_JOB_EVENT_LEASED, .round = 1, .host = &oak, .lease_id = lease_id };
+      = { .type = INF_JOB_EVENT_LEASED, .round = 1, .host = &oak, .lease.id = lease_id };
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_LEASING);
@@ -175,7 +174,7 @@ test_dead_host_ends_the_attempt_by_name (void)
       g_auto (JobFixture) f;
       job_fixture_init (&f, 2, 0, FALSE);
       job_fixture_advance (&f, state);
-      job_fixture_emit_text (&f, INF_JOB_EVENT_HOST_DEAD, "oak", 0, "silent for 4 s");
+      job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", "silent for 4 s");
       assert_reason (&f, reasons[state]);
       job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
       job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash");
@@ -194,7 +193,7 @@ test_dead_host_gets_no_requests (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_HOST_DEAD, "oak"),
+  assert_actions (job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL),
                   "stop-meter oak ash, stop-program");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL), "collect ash");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash"), "abandon oak, settle ash");
@@ -208,7 +207,7 @@ test_retries_on_other_hosts (void)
 
   job_fixture_init (&f, 2, 1, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_emit (&f, INF_JOB_EVENT_LINK_LOST, "oak");
+  job_fixture_lose (&f, INF_JOB_LOSS_UNREACHABLE, "oak", NULL);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL), "settle oak ash");
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
@@ -232,12 +231,15 @@ test_costs_by_host_add_up_after_a_retry (void)
 
   job_fixture_init (&f, 2, 1, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &oak, .ucredits = 40 });
-  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &ash, .ucredits = 30 });
-  job_fixture_emit (&f, INF_JOB_EVENT_HOST_DEAD, "oak");
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &oak, .spent.ucredits = 40 });
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &ash, .spent.ucredits = 30 });
+  job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL);
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
   job_fixture_send (
-      &f, (InfJobEvent){ .type = INF_JOB_EVENT_SETTLED, .round = 1, .host = &ash, .ucredits = 30 });
+      &f, (InfJobEvent){
+              .type = INF_JOB_EVENT_SETTLED, .round = 1, .host = &ash, .paid_ucredits = 30 });
   job_fixture_plan (&f, "ash elm");
   g_autoptr (GPtrArray) paid = inf_job_list_paid_hosts (f.job);
   g_autoptr (GString) text = g_string_new (NULL);
@@ -259,10 +261,11 @@ test_failed_program_is_blamed_on_the_host_that_died (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_send (
-      &f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED, .round = 1, .status = 1 << 8 });
+  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
+                                       .round = 1,
+                                       .exit.wait_status = 1 << 8 });
   job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash");
-  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_HOST_DEAD, "oak"), "abandon oak, settle ash");
+  assert_actions (job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL), "abandon oak, settle ash");
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
   assert_reason (&f, "host oak died before its output files were downloaded; "
                      "the program exited with status 1");
@@ -276,9 +279,10 @@ test_host_stops_the_job_after_the_program_exited (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_send (
-      &f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED, .round = 1, .status = 1 << 8 });
-  job_fixture_emit_text (&f, INF_JOB_EVENT_HOST_STOPPED, "oak", INF_ERROR_REFUSED, "paused");
+  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
+                                       .round = 1,
+                                       .exit.wait_status = 1 << 8 });
+  job_fixture_lose (&f, INF_JOB_LOSS_STOPPED, "oak", "paused");
   job_fixture_advance (&f, INF_JOB_FAILED);
   assert_reason (&f, "host oak stopped the job (paused)");
 }
@@ -319,13 +323,13 @@ test_collect_error_on_host_fails_the_attempt (void)
 
   job_fixture_init (&f, 2, 1, FALSE);
   job_fixture_advance (&f, INF_JOB_COLLECTING);
-  assert_actions (job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_COLLECT_FAILED,
-                                                       .round = 1,
-                                                       .host = &oak,
-                                                       .code = INF_ERROR_TOO_LARGE,
-                                                       .text = "ring.txt: the disk is full",
-                                                       .flag = TRUE }),
-                  "settle oak ash");
+  assert_actions (
+      job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_LISTING_FAILED,
+                                           .round = 1,
+                                           .host = &oak,
+                                           .failure.code = INF_ERROR_TOO_LARGE,
+                                           .failure.message = "ring.txt: the disk is full" }),
+      "settle oak ash");
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
   g_assert_true (inf_job_is_excluded (f.job, &oak));
@@ -416,8 +420,8 @@ test_progress_prevents_timeout (void)
       for (guint n_moves = 0; n_moves < 108; n_moves++)
         {
           f.now_us += 100 * G_USEC_PER_SEC;
-          job_fixture_send (
-              &f, (InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = "1 of 9 MB" });
+          job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS,
+                                               .transfer.text = "1 of 9 MB" });
           job_fixture_emit (&f, INF_JOB_EVENT_TICK, NULL);
           g_assert_cmpint (f.job->state, ==, steps[i]);
         }
@@ -599,10 +603,11 @@ exit_with_missing (JobFixture *f, int status, gint64 run_us)
 {
   job_fixture_advance (f, INF_JOB_RUNNING);
   f->now_us += run_us;
-  job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
-                                      .round = f->job->round,
-                                      .status = status,
-                                      .missing = (const char *const[]){ "command bc", NULL } });
+  job_fixture_send (f,
+                    (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
+                                   .round = f->job->round,
+                                   .exit.wait_status = status,
+                                   .exit.missing = (const char *const[]){ "command bc", NULL } });
   job_fixture_emit (f, INF_JOB_EVENT_COLLECTED, "oak");
   job_fixture_emit (f, INF_JOB_EVENT_COLLECTED, "ash");
   job_fixture_emit (f, INF_JOB_EVENT_SETTLED, "oak");
@@ -612,11 +617,11 @@ exit_with_missing (JobFixture *f, int status, gint64 run_us)
 static const char *
 end_search (JobFixture *f, InfJobEventType type, gboolean is_installed)
 {
-  return job_fixture_send (f, (InfJobEvent){ .type = type,
-                                             .round = f->job->round,
-                                             .text = "use --with",
-                                             .missing = (const char *const *)f->job->missing,
-                                             .flag = is_installed });
+  InfJobEvent added
+      = { type, f->job->round, .added = { (const char *const *)f->job->missing, "use --with" } };
+  InfJobEvent not_added = { type, f->job->round, .not_added = { "use --with", is_installed } };
+
+  return job_fixture_send (f, type == INF_JOB_EVENT_SOFTWARE_ADDED ? added : not_added);
 }
 
 static void
@@ -637,7 +642,7 @@ test_software_retries_are_separate (void)
 
   job_fixture_advance (&f, INF_JOB_STAGING);
   g_assert_false (inf_job_can_add_software (f.job));
-  job_fixture_emit (&f, INF_JOB_EVENT_HOST_DEAD, "oak");
+  job_fixture_lose (&f, INF_JOB_LOSS_DEAD, "oak", NULL);
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
 }
 

@@ -95,14 +95,15 @@ plan (World *world, guint round)
     answer_later (world,
                   (InfJobEvent){ .type = INF_JOB_EVENT_PLANNED,
                                  .round = round,
-                                 .hosts = g_steal_pointer (&hosts) },
+                                 .plan.hosts = g_steal_pointer (&hosts) },
                   NULL);
   else
-    answer_later (world,
-                  (InfJobEvent){ .type = INF_JOB_EVENT_PLAN_IMPOSSIBLE,
-                                 .round = round,
-                                 .code = chance (world, 80) ? INF_ERROR_NO_HOSTS : INF_ERROR_BUSY },
-                  NULL);
+    answer_later (
+        world,
+        (InfJobEvent){ .type = INF_JOB_EVENT_NO_HOSTS,
+                       .round = round,
+                       .no_hosts.code = chance (world, 80) ? INF_ERROR_NO_HOSTS : INF_ERROR_BUSY },
+        NULL);
 }
 
 static void
@@ -110,20 +111,20 @@ lease (World *world, guint round, const InfPeerId *host)
 {
   InfJobEvent event = { .type = INF_JOB_EVENT_LEASED,
                         .round = round,
-                        .lease_id = (const guint8 *)"0123456789abcdef" };
+                        .lease.id = (const guint8 *)"0123456789abcdef" };
   guint dice = (guint)g_rand_int_range (world->rand, 0, 100);
 
   if (dice >= 80)
-    event.type = INF_JOB_EVENT_LEASE_REFUSED;
+    event = (InfJobEvent){ INF_JOB_EVENT_LEASE_REFUSED, round, .failure = { 0 } };
   if (dice >= 80 && dice < 90)
     {
-      event.code = INF_ERROR_REFUSED;
+      event.failure.code = INF_ERROR_REFUSED;
       g_hash_table_add (world->refusals, lease_key (round, host));
     }
   else if (dice >= 90)
     {
       /* The host granted the lease, but its reply was lost. */
-      event.code = INF_ERROR_TIMED_OUT;
+      event.failure.code = INF_ERROR_TIMED_OUT;
       set_lease (world, round, host, TRUE);
     }
   if (dice < 95)
@@ -134,9 +135,10 @@ static void
 answer_step (World *world, guint round, const InfPeerId *host, InfJobEventType good,
              InfJobEventType bad)
 {
-  InfJobEvent event = { .type = chance (world, 93) ? good : bad,
-                        .round = round,
-                        .code = chance (world, 50) ? INF_ERROR_UNREACHABLE : INF_ERROR_FAILED };
+  InfJobEvent event = { .type = chance (world, 93) ? good : bad, .round = round };
+
+  if (chance (world, 50) && inf_job_event_is_failure (&event))
+    event.failure.code = INF_ERROR_UNREACHABLE;
 
   if (chance (world, 95))
     answer_later (world, event, host);
@@ -151,8 +153,8 @@ exit_later (World *world, guint round)
   answer_later (world,
                 (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
                                .round = round,
-                               .missing = chance (world, 20) ? missing : NULL,
-                               .status = statuses[g_rand_int_range (world->rand, 0, 6)] },
+                               .exit.missing = chance (world, 20) ? missing : NULL,
+                               .exit.wait_status = statuses[g_rand_int_range (world->rand, 0, 6)] },
                 NULL);
 }
 
@@ -283,7 +285,8 @@ answer_free (gpointer data)
 {
   Answer *answer = data;
 
-  g_clear_pointer (&answer->event.hosts, g_ptr_array_unref);
+  if (answer->event.type == INF_JOB_EVENT_PLANNED)
+    g_ptr_array_unref (answer->event.plan.hosts);
   g_free (answer);
 }
 
@@ -336,15 +339,31 @@ restart (World *world)
   send (world, &(InfJobEvent){ .type = INF_JOB_EVENT_RESTARTED });
 }
 
-static const InfJobEventType faults[] = {
-  INF_JOB_EVENT_CANCEL_REQUESTED, INF_JOB_EVENT_HOSTS_FOUND,   INF_JOB_EVENT_HOST_DEAD,
-  INF_JOB_EVENT_HOST_DEAD,        INF_JOB_EVENT_LINK_LOST,     INF_JOB_EVENT_HOST_STOPPED,
-  INF_JOB_EVENT_OUT_OF_CREDITS,   INF_JOB_EVENT_PROGRESS,      INF_JOB_EVENT_TRANSFER_PROGRESS,
-  INF_JOB_EVENT_SUMMARY,          INF_JOB_EVENT_SPENT,         INF_JOB_EVENT_TICK,
-  INF_JOB_EVENT_LEASED,           INF_JOB_EVENT_LEASE_REFUSED, INF_JOB_EVENT_STAGED,
-  INF_JOB_EVENT_CHECKED,          INF_JOB_EVENT_COLLECTED,     INF_JOB_EVENT_COLLECT_FAILED,
-  INF_JOB_EVENT_SETTLED,          INF_JOB_EVENT_SETTLE_FAILED, INF_JOB_EVENT_RESTARTED,
-  INF_JOB_EVENT_NODE_STOPPING,    INF_JOB_EVENT_CREDITS_LOW,   INF_JOB_EVENT_APPROVAL_NEEDED,
+static const InfJobEvent faults[] = {
+  { INF_JOB_EVENT_CANCEL_REQUESTED, .reason = "a fault" },
+  { INF_JOB_EVENT_HOSTS_FOUND },
+  { INF_JOB_EVENT_HOST_LOST, .loss = { INF_JOB_LOSS_DEAD, "a fault" } },
+  { INF_JOB_EVENT_HOST_LOST, .loss = { INF_JOB_LOSS_DEAD, "a fault" } },
+  { INF_JOB_EVENT_HOST_LOST, .loss = { INF_JOB_LOSS_UNREACHABLE, "a fault" } },
+  { INF_JOB_EVENT_HOST_LOST, .loss = { INF_JOB_LOSS_STOPPED, "a fault" } },
+  { INF_JOB_EVENT_OUT_OF_CREDITS, .reason = "a fault" },
+  { INF_JOB_EVENT_REPORTED, .report = { "a fault", 0.5 } },
+  { INF_JOB_EVENT_TRANSFER_PROGRESS, .transfer = { "a fault", 0.5 } },
+  { INF_JOB_EVENT_REPORTED, .report.summary = "a fault" },
+  { INF_JOB_EVENT_SPENT, .spent.ucredits = 1 },
+  { INF_JOB_EVENT_TICK },
+  { INF_JOB_EVENT_LEASED, .lease.id = (const guint8 *)"0123456789abcdef" },
+  { INF_JOB_EVENT_LEASE_REFUSED, .failure = { INF_ERROR_UNREACHABLE, "a fault" } },
+  { INF_JOB_EVENT_STAGED },
+  { INF_JOB_EVENT_CHECKED },
+  { INF_JOB_EVENT_COLLECTED },
+  { INF_JOB_EVENT_COLLECT_FAILED, .failure = { INF_ERROR_UNREACHABLE, "a fault" } },
+  { INF_JOB_EVENT_SETTLED, .paid_ucredits = 1 },
+  { INF_JOB_EVENT_SETTLE_FAILED, .failure = { INF_ERROR_UNREACHABLE, "a fault" } },
+  { INF_JOB_EVENT_RESTARTED },
+  { INF_JOB_EVENT_NODE_STOPPING, .reason = "a fault" },
+  { INF_JOB_EVENT_CREDITS_LOW },
+  { INF_JOB_EVENT_APPROVAL_NEEDED },
 };
 
 static void
@@ -352,16 +371,9 @@ inject_fault (World *world)
 {
   guint round = world->job->round;
   InfPeerId id = peer ((guint)g_rand_int_range (world->rand, 0, N_PEERS));
-  InfJobEvent event = {
-    .type = faults[g_rand_int_range (world->rand, 0, G_N_ELEMENTS (faults))],
-    .host = &id,
-    .lease_id = (const guint8 *)"0123456789abcdef",
-    .code = INF_ERROR_UNREACHABLE,
-    .text = "a fault",
-    .ucredits = 1,
-    .fraction = 0.5,
-  };
+  InfJobEvent event = faults[g_rand_int_range (world->rand, 0, G_N_ELEMENTS (faults))];
 
+  event.host = &id;
   world->n_faults--;
   if (event.type == INF_JOB_EVENT_RESTARTED)
     {

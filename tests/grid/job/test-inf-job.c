@@ -58,12 +58,15 @@ test_counts_spent_credits (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &oak, .ucredits = 40 });
-  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &ash, .ucredits = 30 });
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &oak, .spent.ucredits = 40 });
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &ash, .spent.ucredits = 30 });
   g_assert_cmpuint (inf_job_get_spent_ucredits (f.job), ==, 70);
   job_fixture_advance (&f, INF_JOB_SETTLING);
   job_fixture_send (
-      &f, (InfJobEvent){ .type = INF_JOB_EVENT_SETTLED, .round = 1, .host = &oak, .ucredits = 35 });
+      &f, (InfJobEvent){
+              .type = INF_JOB_EVENT_SETTLED, .round = 1, .host = &oak, .paid_ucredits = 35 });
   g_assert_cmpuint (inf_job_get_spent_ucredits (f.job), ==, 65);
 }
 
@@ -96,7 +99,8 @@ test_reports_price_and_worst_case (void)
   g_assert_cmpuint (inf_job_get_worst_case_ucredits (f.job), ==, 3000);
   job_fixture_advance (&f, INF_JOB_RUNNING);
   g_assert_cmpuint (inf_job_get_price_ucredits (f.job), ==, 20);
-  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &oak, .ucredits = 40 });
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &oak, .spent.ucredits = 40 });
   g_assert_cmpuint (inf_job_get_worst_case_ucredits (f.job), ==, 3000);
   job_fixture_advance (&f, INF_JOB_DONE);
   g_assert_cmpuint (inf_job_get_worst_case_ucredits (f.job), ==,
@@ -110,12 +114,13 @@ test_reports_progress_and_summary (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_send (
-      &f,
-      (InfJobEvent){ .type = INF_JOB_EVENT_PROGRESS, .fraction = 0.25, .text = "adding\033[2J\n" });
+  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_REPORTED,
+                                       .report.fraction = 0.25,
+                                       .report.step = "adding\033[2J\n" });
   g_assert_cmpfloat (f.job->progress, ==, 0.25);
   g_assert_cmpstr (inf_job_get_progress_text (f.job), ==, "adding [2J");
-  job_fixture_emit_text (&f, INF_JOB_EVENT_SUMMARY, NULL, 0, "sum has 7 digits");
+  job_fixture_send (&f,
+                    (InfJobEvent){ INF_JOB_EVENT_REPORTED, .report.summary = "sum has 7 digits" });
   g_assert_cmpstr (f.job->summary, ==, "sum has 7 digits");
 }
 
@@ -128,8 +133,8 @@ test_reports_answer_and_usage (void)
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
   g_assert_cmpfloat (f.job->progress, ==, -1);
-  job_fixture_send (&f,
-                    (InfJobEvent){ .type = INF_JOB_EVENT_USAGE, .host = &oak, .cpu_milli = 1900 });
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_USAGE, .host = &oak, .usage.cpu_milli = 1900 });
   g_assert_cmpint (inf_job_get_host (f.job, &oak)->cpu_milli, ==, 1900);
   for (guint i = 1; i <= 2; i++)
     {
@@ -137,7 +142,8 @@ test_reports_answer_and_usage (void)
       job_fixture_emit (&f, INF_JOB_EVENT_USAGE, "oak");
       g_assert_cmpint (inf_job_get_host (f.job, &oak)->is_idle, ==, i == 2);
     }
-  job_fixture_emit_text (&f, INF_JOB_EVENT_ANSWER, NULL, 0, "5050 Sum of 100 integers");
+  job_fixture_send (
+      &f, (InfJobEvent){ INF_JOB_EVENT_REPORTED, .report.answer = "5050 Sum of 100 integers" });
   f.now_us += G_USEC_PER_SEC;
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
   g_assert_cmpint (inf_job_get_host (f.job, &oak)->cpu_milli, ==, -1);
@@ -156,9 +162,10 @@ assert_exit_reason (int status, const char *words, InfError code, const char *re
 
   job_fixture_init (&f, 2, 3, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_send (
-      &f, (InfJobEvent){
-              .type = INF_JOB_EVENT_PROGRAM_EXITED, .round = 1, .status = status, .text = words });
+  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
+                                       .round = 1,
+                                       .exit.wait_status = status,
+                                       .exit.detail = words });
   assert_actions (f.actions, "stop-meter oak ash, collect oak ash");
   job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "oak");
   job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash");
@@ -193,7 +200,7 @@ test_has_no_exit_status_until_the_program_exits (void)
   g_assert_cmpint (f.job->exit_status, ==, -1);
 
   /* A retry discards the status of the failed attempt. */
-  job_fixture_emit (&f, INF_JOB_EVENT_LINK_LOST, "oak");
+  job_fixture_lose (&f, INF_JOB_LOSS_UNREACHABLE, "oak", NULL);
   job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
   g_assert_cmpint (f.job->exit_status, ==, 0);
   job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
@@ -318,11 +325,9 @@ test_host_that_stopped_the_job_gives_its_outputs (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_emit_text (&f, INF_JOB_EVENT_HOST_STOPPED, "oak", INF_ERROR_REFUSED, "paused");
+  job_fixture_lose (&f, INF_JOB_LOSS_STOPPED, "oak", "paused");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL), "collect oak ash");
-  assert_actions (
-      job_fixture_emit_text (&f, INF_JOB_EVENT_HOST_STOPPED, "oak", INF_ERROR_REFUSED, "paused"),
-      "");
+  assert_actions (job_fixture_lose (&f, INF_JOB_LOSS_STOPPED, "oak", "paused"), "");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash"), "");
   assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "oak"), "settle oak ash");
   job_fixture_advance (&f, INF_JOB_FAILED);
@@ -387,8 +392,9 @@ test_failed_job_keeps_its_own_reason (void)
 
   job_fixture_init (&f, 2, 0, FALSE);
   job_fixture_advance (&f, INF_JOB_RUNNING);
-  job_fixture_send (
-      &f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED, .round = 1, .status = 7 << 8 });
+  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED,
+                                       .round = 1,
+                                       .exit.wait_status = 7 << 8 });
   job_fixture_advance (&f, INF_JOB_SAVING);
   job_fixture_emit_text (&f, INF_JOB_EVENT_SAVE_FAILED, NULL, INF_ERROR_FAILED, disk_full_error);
   assert_state (&f, "failed");
