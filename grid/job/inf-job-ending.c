@@ -552,10 +552,12 @@ handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJob
       host->lease = INF_JOB_LEASE_CLOSED;
       if (transition->job->is_metered)
         host->spent_ucredits = event->paid_ucredits;
-      /* The host's last report can be seconds old, but its bill covers the whole run. */
+      /* The host's last report can be seconds old, but its bill covers the whole run. A bill for
+       * more time than has passed must stay visible as such. */
       if (host->run_us > 0 && host->price_ucredits > 0 && event->paid_ucredits > 0)
-        host->run_us
-            = (gint64)((double)event->paid_ucredits * G_USEC_PER_SEC / host->price_ucredits);
+        host->run_us = (gint64)MIN (
+            (double)event->paid_ucredits * G_USEC_PER_SEC / host->price_ucredits,
+            MAX (transition->unix_us - transition->job->steps[INF_JOB_RUNNING].began_unix_us, 0));
     }
   else if (event->type == INF_JOB_EVENT_SETTLE_FAILED)
     abandon (transition, host);

@@ -68,6 +68,8 @@ test_counts_spent_credits (void)
       &f, (InfJobEvent){
               .type = INF_JOB_EVENT_SETTLED, .round = 1, .host = &oak, .paid_ucredits = 35 });
   g_assert_cmpuint (inf_job_get_spent_ucredits (f.job), ==, 65);
+  /* The bill is for 3.5 s, which is longer than the job has existed. */
+  g_assert_cmpint (inf_job_get_host (f.job, &oak)->run_us, <, f.now_us);
 }
 
 static void
