@@ -90,7 +90,7 @@ const char *const inf_program_kind_names[] = { "builtin", "own", "installed", NU
 #define N_INTERNAL (N_STORED_ONLY + 4)
 
 static const InfField fields[] = {
-  { "sha256", INF_FIXED_BYTES (InfJobSpec, object.sha256) },
+  { "sha256", INF_FIXED_BYTES (InfJobSpec, object.id.bytes) },
   { "size-bytes", INF_UINT64 (InfJobSpec, object.size_bytes) },
   { "software", INF_DICTIONARY (InfJobSpec, software), .flags = INF_FIELD_NULLABLE },
   { "script-notice", INF_STRING (InfJobSpec, script_notice), .flags = UNSET },
@@ -416,18 +416,4 @@ gboolean
 inf_job_spec_can_add_software (const InfJobSpec *spec)
 {
   return spec->kind == INF_PROGRAM_OWN && !spec->no_software && !spec->image;
-}
-
-/**
- * inf_job_object_is_known:
- *
- * Returns: whether the content has been hashed
- */
-gboolean
-inf_job_object_is_known (const InfJobObject *object)
-{
-  for (guint i = 0; i < sizeof object->sha256; i++)
-    if (object->sha256[i] != 0)
-      return TRUE;
-  return FALSE;
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "common/inf-sha256.h"
+#include "common/inf-object.h"
 #include "common/record/inf-record.h"
 
 #define INF_JOB_SPEC_MAX_ARGS 256
@@ -33,17 +33,6 @@ typedef enum
   INF_PROGRAM_OWN,
   INF_PROGRAM_INSTALLED,
 } InfProgramKind;
-
-/**
- * InfJobObject:
- *
- * A file identified by the SHA-256 of its content. All zero until the file has been hashed.
- */
-typedef struct
-{
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
-  guint64 size_bytes;
-} InfJobObject;
 
 /**
  * InfJobInput:
@@ -130,7 +119,7 @@ typedef struct
   char *activate;       /* consumed by inf_activation_put() */
   gboolean needs_stdin; /* the job fails if its standard input, which is not stored, is lost */
   gboolean is_attached; /* the job pays as it goes, and ends if its submitter is away */
-  InfJobObject object;  /* the program's content, once known; zero if it is installed */
+  InfObject object;     /* the program's content, once known; zero if it is installed */
   GVariant *software;   /* from inf_software_summarize(), if the job has a software environment */
 } InfJobSpec;
 
@@ -160,7 +149,6 @@ guint64 inf_job_spec_get_memory_bytes (const InfJobSpec *spec, guint slots);
 gboolean inf_job_spec_is_one_process (const InfJobSpec *spec);
 gboolean inf_job_spec_uses_host_software (const InfJobSpec *spec);
 gboolean inf_job_spec_can_add_software (const InfJobSpec *spec);
-gboolean inf_job_object_is_known (const InfJobObject *object);
 
 /* inf-job-spec-paths.c */
 char *inf_job_spec_base_name (const InfJobSpec *spec);

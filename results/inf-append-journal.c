@@ -18,7 +18,7 @@ typedef struct
   char *directory; /* the destination, without symbolic links */
   guint64 inode;   /* of that directory */
   char *path;
-  InfJobObject content; /* the whole file, including the job's part */
+  InfObject content; /* the whole file, including the job's part */
   gboolean is_pending;
 } Entry;
 
@@ -34,7 +34,7 @@ static const InfField entry_fields[] = {
   { "directory", INF_FILENAME (Entry, directory) },
   { "inode", INF_UINT64 (Entry, inode) },
   { "path", INF_STRING (Entry, path) },
-  { "content", INF_RECORD (Entry, content, inf_job_object_type) },
+  { "content", INF_RECORD (Entry, content, inf_object_type) },
   { "pending", INF_BOOLEAN (Entry, is_pending) },
 };
 static const InfRecordType entry_type = { "appended file", INF_FIELDS (Entry, entry_fields) };
@@ -103,7 +103,7 @@ inf_append_journal_has (const InfAppendJournal *journal, const char *directory, 
       if (g_str_equal (entry->path, path)
           && (g_str_equal (entry->directory, directory)
               || (entry->inode == read_inode (directory)
-                  && inf_result_file_extends (fd, entry->content.sha256,
+                  && inf_result_file_extends (fd, entry->content.id.bytes,
                                               entry->content.size_bytes))))
         return TRUE;
     }
@@ -117,7 +117,7 @@ inf_append_journal_add (InfAppendJournal *journal, const char *directory, const 
 {
   Entry entry = { (char *)directory, read_inode (directory), (char *)path, .is_pending = TRUE };
 
-  if (!inf_sparse_copy (staged_fd, -1, G_MAXUINT64, NULL, entry.content.sha256,
+  if (!inf_sparse_copy (staged_fd, -1, G_MAXUINT64, NULL, entry.content.id.bytes,
                         &entry.content.size_bytes, error))
     return FALSE;
   inf_record_list_add (journal->entries, &entry_type, &entry);

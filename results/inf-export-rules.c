@@ -93,7 +93,7 @@ is_hidden (const InfExportFacts *facts)
 
   for (char **name = components; *name; name++)
     {
-      gboolean is_folder = name[1] || facts->kind == INF_LISTED_DIRECTORY;
+      gboolean is_folder = name[1] || facts->kind == INF_ENTRY_DIRECTORY;
 
       if (!inf_output_filter_allows (facts->manifest->output_patterns, facts->job_path, *name)
           && !inf_output_filter_allows (facts->names, facts->job_path, *name)
@@ -146,8 +146,8 @@ inf_export_decide (const InfExportFacts *facts)
   const InfResultManifest *manifest = facts->manifest;
   const char *path = facts->path;
   const InfResultManifestInput *input = inf_result_manifest_find_input (manifest, path);
-  gboolean is_link = facts->kind == INF_LISTED_LINK;
-  gboolean is_directory = facts->kind == INF_LISTED_DIRECTORY;
+  gboolean is_link = facts->kind == INF_ENTRY_LINK;
+  gboolean is_directory = facts->kind == INF_ENTRY_DIRECTORY;
   gboolean is_named
       = facts->is_requested
         || inf_output_filter_names_exactly (manifest->output_patterns, facts->job_path);
@@ -182,7 +182,7 @@ inf_export_decide (const InfExportFacts *facts)
   /* An identical file proves nothing about a new part: another job may have added the same. */
   if (facts->local == INF_LOCAL_SAME && !has_new_part)
     {
-      if (is_refused || is_withheld || facts->kind != INF_LISTED_FILE)
+      if (is_refused || is_withheld || facts->kind != INF_ENTRY_FILE)
         return leave (INF_EXPORT_NO_NOTE);
       if (write.is_executable && !facts->local_is_executable)
         return write;

@@ -35,7 +35,7 @@ typedef struct
 
   const char *path;
   const char *job_path;
-  InfListedKind kind;
+  InfEntryKind kind;
   guint64 size_bytes;
   char magic[4];
   gboolean is_executable;

@@ -163,7 +163,7 @@ inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir
                      GError **error)
 {
   static gint counter = 0;
-  gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
+  gboolean is_directory = output->kind == INF_ENTRY_DIRECTORY;
   g_autofree char *path = g_strconcat (output->path, is_directory ? "/" : NULL, NULL);
   const char *base;
   inf_autofd int parent = open_parent (dir_fd, path, TRUE, &base);
@@ -179,7 +179,7 @@ inf_result_file_put (const InfResultManifestOutput *output, int from_fd, int dir
   g_autofree char *temporary = g_strdup_printf (INF_JOB_PATH_OWN_PREFIX "%d-%d", (int)getpid (),
                                                 g_atomic_int_add (&counter, 1));
   gboolean ok
-      = output->kind == INF_LISTED_FILE
+      = output->kind == INF_ENTRY_FILE
             ? put_file (output, from_fd, parent, temporary, copy, error)
             : symlinkat (output->target, parent, temporary) == 0
                   || inf_error_set_errno (error, inf_error_code_for_read (errno),
@@ -293,7 +293,7 @@ inf_result_file_set_directory_time (int dir_fd, const char *path, gint64 mtime_u
 InfResultCheck
 inf_result_file_check_special (const InfResultManifestOutput *output, int dir_fd)
 {
-  gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
+  gboolean is_directory = output->kind == INF_ENTRY_DIRECTORY;
   g_autofree char *path = g_strconcat (output->path, is_directory ? "/" : NULL, NULL);
   char target[PATH_MAX];
   const char *base;
@@ -328,7 +328,7 @@ inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error)
   for (guint i = 0; i < outputs->len && ok; i++)
     {
       const InfResultManifestOutput *output = outputs->pdata[i];
-      if (output->kind != INF_LISTED_FILE)
+      if (output->kind != INF_ENTRY_FILE)
         continue;
       int fd = inf_result_file_open (dir_fd, output->path, error);
       if (fd < 0)

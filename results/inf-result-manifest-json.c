@@ -178,9 +178,9 @@ read_record (const InfRecordType *type, JsonNode *node, GError **error)
   gboolean is_valid = object || inf_field_reject (error, "it must be a JSON object");
 
   if (object && type == inf_result_output_types)
-    type += json_object_has_member (object, "link")        ? INF_LISTED_LINK
-            : json_object_has_member (object, "directory") ? INF_LISTED_DIRECTORY
-                                                           : INF_LISTED_FILE;
+    type += json_object_has_member (object, "link")        ? INF_ENTRY_LINK
+            : json_object_has_member (object, "directory") ? INF_ENTRY_DIRECTORY
+                                                           : INF_ENTRY_FILE;
   gpointer record = inf_record_new (type);
   for (const InfField *field = type->fields; is_valid && field < type->fields + type->n_fields;
        field++)

@@ -77,7 +77,7 @@ pack_directory (const InfField *field, gconstpointer member)
 static gboolean
 unpack_directory (const InfField *field, gpointer member, GVariant *value, GError **error)
 {
-  *(InfListedKind *)member = INF_LISTED_DIRECTORY;
+  *(InfEntryKind *)member = INF_ENTRY_DIRECTORY;
   return TRUE;
 }
 
@@ -133,7 +133,7 @@ check_link (gpointer record, GError **error)
 {
   Output *output = record;
 
-  output->kind = INF_LISTED_LINK;
+  output->kind = INF_ENTRY_LINK;
   return inf_link_target_is_safe (output->path, output->target)
          || inf_field_reject (error, "'link' must stay within the result");
 }
@@ -146,10 +146,10 @@ clear_target (gpointer record)
 }
 
 const InfRecordType inf_result_output_types[] = {
-  [INF_LISTED_FILE] = { "output", INF_FIELDS (Output, file_fields), .clear = clear_target },
-  [INF_LISTED_DIRECTORY]
+  [INF_ENTRY_FILE] = { "output", INF_FIELDS (Output, file_fields), .clear = clear_target },
+  [INF_ENTRY_DIRECTORY]
   = { "output", INF_FIELDS (Output, directory_fields), .clear = clear_target },
-  [INF_LISTED_LINK] = { "output", INF_FIELDS (Output, link_fields), .check = check_link },
+  [INF_ENTRY_LINK] = { "output", INF_FIELDS (Output, link_fields), .check = check_link },
 };
 
 static const InfField missing_fields[] = {
@@ -391,7 +391,7 @@ inf_result_manifest_add_output (InfResultManifest *manifest, const char *path,
     output = manifest->outputs->pdata[index];
   else
     {
-      output = inf_record_new (&inf_result_output_types[INF_LISTED_FILE]);
+      output = inf_record_new (&inf_result_output_types[INF_ENTRY_FILE]);
       set_string (&output->path, path);
       g_ptr_array_insert (manifest->outputs, (int)index, output);
     }

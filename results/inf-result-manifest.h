@@ -55,7 +55,7 @@ typedef struct
 {
   char *path;
   InfPeerId host;
-  InfListedKind kind;
+  InfEntryKind kind;
   guint8 sha256[INF_SHA256_SIZE_BYTES];
   guint64 size_bytes;
   gboolean is_executable;
@@ -144,8 +144,8 @@ typedef struct
   guint64 n_scratch;
 } InfResultManifest;
 
-/* The fields of manifest.json. Those of an output depend on its #InfListedKind. */
-extern const InfRecordType inf_result_manifest_type, inf_result_output_types[INF_LISTED_LINK + 1];
+/* The fields of manifest.json. Those of an output depend on its #InfEntryKind. */
+extern const InfRecordType inf_result_manifest_type, inf_result_output_types[INF_ENTRY_LINK + 1];
 
 InfResultManifest *inf_result_manifest_new (const char *job_id, const char *job_name,
                                             const char *state, const char *program);

@@ -88,7 +88,7 @@ inf_result_notice_add_outside (GString *notice, const InfResultManifest *manifes
     {
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
 
-      if (output->kind != INF_LISTED_DIRECTORY
+      if (output->kind != INF_ENTRY_DIRECTORY
           && inf_job_path_is_outside (inf_result_path_get_job_path (output->path)))
         g_ptr_array_add (paths, output->path);
     }
@@ -117,7 +117,7 @@ has_match (const InfResultManifest *manifest, const char *pattern)
     {
       const InfResultManifestOutput *output = manifest->outputs->pdata[i];
 
-      if (output->kind != INF_LISTED_DIRECTORY
+      if (output->kind != INF_ENTRY_DIRECTORY
           && inf_job_pattern_matches (pattern, inf_result_path_get_job_path (output->path)))
         return TRUE;
     }

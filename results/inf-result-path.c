@@ -39,7 +39,7 @@ is_free (const InfResultManifest *manifest, const char *path)
     {
       *slash = '\0';
       const InfResultManifestOutput *output = inf_result_manifest_find_output (manifest, above);
-      if (output && output->kind != INF_LISTED_DIRECTORY)
+      if (output && output->kind != INF_ENTRY_DIRECTORY)
         return FALSE;
     }
   return TRUE;
@@ -80,7 +80,7 @@ inf_result_path_choose (const InfResultManifest *manifest, const InfResultManife
 
 /* Returns: (transfer full): the job path that the link @file points to */
 static char *
-resolve_link (const InfListedFile *file)
+resolve_link (const InfTreeEntry *file)
 {
   g_autofree char *absolute = inf_link_get_destination (file->path, file->target);
 
@@ -132,7 +132,7 @@ locate (const InfResultManifest *manifest, const InfResultManifestHost *host, co
  */
 char *
 inf_result_path_retarget (const InfResultManifest *manifest, const InfResultManifestHost *host,
-                          const InfListedFile *link, const char *link_path)
+                          const InfTreeEntry *link, const char *link_path)
 {
   g_autofree char *job_path = resolve_link (link);
   g_autofree char *result_path = locate (manifest, host, job_path);
@@ -145,7 +145,7 @@ inf_result_path_retarget (const InfResultManifest *manifest, const InfResultMani
 /* Moves the symbolic link @link from @pending to @ordered. If its target leads through another
  * link in @pending, that link is moved first. */
 static void
-order_link (InfListedFile *link, guint depth, GHashTable *pending, GPtrArray *ordered)
+order_link (InfTreeEntry *link, guint depth, GHashTable *pending, GPtrArray *ordered)
 {
   if (!g_hash_table_remove (pending, link->path))
     return;
@@ -153,7 +153,7 @@ order_link (InfListedFile *link, guint depth, GHashTable *pending, GPtrArray *or
   for (char *end = path + strlen (path); end && depth < MAX_LINK_DEPTH; end = strrchr (path, '/'))
     {
       *end = '\0';
-      InfListedFile *next = g_hash_table_lookup (pending, path);
+      InfTreeEntry *next = g_hash_table_lookup (pending, path);
       if (next)
         order_link (next, depth + 1, pending, ordered);
     }
@@ -163,7 +163,7 @@ order_link (InfListedFile *link, guint depth, GHashTable *pending, GPtrArray *or
 /**
  * inf_result_path_order_links_last:
  *
- * Returns: (transfer container) (element-type InfListedFile): the entries of @list, with each link
+ * Returns: (transfer container) (element-type InfTreeEntry): the entries of @list, with each link
  *   after the entry that it points to
  */
 GPtrArray *
@@ -174,10 +174,10 @@ inf_result_path_order_links_last (const InfFileList *list)
 
   for (guint i = 0; i < list->files->len; i++)
     {
-      InfListedFile *file = list->files->pdata[i];
+      InfTreeEntry *file = list->files->pdata[i];
 
-      if (file->kind == INF_LISTED_LINK)
-        g_hash_table_insert (pending, file->path, file);
+      if (file->kind == INF_ENTRY_LINK)
+        g_hash_table_insert (pending, (char *)file->path, file);
       else
         g_ptr_array_add (ordered, file);
     }
@@ -292,7 +292,7 @@ inf_result_path_restore (const InfResultManifest *manifest, GPtrArray *outputs)
     {
       const InfResultManifestOutput *stored = manifest->outputs->pdata[i];
 
-      if (stored->kind == INF_LISTED_LINK)
+      if (stored->kind == INF_ENTRY_LINK)
         restore_target (manifest, placed, outputs->pdata[i], stored->path);
     }
 }

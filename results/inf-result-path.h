@@ -12,7 +12,7 @@ gboolean inf_result_path_is_reserved (const char *path);
 char *inf_result_path_choose (const InfResultManifest *manifest, const InfResultManifestHost *host,
                               const char *path);
 char *inf_result_path_retarget (const InfResultManifest *manifest,
-                                const InfResultManifestHost *host, const InfListedFile *link,
+                                const InfResultManifestHost *host, const InfTreeEntry *link,
                                 const char *link_path);
 GPtrArray *inf_result_path_order_links_last (const InfFileList *list);
 const char *inf_result_path_get_job_path (const char *path);

@@ -72,13 +72,13 @@ static gboolean
 begin_output (Archiving *archiving, const InfResultManifestOutput *output, GError **error)
 {
   static const mode_t types[] = {
-    [INF_LISTED_FILE] = AE_IFREG,
-    [INF_LISTED_DIRECTORY] = AE_IFDIR,
-    [INF_LISTED_LINK] = AE_IFLNK,
+    [INF_ENTRY_FILE] = AE_IFREG,
+    [INF_ENTRY_DIRECTORY] = AE_IFDIR,
+    [INF_ENTRY_LINK] = AE_IFLNK,
   };
   struct archive_entry *entry = archive_entry_new ();
   g_autofree char *name = g_build_filename (archiving->manifest->job_name, output->path, NULL);
-  gboolean is_plain = output->kind == INF_LISTED_FILE && !output->is_executable;
+  gboolean is_plain = output->kind == INF_ENTRY_FILE && !output->is_executable;
   struct timespec mtime = inf_file_time_to_timespec (output->mtime_unix_ns);
   int status;
 
@@ -156,7 +156,7 @@ add_parents (Archiving *archiving, const char *path, const char *previous, GErro
   for (const char *slash = strchr (path, '/'); slash; slash = strchr (slash + 1, '/'))
     {
       g_autofree char *parent = g_strndup (path, (gsize)(slash - path));
-      InfResultManifestOutput directory = { .path = parent, .kind = INF_LISTED_DIRECTORY };
+      InfResultManifestOutput directory = { .path = parent, .kind = INF_ENTRY_DIRECTORY };
       struct stat info;
 
       if (strncmp (path, previous, strlen (parent) + 1) == 0
@@ -183,7 +183,7 @@ add_outputs (Archiving *archiving, GError **error)
       if (!add_parents (archiving, output->path, previous, error))
         return FALSE;
       previous = output->path;
-      if (output->kind != INF_LISTED_FILE)
+      if (output->kind != INF_ENTRY_FILE)
         {
           ok = begin_output (archiving, output, error);
           continue;

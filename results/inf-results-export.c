@@ -93,7 +93,7 @@ static gboolean
 is_identical (Export *export, InfResultManifestOutput output, const char *path, InfCopy *copy)
 {
   output.path = (char *)path;
-  if (output.kind != INF_LISTED_FILE)
+  if (output.kind != INF_ENTRY_FILE)
     return inf_result_file_check_special (&output, export->to_fd) == INF_RESULT_VERIFIED;
   inf_autofd int fd = inf_result_file_open (export->to_fd, path, NULL);
   return has_content (fd, output.sha256, output.size_bytes, copy);
@@ -105,13 +105,13 @@ is_as_sent (Export *export, const Item *item, int fd, InfCopy *copy)
 {
   const InfResultManifestInput *input = item->input;
 
-  if (!input || item->output.kind != (input->target ? INF_LISTED_LINK : INF_LISTED_FILE))
+  if (!input || item->output.kind != (input->target ? INF_ENTRY_LINK : INF_ENTRY_FILE))
     return FALSE;
   if (!input->target)
     return has_content (fd, input->sha256, input->size_bytes, copy);
-  return is_identical (
-      export, (InfResultManifestOutput){ .kind = INF_LISTED_LINK, .target = input->target },
-      input->path, copy);
+  return is_identical (export,
+                       (InfResultManifestOutput){ .kind = INF_ENTRY_LINK, .target = input->target },
+                       input->path, copy);
 }
 
 static void
@@ -135,7 +135,7 @@ decide (Export *export, Item *item, InfCopy *copy)
     facts->local = is_reachable ? INF_LOCAL_NOTHING : INF_LOCAL_BLOCKED;
   else if (is_identical (export, item->output, facts->path, copy))
     facts->local = INF_LOCAL_SAME;
-  else if (facts->kind == INF_LISTED_DIRECTORY || !(S_ISREG (mode) || S_ISLNK (mode)))
+  else if (facts->kind == INF_ENTRY_DIRECTORY || !(S_ISREG (mode) || S_ISLNK (mode)))
     facts->local = INF_LOCAL_BLOCKED;
   else
     facts->local = is_as_sent (export, item, fd, copy) ? INF_LOCAL_SENT : INF_LOCAL_DIFFERENT;
@@ -211,7 +211,7 @@ static gboolean
 copy_file (const InfResultManifestOutput *output, int from_dir_fd, const char *from_path,
            int to_dir_fd, InfCopy *copy, GError **error)
 {
-  if (output->kind != INF_LISTED_FILE)
+  if (output->kind != INF_ENTRY_FILE)
     return inf_result_file_put (output, -1, to_dir_fd, copy, error);
   inf_autofd int fd = inf_result_file_open (from_dir_fd, from_path, error);
   if (fd < 0)
@@ -362,7 +362,7 @@ move_into_place (Export *export, Item *item, int staging_fd)
   if (!is_to_be_written (item))
     return;
   output.path = beside ?: output.path;
-  if (output.kind != INF_LISTED_FILE)
+  if (output.kind != INF_ENTRY_FILE)
     inf_result_file_put (&output, -1, export->to_fd, NULL, &error);
   else if (!beside && has_changed (export, item))
     inf_error_set (&error, INF_ERROR_FAILED, "'%s' is being changed", output.path);
@@ -370,7 +370,7 @@ move_into_place (Export *export, Item *item, int staging_fd)
     inf_result_file_move (staging_fd, item->output.path, export->to_fd, output.path, &error);
   if (error)
     fail (export, item, error);
-  else if (action == INF_EXPORT_ACTION_WRITE && output.kind != INF_LISTED_LINK)
+  else if (action == INF_EXPORT_ACTION_WRITE && output.kind != INF_ENTRY_LINK)
     g_hash_table_insert (export->created, g_strdup (output.path), g_strdup (output.path));
   else if (beside && !export->report->first_beside)
     export->report->first_beside = g_steal_pointer (&beside);
@@ -409,7 +409,7 @@ write_links (Export *export, GPtrArray *items)
           Item *item = items->pdata[i];
           g_autofree char *target = NULL;
 
-          if (item->output.kind != INF_LISTED_LINK || item->facts.has_new_target
+          if (item->output.kind != INF_ENTRY_LINK || item->facts.has_new_target
               || !(target = resolve_link (export, &item->output)))
             continue;
           has_new = item->facts.has_new_target = TRUE;

@@ -132,10 +132,10 @@ inf_results_prepare (InfResults *results, const char *name, GError **error)
 }
 
 static gboolean
-is_same (const InfResultManifestOutput *output, const InfListedFile *file, const char *target)
+is_same (const InfResultManifestOutput *output, const InfTreeEntry *file, const char *target)
 {
   return output->kind == file->kind && output->size_bytes == file->object.size_bytes
-         && memcmp (output->sha256, file->object.sha256, sizeof output->sha256) == 0
+         && memcmp (output->sha256, file->object.id.bytes, sizeof output->sha256) == 0
          && g_strcmp0 (output->target, target) == 0;
 }
 
@@ -143,7 +143,7 @@ is_same (const InfResultManifestOutput *output, const InfListedFile *file, const
  *   at @result_path, or %NULL if @file is not a link */
 static char *
 dup_target (const InfResultManifest *manifest, const InfResultManifestHost *host,
-            const InfListedFile *file, const char *result_path)
+            const InfTreeEntry *file, const char *result_path)
 {
   return file->target ? inf_result_path_retarget (manifest, host, file, result_path) : NULL;
 }
@@ -152,13 +152,13 @@ dup_target (const InfResultManifest *manifest, const InfResultManifestHost *host
  * with the same path on several hosts are merged. */
 static gboolean
 has_already (const InfResultManifest *manifest, const InfResultManifestHost *host,
-             const InfListedFile *file)
+             const InfTreeEntry *file)
 {
   const InfResultManifestOutput *output = inf_result_manifest_find_output (manifest, file->path);
   g_autofree char *target = dup_target (manifest, host, file, file->path);
 
   return (output && is_same (output, file, target))
-         || (file->kind == INF_LISTED_DIRECTORY
+         || (file->kind == INF_ENTRY_DIRECTORY
              && inf_result_manifest_has_below (manifest, file->path));
 }
 
@@ -179,7 +179,7 @@ has_already (const InfResultManifest *manifest, const InfResultManifestHost *hos
  */
 gboolean
 inf_results_add (InfResults *results, const char *name, InfResultManifest *manifest,
-                 const InfResultManifestHost *host, const InfListedFile *file, int fd,
+                 const InfResultManifestHost *host, const InfTreeEntry *file, int fd,
                  gboolean is_verified, GError **error)
 {
   if (!inf_result_path_is_reserved (file->path) && has_already (manifest, host, file))
@@ -199,7 +199,7 @@ inf_results_add (InfResults *results, const char *name, InfResultManifest *manif
     .mtime_unix_ns = file->mtime_unix_ns,
     .verified_ctime_ns = is_verified ? inf_result_file_get_ctime_ns (fd) : 0,
   };
-  memcpy (output.sha256, file->object.sha256, sizeof output.sha256);
+  memcpy (output.sha256, file->object.id.bytes, sizeof output.sha256);
   inf_autofd int dir_fd = inf_results_open_folder (results, name, error);
   if (dir_fd < 0)
     return FALSE;
@@ -399,7 +399,7 @@ check_output (int dir_fd, const InfResultManifestOutput *output)
   guint8 sha256[INF_SHA256_SIZE_BYTES];
   guint64 size_bytes;
 
-  if (output->kind != INF_LISTED_FILE)
+  if (output->kind != INF_ENTRY_FILE)
     return inf_result_file_check_special (output, dir_fd);
   inf_autofd int fd = inf_result_file_open (dir_fd, output->path, NULL);
   if (fd < 0)

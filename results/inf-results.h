@@ -34,7 +34,7 @@ void inf_results_unref (InfResults *results);
 char *inf_results_get_path (InfResults *results, const char *name);
 char *inf_results_prepare (InfResults *results, const char *name, GError **error);
 gboolean inf_results_add (InfResults *results, const char *name, InfResultManifest *manifest,
-                          const InfResultManifestHost *host, const InfListedFile *file, int fd,
+                          const InfResultManifestHost *host, const InfTreeEntry *file, int fd,
                           gboolean is_verified, GError **error);
 gboolean inf_results_add_log (InfResults *results, const char *name, const char *path,
                               GError **error);

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "daemon/http/inf-http-server.h"
-#include "discovery/files/inf-object.h"
+#include "common/inf-object.h"
 
 /**
  * InfWebDownloads:

@@ -58,13 +58,10 @@ pin (InfResultWriter *self, const InfJobPart *part, const InfFileList *outputs)
     }
   for (guint i = 0; i < outputs->files->len; i++)
     {
-      const InfListedFile *file = outputs->files->pdata[i];
-      InfObjectId id;
+      const InfTreeEntry *file = outputs->files->pdata[i];
 
-      if (file->kind != INF_LISTED_FILE)
-        continue;
-      memcpy (id.bytes, file->object.sha256, sizeof id.bytes);
-      inf_store_pins_add (pins, &id);
+      if (file->kind == INF_ENTRY_FILE)
+        inf_store_pins_add (pins, &file->object.id);
     }
   /* After a crash, the job store may still name the previous copy. */
   if (replaced)
@@ -263,8 +260,8 @@ classify_outputs (const InfJobSpec *spec, const InfFileList *outputs, GBytes *st
   gboolean has_checkpoint = FALSE;
 
   for (guint i = 0; i < outputs->files->len; i++)
-    has_checkpoint |= inf_job_spec_is_checkpoint_file (
-        spec, ((InfListedFile *)outputs->files->pdata[i])->path);
+    has_checkpoint
+        |= inf_job_spec_is_checkpoint_file (spec, ((InfTreeEntry *)outputs->files->pdata[i])->path);
   for (guint i = 0; i < outputs->removed->len; i++)
     has_checkpoint |= inf_job_spec_is_checkpoint_file (spec, outputs->removed->pdata[i]);
   if (!has_checkpoint)
@@ -312,8 +309,8 @@ describe_job (InfJob *job)
 
   manifest->reason = state == INF_JOB_DONE ? NULL : g_strdup (job->reason);
   manifest->summary = g_strdup (job->summary);
-  if (inf_job_object_is_known (&spec->object))
-    manifest->program_sha256 = inf_sha256_to_hex (spec->object.sha256);
+  if (inf_object_is_known (&spec->object))
+    manifest->program_sha256 = inf_sha256_to_hex (spec->object.id.bytes);
   g_strfreev (manifest->args);
   manifest->args = g_strdupv (spec->args);
   g_strfreev (manifest->output_patterns);
@@ -376,21 +373,19 @@ writing_free (gpointer data)
 }
 
 static gboolean
-add_output (Writing *writing, const InfResultManifestHost *host, const InfListedFile *file,
+add_output (Writing *writing, const InfResultManifestHost *host, const InfTreeEntry *file,
             GError **error)
 {
-  InfObjectId id;
   guint64 size;
   inf_autofd int fd = -1;
 
-  memcpy (id.bytes, file->object.sha256, sizeof id.bytes);
-  if (file->kind == INF_LISTED_FILE
-      && (fd = inf_store_open_object (writing->store, &id, &size, error)) < 0)
+  if (file->kind == INF_ENTRY_FILE
+      && (fd = inf_store_open_object (writing->store, &file->object.id, &size, error)) < 0)
     {
       g_prefix_error (error, "%s: ", file->path);
       return FALSE;
     }
-  gboolean is_verified = fd >= 0 && inf_store_is_verified (writing->store, &id, fd);
+  gboolean is_verified = fd >= 0 && inf_store_is_verified (writing->store, &file->object.id, fd);
   return inf_results_add (writing->results, writing->manifest->job_name, writing->manifest, host,
                           file, fd, is_verified, error);
 }
@@ -419,7 +414,7 @@ add_outputs (Writing *writing, const InfResultManifestHost *host, const InfJobPa
   g_autoptr (GPtrArray) files = inf_result_path_order_links_last (outputs);
   for (guint i = 0; i < files->len; i++)
     {
-      const InfListedFile *file = files->pdata[i];
+      const InfTreeEntry *file = files->pdata[i];
 
       if (GPOINTER_TO_UINT (g_hash_table_lookup (writing->rounds, file->path)) > part->round)
         continue;
@@ -464,10 +459,10 @@ add_inputs (Writing *writing)
     writing->manifest->program_path = g_strdup (snapshot->program_path);
   for (guint i = 0; i < snapshot->files->files->len; i++)
     {
-      const InfListedFile *file = snapshot->files->files->pdata[i];
+      const InfTreeEntry *file = snapshot->files->files->pdata[i];
 
-      if (file->kind != INF_LISTED_DIRECTORY)
-        inf_result_manifest_add_input (writing->manifest, file->path, file->object.sha256,
+      if (file->kind != INF_ENTRY_DIRECTORY)
+        inf_result_manifest_add_input (writing->manifest, file->path, file->object.id.bytes,
                                        file->object.size_bytes)
             ->target
             = g_strdup (file->target);
@@ -551,14 +546,14 @@ count_space (const Writing *writing)
 
       for (guint k = 0; wanted && k < wanted->files->len; k++)
         {
-          const InfListedFile *file = wanted->files->pdata[k];
-          g_autofree char *hash = inf_sha256_to_hex (file->object.sha256);
+          const InfTreeEntry *file = wanted->files->pdata[k];
+          g_autofree char *hash = inf_sha256_to_hex (file->object.id.bytes);
 
-          if (file->kind != INF_LISTED_FILE
+          if (file->kind != INF_ENTRY_FILE
               || !g_hash_table_add (seen, g_strconcat (hash, file->path, NULL)))
             continue;
-          inf_autofd int fd = inf_store_open_object (
-              writing->store, (const InfObjectId *)file->object.sha256, &size_bytes, NULL);
+          inf_autofd int fd
+              = inf_store_open_object (writing->store, &file->object.id, &size_bytes, NULL);
           total_bytes += inf_result_file_count_space (fd);
         }
     }

@@ -112,9 +112,9 @@ list_inputs (const InfJobSpec *spec, const InfInputScan *scan)
                    g_new0 (InfInputView, 1));
   for (guint i = 0; i < scan->files->files->len; i++)
     {
-      const InfListedFile *file = scan->files->files->pdata[i];
+      const InfTreeEntry *file = scan->files->files->pdata[i];
 
-      if (file->kind == INF_LISTED_FILE)
+      if (file->kind == INF_ENTRY_FILE)
         count_file (amounts, g_hash_table_lookup (scan->sources, file->path),
                     file->object.size_bytes);
     }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/files/inf-object.h"
+#include "common/inf-object.h"
 
 /* Large objects (files identified by their SHA-256 hash) are transferred in chunks of this size.
  *

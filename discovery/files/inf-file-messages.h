@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/files/inf-object.h"
+#include "common/inf-object.h"
 #include "discovery/rpc/inf-rpc.h"
 
 #define INF_FILE_NAME_MAX_BYTES 255

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/inf-copy.h"
-#include "discovery/files/inf-object.h"
+#include "common/inf-object.h"
 
 #include <gio/gio.h>
 

@@ -25,10 +25,10 @@ locate (InfLeaseDir *dir, const char *name)
 }
 
 static gboolean
-link_object (InfStore *store, const InfJobObject *object, int dir_fd, GHashTable *names)
+link_object (InfStore *store, const InfObject *object, int dir_fd, GHashTable *names)
 {
-  g_autofree char *from = inf_store_get_path (store, (const InfObjectId *)object->sha256);
-  char *name = inf_sha256_to_hex (object->sha256);
+  g_autofree char *from = inf_store_get_path (store, &object->id);
+  char *name = inf_sha256_to_hex (object->id.bytes);
 
   g_hash_table_add (names, name);
   return linkat (AT_FDCWD, from, dir_fd, name, 0) == 0 || errno == EEXIST;
@@ -55,9 +55,9 @@ inf_checkpoint_dir_save (InfLeaseDir *dir, InfStore *store, const InfCheckpointF
 
   for (guint i = 0; is_linked && i < files->list->files->len; i++)
     {
-      const InfListedFile *file = files->list->files->pdata[i];
+      const InfTreeEntry *file = files->list->files->pdata[i];
 
-      is_linked = file->kind != INF_LISTED_FILE || link_object (store, &file->object, fd, names);
+      is_linked = file->kind != INF_ENTRY_FILE || link_object (store, &file->object, fd, names);
     }
   if (!is_linked || fsync (fd) != 0)
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot save the checkpoint");

@@ -18,9 +18,9 @@
 
 typedef struct
 {
-  InfListedFile *file; /* in the scan's list */
-  struct stat info;    /* of the version that @file describes */
-  int fd;              /* holds the read lease, or is -1 */
+  InfTreeEntry *file; /* in the scan's list */
+  struct stat info;   /* of the version that @file describes */
+  int fd;             /* holds the read lease, or is -1 */
 } Entry;
 
 static void
@@ -76,7 +76,7 @@ inf_checkpoint_fingerprint (InfFileList *list, GHashTable *skipped_paths)
 
   for (guint i = 0; i < list->files->len; i++)
     {
-      const InfListedFile *file = list->files->pdata[i];
+      const InfTreeEntry *file = list->files->pdata[i];
       const guint64 values[]
           = { file->kind, file->object.size_bytes, (guint64)file->mtime_unix_ns };
 
@@ -100,12 +100,12 @@ reuse (Entry *entry, const Entry *copied)
 }
 
 static gboolean
-add_file (InfCheckpointScan *scan, InfLeaseDir *dir, InfListedFile *file, GError **error)
+add_file (InfCheckpointScan *scan, InfLeaseDir *dir, InfTreeEntry *file, GError **error)
 {
   Entry *entry = g_new0 (Entry, 1);
 
   entry->file = file;
-  g_hash_table_insert (scan->entries, file->path, entry);
+  g_hash_table_insert (scan->entries, (char *)file->path, entry);
   int code = lock (entry, dir, &entry->info);
   if (code == EAGAIN)
     g_hash_table_add (scan->open_paths, g_strdup (file->path));
@@ -127,7 +127,7 @@ choose_versions (InfCheckpointScan *scan, const InfCheckpointScan *previous)
 {
   for (guint i = scan->list->files->len; i-- > 0;)
     {
-      const InfListedFile *file = scan->list->files->pdata[i];
+      const InfTreeEntry *file = scan->list->files->pdata[i];
       Entry *entry = g_hash_table_lookup (scan->entries, file->path);
       const Entry *copied = previous ? g_hash_table_lookup (previous->entries, file->path) : NULL;
       gboolean is_open = g_hash_table_contains (scan->open_paths, file->path);
@@ -171,9 +171,9 @@ inf_checkpoint_scan_new (InfLeaseDir *dir, char **patterns, const InfCheckpointS
     return NULL;
   for (guint i = 0; i < scan->list->files->len; i++)
     {
-      InfListedFile *file = scan->list->files->pdata[i];
+      InfTreeEntry *file = scan->list->files->pdata[i];
 
-      if (file->kind == INF_LISTED_FILE && !add_file (scan, dir, file, error))
+      if (file->kind == INF_ENTRY_FILE && !add_file (scan, dir, file, error))
         return NULL;
     }
   /* Two equal listings show that all the versions existed at the same time. */
@@ -192,21 +192,19 @@ static gboolean
 copy_file (Entry *entry, InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCopy *copy,
            GError **error)
 {
-  InfJobObject *object = &entry->file->object;
+  InfObject *object = &entry->file->object;
   struct stat info = entry->info;
-  InfObjectId id;
 
-  if (inf_job_object_is_known (object))
+  if (inf_object_is_known (object))
     {
-      inf_store_pins_add (pins, (const InfObjectId *)object->sha256);
+      inf_store_pins_add (pins, &object->id);
       return TRUE;
     }
   if ((entry->fd >= 0 || lock (entry, dir, &info) == 0) && has_same_content (&info, &entry->info))
     {
-      if (!inf_store_add_fd (store, entry->fd, copy, &id, &object->size_bytes, error))
+      if (!inf_store_add_fd (store, entry->fd, copy, &object->id, &object->size_bytes, error))
         return FALSE;
-      inf_store_pins_take (pins, &id);
-      memcpy (object->sha256, id.bytes, sizeof id.bytes);
+      inf_store_pins_take (pins, &object->id);
       /* The kernel lets a writer proceed after 45 s. */
       if (fstat (entry->fd, &info) == 0 && has_same_content (&info, &entry->info))
         return TRUE;

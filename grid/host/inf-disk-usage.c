@@ -319,8 +319,8 @@ inf_disk_usage_predict_overhead (const InfLeasePrepare *prepare)
 
   for (guint i = 0; i < files->len; i++)
     {
-      const InfListedFile *file = files->pdata[i];
-      guint64 content_bytes = file->kind == INF_LISTED_FILE ? file->object.size_bytes : 0;
+      const InfTreeEntry *file = files->pdata[i];
+      guint64 content_bytes = file->kind == INF_ENTRY_FILE ? file->object.size_bytes : 0;
 
       size_bytes += content_bytes > 0 ? -content_bytes % ENTRY_BYTES : ENTRY_BYTES;
       size_bytes += ENTRY_BYTES * count_new_parents (file->path, previous);

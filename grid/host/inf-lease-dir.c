@@ -45,7 +45,7 @@
 
 typedef struct
 {
-  const InfListedFile *file;
+  const InfTreeEntry *file;
   gint64 mtime_unix_ns; /* modification time, as rounded by this file system */
   char *target;         /* a link's target on disk */
 } Staged;
@@ -192,24 +192,22 @@ inf_lease_dir_get_program_path (const InfLeaseDir *dir)
 }
 
 static gboolean
-place_object (InfStore *store, const InfJobObject *object, const char *path, mode_t mode,
+place_object (InfStore *store, const InfObject *object, const char *path, mode_t mode,
               InfCopy *copy, GError **error)
 {
   gint64 timeout_us = (gint64)MIN (object->size_bytes / COPIED_BYTES_PER_US, MAX_MOVE_WAIT_US);
-  InfObjectId id;
   guint64 size;
 
-  memcpy (id.bytes, object->sha256, sizeof id.bytes);
   /* Executables are copied, never moved, because exec() fails while a download thread has the
    * file open for writing. */
   if (inf_object_is_chunked (object->size_bytes) && !(mode & 0111)
-      && inf_store_move_out (store, &id, path, timeout_us))
+      && inf_store_move_out (store, &object->id, path, timeout_us))
     {
       if (chmod (path, mode) == 0)
         return inf_copy_advance (copy, object->size_bytes, error);
       return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", path);
     }
-  inf_autofd int from = inf_store_open_object (store, &id, &size, error);
+  inf_autofd int from = inf_store_open_object (store, &object->id, &size, error);
   if (from < 0)
     return FALSE;
   inf_autofd int to = open (path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, mode);
@@ -251,7 +249,7 @@ check_canonical (const InfLeaseDir *dir, const char *job_path, GError **error)
 /* Creates one input file, directory or link in the job directory. No path can lead through a
  * symbolic link, because the job is not running yet and links are created last. */
 static gboolean
-place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCopy *copy,
+place_file (InfLeaseDir *dir, InfStore *store, const InfTreeEntry *file, InfCopy *copy,
             GError **error)
 {
   g_autofree char *path = locate (dir, file->path);
@@ -262,10 +260,10 @@ place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCop
 
   if (!check_canonical (dir, file->path, error))
     return FALSE;
-  if (g_mkdir_with_parents (file->kind == INF_LISTED_DIRECTORY ? path : parent, 0755) != 0
-      || (file->kind == INF_LISTED_LINK && symlink (target, path) != 0))
+  if (g_mkdir_with_parents (file->kind == INF_ENTRY_DIRECTORY ? path : parent, 0755) != 0
+      || (file->kind == INF_ENTRY_LINK && symlink (target, path) != 0))
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", file->path);
-  if (file->kind == INF_LISTED_FILE
+  if (file->kind == INF_ENTRY_FILE
       && !place_object (store, &file->object, path, file->mode | 0400, copy, error))
     return FALSE;
   /* Each path has its own inode, so files with the same content can have different times. */
@@ -273,7 +271,7 @@ place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCop
     return inf_error_set_errno (error, INF_ERROR_FAILED, "cannot create '%s'", file->path);
   const Staged staged
       = { file, inf_file_time_from_timespec (&info.st_mtim), g_steal_pointer (&target) };
-  g_hash_table_insert (dir->staged, file->path, g_memdup2 (&staged, sizeof staged));
+  g_hash_table_insert (dir->staged, (char *)file->path, g_memdup2 (&staged, sizeof staged));
   return TRUE;
 }
 
@@ -292,7 +290,7 @@ set_parent_times (InfLeaseDir *dir)
       const Staged *staged = g_hash_table_lookup (dir->staged, parent);
 
       /* A checkpoint file may have replaced the directory. */
-      if (!staged || staged->file->kind == INF_LISTED_DIRECTORY)
+      if (!staged || staged->file->kind == INF_ENTRY_DIRECTORY)
         inf_file_time_set (AT_FDCWD, path, *(gint64 *)mtime_unix_ns);
     }
 }
@@ -302,8 +300,8 @@ place_files (InfLeaseDir *dir, InfStore *store, gboolean are_links, InfCopy *cop
 {
   for (guint i = 0; i < dir->files->files->len; i++)
     {
-      const InfListedFile *file = dir->files->files->pdata[i];
-      if ((file->kind == INF_LISTED_LINK) == are_links
+      const InfTreeEntry *file = dir->files->files->pdata[i];
+      if ((file->kind == INF_ENTRY_LINK) == are_links
           && !place_file (dir, store, file, copy, error))
         return FALSE;
     }
@@ -321,8 +319,7 @@ place_program (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare
 
   if (is_own)
     {
-      InfListedFile *file
-          = inf_file_list_add (dir->program, prepare->program_path, INF_LISTED_FILE);
+      InfTreeEntry *file = inf_file_list_add (dir->program, prepare->program_path, INF_ENTRY_FILE);
       file->mode = 0755;
       file->object = prepare->program;
       file->mtime_unix_ns = prepare->program_mtime_unix_ns;
@@ -357,9 +354,9 @@ is_elsewhere (const InfLeaseDir *dir, const char *place)
 
   for (guint i = 0; i < dir->files->files->len; i++)
     {
-      const InfListedFile *file = dir->files->files->pdata[i];
+      const InfTreeEntry *file = dir->files->files->pdata[i];
 
-      if (file->kind == INF_LISTED_LINK && inf_path_get_below (job_path, file->path))
+      if (file->kind == INF_ENTRY_LINK && inf_path_get_below (job_path, file->path))
         return TRUE;
     }
   return !is_shared (dir, place);
@@ -388,11 +385,11 @@ encode_as_staged (const InfLeaseDir *dir, const InfFileList *list)
 
   for (guint i = 0; i < list->files->len; i++)
     {
-      InfListedFile file = *(InfListedFile *)list->files->pdata[i];
+      InfTreeEntry file = *(InfTreeEntry *)list->files->pdata[i];
       const Staged *staged = g_hash_table_lookup (dir->staged, file.path);
 
       file.mtime_unix_ns = staged->mtime_unix_ns;
-      inf_file_list_add_copy (copy, &file);
+      inf_tree_add (copy->files, &file);
     }
   return inf_file_list_encode (copy);
 }
@@ -418,12 +415,12 @@ note_staged (InfLeaseDir *dir, const InfFileList *list)
 {
   for (guint i = 0; i < list->files->len; i++)
     {
-      const InfListedFile *file = list->files->pdata[i];
+      const InfTreeEntry *file = list->files->pdata[i];
       const Staged staged
           = { file, file->mtime_unix_ns,
               file->target ? inf_link_target_from_list (dir->working_dir, file) : NULL };
 
-      g_hash_table_insert (dir->staged, file->path, g_memdup2 (&staged, sizeof staged));
+      g_hash_table_insert (dir->staged, (char *)file->path, g_memdup2 (&staged, sizeof staged));
     }
 }
 
@@ -474,7 +471,7 @@ inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *pr
   inf_set_string (&dir->working_dir, g_strdup (prepare->working_dir));
   inf_set_strv (&dir->shared_paths, g_strdupv (prepare->shared_paths));
   if (!make_directory (dir, dir->working_dir, error)
-      || (inf_job_object_is_known (&prepare->program)
+      || (inf_object_is_known (&prepare->program)
           && !place_program (dir, store, prepare, copy, error))
       || !place_files (dir, store, FALSE, copy, error) || !make_shared_paths (dir, prepare, error)
       || !place_files (dir, store, TRUE, copy, error))
@@ -511,7 +508,7 @@ typedef struct
   InfStorePins *pins;
   InfCopy *copy;
   InfFileList *files;
-  GHashTable *found;      /* InfListedFile of each input that still exists */
+  GHashTable *found;      /* InfTreeEntry of each input that still exists */
   gboolean is_incomplete; /* some entries were not examined */
   char **patterns;        /* selects the entries of a running job; otherwise NULL */
 } Walk;
@@ -522,20 +519,21 @@ static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const 
 /* Returns whether @file is an unchanged input, which does not count as an output. A new
  * modification time counts as a change. */
 static gboolean
-is_as_staged (const InfLeaseDir *dir, const InfListedFile *file)
+is_as_staged (const InfLeaseDir *dir, const InfTreeEntry *file)
 {
   const Staged *staged = g_hash_table_lookup (dir->staged, file->path);
 
   return staged && staged->file->kind == file->kind && staged->mtime_unix_ns == file->mtime_unix_ns
-         && memcmp (staged->file->object.sha256, file->object.sha256, sizeof file->object.sha256)
+         && memcmp (staged->file->object.id.bytes, file->object.id.bytes,
+                    sizeof file->object.id.bytes)
                 == 0;
 }
 
 static void
-list_file (Walk *walk, const InfListedFile *file)
+list_file (Walk *walk, const InfTreeEntry *file)
 {
   if (!is_as_staged (walk->dir, file))
-    inf_file_list_add_copy (walk->files, file);
+    inf_tree_add (walk->files->files, file);
 }
 
 /* Opens a file or directory that the job left, restoring permissions that the job removed. That
@@ -578,8 +576,8 @@ collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const 
       return FALSE;
     }
   inf_store_pins_take (walk->pins, &id);
-  InfListedFile file = { .path = (char *)path, .mode = info->st_mode & 0777 };
-  memcpy (file.object.sha256, id.bytes, sizeof id.bytes);
+  InfTreeEntry file = { .path = path, .mode = info->st_mode & 0777 };
+  file.object.id = id;
   file.object.size_bytes = size_bytes;
   file.mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim);
   list_file (walk, &file);
@@ -590,14 +588,14 @@ static void
 list_unhashed (Walk *walk, const char *path, const struct stat *info)
 {
   const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
-  const InfListedFile file = { .path = (char *)path,
-                               .mode = info->st_mode & 0777,
-                               .object.size_bytes = (guint64)info->st_size,
-                               .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
+  const InfTreeEntry file = { .path = path,
+                              .mode = info->st_mode & 0777,
+                              .object.size_bytes = (guint64)info->st_size,
+                              .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
 
   if (!staged || staged->mtime_unix_ns != file.mtime_unix_ns
       || staged->file->object.size_bytes != file.object.size_bytes)
-    inf_file_list_add_copy (walk->files, &file);
+    inf_tree_add (walk->files->files, &file);
 }
 
 static void
@@ -605,9 +603,9 @@ collect_link (Walk *walk, int dir_fd, const char *name, const char *place, const
               const struct stat *info)
 {
   const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
-  InfListedFile file = { .path = (char *)path,
-                         .kind = INF_LISTED_LINK,
-                         .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
+  InfTreeEntry file = { .path = path,
+                        .kind = INF_ENTRY_LINK,
+                        .mtime_unix_ns = inf_file_time_from_timespec (&info->st_mtim) };
   char target[PATH_MAX];
   gssize length = readlinkat (dir_fd, name, target, sizeof target - 1);
 
@@ -620,7 +618,7 @@ collect_link (Walk *walk, int dir_fd, const char *name, const char *place, const
                                 : NULL;
   file.target = listed;
   if (listed)
-    inf_file_list_add_copy (walk->files, &file);
+    inf_tree_add (walk->files->files, &file);
   else
     inf_file_list_add_missing (walk->files, path, INF_MISSING_OUTSIDE);
 }
@@ -635,7 +633,7 @@ examine_entry (Walk *walk, int dir_fd, const char *name, const char *path, struc
 
   if (fstatat (dir_fd, name, ret_info, AT_SYMLINK_NOFOLLOW) != 0)
     return FALSE;
-  if (staged && (!S_ISDIR (ret_info->st_mode) || staged->file->kind == INF_LISTED_DIRECTORY))
+  if (staged && (!S_ISDIR (ret_info->st_mode) || staged->file->kind == INF_ENTRY_DIRECTORY))
     g_hash_table_add (walk->found, (gpointer)staged->file);
   return TRUE;
 }
@@ -728,9 +726,9 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *place, GEr
         collected = collect_entry (walk, dirfd (stream), entry->d_name, place, error);
       }
   closedir (stream);
-  const InfListedFile self = { .path = (char *)path,
-                               .kind = INF_LISTED_DIRECTORY,
-                               .mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim) };
+  const InfTreeEntry self = { .path = path,
+                              .kind = INF_ENTRY_DIRECTORY,
+                              .mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim) };
   if (holds_working_dir || !is_selected (walk, path) || inf_is_placeholder (&info)
       || (is_empty && g_hash_table_contains (walk->dir->made, place)))
     return collected;
@@ -748,7 +746,7 @@ list_removed (Walk *walk)
 
   for (guint i = 0; inputs && !walk->is_incomplete && i < inputs->files->len; i++)
     {
-      const InfListedFile *file = inputs->files->pdata[i];
+      const InfTreeEntry *file = inputs->files->pdata[i];
 
       if (!g_hash_table_contains (walk->found, file) && is_selected (walk, file->path))
         g_ptr_array_add (walk->files->removed, g_strdup (file->path));

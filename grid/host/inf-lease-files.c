@@ -233,13 +233,10 @@ on_progress (const InfFetchProgress *progress, gpointer user_data)
 }
 
 static void
-add_object (InfLeaseFiles *self, const InfJobObject *added)
+add_object (InfLeaseFiles *self, const InfObject *object)
 {
-  InfObject object = { .size_bytes = added->size_bytes };
-
-  memcpy (object.id.bytes, added->sha256, sizeof object.id.bytes);
-  inf_store_pins_add (self->pins, &object.id);
-  g_array_append_val (self->objects, object);
+  inf_store_pins_add (self->pins, &object->id);
+  g_array_append_val (self->objects, *object);
 }
 
 static void
@@ -280,12 +277,12 @@ fetch_inputs (InfLeaseFiles *self)
       return;
     }
   g_array_set_size (self->objects, 0);
-  if (inf_job_object_is_known (&self->prepare->program))
+  if (inf_object_is_known (&self->prepare->program))
     add_object (self, &self->prepare->program);
   for (guint i = 0; i < files->len; i++)
     {
-      const InfListedFile *file = files->pdata[i];
-      if (file->kind == INF_LISTED_FILE)
+      const InfTreeEntry *file = files->pdata[i];
+      if (file->kind == INF_ENTRY_FILE)
         add_object (self, &file->object);
     }
   fetch_objects (self, on_fetched);
@@ -313,7 +310,7 @@ on_list_read (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
   g_autoptr (InfFileList) files = g_task_propagate_pointer (G_TASK (result), &error);
 
-  if (files && inf_file_list_count_bytes (files) > self->prepare->list_content_bytes)
+  if (files && inf_tree_count_bytes (files->files) > self->prepare->list_content_bytes)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID,
                          "the job's files are larger than the submitter declared");
   if (!end_step (self, error))
@@ -350,7 +347,7 @@ on_software_ready (GObject *source, GAsyncResult *result, gpointer user_data)
   self->manifest = g_steal_pointer (&manifest);
   self->inputs_began_us = g_get_monotonic_time ();
   note_present (self, 0);
-  if (!inf_job_object_is_known (&self->prepare->list))
+  if (!inf_object_is_known (&self->prepare->list))
     {
       fetch_inputs (self);
       return;

@@ -78,7 +78,7 @@ list_directory (InfFileList *files, const char *working_dir, int fd, const char 
         }
       else if (S_ISREG (info.st_mode) && !inf_is_placeholder (&info))
         {
-          inf_file_list_add (files, path, INF_LISTED_FILE)->object.size_bytes
+          inf_file_list_add (files, path, INF_ENTRY_FILE)->object.size_bytes
               = (guint64)info.st_size;
           *space_bytes -= size;
         }

@@ -46,7 +46,7 @@ typedef struct
   InfSoftwareDownload *download;
   BatchState state;
   InfSoftwareRequest request;
-  InfJobObject reply;
+  InfObject reply;
   InfStorePins *pins; /* non-NULL while the pack takes disk space */
   guint64 content_bytes;
   guint64 fetched_bytes; /* the part of @content_bytes that has arrived */
@@ -61,7 +61,7 @@ struct _InfSoftwareDownload
   InfEndpoint *submitter;
   GPtrArray *other_hosts; /* of InfEndpoint, starting with the one after this host */
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
-  InfJobObject manifest_object;
+  InfObject manifest_object;
   char *program_name;
   InfSoftwareLimits limits; /* its service is a weak pointer */
   guint64 space_bytes;      /* for the cache and the packs, when the last thread was started */
@@ -195,15 +195,6 @@ get_pack_space (InfSoftwareDownload *self)
   return MAX (space_bytes - MIN (used_bytes, space_bytes), self->largest_pack_bytes);
 }
 
-static InfObject
-object_of (const InfJobObject *job_object)
-{
-  InfObject object = { .size_bytes = job_object->size_bytes };
-
-  memcpy (object.id.bytes, job_object->sha256, sizeof object.id.bytes);
-  return object;
-}
-
 static void
 finish (InfSoftwareDownload *self)
 {
@@ -291,7 +282,7 @@ static gboolean
 unpack (InfSoftwareDownload *self, const Batch *batch, GError **error)
 {
   const GArray *indexes = batch->request.indexes;
-  const InfObject pack = object_of (&batch->reply);
+  const InfObject pack = batch->reply;
   guint64 size_bytes;
   int fd = inf_store_open_object (self->context->store, &pack.id, &size_bytes, error);
 
@@ -332,7 +323,7 @@ check_proof (InfSoftwareDownload *self, const Batch *batch, GError **error)
         return FALSE;
     }
   inf_sha256_finish (hash, proof);
-  if (sodium_memcmp (proof, batch->reply.sha256, sizeof proof) == 0)
+  if (sodium_memcmp (proof, batch->reply.id.bytes, sizeof proof) == 0)
     return TRUE;
   return inf_error_set (error, INF_ERROR_CORRUPT,
                         "the submitter's copy of the job's software does not match the cached one; "
@@ -402,7 +393,7 @@ on_pack_progress (const InfFetchProgress *progress, gpointer user_data)
 static void
 fetch_pack (InfSoftwareDownload *self, Batch *batch)
 {
-  const InfObject pack = object_of (&batch->reply);
+  const InfObject pack = batch->reply;
 
   batch->state = BATCH_FETCHING;
   batch->pins = inf_store_pins_new (self->context->store);
@@ -425,7 +416,7 @@ on_replied (GObject *source, GAsyncResult *result, gpointer user_data)
   Batch *batch = user_data;
   InfSoftwareDownload *self = batch->download;
   GError *error = NULL;
-  InfJobObject *reply = NULL;
+  InfObject *reply = NULL;
 
   if (inf_rpc_call_finish (result, &reply, &error))
     batch->reply = *reply;
@@ -578,9 +569,9 @@ open_entry (InfSoftwareDownload *self, GError **error)
 {
   InfSoftwareCache *cache = self->context->software_cache;
   const InfPeerId *submitter = inf_endpoint_get_peer_id (self->submitter);
-  const guint8 *id = self->manifest_object.sha256;
+  const guint8 *id = self->manifest_object.id.bytes;
 
-  if (!inf_job_object_is_known (&self->manifest_object) || self->software)
+  if (!inf_object_is_known (&self->manifest_object) || self->software)
     return make_space (self, error);
   if (self->manifest_pins)
     self->manifest = inf_stored_manifest_get (self->context->store, &self->manifest_object, error);
@@ -632,7 +623,7 @@ on_manifest_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
 static void
 fetch_manifest (InfSoftwareDownload *self)
 {
-  const InfObject object = object_of (&self->manifest_object);
+  const InfObject object = self->manifest_object;
 
   self->n_pending++;
   if (object.size_bytes > inf_software_download_get_space (self)
@@ -657,7 +648,7 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!end_thread (self, result))
     return;
-  gboolean has_manifest = inf_job_object_is_known (&self->manifest_object);
+  gboolean has_manifest = inf_object_is_known (&self->manifest_object);
   if (has_manifest && !self->software)
     fetch_manifest (self);
   /* Another lease may have taken the space while the thread ran. */
@@ -744,11 +735,12 @@ inf_software_download_is_running (InfSoftwareDownload *download)
  *   another download itself */
 gboolean
 inf_software_download_is_leading (InfSoftwareDownload *download, const InfPeerId *submitter,
-                                  const InfJobObject *manifest)
+                                  const InfObject *manifest)
 {
-  return download->task && !download->leader && inf_job_object_is_known (manifest)
+  return download->task && !download->leader && inf_object_is_known (manifest)
          && inf_peer_id_equal (inf_endpoint_get_peer_id (download->submitter), submitter)
-         && memcmp (download->manifest_object.sha256, manifest->sha256, sizeof manifest->sha256)
+         && memcmp (download->manifest_object.id.bytes, manifest->id.bytes,
+                    sizeof manifest->id.bytes)
                 == 0;
 }
 

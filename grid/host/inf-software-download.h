@@ -47,8 +47,7 @@ void inf_software_download_cancel (InfSoftwareDownload *download);
 
 gboolean inf_software_download_is_running (InfSoftwareDownload *download);
 gboolean inf_software_download_is_leading (InfSoftwareDownload *download,
-                                           const InfPeerId *submitter,
-                                           const InfJobObject *manifest);
+                                           const InfPeerId *submitter, const InfObject *manifest);
 guint64 inf_software_download_get_progress (InfSoftwareDownload *download,
                                             InfFetchProgress *ret_progress);
 guint64 inf_software_download_get_space (InfSoftwareDownload *download);

@@ -7,47 +7,14 @@
 #include "common/record/inf-message.h"
 #include "common/inf-job-name.h"
 
-#include <fcntl.h>
 #include <string.h>
-#include <sys/stat.h>
 
-#define NS_PER_S 1000000000
 #define MAX_MISSING_PATH_BYTES 1024
 /* The most bytes that one encoded list entry takes, not counting its strings. */
 #define ENTRY_OVERHEAD_BYTES 128
 
-static const InfField job_object_fields[] = {
-  { "sha256", INF_FIXED_BYTES (InfJobObject, sha256) },
-  { "size-bytes", INF_UINT64 (InfJobObject, size_bytes), .max = G_MAXINT64 },
-};
-const InfRecordType inf_job_object_type
-    = { "object", INF_FIELDS (InfJobObject, job_object_fields) };
-
-static gboolean
-check_listed_file (gpointer record, GError **error)
-{
-  InfListedFile *file = record;
-
-  file->mtime_unix_ns = inf_file_time_clamp (file->mtime_unix_ns);
-  if (file->kind != INF_LISTED_FILE
-      && (file->mode || file->object.size_bytes || inf_job_object_is_known (&file->object)))
-    return inf_field_reject (error, "only a regular file has a mode and content");
-  if ((file->kind == INF_LISTED_LINK) != (file->target != NULL)
-      || (file->target && !inf_link_target_is_safe (file->path, file->target)))
-    return inf_field_reject (error, "the link target is missing, unexpected or unsafe");
-  return TRUE;
-}
-
-static const InfField listed_file_fields[] = {
-  { "path", INF_STRING (InfListedFile, path), .is_valid = inf_job_path_is_safe },
-  { "kind", INF_UINT32 (InfListedFile, kind), .max = INF_LISTED_LINK },
-  { "mode", INF_UINT32 (InfListedFile, mode), .max = 0777 },
-  { "target", INF_STRING (InfListedFile, target), .flags = INF_FIELD_NULLABLE },
-  { "object", INF_RECORD (InfListedFile, object, inf_job_object_type) },
-  { "mtime-unix-ns", INF_INT64 (InfListedFile, mtime_unix_ns) },
-};
-static const InfRecordType listed_file_type
-    = { "listed file", INF_FIELDS (InfListedFile, listed_file_fields), .check = check_listed_file };
+static const InfTreeRules rules
+    = { INF_FILE_LIST_MAX_FILES, inf_job_path_is_safe, inf_link_target_is_safe };
 
 static const InfField missing_file_fields[] = {
   { "path", INF_STRING (InfMissingFile, path), .max = MAX_MISSING_PATH_BYTES,
@@ -57,32 +24,19 @@ static const InfField missing_file_fields[] = {
 static const InfRecordType missing_file_type
     = { "missing file", INF_FIELDS (InfMissingFile, missing_file_fields) };
 
+/* An #InfFileList as it is encoded. The files and the parents are encoded trees. */
 typedef struct
 {
-  char *path;
-  gint64 mtime_unix_ns;
-} ParentTime;
-
-static const InfField parent_time_fields[] = {
-  { "path", INF_STRING (ParentTime, path), .is_valid = inf_job_path_is_safe },
-  { "mtime-unix-ns", INF_INT64 (ParentTime, mtime_unix_ns) },
-};
-static const InfRecordType parent_time_type
-    = { "parent directory", INF_FIELDS (ParentTime, parent_time_fields) };
-
-/* An #InfFileList as it is encoded. The files and the parents are sorted by path. */
-typedef struct
-{
-  GPtrArray *files;
-  GPtrArray *parents;
+  GBytes *files;
+  GBytes *parents;
   GPtrArray *missing;
   guint64 n_missing;
   char **removed;
 } EncodedList;
 
 static const InfField encoded_list_fields[] = {
-  { "files", INF_LIST (EncodedList, files, listed_file_type), .max = INF_FILE_LIST_MAX_FILES },
-  { "parents", INF_LIST (EncodedList, parents, parent_time_type), .max = INF_FILE_LIST_MAX_FILES },
+  { "files", INF_BYTES (EncodedList, files) },
+  { "parents", INF_BYTES (EncodedList, parents) },
   { "missing", INF_LIST (EncodedList, missing, missing_file_type),
     .max = INF_FILE_LIST_MAX_MISSING },
   { "n-missing", INF_UINT64 (EncodedList, n_missing), .max = G_MAXINT64 },
@@ -101,7 +55,7 @@ inf_file_list_new (void)
   InfFileList *list = g_new0 (InfFileList, 1);
 
   g_atomic_ref_count_init (&list->ref_count);
-  list->files = inf_record_list_new ();
+  list->files = inf_tree_new ();
   list->parent_times = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   list->missing = inf_record_list_new ();
   list->removed = g_ptr_array_new_with_free_func (g_free);
@@ -133,26 +87,10 @@ inf_file_list_unref (InfFileList *list)
  *
  * Returns: (transfer none): the new entry, for the caller to fill in
  */
-InfListedFile *
-inf_file_list_add (InfFileList *list, const char *path, InfListedKind kind)
+InfTreeEntry *
+inf_file_list_add (InfFileList *list, const char *path, InfEntryKind kind)
 {
-  InfListedFile *file = inf_record_new (&listed_file_type);
-
-  inf_set_string (&file->path, g_strdup (path));
-  file->kind = kind;
-  g_ptr_array_add (list->files, file);
-  return file;
-}
-
-void
-inf_file_list_add_copy (InfFileList *list, const InfListedFile *file)
-{
-  InfListedFile *copy = inf_file_list_add (list, file->path, file->kind);
-
-  copy->mode = file->mode;
-  copy->target = g_strdup (file->target);
-  copy->object = file->object;
-  copy->mtime_unix_ns = file->mtime_unix_ns;
+  return inf_tree_add (list->files, &(InfTreeEntry){ .path = path, .kind = kind });
 }
 
 void
@@ -175,42 +113,6 @@ inf_file_list_copy_parent_times (InfFileList *list, const InfFileList *from, con
       if (mtime_unix_ns)
         inf_file_list_set_parent_time (list, parent, *mtime_unix_ns);
     }
-}
-
-/* Limits a modification time to the supported range. Out-of-range times are not rejected, so
- * that an invalid time from a peer does not lose the file. */
-gint64
-inf_file_time_clamp (gint64 unix_ns)
-{
-  return CLAMP (unix_ns, 0, INF_FILE_TIME_MAX_UNIX_NS);
-}
-
-gint64
-inf_file_time_from_timespec (const struct timespec *time)
-{
-  return inf_file_time_clamp (CLAMP ((gint64)time->tv_sec, -1, (gint64)G_MAXUINT32) * NS_PER_S
-                              + time->tv_nsec);
-}
-
-struct timespec
-inf_file_time_to_timespec (gint64 unix_ns)
-{
-  return (struct timespec){ .tv_sec = unix_ns / NS_PER_S, .tv_nsec = unix_ns % NS_PER_S };
-}
-
-/**
- * inf_file_time_set:
- * @path: relative to @dir_fd; symbolic links are not followed
- *
- * Returns: whether the modification time was set; errno is set on failure
- */
-gboolean
-inf_file_time_set (int dir_fd, const char *path, gint64 mtime_unix_ns)
-{
-  const struct timespec times[]
-      = { { .tv_nsec = UTIME_OMIT }, inf_file_time_to_timespec (mtime_unix_ns) };
-
-  return utimensat (dir_fd, path, times, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 /**
@@ -365,30 +267,13 @@ inf_link_target_to_list (const char *working_dir, const char *path, const char *
  * Returns: (transfer full): the link's relative target in the sandbox
  */
 char *
-inf_link_target_from_list (const char *working_dir, const InfListedFile *link)
+inf_link_target_from_list (const char *working_dir, const InfTreeEntry *link)
 {
   g_autofree char *destination = inf_link_get_destination (link->path, link->target);
   g_autofree char *from = inf_job_path_to_absolute (working_dir, link->path);
   g_autofree char *to = inf_job_path_to_absolute (working_dir, destination + 1);
 
   return choose_target (from + 1, to + 1, link->target);
-}
-
-/**
- * inf_file_list_count_bytes:
- *
- * Returns: the total size of the files, or %G_MAXUINT64 on overflow
- */
-guint64
-inf_file_list_count_bytes (const InfFileList *list)
-{
-  guint64 size_bytes = 0;
-
-  for (guint i = 0; i < list->files->len; i++)
-    if (!g_uint64_checked_add (&size_bytes, size_bytes,
-                               ((InfListedFile *)list->files->pdata[i])->object.size_bytes))
-      return G_MAXUINT64;
-  return size_bytes;
 }
 
 /**
@@ -408,7 +293,7 @@ inf_file_list_fits_message (const InfFileList *list)
     size_bytes += ENTRY_OVERHEAD_BYTES + strlen (parent);
   for (guint i = 0; i < list->files->len; i++)
     {
-      const InfListedFile *file = list->files->pdata[i];
+      const InfTreeEntry *file = list->files->pdata[i];
       size_bytes += ENTRY_OVERHEAD_BYTES + strlen (file->path)
                     + (file->target ? strlen (file->target) : 0);
     }
@@ -417,14 +302,6 @@ inf_file_list_fits_message (const InfFileList *list)
   for (guint i = 0; i < list->removed->len; i++)
     size_bytes += ENTRY_OVERHEAD_BYTES + strlen (list->removed->pdata[i]);
   return size_bytes <= INF_FILE_LIST_MAX_INLINE_BYTES;
-}
-
-static int
-compare_paths (gconstpointer a, gconstpointer b)
-{
-  const InfListedFile *const *one = a, *const *other = b;
-
-  return strcmp ((*one)->path, (*other)->path);
 }
 
 /**
@@ -437,56 +314,23 @@ compare_paths (gconstpointer a, gconstpointer b)
 GBytes *
 inf_file_list_encode (InfFileList *list)
 {
-  g_autoptr (GList) paths
-      = g_list_sort (g_hash_table_get_keys (list->parent_times), (GCompareFunc)strcmp);
-  g_autoptr (GPtrArray) parents = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (InfTree) dirs = inf_tree_new ();
   g_autofree char **removed = g_new0 (char *, list->removed->len + 1);
+  GHashTableIter iter;
+  gpointer path, mtime_unix_ns;
 
-  g_ptr_array_sort (list->files, compare_paths);
-  for (GList *path = paths; path; path = path->next)
-    {
-      ParentTime parent
-          = { path->data, *(gint64 *)g_hash_table_lookup (list->parent_times, path->data) };
-      g_ptr_array_add (parents, g_memdup2 (&parent, sizeof parent));
-    }
+  g_hash_table_iter_init (&iter, list->parent_times);
+  while (g_hash_table_iter_next (&iter, &path, &mtime_unix_ns))
+    inf_tree_add (dirs, &(InfTreeEntry){ .path = path,
+                                         .kind = INF_ENTRY_DIRECTORY,
+                                         .mtime_unix_ns = *(gint64 *)mtime_unix_ns });
   for (guint i = 0; i < list->removed->len; i++)
     removed[i] = list->removed->pdata[i];
-  const EncodedList encoded = { list->files, parents, list->missing, list->n_missing, removed };
+  inf_tree_sort (dirs);
+  inf_tree_sort (list->files);
+  g_autoptr (GBytes) files = inf_tree_encode (list->files), parents = inf_tree_encode (dirs);
+  const EncodedList encoded = { files, parents, list->missing, list->n_missing, removed };
   return inf_message_encode (&encoded_list_type, &encoded);
-}
-
-/* Returns whether one of the parents of @path is listed as a file or a link. */
-static gboolean
-is_below_a_file (GHashTable *not_directories, const char *path)
-{
-  g_autofree char *above = g_strdup (path);
-
-  for (char *slash = strrchr (above, '/'); slash; slash = strrchr (above, '/'))
-    {
-      *slash = '\0';
-      if (g_hash_table_contains (not_directories, above))
-        return TRUE;
-    }
-  return FALSE;
-}
-
-static gboolean
-has_conflicting_paths (const GPtrArray *files)
-{
-  g_autoptr (GHashTable) not_directories = g_hash_table_new (g_str_hash, g_str_equal);
-  const char *last = "";
-
-  for (guint i = 0; i < files->len; i++)
-    {
-      const InfListedFile *file = files->pdata[i];
-
-      if (strcmp (last, file->path) >= 0 || is_below_a_file (not_directories, file->path))
-        return TRUE;
-      if (file->kind != INF_LISTED_DIRECTORY)
-        g_hash_table_add (not_directories, file->path);
-      last = file->path;
-    }
-  return FALSE;
 }
 
 /**
@@ -506,23 +350,24 @@ inf_file_list_decode (GBytes *bytes, GError **error)
 
   if (!encoded)
     return NULL;
-  if (has_conflicting_paths (encoded->files) || encoded->n_missing < encoded->missing->len)
+  g_autoptr (InfFileList) list = inf_file_list_new ();
+  g_autoptr (InfTree) dirs = inf_tree_new ();
+  if (!inf_tree_decode (list->files, encoded->files, &rules, error)
+      || !inf_tree_decode (dirs, encoded->parents, &rules, error)
+      || (encoded->n_missing < encoded->missing->len
+          && !inf_field_reject (error, "wrong number of missing files")))
     {
-      inf_field_reject (error, "invalid file list: duplicate or conflicting paths");
+      g_prefix_error (error, "invalid file list: ");
       return NULL;
     }
-  InfFileList *list = inf_file_list_new ();
-  g_ptr_array_extend_and_steal (list->files, g_steal_pointer (&encoded->files));
   g_ptr_array_extend_and_steal (list->missing, g_steal_pointer (&encoded->missing));
   list->n_missing = encoded->n_missing;
-  for (guint i = 0; i < encoded->parents->len; i++)
-    {
-      const ParentTime *dir = encoded->parents->pdata[i];
-      inf_file_list_set_parent_time (list, dir->path, inf_file_time_clamp (dir->mtime_unix_ns));
-    }
+  for (guint i = 0; i < dirs->len; i++)
+    inf_file_list_set_parent_time (list, inf_tree_get (dirs, i)->path,
+                                   inf_tree_get (dirs, i)->mtime_unix_ns);
   for (char **path = encoded->removed; *path; path++)
     g_ptr_array_add (list->removed, g_strdup (*path));
-  return list;
+  return g_steal_pointer (&list);
 }
 
 static GVariant *
@@ -565,9 +410,9 @@ const InfFieldType inf_field_file_list = { "ay", pack_list, unpack_list, clear_l
  * @error: #INF_ERROR_INVALID if the message has both, or if @stored is too large
  */
 gboolean
-inf_file_list_check_stored (const InfFileList *list, const InfJobObject *stored, GError **error)
+inf_file_list_check_stored (const InfFileList *list, const InfObject *stored, GError **error)
 {
-  gboolean is_valid = inf_job_object_is_known (stored)
+  gboolean is_valid = inf_object_is_known (stored)
                           ? stored->size_bytes <= INF_FILE_LIST_MAX_SIZE_BYTES && !list->files->len
                           : stored->size_bytes == 0;
 

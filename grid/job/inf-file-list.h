@@ -1,51 +1,14 @@
 #pragma once
 
 #include "common/inf-job-spec.h"
-
-#include <glib.h>
-#include <time.h>
+#include "common/inf-tree.h"
 
 #define INF_FILE_LIST_MAX_FILES 250000
 #define INF_FILE_LIST_MAX_SIZE_BYTES (128 * 1024 * 1024)
 #define INF_FILE_LIST_MAX_MISSING 1000
 
-/* Modification times are clamped to the years 1970 to 2106, which archives can represent. */
-#define INF_FILE_TIME_MAX_UNIX_NS ((gint64)G_MAXUINT32 * 1000000000)
-
 /* A larger list is not sent inside a message, but downloaded as a stored object. */
 #define INF_FILE_LIST_MAX_INLINE_BYTES (128 * 1024)
-
-/**
- * InfListedKind:
- * @INF_LISTED_FILE: a regular file
- * @INF_LISTED_DIRECTORY: a directory that may be empty; other directories are implied by their
- *   contents
- * @INF_LISTED_LINK: a symbolic link whose target is inside the job folder
- */
-typedef enum
-{
-  INF_LISTED_FILE,
-  INF_LISTED_DIRECTORY,
-  INF_LISTED_LINK,
-} InfListedKind;
-
-/**
- * InfListedFile:
- * @path: a job path; see common/inf-job-folder.h
- * @mode: a regular file's permissions, 0 to 0777
- * @target: (nullable): a link's target, relative to the directory of @path
- * @object: the hash and size of a regular file
- * @mtime_unix_ns: the modification time, 0 to %INF_FILE_TIME_MAX_UNIX_NS
- */
-typedef struct
-{
-  char *path;
-  InfListedKind kind;
-  guint mode;
-  char *target;
-  InfJobObject object;
-  gint64 mtime_unix_ns;
-} InfListedFile;
 
 /**
  * InfMissingReason:
@@ -73,7 +36,8 @@ typedef struct
 
 /**
  * InfFileList:
- * @files: (element-type InfListedFile): the entries; encoding sorts them by path
+ * @files: the entries, by job path (see common/inf-job-folder.h); encoding sorts them. Directories
+ *   may be implied by their contents. Links are relative, and stay inside the job folder
  * @parent_times: (element-type utf8 gint64): the modification times of non-empty directories, which
  *   are not in @files, by path. It may name directories that don't exist
  * @missing: (element-type InfMissingFile): the first %INF_FILE_LIST_MAX_MISSING entries that were
@@ -86,7 +50,7 @@ typedef struct
  */
 typedef struct
 {
-  GPtrArray *files;
+  InfTree *files;
   GHashTable *parent_times;
   GPtrArray *missing;
   guint64 n_missing;
@@ -102,34 +66,26 @@ typedef struct
       .max = INF_FILE_LIST_MAX_INLINE_BYTES
 
 extern const InfFieldType inf_field_file_list;
-extern const InfRecordType inf_job_object_type;
 
 InfFileList *inf_file_list_new (void);
 InfFileList *inf_file_list_ref (InfFileList *list);
 void inf_file_list_unref (InfFileList *list);
 
-InfListedFile *inf_file_list_add (InfFileList *list, const char *path, InfListedKind kind);
-void inf_file_list_add_copy (InfFileList *list, const InfListedFile *file);
+InfTreeEntry *inf_file_list_add (InfFileList *list, const char *path, InfEntryKind kind);
 void inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason reason);
 void inf_file_list_set_parent_time (InfFileList *list, const char *path, gint64 mtime_unix_ns);
 void inf_file_list_copy_parent_times (InfFileList *list, const InfFileList *from, const char *path);
 void inf_file_list_note_removals (const InfFileList *list, guint round, GHashTable *rounds);
 const char *inf_missing_reason_to_text (InfMissingReason reason);
 
-gint64 inf_file_time_clamp (gint64 unix_ns);
-gint64 inf_file_time_from_timespec (const struct timespec *time);
-struct timespec inf_file_time_to_timespec (gint64 unix_ns);
-gboolean inf_file_time_set (int dir_fd, const char *path, gint64 mtime_unix_ns);
-
 gboolean inf_link_target_is_safe (const char *path, const char *target);
 char *inf_link_target_clean (const char *target);
 char *inf_link_get_destination (const char *path, const char *target);
 char *inf_link_target_to_list (const char *working_dir, const char *path, const char *target);
-char *inf_link_target_from_list (const char *working_dir, const InfListedFile *link);
+char *inf_link_target_from_list (const char *working_dir, const InfTreeEntry *link);
 
-guint64 inf_file_list_count_bytes (const InfFileList *list);
 gboolean inf_file_list_fits_message (const InfFileList *list);
-gboolean inf_file_list_check_stored (const InfFileList *list, const InfJobObject *stored,
+gboolean inf_file_list_check_stored (const InfFileList *list, const InfObject *stored,
                                      GError **error);
 GBytes *inf_file_list_encode (InfFileList *list);
 InfFileList *inf_file_list_decode (GBytes *bytes, GError **error);

@@ -573,7 +573,7 @@ inf_job_part_decode (const InfJobPart *part, const InfJobSpec *spec, GError **er
   if (!list || !part->is_superseded)
     return list;
   for (guint i = list->files->len; i-- > 0;)
-    if (inf_job_spec_is_checkpoint_file (spec, ((InfListedFile *)list->files->pdata[i])->path))
+    if (inf_job_spec_is_checkpoint_file (spec, ((InfTreeEntry *)list->files->pdata[i])->path))
       g_ptr_array_remove_index_fast (list->files, i);
   for (guint i = list->removed->len; i-- > 0;)
     if (inf_job_spec_is_checkpoint_file (spec, list->removed->pdata[i]))

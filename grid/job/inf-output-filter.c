@@ -129,10 +129,10 @@ inf_output_filter_has_match (const InfJobSpec *spec, const InfFileList *list)
 {
   for (guint i = 0; i < list->files->len; i++)
     {
-      const InfListedFile *file = list->files->pdata[i];
+      const InfTreeEntry *file = list->files->pdata[i];
 
       for (char **pattern = spec->outputs; *pattern; pattern++)
-        if (file->kind != INF_LISTED_DIRECTORY && inf_job_pattern_matches (*pattern, file->path)
+        if (file->kind != INF_ENTRY_DIRECTORY && inf_job_pattern_matches (*pattern, file->path)
             && !is_unwanted_cache (spec, file->path))
           return TRUE;
     }
@@ -163,10 +163,10 @@ inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list, gboole
 
   for (guint i = 0; i < list->files->len; i++)
     {
-      const InfListedFile *file = list->files->pdata[i];
+      const InfTreeEntry *file = list->files->pdata[i];
       if (!is_wanted (spec, file->path, use_patterns))
         continue;
-      inf_file_list_add_copy (wanted, file);
+      inf_tree_add (wanted->files, file);
       inf_file_list_copy_parent_times (wanted, list, file->path);
     }
   for (guint i = 0; i < list->missing->len; i++)

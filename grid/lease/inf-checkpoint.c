@@ -25,7 +25,7 @@ static const InfField checkpoint_fields[] = {
   { "host", INF_FIXED_BYTES (InfCheckpoint, host) },
   { "generation", INF_UINT64 (InfCheckpoint, generation), .min = 1, .max = G_MAXINT64 },
   { "run-us", INF_UINT64 (InfCheckpoint, run_us), .max = G_MAXINT64 / 2 },
-  { "list", INF_RECORD (InfCheckpoint, list, inf_job_object_type) },
+  { "list", INF_RECORD (InfCheckpoint, list, inf_object_type) },
   { "disk-bytes", INF_UINT64 (InfCheckpoint, disk_bytes), .max = MAX_DISK_BYTES },
 };
 const InfRecordType inf_checkpoint_type
@@ -70,7 +70,7 @@ inf_checkpoint_verify (GBytes *statement, const InfPeerId *host, GError **error)
 guint64
 inf_checkpoint_count_bytes (const InfFileList *list)
 {
-  return MIN (inf_file_list_count_bytes (list), MAX_DISK_BYTES)
+  return MIN (inf_tree_count_bytes (list->files), MAX_DISK_BYTES)
          + (guint64)list->files->len * ENTRY_OVERHEAD_BYTES;
 }
 
@@ -115,13 +115,10 @@ fetch_free (gpointer data)
 }
 
 static void
-add_object (Fetch *fetch, const InfJobObject *added)
+add_object (Fetch *fetch, const InfObject *object)
 {
-  InfObject object = { .size_bytes = added->size_bytes };
-
-  memcpy (object.id.bytes, added->sha256, sizeof object.id.bytes);
-  inf_store_pins_add (fetch->files->pins, &object.id);
-  g_array_append_val (fetch->objects, object);
+  inf_store_pins_add (fetch->files->pins, &object->id);
+  g_array_append_val (fetch->objects, *object);
 }
 
 static gboolean
@@ -141,10 +138,10 @@ read_list (Fetch *fetch, GError **error)
     is_wanted &= inf_job_patterns_match (fetch->patterns, list->removed->pdata[i]);
   for (guint i = 0; i < list->files->len; i++)
     {
-      const InfListedFile *file = list->files->pdata[i];
+      const InfTreeEntry *file = list->files->pdata[i];
 
       is_wanted &= inf_job_patterns_match (fetch->patterns, file->path);
-      if (file->kind == INF_LISTED_FILE)
+      if (file->kind == INF_ENTRY_FILE)
         add_object (fetch, &file->object);
     }
   return (is_wanted && list->n_missing == 0)

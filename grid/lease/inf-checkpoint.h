@@ -23,7 +23,7 @@ typedef struct
   InfPublicKey host;
   guint64 generation;
   guint64 run_us;
-  InfJobObject list;
+  InfObject list;
   guint64 disk_bytes;
 } InfCheckpoint;
 

@@ -15,7 +15,7 @@ check_outputs (gpointer record, GError **error)
 static const InfField outputs_fields[] = {
   { "lease-id", INF_FIXED_BYTES (InfLeaseOutputs, lease_id) },
   { "files", INF_FILE_LIST (InfLeaseOutputs, files) },
-  { "list", INF_RECORD (InfLeaseOutputs, list, inf_job_object_type) },
+  { "list", INF_RECORD (InfLeaseOutputs, list, inf_object_type) },
   { "interrupted", INF_BOOLEAN (InfLeaseOutputs, is_interrupted) },
   { "end-confirmed", INF_BOOLEAN (InfLeaseOutputs, is_end_confirmed) },
   { "checkpoint", INF_BYTES (InfLeaseOutputs, checkpoint), .max = INF_CHECKPOINT_MAX_SIZE_BYTES,
@@ -32,7 +32,7 @@ inf_lease_outputs_sign (const InfLeaseOutputs *outputs, const InfKeypair *host)
 {
   InfLeaseOutputs sent = *outputs;
 
-  if (inf_job_object_is_known (&sent.list))
+  if (inf_object_is_known (&sent.list))
     sent.files = NULL;
   return inf_signed_encode (&inf_lease_outputs_type, &sent, host);
 }

@@ -20,7 +20,7 @@ typedef struct
 {
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   InfFileList *files;
-  InfJobObject list;
+  InfObject list;
   gboolean is_interrupted;
   gboolean is_end_confirmed;
   GBytes *checkpoint;

@@ -79,9 +79,9 @@ check_program (const InfLeasePrepare *prepare, GError **error)
 
   if (has_path && (!is_own || !inf_job_path_is_safe (prepare->program_path)))
     return inf_field_reject (error, "the program's path is not allowed");
-  if (is_own && inf_job_object_is_known (&prepare->manifest))
+  if (is_own && inf_object_is_known (&prepare->manifest))
     return TRUE;
-  return inf_job_object_is_known (&prepare->program)
+  return inf_object_is_known (&prepare->program)
              == (prepare->program_kind == INF_PROGRAM_BUILTIN || has_path)
          || inf_field_reject (error,
                               "the program must be either installed or identified by a hash");
@@ -109,7 +109,7 @@ check_prepare (gpointer record, GError **error)
     return inf_field_reject (error, "the working directory is not in a shared path");
   if (prepare->manifest.size_bytes > INF_MANIFEST_MAX_SIZE_BYTES)
     return inf_field_reject (error, "the manifest of the software environment is too large");
-  if (prepare->list_content_bytes > 0 && !inf_job_object_is_known (&prepare->list))
+  if (prepare->list_content_bytes > 0 && !inf_object_is_known (&prepare->list))
     return inf_field_reject (error, "only a stored file list has a declared size");
   return check_program (prepare, error)
          && inf_file_list_check_stored (prepare->files, &prepare->list, error);
@@ -124,7 +124,7 @@ static const InfField prepare_fields[] = {
   { "program-kind", INF_UINT32 (InfLeasePrepare, program_kind), .max = INF_PROGRAM_INSTALLED },
   { "program-name", INF_STRING (InfLeasePrepare, program_name), .is_valid = inf_job_name_is_safe },
   { "program-path", INF_STRING (InfLeasePrepare, program_path) },
-  { "program", INF_RECORD (InfLeasePrepare, program, inf_job_object_type) },
+  { "program", INF_RECORD (InfLeasePrepare, program, inf_object_type) },
   { "program-mtime-unix-ns", INF_INT64 (InfLeasePrepare, program_mtime_unix_ns) },
   { "working-dir", INF_STRING (InfLeasePrepare, working_dir),
     .is_valid = inf_job_folder_can_cover },
@@ -135,9 +135,9 @@ static const InfField prepare_fields[] = {
   { "shared-paths", INF_STRV (InfLeasePrepare, shared_paths),
     .max = INF_JOB_FOLDER_MAX_SHARED_PATHS, .is_valid = inf_job_folder_can_hold },
   { "files", INF_FILE_LIST (InfLeasePrepare, files) },
-  { "list", INF_RECORD (InfLeasePrepare, list, inf_job_object_type) },
+  { "list", INF_RECORD (InfLeasePrepare, list, inf_object_type) },
   { "list-content-bytes", INF_UINT64 (InfLeasePrepare, list_content_bytes) },
-  { "manifest", INF_RECORD (InfLeasePrepare, manifest, inf_job_object_type) },
+  { "manifest", INF_RECORD (InfLeasePrepare, manifest, inf_object_type) },
   { "memory-bytes", INF_UINT64 (InfLeasePrepare, memory_bytes), .max = G_MAXINT64 },
   { "time-limit-us", INF_UINT64 (InfLeasePrepare, time_limit_us), .min = 1,
     .max = INF_JOB_SPEC_MAX_TIME_US },
@@ -158,11 +158,11 @@ const InfRecordType inf_lease_prepared_type = { "lease prepare reply", .max_size
 guint64
 inf_lease_prepare_count_bytes (const InfLeasePrepare *prepare)
 {
-  guint64 size_bytes = inf_job_object_is_known (&prepare->list)
+  guint64 size_bytes = inf_object_is_known (&prepare->list)
                            ? prepare->list_content_bytes
-                           : inf_file_list_count_bytes (prepare->files);
+                           : inf_tree_count_bytes (prepare->files->files);
 
-  if (inf_job_object_is_known (&prepare->program)
+  if (inf_object_is_known (&prepare->program)
       && !g_uint64_checked_add (&size_bytes, size_bytes, prepare->program.size_bytes))
     return G_MAXUINT64;
   return size_bytes;

@@ -17,7 +17,7 @@
  * @nonce: random bytes for the proof
  *
  * The body of `software.files`, which a host sends to the submitter during `lease.prepare`. The
- * reply is an #InfJobObject: the pack, which the host may then download, or the proof with size 0.
+ * reply is an #InfObject: the pack, which the host may then download, or the proof with size 0.
  */
 typedef struct
 {

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 static gboolean
-put_bytes (InfStore *store, InfStorePins *pins, GBytes *bytes, InfJobObject *ret_object,
+put_bytes (InfStore *store, InfStorePins *pins, GBytes *bytes, InfObject *ret_object,
            GError **error)
 {
   InfObjectId id;
@@ -12,19 +12,17 @@ put_bytes (InfStore *store, InfStorePins *pins, GBytes *bytes, InfJobObject *ret
   if (!inf_store_add_bytes (store, bytes, &id, error))
     return FALSE;
   inf_store_pins_take (pins, &id);
-  memcpy (ret_object->sha256, id.bytes, sizeof id.bytes);
+  ret_object->id = id;
   ret_object->size_bytes = g_bytes_get_size (bytes);
   return TRUE;
 }
 
 static GBytes *
-map_object (InfStore *store, const InfJobObject *object, GError **error)
+map_object (InfStore *store, const InfObject *object, GError **error)
 {
-  InfObjectId id;
   guint64 size_bytes;
 
-  memcpy (id.bytes, object->sha256, sizeof id.bytes);
-  int fd = inf_store_open_object (store, &id, &size_bytes, error);
+  int fd = inf_store_open_object (store, &object->id, &size_bytes, error);
   if (fd < 0)
     return NULL;
   g_autoptr (GMappedFile) file = g_mapped_file_new_from_fd (fd, FALSE, error);
@@ -39,8 +37,8 @@ map_object (InfStore *store, const InfJobObject *object, GError **error)
  * Adds the encoded @list to @store. @pins keeps it from being deleted.
  */
 gboolean
-inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
-                     InfJobObject *ret_object, GError **error)
+inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list, InfObject *ret_object,
+                     GError **error)
 {
   g_autoptr (GBytes) bytes = inf_file_list_encode (list);
 
@@ -55,7 +53,7 @@ inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
  * Returns: (transfer full) (nullable): the list
  */
 InfFileList *
-inf_stored_list_get (InfStore *store, const InfJobObject *object, GError **error)
+inf_stored_list_get (InfStore *store, const InfObject *object, GError **error)
 {
   g_autoptr (GBytes) bytes = map_object (store, object, error);
 
@@ -65,7 +63,7 @@ inf_stored_list_get (InfStore *store, const InfJobObject *object, GError **error
 /* Like inf_stored_list_put(), for the list of files of a software environment. */
 gboolean
 inf_stored_manifest_put (InfStore *store, InfStorePins *pins, const InfManifest *manifest,
-                         InfJobObject *ret_object, GError **error)
+                         InfObject *ret_object, GError **error)
 {
   g_autoptr (GBytes) bytes = inf_manifest_encode (manifest);
 
@@ -74,9 +72,9 @@ inf_stored_manifest_put (InfStore *store, InfStorePins *pins, const InfManifest 
 
 /* Like inf_stored_list_get(), with the errors of inf_manifest_decode(). */
 InfManifest *
-inf_stored_manifest_get (InfStore *store, const InfJobObject *object, GError **error)
+inf_stored_manifest_get (InfStore *store, const InfObject *object, GError **error)
 {
   g_autoptr (GBytes) bytes = map_object (store, object, error);
 
-  return bytes ? inf_manifest_decode_shared (bytes, object->sha256, error) : NULL;
+  return bytes ? inf_manifest_decode_shared (bytes, object->id.bytes, error) : NULL;
 }

@@ -8,9 +8,9 @@
  * functions block. */
 
 gboolean inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
-                              InfJobObject *ret_object, GError **error);
-InfFileList *inf_stored_list_get (InfStore *store, const InfJobObject *object, GError **error);
+                              InfObject *ret_object, GError **error);
+InfFileList *inf_stored_list_get (InfStore *store, const InfObject *object, GError **error);
 
 gboolean inf_stored_manifest_put (InfStore *store, InfStorePins *pins, const InfManifest *manifest,
-                                  InfJobObject *ret_object, GError **error);
-InfManifest *inf_stored_manifest_get (InfStore *store, const InfJobObject *object, GError **error);
+                                  InfObject *ret_object, GError **error);
+InfManifest *inf_stored_manifest_get (InfStore *store, const InfObject *object, GError **error);

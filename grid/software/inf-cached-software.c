@@ -46,20 +46,20 @@ struct _InfCachedSoftware
   GHashTable *needs_by_key; /* InfContentKey → Need */
 };
 
-static const InfManifestEntry *
+static const InfTreeEntry *
 get_file (InfCachedSoftware *software, guint index)
 {
-  return &g_array_index (software->manifest->entries, InfManifestEntry, index);
+  return software->manifest->entries->pdata[index];
 }
 
 static gboolean
-has_content (const InfManifestEntry *file)
+has_content (const InfTreeEntry *file)
 {
-  return file->kind == INF_MANIFEST_FILE && file->size_bytes > 0;
+  return file->kind == INF_ENTRY_FILE && file->object.size_bytes > 0;
 }
 
 static Need *
-find_need (InfCachedSoftware *software, const InfManifestEntry *file)
+find_need (InfCachedSoftware *software, const InfTreeEntry *file)
 {
   InfContentKey key = inf_content_key_of (file);
 
@@ -67,10 +67,10 @@ find_need (InfCachedSoftware *software, const InfManifestEntry *file)
 }
 
 static gboolean
-can_link (const InfContent *content, const InfManifestEntry *file)
+can_link (const InfContent *content, const InfTreeEntry *file)
 {
-  return content->is_executable == file->is_executable
-         && content->mtime_unix_s == file->mtime_unix_s;
+  return content->is_executable == inf_tree_entry_is_executable (file)
+         && content->mtime_unix_s == file->mtime_unix_ns / INF_NS_PER_S;
 }
 
 static gboolean
@@ -97,11 +97,11 @@ dup_entry_name (InfCachedSoftware *software, const guint8 *id, const InfPeerId *
 
 /* Returns: the size of the inode that the tree needs for @file, unless that is a hard link */
 static guint64
-get_inode_size (const InfManifestEntry *file)
+get_inode_size (const InfTreeEntry *file)
 {
-  if (file->kind == INF_MANIFEST_LINK)
+  if (file->kind == INF_ENTRY_LINK)
     return strlen (file->target) > MAX_INLINE_LINK_BYTES ? strlen (file->target) : 0;
-  return file->kind == INF_MANIFEST_DIRECTORY ? 1 : file->size_bytes;
+  return file->kind == INF_ENTRY_DIRECTORY ? 1 : file->object.size_bytes;
 }
 
 /* Lists the needs, and sets the entry's contents and the size of its tree. Needs the lock. */
@@ -118,7 +118,7 @@ plan_entry (InfCachedSoftware *software)
   entry->n_files = entry->n_tree_inodes = 0;
   for (guint i = 0; i < software->manifest->entries->len; i++)
     {
-      const InfManifestEntry *file = get_file (software, i);
+      const InfTreeEntry *file = get_file (software, i);
 
       if (!software->plan.is_included[i])
         continue;
@@ -133,7 +133,7 @@ plan_entry (InfCachedSoftware *software)
           g_ptr_array_add (software->needs, need);
           g_hash_table_insert (software->needs_by_key, &need->content->key, need);
         }
-      entry->n_files += file->kind == INF_MANIFEST_FILE ? 1 : 0;
+      entry->n_files += file->kind == INF_ENTRY_FILE ? 1 : 0;
       /* The blocks of a large directory can be half empty. */
       tree_bytes += 2 * (DIRENT_BYTES + strlen (strrchr (file->path, '/')));
       if (need && can_link (need->content, file))
@@ -221,14 +221,14 @@ set_attributes (int fd, gboolean is_executable, guint32 mtime_unix_s, GError **e
 }
 
 static gboolean
-copy_verified (const InfManifestEntry *file, InfSoftwareReadFunc read, gpointer data, int to_fd,
+copy_verified (const InfTreeEntry *file, InfSoftwareReadFunc read, gpointer data, int to_fd,
                InfCopy *copy, GError **error)
 {
   guint8 sha256[INF_SHA256_SIZE_BYTES];
 
-  if (!inf_content_file_copy (read, data, to_fd, file->size_bytes, sha256, copy, error))
+  if (!inf_content_file_copy (read, data, to_fd, file->object.size_bytes, sha256, copy, error))
     return FALSE;
-  if (memcmp (sha256, file->sha256, sizeof sha256) == 0)
+  if (memcmp (sha256, file->object.id.bytes, sizeof sha256) == 0)
     return TRUE;
   g_autofree char *escaped = g_strescape (file->path, NULL);
   return inf_error_set (error, INF_ERROR_CORRUPT,
@@ -404,7 +404,8 @@ inf_cached_software_describe (InfCachedSoftware *software, const char *program_n
   g_autoptr (GString) text = g_string_new (program_name);
 
   for (guint i = 0; i < points->len && text->len < INF_SOFTWARE_DESCRIPTION_SIZE_BYTES; i++)
-    if (inf_manifest_lookup (software->manifest, points->pdata[i])->kind == INF_MANIFEST_DIRECTORY)
+    if (inf_tree_lookup (software->manifest->entries, points->pdata[i])->kind
+        == INF_ENTRY_DIRECTORY)
       g_string_append_printf (text, "%s%s", text->len > 0 ? ", " : "",
                               strrchr (points->pdata[i], '/') + 1);
   g_autofree char *valid = g_utf8_make_valid (text->str, -1);
@@ -490,7 +491,7 @@ inf_cached_software_add (InfCachedSoftware *software, guint index, InfSoftwareRe
                          gpointer data, GError **error)
 {
   if (index >= software->manifest->entries->len
-      || get_file (software, index)->kind != INF_MANIFEST_FILE)
+      || get_file (software, index)->kind != INF_ENTRY_FILE)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "entry %u of the software environment is not a file", index);
   Need *need = find_need (software, get_file (software, index));
@@ -515,7 +516,7 @@ inf_cached_software_open_content (InfCachedSoftware *software, guint index, GErr
 
   if (index < software->manifest->entries->len && has_content (get_file (software, index)))
     {
-      const InfManifestEntry *file = get_file (software, index);
+      const InfTreeEntry *file = get_file (software, index);
       Need *need = find_need (software, file);
       g_autofree char *path = NULL;
 
@@ -535,27 +536,27 @@ inf_cached_software_open_content (InfCachedSoftware *software, guint index, GErr
 
 /* Creates @file as a copy of @source_fd, which is -1 for an empty file. */
 static gboolean
-create_file (int tree_fd, const InfManifestEntry *file, int source_fd, InfCopy *copy,
-             GError **error)
+create_file (int tree_fd, const InfTreeEntry *file, int source_fd, InfCopy *copy, GError **error)
 {
   int fd = openat (tree_fd, file->path + 1, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
   if (fd < 0)
     return inf_content_file_set_error (error, errno);
   gboolean is_ok = inf_content_file_copy (inf_content_file_read_fd, GINT_TO_POINTER (source_fd), fd,
-                                          file->size_bytes, NULL, copy, error)
-                   && set_attributes (fd, file->is_executable, file->mtime_unix_s, error);
+                                          file->object.size_bytes, NULL, copy, error)
+                   && set_attributes (fd, inf_tree_entry_is_executable (file),
+                                      file->mtime_unix_ns / INF_NS_PER_S, error);
   if (close (fd) != 0 && is_ok)
     return inf_content_file_set_error (error, errno);
   return is_ok;
 }
 
 static gboolean
-reserve_copy (InfCachedSoftware *software, const InfManifestEntry *file, GError **error)
+reserve_copy (InfCachedSoftware *software, const InfTreeEntry *file, GError **error)
 {
   InfSoftwareCache *cache = software->cache;
   g_autoptr (GMutexLocker) locker = inf_software_cache_lock (cache);
-  guint64 disk_bytes = inf_content_file_get_disk_bytes (file->size_bytes);
+  guint64 disk_bytes = inf_content_file_get_disk_bytes (file->object.size_bytes);
   InfFreeSpace space = inf_free_space_measure (cache->entries_dir);
 
   software->entry->tree_bytes += disk_bytes;
@@ -567,7 +568,7 @@ reserve_copy (InfCachedSoftware *software, const InfManifestEntry *file, GError 
 }
 
 static gboolean
-place_file (InfCachedSoftware *software, int tree_fd, const InfManifestEntry *file, InfCopy *copy,
+place_file (InfCachedSoftware *software, int tree_fd, const InfTreeEntry *file, InfCopy *copy,
             GError **error)
 {
   Need *need = find_need (software, file);
@@ -599,17 +600,17 @@ fill_tree (InfCachedSoftware *software, int tree_fd, InfCopy *copy, GError **err
     return inf_content_file_set_error (error, errno);
   for (guint i = 0; i < software->manifest->entries->len; i++)
     {
-      const InfManifestEntry *file = get_file (software, i);
+      const InfTreeEntry *file = get_file (software, i);
       const char *path = file->path + 1;
 
       if (!software->plan.is_included[i])
         continue;
       if (!inf_copy_advance (copy, 0, error))
         return FALSE;
-      if (file->kind == INF_MANIFEST_FILE && !place_file (software, tree_fd, file, copy, error))
+      if (file->kind == INF_ENTRY_FILE && !place_file (software, tree_fd, file, copy, error))
         return FALSE;
-      if ((file->kind == INF_MANIFEST_LINK && symlinkat (file->target, tree_fd, path) != 0)
-          || (file->kind == INF_MANIFEST_DIRECTORY
+      if ((file->kind == INF_ENTRY_LINK && symlinkat (file->target, tree_fd, path) != 0)
+          || (file->kind == INF_ENTRY_DIRECTORY
               && (mkdirat (tree_fd, path, 0755) != 0 || fchmodat (tree_fd, path, 0755, 0) != 0)))
         return inf_content_file_set_error (error, errno);
     }

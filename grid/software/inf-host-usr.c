@@ -61,10 +61,10 @@ is_public_dir (const struct stat *info)
 }
 
 static gboolean
-could_be_copy (const struct stat *info, const InfManifestEntry *entry)
+could_be_copy (const struct stat *info, const InfTreeEntry *entry)
 {
   return S_ISREG (info->st_mode) && (info->st_mode & S_IROTH)
-         && (guint64)info->st_size == entry->size_bytes;
+         && (guint64)info->st_size == entry->object.size_bytes;
 }
 
 /* Returns: (nullable): the part of @path below /usr. On a merged system, /bin and /lib are there
@@ -88,7 +88,7 @@ get_relative_path (const char *path)
  *   -1. Its content is not verified
  */
 int
-inf_host_usr_open (InfHostUsr *usr, const InfManifestEntry *entry)
+inf_host_usr_open (InfHostUsr *usr, const InfTreeEntry *entry)
 {
   const char *relative = get_relative_path (entry->path);
   struct stat info;
@@ -112,8 +112,7 @@ inf_host_usr_open (InfHostUsr *usr, const InfManifestEntry *entry)
 }
 
 static gboolean
-has_same_hash (InfHostUsr *usr, const InfManifestEntry *entry, const struct stat *info,
-               InfCopy *copy)
+has_same_hash (InfHostUsr *usr, const InfTreeEntry *entry, const struct stat *info, InfCopy *copy)
 {
   g_autofree char *identity
       = g_strdup_printf ("%ju %ju %jd %jd.%ld", (uintmax_t)info->st_dev, (uintmax_t)info->st_ino,
@@ -132,7 +131,7 @@ has_same_hash (InfHostUsr *usr, const InfManifestEntry *entry, const struct stat
       if (fd < 0)
         return FALSE;
       gboolean is_hashed = inf_content_file_copy (inf_content_file_read_fd, GINT_TO_POINTER (fd),
-                                                  -1, entry->size_bytes, sha256, copy, NULL);
+                                                  -1, entry->object.size_bytes, sha256, copy, NULL);
       close (fd);
       if (!is_hashed)
         return FALSE;
@@ -143,18 +142,18 @@ has_same_hash (InfHostUsr *usr, const InfManifestEntry *entry, const struct stat
                            g_memdup2 (sha256, sizeof sha256));
       g_mutex_unlock (&usr->lock);
     }
-  return memcmp (sha256, entry->sha256, sizeof sha256) == 0;
+  return memcmp (sha256, entry->object.id.bytes, sizeof sha256) == 0;
 }
 
 /* Compares an entry whose parents are all public directories on the host. */
 static Match
-compare_entry (InfHostUsr *usr, int usr_fd, const InfManifestEntry *entry, InfCopy *copy)
+compare_entry (InfHostUsr *usr, int usr_fd, const InfTreeEntry *entry, InfCopy *copy)
 {
   const char *relative = get_relative_path (entry->path);
   char target[PATH_MAX];
   struct stat info;
 
-  if (entry->kind == INF_MANIFEST_LINK)
+  if (entry->kind == INF_ENTRY_LINK)
     {
       gssize length = readlinkat (usr_fd, relative, target, sizeof target);
 
@@ -165,7 +164,7 @@ compare_entry (InfHostUsr *usr, int usr_fd, const InfManifestEntry *entry, InfCo
     }
   if (fstatat (usr_fd, relative, &info, AT_SYMLINK_NOFOLLOW) != 0)
     return MATCH_DIFFERENT;
-  if (entry->kind == INF_MANIFEST_DIRECTORY)
+  if (entry->kind == INF_ENTRY_DIRECTORY)
     {
       if (!S_ISDIR (info.st_mode))
         return MATCH_DIFFERENT;
@@ -175,8 +174,9 @@ compare_entry (InfHostUsr *usr, int usr_fd, const InfManifestEntry *entry, InfCo
     }
   /* dpkg preserves modification times, so they identify a version as in rsync's quick check.
    * OSTree and Nix give all files the time 0 or 1 instead. */
-  return could_be_copy (&info, entry) && !!(info.st_mode & S_IXOTH) == entry->is_executable
-                 && ((info.st_mtime == entry->mtime_unix_s && info.st_mtime > 1)
+  return could_be_copy (&info, entry)
+                 && !!(info.st_mode & S_IXOTH) == inf_tree_entry_is_executable (entry)
+                 && ((info.st_mtime == entry->mtime_unix_ns / INF_NS_PER_S && info.st_mtime > 1)
                      || has_same_hash (usr, entry, &info, copy))
              ? MATCH_SAME
              : MATCH_DIFFERENT;
@@ -187,14 +187,14 @@ compare_entry (InfHostUsr *usr, int usr_fd, const InfManifestEntry *entry, InfCo
 static guint
 find_parent (const InfManifest *manifest, guint index, guint guess)
 {
-  const InfManifestEntry *entries = (const InfManifestEntry *)manifest->entries->data;
-  const char *path = entries[index].path;
+  InfTreeEntry **entries = (InfTreeEntry **)manifest->entries->pdata;
+  const char *path = entries[index]->path;
   gsize length = (gsize)(strrchr (path, '/') - path);
 
-  if (strncmp (entries[guess].path, path, length) == 0 && !entries[guess].path[length])
+  if (strncmp (entries[guess]->path, path, length) == 0 && !entries[guess]->path[length])
     return guess;
   g_autofree char *parent = g_strndup (path, length);
-  return (guint)(inf_manifest_lookup (manifest, parent) - entries);
+  return inf_tree_search (manifest->entries, parent);
 }
 
 /* Fills in @plan for a layer. Returns: whether a layer is possible, given overlayfs. */
@@ -202,25 +202,25 @@ static gboolean
 plan_layer (InfHostUsr *usr, int usr_fd, const InfManifest *manifest, InfTreePlan *plan,
             InfCopy *copy)
 {
-  const InfManifestEntry *entries = (const InfManifestEntry *)manifest->entries->data;
-  const InfManifestEntry *top = inf_manifest_lookup (manifest, "/usr");
+  InfTreeEntry **entries = (InfTreeEntry **)manifest->entries->pdata;
+  const InfTreeEntry *top = inf_tree_lookup (manifest->entries, "/usr");
   g_autofree guint8 *matches = g_new0 (guint8, manifest->entries->len);
   g_autofree guint *parents = g_new0 (guint, manifest->entries->len);
 
   if (!top)
     return TRUE;
-  if (top->kind != INF_MANIFEST_DIRECTORY)
+  if (top->kind != INF_ENTRY_DIRECTORY)
     return FALSE;
-  for (guint i = (guint)(top - entries) + 1; i < manifest->entries->len; i++)
+  for (guint i = inf_tree_search (manifest->entries, "/usr") + 1; i < manifest->entries->len; i++)
     {
-      if (!g_str_has_prefix (entries[i].path, "/usr/"))
+      if (!g_str_has_prefix (entries[i]->path, "/usr/"))
         continue;
       parents[i] = find_parent (manifest, i, parents[i - 1]);
       /* In an overlay, a directory that replaces a link or a file hides whatever that led to. */
       Match parent = matches[parents[i]];
       matches[i] = parent == MATCH_DIFFERENT || parent == MATCH_HIDDEN
                        ? parent
-                       : compare_entry (usr, usr_fd, &entries[i], copy);
+                       : compare_entry (usr, usr_fd, entries[i], copy);
       /* An overlay would either expose that directory or fail to search it. */
       if (matches[i] == MATCH_PRIVATE)
         return FALSE;

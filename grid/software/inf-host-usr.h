@@ -29,4 +29,4 @@ void inf_host_usr_free (InfHostUsr *usr);
 
 gboolean inf_host_usr_plan (InfHostUsr *usr, const InfManifest *manifest, gboolean can_overlay,
                             InfTreePlan *ret_plan, InfCopy *copy, GError **error);
-int inf_host_usr_open (InfHostUsr *usr, const InfManifestEntry *entry);
+int inf_host_usr_open (InfHostUsr *usr, const InfTreeEntry *entry);

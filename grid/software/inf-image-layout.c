@@ -126,19 +126,19 @@ dup_file_name (JsonNode *reference)
 }
 
 /* Finds a file, and verifies it if it is named after its hash: HASH, HASH.json or sha256:HASH. */
-static const InfManifestEntry *
+static const InfTreeEntry *
 find_file (Source *source, const char *name, GError **error)
 {
-  const InfManifestEntry *file = inf_manifest_resolve (source->archive, name);
+  const InfTreeEntry *file = inf_manifest_resolve (source->archive, name);
   g_autofree char *base = g_path_get_basename (name);
   guint8 sha256[INF_SHA256_SIZE_BYTES];
 
-  if (!file || file->kind != INF_MANIFEST_FILE)
+  if (!file || file->kind != INF_ENTRY_FILE)
     return refuse (error, INF_ERROR_INVALID, name, "is missing");
   if (g_str_has_suffix (base, ".json"))
     *strrchr (base, '.') = '\0';
   if ((inf_sha256_from_hex (base, sha256) || parse_digest (base, sha256))
-      && memcmp (sha256, file->sha256, sizeof sha256) != 0)
+      && memcmp (sha256, file->object.id.bytes, sizeof sha256) != 0)
     return refuse (error, INF_ERROR_CORRUPT, name, "does not match its digest");
   return file;
 }
@@ -146,7 +146,7 @@ find_file (Source *source, const char *name, GError **error)
 static JsonNode *
 read_json (Source *source, const char *name, GError **error)
 {
-  const InfManifestEntry *file = find_file (source, name, error);
+  const InfTreeEntry *file = find_file (source, name, error);
   g_autoptr (JsonParser) parser = json_parser_new ();
   g_autofree char *text = NULL;
   gsize size_bytes;
@@ -154,7 +154,8 @@ read_json (Source *source, const char *name, GError **error)
   if (!file)
     return NULL;
   g_autofree char *path = inf_image_unpacker_dup_path (source->unpacker, file);
-  if (file->size_bytes > MAX_JSON_BYTES || !g_file_get_contents (path, &text, &size_bytes, NULL)
+  if (file->object.size_bytes > MAX_JSON_BYTES
+      || !g_file_get_contents (path, &text, &size_bytes, NULL)
       || !inf_json_is_safe_to_parse (text, size_bytes, MAX_JSON_DEPTH)
       || !json_parser_load_from_data (parser, text, (gssize)size_bytes, NULL)
       || !json_parser_get_root (parser))
@@ -232,9 +233,10 @@ read_docker_manifest (Source *source, GError **error)
 gboolean
 inf_image_has_layout (const InfManifest *archive)
 {
-  return (inf_manifest_lookup (archive, "/manifest.json")
-          || inf_manifest_lookup (archive, "/oci-layout"))
-         && !inf_manifest_lookup (archive, "/usr") && !inf_manifest_lookup (archive, "/bin");
+  return (inf_tree_lookup (archive->entries, "/manifest.json")
+          || inf_tree_lookup (archive->entries, "/oci-layout"))
+         && !inf_tree_lookup (archive->entries, "/usr")
+         && !inf_tree_lookup (archive->entries, "/bin");
 }
 
 static char **
@@ -260,7 +262,7 @@ InfImageLayout *
 inf_image_layout_read (const InfImageUnpacker *unpacker, const InfManifest *archive, GError **error)
 {
   Source source = { unpacker, archive };
-  gboolean is_docker = inf_manifest_lookup (archive, "/manifest.json") != NULL;
+  gboolean is_docker = inf_tree_lookup (archive->entries, "/manifest.json") != NULL;
   g_autoptr (JsonNode) manifest
       = is_docker ? read_docker_manifest (&source, error) : read_oci_manifest (&source, error);
 

@@ -9,7 +9,7 @@
  */
 typedef struct
 {
-  const InfManifestEntry *file;
+  const InfTreeEntry *file;
   guint8 sha256[INF_SHA256_SIZE_BYTES];
 } InfImageLayer;
 

@@ -143,31 +143,31 @@ read_file_data (void *buffer, gsize size_bytes, gpointer data, GError **error)
 
 /* Returns: (transfer full): where the content of @file is stored */
 char *
-inf_image_unpacker_dup_path (const InfImageUnpacker *unpacker, const InfManifestEntry *file)
+inf_image_unpacker_dup_path (const InfImageUnpacker *unpacker, const InfTreeEntry *file)
 {
-  g_autofree char *name = inf_sha256_to_hex (file->sha256);
+  g_autofree char *name = inf_sha256_to_hex (file->object.id.bytes);
 
   return g_build_filename (unpacker->content_dir, name, NULL);
 }
 
 /* Stores the current entry's data, and sets the hash of @file. */
 static gboolean
-store_file (Reader *reader, InfManifestEntry *file, GError **error)
+store_file (Reader *reader, InfTreeEntry *file, GError **error)
 {
   InfImageUnpacker *unpacker = reader->unpacker;
   g_autofree char *temporary = g_build_filename (unpacker->content_dir, "incoming", NULL);
   InfFreeSpace space = inf_free_space_measure (unpacker->content_dir);
 
-  if (!charge (unpacker, &unpacker->file_bytes, file->size_bytes, error))
+  if (!charge (unpacker, &unpacker->file_bytes, file->object.size_bytes, error))
     return FALSE;
-  if (space.n_bytes < (gint64)inf_content_file_get_disk_bytes (file->size_bytes)
+  if (space.n_bytes < (gint64)inf_content_file_get_disk_bytes (file->object.size_bytes)
       || space.n_inodes < 1)
     return inf_content_file_set_error (error, ENOSPC);
   int fd = open (temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (fd < 0)
     return inf_content_file_set_error (error, errno);
-  gboolean is_ok = inf_content_file_copy (read_file_data, reader, fd, file->size_bytes,
-                                          file->sha256, unpacker->copy, error);
+  gboolean is_ok = inf_content_file_copy (read_file_data, reader, fd, file->object.size_bytes,
+                                          file->object.id.bytes, unpacker->copy, error);
   if (close (fd) != 0 && is_ok)
     return inf_content_file_set_error (error, errno);
   if (!is_ok)
@@ -184,7 +184,7 @@ static gboolean
 add_entry (Reader *reader, struct archive_entry *header, InfImageTree *tree, gboolean is_layer,
            GError **error)
 {
-  InfManifestEntry entry = { .path = archive_entry_pathname (header) };
+  InfTreeEntry entry = { .path = archive_entry_pathname (header) };
 
   if (!entry.path)
     return set_archive_error (reader, reader->tar, error);
@@ -195,17 +195,18 @@ add_entry (Reader *reader, struct archive_entry *header, InfImageTree *tree, gbo
   switch (archive_entry_filetype (header))
     {
     case AE_IFDIR:
-      entry.kind = INF_MANIFEST_DIRECTORY;
+      entry.kind = INF_ENTRY_DIRECTORY;
       break;
     case AE_IFLNK:
-      entry.kind = INF_MANIFEST_LINK;
+      entry.kind = INF_ENTRY_LINK;
       entry.target = archive_entry_symlink (header);
       break;
     case AE_IFREG:
-      entry.kind = INF_MANIFEST_FILE;
-      entry.is_executable = (archive_entry_perm (header) & 0111) != 0;
-      entry.mtime_unix_s = (guint32)CLAMP ((gint64)archive_entry_mtime (header), 0, G_MAXUINT32);
-      entry.size_bytes = (guint64)archive_entry_size (header);
+      entry.kind = INF_ENTRY_FILE;
+      entry.mode = archive_entry_perm (header) & 0777;
+      entry.mtime_unix_ns
+          = INF_NS_PER_S * CLAMP ((gint64)archive_entry_mtime (header), 0, G_MAXUINT32);
+      entry.object.size_bytes = (guint64)archive_entry_size (header);
       if (!store_file (reader, &entry, error))
         return FALSE;
       break;

@@ -24,4 +24,4 @@ typedef struct
 
 gboolean inf_image_unpack_tar (InfImageUnpacker *unpacker, int fd, InfImageTree *tree,
                                gboolean is_layer, guint8 *ret_sha256, GError **error);
-char *inf_image_unpacker_dup_path (const InfImageUnpacker *unpacker, const InfManifestEntry *file);
+char *inf_image_unpacker_dup_path (const InfImageUnpacker *unpacker, const InfTreeEntry *file);

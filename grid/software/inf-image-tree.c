@@ -16,7 +16,7 @@
 
 typedef struct Node
 {
-  InfManifestEntry entry; /* its strings belong to the tree */
+  InfTreeEntry entry; /* its strings belong to the tree */
   struct Node *parent;
   GHashTable *children; /* name → Node; only for a directory */
   guint layer;          /* the last layer that has this path or one below it */
@@ -53,7 +53,7 @@ inf_image_tree_new (void)
   InfImageTree *tree = g_new0 (InfImageTree, 1);
 
   tree->root = (Node){
-    .entry = { .path = "", .kind = INF_MANIFEST_DIRECTORY },
+    .entry = { .path = "", .kind = INF_ENTRY_DIRECTORY },
     .parent = &tree->root,
     .children = children_new (),
   };
@@ -87,7 +87,7 @@ refuse (GError **error, const char *path, const char *problem)
 
 /* Adds a node to @dir, replacing the one called @name. The path of @entry is ignored. */
 static Node *
-insert (InfImageTree *tree, Node *dir, const char *name, InfManifestEntry entry, GError **error)
+insert (InfImageTree *tree, Node *dir, const char *name, InfTreeEntry entry, GError **error)
 {
   g_autofree char *path = g_strconcat (dir->entry.path, "/", name, NULL);
 
@@ -102,7 +102,7 @@ insert (InfImageTree *tree, Node *dir, const char *name, InfManifestEntry entry,
   Node *node = g_new (Node, 1);
   entry.path = g_string_chunk_insert (tree->strings, path);
   entry.target = entry.target ? g_string_chunk_insert (tree->strings, entry.target) : NULL;
-  *node = (Node){ entry, dir, entry.kind == INF_MANIFEST_DIRECTORY ? children_new () : NULL,
+  *node = (Node){ entry, dir, entry.kind == INF_ENTRY_DIRECTORY ? children_new () : NULL,
                   tree->layer };
   g_hash_table_replace (dir->children, strrchr (entry.path, '/') + 1, node);
   return node;
@@ -125,11 +125,10 @@ walk (InfImageTree *tree, Node *dir, const char *path, guint *n_links, GError **
       if (g_str_equal (*name, ".."))
         dir = dir->parent;
       else if (!child)
-        dir = insert (tree, dir, *name, (InfManifestEntry){ .kind = INF_MANIFEST_DIRECTORY },
-                      error);
+        dir = insert (tree, dir, *name, (InfTreeEntry){ .kind = INF_ENTRY_DIRECTORY }, error);
       else if (child->children)
         dir = child;
-      else if (child->entry.kind != INF_MANIFEST_LINK)
+      else if (child->entry.kind != INF_ENTRY_LINK)
         return refuse (error, child->entry.path, "is used as a directory, but is a file");
       else if (++*n_links > MAX_LINKS_FOLLOWED)
         return refuse (error, child->entry.path, "is a loop of symbolic links");
@@ -161,7 +160,7 @@ find_parent (InfImageTree *tree, const char *path, char **ret_name, GError **err
 }
 
 static Node *
-add_node (InfImageTree *tree, const InfManifestEntry *entry, GError **error)
+add_node (InfImageTree *tree, const InfTreeEntry *entry, GError **error)
 {
   g_autofree char *name = NULL;
   Node *dir = find_parent (tree, entry->path, &name, error);
@@ -171,7 +170,7 @@ add_node (InfImageTree *tree, const InfManifestEntry *entry, GError **error)
   Node *old = g_str_equal (name, ".") ? dir : g_hash_table_lookup (dir->children, name);
   for (Node *parent = dir; parent != &tree->root; parent = parent->parent)
     parent->layer = tree->layer;
-  if (old && old->children && entry->kind == INF_MANIFEST_DIRECTORY)
+  if (old && old->children && entry->kind == INF_ENTRY_DIRECTORY)
     {
       old->layer = tree->layer;
       return old;
@@ -188,9 +187,9 @@ add_node (InfImageTree *tree, const InfManifestEntry *entry, GError **error)
  * Replaces whatever has the path of @entry, except that two directories are merged.
  */
 gboolean
-inf_image_tree_add (InfImageTree *tree, const InfManifestEntry *entry, GError **error)
+inf_image_tree_add (InfImageTree *tree, const InfTreeEntry *entry, GError **error)
 {
-  if (entry->kind == INF_MANIFEST_LINK
+  if (entry->kind == INF_ENTRY_LINK
       && (!entry->target || !*entry->target || strlen (entry->target) >= PATH_MAX))
     return refuse (error, entry->path, "is a link with an invalid target") != NULL;
   return add_node (tree, entry, error) != NULL;
@@ -200,7 +199,7 @@ inf_image_tree_add (InfImageTree *tree, const InfManifestEntry *entry, GError **
 gboolean
 inf_image_tree_add_special (InfImageTree *tree, const char *path, GError **error)
 {
-  Node *node = add_node (tree, &(InfManifestEntry){ .path = path }, error);
+  Node *node = add_node (tree, &(InfTreeEntry){ .path = path }, error);
 
   if (node)
     node->is_special = TRUE;
@@ -221,7 +220,7 @@ inf_image_tree_add_hard_link (InfImageTree *tree, const char *path, const char *
     return refuse (error, path, "is a hard link to a file that is not in the image") != NULL;
   if (original->is_special)
     return inf_image_tree_add_special (tree, path, error);
-  InfManifestEntry entry = original->entry;
+  InfTreeEntry entry = original->entry;
   entry.path = path;
   return inf_image_tree_add (tree, &entry, error);
 }

@@ -15,7 +15,7 @@ InfImageTree *inf_image_tree_new (void);
 void inf_image_tree_free (InfImageTree *tree);
 
 void inf_image_tree_start_layer (InfImageTree *tree);
-gboolean inf_image_tree_add (InfImageTree *tree, const InfManifestEntry *entry, GError **error);
+gboolean inf_image_tree_add (InfImageTree *tree, const InfTreeEntry *entry, GError **error);
 gboolean inf_image_tree_add_special (InfImageTree *tree, const char *path, GError **error);
 gboolean inf_image_tree_add_hard_link (InfImageTree *tree, const char *path, const char *target,
                                        GError **error);

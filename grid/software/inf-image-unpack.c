@@ -22,7 +22,8 @@ apply_layer (InfImageUnpacker *unpacker, const InfImageLayer *layer, InfImageTre
              GError **error)
 {
   g_autofree char *path = inf_image_unpacker_dup_path (unpacker, layer->file);
-  gboolean is_verified = memcmp (layer->file->sha256, layer->sha256, sizeof layer->sha256) == 0;
+  gboolean is_verified
+      = memcmp (layer->file->object.id.bytes, layer->sha256, sizeof layer->sha256) == 0;
   guint8 sha256[INF_SHA256_SIZE_BYTES];
   int fd = open (path, O_RDONLY | O_CLOEXEC);
 
@@ -48,7 +49,7 @@ apply_layers (InfImageUnpacker *unpacker, const InfImageLayout *layout, GError *
   const InfImageLayer *layers = (const InfImageLayer *)layout->layers->data;
 
   for (guint i = 0; i < layout->layers->len; i++)
-    inf_copy_expect (unpacker->copy, layers[i].file->size_bytes);
+    inf_copy_expect (unpacker->copy, layers[i].file->object.size_bytes);
   for (guint i = 0; i < layout->layers->len; i++)
     if (!apply_layer (unpacker, &layers[i], tree, error))
       return NULL;
@@ -56,9 +57,9 @@ apply_layers (InfImageUnpacker *unpacker, const InfImageLayout *layout, GError *
 }
 
 static char *
-dup_arch_of (const InfImageUnpacker *unpacker, const InfManifestEntry *file)
+dup_arch_of (const InfImageUnpacker *unpacker, const InfTreeEntry *file)
 {
-  if (!file || !file->is_executable)
+  if (!file || !inf_tree_entry_is_executable (file))
     return NULL;
   g_autofree char *path = inf_image_unpacker_dup_path (unpacker, file);
   return inf_image_dup_elf_arch (path);
@@ -71,7 +72,7 @@ detect_arch (const InfImageUnpacker *unpacker, InfManifest *manifest, GError **e
   char *arch = dup_arch_of (unpacker, inf_manifest_resolve (manifest, "/bin/sh"));
 
   for (guint i = 0; !arch && i < manifest->entries->len; i++)
-    arch = dup_arch_of (unpacker, &g_array_index (manifest->entries, InfManifestEntry, i));
+    arch = dup_arch_of (unpacker, manifest->entries->pdata[i]);
   if (!arch)
     return inf_error_set (error, INF_ERROR_INVALID,
                           "it contains no programs; use an archive from 'docker save' or 'podman "
@@ -91,10 +92,10 @@ remove_unused_content (const char *content_dir, const InfManifest *manifest)
 
   for (guint i = 0; i < manifest->entries->len; i++)
     {
-      const InfManifestEntry *entry = &g_array_index (manifest->entries, InfManifestEntry, i);
+      const InfTreeEntry *entry = manifest->entries->pdata[i];
 
-      if (entry->kind == INF_MANIFEST_FILE)
-        g_hash_table_add (used, inf_sha256_to_hex (entry->sha256));
+      if (entry->kind == INF_ENTRY_FILE)
+        g_hash_table_add (used, inf_sha256_to_hex (entry->object.id.bytes));
     }
   while (dir && (name = g_dir_read_name (dir)))
     if (!g_hash_table_contains (used, name))
@@ -122,13 +123,13 @@ set_env (InfSoftware *software, char **image_env)
 }
 
 /* Returns: (transfer none) (nullable): the executable file that @name leads to in @dir */
-const InfManifestEntry *
+const InfTreeEntry *
 inf_image_find_program (const InfManifest *manifest, const char *dir, const char *name)
 {
   g_autofree char *path = g_build_filename (dir, name, NULL);
-  const InfManifestEntry *file = *dir == '/' ? inf_manifest_resolve (manifest, path) : NULL;
+  const InfTreeEntry *file = *dir == '/' ? inf_manifest_resolve (manifest, path) : NULL;
 
-  return file && file->is_executable ? file : NULL;
+  return file && inf_tree_entry_is_executable (file) ? file : NULL;
 }
 
 /* The first mpiexec in PATH belongs to the MPI that the image's programs were built with. */
@@ -139,7 +140,7 @@ find_launcher (InfSoftware *software)
 
   for (char **dir = dirs; *dir; dir++)
     {
-      const InfManifestEntry *file = inf_image_find_program (software->manifest, *dir, "mpiexec");
+      const InfTreeEntry *file = inf_image_find_program (software->manifest, *dir, "mpiexec");
 
       if (!file)
         continue;

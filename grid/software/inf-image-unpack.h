@@ -3,7 +3,7 @@
 #include "common/inf-copy.h"
 #include "grid/software/inf-software.h"
 
-const InfManifestEntry *inf_image_find_program (const InfManifest *manifest, const char *dir,
-                                                const char *name);
+const InfTreeEntry *inf_image_find_program (const InfManifest *manifest, const char *dir,
+                                            const char *name);
 InfSoftware *inf_image_unpack (int fd, guint64 size_bytes, const char *content_dir, InfCopy *copy,
                                GError **error);

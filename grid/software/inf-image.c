@@ -262,14 +262,13 @@ save_image (InfSoftware *software, const char *path, const char *dir, GError **e
   part->size_bytes = software->manifest->content_bytes;
   for (guint i = 0; i < software->manifest->entries->len; i++)
     {
-      const InfManifestEntry *entry
-          = &g_array_index (software->manifest->entries, InfManifestEntry, i);
+      const InfTreeEntry *entry = software->manifest->entries->pdata[i];
 
-      if (entry->kind != INF_MANIFEST_FILE)
+      if (entry->kind != INF_ENTRY_FILE)
         continue;
       part->n_files++;
-      if (g_hash_table_add (seen, inf_sha256_to_hex (entry->sha256)))
-        disk_bytes += inf_content_file_get_disk_bytes (entry->size_bytes);
+      if (g_hash_table_add (seen, inf_sha256_to_hex (entry->object.id.bytes)))
+        disk_bytes += inf_content_file_get_disk_bytes (entry->object.size_bytes);
     }
   g_autoptr (GBytes) fields = inf_message_encode (&inf_software_type, software);
   g_autoptr (GBytes) record = inf_message_encode (

@@ -10,23 +10,15 @@
 
 #define MAX_LABEL_BYTES 64
 
-typedef struct __attribute__ ((packed))
-{
-  guint8 kind;
-  guint8 is_executable;
-  guint32 mtime_unix_s_le;
-  guint64 size_bytes_le;
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
-} Record;
+static const InfTreeRules rules
+    = { INF_MANIFEST_MAX_ENTRIES, inf_manifest_path_is_valid, .lists_parents = TRUE };
 
-/* The encoded manifest. Its entries are two flat arrays, which decode much faster than a list. */
 typedef struct
 {
   const char *arch;
   const char *release;
   char **mount_points;
-  GBytes *names;   /* each entry's path, then its target if it is a link; all terminated by NUL */
-  GBytes *records; /* an array of Record */
+  GBytes *entries;
 } Encoded;
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (Encoded, inf_record_unref)
@@ -35,8 +27,7 @@ static const InfField encoded_fields[] = {
   { "arch", INF_STRING (Encoded, arch) },
   { "release", INF_STRING (Encoded, release) },
   { "mount-points", INF_FILENAMES (Encoded, mount_points), .max = INF_MANIFEST_MAX_MOUNT_POINTS },
-  { "names", INF_BYTES (Encoded, names) },
-  { "entries", INF_BYTES (Encoded, records), .max = INF_MANIFEST_MAX_ENTRIES * sizeof (Record) },
+  { "entries", INF_BYTES (Encoded, entries) },
 };
 static const InfRecordType encoded_type
     = { "software manifest", INF_FIELDS (Encoded, encoded_fields),
@@ -52,11 +43,10 @@ inf_manifest_new (const char *arch, const char *release)
   InfManifest *manifest = g_new0 (InfManifest, 1);
 
   g_atomic_ref_count_init (&manifest->ref_count);
-  manifest->entries = g_array_new (FALSE, FALSE, sizeof (InfManifestEntry));
+  manifest->entries = inf_tree_new ();
   manifest->arch = g_strdup (arch);
   manifest->release = g_strdup (release);
-  manifest->mount_points = g_ptr_array_new_null_terminated (1, NULL, TRUE);
-  manifest->strings = g_string_chunk_new (64 * 1024);
+  manifest->mount_points = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   return manifest;
 }
 
@@ -77,12 +67,23 @@ inf_manifest_unref (InfManifest *manifest)
     return;
   if (manifest->shared_id)
     g_hash_table_remove (shared, manifest->shared_id);
-  g_array_unref (manifest->entries);
+  g_ptr_array_unref (manifest->entries);
   g_free (manifest->arch);
   g_free (manifest->release);
   g_ptr_array_unref (manifest->mount_points);
-  g_string_chunk_free (manifest->strings);
   g_free (manifest);
+}
+
+/* Drops the attributes that an environment does not preserve. */
+static void
+normalize (InfTreeEntry *entry)
+{
+  entry->mode = inf_tree_entry_is_executable (entry) ? 0755 : 0644;
+  entry->mtime_unix_ns = inf_file_time_clamp (entry->mtime_unix_ns) / INF_NS_PER_S * INF_NS_PER_S;
+  if (entry->kind != INF_ENTRY_LINK)
+    entry->target = NULL;
+  if (entry->kind != INF_ENTRY_FILE)
+    *entry = (InfTreeEntry){ entry->path, entry->target, entry->kind };
 }
 
 /**
@@ -92,24 +93,18 @@ inf_manifest_unref (InfManifest *manifest)
  * Entries may be added in any order and more than once. Parent directories may be left out.
  */
 void
-inf_manifest_add (InfManifest *manifest, const InfManifestEntry *entry)
+inf_manifest_add (InfManifest *manifest, const InfTreeEntry *entry)
 {
-  InfManifestEntry copy = { .kind = entry->kind };
+  InfTreeEntry copy = *entry;
 
-  if (entry->kind == INF_MANIFEST_FILE)
-    copy = *entry;
-  copy.is_executable = !!copy.is_executable;
-  copy.path = g_string_chunk_insert (manifest->strings, entry->path);
-  copy.target = entry->kind == INF_MANIFEST_LINK
-                    ? g_string_chunk_insert (manifest->strings, entry->target)
-                    : NULL;
-  g_array_append_val (manifest->entries, copy);
+  normalize (&copy);
+  inf_tree_add (manifest->entries, &copy);
 }
 
 void
 inf_manifest_add_mount_point (InfManifest *manifest, const char *path)
 {
-  g_ptr_array_add (manifest->mount_points, g_string_chunk_insert (manifest->strings, path));
+  g_ptr_array_add (manifest->mount_points, g_strdup (path));
 }
 
 /* Returns: whether @path is absolute and canonical, is not "/", and is within the limits */
@@ -134,32 +129,9 @@ inf_manifest_path_is_valid (const char *path)
 }
 
 static int
-compare_entries (gconstpointer a, gconstpointer b)
-{
-  return strcmp (((const InfManifestEntry *)a)->path, ((const InfManifestEntry *)b)->path);
-}
-
-static int
 compare_paths (gconstpointer a, gconstpointer b)
 {
   return strcmp (*(const char *const *)a, *(const char *const *)b);
-}
-
-/**
- * inf_manifest_lookup:
- * @manifest: a finished manifest
- *
- * Returns: (transfer none) (nullable): the entry whose path is exactly @path
- */
-const InfManifestEntry *
-inf_manifest_lookup (const InfManifest *manifest, const char *path)
-{
-  const InfManifestEntry key = { .path = path };
-
-  if (manifest->entries->len == 0)
-    return NULL;
-  return bsearch (&key, manifest->entries->data, manifest->entries->len, sizeof key,
-                  compare_entries);
 }
 
 typedef struct
@@ -172,10 +144,10 @@ static const char *
 read_link (const char *path, gboolean is_parent, gpointer user_data)
 {
   Walk *walk = user_data;
-  const InfManifestEntry *entry
-      = walk->is_missing ? NULL : inf_manifest_lookup (walk->manifest, path);
+  const InfTreeEntry *entry
+      = walk->is_missing ? NULL : inf_tree_lookup (walk->manifest->entries, path);
 
-  walk->is_missing = !entry || (is_parent && entry->kind == INF_MANIFEST_FILE);
+  walk->is_missing = !entry || (is_parent && entry->kind == INF_ENTRY_FILE);
   return entry ? entry->target : NULL;
 }
 
@@ -188,14 +160,14 @@ read_link (const char *path, gboolean is_parent, gpointer user_data)
  *
  * Returns: (transfer none) (nullable): the file or directory that @path names
  */
-const InfManifestEntry *
+const InfTreeEntry *
 inf_manifest_resolve (const InfManifest *manifest, const char *path)
 {
   Walk walk = { manifest };
   gboolean is_loop;
   g_autofree char *resolved = inf_symlink_resolve (path, read_link, &walk, &is_loop);
 
-  return walk.is_missing || is_loop ? NULL : inf_manifest_lookup (manifest, resolved);
+  return walk.is_missing || is_loop ? NULL : inf_tree_lookup (manifest->entries, resolved);
 }
 
 static gboolean
@@ -225,52 +197,22 @@ is_label (const char *text)
   return !text[length] && length <= MAX_LABEL_BYTES;
 }
 
-/* Checks the invariants that hosts rely on, and sets the total size. No entry is below a link, so
- * creating the entries in order never follows one. */
+/* Checks everything but the tree, and sets the total size. */
 static gboolean
 validate (InfManifest *manifest, GError **error)
 {
-  const InfManifestEntry *entries = (const InfManifestEntry *)manifest->entries->data;
-  g_autoptr (GString) parent = g_string_new (NULL);
-  guint64 total_bytes = 0;
-
+  manifest->content_bytes = inf_tree_count_bytes (manifest->entries);
   if (!*manifest->arch || !is_label (manifest->arch))
     return refuse (error, manifest->arch, "is not an architecture");
   if (!is_label (manifest->release))
     return refuse (error, manifest->release, "is not a release");
   if (manifest->entries->len > INF_MANIFEST_MAX_ENTRIES
+      || manifest->content_bytes > INF_MANIFEST_MAX_CONTENT_BYTES
       || manifest->mount_points->len > INF_MANIFEST_MAX_MOUNT_POINTS)
     return refuse_size (error);
-  for (guint i = 0; i < manifest->entries->len; i++)
-    {
-      const InfManifestEntry *entry = &entries[i];
-
-      if (!inf_manifest_path_is_valid (entry->path))
-        return refuse (error, entry->path, "is not a valid path");
-      if (i > 0 && compare_entries (entry - 1, entry) >= 0)
-        return refuse (error, entry->path, "is out of order or appears twice");
-      if (entry->target && (!*entry->target || strlen (entry->target) >= PATH_MAX))
-        return refuse (error, entry->path, "is a link with an invalid target");
-      if (entry->size_bytes > INF_MANIFEST_MAX_CONTENT_BYTES - total_bytes)
-        return refuse_size (error);
-      total_bytes += entry->size_bytes;
-    }
-  for (guint i = 0; i < manifest->entries->len; i++)
-    {
-      const char *path = entries[i].path;
-      gsize length = (gsize)(strrchr (path, '/') - path);
-
-      if (length == 0 || (length == parent->len && memcmp (path, parent->str, length) == 0))
-        continue;
-      g_string_append_len (g_string_truncate (parent, 0), path, (gssize)length);
-      const InfManifestEntry *found = inf_manifest_lookup (manifest, parent->str);
-      if (!found || found->kind != INF_MANIFEST_DIRECTORY)
-        return refuse (error, path, "is not in a directory");
-    }
   for (guint i = 0; i < manifest->mount_points->len; i++)
-    if (!inf_manifest_lookup (manifest, manifest->mount_points->pdata[i]))
+    if (!inf_tree_lookup (manifest->entries, manifest->mount_points->pdata[i]))
       return refuse (error, manifest->mount_points->pdata[i], "is a mount point without an entry");
-  manifest->content_bytes = total_bytes;
   return TRUE;
 }
 
@@ -280,18 +222,22 @@ complete_entries (InfManifest *manifest)
 {
   g_autoptr (GHashTable) paths = g_hash_table_new (g_str_hash, g_str_equal);
   g_autoptr (GString) parent = g_string_new (NULL);
-  GArray *entries = manifest->entries;
-  guint n_kept = 0;
+  InfTree *entries = manifest->entries;
+  gsize n_added;
+  g_autofree InfTreeEntry **added = (InfTreeEntry **)g_ptr_array_steal (entries, &n_added);
 
-  for (guint i = 0; i < entries->len; i++)
-    if (g_hash_table_add (paths, (gpointer)g_array_index (entries, InfManifestEntry, i).path))
-      g_array_index (entries, InfManifestEntry, n_kept++)
-          = g_array_index (entries, InfManifestEntry, i);
-  g_array_set_size (entries, n_kept);
+  for (gsize i = 0; i < n_added; i++)
+    if (g_hash_table_contains (paths, added[i]->path))
+      inf_tree_entry_free (added[i]);
+    else
+      {
+        g_hash_table_add (paths, (gpointer)added[i]->path);
+        g_ptr_array_add (entries, added[i]);
+      }
   /* The loop also visits the parents that it appends. */
   for (guint i = 0; i < entries->len; i++)
     {
-      const char *path = g_array_index (entries, InfManifestEntry, i).path;
+      const char *path = inf_tree_get (entries, i)->path;
       const char *slash = strrchr (path, '/');
 
       if (!slash || slash == path)
@@ -300,9 +246,8 @@ complete_entries (InfManifest *manifest)
       if (g_hash_table_contains (paths, parent->str))
         continue;
       inf_manifest_add (manifest,
-                        &(InfManifestEntry){ .path = parent->str, .kind = INF_MANIFEST_DIRECTORY });
-      g_hash_table_add (paths,
-                        (gpointer)g_array_index (entries, InfManifestEntry, entries->len - 1).path);
+                        &(InfTreeEntry){ .path = parent->str, .kind = INF_ENTRY_DIRECTORY });
+      g_hash_table_add (paths, (gpointer)inf_tree_get (entries, entries->len - 1)->path);
     }
 }
 
@@ -319,12 +264,17 @@ inf_manifest_finish (InfManifest *manifest, GError **error)
   GPtrArray *points = manifest->mount_points;
 
   complete_entries (manifest);
-  g_array_sort (manifest->entries, compare_entries);
+  inf_tree_sort (manifest->entries);
   g_ptr_array_sort (points, compare_paths);
   for (guint i = points->len; i > 1; i--)
     if (g_str_equal (points->pdata[i - 1], points->pdata[i - 2]))
       g_ptr_array_remove_index (points, i - 1);
-  return validate (manifest, error);
+  if (!validate (manifest, error))
+    return FALSE;
+  if (inf_tree_validate (manifest->entries, &rules, error))
+    return TRUE;
+  g_prefix_error (error, "invalid software environment: ");
+  return FALSE;
 }
 
 /**
@@ -351,70 +301,11 @@ inf_manifest_dup_local_release (void)
 GBytes *
 inf_manifest_encode (const InfManifest *manifest)
 {
-  GByteArray *names = g_byte_array_new ();
-  Record *records = g_new (Record, manifest->entries->len);
+  g_autoptr (GBytes) entries = inf_tree_encode (manifest->entries);
 
-  for (guint i = 0; i < manifest->entries->len; i++)
-    {
-      const InfManifestEntry *entry = &g_array_index (manifest->entries, InfManifestEntry, i);
-
-      g_byte_array_append (names, (const guint8 *)entry->path, (guint)strlen (entry->path) + 1);
-      if (entry->target)
-        g_byte_array_append (names, (const guint8 *)entry->target,
-                             (guint)strlen (entry->target) + 1);
-      records[i]
-          = (Record){ (guint8)entry->kind, (guint8)entry->is_executable,
-                      GUINT32_TO_LE (entry->mtime_unix_s), GUINT64_TO_LE (entry->size_bytes) };
-      memcpy (records[i].sha256, entry->sha256, sizeof entry->sha256);
-    }
-  g_autoptr (GBytes) name_bytes = g_byte_array_free_to_bytes (names);
-  g_autoptr (GBytes) record_bytes
-      = g_bytes_new_take (records, manifest->entries->len * sizeof *records);
-  return inf_message_encode (&encoded_type, &(Encoded){ manifest->arch, manifest->release,
-                                                        (char **)manifest->mount_points->pdata,
-                                                        name_bytes, record_bytes });
-}
-
-/* Returns: (nullable): the NUL-terminated string at *@next, which is moved past it */
-static const char *
-read_name (const char **next, const char *end)
-{
-  const char *name = *next;
-  const char *terminator = name < end ? memchr (name, '\0', (gsize)(end - name)) : NULL;
-
-  if (!terminator)
-    return NULL;
-  *next = terminator + 1;
-  return name;
-}
-
-static gboolean
-decode_entries (InfManifest *manifest, const Encoded *encoded)
-{
-  gsize names_bytes, records_bytes;
-  const char *next = g_bytes_get_data (encoded->names, &names_bytes);
-  const Record *records = g_bytes_get_data (encoded->records, &records_bytes);
-  const char *end = next ? next + names_bytes : NULL;
-
-  if (records_bytes % sizeof *records)
-    return FALSE;
-  for (gsize i = 0; i < records_bytes / sizeof *records; i++)
-    {
-      InfManifestEntry entry = {
-        .path = read_name (&next, end),
-        .kind = records[i].kind,
-        .is_executable = records[i].is_executable,
-        .mtime_unix_s = GUINT32_FROM_LE (records[i].mtime_unix_s_le),
-        .size_bytes = GUINT64_FROM_LE (records[i].size_bytes_le),
-      };
-
-      if (!entry.path || records[i].kind > INF_MANIFEST_LINK
-          || (entry.kind == INF_MANIFEST_LINK && !(entry.target = read_name (&next, end))))
-        return FALSE;
-      memcpy (entry.sha256, records[i].sha256, sizeof entry.sha256);
-      inf_manifest_add (manifest, &entry);
-    }
-  return next == end;
+  return inf_message_encode (&encoded_type,
+                             &(Encoded){ manifest->arch, manifest->release,
+                                         (char **)manifest->mount_points->pdata, entries });
 }
 
 /**
@@ -432,12 +323,13 @@ inf_manifest_decode (GBytes *bytes, GError **error)
   if (!encoded)
     return NULL;
   g_autoptr (InfManifest) manifest = inf_manifest_new (encoded->arch, encoded->release);
-  if (!decode_entries (manifest, encoded))
+  if (!inf_tree_decode (manifest->entries, encoded->entries, &rules, error))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the manifest of the software environment is malformed");
+      g_prefix_error (error, "invalid software environment: ");
       return NULL;
     }
+  for (guint i = 0; i < manifest->entries->len; i++)
+    normalize (manifest->entries->pdata[i]);
   for (char **path = encoded->mount_points; *path; path++)
     inf_manifest_add_mount_point (manifest, *path);
   return validate (manifest, error) ? g_steal_pointer (&manifest) : NULL;

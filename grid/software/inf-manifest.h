@@ -1,8 +1,6 @@
 #pragma once
 
-#include "common/inf-sha256.h"
-
-#include <glib.h>
+#include "common/inf-tree.h"
 
 #define INF_MANIFEST_MAX_ENTRIES 1000000
 #define INF_MANIFEST_MAX_SIZE_BYTES (256 * 1024 * 1024) /* of the encoded manifest */
@@ -10,38 +8,11 @@
 #define INF_MANIFEST_MAX_DEPTH 64
 #define INF_MANIFEST_MAX_MOUNT_POINTS 1024
 
-typedef enum
-{
-  INF_MANIFEST_FILE,
-  INF_MANIFEST_DIRECTORY,
-  INF_MANIFEST_LINK,
-} InfManifestKind;
-
-/**
- * InfManifestEntry:
- * @path: the absolute path, without empty, "." or ".." components. It need not be UTF-8
- * @target: (nullable): the target of a symbolic link. It can be anything, so code that runs outside
- *   the sandbox must never follow it
- * @is_executable: whether a file has mode 0755 instead of 0644. There are no other modes
- * @mtime_unix_s: a file's modification time, which Python compares with its byte code
- * @size_bytes: a file's size
- * @sha256: a file's hash
- */
-typedef struct
-{
-  const char *path;
-  const char *target;
-  InfManifestKind kind;
-  gboolean is_executable;
-  guint32 mtime_unix_s;
-  guint64 size_bytes;
-  guint8 sha256[INF_SHA256_SIZE_BYTES];
-} InfManifestEntry;
-
 /**
  * InfManifest:
- * @entries: (element-type InfManifestEntry): after inf_manifest_finish(), sorted by path, with a
- *   directory entry for every parent except "/"
+ * @entries: after inf_manifest_finish(), sorted, with a directory entry for every parent except
+ *   "/". Paths are absolute and need not be UTF-8. Files have mode 0644 or 0755, and times in whole
+ *   seconds. Links can point anywhere, so code outside the sandbox must never follow them
  * @arch: the architecture of the programs, as `uname -m` prints it
  * @release: the distribution that the files in /usr belong to, such as "debian-12". A host of the
  *   same release may lay the files over its own /usr. Empty if they must be the whole root, as for
@@ -57,14 +28,13 @@ typedef struct
  */
 typedef struct
 {
-  GArray *entries;
+  InfTree *entries;
   char *arch;
   char *release;
   GPtrArray *mount_points;
   guint64 content_bytes;
 
   /*< private >*/
-  GStringChunk *strings;
   GBytes *shared_id; /* set by inf_manifest_decode_shared() */
   gatomicrefcount ref_count;
 } InfManifest;
@@ -73,12 +43,11 @@ InfManifest *inf_manifest_new (const char *arch, const char *release);
 InfManifest *inf_manifest_ref (InfManifest *manifest);
 void inf_manifest_unref (InfManifest *manifest);
 
-void inf_manifest_add (InfManifest *manifest, const InfManifestEntry *entry);
+void inf_manifest_add (InfManifest *manifest, const InfTreeEntry *entry);
 void inf_manifest_add_mount_point (InfManifest *manifest, const char *path);
 gboolean inf_manifest_finish (InfManifest *manifest, GError **error);
 
-const InfManifestEntry *inf_manifest_lookup (const InfManifest *manifest, const char *path);
-const InfManifestEntry *inf_manifest_resolve (const InfManifest *manifest, const char *path);
+const InfTreeEntry *inf_manifest_resolve (const InfManifest *manifest, const char *path);
 gboolean inf_manifest_path_is_valid (const char *path);
 char *inf_manifest_dup_local_release (void);
 

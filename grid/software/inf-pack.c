@@ -16,11 +16,10 @@
 /* Limits the memory that a hostile pack can make the reader allocate to 4 MiB. */
 #define MAX_WINDOW_LOG 22
 
-static const InfManifestEntry *
+static const InfTreeEntry *
 get_entry (const InfManifest *manifest, const GArray *indexes, guint position)
 {
-  return &g_array_index (manifest->entries, InfManifestEntry,
-                         g_array_index (indexes, guint32, position));
+  return manifest->entries->pdata[g_array_index (indexes, guint32, position)];
 }
 
 /**
@@ -41,7 +40,7 @@ inf_pack_split (const InfManifest *manifest, const GArray *indexes)
 
   for (guint32 index = 0, next = 0; next < indexes->len && index < manifest->entries->len; index++)
     {
-      guint64 size_bytes = g_array_index (manifest->entries, InfManifestEntry, index).size_bytes;
+      guint64 size_bytes = inf_tree_get (manifest->entries, index)->object.size_bytes;
 
       if (index == g_array_index (indexes, guint32, next))
         {
@@ -80,7 +79,7 @@ inf_pack_count_content (const InfManifest *manifest, const GArray *indexes)
   guint64 size_bytes = 0;
 
   for (guint i = 0; i < indexes->len; i++)
-    size_bytes += get_entry (manifest, indexes, i)->size_bytes;
+    size_bytes += get_entry (manifest, indexes, i)->object.size_bytes;
   return size_bytes;
 }
 
@@ -95,7 +94,7 @@ typedef gboolean (*ConsumeFunc) (gpointer consumer, const void *data, gsize size
                                  GError **error);
 
 static gboolean
-refuse_source (const InfManifestEntry *entry, int error_number, GError **error)
+refuse_source (const InfTreeEntry *entry, int error_number, GError **error)
 {
   g_autofree char *name = g_filename_display_name (entry->path);
 
@@ -111,7 +110,7 @@ refuse_source (const InfManifestEntry *entry, int error_number, GError **error)
 }
 
 static gboolean
-read_verified (int fd, const InfManifestEntry *entry, guint8 *buffer, ConsumeFunc consume,
+read_verified (int fd, const InfTreeEntry *entry, guint8 *buffer, ConsumeFunc consume,
                gpointer consumer, InfCopy *copy, GError **error)
 {
   g_autoptr (InfSha256) hash = inf_sha256_new ();
@@ -120,9 +119,9 @@ read_verified (int fd, const InfManifestEntry *entry, guint8 *buffer, ConsumeFun
 
   if (fstat (fd, &info) != 0)
     return refuse_source (entry, errno, error);
-  if (!S_ISREG (info.st_mode) || (guint64)info.st_size != entry->size_bytes)
+  if (!S_ISREG (info.st_mode) || (guint64)info.st_size != entry->object.size_bytes)
     return refuse_source (entry, 0, error);
-  for (guint64 left_bytes = entry->size_bytes; left_bytes > 0;)
+  for (guint64 left_bytes = entry->object.size_bytes; left_bytes > 0;)
     {
       gssize n = TEMP_FAILURE_RETRY (read (fd, buffer, MIN (left_bytes, BUFFER_BYTES)));
 
@@ -135,7 +134,8 @@ read_verified (int fd, const InfManifestEntry *entry, guint8 *buffer, ConsumeFun
       left_bytes -= (guint64)n;
     }
   inf_sha256_finish (hash, digest);
-  return memcmp (digest, entry->sha256, sizeof digest) == 0 || refuse_source (entry, 0, error);
+  return memcmp (digest, entry->object.id.bytes, sizeof digest) == 0
+         || refuse_source (entry, 0, error);
 }
 
 /* Passes the contents of the files to @consume, whose result is valid only on success. */
@@ -147,7 +147,7 @@ read_sources (const InfSoftware *software, const GArray *indexes, ConsumeFunc co
 
   for (guint i = 0; i < indexes->len; i++)
     {
-      const InfManifestEntry *entry = get_entry (software->manifest, indexes, i);
+      const InfTreeEntry *entry = get_entry (software->manifest, indexes, i);
       g_autofree char *source = inf_software_dup_source (software, entry);
       int fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 

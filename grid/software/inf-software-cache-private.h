@@ -94,7 +94,7 @@ struct _InfSoftwareCache
 
 guint inf_content_key_hash (gconstpointer key);
 gboolean inf_content_key_equal (gconstpointer a, gconstpointer b);
-InfContentKey inf_content_key_of (const InfManifestEntry *file);
+InfContentKey inf_content_key_of (const InfTreeEntry *file);
 void inf_content_add_owner (InfContent *content, const char *owner);
 
 char *inf_software_cache_dup_content_path (InfSoftwareCache *cache, const InfContent *content);
@@ -103,8 +103,7 @@ GMutexLocker *inf_software_cache_lock (InfSoftwareCache *cache);
 /* These need the lock. */
 InfCacheEntry *inf_software_cache_add_entry (InfSoftwareCache *cache, const char *name,
                                              const guint8 *id, const InfPeerId *submitter);
-InfContent *inf_software_cache_ensure_content (InfSoftwareCache *cache,
-                                               const InfManifestEntry *file);
+InfContent *inf_software_cache_ensure_content (InfSoftwareCache *cache, const InfTreeEntry *file);
 gboolean inf_software_cache_save_entry (InfCacheEntry *entry, GError **error);
 guint64 inf_software_cache_remove_entry (InfSoftwareCache *cache, InfCacheEntry *entry);
 void inf_software_cache_count (InfSoftwareCache *cache);

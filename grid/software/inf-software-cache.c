@@ -76,11 +76,11 @@ inf_content_key_equal (gconstpointer a, gconstpointer b)
 }
 
 InfContentKey
-inf_content_key_of (const InfManifestEntry *file)
+inf_content_key_of (const InfTreeEntry *file)
 {
-  InfContentKey key = { .size_bytes = file->size_bytes };
+  InfContentKey key = { .size_bytes = file->object.size_bytes };
 
-  memcpy (key.sha256, file->sha256, sizeof key.sha256);
+  memcpy (key.sha256, file->object.id.bytes, sizeof key.sha256);
   return key;
 }
 
@@ -195,7 +195,7 @@ inf_software_cache_dup_content_path (InfSoftwareCache *cache, const InfContent *
 
 /* Returns: (transfer none): the content of @file. New content gets the attributes of @file. */
 InfContent *
-inf_software_cache_ensure_content (InfSoftwareCache *cache, const InfManifestEntry *file)
+inf_software_cache_ensure_content (InfSoftwareCache *cache, const InfTreeEntry *file)
 {
   InfContentKey key = inf_content_key_of (file);
   InfContent *content = g_hash_table_lookup (cache->contents, &key);
@@ -204,8 +204,8 @@ inf_software_cache_ensure_content (InfSoftwareCache *cache, const InfManifestEnt
     return content;
   content = g_new0 (InfContent, 1);
   content->key = key;
-  content->is_executable = file->is_executable;
-  content->mtime_unix_s = file->mtime_unix_s;
+  content->is_executable = inf_tree_entry_is_executable (file);
+  content->mtime_unix_s = file->mtime_unix_ns / INF_NS_PER_S;
   g_hash_table_add (cache->contents, content);
   return content;
 }
@@ -306,14 +306,14 @@ static void
 load_content (InfSoftwareCache *cache, const char *name)
 {
   g_autofree char *path = g_build_filename (cache->content_dir, name, NULL);
-  InfManifestEntry file = { 0 };
+  InfTreeEntry file = { 0 };
   struct stat info;
 
-  if (!inf_sha256_from_hex (name, file.sha256) || lstat (path, &info) != 0)
+  if (!inf_sha256_from_hex (name, file.object.id.bytes) || lstat (path, &info) != 0)
     return;
-  file.size_bytes = (guint64)info.st_size;
-  file.is_executable = !!(info.st_mode & S_IXOTH);
-  file.mtime_unix_s = (guint32)info.st_mtime;
+  file.object.size_bytes = (guint64)info.st_size;
+  file.mode = info.st_mode & 0777;
+  file.mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
   inf_software_cache_ensure_content (cache, &file)->state = INF_CONTENT_UNVERIFIED;
 }
 

@@ -86,11 +86,11 @@ inf_software_set_content_dir (InfSoftware *software, const char *dir)
  *   since it was hashed
  */
 char *
-inf_software_dup_source (const InfSoftware *software, const InfManifestEntry *entry)
+inf_software_dup_source (const InfSoftware *software, const InfTreeEntry *entry)
 {
   if (!software->content_dir)
     return g_strdup (entry->path);
-  g_autofree char *name = inf_sha256_to_hex (entry->sha256);
+  g_autofree char *name = inf_sha256_to_hex (entry->object.id.bytes);
   return g_build_filename (software->content_dir, name, NULL);
 }
 
@@ -150,8 +150,7 @@ inf_software_summarize (const InfSoftware *software)
   InfSoftwareView view = { description, manifest->arch, 0, manifest->content_bytes, warnings };
 
   for (guint i = 0; i < manifest->entries->len; i++)
-    view.n_files
-        += g_array_index (manifest->entries, InfManifestEntry, i).kind == INF_MANIFEST_FILE;
+    view.n_files += inf_tree_get (manifest->entries, i)->kind == INF_ENTRY_FILE;
   for (guint i = 0; i < MAX_SUMMARY_WARNINGS && software->warnings[i]; i++)
     warnings[i] = g_utf8_make_valid (software->warnings[i], -1);
   return inf_record_to_variant (&inf_software_view_type, &view);

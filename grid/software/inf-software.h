@@ -60,7 +60,7 @@ InfSoftware *inf_software_new (InfManifest *manifest);
 InfSoftwarePart *inf_software_add_part (InfSoftware *software, InfSoftwarePartKind kind,
                                         const char *name, const char *version);
 gboolean inf_software_set_content_dir (InfSoftware *software, const char *dir);
-char *inf_software_dup_source (const InfSoftware *software, const InfManifestEntry *entry);
+char *inf_software_dup_source (const InfSoftware *software, const InfTreeEntry *entry);
 gboolean inf_software_has_hydra (const InfSoftware *software);
 
 GVariant *inf_software_summarize (const InfSoftware *software);

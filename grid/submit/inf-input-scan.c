@@ -28,7 +28,7 @@ typedef struct
   InfCopy *copy;
   const char *working_dir;
   InfJobLayout *layout;
-  GHashTable *entries;    /* a place → InfListedFile */
+  GHashTable *entries;    /* a place → InfTreeEntry */
   GHashTable *skipped;    /* a place → whether it is a directory */
   GHashTable *aliases;    /* the places of the links to the working and home directories */
   InfInputFilter *filter; /* for the input directory being scanned, or NULL */
@@ -65,10 +65,10 @@ is_valid_place (const Walk *walk, const char *place)
 
 /* Returns: (transfer none): the list entry for @place, which is created if needed. If two inputs
  *   have the same path, the later input replaces the earlier one. */
-static InfListedFile *
-put_entry (Walk *walk, const char *place, InfListedKind kind, const struct stat *info)
+static InfTreeEntry *
+put_entry (Walk *walk, const char *place, InfEntryKind kind, const struct stat *info)
 {
-  InfListedFile *file = g_hash_table_lookup (walk->entries, place);
+  InfTreeEntry *file = g_hash_table_lookup (walk->entries, place);
 
   if (!file)
     {
@@ -78,12 +78,8 @@ put_entry (Walk *walk, const char *place, InfListedKind kind, const struct stat 
       g_hash_table_insert (walk->entries, g_strdup (place), file);
     }
   inf_job_layout_set_link (walk->layout, place, NULL);
-  g_free (file->target);
-  *file = (InfListedFile){
-    .path = file->path,
-    .kind = kind,
-    .mtime_unix_ns = info ? inf_file_time_from_timespec (&info->st_mtim) : 0,
-  };
+  inf_tree_entry_assign (file, &(InfTreeEntry){ .kind = kind });
+  file->mtime_unix_ns = info ? inf_file_time_from_timespec (&info->st_mtim) : 0;
   return file;
 }
 
@@ -98,7 +94,7 @@ put_link (Walk *walk, const char *place, const char *target, const struct stat *
   if (!listed)
     return FALSE;
   g_autofree char *destination = inf_link_get_destination (place, target);
-  put_entry (walk, place, INF_LISTED_LINK, info)->target = listed;
+  put_entry (walk, place, INF_ENTRY_LINK, info)->target = listed;
   inf_job_layout_set_link (walk->layout, place, destination);
   return TRUE;
 }
@@ -212,7 +208,7 @@ add_directory (Walk *walk, const char *source, const char *place, const char *be
     inf_file_list_set_parent_time (walk->scan->files, job_path,
                                    inf_file_time_from_timespec (&info->st_mtim));
   else if (!inf_path_get_below (walk->working_dir, place))
-    put_entry (walk, place, INF_LISTED_DIRECTORY, info);
+    put_entry (walk, place, INF_ENTRY_DIRECTORY, info);
   return TRUE;
 }
 
@@ -245,7 +241,7 @@ add_path (Walk *walk, const char *source, const char *place, const char *below,
                           "cannot send input '%s': the file would replace the working directory",
                           source);
 
-  InfListedFile *file = put_entry (walk, place, INF_LISTED_FILE, info);
+  InfTreeEntry *file = put_entry (walk, place, INF_ENTRY_FILE, info);
   file->mode = info->st_mode & 0777;
   file->object.size_bytes = (guint64)info->st_size;
   g_hash_table_insert (walk->scan->sources, g_strdup (file->path), g_strdup (source));
@@ -257,10 +253,10 @@ add_path (Walk *walk, const char *source, const char *place, const char *below,
 static gboolean
 is_sent_as_software (const Walk *walk, const char *place)
 {
-  const InfManifestEntry *entry = inf_job_layout_find_software (walk->layout, place);
+  const InfTreeEntry *entry = inf_job_layout_find_software (walk->layout, place);
 
   return entry && !walk->spec->image
-         && (entry->kind == INF_MANIFEST_FILE
+         && (entry->kind == INF_ENTRY_FILE
              || inf_job_layout_is_mounted_software (walk->layout, place));
 }
 
@@ -342,7 +338,7 @@ add_directories (Walk *walk)
       /* Hosts create only the directory that HOME names. */
       if (!g_str_equal (home, walk->spec->home_dir)
           && !inf_path_get_below (walk->working_dir, home))
-        put_entry (walk, home, INF_LISTED_DIRECTORY, NULL);
+        put_entry (walk, home, INF_ENTRY_DIRECTORY, NULL);
     }
   if (g_strcmp0 (real_shell_dir, walk->working_dir) == 0 && inf_job_folder_can_hold (shell_dir))
     g_free (mirror_links (walk, shell_dir));
@@ -361,9 +357,9 @@ is_same_file (const char *one, const char *other)
 static gboolean
 is_software_file (const Walk *walk, const char *place)
 {
-  const InfManifestEntry *entry = inf_job_layout_find_software (walk->layout, place);
+  const InfTreeEntry *entry = inf_job_layout_find_software (walk->layout, place);
 
-  return entry && entry->kind == INF_MANIFEST_FILE;
+  return entry && entry->kind == INF_ENTRY_FILE;
 }
 
 /* Adds a program at its real path, where `$ORIGIN` finds its libraries.
@@ -387,7 +383,7 @@ add_program (Walk *walk, const char *program, GError **error)
   if (is_software_file (walk, place))
     return g_strdup ("");
 
-  const InfListedFile *listed = g_hash_table_lookup (walk->entries, place);
+  const InfTreeEntry *listed = g_hash_table_lookup (walk->entries, place);
   const char *source = listed ? g_hash_table_lookup (walk->scan->sources, listed->path) : NULL;
   if (listed && !(source && is_same_file (source, program)))
     {
@@ -478,8 +474,8 @@ check_parents (Walk *walk, GError **error)
       for (char *slash = strrchr (parent, '/'); slash; slash = strrchr (parent, '/'))
         {
           *slash = '\0';
-          const InfListedFile *file = g_hash_table_lookup (walk->entries, parent);
-          if (!file || file->kind == INF_LISTED_DIRECTORY)
+          const InfTreeEntry *file = g_hash_table_lookup (walk->entries, parent);
+          if (!file || file->kind == INF_ENTRY_DIRECTORY)
             continue;
           return inf_error_set (
               error, INF_ERROR_INVALID,
@@ -595,6 +591,6 @@ inf_input_scan_count (const InfJobSpec *spec, guint *ret_n_files, guint64 *ret_s
   if (!scan)
     return FALSE;
   *ret_n_files = g_hash_table_size (scan->sources);
-  *ret_size_bytes = inf_file_list_count_bytes (scan->files);
+  *ret_size_bytes = inf_tree_count_bytes (scan->files->files);
   return TRUE;
 }

@@ -102,7 +102,7 @@ make_rank_env (InfJob *job, gboolean has_stdin)
 static char *
 find_launcher (const InfSoftware *software, const InfOpenMpi **ret_mpi)
 {
-  const InfManifestEntry *file = inf_manifest_resolve (software->manifest, software->launcher);
+  const InfTreeEntry *file = inf_manifest_resolve (software->manifest, software->launcher);
   g_autofree char *dir = g_path_get_dirname (file ? file->path : software->launcher);
   g_autofree char *orted = g_build_filename (dir, inf_open_mpi_4.daemon, NULL);
 

@@ -87,7 +87,7 @@ add_files (FileRequest *request, GBytes *bytes, const char *host_name, GError **
 
   for (guint i = 0; list && i < list->files->len; i++)
     {
-      const InfListedFile *file = list->files->pdata[i];
+      const InfTreeEntry *file = list->files->pdata[i];
       const InfJobFileView view
           = { .name = file->path, .size_bytes = file->object.size_bytes, .host = host_name };
 

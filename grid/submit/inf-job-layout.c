@@ -77,11 +77,11 @@ inf_job_layout_is_shared (const InfJobLayout *layout, const char *path)
 }
 
 /* Returns: (nullable): the software's entry at @path, unless the job folder hides it */
-const InfManifestEntry *
+const InfTreeEntry *
 inf_job_layout_find_software (const InfJobLayout *layout, const char *path)
 {
-  const InfManifestEntry *entry
-      = layout->manifest ? inf_manifest_lookup (layout->manifest, path) : NULL;
+  const InfTreeEntry *entry
+      = layout->manifest ? inf_tree_lookup (layout->manifest->entries, path) : NULL;
 
   return entry && !inf_job_layout_is_shared (layout, path) ? entry : NULL;
 }
@@ -91,7 +91,7 @@ gboolean
 inf_job_layout_is_mounted_software (const InfJobLayout *layout, const char *path)
 {
   return find_layer (layout, path) == LAYER_MOUNT_POINT
-         && inf_manifest_lookup (layout->manifest, path);
+         && inf_tree_lookup (layout->manifest->entries, path);
 }
 
 /**
@@ -111,7 +111,7 @@ static const char *
 read_link (const char *path, gboolean is_parent, gpointer user_data)
 {
   const InfJobLayout *layout = user_data;
-  const InfManifestEntry *entry = inf_job_layout_find_software (layout, path);
+  const InfTreeEntry *entry = inf_job_layout_find_software (layout, path);
 
   return entry ? entry->target : g_hash_table_lookup (layout->links, path);
 }
@@ -140,7 +140,7 @@ inf_job_layout_share (InfJobLayout *layout, const char *path)
     return;
   for (guint i = 0; i < layout->manifest->entries->len; i++)
     {
-      const char *entry = g_array_index (layout->manifest->entries, InfManifestEntry, i).path;
+      const char *entry = inf_tree_get (layout->manifest->entries, i)->path;
       const char *below = inf_path_get_below (entry, path);
 
       if (below && *below && !strchr (below, '/'))
@@ -194,10 +194,9 @@ inf_job_layout_share_scratch (InfJobLayout *layout, const char *working_dir)
     return;
   for (guint i = 0; layout->manifest && i < layout->manifest->entries->len; i++)
     {
-      const InfManifestEntry *entry
-          = &g_array_index (layout->manifest->entries, InfManifestEntry, i);
+      const InfTreeEntry *entry = layout->manifest->entries->pdata[i];
 
-      if (entry->size_bytes > 0 && inf_path_is_within (entry->path, dir)
+      if (entry->object.size_bytes > 0 && inf_path_is_within (entry->path, dir)
           && find_layer (layout, entry->path) == LAYER_ROOT)
         return;
     }

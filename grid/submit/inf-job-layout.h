@@ -19,7 +19,7 @@ char *inf_job_layout_resolve (const InfJobLayout *layout, const char *path);
 
 gboolean inf_job_layout_is_mount_point (const InfJobLayout *layout, const char *path);
 gboolean inf_job_layout_is_shared (const InfJobLayout *layout, const char *path);
-const InfManifestEntry *inf_job_layout_find_software (const InfJobLayout *layout, const char *path);
+const InfTreeEntry *inf_job_layout_find_software (const InfJobLayout *layout, const char *path);
 gboolean inf_job_layout_is_mounted_software (const InfJobLayout *layout, const char *path);
 
 void inf_job_layout_share (InfJobLayout *layout, const char *path);

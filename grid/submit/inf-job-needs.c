@@ -113,15 +113,14 @@ add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *
 
 /* Returns: (transfer full) (nullable): the local file that has the content of a program */
 static char *
-find_content (InfStore *store, const InfJobObject *object, const InfSoftware *software,
+find_content (InfStore *store, const InfObject *object, const InfSoftware *software,
               const char *path)
 {
-  if (inf_job_object_is_known (object))
-    return inf_store_get_path (store, (const InfObjectId *)object->sha256);
-  const InfManifestEntry *entry
+  if (inf_object_is_known (object))
+    return inf_store_get_path (store, &object->id);
+  const InfTreeEntry *entry
       = software && *path == '/' ? inf_manifest_resolve (software->manifest, path) : NULL;
-  return entry && entry->kind == INF_MANIFEST_FILE ? inf_software_dup_source (software, entry)
-                                                   : NULL;
+  return entry && entry->kind == INF_ENTRY_FILE ? inf_software_dup_source (software, entry) : NULL;
 }
 
 static void
@@ -140,7 +139,7 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   needs->libraries = g_strv_builder_new ();
   for (guint i = 0; is_compatible && i <= spec->commands->len && i < snapshot->programs->len; i++)
     {
-      const InfJobObject *object = snapshot->programs->pdata[i];
+      const InfObject *object = snapshot->programs->pdata[i];
       const char *path
           = i == 0 ? spec->program : ((InfJobCommand *)spec->commands->pdata[i - 1])->program;
       g_autofree char *stored = find_content (query->store, object, needs->software, path);

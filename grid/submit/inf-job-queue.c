@@ -401,7 +401,7 @@ take_snapshot (Submission *submission, GError **error)
           && !inf_job_snapshot_set_software (snapshot, software, context->store, submission->pins,
                                              error)))
     return FALSE;
-  spec->object = *(InfJobObject *)snapshot->programs->pdata[0];
+  spec->object = *(InfObject *)snapshot->programs->pdata[0];
   g_clear_pointer (&spec->software, g_variant_unref);
   spec->software = software ? g_variant_ref_sink (inf_software_summarize (software)) : NULL;
   if (software && software->content_dir)

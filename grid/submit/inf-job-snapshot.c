@@ -40,7 +40,7 @@ clear_software (gpointer record)
 
 static const InfField snapshot_fields[] = {
   { "files", INF_MEMBER (InfJobSnapshot, files, inf_field_file_list, TRUE) },
-  { "programs", INF_LIST (InfJobSnapshot, programs, inf_job_object_type), .min = 1 },
+  { "programs", INF_LIST (InfJobSnapshot, programs, inf_object_type), .min = 1 },
   { "program-mtime-unix-ns", INF_INT64 (InfJobSnapshot, program_mtime_unix_ns) },
   { "program-path", INF_STRING (InfJobSnapshot, program_path) },
   { "shared-paths", INF_STRV (InfJobSnapshot, shared_paths) },
@@ -48,7 +48,7 @@ static const InfField snapshot_fields[] = {
   { "hidden-names", INF_STRV (InfJobSnapshot, hidden_names) },
   { "shell-scripts", INF_STRV (InfJobSnapshot, shell_scripts) },
   { "large-files", INF_LIST (InfJobSnapshot, large_files, large_file_type) },
-  { "manifest", INF_RECORD (InfJobSnapshot, manifest, inf_job_object_type) },
+  { "manifest", INF_RECORD (InfJobSnapshot, manifest, inf_object_type) },
   { "software", INF_BYTES (InfJobSnapshot, software_fields), .flags = INF_FIELD_NULLABLE },
 };
 
@@ -70,21 +70,15 @@ find_large_file (const InfJobSnapshot *snapshot, const char *path)
   return NULL;
 }
 
-static const InfObjectId *
-get_id (const InfJobObject *object)
-{
-  return (const InfObjectId *)object->sha256;
-}
-
 /* @store: (nullable): receives a copy of the file, which @pins keeps there; if %NULL, the file
  *   is only hashed
  * @file: receives the file's hash, size and modification time */
 static gboolean
 read_file (const char *source, InfStore *store, InfStorePins *pins, InfCopy *copy,
-           InfListedFile *file, GError **error)
+           InfTreeEntry *file, GError **error)
 {
   inf_autofd int fd = open (source, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  InfJobObject *object = &file->object;
+  InfObject *object = &file->object;
   gboolean is_read = FALSE;
   struct stat info;
 
@@ -93,11 +87,10 @@ read_file (const char *source, InfStore *store, InfStorePins *pins, InfCopy *cop
   else if (!S_ISREG (info.st_mode))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not a regular file");
   else if (store)
-    is_read = inf_store_add_fd (store, fd, copy, (InfObjectId *)object->sha256, &object->size_bytes,
-                                error);
+    is_read = inf_store_add_fd (store, fd, copy, &object->id, &object->size_bytes, error);
   else
     is_read
-        = inf_sparse_copy (fd, -1, G_MAXUINT64, copy, object->sha256, &object->size_bytes, error);
+        = inf_sparse_copy (fd, -1, G_MAXUINT64, copy, object->id.bytes, &object->size_bytes, error);
   if (!is_read)
     {
       if (inf_copy_advance (copy, 0, NULL))
@@ -106,7 +99,7 @@ read_file (const char *source, InfStore *store, InfStorePins *pins, InfCopy *cop
     }
   file->mtime_unix_ns = inf_file_time_from_timespec (&info.st_mtim);
   if (store)
-    inf_store_pins_take (pins, get_id (object));
+    inf_store_pins_take (pins, &object->id);
   return TRUE;
 }
 
@@ -118,11 +111,11 @@ add_programs (InfJobSnapshot *snapshot, const InfInputScan *scan, InfStore *stor
   for (guint i = 0; i < scan->program_paths->len; i++)
     {
       const char *source = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[i]);
-      InfListedFile program = { 0 };
+      InfTreeEntry program = { 0 };
 
       if (source && !read_file (source, store, pins, copy, &program, error))
         return FALSE;
-      g_ptr_array_add (snapshot->programs, inf_record_copy (&inf_job_object_type, &program.object));
+      g_ptr_array_add (snapshot->programs, inf_record_copy (&inf_object_type, &program.object));
       if (i == 0)
         snapshot->program_mtime_unix_ns = program.mtime_unix_ns;
     }
@@ -134,7 +127,7 @@ expect_bytes (const InfInputScan *scan, InfCopy *copy)
 {
   struct stat info;
 
-  inf_copy_expect (copy, inf_file_list_count_bytes (scan->files));
+  inf_copy_expect (copy, inf_tree_count_bytes (scan->files->files));
   for (guint i = 0; i < scan->program_paths->len; i++)
     {
       const char *source = g_hash_table_lookup (scan->sources, scan->program_paths->pdata[i]);
@@ -206,18 +199,18 @@ inf_job_snapshot_take (const InfJobSpec *spec, const InfManifest *manifest, InfS
   expect_bytes (scan, copy);
   for (guint i = 0; i < scan->files->files->len; i++)
     {
-      InfListedFile *file = scan->files->files->pdata[i];
+      InfTreeEntry *file = scan->files->files->pdata[i];
       const char *source = g_hash_table_lookup (scan->sources, file->path);
       gboolean is_large = file->object.size_bytes > max_copy_bytes;
 
-      if (file->kind != INF_LISTED_FILE)
+      if (file->kind != INF_ENTRY_FILE)
         continue;
       if (!read_file (source, is_large ? NULL : store, pins, copy, file, error))
         return NULL;
       if (is_large)
         g_ptr_array_add (
             snapshot->large_files,
-            inf_record_copy (&large_file_type, &(LargeFile){ file->path, (char *)source }));
+            inf_record_copy (&large_file_type, &(LargeFile){ (char *)file->path, (char *)source }));
     }
   if (!add_programs (snapshot, scan, store, pins, copy, error) || !inf_store_pins_sync (pins, error)
       || !inf_copy_advance (copy, 0, error))
@@ -237,10 +230,10 @@ gboolean
 inf_job_snapshot_set_software (InfJobSnapshot *snapshot, InfSoftware *software, InfStore *store,
                                InfStorePins *pins, GError **error)
 {
-  InfJobObject manifest;
+  InfObject manifest;
 
   if (!inf_stored_manifest_put (store, pins, software->manifest, &manifest, error)
-      || !inf_store_sync (store, get_id (&manifest), error))
+      || !inf_store_sync (store, &manifest.id, error))
     return FALSE;
   inf_record_ref (software);
   inf_record_unref (snapshot->software);
@@ -281,19 +274,19 @@ inf_job_snapshot_load_software (InfJobSnapshot *snapshot, InfStore *store, GErro
 void
 inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins)
 {
-  if (inf_job_object_is_known (&snapshot->manifest))
-    inf_store_pins_add (pins, get_id (&snapshot->manifest));
+  if (inf_object_is_known (&snapshot->manifest))
+    inf_store_pins_add (pins, &snapshot->manifest.id);
   for (guint i = 0; i < snapshot->programs->len; i++)
     {
-      const InfJobObject *program = snapshot->programs->pdata[i];
-      if (inf_job_object_is_known (program))
-        inf_store_pins_add (pins, get_id (program));
+      const InfObject *program = snapshot->programs->pdata[i];
+      if (inf_object_is_known (program))
+        inf_store_pins_add (pins, &program->id);
     }
   for (guint i = 0; i < snapshot->files->files->len; i++)
     {
-      const InfListedFile *file = snapshot->files->files->pdata[i];
-      if (file->kind == INF_LISTED_FILE && !find_large_file (snapshot, file->path))
-        inf_store_pins_add (pins, get_id (&file->object));
+      const InfTreeEntry *file = snapshot->files->files->pdata[i];
+      if (file->kind == INF_ENTRY_FILE && !find_large_file (snapshot, file->path))
+        inf_store_pins_add (pins, &file->object.id);
     }
 }
 
@@ -312,20 +305,20 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *sto
 {
   for (guint i = 0; i < snapshot->files->files->len; i++)
     {
-      const InfListedFile *file = snapshot->files->files->pdata[i];
+      const InfTreeEntry *file = snapshot->files->files->pdata[i];
       const char *source = find_large_file (snapshot, file->path);
-      InfListedFile current = { 0 };
+      InfTreeEntry current = { 0 };
 
       if (!source)
         continue;
       /* Skip the copy if the store already has this file from another job. */
-      inf_store_pins_add (pins, get_id (&file->object));
-      if (inf_store_owns (store, get_id (&file->object)))
+      inf_store_pins_add (pins, &file->object.id);
+      if (inf_store_owns (store, &file->object.id))
         continue;
       inf_copy_expect (copy, file->object.size_bytes);
       if (!read_file (source, store, pins, copy, &current, error))
         return FALSE;
-      if (inf_object_id_equal (get_id (&current.object), get_id (&file->object)))
+      if (inf_object_id_equal (&current.object.id, &file->object.id))
         continue;
       return inf_error_set (
           error, INF_ERROR_INVALID,

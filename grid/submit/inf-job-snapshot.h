@@ -12,7 +12,7 @@
 /**
  * InfJobSnapshot:
  * @files: the contents of the job folder, except the first program
- * @programs: (element-type InfJobObject): the first program, then those of the spec's commands. All
+ * @programs: (element-type InfObject): the first program, then those of the spec's commands. All
  *   zero for a program that is built in, installed or part of the software
  * @program_mtime_unix_ns: the modification time of the first program, if it is the user's own
  * @program_path: the job path of the first program, or "" if it is not in the job folder
@@ -37,7 +37,7 @@ typedef struct
   char **skipped_folders;
   char **hidden_names;
   char **shell_scripts;
-  InfJobObject manifest;
+  InfObject manifest;
   InfSoftware *software;
 
   /*< private >*/

@@ -18,7 +18,7 @@ typedef struct
   char *task_path;    /* the built-in program's path, otherwise NULL */
   GPtrArray *earlier; /* InfJobPart: outputs of earlier attempts, or NULL */
   InfCopy *copy;
-  InfJobObject task;
+  InfObject task;
   InfStagedFiles *staged;
 } Hashing;
 
@@ -52,13 +52,10 @@ hashing_free (Hashing *hashing)
 static gboolean
 add_task (Hashing *hashing, GError **error)
 {
-  InfObjectId id;
-
-  if (!inf_store_add_file (hashing->store, hashing->task_path, hashing->copy, &id,
+  if (!inf_store_add_file (hashing->store, hashing->task_path, hashing->copy, &hashing->task.id,
                            &hashing->task.size_bytes, error))
     return FALSE;
-  inf_store_pins_take (hashing->staged->pins, &id);
-  memcpy (hashing->task.sha256, id.bytes, sizeof id.bytes);
+  inf_store_pins_take (hashing->staged->pins, &hashing->task.id);
   return TRUE;
 }
 
@@ -71,28 +68,24 @@ add_checkpoint_files (Hashing *hashing, const InfFileList *outputs)
   g_autoptr (GHashTable) entries = g_hash_table_new (g_str_hash, g_str_equal);
 
   for (guint i = 0; i < files->files->len; i++)
-    g_hash_table_insert (entries, ((InfListedFile *)files->files->pdata[i])->path,
+    g_hash_table_insert (entries, (char *)inf_tree_get (files->files, i)->path,
                          files->files->pdata[i]);
   for (guint i = 0; i < outputs->files->len; i++)
     {
-      const InfListedFile *left = outputs->files->pdata[i];
-      InfListedFile *file = g_hash_table_lookup (entries, left->path);
+      const InfTreeEntry *left = outputs->files->pdata[i];
+      InfTreeEntry *file = g_hash_table_lookup (entries, left->path);
 
       if (!inf_job_spec_is_checkpoint_file (hashing->spec, left->path)
           || g_str_equal (left->path, hashing->staged->program_path))
         continue;
-      if (!file)
-        file = inf_file_list_add (files, left->path, left->kind);
-      g_free (file->target);
-      file->kind = left->kind;
-      file->mode = left->mode;
-      file->target = g_strdup (left->target);
-      file->object = left->object;
-      file->mtime_unix_ns = left->mtime_unix_ns;
+      if (file)
+        inf_tree_entry_assign (file, left);
+      else
+        inf_tree_add (files->files, left);
       inf_file_list_copy_parent_times (files, outputs, left->path);
       /* Pin the checkpoint file in the store, because hosts may download only pinned files. */
-      if (left->kind == INF_LISTED_FILE)
-        inf_store_pins_add (hashing->staged->pins, (const InfObjectId *)left->object.sha256);
+      if (left->kind == INF_ENTRY_FILE)
+        inf_store_pins_add (hashing->staged->pins, &left->object.id);
     }
 }
 
@@ -104,7 +97,7 @@ drop_removed (const InfJobSpec *spec, InfFileList *list, guint round, GHashTable
 {
   for (guint i = list->files->len; i-- > 0;)
     {
-      const char *path = ((InfListedFile *)list->files->pdata[i])->path;
+      const char *path = ((InfTreeEntry *)list->files->pdata[i])->path;
 
       if (GPOINTER_TO_UINT (g_hash_table_lookup (removals, path)) > round
           && inf_job_spec_is_checkpoint_file (spec, path))

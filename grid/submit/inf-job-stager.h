@@ -20,9 +20,9 @@ typedef struct
 {
   InfStorePins *pins;
   InfFileList *files;
-  InfJobObject list;
+  InfObject list;
   gint64 program_mtime_unix_ns;
-  InfJobObject manifest;
+  InfObject manifest;
   char *program_path;
   char **shared_paths;
 } InfStagedFiles;

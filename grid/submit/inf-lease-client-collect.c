@@ -70,13 +70,10 @@ on_progress (const InfFetchProgress *movement, gpointer user_data)
 }
 
 static void
-add_object (GArray *objects, InfStorePins *pins, const InfJobObject *added)
+add_object (GArray *objects, InfStorePins *pins, const InfObject *object)
 {
-  InfObject object = { .size_bytes = added->size_bytes };
-
-  memcpy (object.id.bytes, added->sha256, sizeof object.id.bytes);
-  inf_store_pins_add (pins, &object.id);
-  g_array_append_val (objects, object);
+  inf_store_pins_add (pins, &object->id);
+  g_array_append_val (objects, *object);
 }
 
 static void
@@ -88,8 +85,8 @@ fetch_wanted (GTask *task)
 
   for (guint i = 0; i < collect->wanted->files->len; i++)
     {
-      const InfListedFile *file = collect->wanted->files->pdata[i];
-      if (file->kind == INF_LISTED_FILE)
+      const InfTreeEntry *file = collect->wanted->files->pdata[i];
+      if (file->kind == INF_ENTRY_FILE)
         add_object (objects, collect->pins, &file->object);
     }
   inf_files_fetch_async (collect->files, self->endpoint, (const InfObject *)objects->data,
@@ -113,7 +110,7 @@ choose_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
   Collect *collect = task_data;
   GError *error = NULL;
   g_autoptr (InfFileList) all
-      = inf_job_object_is_known (&collect->outputs->list)
+      = inf_object_is_known (&collect->outputs->list)
             ? inf_stored_list_get (collect->store, &collect->outputs->list, &error)
             : inf_file_list_ref (collect->outputs->files);
 
@@ -231,7 +228,7 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   g_clear_pointer (&self->statement, g_bytes_unref);
   self->statement = g_bytes_ref (reply->data);
-  if (inf_job_object_is_known (&collect->outputs->list))
+  if (inf_object_is_known (&collect->outputs->list))
     fetch_list (g_steal_pointer (&task));
   else
     choose (g_steal_pointer (&task));

@@ -449,8 +449,8 @@ inf_lease_client_prepare_async (InfLeaseClient *client, const InfLeasePrepare *p
 {
   InfLeasePrepare sent = *prepare;
 
-  if (inf_job_object_is_known (&sent.list))
-    sent.list_content_bytes = inf_file_list_count_bytes (g_steal_pointer (&sent.files));
+  if (inf_object_is_known (&sent.list))
+    sent.list_content_bytes = inf_tree_count_bytes (g_steal_pointer (&sent.files)->files);
   inf_lease_client_start_polling (client);
   inf_lease_client_call (g_task_new (client, cancellable, callback, user_data),
                          &inf_method_lease_prepare, &sent, on_prepared);

@@ -19,7 +19,7 @@ typedef struct
   InfSoftwareRequest request;
   GPtrArray *waiters; /* of GTask, with the host's InfPeerId as their data */
   InfStorePins *pins; /* holds the pack; only its thread may use this until @is_done */
-  InfJobObject reply;
+  InfObject reply;
   gboolean is_done;
   guint n_holders; /* the number of hosts that have it in their window */
 } Item;
@@ -127,7 +127,7 @@ store_pack (InfSoftwareUpload *self, Item *item, GError **error)
 {
   const GArray *indexes = item->request.indexes;
   guint64 content_bytes = inf_pack_count_content (self->software->manifest, indexes);
-  InfObjectId *id = (InfObjectId *)item->reply.sha256;
+  InfObjectId *id = &item->reply.id;
   char *path;
 
   if (!inf_store_has_space (self->store, 0, content_bytes, error))
@@ -157,7 +157,7 @@ build_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
 
   if (item->request.wants_proof
           ? inf_proof_compute (self->software, item->request.indexes, item->request.nonce,
-                               self->copy, item->reply.sha256, &error)
+                               self->copy, item->reply.id.bytes, &error)
           : store_pack (self, item, &error))
     g_task_return_boolean (task, TRUE);
   else
@@ -257,7 +257,7 @@ admit_request (InfSoftwareUpload *self, Host *host, const InfSoftwareRequest *re
       guint32 index = g_array_index (request->indexes, guint32, i);
 
       if (index >= manifest->entries->len || host->is_requested[index]
-          || g_array_index (manifest->entries, InfManifestEntry, index).kind != INF_MANIFEST_FILE)
+          || inf_tree_get (manifest->entries, index)->kind != INF_ENTRY_FILE)
         return FALSE;
       host->is_requested[index] = TRUE;
     }
@@ -329,9 +329,9 @@ inf_software_upload_serve_async (InfSoftwareUpload *upload, const InfPeerId *hos
  * @error: #INF_ERROR_DENIED or #INF_ERROR_FAILED, to be sent to the host
  */
 gboolean
-inf_software_upload_serve_finish (GAsyncResult *result, InfJobObject *ret_reply, GError **error)
+inf_software_upload_serve_finish (GAsyncResult *result, InfObject *ret_reply, GError **error)
 {
-  g_autofree InfJobObject *reply = g_task_propagate_pointer (G_TASK (result), error);
+  g_autofree InfObject *reply = g_task_propagate_pointer (G_TASK (result), error);
 
   if (reply)
     *ret_reply = *reply;

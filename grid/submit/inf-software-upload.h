@@ -26,5 +26,5 @@ void inf_software_upload_add_host (InfSoftwareUpload *upload, const InfPeerId *h
 void inf_software_upload_serve_async (InfSoftwareUpload *upload, const InfPeerId *host,
                                       const InfSoftwareRequest *request,
                                       GAsyncReadyCallback callback, gpointer user_data);
-gboolean inf_software_upload_serve_finish (GAsyncResult *result, InfJobObject *ret_reply,
+gboolean inf_software_upload_serve_finish (GAsyncResult *result, InfObject *ret_reply,
                                            GError **error);

@@ -70,7 +70,7 @@ static void
 on_software_served (GObject *source, GAsyncResult *result, gpointer call)
 {
   g_autoptr (GError) error = NULL;
-  InfJobObject object;
+  InfObject object;
 
   if (inf_software_upload_serve_finish (result, &object, &error))
     inf_rpc_return (call, &object);

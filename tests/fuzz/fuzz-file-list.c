@@ -12,9 +12,9 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 
   for (guint i = 0; list && i < list->files->len; i++)
     {
-      const InfListedFile *file = list->files->pdata[i];
+      const InfTreeEntry *file = list->files->pdata[i];
       g_assert_true (inf_job_path_is_safe (file->path));
-      g_assert_cmpint (file->kind == INF_LISTED_LINK, ==, file->target != NULL);
+      g_assert_cmpint (file->kind == INF_ENTRY_LINK, ==, file->target != NULL);
     }
   for (guint i = 0; list && i < list->removed->len; i++)
     g_assert_true (inf_job_path_is_safe (list->removed->pdata[i]));

@@ -27,7 +27,7 @@ int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 {
   static const InfRecordType *const types[] = {
-    &inf_job_object_type,       &inf_job_ref_type,          &inf_lease_browse_type,
+    &inf_object_type,           &inf_job_ref_type,          &inf_lease_browse_type,
     &inf_lease_checked_type,    &inf_lease_data_type,       &inf_lease_outputs_type,
     &inf_lease_paid_type,       &inf_lease_pay_type,        &inf_lease_prepare_type,
     &inf_lease_prepared_type,   &inf_lease_progress_type,   &inf_lease_ref_type,

@@ -11,10 +11,10 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 
   for (guint i = 0; manifest && i < manifest->entries->len; i++)
     {
-      const InfManifestEntry *entry = &g_array_index (manifest->entries, InfManifestEntry, i);
-      const InfManifestEntry *resolved = inf_manifest_resolve (manifest, entry->path);
+      const InfTreeEntry *entry = manifest->entries->pdata[i];
+      const InfTreeEntry *resolved = inf_manifest_resolve (manifest, entry->path);
 
-      g_assert_true (entry->kind == INF_MANIFEST_LINK || resolved == entry);
+      g_assert_true (entry->kind == INF_ENTRY_LINK || resolved == entry);
     }
   return 0;
 }

@@ -504,12 +504,12 @@ write_file_list (void)
 {
   g_autoptr (InfFileList) list = inf_file_list_new ();
   g_autoptr (GBytes) empty = inf_file_list_encode (list);
-  InfListedFile *file = inf_file_list_add (list, "system/controlDict", INF_LISTED_FILE);
+  InfTreeEntry *file = inf_file_list_add (list, "system/controlDict", INF_ENTRY_FILE);
 
   file->mode = 0640;
   file->object.size_bytes = 3;
-  inf_file_list_add (list, "0", INF_LISTED_DIRECTORY);
-  inf_file_list_add (list, "latest", INF_LISTED_LINK)->target = g_strdup ("system/.hidden");
+  inf_file_list_add (list, "0", INF_ENTRY_DIRECTORY);
+  inf_file_list_add (list, "latest", INF_ENTRY_LINK)->target = g_strdup ("system/.hidden");
   inf_file_list_set_parent_time (list, "system", 1);
   inf_file_list_add_missing (list, "queue", INF_MISSING_SPECIAL);
   g_ptr_array_add (list->removed, g_strdup ("state.1"));
@@ -591,10 +591,10 @@ write_job_messages (void)
       g_array_append_val (indexes, i);
     }
   prepare->own_index = 2;
-  prepare->program.sha256[0] = 1;
+  prepare->program.id.bytes[0] = 1;
   prepare->time_limit_us = 1;
   fixture_set_text (&prepare->program_name, "solver");
-  inf_file_list_add (prepare->files, "mesh", INF_LISTED_FILE);
+  inf_file_list_add (prepare->files, "mesh", INF_ENTRY_FILE);
   write_job_message (&inf_lease_prepare_type, prepare);
   write_job_message (&inf_lease_prepared_type, NULL);
   write_job_message (&inf_lease_request_type, &(InfLeaseRequest){ { 1 },
@@ -603,7 +603,7 @@ write_job_messages (void)
                                                                   4,
                                                                   5,
                                                                   INF_LEASE_STEP_US,
-                                                                  text,
+                                                                  .program = text,
                                                                   text,
                                                                   text,
                                                                   (char *)"example.org",
@@ -621,7 +621,7 @@ write_job_messages (void)
   write_job_message (&inf_lease_usage_type, &(InfLeaseUsage){ 1, 2 });
   write_job_message (&inf_net_header_type, &(InfNetHeader){ { 1 }, 1, 4000, 2, 5000 });
   write_job_message (&inf_software_request_type, &(InfSoftwareRequest){ .indexes = indexes });
-  write_job_message (&inf_job_object_type, &prepare->program);
+  write_job_message (&inf_object_type, &prepare->program);
 }
 
 int

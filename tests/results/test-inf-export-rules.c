@@ -14,7 +14,7 @@
 #define SAME .local = INF_LOCAL_SAME
 #define SENT .local = INF_LOCAL_SENT
 #define NAMED .is_selected = TRUE, .is_requested = TRUE
-#define LINK .kind = INF_LISTED_LINK
+#define LINK .kind = INF_ENTRY_LINK
 #define NEW_LINK LINK, .has_new_target = TRUE
 
 static const struct

@@ -51,16 +51,16 @@ test_each_kind_of_output_has_its_keys (void)
   g_autoptr (InfResultManifest) manifest = sample ();
   InfResultManifestOutput *link = manifest->outputs->pdata[0], *dir = manifest->outputs->pdata[1];
 
-  link->kind = INF_LISTED_LINK;
+  link->kind = INF_ENTRY_LINK;
   link->target = g_strdup ("b");
-  dir->kind = INF_LISTED_DIRECTORY;
+  dir->kind = INF_ENTRY_DIRECTORY;
   g_autofree char *json = inf_result_manifest_to_json (manifest);
   g_assert_nonnull (strstr (json, "\"path\" : \"a\",\n      \"link\" : \"b\",\n      \"modified"));
   g_assert_nonnull (strstr (json, "\"directory\" : true,\n      \"modified"));
   g_assert_nonnull (strstr (json, "\n  \"summary\" : null,\n"));
   g_autoptr (InfResultManifest) copy = inf_result_manifest_from_json (json, -1, NULL);
-  g_assert_cmpint (inf_result_manifest_find_output (copy, "a")->kind, ==, INF_LISTED_LINK);
-  g_assert_cmpint (inf_result_manifest_find_output (copy, "b")->kind, ==, INF_LISTED_DIRECTORY);
+  g_assert_cmpint (inf_result_manifest_find_output (copy, "a")->kind, ==, INF_ENTRY_LINK);
+  g_assert_cmpint (inf_result_manifest_find_output (copy, "b")->kind, ==, INF_ENTRY_DIRECTORY);
 
   g_autoptr (GString) escaping = g_string_new (json);
   g_string_replace (escaping, "\"link\" : \"b\"", "\"link\" : \"../b\"", 1);

@@ -28,13 +28,13 @@ add (Fixture *f, InfResultManifest *manifest, InfResultManifestHost *host, const
      const char *text)
 {
   g_autoptr (GError) error = NULL;
-  InfListedFile file = { .path = (char *)path, .object.size_bytes = strlen (text) };
+  InfTreeEntry file = { .path = (char *)path, .object.size_bytes = strlen (text) };
   int fd = memfd_create ("content", MFD_CLOEXEC);
 
   file.mtime_unix_ns = 1700000000123456789;
   g_assert_cmpint (write (fd, text, strlen (text)), ==, (gssize)strlen (text));
   g_assert_cmpint (lseek (fd, 0, SEEK_SET), ==, 0);
-  inf_sha256_of_data (text, strlen (text), file.object.sha256);
+  inf_sha256_of_data (text, strlen (text), file.object.id.bytes);
   inf_results_add (f->results, "job-1", manifest, host, &file, fd, FALSE, &error);
   g_assert_no_error (error);
   close (fd);

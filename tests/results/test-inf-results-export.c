@@ -49,11 +49,11 @@ tear_down (Fixture *f, gconstpointer data)
 static void
 add_text (Fixture *f, const char *path, guint mode, const char *text)
 {
-  InfListedFile file = { .path = (char *)path, .mode = mode, .object.size_bytes = strlen (text) };
+  InfTreeEntry file = { .path = (char *)path, .mode = mode, .object.size_bytes = strlen (text) };
   int fd = memfd_create ("content", MFD_CLOEXEC);
 
   g_assert_cmpint (pwrite (fd, text, strlen (text), 0), ==, strlen (text));
-  inf_sha256_of_data (text, strlen (text), file.object.sha256);
+  inf_sha256_of_data (text, strlen (text), file.object.id.bytes);
   g_assert_true (inf_results_add (f->results, f->manifest->job_name, f->manifest, f->host, &file,
                                   fd, FALSE, NULL));
   close (fd);
@@ -68,8 +68,8 @@ add_output (Fixture *f, const char *path, guint mode)
 static void
 add_link (Fixture *f, const char *path, const char *target)
 {
-  const InfListedFile file
-      = { .path = (char *)path, .kind = INF_LISTED_LINK, .target = (char *)target };
+  const InfTreeEntry file
+      = { .path = (char *)path, .kind = INF_ENTRY_LINK, .target = (char *)target };
 
   g_assert_true (inf_results_add (f->results, "job", f->manifest, f->host, &file, -1, FALSE, NULL));
 }
@@ -528,8 +528,8 @@ test_caches_must_be_named (void)
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_INSTALLED, "python3");
   g_autoptr (InfFileList) list = inf_file_list_new ();
 
-  inf_file_list_add (list, ".cache/pip/a", INF_LISTED_FILE);
-  inf_file_list_add (list, "lib/__pycache__/a.pyc", INF_LISTED_FILE);
+  inf_file_list_add (list, ".cache/pip/a", INF_ENTRY_FILE);
+  inf_file_list_add (list, "lib/__pycache__/a.pyc", INF_ENTRY_FILE);
   g_strfreev (spec->outputs);
   spec->outputs = g_strsplit ("*", " ", -1);
   g_assert_false (inf_output_filter_has_match (spec, list));

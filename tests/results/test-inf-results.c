@@ -76,10 +76,10 @@ static gboolean
 add_stated (Fixture *f, InfResultManifestHost *host, const char *path, const char *content,
             const char *stated, GError **error)
 {
-  InfListedFile file = { .path = (char *)path, .object.size_bytes = strlen (stated) };
+  InfTreeEntry file = { .path = (char *)path, .object.size_bytes = strlen (stated) };
   int fd = memory_file (content);
 
-  inf_sha256_of_data (stated, strlen (stated), file.object.sha256);
+  inf_sha256_of_data (stated, strlen (stated), file.object.id.bytes);
   gboolean ok = inf_results_add (f->results, "job-1", f->manifest, host, &file, fd, FALSE, error);
   close (fd);
   return ok;
@@ -97,8 +97,8 @@ add (Fixture *f, InfResultManifestHost *host, const char *path, const char *cont
 static void
 add_link (Fixture *f, InfResultManifestHost *host, const char *path, const char *target)
 {
-  const InfListedFile file
-      = { .path = (char *)path, .kind = INF_LISTED_LINK, .target = (char *)target };
+  const InfTreeEntry file
+      = { .path = (char *)path, .kind = INF_ENTRY_LINK, .target = (char *)target };
   g_autoptr (GError) error = NULL;
 
   inf_results_add (f->results, "job-1", f->manifest, host, &file, -1, FALSE, &error);
@@ -108,7 +108,7 @@ add_link (Fixture *f, InfResultManifestHost *host, const char *path, const char 
 static void
 add_directory (Fixture *f, InfResultManifestHost *host, const char *path)
 {
-  const InfListedFile file = { .path = (char *)path, .kind = INF_LISTED_DIRECTORY };
+  const InfTreeEntry file = { .path = (char *)path, .kind = INF_ENTRY_DIRECTORY };
   g_autoptr (GError) error = NULL;
 
   inf_results_add (f->results, "job-1", f->manifest, host, &file, -1, FALSE, &error);
@@ -326,7 +326,7 @@ test_detects_changed_outputs (Fixture *f, gconstpointer data)
 static void
 test_verified_outputs_are_not_hashed (Fixture *f, gconstpointer data)
 {
-  const InfListedFile file = { .path = (char *)"a", .object.size_bytes = 3 };
+  const InfTreeEntry file = { .path = (char *)"a", .object.size_bytes = 3 };
   g_autofree char *to = g_build_filename (f->dir, "to", NULL);
   g_autoptr (GError) error = NULL;
   int fd = memory_file ("one"), longer_fd = memory_file ("four");

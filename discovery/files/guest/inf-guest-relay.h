@@ -1,6 +1,6 @@
 #pragma once
 
-#include "discovery/files/inf-object.h"
+#include "common/inf-object.h"
 #include "discovery/files/inf-traffic.h"
 #include "discovery/link/inf-links.h"
 

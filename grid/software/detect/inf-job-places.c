@@ -97,26 +97,26 @@ inf_job_places_fill_manifest (const InfJobPlaces *self, InfFileTree *tree, InfMa
   for (guint i = 0; i < files->len; i++)
     {
       const InfFile *file = files->pdata[i];
-      InfManifestEntry entry = {
+      InfTreeEntry entry = {
         .path = file->path,
         .target = file->target,
-        .kind = file->target           ? INF_MANIFEST_LINK
-                : S_ISDIR (file->mode) ? INF_MANIFEST_DIRECTORY
-                                       : INF_MANIFEST_FILE,
-        .is_executable = (file->mode & 0111) != 0,
-        .mtime_unix_s = (guint32)(file->version.mtime_unix_ns / 1000000000),
-        .size_bytes = S_ISREG (file->mode) ? file->version.size_bytes : 0,
+        .kind = file->target           ? INF_ENTRY_LINK
+                : S_ISDIR (file->mode) ? INF_ENTRY_DIRECTORY
+                                       : INF_ENTRY_FILE,
+        .mode = file->mode,
+        .mtime_unix_ns = file->version.mtime_unix_ns,
+        .object.size_bytes = S_ISREG (file->mode) ? file->version.size_bytes : 0,
       };
 
       /* An input is writable, so it wins over a package that has the same file. */
       if (file->part->kind == INF_SOFTWARE_PART_PACKAGE && inf_job_places_is_input (self, file))
         continue;
-      memcpy (entry.sha256, file->sha256, sizeof entry.sha256);
+      memcpy (entry.object.id.bytes, file->sha256, sizeof entry.object.id.bytes);
       inf_manifest_add (manifest, &entry);
       if (is_mount_point (self, file))
         inf_manifest_add_mount_point (manifest, file->path);
       file->part->n_files += !S_ISDIR (file->mode);
-      file->part->size_bytes += entry.size_bytes;
+      file->part->size_bytes += entry.object.size_bytes;
     }
 }
 
@@ -133,7 +133,7 @@ find_visible_path (const InfJobPlaces *self, InfFileTree *tree, const InfManifes
     return NULL;
   if (inf_job_places_has_dir (self, dir) || inf_file_is_inside (dir, self->working_dir))
     return path;
-  return inf_manifest_lookup (manifest, dir->path) ? dir->path : NULL;
+  return inf_tree_lookup (manifest->entries, dir->path) ? dir->path : NULL;
 }
 
 /**

@@ -145,7 +145,7 @@ is_in_active_environment (const InfManifest *base, const char *path)
   const char *site = strstr (path, "/site-packages/");
   g_autofree char *landmark = g_strdup_printf ("%.*s/os.py", site ? (int)(site - path) : 0, path);
 
-  return site && inf_manifest_lookup (base, landmark);
+  return site && inf_tree_lookup (base->entries, landmark);
 }
 
 /* Returns: whether @path, which no package lists, was sent with one, as byte code is. Such a file
@@ -185,10 +185,9 @@ may_add (const InfDpkg *dpkg, const InfManifest *base, const InfSoftware *softwa
     }
   for (guint i = 0; i < software->manifest->entries->len; i++)
     {
-      const InfManifestEntry *entry
-          = &g_array_index (software->manifest->entries, InfManifestEntry, i);
+      const InfTreeEntry *entry = software->manifest->entries->pdata[i];
 
-      if (entry->kind == INF_MANIFEST_FILE && !inf_manifest_lookup (base, entry->path)
+      if (entry->kind == INF_ENTRY_FILE && !inf_tree_lookup (base->entries, entry->path)
           && !is_in_active_environment (base, entry->path))
         g_ptr_array_add (paths, (char *)entry->path);
     }

@@ -35,7 +35,7 @@ test_clear_keeps_entries_in_use (NodeFixture *fixture, gconstpointer data)
 {
   g_autoptr (InfManifest) manifest = inf_manifest_new ("x86_64", "");
 
-  inf_manifest_add (manifest, &(InfManifestEntry){ .path = "/empty" });
+  inf_manifest_add (manifest, &(InfTreeEntry){ .path = "/empty" });
   g_assert_true (inf_manifest_finish (manifest, NULL));
   InfCachedSoftware *software = inf_software_cache_open (
       inf_node_get_storage (fixture->node)->software_cache, (guint8[INF_SHA256_SIZE_BYTES]){ 1 },

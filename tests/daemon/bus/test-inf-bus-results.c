@@ -24,11 +24,11 @@ make_result (NodeFixture *fixture, const char *name)
   for (guint i = 0; i < 2; i++)
     {
       const char *text = i ? "two" : "one";
-      InfListedFile file = { .path = (char *)(i ? "b" : "a"), .object.size_bytes = 3 };
+      InfTreeEntry file = { .path = (char *)(i ? "b" : "a"), .object.size_bytes = 3 };
       int fd = memfd_create ("content", MFD_CLOEXEC);
       g_assert_cmpint (write (fd, text, 3), ==, 3);
       g_assert_cmpint (lseek (fd, 0, SEEK_SET), ==, 0);
-      inf_sha256_of_data (text, 3, file.object.sha256);
+      inf_sha256_of_data (text, 3, file.object.id.bytes);
       g_assert_true (inf_results_add (results, name, manifest, oak, &file, fd, FALSE, NULL));
       close (fd);
     }

@@ -79,7 +79,7 @@ deliver_outputs (Fixture *f, InfJob *job, const char *name, const char *text)
   g_autofree char *path = g_build_filename (f->dir, "sum.txt", NULL);
   InfPeerId id = job_fixture_peer (name);
   g_autoptr (InfFileList) outputs = inf_file_list_new ();
-  InfListedFile *file = inf_file_list_add (outputs, "sum.txt", INF_LISTED_FILE);
+  InfTreeEntry *file = inf_file_list_add (outputs, "sum.txt", INF_ENTRY_FILE);
   g_autoptr (GBytes) statement = g_bytes_new_static ("signed", 6);
   g_autoptr (GError) error = NULL;
   InfObjectId object;
@@ -90,7 +90,7 @@ deliver_outputs (Fixture *f, InfJob *job, const char *name, const char *text)
   g_assert_no_error (error);
   file->mode = 0644;
   file->object.size_bytes = size_bytes;
-  memcpy (file->object.sha256, object.bytes, sizeof object.bytes);
+  file->object.id = object;
   g_assert_true (f->result_store.add_outputs (
       f->result_store.writer, job, inf_job_get_host (job, &id), outputs, statement, &error));
   inf_store_unpin (f->store, &object);

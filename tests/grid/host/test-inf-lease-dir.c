@@ -80,14 +80,14 @@ collect (Fixture *fixture, GError **error)
                                 &fixture->outputs, error);
 }
 
-static const InfListedFile *
+static const InfTreeEntry *
 find_output (Fixture *fixture, const char *path)
 {
   GPtrArray *files = fixture->outputs.files->files;
 
   for (guint i = 0; i < files->len; i++)
     {
-      const InfListedFile *file = files->pdata[i];
+      const InfTreeEntry *file = files->pdata[i];
       if (g_str_equal (file->path, path))
         return file;
     }
@@ -125,7 +125,7 @@ test_files_are_collected_by_their_paths (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (find_output (fixture, "sum.txt")->object.size_bytes, ==, 3);
   g_assert_cmpuint (find_output (fixture, "parts/a/1")->object.size_bytes, ==, 3);
   assert_missing (fixture, 0, 0);
-  g_assert_false (inf_job_object_is_known (&fixture->outputs.list));
+  g_assert_false (inf_object_is_known (&fixture->outputs.list));
 }
 
 static void
@@ -147,7 +147,7 @@ test_all_kinds_of_files_are_collected (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (fixture->outputs.files->files->len, ==, 5);
   g_assert_nonnull (find_output (fixture, ".hidden/.state"));
   g_assert_cmpint (find_output (fixture, "post.sh")->mode, ==, 0755);
-  g_assert_cmpint (find_output (fixture, "logs/empty")->kind, ==, INF_LISTED_DIRECTORY);
+  g_assert_cmpint (find_output (fixture, "logs/empty")->kind, ==, INF_ENTRY_DIRECTORY);
   g_assert_cmpstr (find_output (fixture, "logs/latest")->target, ==, "../post.sh");
   g_assert_cmpstr (find_output (fixture, "logs/absolute")->target, ==, "../.hidden");
 }
@@ -243,7 +243,7 @@ test_too_many_files_are_cut (Fixture *fixture, gconstpointer data)
   for (guint i = 3; i < INF_FILE_LIST_MAX_FILES; i++)
     {
       g_autofree char *name = g_strdup_printf ("earlier-%u", i);
-      inf_file_list_add (fixture->outputs.files, name, INF_LISTED_FILE);
+      inf_file_list_add (fixture->outputs.files, name, INF_ENTRY_FILE);
     }
   for (guint i = 0; i < 5; i++)
     {
@@ -273,18 +273,16 @@ test_a_file_longer_than_the_disk_is_refused (Fixture *fixture, gconstpointer dat
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
 }
 
-static InfJobObject
+static InfObject
 store_text (Fixture *fixture, const char *text)
 {
   g_autoptr (GBytes) bytes = g_bytes_new_static (text, strlen (text));
-  InfJobObject object = { .size_bytes = strlen (text) };
+  InfObject object = { .size_bytes = strlen (text) };
   g_autoptr (GError) error = NULL;
-  InfObjectId id;
 
-  inf_store_add_bytes (fixture->store, bytes, &id, &error);
+  inf_store_add_bytes (fixture->store, bytes, &object.id, &error);
   g_assert_no_error (error);
-  inf_store_pins_take (fixture->pins, &id);
-  memcpy (object.sha256, id.bytes, sizeof id.bytes);
+  inf_store_pins_take (fixture->pins, &object.id);
   return object;
 }
 
@@ -299,12 +297,11 @@ test_an_input_is_an_output_only_when_it_changed (Fixture *fixture, gconstpointer
   prepare->program_kind = INF_PROGRAM_OWN;
   fixture_set_text (&prepare->program_path, "bin/solver");
   prepare->program = store_text (fixture, "#!/bin/sh");
-  inf_file_list_add (prepare->files, "system/mesh", INF_LISTED_FILE)->object
+  inf_file_list_add (prepare->files, "system/mesh", INF_ENTRY_FILE)->object
       = store_text (fixture, "1 2 3");
-  inf_file_list_add (prepare->files, "log", INF_LISTED_FILE)->object
-      = store_text (fixture, "begun");
-  inf_file_list_add (prepare->files, "latest", INF_LISTED_LINK)->target = g_strdup ("system");
-  inf_file_list_add (prepare->files, "0/empty", INF_LISTED_DIRECTORY);
+  inf_file_list_add (prepare->files, "log", INF_ENTRY_FILE)->object = store_text (fixture, "begun");
+  inf_file_list_add (prepare->files, "latest", INF_ENTRY_LINK)->target = g_strdup ("system");
+  inf_file_list_add (prepare->files, "0/empty", INF_ENTRY_DIRECTORY);
   inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, &error);
   g_assert_no_error (error);
 
@@ -342,9 +339,9 @@ test_the_folder_mirrors_the_root (Fixture *fixture, gconstpointer data)
   g_autofree char *text = NULL;
 
   init_with_home (prepare);
-  inf_file_list_add (prepare->files, "outside-workdir/data/x", INF_LISTED_FILE)->object
+  inf_file_list_add (prepare->files, "outside-workdir/data/x", INF_ENTRY_FILE)->object
       = store_text (fixture, "1");
-  inf_file_list_add (prepare->files, "mesh", INF_LISTED_LINK)->target
+  inf_file_list_add (prepare->files, "mesh", INF_ENTRY_LINK)->target
       = g_strdup ("outside-workdir/data/x");
   g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
   g_assert_true (g_file_get_contents (input, &text, NULL, NULL));
@@ -383,7 +380,7 @@ test_hostile_paths_are_refused (Fixture *fixture, gconstpointer data)
       g_autoptr (InfLeasePrepare) prepare = fixture_prepare ();
 
       init_with_home (prepare);
-      inf_file_list_add (prepare->files, links[i], INF_LISTED_LINK)->target = g_strdup (".");
+      inf_file_list_add (prepare->files, links[i], INF_ENTRY_LINK)->target = g_strdup (".");
       g_assert_false (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));
     }
 }
@@ -396,19 +393,16 @@ test_missing_object_is_reported (Fixture *fixture, gconstpointer data)
 
   prepare->program_kind = INF_PROGRAM_OWN;
   fixture_set_text (&prepare->program_path, "prog");
-  prepare->program.sha256[0] = 1;
+  prepare->program.id.bytes[0] = 1;
   g_assert_false (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
   g_assert_null (inf_lease_dir_get_program_path (fixture->dir));
 }
 
 static gboolean
-is_stored (Fixture *fixture, const InfJobObject *object)
+is_stored (Fixture *fixture, const InfObject *object)
 {
-  InfObjectId id;
-
-  memcpy (id.bytes, object->sha256, sizeof id.bytes);
-  return inf_store_has (fixture->store, &id);
+  return inf_store_has (fixture->store, &object->id);
 }
 
 static void
@@ -420,10 +414,10 @@ test_large_data_moves_and_programs_are_copied (Fixture *fixture, gconstpointer d
   prepare->program_kind = INF_PROGRAM_OWN;
   fixture_set_text (&prepare->program_path, "solver");
   prepare->program = store_text (fixture, text);
-  InfListedFile *tool = inf_file_list_add (prepare->files, "tool", INF_LISTED_FILE);
+  InfTreeEntry *tool = inf_file_list_add (prepare->files, "tool", INF_ENTRY_FILE);
   tool->object = store_text (fixture, text + 1);
   tool->mode = 0755;
-  InfListedFile *mesh = inf_file_list_add (prepare->files, "mesh", INF_LISTED_FILE);
+  InfTreeEntry *mesh = inf_file_list_add (prepare->files, "mesh", INF_ENTRY_FILE);
   mesh->object = store_text (fixture, text + 2);
   mesh->mode = 0644;
   g_assert_true (inf_lease_dir_fill (fixture->dir, fixture->store, prepare, NULL, NULL));

@@ -47,11 +47,11 @@ static void
 on_served (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Submitter *submitter = user_data;
-  InfJobObject object;
+  InfObject object;
 
   g_assert_true (inf_software_upload_serve_finish (result, &object, NULL));
   if (submitter->reply == REPLY_WRONG_HASH)
-    object.sha256[0] ^= 1;
+    object.id.bytes[0] ^= 1;
   if (submitter->reply == REPLY_TOO_LARGE)
     object.size_bytes = inf_pack_get_max_size (strlen (CONTENT)) + 1;
   inf_rpc_return (g_steal_pointer (&submitter->call), &object);
@@ -78,9 +78,9 @@ set_up (Fixture *f, gconstpointer data)
 
   f->dir = g_dir_make_tmp ("infinity-download-XXXXXX", NULL);
   f->file = g_build_filename (f->dir, "library", NULL);
-  InfManifestEntry entry = { .path = f->file, .size_bytes = strlen (CONTENT) };
+  InfTreeEntry entry = { .path = f->file, .object.size_bytes = strlen (CONTENT) };
   g_assert_true (g_file_set_contents (f->file, CONTENT, -1, NULL));
-  inf_sha256_of_data (CONTENT, entry.size_bytes, entry.sha256);
+  inf_sha256_of_data (CONTENT, entry.object.size_bytes, entry.object.id.bytes);
   inf_manifest_add (manifest, &entry);
   g_assert_true (inf_manifest_finish (manifest, NULL));
   f->software = inf_software_new (manifest);

@@ -5,12 +5,12 @@
 
 /* Encodes and decodes a list, as if a peer had sent it. */
 
-static InfListedFile *
+static InfTreeEntry *
 add_file (InfFileList *list, const char *path)
 {
-  InfListedFile *file = inf_file_list_add (list, path, INF_LISTED_FILE);
+  InfTreeEntry *file = inf_file_list_add (list, path, INF_ENTRY_FILE);
 
-  memset (file->object.sha256, 1, sizeof file->object.sha256);
+  memset (file->object.id.bytes, 1, sizeof file->object.id.bytes);
   file->object.size_bytes = 3;
   file->mode = 0640;
   return file;
@@ -19,7 +19,7 @@ add_file (InfFileList *list, const char *path)
 static void
 add_link (InfFileList *list, const char *path, const char *target)
 {
-  inf_file_list_add (list, path, INF_LISTED_LINK)->target = g_strdup (target);
+  inf_file_list_add (list, path, INF_ENTRY_LINK)->target = g_strdup (target);
 }
 
 static InfFileList *
@@ -48,14 +48,14 @@ test_round_trip_is_sorted (void)
 
   add_file (list, "system/controlDict");
   add_link (list, "latest", "system/.hidden");
-  inf_file_list_add (list, "0", INF_LISTED_DIRECTORY);
+  inf_file_list_add (list, "0", INF_ENTRY_DIRECTORY);
   inf_file_list_add_missing (list, "a\nb", INF_MISSING_SPECIAL);
   g_autoptr (InfFileList) got = send_list (list, &error);
   g_assert_no_error (error);
   g_assert_cmpuint (got->files->len, ==, 3);
-  g_assert_cmpint (((InfListedFile *)got->files->pdata[0])->kind, ==, INF_LISTED_DIRECTORY);
-  g_assert_cmpstr (((InfListedFile *)got->files->pdata[1])->target, ==, "system/.hidden");
-  const InfListedFile *file = got->files->pdata[2];
+  g_assert_cmpint (((InfTreeEntry *)got->files->pdata[0])->kind, ==, INF_ENTRY_DIRECTORY);
+  g_assert_cmpstr (((InfTreeEntry *)got->files->pdata[1])->target, ==, "system/.hidden");
+  const InfTreeEntry *file = got->files->pdata[2];
   g_assert_cmpstr (file->path, ==, "system/controlDict");
   g_assert_cmpuint (file->mode, ==, 0640);
   g_assert_cmpuint (file->object.size_bytes, ==, 3);
@@ -144,8 +144,8 @@ test_extreme_times_are_clamped (void)
   add_file (list, "d/b")->mtime_unix_ns = G_MAXINT64;
   inf_file_list_set_parent_time (list, "d", -1);
   g_autoptr (InfFileList) got = send_list (list, NULL);
-  g_assert_cmpint (((InfListedFile *)got->files->pdata[0])->mtime_unix_ns, ==, 0);
-  g_assert_cmpint (((InfListedFile *)got->files->pdata[1])->mtime_unix_ns, ==,
+  g_assert_cmpint (((InfTreeEntry *)got->files->pdata[0])->mtime_unix_ns, ==, 0);
+  g_assert_cmpint (((InfTreeEntry *)got->files->pdata[1])->mtime_unix_ns, ==,
                    INF_FILE_TIME_MAX_UNIX_NS);
   g_assert_cmpint (*(gint64 *)g_hash_table_lookup (got->parent_times, "d"), ==, 0);
   g_assert_cmpint (inf_file_time_from_timespec (&(struct timespec){ G_MAXLONG, 1 }), ==,

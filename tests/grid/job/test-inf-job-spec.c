@@ -58,7 +58,7 @@ test_survives_the_dictionary_and_the_variant (void)
                "'retries': <uint32 1>, 'wait-for-hosts': <true>}",
                &error);
   g_assert_no_error (error);
-  memset (spec->object.sha256, 1, sizeof spec->object.sha256);
+  memset (spec->object.id.bytes, 1, sizeof spec->object.id.bytes);
   spec->object.size_bytes = 99;
   g_autoptr (GBytes) stored = inf_message_encode (&inf_job_spec_stored_type, spec);
   g_autoptr (InfJobSpec) copy = inf_message_decode (&inf_job_spec_stored_type, stored, &error);
@@ -71,7 +71,7 @@ test_survives_the_dictionary_and_the_variant (void)
   g_assert_true (g_variant_equal (one, two));
   g_assert_cmpuint (copy->inputs->len, ==, 2);
   g_assert_cmpuint (copy->object.size_bytes, ==, 99);
-  g_assert_true (inf_job_object_is_known (&copy->object));
+  g_assert_true (inf_object_is_known (&copy->object));
 }
 
 static void

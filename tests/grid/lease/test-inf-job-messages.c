@@ -37,7 +37,7 @@ make_prepare (void)
   InfLeasePrepare *prepare = fixture_prepare ();
   InfPublicKey keys[3] = { { { 1 } }, { { 2 } }, { { 3 } } };
 
-  InfListedFile *input = inf_file_list_add (prepare->files, "numbers.txt", INF_LISTED_FILE);
+  InfTreeEntry *input = inf_file_list_add (prepare->files, "numbers.txt", INF_ENTRY_FILE);
   memset (prepare->lease_id, 7, sizeof prepare->lease_id);
   memset (prepare->job_id, 8, sizeof prepare->job_id);
   for (guint i = 0; i < 3; i++)
@@ -47,9 +47,9 @@ make_prepare (void)
   prepare->program_kind = INF_PROGRAM_OWN;
   fixture_set_text (&prepare->program_name, "a.out");
   fixture_set_text (&prepare->program_path, "bin/a.out");
-  memset (prepare->program.sha256, 9, sizeof prepare->program.sha256);
+  memset (prepare->program.id.bytes, 9, sizeof prepare->program.id.bytes);
   prepare->program.size_bytes = 12345;
-  memset (input->object.sha256, 10, sizeof input->object.sha256);
+  memset (input->object.id.bytes, 10, sizeof input->object.id.bytes);
   input->object.size_bytes = 1;
   prepare->shares_folder = TRUE;
   prepare->memory_bytes = 1 << 20;
@@ -88,7 +88,7 @@ test_prepare_names_a_list (void)
   g_autoptr (InfLeasePrepare) sent = make_prepare ();
   g_autoptr (GError) error = NULL;
 
-  memset (sent->list.sha256, 7, sizeof sent->list.sha256);
+  memset (sent->list.id.bytes, 7, sizeof sent->list.id.bytes);
   sent->list.size_bytes = 1234;
   sent->list_content_bytes = 99;
   assert_invalid (&inf_lease_prepare_type, sent); /* It still has the files too. */
@@ -156,22 +156,21 @@ damage_shared_path (InfLeasePrepare *prepare)
 static void
 damage_content (InfLeasePrepare *prepare)
 {
-  memset (prepare->program.sha256, 0, sizeof prepare->program.sha256);
+  memset (prepare->program.id.bytes, 0, sizeof prepare->program.id.bytes);
 }
 
 static void
 damage_input (InfLeasePrepare *prepare)
 {
-  InfListedFile *input = prepare->files->files->pdata[0];
+  InfTreeEntry *input = prepare->files->files->pdata[0];
 
-  g_free (input->path);
-  input->path = g_strdup ("/etc/passwd");
+  input->path = "/etc/passwd";
 }
 
 static void
 damage_clash (InfLeasePrepare *prepare)
 {
-  inf_file_list_add_copy (prepare->files, prepare->files->files->pdata[0]);
+  inf_tree_add (prepare->files->files, prepare->files->files->pdata[0]);
 }
 
 static void
@@ -288,7 +287,7 @@ test_refuses_ids_of_another_size (void)
 static void
 add_output (InfLeaseOutputs *outputs, const char *path)
 {
-  memset (inf_file_list_add (outputs->files, path, INF_LISTED_FILE)->object.sha256, 5,
+  memset (inf_file_list_add (outputs->files, path, INF_ENTRY_FILE)->object.id.bytes, 5,
           INF_SHA256_SIZE_BYTES);
 }
 
@@ -322,7 +321,7 @@ test_outputs_are_signed_by_their_host (void)
   got = send_outputs (sent);
   g_assert_cmpmem (got->lease_id, 16, sent->lease_id, 16);
   g_assert_cmpuint (got->files->files->len, ==, 2);
-  g_assert_cmpstr (((InfListedFile *)got->files->files->pdata[0])->path, ==, "a/b.txt");
+  g_assert_cmpstr (((InfTreeEntry *)got->files->files->pdata[0])->path, ==, "a/b.txt");
   g_assert_cmpuint (got->files->n_missing, ==, 0);
 
   g_autoptr (GBytes) bytes = inf_lease_outputs_sign (sent, host);
@@ -346,7 +345,7 @@ test_outputs_too_many_for_a_message_need_a_list (void)
   largest = send_outputs (sent);
   g_assert_cmpuint (largest->files->files->len, ==, sent->files->files->len);
 
-  memset (sent->list.sha256, 7, sizeof sent->list.sha256);
+  memset (sent->list.id.bytes, 7, sizeof sent->list.id.bytes);
   sent->list.size_bytes = 1234;
   got = send_outputs (sent);
   g_assert_cmpmem (&got->list, sizeof got->list, &sent->list, sizeof sent->list);

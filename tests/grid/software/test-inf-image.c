@@ -288,12 +288,11 @@ assert_tree (const InfSoftware *software, const char *expected)
 
   for (guint i = 0; i < software->manifest->entries->len; i++)
     {
-      const InfManifestEntry *entry
-          = &g_array_index (software->manifest->entries, InfManifestEntry, i);
+      const InfTreeEntry *entry = software->manifest->entries->pdata[i];
       g_autofree char *source = inf_software_dup_source (software, entry);
       g_autofree char *content = NULL;
 
-      if (entry->kind == INF_MANIFEST_DIRECTORY || g_str_has_suffix (entry->path, "/bin/sh"))
+      if (entry->kind == INF_ENTRY_DIRECTORY || g_str_has_suffix (entry->path, "/bin/sh"))
         continue;
       g_assert_true (entry->target || g_file_get_contents (source, &content, NULL, NULL));
       g_string_append_printf (text, "%s%s%s%s", text->len ? " " : "", entry->path,
@@ -323,15 +322,15 @@ test_root_file_system (void)
   for (guint i = 0; i < G_N_ELEMENTS (filters); i++)
     {
       g_autoptr (InfSoftware) software = must_read (make_tar (members, filters[i]));
-      const InfManifestEntry *shell = inf_manifest_lookup (software->manifest, "/usr/bin/sh");
+      const InfTreeEntry *shell = inf_tree_lookup (software->manifest->entries, "/usr/bin/sh");
 
       g_assert_cmpstr (software->manifest->arch, ==, "aarch64");
       g_assert_cmpstr (software->manifest->release, ==, "");
       g_assert_cmpstr (software->launcher, ==, "/usr/bin/mpiexec");
-      g_assert_true (shell->is_executable);
-      g_assert_cmpuint (shell->mtime_unix_s, ==, 1234);
-      g_assert_nonnull (inf_manifest_lookup (software->manifest, "/etc/.wh.kept"));
-      g_assert_nonnull (inf_manifest_lookup (software->manifest, "/etc/caf\xc3\xa9\xff"));
+      g_assert_true (inf_tree_entry_is_executable (shell));
+      g_assert_cmpuint (shell->mtime_unix_ns / INF_NS_PER_S, ==, 1234);
+      g_assert_nonnull (inf_tree_lookup (software->manifest->entries, "/etc/.wh.kept"));
+      g_assert_nonnull (inf_tree_lookup (software->manifest->entries, "/etc/caf\xc3\xa9\xff"));
     }
 }
 
@@ -428,7 +427,7 @@ test_links_stay_inside (void)
   g_autoptr (InfSoftware) other = must_read (
       TAR (SHELL, { 'l', "up", "../../../.." }, { '-', "up/a", "1" }, { '-', "//b", "2" }));
 
-  g_assert_nonnull (inf_manifest_lookup (software->manifest, inside));
+  g_assert_nonnull (inf_tree_lookup (software->manifest->entries, inside));
   g_assert_false (g_file_test (inside, G_FILE_TEST_EXISTS));
   assert_tree (other, "/a=1 /b=2 /up>../../../..");
 }
@@ -440,7 +439,7 @@ test_special_files_are_dropped (void)
       = must_read (make_docker (LAYERS (TAR ({ '-', "a", "1" }, { 'x', "su", "2" }),
                                         TAR ({ 'c', "a" }, { 'p', "fifo" }, { 'h', "b", "a" }))));
   g_autofree char *source
-      = inf_software_dup_source (software, inf_manifest_lookup (software->manifest, "/su"));
+      = inf_software_dup_source (software, inf_tree_lookup (software->manifest->entries, "/su"));
   struct stat info;
 
   assert_tree (software, "/su=2");
@@ -483,7 +482,8 @@ test_bombs (void)
 
   g_autoptr (InfSoftware) software = must_read (make_sparse_tar (100000));
   assert_tree (software, "/sparse=ab");
-  g_assert_cmpuint (inf_manifest_lookup (software->manifest, "/sparse")->size_bytes, ==, 100000);
+  g_assert_cmpuint (inf_tree_lookup (software->manifest->entries, "/sparse")->object.size_bytes, ==,
+                    100000);
 }
 
 /* Each small entry implies many directories with long paths. */

@@ -7,14 +7,14 @@
 static void
 add_file (InfManifest *manifest, const char *path, guint64 size_bytes)
 {
-  inf_manifest_add (manifest, &(InfManifestEntry){ .path = path, .size_bytes = size_bytes });
+  inf_manifest_add (manifest, &(InfTreeEntry){ .path = path, .object.size_bytes = size_bytes });
 }
 
 static void
 add_link (InfManifest *manifest, const char *path, const char *target)
 {
-  inf_manifest_add (
-      manifest, &(InfManifestEntry){ .path = path, .kind = INF_MANIFEST_LINK, .target = target });
+  inf_manifest_add (manifest,
+                    &(InfTreeEntry){ .path = path, .kind = INF_ENTRY_LINK, .target = target });
 }
 
 /* Encodes @manifest as it is, as a lying submitter would, and expects a host to refuse it. */
@@ -37,7 +37,7 @@ test_equal_trees_have_equal_encodings (void)
   add_file (first, "/usr/bin/a", 3);
   add_link (first, "/bin", "usr/bin");
   add_link (second, "/bin", "usr/bin");
-  inf_manifest_add (second, &(InfManifestEntry){ .path = "/usr", .kind = INF_MANIFEST_DIRECTORY });
+  inf_manifest_add (second, &(InfTreeEntry){ .path = "/usr", .kind = INF_ENTRY_DIRECTORY });
   add_file (second, "/usr/bin/a", 3);
   add_file (second, "/usr/bin/a", 3);
   g_assert_true (inf_manifest_finish (first, NULL) && inf_manifest_finish (second, NULL));
@@ -48,7 +48,7 @@ test_equal_trees_have_equal_encodings (void)
   g_autoptr (InfManifest) decoded = inf_manifest_decode (first_bytes, NULL);
   g_assert_cmpuint (decoded->entries->len, ==, 4);
   g_assert_cmpuint (decoded->content_bytes, ==, 3);
-  g_assert_cmpstr (inf_manifest_lookup (decoded, "/bin")->target, ==, "usr/bin");
+  g_assert_cmpstr (inf_tree_lookup (decoded->entries, "/bin")->target, ==, "usr/bin");
 }
 
 static void

@@ -20,7 +20,7 @@ assert_split (const char *pattern, const char *expected)
     {
       g_autofree char *path = g_strdup_printf ("/%03u", i);
 
-      inf_manifest_add (manifest, &(InfManifestEntry){ .path = path, .size_bytes = 8 * MIB });
+      inf_manifest_add (manifest, &(InfTreeEntry){ .path = path, .object.size_bytes = 8 * MIB });
       if (pattern[i] == 'x')
         g_array_append_val (indexes, i);
     }
@@ -57,7 +57,7 @@ test_pack_has_a_file_limit (void)
     {
       g_autofree char *path = g_strdup_printf ("/%u", i);
 
-      inf_manifest_add (manifest, &(InfManifestEntry){ .path = path, .size_bytes = 1 });
+      inf_manifest_add (manifest, &(InfTreeEntry){ .path = path, .object.size_bytes = 1 });
       g_array_append_val (indexes, i);
     }
   g_assert_true (inf_manifest_finish (manifest, NULL));

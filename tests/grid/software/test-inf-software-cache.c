@@ -103,18 +103,18 @@ make_manifest (const char *release, const File *files)
   InfManifest *manifest = inf_manifest_new (system.machine, release);
   for (; files->kind; files++)
     {
-      InfManifestEntry entry = {
+      InfTreeEntry entry = {
         .path = files->path,
         .target = files->text,
-        .kind = files->kind == 'd'   ? INF_MANIFEST_DIRECTORY
-                : files->kind == 'l' ? INF_MANIFEST_LINK
-                                     : INF_MANIFEST_FILE,
-        .is_executable = files->kind == 'x',
-        .mtime_unix_s = MTIME + files->extra_mtime_s,
-        .size_bytes = files->text ? strlen (files->text) : 0,
+        .kind = files->kind == 'd'   ? INF_ENTRY_DIRECTORY
+                : files->kind == 'l' ? INF_ENTRY_LINK
+                                     : INF_ENTRY_FILE,
+        .mode = files->kind == 'x' ? 0755 : 0644,
+        .mtime_unix_ns = (MTIME + files->extra_mtime_s) * INF_NS_PER_S,
+        .object.size_bytes = files->text ? strlen (files->text) : 0,
       };
 
-      inf_sha256_of_data (files->text, entry.size_bytes, entry.sha256);
+      inf_sha256_of_data (files->text, entry.object.size_bytes, entry.object.id.bytes);
       inf_manifest_add (manifest, &entry);
     }
   g_assert_true (inf_manifest_finish (manifest, NULL));
@@ -161,8 +161,7 @@ read_text (void *buffer, gsize size_bytes, gpointer data, GError **error)
 static guint
 index_of (InfManifest *manifest, const char *path)
 {
-  return (guint)(inf_manifest_lookup (manifest, path)
-                 - (InfManifestEntry *)manifest->entries->data);
+  return inf_tree_search (manifest->entries, path);
 }
 
 static gboolean
@@ -205,8 +204,7 @@ assert_paths (GArray *indexes, InfManifest *manifest, const char *expected)
   for (guint i = 0; i < indexes->len; i++)
     g_string_append_printf (
         text, "%s%s", i ? " " : "",
-        g_array_index (manifest->entries, InfManifestEntry, g_array_index (indexes, guint, i))
-            .path);
+        inf_tree_get (manifest->entries, g_array_index (indexes, guint, i))->path);
   g_assert_cmpstr (text->str, ==, expected);
   g_array_unref (indexes);
 }
@@ -422,7 +420,7 @@ test_wrong_size_gains_nothing (void)
   g_autoptr (InfManifest) lie = make_manifest ("", files);
 
   inf_cached_software_free (stage (files, UNLIMITED));
-  g_array_index (lie->entries, InfManifestEntry, 0).size_bytes = 1;
+  inf_tree_get (lie->entries, 0)->object.size_bytes = 1;
   g_autoptr (InfCachedSoftware) software = must_open (lie, &alice);
   assert_missing (software, lie, "/a");
 }
@@ -496,7 +494,7 @@ test_empty_files_are_not_free (void)
     {
       g_autofree char *path = g_strdup_printf ("/%u", i);
 
-      inf_manifest_add (manifest, &(InfManifestEntry){ .path = path });
+      inf_manifest_add (manifest, &(InfTreeEntry){ .path = path });
     }
   g_assert_true (inf_manifest_finish (manifest, NULL));
   g_assert_null (try_open (manifest, &alice, 1024 * KIB, NULL));

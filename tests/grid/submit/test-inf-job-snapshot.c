@@ -112,9 +112,9 @@ stage (Fixture *fixture, GBytes *snapshot, GError **error)
 }
 
 static void
-assert_stored (Fixture *fixture, const InfJobObject *object, const char *expected)
+assert_stored (Fixture *fixture, const InfObject *object, const char *expected)
 {
-  g_autofree char *path = inf_store_get_path (fixture->store, (const InfObjectId *)object->sha256);
+  g_autofree char *path = inf_store_get_path (fixture->store, &object->id);
   g_autofree char *content = NULL;
 
   g_assert_true (g_file_get_contents (path, &content, NULL, NULL));
@@ -133,12 +133,12 @@ assert_sends (Fixture *fixture, const char *expected_files, const char *expected
   g_assert_no_error (error);
   for (guint i = 0; i < snapshot->files->files->len; i++)
     {
-      const InfListedFile *file = snapshot->files->files->pdata[i];
+      const InfTreeEntry *file = snapshot->files->files->pdata[i];
 
       g_string_append_printf (text, "%s%s%s", i > 0 ? " " : "", file->path,
-                              file->kind == INF_LISTED_DIRECTORY ? "/"
-                              : file->mode & 0100                ? "*"
-                                                                 : "");
+                              file->kind == INF_ENTRY_DIRECTORY ? "/"
+                              : file->mode & 0100               ? "*"
+                                                                : "");
       if (file->target)
         g_string_append_printf (text, "->%s", file->target);
     }
@@ -173,7 +173,7 @@ test_later_changes_have_no_effect (Fixture *fixture, gconstpointer data)
 
   g_autoptr (InfStagedFiles) staged = stage (fixture, bytes, NULL);
   g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (bytes, NULL);
-  const InfListedFile *file = staged->files->files->pdata[0];
+  const InfTreeEntry *file = staged->files->files->pdata[0];
   g_assert_cmpuint (staged->files->files->len, ==, 1);
   assert_stored (fixture, &file->object, "1\n");
   assert_stored (fixture, snapshot->programs->pdata[0], "old\n");
@@ -192,8 +192,8 @@ test_a_large_file_is_copied_later (Fixture *fixture, gconstpointer data)
 
   shell (fixture, "touch large");
   g_autoptr (InfStagedFiles) staged = stage (fixture, bytes, NULL);
-  const InfListedFile *file = staged->files->files->pdata[0];
-  g_assert_true (inf_store_owns (fixture->store, (const InfObjectId *)file->object.sha256));
+  const InfTreeEntry *file = staged->files->files->pdata[0];
+  g_assert_true (inf_store_owns (fixture->store, &file->object.id));
 }
 
 static void
@@ -355,7 +355,7 @@ assert_layout (Fixture *fixture, const char *expected)
   g_string_append (text, " |");
   for (guint i = 0; i < snapshot->files->files->len; i++)
     {
-      const InfListedFile *file = snapshot->files->files->pdata[i];
+      const InfTreeEntry *file = snapshot->files->files->pdata[i];
       g_autofree char *target
           = file->target ? inf_link_target_from_list (fixture->spec->working_dir, file) : NULL;
 
@@ -368,7 +368,7 @@ assert_layout (Fixture *fixture, const char *expected)
   g_string_replace (text, outside, "+", 0);
   g_string_replace (text, fixture->dir, "@", 0);
   g_assert_cmpstr (text->str, ==, expected);
-  g_assert_cmpint (inf_job_object_is_known (snapshot->programs->pdata[0]), ==,
+  g_assert_cmpint (inf_object_is_known (snapshot->programs->pdata[0]), ==,
                    *snapshot->program_path != '\0');
 }
 
@@ -426,10 +426,10 @@ test_software_is_not_sent_twice (Fixture *fixture, gconstpointer data)
 
   shell (fixture, "mkdir home case/venv; ln -s /bin/sh case/venv/python; touch case/venv/junk");
   fixture->manifest = inf_manifest_new ("x86_64", "");
-  inf_manifest_add (fixture->manifest, &(InfManifestEntry){ .path = "/usr/bin/python3" });
+  inf_manifest_add (fixture->manifest, &(InfTreeEntry){ .path = "/usr/bin/python3" });
   inf_manifest_add (
       fixture->manifest,
-      &(InfManifestEntry){ .path = link, .target = "/usr/bin/python3", .kind = INF_MANIFEST_LINK });
+      &(InfTreeEntry){ .path = link, .target = "/usr/bin/python3", .kind = INF_ENTRY_LINK });
   inf_manifest_add_mount_point (fixture->manifest, venv);
   g_assert_true (inf_manifest_finish (fixture->manifest, NULL));
   use_real_paths (fixture, "home");
@@ -445,7 +445,7 @@ shares_scratch (Fixture *fixture, const char *file, gboolean is_mounted)
 {
   g_clear_pointer (&fixture->manifest, inf_manifest_unref);
   fixture->manifest = inf_manifest_new ("x86_64", "");
-  inf_manifest_add (fixture->manifest, &(InfManifestEntry){ .path = file, .size_bytes = 1 });
+  inf_manifest_add (fixture->manifest, &(InfTreeEntry){ .path = file, .object.size_bytes = 1 });
   if (is_mounted)
     inf_manifest_add_mount_point (fixture->manifest, file);
   g_assert_true (inf_manifest_finish (fixture->manifest, NULL));
@@ -495,7 +495,7 @@ test_software_is_saved (Fixture *fixture, gconstpointer data)
   g_autoptr (GBytes) plain = take (fixture, NULL);
   g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (plain, NULL);
 
-  inf_manifest_add (manifest, &(InfManifestEntry){ .path = "/opt/sim", .size_bytes = 5 });
+  inf_manifest_add (manifest, &(InfTreeEntry){ .path = "/opt/sim", .object.size_bytes = 5 });
   g_assert_true (inf_manifest_finish (manifest, NULL));
   g_autoptr (InfSoftware) software = inf_software_new (manifest);
   inf_software_add_part (software, INF_SOFTWARE_PART_PACKAGE, "sim", "1.0")->size_bytes = 5;
@@ -510,7 +510,7 @@ test_software_is_saved (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_job_snapshot_load_software (one, fixture->store, NULL));
   g_assert_true (inf_job_snapshot_load_software (other, fixture->store, NULL));
   g_assert_true (one->software->manifest == other->software->manifest);
-  g_assert_nonnull (inf_manifest_lookup (one->software->manifest, "/opt/sim"));
+  g_assert_nonnull (inf_tree_lookup (one->software->manifest->entries, "/opt/sim"));
   g_assert_cmpstr (one->software->launcher, ==, software->launcher);
   g_assert_cmpstrv (one->software->env, software->env);
   g_assert_null (one->software->content_dir);

@@ -20,11 +20,10 @@ typedef struct
   char *failure;
 } Fixture;
 
-static const InfManifestEntry *
+static const InfTreeEntry *
 get_file (Fixture *fixture, guint number)
 {
-  return &g_array_index (fixture->software->manifest->entries, InfManifestEntry,
-                         fixture->first + number);
+  return fixture->software->manifest->entries->pdata[fixture->first + number];
 }
 
 static void
@@ -46,10 +45,10 @@ set_up (Fixture *fixture, gconstpointer data)
   for (guint i = 0; i < G_N_ELEMENTS (contents); i++)
     {
       g_autofree char *path = g_strdup_printf ("%s/file%u", fixture->dir, i);
-      InfManifestEntry entry = { .path = path, .size_bytes = strlen (contents[i]) };
+      InfTreeEntry entry = { .path = path, .object.size_bytes = strlen (contents[i]) };
 
       g_assert_true (g_file_set_contents (path, contents[i], -1, NULL));
-      inf_sha256_of_data (contents[i], entry.size_bytes, entry.sha256);
+      inf_sha256_of_data (contents[i], entry.object.size_bytes, entry.object.id.bytes);
       inf_manifest_add (manifest, &entry);
     }
   g_assert_true (inf_manifest_finish (manifest, NULL));
@@ -98,7 +97,7 @@ on_served (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /* Requests @n_files consecutive entries, counted from the first file. Asks for a proof unless
  * @nonce is 0. */
-static InfJobObject
+static InfObject
 serve (Fixture *fixture, const InfPeerId *host, int start, guint n_files, guint8 nonce,
        GError **error)
 {
@@ -106,7 +105,7 @@ serve (Fixture *fixture, const InfPeerId *host, int start, guint n_files, guint8
   InfSoftwareRequest request
       = { .indexes = indexes, .wants_proof = nonce != 0, .nonce = { nonce } };
   g_autoptr (GAsyncResult) result = NULL;
-  InfJobObject reply = { 0 };
+  InfObject reply = { 0 };
 
   for (guint32 index = fixture->first + start; request.indexes->len < n_files; index++)
     g_array_append_val (request.indexes, index);
@@ -131,15 +130,15 @@ static void
 test_hosts_share_a_pack (Fixture *fixture, gconstpointer data)
 {
   static const char expected[] = "second filethird file";
-  InfJobObject pack = serve (fixture, &elm, 1, 2, 0, NULL);
-  const InfObjectId *id = (const InfObjectId *)pack.sha256;
+  InfObject pack = serve (fixture, &elm, 1, 2, 0, NULL);
+  const InfObjectId *id = &pack.id;
   guint64 size_bytes, read_bytes, read_again_bytes;
   char content[sizeof expected] = "";
 
   g_assert_true (inf_store_is_granted (fixture->store, id, &elm));
   g_assert_false (inf_store_is_granted (fixture->store, id, &ash));
   inf_copy_get_progress (fixture->copy, &read_bytes, &size_bytes);
-  InfJobObject same = serve (fixture, &ash, 1, 2, 0, NULL);
+  InfObject same = serve (fixture, &ash, 1, 2, 0, NULL);
   inf_copy_get_progress (fixture->copy, &read_again_bytes, &size_bytes);
   g_assert_cmpmem (&same, sizeof same, &pack, sizeof pack);
   g_assert_cmpuint (read_again_bytes, ==, read_bytes);
@@ -156,11 +155,11 @@ static void
 test_proof_covers_nonce_and_content (Fixture *fixture, gconstpointer data)
 {
   guint8 text[INF_PROOF_NONCE_BYTES + 10] = { 7 }, expected[INF_SHA256_SIZE_BYTES];
-  InfJobObject proof = serve (fixture, &elm, 0, 1, 7, NULL);
+  InfObject proof = serve (fixture, &elm, 0, 1, 7, NULL);
 
   memcpy (text + INF_PROOF_NONCE_BYTES, contents[0], 10);
   inf_sha256_of_data (text, sizeof text, expected);
-  g_assert_cmpmem (proof.sha256, sizeof proof.sha256, expected, sizeof expected);
+  g_assert_cmpmem (proof.id.bytes, sizeof proof.id.bytes, expected, sizeof expected);
   g_assert_cmpuint (count_objects (fixture), ==, 0);
 }
 

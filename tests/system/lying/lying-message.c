@@ -1,5 +1,6 @@
 #include "tests/system/lying/lying-message.h"
 
+#include "common/inf-tree.h"
 #include "common/inf-wire.h"
 #include "discovery/identity/inf-signed.h"
 #include "tests/system/lying/lying-plan.h"
@@ -270,6 +271,39 @@ mutate_record (const Place *at, const InfRecordType *type, GBytes *bytes)
   return __real_inf_signed_encode (type, NULL, signer);
 }
 
+static gboolean
+is_not_empty (const char *path)
+{
+  return *path != '\0';
+}
+
+/* Trees have their own encoding, so convert them to a list of records and back. */
+static GBytes *
+mutate_tree (const Place *at, GBytes *bytes)
+{
+  static const InfField fields[] = {
+    { "path", INF_STRING (InfTreeEntry, path) },
+    { "target", INF_STRING (InfTreeEntry, target), .flags = INF_FIELD_NULLABLE },
+    { "kind", INF_UINT32 (InfTreeEntry, kind), .max = INF_ENTRY_LINK },
+    { "mode", INF_UINT32 (InfTreeEntry, mode), .max = 0777 },
+    { "object", INF_RECORD (InfTreeEntry, object, inf_object_type) },
+    { "mtime-unix-ns", INF_INT64 (InfTreeEntry, mtime_unix_ns) },
+  };
+  static const InfRecordType type = { "tree entry", INF_FIELDS (InfTreeEntry, fields) };
+  g_autoptr (InfTree) tree = inf_tree_new ();
+
+  if (!inf_tree_decode (tree, bytes, &(InfTreeRules){ MAX_ITEMS, is_not_empty }, NULL))
+    return NULL;
+  g_autoptr (GVariant) honest = g_variant_take_ref (inf_record_list_to_variant (&type, tree));
+  g_autoptr (GVariant) changed
+      = mutate_list (&(Place){ at->site, at->path, &(InfField){ .record = &type } }, honest);
+  if (!changed)
+    return NULL;
+  g_autoptr (InfTree) lie
+      = inf_record_list_from_variant (&type, g_variant_ref_sink (changed), NULL);
+  return lie ? inf_tree_encode (lie) : g_bytes_new_static ("invalid", 8);
+}
+
 static GBytes *
 mutate_bytes (const Place *at, GBytes *bytes)
 {
@@ -291,7 +325,7 @@ mutate_bytes (const Place *at, GBytes *bytes)
   else if (!type && take (at, "ones"))
     memset (data, 0xff, size);
   else
-    return type ? mutate_record (at, type, bytes) : NULL;
+    return type ? mutate_record (at, type, bytes) : mutate_tree (at, bytes);
   return g_bytes_new (data, size);
 }
 

@@ -15,8 +15,7 @@ typedef struct
 /**
  * InfObject:
  *
- * The hash and size of an object (a file in the content-addressed store), as advertised to the node
- * that downloads it.
+ * The hash and size of a file's content. The id is all zero until the file has been hashed.
  */
 typedef struct
 {
@@ -29,3 +28,4 @@ extern const InfRecordType inf_object_id_type, inf_object_type;
 guint inf_object_id_hash (gconstpointer key);
 gboolean inf_object_id_equal (gconstpointer a, gconstpointer b);
 gboolean inf_object_equal (gconstpointer a, gconstpointer b);
+gboolean inf_object_is_known (const InfObject *object);

@@ -1,4 +1,4 @@
-#include "discovery/files/inf-object.h"
+#include "common/inf-object.h"
 
 #include <string.h>
 
@@ -33,4 +33,11 @@ inf_object_equal (gconstpointer a, gconstpointer b)
   const InfObject *one = a, *other = b;
 
   return one->size_bytes == other->size_bytes && inf_object_id_equal (&one->id, &other->id);
+}
+
+/* Returns: whether the content has been hashed */
+gboolean
+inf_object_is_known (const InfObject *object)
+{
+  return !inf_object_id_equal (&object->id, &(InfObjectId){ 0 });
 }
