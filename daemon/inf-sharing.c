@@ -71,7 +71,7 @@ on_verdict_changed (gpointer user_data)
 static guint
 count_leases (InfSession *session)
 {
-  g_autoptr (GPtrArray) leases = session ? inf_host_service_list (session->host) : NULL;
+  g_autoptr (GPtrArray) leases = session ? inf_lease_table_list (session->host->leases) : NULL;
   guint n = 0;
 
   for (guint i = 0; leases && i < leases->len; i++)

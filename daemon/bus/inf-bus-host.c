@@ -13,7 +13,7 @@ export_properties (InfNode *node, gpointer user_data)
 }
 
 static void
-on_lease_changed (InfHostService *host, InfHostLease *lease, gpointer user_data)
+on_lease_changed (InfLeaseTable *table, InfHostLease *lease, gpointer user_data)
 {
   InfNode *node = g_object_get_data (user_data, "node");
 
@@ -24,7 +24,7 @@ static void
 on_leases_used (InfNode *node, gpointer user_data)
 {
   InfHostService *host = inf_node_get_host_service (node);
-  g_autoptr (GPtrArray) leases = host ? inf_host_service_list (host) : g_ptr_array_new ();
+  g_autoptr (GPtrArray) leases = host ? inf_lease_table_list (host->leases) : g_ptr_array_new ();
 
   for (guint i = 0; i < leases->len; i++)
     if (inf_host_lease_get_state (leases->pdata[i]) == INF_HOST_LEASE_RUNNING)
@@ -38,7 +38,8 @@ on_grid_changed (InfNode *node, gpointer user_data)
   InfHostService *host = inf_node_get_host_service (node);
 
   if (host)
-    g_signal_connect_object (host, "lease-changed", G_CALLBACK (on_lease_changed), user_data, 0);
+    g_signal_connect_object (host->leases, "lease-changed", G_CALLBACK (on_lease_changed),
+                             user_data, 0);
   export_properties (node, user_data);
 }
 

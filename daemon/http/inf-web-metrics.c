@@ -76,7 +76,7 @@ add_jobs (GString *out, InfNode *node)
 {
   InfJobQueue *jobs = inf_node_get_jobs (node);
   InfHostService *host = inf_node_get_host_service (node);
-  g_autoptr (GPtrArray) leases = host ? inf_host_service_list (host) : g_ptr_array_new ();
+  g_autoptr (GPtrArray) leases = host ? inf_lease_table_list (host->leases) : g_ptr_array_new ();
 
   g_string_append (out, "# HELP infinity_jobs Jobs submitted from this node.\n"
                         "# TYPE infinity_jobs gauge\n");
@@ -89,7 +89,7 @@ add_jobs (GString *out, InfNode *node)
     }
   add_metric (out, "infinity_leases", "gauge", "Number of leases on this node.", leases->len);
   add_metric (out, "infinity_slots_used", "gauge", "Slots in use on this node.",
-              host ? inf_host_service_get_slots_used (host) : 0);
+              host ? inf_host_admission_get_slots_used (host->admission) : 0);
 }
 
 static void

@@ -125,7 +125,7 @@ static InfHostLease *
 find_lease (InfNode *node, const char *prefix, GError **error)
 {
   InfHostService *host = inf_node_get_host_service (node);
-  g_autoptr (GPtrArray) leases = host ? inf_host_service_list (host) : g_ptr_array_new ();
+  g_autoptr (GPtrArray) leases = host ? inf_lease_table_list (host->leases) : g_ptr_array_new ();
   InfHostLease *found = NULL;
   guint n_found = 0;
 

@@ -182,7 +182,7 @@ on_lease_requested (InfRpcCall *call, const InfLeaseRequest *lease, const char *
 }
 
 static void
-on_lease_changed (InfHostService *host, InfHostLease *lease, gpointer user_data)
+on_lease_changed (InfLeaseTable *table, InfHostLease *lease, gpointer user_data)
 {
   InfApproval *self = user_data;
   const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
@@ -245,16 +245,17 @@ inf_approval_set_host (InfApproval *requests, InfHostService *host)
     inf_rpc_return_new_error (
         close_request (requests, ((InfRequest *)open->pdata[0])->id, "withdrawn"),
         INF_ERROR_REFUSED, "lease refused: the host is disconnecting from the grid");
-  g_clear_signal_handler (&requests->lease_handler, requests->host);
+  if (requests->host)
+    g_clear_signal_handler (&requests->lease_handler, requests->host->leases);
   g_clear_handle_id (&requests->expiry_timer, g_source_remove);
   if (requests->host)
-    inf_host_service_set_approval_func (requests->host, NULL, NULL);
+    inf_host_admission_set_approval_func (requests->host->admission, NULL, NULL);
   requests->host = host;
   if (!host)
     return;
-  inf_host_service_set_approval_func (host, on_lease_requested, requests);
+  inf_host_admission_set_approval_func (host->admission, on_lease_requested, requests);
   requests->lease_handler
-      = g_signal_connect (host, "lease-changed", G_CALLBACK (on_lease_changed), requests);
+      = g_signal_connect (host->leases, "lease-changed", G_CALLBACK (on_lease_changed), requests);
 }
 
 /**
@@ -288,7 +289,8 @@ inf_approval_decide (InfApproval *requests, guint64 id, gboolean accepts, GError
         error, INF_ERROR_NOT_FOUND,
         "the request was already accepted, declined or withdrawn, or has expired");
   if (accepts)
-    inf_host_service_serve_request (requests->host, close_request (requests, id, "accepted"));
+    inf_host_admission_serve_request (requests->host->admission,
+                                      close_request (requests, id, "accepted"));
   else
     inf_rpc_return_new_error (close_request (requests, id, "declined"), INF_ERROR_DECLINED,
                               "the owner declined the job");

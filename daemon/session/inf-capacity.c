@@ -39,7 +39,7 @@ publish (InfCapacity *self)
   const InfMachine *machine = self->machine;
   gboolean hosting = self->settings->hosting && !machine->blocked_reason && !self->is_draining;
   gboolean is_paused = hosting && self->paused_reason;
-  guint used = inf_host_service_get_slots_used (self->host);
+  guint used = inf_host_admission_get_slots_used (self->host->admission);
 
   info->cores = machine->cores;
   info->memory_bytes = inf_settings_get_memory_bytes (self->settings, self->machine->memory_bytes);
@@ -119,7 +119,7 @@ inf_capacity_new (const InfMachine *machine, const InfSettings *settings, InfHos
   self->user_data = user_data;
   self->allowed = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   self->load_timer = g_timeout_add_seconds (LOAD_INTERVAL_S, on_load_timer, self);
-  g_signal_connect_swapped (host, "capacity-changed", G_CALLBACK (publish_soon), self);
+  g_signal_connect_swapped (host->leases, "capacity-changed", G_CALLBACK (publish_soon), self);
   return self;
 }
 
@@ -130,10 +130,10 @@ inf_capacity_free (InfCapacity *capacity)
     return;
   g_clear_handle_id (&capacity->load_timer, g_source_remove);
   g_clear_handle_id (&capacity->publish_source, g_source_remove);
-  g_signal_handlers_disconnect_by_data (capacity->host, capacity);
+  g_signal_handlers_disconnect_by_data (capacity->host->leases, capacity);
   /* Reset the host's policy, because it borrows the allow list that is freed below. */
-  inf_host_service_set_policy (capacity->host,
-                               &(InfHostPolicy){ .disk_bytes = capacity->settings->disk_bytes });
+  inf_host_admission_set_policy (capacity->host->admission,
+                                 &(InfHostPolicy){ .disk_bytes = capacity->settings->disk_bytes });
   g_object_unref (capacity->host);
   g_object_unref (capacity->gossip);
   g_hash_table_unref (capacity->allowed);
@@ -167,7 +167,7 @@ apply_policy (InfCapacity *self)
     .internet = &self->settings->internet,
   };
 
-  inf_host_service_set_policy (self->host, &policy);
+  inf_host_admission_set_policy (self->host->admission, &policy);
 }
 
 /**
@@ -184,9 +184,9 @@ inf_capacity_apply (InfCapacity *capacity)
   capacity->offers = inf_machine_list_offers (capacity->settings->offers);
   fill_allowed (capacity);
   apply_policy (capacity);
-  inf_host_service_set_machine (capacity->host, machine->arch, machine->report->open_mpi_version,
-                                (const char *const *)capacity->offers, machine->report->can_overlay,
-                                machine->blocked_reason);
+  inf_host_admission_set_machine (
+      capacity->host->admission, machine->arch, machine->report->open_mpi_version,
+      (const char *const *)capacity->offers, machine->report->can_overlay, machine->blocked_reason);
   publish (capacity);
   publish_soon (capacity);
 }
@@ -215,6 +215,6 @@ void
 inf_capacity_set_draining (InfCapacity *capacity, gboolean is_draining)
 {
   capacity->is_draining = is_draining;
-  inf_host_service_set_draining (capacity->host, is_draining);
+  inf_host_admission_set_draining (capacity->host->admission, is_draining);
   publish_soon (capacity);
 }

@@ -9,7 +9,7 @@
  * InfCapacity:
  *
  * Derives the slots and memory that this node offers from the settings and the machine. Passes
- * these limits to #InfHostService, which grants leases, and announces them to peers.
+ * these limits to #InfHostAdmission, which grants leases, and announces them to peers.
  */
 typedef struct _InfCapacity InfCapacity;
 

@@ -570,7 +570,7 @@ inf_session_stop_finish (GAsyncResult *result)
 gboolean
 inf_session_is_idle (InfSession *session)
 {
-  return inf_host_service_is_idle (session->host) && inf_job_queue_is_idle (session->jobs);
+  return inf_lease_table_is_idle (session->host->leases) && inf_job_queue_is_idle (session->jobs);
 }
 
 /**
@@ -582,5 +582,5 @@ inf_session_is_idle (InfSession *session)
 guint
 inf_session_count_leases (InfSession *session)
 {
-  return inf_host_service_count_active (session->host);
+  return inf_lease_table_count_active (session->host->leases);
 }

@@ -131,7 +131,7 @@ read_processes (InfUsageMonitor *self)
 static GPtrArray *
 list_running_leases (InfUsageMonitor *self)
 {
-  GPtrArray *leases = self->host ? inf_host_service_list (self->host) : g_ptr_array_new ();
+  GPtrArray *leases = self->host ? inf_lease_table_list (self->host->leases) : g_ptr_array_new ();
 
   for (guint i = leases->len; i-- > 0;)
     if (inf_host_lease_get_pid (leases->pdata[i]) == 0
@@ -233,7 +233,7 @@ on_usage_requested (InfHostLease *lease, InfRpcCall *call, gpointer user_data)
 static guint64
 earned_in_open_leases (InfUsageMonitor *self)
 {
-  g_autoptr (GPtrArray) leases = self->host ? inf_host_service_list (self->host) : NULL;
+  g_autoptr (GPtrArray) leases = self->host ? inf_lease_table_list (self->host->leases) : NULL;
   guint64 earned = 0;
 
   for (guint i = 0; leases && i < leases->len; i++)
@@ -319,7 +319,7 @@ on_minute (gpointer user_data)
 {
   InfUsageMonitor *self = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GPtrArray) leases = self->host ? inf_host_service_list (self->host) : NULL;
+  g_autoptr (GPtrArray) leases = self->host ? inf_lease_table_list (self->host->leases) : NULL;
   InfSample sample;
 
   for (guint i = 0; leases && i < leases->len; i++)
@@ -385,7 +385,7 @@ inf_usage_monitor_start (InfUsageMonitor *resources)
 }
 
 static void
-on_lease_changed (InfHostService *host, InfHostLease *lease, gpointer user_data)
+on_lease_changed (InfLeaseTable *table, InfHostLease *lease, gpointer user_data)
 {
   InfUsageMonitor *self = user_data;
 
@@ -411,7 +411,8 @@ on_lease_changed (InfHostService *host, InfHostLease *lease, gpointer user_data)
 void
 inf_usage_monitor_set_host (InfUsageMonitor *resources, InfHostService *host)
 {
-  g_clear_signal_handler (&resources->lease_handler, resources->host);
+  if (resources->host)
+    g_clear_signal_handler (&resources->lease_handler, resources->host->leases);
   g_hash_table_remove_all (resources->usages);
   g_cancellable_cancel (resources->usage_cancellable);
   g_clear_object (&resources->usage_cancellable);
@@ -427,7 +428,7 @@ inf_usage_monitor_set_host (InfUsageMonitor *resources, InfHostService *host)
   resources->closed_ucredits -= earned_in_open_leases (resources);
   inf_host_service_set_usage_func (host, on_usage_requested, resources);
   resources->lease_handler
-      = g_signal_connect (host, "lease-changed", G_CALLBACK (on_lease_changed), resources);
+      = g_signal_connect (host->leases, "lease-changed", G_CALLBACK (on_lease_changed), resources);
 }
 
 /**

@@ -79,8 +79,8 @@ GVariant *
 inf_view_list_leases (InfNode *node)
 {
   InfHostService *host = inf_node_get_host_service (node);
-  g_autoptr (GPtrArray) leases
-      = host ? inf_host_service_list (host) : g_ptr_array_new_with_free_func (g_object_unref);
+  g_autoptr (GPtrArray) leases = host ? inf_lease_table_list (host->leases)
+                                      : g_ptr_array_new_with_free_func (g_object_unref);
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));

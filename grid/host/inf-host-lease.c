@@ -375,6 +375,12 @@ inf_host_lease_get_lease (InfHostLease *lease)
   return lease->lease;
 }
 
+const InfLeaseTerms *
+inf_host_lease_get_terms (InfHostLease *lease)
+{
+  return inf_lease_get_terms (lease->lease);
+}
+
 InfHostLeaseState
 inf_host_lease_get_state (InfHostLease *lease)
 {

@@ -45,6 +45,7 @@ InfHostLease *inf_host_lease_restore (InfJobContext *context, const char *path, 
 const InfHostLeaseParts *inf_host_lease_get_parts (InfHostLease *lease);
 const InfPeerId *inf_host_lease_get_submitter (InfHostLease *lease);
 InfLease *inf_host_lease_get_lease (InfHostLease *lease);
+const InfLeaseTerms *inf_host_lease_get_terms (InfHostLease *lease);
 InfHostLeaseState inf_host_lease_get_state (InfHostLease *lease);
 const char *inf_host_lease_get_submitter_name (InfHostLease *lease);
 const char *inf_host_lease_get_program (InfHostLease *lease);

@@ -181,7 +181,7 @@ prepare (Fixture *fixture, InfLease *lease)
   prepare->memory_bytes = terms->memory_bytes;
   prepare->time_limit_us = 60 * G_USEC_PER_SEC;
   inf_record_unref (call (fixture, &inf_method_lease_prepare, prepare));
-  return inf_host_service_lookup (fixture->session->host, terms->lease_id);
+  return inf_lease_table_lookup (fixture->session->host->leases, terms->lease_id);
 }
 
 static void
@@ -261,7 +261,7 @@ test_stops_when_the_last_lease_is_closed (Fixture *fixture, gconstpointer data)
   gboolean is_stopped = FALSE;
 
   inf_session_stop_async (fixture->session, "leaves", 3600 * 1000, FALSE, on_stopped, &is_stopped);
-  while (inf_host_service_get_slots_used (fixture->session->host) > 0)
+  while (inf_host_admission_get_slots_used (fixture->session->host->admission) > 0)
     g_main_context_iteration (NULL, TRUE);
   g_assert_false (is_stopped);
   close_unpaid (fixture, lease);
@@ -289,10 +289,10 @@ test_frees_the_slots_of_a_dead_submitter (Fixture *fixture, gconstpointer data)
   g_autoptr (InfLease) lease = take_lease (fixture);
   InfHostService *host_service = fixture->session->host;
 
-  g_assert_cmpuint (inf_host_service_get_slots_used (host_service), ==, 1);
+  g_assert_cmpuint (inf_host_admission_get_slots_used (host_service->admission), ==, 1);
   g_signal_emit_by_name (fixture->session->gossip, "peer-dead",
                          inf_endpoint_get_peer_id (fixture->self));
-  while (inf_host_service_get_slots_used (host_service) > 0)
+  while (inf_host_admission_get_slots_used (host_service->admission) > 0)
     g_main_context_iteration (NULL, TRUE);
 }
 
