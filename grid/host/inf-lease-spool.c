@@ -24,6 +24,11 @@
 #define MAX_BUFFER_BYTES (2 * INF_LEASE_FOLLOW_MAX_BYTES)
 /* The submitter's log has the same limit. */
 #define MAX_SPOOL_BYTES ((guint64)256 * 1024 * 1024)
+/* mpiexec writes at most 4 KiB at a time. Passing on each write would cost more than mpiexec
+ * itself, so bulk output accumulates in an enlarged pipe during a short pause. */
+#define BULK_BYTES 2048
+#define PAUSE_MS 2
+#define PIPE_BYTES (256 * 1024)
 /* Enough reads to empty a pipe that the job has enlarged to 1 MiB. */
 #define MAX_FINAL_READS 32
 
@@ -32,7 +37,7 @@ typedef struct
   InfLeaseSpool *spool;
   InfSpoolFrameType type;
   int fd;
-  guint watch;
+  guint watch; /* waits for output, or for the end of a pause */
 } Stream;
 
 struct _InfLeaseSpool
@@ -274,6 +279,15 @@ copy_chunk (Stream *stream)
   return n;
 }
 
+static void
+on_pause_over (gpointer user_data)
+{
+  Stream *stream = user_data;
+
+  stream->watch = 0;
+  update (stream->spool);
+}
+
 static gboolean
 on_readable (int fd, GIOCondition condition, gpointer user_data)
 {
@@ -282,6 +296,11 @@ on_readable (int fd, GIOCondition condition, gpointer user_data)
 
   if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
     close_stream (stream);
+  else if (n >= BULK_BYTES && n < INF_SPOOL_MAX_DATA_BYTES)
+    {
+      g_source_remove (stream->watch);
+      stream->watch = g_timeout_add_once (PAUSE_MS, on_pause_over, stream);
+    }
   update (stream->spool);
   return G_SOURCE_CONTINUE;
 }
@@ -295,6 +314,7 @@ inf_lease_spool_capture (InfLeaseSpool *self, int out_fd, int err_fd)
       Stream *stream = &self->streams[i];
 
       stream->fd = i == 0 ? out_fd : err_fd;
+      fcntl (stream->fd, F_SETPIPE_SZ, PIPE_BYTES);
       g_unix_set_fd_nonblocking (stream->fd, TRUE, NULL);
     }
   update (self);

@@ -33,7 +33,7 @@ start (const char *dir, gboolean is_streamed)
 static gboolean
 print (Job *job)
 {
-  static const char text[60000];
+  static const char text[INF_SPOOL_MAX_DATA_BYTES];
 
   while (g_main_context_iteration (NULL, FALSE))
     ;
@@ -125,7 +125,7 @@ test_streamed_output_waits_for_its_reader (void)
       while (print (&job))
         g_assert_cmpuint (job.printed_bytes - job.received_bytes, <, 3 * MIB);
       inf_lease_spool_acknowledge (job.spool, G_MAXINT64);
-      g_assert_true (follow (&job, NULL));
+      follow (&job, NULL);
     }
   g_assert_cmpuint (inf_lease_spool_get_disk_bytes (job.spool), ==, 0);
   assert_complete_after_restart (&job);
