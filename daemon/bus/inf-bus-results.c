@@ -1,14 +1,14 @@
 #include "daemon/bus/inf-bus-views.h"
 
-static GVariant *
-handle_list (InfNode *node, GError **error)
+static void
+handle_list (InfOp *op, GError **error)
 {
-  return inf_view_list_results (node, G_MAXUINT, error);
+  inf_ops_list_results (op, G_MAXUINT, error);
 }
 
 static const InfBusMethod methods[] = {
-  { "List", G_CALLBACK (handle_list) },
-  { "Get", G_CALLBACK (inf_view_describe_result) },
+  { "List", G_CALLBACK (handle_list), INF_BUS_OP },
+  { "Get", G_CALLBACK (inf_ops_get_result), INF_BUS_OP },
   { "Verify", G_CALLBACK (inf_ops_verify_result), INF_BUS_OP },
   { "Export", G_CALLBACK (inf_ops_export_result), INF_BUS_OP },
   { "Archive", G_CALLBACK (inf_ops_archive_result), INF_BUS_OP },

@@ -249,32 +249,61 @@ handle_log (InfHttpCall *call, InfWeb *web, GError **error)
 }
 
 static void
+send_results (InfOp *op, GVariant *value)
+{
+  respond (op->call, &inf_result_view_type, value);
+}
+
+static void
 handle_results (InfHttpCall *call, InfWeb *web, GError **error)
 {
   guint limit = MAX_LISTED;
 
   if (inf_http_call_get_number (call, "limit", &limit, error))
-    respond (call, &inf_result_view_type, inf_view_list_results (web->node, limit, error));
+    inf_ops_list_results (inf_http_call_begin_op (call, web->node, send_results), limit, error);
 }
 
 static void
 handle_result (InfHttpCall *call, InfWeb *web, GError **error)
 {
-  respond (call, &inf_result_view_type,
-           inf_view_describe_result (web->node, inf_http_call_get_name (call), error));
+  inf_ops_get_result (inf_http_call_begin_op (call, web->node, send_results),
+                      inf_http_call_get_name (call), error);
+}
+
+typedef struct
+{
+  const char *result, *path;
+  int fd;
+  guint64 size_bytes;
+} Output;
+
+static gboolean
+open_output (InfOp *op, GError **error)
+{
+  Output *output = op->data;
+
+  output->fd = inf_results_open_output (inf_node_get_storage (op->node)->results, output->result,
+                                        output->path, &output->size_bytes, error);
+  return output->fd >= 0;
+}
+
+static void
+send_output (InfOp *op, GVariant *value)
+{
+  const Output *output = op->data;
+
+  inf_http_call_respond_attachment (op->call, output->path, output->fd, output->size_bytes);
 }
 
 static void
 handle_output (InfHttpCall *call, InfWeb *web, GError **error)
 {
   const char *path = inf_http_call_get_query (call, "name");
-  guint64 size_bytes = 0;
-  int fd = inf_results_open_output (inf_node_get_storage (web->node)->results,
-                                    inf_http_call_get_name (call), path ? path : "", &size_bytes,
-                                    error);
+  InfOp *op = inf_http_call_begin_op (call, web->node, send_output);
 
-  if (fd >= 0)
-    inf_http_call_respond_attachment (call, path, fd, size_bytes);
+  inf_op_set_data (op, &(Output){ inf_http_call_get_name (call), path ? path : "" },
+                   sizeof (Output));
+  inf_op_run_in_thread (op, open_output, NULL);
 }
 
 static void

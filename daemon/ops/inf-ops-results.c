@@ -12,6 +12,34 @@ typedef struct
 } Request;
 
 static gboolean
+list_in_thread (InfOp *op, GError **error)
+{
+  return inf_op_set_value (op,
+                           inf_view_list_results (op->node, GPOINTER_TO_UINT (op->data), error));
+}
+
+/* Lists the newest @limit results. */
+void
+inf_ops_list_results (InfOp *op, guint limit, GError **error)
+{
+  op->data = GUINT_TO_POINTER (limit);
+  inf_op_run_in_thread (op, list_in_thread, NULL);
+}
+
+static gboolean
+get_in_thread (InfOp *op, GError **error)
+{
+  return inf_op_set_value (op, inf_view_describe_result (op->node, op->data, error));
+}
+
+void
+inf_ops_get_result (InfOp *op, const char *name, GError **error)
+{
+  op->data = (gpointer)name;
+  inf_op_run_in_thread (op, get_in_thread, NULL);
+}
+
+static gboolean
 verify_in_thread (InfOp *op, GError **error)
 {
   g_autoptr (GPtrArray) files

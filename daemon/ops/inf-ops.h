@@ -83,6 +83,8 @@ void inf_ops_read_job_file (InfOp *op, const char *text, const char *host, const
 void inf_ops_put_job_file (InfOp *op, const char *text, const char *file, GVariant *data,
                            GError **error);
 
+void inf_ops_list_results (InfOp *op, guint limit, GError **error);
+void inf_ops_get_result (InfOp *op, const char *name, GError **error);
 void inf_ops_verify_result (InfOp *op, const char *name, GError **error);
 void inf_ops_export_result (InfOp *op, const char *name, const char *const *outputs,
                             const char *directory, gboolean force, const char *copy_id,

@@ -2,6 +2,8 @@
 
 #include "results/inf-result-notice.h"
 
+/* These views read and parse manifests, so they are called in a thread. */
+
 static char *
 name_host (const InfResultManifest *manifest, const InfPeerId *peer_id)
 {
@@ -94,6 +96,8 @@ inf_view_list_results (InfNode *node, guint limit, GError **error)
       g_autoptr (InfResultManifest) manifest = inf_results_load (results, names[i], &skipped);
       if (manifest)
         g_variant_builder_add_value (&builder, describe_manifest (node, manifest));
+      else if (inf_error_is_not_found (skipped)) /* it may just have been removed */
+        g_info ("%s", skipped->message);
       else
         g_warning ("%s", skipped->message);
     }
