@@ -21,6 +21,8 @@ LARGE_MIB = 1024
 N_SMALL, SMALL_BYTES = 10_000, 4096
 SWARM_MIB, SWARM_HOSTS = 256, 8
 HUGE_MIB = 10 * 1024
+N_INPUTS, INPUT_BYTES = 1000, 20_000
+CLEANUP_S = 1
 TORRENT = ["/usr/bin/python3", os.path.join(os.path.dirname(os.path.abspath(__file__)), "torrent_peer.py")]
 
 
@@ -197,6 +199,43 @@ def measure_outputs(build_dir, _):
             yield rows.Row(f"a job with {n_files} outputs of 1 KiB, 50 ms round trip", "s", time.monotonic() - begin, None, None, limit)
 
 
+def count_received_bytes(pid):
+    with open(f"/proc/{pid}/net/dev", encoding="utf-8") as file:
+        devices = [line.split(":") for line in file if ":" in line]
+    return sum(int(counters.split()[0]) for name, counters in devices if name.strip() != "lo")
+
+
+def measure_repeated_job(build_dir, rounds):
+    """Measures a job script in an unchanged folder, on a host that has run it before. The processor
+    time is that of both daemons, and includes their cleanup after the job."""
+    with lab_grid.LabGrid(build_dir, 2) as lab:
+        folder = os.path.join(lab.directory, "case")
+        os.mkdir(folder)
+        for number in range(N_INPUTS):
+            with open(f"{folder}/{number}.dat", "wb") as file:
+                file.write(os.urandom(INPUT_BYTES))
+        with open(f"{folder}/job.sh", "w", encoding="utf-8") as file:
+            file.write(f"#!/bin/sh\n#SBATCH --nodes=1\ntest $(cat *.dat | wc -c) = {N_INPUTS * INPUT_BYTES}\n")
+        pids = [lab.daemon_pid(host) for host in lab.hosts]
+
+        def read_counters():
+            return sum(map(lab_grid.core_seconds, pids)), count_received_bytes(pids[1])
+
+        def run_job():
+            before = read_counters()
+            lab_grid.run([*lab.enter(SENDER), "env", "-C", folder, lab.infinity, "run", "./job.sh"])
+            time.sleep(CLEANUP_S)
+            return [end - begin for begin, end in zip(before, read_counters())]
+
+        time.sleep(3)  # the hashes of files that have just changed are not cached
+        first_s, _ = run_job()
+        times, sizes = zip(*(run_job() for _ in range(rounds)))
+    what, cpu_s = f"a repeated job with {N_INPUTS} inputs of 20 kB", statistics.median(times)
+    yield rows.Row(f"{what}, processor time; the first job", "s", cpu_s, first_s, cpu_s / first_s, "<= 0.5", times)
+    yield rows.Row(f"{what}, traffic to the host", "% of the inputs",
+                   100 * max(sizes) / (N_INPUTS * INPUT_BYTES), None, None, "<= 1")
+
+
 def measure_deaths(build_dir, _):
     """Measures search after nodes are killed. The searcher is blocked from the sharer, so it
     needs a supernode."""
@@ -243,7 +282,7 @@ def main():
     # the CPU.
     parts = {"pair": measure_pair, "swarm": functools.partial(measure_swarm, 200),
              "slow-swarm": functools.partial(measure_swarm, 50), "simulated": measure_simulated, "memory": measure_memory,
-             "outputs": measure_outputs, "deaths": measure_deaths}
+             "outputs": measure_outputs, "repeated-job": measure_repeated_job, "deaths": measure_deaths}
     parser = rows.parser(__doc__)
     parser.add_argument("--install", action="store_true", help="install the reference programs if missing")
     parser.add_argument("--only", choices=parts, help="run only this part")

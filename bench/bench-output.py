@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """Compares how fast a job's standard output reaches a pipe through `infinity run` and through
-mpiexec. The rank runs on another host. The time of a run without output is subtracted."""
+mpiexec. The rank runs on another host. The time of a run without output is subtracted. Also
+measures the latency of a single line."""
 
 import os
+import statistics
 import subprocess
 import sys
 import time
@@ -13,6 +15,7 @@ from plain_mpi import remote_shell, write_agent
 
 SIZE_BYTES = 100_000_000
 LINE_BYTES = (8, 80)
+N_TIMED_LINES = 40
 
 
 def seconds(command, size_bytes):
@@ -35,6 +38,17 @@ def throughput(launcher, line_bytes):
     return SIZE_BYTES / 1e6 / (printing(SIZE_BYTES) - printing(0))
 
 
+def latencies_ms(launcher):
+    """Returns the delay of each of a few lines. All hosts of a lab have the same clock."""
+    script = f"LC_ALL=C; for _ in $(seq {N_TIMED_LINES}); do sleep 0.037; echo $EPOCHREALTIME; done"
+    with subprocess.Popen([*launcher, "/bin/bash", "-c", script], stdin=subprocess.DEVNULL,
+                          stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
+        delays = [(time.time() - float(line)) * 1000 for line in process.stdout]
+    if process.returncode != 0 or len(delays) != N_TIMED_LINES:
+        sys.exit(f"{' '.join(launcher)}: exit status {process.returncode} after {len(delays)} lines")
+    return delays
+
+
 def main():
     options = rows.arguments(__doc__)
     table = []
@@ -51,6 +65,9 @@ def main():
                 lambda: throughput(mpiexec, line_bytes))
             table.append(rows.Row(f"100 MB of output in lines of {line_bytes} bytes; mpiexec",
                                   "MB/s", ours, plain, 1 / ratio, ">= 0.7"))
+        ours, plain = latencies_ms(infinity), latencies_ms(mpiexec)
+        table.append(rows.Row("latency of a line; mpiexec", "ms", statistics.median(ours),
+                              statistics.median(plain), None, "<= 20", ours, plain))
     return rows.finish(table, options.json)
 
 
