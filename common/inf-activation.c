@@ -308,13 +308,14 @@ static char **
 select_tool_variables (char **environment)
 {
   g_autoptr (GStrvBuilder) selected = g_strv_builder_new ();
+  g_autoptr (GRegex) wanted
+      = g_regex_new ("^(CONDA_(EXE|SHLVL|ENVS_\\w+|(PREFIX|STACKED)_\\d+)|CONDARC|MAMBARC"
+                     "|MAMBA_(EXE|ROOT_PREFIX)|LOADEDMODULES|_LMFILES_|_ModuleTable\\w+"
+                     "|(__)?(LMOD_|MODULE)\\w+)=",
+                     G_REGEX_RAW, 0, NULL);
 
   for (char **entry = environment; *entry; entry++)
-    if (g_regex_match_simple ("^(CONDA_(EXE|SHLVL|ENVS_\\w+|(PREFIX|STACKED)_\\d+)|CONDARC|MAMBARC"
-                              "|MAMBA_(EXE|ROOT_PREFIX)|LOADEDMODULES|_LMFILES_|_ModuleTable\\w+"
-                              "|(__)?(LMOD_|MODULE)\\w+)=",
-                              *entry, G_REGEX_RAW, 0)
-        && g_utf8_validate (*entry, -1, NULL))
+    if (g_regex_match (wanted, *entry, 0, NULL) && g_utf8_validate (*entry, -1, NULL))
       g_strv_builder_add (selected, *entry);
   return g_strv_builder_end (selected);
 }
